@@ -21,6 +21,9 @@ func (r *run) checkUnits(ctx context.Context, all []*newTopic, commits map[strea
 	})
 	tails := r.tails(ctx, namesOf(all))
 	for _, a := range all {
+		if a.err = tails[a.Topic].err; a.err != nil {
+			continue
+		}
 		if reason, unit := r.otherUnit(ctx, a, tails[a.Topic].records); unit != "" {
 			source := r.plan.Spec.Sources[a.source]
 			mistake := r.plan.Spec.Errorf(source.Path+".time", "topic %s, %s Then write time: {field: %s, unit: %s}", a.Topic, reason, source.Time.Field, unit)

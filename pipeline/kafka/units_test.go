@@ -22,3 +22,14 @@ func TestWrongUnitIsFoundAtTheStart(t *testing.T) {
 		t.Errorf("%+v, %v; want 2 aggregated", sum, err)
 	}
 }
+
+// A topic with another unit does not hold up the others of its sink, if only a glob matches it.
+func TestWrongUnitOfOneTopic(t *testing.T) {
+	w := newWorld(t, 1, map[string]int32{"m-a": 1, "m-b": 1})
+	w.putTexts("m-a", 0, epoch, `{"ts":1700000000,"x":1}`)
+	w.putTexts("m-b", 0, epoch, `{"ts":1700000000000,"x":1}`)
+	sum, err := w.runPlain("pipelines: {p: {source: {topics: 'm-*', format: json, time: ts}, window: 1s, operations: sum, sink: all}}", true)
+	if err == nil || !strings.Contains(err.Error(), "topic m-b, field ts") || sum.Aggregated != 1 || sum.Bad != 0 {
+		t.Errorf("%+v, %v", sum, err)
+	}
+}

@@ -168,7 +168,7 @@ func (r *run) checkPositions(all []*newTopic, commits map[stream.Partition]check
 // matches, that was never read, and that is unsuitable in itself. Nor do they need one that was deleted.
 func (r *run) holdSiblings(shared []*newTopic, commits map[stream.Partition]checkpoint.Committed) {
 	if slices.ContainsFunc(shared, func(a *newTopic) bool {
-		return a.err != nil && !a.deleted && (a.mayPass() || a.inSchema || begun(commits, stream.Partition{Topic: a.Topic}) || slices.Contains(r.plan.Exact(), a.Topic))
+		return a.err != nil && !a.deleted && (a.mayPass() || a.spoilsSink || begun(commits, stream.Partition{Topic: a.Topic}) || slices.Contains(r.plan.Exact(), a.Topic))
 	}) {
 		hold(shared)
 	}

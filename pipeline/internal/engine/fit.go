@@ -16,9 +16,9 @@ import (
 // When the results are committed, so are the offsets of all records in them. A worker that takes over
 // in between finds the largest C of the partitions, as always.
 
-// ErrRefused is the error of a commit that the broker refused without a reason, also when it was tried
+// ErrOffsetsRefused is the error of a commit that the broker refused without a reason, also when it was tried
 // again. Its offsets may be too many, so the next commits have fewer.
-var ErrRefused = errors.New("the broker refuses the offsets of a commit, and does not say why")
+var ErrOffsetsRefused = errors.New("the broker refuses the offsets of a commit, and does not say why")
 
 // What the offset of a partition takes in a commit, about, bytes.
 const (

@@ -20,7 +20,7 @@ type narrow struct {
 func (c *narrow) Commit(commit *Commit) (bool, error) {
 	if len(commit.Offsets) > 2 {
 		c.refuses++
-		return false, ErrRefused
+		return false, ErrOffsetsRefused
 	}
 	for _, o := range commit.Offsets {
 		c.at[o.Partition] = o.At
