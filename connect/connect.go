@@ -98,7 +98,7 @@ func (c *Cluster) Check() error {
 	case s.Mechanism == spec.OAuthBearer && s.Token.IsZero():
 		return c.refuse("kafka.sasl", "OAUTHBEARER needs a token: give token as {file: PATH}; another program has to renew the file")
 	case s.Mechanism == spec.OAuthBearer:
-		return nil
+		return c.checkTenant("kafka.sasl", s.Tenant)
 	case s.Username.IsZero():
 		return c.refuse("kafka.sasl", "%s needs a user: give username", s.Mechanism)
 	case s.Password.IsZero():
@@ -125,7 +125,7 @@ func (r *Registry) Check() error {
 	case r.TLS != nil && u.Scheme != "https":
 		return r.refuse(r.path()+".tls", "applies only to https://, but the URL begins with http://: change the URL, or leave tls out")
 	}
-	return nil
+	return r.checkTenant(r.path(), r.Tenant)
 }
 
 func (r *Registry) hasLogin() bool { return !r.Username.IsZero() || !r.Token.IsZero() }

@@ -78,7 +78,7 @@ func (c *Cluster) explainLogin(err error) error {
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
 		return c.refuse("kafka.sasl.mechanism", "the broker does not offer %s: use one of its sasl.enabled.mechanisms", s.Mechanism)
 	case s.Mechanism == spec.OAuthBearer && (errors.Is(err, kerr.SaslAuthenticationFailed) || strings.Contains(err.Error(), "unexpected data in oauth response")):
-		return c.refuse("kafka.sasl.token", "the broker refuses the token: it may have expired, or be meant for another service%s", c.reasonOf(err))
+		return c.refuse("kafka.sasl.token", "the broker refuses the token: it may have expired, be meant for another service, or need logical_cluster and identity_pool (Confluent Cloud)%s", c.reasonOf(err))
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
 		return c.refuse("kafka.sasl.password", "the broker refuses the login of user %s by %s: user or password is wrong, or the user has no password for this mechanism%s", s.Username, s.Mechanism, c.reasonOf(err))
 	}

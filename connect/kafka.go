@@ -57,7 +57,7 @@ func (c *Cluster) mechanism() sasl.Mechanism {
 	case spec.OAuthBearer:
 		return oauth.Oauth(func(context.Context) (oauth.Auth, error) {
 			token, err := c.read(c.SASL.Token, "kafka.sasl.token")
-			return oauth.Auth{Token: token.Reveal()}, err
+			return oauth.Auth{Token: token.Reveal(), Extensions: extensions(c.SASL.Tenant)}, err
 		})
 	}
 	ask := func(context.Context) (scram.Auth, error) {

@@ -109,6 +109,7 @@ func (r *Registry) authorise(req *http.Request) (shown []string, err error) {
 			return nil, err
 		}
 		req.Header.Set("Authorization", "Bearer "+token.Reveal())
+		setTenant(req.Header, r.Tenant)
 		return []string{token.Reveal()}, nil
 	case !r.Username.IsZero():
 		user, err := r.name(r.Username, r.path()+".username")

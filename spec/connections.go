@@ -25,6 +25,7 @@ type Registry struct {
 	Username Name // with Password: basic authentication
 	Password Secret
 	Token    Secret // alternatively: bearer authentication
+	Tenant   Tenant // sent with Token
 	TLS      *TLS   // nil: the certificates that the machine trusts
 }
 
@@ -57,6 +58,13 @@ type SASL struct {
 	Username  Name
 	Password  Secret
 	Token     Secret
+	Tenant    Tenant // sent with Token
+}
+
+// Tenant holds the ids that Confluent Cloud needs beside a token. Empty ones are not sent.
+type Tenant struct {
+	LogicalCluster string
+	IdentityPool   string
 }
 
 // Secret says where a secret is read from. At most one field is set.
@@ -180,7 +188,7 @@ func (d decoder) tls() *TLS {
 }
 
 func (d decoder) sasl() *SASL {
-	s := &SASL{Username: d.name("username"), Password: d.secret("password"), Token: d.secret("token")}
+	s := &SASL{Username: d.name("username"), Password: d.secret("password"), Token: d.secret("token"), Tenant: d.tenant()}
 	d.into(&s.Mechanism, "mechanism")
 	switch {
 	case s.Mechanism == OAuthBearer && !(s.Username.IsZero() && s.Password.IsZero()):
@@ -192,12 +200,18 @@ func (d decoder) sasl() *SASL {
 }
 
 func (d decoder) registry() Registry {
-	r := Registry{Username: d.name("username"), Password: d.secret("password"), Token: d.secret("token"), TLS: d.tls()}
+	r := Registry{Username: d.name("username"), Password: d.secret("password"), Token: d.secret("token"), Tenant: d.tenant(), TLS: d.tls()}
 	d.into(&r.URL, "url")
 	if !r.Token.IsZero() && !(r.Username.IsZero() && r.Password.IsZero()) {
 		d.r.add(d.at.at[d.path+".token"], d.path+".token", "cannot be combined with username and password: want one or the other")
 	}
 	return r
+}
+
+func (d decoder) tenant() (t Tenant) {
+	d.into(&t.LogicalCluster, "logical_cluster")
+	d.into(&t.IdentityPool, "identity_pool")
+	return t
 }
 
 func (d decoder) secret(steps ...string) (s Secret) {

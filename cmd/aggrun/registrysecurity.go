@@ -26,6 +26,7 @@ func (r *registrySettings) bind(fs *pflag.FlagSet, name string) {
 	r.text(fs, "username", "username", "user `NAME` of the login")
 	r.secret(fs, "password", "password", "password of the login")
 	r.secret(fs, "token", "token", "bearer token, instead of a user and password")
+	r.tenantSettings(fs, "", "")
 	r.tlsSettings(fs, "")
 }
 
@@ -59,6 +60,7 @@ func (r *registrySettings) loginOver(inSpec *spec.Registry, env func(string) (st
 	}
 	r.secretOver(&inSpec.Password, "password", env)
 	r.secretOver(&inSpec.Token, "token", env)
+	r.tenantOver(&inSpec.Tenant, "")
 	switch {
 	case byName:
 		inSpec.Token = spec.Secret{}

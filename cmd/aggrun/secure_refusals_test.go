@@ -285,7 +285,7 @@ func TestEndToEndSecureMechanisms(t *testing.T) {
 		"SCRAM-SHA-512": {},
 		"from a file":   {"AGGRUN_SASL_PASSWORD": "canary-wrong", "AGGRUN_SASL_PASSWORD_FILE": s.file("password", s.password+"\n")},
 		"PLAIN":         {"AGGRUN_SASL_MECHANISM": "plain", "AGGRUN_SASL_USERNAME": s.at.Plain[0], "AGGRUN_SASL_PASSWORD": s.at.Plain[1]},
-		"OAUTHBEARER":   {"AGGRUN_SASL_MECHANISM": "OAUTHBEARER", "AGGRUN_SASL_TOKEN_FILE": token},
+		"OAUTHBEARER":   {"AGGRUN_SASL_MECHANISM": "OAUTHBEARER", "AGGRUN_SASL_TOKEN_FILE": token, "AGGRUN_SASL_LOGICAL_CLUSTER": "lkc-a"},
 		"mTLS": {
 			"AGGRUN_BROKERS": s.at.Mutual, "AGGRUN_TLS_CERT": s.at.File("aggrun.pem"), "AGGRUN_TLS_KEY": s.at.File("aggrun.key"),
 			"AGGRUN_SASL_MECHANISM": "", "AGGRUN_SASL_USERNAME": "", "AGGRUN_SASL_PASSWORD": "",

@@ -147,6 +147,17 @@ func (s *settings) tlsOver(t *spec.TLS, env func(string) (string, bool)) *spec.T
 	return &made
 }
 
+// tenantSettings declares the flags for the ids that are sent with a token.
+func (s *settings) tenantSettings(fs *pflag.FlagSet, path, prefix string) {
+	s.text(fs, path+"logical_cluster", prefix+"logical-cluster", "send this cluster `ID` with the token, for Confluent Cloud")
+	s.text(fs, path+"identity_pool", prefix+"identity-pool", "send this pool `ID` with the token, for Confluent Cloud")
+}
+
+func (s *settings) tenantOver(t *spec.Tenant, path string) {
+	s.over(&t.LogicalCluster, path+"logical_cluster")
+	s.over(&t.IdentityPool, path+"identity_pool")
+}
+
 // kafkaSettings are the settings of the brokers.
 type kafkaSettings struct {
 	settings
@@ -163,6 +174,7 @@ func (k *kafkaSettings) bind(fs *pflag.FlagSet) {
 	k.text(fs, "sasl.username", "sasl-username", "user `NAME` of the login")
 	k.secret(fs, "sasl.password", "sasl-password", "password of the login")
 	k.secret(fs, "sasl.token", "sasl-token", "token of the login with OAUTHBEARER")
+	k.tenantSettings(fs, "sasl.", "sasl-")
 }
 
 // cluster returns the connection to the brokers. loaded is nil if there is no spec.
@@ -208,6 +220,7 @@ func (k *kafkaSettings) saslOver(inSpec *spec.SASL, env func(string) (string, bo
 	}
 	k.secretOver(&made.Password, "sasl.password", env)
 	k.secretOver(&made.Token, "sasl.token", env)
+	k.tenantOver(&made.Tenant, "sasl.")
 	switch {
 	case inSpec == nil && made.Mechanism == "":
 		return nil

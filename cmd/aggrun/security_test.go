@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -112,5 +114,30 @@ func TestRegistryLogins(t *testing.T) {
 		if dropped := strings.Contains(c.want, "not sent"); dropped && !(made.Token.IsZero() && made.Username.IsZero() && made.Password.IsZero()) {
 			t.Errorf("%s: the login is kept: %v", c.address, made)
 		}
+	}
+}
+
+// Each id for Confluent Cloud comes from a flag, else from a variable, else from the spec.
+func TestTenantSettings(t *testing.T) {
+	const ids = "token: {env: T}, logical_cluster: l-spec, identity_pool: p-spec"
+	file := filepath.Join(t.TempDir(), "a.yaml")
+	text := "kafka: {tls: {}, sasl: {mechanism: OAUTHBEARER, " + ids + "}}\nregistries: {source: {url: 'https://r', " + ids + "}}\n" +
+		"pipelines: {p: {source: a, window: 1s, operations: mean}}"
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	loaded, err := spec.Load([]string{file}, spec.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var k kafkaSettings
+	var r registrySettings
+	s := connect.Surroundings{Env: variables("AGGRUN_SOURCE_REGISTRY_IDENTITY_POOL", "p-env", "AGGRUN_SASL_LOGICAL_CLUSTER", "l-env")}
+	parsed(t, func(fs *pflag.FlagSet) { k.bind(fs); r.bind(fs, "source") }, s.Env, "--sasl-logical-cluster", "l-flag")
+	if c, err := k.cluster(nil, loaded, s); err != nil || c.SASL.Tenant != (spec.Tenant{LogicalCluster: "l-flag", IdentityPool: "p-spec"}) {
+		t.Errorf("brokers: %#v, %v", c, err)
+	}
+	if c, err := r.registry("source", "", loaded.Registries["source"], loaded, s); err != nil || c.Tenant != (spec.Tenant{LogicalCluster: "l-spec", IdentityPool: "p-env"}) {
+		t.Errorf("registry: %#v, %v", c, err)
 	}
 }
