@@ -21,7 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-const piecesSpec = `
+const chunksSpec = `
 pipelines:
   p:
     source: {topics: [t], fields: ["*"]%s}
@@ -43,10 +43,10 @@ func appendDouble(dst []byte, v float64) []byte {
 	return binary.LittleEndian.AppendUint64(dst, math.Float64bits(v))
 }
 
-// newPieces returns a serde that knows the writers' schemas.
-func newPieces(t testing.TB, source string) *Serde {
+// newKnowing returns a serde that knows the writers' schemas.
+func newKnowing(t testing.TB, source string) *Serde {
 	t.Helper()
-	plan := testkit.Parsed(t, fmt.Sprintf(piecesSpec, source))
+	plan := testkit.Parsed(t, fmt.Sprintf(chunksSpec, source))
 	s := New(plan, []*registry.Client{nil}, nil, slog.New(slog.NewTextHandler(io.Discard, nil)))
 	top := s.of("t")
 	for _, text := range writers[:3] {
@@ -156,13 +156,13 @@ func random(rng *rand.Rand, offset int64, timed bool) (*kgo.Record, row) {
 
 // Records become the same rows, however a poll is cut into chunks and whatever lies
 // between the records.
-func TestPieces(t *testing.T) {
+func TestChunks(t *testing.T) {
 	for _, timed := range []bool{false, true} {
 		source := ""
 		if timed {
 			source = ", time: {field: at, unit: ms}"
 		}
-		s := newPieces(t, source)
+		s := newKnowing(t, source)
 		seen := map[string]int{}
 		for seed := range uint64(testsize.Rounds(20, 60)) {
 			rng := rand.New(rand.NewPCG(seed, 1))
@@ -173,7 +173,7 @@ func TestPieces(t *testing.T) {
 				records, want = append(records, r), append(want, w)
 				seen[w.bad]++
 			}
-			got := readPieces(t, s, rng, records)
+			got := readChunks(t, s, rng, records)
 			for i, w := range want {
 				if w.bad != "" {
 					want[i] = row{offset: w.offset, bad: w.bad, unknown: w.unknown}
@@ -194,8 +194,8 @@ func TestPieces(t *testing.T) {
 	}
 }
 
-// readPieces decodes records in runs of random lengths, several of them in a chunk.
-func readPieces(t *testing.T, s *Serde, rng *rand.Rand, records []*kgo.Record) (all []row) {
+// readChunks decodes records in runs of random lengths, several of them in a chunk.
+func readChunks(t *testing.T, s *Serde, rng *rand.Rand, records []*kgo.Record) (all []row) {
 	t.Helper()
 	p := &Buffer{}
 	for len(records) > 0 {
@@ -249,8 +249,8 @@ func rowsOf(t *testing.T, s *Serde, b *stream.Batch) (all []row) {
 	return all
 }
 
-// BenchmarkDecodePieces decodes what a poll brings: 4,096 records of 10 doubles.
-func BenchmarkDecodePieces(b *testing.B) {
+// BenchmarkDecodeChunks decodes what a poll brings: 4,096 records of 10 doubles.
+func BenchmarkDecodeChunks(b *testing.B) {
 	fields := ""
 	for i := range 10 {
 		fields += fmt.Sprintf(`,{"name":"value%d","type":"double"}`, i)

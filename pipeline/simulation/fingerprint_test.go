@@ -122,7 +122,7 @@ func TestFingerprintOfSilence(t *testing.T) {
 	b.done = 3
 	at := func(after int64) (state uint64, leaves bool) {
 		w.now, l.at = w.script.quiet+after, w.script.quiet+after-sec
-		return e.print.of(e), w.judge.leaves(nil, l, b)
+		return e.print.of(e), w.judge.mayBeIdle(nil, l, b)
 	}
 	early, can := at(sec)
 	late, may := at(3 * sec)

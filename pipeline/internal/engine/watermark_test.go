@@ -43,27 +43,27 @@ func TestSilenceWaitsForTheUsualDelay(t *testing.T) {
 		plan := testkit.Compiled(t, func(p *spec.Pipeline) {
 			p.Window = spec.Window{Size: time.Minute, Advance: time.Minute, Grace: time.Second}
 		})
-		task := emptyTask(plan, partitions)
-		task.size, task.assigned = partitions, partitions
+		sh := emptyShard(plan, partitions)
+		sh.size, sh.assigned = partitions, partitions
 		const behind = 7200
 		now := int64(1_000_000 * 60)
-		task.passes(now)
+		sh.passes(now)
 		for range 100 { // a record every 20 s
-			if end := (now-behind)/60*60 + 60; task.closedThrough >= end*1e9 {
-				t.Fatalf("%d partitions: the window to %d s is closed before its record comes, C is %d s", partitions, end, task.closedThrough/1e9)
+			if end := (now-behind)/60*60 + 60; sh.closedThrough >= end*1e9 {
+				t.Fatalf("%d partitions: the window to %d s is closed before its record comes, C is %d s", partitions, end, sh.closedThrough/1e9)
 			}
-			task.reads(t, task.partitions[0], now, now-behind)
+			sh.reads(t, sh.partitions[0], now, now-behind)
 			for range 20 {
 				now++
-				task.passes(now)
+				sh.passes(now)
 			}
 		}
 		for range 120 {
 			now++
-			task.passes(now)
+			sh.passes(now)
 		}
-		if task.closedThrough < (now-behind-120)*1e9 {
-			t.Errorf("%d partitions: silence has closed nothing: C is %d s at %d s", partitions, task.closedThrough/1e9, now)
+		if sh.closedThrough < (now-behind-120)*1e9 {
+			t.Errorf("%d partitions: silence has closed nothing: C is %d s at %d s", partitions, sh.closedThrough/1e9, now)
 		}
 	}
 }
@@ -80,18 +80,18 @@ func TestPartitionsWithoutARightClock(t *testing.T) {
 		plan := testkit.Compiled(t, func(p *spec.Pipeline) {
 			p.Window = spec.Window{Size: time.Second, Advance: time.Second, Grace: time.Second}
 		})
-		task := emptyTask(plan, 2)
-		task.size, task.assigned = 2, 2
+		sh := emptyShard(plan, 2)
+		sh.size, sh.assigned = 2, 2
 		const began = int64(1_700_000_000)
 		now := began
-		for task.passes(now); now < began+120; now++ {
-			task.reads(t, task.partitions[0], now, now)
-			task.reads(t, task.partitions[1], now, stamp(now, began))
+		for sh.passes(now); now < began+120; now++ {
+			sh.reads(t, sh.partitions[0], now, now)
+			sh.reads(t, sh.partitions[1], now, stamp(now, began))
 		}
-		if behind := now - task.closedThrough/1e9; behind > 5 {
+		if behind := now - sh.closedThrough/1e9; behind > 5 {
 			t.Errorf("%s: C is %d s behind", name, behind)
 		}
-		if task.slowestWatermark(now*1e9) < (now-5)*1e9 {
+		if sh.slowestWatermark(now*1e9) < (now-5)*1e9 {
 			t.Errorf("%s: others are not read ahead of it", name)
 		}
 	}
@@ -107,11 +107,11 @@ func TestFieldAheadOfTheClock(t *testing.T) {
 				p.Sources[0].Time = &spec.TimeField{Field: field, Unit: spec.Seconds}
 			}
 		})
-		task := emptyTask(plan, 1)
-		task.size, task.assigned = 1, 1
+		sh := emptyShard(plan, 1)
+		sh.size, sh.assigned = 1, 1
 		const now = 1_700_000_000
-		task.reads(t, task.partitions[0], now, now, now+1e7, now+60)
-		if p := task.partitions[0]; len(p.deadLetters) != 1 || p.largest != (now+60)*1e9 {
+		sh.reads(t, sh.partitions[0], now, now, now+1e7, now+60)
+		if p := sh.partitions[0]; len(p.deadLetters) != 1 || p.largest != (now+60)*1e9 {
 			t.Errorf("time %q: %d records refused, the largest event time is %d s", field, len(p.deadLetters), p.largest/1e9)
 		}
 	}

@@ -103,7 +103,7 @@ func feed(r *rand.Rand, t *shard, parts [][]row) {
 	}
 }
 
-func emptyTask(plan *planner.Plan, parts int) *shard {
+func emptyShard(plan *planner.Plan, parts int) *shard {
 	t := newShard(planner.Open(plan), "mount-az-aggregated", "mount-az-aggregated", windows.NewStore(planner.Open(plan)))
 	for p := range parts {
 		t.restore(checkpoint.Position{Partition: stream.Partition{Topic: "mount-az", ID: int32(p)}, Stop: stream.None,
@@ -113,7 +113,7 @@ func emptyTask(plan *planner.Plan, parts int) *shard {
 }
 
 // However the input is cut and interleaved, the bits are the same, and equal those of the twin.
-func TestTaskRechunked(t *testing.T) {
+func TestShardRechunked(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) {
 		p.Operations = []string{"mean", "median", "count", "first", "stdev"}
 		p.Window.Size = time.Second
@@ -123,10 +123,10 @@ func TestTaskRechunked(t *testing.T) {
 		parts := randomParts(r, 1+r.IntN(4))
 		want := ""
 		for try := range 3 {
-			task := emptyTask(plan, len(parts))
-			feed(r, task, parts)
-			task.closedThrough = math.MaxInt64
-			rs := task.computed(math.MaxInt)
+			sh := emptyShard(plan, len(parts))
+			feed(r, sh, parts)
+			sh.closedThrough = math.MaxInt64
+			rs := sh.computed(math.MaxInt)
 			if try == 0 {
 				want = testkit.Bits(rs)
 				compareTwin(t, rs, parts)
@@ -172,10 +172,10 @@ func TestSmallSample(t *testing.T) {
 		plan := testkit.Compiled(t, func(p *spec.Pipeline) {
 			p.Operations, p.MinSample, p.SmallSample = []string{"mean", "count"}, 3, c.small
 		})
-		task := emptyTask(plan, 2)
-		feed(rand.New(rand.NewPCG(1, 1)), task, parts)
-		task.closedThrough = math.MaxInt64
-		if got := fmt.Sprint(task.computed(math.MaxInt)[0].Fields[0]); got != c.want {
+		sh := emptyShard(plan, 2)
+		feed(rand.New(rand.NewPCG(1, 1)), sh, parts)
+		sh.closedThrough = math.MaxInt64
+		if got := fmt.Sprint(sh.computed(math.MaxInt)[0].Fields[0]); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.small, got, c.want)
 		}
 	}
@@ -187,31 +187,31 @@ func TestShardsOfUnlikeWidth(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Operations = []string{"count", "max"} })
 	cs := windows.NewStore(planner.Open(plan))
 	wide, narrow := newShard(planner.Open(plan), "w", "wide-aggregated", cs), newShard(planner.Open(plan), "n", "narrow-aggregated", cs)
-	for _, task := range []*shard{wide, narrow} {
+	for _, sh := range []*shard{wide, narrow} {
 		for id := range int32(2) {
-			task.restore(checkpoint.Position{Partition: stream.Partition{Topic: task.sink[:len(task.sink)-11], ID: id}, Stop: stream.None,
+			sh.restore(checkpoint.Position{Partition: stream.Partition{Topic: sh.sink[:len(sh.sink)-11], ID: id}, Stop: stream.None,
 				Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
 		}
 	}
 	for round := range int64(3) {
-		for task, width := range map[*shard]int{wide: 3, narrow: 1} {
-			for _, p := range task.partitions {
+		for sh, width := range map[*shard]int{wide: 3, narrow: 1} {
+			for _, p := range sh.partitions {
 				b := &stream.Batch{Partition: p.ID, Offsets: []int64{round}, Next: round + 1, Times: []int64{round * 1e9}, Schemas: []int32{1}}
 				testkit.Lay(plan, b, width)
 				for i := range b.Numbers {
 					b.Numbers[i] = []float64{5}
 				}
-				if err := task.apply(p, b, 1e18); err != nil {
+				if err := sh.apply(p, b, 1e18); err != nil {
 					t.Fatal(err)
 				}
 			}
-			task.closedThrough = (round + 1) * 1e9
-			rs := task.computed(math.MaxInt)
+			sh.closedThrough = (round + 1) * 1e9
+			rs := sh.computed(math.MaxInt)
 			if len(rs) != 1 || len(rs[0].Fields[0]) != 2*width {
-				t.Fatalf("%s: %+v, want one result of %d values", task.sink, rs, 2*width)
+				t.Fatalf("%s: %+v, want one result of %d values", sh.sink, rs, 2*width)
 			}
-			task.committedThrough = task.closedThrough
-			task.dropClosed()
+			sh.committedThrough = sh.closedThrough
+			sh.dropClosed()
 		}
 	}
 	b := &stream.Batch{Partition: narrow.partitions[0].ID, Offsets: []int64{9}, Next: 10, Times: []int64{9e9}, Schemas: []int32{1}}
@@ -242,7 +242,7 @@ func TestManyUnknownSchemas(t *testing.T) {
 		}
 		return b
 	}
-	live := emptyTask(plan, 1)
+	live := emptyShard(plan, 1)
 	early := &stream.Batch{Partition: stream.Partition{Topic: "mount-az", ID: 0}, Offsets: []int64{0}, Next: 1, Times: []int64{1}, Schemas: []int32{1}}
 	for _, b := range []*stream.Batch{early, bad(1, 5000)} {
 		if err := live.apply(live.partitions[0], b, 1e18); err != nil {
@@ -276,8 +276,8 @@ func TestReplayLeavesOutRefused(t *testing.T) {
 	plan := testkit.Compiled(t, nil)
 	r := rand.New(rand.NewPCG(21, 22))
 	for range 50 {
-		task := emptyTask(plan, 1)
-		p := task.partitions[0]
+		sh := emptyShard(plan, 1)
+		p := sh.partitions[0]
 		p.committed = rows + 10
 		last := r.Int64N(rows)
 		p.unresolved.Add(7, last)
@@ -295,12 +295,12 @@ func TestReplayLeavesOutRefused(t *testing.T) {
 				want[planner.Open(plan).Pane(b.Times[i])]++
 			}
 		}
-		if err := task.apply(p, b, 1e18); err != nil {
+		if err := sh.apply(p, b, 1e18); err != nil {
 			t.Fatal(err)
 		}
-		task.closedThrough = 10e9
+		sh.closedThrough = 10e9
 		got := map[int64]int64{}
-		for _, r := range task.computed(rows) {
+		for _, r := range sh.computed(rows) {
 			got[r.Start] = r.Count
 		}
 		if !maps.Equal(got, want) {
@@ -318,11 +318,11 @@ func TestWhoLeftComesBack(t *testing.T) {
 		want    int64
 	}{{0, false, 2e9}, {5e9, false, 2e9}, {0, true, 500e9}, {5e9, true, 500e9}} {
 		plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window.Size = 10 * time.Second })
-		task, now := emptyTask(plan, 2), int64(1000e9)
-		goes, left := task.partitions[0], task.partitions[1]
+		sh, now := emptyShard(plan, 2), int64(1000e9)
+		goes, left := sh.partitions[0], sh.partitions[1]
 		read := func(p *partition, at int64) {
 			b := testkit.BatchOf(plan, p.ID, p.applied, []testkit.Event{{At: at, Numbers: map[string]float64{"v0": 1}}}, "v0")
-			if err := task.apply(p, b, now); err != nil {
+			if err := sh.apply(p, b, now); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -331,21 +331,21 @@ func TestWhoLeftComesBack(t *testing.T) {
 		now += planner.Open(plan).Idle
 		left.ends = stream.End{Stable: left.applied, High: left.applied, Asked: now}
 		read(goes, 500e9)
-		task.advance(now, false)
-		if task.closedThrough != 500e9 {
-			t.Fatalf("C is %d while a partition has left", task.closedThrough)
+		sh.advance(now, false)
+		if sh.closedThrough != 500e9 {
+			t.Fatalf("C is %d while a partition has left", sh.closedThrough)
 		}
 		if c.commits {
-			task.computed(math.MaxInt)
-			task.closeCommitted()
+			sh.computed(math.MaxInt)
+			sh.closeCommitted()
 		}
 		now += c.waits
 		read(goes, 500e9)
-		task.advance(now, false)
+		sh.advance(now, false)
 		read(left, 2e9)
-		task.advance(now, false)
-		if task.closedThrough != c.want {
-			t.Errorf("%+v: C is %d", c, task.closedThrough)
+		sh.advance(now, false)
+		if sh.closedThrough != c.want {
+			t.Errorf("%+v: C is %d", c, sh.closedThrough)
 		}
 	}
 }
@@ -353,15 +353,15 @@ func TestWhoLeftComesBack(t *testing.T) {
 // Once everything closed is committed, the next windows close by what all partitions have read,
 // and are not taken back.
 func TestDecidedIsNotTakenBack(t *testing.T) {
-	task := emptyTask(testkit.Compiled(t, nil), 1)
-	p := task.partitions[0]
+	sh := emptyShard(testkit.Compiled(t, nil), 1)
+	p := sh.partitions[0]
 	for _, c := range []struct {
 		through int64
 		left    bool
 	}{{4e9, true}, {5e9, false}} {
-		task.closedThrough, task.committingThrough, p.wasIdle = 5e9, c.through, true
-		task.closeCommitted()
-		if p.wasIdle != c.left || task.committedThrough != c.through {
+		sh.closedThrough, sh.committingThrough, p.wasIdle = 5e9, c.through, true
+		sh.closeCommitted()
+		if p.wasIdle != c.left || sh.committedThrough != c.through {
 			t.Errorf("through %d: left is %v", c.through, p.wasIdle)
 		}
 	}
