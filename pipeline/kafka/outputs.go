@@ -71,11 +71,9 @@ func (r *run) findContents(ctx context.Context, all []*newTopic) {
 		}
 	}
 	tails := r.tails(ctx, names)
-	each(usable(all), func(a *newTopic) {
-		if a.content, a.err = contentOf(tails[a.Topic]); a.err != nil && len(names) > 1 { // the error may be another topic's
-			a.content, a.err = contentOf(r.tails(ctx, []string{a.Topic})[a.Topic])
-		}
-	})
+	for _, a := range usable(all) {
+		a.content, a.err = contentOf(tails[a.Topic])
+	}
 	for _, a := range usable(all) {
 		for _, pattern := range r.patterns(a.Topic) {
 			r.outputs.mixed[pattern] = r.outputs.mixed[pattern] || a.content == original
