@@ -17,6 +17,9 @@ func (c *Cluster) String() string {
 		if !s.Username.IsZero() {
 			login += " as " + s.Username.String()
 		}
+		if s.Mechanism == spec.OAuthBearer {
+			login += describeTenant(s.Tenant)
+		}
 		parts = append(parts, login)
 	}
 	return strings.Join(parts, ", ")
@@ -30,11 +33,19 @@ func (r *Registry) String() string {
 	}
 	switch {
 	case !r.Token.IsZero():
-		parts = append(parts, "token "+r.Token.String())
+		parts = append(parts, "token "+r.Token.String()+describeTenant(r.Tenant))
 	case !r.Username.IsZero():
 		parts = append(parts, "user "+r.Username.String())
 	}
 	return strings.Join(parts, ", ")
+}
+
+func describeTenant(t spec.Tenant) string {
+	var text strings.Builder
+	for _, id := range tenantIDs(t) {
+		text.WriteString(", " + id.field + " " + id.value)
+	}
+	return text.String()
 }
 
 func describeTLS(t *spec.TLS) string {

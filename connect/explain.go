@@ -141,7 +141,7 @@ func (r *Registry) Explain(err error) error {
 	case status == http.StatusUnauthorized && !r.hasLogin():
 		return r.refuse(r.path(), "%s wants a login (401): give username and password, or token", who)
 	case status == http.StatusUnauthorized && !r.Token.IsZero():
-		return r.refuse(r.path()+".token", "%s refuses the token (401): it may have expired, or be meant for another service", who)
+		return r.refuse(r.path()+".token", "%s refuses the token (401): it may have expired, be meant for another service, or need logical_cluster and identity_pool (Confluent Cloud)", who)
 	case status == http.StatusUnauthorized:
 		return r.refuse(r.path()+".password", "%s refuses the login of user %s (401): user or password is wrong", who, r.Username)
 	case status == http.StatusForbidden:

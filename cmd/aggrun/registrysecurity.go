@@ -79,7 +79,7 @@ func (r *registrySettings) elsewhere(inSpec spec.Registry, loaded *spec.Spec, s 
 	if s.Log != nil {
 		s.Log.Warn("a flag or variable names another registry server, so the spec's login is not sent to it", "registry", strings.TrimPrefix(r.path, "registries."), "spec", loaded.Pos(r.path))
 	}
-	inSpec.Username, inSpec.Password, inSpec.Token = spec.Name{}, spec.Secret{}, spec.Secret{}
+	inSpec.Username, inSpec.Password, inSpec.Token, inSpec.Tenant = spec.Name{}, spec.Secret{}, spec.Secret{}, spec.Tenant{}
 	return inSpec
 }
 

@@ -80,7 +80,7 @@ func TestTLSIsNotDropped(t *testing.T) {
 // TestRegistryLogins checks that flags and variables override a spec's login to a
 // registry, and that the spec's login is only sent to the spec's server.
 func TestRegistryLogins(t *testing.T) {
-	token := spec.Registry{URL: "https://r", Token: spec.Secret{Env: "T"}}
+	token := spec.Registry{URL: "https://r", Token: spec.Secret{Env: "T"}, Tenant: spec.Tenant{IdentityPool: "p"}}
 	name := spec.Registry{URL: "https://r/path", Username: spec.Name{Text: "ann"}, Password: spec.Secret{Env: "P"}}
 	trusted := spec.Registry{URL: "https://r", TLS: &spec.TLS{CA: "ca.pem"}}
 	for _, c := range []struct {
@@ -90,7 +90,7 @@ func TestRegistryLogins(t *testing.T) {
 		flags   []string
 		want    string
 	}{
-		{token, "", nil, nil, "token {env: T}"},
+		{token, "", nil, nil, "token {env: T}, identity_pool p"},
 		{token, "https://r/", nil, nil, "token {env: T}"},
 		{token, "https://else", nil, nil, " is not sent to it"},
 		{token, "http://r", nil, nil, " is not sent to it"},
@@ -111,7 +111,7 @@ func TestRegistryLogins(t *testing.T) {
 		if !strings.Contains(got, c.want) || strings.Contains(got, "canary") {
 			t.Errorf("%v, %s %v %v: %s, want %s", c.said, c.address, c.env, c.flags, got, c.want)
 		}
-		if dropped := strings.Contains(c.want, "not sent"); dropped && !(made.Token.IsZero() && made.Username.IsZero() && made.Password.IsZero()) {
+		if dropped := strings.Contains(c.want, "not sent"); dropped && !(made.Tenant == spec.Tenant{} && made.Token.IsZero() && made.Username.IsZero() && made.Password.IsZero()) {
 			t.Errorf("%s: the login is kept: %v", c.address, made)
 		}
 	}
