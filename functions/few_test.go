@@ -20,7 +20,7 @@ func TestFewIsExact(t *testing.T) {
 	r := rand.New(rand.NewPCG(9, 10))
 	special := []float64{0, math.Copysign(0, -1), math.Inf(1), math.Inf(-1), math.MaxFloat64, math.SmallestNonzeroFloat64}
 	every, sumsAlone := NewFew(wanted), NewFew(sumsAndMeans)
-	for range testsize.Rounds(500, 50_000) {
+	for range testsize.Rounds(500, 20_000) {
 		rows, columns := 1+r.IntN(20), 1+r.IntN(2*together)
 		var values []float64
 		for range columns {

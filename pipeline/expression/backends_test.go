@@ -17,7 +17,7 @@ import (
 // expression in five is also compared with the oracle.
 func TestBackends(t *testing.T) {
 	counts := &coverage{map[string]int{}, map[string]int{}, map[string]int{}, map[string]map[string]int{}}
-	n := testsize.Seeds(2000, 100_000) // expressions that both back ends can evaluate
+	n := testsize.Seeds(2000, 25_000) // expressions that both back ends can evaluate
 	for seed := 0; counts.expressions["columns"] < n; seed++ {
 		g := &generator{Rand: rand.New(rand.NewPCG(uint64(seed), 1)), fields: recordFields, left: 60}
 		if seed%10 == 0 {

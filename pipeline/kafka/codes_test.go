@@ -88,13 +88,18 @@ func (o *outcomes) add(row string, log *journal, ended int) {
 	o.count[row][what]++
 }
 
-// The brokers' errors are played in virtual time, with the timing of production. make error-codes plays all cases.
+// oneIn returns of how many cases one is played. make error-codes plays all.
+func oneIn(quick, long int) int {
+	if os.Getenv("AGGRUN_ALL_CODES") != "" {
+		return 1
+	}
+	return testsize.Rounds(quick, long)
+}
+
+// The brokers' errors are played in virtual time, with the timing of production.
 func TestEveryBrokerError(t *testing.T) {
 	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: [in-a, 'in-*'], format: json}, window: 1s, idle: 1s, operations: [sum], sink: {partitions: 1}}}")
-	seen, n, step := newOutcomes(t), 0, testsize.Rounds(499, 31)
-	if os.Getenv("AGGRUN_ALL_CODES") != "" {
-		step = 1
-	}
+	seen, n, step := newOutcomes(t), 0, oneIn(499, 31)
 	for _, key := range requestKeys {
 		for _, code := range errorsOf(key) {
 			for _, running := range []bool{false, true} {
@@ -256,12 +261,13 @@ var registryErrors = []int{
 
 func TestEveryRegistryError(t *testing.T) {
 	t.Parallel()
-	seen := newOutcomes(t)
+	seen, n, step := newOutcomes(t), 0, oneIn(61, 5)
 	for _, request := range []string{"source GET /subjects/", "source GET /schemas/", "sink GET /subjects/", "sink POST /compatibility/", "sink POST /subjects/"} {
 		for _, code := range registryErrors {
-			for running, phase := range phases {
-				if name := fmt.Sprint(request, phase, code); testsize.Plays(name, 60) {
-					t.Run(name, func(t *testing.T) { seen.add(request+" "+phase, playRegistryError(t, request, code, running), 0) })
+			for _, running := range []bool{false, true} {
+				if n++; n%step == 0 {
+					row := request + " " + phases[running]
+					t.Run(fmt.Sprint(row, code), func(t *testing.T) { seen.add(row, playRegistryError(t, request, code, running), 0) })
 				}
 			}
 		}

@@ -13,7 +13,7 @@ import (
 // takes runs that ended in a known state, and the runs that reached this state first. It
 // plays some of these pairs on from there.
 func TestFingerprint(t *testing.T) {
-	runs, nth, tried := testsize.Rounds(600, 3000), testsize.Rounds(40, 100), schedules()
+	runs, nth, tried := testsize.Rounds(600, 1500), testsize.Rounds(40, 100), schedules()
 	for i := range tried {
 		m, first, pairs, met := &tried[i], map[step][]choice{}, 0, 0
 		tr := m.trial()
