@@ -33,3 +33,16 @@ func TestWrongUnitOfOneTopic(t *testing.T) {
 		t.Errorf("%+v, %v", sum, err)
 	}
 }
+
+// The unit is checked before the number of a topic's partitions is noted, which a partitioner needs.
+func TestUnitWithAPartitioner(t *testing.T) {
+	for _, name := range []string{"murmur2", "crc32"} {
+		w := newWorld(t, 1, map[string]int32{"mount": 1})
+		w.putRaw([]byte("k"), []byte(`{"ts":1700000000,"x":1}`))
+		sum, err := w.runPlain("pipelines: {p: {source: {topics: mount, format: json, time: ts}, window: 1s, operations: sum, "+
+			"group_by: $key, shard: partition, partitioner: "+name+"}}", true)
+		if err != nil || sum.Aggregated != 1 {
+			t.Errorf("%s: %+v, %v; want 1 aggregated", name, sum, err)
+		}
+	}
+}

@@ -42,7 +42,7 @@ func (s *Serde) misplaced(t topicShard, r *kgo.Record) (reason string, err error
 	if r.Key == nil || len(r.Key) == 0 && s.plan.Spec.Partitioner == spec.CRC32 { // librdkafka takes an empty key for none
 		return "the record has no key, by which it should be in its partition", nil
 	}
-	had := int(t.partitions.count.Load())
+	had := max(int(t.partitions.count.Load()), 1) // 0: not noted yet; Count finds the others
 	want := s.partition(r, had)
 	switch {
 	case want == int(r.Partition):
