@@ -44,3 +44,17 @@ func TestLastRecordIsUnknown(t *testing.T) {
 		t.Errorf("%+v, %v; want 2 aggregated and 1 bad", sum, err)
 	}
 }
+
+// Ids are small numbers, so a wrong registry often has other schemas under the same ids.
+func TestRegistryWithOtherSchemas(t *testing.T) {
+	w := bareWorld(t, "mount")
+	id := w.subject("other", `{"type":"record","name":"o","fields":[{"name":"value0","type":"int"}]}`).ID
+	w.putRaw(nil, []byte{0, 0, 0, 0, byte(id), 2, 2, 2})
+	if sum, err := w.runAll(sums1s, 1, true); err == nil || !strings.Contains(err.Error(), "is it the right registry?") || sum.Bad != 0 {
+		t.Fatalf("%+v, %v; want a refusal, and no dead letter", sum, err)
+	}
+	w.putRaw(nil, []byte{0, 0, 0, 0, byte(id), 2}) // one record that matches shows that the registry is right
+	if sum, err := w.runAll(sums1s, 1, true); err != nil || sum.Aggregated != 1 || sum.Bad != 1 {
+		t.Errorf("%+v, %v; want 1 aggregated and 1 bad", sum, err)
+	}
+}

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -48,6 +50,23 @@ func (r *run) tails(ctx context.Context, topics []string) map[string]*tail {
 		}
 	}
 	return tails
+}
+
+// allBad decodes the last records of a topic, and returns the bad ones. It returns none if one record can
+// be used, or after an error: the worker meets that again, and reports it.
+func (r *run) allBad(ctx context.Context, a *newTopic, last []*kgo.Record) (bad []stream.BadRecord) {
+	trial := records.New(r.plan, r.source, r.sink, slog.New(slog.DiscardHandler))
+	trial.Count = func(string) int { return len(a.Partitions) }
+	decoder := trial.NewDecoder()
+	for i, rec := range last {
+		var rows records.Buffer
+		rows.Reserve(1)
+		if decoder.Decode(ctx, stream.Partition{Topic: a.Topic, ID: rec.Partition}, last[i:i+1], &rows) != nil || len(rows.Batches[0].Offsets) > 0 {
+			return nil
+		}
+		bad = append(bad, rows.Batches[0].Bad...)
+	}
+	return bad
 }
 
 // last returns where the last few records of each partition begin, and where they end.

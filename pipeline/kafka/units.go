@@ -2,12 +2,10 @@ package kafka
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
-	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -32,22 +30,11 @@ func (r *run) checkUnits(ctx context.Context, all []*newTopic, commits map[strea
 	}
 }
 
-// otherUnit returns the unit that records seem to have, and why. It returns none if one of them can be
-// used. The worker meets any error again, and reports it.
+// otherUnit returns the unit that records seem to have, and why. It returns none if one of them can be used.
 func (r *run) otherUnit(ctx context.Context, a *newTopic, last []*kgo.Record) (reason, unit string) {
-	trial := records.New(r.plan, r.source, r.sink, slog.New(slog.DiscardHandler))
-	trial.Count = func(string) int { return len(a.Partitions) }
-	decoder := trial.NewDecoder()
-	for i, rec := range last {
-		var rows records.Buffer
-		rows.Reserve(1)
-		if decoder.Decode(ctx, stream.Partition{Topic: a.Topic, ID: rec.Partition}, last[i:i+1], &rows) != nil || len(rows.Batches[0].Offsets) > 0 {
-			return "", ""
-		}
-		for _, bad := range rows.Batches[0].Bad {
-			if seems := bad.OtherUnit(); seems != "" {
-				reason, unit = bad.Reason, seems
-			}
+	for _, bad := range r.allBad(ctx, a, last) {
+		if seems := bad.OtherUnit(); seems != "" {
+			reason, unit = bad.Reason, seems
 		}
 	}
 	return reason, unit

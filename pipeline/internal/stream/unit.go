@@ -2,6 +2,9 @@ package stream
 
 import "strings"
 
+// Mismatch begins the reason for a bad record whose bytes do not match the schema of its id.
+const Mismatch = "the value does not match its schema"
+
 const unitQuestion = "is its unit "
 
 // AskUnit returns the end of a reason for a bad record whose event time seems to have another unit.
