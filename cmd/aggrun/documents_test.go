@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -74,14 +75,21 @@ func newPageReader(t *testing.T) *pageReader {
 	return r
 }
 
+// portsTried counts the ports that freePort has tried, so that it gives none twice.
+var portsTried atomic.Int32
+
+// freePort returns a port for later use. It lies below those that the system hands out, which
+// other tests could take meanwhile.
 func freePort(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+	for range 100 {
+		port := strconv.Itoa(20_000 + os.Getpid()%500*10 + int(portsTried.Add(1)))
+		if l, err := net.Listen("tcp", "127.0.0.1:"+port); err == nil && l.Close() == nil {
+			return port
+		}
 	}
-	defer l.Close()
-	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
+	t.Fatal("no port is free")
+	return ""
 }
 
 func (r *pageReader) play(p documents.Page) {
