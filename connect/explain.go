@@ -20,6 +20,9 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
+// tokenCauses says why brokers and registries refuse a token.
+const tokenCauses = "it may have expired, be meant for another service, or need logical_cluster and identity_pool (Confluent Cloud)"
+
 // Explain says what an error of a connection means, and which setting causes it. It
 // returns a *Refusal if that is known and another try would fail in the same way.
 // Otherwise it returns err itself.
@@ -78,7 +81,7 @@ func (c *Cluster) explainLogin(err error) error {
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
 		return c.refuse("kafka.sasl.mechanism", "the broker does not offer %s: use one of its sasl.enabled.mechanisms", s.Mechanism)
 	case s.Mechanism == spec.OAuthBearer && (errors.Is(err, kerr.SaslAuthenticationFailed) || strings.Contains(err.Error(), "unexpected data in oauth response")):
-		return c.refuse("kafka.sasl.token", "the broker refuses the token: it may have expired, be meant for another service, or need logical_cluster and identity_pool (Confluent Cloud)%s", c.reasonOf(err))
+		return c.refuse("kafka.sasl.token", "the broker refuses the token: %s%s", tokenCauses, c.reasonOf(err))
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
 		return c.refuse("kafka.sasl.password", "the broker refuses the login of user %s by %s: user or password is wrong, or the user has no password for this mechanism%s", s.Username, s.Mechanism, c.reasonOf(err))
 	}
@@ -141,7 +144,7 @@ func (r *Registry) Explain(err error) error {
 	case status == http.StatusUnauthorized && !r.hasLogin():
 		return r.refuse(r.path(), "%s wants a login (401): give username and password, or token", who)
 	case status == http.StatusUnauthorized && !r.Token.IsZero():
-		return r.refuse(r.path()+".token", "%s refuses the token (401): it may have expired, be meant for another service, or need logical_cluster and identity_pool (Confluent Cloud)", who)
+		return r.refuse(r.path()+".token", "%s refuses the token (401): %s", who, tokenCauses)
 	case status == http.StatusUnauthorized:
 		return r.refuse(r.path()+".password", "%s refuses the login of user %s (401): user or password is wrong", who, r.Username)
 	case status == http.StatusForbidden:
