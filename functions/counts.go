@@ -8,7 +8,7 @@ var counts = []Function{
 		Formula: "n", Empty: zeroOfNone, Source: "SQL COUNT(*), COUNT(x)",
 		Example: "count(x) of 3, 1, 4 is 3",
 		Unit:    NoUnit, Takes: AnythingOrNothing, Operation: true,
-		Kind: Tally, TextKind: Tally, reads: of((*tally).count),
+		Kind: Tally, TextKind: Tally, Value: of((*tally).count), ofFew: (*Few).count,
 	},
 	{
 		Name: "count_if", Doc: "number of records for which the condition is true",
@@ -16,7 +16,7 @@ var counts = []Function{
 		Source:  "SQL COUNT(*) FILTER (WHERE condition)",
 		Example: "count_if(x > 2) of 3, 1, 4 is 2",
 		Unit:    NoUnit, Takes: Condition,
-		Kind: Conditions, reads: of((*conditions).count),
+		Kind: Conditions, Value: of((*conditions).count),
 	},
 }
 

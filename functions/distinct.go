@@ -14,14 +14,14 @@ var distinctValues = []Function{
 		Formula: "size of the set of x; -0 equals 0", Empty: zeroOfNone, Source: "SQL COUNT(DISTINCT x)",
 		Example: "count_distinct(x) of 3, 1, 4, 1 is 3",
 		Unit:    NoUnit, Takes: Anything, Operation: true,
-		Kind: Distinct, TextKind: Distinct, reads: of((*distinct).size),
+		Kind: Distinct, TextKind: Distinct, Value: of((*distinct).size),
 	},
 	{
 		Name: "mode", Doc: "most frequent value; if several are equally frequent, the least of them",
 		Formula: "least of the most frequent x; -0 equals 0", Empty: noneOfNone,
 		Source:  "min of " + pythonStatistics + ".multimode",
 		Example: "mode(x) of 4, 3, 1, 4, 3 is 3",
-		Unit:    SameUnit, Operation: true, Kind: Distinct, reads: of((*distinct).mode),
+		Unit:    SameUnit, Operation: true, Kind: Distinct, Value: of((*distinct).mode),
 	},
 }
 

@@ -7,25 +7,25 @@ var firstAndLast = []Function{
 		Name: "first", Doc: "value with the earliest event time; if several have it, the first one",
 		Formula: "x at min(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "first(x) of 3 at 7 s, 1 at 5 s, 4 at 8 s is 1",
-		Unit:    SameUnit, Operation: true, Kind: Ends, reads: of((*ends).firstValue),
+		Unit:    SameUnit, Operation: true, Kind: Ends, Value: of((*ends).firstValue),
 	},
 	{
 		Name: "last", Doc: "value with the latest event time; if several have it, the last one",
 		Formula: "x at max(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "last(x) of 3 at 8 s, 1 at 5 s, 4 at 7 s is 3",
-		Unit:    SameUnit, Operation: true, Kind: Ends, reads: of((*ends).lastValue),
+		Unit:    SameUnit, Operation: true, Kind: Ends, Value: of((*ends).lastValue),
 	},
 	{
 		Name: "first_time", Doc: "event time of the first value, in seconds since the epoch",
 		Formula: "min(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "first_time(x) of 3 at 7 s, 1 at 5.5 s, 4 at 8 s is 5.5",
-		Unit:    SecondsUnit, Operation: true, Kind: Ends, reads: of((*ends).firstTime),
+		Unit:    SecondsUnit, Operation: true, Kind: Ends, Value: of((*ends).firstTime),
 	},
 	{
 		Name: "last_time", Doc: "event time of the last value, in seconds since the epoch",
 		Formula: "max(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "last_time(x) of 3 at 7 s, 1 at 5 s, 4 at 8.25 s is 8.25",
-		Unit:    SecondsUnit, Operation: true, Kind: Ends, reads: of((*ends).lastTime),
+		Unit:    SecondsUnit, Operation: true, Kind: Ends, Value: of((*ends).lastTime),
 	},
 }
 

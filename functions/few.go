@@ -1,108 +1,104 @@
 package functions
 
-import (
-	"math"
-	"slices"
-)
+import "math"
 
 // Few computes functions of columns that have a few values each. It gives the same bits as
-// accumulators to which these values are added, in less time: it finds sums and extremes
-// together, and computes one function after the other, of all columns. It has one owner.
+// accumulators to which these values are added, in less time: it takes each step for all columns
+// at once (lanes.go). It has one owner.
 type Few struct {
-	reads []reader
-	from  []any // the array that each of them reads: one of the following
-
-	tallies []tally
-	moments []moments
-	extents []extent
-
-	sums, extremes bool // some function reads them
+	*arithmetic
+	reads   []func(*Few) *lanes
+	columns int
+	of      summary
+	a, b    pairs // for the steps of a function
 }
 
-// together is how many columns are computed together.
-const together = 16
-
-// NewFew gives nil if one of the functions reads something else than counts, sums and extremes.
+// NewFew gives nil if one of the functions needs its accumulator.
 func NewFew(functions []Function) *Few {
-	f := &Few{tallies: make([]tally, together), moments: make([]moments, together), extents: make([]extent, together)}
+	f := &Few{arithmetic: fastest()}
 	for _, fn := range functions {
-		var array any
-		switch fn.Kind {
-		case Tally:
-			array = f.tallies
-		case Moments:
-			array, f.sums = f.moments, true
-		case Extent:
-			array, f.extremes = f.extents, true
-		default:
+		if fn.ofFew == nil {
 			return nil
 		}
-		f.reads, f.from = append(f.reads, fn.reads), append(f.from, array)
+		f.reads = append(f.reads, fn.ofFew)
 	}
 	return f
 }
 
-// Append appends what the functions give for each column, column after column. values has the
-// columns, one after the other, each with as many values as rows says, which is at least one. No
-// value is NaN. If a function has no result, it appends NaN.
-func (f *Few) Append(dst, values []float64, rows int) []float64 {
-	for len(values) > 0 {
-		n := min(len(values)/rows, together)
-		for i := range n {
-			f.fold(i, values[i*rows:(i+1)*rows])
-		}
-		values = values[n*rows:]
-		from, step := len(dst), len(f.reads)
-		dst = slices.Grow(dst, n*step)[:from+n*step]
-		for i, r := range f.reads {
-			r.each(dst[from+i:], step, f.from[i], n)
-		}
-	}
-	return dst
-}
-
-// fold makes accumulators i those of a column.
-func (f *Few) fold(i int, values []float64) {
-	f.tallies[i].n = int64(len(values))
-	m, e := &f.moments[i], &f.extents[i]
-	m.Reset()
-	if f.sums && f.extremes && addClose(m, e, values) {
-		return
-	}
-	if f.sums {
-		m.Add(nil, values)
-	}
-	if f.extremes {
-		e.Reset()
-		e.Add(nil, values)
+// Compute writes the results of the first column to dst, then those of the second, and so on. If a
+// function has no result, it writes NaN. There are 1 to FewColumns columns, and at least one row.
+// Column c of row r is values[r*width+c], which is NaN if the value is missing.
+//
+// The results of a column are valid only if Count is above 0.
+func (f *Few) Compute(dst, values []float64, rows, width, columns int) {
+	f.columns = len(f.of.least[:columns]) // these slices check the bounds for the vector code
+	f.fold(&f.of, values[:(rows-1)*width+columns], rows, width, columns)
+	for i, read := range f.reads {
+		spreadOut(dst[i:], len(f.reads), read(f)[:columns])
 	}
 }
 
-// addClose makes m and e those of the values. It gives false, and changes nothing, if one of them
-// is not close to the first, as moments.addClose defines it. Close values have the same sign, so
-// the order of their sizes is that of their bits.
-func addClose(m *moments, e *extent, values []float64) bool {
-	k := values[0]
-	half, ok := lowerBound(k)
-	if !ok {
-		return false
-	}
-	var s1, s2 pair
-	least, greatest := math.Float64bits(k), math.Float64bits(k)
-	for _, x := range values[1:] {
-		size := math.Float64bits(x)
-		if size-half > twoExponents {
-			return false
+func spreadOut(dst []float64, step int, values []float64) {
+	for i, v := range values {
+		if v != v {
+			v = math.NaN() // processors differ in the NaN that 0/0 gives
 		}
-		least, greatest = min(least, size), max(greatest, size)
-		d := x - k
-		p := float64(d * d)
-		s1, s2 = s1.gather(d, 0), s2.gather(p, math.FMA(d, d, -p))
+		dst[i*step] = v
 	}
-	m.n, m.k, m.near = int64(len(values)), k, sums{s1, s2}
-	if k < 0 {
-		least, greatest = greatest, least
+}
+
+// Count is the number of values that a column had in the last Compute. It is 0 if one of them is
+// infinite, or too large or too small for sums without scaling. Such a column needs accumulators.
+func (f *Few) Count(column int) int { return int(f.of.n.hi[column]) }
+
+// The following take the same steps as the methods of accumulators that have their names.
+
+func (f *Few) count() *lanes { return &f.of.n.hi }
+
+func (f *Few) min() *lanes { return &f.of.least }
+
+func (f *Few) max() *lanes { return &f.of.greatest }
+
+func (f *Few) width() *lanes {
+	for i := range f.columns {
+		f.a.hi[i] = f.of.greatest[i] - f.of.least[i]
 	}
-	e.least, e.greatest = math.Float64frombits(least), math.Float64frombits(greatest)
-	return true
+	return &f.a.hi
+}
+
+func (f *Few) sum() *lanes { return &f.total().hi }
+
+func (f *Few) mean() *lanes { return &f.do(f.over, f.total(), &f.of.n).hi }
+
+func (f *Few) rms() *lanes {
+	t := f.do(f.plus, f.total(), &f.of.s1)
+	t = f.do(f.plus, f.do(f.times, t, &f.of.k), &f.of.s2)
+	return f.root(f.do(f.over, t, &f.of.n))
+}
+
+func (f *Few) varSamp() *lanes { return &f.spread(1).hi }
+
+func (f *Few) varPop() *lanes { return &f.spread(0).hi }
+
+func (f *Few) stdevSamp() *lanes { return f.root(f.spread(1)) }
+
+func (f *Few) stdevPop() *lanes { return f.root(f.spread(0)) }
+
+func (f *Few) total() *pairs { return f.do(f.plus, f.do(f.times, &f.of.k, &f.of.n), &f.of.s1) }
+
+// spread gives 0/0 for a column that has no more values than less says.
+func (f *Few) spread(less float64) *pairs {
+	for i := range f.columns {
+		f.b.hi[i] = f.of.n.hi[i] - less
+	}
+	t := f.do(f.over, f.do(f.times, &f.of.s1, &f.of.s1), &f.of.n)
+	return f.do(f.over, f.do(f.minus, &f.of.s2, t), &f.b)
+}
+
+func (f *Few) root(a *pairs) *lanes { return &f.do(f.sqrt, a, a).hi }
+
+// do takes a step. Its result replaces that of the step before.
+func (f *Few) do(s step, a, b *pairs) *pairs {
+	s(&f.a, a, b, f.columns)
+	return &f.a
 }

@@ -3,46 +3,88 @@ package functions
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/testsize"
 )
 
-// Few gives the same bits as accumulators, for values of every size that lie close together or
-// apart, and whatever it computed before.
-func TestFewIsExact(t *testing.T) {
-	var wanted []Function
-	for _, f := range table {
-		if f.Operation && (f.Kind == Tally || f.Kind == Moments || f.Kind == Extent) {
-			wanted = append(wanted, f)
-		}
+// eachArithmetic runs a test with the portable arithmetic, and with that of this processor.
+func eachArithmetic(t *testing.T, test func(t *testing.T, few *Few, functions []Function)) {
+	t.Helper()
+	functions := slices.DeleteFunc(slices.Clone(table), func(f Function) bool { return f.ofFew == nil })
+	for name, a := range map[string]*arithmetic{"portable": &portable, "fastest": fastest()} {
+		few := NewFew(functions)
+		few.arithmetic = a
+		t.Run(name, func(t *testing.T) { test(t, few, functions) })
 	}
-	r := rand.New(rand.NewPCG(9, 10))
-	special := []float64{0, math.Copysign(0, -1), math.Inf(1), math.Inf(-1), math.MaxFloat64, math.SmallestNonzeroFloat64}
-	every, sumsAlone := NewFew(wanted), NewFew(sumsAndMeans)
-	for range testsize.Rounds(500, 20_000) {
-		rows, columns := 1+r.IntN(20), 1+r.IntN(2*together)
-		var values []float64
-		for range columns {
-			size, offset := math.Ldexp(1, r.IntN(2000)-1000), r.NormFloat64()*float64(r.IntN(30))
-			for range rows {
-				v := size * (offset + r.NormFloat64())
-				if r.IntN(200) == 0 {
-					v = special[r.IntN(len(special))]
+}
+
+// Few gives the same bits as accumulators, whatever it computed before, and whatever lies beside
+// its columns. It leaves out exactly the columns that have a value of an extreme size.
+func TestFewIsExact(t *testing.T) {
+	eachArithmetic(t, func(t *testing.T, few *Few, functions []Function) {
+		r, got := rand.New(rand.NewPCG(9, 10)), make([]float64, FewColumns*len(functions))
+		for range testsize.Rounds(1000, 20_000) {
+			rows, n := 1+r.IntN(20), 1+r.IntN(FewColumns)
+			width := n + r.IntN(3)
+			values, present := randomRows(r, rows, width)
+			few.Compute(got, values, rows, width, n)
+			for i, column := range present[:n] {
+				if slices.ContainsFunc(column, func(v float64) bool { return v != 0 && math.Abs(v) < 0x1p-340 || math.Abs(v) > 0x1p449 }) {
+					column = nil
 				}
-				values = append(values, v)
+				if few.Count(i) != len(column) {
+					t.Fatalf("%v counts as %d values, want %d", present[i], few.Count(i), len(column))
+				}
+				if len(column) > 0 {
+					checkFew(t, functions, column, got[i*len(functions):])
+				}
 			}
 		}
-		all, sums := every.Append(nil, values, rows), sumsAlone.Append(nil, values, rows)
-		for ; len(values) > 0; values = values[rows:] {
-			checkFew(t, wanted, values[:rows], all[:len(wanted)])
-			checkFew(t, sumsAndMeans, values[:rows], sums[:len(sumsAndMeans)])
-			all, sums = all[len(wanted):], sums[len(sumsAndMeans):]
-		}
-	}
-	if NewFew([]Function{quantiles[0]}) != nil {
+	})
+}
+
+func TestFewHasNoMedian(t *testing.T) {
+	if NewFew([]Function{sumsAndMeans[0], quantiles[0]}) != nil {
 		t.Error("a median is computed of sums")
 	}
+}
+
+// randomRows gives rows of values, and for each column the values that are not missing.
+func randomRows(r *rand.Rand, rows, width int) (values []float64, present [][]float64) {
+	values, present = make([]float64, rows*width), make([][]float64, width)
+	for i := range present {
+		next, gaps := randomSignal(r), r.IntN(3)
+		for row := range rows {
+			v := math.NaN()
+			if r.IntN(3) >= gaps {
+				v = next()
+				present[i] = append(present[i], v)
+			}
+			values[row*width+i] = v
+		}
+	}
+	return values, present
+}
+
+// randomSignal gives values that lie close together or far apart, repeat, cancel, or touch a limit.
+func randomSignal(r *rand.Rand) func() float64 {
+	edges := []float64{
+		0, 1, 0.1, 0x1p-340, math.Nextafter(0x1p-340, 1), math.Nextafter(0x1p-340, 0), 0x1p449, math.Nextafter(0x1p449, 0),
+		math.Nextafter(0x1p449, math.Inf(1)), math.Inf(1), math.MaxFloat64, math.SmallestNonzeroFloat64,
+	}
+	size, offset := math.Ldexp(1, r.IntN(1000)-500), math.Ldexp(r.NormFloat64(), r.IntN(60))
+	two := [2]float64{edges[r.IntN(len(edges))], edges[r.IntN(len(edges))]}
+	signals := []func() float64{
+		func() float64 { return size * (offset + r.NormFloat64()) },
+		func() float64 { return size * r.NormFloat64() },
+		func() float64 { return math.Ldexp(r.NormFloat64(), r.IntN(200)-100) },
+		func() float64 { return math.Round(r.NormFloat64()) },
+		func() float64 { return two[r.IntN(2)] },
+		func() float64 { return math.Copysign(two[r.IntN(2)], r.NormFloat64()) },
+	}
+	return signals[r.IntN(len(signals))]
 }
 
 // checkFew compares results with those of accumulators.
@@ -55,8 +97,27 @@ func checkFew(t *testing.T, functions []Function, values, got []float64) {
 		if !ok {
 			want = math.NaN()
 		}
-		if math.Float64bits(got[i]) != math.Float64bits(want) && !(got[i] != got[i] && want != want) {
+		if math.Float64bits(got[i]) != math.Float64bits(want) {
 			t.Fatalf("%s of %v is %v, want %v", f.Name, values, got[i], want)
 		}
+	}
+}
+
+// BenchmarkFew computes count, min, max, mean and stdev of 10 columns with 10 values each.
+func BenchmarkFew(b *testing.B) {
+	const side, windows = 10, 512 // enough windows that a processor cannot learn their branches
+	r, values := rand.New(rand.NewPCG(1, 1)), make([]float64, windows*side*side)
+	for i := range values {
+		values[i] = 20 + r.Float64()
+	}
+	few := NewFew([]Function{counts[0], extremes[0], extremes[1], sumsAndMeans[1], deviations[0]})
+	dst := make([]float64, side*len(few.reads))
+	for name, a := range map[string]*arithmetic{"portable": &portable, "fastest": fastest()} {
+		few.arithmetic = a
+		b.Run(name, func(b *testing.B) {
+			for i := 0; b.Loop(); i++ {
+				few.Compute(dst, values[i%windows*side*side:], side, side, side)
+			}
+		})
 	}
 }

@@ -94,7 +94,7 @@ type Function struct {
 	// With gives Value for params. It is nil if there are no Params. The error is a *ParamError.
 	With func(params []Literal) (func(Accumulator) (float64, bool), error)
 
-	reads reader // how Value reads the result; rows give this, and the table adds Value
+	ofFew func(*Few) *lanes // computes the same as Value, of a few values; nil: it needs its accumulator
 }
 
 // Unit says how a function's unit follows from its argument's.

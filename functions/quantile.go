@@ -39,7 +39,7 @@ func quantile(params []Literal) (func(Accumulator) (float64, bool), error) {
 	if n := len(quantileParams); len(params) > n {
 		return nil, &ParamError{n, fmt.Sprintf("%d arguments after x; want at most p and method", len(params))}
 	}
-	return of(func(s *samples) (float64, bool) { return s.quantile(p, m) }).one, nil
+	return of(func(s *samples) (float64, bool) { return s.quantile(p, m) }), nil
 }
 
 func shareParam(params []Literal) (decimal, error) {

@@ -148,7 +148,7 @@ func approxQuantile(params []Literal) (func(Accumulator) (float64, bool), error)
 	if len(params) > 1 {
 		return nil, &ParamError{1, fmt.Sprintf("%d arguments after x; want only p", len(params))}
 	}
-	return of(func(s *sketch) (float64, bool) { return s.quantile(p) }).one, nil
+	return of(func(s *sketch) (float64, bool) { return s.quantile(p) }), nil
 }
 
 // quantile gives approximately the value at place n*p, rounded up, of all values sorted.

@@ -13,7 +13,7 @@ type Family struct {
 	Functions []Function
 }
 
-var families = withValues([]Family{
+var families = []Family{
 	{"counts", counts},
 	{"sums and means", sumsAndMeans},
 	{"deviations", deviations},
@@ -21,7 +21,7 @@ var families = withValues([]Family{
 	{"quantiles", quantiles},
 	{"distinct values", distinctValues},
 	{"first and last", firstAndLast},
-})
+}
 
 var table = flatten(families)
 
@@ -105,42 +105,9 @@ func flatten(families []Family) (all []Function) {
 	return all
 }
 
-// withValues gives the rows their Value.
-func withValues(all []Family) []Family {
-	for _, f := range all {
-		for i := range f.Functions {
-			f.Functions[i].Value = f.Functions[i].reads.one
-		}
-	}
-	return all
-}
-
-// reader reads a function from accumulators of one type.
-type reader struct {
-	one func(Accumulator) (float64, bool)
-	// each reads the first n of an array of accumulators. It writes the results in steps, NaN for
-	// none.
-	each func(to []float64, step int, array any, n int)
-}
-
-// of makes the reader of a method of an accumulator.
-func of[T any, A interface {
-	*T
-	Accumulator
-}](read func(A) (float64, bool)) reader {
-	return reader{
-		one: func(a Accumulator) (float64, bool) { return read(a.(A)) },
-		each: func(to []float64, step int, array any, n int) {
-			all := array.([]T)[:n]
-			for i := range all {
-				v, ok := read(&all[i])
-				if !ok {
-					v = math.NaN()
-				}
-				to[i*step] = v
-			}
-		},
-	}
+// of makes a function's Value of a method of its accumulator.
+func of[A Accumulator](read func(A) (float64, bool)) func(Accumulator) (float64, bool) {
+	return func(a Accumulator) (float64, bool) { return read(a.(A)) }
 }
 
 // none is the result if there is no value.
