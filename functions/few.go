@@ -38,6 +38,9 @@ func (f *Few) Compute(dst, values []float64, rows, width, columns int) {
 	}
 }
 
+// spreadOut writes values in steps. Inlined, its loop would be short of registers.
+//
+//go:noinline
 func spreadOut(dst []float64, step int, values []float64) {
 	for i, v := range values {
 		if v != v {

@@ -43,19 +43,31 @@ var portable = arithmetic{
 			to.fold(i, values, width)
 		}
 	},
-	plus:  eachLane(pair.plus),
-	minus: eachLane(pair.minus),
-	times: eachLane(pair.times),
-	over:  eachLane(func(a, b pair) pair { return a.over(b.hi) }),
-	sqrt:  eachLane(func(a, _ pair) pair { return a.sqrt() }),
-}
-
-func eachLane(do func(a, b pair) pair) step {
-	return func(to, a, b *pairs, n int) {
+	plus: func(to, a, b *pairs, n int) {
 		for i := range to.hi[:n] {
-			to.set(i, do(a.at(i), b.at(i)))
+			to.set(i, a.at(i).plus(b.at(i)))
 		}
-	}
+	},
+	minus: func(to, a, b *pairs, n int) {
+		for i := range to.hi[:n] {
+			to.set(i, a.at(i).minus(b.at(i)))
+		}
+	},
+	times: func(to, a, b *pairs, n int) {
+		for i := range to.hi[:n] {
+			to.set(i, a.at(i).times(b.at(i)))
+		}
+	},
+	over: func(to, a, b *pairs, n int) {
+		for i := range to.hi[:n] {
+			to.set(i, a.at(i).over(b.hi[i]))
+		}
+	},
+	sqrt: func(to, a, _ *pairs, n int) {
+		for i := range to.hi[:n] {
+			to.set(i, a.at(i).sqrt())
+		}
+	},
 }
 
 // The bits of the least and the greatest size of a moderate value: 2^-340 and 2^449.
@@ -72,6 +84,9 @@ func moderate(x float64) bool {
 
 // fold makes lane i the summary of column i.
 func (s *summary) fold(i int, values []float64, width int) {
+	if s.foldClose(i, values, width) {
+		return
+	}
 	var s1, s2 pair
 	n, k, span := 0, 0.0, extent{math.Inf(1), math.Inf(-1)}
 	for at := i; at < len(values); at += width {
@@ -84,18 +99,45 @@ func (s *summary) fold(i int, values []float64, width int) {
 			break
 		}
 		if n++; n == 1 {
-			k, span = x, extent{x, x}
-			continue
+			k = x
 		}
-		if x != 0 {
-			span = extent{min(span.least, x), max(span.greatest, x)} // without a branch
-		} else {
-			span.fold(x, x) // of +0 and -0, the first one stays
-		}
+		span.fold(x, x)
 		d, e := twoDiff(x, k)
 		s1, s2 = s1.gather(d, e), s2.gather(square(d, e))
 	}
+	s.set(i, n, k, sums{s1, s2}, span)
+}
+
+// foldClose is fold in fewer steps. It gives false if a value is not close to the first, as
+// moments.addClose defines it. Close values have the same sign, so the order of their sizes is
+// that of their bits.
+func (s *summary) foldClose(i int, values []float64, width int) bool {
+	n, k := 1, values[i]
+	half, ok := lowerBound(k)
+	if !ok || !moderate(k/2) || !moderate(2*k) {
+		return false
+	}
+	var s1, s2 pair
+	least, greatest := math.Float64bits(k), math.Float64bits(k)
+	for at := i + width; at < len(values); at += width {
+		size := math.Float64bits(values[at])
+		if size-half > twoExponents {
+			return false
+		}
+		n, least, greatest = n+1, min(least, size), max(greatest, size)
+		d := values[at] - k
+		p := float64(d * d)
+		s1, s2 = s1.gather(d, 0), s2.gather(p, math.FMA(d, d, -p))
+	}
+	if k < 0 {
+		least, greatest = greatest, least
+	}
+	s.set(i, n, k, sums{s1, s2}, extent{math.Float64frombits(least), math.Float64frombits(greatest)})
+	return true
+}
+
+func (s *summary) set(i, n int, k float64, near sums, span extent) {
 	s.n.hi[i], s.k.hi[i], s.least[i], s.greatest[i] = float64(n), k, span.least, span.greatest
-	s.s1.set(i, s1.normal())
-	s.s2.set(i, s2.normal())
+	s.s1.set(i, near.s1.normal())
+	s.s2.set(i, near.s2.normal())
 }

@@ -11,6 +11,7 @@ type gathering struct {
 	records
 	rests bool // some inputs have rests
 
+	times               []int64    // empty until they are needed
 	column, columnRests []float64  // room for the values of one input
 	folder              foldBuffer // room for those that are not missing
 }
@@ -18,7 +19,7 @@ type gathering struct {
 // of takes the records of shares, in their order. width is the number of inputs.
 func (g *gathering) of(width int, shares []paneState) {
 	g.empty()
-	g.width = width
+	g.width, g.times = width, g.times[:0]
 	for i := range shares {
 		g.append(&shares[i].state.few)
 	}
@@ -28,6 +29,9 @@ func (g *gathering) of(width int, shares []paneState) {
 func (g *gathering) fold(into *fieldState, input int, plan planner.Opened) {
 	if len(into.accumulators) == 0 {
 		return
+	}
+	if len(g.times) == 0 {
+		g.times = g.appendTimes(g.times)
 	}
 	g.column = g.appendColumn(g.column[:0], input)
 	times, values, rests := g.times, g.column, []float64(nil)

@@ -81,7 +81,7 @@ func NewStore(plan planner.Opened) *Store {
 // group states are free at once, and most pipelines need few.
 const (
 	maxFree       = 4096
-	maxFreeStates = 1 << 14
+	maxFreeStates = 24 << 10 // more than a commit of a backlog mostly frees
 	smallestSlab  = 4
 	largestSlab   = 64
 )
@@ -95,7 +95,7 @@ func (cs *Store) get(width int) *groupState {
 	}
 	c := cs.states[len(cs.states)-1]
 	cs.states = cs.states[:len(cs.states)-1]
-	if cs.few > 0 && c.few.times == nil {
+	if cs.few > 0 && c.few.rows == nil {
 		c.few = cs.getRecords(width)
 	}
 	return c
