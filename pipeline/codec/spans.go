@@ -39,13 +39,13 @@ func (s *span) read(o *op, columns [][]float64, row, n int) {
 	for _, r := range o.doubles {
 		column := columns[r.slot][row : row+len(rows)]
 		for i, b := range rows {
-			column[i] = math.Float64frombits(binary.LittleEndian.Uint64(b[r.at:]))
+			column[i] = math.Float64frombits(binary.LittleEndian.Uint64(b[r.at : r.at+8]))
 		}
 	}
 	for _, r := range o.floats {
 		column := columns[r.slot][row : row+len(rows)]
 		for i, b := range rows {
-			column[i] = float64(math.Float32frombits(binary.LittleEndian.Uint32(b[r.at:])))
+			column[i] = float64(math.Float32frombits(binary.LittleEndian.Uint32(b[r.at : r.at+4])))
 		}
 	}
 }

@@ -23,7 +23,9 @@ type Outgoing struct {
 	All     []*kgo.Record
 	records []kgo.Record
 	headers []kgo.RecordHeader
-	bytes   []byte // keys, values and headers
+	bytes   []byte   // keys, values and headers
+	blocks  [][]byte // those that were filled before bytes, then free ones
+	filled  int
 	from    []byte // the pipeline's name
 	now     int64  // ns
 
@@ -40,14 +42,31 @@ func (o *Outgoing) begin(n int, pipeline string) {
 		o.All = make([]*kgo.Record, 0, n)
 	}
 	o.All, o.bytes, o.from, o.now = o.All[:0], o.bytes[:0], append(o.from[:0], pipeline...), time.Now().UnixNano()
-	o.encoders, o.runs = o.encoders[:0], 0
+	o.encoders, o.runs, o.filled = o.encoders[:0], 0, 0
 }
 
 // since returns what was appended to the bytes when there were n.
 func (o *Outgoing) since(n int) []byte { return o.bytes[n:len(o.bytes):len(o.bytes)] }
 
+// block is about how many bytes of records lie in one piece. One piece for all would be copied
+// whenever it grows, and records would keep each copy in memory.
+const block = 256 << 10
+
+// makeRoom goes on to another block if this one is nearly full.
+func (o *Outgoing) makeRoom() {
+	if len(o.bytes) < block-block/16 {
+		return
+	}
+	if o.filled == len(o.blocks) {
+		o.blocks = append(o.blocks, make([]byte, 0, block))
+	}
+	o.bytes, o.blocks[o.filled] = o.blocks[o.filled][:0], o.bytes
+	o.filled++
+}
+
 // add appends the record of a result.
 func (o *Outgoing) add(r *stream.Result, encoder encoder) {
+	o.makeRoom()
 	i := len(o.All)
 	record, headers := &o.records[i], o.headers[i*resultHeaders:(i+1)*resultHeaders:(i+1)*resultHeaders]
 	at := len(o.bytes)
