@@ -13,7 +13,10 @@ import (
 
 // chunks is the number of chunks of a session. Each reader decodes one, and the worker
 // applies one. The rest is read ahead while the worker commits.
-const chunks = 5
+const (
+	chunks    = 8
+	fewChunks = 5 // with little memory
+)
 
 // chunkPool holds the chunks that are free. The one that came back last is used first:
 // it may still be in the processor's cache.
@@ -25,7 +28,11 @@ type chunkPool struct {
 
 func newChunkPool() *chunkPool {
 	s := &chunkPool{count: make(chan struct{}, chunks)}
-	for range chunks {
+	n := chunks
+	if hasLittleMemory() {
+		n = fewChunks
+	}
+	for range n {
 		s.put(&chunk{})
 	}
 	return s

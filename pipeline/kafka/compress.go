@@ -19,6 +19,7 @@ const snappyBlock = 32 << 10
 type compressor struct {
 	usual  kgo.Compressor // kgo's own; nil without compression
 	snappy bool
+	unsent *unsent
 }
 
 // follow takes the codecs of a client that has produced nothing yet. Config.Options may have set them.
@@ -31,6 +32,7 @@ func (c *compressor) follow(client *kgo.Client) (err error) {
 
 // Compress implements kgo.Compressor.
 func (c *compressor) Compress(dst *bytes.Buffer, batch []byte, flags ...kgo.CompressFlag) ([]byte, kgo.CompressionCodecType) {
+	c.unsent.take()
 	switch {
 	case c.usual == nil:
 		return batch, kgo.CodecNone

@@ -25,7 +25,7 @@ func TestCompressor(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(client.Close)
-		var with compressor
+		with := compressor{unsent: newUnsent()}
 		if err := with.follow(client); err != nil {
 			t.Fatal(err)
 		}

@@ -22,12 +22,16 @@ const (
 	smallResult = 32
 )
 
+// smallPolls is how many polls of a reader are small in any case, since the size of results is not
+// known at first. Partitions that large fetches have moved apart would stay apart.
+const smallPolls = 8
+
 // littleMemory is the memory limit of Go below which a backlog is read by one reader, in small fetches.
 const littleMemory = 128 << 20
 
 func hasLittleMemory() bool { return debug.SetMemoryLimit(-1) < littleMemory }
 
-// firstFetch returns the limit of fetches that a reader starts with, bytes.
+// firstFetch returns the limit of fetches that a reader is made with, bytes.
 func firstFetch() int32 {
 	if hasLittleMemory() {
 		return smallFetch / 2
@@ -44,17 +48,24 @@ func areSmall(results []stream.Result) bool {
 	return records < smallResult*int64(len(results))
 }
 
-// fetchSize holds the limits that a client was made with, bytes. Config.Options may have set them.
-type fetchSize struct{ all, partition int32 }
-
-func fetchSizeOf(client *kgo.Client) fetchSize {
-	return fetchSize{client.OptValue(kgo.FetchMaxBytes).(int32), client.OptValue(kgo.FetchMaxPartitionBytes).(int32)}
+// fetchSize sets the limits of one client.
+type fetchSize struct {
+	all, partition int32 // the limits that it was made with, bytes; Config.Options may have set them
+	polls          int   // so far, up to smallPolls
 }
 
-// set gives a client the limits for small results, or its own again.
-func (f fetchSize) set(client *kgo.Client, small bool) {
-	if small {
-		f = fetchSize{min(f.all, smallFetch), min(f.partition, smallFetch)}
+func fetchSizeOf(client *kgo.Client) fetchSize {
+	return fetchSize{all: client.OptValue(kgo.FetchMaxBytes).(int32), partition: client.OptValue(kgo.FetchMaxPartitionBytes).(int32)}
+}
+
+// next returns the limits for the next poll. small reports that results have few records.
+func (f *fetchSize) next(small bool) (all, partition int32) {
+	if f.polls < smallPolls {
+		f.polls++
+		small = true
 	}
-	client.UpdateFetchMaxBytes(f.all, f.partition)
+	if small {
+		return min(f.all, smallFetch), min(f.partition, smallFetch)
+	}
+	return f.all, f.partition
 }

@@ -22,7 +22,7 @@ const madeAtOnce = 64
 
 // linger is how long the client gathers records before it sends them. With its default, most
 // commits would be computed to their end first. The last records of a commit never wait.
-const linger = 2 * time.Millisecond
+const linger = 500 * time.Microsecond
 
 // outboxOf returns the outbox of a commit, and notes whether its results are small. Others are
 // computed at once: quantiles of long windows can take more time than a transaction may.

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Only small results are left to be computed inside their transaction. Fetches follow the last
-// results, and never exceed what the client was made with.
+// Only small results are left to be computed inside their transaction. The first fetches are small,
+// later ones follow the last results, and never exceed what the client was made with.
 func TestSmallResults(t *testing.T) {
 	client, err := kgo.NewClient(kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(2000)) // it connects nowhere
 	if err != nil {
@@ -17,6 +17,11 @@ func TestSmallResults(t *testing.T) {
 	}
 	defer client.Close()
 	s, size := &session{run: &run{}}, fetchSizeOf(client)
+	for range smallPolls {
+		if all, _ := size.next(false); all != smallFetch {
+			t.Errorf("one of the first fetches has %d bytes, want %d", all, smallFetch)
+		}
+	}
 	for _, c := range []struct {
 		results  []stream.Result
 		computed int
@@ -29,9 +34,8 @@ func TestSmallResults(t *testing.T) {
 	} {
 		computed := 0
 		s.outboxOf(&engine.Commit{Results: c.results}, func(n int) { computed = n })
-		size.set(client, s.small.Load())
-		if got, want := fetchSizeOf(client), (fetchSize{c.fetch, 2000}); computed != c.computed || got != want {
-			t.Errorf("%v: %d computed at once and fetches of %v, want %d and %v", c.results, computed, got, c.computed, want)
+		if all, partition := size.next(s.small.Load()); computed != c.computed || all != c.fetch || partition != 2000 {
+			t.Errorf("%v: %d computed at once and fetches of %d and %d bytes, want %d, %d and 2000", c.results, computed, all, partition, c.computed, c.fetch)
 		}
 	}
 }

@@ -44,6 +44,7 @@ const (
 	slabMost   = 4096 // records of a slab, unless one batch has more
 	slabLeast  = 64   // for a session that reads little
 	slabFit    = 4    // a slab this many times larger than needed is too large
+	slabSpare  = 32   // a new slab has one such part to spare: full batches differ a little in size
 	pollsLeast = 8    // the fewest polls of a period
 	pollsMost  = 64   // the most polls of a period: then dropped records are no longer waited for
 )
@@ -76,7 +77,7 @@ func (p *recordPool) free(n int) *slab {
 			return s
 		}
 	}
-	s := &slab{records: make([]kgo.Record, n)}
+	s := &slab{records: make([]kgo.Record, n+n/slabSpare)}
 	p.slabs = append(p.slabs, s)
 	return s
 }
