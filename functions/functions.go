@@ -10,11 +10,12 @@
 // reading gave. Results do not depend on the machine either: no product can be fused with the
 // addition that follows it.
 //
-// Infinities are values. NaN is missing, and never gets here. A result too large for a float64
-// is infinite. A result that has no answer (the mean of +Inf and -Inf) is no value.
+// Infinities are values. NaN is missing, and never reaches an accumulator. A result too large for a
+// float64 is infinite. A result that has no answer (the mean of +Inf and -Inf) is no value.
 //
 // To add a function, write a row in the file of its family, with the method that reads it, or a
 // new file and one line in the table. Help, checks, tests and docs/functions.md read the table.
+// The row's ofFew is optional: it makes small windows faster (few.go).
 package functions
 
 // Accumulator folds the values of one argument in one window and partition. It has one owner:

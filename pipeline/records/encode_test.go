@@ -101,7 +101,7 @@ func TestEncodeInto(t *testing.T) {
 	s := encodes(t)
 	g := rand.New(rand.NewPCG(30, 1))
 	var out Outgoing
-	for _, n := range []int{10, 3, 500, 0, 40, 501} {
+	for _, n := range []int{10, 3, 500, 0, 40, 501, 6000, 20, 9000} {
 		results := resultsOf(g, n)
 		want := encodePlainly(t, s, results)
 		if err := s.Encode(context.Background(), results, &out); err != nil {
@@ -119,6 +119,9 @@ func TestEncodeInto(t *testing.T) {
 		for _, rec := range out.All {
 			rec.Offset, rec.Context = 77, context.Background() // as kgo changes them
 		}
+	}
+	if out.filled < 2 || out.filled != len(out.blocks) {
+		t.Errorf("the largest commit filled %d of %d blocks, want several, and all", out.filled, len(out.blocks))
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -50,6 +51,9 @@ func TestFewRecordsGiveTheSameBits(t *testing.T) {
 			t.Fatalf("round %d: operations are computed of the records: %v", round, few.states.emitter.merged.direct)
 		}
 		fields := []string{"v0", "v1", "v2"}
+		for round%3 == 1 && len(fields) < functions.FewColumns+6 {
+			fields = append(fields, "v"+strconv.Itoa(len(fields)))
+		}
 		for range 12 {
 			var events []testkit.Event
 			for range r.IntN(10 << (round % 5)) {
@@ -59,7 +63,7 @@ func TestFewRecordsGiveTheSameBits(t *testing.T) {
 				}
 				events = append(events, e)
 			}
-			p, have := r.IntN(3), fields[:1+r.IntN(3)] // fields join, and are missing again
+			p, have := r.IntN(3), fields[:1+r.IntN(len(fields))] // fields join, and are missing again
 			folded.add(t, p, events, have...)
 			for len(events) > 0 {
 				n := 1 + r.IntN(len(events))
