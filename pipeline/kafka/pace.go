@@ -16,7 +16,7 @@ import (
 // written during a pause, and a commit has only as many records as cause a short one.
 
 // firstPortion is how many records are written at first, as long as nobody knows whether there is a
-// quota. Each portion after that is twice as large. Later commits begin with as many as have caused no pause.
+// quota. Each portion after that is twice as large.
 const firstPortion = 500
 
 // errTooFast aborts a transaction whose other records would have to wait for long.
@@ -33,7 +33,6 @@ type pace struct {
 	written int           // records since then
 	most    int           // about how many records a commit may have; 0: any number
 	sure    bool          // a large commit caused no pause
-	passed  int           // the most records that a commit wrote without a pause, since the last pause
 	aborted int           // records of the last transaction, if it was aborted for a pause
 	told    time.Time     // when a long pause was last logged
 }
@@ -87,7 +86,7 @@ func (p *pace) begin(n int) int {
 	if p.sure {
 		return max(n, 1)
 	}
-	return max(firstPortion, p.passed)
+	return firstPortion
 }
 
 // worthAborting reports whether to abort a transaction of n records that has caused a long pause. That
@@ -115,9 +114,6 @@ func (p *pace) wrote(n int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.written += n
-	if p.passed = max(p.passed, p.written); p.pause > 0 {
-		p.passed = 0
-	}
 	switch {
 	case p.pause > p.long:
 		p.sure, p.most = false, max(int(float64(p.written)*float64(p.long)/float64(p.pause)), 1)

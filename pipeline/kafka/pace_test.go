@@ -90,26 +90,3 @@ func playQuota(t *testing.T, window string) {
 		t.Errorf("the log says\n%s", &log)
 	}
 }
-
-// A commit begins with as many records as an earlier one wrote without a pause. Small commits do
-// not add up, and after a pause the portions are small again.
-func TestFirstPortion(t *testing.T) {
-	p := newPace(time.Minute, slog.New(slog.DiscardHandler))
-	for i, c := range []struct {
-		first, records int
-		pause          time.Duration
-	}{
-		{firstPortion, 400, 0},
-		{firstPortion, 400, 0},
-		{firstPortion, 3000, 0},
-		{3000, 10, 0},
-		{3000, 3000, time.Millisecond},
-		{firstPortion, 3000, 0},
-	} {
-		if first := p.begin(c.records); first != c.first {
-			t.Errorf("commit %d begins with %d records, want %d", i, first, c.first)
-		}
-		p.OnBrokerThrottle(kgo.BrokerMetadata{}, c.pause, true)
-		p.wrote(c.records)
-	}
-}
