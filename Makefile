@@ -36,6 +36,7 @@ race: ## all tests at full size, under the race detector
 .PHONY: vet
 vet: ## go vet, and gofmt changes nothing
 	$(GO) vet ./...
+	$(GO) vet -tags purego ./functions
 	@unformatted=$$(gofmt -l $$(git ls-files --cached --others --exclude-standard '*.go')); \
 	if [ -n "$$unformatted" ]; then echo "not gofmt-ed:"; echo "$$unformatted"; exit 1; fi
 

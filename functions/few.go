@@ -10,7 +10,8 @@ type Few struct {
 	reads   []func(*Few) *lanes
 	columns int
 	of      summary
-	a, b    pairs // for the steps of a function
+	last    pairs // the result of the last step
+	divisor pairs
 }
 
 // NewFew gives nil if one of the functions needs its accumulator.
@@ -27,21 +28,25 @@ func NewFew(functions []Function) *Few {
 
 // Compute writes the results of the first column to dst, then those of the second, and so on. If a
 // function has no result, it writes NaN. There are 1 to FewColumns columns, and at least one row.
-// Column c of row r is values[r*width+c], which is NaN if the value is missing.
+// Column c of row r is values[r*stride+c], which is NaN if the value is missing.
 //
 // The results of a column are valid only if Count is above 0.
-func (f *Few) Compute(dst, values []float64, rows, width, columns int) {
-	f.columns = len(f.of.least[:columns]) // these slices check the bounds for the vector code
-	f.fold(&f.of, values[:(rows-1)*width+columns], rows, width, columns)
+func (f *Few) Compute(dst, values []float64, rows, stride, columns int) {
+	used := (rows-1)*stride + columns
+	if rows < 1 || columns < 1 || columns > min(stride, FewColumns) || used > len(values) {
+		panic("functions: the columns are not within the values") // vector code checks no bounds
+	}
+	f.columns = columns
+	f.fold(&f.of, values[:used], rows, stride, columns)
 	for i, read := range f.reads {
-		spreadOut(dst[i:], len(f.reads), read(f)[:columns])
+		interleave(dst[i:], len(f.reads), read(f)[:columns])
 	}
 }
 
-// spreadOut writes values in steps. Inlined, its loop would be short of registers.
+// interleave writes values in steps. Inlined, its loop would be short of registers.
 //
 //go:noinline
-func spreadOut(dst []float64, step int, values []float64) {
+func interleave(dst []float64, step int, values []float64) {
 	for i, v := range values {
 		if v != v {
 			v = math.NaN() // processors differ in the NaN that 0/0 gives
@@ -64,9 +69,9 @@ func (f *Few) max() *lanes { return &f.of.greatest }
 
 func (f *Few) width() *lanes {
 	for i := range f.columns {
-		f.a.hi[i] = f.of.greatest[i] - f.of.least[i]
+		f.last.hi[i] = f.of.greatest[i] - f.of.least[i]
 	}
-	return &f.a.hi
+	return &f.last.hi
 }
 
 func (f *Few) sum() *lanes { return &f.total().hi }
@@ -92,16 +97,16 @@ func (f *Few) total() *pairs { return f.do(f.plus, f.do(f.times, &f.of.k, &f.of.
 // spread gives 0/0 for a column that has no more values than less says.
 func (f *Few) spread(less float64) *pairs {
 	for i := range f.columns {
-		f.b.hi[i] = f.of.n.hi[i] - less
+		f.divisor.hi[i] = f.of.n.hi[i] - less
 	}
 	t := f.do(f.over, f.do(f.times, &f.of.s1, &f.of.s1), &f.of.n)
-	return f.do(f.over, f.do(f.minus, &f.of.s2, t), &f.b)
+	return f.do(f.over, f.do(f.minus, &f.of.s2, t), &f.divisor)
 }
 
 func (f *Few) root(a *pairs) *lanes { return &f.do(f.sqrt, a, a).hi }
 
 // do takes a step. Its result replaces that of the step before.
 func (f *Few) do(s step, a, b *pairs) *pairs {
-	s(&f.a, a, b, f.columns)
-	return &f.a
+	s(&f.last, a, b, f.columns)
+	return &f.last
 }

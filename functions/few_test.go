@@ -27,9 +27,9 @@ func TestFewIsExact(t *testing.T) {
 		r, got := rand.New(rand.NewPCG(9, 10)), make([]float64, FewColumns*len(functions))
 		for range testsize.Rounds(1000, 20_000) {
 			rows, n := 1+r.IntN(20), 1+r.IntN(FewColumns)
-			width := n + r.IntN(3)
-			values, present := randomRows(r, rows, width)
-			few.Compute(got, values, rows, width, n)
+			stride := n + r.IntN(3)
+			values, present := randomRows(r, rows, stride)
+			few.Compute(got, values, rows, stride, n)
 			for i, column := range present[:n] {
 				if slices.ContainsFunc(column, func(v float64) bool { return v != 0 && math.Abs(v) < 0x1p-340 || math.Abs(v) > 0x1p449 }) {
 					column = nil
@@ -52,8 +52,8 @@ func TestFewHasNoMedian(t *testing.T) {
 }
 
 // randomRows gives rows of values, and for each column the values that are not missing.
-func randomRows(r *rand.Rand, rows, width int) (values []float64, present [][]float64) {
-	values, present = make([]float64, rows*width), make([][]float64, width)
+func randomRows(r *rand.Rand, rows, stride int) (values []float64, present [][]float64) {
+	values, present = make([]float64, rows*stride), make([][]float64, stride)
 	for i := range present {
 		next, gaps := randomSignal(r), r.IntN(3)
 		for row := range rows {
@@ -62,7 +62,7 @@ func randomRows(r *rand.Rand, rows, width int) (values []float64, present [][]fl
 				v = next()
 				present[i] = append(present[i], v)
 			}
-			values[row*width+i] = v
+			values[row*stride+i] = v
 		}
 	}
 	return values, present

@@ -31,16 +31,16 @@ type step func(to, a, b *pairs, n int)
 
 // arithmetic has the loops of one kind of processor.
 type arithmetic struct {
-	fold               func(to *summary, values []float64, rows, width, columns int)
+	fold               func(to *summary, values []float64, rows, stride, columns int)
 	plus, minus, times step
 	over               step // divides by b.hi
 	sqrt               step // of a
 }
 
 var portable = arithmetic{
-	fold: func(to *summary, values []float64, _, width, columns int) {
+	fold: func(to *summary, values []float64, _, stride, columns int) {
 		for i := range columns {
-			to.fold(i, values, width)
+			to.fold(i, values, stride)
 		}
 	},
 	plus: func(to, a, b *pairs, n int) {
@@ -83,13 +83,13 @@ func moderate(x float64) bool {
 }
 
 // fold makes lane i the summary of column i.
-func (s *summary) fold(i int, values []float64, width int) {
-	if s.foldClose(i, values, width) {
+func (s *summary) fold(i int, values []float64, stride int) {
+	if s.foldClose(i, values, stride) {
 		return
 	}
 	var s1, s2 pair
 	n, k, span := 0, 0.0, extent{math.Inf(1), math.Inf(-1)}
-	for at := i; at < len(values); at += width {
+	for at := i; at < len(values); at += stride {
 		x := values[at]
 		if x != x {
 			continue
@@ -111,7 +111,7 @@ func (s *summary) fold(i int, values []float64, width int) {
 // foldClose is fold in fewer steps. It gives false if a value is not close to the first, as
 // moments.addClose defines it. Close values have the same sign, so the order of their sizes is
 // that of their bits.
-func (s *summary) foldClose(i int, values []float64, width int) bool {
+func (s *summary) foldClose(i int, values []float64, stride int) bool {
 	n, k := 1, values[i]
 	half, ok := lowerBound(k)
 	if !ok || !moderate(k/2) || !moderate(2*k) {
@@ -119,7 +119,7 @@ func (s *summary) foldClose(i int, values []float64, width int) bool {
 	}
 	var s1, s2 pair
 	least, greatest := math.Float64bits(k), math.Float64bits(k)
-	for at := i + width; at < len(values); at += width {
+	for at := i + stride; at < len(values); at += stride {
 		size := math.Float64bits(values[at])
 		if size-half > twoExponents {
 			return false

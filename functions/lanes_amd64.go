@@ -14,7 +14,7 @@ func fastest() *arithmetic {
 
 var avx2 = arithmetic{fold: foldAVX2, plus: plusAVX2, minus: minusAVX2, times: timesAVX2, over: overAVX2, sqrt: sqrtAVX2}
 
-func foldAVX2(to *summary, values []float64, rows, width, columns int)
+func foldAVX2(to *summary, values []float64, rows, stride, columns int)
 func plusAVX2(to, a, b *pairs, n int)
 func minusAVX2(to, a, b *pairs, n int)
 func timesAVX2(to, a, b *pairs, n int)

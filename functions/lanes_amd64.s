@@ -145,7 +145,7 @@ TEXT ·sqrtAVX2(SB), NOSPLIT, $0-32
 TEXT ·foldAVX2(SB), NOSPLIT, $0-56
 	MOVQ to+0(FP), DI
 	MOVQ values_base+8(FP), SI
-	MOVQ width+40(FP), DX
+	MOVQ stride+40(FP), DX
 	MOVQ columns+48(FP), CX
 
 fourColumns:

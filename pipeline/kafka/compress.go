@@ -32,7 +32,7 @@ func (c *compressor) follow(client *kgo.Client) (err error) {
 
 // Compress implements kgo.Compressor.
 func (c *compressor) Compress(dst *bytes.Buffer, batch []byte, flags ...kgo.CompressFlag) ([]byte, kgo.CompressionCodecType) {
-	c.unsent.take()
+	c.unsent.take() // kgo compresses a batch when it writes the request, and has no earlier hook
 	switch {
 	case c.usual == nil:
 		return batch, kgo.CodecNone

@@ -31,8 +31,8 @@ const littleMemory = 128 << 20
 
 func hasLittleMemory() bool { return debug.SetMemoryLimit(-1) < littleMemory }
 
-// firstFetch returns the limit of fetches that a reader is made with, bytes.
-func firstFetch() int32 {
+// largestFetch returns the limit of fetches that a reader is made with, bytes.
+func largestFetch() int32 {
 	if hasLittleMemory() {
 		return smallFetch / 2
 	}

@@ -9,8 +9,8 @@ import (
 func TestFetchesOfASmallContainer(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
 	for limit, want := range map[int64]int32{77 << 20: 512 << 10, 205 << 20: fetchBytes} {
-		if debug.SetMemoryLimit(limit); firstFetch() != want {
-			t.Errorf("a limit of %d MiB: fetches of %d bytes, want %d", limit>>20, firstFetch(), want)
+		if debug.SetMemoryLimit(limit); largestFetch() != want {
+			t.Errorf("a limit of %d MiB: fetches of %d bytes, want %d", limit>>20, largestFetch(), want)
 		}
 	}
 }

@@ -44,7 +44,7 @@ const (
 	slabMost   = 4096 // records of a slab, unless one batch has more
 	slabLeast  = 64   // for a session that reads little
 	slabFit    = 4    // a slab this many times larger than needed is too large
-	slabSpare  = 32   // a new slab has one such part to spare: full batches differ a little in size
+	slabSpare  = 32   // a new slab is 1/32 larger than needed: full batches differ a little in size
 	pollsLeast = 8    // the fewest polls of a period
 	pollsMost  = 64   // the most polls of a period: then dropped records are no longer waited for
 )

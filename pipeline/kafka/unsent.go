@@ -40,7 +40,8 @@ func (u *unsent) add(r *kgo.Record) {
 	}
 }
 
-// take notes that the client writes what it has.
+// take notes that the client writes a batch. Other brokers may still have batches waiting, so
+// their requests can be larger.
 func (u *unsent) take() {
 	u.bytes.Store(0)
 	select {

@@ -25,9 +25,9 @@ type Outgoing struct {
 	headers []kgo.RecordHeader
 	bytes   []byte   // keys, values and headers
 	blocks  [][]byte // those that were filled before bytes, then free ones
-	filled  int
-	from    []byte // the pipeline's name
-	now     int64  // ns
+	filled  int      // how many of blocks are filled
+	from    []byte   // the pipeline's name
+	now     int64    // ns
 
 	encoders []encoder // for each run of results of one sink
 	runs     int       // how many of these have begun

@@ -23,6 +23,7 @@ func (g *gathering) of(width int, shares []paneState) {
 	for i := range shares {
 		g.append(&shares[i].state.few)
 	}
+	g.rows = slices.Grow(g.rows, 3) // QEMU reads a whole vector of four, even lanes that are masked
 }
 
 // fold folds the values of an input. Rests are folded with the values that they belong to.
