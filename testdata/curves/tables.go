@@ -97,7 +97,7 @@ func curveTable(c curve, m measured) string {
 	if len(m.Points) == 0 {
 		return notYet
 	}
-	all := [][]string{{c.axis, "ns a record", "of those, the raw drain", "10⁶ records/s", "ratio to the raw drain", "peak MB"}}
+	all := [][]string{{c.axis, "ns a record", "ns of the raw drain", "10⁶ records/s", "ratio to the raw drain", "peak MB"}}
 	for _, s := range m.Points {
 		speed, ratio := s.Summary[runSpeed], s.Summary["ratio"]
 		all = append(all, []string{
