@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/timestring"
 )
 
 // ticks are the units of time in ns.
@@ -14,12 +15,12 @@ var ticks = map[string]int64{"s": second, "ms": 1e6, "us": 1e3, "ns": 1}
 
 // furthest is the largest distance of an event time from the epoch in ns (146
 // years). It leaves room to add windows and grace.
-const furthest = 1 << 62
+const furthest = timestring.Furthest
 
 // yearNS is the mean length of a year.
 const yearNS = 365.2425 * 24 * 3600 * 1e9
 
-var errRange = errors.New("a time is out of range")
+var errRange = timestring.ErrRange
 
 // explainRange names the unit that a time seems to have, if the time is out of
 // range in the unit that the spec gives.
@@ -43,7 +44,7 @@ func wholeTime(n, tick int64) (int64, error) {
 	if err == nil {
 		return ns, nil
 	}
-	if at, ok := compact(n); ok {
+	if at, ok := timestring.Compact(n); ok {
 		return at, nil
 	}
 	return 0, explainRange(err, float64(n), tick)
@@ -90,5 +91,5 @@ func TimeOfText(text []byte) (int64, error) {
 	if text == nil {
 		return 0, errNoTime
 	}
-	return parseTime(text)
+	return timestring.Parse(text)
 }

@@ -1,68 +1,9 @@
-package codec
+package timestring
 
-import (
-	"bytes"
-	"fmt"
-)
+import "bytes"
 
-// This file reads times that are written as texts. Nothing is allocated for a time that is right.
-
-// parseTime reads a time as ns since the epoch. It takes all of RFC 3339 and, of ISO 8601, every
-// form with a whole date:
-//
-//	2006-01-02T15:04:05.999999999+01:00   20060102T150405Z   2006-002 15:04   2006-W01-1
-//
-// It also takes what Java, Python, Go and C# print beside these: a comma before the fraction, a space
-// before the offset, the name of the zone after it, and dates with names of days and months
-// (words.go). A time without an offset is in UTC. A fraction is cut off after nine digits.
-func parseTime(b []byte) (int64, error) {
-	p := timeParser{rest: trimSpaces(b)}
-	if t := p.rest; len(t) > 2 && (t[0]-'0' > 9 || t[2]-'0' > 9) { // neither a year nor basic digits
-		return parseWords(b, t)
-	}
-	at := p.date() * 86400
-	switch {
-	case len(p.rest) == 0:
-	case p.skip(' '):
-		at += p.looseClock() - p.zone()
-	case p.rest[0] == '+' || p.rest[0] == 'Z': // after a hyphen, 05:00 could also be a time of day
-		at -= p.zone()
-	default:
-		p.either("Tt")
-		at += p.clock() - p.zone()
-	}
-	return p.end(b, at)
-}
-
-// end returns the time that was read, if nothing is left of the text.
-func (p *timeParser) end(text []byte, seconds int64) (int64, error) {
-	switch {
-	case p.unclear:
-		return 0, errZone(text)
-	case p.bad || len(p.rest) > 0:
-		return 0, fmt.Errorf("%.40q is not a time in ISO 8601", text)
-	}
-	ns, err := multiply(seconds, second)
-	if err != nil || ns > furthest-p.nanos {
-		return 0, errRange
-	}
-	return ns + p.nanos, nil
-}
-
-func errZone(text []byte) error {
-	return fmt.Errorf("%.40q has only the name of a time zone: want an offset, as in +01:00, because a name can stand for several", text)
-}
-
-// trimSpaces removes the spaces around a text.
-func trimSpaces(b []byte) []byte {
-	if len(b) > 0 && (b[0] <= ' ' || b[len(b)-1] <= ' ') {
-		return bytes.TrimSpace(b)
-	}
-	return b
-}
-
-// timeParser takes parts off the start of a text.
-type timeParser struct {
+// parser takes parts off the start of a text.
+type parser struct {
 	rest    []byte
 	nanos   int64 // the fraction of the second
 	bad     bool  // a part was not as expected
@@ -70,7 +11,7 @@ type timeParser struct {
 }
 
 // skip takes c, if it is next.
-func (p *timeParser) skip(c byte) bool {
+func (p *parser) skip(c byte) bool {
 	if len(p.rest) == 0 || p.rest[0] != c {
 		return false
 	}
@@ -79,7 +20,7 @@ func (p *timeParser) skip(c byte) bool {
 }
 
 // either takes one of the bytes in set.
-func (p *timeParser) either(set string) (found byte) {
+func (p *parser) either(set string) (found byte) {
 	if len(p.rest) == 0 {
 		p.bad = true
 		return 0
@@ -95,7 +36,7 @@ func (p *timeParser) either(set string) (found byte) {
 }
 
 // run is the number of digits that come next, up to limit.
-func (p *timeParser) run(limit int) (n int) {
+func (p *parser) run(limit int) (n int) {
 	for n < min(len(p.rest), limit) && p.rest[n]-'0' < 10 {
 		n++
 	}
@@ -103,7 +44,7 @@ func (p *timeParser) run(limit int) (n int) {
 }
 
 // digits takes count digits, whose number must be in [from, to].
-func (p *timeParser) digits(count int, from, to int64) (n int64) {
+func (p *parser) digits(count int, from, to int64) (n int64) {
 	if p.run(count) < count {
 		p.bad = true
 		return from
@@ -120,11 +61,11 @@ func (p *timeParser) digits(count int, from, to int64) (n int64) {
 }
 
 // short takes one or two digits, whose number must be in [from, to].
-func (p *timeParser) short(from, to int64) int64 { return p.digits(max(1, p.run(2)), from, to) }
+func (p *parser) short(from, to int64) int64 { return p.digits(max(1, p.run(2)), from, to) }
 
 // date takes a date, and returns days since the epoch. Its parts have hyphens between them, or none:
 // a month and a day, a week and its day, or the day of the year.
-func (p *timeParser) date() int64 {
+func (p *parser) date() int64 {
 	year := p.digits(4, 0, 9999)
 	hyphens := p.skip('-')
 	switch {
@@ -149,7 +90,7 @@ func (p *timeParser) date() int64 {
 }
 
 // day returns the days from the epoch to a date, which must exist.
-func (p *timeParser) day(year, month, day int64) int64 {
+func (p *parser) day(year, month, day int64) int64 {
 	if p.bad || day > monthDays(year, month) {
 		p.bad = true
 		return 0
@@ -201,7 +142,7 @@ func monthDays(year, month int64) int64 {
 // clock takes a time of day, and returns seconds. Minutes and seconds may be left out: Java does not
 // write a second that is 0. A second 60 is a leap second, and counts as the next one. 24:00 is the end
 // of the day.
-func (p *timeParser) clock() int64 {
+func (p *parser) clock() int64 {
 	hour, rest := p.digits(2, 0, 24), int64(0)
 	if colon := p.skip(':'); colon || p.run(2) == 2 {
 		rest = p.minutes(colon)
@@ -211,7 +152,7 @@ func (p *timeParser) clock() int64 {
 }
 
 // looseClock is clock for an hour that may have one digit, and AM or PM after it.
-func (p *timeParser) looseClock() (seconds int64) {
+func (p *parser) looseClock() (seconds int64) {
 	if p.run(2) == 1 {
 		seconds = p.short(0, 9) * 3600
 		p.either(":")
@@ -226,7 +167,7 @@ func (p *timeParser) looseClock() (seconds int64) {
 }
 
 // half moves a time of day to its half of the day: 12 AM is midnight, and 12 PM noon.
-func (p *timeParser) half(seconds int64, pm bool) int64 {
+func (p *parser) half(seconds int64, pm bool) int64 {
 	const hours = 12 * 3600
 	p.bad = p.bad || seconds < 3600 || seconds >= hours+3600
 	if seconds %= hours; pm {
@@ -236,7 +177,7 @@ func (p *timeParser) half(seconds int64, pm bool) int64 {
 }
 
 // minutes takes what follows the hour, and returns seconds.
-func (p *timeParser) minutes(colon bool) int64 {
+func (p *parser) minutes(colon bool) int64 {
 	minute, seconds := p.digits(2, 0, 59), int64(0)
 	if colon && p.skip(':') || !colon && p.run(2) == 2 {
 		seconds = p.digits(2, 0, 60)
@@ -247,7 +188,7 @@ func (p *timeParser) minutes(colon bool) int64 {
 }
 
 // fraction takes the fraction of a second, if there is one.
-func (p *timeParser) fraction() {
+func (p *parser) fraction() {
 	if !p.skip('.') && !p.skip(',') {
 		return
 	}
@@ -259,7 +200,7 @@ func (p *timeParser) fraction() {
 }
 
 // zone takes the offset from UTC, if there is one, and returns seconds.
-func (p *timeParser) zone() (seconds int64) {
+func (p *parser) zone() (seconds int64) {
 	named := false // the zone's name may follow
 	p.skip(' ')
 	switch {
@@ -278,7 +219,7 @@ func (p *timeParser) zone() (seconds int64) {
 	return seconds
 }
 
-func (p *timeParser) word(word string) bool {
+func (p *parser) word(word string) bool {
 	rest, ok := bytes.CutPrefix(p.rest, []byte(word))
 	p.rest = rest
 	return ok
@@ -286,7 +227,7 @@ func (p *timeParser) word(word string) bool {
 
 // offset takes a signed offset: hours, minutes that may be left out, and seconds, which old zones
 // have. The hours have at least so many digits.
-func (p *timeParser) offset(least int) int64 {
+func (p *parser) offset(least int) int64 {
 	sign := p.either("+-")
 	seconds := p.digits(max(least, p.run(2)), 0, 23) * 3600
 	for unit := int64(60); unit > 0; unit /= 60 {
@@ -303,7 +244,7 @@ func (p *timeParser) offset(least int) int64 {
 // remark takes what may follow an offset, and adds nothing to it: the zone's name, as in
 // [Europe/Paris] (Java), CET (Go) and (Central European Time) (JavaScript), and Go's monotonic clock.
 // Unless named is set, a name needs brackets: after Z or UTC it would be a second zone.
-func (p *timeParser) remark(named bool) {
+func (p *parser) remark(named bool) {
 	if len(p.rest) == 0 || p.bad {
 		return
 	}

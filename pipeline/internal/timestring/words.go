@@ -1,4 +1,4 @@
-package codec
+package timestring
 
 import (
 	"bytes"
@@ -34,7 +34,7 @@ func parseWords(text, b []byte) (int64, error) {
 	if d.offset == unread {
 		d.offset = 0
 	}
-	return d.end(text, d.timeParser.day(d.year, d.month, d.day)*86400+d.clock-d.offset)
+	return d.end(text, d.parser.day(d.year, d.month, d.day)*86400+d.clock-d.offset)
 }
 
 // unread marks a part that no word had yet. No offset is so far from UTC.
@@ -42,13 +42,13 @@ const unread = -1 << 40
 
 // datedWords are the parts of a time that words give.
 type datedWords struct {
-	timeParser
+	parser
 	day, month, year, clock, offset int64
 }
 
 // read reads one word.
 func (d *datedWords) read(word []byte) {
-	p := timeParser{rest: word}
+	p := parser{rest: word}
 	digits := p.run(len(word))
 	switch name := string(word); {
 	case digits == len(word) && digits == 4:
@@ -101,9 +101,12 @@ func parseDate(text, b []byte) (int64, error) {
 	if negative {
 		b = b[1:]
 	}
-	p := timeParser{rest: b}
+	p := parser{rest: b}
 	n := p.run(15)
-	ms := signed(negative, p.digits(n, 0, 1e15))
+	ms := p.digits(n, 0, 1e15)
+	if negative {
+		ms = -ms
+	}
 	if len(p.rest) > 2 {
 		p.offset(2)
 	}
@@ -112,12 +115,12 @@ func parseDate(text, b []byte) (int64, error) {
 	return ns + (ms-1000*floor(ms, 1000))*1e6, err
 }
 
-// compact reads a whole number as the digits of a date and time: 20060102150405, or with
+// Compact reads a whole number as the digits of a date and time: 20060102150405, or with
 // milliseconds 20060102150405999. As a count since the epoch such a number is out of range in most
 // units.
-func compact(n int64) (ns int64, ok bool) {
+func Compact(n int64) (ns int64, ok bool) {
 	var digits [20]byte
-	p := timeParser{rest: strconv.AppendInt(digits[:0], n, 10)}
+	p := parser{rest: strconv.AppendInt(digits[:0], n, 10)}
 	if len(p.rest) != 14 && len(p.rest) != 17 {
 		return 0, false
 	}

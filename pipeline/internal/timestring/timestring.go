@@ -1,0 +1,71 @@
+// Package timestring reads times that are written as strings, as nanoseconds since the epoch. It
+// never guesses: a string that can mean two times is refused. Nothing is allocated for a valid time.
+package timestring
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+)
+
+const second = 1_000_000_000 // ns
+
+// Furthest is the largest distance of a time from the epoch in ns (146 years). It leaves room to add
+// windows and grace.
+const Furthest = 1 << 62
+
+// ErrRange is the error for a time beyond [Furthest].
+var ErrRange = errors.New("a time is out of range")
+
+// Parse reads a time as ns since the epoch. It takes all of RFC 3339 and, of ISO 8601, every
+// form with a whole date:
+//
+//	2006-01-02T15:04:05.999999999+01:00   20060102T150405Z   2006-002 15:04   2006-W01-1
+//
+// It also takes what Java, Python, Go and C# print beside these: a comma before the fraction, a space
+// before the offset, the name of the zone after it, and dates with names of days and months
+// (words.go). A time without an offset is in UTC. A fraction is cut off after nine digits.
+func Parse(b []byte) (int64, error) {
+	p := parser{rest: trimSpaces(b)}
+	if t := p.rest; len(t) > 2 && (t[0]-'0' > 9 || t[2]-'0' > 9) { // neither a year nor basic digits
+		return parseWords(b, t)
+	}
+	at := p.date() * 86400
+	switch {
+	case len(p.rest) == 0:
+	case p.skip(' '):
+		at += p.looseClock() - p.zone()
+	case p.rest[0] == '+' || p.rest[0] == 'Z': // after a hyphen, 05:00 could also be a time of day
+		at -= p.zone()
+	default:
+		p.either("Tt")
+		at += p.clock() - p.zone()
+	}
+	return p.end(b, at)
+}
+
+// end returns the time that was read, if nothing is left of the text.
+func (p *parser) end(text []byte, seconds int64) (int64, error) {
+	switch {
+	case p.unclear:
+		return 0, errZone(text)
+	case p.bad || len(p.rest) > 0:
+		return 0, fmt.Errorf("%.40q is not a time in ISO 8601", text)
+	}
+	if limit := int64(Furthest / second); seconds > limit || seconds < -limit || seconds*second > Furthest-p.nanos {
+		return 0, ErrRange
+	}
+	return seconds*second + p.nanos, nil
+}
+
+func errZone(text []byte) error {
+	return fmt.Errorf("%.40q has only the name of a time zone: want an offset, as in +01:00, because a name can stand for several", text)
+}
+
+// trimSpaces removes the spaces around a text.
+func trimSpaces(b []byte) []byte {
+	if len(b) > 0 && (b[0] <= ' ' || b[len(b)-1] <= ' ') {
+		return bytes.TrimSpace(b)
+	}
+	return b
+}
