@@ -21,7 +21,7 @@ import (
 // command.
 var releasedCommands = []string{
 	"help", "--help", "-h", "help run", "version", "--version", "functions", "functions mean",
-	"completion bash", "completion zsh", "completion fish",
+	"completion bash", "completion zsh", "completion fish", "completion powershell", "schema",
 	"-f testdata/released/spec.yaml --dry-run", // without a command this is run
 }
 
@@ -60,7 +60,7 @@ func TestReleasedVariables(t *testing.T) {
 	for _, f := range releasedFlags(t) {
 		for _, command := range f.commands {
 			if asked[command] == nil {
-				asked[command] = variablesOf(cluster, command)
+				asked[command] = variablesOf(t, cluster, command)
 			}
 			rest := asked[command]
 			for _, name := range f.variables {
@@ -77,22 +77,30 @@ func TestReleasedVariables(t *testing.T) {
 
 // variablesOf returns the variables that a command reads, in order: first with none
 // of them set, then with a cluster that can be reached.
-func variablesOf(c *testcluster.Cluster, command string) (names []string) {
+func variablesOf(t *testing.T, c *testcluster.Cluster, command string) (names []string) {
+	t.Helper()
 	args := []string{command}
 	if strings.Contains(released(unset, command, "--help").stdout, "--spec ") {
 		args = append(args, "-f", "demo.yaml")
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	if command == "tail" { // it ends by itself, and reads secrets only if it finds the topic
+		args = append(args, c.CreateTopic(t, "tailed", 1))
+	} else {
+		cancel()
 	}
 	var mu sync.Mutex
 	for _, set := range []map[string]string{{}, {
 		"AGGRUN_BROKERS": strings.Join(c.Brokers, ","), "AGGRUN_SOURCE_REGISTRY": c.SourceRegistry, "AGGRUN_SINK_REGISTRY": c.SinkRegistry,
 	}} {
-		released(func(name string) (string, bool) {
+		execute(ctx, args, streams{new(buffer), new(buffer), func(name string) (string, bool) {
 			mu.Lock()
 			defer mu.Unlock()
 			names = append(names, name)
 			value, ok := set[name]
 			return value, ok
-		}, args...)
+		}})
 	}
 	return names
 }

@@ -49,7 +49,7 @@ func (s *stage) families(name string) map[string]*dto.MetricFamily {
 		_, text, _ = get(at + "/metrics")
 		return allWritten.MatchString(text)
 	})
-	for _, path := range []string{"/", "/metrics", "/livez", "/readyz"} {
+	for _, path := range []string{"/", "/metrics", "/livez", "/readyz", "/?pipeline=" + s.Prefix + name, "/results.csv"} {
 		if code, _, err := get(at + path); err != nil || code != http.StatusOK {
 			s.t.Errorf("%s: status %d, %v", path, code, err)
 		}

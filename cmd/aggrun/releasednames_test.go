@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun"
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/dashboard/page"
 	"github.com/aggrun/aggrun/embedded"
 	"github.com/aggrun/aggrun/embedded/testcluster"
 	"github.com/aggrun/aggrun/functions"
@@ -18,6 +19,9 @@ import (
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/aggrun/aggrun/pipeline/results"
 	"github.com/aggrun/aggrun/pipeline/simulation"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
@@ -34,7 +38,9 @@ import (
 	"time"
 )
 
+var _ func() string = aggrun.JSONSchema
 var _ func() string = aggrun.Schema
+var _ func(string) string = spec.AsList
 
 const _ spec.Partitioner = spec.CRC32
 
@@ -61,6 +67,16 @@ var _ func(spec.Errors) spec.Errors = spec.Errors.Sort
 const _ spec.SmallSample = spec.FirstValue
 
 var _ = map[bool]bool{false: true, spec.FirstValue == "first_value": true}
+var _ = spec.Format(*new(string))
+var _ = *new(spec.Format) == *new(spec.Format)
+
+const _ spec.Format = spec.FormatAvro
+
+var _ = map[bool]bool{false: true, spec.FormatAvro == "avro": true}
+
+const _ spec.Format = spec.FormatJSON
+
+var _ = map[bool]bool{false: true, spec.FormatJSON == "json": true}
 var _ = spec.Kafka{Brokers: *new([]string), TLS: *new(*spec.TLS), SASL: *new(*spec.SASL)}
 var _ = spec.Late(*new(string))
 var _ = *new(spec.Late) == *new(spec.Late)
@@ -135,13 +151,15 @@ var _ func(string) (time.Duration, error) = spec.ParseDuration
 var _ func(string) (spec.Start, error) = spec.ParseStart
 var _ = spec.Partitioner(*new(string))
 var _ = *new(spec.Partitioner) == *new(spec.Partitioner)
-var _ = spec.Pipeline{Name: *new(string), Description: *new(string), Sources: *new([]spec.Source), Start: *new(spec.Start), GroupBy: *new([]string), Window: *new(spec.Window), Operations: *new([]string), Aggregates: *new([]spec.Named), MinSample: *new(int), SmallSample: *new(spec.SmallSample), Idle: *new(time.Duration), MaxFuture: *new(time.Duration), MaxReplay: *new(int64), MaxGroups: *new(int), MaxSamples: *new(int64), Late: *new(spec.Late), OnError: *new(spec.OnError), Shard: *new(spec.Shard), Partitioner: *new(spec.Partitioner), Sink: *new(spec.Sink)}
+var _ = spec.Pipeline{Name: *new(string), Description: *new(string), Sources: *new([]spec.Source), Start: *new(spec.Start), GroupBy: *new([]string), Window: *new(spec.Window), Operations: *new([]string), Aggregates: *new([]spec.Named), MinSample: *new(int), SmallSample: *new(spec.SmallSample), Idle: *new(time.Duration), MaxFuture: *new(time.Duration), MaxReplay: *new(int64), MaxGroups: *new(int), MaxSamples: *new(int64), Late: *new(spec.Late), OnError: *new(spec.OnError), DeadLetters: *new(string), Shard: *new(spec.Shard), Partitioner: *new(spec.Partitioner), Sink: *new(spec.Sink)}
 var _ func(*spec.Pipeline, string, int, string, ...any) spec.Error = (*spec.Pipeline).ErrorAt
 var _ func(spec.Pipeline, string, int, string, ...any) spec.Error = spec.Pipeline.ErrorAt
 var _ func(*spec.Pipeline, string, string, ...any) spec.Error = (*spec.Pipeline).Errorf
 var _ func(spec.Pipeline, string, string, ...any) spec.Error = spec.Pipeline.Errorf
 var _ func(*spec.Pipeline, string) spec.Position = (*spec.Pipeline).Pos
 var _ func(spec.Pipeline, string) spec.Position = spec.Pipeline.Pos
+var _ func(*spec.Pipeline) string = (*spec.Pipeline).Written
+var _ func(spec.Pipeline) string = spec.Pipeline.Written
 
 const _ spec.Mechanism = spec.Plain
 
@@ -149,8 +167,8 @@ var _ = map[bool]bool{false: true, spec.Plain == "PLAIN": true}
 var _ = spec.Position{File: *new(string), Line: *new(int), Column: *new(int)}
 var _ func(*spec.Position) string = (*spec.Position).String
 var _ func(spec.Position) string = spec.Position.String
-var _ = spec.Registry{URL: *new(string), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret), TLS: *new(*spec.TLS)}
-var _ = spec.SASL{Mechanism: *new(spec.Mechanism), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret)}
+var _ = spec.Registry{URL: *new(string), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret), Tenant: *new(spec.Tenant), TLS: *new(*spec.TLS)}
+var _ = spec.SASL{Mechanism: *new(spec.Mechanism), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret), Tenant: *new(spec.Tenant)}
 
 const _ spec.Mechanism = spec.SCRAM256
 
@@ -178,14 +196,14 @@ var _ = map[bool]bool{false: true, spec.ShardPartition == "partition": true}
 const _ spec.Shard = spec.ShardSink
 
 var _ = map[bool]bool{false: true, spec.ShardSink == "sink": true}
-var _ = spec.Sink{Topic: *new(string), Partitions: *new(int), Replication: *new(int), Config: *new(map[string]string), Create: *new(bool), Namespace: *new(string), Nulls: *new(spec.Nulls)}
+var _ = spec.Sink{Topic: *new(string), Partitions: *new(int), Replication: *new(int), Config: *new(map[string]string), Create: *new(bool), Name: *new(string), Namespace: *new(string), Nulls: *new(spec.Nulls), Format: *new(spec.Format)}
 
 const _ = spec.SinkRegistry
 
 var _ = map[bool]bool{false: true, spec.SinkRegistry == "sink": true}
 var _ = spec.SmallSample(*new(string))
 var _ = *new(spec.SmallSample) == *new(spec.SmallSample)
-var _ = spec.Source{Path: *new(string), Topics: *new([]string), Regex: *new(string), Exclude: *new([]string), Where: *new(string), Fields: *new([]string), ExcludeFields: *new([]string), Map: *new(map[string]string), Derive: *new([]spec.Named), Time: *new(*spec.TimeField), Registry: *new(string)}
+var _ = spec.Source{Path: *new(string), Topics: *new([]string), Regex: *new(string), Exclude: *new([]string), Where: *new(string), Fields: *new([]string), ExcludeFields: *new([]string), Map: *new(map[string]string), Derive: *new([]spec.Named), Time: *new(*spec.TimeField), Within: *new(string), Registry: *new(string), Format: *new(spec.Format)}
 
 const _ = spec.SourceRegistry
 
@@ -213,10 +231,14 @@ const _ spec.StartKind = spec.StartTime
 var _ = map[bool]bool{false: true, spec.StartTime == "time": true}
 var _ func(string, []string) string = spec.Suggest
 var _ = spec.TLS{CA: *new(string), Cert: *new(string), Key: *new(string), Password: *new(spec.Secret), ServerName: *new(string)}
+var _ = spec.Tenant{LogicalCluster: *new(string), IdentityPool: *new(string)}
 var _ = spec.TimeField{Field: *new(string), Unit: *new(spec.TimeUnit)}
 var _ = spec.TimeUnit(*new(string))
 var _ = *new(spec.TimeUnit) == *new(spec.TimeUnit)
 var _ = spec.Window{Size: *new(time.Duration), Advance: *new(time.Duration), Grace: *new(time.Duration), Offset: *new(time.Duration)}
+var _ = connect.Backoff{Least: *new(time.Duration), Most: *new(time.Duration)}
+var _ func(*connect.Backoff) = (*connect.Backoff).Reset
+var _ func(*connect.Backoff, context.Context) = (*connect.Backoff).Sleep
 var _ = connect.Cluster{Brokers: *new([]string), TLS: *new(*spec.TLS), SASL: *new(*spec.SASL), Surroundings: *new(connect.Surroundings)}
 var _ func(*connect.Cluster) error = (*connect.Cluster).Check
 var _ func(*connect.Cluster, error) error = (*connect.Cluster).Explain
@@ -234,6 +256,7 @@ var _ func(*connect.Refusal) string = (*connect.Refusal).Error
 var _ = connect.Registry{Name: *new(string), Registry: *new(spec.Registry), Surroundings: *new(connect.Surroundings)}
 var _ func(*connect.Registry) error = (*connect.Registry).Check
 var _ func(*connect.Registry, error) error = (*connect.Registry).Explain
+var _ func(*connect.Registry) string = (*connect.Registry).Root
 var _ func(*connect.Registry) string = (*connect.Registry).String
 var _ func(*connect.Registry, *http.Transport) http.RoundTripper = (*connect.Registry).Transport
 var _ = connect.Surroundings{Place: *new(func(path string) string), Env: *new(func(string) (string, bool)), Log: *new(*slog.Logger)}
@@ -300,6 +323,13 @@ const _ functions.Kind = functions.Extent
 var _ = map[bool]bool{false: true, functions.Extent == 3: true}
 var _ func() []functions.Family = functions.Families
 var _ = functions.Family{Name: *new(string), Functions: *new([]functions.Function)}
+var _ = functions.Few{}
+var _ func(*functions.Few, []float64, []float64, int, int, int) = (*functions.Few).Compute
+var _ func(*functions.Few, int) int = (*functions.Few).Count
+
+const _ = functions.FewColumns
+
+var _ = map[bool]bool{false: true, functions.FewColumns == 16: true}
 var _ = functions.Function{Name: *new(string), Doc: *new(string), Formula: *new(string), Empty: *new(string), Source: *new(string), Example: *new(string), Unit: *new(functions.Unit), Takes: *new(functions.Argument), Operation: *new(bool), Params: *new([]functions.Param), Kind: *new(functions.Kind), TextKind: *new(functions.Kind), Value: *new(func(functions.Accumulator) (float64, bool)), With: *new(func(params []functions.Literal) (func(functions.Accumulator) (float64, bool), error))}
 var _ func(*functions.Function) string = (*functions.Function).Signature
 var _ func(functions.Function) string = functions.Function.Signature
@@ -323,6 +353,7 @@ const _ functions.Kind = functions.Moments
 var _ = map[bool]bool{false: true, functions.Moments == 2: true}
 var _ func() []string = functions.Names
 var _ func(functions.Kind) functions.Accumulator = functions.New
+var _ func([]functions.Function) *functions.Few = functions.NewFew
 
 const _ functions.Unit = functions.NoUnit
 
@@ -335,6 +366,21 @@ var _ func() []string = functions.Operations
 var _ = functions.Param{Name: *new(string), Doc: *new(string), Want: *new(string), Optional: *new(bool)}
 var _ = functions.ParamError{Index: *new(int), Msg: *new(string)}
 var _ func(*functions.ParamError) string = (*functions.ParamError).Error
+var _ func(int64) float64 = functions.Rest[int64]
+var _ func(uint64) float64 = functions.Rest[uint64]
+
+type functions_RestAccumulator struct{}
+
+func (functions_RestAccumulator) Add([]int64, []float64)            { panic(0) }
+func (functions_RestAccumulator) AddWithRests([]float64, []float64) { panic(0) }
+func (functions_RestAccumulator) Merge(functions.Accumulator)       { panic(0) }
+func (functions_RestAccumulator) Reset()                            { panic(0) }
+
+var _ functions.RestAccumulator = functions_RestAccumulator{}
+var _ func(functions.RestAccumulator, []int64, []float64) = functions.RestAccumulator.Add
+var _ func(functions.RestAccumulator, []float64, []float64) = functions.RestAccumulator.AddWithRests
+var _ func(functions.RestAccumulator, functions.Accumulator) = functions.RestAccumulator.Merge
+var _ func(functions.RestAccumulator) = functions.RestAccumulator.Reset
 
 const _ functions.Unit = functions.SameUnit
 
@@ -376,6 +422,78 @@ var _ = functions.Unit(*new(int))
 var _ = *new(functions.Unit) == *new(functions.Unit)
 var _ func(*functions.Unit) string = (*functions.Unit).String
 var _ func(functions.Unit) string = functions.Unit.String
+var _ func([]byte, int32, ...float64) []byte = codec.AppendDoubles
+var _ func([]byte, int32) []byte = codec.AppendHeader
+var _ func([]byte, int32) ([]byte, bool) = codec.BodyOf
+var _ func(*codec.Schema, *codec.Schema) error = codec.Compatible
+var _ func(*codec.Schema, []pipeline.Column) (*codec.Decoder, error) = codec.CompileDecoder
+var _ = codec.Decoder{}
+var _ func(*codec.Decoder, []byte, int, *pipeline.Batch) error = (*codec.Decoder).Decode
+var _ func(*codec.Decoder, [][]byte, int, *pipeline.Batch) (int, error) = (*codec.Decoder).DecodeRun
+var _ = codec.Differences(*new([]string))
+var _ func(*codec.Differences) string = (*codec.Differences).Error
+var _ func(codec.Differences) string = codec.Differences.Error
+var _ = codec.Encoder{}
+var _ func(*codec.Encoder, []byte, *pipeline.Result) []byte = (*codec.Encoder).Append
+var _ func(*codec.Encoder, []float64) *codec.Encoder = (*codec.Encoder).Filling
+var _ *(error) = &codec.ErrNothing
+var _ func(string, int) (*codec.Schema, error) = codec.ExampleSchema
+var _ = codec.FieldInfo{Field: *new(pipeline.Field), Type: *new(string), Forms: *new(codec.Forms), KeyTypes: *new([]pipeline.KeyType)}
+var _ = codec.Forms(*new(uint8))
+var _ = *new(codec.Forms) == *new(codec.Forms)
+var _ func(*codec.Forms, pipeline.Form) bool = (*codec.Forms).Has
+var _ func(codec.Forms, pipeline.Form) bool = codec.Forms.Has
+var _ func([]byte) (int32, []byte, error) = codec.Header
+var _ = codec.JSONDecoder{}
+var _ func(*codec.JSONDecoder, [][]byte, int, *pipeline.Batch) (int, error) = (*codec.JSONDecoder).DecodeRun
+var _ = codec.JSONEncoder{}
+var _ func(*codec.JSONEncoder, []byte, *pipeline.Result) []byte = (*codec.JSONEncoder).Append
+
+const _ = codec.MaxFields
+
+var _ = map[bool]bool{false: true, codec.MaxFields == 10000: true}
+
+const _ = codec.MaxLevels
+
+var _ = map[bool]bool{false: true, codec.MaxLevels == 64: true}
+
+const _ = codec.MaxObjects
+
+var _ = map[bool]bool{false: true, codec.MaxObjects == 10000: true}
+
+const _ = codec.MaxSchema
+
+var _ = map[bool]bool{false: true, codec.MaxSchema == 1048576: true}
+
+const _ = codec.MaxValue
+
+var _ = map[bool]bool{false: true, codec.MaxValue == 1048576: true}
+var _ func(int32, pipeline.Output, spec.Nulls) *codec.Encoder = codec.NewEncoder
+var _ = codec.NewFields(*new([]string))
+var _ func(*codec.NewFields) string = (*codec.NewFields).Error
+var _ func(codec.NewFields) string = codec.NewFields.Error
+var _ func([]pipeline.Column, func(path string, inner bool) (number bool, inside bool)) (*codec.JSONDecoder, error) = codec.NewJSONDecoder
+var _ func(string, []pipeline.Column, func(path string, inner bool) (number bool, inside bool)) (*codec.JSONDecoder, error) = codec.NewJSONDecoderWithin
+var _ func(pipeline.Output, []float64) *codec.JSONEncoder = codec.NewJSONEncoder
+var _ func([]byte) ([][]byte, bool) = codec.Objects
+var _ func(string, ...string) (*codec.Schema, error) = codec.ParseSchema
+var _ func([]byte) ([]byte, error) = codec.PlainBody
+var _ = codec.Schema{}
+var _ func(*codec.Schema, string) bool = (*codec.Schema).Aliased
+var _ func(*codec.Schema) []codec.FieldInfo = (*codec.Schema).All
+var _ func(*codec.Schema) *codec.Schema = (*codec.Schema).AsRecord
+var _ func(*codec.Schema, map[string]string) *codec.Schema = (*codec.Schema).Called
+var _ func(*codec.Schema, string) ([]pipeline.Field, error) = (*codec.Schema).Expand
+var _ func(*codec.Schema, string) (codec.FieldInfo, bool, error) = (*codec.Schema).Field
+var _ func(*codec.Schema) []pipeline.Field = (*codec.Schema).Fields
+var _ func(*codec.Schema) []string = (*codec.Schema).Names
+var _ func(*codec.Schema, string) (pipeline.Field, bool) = (*codec.Schema).Number
+var _ func(*codec.Schema, string) []string = (*codec.Schema).Offer
+var _ func(*codec.Schema) string = (*codec.Schema).Text
+var _ func(*codec.Schema, string) (*codec.Schema, error) = (*codec.Schema).Within
+var _ func(string, spec.Sink, pipeline.Output) (*codec.Schema, error) = codec.SinkSchema
+var _ func(float64, string) (int64, error) = codec.TimeOfNumber
+var _ func([]byte) (int64, error) = codec.TimeOfText
 
 const _ expression.Type = expression.Any
 
@@ -410,16 +528,23 @@ var _ = map[bool]bool{false: true, expression.Number == 1: true}
 var _ = expression.Options{VM: *new(bool)}
 var _ func(string) (*expression.Tree, error) = expression.Parse
 var _ func(string) (*expression.Tree, []*expression.Call, error) = expression.ParseAggregates
+var _ func(string) (float64, bool) = expression.Percentile
 var _ = expression.Read{Name: *new(string), Call: *new(int), Type: *new(expression.Type), Open: *new(bool), Offset: *new(int)}
+
+const _ expression.Type = expression.Rest
+
+var _ = map[bool]bool{false: true, expression.Rest == 4: true}
 var _ = expression.Scalar{Signature: *new(string), Doc: *new(string)}
 var _ func() []expression.Scalar = expression.Scalars
 var _ = expression.Scope(*new(func(name string) (expression.Type, bool)))
+var _ func(string, []string) string = expression.Suggest
 
 const _ expression.Type = expression.Text
 
 var _ = map[bool]bool{false: true, expression.Text == 3: true}
 var _ = expression.Tree{}
 var _ func(*expression.Tree, expression.Scope, expression.Type) (*expression.Checked, error) = (*expression.Tree).Check
+var _ func(*expression.Tree, expression.Scope) *expression.Checked = (*expression.Tree).CheckRests
 var _ func(*expression.Tree) (string, bool) = (*expression.Tree).Field
 var _ func(*expression.Tree) []expression.Read = (*expression.Tree).Names
 var _ func(*expression.Tree) string = (*expression.Tree).String
@@ -427,6 +552,10 @@ var _ = expression.Type(*new(uint8))
 var _ = *new(expression.Type) == *new(expression.Type)
 var _ func(*expression.Type) string = (*expression.Type).String
 var _ func(expression.Type) string = expression.Type.String
+
+const _ expression.Type = expression.Whole
+
+var _ = map[bool]bool{false: true, expression.Whole == 5: true}
 var _ = pipeline.Accumulated{Of: *new(string), Readers: *new([][]string), Backends: *new([]string)}
 var _ = pipeline.Aggregate{Name: *new(string), Text: *new(string), Units: *new(string)}
 var _ func([]byte, bool) []byte = pipeline.AppendKeyBoolean
@@ -437,15 +566,17 @@ var _ func([]byte, []byte) []byte = pipeline.AppendKeyText[[]byte]
 var _ = pipeline.Assigned{Positions: *new([]pipeline.Position), Counts: *new(map[string]int32)}
 var _ = pipeline.Assignment{Members: *new(map[string][]pipeline.Partition), Counts: *new(map[string]int32), Version: *new(string)}
 var _ func(string) string = pipeline.AvroName
-var _ = pipeline.BadRecord{Offset: *new(int64), Reason: *new(string), Unknown: *new(bool), Schema: *new(int32), Record: *new(any)}
+var _ = pipeline.BadRecord{Offset: *new(int64), LeftOut: *new(bool), Reason: *new(string), Unknown: *new(bool), Schema: *new(int32), Record: *new(any)}
+var _ func(*pipeline.BadRecord) string = (*pipeline.BadRecord).OtherUnit
 var _ func(func(pipeline.Partition) string, []pipeline.Member, map[string]int32) pipeline.Assignment = pipeline.Balance
-var _ = pipeline.Batch{Partition: *new(pipeline.Partition), Offsets: *new([]int64), Times: *new([]int64), Schemas: *new([]int32), Bad: *new([]pipeline.BadRecord), Next: *new(int64), Epoch: *new(int32), Numbers: *new([][]float64), Texts: *new([][][]byte), Arena: *new([]byte), Fields: *new([]pipeline.Field), Record: *new(func(row int) any)}
+var _ = pipeline.Batch{Partition: *new(pipeline.Partition), Offsets: *new([]int64), Times: *new([]int64), Schemas: *new([]int32), Bad: *new([]pipeline.BadRecord), Next: *new(int64), Epoch: *new(int32), Several: *new(bool), End: *new(pipeline.End), Numbers: *new([][]float64), Texts: *new([][][]byte), Arena: *new([]byte), Fields: *new([]pipeline.Field), Record: *new(func(row int) any)}
+var _ func(*pipeline.Batch, int) int64 = (*pipeline.Batch).Further
 
 const _ pipeline.Form = pipeline.Boolean
 
 var _ = map[bool]bool{false: true, pipeline.Boolean == 1: true}
 var _ = pipeline.Bounds{Start: *new(int64), End: *new(pipeline.End)}
-var _ = pipeline.Checkpoint{Fingerprint: *new(pipeline.Fingerprint), Replay: *new(int64), Largest: *new(int64), Closed: *new(int64), Skipped: *new(int64), Ticks: *new([]pipeline.Tick), Unknown: *new([]pipeline.Unknown), Forgotten: *new(int64)}
+var _ = pipeline.Checkpoint{Fingerprint: *new(pipeline.Fingerprint), Replay: *new(int64), Largest: *new(int64), Delay: *new(int64), Topic: *new(pipeline.TopicMark), Closed: *new(int64), Skipped: *new(int64), Ticks: *new([]pipeline.Tick), Unknown: *new([]pipeline.Unknown), Forgotten: *new(int64)}
 var _ func(*pipeline.Checkpoint, int64) string = (*pipeline.Checkpoint).Encode
 var _ func(pipeline.Checkpoint, int64) string = pipeline.Checkpoint.Encode
 
@@ -459,9 +590,9 @@ var _ func(pipeline.Client, *pipeline.Commit) (bool, error) = pipeline.Client.Co
 var _ func(pipeline.Client, pipeline.Request) (pipeline.Fetch, error) = pipeline.Client.Poll
 var _ = pipeline.Column{Path: *new(string), Form: *new(pipeline.Form), Slot: *new(int), Unit: *new(string), Optional: *new(bool)}
 var _ = pipeline.Commit{Generation: *new(int64), Results: *new([]pipeline.Result), DeadLetters: *new([]pipeline.DeadLetter), Offsets: *new([]pipeline.Offset)}
-var _ = pipeline.Committed{Offset: *new(int64), Epoch: *new(int32), Metadata: *new(string)}
+var _ = pipeline.Committed{Offset: *new(int64), Epoch: *new(int32), Metadata: *new(string), Topic: *new(pipeline.TopicMark)}
 var _ func(spec.Pipeline, pipeline.Options) (*pipeline.Plan, error) = pipeline.Compile
-var _ = pipeline.Counts{Aggregated: *new(int64), Filtered: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Other: *new(int64), LatePartial: *new(int64)}
+var _ = pipeline.Counts{Aggregated: *new(int64), Filtered: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Other: *new(int64), Further: *new(int64), LatePartial: *new(int64)}
 var _ func(*pipeline.Counts, pipeline.Counts) = (*pipeline.Counts).Add
 var _ func(*pipeline.Counts) int64 = (*pipeline.Counts).Offsets
 var _ func(pipeline.Counts) int64 = pipeline.Counts.Offsets
@@ -471,8 +602,8 @@ var _ func(string, []string) string = pipeline.DidYouMean
 var _ = pipeline.End{Stable: *new(int64), High: *new(int64), Asked: *new(int64)}
 var _ *(error) = &pipeline.ErrEarly
 var _ *(error) = &pipeline.ErrTorn
-var _ = pipeline.Fetch{Now: *new(int64), Generation: *new(int64), Busy: *new(bool), Events: *new([]pipeline.Event), Ends: *new(map[pipeline.Partition]pipeline.End), Batches: *new([]pipeline.Batch)}
-var _ = pipeline.Field{Path: *new(string), Name: *new(string), Doc: *new(string), Units: *new(string), Description: *new(string), Slot: *new(int), Input: *new(int)}
+var _ = pipeline.Fetch{Now: *new(int64), Generation: *new(int64), Busy: *new(bool), Most: *new(int), Events: *new([]pipeline.Event), Ends: *new(map[pipeline.Partition]pipeline.End), Batches: *new([]pipeline.Batch)}
+var _ = pipeline.Field{Path: *new(string), Name: *new(string), Doc: *new(string), Units: *new(string), Description: *new(string), Slot: *new(int), Rests: *new(int), Input: *new(int)}
 var _ uint32 = new(pipeline.Fingerprint)[0]
 var _ func(*pipeline.Fingerprint, pipeline.Fingerprint) []string = (*pipeline.Fingerprint).Changed
 var _ func(pipeline.Fingerprint, pipeline.Fingerprint) []string = pipeline.Fingerprint.Changed
@@ -483,6 +614,8 @@ var _ = *new(pipeline.Form) == *new(pipeline.Form)
 var _ = pipeline.GroupField{Name: *new(string), Types: *new([]pipeline.KeyType), Doc: *new(string), Units: *new(string), Description: *new(string)}
 var _ func([]pipeline.GroupValue) []byte = pipeline.GroupKey
 var _ = pipeline.GroupValue(*new([]byte))
+var _ func(*pipeline.GroupValue, []byte) []byte = (*pipeline.GroupValue).AppendJSON
+var _ func(pipeline.GroupValue, []byte) []byte = pipeline.GroupValue.AppendJSON
 var _ func(*pipeline.GroupValue) bool = (*pipeline.GroupValue).Boolean
 var _ func(pipeline.GroupValue) bool = pipeline.GroupValue.Boolean
 var _ func(*pipeline.GroupValue) int64 = (*pipeline.GroupValue).Integer
@@ -493,6 +626,10 @@ var _ func(*pipeline.GroupValue) []byte = (*pipeline.GroupValue).Text
 var _ func(pipeline.GroupValue) []byte = pipeline.GroupValue.Text
 var _ func(*pipeline.GroupValue) pipeline.KeyType = (*pipeline.GroupValue).Type
 var _ func(pipeline.GroupValue) pipeline.KeyType = pipeline.GroupValue.Type
+
+const _ = pipeline.InKey
+
+var _ = map[bool]bool{false: true, pipeline.InKey == "$key.": true}
 var _ = pipeline.Joining{Owned: *new([]pipeline.Partition)}
 
 const _ pipeline.Form = pipeline.Key
@@ -534,8 +671,12 @@ var _ pipeline.Log = pipeline_Log{}
 var _ func(pipeline.Log, []pipeline.Partition, int64) (map[pipeline.Partition]pipeline.TimedOffset, error) = pipeline.Log.AtTime
 var _ func(pipeline.Log, []pipeline.Partition) (map[pipeline.Partition]pipeline.Bounds, error) = pipeline.Log.Bounds
 var _ func(pipeline.Log, []pipeline.Partition) (map[pipeline.Partition]int64, error) = pipeline.Log.Newest
+var _ = pipeline.Loss{Records: *new(int64), Example: *new(pipeline.DeadLetter)}
+var _ func(*pipeline.Loss) int64 = (*pipeline.Loss).Grace
+var _ pipeline.Loss = new(pipeline.Losses)[0]
+var _ func(*pipeline.Losses, *pipeline.Losses) = (*pipeline.Losses).Add
 var _ = pipeline.Lost{Partitions: *new([]pipeline.Partition)}
-var _ = pipeline.Member{ID: *new(string), Topics: *new([]string), Owned: *new([]pipeline.Partition), Generation: *new(int32), Counts: *new(map[string]int32), Version: *new(string), Loaded: *new(int64)}
+var _ = pipeline.Member{ID: *new(string), Topics: *new([]string), Owned: *new([]pipeline.Partition), Generation: *new(int32), Counts: *new(map[string]int32), Version: *new(string), Loaded: *new(int64), Worker: *new(string), Rank: *new(int)}
 var _ = pipeline.NamedField{Path: *new(string), Form: *new(pipeline.Form), Shared: *new(bool)}
 var _ func(*pipeline.Plan, pipeline.Client, bool) *pipeline.Worker = pipeline.NewWorker
 
@@ -546,21 +687,39 @@ var _ = map[bool]bool{false: true, pipeline.None == -9223372036854775808: true}
 const _ pipeline.Form = pipeline.Number
 
 var _ = map[bool]bool{false: true, pipeline.Number == 0: true}
+
+type pipeline_Numbers struct{}
+
+func (pipeline_Numbers) Expand(string) ([]pipeline.Field, error) { panic(0) }
+func (pipeline_Numbers) Fields() []pipeline.Field                { panic(0) }
+func (pipeline_Numbers) Number(string) (pipeline.Field, bool)    { panic(0) }
+func (pipeline_Numbers) Offer(string) []string                   { panic(0) }
+
+var _ pipeline.Numbers = pipeline_Numbers{}
+var _ func(pipeline.Numbers, string) ([]pipeline.Field, error) = pipeline.Numbers.Expand
+var _ func(pipeline.Numbers) []pipeline.Field = pipeline.Numbers.Fields
+var _ func(pipeline.Numbers, string) (pipeline.Field, bool) = pipeline.Numbers.Number
+var _ func(pipeline.Numbers, string) []string = pipeline.Numbers.Offer
 var _ = pipeline.Offset{Partition: *new(pipeline.Partition), At: *new(int64), Epoch: *new(int32), Metadata: *new(string)}
-var _ = pipeline.Options{VM: *new(bool), Results: *new(int), Cells: *new(int)}
+var _ = pipeline.Options{VM: *new(bool), Results: *new(int), Offsets: *new(int), Cells: *new(int)}
 var _ = pipeline.Origin{Start: *new(spec.Start), Now: *new(int64), Present: *new(map[pipeline.Partition]bool), AcceptOffsets: *new(bool), Written: *new(map[string]int64), Stops: *new(map[pipeline.Partition]int64), UntilEnd: *new(bool)}
-var _ = pipeline.Output{Group: *new([]pipeline.GroupField), Sources: *new([][]pipeline.Field), Operations: *new([]functions.Function), Aggregates: *new([]pipeline.Aggregate)}
+
+const _ = pipeline.Outer
+
+var _ = map[bool]bool{false: true, pipeline.Outer == "$record.": true}
+var _ = pipeline.Output{Group: *new([]pipeline.GroupField), Sources: *new([][]pipeline.Field), Operations: *new([]functions.Function), Aggregates: *new([]pipeline.Aggregate), Formerly: *new([]string)}
 var _ func(string, string) string = pipeline.OutputName
 var _ func(string) (pipeline.Fingerprint, error) = pipeline.ParseFingerprint
 var _ = pipeline.Partition{Topic: *new(string), ID: *new(int32)}
 var _ func(*pipeline.Partition, pipeline.Partition) int = (*pipeline.Partition).Compare
 var _ func(pipeline.Partition, pipeline.Partition) int = pipeline.Partition.Compare
-var _ = pipeline.PartitionStatus{Partition: *new(pipeline.Partition), Committed: *new(int64), Applied: *new(int64), Replay: *new(int64), Largest: *new(int64), Active: *new(int64), End: *new(pipeline.End), Stop: *new(int64), Idle: *new(bool), Paused: *new(bool), Asks: *new(bool)}
+var _ = pipeline.PartitionStatus{Partition: *new(pipeline.Partition), Committed: *new(int64), Applied: *new(int64), Replay: *new(int64), Largest: *new(int64), Watermark: *new(int64), Delay: *new(int64), Active: *new(int64), End: *new(pipeline.End), Stop: *new(int64), Idle: *new(bool), Paused: *new(bool), Asks: *new(bool)}
 var _ func(*pipeline.PartitionStatus, pipeline.Partition) int = (*pipeline.PartitionStatus).Compare
 var _ func(pipeline.PartitionStatus, pipeline.Partition) int = pipeline.PartitionStatus.Compare
 var _ = pipeline.Plan{Spec: *new(spec.Pipeline), Operations: *new([]functions.Function), Fingerprint: *new(pipeline.Fingerprint)}
 var _ func(*pipeline.Plan) []pipeline.Accumulated = (*pipeline.Plan).Accumulated
 var _ func(*pipeline.Plan, func(source int) []pipeline.Schema) error = (*pipeline.Plan).CheckFields
+var _ func(*pipeline.Plan, func(source int) []pipeline.Schema) error = (*pipeline.Plan).CheckNames
 var _ func(*pipeline.Plan, []pipeline.Partition, map[pipeline.Partition]pipeline.Committed, pipeline.Origin, pipeline.Log) error = (*pipeline.Plan).CheckTakeover
 var _ func(*pipeline.Plan, string) error = (*pipeline.Plan).CheckTopic
 var _ func(*pipeline.Plan, map[pipeline.Partition]pipeline.Committed, []*pipeline.Plan) map[string]int32 = (*pipeline.Plan).Counts
@@ -572,22 +731,33 @@ var _ func(*pipeline.Plan, int) []string = (*pipeline.Plan).Listed
 var _ func(*pipeline.Plan, []pipeline.Partition, map[pipeline.Partition]pipeline.Committed, pipeline.Origin, pipeline.Log) ([]pipeline.Position, error) = (*pipeline.Plan).Locate
 var _ func(*pipeline.Plan, string, []*pipeline.Plan) bool = (*pipeline.Plan).Matches
 var _ func(*pipeline.Plan, int) []pipeline.NamedField = (*pipeline.Plan).Named
+var _ func(*pipeline.Plan, int) map[string]string = (*pipeline.Plan).Names
 var _ func(*pipeline.Plan, int) *pipeline.Layout = (*pipeline.Plan).NewLayout
+var _ func(*pipeline.Plan, int, string, bool) (bool, bool) = (*pipeline.Plan).Opens
 var _ func(*pipeline.Plan, []*pipeline.Layout) (pipeline.Output, error) = (*pipeline.Plan).Output
 var _ func(*pipeline.Plan, pipeline.Origin, map[pipeline.Partition]pipeline.Committed, bool) bool = (*pipeline.Plan).Reached
 var _ func(*pipeline.Plan, int, []pipeline.Field, func(path string) (pipeline.Field, bool)) []pipeline.Field = (*pipeline.Plan).Select
+var _ func(*pipeline.Plan, int, ...pipeline.Numbers) pipeline.Selection = (*pipeline.Plan).Selection
 var _ func(*pipeline.Plan, pipeline.Partition) string = (*pipeline.Plan).Shard
+var _ func(*pipeline.Plan, *pipeline.Plan, []*pipeline.Plan) (string, bool) = (*pipeline.Plan).SharedSink
 var _ func(*pipeline.Plan, string) string = (*pipeline.Plan).Sink
 var _ func(*pipeline.Plan, string) (int, bool) = (*pipeline.Plan).SourceOf
+var _ func(*pipeline.Plan, int, pipeline.Numbers) ([]pipeline.Field, error) = (*pipeline.Plan).Take
 var _ func(*pipeline.Plan, string) bool = (*pipeline.Plan).Writes
 var _ = pipeline.PlannedExpression{Path: *new(string), Text: *new(string), Backend: *new(string)}
-var _ = pipeline.Position{Partition: *new(pipeline.Partition), Offset: *new(int64), Committed: *new(bool), Metadata: *new(string), Epoch: *new(int32), Checkpoint: *new(pipeline.Checkpoint), End: *new(pipeline.End), Stop: *new(int64), Takeover: *new(*pipeline.Takeover)}
+var _ = pipeline.Position{Partition: *new(pipeline.Partition), Offset: *new(int64), Committed: *new(bool), Metadata: *new(string), Epoch: *new(int32), Checkpoint: *new(pipeline.Checkpoint), End: *new(pipeline.End), Stop: *new(int64), Takeover: *new(*pipeline.Takeover), Anew: *new(bool), Unread: *new(int64), Incomplete: *new(int64)}
 var _ func(*pipeline.Position, pipeline.Partition) int = (*pipeline.Position).Compare
 var _ func(pipeline.Position, pipeline.Partition) int = pipeline.Position.Compare
+var _ = pipeline.Reason(*new(int))
+var _ = *new(pipeline.Reason) == *new(pipeline.Reason)
 var _ = pipeline.Refusal{Reason: *new(string), All: *new(bool)}
 var _ = pipeline.Refused{Sinks: *new(map[string]pipeline.Refusal)}
 var _ func(*pipeline.Refused) string = (*pipeline.Refused).Error
 var _ = pipeline.Request{Resume: *new([]pipeline.Partition), Pause: *new([]pipeline.Partition), Ends: *new([]pipeline.Partition)}
+
+const _ pipeline.Form = pipeline.Rest
+
+var _ = map[bool]bool{false: true, pipeline.Rest == 5: true}
 var _ = pipeline.Result{Sink: *new(string), Key: *new(string), Start: *new(int64), End: *new(int64), Count: *new(int64), Group: *new([]pipeline.GroupValue), Fields: *new([][]float64), Aggregates: *new([]float64)}
 var _ func(*pipeline.Result) pipeline.Result = (*pipeline.Result).Clone
 var _ func(pipeline.Result) pipeline.Result = pipeline.Result.Clone
@@ -600,7 +770,8 @@ func (pipeline_Schema) Known() []string                                     { pa
 var _ pipeline.Schema = pipeline_Schema{}
 var _ func(pipeline.Schema, string, pipeline.Form) (string, bool, bool) = pipeline.Schema.Describe
 var _ func(pipeline.Schema) []string = pipeline.Schema.Known
-var _ = pipeline.ShardStatus{Shard: *new(string), Sink: *new(string), Need: *new(int), Owned: *new(int), Torn: *new(int64), Closed: *new(int64), Decided: *new(int64), Watermark: *new(int64), Replaying: *new(bool), Panes: *new(int), Cells: *new(int), Results: *new(int), Letters: *new(int), Stopped: *new(pipeline.Stopped), Partitions: *new([]pipeline.PartitionStatus)}
+var _ = pipeline.Selection{Taken: *new([]string), Left: *new([]string)}
+var _ = pipeline.ShardStatus{Shard: *new(string), Sink: *new(string), Need: *new(int), Owned: *new(int), Torn: *new(int64), Closed: *new(int64), Decided: *new(int64), Watermark: *new(int64), Due: *new(int64), Replaying: *new(bool), Panes: *new(int), Cells: *new(int), Results: *new(int), Letters: *new(int), Stopped: *new(pipeline.Stopped), Partitions: *new([]pipeline.PartitionStatus)}
 var _ = pipeline.Status{Now: *new(int64), Joined: *new(bool), Cells: *new(int), Samples: *new(int64), Shards: *new([]pipeline.ShardStatus)}
 var _ = pipeline.Stop{Msg: *new(string)}
 var _ func(*pipeline.Stop) string = (*pipeline.Stop).Error
@@ -617,59 +788,18 @@ const _ pipeline.Form = pipeline.Time
 
 var _ = map[bool]bool{false: true, pipeline.Time == 4: true}
 var _ = pipeline.TimedOffset{Offset: *new(int64), Time: *new(int64)}
+var _ = pipeline.TopicMark(*new(uint32))
+var _ = *new(pipeline.TopicMark) == *new(pipeline.TopicMark)
 var _ = pipeline.Unknown{Schema: *new(int32), Last: *new(int64)}
 var _ = pipeline.Worker{}
 var _ func(*pipeline.Worker) bool = (*pipeline.Worker).Finished
 var _ func(*pipeline.Worker) int = (*pipeline.Worker).Held
+var _ func(*pipeline.Worker) *pipeline.Losses = (*pipeline.Worker).Losses
 var _ func(*pipeline.Worker) bool = (*pipeline.Worker).Read
 var _ func(*pipeline.Worker) pipeline.Status = (*pipeline.Worker).Status
 var _ func(*pipeline.Worker) error = (*pipeline.Worker).Step
 var _ func(*pipeline.Worker) []pipeline.Stopped = (*pipeline.Worker).Stopped
 var _ func(*pipeline.Worker) map[pipeline.Partition]pipeline.Counts = (*pipeline.Worker).Totals
-var _ func([]byte, int32, ...float64) []byte = codec.AppendDoubles
-var _ func([]byte, int32) []byte = codec.AppendHeader
-var _ func(*codec.Schema, *codec.Schema) error = codec.Compatible
-var _ func(*codec.Schema, []pipeline.Column) (*codec.Decoder, error) = codec.CompileDecoder
-var _ = codec.Decoder{}
-var _ func(*codec.Decoder, []byte, int, *pipeline.Batch) error = (*codec.Decoder).Decode
-var _ func(*codec.Decoder, [][]byte, int, *pipeline.Batch) (int, error) = (*codec.Decoder).DecodeRun
-var _ = codec.Differences(*new([]string))
-var _ func(*codec.Differences) string = (*codec.Differences).Error
-var _ func(codec.Differences) string = codec.Differences.Error
-var _ = codec.Encoder{}
-var _ func(*codec.Encoder, []byte, *pipeline.Result) []byte = (*codec.Encoder).Append
-var _ func(*codec.Encoder, []float64) *codec.Encoder = (*codec.Encoder).Filling
-var _ func(string, int) (*codec.Schema, error) = codec.ExampleSchema
-var _ = codec.FieldInfo{Field: *new(pipeline.Field), Type: *new(string), Forms: *new(codec.Forms), KeyTypes: *new([]pipeline.KeyType)}
-var _ = codec.Forms(*new(uint8))
-var _ = *new(codec.Forms) == *new(codec.Forms)
-var _ func(*codec.Forms, pipeline.Form) bool = (*codec.Forms).Has
-var _ func(codec.Forms, pipeline.Form) bool = codec.Forms.Has
-var _ func([]byte) (int32, []byte, error) = codec.Header
-
-const _ = codec.MaxFields
-
-var _ = map[bool]bool{false: true, codec.MaxFields == 10000: true}
-
-const _ = codec.MaxLevels
-
-var _ = map[bool]bool{false: true, codec.MaxLevels == 64: true}
-
-const _ = codec.MaxSchema
-
-var _ = map[bool]bool{false: true, codec.MaxSchema == 1048576: true}
-
-const _ = codec.MaxValue
-
-var _ = map[bool]bool{false: true, codec.MaxValue == 1048576: true}
-var _ func(int32, pipeline.Output, spec.Nulls) *codec.Encoder = codec.NewEncoder
-var _ func(string, ...string) (*codec.Schema, error) = codec.ParseSchema
-var _ = codec.Schema{}
-var _ func(*codec.Schema, string) ([]pipeline.Field, error) = (*codec.Schema).Expand
-var _ func(*codec.Schema, string) (codec.FieldInfo, bool, error) = (*codec.Schema).Field
-var _ func(*codec.Schema) []pipeline.Field = (*codec.Schema).Fields
-var _ func(*codec.Schema) string = (*codec.Schema).Text
-var _ func(string, spec.Sink, pipeline.Output) (*codec.Schema, error) = codec.SinkSchema
 
 const _ status.Cause = status.Brokers
 
@@ -707,6 +837,7 @@ var _ = map[bool]bool{false: true, status.Ended == 6: true}
 const _ status.Work = status.Ending
 
 var _ = map[bool]bool{false: true, status.Ending == 3: true}
+var _ func(pipeline.Reason, *pipeline.Loss, *spec.Pipeline) (string, string) = status.Explain
 
 const _ status.Cause = status.Fenced
 
@@ -730,11 +861,12 @@ const _ status.State = status.Joining
 var _ = map[bool]bool{false: true, status.Joining == 1: true}
 var _ func(*pipeline.PartitionStatus, map[pipeline.Partition]status.Log) int64 = status.Lag
 var _ = status.Log{Start: *new(int64), End: *new(int64)}
+var _ = status.Loss{Records: *new(int64), What: *new(string), Advice: *new(string), Example: *new(pipeline.DeadLetter), Last: *new(time.Time)}
 
 const _ status.Cause = status.Other
 
 var _ = map[bool]bool{false: true, status.Other == 0: true}
-var _ = status.Pipeline{Name: *new(string), State: *new(status.State), Since: *new(time.Time), Work: *new(status.Work), Begun: *new(time.Time), Error: *new(string), Failed: *new(time.Time), Worker: *new(pipeline.Status), Told: *new(time.Time), Progress: *new(map[string]status.Progress), Logs: *new(map[pipeline.Partition]status.Log), Counts: *new(map[pipeline.Partition]pipeline.Counts), Offsets: *new(map[pipeline.Partition]int64), Results: *new(int64), Letters: *new(int64), Commits: *new(status.Durations), Aborted: *new(int64), InDoubt: *new(int64), Ended: *new([7]int64), Synced: *new(int64), Replayed: *new(time.Duration), Unknown: *new(int64), Registries: *new([]status.Registry)}
+var _ = status.Pipeline{Name: *new(string), State: *new(status.State), Since: *new(time.Time), Work: *new(status.Work), Begun: *new(time.Time), Error: *new(string), Failed: *new(time.Time), Fatal: *new(bool), Unusable: *new(status.Unusable), Worker: *new(pipeline.Status), Told: *new(time.Time), Progress: *new(map[string]status.Progress), Logs: *new(map[pipeline.Partition]status.Log), Counts: *new(map[pipeline.Partition]pipeline.Counts), Offsets: *new(map[pipeline.Partition]int64), Losses: *new([]status.Loss), Windows: *new(int64), Delay: *new(time.Duration), Results: *new(int64), Letters: *new(int64), Commits: *new(status.Durations), Aborted: *new(int64), InDoubt: *new(int64), Ended: *new([7]int64), Synced: *new(int64), Replayed: *new(time.Duration), Unknown: *new(int64), Registries: *new([]status.Registry)}
 var _ func(*status.Pipeline, time.Time) int64 = (*status.Pipeline).Clock
 
 const _ status.State = status.Preparing
@@ -774,17 +906,121 @@ var _ = map[bool]bool{false: true, status.Superseded == 4: true}
 const _ status.Cause = status.Torn
 
 var _ = map[bool]bool{false: true, status.Torn == 3: true}
+var _ = status.Unusable{Topics: *new(int), Why: *new(string), Since: *new(time.Time)}
 var _ = status.Work(*new(int))
 var _ = *new(status.Work) == *new(status.Work)
+
+const _ = registry.AtOnce
+
+var _ = map[bool]bool{false: true, registry.AtOnce == 8: true}
+var _ = registry.Client{Name: *new(string)}
+var _ func(*registry.Client, context.Context, string, registry.ID, time.Duration) (*codec.Schema, error) = (*registry.Client).AwaitID
+var _ func(*registry.Client, context.Context, string, int32) (*codec.Schema, error) = (*registry.Client).ByID
+var _ func(*registry.Client, context.Context, string, registry.ID) (*codec.Schema, error) = (*registry.Client).Find
+var _ func(*registry.Client, context.Context, string) (*codec.Schema, error) = (*registry.Client).Latest
+var _ func(*registry.Client, context.Context, string, *codec.Schema) (int32, error) = (*registry.Client).Register
+var _ func(*registry.Client) status.Registry = (*registry.Client).Status
+var _ func(*registry.Client, context.Context, string) ([]*codec.Schema, error) = (*registry.Client).Versions
+var _ func([16]byte) registry.ID = registry.GUID
+var _ func(int32) registry.ID = registry.GlobalID
+var _ = registry.ID{Number: *new(int32)}
+var _ func(*registry.ID) string = (*registry.ID).String
+var _ func(registry.ID) string = registry.ID.String
+var _ func(*connect.Registry, *slog.Logger) (*registry.Client, error) = registry.New
+var _ = registry.SchemaError{}
+var _ func(*registry.SchemaError) string = (*registry.SchemaError).Error
+var _ func(*registry.SchemaError) error = (*registry.SchemaError).Unwrap
+var _ = records.Buffer{Batches: *new([]pipeline.Batch)}
+var _ func(*records.Buffer, int) = (*records.Buffer).Reserve
+var _ func(*records.Buffer) = (*records.Buffer).Reset
+var _ func(*records.Buffer) int = (*records.Buffer).Room
+var _ = records.Decoder{}
+var _ func(*records.Decoder, context.Context, pipeline.Partition, []*kgo.Record, *records.Buffer) error = (*records.Decoder).Decode
+var _ = records.FrameError(*new(string))
+var _ = *new(records.FrameError) == *new(records.FrameError)
+var _ func(*records.FrameError) string = (*records.FrameError).Error
+var _ func(records.FrameError) string = records.FrameError.Error
+var _ = records.Framing{}
+var _ func(*records.Framing, []kgo.RecordHeader) bool = (*records.Framing).InHeaders
+var _ func(*records.Framing, context.Context, []byte, []kgo.RecordHeader) (registry.ID, []byte, error) = (*records.Framing).Split
+
+const _ = records.HeaderPipeline
+
+var _ = map[bool]bool{false: true, records.HeaderPipeline == "aggrun-pipeline": true}
+
+const _ = records.HeaderWindowEnd
+
+var _ = map[bool]bool{false: true, records.HeaderWindowEnd == "aggrun-window-end": true}
+var _ func(*pipeline.Plan, []*registry.Client, *registry.Client, *slog.Logger) *records.Serde = records.New
+var _ func(*registry.Client, string) *records.Framing = records.NewFraming
+var _ func([]byte) []string = records.ObjectsOf
+var _ func(*kgo.Record) (string, pipeline.Partition, int64, bool) = records.Origin
+var _ = records.Outgoing{All: *new([]*kgo.Record)}
+var _ = records.Sample{}
+var _ func(*records.Sample, string, pipeline.Form) (string, bool, bool) = (*records.Sample).Describe
+var _ func(records.Sample, string, pipeline.Form) (string, bool, bool) = records.Sample.Describe
+var _ func(*records.Sample, string) ([]pipeline.Field, error) = (*records.Sample).Expand
+var _ func(records.Sample, string) ([]pipeline.Field, error) = records.Sample.Expand
+var _ func(*records.Sample) []pipeline.Field = (*records.Sample).Fields
+var _ func(records.Sample) []pipeline.Field = records.Sample.Fields
+var _ func(*records.Sample) []string = (*records.Sample).Known
+var _ func(records.Sample) []string = records.Sample.Known
+var _ func(*records.Sample, string) (pipeline.Field, bool) = (*records.Sample).Number
+var _ func(records.Sample, string) (pipeline.Field, bool) = records.Sample.Number
+var _ func(*records.Sample, string) []string = (*records.Sample).Offer
+var _ func(records.Sample, string) []string = records.Sample.Offer
+var _ func([]byte, string) (records.Sample, bool, error) = records.SampleOf
+var _ = records.Serde{Unknown: *new(func()), Patience: *new(time.Duration), Count: *new(func(topic string) int)}
+var _ func(*records.Serde, pipeline.DeadLetter) *kgo.Record = (*records.Serde).DeadLetter
+var _ func(*records.Serde, context.Context, pipeline.Partition, []*kgo.Record, *records.Buffer) error = (*records.Serde).Decode
+var _ func(*records.Serde, context.Context, string, int, *codec.Schema) error = (*records.Serde).Describe
+var _ func(*records.Serde, string, *codec.Schema) = (*records.Serde).DescribeKey
+var _ func(*records.Serde, context.Context, []pipeline.Result, *records.Outgoing) error = (*records.Serde).Encode
+var _ func(*records.Serde, []pipeline.Result, *records.Outgoing) = (*records.Serde).EncodeThrough
+var _ func(*records.Serde, int, []pipeline.Schema) []string = (*records.Serde).InnerNumbers
+var _ func(*records.Serde) *records.Decoder = (*records.Serde).NewDecoder
+var _ func(*records.Serde, int, []pipeline.Schema) []string = (*records.Serde).NumbersAsTexts
+var _ func(*records.Serde, context.Context, []pipeline.Result, *records.Outgoing) error = (*records.Serde).Prepare
+var _ func(*kgo.Record, string) (int64, bool) = records.WindowEnd
 var _ = kafka.ACL{Resource: *new(string), Name: *new(string), Prefixed: *new(bool), Operation: *new(string), Why: *new(string)}
 var _ func(kafka.Config, []*pipeline.Plan) []kafka.ACL = kafka.ACLs
-var _ = kafka.Config{Brokers: *new([]string), Registries: *new(map[string]string), Group: *new(string), Instance: *new(string), Start: *new(*spec.Start), UntilEnd: *new(bool), CloseOpen: *new(bool), Accept: *new(bool), FromSink: *new(bool), Loaded: *new(time.Time), Log: *new(*slog.Logger), Timing: *new(kafka.Timing), Options: *new([]kgo.Opt), Cluster: *new(*connect.Cluster), Access: *new(map[string]*connect.Registry), Between: *new(func(pipeline.Client) pipeline.Client), Writers: *new([]*pipeline.Plan), Fatal: *new(func(error)), Monitor: *new(*kafka.Monitor)}
+var _ = kafka.Config{Brokers: *new([]string), Registries: *new(map[string]string), Group: *new(string), Instance: *new(string), Start: *new(*spec.Start), UntilEnd: *new(bool), CloseOpen: *new(bool), Accept: *new(bool), FromSink: *new(bool), Loaded: *new(time.Time), Log: *new(*slog.Logger), Timing: *new(kafka.Timing), Options: *new([]kgo.Opt), Cluster: *new(*connect.Cluster), Access: *new(map[string]*connect.Registry), Between: *new(func(pipeline.Client) pipeline.Client), Writers: *new([]*pipeline.Plan), Fatal: *new(func(error)), Monitor: *new(*kafka.Monitor), OnStop: *new(kafka.OnStop)}
 var _ = kafka.Monitor{}
 var _ func(*kafka.Monitor) []status.Pipeline = (*kafka.Monitor).Pipelines
 var _ func() *kafka.Monitor = kafka.NewMonitor
+var _ = kafka.OnStop(*new(string))
+var _ = *new(kafka.OnStop) == *new(kafka.OnStop)
+
+const _ kafka.OnStop = kafka.OnStopContinue
+
+var _ = map[bool]bool{false: true, kafka.OnStopContinue == "continue": true}
+
+const _ kafka.OnStop = kafka.OnStopExit
+
+var _ = map[bool]bool{false: true, kafka.OnStopExit == "exit": true}
+
+const _ kafka.OnStop = kafka.OnStopLivez
+
+var _ = map[bool]bool{false: true, kafka.OnStopLivez == "livez": true}
 var _ = kafka.Report{Pipeline: *new(string), Counts: *new(map[pipeline.Partition]pipeline.Counts), Results: *new(int64), Last: *new(time.Time)}
 var _ func(context.Context, kafka.Config, []*pipeline.Plan) ([]kafka.Report, error) = kafka.Run
-var _ = kafka.Timing{Session: *new(time.Duration), Heartbeat: *new(time.Duration), Rebalance: *new(time.Duration), Transaction: *new(time.Duration), Discover: *new(time.Duration), MetadataMin: *new(time.Duration)}
+var _ = kafka.Timing{Session: *new(time.Duration), Heartbeat: *new(time.Duration), Rebalance: *new(time.Duration), Transaction: *new(time.Duration), Discover: *new(time.Duration), Schema: *new(time.Duration), Refusal: *new(time.Duration), MetadataMin: *new(time.Duration)}
+
+const _ dashboard.Grade = dashboard.Away
+
+var _ = map[bool]bool{false: true, dashboard.Away == 5: true}
+
+const _ dashboard.Grade = dashboard.Begins
+
+var _ = map[bool]bool{false: true, dashboard.Begins == 3: true}
+
+const _ time.Duration = dashboard.BehindAfter
+
+var _ = map[bool]bool{false: true, dashboard.BehindAfter == 15000000000: true}
+
+const _ dashboard.Grade = dashboard.Broken
+
+var _ = map[bool]bool{false: true, dashboard.Broken == 0: true}
 var _ = dashboard.Build{Version: *new(string), Go: *new(string)}
 var _ = dashboard.Clients{Metrics: *new(*kprom.Metrics)}
 var _ func(*dashboard.Clients, chan<- prometheus.Metric) = (*dashboard.Clients).Collect
@@ -815,18 +1051,164 @@ var _ func(dashboard.Clients, kgo.BrokerMetadata, string, int32, kgo.ProduceBatc
 var _ func(*dashboard.Clients) prometheus.Registerer = (*dashboard.Clients).Registry
 var _ func(dashboard.Clients) prometheus.Registerer = dashboard.Clients.Registry
 var _ = dashboard.Clock(*new(func() time.Time))
+var _ func(int64) string = dashboard.Digits
+var _ = dashboard.Event{Time: *new(time.Time), Text: *new(string), Times: *new(int), Level: *new(slog.Level)}
+var _ = dashboard.Events{}
+var _ func(*dashboard.Events, slog.Handler) slog.Handler = (*dashboard.Events).Handler
+var _ func(*dashboard.Events, string) []dashboard.Event = (*dashboard.Events).Of
 var _ func(dashboard.Source, *dashboard.Clients, dashboard.Build, dashboard.Clock) prometheus.Gatherer = dashboard.Gatherer
+var _ = dashboard.Grade(*new(int))
+var _ = *new(dashboard.Grade) == *new(dashboard.Grade)
+var _ func(*dashboard.Grade) bool = (*dashboard.Grade).Alarm
+var _ func(dashboard.Grade) bool = dashboard.Grade.Alarm
+var _ func(*dashboard.Grade) string = (*dashboard.Grade).String
+var _ func(dashboard.Grade) string = dashboard.Grade.String
 var _ func(dashboard.Source, prometheus.Gatherer, dashboard.Clock) http.Handler = dashboard.Handler
+var _ = dashboard.History{}
+var _ func(*dashboard.History, *status.Pipeline, time.Time) dashboard.Trend = (*dashboard.History).Of
+var _ func(*dashboard.History, context.Context, dashboard.Source) = (*dashboard.History).Watch
+var _ func(*status.Pipeline, time.Duration, dashboard.Trend, time.Time) dashboard.Verdict = dashboard.Judge
+var _ func(*status.Pipeline) int64 = dashboard.Lag
 var _ func(string) (net.Listener, error) = dashboard.Listen
+
+const _ dashboard.Grade = dashboard.Loses
+
+var _ = map[bool]bool{false: true, dashboard.Loses == 2: true}
 var _ func() *dashboard.Clients = dashboard.NewClients
+var _ func(*status.Pipeline) int64 = dashboard.Read
+var _ func(time.Duration) string = dashboard.Seconds
 var _ func(context.Context, net.Listener, http.Handler) error = dashboard.Serve
+var _ func(float64) string = dashboard.Short
+var _ func(*status.Pipeline) *pipeline.ShardStatus = dashboard.Slowest
 var _ = dashboard.Source(*new(func() []status.Pipeline))
+var _ func(time.Duration) string = dashboard.Span
 var _ func(status.Progress, int64) (int64, bool) = dashboard.Stalled
 var _ func([]status.Pipeline, time.Time) []dashboard.Trouble = dashboard.Stuck
+var _ func(dashboard.Source, *dashboard.Clients, dashboard.Build, dashboard.Clock) prometheus.Gatherer = dashboard.Totals
+var _ = dashboard.Trend{Rate: *new(float64), Lag: *new(int64), Gain: *new(float64), Past: *new([]float64)}
 var _ = dashboard.Trouble{Pipeline: *new(string), Shard: *new(string), Why: *new(string), Since: *new(time.Time)}
 var _ func(*dashboard.Trouble) string = (*dashboard.Trouble).String
 var _ func(dashboard.Trouble) string = dashboard.Trouble.String
 var _ func([]status.Pipeline, time.Time) []dashboard.Trouble = dashboard.Troubles
+var _ = dashboard.Verdict{Grade: *new(dashboard.Grade), Text: *new(string), More: *new(string)}
+var _ func(*dashboard.Verdict) string = (*dashboard.Verdict).String
+var _ func(dashboard.Verdict) string = dashboard.Verdict.String
+var _ func(*pipeline.ShardStatus) *pipeline.PartitionStatus = dashboard.WaitedFor
+
+const _ dashboard.Grade = dashboard.Waits
+
+var _ = map[bool]bool{false: true, dashboard.Waits == 1: true}
+
+const _ dashboard.Grade = dashboard.Well
+
+var _ = map[bool]bool{false: true, dashboard.Well == 4: true}
+var _ = results.CSV{}
+var _ func(*results.CSV, *results.Record) error = (*results.CSV).Write
+var _ = results.Cluster{Options: *new([]kgo.Opt), Registry: *new(*registry.Client)}
+var _ func(*results.Cluster, []string) (*results.Reader, error) = (*results.Cluster).Follow
+var _ func(results.Cluster, []string) (*results.Reader, error) = results.Cluster.Follow
+var _ func(*results.Cluster, context.Context, []string, results.From) (*results.Reader, error) = (*results.Cluster).Tail
+var _ func(results.Cluster, context.Context, []string, results.From) (*results.Reader, error) = results.Cluster.Tail
+var _ func(*results.Cluster, context.Context) ([]string, error) = (*results.Cluster).Topics
+var _ func(results.Cluster, context.Context) ([]string, error) = results.Cluster.Topics
+
+const _ = results.Count
+
+var _ = map[bool]bool{false: true, results.Count == "count": true}
+var _ *([]string) = &results.Formats
+
+type results_Formatter struct{}
+
+func (results_Formatter) Write(*results.Record) error { panic(0) }
+
+var _ results.Formatter = results_Formatter{}
+var _ func(results.Formatter, *results.Record) error = results.Formatter.Write
+var _ = results.From{Last: *new(int64), Since: *new(time.Time)}
+var _ func(string) []any = results.GroupOf
+var _ = results.Measure{Name: *new(string), Unit: *new(string), Mid: *new(string), Low: *new(string), High: *new(string), Operation: *new(string), Half: *new(bool), Others: *new([]string)}
+var _ func(io.Writer, []string) *results.CSV = results.NewCSV
+var _ func(string, io.Writer, []string, int) results.Formatter = results.NewFormatter
+var _ = results.Reader{}
+var _ func(*results.Reader) bool = (*results.Reader).AtEnd
+var _ func(*results.Reader) = (*results.Reader).Close
+var _ func(*results.Reader, context.Context, *kgo.Record) (results.Record, error) = (*results.Reader).Decode
+var _ func(*results.Reader, context.Context) ([]*kgo.Record, error) = (*results.Reader).Poll
+var _ = results.Record{Topic: *new(string), Partition: *new(int32), Offset: *new(int64), Timestamp: *new(time.Time), Key: *new(string), Names: *new([]string), Units: *new([]string), Values: *new([]any)}
+var _ func(*results.Record) int = (*results.Record).Groups
+var _ func(*results.Record) bool = (*results.Record).IsResult
+var _ func(*results.Record, *spec.Pipeline) []results.Measure = (*results.Record).Measures
+var _ func(*results.Record) time.Time = (*results.Record).Middle
+var _ func(*results.Record, string) float64 = (*results.Record).Number
+var _ func(*results.Record) time.Duration = (*results.Record).Size
+var _ = results.Series{Sink: *new(string), Key: *new(string)}
+var _ func(*results.Series, results.Series) int = (*results.Series).Compare
+var _ func(results.Series, results.Series) int = results.Series.Compare
+var _ func(*results.Series) string = (*results.Series).Name
+var _ func(results.Series) string = results.Series.Name
+
+const _ = results.Time
+
+var _ = map[bool]bool{false: true, results.Time == "time": true}
+var _ = results.Views{Cluster: *new(results.Cluster)}
+var _ func(*results.Views) = (*results.Views).Close
+var _ func(*results.Views, []string) (*results.Reader, error) = (*results.Views).Follow
+var _ func(results.Views, []string) (*results.Reader, error) = results.Views.Follow
+var _ func(*results.Views, context.Context, []string, func(all []results.Series) []results.Series) ([]results.Record, error) = (*results.Views).Last
+var _ func(*results.Views, context.Context, []string, results.From) (*results.Reader, error) = (*results.Views).Tail
+var _ func(results.Views, context.Context, []string, results.From) (*results.Reader, error) = results.Views.Tail
+var _ func(*results.Views, context.Context) ([]string, error) = (*results.Views).Topics
+var _ func(results.Views, context.Context) ([]string, error) = results.Views.Topics
+
+const _ = results.WindowSize
+
+var _ = map[bool]bool{false: true, results.WindowSize == "window_size": true}
+var _ = page.Choice{Value: *new(string), Label: *new(string), Current: *new(bool)}
+var _ = page.Column{Name: *new(string), Unit: *new(string), Href: *new(string), Current: *new(bool)}
+var _ = page.Detail{Head: *new(page.Head), Name: *new(string), About: *new(string), Verdict: *new(dashboard.Verdict), Figures: *new([]page.Figure), Plots: *new(*page.Plots), Next: *new(*page.Next), Ledger: *new([]page.Entry), Sum: *new(page.Entry), Came: *new(string), Lost: *new([]page.Lost), Letters: *new(string), Events: *new([]page.Moment), Parts: *new(page.Parts), Spec: *new(string), Short: *new(bool), Sink: *new(string)}
+var _ func(*page.Detail) string = (*page.Detail).Clock
+var _ func(page.Detail) string = page.Detail.Clock
+var _ func(*page.Detail) string = (*page.Detail).String
+var _ func(page.Detail) string = page.Detail.String
+var _ = page.Documented{Name: *new(string), Unit: *new(string), Of: *new(string)}
+var _ = page.Entry{Name: *new(string), Count: *new(string), More: *new(string)}
+var _ = page.Figure{Name: *new(string), Value: *new(string), Look: *new(bool)}
+var _ func(*page.Figure) bool = (*page.Figure).None
+var _ func(page.Figure) bool = page.Figure.None
+var _ = page.Filter{Name: *new(string), Href: *new(string), Count: *new(string), Current: *new(bool)}
+var _ = page.Head{Title: *new(string), Alert: *new(bool), Time: *new(time.Time), Up: *new(string), Self: *new(string), Build: *new(dashboard.Build), Who: *new(string), Since: *new(string)}
+var _ func(*page.Head) string = (*page.Head).Clock
+var _ func(page.Head) string = page.Head.Clock
+var _ = page.Line{Window: *new(string), Count: *new(string), Mid: *new(string), Min: *new(string), Max: *new(string)}
+var _ = page.Lost{Count: *new(string), Text: *new(string), More: *new(string), Example: *new(string)}
+var _ = page.Moment{Time: *new(time.Time), Clock: *new(string), Ago: *new(string), Text: *new(string)}
+var _ = page.Next{Window: *new(string), Text: *new(string), Slow: *new([]page.Slow), Rest: *new(string), Silent: *new(string)}
+var _ = page.Overview{Head: *new(page.Head), Lead: *new(string), Search: *new(page.Search), Filters: *new([]page.Filter), Columns: *new([]page.Column), Rows: *new([]page.Row), Pager: *new(page.Pager)}
+var _ func(*page.Overview) string = (*page.Overview).Clock
+var _ func(page.Overview) string = page.Overview.Clock
+var _ = page.Pager{Text: *new(string), Back: *new(string), Next: *new(string)}
+var _ = page.Pages{Pipelines: *new(dashboard.Source), Specs: *new(map[string]page.Spec), History: *new(*dashboard.History), Events: *new(*dashboard.Events), Results: *new(page.Results), Build: *new(dashboard.Build), Worker: *new(string), Began: *new(time.Time), Now: *new(dashboard.Clock)}
+var _ func(*page.Pages) http.Handler = (*page.Pages).Handler
+var _ = page.Part{Topic: *new(string), Href: *new(string), ID: *new(int32), State: *new(string), Look: *new(bool), Behind: *new(string), Lag: *new(string), Offset: *new(string)}
+var _ = page.Parts{Search: *new(page.Search), Count: *new(string), Rows: *new([]page.Part), Pager: *new(page.Pager)}
+var _ = page.Plot{Wide: *new(string), Band: *new(string), Line: *new(string), Bars: *new(string), Y: *new([]page.Tick), X: *new([]page.Tick), From: *new(int64), Step: *new(int64), Values: *new(string), Newest: *new(int), Out: *new(string), Rest: *new(string), Narrow: *new(bool), Size: *new(int64), X0: *new(string), Y0: *new(string), Low: *new(float64), High: *new(float64), Mid: *new(string), Min: *new(string), Max: *new(string), Count: *new(string), Clock: *new(string), Says: *new(string)}
+var _ = page.Plots{Measure: *new(results.Measure), Measures: *new([]string), Series: *new(string), All: *new([]page.Choice), More: *new(string), Plot: *new(*page.Plot), Small: *new([]page.Small), Pager: *new(page.Pager), Last: *new([]page.Line), CSV: *new(string), Failed: *new(string), Columns: *new([]page.Documented)}
+
+type page_Results struct{}
+
+func (page_Results) Last(context.Context, []string, func(all []results.Series) []results.Series) ([]results.Record, error) {
+	panic(0)
+}
+
+var _ page.Results = page_Results{}
+var _ func(page.Results, context.Context, []string, func(all []results.Series) []results.Series) ([]results.Record, error) = page.Results.Last
+var _ = page.Row{Name: *new(string), Href: *new(string), Verdict: *new(dashboard.Verdict), Spark: *new(string), Figures: *new([]string)}
+var _ func(*page.Row) string = (*page.Row).String
+var _ func(page.Row) string = page.Row.String
+var _ = page.Search{Text: *new(string), Label: *new(string), Keep: *new(map[string]string)}
+var _ = page.Slow{Topic: *new(string), ID: *new(int32), Behind: *new(string), Bar: *new(string), Look: *new(bool)}
+var _ = page.Small{Label: *new(string), Href: *new(string), Plot: *new(*page.Plot), Current: *new(bool)}
+var _ = page.Spec{Written: *new(string), Plan: *new(*pipeline.Plan)}
+var _ = page.Tick{At: *new(string), Text: *new(string)}
 var _ = embedded.Cluster{}
 var _ func(*embedded.Cluster) []string = (*embedded.Cluster).Brokers
 var _ func(*embedded.Cluster) error = (*embedded.Cluster).Close
@@ -841,6 +1223,7 @@ var _ func(*testcluster.Authority, string, tls.ClientAuthType) (*tls.Config, err
 var _ = testcluster.Cluster{Brokers: *new([]string), SourceRegistry: *new(string), SinkRegistry: *new(string), Real: *new(bool), Prefix: *new(string), Embedded: *new(*embedded.Cluster), Options: *new([]kgo.Opt)}
 var _ func(*testcluster.Cluster, testing.TB, ...kgo.Opt) *kgo.Client = (*testcluster.Cluster).Client
 var _ func(*testcluster.Cluster, testing.TB, string, int32) string = (*testcluster.Cluster).CreateTopic
+var _ func(*testcluster.Cluster, testing.TB, string, int32, map[string]string) string = (*testcluster.Cluster).CreateTopicWith
 var _ func(testing.TB, func() bool) = testcluster.Eventually
 var _ func(testing.TB) *testcluster.Cluster = testcluster.New
 var _ func(string, string) (*testcluster.Authority, error) = testcluster.NewAuthority
@@ -850,6 +1233,8 @@ var _ func(*testcluster.Secure, testing.TB, ...kgo.Opt) *kgo.Client = (*testclus
 var _ func(testcluster.Secure, testing.TB, ...kgo.Opt) *kgo.Client = testcluster.Secure.Client
 var _ func(*testcluster.Secure, testing.TB, string, int32) string = (*testcluster.Secure).CreateTopic
 var _ func(testcluster.Secure, testing.TB, string, int32) string = testcluster.Secure.CreateTopic
+var _ func(*testcluster.Secure, testing.TB, string, int32, map[string]string) string = (*testcluster.Secure).CreateTopicWith
+var _ func(testcluster.Secure, testing.TB, string, int32, map[string]string) string = testcluster.Secure.CreateTopicWith
 var _ func(*testcluster.Secure, string) string = (*testcluster.Secure).File
 
 const _ = simulation.Any

@@ -18,7 +18,15 @@ import (
 // late with 0s. So spec.json leaves out the grace of windows for which spec.yaml
 // gives none.
 func TestReleasedSpec(t *testing.T) {
-	const path = "testdata/released/spec.yaml"
+	for _, name := range []string{"spec", "token"} {
+		checkReleasedSpec(t, "testdata/released/"+name)
+	}
+}
+
+// checkReleasedSpec compares what is read from name.yaml with name.json.
+func checkReleasedSpec(t *testing.T, name string) {
+	t.Helper()
+	path := name + ".yaml"
 	if o := released(unset, "vet", "-f", path); o.code != 0 {
 		t.Errorf("exit code %d\n%s", o.code, o.stderr)
 	}
@@ -30,7 +38,7 @@ func TestReleasedSpec(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	recorded, err := os.ReadFile("testdata/released/spec.json")
+	recorded, err := os.ReadFile(name + ".json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,10 +7,13 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/twmb/avro"
@@ -31,29 +34,45 @@ var recordAs = flag.String("record", "", "store the state that this version leav
 
 // statePipelines are the pipelines of the states. The first one gives no grace,
 // whose default was 0s in the first release. So it also checks that a changed spec
-// takes over.
+// takes over. A state has only the pipelines that were here when it was recorded.
 const statePipelines = `
 pipelines:
   plain: {source: {topics: [dome], fields: [value]}, window: 1s, operations: [count, mean, max], sink: plain}
   hopping: {source: {topics: [dome], fields: [value]}, window: {size: 4s, advance: 1s, grace: 500ms}, operations: [mean, stdev], sink: hopping}
   groups: {source: {topics: [dome], fields: [value]}, group_by: site, window: {size: 2s, grace: 0s}, operations: [median], sink: groups}
   timed: {source: {topics: [dome], fields: [value], time: {field: at, unit: ms}}, window: {size: 1s, grace: 1s}, operations: [median, max], sink: timed}
+  json: {source: {topics: [door], format: json, fields: [value]}, group_by: site, window: 2s, operations: [mean, max], sink: {topic: json, format: json}}
+  json-timed: {source: {topics: [door], format: json, fields: [value], time: {field: at, unit: ms}}, window: 1s, operations: [median], sink: {topic: json-timed, format: avro}}
+  either: {source: {topics: [door], format: json, fields: [value], where: 'job == "api" or app == "api"'}, window: 2s, operations: [mean], sink: either}
 `
 
 // stateCheck describes a pipeline for the tests. Its sink has the same name.
 type stateCheck struct {
-	name           string
+	name, source   string
 	size, advance  int64 // ms
 	grouped, timed bool
 	operations     []string
+	where          func(fields map[string]any) bool
 }
 
 var stateChecks = []stateCheck{
-	{name: "plain", size: 1000, advance: 1000, operations: []string{"count", "mean", "max"}},
-	{name: "hopping", size: 4000, advance: 1000, operations: []string{"mean", "stdev"}},
-	{name: "groups", size: 2000, advance: 2000, grouped: true, operations: []string{"median"}},
-	{name: "timed", size: 1000, advance: 1000, timed: true, operations: []string{"median", "max"}},
+	{name: "plain", source: "dome", size: 1000, advance: 1000, operations: []string{"count", "mean", "max"}},
+	{name: "hopping", source: "dome", size: 4000, advance: 1000, operations: []string{"mean", "stdev"}},
+	{name: "groups", source: "dome", size: 2000, advance: 2000, grouped: true, operations: []string{"median"}},
+	{name: "timed", source: "dome", size: 1000, advance: 1000, timed: true, operations: []string{"median", "max"}},
+	{name: "json", source: "door", size: 2000, advance: 2000, grouped: true, operations: []string{"mean", "max"}},
+	{name: "json-timed", source: "door", size: 1000, advance: 1000, timed: true, operations: []string{"median"}},
+	{name: "either", source: "door", size: 2000, advance: 2000, operations: []string{"mean"}, where: bothAndEither},
 }
+
+// bothAndEither is the condition of the pipeline either, which is missing if one of
+// its fields is.
+func bothAndEither(fields map[string]any) bool {
+	return fields["job"] != nil && fields["app"] != nil && (fields["job"] == "api" || fields["app"] == "api")
+}
+
+// stateSources have the same values, in Avro and in JSON.
+var stateSources = []string{"dome", "door"}
 
 const stateSchema = `{"type":"record","name":"dome","fields":[{"name":"value","type":"double"},{"name":"site","type":"string"},{"name":"at","type":"long"}]}`
 
@@ -70,12 +89,15 @@ func TestReleasedState(t *testing.T) {
 			t.Parallel()
 			s := stateStage(t)
 			s.load(file)
+			checks := slices.DeleteFunc(slices.Clone(stateChecks), func(c stateCheck) bool { return len(s.records(c.source)) == 0 })
 			begun := map[string]int{}
-			for _, c := range stateChecks {
+			for _, c := range checks {
 				begun[c.name] = len(s.records(c.name))
 			}
-			s.must("run", "-f", s.spec(statePipelines), "--until-end", "--close-open")
-			s.checkState(begun)
+			s.must("run", "-f", s.spec(statePipelines), "--only", strings.Join(slices.Sorted(maps.Keys(begun)), ","), "--until-end", "--close-open")
+			for _, c := range checks {
+				s.checkState(c, begun[c.name])
+			}
 		})
 	}
 }
@@ -84,18 +106,39 @@ func TestReleasedState(t *testing.T) {
 // because the stored state contains them.
 func stateStage(t *testing.T) *stage {
 	t.Helper()
-	c, err := embedded.Start(embedded.Options{})
+	c, err := embedded.Start(embedded.Options{Dir: folderWithSources(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
 	s := newStageOn(t, &testcluster.Cluster{Brokers: c.Brokers(), SourceRegistry: c.SourceRegistry(), SinkRegistry: c.SinkRegistry(), Embedded: c})
-	s.CreateTopic(t, "dome", 2)
 	for _, c := range stateChecks {
 		s.CreateTopic(t, c.name, 1)
 		s.CreateTopic(t, c.name+"-dead-letter", 1)
 	}
 	return s
+}
+
+// folderWithSources returns the folder of a broker that has the source topics, with
+// the same ids each time. Checkpoints are for a topic's id, which no request can set.
+func folderWithSources(t *testing.T) string {
+	t.Helper()
+	var topics []map[string]any
+	for _, name := range stateSources {
+		var id [16]byte
+		copy(id[:], name)
+		topics = append(topics, map[string]any{"name": name, "id": id[:], "partitions": 2, "replicas": 1, "configs": map[string]string{"retention.ms": "-1"}})
+	}
+	text, err := json.Marshal(map[string]any{"version": 1, "topics": topics})
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	files := fstest.MapFS{"kafka/meta.json": {Data: []byte(`{"version":1,"cluster_id":"state"}`)}, "kafka/topics.json": {Data: text}}
+	if err := os.CopyFS(dir, files); err != nil {
+		t.Fatal(err)
+	}
+	return dir
 }
 
 // stored is a line of a state. One of its fields is set.
@@ -180,43 +223,58 @@ func (r *storedRecord) record() *kgo.Record {
 	return made
 }
 
-// checkState compares the sinks with the source. Each window must be there once,
-// with the values of all its records, and so must each dead letter. Some of the
-// results, but not all, must have been there at the start.
-func (s *stage) checkState(begun map[string]int) {
+// checkState compares a sink with its source. Each window must be there once, with
+// the values of all its records, and so must the dead letter. Some of the results,
+// but not all, must have been there at the start: begun is their number.
+func (s *stage) checkState(c stateCheck, begun int) {
 	s.t.Helper()
-	var source []sample
-	for _, r := range s.records("dome") {
-		if binary.BigEndian.Uint32(r.Value[1:]) != unknownSchema {
-			source = append(source, sample{r, r.Timestamp.UnixMilli(), s.decode(s.SourceRegistry, r)})
-		}
+	want := c.windows(s.stateSamples(c.source))
+	if begun == 0 || begun >= len(want) {
+		s.t.Errorf("%s: %d of %d results were there at the start", c.name, begun, len(want))
 	}
-	for _, c := range stateChecks {
-		want := c.windows(source)
-		if n := begun[c.name]; n == 0 || n >= len(want) {
-			s.t.Errorf("%s: %d of %d results were there at the start", c.name, n, len(want))
+	for _, r := range s.records(c.name) {
+		got := s.stateFields(s.SinkRegistry, r)
+		window := c.window(r.Timestamp.UnixMilli()-c.size/2, got)
+		in := want[window]
+		delete(want, window)
+		if c.where != nil {
+			in = slices.DeleteFunc(in, func(x sample) bool { return !c.where(x.fields) })
 		}
-		for _, r := range s.records(c.name) {
-			got := s.decode(s.SinkRegistry, r)
-			window := c.window(r.Timestamp.UnixMilli()-c.size/2, got)
-			in := want[window]
-			delete(want, window)
-			if len(in) == 0 || got["count"] != int64(len(in)) {
-				s.t.Errorf("%s: window %s has %v records, want %d; 0: it should not be there, or not again", c.name, window, got["count"], len(in))
-			}
-			for name, v := range naive(in, map[string]string{"value": "value"}, c.operations) {
-				if !near(got[name], v) {
-					s.t.Errorf("%s: window %s: %s is %v, want %v", c.name, window, name, got[name], v)
-				}
+		if count, _ := number(got["count"]); len(in) == 0 || int(count) != len(in) {
+			s.t.Errorf("%s: window %s has %v records, want %d; 0: it should not be there, or not again", c.name, window, got["count"], len(in))
+		}
+		for name, v := range naive(in, map[string]string{"value": "value"}, c.operations) {
+			if !near(got[name], v) {
+				s.t.Errorf("%s: window %s: %s is %v, want %v", c.name, window, name, got[name], v)
 			}
 		}
-		for window := range want {
-			s.t.Errorf("%s: window %s is missing", c.name, window)
-		}
-		if n := len(s.records(c.name + "-dead-letter")); n != 1 {
-			s.t.Errorf("%s: %d dead letters, want 1", c.name, n)
+	}
+	for window := range want {
+		s.t.Errorf("%s: window %s is missing", c.name, window)
+	}
+	if n := len(s.records(c.name + "-dead-letter")); n != 1 {
+		s.t.Errorf("%s: %d dead letters, want 1", c.name, n)
+	}
+}
+
+// stateSamples returns the records of a source, except the bad one.
+func (s *stage) stateSamples(topic string) (all []sample) {
+	s.t.Helper()
+	for _, r := range s.records(topic) {
+		if fields := s.stateFields(s.SourceRegistry, r); fields != nil {
+			all = append(all, sample{r, r.Timestamp.UnixMilli(), fields})
 		}
 	}
+	return all
+}
+
+// stateFields reads a record in Avro or JSON. It returns nil for a bad record.
+func (s *stage) stateFields(registry string, r *kgo.Record) (fields map[string]any) {
+	s.t.Helper()
+	if json.Unmarshal(r.Value, &fields) != nil && r.Value[0] == 0 && binary.BigEndian.Uint32(r.Value[1:]) != unknownSchema {
+		return s.decode(registry, r)
+	}
+	return fields
 }
 
 // window names a window by its start in ms and by its group, which is in fields.
@@ -233,7 +291,8 @@ func (c stateCheck) windows(source []sample) map[string][]sample {
 	for _, x := range source {
 		ms := x.ms
 		if c.timed {
-			ms = x.fields["at"].(int64)
+			field, _ := number(x.fields["at"])
+			ms = int64(field)
 		}
 		for start := ms - ms%c.advance; start > ms-c.size; start -= c.advance {
 			window := c.window(start, x.fields)
@@ -243,7 +302,7 @@ func (c stateCheck) windows(source []sample) map[string][]sample {
 	return of
 }
 
-// unknownSchema is the schema id of the source's one bad record.
+// unknownSchema is the schema id of the bad record in Avro.
 const unknownSchema = 77
 
 // recordState runs the pipelines over the first part of a source, and stores the
@@ -270,22 +329,29 @@ func recordState(t *testing.T, file string) {
 	}
 }
 
-// stateSource returns records of the source, five a second in each partition. One
-// of them is bad.
+// stateSource returns records of the sources, five a second in each partition. One
+// of each source is bad.
 func (s *stage) stateSource(schema *avro.Schema, id, from, to int) (all []*kgo.Record) {
 	s.t.Helper()
 	for i := from; i < to; i++ {
 		for p := range 2 {
 			ms := time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli() + int64(i*200+p*70)
-			value := s.value(schema, id, map[string]any{"value": float64((i*7+p*3)%13) / 4, "site": string(rune('a' + i/2%2)), "at": ms - int64(i%3*150)})
+			fields := map[string]any{"value": float64((i*7+p*3)%13) / 4, "site": string(rune('a' + i/2%2)), "at": ms - int64(i%3*150)}
+			value := s.value(schema, id, fields)
+			plain := fmt.Appendf(nil, `{"value":%v,"site":%q,"at":%d%s}`, fields["value"], fields["site"], fields["at"], stateTags[(i+p)%len(stateTags)])
 			if i == 25 && p == 1 {
 				binary.BigEndian.PutUint32(value[1:], unknownSchema)
+				plain = plain[:10]
 			}
-			all = append(all, &kgo.Record{Topic: "dome", Partition: int32(p), Timestamp: time.UnixMilli(ms), Value: value})
+			all = append(all, &kgo.Record{Topic: "dome", Partition: int32(p), Timestamp: time.UnixMilli(ms), Value: value},
+				&kgo.Record{Topic: "door", Partition: int32(p), Timestamp: time.UnixMilli(ms), Value: plain})
 		}
 	}
 	return all
 }
+
+// stateTags are further fields of the records in JSON.
+var stateTags = []string{`,"job":"api","app":"web"`, `,"job":"api"`, `,"job":"db","app":"api"`, `,"app":"api"`, `,"job":"db"`, `,"job":"db","app":"web"`}
 
 // state returns everything that is on the cluster.
 func (s *stage) state() (lines []stored) {
@@ -305,7 +371,7 @@ func (s *stage) state() (lines []stored) {
 		}
 	}
 	slices.SortStableFunc(lines, func(a, b stored) int { return cmp.Compare(a.Schema.ID, b.Schema.ID) })
-	topics := []string{"dome"}
+	topics := slices.Clone(stateSources)
 	for _, c := range stateChecks {
 		topics = append(topics, c.name, c.name+"-dead-letter")
 	}

@@ -8,6 +8,7 @@ registries:
   source: {url: "https://registry.example.org/path", username: {env: NAME}, password: {env: PASSWORD}}
   sink: http://localhost:28081
   other: {url: "https://other.example.org", token: {file: token}, tls: {ca: ca.pem, server_name: other}}
+  cloud: {url: "https://cloud.example.org", token: {env: TOKEN}, logical_cluster: lsrc-abc123, identity_pool: pool-Ab1}
 pipelines:
   smallest: {source: topic, window: 1s, operations: [mean]}
   several-topics: {source: [one, two-*, "three-[a-z]?"], window: 1.5h, operations: [count, min, q1, mean, median, stdev, q3, max]}
@@ -70,3 +71,18 @@ pipelines:
     on_error: fail
     sink: name
   last-choices: {source: {topics: [x]}, start: earliest, window: 7d, operations: [max], group_by: [$partition], shard: partition, partitioner: crc32}
+  with-json:
+    source: {topics: j, exclude: j-old, format: json, within: payload.after, fields: "wave[0:4]", exclude_fields: "wave[3]", time: $record.ts_ms}
+    start: 2026-01-31 12:00:00+0100
+    group_by: $key.id
+    window: 1m
+    operations: mean
+    max_groups: "100"
+    dead_letter_topic: letters
+    sink: {topic: j-out, format: json, partitions: "2", replication: "1", config: {retention.ms: 7d}}
+  with-names:
+    description: null
+    source: {topics: [k], format: avro}
+    window: 1m
+    operations: [sum, rms, stddev_samp, stddev_pop, var_samp, var_pop, range, count_distinct, mode, first, last, first_time, last_time]
+    sink: {format: avro, name: wind_speed}
