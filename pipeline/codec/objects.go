@@ -6,14 +6,22 @@ import "bytes"
 const MaxObjects = 10_000
 
 // Objects returns the objects in a JSON text that holds several: the elements of an array, or JSON
-// lines. ok is false for any other text. If there are more than MaxObjects, ok is false and more than
-// MaxObjects are returned. What is in the objects is not checked. They share the memory of text.
+// lines. Each may be encoded as a string. ok is false for any other text. If there are more than
+// MaxObjects, ok is false and more than MaxObjects are returned. What is in the objects is not checked.
+// They may share the memory of text.
 func Objects(text []byte) (objects [][]byte, ok bool) {
 	text = trim(text)
 	if len(text) > 1 && text[0] == '[' && text[len(text)-1] == ']' {
-		return elementsOf(text[1 : len(text)-1])
+		objects, ok = elementsOf(text[1 : len(text)-1])
+	} else {
+		objects, ok = linesOf(text)
 	}
-	return linesOf(text)
+	for i, object := range objects {
+		if ok && object[0] == '"' {
+			objects[i] = trim(unwrapped(object))
+		}
+	}
+	return objects, ok
 }
 
 // whiteSpace is that of JSON.
@@ -22,19 +30,24 @@ const whiteSpace = " \t\r\n"
 func trim(text []byte) []byte { return bytes.Trim(text, whiteSpace) }
 
 // linesOf cuts a text where an object ends, a line ends, and another object begins. In valid JSON that
-// is only between two records: inside of one there is a comma, and texts have no line ends.
+// is only between two records: inside of one there is a comma, and texts have no line ends. A byte 0
+// ends a line too. If the first line is a string, all are.
 func linesOf(text []byte) (objects [][]byte, ok bool) {
-	from := 0
+	const between = whiteSpace + "\x00"
+	from, opens, closes := 0, byte('{'), byte('}')
+	if len(text) > 0 && text[0] == '"' {
+		opens, closes = '"', '"'
+	}
 	for at := 0; len(objects) <= MaxObjects; {
-		n := bytes.IndexAny(text[at:], "\r\n")
+		n := bytes.IndexAny(text[at:], "\r\n\x00")
 		if n < 0 {
 			break
 		}
 		at += n + 1
-		line := bytes.TrimRight(text[from:at], whiteSpace)
-		rest := bytes.TrimLeft(text[at:], whiteSpace)
+		line := bytes.TrimRight(text[from:at], between)
+		rest := bytes.TrimLeft(text[at:], between)
 		at = len(text) - len(rest) // empty lines are looked at once
-		if len(line) > 0 && line[len(line)-1] == '}' && len(rest) > 0 && rest[0] == '{' {
+		if len(line) > 0 && line[len(line)-1] == closes && len(rest) > 0 && rest[0] == opens {
 			objects = append(objects, line)
 			from = at
 		}
@@ -63,7 +76,8 @@ func elementsOf(text []byte) (objects [][]byte, ok bool) {
 	return objects, len(objects) == 0
 }
 
-// objectEnd returns where the object ends with which text begins, or 0 if there is none.
+// objectEnd returns where the object ends with which text begins, or the string that holds one. It
+// returns 0 if there is none.
 func objectEnd(text []byte) int {
 	depth, quoted := 0, false
 	for i := 0; i < len(text); i++ {
@@ -79,7 +93,7 @@ func objectEnd(text []byte) int {
 			depth--
 		}
 		if depth == 0 && !quoted {
-			if text[0] != '{' {
+			if text[0] == '[' || !beginsJSON(text, 0) {
 				return 0
 			}
 			return i + 1

@@ -51,6 +51,9 @@ func TestFatesOfRecords(t *testing.T) {
 		"too many elements":           {``, "", "[" + strings.Repeat("{},", 2*codec.MaxObjects) + "{}]", "more than 10000 objects"},
 		"array after a schema id":     {``, "", "\x00\x00\x00\x00\x07" + `[{"x":1},{"x":2}]`, "[100 100]"},
 		"schema id of 8 bytes":        {``, "", "\x00\x00\x00\x00\x00\x00\x00\x00\x07" + `{"x":1}`, "[100]"},
+		"a byte 0 at the end":         {``, "", `{"x":"+Inf"}` + "\x00", "[100]"},
+		"lines encoded twice":         {``, "", `"{\"x\":1}\n{\"x\":2}"`, "[100 100]"},
+		"elements encoded twice":      {``, "", `["{\"x\":1}","{\"x\":2}"]`, "[100 100]"},
 		"UTF-16":                      {``, "", "\xff\xfe{\x00}\x00", "UTF-16"},
 	} {
 		if got := fate(t, c.source, c.key, c.value); !strings.Contains(got, c.want) {
@@ -61,7 +64,9 @@ func TestFatesOfRecords(t *testing.T) {
 
 // The start can warn of misspelt names only if it gets a sample.
 func TestSampleOfSeveralObjects(t *testing.T) {
-	if s, ok, err := SampleOf([]byte(`[{"x":1},{"x":2}]`), ""); !ok || fmt.Sprint(s.Known()) != "[x]" {
-		t.Errorf("got %v, %t, %v", s.Known(), ok, err)
+	for _, value := range []string{`[{"x":1},{"x":2}]`, `"[{\"x\":1}]"`, `{"x":+Inf}` + "\x00"} {
+		if s, ok, err := SampleOf([]byte(value), ""); !ok || fmt.Sprint(s.Known()) != "[x]" {
+			t.Errorf("%q: got %v, %t, %v", value, s.Known(), ok, err)
+		}
 	}
 }

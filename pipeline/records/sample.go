@@ -213,7 +213,7 @@ func (s Sample) numbers() (paths []string) {
 // object returns the members of the object in which names begin.
 func (s Sample) object() (members map[string]any) {
 	var v any
-	_ = json.Unmarshal(s.body, &v) // SampleOf checked it
+	_ = json.Unmarshal(codec.StrictJSON(s.body), &v) // SampleOf checked it
 	for _, step := range strings.FieldsFunc(s.within, func(c rune) bool { return strings.ContainsRune(".[]", c) }) {
 		if text, ok := v.(string); ok {
 			_ = json.Unmarshal([]byte(text), &v)

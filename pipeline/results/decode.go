@@ -68,7 +68,7 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record) (Record, error) {
 		return out, errNoRegistry
 	}
 	schema, err := d.registry.Find(ctx, r.Topic+"-value", id)
-	if errors.As(err, new(*registry.SchemaError)) && len(body) > 0 && body[0] == '{' { // written by a serializer of JSON Schema
+	if errors.As(err, new(*registry.SchemaError)) && len(body) > 0 && (body[0] == '{' || body[0] == '"') { // written by a serializer of JSON Schema
 		return plainRecord(out, body)
 	}
 	if err != nil {
@@ -155,17 +155,18 @@ func plainRecord(out Record, value []byte) (Record, error) {
 	if !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
 		return out, fmt.Errorf("the value is neither Avro with a schema id nor a JSON object: it begins with %.20q", text)
 	}
-	out.Names, out.Values, err = members(text)
+	out.Names, out.Values, err = members(codec.StrictJSON(text))
 	out.Units = make([]string, len(out.Names))
 	return out, err
 }
 
-// members returns the members of a JSON object, in its order.
+// members returns the members of a JSON object, in its order. If a name comes twice, the last value counts.
 func members(text []byte) (names []string, values []any, err error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	if _, err := d.Token(); err != nil { // the {
 		return nil, nil, err
 	}
+	places := map[json.Token]int{}
 	for d.More() {
 		name, err := d.Token()
 		if err != nil {
@@ -175,6 +176,11 @@ func members(text []byte) (names []string, values []any, err error) {
 		if err := d.Decode(&raw); err != nil {
 			return nil, nil, err
 		}
+		if i, twice := places[name]; twice {
+			values[i] = plain(raw)
+			continue
+		}
+		places[name] = len(names)
 		names, values = append(names, name.(string)), append(values, plain(raw))
 	}
 	_, err = d.Token() // the }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // Groups of plain JSON can be numbers or texts, so their field is a union of both.
@@ -20,6 +21,15 @@ func TestGroupOfSeveralTypes(t *testing.T) {
 	for body, want := range map[string]any{"\x00": nil, "\x02\x0e": 7.0, "\x04\x02a": "a"} {
 		if err := l.decoder.Decode([]byte(body), 0, &l.room); err != nil || !slices.Equal(l.values(), []any{want}) {
 			t.Errorf("got %v, %v; want %v", l.values(), err, want)
+		}
+	}
+}
+
+func TestSpellingsOfPlainRecords(t *testing.T) {
+	for _, value := range []string{`{"x":1,"y":+Inf}`, `{"x":1,"y":null}` + "\x00", `"{\"x\":1,\"y\":NaN}"`, `{"x":0,"y":null,"x":1}`} {
+		r, err := newDecoder(nil).decode(t.Context(), &kgo.Record{Value: []byte(value)})
+		if err != nil || !slices.Equal(r.Names, []string{"x", "y"}) || !slices.Equal(r.Values, []any{1.0, nil}) {
+			t.Errorf("%q: got %v %v, %v", value, r.Names, r.Values, err)
 		}
 	}
 }
