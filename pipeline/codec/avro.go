@@ -160,7 +160,13 @@ func (c *converter) convert(s avro.Schema, level int) (*node, error) {
 	}
 	n.kind = kind(k)
 	n.logical, n.scale = logical(s, n.kind)
-	return n, c.convertMembers(n, s, level+1)
+	if err := c.convertMembers(n, s, level+1); err != nil {
+		return nil, err
+	}
+	if p, ok := s.(avro.PropertySchema); ok {
+		n.connect(text(p.Prop("connect.name")), p.Prop("connect.parameters"))
+	}
+	return n, nil
 }
 
 func (c *converter) convertMembers(n *node, s avro.Schema, level int) (err error) {

@@ -21,12 +21,12 @@ var tens = [...]float64{
 func decimal(b []byte, scale int) float64 {
 	negative := len(b) > 0 && b[0] >= 0x80
 	n := absolute(b, negative)
-	if n[1]|n[2]|n[3] == 0 && n[0] < 1<<53 && scale < len(tens) {
+	if n[1]|n[2]|n[3] == 0 && n[0] < 1<<53 && 0 <= scale && scale < len(tens) {
 		return signed(negative, float64(n[0])/tens[scale]) // both exact, so rounded once
 	}
 	var buffer [maxDecimal*5/2 + 24]byte
-	text := append(n.digits(buffer[:0]), 'e', '-')
-	v, _ := strconv.ParseFloat(string(strconv.AppendInt(text, int64(scale), 10)), 64)
+	text := append(n.digits(buffer[:0]), 'e')
+	v, _ := strconv.ParseFloat(string(strconv.AppendInt(text, -int64(scale), 10)), 64)
 	return signed(negative, v)
 }
 
@@ -38,7 +38,13 @@ func (v *value) whole() (magnitude uint64, negative, ok bool) {
 	}
 	negative = v.text[0] >= 0x80
 	n := absolute(v.text, negative)
-	for left := v.of.scale; left > 0; left -= len(wholeTens) - 1 {
+	for left := v.integer; left < 0; left++ { // overflows within 20 rounds
+		var over uint64
+		if over, n[0] = bits.Mul64(n[0], 10); over|n[1]|n[2]|n[3] != 0 {
+			return 0, false, false
+		}
+	}
+	for left := int(v.integer); left > 0; left -= len(wholeTens) - 1 {
 		if n.divide(wholeTens[min(left, len(wholeTens)-1)]) != 0 {
 			return 0, false, false
 		}

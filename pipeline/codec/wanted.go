@@ -6,8 +6,8 @@ import (
 )
 
 // wanted is a tree of the paths that are read. At most one of columns, fields and
-// items is not empty. CompileDecoder has checked that it fits the type it is read
-// from.
+// items is not empty, except for a decimal that is a record. CompileDecoder has checked
+// that it fits the type it is read from.
 type wanted struct {
 	path    string
 	guard   []column           // of the place where names begin: it makes records without a value there ErrNothing
