@@ -1,6 +1,7 @@
 package embedded
 
 import (
+	"math"
 	"strconv"
 	"time"
 
@@ -16,9 +17,13 @@ const (
 	newestRecord = -3 // asks ListOffsets for the record with the largest timestamp
 	newestSince  = 7  // the first version of ListOffsets that knows newestRecord
 	produceOf4   = 12 // the version of Produce in Kafka 4.0, which first limits timestamps by default
+
+	readCommitted = 1        // the isolation level of a Fetch
+	largestFetch  = 32 << 20 // bytes; clients refuse answers of 100 MB, and a small share of each partition would hold no batch
 )
 
 func answerAsKafka(fake *kfake.Cluster, versions *kversion.Versions) {
+	before(fake, kmsg.Fetch, listAborted)
 	if v, _ := versions.LookupMaxKeyVersion(int16(kmsg.ListOffsets)); v < newestSince {
 		before(fake, kmsg.ListOffsets, takeNewestForATime)
 	}
@@ -33,6 +38,26 @@ func before[R kmsg.Request](fake *kfake.Cluster, key kmsg.Key, do func(R)) {
 		do(req.(R))
 		return nil, nil, false
 	})
+}
+
+// listAborted moves the limit of a fetch of committed records to its partitions. At the limit of a
+// whole fetch, kfake stops before it has listed the aborted transactions of the last partition, whose
+// records then pass for committed.
+func listAborted(req *kmsg.FetchRequest) {
+	if req.IsolationLevel != readCommitted {
+		return
+	}
+	n := int32(0)
+	for _, t := range req.Topics {
+		n += int32(len(t.Partitions))
+	}
+	for _, t := range req.Topics {
+		for i := range t.Partitions {
+			p := &t.Partitions[i]
+			p.PartitionMaxBytes = min(p.PartitionMaxBytes, req.MaxBytes, largestFetch/n)
+		}
+	}
+	req.MaxBytes = math.MaxInt32
 }
 
 // takeNewestForATime makes the broker answer with the oldest record, as Kafka does before 3.0.
