@@ -28,7 +28,7 @@ func commits() []metric {
 			one(func(p *status.Pipeline) float64 { return float64(p.Commits.Count) })},
 		{"aggrun_commits_aborted_total", "transactions", counter, nil, nil, "Transactions that were aborted, mostly because the assignment changed. Their work is done again, and nothing is lost.",
 			one(func(p *status.Pipeline) float64 { return float64(p.Aborted) })},
-		{"aggrun_commits_in_doubt_total", "transactions", counter, nil, nil, "Transactions whose outcome the client did not learn. The worker asked the brokers for it, or continued from the offsets that they had.",
+		{"aggrun_commits_in_doubt_total", "transactions", counter, nil, nil, "Transactions whose outcome the client did not learn. The worker continued from the offsets that the brokers had.",
 			one(func(p *status.Pipeline) float64 { return float64(p.InDoubt) })},
 		{"aggrun_commit_duration_seconds", "seconds", histogram, nil, nil, "How long committed transactions took, from encoding the results until the broker confirmed the end.", nil},
 	}
