@@ -32,8 +32,25 @@ func (e *ParamError) Error() string { return e.Msg }
 var arguments = [...]struct{ name, takes, missing string }{
 	Numbers:           {"x", "numbers", "left out"},
 	Condition:         {"condition", "a condition", "not counted"},
-	Anything:          {"x", "numbers, booleans or texts", "left out"},
-	AnythingOrNothing: {"[x]", "numbers, booleans or texts, or nothing", "left out; without x every record counts"},
+	Anything:          {"x", "numbers, booleans or strings", "left out"},
+	AnythingOrNothing: {"[x]", "numbers, booleans or strings, or nothing", "left out; without x every record counts"},
+	Values:            {"x", "numbers, booleans as 1 and 0, or strings", "left out"},
+	ValueAndNumber:    {"x, y", "as x numbers, booleans as 1 and 0, or strings; as y numbers", eitherMissing},
+	TwoNumbers:        {"x, y", "numbers", eitherMissing},
+	Nothing:           {"", "nothing", "do not matter"},
+}
+
+const eitherMissing = "a record is left out if x or y is missing"
+
+// Count is the number of arguments that are computed of each record, at most.
+func (a Argument) Count() int {
+	switch a {
+	case Nothing:
+		return 0
+	case ValueAndNumber, TwoNumbers:
+		return 2
+	}
+	return 1
 }
 
 func (a Argument) String() string { return arguments[a].takes }
@@ -43,6 +60,7 @@ func (a Argument) Missing() string { return arguments[a].missing }
 
 var units = [...]string{
 	SameUnit: "the unit of x", SquaredUnit: "the unit of x, squared", NoUnit: "none", SecondsUnit: "s",
+	PerSecondUnit: "the unit of x, per second",
 }
 
 func (u Unit) String() string { return units[u] }

@@ -22,6 +22,8 @@ func snapshot(a Accumulator) string {
 		return fmt.Sprintf("%x", a.keys)
 	case *distinct:
 		return fmt.Sprintf("%x %x", a.entries, a.keys)
+	case *textEnds:
+		return fmt.Sprintf("%x %x", a.first, a.last)
 	case *sketch:
 		return fmt.Sprintf("%x %d", a.extent, a.zeros) + a.sides[0].snapshot() + a.sides[1].snapshot()
 	}
@@ -38,9 +40,9 @@ func (s *side) snapshot() string {
 	return text
 }
 
-// valued gives the functions, with params for those that need them.
+// valued gives the functions that have accumulators, with params for those that need them.
 func valued() []Function {
-	all := All()
+	all := slices.DeleteFunc(All(), func(f Function) bool { return f.Takes == Nothing })
 	for i, f := range all {
 		if f.Value == nil {
 			all[i].Value, _ = f.With([]Literal{{Number: 0.9}})
@@ -56,7 +58,7 @@ func resultBits(f Function, a Accumulator) string {
 
 func allBits(kind Kind, a Accumulator) (all []string) {
 	for _, f := range valued() {
-		if f.Kind == kind {
+		if f.Kind == kind || f.TextKind == kind && kind == TextEnds {
 			all = append(all, resultBits(f, a))
 		}
 	}

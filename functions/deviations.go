@@ -10,7 +10,7 @@ var deviations = []Function{
 		Name: "stdev", Doc: "standard deviation of a sample",
 		Formula: "sqrt(" + ofSample + ")", Empty: noneOfOne, Source: pythonStatistics + ".stdev; " + shiftedSums,
 		Example: "stdev(x) of 1, 3, 5 is 2",
-		Unit:    SameUnit, Operation: true, Kind: Moments, Value: of((*moments).stdevSamp), ofFew: (*Few).stdevSamp,
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Moments, Value: of((*moments).stdevSamp), ofFew: (*Few).stdevSamp,
 	},
 	{
 		Name: "stddev_samp", Doc: "the same as stdev",

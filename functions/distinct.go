@@ -10,18 +10,20 @@ import (
 
 var distinctValues = []Function{
 	{
-		Name: "count_distinct", Doc: "number of distinct values, which may be texts",
+		Name: "count_distinct", Doc: "number of distinct values, which may be strings",
 		Formula: "size of the set of x; -0 equals 0", Empty: zeroOfNone, Source: "SQL COUNT(DISTINCT x)",
 		Example: "count_distinct(x) of 3, 1, 4, 1 is 3",
 		Unit:    NoUnit, Takes: Anything, Operation: true,
 		Kind: Distinct, TextKind: Distinct, Value: of((*distinct).size),
 	},
+	approxCountDistinct,
 	{
 		Name: "mode", Doc: "most frequent value; if several are equally frequent, the least of them",
-		Formula: "least of the most frequent x; -0 equals 0", Empty: noneOfNone,
+		Formula: "least of the most frequent x; -0 equals 0; numbers are less than strings, which are in the order of their bytes", Empty: noneOfNone,
 		Source:  "min of " + pythonStatistics + ".multimode",
 		Example: "mode(x) of 4, 3, 1, 4, 3 is 3",
-		Unit:    SameUnit, Operation: true, Kind: Distinct, Value: of((*distinct).mode),
+		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Distinct, TextKind: Distinct,
+		Value: of((*distinct).mode), Text: textOf((*distinct).modeText),
 	},
 }
 
@@ -43,6 +45,9 @@ type entry struct {
 // fewestSlots is the size of the table for a few values. Sizes are powers of two.
 const fewestSlots = 16
 
+// stringBit is set in the hashes of strings alone, so that no string equals the bytes of a number.
+const stringBit = 1 << 63
+
 // textSeed makes it impossible to predict which texts have equal hashes.
 var textSeed = maphash.MakeSeed()
 
@@ -51,7 +56,7 @@ func (d *distinct) Add(_ []int64, values []float64) {
 	for _, x := range values {
 		b := math.Float64bits(x + 0) // -0 + 0 is 0
 		binary.LittleEndian.PutUint64(key[:], b)
-		d.count(key[:], scramble(b), 1)
+		d.count(key[:], scramble(b)&^stringBit, 1)
 	}
 }
 
@@ -67,13 +72,26 @@ func (d *distinct) AddWithRests(values, rests []float64) {
 			binary.LittleEndian.PutUint64(key[8:], r)
 			hash, size = scramble(hash^r), 16
 		}
-		d.count(key[:size], hash, 1)
+		d.count(key[:size], hash&^stringBit, 1)
 	}
 }
 
 func (d *distinct) AddTexts(texts [][]byte) {
 	for _, text := range texts {
-		d.count(text, maphash.Bytes(textSeed, text), 1)
+		d.count(text, maphash.Bytes(textSeed, text)|stringBit, 1)
+	}
+}
+
+func (d *distinct) AddRows(rows *Rows) {
+	for i, x := range rows.X {
+		switch {
+		case x != x:
+			d.AddTexts(rows.Strings[i : i+1])
+		case rows.XRests != nil:
+			d.AddWithRests(rows.X[i:i+1], rows.XRests[i:i+1])
+		default:
+			d.Add(nil, rows.X[i:i+1])
+		}
 	}
 }
 
@@ -146,19 +164,43 @@ func (d *distinct) key(i int) []byte {
 func (d *distinct) size() (float64, bool) { return float64(len(d.entries)), true }
 
 func (d *distinct) mode() (float64, bool) {
-	most, mode := int64(0), math.NaN()
-	for i, e := range d.entries {
-		if e.n < most {
-			continue
-		}
-		if x := d.number(i); e.n > most || x < mode {
-			most, mode = e.n, x
-		}
+	if len(d.entries) == 0 {
+		return none()
 	}
-	return some(mode)
+	return some(d.number(d.mostFrequent()))
 }
 
+func (d *distinct) modeText() []byte {
+	if len(d.entries) == 0 {
+		return nil
+	}
+	i := d.mostFrequent()
+	return chosen(d.number(i), d.key(i))
+}
+
+// mostFrequent gives the place of the mode in entries.
+func (d *distinct) mostFrequent() (mode int) {
+	for i, e := range d.entries {
+		if most := d.entries[mode].n; e.n > most || e.n == most && d.less(i, mode) {
+			mode = i
+		}
+	}
+	return mode
+}
+
+func (d *distinct) less(i, j int) bool {
+	x, y := d.number(i), d.number(j)
+	if x != x && y != y {
+		return bytes.Compare(d.key(i), d.key(j)) < 0
+	}
+	return x < y || y != y
+}
+
+// number is the value of an entry, or NaN for a string.
 func (d *distinct) number(i int) float64 {
+	if d.entries[i].hash&stringBit != 0 {
+		return math.NaN()
+	}
 	return math.Float64frombits(binary.LittleEndian.Uint64(d.key(i)))
 }
 

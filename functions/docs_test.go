@@ -41,11 +41,11 @@ aggregates:                                   # named expressions over aggregate
 
 What holds for all of them:
 
-- **Arguments.** x is a field or an expression, computed for each record. What follows it is a constant. Under ` + "`operations`" + `, x is always a numeric field. Functions with other arguments can only be used under ` + "`aggregates`" + `.
+- **Arguments.** x and y are fields or expressions, computed for each record. What follows them is a constant. Under ` + "`operations`" + `, x is always a numeric field. Functions with other arguments can only be used under ` + "`aggregates`" + `.
 - **Missing values**, which are null, NaN or a field that is not there, are left out. n is the number of values that are there.
-- **Infinities** are values: the mean of 1 and +Inf is +Inf. If there is no answer, as for the mean of +Inf and -Inf, the result is no value.
+- **Infinities** are values: the mean of 1 and +Inf is +Inf. If there is no answer, as for the mean of +Inf and -Inf, the result is no value. JSON has no infinities, so a JSON sink has null where an Avro sink has one.
 - **No value** is null in the sink, or NaN with ` + "`nulls: nan`" + `.
-- **Few values.** ` + "`min_sample_size` and `small_sample` govern `operations`" + `; under ` + "`aggregates`" + ` each function follows its own rule, which is its empty case below.
+- **Few values.** Each function follows its formula and its empty case below. There are two exceptions, under ` + "`operations` with fewer values than `min_sample_size`: the operations of kafka-aggregator (`min`, `q1`, `mean`, `median`, `stdev`, `q3`, `max`) give the first value, and with `small_sample: null`" + ` all except counts and times give no value.
 - **Order.** Records are in the order of event time. Those with the same time are in the order of topic, partition and offset.
 - **Accuracy.** Sums are kept in twice the precision of a double, about the first value, so that neither a large offset (1e9 + noise) nor huge or tiny values cost digits. Reading the records again gives the same results, to the bit.
 - **Numbers** are doubles: a long beyond 2^53 is rounded to the nearest one. The functions of distinct values still distinguish longs that have the same double, if the argument is a field.
@@ -76,6 +76,9 @@ func writeFacts(b *strings.Builder, f Function) {
 	}
 	fact("Missing values", f.Takes.Missing())
 	fact("Empty case", f.Empty)
+	if f.FirstValue {
+		fact("As an operation", "the first value, if there are fewer than `min_sample_size`")
+	}
 	fact("Unit", f.Unit.String())
 	call, values, _ := strings.Cut(f.Example, " of ")
 	fact("Example", "`"+call+"` of "+values)

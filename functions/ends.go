@@ -7,26 +7,36 @@ var firstAndLast = []Function{
 		Name: "first", Doc: "value with the earliest event time; if several have it, the first one",
 		Formula: "x at min(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "first(x) of 3 at 7 s, 1 at 5 s, 4 at 8 s is 1",
-		Unit:    SameUnit, Operation: true, Kind: Ends, Value: of((*ends).firstValue),
+		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds,
+		Value: of(anyEnds.firstValue), Text: textOf((*textEnds).firstString),
 	},
 	{
 		Name: "last", Doc: "value with the latest event time; if several have it, the last one",
 		Formula: "x at max(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "last(x) of 3 at 8 s, 1 at 5 s, 4 at 7 s is 3",
-		Unit:    SameUnit, Operation: true, Kind: Ends, Value: of((*ends).lastValue),
+		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds,
+		Value: of(anyEnds.lastValue), Text: textOf((*textEnds).lastString),
 	},
 	{
 		Name: "first_time", Doc: "event time of the first value, in seconds since the epoch",
 		Formula: "min(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "first_time(x) of 3 at 7 s, 1 at 5.5 s, 4 at 8 s is 5.5",
-		Unit:    SecondsUnit, Operation: true, Kind: Ends, Value: of((*ends).firstTime),
+		Unit:    SecondsUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds, Value: of(anyEnds.firstTime),
 	},
 	{
 		Name: "last_time", Doc: "event time of the last value, in seconds since the epoch",
 		Formula: "max(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "last_time(x) of 3 at 7 s, 1 at 5 s, 4 at 8.25 s is 8.25",
-		Unit:    SecondsUnit, Operation: true, Kind: Ends, Value: of((*ends).lastTime),
+		Unit:    SecondsUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds, Value: of(anyEnds.lastTime),
 	},
+}
+
+// anyEnds is ends or textEnds.
+type anyEnds interface {
+	firstValue() (float64, bool)
+	lastValue() (float64, bool)
+	firstTime() (float64, bool)
+	lastTime() (float64, bool)
 }
 
 // ends keeps the first and the last value by event time; of equal times, the
@@ -80,19 +90,13 @@ func (e *ends) firstValue() (float64, bool) { return e.read(e.first.value) }
 
 func (e *ends) lastValue() (float64, bool) { return e.read(e.last.value) }
 
-func (e *ends) firstTime() (float64, bool) { return e.read(e.first.seconds()) }
+func (e *ends) firstTime() (float64, bool) { return e.read(seconds(e.first.time)) }
 
-func (e *ends) lastTime() (float64, bool) { return e.read(e.last.seconds()) }
+func (e *ends) lastTime() (float64, bool) { return e.read(seconds(e.last.time)) }
 
 func (e *ends) read(v float64) (float64, bool) {
 	if !e.any {
 		return none()
 	}
-	return v, true
-}
-
-// seconds gives the float64 nearest to the time. Rounding the ns before the division would miss
-// it.
-func (i instant) seconds() float64 {
-	return pairOf(i.time).over(1e9).hi
+	return some(v)
 }

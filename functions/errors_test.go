@@ -27,7 +27,7 @@ func limit(name string, condition float64) (steps uint64, share float64) {
 		return 0, approximate
 	case condition > illConditioned:
 		return 0, 0x1p-95
-	case name == "rms" || strings.HasPrefix(name, "st") || strings.HasPrefix(name, "var"):
+	case name == "rms" || name == "slope" || name == "corr" || strings.HasPrefix(name, "st") || strings.HasPrefix(name, "var"):
 		return 1, 0
 	}
 	return 0, 0
@@ -134,6 +134,9 @@ type subject struct {
 // subjects are the functions of the table, with quantile once for each method.
 func subjects(t *testing.T) (all []subject) {
 	for _, f := range All() {
+		if f.Takes.Count() != 1 { // rows_test.go has those of two arguments
+			continue
+		}
 		if f.Kind == Sketch {
 			all = append(all, subject{f.Name, f, askApproximate(t, f)})
 			continue

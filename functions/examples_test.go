@@ -1,6 +1,7 @@
 package functions
 
 import (
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -8,13 +9,20 @@ import (
 )
 
 // TestExamplesOfTheTable computes each row's Example, "CALL of VALUES is RESULT".
-// A value may have its time: "3 at 7 s".
+// A value may have its time: "3 at 7 s", or its y: "3 with 2".
 func TestExamplesOfTheTable(t *testing.T) {
 	form := regexp.MustCompile(`^(\w+)\((.*)\) of (.+) is (.+)$`)
 	for _, f := range All() {
 		m := form.FindStringSubmatch(f.Example)
 		if m == nil || m[1] != f.Name {
 			t.Errorf("%s: %q is no example", f.Name, f.Example)
+			continue
+		}
+		if f.Takes == Nothing {
+			var start, end int64
+			if _, err := fmt.Sscanf(m[3], "the window from %d s to %d s", &start, &end); err != nil || f.OfWindow(start*1e9, end*1e9) != parse(t, m[4]) {
+				t.Errorf("%s: %v, %v", f.Example, f.OfWindow(start*1e9, end*1e9), err)
+			}
 			continue
 		}
 		args := strings.Split(m[2], ", ")
@@ -28,6 +36,10 @@ func TestExamplesOfTheTable(t *testing.T) {
 		}
 		a := New(f.Kind)
 		for _, text := range strings.Split(m[3], ", ") {
+			if x, y, two := strings.Cut(text, " with "); two {
+				a.(RowAccumulator).AddRows(&Rows{Times: []int64{0}, X: []float64{parse(t, x)}, Y: []float64{parse(t, y)}})
+				continue
+			}
 			text, at, _ := strings.Cut(strings.TrimSuffix(text, " s"), " at ")
 			seconds, _ := strconv.ParseFloat(at, 64)
 			a.Add([]int64{int64(seconds * 1e9)}, []float64{argument(t, args[0], parse(t, text))})

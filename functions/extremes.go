@@ -7,13 +7,13 @@ var extremes = []Function{
 		Name: "min", Doc: "least value",
 		Formula: "min(x)", Empty: noneOfNone, Source: "SQL MIN",
 		Example: "min(x) of 3, 1, 4 is 1",
-		Unit:    SameUnit, Operation: true, Kind: Extent, Value: of((*extent).min), ofFew: (*Few).min,
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Extent, Value: of((*extent).min), ofFew: (*Few).min,
 	},
 	{
 		Name: "max", Doc: "greatest value",
 		Formula: "max(x)", Empty: noneOfNone, Source: "SQL MAX",
 		Example: "max(x) of 3, 1, 4 is 4",
-		Unit:    SameUnit, Operation: true, Kind: Extent, Value: of((*extent).max), ofFew: (*Few).max,
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Extent, Value: of((*extent).max), ofFew: (*Few).max,
 	},
 	{
 		Name: "range", Doc: "greatest value less the least",

@@ -10,6 +10,8 @@
 // reading gave. Results do not depend on the machine either: no product can be fused with the
 // addition that follows it.
 //
+// Strings and second arguments come as Rows (rows.go).
+//
 // Infinities are values. NaN is missing, and never reaches an accumulator. A result too large for a
 // float64 is infinite. A result that has no answer (the mean of +Inf and -Inf) is no value.
 //
@@ -61,14 +63,18 @@ type Kind int
 
 // The kinds of accumulator.
 const (
-	Tally      Kind = iota // n; of texts too
-	Conditions             // how many values are 1, which is true
-	Moments                // n, sum, sum of squares about the mean
-	Extent                 // min, max
-	Samples                // every value
-	Distinct               // each distinct value, and how often it came; of texts too
-	Ends                   // first and last by event time
-	Sketch                 // counts of values that are alike to 1 %
+	Tally       Kind = iota // n; of texts too
+	Conditions              // how many values are 1, which is true
+	Moments                 // n, sum, sum of squares about the mean
+	Extent                  // min, max
+	Samples                 // every value
+	Distinct                // each distinct value, and how often it came; of texts too
+	Ends                    // first and last by event time
+	Sketch                  // counts of values that are alike to 1 %
+	ExtentBy                // the records with the least and the greatest y
+	Comoments               // sums of squares and products of x and y, or of x and event time
+	Cardinality             // hashes of distinct values, or a sketch of them
+	TextEnds                // Ends of values that may be strings
 	kinds
 )
 
@@ -84,14 +90,23 @@ type Function struct {
 	Takes   Argument
 	// Operation: a spec's operations may name it, since it needs nothing but a field of numbers.
 	Operation bool
-	Params    []Param // what follows the argument, all constants
-	Kind      Kind
-	TextKind  Kind // for an argument that is a text, if the function takes Anything
+	// FirstValue: as an operation it gives the field's first value if there are fewer than
+	// min_sample_size, as in kafka-aggregator. Only the operations that kafka-aggregator has do.
+	FirstValue bool
+	Params     []Param // what follows the argument, all constants
+	Kind       Kind
+	TextKind   Kind // for an argument that may be a string, if the function takes strings
 	// Value reads the result from an accumulator of Kind or TextKind. It gives false if there is no
 	// result, because there are too few values or no answer. It may reorder what the accumulator
 	// keeps, but never changes what any function gives. Params have their defaults. Value is nil if
-	// one of them has no default.
+	// one of them has no default, or if the function takes Nothing.
 	Value func(Accumulator) (float64, bool)
+	// Text reads a result that is a string from an accumulator of TextKind. Value gives false then.
+	// It gives nil for any other result, and is nil if the function gives numbers only. The string
+	// is valid until the accumulator changes.
+	Text func(Accumulator) []byte
+	// OfWindow computes a function that takes Nothing, from the window's bounds in ns.
+	OfWindow func(start, end int64) float64
 	// With gives Value for params. It is nil if there are no Params. The error is a *ParamError.
 	With func(params []Literal) (func(Accumulator) (float64, bool), error)
 
@@ -103,10 +118,11 @@ type Unit int
 
 // The units of results.
 const (
-	SameUnit    Unit = iota // as the argument
-	SquaredUnit             // its square
-	NoUnit                  // a count
-	SecondsUnit             // a time, in seconds since the epoch
+	SameUnit      Unit = iota // as the argument
+	SquaredUnit               // its square
+	NoUnit                    // a count
+	SecondsUnit               // a time, in seconds since the epoch, or a duration
+	PerSecondUnit             // the argument's, per second
 )
 
 // Argument is what a function is computed of.
@@ -118,4 +134,8 @@ const (
 	Condition                  // booleans, as 1 and 0
 	Anything                   // numbers, booleans as 1 and 0, or texts
 	AnythingOrNothing          // or no argument: the records
+	Values                     // numbers, booleans as 1 and 0, or strings, which a RowAccumulator takes in any mix
+	ValueAndNumber             // x like Values, and a number y
+	TwoNumbers                 // x and y
+	Nothing                    // the window itself
 )

@@ -43,7 +43,7 @@ func TestInfiniteValues(t *testing.T) {
 func results(accumulator func(Kind) Accumulator) []string {
 	var all []string
 	for _, f := range valued() {
-		if v, ok := f.Value(accumulator(f.Kind)); ok && f.Unit != NoUnit && f.Unit != SecondsUnit {
+		if v, ok := f.Value(accumulator(f.Kind)); ok && f.Unit != NoUnit && f.Unit != SecondsUnit && f.Takes.Count() == 1 {
 			all = append(all, fmt.Sprint(f.Name, " ", v))
 		}
 	}

@@ -61,6 +61,12 @@ func (a pair) over(n float64) pair {
 	return fastSum(q, (math.FMA(-q, n, a.hi)+a.lo)/n)
 }
 
+// by divides by a pair.
+func (a pair) by(b pair) pair {
+	q := a.hi / b.hi
+	return fastSum(q, a.minus(b.times(pair{q, 0})).hi/b.hi)
+}
+
 func (a pair) sqrt() pair {
 	r := math.Sqrt(a.hi)
 	if r == 0 {

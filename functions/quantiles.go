@@ -12,19 +12,19 @@ var quantiles = []Function{
 		Name: "median", Doc: "middle value, or the mean of the middle two",
 		Formula: "(x[floor((n+1)/2)] + x[ceil((n+1)/2)]) / 2" + sorted, Empty: noneOfNone, Source: pythonStatistics + ".median",
 		Example: "median(x) of 3, 1, 4, 2 is 2.5",
-		Unit:    SameUnit, Operation: true, Kind: Samples, Value: of((*samples).median),
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).median),
 	},
 	{
 		Name: "q1", Doc: "first quartile",
 		Formula: "x at position (n+1)/4, interpolated linearly (with 2 values, extrapolated)" + sorted, Empty: noneOfOne, Source: weibull,
 		Example: "q1(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 2.75",
-		Unit:    SameUnit, Operation: true, Kind: Samples, Value: of((*samples).q1),
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q1),
 	},
 	{
 		Name: "q3", Doc: "third quartile",
 		Formula: "x at position 3(n+1)/4, interpolated linearly (with 2 values, extrapolated)" + sorted, Empty: noneOfOne, Source: weibull,
 		Example: "q3(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 8.25",
-		Unit:    SameUnit, Operation: true, Kind: Samples, Value: of((*samples).q3),
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q3),
 	},
 	{
 		Name: "quantile", Doc: "value at the share p of the sorted values; 0.5 is the median",

@@ -31,7 +31,7 @@ var pythonNames = map[string]struct {
 	"variance":  {[]string{"var_samp"}, 1},
 	"pvariance": {[]string{"var_pop"}, 1},
 	"mode":      {[]string{"mode"}, 0},
-	"distinct":  {[]string{"count_distinct"}, 0},
+	"distinct":  {[]string{"count_distinct", "approx_count_distinct"}, 0},
 }
 
 func TestFunctionsAgainstPython(t *testing.T) {
@@ -73,4 +73,26 @@ func parse(t *testing.T, text string) float64 {
 		t.Fatal(err)
 	}
 	return x
+}
+
+// Python rounds the means and the differences from them, so its last digits differ.
+func TestTrendsAgainstPython(t *testing.T) {
+	table := readGzip[struct {
+		Times       []int64
+		X, Y        []string
+		Slope, Corr string
+	}](t, "testdata/trends.json.gz")
+	if len(table) < 100 {
+		t.Fatalf("%d windows recorded", len(table))
+	}
+	for i, c := range table {
+		overTime, pairs := New(Comoments).(*comoments), New(Comoments).(*comoments)
+		overTime.Add(c.Times, parseAll(t, c.X))
+		pairs.AddRows(&Rows{Times: c.Times, X: parseAll(t, c.X), Y: parseAll(t, c.Y)})
+		slope, _ := overTime.slope()
+		corr, _ := pairs.corr()
+		if stepsBetween(slope, parse(t, c.Slope)) > 1000 || stepsBetween(corr, parse(t, c.Corr)) > 1000 {
+			t.Errorf("window %d: slope %x, corr %x; Python says %s, %s", i, slope, corr, c.Slope, c.Corr)
+		}
+	}
 }

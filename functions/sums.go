@@ -13,7 +13,7 @@ var sumsAndMeans = []Function{
 		Name: "mean", Doc: "arithmetic mean",
 		Formula: "sum(x) / n", Empty: noneOfNone, Source: pythonStatistics + ".mean; " + shiftedSums,
 		Example: "mean(x) of 3, 1, 5 is 3",
-		Unit:    SameUnit, Operation: true, Kind: Moments, Value: of((*moments).mean), ofFew: (*Few).mean,
+		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Moments, Value: of((*moments).mean), ofFew: (*Few).mean,
 	},
 	{
 		Name: "rms", Doc: "root mean square",

@@ -18,22 +18,29 @@ var families = []Family{
 	{"sums and means", sumsAndMeans},
 	{"deviations", deviations},
 	{"extremes", extremes},
+	{"values at extremes", extremesBy},
 	{"quantiles", quantiles},
 	{"distinct values", distinctValues},
 	{"first and last", firstAndLast},
+	{"trends and correlation", trends},
+	{"the window", windowBounds},
 }
 
 var table = flatten(families)
 
 var accumulators = [kinds]func(n int) []Accumulator{
-	Tally:      slab[tally],
-	Conditions: slab[conditions],
-	Moments:    slab[moments],
-	Extent:     slab[extent],
-	Samples:    makeSamples,
-	Distinct:   slab[distinct],
-	Ends:       slab[ends],
-	Sketch:     slab[sketch],
+	Tally:       slab[tally],
+	Conditions:  slab[conditions],
+	Moments:     slab[moments],
+	Extent:      slab[extent],
+	Samples:     makeSamples,
+	Distinct:    slab[distinct],
+	Ends:        slab[ends],
+	Sketch:      slab[sketch],
+	ExtentBy:    slab[extentBy],
+	Comoments:   slab[comoments],
+	Cardinality: slab[cardinality],
+	TextEnds:    slab[textEnds],
 }
 
 // All gives the functions, in the table's order.
@@ -106,8 +113,13 @@ func flatten(families []Family) (all []Function) {
 }
 
 // of makes a function's Value of a method of its accumulator.
-func of[A Accumulator](read func(A) (float64, bool)) func(Accumulator) (float64, bool) {
+func of[A any](read func(A) (float64, bool)) func(Accumulator) (float64, bool) {
 	return func(a Accumulator) (float64, bool) { return read(a.(A)) }
+}
+
+// textOf makes a function's Text of a method of its accumulator.
+func textOf[A Accumulator](read func(A) []byte) func(Accumulator) []byte {
+	return func(a Accumulator) []byte { return read(a.(A)) }
 }
 
 // none is the result if there is no value.

@@ -47,7 +47,7 @@ func TestEmptyCases(t *testing.T) {
 		if ok != (f.Empty == zeroOfNone) || ok && v != 0 {
 			t.Errorf("%s of no values: %v, %v; said to be %s", f.Name, v, ok, f.Empty)
 		}
-		if _, ok := f.Value(fold(nil, f.Kind, one)); ok == (f.Empty == noneOfOne) {
+		if _, ok := f.Value(fold(nil, f.Kind, one)); ok == strings.HasPrefix(f.Empty, noneOfOne) {
 			t.Errorf("%s of one value: %v; said to be %s", f.Name, ok, f.Empty)
 		}
 	}
@@ -74,7 +74,7 @@ func TestTextKinds(t *testing.T) {
 func TestSignatures(t *testing.T) {
 	for name, want := range map[string]string{
 		"count": "count([x])", "count_if": "count_if(condition)", "mean": "mean(x)",
-		"count_distinct": "count_distinct(x)", "quantile": "quantile(x, p[, method])",
+		"max_by": "max_by(x, y)", "window_end": "window_end()", "count_distinct": "count_distinct(x)", "quantile": "quantile(x, p[, method])",
 	} {
 		if f, _ := Lookup(name); f.Signature() != want {
 			t.Errorf("%s, not %s", f.Signature(), want)

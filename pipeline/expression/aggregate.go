@@ -14,8 +14,10 @@ import (
 type Call struct {
 	Function functions.Function
 	// Arg is the argument, an expression over one record. It is nil for count(),
-	// which counts records.
+	// which counts records, and for functions of the window.
 	Arg *Tree
+	// Y is the second argument of a function that has one, as the call of a function of numbers.
+	Y *Call
 	// Value reads the result from an accumulator of the function's Kind or
 	// TextKind. It includes the call's constants.
 	Value  func(functions.Accumulator) (float64, bool)
@@ -26,10 +28,10 @@ type Call struct {
 
 // wants returns the type that a function's argument must have.
 func wants(f functions.Function) Type {
-	switch f.Takes {
-	case functions.Numbers:
+	switch {
+	case f.Takes == functions.Numbers, f.Takes == functions.TwoNumbers, f.Text != nil:
 		return Number
-	case functions.Condition:
+	case f.Takes == functions.Condition:
 		return Boolean
 	default:
 		return Any
@@ -65,6 +67,10 @@ func (b *builder) aggregate(f functions.Function, args []ast.Node, at int) *node
 		call.Arg = b.argument(call, args[0])
 		args = args[1:]
 	}
+	if f.Takes.Count() == 2 {
+		call.Y = &Call{Function: functions.Function{Name: f.Name}, Offset: at}
+		call.Y.Arg, args = b.argument(call.Y, args[0]), args[1:]
+	}
 	literals := b.params(call, args)
 	if len(b.errs) > before || b.left < 0 {
 		return b.add(opNumber, at)
@@ -74,7 +80,7 @@ func (b *builder) aggregate(f functions.Function, args []ast.Node, at int) *node
 
 // miscounted describes what is wrong with the number of arguments.
 func miscounted(f functions.Function, n int) string {
-	least, most := 1, 1+len(f.Params)
+	least, most := f.Takes.Count(), f.Takes.Count()+len(f.Params)
 	if f.Takes == functions.AnythingOrNothing {
 		least = 0
 	}
@@ -87,14 +93,17 @@ func miscounted(f functions.Function, n int) string {
 		return ""
 	}
 	missing := ""
-	if i := n - 1; n >= 1 && n < least {
+	if i := n - f.Takes.Count(); i >= 0 && n < least {
 		missing = fmt.Sprintf("; %s is missing, %s", f.Params[i].Name, f.Params[i].Want)
 	}
 	return fmt.Sprintf("%s takes %s, found %s%s", f.Signature(), between(least, most), found(n), missing)
 }
 
 func between(least, most int) string {
-	if least == most {
+	switch {
+	case most == 0:
+		return "no argument"
+	case least == most:
 		return arguments(most, false)
 	}
 	return fmt.Sprintf("%d or %d arguments", least, most)
@@ -156,6 +165,9 @@ func (b *builder) shared(c *Call, literals []functions.Literal) *node {
 	if c.Arg != nil {
 		c.ArgKey = c.Arg.String()
 	}
+	if c.Y != nil {
+		c.Y.ArgKey = c.Y.Arg.String()
+	}
 	c.Key = key(c, literals)
 	for i, known := range b.calls {
 		if known.Key == c.Key {
@@ -170,6 +182,9 @@ func key(c *Call, literals []functions.Literal) string {
 	parts := make([]string, 0, 1+len(literals))
 	if c.Arg != nil {
 		parts = append(parts, c.ArgKey)
+	}
+	if c.Y != nil {
+		parts = append(parts, c.Y.ArgKey)
 	}
 	for _, l := range literals {
 		if l.IsText {

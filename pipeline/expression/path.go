@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/expr-lang/expr/ast"
+
+	"github.com/aggrun/aggrun/functions"
 )
 
 // This file reads names: fields by their paths, and metadata.
@@ -34,7 +36,9 @@ func (b *builder) field(n ast.Node) *node {
 
 // bare describes what is wrong with a name outside an aggregate.
 func (b *builder) bare(path string) string {
-	if f, ok := aggregateNamed(path); ok {
+	if f, ok := aggregateNamed(path); ok && f.Takes == functions.Nothing {
+		return fmt.Sprintf("%s is a function; want %s", path, f.Signature())
+	} else if ok {
 		return fmt.Sprintf("%s is an aggregate; want it with its argument: %s", path, f.Signature())
 	}
 	what := "a field of a record"

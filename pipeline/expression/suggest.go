@@ -21,6 +21,11 @@ var elsewhere = map[string]string{
 	"avg": "mean", "average": "mean", "std": "stdev", "stddev": "stdev", "variance": "var_samp", "percentile": "quantile",
 	"distinct": "count_distinct", "countif": "count_if", "nunique": "count_distinct", "uniq": "count_distinct",
 	"sd": "stdev", "var": "var_samp", "q2": "median", "minimum": "min", "maximum": "max", "total": "sum", "spread": "range",
+	"regrslope": "slope", "deriv": "slope", "derivative": "slope", "trend": "slope", "linearregression": "slope", "correlation": "corr", "pearson": "corr",
+	"argmax": "max_by", "argmin": "min_by", "firstvalue": "first", "lastvalue": "last", "earliest": "first", "latest": "last",
+	"earliestbyoffset": "first", "latestbyoffset": "last", "hll": "approx_count_distinct", "hyperloglog": "approx_count_distinct",
+	"approxdistinct": "approx_count_distinct", "cardinality": "approx_count_distinct", "dcount": "approx_count_distinct",
+	"windowstart": "window_start", "windowend": "window_end", "tumblestart": "window_start", "tumbleend": "window_end",
 	"float": "number", "double": "number", "cast": "number", "tonumber": "number", "tofloat": "number", "parsefloat": "number",
 }
 

@@ -50,7 +50,7 @@ def quartile(values, i):
     return statistics.quantiles(values, n=4, method="exclusive")[i]
 
 
-# Each takes the values of a field in a window, at least two of them, in event time order.
+# Each takes the values of a field in a window, at least one, in event time order.
 OPERATIONS = {
     "count": len,
     "sum": math.fsum,
@@ -69,6 +69,9 @@ OPERATIONS = {
     "last": lambda values: values[-1],
 }
 
+# The operations of kafka-aggregator, which give the first value of too few.
+FIRST_VALUE = ("min", "q1", "mean", "median", "stdev", "q3", "max")
+
 
 def missing(value):
     return value is None or math.isnan(value)
@@ -81,7 +84,12 @@ def evaluate(operation, values, rules):
     if not values:
         return None
     if len(values) < rules.min_sample_size:
-        return values[0] if rules.small_sample == "first_value" else None
+        if rules.small_sample == "null":
+            return None
+        if operation in FIRST_VALUE:
+            return values[0]
+    if len(values) == 1 and operation in ("stddev_samp", "var_samp"):
+        return None
     return OPERATIONS[operation](values)
 
 

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sort"
+	"strings"
 	"testing"
 	"time"
 
@@ -177,6 +178,32 @@ func TestSmallSample(t *testing.T) {
 		sh.closedThrough = math.MaxInt64
 		if got := fmt.Sprint(sh.computed(math.MaxInt)[0].Fields[0]); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.small, got, c.want)
+		}
+	}
+}
+
+// Only the operations of kafka-aggregator give the first value. The first list is computed of few
+// records at once, the second of accumulators.
+func TestSmallSampleOfOtherOperations(t *testing.T) {
+	parts := [][]row{{{at: 500e6, values: [2]float64{230, 50}}}, {{at: 200e6, values: [2]float64{math.NaN(), 20}}}}
+	for _, c := range []struct {
+		operations string
+		small      spec.SmallSample
+		want       string
+	}{
+		{"range var_pop stddev_samp sum stdev max", spec.FirstValue, "[0 0 NaN 230 230 230 30 225 21.213203435596427 70 20 20]"},
+		{"last first q3 last_time", spec.FirstValue, "[230 230 230 0.5 50 20 20 0.5]"},
+		{"range sum count", spec.NullValue, "[NaN NaN 1 NaN NaN 2]"},
+		{"last count last_time", spec.NullValue, "[NaN 1 0.5 NaN 2 0.5]"},
+	} {
+		plan := testkit.Compiled(t, func(p *spec.Pipeline) {
+			p.Operations, p.MinSample, p.SmallSample = strings.Fields(c.operations), 3, c.small
+		})
+		sh := emptyShard(plan, 2)
+		feed(rand.New(rand.NewPCG(1, 1)), sh, parts)
+		sh.closedThrough = math.MaxInt64
+		if got := fmt.Sprint(sh.computed(math.MaxInt)[0].Fields[0]); got != c.want {
+			t.Errorf("%s, %s: got %s, want %s", c.operations, c.small, got, c.want)
 		}
 	}
 }

@@ -13,12 +13,14 @@ import (
 // records as they are keeps the rests too.
 
 // tellsApart reports whether one of the kinds counts distinct values.
-func tellsApart(kinds []functions.Kind) bool { return slices.Contains(kinds, functions.Distinct) }
+func tellsApart(kinds []functions.Kind) bool {
+	return slices.Contains(kinds, functions.Distinct) || slices.Contains(kinds, functions.Cardinality)
+}
 
 // addRests adds the rests of the plan's own inputs. Only a field has rests.
 func (p *Plan) addRests(compilers []*sourceCompiler) {
 	for i, in := range p.parts.Inputs {
-		if in.Text || !tellsApart(in.Kinds) {
+		if in.Text || !tellsApart(in.Kinds) && !in.ranks {
 			continue
 		}
 		p.parts.Inputs[i].rests = len(p.parts.Inputs)

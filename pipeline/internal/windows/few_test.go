@@ -40,7 +40,8 @@ func TestFewRecordsGiveTheSameBits(t *testing.T) {
 				p.Operations = append(testkit.FirstWork, "range", "sum") // computed of the records at once
 			}
 			p.Window = spec.Window{Size: 3 * time.Second, Advance: time.Second}
-			p.Aggregates = []spec.Named{{Name: "p90", Text: "approx_quantile(v0, 0.9)"}, {Name: "total", Text: "sum(v1 * 2)"}}
+			p.Aggregates = []spec.Named{{Name: "p90", Text: "approx_quantile(v0, 0.9)"}, {Name: "total", Text: "sum(v1 * 2)"},
+				{Name: "at", Text: "min_by(v0, v1) + max_by(v2, v0 * 2)"}, {Name: "r", Text: "corr(v0, v2)"}}
 			if round%2 == 0 {
 				p.GroupBy = []string{"key"}
 			}

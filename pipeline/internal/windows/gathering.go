@@ -13,6 +13,7 @@ type gathering struct {
 
 	times               []int64    // empty until they are needed
 	column, columnRests []float64  // room for the values of one input
+	second              []float64  // and for those of its second argument
 	folder              foldBuffer // room for those that are not missing
 }
 
@@ -35,6 +36,10 @@ func (g *gathering) fold(into *fieldState, input int, plan planner.Opened) {
 		g.times = g.appendTimes(g.times)
 	}
 	g.column = g.appendColumn(g.column[:0], input)
+	if input < len(plan.Inputs) && plan.Inputs[input].Paired {
+		g.foldPair(into, input, plan)
+		return
+	}
 	times, values, rests := g.times, g.column, []float64(nil)
 	if g.rests {
 		rests = g.restsAt(plan.Rests(input))

@@ -72,7 +72,7 @@ func NewStore(plan planner.Opened) *Store {
 	}
 	for i, s := range plan.Sources {
 		cs.programs = append(cs.programs, newProgram(s))
-		cs.programs[i].index = i
+		cs.programs[i].plan, cs.programs[i].index = plan, i
 	}
 	return cs
 }

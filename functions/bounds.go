@@ -1,0 +1,31 @@
+package functions
+
+const (
+	ofAnyWindow = "every window has one"
+	halfOpen    = "a window has the times from its start up to, but not including, its end"
+)
+
+var windowBounds = []Function{
+	{
+		Name: "window_start", Doc: "start of the window, in seconds since the epoch",
+		Formula: "time - window_size / 2", Empty: ofAnyWindow, Source: halfOpen,
+		Example: "window_start() of the window from 60 s to 70 s is 60",
+		Unit:    SecondsUnit, Takes: Nothing, OfWindow: func(start, _ int64) float64 { return seconds(start) },
+	},
+	{
+		Name: "window_end", Doc: "end of the window, in seconds since the epoch",
+		Formula: "time + window_size / 2", Empty: ofAnyWindow, Source: halfOpen,
+		Example: "window_end() of the window from 60 s to 70 s is 70",
+		Unit:    SecondsUnit, Takes: Nothing, OfWindow: func(_, end int64) float64 { return seconds(end) },
+	},
+	{
+		Name: "window_size", Doc: "length of the window in seconds; count() / window_size() is records per second",
+		Formula: "window_end() - window_start()", Empty: ofAnyWindow, Source: halfOpen,
+		Example: "window_size() of the window from 60 s to 70 s is 10",
+		Unit:    SecondsUnit, Takes: Nothing, OfWindow: func(start, end int64) float64 { return seconds(end - start) },
+	},
+}
+
+// seconds gives the float64 nearest to a time in ns. Rounding the ns before the division would
+// miss it.
+func seconds(ns int64) float64 { return pairOf(ns).over(1e9).hi }

@@ -1,0 +1,97 @@
+package functions
+
+import "cmp"
+
+const firstOfEqual = "; of several such records, the one with the earliest event time"
+
+var extremesBy = []Function{
+	{
+		Name: "min_by", Doc: "x of the record with the least y",
+		Formula: "x at min(y)" + firstOfEqual, Empty: noneOfNone, Source: "DuckDB min_by; " + eventTime,
+		Example: "min_by(x, y) of 10 with 3, 20 with 1, 30 with 4 is 20",
+		Unit:    SameUnit, Takes: ValueAndNumber, Kind: ExtentBy, TextKind: ExtentBy,
+		Value: of((*extentBy).min), Text: textOf((*extentBy).minText),
+	},
+	{
+		Name: "max_by", Doc: "x of the record with the greatest y",
+		Formula: "x at max(y)" + firstOfEqual, Empty: noneOfNone, Source: "DuckDB max_by; " + eventTime,
+		Example: "max_by(x, y) of 10 with 3, 20 with 1, 30 with 4 is 30",
+		Unit:    SameUnit, Takes: ValueAndNumber, Kind: ExtentBy, TextKind: ExtentBy,
+		Value: of((*extentBy).max), Text: textOf((*extentBy).maxText),
+	},
+}
+
+// extentBy keeps the records with the least and the greatest y. Of equal y it keeps the earliest
+// by event time, and of equal times the first that came.
+type extentBy struct {
+	least, greatest ranked
+	any             bool
+}
+
+// ranked is a record of extentBy.
+type ranked struct {
+	y, rest float64
+	instant        // its value is x, or NaN if x is a string
+	text    []byte // x, if that is a string
+}
+
+// Add ranks the values by themselves.
+func (e *extentBy) Add(times []int64, values []float64) {
+	e.AddRows(&Rows{Times: times[:len(values)], X: values, Y: values})
+}
+
+func (e *extentBy) AddRows(rows *Rows) {
+	for i, y := range rows.Y {
+		if e.any && y > e.least.y && y < e.greatest.y { // nearly always
+			continue
+		}
+		r := ranked{y, restAt(rows.YRests, i), instant{rows.Times[i], rows.X[i]}, rows.text(i)}
+		e.fold(&r, &r)
+	}
+}
+
+func (e *extentBy) Merge(other Accumulator) {
+	if o := other.(*extentBy); o.any {
+		e.fold(&o.least, &o.greatest)
+	}
+}
+
+// fold takes the extremes of records that came after those it has.
+func (e *extentBy) fold(least, greatest *ranked) {
+	if !e.any || least.beats(&e.least, -1) {
+		e.least.set(least)
+	}
+	if !e.any || greatest.beats(&e.greatest, +1) {
+		e.greatest.set(greatest)
+	}
+	e.any = true
+}
+
+// beats reports whether r is further in a direction than other, or as far and earlier.
+func (r *ranked) beats(other *ranked, direction int) bool {
+	order := cmp.Or(cmp.Compare(r.y, other.y), cmp.Compare(r.rest, other.rest))
+	return order == direction || order == 0 && r.time < other.time
+}
+
+func (r *ranked) set(to *ranked) {
+	r.y, r.rest, r.instant, r.text = to.y, to.rest, to.instant, append(r.text[:0], to.text...)
+}
+
+func (e *extentBy) Reset() {
+	*e = extentBy{least: ranked{text: e.least.text[:0]}, greatest: ranked{text: e.greatest.text[:0]}}
+}
+
+func (e *extentBy) min() (float64, bool) { return e.read(&e.least) }
+
+func (e *extentBy) max() (float64, bool) { return e.read(&e.greatest) }
+
+func (e *extentBy) minText() []byte { return chosen(e.least.value, e.least.text) }
+
+func (e *extentBy) maxText() []byte { return chosen(e.greatest.value, e.greatest.text) }
+
+func (e *extentBy) read(r *ranked) (float64, bool) {
+	if !e.any {
+		return none()
+	}
+	return some(r.value)
+}
