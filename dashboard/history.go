@@ -111,7 +111,7 @@ func perSecond(n int64, in time.Duration) float64 {
 // Read returns how many records this process has read and committed.
 func Read(p *status.Pipeline) (n int64) {
 	for _, c := range p.Counts {
-		n += c.Offsets() - c.Other
+		n += c.Offsets() - c.Records().Other
 	}
 	return n
 }

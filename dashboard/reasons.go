@@ -125,8 +125,9 @@ func loses(p *status.Pipeline, now time.Time) (Verdict, bool) {
 	}
 	l, grade := &p.Losses[0], Loses
 	what, why, _ := strings.Cut(l.What, ": ")
-	amount := Digits(l.Records) + " "
-	share := float64(l.Records) / float64(max(Read(p), l.Records))
+	lost, read, unit := lostOf(p, l)
+	amount := Digits(lost) + " "
+	share := float64(lost) / float64(max(read, lost))
 	switch {
 	case share >= manyLost:
 		grade = Waits
@@ -136,13 +137,26 @@ func loses(p *status.Pipeline, now time.Time) (Verdict, bool) {
 	if share >= .001 {
 		amount = strconv.FormatFloat(100*share, 'g', 2, 64) + thin + "% of the "
 	}
-	if l.Records == 1 {
+	if lost == 1 {
 		amount, what = "1 ", strings.NewReplacer("records are", "record is", "records cannot", "record cannot").Replace(what)
 	}
 	if l.Example.Reason != "" && why == "" {
 		why = l.Example.Reason
 	}
-	return Verdict{grade, "Keeping up, but " + amount + what, strings.TrimSpace(sentence(why) + " " + sentence(l.Advice))}, true
+	return Verdict{grade, "Keeping up, but " + amount + strings.Replace(what, "record", unit, 1), strings.TrimSpace(sentence(why) + " " + sentence(l.Advice))}, true
+}
+
+// lostOf returns how many were lost of how many. The unit is the row if records hold several objects, since
+// a record may have lost only one of many.
+func lostOf(p *status.Pipeline, l *status.Loss) (lost, read int64, unit string) {
+	var all pipeline.Counts
+	for _, c := range p.Counts {
+		all.Add(c)
+	}
+	if all.Further > 0 {
+		return l.Rows, all.Rows().Sum(), "row"
+	}
+	return l.Records, all.Rows().Sum(), "record"
 }
 
 // keepsUp is the verdict on a pipeline that is well. It tells what is left out, and how old the

@@ -97,7 +97,7 @@ pipelines:
   MY-p: {source: {topics: [MY-dome], fields: [value0], where: "value0 < 2"}, window: {size: 2s, advance: 1s}, operations: [count], sink: MY-out}
 `))
 	defer w.stop()
-	want := map[string]float64{"aggregated": float64(b.good), "dead_letter": float64(len(b.bad)), "late": 0, "skipped": 0, "filtered": 0, "control_or_aborted": 0}
+	want := map[string]float64{"aggregated": float64(b.good), "dead_letter": float64(len(b.bad)), "late": 0, "skipped": 0, "filtered": 0, "deleted": 0, "tombstone": 0, "control_or_aborted": 0}
 	testcluster.Eventually(t, func() bool {
 		_, text, err := get(w.at(t) + "/metrics")
 		got := s.balance(text)

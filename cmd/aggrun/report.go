@@ -21,7 +21,7 @@ const (
 )
 
 // done is what the pipelines of a process have done and have to do.
-type done struct{ read, results, late, lost, lag int64 }
+type done struct{ read, rows, further, results, late, lost, lostRows, lag int64 }
 
 // report logs until ctx ends.
 func (o *observed) report(ctx context.Context, log *slog.Logger, plans []*pipeline.Plan) {
@@ -53,10 +53,13 @@ func workOf(all []status.Pipeline) (w done) {
 		w.lag += dashboard.Lag(p)
 		w.results += p.Results
 		for _, c := range p.Counts {
-			w.late += c.Late
+			w.late += c.Records().Late
+			w.rows += c.Rows().Sum()
+			w.further += c.Further
 		}
 		for _, l := range p.Losses {
 			w.lost += l.Records
+			w.lostRows += l.Rows
 		}
 	}
 	return w
@@ -68,6 +71,9 @@ func (w done) attributes(before done, took time.Duration, worst string) []any {
 	all := []any{
 		"records_per_s", int64(float64(w.read-before.read) / took.Seconds()), "results", w.results - before.results,
 		"lag", w.lag, "late", w.late - before.late, "lost", w.lost - before.lost,
+	}
+	if w.further > before.further {
+		all = append(all, "rows_per_s", int64(float64(w.rows-before.rows)/took.Seconds()), "lost_rows", w.lostRows-before.lostRows)
 	}
 	if worst != "" {
 		all = append(all, "look", worst)

@@ -23,6 +23,8 @@ type Detail struct {
 	Next    *Next
 	Ledger  []Entry
 	Sum     Entry
+	Rows    []Entry // the account of rows, if records hold several objects
+	RowSum  Entry
 	Came    string
 	Lost    []Lost
 	Letters string // where dead letters are; "": there are none
@@ -109,37 +111,9 @@ func (d *Detail) figures(s *standing) {
 		{"records to read or commit", dashboard.Short(float64(s.Lag)), bad(s.reading) && s.Lag > 0},
 		{"reading is behind", age(s.reading), bad(s.reading) && s.Grade.Alarm()},
 		{"watermark is behind", age(s.watermark), bad(s.watermark) && s.Grade.Alarm()},
-		{"late records", dashboard.Short(float64(s.sum.Late)), s.sum.Late > 0},
+		{"late records", dashboard.Short(float64(s.late())), s.late() > 0},
 		{"dead letters", dashboard.Short(float64(s.Letters)), s.Letters > 0},
 	}
-}
-
-// account says what became of every record that was committed.
-func (d *Detail) account(s *standing) {
-	entry := func(name string, n int64, more string) {
-		d.Ledger = append(d.Ledger, Entry{name, dashboard.Digits(n), more})
-	}
-	aggregated := "in each of their windows"
-	if s.sum.LatePartial > 0 {
-		aggregated = dashboard.Digits(s.sum.LatePartial) + " of them in some of their windows, since they were late for others"
-	}
-	entry("Aggregated", s.sum.Aggregated, aggregated)
-	if s.sum.Filtered > 0 {
-		entry("Filtered", s.sum.Filtered, "where was not true of them")
-	}
-	entry("Late", s.sum.Late, "their windows were written")
-	entry("Dead letters", s.sum.Bad, "they could not be used")
-	entry("Skipped", s.sum.Skipped, "from before the first whole window")
-	entry("Other offsets", s.sum.Other, "marks of transactions")
-	moved := int64(0)
-	for _, n := range s.Offsets {
-		moved += n
-	}
-	d.Sum = Entry{"Committed", dashboard.Digits(moved), "it adds up"}
-	if miss := moved - s.sum.Offsets(); miss != 0 {
-		d.Sum.More = "it differs by " + dashboard.Digits(miss) + ": please report this"
-	}
-	d.Came = fmt.Sprintf("It wrote %s, in %s.", many(int(s.Results), "result"), many(int(s.Windows), "window"))
 }
 
 // lost says which records are in no result, and why.
@@ -150,6 +124,9 @@ func (d *Detail) lost(s *standing, now time.Time) {
 			dashboard.Seconds(now.Sub(l.Last)), l.Example.Partition.Topic, l.Example.Partition.ID, dashboard.Digits(l.Example.Offset))
 		if l.Example.Reason != "" {
 			example += ": " + l.Example.Reason
+		}
+		if s.sum.Further > 0 {
+			example = fmt.Sprintf("That is %s. %s", many(int(l.Rows), "row"), example)
 		}
 		d.Lost = append(d.Lost, Lost{dashboard.Digits(l.Records), l.What, l.Advice, example})
 	}

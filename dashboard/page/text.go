@@ -89,14 +89,21 @@ func (d *Detail) text(b *bytes.Buffer) {
 	fmt.Fprintf(b, "\n%s", routes)
 }
 
+func ledgerText(b *bytes.Buffer, title string, entries []Entry, sum Entry) {
+	section(b, title)
+	aligned(b, func(t io.Writer) {
+		for _, e := range append(entries, sum) {
+			fmt.Fprintf(t, "%s\t%s\t%s\n", e.Name, e.Count, e.More)
+		}
+	})
+}
+
 func (d *Detail) accountText(b *bytes.Buffer) {
 	if len(d.Ledger) > 0 {
-		section(b, "What became of every record")
-		aligned(b, func(t io.Writer) {
-			for _, e := range append(d.Ledger, d.Sum) {
-				fmt.Fprintf(t, "%s\t%s\t%s\n", e.Name, e.Count, e.More)
-			}
-		})
+		ledgerText(b, "What became of every record", d.Ledger, d.Sum)
+		if len(d.Rows) > 0 {
+			ledgerText(b, "What became of every row", d.Rows, d.RowSum)
+		}
 		fmt.Fprintln(b, d.Came)
 	}
 	if len(d.Lost) > 0 {

@@ -107,8 +107,8 @@ groups:
 
       - alert: AggrunLateRecords
         expr: |
-          sum by (job, pipeline) (increase(aggrun_records_total{fate="late"}[1h]))
-            / sum by (job, pipeline) (increase(aggrun_records_total{fate=~"aggregated|late"}[1h]))
+          sum by (job, pipeline) (increase(aggrun_rows_total{fate="late"}[1h]))
+            / sum by (job, pipeline) (increase(aggrun_rows_total{fate=~"aggregated|late"}[1h]))
           > 0.01
         for: 15m
         labels: {severity: warning}

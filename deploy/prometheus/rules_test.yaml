@@ -91,11 +91,11 @@ tests:
   - name: lost records
     interval: 1m
     input_series:
-      - {series: 'aggrun_records_total{job="a", instance="w", pipeline="p", fate="aggregated"}', values: '0+97x40 0+97x40'}
-      - {series: 'aggrun_records_total{job="a", instance="w", pipeline="p", fate="late"}', values: '0+3x40 0+3x40'}
+      - {series: 'aggrun_rows_total{job="a", instance="w", pipeline="p", fate="aggregated"}', values: '0+97x40 0+97x40'}
+      - {series: 'aggrun_rows_total{job="a", instance="w", pipeline="p", fate="late"}', values: '0+3x40 0+3x40'}
       - {series: 'aggrun_records_total{job="a", instance="w", pipeline="p", fate="dead_letter"}', values: '0x29 1x10 0x40'}
-      - {series: 'aggrun_records_total{job="a", instance="w", pipeline="well", fate="aggregated"}', values: '0+100x80'}
-      - {series: 'aggrun_records_total{job="a", instance="w", pipeline="well", fate="late"}', values: '0x80'}
+      - {series: 'aggrun_rows_total{job="a", instance="w", pipeline="well", fate="aggregated"}', values: '0+100x80'}
+      - {series: 'aggrun_rows_total{job="a", instance="w", pipeline="well", fate="late"}', values: '0x80'}
       - {series: 'aggrun_records_total{job="a", instance="w", pipeline="well", fate="dead_letter"}', values: '0x80'}
     alert_rule_test:
       - {alertname: AggrunDeadLetters, eval_time: 29m}

@@ -66,8 +66,8 @@ func TestSeveralObjects(t *testing.T) {
 		`[{"x":1,"dev":"a"},{"x":2,"dev":"b"},{"x":4,"dev":"a"}]`, `{"x":8,"dev":"a"}`, "{\"x\":16,\"dev\":\"b\"}\n{\"x\":32,\"dev\":\"b\"}\n", `[]`,
 		`[{"x":64,"dev":"a"},{"x":"N/A","dev":"b"}]`)
 	sum, err := w.runPlain(fmt.Sprintf(debeziumSums, ", fields: x")+"    group_by: dev\n", true)
-	if err != nil || sum.Aggregated != 6 || sum.Further != 3 || sum.Filtered != 1 || sum.Bad != 1 || sum.Offsets() != 5 {
-		t.Errorf("counts %+v, %v; want 6 aggregated, 3 of them not the first of their record, 1 left out and 1 bad, in 5 records", sum, err)
+	if err != nil || sum.Aggregated != 6 || sum.Further != 4 || sum.Filtered != 1 || sum.Bad != 2 || sum.Records().Bad != 1 || sum.Offsets() != 5 {
+		t.Errorf("counts %+v, %v; want 6 rows aggregated, 1 left out and the 2 of a bad record, in 5 records", sum, err)
 	}
 	want := []string{`["a"] {"time":1700000000.5,"window_size":1,"count":3,"dev":"a","sum_x":13}`, `["b"] {"time":1700000000.5,"window_size":1,"count":3,"dev":"b","sum_x":50}`}
 	if got := w.texts("mount-aggregated"); strings.Join(got, "\n") != strings.Join(want, "\n") {
@@ -101,8 +101,8 @@ func TestTimeOfDerivedField(t *testing.T) {
 func TestOneDeadLetterForSeveralObjects(t *testing.T) {
 	w := newWorld(t, 1, map[string]int32{"mount": 1})
 	for round := range 2 { // the second record is late
-		w.putTexts("mount", 0, epoch, `[{"x":1,"dev":"a"},{"x":2,"dev":"b"},{"x":4,"dev":"c"}]`)
-		if _, err := w.runPlain(fmt.Sprintf(debeziumSums, "")+"    group_by: dev\n    max_groups: 1\n    late: dead_letter\n", true); err != nil {
+		w.putTexts("mount", 0, epoch, `[{"x":1,"dev":"a"},{"x":2,"dev":"b"},{"x":4,"dev":"c"}]`, `{"x":0}`)
+		if _, err := w.runPlain(fmt.Sprintf(debeziumSums, ", where: x > 0")+"    group_by: dev\n    max_groups: 1\n    late: dead_letter\n", true); err != nil {
 			t.Fatal(err)
 		}
 		if got := w.texts("p-dead-letter"); len(got) != round+1 {

@@ -18,8 +18,9 @@ type losses struct {
 	before engine.Losses // of earlier sessions
 	warned [len(engine.Losses{})]struct {
 		at   time.Time
-		lost int64 // records lost by then
-		read int64 // offsets read by then
+		lost int64         // records lost by then
+		rows int64         // rows lost by then
+		read engine.Counts // by then
 	}
 }
 
@@ -33,13 +34,17 @@ func (r *run) warnOfLosses(w *engine.Worker, last bool) {
 		if lost == warned.lost || !last && time.Since(warned.at) < warnEvery {
 			continue
 		}
-		all, read := r.losses.before, offsetsIn(r.report.Counts)+offsetsIn(w.Totals())
+		all, read := r.losses.before, sumOf(r.report.Counts, w.Totals())
 		all.Add(session)
 		what, advice := status.Explain(engine.Reason(why), &all[why], &r.plan.Spec)
 		example := all[why].Example
-		r.log.Warn(what, "records", lost-warned.lost, "of", read-warned.read, "topic", example.Partition.Topic, "partition", example.Partition.ID,
-			"offset", example.Offset, "reason", example.Reason, "advice", advice)
-		warned.at, warned.lost, warned.read = time.Now(), lost, read
+		counts := []any{"records", lost - warned.lost, "of", withValue(read) - withValue(warned.read)}
+		if read.Further > warned.read.Further {
+			counts = append(counts, "rows", all[why].Rows-warned.rows, "of_rows", read.Rows().Sum()-warned.read.Rows().Sum())
+		}
+		r.log.Warn(what, append(counts, "topic", example.Partition.Topic, "partition", example.Partition.ID,
+			"offset", example.Offset, "reason", example.Reason, "advice", advice)...)
+		warned.at, warned.lost, warned.rows, warned.read = time.Now(), lost, all[why].Rows, read
 	}
 }
 
@@ -50,7 +55,7 @@ func (r *run) lostSoFar(w *engine.Worker) (lost []status.Loss) {
 	for why := range all {
 		if l := &all[why]; l.Records > 0 {
 			what, advice := status.Explain(engine.Reason(why), l, &r.plan.Spec)
-			lost = append(lost, status.Loss{Records: l.Records, What: what, Advice: advice, Example: l.Example})
+			lost = append(lost, status.Loss{Records: l.Records, Rows: l.Rows, What: what, Advice: advice, Example: l.Example})
 		}
 	}
 	return lost
@@ -75,9 +80,14 @@ func (r *run) lostEverything() error {
 	return stream.Stopf("none of the %d records that were read can be used: %s", lost, reason)
 }
 
-func offsetsIn(counts map[stream.Partition]engine.Counts) (n int64) {
-	for _, c := range counts {
-		n += c.Offsets()
+func sumOf(counts ...map[stream.Partition]engine.Counts) (sum engine.Counts) {
+	for _, some := range counts {
+		for _, c := range some {
+			sum.Add(c)
+		}
 	}
-	return n
+	return sum
 }
+
+// withValue is the number of records that have a value.
+func withValue(c engine.Counts) int64 { return c.Offsets() - c.Other }

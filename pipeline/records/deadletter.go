@@ -16,6 +16,7 @@ const (
 	headerTimestamp = "aggrun-timestamp" // of the original, ms since the epoch; or outOfRange
 	headerError     = "aggrun-error"
 	headerTruncated = "aggrun-truncated" // the original's length, bytes, if the value was cut
+	headerObjects   = "aggrun-objects"   // if other objects of the original counted: those that the value holds
 )
 
 const (
@@ -29,7 +30,7 @@ const (
 // with it. If the topic would refuse the letter as too large, only the beginnings of
 // value and key are kept, and a header says so. The coordinates lead to the original.
 func (s *Serde) DeadLetter(d stream.DeadLetter) *kgo.Record {
-	original := d.Record.(*kgo.Record)
+	original, objects := originalOf(d)
 	own := []kgo.RecordHeader{
 		header(HeaderPipeline, s.plan.Spec.Name),
 		header(headerTopic, d.Partition.Topic),
@@ -37,6 +38,9 @@ func (s *Serde) DeadLetter(d stream.DeadLetter) *kgo.Record {
 		header(headerOffset, strconv.FormatInt(d.Offset, 10)),
 		header(headerTimestamp, timestamp(original)),
 		header(headerError, d.Reason),
+	}
+	if objects != "" {
+		own = append(own, header(headerObjects, objects))
 	}
 	letter := &kgo.Record{Topic: s.plan.DeadLetter(), Key: original.Key, Value: original.Value, Headers: slices.Clone(original.Headers)}
 	if headers := size(original.Headers); len(letter.Value)+len(letter.Key)+headers > maxDeadLetter {
@@ -49,6 +53,14 @@ func (s *Serde) DeadLetter(d stream.DeadLetter) *kgo.Record {
 	}
 	letter.Headers = append(letter.Headers, own...)
 	return letter
+}
+
+// originalOf returns the record of a dead letter. If it holds only some objects, objects says which.
+func originalOf(d stream.DeadLetter) (r *kgo.Record, objects string) {
+	if p, ok := d.Record.(part); ok {
+		return p.Record, p.objects
+	}
+	return d.Record.(*kgo.Record), ""
 }
 
 // Origin returns what a dead letter says of its original: why it is one, and where it came from. ok is

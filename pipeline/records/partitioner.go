@@ -31,26 +31,42 @@ type partitions struct {
 	told  atomic.Bool // it was logged that the topic has more than before
 }
 
-// misplaced checks that a record is in the partition that its producer's partitioner
-// gives it. A record without a key could be in any partition, so its group would be in
-// several: it is a bad record. If a key is in another partition than its own, the spec
-// is wrong. That is an error, since somebody has to decide.
-//
-// When a topic gets more partitions, keys move. So a record may also be where it belonged
-// when there were fewer.
-func (s *Serde) misplaced(t topicShard, r *kgo.Record) (reason string, err error) {
-	if r.Key == nil || len(r.Key) == 0 && s.plan.Spec.Partitioner == spec.CRC32 { // librdkafka takes an empty key for none
-		return "the record has no key, by which it should be in its partition", nil
-	}
-	had := max(int(t.partitions.count.Load()), 1) // 0: not noted yet; Count finds the others
-	want := s.partition(r, had)
+// placed reports whether a record is in the partition that its producer's partitioner gives it, as far
+// as the number of partitions is known. When a topic gets more partitions, keys move. So a record may
+// also be where it belonged when there were fewer.
+func (s *Serde) placed(t topicShard, r *kgo.Record) bool {
+	had := t.partitions.known()
 	switch {
-	case want == int(r.Partition):
-		return "", nil
-	case s.wasPlaced(r, had):
-		if !t.partitions.told.Swap(true) {
-			s.log.Warn("the topic has got more partitions, which has moved keys to others: a group can have two results in the windows of that time, one of each partition", "topic", t.name)
-		}
+	case s.keyless(r):
+		return false
+	case s.partition(r, had) == int(r.Partition):
+		return true
+	case !s.wasPlaced(r, had):
+		return false
+	}
+	if !t.partitions.told.Swap(true) {
+		s.log.Warn("the topic has got more partitions, which has moved keys to others: a group can have two results in the windows of that time, one of each partition", "topic", t.name)
+	}
+	return true
+}
+
+// known is the number of partitions. Before it is noted, Count finds all but the first.
+func (p *partitions) known() int { return max(int(p.count.Load()), 1) }
+
+// keyless reports whether a record has no key. librdkafka takes an empty key for none.
+func (s *Serde) keyless(r *kgo.Record) bool {
+	return r.Key == nil || len(r.Key) == 0 && s.plan.Spec.Partitioner == spec.CRC32
+}
+
+// misplaced says what is wrong with the partition of a record. A record without a key could be in any
+// partition, so its group would be in several: it is a bad record. If a key is in another partition than
+// its own, the spec is wrong. That is an error, since somebody has to decide.
+func (s *Serde) misplaced(t topicShard, r *kgo.Record) (reason string, err error) {
+	had := t.partitions.known()
+	switch {
+	case s.keyless(r):
+		return "the record has no key, by which it should be in its partition", nil
+	case s.placed(t, r):
 		return "", nil
 	}
 	if n := s.Count(t.name); n > had {
@@ -58,7 +74,7 @@ func (s *Serde) misplaced(t topicShard, r *kgo.Record) (reason string, err error
 		return s.misplaced(t, r)
 	}
 	return "", stream.Stopf("topic %s, partition %d, offset %d: by partitioner %s its key belongs to partition %d of %d: "+
-		"name the producer's partitioner, or leave shard: partition out", r.Topic, r.Partition, r.Offset, s.plan.Spec.Partitioner, want, had)
+		"name the producer's partitioner, or leave shard: partition out", r.Topic, r.Partition, r.Offset, s.plan.Spec.Partitioner, s.partition(r, had), had)
 }
 
 // wasPlaced reports whether a record is where it belonged when its topic had fewer partitions.

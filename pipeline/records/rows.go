@@ -48,6 +48,7 @@ type rowDecoder struct {
 	usual   int32    // if positive, records with this id before their body need no other decoder
 	schema  int32    // stands for the schemas of the gathered records in a batch
 	failing *decoder // that of the last value or key, if it cannot be used
+	flawed  bool     // the gathered record is only read for where
 
 	id      registry.ID   // the writer schema of the gathered records
 	decoder *decoder      // the decoder of id; nil: none yet
@@ -80,7 +81,9 @@ func (rs *rowDecoder) end() {
 	b, last := rs.batch, rs.from[len(rs.from)-1]
 	b.Fields = rs.layout.Fields
 	b.Next, b.Epoch = last.Offset+1, last.LeaderEpoch
-	rs.rows.seal(b, rs.from)
+	if rs.rows.seal(b, rs.from); b.Several {
+		b.Part = partsOf(*b)
+	}
 }
 
 // drop removes the references to the records.
@@ -113,9 +116,9 @@ func (rs *rowDecoder) decode() {
 		rs.keep(rs.places[i : i+n])
 		switch i += n; {
 		case errors.Is(err, codec.ErrNothing):
-			rs.batch.Bad = append(rs.batch.Bad, stream.BadRecord{Offset: rs.from[rs.places[i]].Offset, LeftOut: true})
+			rs.batch.Bad = append(rs.batch.Bad, stream.BadRecord{Offset: rs.from[rs.places[i]].Offset, LeftOut: true, Deleted: 1})
 			i++
-		case err != nil && !rs.joined(err):
+		case err != nil && !rs.joined(err, rs.from[rs.places[i]], rs.bodies[i]):
 			if !rs.several(i) {
 				rs.refuse(rs.from[rs.places[i]], rs.bodies[i], err.Error())
 			}
@@ -128,7 +131,9 @@ func (rs *rowDecoder) decode() {
 // complete adds keys and derived event times to rows whose values are decoded, and checks the times.
 // It returns how many rows there are before the first wrong one, and what is wrong with that one.
 func (rs *rowDecoder) complete(row int, places []int) (n int, err error) {
-	n = len(places)
+	if n = len(places); rs.flawed && n > 0 {
+		return 0, errFlawed
+	}
 	for i := 0; i < n && len(rs.keys) > 0; i++ {
 		rs.meta(rs.batch, rs.from[places[i]], row+i)
 	}
@@ -150,10 +155,11 @@ func (rs *rowDecoder) complete(row int, places []int) (n int, err error) {
 }
 
 // joined reports whether err only says that the record has new fields. They have columns
-// now, and the record is read again.
-func (rs *rowDecoder) joined(err error) bool {
+// now, and the record is read again. Records that where leaves out must not stop the pipeline by
+// their many fields, so they leave half of the room to the others.
+func (rs *rowDecoder) joined(err error, r *kgo.Record, body []byte) bool {
 	var found codec.NewFields
-	if !errors.As(err, &found) {
+	if !errors.As(err, &found) || len(rs.layout.Fields)+len(found) > mostShown/2 && rs.leavesOut(rs.decoder.tests, r, body) {
 		return false
 	}
 	if rs.decoder, rs.layout, rs.err = rs.join(rs.topic, found); rs.err == nil {

@@ -180,7 +180,11 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 	rs.begin(t, layout, to, id, records)
 	defer rs.drop()
 	for place, r := range records {
-		if r.Attrs.IsControl() || r.Value == nil || len(r.Value) == 0 && t.plain { // a tombstone
+		if r.Attrs.IsControl() {
+			continue
+		}
+		if r.Value == nil || len(r.Value) == 0 && t.plain {
+			rs.batch.Tombstones = append(rs.batch.Tombstones, r.Offset)
 			continue
 		}
 		if err := d.decodeRecord(ctx, place, r, rs); err != nil {
@@ -215,15 +219,8 @@ func (d *Decoder) decodeRecord(ctx context.Context, place int, r *kgo.Record, rs
 	if rs.time == nil {
 		at, reason = eventTime(r)
 	}
-	if reason == "" && d.serde.partition != nil {
-		var err error
-		if reason, err = d.serde.misplaced(rs.topic, r); err != nil {
-			return err
-		}
-	}
-	if reason != "" {
-		rs.bad(r, reason)
-		return nil
+	if reason != "" || d.serde.partition != nil && !d.serde.placed(rs.topic, r) {
+		return d.decodeFlawed(ctx, place, at, r, reason)
 	}
 	if body, ok := codec.BodyOf(r.Value, rs.usual); ok && len(r.Headers) == 0 {
 		rs.add(place, at, body)
@@ -253,7 +250,7 @@ func (d *Decoder) gather(ctx context.Context, place int, at int64, r *kgo.Record
 	if of := rs.failing; of != nil {
 		rs.decode()
 		bad := rs.refuse(r, body, of.reason)
-		bad.Schema, bad.Unknown = rs.schema, !of.unknown.IsZero() && !bad.LeftOut
+		bad.Schema, bad.Unknown, bad.Objects = rs.schema, !of.unknown.IsZero() && !bad.LeftOut, rs.objectsIn(r)
 		return nil
 	}
 	rs.add(place, at, body)

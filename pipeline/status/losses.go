@@ -20,7 +20,7 @@ func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice 
 		if grace > time.Second {
 			grace = (grace + time.Second - 1).Truncate(time.Second)
 		}
-		if l.Records < 10 {
+		if l.Rows < 10 {
 			return what, fmt.Sprintf("with window.grace: %v they would have been in time", grace)
 		}
 		return what, fmt.Sprintf("with window.grace: %v, 9 of 10 late records would have been in time", grace)

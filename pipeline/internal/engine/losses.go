@@ -25,7 +25,8 @@ type Losses [reasons]Loss
 
 // Loss is what was lost for one reason.
 type Loss struct {
-	Records int64
+	Records int64 // of which at least one row is lost
+	Rows    int64
 	Example stream.DeadLetter // one of them, without its record
 	missed  [missedSpans]int64
 }
@@ -42,15 +43,15 @@ const (
 func (l *Loss) Grace() int64 {
 	n := int64(0)
 	for i, more := range l.missed[:missedSpans-1] {
-		if n += more; n > 0 && 10*n >= 9*l.Records {
+		if n += more; n > 0 && 10*n >= 9*l.Rows {
 			return missedLeast << i
 		}
 	}
 	return 0
 }
 
-// lose counts n records that are in no result. example is one of them.
-func (p *partition) lose(why Reason, n int64, example stream.DeadLetter) *Loss {
+// lose counts rows that are in no result, and their records. example is one of them.
+func (p *partition) lose(why Reason, records, rows int64, example stream.DeadLetter) *Loss {
 	if p.lost == nil {
 		p.lost = &Losses{}
 	}
@@ -59,11 +60,11 @@ func (p *partition) lose(why Reason, n int64, example stream.DeadLetter) *Loss {
 		example.Record = nil
 		l.Example = example
 	}
-	l.Records += n
+	l.Records, l.Rows = l.Records+records, l.Rows+rows
 	return l
 }
 
-// miss notes that n late records would have needed more grace.
+// miss notes that n late rows would have needed more grace.
 func (l *Loss) miss(n, grace int64) {
 	l.missed[min(bits.Len64(uint64(max(grace-1, 0)/missedLeast)), missedSpans-1)] += n
 }
@@ -74,7 +75,7 @@ func (l *Losses) Add(other *Losses) {
 		if other[i].Records == 0 {
 			continue
 		}
-		l[i].Records, l[i].Example = l[i].Records+other[i].Records, other[i].Example
+		l[i].Records, l[i].Rows, l[i].Example = l[i].Records+other[i].Records, l[i].Rows+other[i].Rows, other[i].Example
 		for k, n := range other[i].missed {
 			l[i].missed[k] += n
 		}

@@ -43,37 +43,6 @@ type knownCommit struct {
 	closedThrough int64 // C of an own commit
 }
 
-// Counts say what happened to the offsets of a partition. Each offset is in exactly one of them,
-// apart from LatePartial. If a record holds several objects, each of them counts.
-type Counts struct {
-	Aggregated int64 // in its windows
-	Filtered   int64 // where was false or missing
-	Late       int64 // all its windows were decided
-	Skipped    int64 // its windows lack records from before the start, or it is a bad record under on_error: skip
-	Bad        int64 // bad records that became dead letters
-	Other      int64 // control records, and records that were aborted or compacted
-
-	Further     int64 // objects that are not the first of their record
-	LatePartial int64 // aggregated, but some of its windows were decided already
-}
-
-// Add adds other to c.
-func (c *Counts) Add(other Counts) {
-	c.Aggregated += other.Aggregated
-	c.Late += other.Late
-	c.Skipped += other.Skipped
-	c.Bad += other.Bad
-	c.Filtered += other.Filtered
-	c.Other += other.Other
-	c.Further += other.Further
-	c.LatePartial += other.LatePartial
-}
-
-// Offsets is the number of offsets that c counts.
-func (c Counts) Offsets() int64 {
-	return c.Aggregated + c.Filtered + c.Late + c.Skipped + c.Bad + c.Other - c.Further
-}
-
 // replayFrom is the first offset of the windows that end after closed. The next owner starts
 // reading there.
 func (p *partition) replayFrom(closed int64, w stream.Windows) int64 {

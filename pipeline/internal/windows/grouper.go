@@ -38,6 +38,7 @@ type grouper struct {
 	rows   []int32 // of a batch, group after group
 	key    []byte  // memory for the key of a row
 
+	refused          []Refusal
 	longest          int    // the largest length of a key
 	tooMany, tooLong string // why rows are refused
 }
@@ -75,6 +76,7 @@ func (d *grouper) begin(rows, held int) {
 		d.index.clear()
 	}
 	d.run++
+	d.refused = d.refused[:0]
 	d.groups, d.counts, d.byRow = d.groups[:0], d.counts[:0], resize(d.byRow, rows)
 }
 
@@ -97,13 +99,19 @@ func (d *grouper) sort(rows Selection) Selection {
 	return Selection{list: d.rows}
 }
 
-// Accumulate adds rows of one pane to the states of their groups. It calls refuse for each row
-// whose group is refused, and gives the number of these rows. Which rows they are depends on the
-// pane's records in the order of their offsets alone.
-func (cs *Store) Accumulate(p *Panes, b *stream.Batch, start int64, rows Selection, refuse func(row int, reason string) error) (refused int, err error) {
+// Refusal is a row whose group is refused.
+type Refusal struct {
+	Row    int
+	Reason string
+}
+
+// Accumulate adds rows of one pane to the states of their groups. It returns the rows whose group is
+// refused, valid until the next call. Which rows they are depends on the pane's records in the order of
+// their offsets alone.
+func (cs *Store) Accumulate(p *Panes, b *stream.Batch, start int64, rows Selection) []Refusal {
 	r := cs.programs[p.Source]
 	if len(r.groups) > 0 {
-		return cs.accumulateGroups(p, r, b, start, rows, refuse)
+		return cs.accumulateGroups(p, r, b, start, rows)
 	}
 	pn := p.pane(cs, start, b.Offsets[rows.At(0)])
 	c := pn.ungrouped()
@@ -111,10 +119,10 @@ func (cs *Store) Accumulate(p *Panes, b *stream.Batch, start int64, rows Selecti
 		c = cs.newState(p, r, pn, nil)
 	}
 	cs.add(c, r, b, rows)
-	return 0, nil
+	return nil
 }
 
-func (cs *Store) accumulateGroups(p *Panes, r *program, b *stream.Batch, start int64, rows Selection, refuse func(row int, reason string) error) (missed int, err error) {
+func (cs *Store) accumulateGroups(p *Panes, r *program, b *stream.Batch, start int64, rows Selection) []Refusal {
 	d := &cs.grouper
 	d.begin(rows.Length(), cs.Held)
 	for k := range d.byRow {
@@ -125,15 +133,12 @@ func (cs *Store) accumulateGroups(p *Panes, r *program, b *stream.Batch, start i
 			d.counts[at]++
 			continue
 		}
-		missed++
-		if err := refuse(i, reason); err != nil {
-			return missed, err
-		}
+		d.refused = append(d.refused, Refusal{i, reason})
 	}
 	if len(d.groups) > 0 {
 		cs.fold(d.groups, r, b, d.sort(rows))
 	}
-	return missed, nil
+	return d.refused
 }
 
 // groupOf finds the place of the key's group in groups. It gives noGroup and the reason if the
@@ -143,19 +148,24 @@ func (cs *Store) groupOf(p *Panes, r *program, start, offset int64, key []byte) 
 	if len(key) > d.longest {
 		return noGroup, d.tooLong
 	}
-	n := d.index.of(key)
-	if n >= len(d.places) {
-		d.places = append(d.places, make([]place, n+1-len(d.places))...)
-	}
-	to := &d.places[n]
+	g, to := d.placeOf(key)
 	if to.run != d.run { // the first of the group in this run
 		*to = place{d.run, noGroup}
-		if c := cs.stateOf(p, r, start, offset, d.index.groups[n]); c != nil {
+		if c := cs.stateOf(p, r, start, offset, g); c != nil {
 			to.at = int32(len(d.groups))
 			d.groups, d.counts = append(d.groups, groupRows{state: c}), append(d.counts, 0)
 		}
 	}
 	return to.at, d.tooMany
+}
+
+// placeOf returns the group of a key, and its place.
+func (d *grouper) placeOf(key []byte) (*group, *place) {
+	n := d.index.of(key)
+	if n >= len(d.places) {
+		d.places = append(d.places, make([]place, n+1-len(d.places))...)
+	}
+	return d.index.groups[n], &d.places[n]
 }
 
 // stateOf gives the state of a group. It makes a new one if max_groups allows that, else it

@@ -1,0 +1,69 @@
+package dashboard
+
+import (
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/status"
+)
+
+// accounts returns the metrics of records and of rows. In both, the fates add up to a total that is
+// counted in another place.
+func accounts() []metric {
+	byFate := append(slices.Clone(perPartition), "fate")
+	return []metric{
+		{"aggrun_records_total", "offsets", counter, sum, byFate,
+			"Committed offsets, by what happened to the record. Each offset is counted once, when it is committed, however many objects its record holds. " +
+				"fate is aggregated (the record is in at least one window), late (all its windows were closed already), " +
+				"dead_letter (a bad record, written as a dead letter), skipped (a bad record under on_error: skip, or a record before the first complete window), " +
+				"filtered (where was not true for it), deleted (it is null at within), tombstone (it has no value), " +
+				"or control_or_aborted (there was no record to read: it is a transaction marker, was aborted, or was removed by compaction).",
+			func(p *status.Pipeline, _ time.Time, out *values) {
+				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) {
+					records := c.Records()
+					out.fates(id, records)
+					out.partition(id, reading{x: float64(records.Tombstones)}, "tombstone")
+					out.partition(id, reading{x: float64(records.Other)}, "control_or_aborted")
+				})
+			}},
+		{"aggrun_offsets_committed_total", "offsets", counter, sum, perPartition,
+			"Offsets by which commits of this process advanced the committed offset. It equals the sum of aggrun_records_total over fate, but is counted in another place.",
+			func(p *status.Pipeline, _ time.Time, out *values) {
+				counted(out, p.Offsets, func(id pipeline.Partition, n int64) { out.partition(id, reading{x: float64(n)}, "") })
+			}},
+		{"aggrun_records_late_partial_total", "records", counter, sum, perPartition,
+			"Records that were late for some of their windows, or with some of their objects, but not for all. aggrun_records_total counts them as aggregated.",
+			func(p *status.Pipeline, _ time.Time, out *values) {
+				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) {
+					out.partition(id, reading{x: float64(c.Records().LatePartial)}, "")
+				})
+			}},
+		{"aggrun_rows_total", "rows", counter, sum, byFate,
+			"Rows of committed records, by what happened to them. A record with several objects has a row for each, and any other record with a value is one row. " +
+				"fate is aggregated, late, dead_letter, skipped, filtered or deleted, as in aggrun_records_total.",
+			func(p *status.Pipeline, _ time.Time, out *values) {
+				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) { out.fates(id, c.Rows()) })
+			}},
+		{"aggrun_rows_committed_total", "rows", counter, sum, perPartition,
+			"Rows in the records that this process committed. It equals the sum of aggrun_rows_total over fate, but is counted in another place.",
+			func(p *status.Pipeline, _ time.Time, out *values) {
+				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) {
+					out.partition(id, reading{x: float64(p.Offsets[id] - c.Other + c.Further)}, "")
+				})
+			}},
+	}
+}
+
+// fates adds the fates that both records and rows can have.
+func (v *values) fates(id pipeline.Partition, all pipeline.Fates) {
+	for _, f := range []struct {
+		fate string
+		n    int64
+	}{
+		{"aggregated", all.Aggregated}, {"late", all.Late}, {"dead_letter", all.Bad},
+		{"skipped", all.Skipped}, {"filtered", all.Filtered}, {"deleted", all.Deleted},
+	} {
+		v.partition(id, reading{x: float64(f.n)}, f.fate)
+	}
+}

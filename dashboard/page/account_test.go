@@ -1,0 +1,37 @@
+package page
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/aggrun/aggrun/pipeline"
+)
+
+// Records and rows each have an account, and each says whether it adds up.
+func TestAccounts(t *testing.T) {
+	several := pipeline.Counts{Aggregated: 5, Bad: 3, Filtered: 2, Deleted: 2, Other: 3, Tombstones: 1, Further: 7, Extra: pipeline.Fates{Aggregated: 4, Bad: 2, Deleted: 1}}
+	wrong := several
+	wrong.Further++
+	for counts, wants := range map[pipeline.Counts][]string{
+		several: {
+			"EVERY RECORD Aggregated 1 ", "Deletions 1 ", "Dead letters 1 ", "Tombstones 1 ", "Other offsets 2 transaction markers", "Committed 6 it adds up",
+			"EVERY ROW Aggregated 5 ", "Deletions 2 ", "Dead letters 3 ", "Rows 10 it adds up",
+		},
+		wrong: {"Rows 11 it differs by 1"},
+	} {
+		p, id := reading("p", 1, 1), pipeline.Partition{Topic: "dome-000"}
+		p.Counts[id], p.Offsets[id] = counts, 6
+		pages := serving(t, simple, kept{}, p)
+		_, text := get(t, pages, "/", "Accept", "text/plain")
+		for _, want := range wants {
+			if !strings.Contains(regexp.MustCompile(`\s+`).ReplaceAllString(text, " "), want) {
+				t.Errorf("the page lacks %q:\n%s", want, text)
+			}
+		}
+		_, html := get(t, pages, "/")
+		if wellFormed(t, html); !strings.Contains(html, "What became of every row") {
+			t.Errorf("the page has no account of rows:\n%s", html)
+		}
+	}
+}

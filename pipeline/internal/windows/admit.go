@@ -1,0 +1,39 @@
+package windows
+
+// This file says beforehand which rows Accumulate would refuse, for records whose rows count together
+// or not at all. Rows are those of the batch evaluated last.
+
+// Groups is how many groups the pane that starts at start has.
+func (p *Panes) Groups(start int64) int {
+	if pn := p.find(start); pn != nil {
+		return len(pn.groups)
+	}
+	return 0
+}
+
+// TooLong returns the reason if the group values of a row are too long, else "".
+func (cs *Store) TooLong(source, row int) (reason string) {
+	if d := &cs.grouper; len(cs.programs[source].key(&d.key, row)) > d.longest {
+		return d.tooLong
+	}
+	return ""
+}
+
+// Overflow returns the first of the rows of one pane whose group max_groups would refuse, and the
+// reason. That is "" if there is room for all.
+func (cs *Store) Overflow(p *Panes, start int64, rows []int32) (row int32, reason string) {
+	d, r, pn := &cs.grouper, cs.programs[p.Source], p.find(start)
+	d.begin(0, cs.Held)
+	groups := p.Groups(start)
+	for _, row := range rows {
+		g, to := d.placeOf(r.key(&d.key, int(row)))
+		if to.run == d.run || pn != nil && pn.groups[g.id] != nil {
+			continue
+		}
+		*to = place{d.run, noGroup}
+		if groups++; groups > cs.plan.Spec.MaxGroups {
+			return row, d.tooMany
+		}
+	}
+	return 0, ""
+}
