@@ -5,48 +5,55 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
-	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/aggrun/aggrun/spec"
 )
 
-// lookAtKeys warns of fields of keys that the spec names and new topics do not have. It looks at the
-// schemas of keys, or else at the last keys. It ignores errors, since the worker meets them again.
+// plainKeys returns the registry for Avro keys beside values of plain JSON. It returns nil if none is
+// given, or the spec reads no such keys.
+func (r *run) plainKeys() (*registry.Client, error) {
+	reads := func(s *planner.Source) bool {
+		return s.Spec.Format == spec.FormatJSON && s.Spec.Key == "" && s.ReadsKey()
+	}
+	if r.cfg.Registries[spec.SourceRegistry] == "" || !slices.ContainsFunc(planner.Open(r.plan).Sources, reads) {
+		return nil, nil
+	}
+	return r.common.registry(r.cfg, spec.SourceRegistry)
+}
+
+// lookAtKeys warns of keys that cannot be decoded, and of fields of keys that the spec names and new
+// topics do not have. It looks at the schemas of keys, and at the last keys. It ignores errors, since
+// the worker meets them again.
 func (r *run) lookAtKeys(ctx context.Context, all []*newTopic) {
 	plan := planner.Open(r.plan)
 	for source, s := range plan.Sources {
 		if !s.ReadsKey() {
 			continue
 		}
-		keys, without := r.keySchemas(ctx, slices.DeleteFunc(slices.Clone(all), func(a *newTopic) bool { return a.source != source }))
-		if err := plan.CheckKeys(source, append(keys, r.lastKeys(ctx, without)...)); err != nil {
+		var keys []planner.Schema
+		topics := namesOf(slices.DeleteFunc(slices.Clone(all), func(a *newTopic) bool { return a.source != source }))
+		tails := r.tails(ctx, topics)
+		for _, topic := range topics {
+			keys = append(keys, r.keysOf(ctx, source, topic, tails[topic])...)
+		}
+		if err := plan.CheckKeys(source, keys); err != nil {
 			r.log.Warn("the keys do not have what the spec names; check the spelling", "missing", err)
 		}
 	}
 }
 
-// keySchemas returns the schemas of the topics' keys, and the topics without one. It tells the serde of
-// the schemas.
-func (r *run) keySchemas(ctx context.Context, all []*newTopic) (keys []planner.Schema, without []string) {
-	for _, a := range all {
-		if registry := r.source[a.source]; registry != nil {
-			if schema, _ := registry.Latest(ctx, a.Topic+"-key"); schema != nil {
-				r.serde.DescribeKey(a.Topic, schema.AsRecord())
-				keys = append(keys, described{schema.AsRecord()})
-				continue
-			}
+// keysOf returns the schema of a topic's keys, and tells the serde of it. Without one, it returns the
+// last keys. Plain JSON does not wait for a registry that its keys may not need.
+func (r *run) keysOf(ctx context.Context, source int, topic string, last *tail) (keys []planner.Schema) {
+	samples := r.serde.SampleKeys(ctx, topic, last.records)
+	if registry := r.source[source]; registry != nil && r.plan.Spec.Sources[source].Key == "" {
+		if schema, _ := registry.Latest(ctx, topic+"-key"); schema != nil && !schema.IsBytes() {
+			r.serde.DescribeKey(topic, schema.AsRecord())
+			return []planner.Schema{described{schema.AsRecord()}}
 		}
-		without = append(without, a.Topic)
 	}
-	return keys, without
-}
-
-// lastKeys returns those of the topics' last keys that are JSON objects.
-func (r *run) lastKeys(ctx context.Context, topics []string) (keys []planner.Schema) {
-	for _, t := range r.tails(ctx, topics) {
-		for _, rec := range t.records {
-			if key, ok, _ := records.SampleOf(rec.Key, ""); ok {
-				keys = append(keys, key)
-			}
-		}
+	for _, key := range samples {
+		keys = append(keys, key)
 	}
 	return keys
 }

@@ -1,7 +1,10 @@
 package kafka
 
 import (
+	"encoding/binary"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,7 +40,7 @@ func TestFieldsOfAvroKeys(t *testing.T) {
 [7] {"count":3,"key_id":7,"mean_x":3,"time":0.5}
 [8] {"count":1,"key_id":8,"mean_x":8,"time":0.5}
 [null] {"count":1,"key_id":null,"mean_x":9,"time":0.5}`)
-	w.wantReasons("the key: the value does not match", "the key: the source registry does not know", "the key: at byte 0")
+	w.wantReasons("the key: the value does not match", "the key: the source registry does not know", `the key: "text" is one value`)
 }
 
 func TestAvroKeyOfOneValue(t *testing.T) {
@@ -62,4 +65,60 @@ func TestFieldsOfJSONKeys(t *testing.T) {
 	if got := w.texts("mount-aggregated"); len(got) != 1 || got[0] != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
+}
+
+// The same key is one group, whichever serializer wrote it, and where sees the same value.
+func TestDecodedKeys(t *testing.T) {
+	w := bareWorld(t, "mount")
+	text, long := w.subject("mount-key", `"string"`).ID, w.subject("other-key", `"long"`).ID
+	for _, key := range [][]byte{[]byte("a"), []byte(`"a"`), framed(text, 2, 'a'), framed(long, 0xc8, 1), framed(text, 2, 'b')} {
+		w.putRaw(key, []byte(`{"x":1}`))
+	}
+	log, err := w.runWithLog(fmt.Sprintf(debeziumSums, `, where: '$key != "b"'`) + "    group_by: $key\n")
+	if err != nil || strings.Contains(log, "WARN") && strings.Contains(log, "keys") {
+		t.Error(log, err)
+	}
+	w.wantGroups(`["100"] 1`, `["a"] 3`)
+}
+
+// wantGroups compares the keys and counts of the results in JSON.
+func (w *world) wantGroups(want ...string) {
+	w.t.Helper()
+	var got []string
+	for _, line := range w.texts("mount-aggregated") {
+		got = append(got, regexp.MustCompile(`\{"time.*"count":(\d+).*`).ReplaceAllString(line, "$1"))
+	}
+	if slices.Sort(got); !slices.Equal(got, want) {
+		w.t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAdviceOnIntegerKeysWorks(t *testing.T) {
+	write := func() *world {
+		w := bareWorld(t, "mount")
+		for _, key := range []uint64{100, 200, 200, 1<<53 + 1} {
+			w.putRaw(binary.BigEndian.AppendUint64(nil, key), []byte(`{"x":1}`))
+		}
+		return w
+	}
+	log, err := write().runWithLog(fmt.Sprintf(debeziumSums, "") + "    group_by: $key\n")
+	advice := regexp.MustCompile(`write (key: \w+) in the source`).FindAllStringSubmatch(log, -1)
+	if err != nil || len(advice) != 1 {
+		t.Fatal(log, err)
+	}
+	w := write()
+	if _, err := w.runWithLog(fmt.Sprintf(debeziumSums, ", where: $key > 150, "+advice[0][1]) + "    group_by: $key\n"); err != nil {
+		t.Fatal(err)
+	}
+	w.wantGroups("[200] 2", "[9007199254740993] 1")
+}
+
+func TestIntegerKeysInAvroResults(t *testing.T) {
+	w := bareWorld(t, "mount")
+	w.putRaw([]byte{0, 0, 0, 100}, framed(w.register(record(`{"name":"x","type":"double"}`), "mount"), double(1)...))
+	log, err := w.runWithLog(fmt.Sprintf(meansOf, ", key: int32") + "    group_by: $key\n    aggregates: {m: max($key), n: count_distinct($key)}\n")
+	if err != nil || strings.Contains(log, "spelling") {
+		t.Fatal(log, err)
+	}
+	w.wantLines("mount-aggregated", `[100] {"count":1,"key":100,"m":100,"mean_x":1,"n":1,"time":0.5}`)
 }

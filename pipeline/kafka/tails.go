@@ -56,6 +56,7 @@ func (r *run) tails(ctx context.Context, topics []string) map[string]*tail {
 // be used, or after an error: the worker meets that again, and reports it.
 func (r *run) allBad(ctx context.Context, a *newTopic, last []*kgo.Record) (bad []stream.BadRecord) {
 	trial := records.New(r.plan, r.source, r.sink, slog.New(slog.DiscardHandler))
+	trial.PlainKeys = r.keys
 	trial.Count = func(string) int { return len(a.Partitions) }
 	decoder := trial.NewDecoder()
 	for i, rec := range last {

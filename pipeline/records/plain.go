@@ -22,7 +22,7 @@ type plainDecoder struct {
 // ids as keys.
 const mostShown = 1000
 
-// plainBody returns the JSON text in a value or a key. The error is a FrameError.
+// plainBody returns the JSON text in a value. The error is a FrameError.
 func plainBody(data []byte) ([]byte, error) {
 	body, err := codec.PlainBody(data)
 	if err != nil {

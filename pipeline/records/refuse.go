@@ -116,7 +116,7 @@ func (rs *rowDecoder) leavesOut(tests columns, r *kgo.Record, body []byte) bool 
 	if n, _ := tests.DecodeRun([][]byte{body}, 0, &d.one); n == 0 {
 		return false
 	}
-	if rs.key != nil && !rs.key.test(r, &d.one) {
+	if rs.key != nil && !rs.testKey(r, &d.one) {
 		return false
 	}
 	rs.meta(&d.one, r, 0)

@@ -2,13 +2,12 @@ package records
 
 import (
 	"cmp"
-	"encoding/hex"
+	"context"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"time"
-	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
@@ -17,9 +16,6 @@ import (
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
-
-// keyPath is the path of the columns that hold the record's key.
-const keyPath = "$key"
 
 // rowDecoder fills a batch from the records of one partition. It first gathers, for
 // some records, what is needed to decode them: records lie far apart in memory, and a
@@ -32,7 +28,8 @@ type rowDecoder struct {
 	from  []*kgo.Record   // the batch's records, in offset order
 	time  *spec.TimeField // the field that holds event time; nil: the record's timestamp is it
 	most  time.Duration   // how far event time may be ahead of the record's timestamp
-	keys  []stream.Column // those that hold the record's key
+	keys  []stream.Column // those that hold the record's key as a string
+	ctx   context.Context // of the batch: a key may need its schema
 
 	derivers []*deriver // by source
 	deriver  *deriver   // of the batch's source
@@ -66,7 +63,7 @@ func (rs *rowDecoder) begin(t topicShard, layout planner.Layout, to *Buffer, id 
 	rs.rows, rs.batch, rs.topic, rs.from, rs.decoder, rs.n, rs.err = to, to.batch(id, len(from)), t, from, nil, 0, nil
 	rs.keys, rs.layout, rs.usual = rs.keys[:0], layout, 0
 	for _, c := range layout.Columns {
-		if c.Path == keyPath {
+		if c.Path == keyPath && rs.deriver.source.Spec.Key == "" {
 			rs.keys = append(rs.keys, c)
 		}
 	}
@@ -88,7 +85,7 @@ func (rs *rowDecoder) end() {
 
 // drop removes the references to the records.
 func (rs *rowDecoder) drop() {
-	rs.from = nil
+	rs.from, rs.ctx = nil, nil
 	clear(rs.bodies[:])
 }
 
@@ -138,7 +135,7 @@ func (rs *rowDecoder) complete(row int, places []int) (n int, err error) {
 		rs.meta(rs.batch, rs.from[places[i]], row+i)
 	}
 	for i := 0; i < n && rs.key != nil; i++ {
-		if err = rs.key.read(rs.key.of.codec, rs.from[places[i]], row+i, rs.batch); err != nil {
+		if err = rs.readKey(rs.key.of.codec, rs.from[places[i]], row+i, rs.batch); err != nil {
 			n = i
 		}
 	}
@@ -207,27 +204,6 @@ func (rs *rowDecoder) unframed(r *kgo.Record, err error) error {
 
 func badRecord(r *kgo.Record, reason string) stream.BadRecord {
 	return stream.BadRecord{Offset: r.Offset, Reason: reason, Record: kept(r)}
-}
-
-// meta fills the columns of a row that hold the record's key. A key that is not text is
-// written in hexadecimal digits.
-func (rs *rowDecoder) meta(b *stream.Batch, r *kgo.Record, row int) {
-	key := r.Key
-	if !utf8.Valid(key) {
-		key = append([]byte("0x"), hex.EncodeToString(key)...)
-	}
-	for _, c := range rs.keys {
-		switch {
-		case r.Key == nil:
-			b.Texts[c.Slot][row] = nil
-		case c.Form == stream.Key:
-			at := len(b.Arena)
-			b.Arena = stream.AppendKeyText(b.Arena, key)
-			b.Texts[c.Slot][row] = b.Arena[at:len(b.Arena):len(b.Arena)]
-		default:
-			b.Texts[c.Slot][row] = key
-		}
-	}
 }
 
 // furthest limits event time, ms, since windows and grace are added to it.

@@ -6,7 +6,7 @@
 // A Serde knows the writer schemas of the sources and the sink schemas that follow from them
 // (describe.go). Several goroutines can decode at once, each with a Decoder of its own. rows.go
 // fills the columns of a batch, and plain.go reads JSON, which has no schema. framing.go finds schema
-// ids, and key.go reads the fields of keys.
+// ids, and keys.go decodes keys.
 package records
 
 import (
@@ -39,6 +39,9 @@ type Serde struct {
 	Patience  time.Duration                           // how long a registry may take to know the schema of a record
 	partition func(r *kgo.Record, partitions int) int // the producer's partitioner; nil if none is known
 	Count     func(topic string) int                  // returns how many partitions a topic has now; 0: not known
+	PlainKeys *registry.Client                        // has the schemas of keys in sources of plain JSON; nil: none is given
+
+	binaryKeys sync.Map // the topics whose keys were warned of
 
 	mu      sync.Mutex // guards the rest, and what is known about shards
 	byTopic map[string]topicShard
@@ -60,6 +63,7 @@ type Decoder struct {
 // frames are what a decoder has learnt about the records of one topic.
 type frames struct {
 	values *Framing
+	whole  *Keys
 	key    *keyReader // nil: the spec names no field of keys
 }
 
@@ -176,7 +180,7 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 	t, layout := d.serde.look(id.Topic)
 	rs.time, rs.most = p.Sources[t.source].Time, p.MaxFuture
 	rs.derive(d.serde.plan, t.source)
-	rs.frames = d.framesOf(t, layout)
+	rs.frames, rs.ctx = d.framesOf(t, layout), ctx
 	rs.begin(t, layout, to, id, records)
 	defer rs.drop()
 	for place, r := range records {
@@ -199,7 +203,8 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 func (d *Decoder) framesOf(t topicShard, layout planner.Layout) frames {
 	f, ok := d.frames[t.name]
 	if !ok {
-		f = frames{NewFraming(d.serde.source[t.source], t.name), newKeyReader(d.serde, t, layout.Columns)}
+		keys := d.serde.newKeys(t)
+		f = frames{NewFraming(d.serde.source[t.source], t.name), keys, newKeyReader(d.serde, t, keys, layout.Columns)}
 		d.frames[t.name] = f
 	}
 	return f

@@ -20,6 +20,7 @@ import (
 // decoder decodes records of any topic. Only one goroutine may use it.
 type decoder struct {
 	framings map[string]*records.Framing // by topic
+	keys     map[string]*records.Keys    // by topic
 	registry *registry.Client            // nil: there is none, and only plain JSON can be read
 	layouts  map[*codec.Schema]*layout
 }
@@ -41,7 +42,7 @@ type place struct {
 var errNoRegistry = errors.New("the record has a schema id: give the schema registry, such as --sink-registry http://localhost:28081")
 
 func newDecoder(r *registry.Client) *decoder {
-	return &decoder{registry: r, layouts: map[*codec.Schema]*layout{}, framings: map[string]*records.Framing{}}
+	return &decoder{registry: r, layouts: map[*codec.Schema]*layout{}, framings: map[string]*records.Framing{}, keys: map[string]*records.Keys{}}
 }
 
 func (d *decoder) framing(topic string) *records.Framing {
@@ -51,8 +52,20 @@ func (d *decoder) framing(topic string) *records.Framing {
 	return d.framings[topic]
 }
 
+// key returns a record's key as $key has it. If the registry fails, it returns the key as it is.
+func (d *decoder) key(ctx context.Context, r *kgo.Record) string {
+	if d.keys[r.Topic] == nil {
+		d.keys[r.Topic] = records.NewKeys(d.registry, r.Topic)
+	}
+	key, err := d.keys[r.Topic].Text(ctx, r)
+	if err != nil {
+		key = r.Key
+	}
+	return string(key)
+}
+
 func (d *decoder) decode(ctx context.Context, r *kgo.Record) (Record, error) {
-	out := Record{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp, Key: string(r.Key)}
+	out := Record{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp, Key: d.key(ctx, r)}
 	if reason, from, offset, ok := records.Origin(r); ok {
 		return letter(out, r.Value, reason, from, offset), nil
 	}

@@ -5,11 +5,41 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file checks how a spec uses keys and their fields.
+// This file types $key, and checks how a spec uses keys and their fields.
+
+// keyType is the type of $key in expressions.
+func (s *Source) keyType() expression.Type {
+	if s.Spec.Key != "" {
+		return expression.Number
+	}
+	return expression.Text
+}
+
+// keyColumn gives the slot from which an expression reads $key.
+func (s *Source) keyColumn(r expression.Read) int {
+	if s.Spec.Key != "" {
+		return s.column(metaKey, formOf(r.Type))
+	}
+	return s.column(metaKey, stream.Text)
+}
+
+// keyTypes are the types of $key as a group value.
+func (p *Plan) keyTypes() (types []stream.KeyType) {
+	for _, s := range p.Spec.Sources {
+		if s.Key != "" {
+			types = append(types, stream.KeyInteger)
+		} else {
+			types = append(types, stream.KeyText)
+		}
+	}
+	slices.Sort(types)
+	return slices.Compact(types)
+}
 
 // checkKeyUses finds the key in fields, and the whole key as event time.
 func (p *Plan) checkKeyUses(s *Source) (errs spec.Errors) {
@@ -25,9 +55,9 @@ func (p *Plan) checkKeyUses(s *Source) (errs spec.Errors) {
 	return errs
 }
 
-// ReadsKey reports whether the spec names a field of the source's keys.
+// ReadsKey reports whether the spec names the source's keys, or a field of them.
 func (s *Source) ReadsKey() bool {
-	return slices.ContainsFunc(s.needs, func(n fieldReference) bool { return stream.IsKeyField(n.path) })
+	return slices.ContainsFunc(s.columns, func(c stream.Column) bool { return c.Path == metaKey || stream.IsKeyField(c.Path) })
 }
 
 // CheckKeys compares the fields of keys that the spec names with some keys of a source. The error is
