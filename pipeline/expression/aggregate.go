@@ -1,6 +1,7 @@
 package expression
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -46,6 +47,12 @@ func (c *Call) Check(scope Scope) (*Checked, error) {
 		return nil, nil
 	}
 	return c.Arg.Check(scope, wants(c.Function))
+}
+
+// Infer is to Check what Tree.Infer is to Tree.Check. If the function takes several types, the
+// argument must have the type want, which may be Any.
+func (c *Call) Infer(scope Scope, want Type) (*Checked, error) {
+	return c.Arg.Infer(scope, cmp.Or(wants(c.Function), want))
 }
 
 // aggregate replaces a call by a read of its result.

@@ -3,7 +3,6 @@ package expression
 import (
 	"bytes"
 	"fmt"
-	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -14,16 +13,15 @@ import (
 
 // TestBackends compares columns and the virtual machine, bit for bit, on random
 // expressions of all types and on rows with missing and special values. One
-// expression in five is also compared with the oracle.
+// expression in two is also compared with the oracle.
 func TestBackends(t *testing.T) {
-	counts := &coverage{map[string]int{}, map[string]int{}, map[string]int{}, map[string]map[string]int{}}
-	n := testsize.Seeds(2000, 25_000) // expressions that both back ends can evaluate
-	for seed := 0; counts.expressions["columns"] < n; seed++ {
+	used := map[string]bool{}
+	n := testsize.Seeds(2000, 25_000)
+	for seed := range n {
 		g := &generator{Rand: rand.New(rand.NewPCG(uint64(seed), 1)), fields: recordFields, left: 60}
 		if seed%10 == 0 {
 			g.fields = aggregateFields
 		}
-		g.plain = g.IntN(4) > 0
 		g.gaps = pick(g, [][]int{{0}, {0, 50}, {2, 5, 0}})
 		depth, rows := 2+g.IntN(4), 1+g.IntN(12)
 		switch {
@@ -33,13 +31,17 @@ func TestBackends(t *testing.T) {
 			depth, g.left = 40, 200
 		}
 		made := g.expression(g.kind(Number, Boolean, Text), depth)
-		c := compare(t, g, made, g.rows(rows), seed%5 == 0)
-		counts.add(made, c)
+		compare(t, g, made, g.rows(rows), seed%2 == 0)
+		noteParts(made, used)
 		if t.Failed() {
 			t.Fatalf("seed %d", seed)
 		}
 	}
-	counts.print(t)
+	for i := range scalars {
+		if !used[scalars[i].name] {
+			t.Errorf("no expression with %s", scalars[i].name)
+		}
+	}
 }
 
 // compiled is an expression compiled for both back ends.
@@ -47,7 +49,6 @@ type compiled struct {
 	source     string
 	checked    *Checked
 	chosen, vm *Expression
-	results    []any
 }
 
 func compile(t *testing.T, g *generator, made *tree) *compiled {
@@ -92,26 +93,24 @@ func fieldNamed(g *generator, path string) int {
 	return slices.IndexFunc(g.fields, func(f field) bool { return f.path == path })
 }
 
-func compare(t *testing.T, g *generator, made *tree, d *data, twin bool) *compiled {
+func compare(t *testing.T, g *generator, made *tree, d *data, twin bool) {
 	t.Helper()
 	c := compile(t, g, made)
 	in := &Input{Rows: d.rows, Numbers: d.numbers, Texts: d.texts}
 	a, b := results(c.chosen, in), results(c.vm, in)
-	c.results = a
 	for row := range d.rows {
 		if a[row] != b[row] {
 			t.Errorf("%s\nrow %d: %s %v, vm %v\n%s", c.source, row, c.chosen.Backend(), a[row], b[row], shownRow(g, d, row))
-			return c
+			return
 		}
 		if !twin {
 			continue
 		}
 		if want := bits(oracle{d, g.fields, row}.value(made)); a[row] != want {
 			t.Errorf("%s\nrow %d: %s %v, twin %v\n%s", c.source, row, c.chosen.Backend(), a[row], want, shownRow(g, d, row))
-			return c
+			return
 		}
 	}
-	return c
 }
 
 // results evaluates twice. The second evaluation must not depend on what the first
@@ -162,49 +161,9 @@ func shownRow(g *generator, d *data, row int) (s string) {
 	return s
 }
 
-// coverage counts what was compared for each back end.
-type coverage struct {
-	expressions, rows, missing map[string]int
-	parts                      map[string]map[string]int
-}
-
-func (c *coverage) add(made *tree, e *compiled) {
-	backend := e.chosen.Backend()
-	c.expressions[backend]++
-	c.rows[backend] += len(e.results)
-	for _, v := range e.results {
-		if v == nil {
-			c.missing[backend]++
-		}
-	}
-	c.part(made, backend)
-}
-
-func (c *coverage) part(t *tree, backend string) {
-	what := t.what
-	if what == "+" && t.typ == Text {
-		what = "+ of texts"
-	}
-	if c.parts[what] == nil {
-		c.parts[what] = map[string]int{}
-	}
-	c.parts[what][backend]++
+func noteParts(t *tree, used map[string]bool) {
+	used[t.what] = true
 	for _, a := range t.args {
-		c.part(a, backend)
-	}
-}
-
-func (c *coverage) print(t *testing.T) {
-	for _, b := range []string{"columns", "vm"} {
-		t.Logf("%-8s %7d expressions, %8d rows, %8d of them missing", b, c.expressions[b], c.rows[b], c.missing[b])
-	}
-	t.Logf("%-14s %10s %10s", "", "columns", "vm alone")
-	for _, what := range slices.Sorted(maps.Keys(c.parts)) {
-		t.Logf("%-14s %10d %10d", what, c.parts[what]["columns"], c.parts[what]["vm"])
-	}
-	for i := range scalars {
-		if c.parts[scalars[i].name] == nil {
-			t.Errorf("no expression with %s", scalars[i].name)
-		}
+		noteParts(a, used)
 	}
 }

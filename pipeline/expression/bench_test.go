@@ -86,11 +86,12 @@ func texts(r *rand.Rand, rows int) [][]byte {
 }
 
 // TestAllocations checks that columns do not allocate once they have grown. Regular
-// expressions are left out, because the memory they pool may be dropped.
+// expressions are left out, because the memory they pool may be dropped, and so
+// are functions that make new strings.
 func TestAllocations(t *testing.T) {
 	for _, source := range benchmarks {
 		ev, in := prepared(t, source, Options{}, 3000, 10)
-		if ev.e.Backend() != "columns" || strings.Contains(source, "matches") {
+		if strings.Contains(source, "lower") || strings.Contains(source, "matches") {
 			continue
 		}
 		ev.Numbers(in)

@@ -36,20 +36,45 @@ func (b *builder) node(n ast.Node) *node {
 		made := b.add(opText, at)
 		made.text = n.Value
 		return made
-	case *ast.IdentifierNode, *ast.MemberNode:
+	case *ast.IdentifierNode:
+		return b.field(n)
+	case *ast.MemberNode:
+		if call := indexedSplit(n); call != nil {
+			return b.node(call)
+		}
 		return b.field(n)
 	case *ast.UnaryNode:
 		return b.unary(n, at)
 	case *ast.BinaryNode:
 		return b.binary(n, at)
 	case *ast.ConditionalNode:
-		cond, yes, no := b.node(n.Cond), b.node(n.Exp1), b.node(n.Exp2)
+		cond, yes, no := b.node(n.Cond), b.branch(n.Exp1), b.branch(n.Exp2)
 		return b.add(opChoose, cond.start, cond, yes, no)
 	case *ast.CallNode:
 		return b.call(n, at)
 	default:
 		return b.refuse(n, at)
 	}
+}
+
+// branch converts a branch of ? :, which may be nil.
+func (b *builder) branch(n ast.Node) *node {
+	if _, ok := n.(*ast.NilNode); ok {
+		return b.add(opNil, b.at(n.Location()))
+	}
+	return b.node(n)
+}
+
+// indexedSplit returns split(s, separator)[i], as expr writes it, as split(s, separator, i). It
+// returns nil for any other member.
+func indexedSplit(n *ast.MemberNode) *ast.CallNode {
+	call, ok := n.Node.(*ast.CallNode)
+	if !ok || len(call.Arguments) != 2 || call.Callee.String() != "split" {
+		return nil
+	}
+	whole := *call
+	whole.Arguments = []ast.Node{call.Arguments[0], call.Arguments[1], n.Property}
+	return &whole
 }
 
 func (b *builder) number(at int, v float64) *node {
@@ -86,23 +111,23 @@ var floatLiteral = regexp.MustCompile(`^[0-9_.]+([eE][+-]?[0-9]+)?`)
 func (b *builder) refuse(n ast.Node, at int) *node {
 	switch n := n.(type) {
 	case *ast.NilNode:
-		return b.fail(at, "nil is not a value; use it only on the right of == or !=, or write a ?? b to replace a missing a")
+		return b.fail(at, "nil cannot be used here; want x == nil, x != nil or condition ? x : nil, or a ?? b to replace a missing a")
 	case *ast.ArrayNode:
 		return b.fail(at, "a list can only be used on the right of in, as in x in [1, 2]")
 	case *ast.MapNode:
-		return b.fail(at, "maps are not in the language; values are numbers, conditions and texts")
+		return b.fail(at, "maps are not in the language; values are numbers, conditions and strings")
 	case *ast.SliceNode:
-		return b.fail(at, "slices are not in the language; want one element, as in wave[3]")
+		return b.fail(at, "slices are not in the language; want one element, as in wave[3], or a part of a string, as in substring(s, 0, 3)")
 	case *ast.ChainNode:
 		return b.fail(at, "?. is not in the language; want a.b, which is missing if a is")
 	case *ast.BytesNode:
-		return b.fail(at, "bytes are not in the language; want a text, as in \"abc\"")
+		return b.fail(at, "bytes are not in the language; want a string, as in \"abc\"")
 	case *ast.VariableDeclaratorNode:
 		return b.fail(max(0, b.before(at, "let")), "let is not in the language; want a derived field of that name, or the expression itself")
 	case *ast.SequenceNode:
 		return b.fail(b.node(n.Nodes[1]).start, "this is a second expression; want only one")
 	}
-	return b.fail(at, "this is not in the language, which has numbers, texts, conditions, operators and functions")
+	return b.fail(at, "this is not in the language, which has numbers, strings, conditions, operators and functions")
 }
 
 func (b *builder) unary(n *ast.UnaryNode, at int) *node {
@@ -149,7 +174,7 @@ func (b *builder) in(n *ast.BinaryNode, at int) *node {
 	args := []*node{b.node(n.Left)}
 	list, ok := n.Right.(*ast.ArrayNode)
 	if !ok {
-		return b.fail(b.node(n.Right).start, "in takes a list of constants, as in x in [1, 2]; to find a part of a text, use contains")
+		return b.fail(b.node(n.Right).start, "in takes a list of constants, as in x in [1, 2]; to find a part of a string, use contains")
 	}
 	if len(list.Nodes) == 0 {
 		return b.fail(b.at(list.Location()), "the list is empty; want constants, as in x in [1, 2]")
@@ -169,7 +194,7 @@ func (b *builder) element(n ast.Node) *node {
 	} else if made.op == opText {
 		return made
 	}
-	return b.fail(made.start, "the list after in can only contain numbers or texts; compare with fields one by one: x == a || x == b")
+	return b.fail(made.start, "the list after in can only contain numbers or strings; compare with fields one by one: x == a || x == b")
 }
 
 // signed adds a constant without its sign, which is now part of it.
@@ -199,11 +224,15 @@ func signed(n *node) (v float64, ok bool) {
 
 func (b *builder) matches(n *ast.BinaryNode, at int) *node {
 	left := b.node(n.Left)
-	literal, ok := n.Right.(*ast.StringNode)
+	return b.withPattern(b.add(opMatches, at, left), n.Right, `matches takes a constant regular expression, as in host matches "^mount-[0-9]+$"`)
+}
+
+// withPattern gives a node its regular expression. want is the error if that is no constant.
+func (b *builder) withPattern(made *node, n ast.Node, want string) *node {
+	literal, ok := n.(*ast.StringNode)
 	if !ok {
-		return b.fail(b.node(n.Right).start, "matches takes a constant regular expression, as in host matches \"^mount-[0-9]+$\"")
+		return b.fail(b.node(n).start, "%s", want)
 	}
-	made := b.add(opMatches, at, left)
 	pattern, err := regexp.Compile(literal.Value)
 	if err != nil {
 		return b.fail(b.at(literal.Location()), "this is not a regular expression in Go's syntax: %s", reason(err))

@@ -32,8 +32,13 @@ func (b *builder) call(n *ast.CallNode, at int) *node {
 func (b *builder) scalar(fn *scalar, args []ast.Node, at int) *node {
 	n := b.add(opCall, at, b.nodes(args)...)
 	n.fn = fn
-	if len(args) == len(fn.args) || fn.more && len(args) > len(fn.args) {
-		return b.ordered(n)
+	least := len(fn.args) - int(bit(fn.optional))
+	switch {
+	case len(args) < least || len(args) > len(fn.args) && !fn.more:
+	case fn.pattern != nil:
+		return b.withPattern(n, args[1], fn.name+` takes a constant regular expression, as in extract(host, "^mount-([0-9]+)$")`)
+	default:
+		return b.checkConstants(n)
 	}
 	also := ""
 	if fn.more && b.place == inAggregate {
@@ -41,20 +46,33 @@ func (b *builder) scalar(fn *scalar, args []ast.Node, at int) *node {
 	} else if fn.more && b.place == inRecord && len(args) == 1 {
 		also = fmt.Sprintf("; the aggregate %s(x) can only be used under aggregates", fn.name)
 	}
-	return b.fail(at, "%s takes %s, found %s%s", fn.signature(), arguments(len(fn.args), fn.more), found(len(args)), also)
+	takes := between(least, len(fn.args))
+	if fn.more {
+		takes = arguments(least, true)
+	}
+	return b.fail(at, "%s takes %s, found %s%s", fn.signature(), takes, found(len(args)), also)
 }
 
-// ordered refuses a clamp whose lower bound is above the upper one.
-func (b *builder) ordered(n *node) *node {
-	if n.fn.three == nil {
-		return n
+// checkConstants refuses constant arguments with which a function is of no use.
+func (b *builder) checkConstants(n *node) *node {
+	switch n.fn.name {
+	case "clamp":
+		low, isLow := signed(n.args[1])
+		if high, isHigh := signed(n.args[2]); isLow && isHigh && low > high {
+			return b.fail(n.args[1].start, "low is above high; want %s", n.fn.signature())
+		}
+	case "substring":
+		for _, a := range n.args[1:] {
+			if v, _ := signed(a); v < 0 {
+				return b.fail(a.start, "substring takes no negative number; for the last 3 characters, write substring(s, len(s) - 3)")
+			}
+		}
+	case "epoch":
+		if _, ok := timeIn([]byte(n.args[0].text)); n.args[0].op == opText && !ok {
+			return b.fail(n.args[0].start, `this is no time; want one such as "2026-01-31T12:00:00Z"`)
+		}
 	}
-	low, isLow := signed(n.args[1])
-	high, isHigh := signed(n.args[2])
-	if !isLow || !isHigh || low <= high {
-		return n
-	}
-	return b.fail(n.args[1].start, "low is above high; want %s", n.fn.signature())
+	return n
 }
 
 func (b *builder) nodes(args []ast.Node) []*node {

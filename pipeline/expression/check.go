@@ -1,14 +1,16 @@
 package expression
 
+import "cmp"
+
 // Checked is an expression whose types are known. It is immutable.
 type Checked struct {
-	Type  Type   // of its values
-	Reads []Read // each name once, in the order of their first uses; then the rests that are compared
-	tree  *Tree
-	types []Type // by node
-	exact []bool // by node: comparisons that look at rests
-	rests []int  // by name: the index of its rest in Reads
-	rest  bool   // the values are the rests of the tree's
+	Type Type // of its values
+	// Reads has each name in the order of their first uses, once for each type in which it is
+	// read. Then come their parts: Rest and Float.
+	Reads []Read
+	root  *term
+	index map[source]int // in Reads
+	parts bool
 }
 
 // Field returns the path of a tree that is only a field's name.
@@ -19,73 +21,109 @@ func (t *Tree) Field() (path string, ok bool) {
 	return t.names[t.root.name].path, true
 }
 
-// Check infers the types of the names whose type scope does not have, and finds
-// types that do not fit together. scope may be nil. If want is Number, a condition
-// is accepted too, as 1 and 0; Checked.Type says which it is. Whole is Any for a caller that
-// takes the values' rests from CheckRests: a constant may then have a rest.
-func (t *Tree) Check(scope Scope, want Type) (*Checked, error) {
+// Infer infers the types of the names whose type scope does not have, and finds types that do not
+// fit together. scope may be nil. If want is Number, a condition is accepted too, as 1 and 0;
+// Checked.Type says which it is. Whole is Any for a caller that takes the values' rests from
+// Derive: a constant may then have a rest.
+func (t *Tree) Infer(scope Scope, want Type) (*Checked, error) { return t.check(scope, want, true) }
+
+// Check is Infer for a caller that has only columns of Number, Boolean, Text and Rest. A name that
+// no use types is a Number, and only comparisons are exact.
+func (t *Tree) Check(scope Scope, want Type) (*Checked, error) { return t.check(scope, want, false) }
+
+func (t *Tree) check(scope Scope, want Type, exact bool) (*Checked, error) {
 	whole := want == Whole
 	if whole {
 		want = Any
 	}
-	c := t.inferred(scope, want)
-	if len(c.errs) == 0 && !(whole && c.keepsRests()) {
-		c.wantExact(t.root, false)
-	}
-	if err := c.errs.err(); err != nil {
+	l := t.inferred(scope, want, exact)
+	if err := l.errs.err(); err != nil {
 		return nil, err
 	}
-	return c.result(), nil
+	root := l.value(t.root)
+	if whole && l.keepsRests(t.root) {
+		l.rest(t.root)
+	}
+	if l.refuseRounded(t.root); len(l.errs) > 0 {
+		return nil, l.errs.err()
+	}
+	return l.result(root, l.typ(t.root)), nil
 }
 
-// CheckRests returns the expression of what the tree's numbers lose of whole numbers. It returns
-// nil if they lose it for good, because they are computed.
+// Derive returns the expression of a derived field, which Infer has accepted, for a Read of one
+// type. If Infer made it a Value, it can be read in every type, as a field can.
+func (t *Tree) Derive(scope Scope, as Type) (*Checked, error) {
+	want := as
+	switch as {
+	case Seconds, Rest:
+		want = Number
+	case Value, Presence, Float:
+		want = Any
+	}
+	l := t.inferred(scope, want, true)
+	if err := l.errs.err(); err != nil {
+		return nil, err
+	}
+	switch as {
+	case Presence:
+		return l.result(chosen(l.presence(t.root), constant(1.0), constant(nan)), Number), nil
+	case Rest:
+		l.lower(t.root, Seconds) // a choice must not refuse a time that another instance takes
+		return l.result(l.rest(t.root), Number), nil
+	case Seconds, Float:
+		return l.result(l.lower(t.root, as), Number), nil
+	}
+	return l.result(l.value(t.root), l.typ(t.root)), nil
+}
+
+// CheckRests returns the expression of what the tree's numbers lose of whole numbers, for a caller
+// of Check. It returns nil if they lose it for good, because they are computed.
 func (t *Tree) CheckRests(scope Scope) *Checked {
-	c := t.inferred(scope, Number)
-	if len(c.errs) > 0 || !c.keepsRests() {
+	l := t.inferred(scope, Number, false)
+	if len(l.errs) > 0 || !l.keepsRests(t.root) {
 		return nil
 	}
-	c.wantExact(t.root, true)
-	r := c.result()
-	r.rest = true
-	return r
+	return l.result(l.rest(t.root), Number)
 }
 
-// keepsRests reports whether the tree only chooses among fields and constants. It has no comparisons
-// then.
-func (c *inference) keepsRests() bool {
-	p := c.partsOf(c.tree.root)
-	return c.of(c.tree.root).settled() == Number && p.field && !p.other
+// HasParts reports whether the values are those of fields, so that they have a Rest and a Float.
+func (c *Checked) HasParts() bool { return c.parts }
+
+// Lenient returns an expression of type Value as a Number. A string that holds no number is missing.
+func (c *Checked) Lenient() *Checked {
+	number := *c
+	number.Type, number.root = Number, apply(unboxed, c.root)
+	return &number
 }
 
 // inferred infers all types.
-func (t *Tree) inferred(scope Scope, want Type) *inference {
-	c := &inference{tree: t, classes: make([]class, t.nodes+len(t.names)), exact: make([]bool, t.nodes), rests: make([]bool, len(t.names)), whole: make([]bool, len(t.names))}
+func (t *Tree) inferred(scope Scope, want Type, exact bool) *lowering {
+	c := &inference{tree: t, exact: exact, classes: make([]class, t.nodes+len(t.names)), hasParts: make([]bool, len(t.names))}
 	for i := range c.classes {
 		c.classes[i].parent = i
 	}
 	for i, n := range t.names {
-		typ := typeOf(n, scope)
-		if c.whole[i] = typ == Any || typ == Whole; typ == Whole {
+		typ := typeOf(n, scope, exact)
+		if c.hasParts[i] = n.call < 0 && (typ == Any || typ == Whole); typ == Whole {
 			typ = Number
 		}
-		if typ != Any {
-			*c.class(t.nodes + i) = class{parent: t.nodes + i, typ: typ, known: true}
-		}
+		*c.class(t.nodes + i) = class{parent: t.nodes + i, typ: typ, known: typ != Any, named: true}
 	}
 	c.infer(t.root)
 	c.wantRoot(want)
 	c.wantSums()
 	c.wantOrders()
-	return c
+	return &lowering{inference: c, terms: map[lowered]*term{}, reads: map[source]*term{}}
 }
 
 // typeOf returns the type of a name whose type is known beforehand.
-func typeOf(n name, scope Scope) Type {
-	if n.call >= 0 {
+func typeOf(n name, scope Scope, exact bool) Type {
+	switch {
+	case n.open && exact:
+		return Any
+	case n.call >= 0:
 		return Number
-	}
-	if scope != nil {
+	case scope != nil:
 		if typ, ok := scope(n.path); ok {
 			return typ
 		}
@@ -102,17 +140,21 @@ type class struct {
 	known  bool  // the type was known beforehand
 	flag   bool  // a name known to be Boolean, which may be read as a Number
 	why    *node // the node that first required the type; nil for a literal or a known name
+
+	// Of a class whose type is open:
+	named  bool  // it has a name, and not only nil
+	summed bool  // it is added, so it is a number unless it is a string
+	number *node // a choice between it and a number, so it is neither a string nor a condition
 }
 
 type inference struct {
-	tree    *Tree
-	errs    Errors
-	classes []class
-	orders  []*node // comparisons by < and its like
-	sums    []*node // additions whose operands had no type yet
-	exact   []bool  // by node
-	rests   []bool  // by name
-	whole   []bool  // by name: it has a rest
+	tree     *Tree
+	exact    bool // the caller has columns of every type
+	errs     Errors
+	classes  []class
+	orders   []*node // comparisons by < and its like
+	sums     []*node // additions whose operands had no type yet
+	hasParts []bool  // by name
 }
 
 func (c *inference) find(i int) int {
@@ -149,7 +191,10 @@ func (c *inference) infer(n *node) {
 	case opContains, opStartsWith, opEndsWith, opMatches:
 		c.takes(n, Text, Boolean)
 	case opCall:
-		c.takes(n, n.fn.takes, n.fn.gives)
+		for i, a := range n.args {
+			c.want(n, a, n.fn.takes(i))
+		}
+		c.is(n, n.fn.gives)
 	default:
 		c.compares(n)
 	}
@@ -177,12 +222,24 @@ func (c *inference) compares(n *node) {
 		c.is(n, Boolean)
 	case opChoose:
 		c.want(n, n.args[0], Boolean)
-		c.same(n, n.args[1], n.args[2])
-		c.join(n.id, n.args[1].id)
+		c.choice(n, n.args[1], n.args[2])
 	case opElse:
-		c.same(n, n.args[0], n.args[1])
-		c.join(n.id, n.args[0].id)
+		c.choice(n, n.args[0], n.args[1])
 	}
+}
+
+// choice infers the type of a choice between two values. A number beside a field does not make the
+// field one: id ?? 0 computes nothing, and must not turn "0012" into 12.
+func (c *inference) choice(n, x, y *node) {
+	for _, sides := range [][2]*node{{x, y}, {y, x}} {
+		if k := c.of(sides[0]); k.typ == Any && k.named && !k.flag && c.of(sides[1]).typ == Number {
+			k.number = n
+			c.join(sides[0].id, n.id)
+			return
+		}
+	}
+	c.same(n, x, y)
+	c.join(n.id, x.id)
 }
 
 func (c *inference) is(n *node, t Type) { c.of(n).typ = t }
@@ -232,6 +289,9 @@ func (c *inference) takes(n *node, takes, gives Type) {
 // it. by is nil if the type is required of the whole expression.
 func (c *inference) want(by, n *node, t Type) {
 	k := c.of(n)
+	if k.typ == Any && k.number != nil && t != Number {
+		k.typ, k.why = Number, k.number
+	}
 	switch {
 	case k.typ == t:
 	case k.typ == Any && !(k.flag && t == Text):
@@ -286,7 +346,7 @@ func (c *inference) join(i, j int) {
 	if a.typ == Any {
 		a.typ, a.why = b.typ, b.why
 	}
-	a.flag = a.flag || b.flag
+	a.flag, a.named, a.number = a.flag || b.flag, a.named || b.named, cmp.Or(a.number, b.number)
 	a.known = a.known && b.known
 	b.parent = i
 }

@@ -18,18 +18,18 @@ func TestInference(t *testing.T) {
 		"value0":                       "number: value0 anything",
 		"value0 == nil":                "condition: value0 anything",
 		"a == b":                       "condition: a anything, b anything, a rest, b rest",
-		"a < b && b == \"x\"":          "condition: a text, b text",
+		"a < b && b == \"x\"":          "condition: a string, b string",
 		"a == b && a":                  "condition: a condition, b condition",
 		"a + b":                        "number: a anything, b anything",
 		"a + b + 1":                    "number: a number, b number",
-		"a + b + \"\"":                 "text: a text, b text",
-		"a + b == c && c == \"x\"":     "condition: a text, b text, c text",
-		"host in [\"a\", \"b\"]":       "condition: host text",
+		"a + b + \"\"":                 "string: a string, b string",
+		"a + b == c && c == \"x\"":     "condition: a string, b string, c string",
+		"host in [\"a\", \"b\"]":       "condition: host string",
 		"x not in [1]":                 "condition: x number",
 		"ok ? x : y":                   "number: ok condition, x anything, y anything",
 		"ok ?? true":                   "condition: ok condition",
-		"lower(host) ?? unit":          "text: host text, unit text",
-		"host matches \"a\"":           "condition: host text",
+		"lower(host) ?? unit":          "string: host string, unit string",
+		"host matches \"a\"":           "condition: host string",
 		"flag + 1":                     "number: flag condition",
 		"flag ? 1 : flag":              "number: flag condition",
 		"flag == 1 and not flag":       "condition: flag condition",
@@ -37,12 +37,12 @@ func TestInference(t *testing.T) {
 		"flag == other && other":       "condition: flag condition, other condition",
 		"flag + other":                 "number: flag condition, other number",
 		"$partition == 3":              "condition: $partition number",
-		"$key != $topic":               "condition: $key text, $topic text",
+		"$key != $topic":               "condition: $key string, $topic string",
 		"a.b[3].c > wave[0]":           "condition: a.b[3].c anything, wave[0] anything, a.b[3].c rest, wave[0] rest",
 		"1 < x <= 3":                   "condition: x number",
-		"len(host) % 2 == 0":           "condition: host text",
+		"len(host) % 2 == 0":           "condition: host string",
 		"max(x, y, 3) - min(x, y)":     "number: x number, y number",
-		"\"count\" == kind && !paused": "condition: kind text, paused condition",
+		"\"count\" == kind && !paused": "condition: kind string, paused condition",
 	} {
 		if got := inferred(t, source, Any); got != want {
 			t.Errorf("%s is %s, want %s", source, got, want)
@@ -84,7 +84,7 @@ func TestWanted(t *testing.T) {
 	}{
 		{"ok", Boolean, "condition: ok condition"},
 		{"a ?? b", Boolean, "condition: a condition, b condition"},
-		{"x", Text, "text: x text"},
+		{"x", Text, "string: x string"},
 		{"x", Number, "number: x number"},
 		{"x > 3", Number, "condition: x number"},
 		{"flag", Number, "number: flag condition"},
@@ -152,8 +152,10 @@ func TestCalls(t *testing.T) {
 func TestNowhere(t *testing.T) {
 	for source, want := range map[string]float64{
 		"x + 1": math.NaN(), "x ?? 3": 3, "x == nil": 1, "host != nil": 0,
-		"(host ?? \"a\") == \"a\"": 1, "x > 3 || true": math.NaN(), "true ? 1 : x": math.NaN(), "(x ?? y) == nil": 1,
-		"0/0": math.NaN(), "(0/0) ?? 3": math.NaN(), "0/0 == 0/0": 0, "1/0": math.Inf(1), "-1/0 < 0": 1, "x ^ 0": math.NaN(),
+		"(host ?? \"a\") == \"a\"": 1, "x > 3 || true": 1, "true ? 1 : x": 1, "(x ?? y) == nil": 1,
+		"0/0": math.NaN(), "(0/0) ?? 3": 3, "0/0 == 0/0": math.NaN(), "1/0": math.Inf(1), "-1/0 < 0": 1, "x ^ 0": math.NaN(),
+		"x > 3 && false": 0, "x > 3 && true": math.NaN(), "x > 3 || false": math.NaN(), "!(x > 3)": math.NaN(), "x not in [1]": math.NaN(),
+		"x > 3 ? 1 : 2": 2, "x == nil ? 0 : x": 0, "true ? nil : 1": math.NaN(), "number(\"N/A\") ?? 4": 4, "hypot(x, 1/0)": math.NaN(), "1 ^ x": math.NaN(),
 	} {
 		for _, vm := range []bool{false, true} {
 			got := of(t, source, Options{VM: vm})
@@ -183,9 +185,13 @@ func TestSemantics(t *testing.T) {
 		"7 / 2": 3.5, "7 % 2": 1, "-7 % 3": -1, "7.5 % 2": 1.5, "-2 ^ 2": -4, "2 ^ 3 ^ 2": 512, "2 ** -1": 0.5,
 		"9007199254740993 == 9007199254740992": 0, "0.1 + 0.2": 0.30000000000000004, "-0.0 == 0": 1, "1 / -0.0": math.Inf(-1), "-0.0 in [0]": 1,
 		"3 in [1, 2, 3.0]": 1, "1 + 2 * 3": 7, "10 - 2 - 3": 5, "1 < 2 < 3": 1, "3 > 2 > 2": 0, "not true or true": 1, "5 | max(7)": 7,
-		"0x10 + 0b11 + 0o7 + 1_000": 1026, "max(0/0, 1) == 1": 0, "sign(-0.0) == 0": 1, "clamp(5, 1, 3)": 3, "len(\"äb\")": 2, "indexOf(\"äbc\", \"c\")": 2,
+		"0x10 + 0b11 + 0o7 + 1_000": 1026, "max(0/0, 1) == nil": 1, "sign(-0.0) == 0": 1, "clamp(5, 1, 3)": 3, "len(\"äb\")": 2, "indexOf(\"äbc\", \"c\")": 2,
 		"mod(7.5, 2)": 1.5, "pow(2, 10)": 1024, "round(-2.5)": -3, "atan2(1, 0) == deg(atan2(1, 0)) * 0 + rad(90)": 1, "9007199254740992 + 1": 9007199254740992,
 		"\"a\" < \"b\"": 1, "\"a\" + \"b\" == \"ab\"": 1, "upper(\"ä\") == \"Ä\"": 1, "true == (1 > 0)": 1, "true ?: false": 1,
+		`substring("äbcd", 1, 2) == "bc"`: 1, `substring("äbc", 1) == "bc"`: 1, `substring("a", 5) == ""`: 1, `substring("a", 0, indexOf("a", " ")) == nil`: 1,
+		`split("GET /a HTTP/1.1", " ")[0] == "GET"`: 1, `split("a.b.c", ".")[-1] == "c"`: 1, `split("a", ".", 1) == nil`: 1, `trim(" ") == ""`: 1,
+		`extract("mount-12", "-([0-9]+)") == "12"`: 1, `extract("a", "(b)?a") == nil`: 1, `number(replace("2,5", ",", "."))`: 2.5,
+		`epoch("2026-12-24 18:25:00") - epoch("2026-12-24T19:15:00+01:00")`: 600,
 	} {
 		for _, vm := range []bool{false, true} {
 			if got := of(t, source, Options{VM: vm}); got != want {

@@ -9,14 +9,22 @@ import "fmt"
 func (c *inference) clash(by, n *node, t Type) string {
 	k := c.of(n)
 	if n.op == opRead && !k.known && !k.flag && k.why != nil && k.why != by {
-		return fmt.Sprintf("%s is %s here, and %s in %s: a field must have one type in an expression",
-			c.shown(n), t, k.typ, c.shown(k.why))
+		return fmt.Sprintf("%s is %s here, and %s in %s: a field must have one type in an expression%s",
+			c.shown(n), t, k.typ, c.shown(k.why), asNumber(k.typ, t, c.shown(n)))
 	}
 	is := k.typ
 	if k.flag {
 		is = Boolean
 	}
 	return fmt.Sprintf("%s, and %s is %s%s", c.taker(by, t), c.shown(n), is, advice(is, t))
+}
+
+// asNumber says how a name can be both a string and a number.
+func asNumber(a, b Type, name string) string {
+	if a == Text && b == Number || a == Number && b == Text {
+		return fmt.Sprintf("; write number(%s) where it is a number", name)
+	}
+	return ""
 }
 
 // taker names what takes the type t.
@@ -35,7 +43,7 @@ func (c *inference) taker(by *node, t Type) string {
 }
 
 func (t Type) several() string {
-	return [...]string{"anything", "numbers", "conditions", "texts", "rests", "whole numbers"}[t]
+	return [...]string{"anything", "numbers", "conditions", "strings"}[t]
 }
 
 // advice says how to get from one type to another.
@@ -45,6 +53,8 @@ func advice(is, want Type) string {
 		return ": compare it with something"
 	case is == Boolean && want == Number:
 		return ": turn it into a number, as in condition ? 1 : 0"
+	case is == Text && want == Number:
+		return ": number(s) gives the number that it holds, epoch(s) the seconds of a time"
 	}
 	return ""
 }
@@ -54,7 +64,7 @@ func (c *inference) unlike(n, x, y *node) string {
 	what := symbols[n.op].text + " compares values of one type"
 	switch n.op {
 	case opAdd:
-		what = "+ adds numbers or joins texts"
+		what = "+ adds numbers or joins strings"
 	case opChoose:
 		what = "both values of ? : must have one type"
 	case opElse:

@@ -1,191 +1,130 @@
 package expression
 
-import (
-	"bytes"
-	"math"
-)
-
 // chunk is the number of rows that a step works on at once. It is small enough that
 // the columns of a step stay in the processor's nearest cache.
 const chunk = 1024
 
 // columns is an expression as a list of steps that work on runs of rows. Each step
-// fills one register from others. A register is a column, and each type has a bank
-// of registers. Booleans are 1 and 0.
+// fills one register from others. A register is a column of numbers or of bytes.
 type columns struct {
-	steps    []func(*frame)
-	banks    [3]bank
-	reads    []load // registers that point to the input's own columns
-	numbers  []constant[float64]
-	texts    []constant[[]byte]
-	result   int  // register, in the bank of the expression's type
-	missing  int  // register of booleans that marks missing rows, or never if no test is needed
-	isNumber bool // the result is in the bank of numbers
+	steps   []func(*frame)
+	numbers bank[float64]
+	texts   bank[[]byte]
+	result  int // register
 }
 
-// The banks.
-const (
-	numberBank = iota
-	booleanBank
-	textBank
-)
-
-// load says which read's column a register points to. The type of the read decides
-// the bank.
-type load struct{ register, read int }
-
-type constant[T any] struct {
-	register int
-	value    T
+// bank says what the registers of one type hold.
+type bank[T cell] struct {
+	registers []register[T]
+	free      []int // temporary ones that no later step reads
 }
 
-// bank hands out registers. A temporary register is given back when the step that
-// reads it is made. The same step may fill it again, because every step works row
-// by row.
-type bank struct {
-	kinds []kind
-	free  []int
+type register[T cell] struct {
+	slot    int // of the input's column that it points to; -1: it has memory of its own
+	initial T   // of a constant
 }
 
-type kind uint8
-
-const (
-	input kind = iota // the input's own memory
-	kept              // constants, and which rows are missing
-	temporary
-)
-
-func (b *bank) fixed(k kind) int {
-	b.kinds = append(b.kinds, k)
-	return len(b.kinds) - 1
-}
-
-func (b *bank) take() int {
-	if n := len(b.free); n > 0 {
-		r := b.free[n-1]
-		b.free = b.free[:n-1]
-		return r
+// newColumns makes a step of each primitive. A temporary register is used again after its last
+// read, also by the step that reads it, because every step works row by row.
+func newColumns(root *term, bind func(*term) binding) *columns {
+	c := &columns{}
+	terms, uses := root.sequence()
+	at := map[*term]int{}
+	for _, t := range terms {
+		in := make([]int, len(t.args))
+		for i, a := range t.args {
+			in[i] = at[a]
+			if uses[a]--; uses[a] == 0 && a.fn != nil {
+				c.release(a, at[a])
+			}
+		}
+		if t.bytes {
+			at[t] = c.texts.place(t, bind, nil)
+		} else {
+			at[t] = c.numbers.place(t, bind, nan)
+		}
+		if t.fn != nil {
+			c.steps = append(c.steps, t.fn.step(at[t], in))
+		}
 	}
-	return b.fixed(temporary)
+	c.result = at[root]
+	return c
 }
 
-func (b *bank) give(registers ...int) {
-	for _, r := range registers {
-		if b.kinds[r] == temporary {
-			b.free = append(b.free, r)
+func (c *columns) release(t *term, register int) {
+	if t.bytes {
+		c.texts.free = append(c.texts.free, register)
+	} else {
+		c.numbers.free = append(c.numbers.free, register)
+	}
+}
+
+// place returns the register for a term.
+func (b *bank[T]) place(t *term, bind func(*term) binding, missing T) int {
+	r := register[T]{slot: -1, initial: missing}
+	switch n := len(b.free); {
+	case t.constant != nil:
+		r.initial = t.constant.(T)
+	case t.fn == nil:
+		r.slot = bind(t).slot
+	case n > 0:
+		at := b.free[n-1]
+		b.free = b.free[:n-1]
+		return at
+	}
+	b.registers = append(b.registers, r)
+	return len(b.registers) - 1
+}
+
+// allot gives memory for n rows to the registers that do not point into the input.
+func (b *bank[T]) allot(columns [][]T, n int) {
+	for i, r := range b.registers {
+		if r.slot < 0 {
+			columns[i] = make([]T, n)
+			for row := range n {
+				columns[i][row] = r.initial
+			}
+		}
+	}
+}
+
+// load points the other registers to rows of the input.
+func (b *bank[T]) load(columns, input [][]T, from, to int) {
+	for i := range b.registers {
+		if slot := b.registers[i].slot; slot >= 0 {
+			columns[i] = input[slot][from:to]
 		}
 	}
 }
 
 // frame holds the registers of one chunk for one evaluator.
 type frame struct {
-	e        *Expression
+	of       *columns
 	n        int // rows in this chunk
-	capacity int // rows for which temporary registers have memory
+	capacity int // rows for which registers have memory
 	numbers  [][]float64
-	booleans [][]uint8
 	texts    [][][]byte
 }
 
-func newFrame(e *Expression) *frame {
-	c := e.columns
-	return &frame{
-		e:        e,
-		numbers:  make([][]float64, len(c.banks[numberBank].kinds)),
-		booleans: make([][]uint8, len(c.banks[booleanBank].kinds)),
-		texts:    make([][][]byte, len(c.banks[textBank].kinds)),
-	}
+func newFrame(c *columns) *frame {
+	return &frame{of: c, numbers: make([][]float64, len(c.numbers.registers)), texts: make([][][]byte, len(c.texts.registers))}
 }
 
-// grow allocates memory for every register that does not point into the input.
-func (f *frame) grow(n int) {
-	if n <= f.capacity {
-		return
+// evaluate fills out with the values of all rows.
+func evaluate[T cell](f *frame, in *Input, out []T) {
+	c := f.of
+	if n := min(in.Rows, chunk); n > f.capacity {
+		f.capacity = n
+		c.numbers.allot(f.numbers, n)
+		c.texts.allot(f.texts, n)
 	}
-	f.capacity = n
-	banks := &f.e.columns.banks
-	allot(f.numbers, banks[numberBank].kinds, n)
-	allot(f.booleans, banks[booleanBank].kinds, n)
-	allot(f.texts, banks[textBank].kinds, n)
-	for _, k := range f.e.columns.numbers {
-		fill(f.numbers[k.register], k.value)
-	}
-	for _, k := range f.e.columns.texts {
-		fill(f.texts[k.register], k.value)
-	}
-}
-
-func allot[T any](registers [][]T, kinds []kind, n int) {
-	for r, k := range kinds {
-		if k != input {
-			registers[r] = make([]T, n)
-		}
-	}
-}
-
-func fill[T any](column []T, v T) {
-	for i := range column {
-		column[i] = v
-	}
-}
-
-// evaluate fills numbers or, if the expression is a text, texts.
-func (f *frame) evaluate(in *Input, numbers []float64, texts [][]byte) {
-	f.grow(min(in.Rows, chunk))
 	for from := 0; from < in.Rows; from += chunk {
 		f.n = min(chunk, in.Rows-from)
-		f.load(in, from)
-		for _, step := range f.e.columns.steps {
+		c.numbers.load(f.numbers, in.Numbers, from, from+f.n)
+		c.texts.load(f.texts, in.Texts, from, from+f.n)
+		for _, step := range c.steps {
 			step(f)
 		}
-		if numbers != nil {
-			f.resultNumbers(numbers[from : from+f.n])
-		} else {
-			f.resultTexts(texts[from : from+f.n])
-		}
-	}
-}
-
-// load points the registers of reads to the input's columns.
-func (f *frame) load(in *Input, from int) {
-	for _, l := range f.e.columns.reads {
-		b := f.e.reads[l.read]
-		if b.typ == Text {
-			f.texts[l.register] = in.Texts[b.slot][from : from+f.n]
-		} else {
-			f.numbers[l.register] = in.Numbers[b.slot][from : from+f.n]
-		}
-	}
-}
-
-func (f *frame) resultNumbers(out []float64) {
-	c := f.e.columns
-	if c.isNumber {
-		copy(out, f.numbers[c.result])
-	} else {
-		for i, v := range f.booleans[c.result][:len(out)] {
-			out[i] = float64(v)
-		}
-	}
-	if c.missing == never || bytes.IndexByte(f.booleans[c.missing][:len(out)], 1) < 0 {
-		return
-	}
-	for i, m := range f.booleans[c.missing][:len(out)] {
-		if m != 0 {
-			out[i] = math.NaN()
-		}
-	}
-}
-
-func (f *frame) resultTexts(out [][]byte) {
-	c := f.e.columns
-	copy(out, f.texts[c.result])
-	if c.missing == never {
-		return
-	}
-	for i, m := range f.booleans[c.missing][:len(out)] {
-		if m != 0 {
-			out[i] = nil
-		}
+		copy(out[from:from+f.n], registers[T](f)[c.result])
 	}
 }

@@ -1,52 +1,32 @@
 package expression
 
-import "math"
-
 // Expression is an expression that is ready to be evaluated. It is immutable, and
 // may be shared.
 type Expression struct {
 	typ     Type
-	reads   []binding
 	columns *columns
 	machine *machine // if columns is nil
 }
 
 // binding says where the values of a read are.
 type binding struct {
-	slot int // negative: there is no column, so all values are missing
-	typ  Type
+	slot  int // negative: there is no column, so all values are missing
+	bytes bool
 }
 
 // Compile prepares the expression for evaluation. slot returns the column of a
-// read: an index in Input.Numbers for a Number, Boolean or Rest, in Input.Texts for a
-// Text. A negative index means that there is no column, so the name is missing in
-// every row.
+// read: an index in Input.Texts for a Text or a Value, else in Input.Numbers. A negative index
+// means that there is no column, so the name is missing in every row.
 func (c *Checked) Compile(slot func(Read) int, o Options) *Expression {
-	e := &Expression{typ: c.Type}
-	for _, r := range c.Reads {
-		e.reads = append(e.reads, binding{slot: slot(r), typ: r.Type})
+	slots := make([]int, len(c.Reads))
+	for i, r := range c.Reads {
+		slots[i] = slot(r)
 	}
-	p := presenceOf(c.tree)
-	if o.VM || c.makesText(c.tree.root) {
-		e.machine = newMachine(c, p, e.reads)
-	} else {
-		e.columns = newColumns(c, p, e.reads)
+	bind := func(read *term) binding { return binding{slots[c.index[read.read]], read.bytes} }
+	if o.VM {
+		return &Expression{typ: c.Type, machine: newMachine(c.root, bind)}
 	}
-	return e
-}
-
-// makesText reports whether n makes new texts. Columns cannot hold them.
-func (c *Checked) makesText(n *node) bool {
-	switch {
-	case n.op == opCall && n.fn.change != nil, n.op == opAdd && c.types[n.id] == Text:
-		return true
-	}
-	for _, a := range n.args {
-		if c.makesText(a) {
-			return true
-		}
-	}
-	return false
+	return &Expression{typ: c.Type, columns: newColumns(c.root, bind)}
 }
 
 // Backend returns how the expression is evaluated: "columns" or "vm".
@@ -70,7 +50,6 @@ type Input struct {
 // Evaluator evaluates an expression. It has memory of its own, so it must have one
 // owner.
 type Evaluator struct {
-	e       *Expression
 	frame   *frame
 	runner  *runner
 	numbers []float64
@@ -79,11 +58,11 @@ type Evaluator struct {
 
 // NewEvaluator makes an evaluator. Its memory is allocated with the first rows.
 func (e *Expression) NewEvaluator() *Evaluator {
-	ev := &Evaluator{e: e}
+	ev := &Evaluator{}
 	if e.columns != nil {
-		ev.frame = newFrame(e)
+		ev.frame = newFrame(e.columns)
 	} else {
-		ev.runner = newRunner(e)
+		ev.runner = &runner{machine: e.machine, env: map[string]any{}}
 	}
 	return ev
 }
@@ -94,22 +73,22 @@ func (e *Expression) NewEvaluator() *Evaluator {
 func (ev *Evaluator) Numbers(in *Input) []float64 {
 	ev.numbers = sized(ev.numbers, in.Rows)
 	if ev.runner != nil {
-		ev.runner.numbers(in, ev.numbers)
+		run(ev.runner, in, ev.numbers)
 	} else {
-		ev.frame.evaluate(in, ev.numbers, nil)
+		evaluate(ev.frame, in, ev.numbers)
 	}
 	return ev.numbers
 }
 
-// Texts evaluates an expression of type Text. It returns a text for each row, nil
-// if it is missing. The texts are valid until the next call, and only as long as
+// Texts evaluates an expression of type Text or Value. It returns one for each row, nil
+// if it is missing. They are valid until the next call, and only as long as
 // those of the input.
 func (ev *Evaluator) Texts(in *Input) [][]byte {
 	ev.texts = sized(ev.texts, in.Rows)
 	if ev.runner != nil {
-		ev.runner.texts(in, ev.texts)
+		run(ev.runner, in, ev.texts)
 	} else {
-		ev.frame.evaluate(in, nil, ev.texts)
+		evaluate(ev.frame, in, ev.texts)
 	}
 	return ev.texts
 }
@@ -121,27 +100,4 @@ func sized[T any](s []T, n int) []T {
 		return make([]T, n)
 	}
 	return s[:n]
-}
-
-// number returns a read's value in a row, NaN if it is missing.
-func (b binding) number(in *Input, row int) float64 {
-	if b.slot < 0 {
-		return math.NaN()
-	}
-	return in.Numbers[b.slot][row]
-}
-
-// bytes returns a read's text in a row, nil if it is missing.
-func (b binding) bytes(in *Input, row int) []byte {
-	if b.slot < 0 {
-		return nil
-	}
-	return in.Texts[b.slot][row]
-}
-
-func (b binding) missing(in *Input, row int) bool {
-	if b.typ == Text {
-		return b.bytes(in, row) == nil
-	}
-	return math.IsNaN(b.number(in, row))
 }

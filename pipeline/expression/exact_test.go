@@ -105,7 +105,7 @@ func TestRestsOfExpressions(t *testing.T) {
 	for source, want := range map[string]float64{
 		"a": functions.Rest[int64](a), "-a": -functions.Rest[int64](a), "gone ?? +a": functions.Rest[int64](a), "(a ?? gone) ?? 1": functions.Rest[int64](a),
 		"gone ?? 9007199254740993": 1, "gone ?? -9223372036854775807": 1,
-		"a + 0": 0, "a > 0 ? a : a": 0, "floor(a)": 0, "$partition": 0, "5": 0, "a == 1": 0,
+		"a + 0": 0, "a > 0 ? a : nil": functions.Rest[int64](a), "floor(a)": 0, "$partition": 0, "5": 0, "a == 1": 0,
 	} {
 		tree, err := Parse(source)
 		if err != nil {
@@ -215,7 +215,7 @@ func TestConstantsThatNoDoubleHolds(t *testing.T) {
 func TestConstantsWhoseRestsAreKept(t *testing.T) {
 	for source, ok := range map[string]bool{
 		"a ?? 9223372036854775807": true, "-(a ?? 9223372036854775807)": true, "(a ?? 9223372036854775807) + 1": false,
-		"9223372036854775807": false, "(a ?? 9223372036854775807) > 0": true, "a > 0 ? a : 9223372036854775807": false,
+		"9223372036854775807": false, "(a ?? 9223372036854775807) > 0": true, "a > 0 ? a : 9223372036854775807": true,
 	} {
 		tree, err := Parse(source)
 		if err != nil {

@@ -1,33 +1,27 @@
 // Package expression implements the language of a spec's expressions: the
 // conditions of where, the fields of derive, and expressions over aggregates.
 //
-//	Parse, ParseAggregates -> Tree -> Check(names of known type) -> Checked
+//	Parse, ParseAggregates -> Tree -> Infer(names of known type) -> Checked
 //	-> Compile(columns) -> Expression -> NewEvaluator -> Numbers, Texts
 //
 // The language is that of expr-lang, whose parser reads it, without what a record
 // does not need: arrays, maps, lambdas and the clock. Values are numbers, booleans
-// and texts. Every number is a float64, also an integer. / and the comparisons
-// follow IEEE 754, % is math.Mod, ^ and ** are math.Pow.
-// Comparisons of fields and constants are the exception: they are exact for whole
-// numbers of up to 64 bits (exact.go).
+// and strings. Every number is a float64, also an integer. / follows IEEE 754, % is
+// math.Mod, ^ and ** are math.Pow. Comparisons, differences and remainders of fields
+// are exact for whole numbers of up to 64 bits (exact.go).
 //
-// Whether a row is missing depends on the names that the expression reads, and is
-// decided before anything is evaluated. An expression that reads a missing name is
-// missing as a whole, whatever its operators are. This includes a || b, and a ?:
-// whose other branch is taken. There are two exceptions: a ?? b is missing only if
-// both sides are, and a == nil and a != nil are never missing. A result that is NaN
-// is missing once it is in a column; inside the expression it is a NaN. Inf is a
-// value.
+// Missing values follow SQL's three-valued logic (operators.go). NaN is missing, also
+// where it is computed. Inf is a value.
 //
-// This package does not know schemas, so it infers the types of fields. A field is
-// Text if it is compared with a text or passed to a function of texts, Boolean if
-// it is used as a condition, else Number. The schema is compared with the inferred
+// This package does not know schemas, so it infers the types of fields (check.go). A field
+// is Text if it meets a string or a function of strings, Boolean if it is used as a
+// condition, and Number if something computes with it. Otherwise it is a Value, and has
+// the type that each record gives it (values.go). The schema is compared with the inferred
 // types later.
 //
-// There are two back ends, which agree bit for bit. Columns evaluate step by step
-// over runs of rows, and can do everything except make new texts. expr's virtual
-// machine evaluates row by row. It does the rest, and everything if Options.VM is
-// set.
+// A checked tree is lowered to terms (lower.go), which two back ends evaluate to the same
+// bits: columns, step by step over runs of rows, and with Options.VM expr's virtual
+// machine, row by row.
 //
 // The size of the source bounds everything: 4 KiB, 500 parts, no loops. No other
 // package uses expr.
@@ -42,13 +36,24 @@ const (
 	Number
 	Boolean
 	Text
-	Rest  // of a Read alone: what a Number loses of a whole number
+	Rest  // of a Read alone: what a Number loses of a whole number, or of a time
 	Whole // of a Scope, and for Check: a Number that has a Rest
+	// Value is a number, boolean or string, as each row has it. It is encoded as a group value,
+	// in a column of Input.Texts.
+	Value
+	Presence // of a Read alone: any number where the name has a value, of whatever type
+	Seconds  // of a Read alone: a Number, or the seconds since the epoch of a time in a string
+	Float    // of a Read alone: 1 where a Number is a float, of 32 bits
 )
 
 func (t Type) String() string {
-	return [...]string{"anything", "a number", "a condition", "a text", "a rest", "a whole number"}[t]
+	return [...]string{
+		"anything", "a number", "a condition", "a string", "a rest", "a whole number", "a value", "a presence", "a number or a time", "a float",
+	}[t]
 }
+
+// inBytes reports whether the type's columns are those of Input.Texts.
+func (t Type) inBytes() bool { return t == Text || t == Value }
 
 // Scope returns the type of a name that is known before any schema is, such as a
 // derived field. It returns false for a field, whose type is then inferred. Fields have
@@ -74,10 +79,12 @@ type Read struct {
 	// Call is an index in the calls of ParseAggregates, or -1 for a name.
 	Call int
 	Type Type
-	// Open is true if no use decides the type, so that any type fits. Type is then
-	// Number as a guess. A caller that knows the type checks again, with a Scope
-	// that has it.
+	// Open is true if no use decides the type, so that any type fits. After Check, Type is
+	// then Number as a guess.
 	Open bool
+	// Guarded is true if the expression provides for a missing value: it compares the name
+	// with nil, or each use is on the left of ??.
+	Guarded bool
 	// Offset is the place of the first use, in bytes of the source.
 	Offset int
 }

@@ -30,20 +30,20 @@ var aggregateFields = []field{
 // tree is a generated expression. what is an operator as the language writes it,
 // a function's name, or one of: number, boolean, text, field, neg, pos, list.
 type tree struct {
-	what   string
-	typ    Type
-	args   []*tree
-	number float64
-	truth  bool
-	text   string
-	field  int
+	what     string
+	typ      Type
+	args     []*tree
+	number   float64
+	truth    bool
+	text     string
+	field    int
+	constant any // of the oracle
 }
 
 type generator struct {
 	*rand.Rand
 	fields []field
 	left   int   // nodes that may still be made
-	plain  bool  // texts are only fields and constants, so that columns can hold them
 	gaps   []int // one value in any of these numbers is missing; 0: none is
 }
 
@@ -52,8 +52,8 @@ var (
 		0, math.Copysign(0, -1), 1, -1, 2, 0.5, 3, -2.5, 90, 1e-320, -5e-324, 1e-308, 2.2250738585072014e-308, 1e308, -1.7e308,
 		math.MaxFloat64, 1 << 53, 1<<53 + 2, 1e19, math.Pi, math.Pi / 2, 0.1, 1e-9, 1e9 + 1e-7,
 	}
-	someTexts    = []string{"", "a", "abc", "mount-1", "Mount-2 ", " é", "ééa", "x\"y\\", "日本", "\n"}
-	somePatterns = []string{"^a", "[0-9]+$", "", "b|é", "(?i)MOUNT", "^$"}
+	someTexts    = []string{"", "a", "abc", "mount-1", "Mount-2 ", " é", "ééa", "x\"y\\", "日本", "\n", " 7 ", "2026-12-24T18:15:00Z"}
+	somePatterns = []string{"^a", "[0-9]+$", "", "b|é", "(?i)MOUNT", "^$", "-([0-9])"}
 	numberOnes   = []string{
 		"abs", "sign", "ceil", "floor", "round", "trunc", "sqrt", "cbrt", "exp", "expm1", "log", "log2", "log10", "log1p",
 		"sin", "cos", "tan", "asin", "acos", "atan", "sinh", "cosh", "tanh", "deg", "rad",
@@ -93,6 +93,9 @@ func (g *generator) any(t Type, depth int) *tree {
 		return g.of("??", t, t, 2, depth)
 	}
 	made := g.of("?", t, t, 2, depth)
+	if g.IntN(4) == 0 {
+		made.args[g.IntN(2)] = &tree{what: "nil", typ: t}
+	}
 	made.args = append([]*tree{g.expression(Boolean, depth)}, made.args...)
 	return made
 }
@@ -106,6 +109,15 @@ func (g *generator) leaf(t Type) *tree {
 		}
 	}
 	return g.constant(t)
+}
+
+// field returns a field of a type that some field has.
+func (g *generator) field(t Type) *tree {
+	for {
+		if i := g.IntN(len(g.fields)); g.fields[i].typ == t {
+			return &tree{what: "field", typ: t, field: i}
+		}
+	}
 }
 
 func (g *generator) constant(t Type) *tree {
@@ -150,7 +162,11 @@ func (g *generator) numeric(depth int) *tree {
 			return g.of("sqrt", Number, Number, 1, depth)
 		}
 		if g.IntN(2) == 0 {
-			return g.of("len", Number, Text, 1, depth)
+			made := g.of(pick(g, []string{"len", "number of", "epoch"}), Number, Text, 1, depth)
+			if made.what == "epoch" {
+				made.args[0] = g.field(Text)
+			}
+			return made
 		}
 		return g.of("indexOf", Number, Text, 2, depth)
 	}
@@ -227,11 +243,23 @@ func (g *generator) in(depth int) *tree {
 }
 
 func (g *generator) textual(depth int) *tree {
-	if g.plain {
-		return g.leaf(Text)
+	position := func() *tree {
+		if g.IntN(3) == 0 {
+			return g.field(Number)
+		}
+		return &tree{what: "number", typ: Number, number: float64(g.IntN(4))}
 	}
-	if g.IntN(2) == 0 {
+	switch g.IntN(8) {
+	case 0, 1:
 		return g.of("+", Text, Text, 2, depth)
+	case 2:
+		return g.of("replace", Text, Text, 3, depth)
+	case 3:
+		return &tree{what: "substring", typ: Text, args: []*tree{g.expression(Text, depth), position(), position()}}
+	case 4:
+		return &tree{what: "split", typ: Text, args: []*tree{g.expression(Text, depth), g.leaf(Text), position()}}
+	case 5:
+		return &tree{what: "extract", typ: Text, args: []*tree{g.expression(Text, depth), {what: "text", typ: Text, text: pick(g, somePatterns)}}}
 	}
 	return g.of(pick(g, []string{"lower", "upper", "trim"}), Text, Text, 1, depth)
 }
@@ -256,6 +284,10 @@ func (g *generator) source(t *tree) string {
 		return g.quoted(t.text)
 	case "field":
 		return g.fields[t.field].path
+	case "nil":
+		return "nil"
+	case "number of":
+		return "number(" + g.list(t.args) + ")"
 	case "neg":
 		return "-" + s(0, p)
 	case "pos":

@@ -5,7 +5,7 @@ package expression
 func (t *Tree) Names() []Read {
 	reads := make([]Read, len(t.names))
 	for i, n := range t.names {
-		reads[i] = Read{Name: n.path, Call: n.call, Offset: n.at}
+		reads[i] = Read{Name: n.path, Call: n.call, Offset: n.at, Guarded: n.guarded()}
 	}
 	return reads
 }

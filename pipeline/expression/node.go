@@ -9,6 +9,7 @@ const (
 	opNumber  op = iota // a constant
 	opBoolean           // a constant
 	opText              // a constant
+	opNil               // a branch without a value
 	opRead              // a name
 	opPlus              // +a
 	opMinus             // -a
@@ -53,7 +54,7 @@ type node struct {
 	text    string // of opText; the pattern of opMatches; of opNumber its digits if it has a rest
 	name    int    // of opRead: index in the tree's names
 	fn      *scalar
-	pattern *regexp.Regexp
+	pattern *regexp.Regexp // of opMatches, and of a function that takes one
 }
 
 // name is something that a tree reads: a field or metadata by its path, or the
@@ -62,7 +63,16 @@ type name struct {
 	path string
 	call int // index of the call, or -1
 	at   int
+	// open says of a call that its result may be a string, so that its type follows from its use.
+	open bool
+
+	// How often it is read; how often of those it is compared with nil, or is on the left of ??.
+	uses, tests, defaults int
 }
+
+func (n name) onlyTested() bool { return n.uses == n.tests }
+
+func (n name) guarded() bool { return n.tests > 0 || n.uses == n.defaults }
 
 // binaries are expr's binary operators.
 var binaries = map[string]op{

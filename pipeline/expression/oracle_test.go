@@ -3,7 +3,10 @@ package expression
 import (
 	"math"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
+	"time"
 )
 
 // This file has a simple second implementation. It walks a generated tree for one
@@ -17,12 +20,8 @@ type oracle struct {
 	row    int
 }
 
-// value returns a float64, a bool or a string, or nil if t would be missing in a
-// column.
+// value returns a float64, a bool or a string, or nil if t is missing.
 func (o oracle) value(t *tree) any {
-	if o.missing(t) {
-		return nil
-	}
 	v := o.evaluate(t)
 	if x, ok := v.(float64); ok && math.IsNaN(x) {
 		return nil
@@ -30,69 +29,62 @@ func (o oracle) value(t *tree) any {
 	return v
 }
 
-func (o oracle) missing(t *tree) bool {
-	switch t.what {
-	case "field":
-		if o.fields[t.field].typ == Text {
-			return o.texts[t.field][o.row] == nil
-		}
-		return math.IsNaN(o.numbers[t.field][o.row])
-	case "??":
-		return o.missing(t.args[0]) && o.missing(t.args[1])
-	case "== nil", "!= nil":
-		return false
-	}
-	for _, a := range t.args {
-		if o.missing(a) {
-			return true
-		}
-	}
-	return false
-}
+func (o oracle) number(t *tree) float64 { return o.value(t).(float64) }
+func (o oracle) truth(t *tree) bool     { return o.value(t).(bool) }
+func (o oracle) text(t *tree) string    { return o.value(t).(string) }
 
-func (o oracle) number(t *tree) float64 { return o.evaluate(t).(float64) }
-func (o oracle) truth(t *tree) bool     { return o.evaluate(t).(bool) }
-func (o oracle) text(t *tree) string    { return o.evaluate(t).(string) }
-
+// evaluate walks t once: its arguments become constants.
 func (o oracle) evaluate(t *tree) any {
 	switch t.what {
+	case "constant":
+		return t.constant
 	case "number":
 		return t.number
 	case "boolean":
 		return t.truth
 	case "text":
 		return t.text
+	case "nil":
+		return nil
 	case "field":
 		return o.read(t.field)
-	case "??":
-		if o.missing(t.args[0]) {
-			return o.evaluate(t.args[1])
-		}
-		return o.evaluate(t.args[0])
-	case "?":
-		if o.truth(t.args[0]) {
-			return o.evaluate(t.args[1])
-		}
-		return o.evaluate(t.args[2])
-	case "== nil":
-		return o.missing(t.args[0])
-	case "!= nil":
-		return !o.missing(t.args[0])
 	}
-	switch t.typ {
-	case Number:
-		return o.numeric(t)
-	case Boolean:
-		return o.condition(t)
+	flat, v := *t, make([]any, len(t.args))
+	flat.args = nil
+	for i, a := range t.args {
+		v[i] = o.value(a)
+		flat.args = append(flat.args, &tree{what: "constant", typ: a.typ, constant: v[i]})
 	}
-	return o.textual(t)
+	switch {
+	case t.what == "??" && v[0] != nil:
+		return v[0]
+	case t.what == "??", t.what == "?" && v[0] == true:
+		return v[1]
+	case t.what == "?":
+		return v[2]
+	case t.what == "== nil", t.what == "!= nil":
+		return (v[0] == nil) == (t.what == "== nil")
+	case t.what == "&&" && slices.Contains(v, false):
+		return false
+	case t.what == "||" && slices.Contains(v, true):
+		return true
+	case slices.Contains(v, nil):
+		return nil
+	case t.typ == Number:
+		return o.numeric(&flat)
+	case t.typ == Boolean:
+		return o.condition(&flat)
+	}
+	return o.textual(&flat)
 }
 
 func (o oracle) read(field int) any {
-	switch o.fields[field].typ {
-	case Text:
+	switch typ := o.fields[field].typ; {
+	case typ == Text && o.texts[field][o.row] == nil, typ != Text && math.IsNaN(o.numbers[field][o.row]):
+		return nil
+	case typ == Text:
 		return string(o.texts[field][o.row])
-	case Boolean:
+	case typ == Boolean:
 		return o.numbers[field][o.row] == 1
 	}
 	return o.numbers[field][o.row]
@@ -101,6 +93,18 @@ func (o oracle) read(field int) any {
 func (o oracle) numeric(t *tree) float64 {
 	if t.what == "len" {
 		return float64(len([]rune(o.text(t.args[0]))))
+	}
+	if t.what == "number of" {
+		if v, err := strconv.ParseFloat(strings.TrimSpace(o.text(t.args[0])), 64); err == nil {
+			return v
+		}
+		return math.NaN()
+	}
+	if t.what == "epoch" {
+		if at, err := time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(o.text(t.args[0])))); err == nil {
+			return float64(at.Unix())
+		}
+		return math.NaN()
 	}
 	if t.what == "indexOf" {
 		s, part := o.text(t.args[0]), o.text(t.args[1])
@@ -227,8 +231,33 @@ func ordered[T float64 | string](what string, x, y T) bool {
 	return x >= y
 }
 
-func (o oracle) textual(t *tree) string {
+func (o oracle) textual(t *tree) any {
 	switch t.what {
+	case "substring":
+		s, from, n := []rune(o.text(t.args[0])), o.number(t.args[1]), o.number(t.args[2])
+		if from < 0 || n < 0 {
+			return nil
+		}
+		s = s[int(min(from, float64(len(s)))):]
+		return string(s[:int(min(n, float64(len(s))))])
+	case "split":
+		parts, i := strings.Split(o.text(t.args[0]), o.text(t.args[1])), o.number(t.args[2])
+		for k, part := range parts {
+			if o.text(t.args[1]) != "" && (i == float64(k) || i == float64(k-len(parts))) {
+				return part
+			}
+		}
+		return nil
+	case "extract":
+		if found := regexp.MustCompile(t.args[1].constant.(string)).FindStringSubmatch(o.text(t.args[0])); found != nil {
+			return found[len(found)-1]
+		}
+		return nil
+	case "replace":
+		if o.text(t.args[1]) == "" {
+			return o.text(t.args[0])
+		}
+		return strings.ReplaceAll(o.text(t.args[0]), o.text(t.args[1]), o.text(t.args[2]))
 	case "+":
 		return o.text(t.args[0]) + o.text(t.args[1])
 	case "lower":

@@ -150,6 +150,13 @@ func (b *builder) add(o op, at int, args ...*node) *node {
 	for _, a := range args {
 		n.start = min(n.start, a.start)
 	}
+	switch {
+	case len(args) == 0 || args[0].op != opRead:
+	case o == opMissing || o == opPresent:
+		b.tree.names[args[0].name].tests++
+	case o == opElse:
+		b.tree.names[args[0].name].defaults++
+	}
 	return n
 }
 
@@ -166,10 +173,11 @@ func (b *builder) name(path string, call, at int) *node {
 	for i, known := range b.tree.names {
 		if known.path == path && known.call == call {
 			n.name = i
+			b.tree.names[i].uses++
 			return n
 		}
 	}
 	n.name = len(b.tree.names)
-	b.tree.names = append(b.tree.names, name{path: path, call: call, at: at})
+	b.tree.names = append(b.tree.names, name{path: path, call: call, at: at, uses: 1})
 	return n
 }

@@ -28,6 +28,8 @@ func (t *Tree) print(b *strings.Builder, n *node) {
 		b.WriteString(strconv.FormatBool(n.boolean))
 	case opText:
 		b.WriteString(strconv.Quote(n.text))
+	case opNil:
+		b.WriteString("nil")
 	case opRead:
 		b.WriteString(t.names[n.name].path)
 	case opCall:

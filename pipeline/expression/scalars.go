@@ -3,30 +3,27 @@ package expression
 import (
 	"bytes"
 	"math"
-	"strconv"
+	"regexp"
 	"strings"
-	"unicode/utf8"
 )
 
 // scalar is a function of values. Parsing, checking, both back ends and the
-// documentation read this table. One of its funcs is set.
+// documentation read this table.
 type scalar struct {
 	name, doc string
-	args      []string // names of the arguments
-	takes     Type
-	more      bool // the last argument may be repeated
+	args      []argument
+	more      bool // the last argument may be repeated; does is then applied from the left
+	optional  bool // the last argument may be left out
 	gives     Type
-	// strict means that the result is NaN if an argument is NaN. A missing argument
-	// then needs no test.
-	strict bool
 
-	one     func(x float64) float64
-	two     func(x, y float64) float64 // applied from the left if there are more arguments
-	three   func(x, y, z float64) float64
-	measure func(text []byte) float64
-	find    func(text, part []byte) float64
-	test    func(text, part []byte) bool
-	change  func(text string) string // makes a new text
+	does    *primitive
+	pattern func(*regexp.Regexp) *primitive // instead of does, if the last argument is a regular expression
+	rest    *primitive                      // what the result loses as a float64; nil: nothing
+}
+
+type argument struct {
+	name string
+	typ  Type
 }
 
 // A Scalar documents a function of values.
@@ -45,58 +42,96 @@ func Scalars() []Scalar {
 }
 
 func (s *scalar) signature() string {
-	list := strings.Join(s.args, ", ")
-	if s.more {
-		list += ", ..."
+	var list strings.Builder
+	for i, a := range s.args {
+		switch {
+		case s.optional && i == len(s.args)-1:
+			list.WriteString("[, " + a.name + "]")
+		case i > 0:
+			list.WriteString(", " + a.name)
+		default:
+			list.WriteString(a.name)
+		}
 	}
-	return s.name + "(" + list + ")"
+	if s.more {
+		list.WriteString(", ...")
+	}
+	return s.name + "(" + list.String() + ")"
 }
+
+// takes returns the type of argument i.
+func (s *scalar) takes(i int) Type { return s.args[min(i, len(s.args)-1)].typ }
 
 var scalars = []scalar{
-	of1("abs", "absolute value", math.Abs),
-	of1("sign", "1 or -1; zero and NaN stay as they are", sign),
-	of1("ceil", "least integer not below x", math.Ceil),
-	of1("floor", "greatest integer not above x", math.Floor),
-	of1("round", "nearest integer, halves away from zero", math.Round),
-	of1("trunc", "x without its fraction", math.Trunc),
-	of1("sqrt", "square root", math.Sqrt),
-	of1("cbrt", "cube root", math.Cbrt),
-	of1("exp", "e to the power x", math.Exp),
-	of1("expm1", "exp(x) - 1, exact for small x", math.Expm1),
-	of1("log", "natural logarithm", math.Log),
-	of1("log2", "logarithm to base 2", math.Log2),
-	of1("log10", "logarithm to base 10", math.Log10),
-	of1("log1p", "log(1 + x), exact for small x", math.Log1p),
-	{name: "pow", doc: "x to the power y, the same as x ^ y", args: []string{"x", "y"}, takes: Number, gives: Number, two: math.Pow},
-	{name: "mod", doc: "remainder of x / y with the sign of x, the same as x % y", args: []string{"x", "y"}, takes: Number, gives: Number, strict: true, two: math.Mod},
-	{name: "hypot", doc: "sqrt(x^2 + y^2), without overflow on the way", args: []string{"x", "y"}, takes: Number, gives: Number, two: math.Hypot},
-	{name: "min", doc: "least of two or more values; NaN if one of them is NaN", args: []string{"x", "y"}, more: true, takes: Number, gives: Number, strict: true, two: least},
-	{name: "max", doc: "greatest of two or more values; NaN if one of them is NaN", args: []string{"x", "y"}, more: true, takes: Number, gives: Number, strict: true, two: greatest},
-	{name: "clamp", doc: "x held between low and high", args: []string{"x", "low", "high"}, takes: Number, gives: Number, strict: true, three: clamp},
-	of1("sin", "sine of radians", math.Sin),
-	of1("cos", "cosine of radians", math.Cos),
-	of1("tan", "tangent of radians", math.Tan),
-	of1("asin", "arcsine, in radians", math.Asin),
-	of1("acos", "arccosine, in radians", math.Acos),
-	of1("atan", "arctangent, in radians", math.Atan),
-	{name: "atan2", doc: "angle of the point (x, y), in radians", args: []string{"y", "x"}, takes: Number, gives: Number, strict: true, two: math.Atan2},
-	of1("sinh", "hyperbolic sine", math.Sinh),
-	of1("cosh", "hyperbolic cosine", math.Cosh),
-	of1("tanh", "hyperbolic tangent", math.Tanh),
-	of1("deg", "radians converted to degrees", degrees),
-	of1("rad", "degrees converted to radians", radians),
-	{name: "lower", doc: "text in small letters", args: []string{"text"}, takes: Text, gives: Text, change: strings.ToLower},
-	{name: "upper", doc: "text in capitals", args: []string{"text"}, takes: Text, gives: Text, change: strings.ToUpper},
-	{name: "trim", doc: "text without the spaces around it", args: []string{"text"}, takes: Text, gives: Text, change: strings.TrimSpace},
-	{name: "number", doc: "the number that a text holds, missing if it holds none", args: []string{"text"}, takes: Text, gives: Number, measure: number},
-	{name: "len", doc: "number of characters", args: []string{"text"}, takes: Text, gives: Number, measure: length},
-	{name: "indexOf", doc: "position of the first part in text, in characters from 0; -1 if there is none", args: []string{"text", "part"}, takes: Text, gives: Number, find: indexOf},
-	{name: "hasPrefix", doc: "the same as text startsWith part", args: []string{"text", "part"}, takes: Text, gives: Boolean, test: bytes.HasPrefix},
-	{name: "hasSuffix", doc: "the same as text endsWith part", args: []string{"text", "part"}, takes: Text, gives: Boolean, test: bytes.HasSuffix},
+	numeric1("abs", "absolute value", math.Abs),
+	numeric1("sign", "1 or -1; zero stays as it is", sign),
+	numeric1("ceil", "least integer not below x", math.Ceil),
+	numeric1("floor", "greatest integer not above x", math.Floor),
+	numeric1("round", "nearest integer, halves away from zero", math.Round),
+	numeric1("trunc", "x without its fraction", math.Trunc),
+	{name: "sqrt", doc: "square root", args: typed(Number, "x"), gives: Number, does: loop1(math.Sqrt, roots)},
+	numeric1("cbrt", "cube root", math.Cbrt),
+	numeric1("exp", "e to the power x", math.Exp),
+	numeric1("expm1", "exp(x) - 1, exact for small x", math.Expm1),
+	numeric1("log", "natural logarithm", math.Log),
+	numeric1("log2", "logarithm to base 2", math.Log2),
+	numeric1("log10", "logarithm to base 10", math.Log10),
+	numeric1("log1p", "log(1 + x), exact for small x", math.Log1p),
+	{name: "pow", doc: "x to the power y, the same as x ^ y", args: typed(Number, "x", "y"), gives: Number, does: power},
+	{name: "mod", doc: "remainder of x / y with the sign of x, the same as x % y", args: typed(Number, "x", "y"), gives: Number, does: modulo},
+	{name: "hypot", doc: "sqrt(x^2 + y^2), without overflow on the way", args: typed(Number, "x", "y"), gives: Number, does: of2(whenPresent(math.Hypot))},
+	{name: "min", doc: "least of two or more values; missing if one of them is", args: typed(Number, "x", "y"), more: true, gives: Number, does: of2(least)},
+	{name: "max", doc: "greatest of two or more values; missing if one of them is", args: typed(Number, "x", "y"), more: true, gives: Number, does: of2(greatest)},
+	{name: "clamp", doc: "x held between low and high", args: typed(Number, "x", "low", "high"), gives: Number, does: of3(clamp)},
+	numeric1("sin", "sine of radians", math.Sin),
+	numeric1("cos", "cosine of radians", math.Cos),
+	numeric1("tan", "tangent of radians", math.Tan),
+	numeric1("asin", "arcsine, in radians", math.Asin),
+	numeric1("acos", "arccosine, in radians", math.Acos),
+	numeric1("atan", "arctangent, in radians", math.Atan),
+	{name: "atan2", doc: "angle of the point (x, y), in radians", args: typed(Number, "y", "x"), gives: Number, does: of2(math.Atan2)},
+	numeric1("sinh", "hyperbolic sine", math.Sinh),
+	numeric1("cosh", "hyperbolic cosine", math.Cosh),
+	numeric1("tanh", "hyperbolic tangent", math.Tanh),
+	numeric1("deg", "radians converted to degrees", degrees),
+	numeric1("rad", "degrees converted to radians", radians),
+	{name: "lower", doc: "s in lower case", args: typed(Text, "s"), gives: Text, does: changing(bytes.ToLower)},
+	{name: "upper", doc: "s in upper case", args: typed(Text, "s"), gives: Text, does: changing(bytes.ToUpper)},
+	{name: "trim", doc: "s without the spaces around it", args: typed(Text, "s"), gives: Text, does: changing(bytes.TrimSpace)},
+	{name: "number", doc: "the number that s holds; missing if it holds none", args: typed(Text, "s"), gives: Number, does: measuring(number)},
+	{
+		name: "epoch", doc: "the time that s holds, in seconds since the Unix epoch; missing if it holds none",
+		args: typed(Text, "s"), gives: Number, does: measuring(epochSeconds), rest: measuring(epochRest),
+	},
+	{name: "len", doc: "number of characters", args: typed(Text, "s"), gives: Number, does: measuring(length)},
+	{name: "indexOf", doc: "position of the first part in s, in characters from 0; -1 if there is none", args: typed(Text, "s", "part"), gives: Number, does: relating(indexOf)},
+	{name: "hasPrefix", doc: "the same as s startsWith part", args: typed(Text, "s", "part"), gives: Boolean, does: operators[opStartsWith]},
+	{name: "hasSuffix", doc: "the same as s endsWith part", args: typed(Text, "s", "part"), gives: Boolean, does: operators[opEndsWith]},
+	{
+		name: "substring", doc: "length characters, or all, from position start on, counted from 0; missing if a number is negative",
+		args: []argument{{"s", Text}, {"start", Number}, {"length", Number}}, optional: true, gives: Text, does: of3(substring),
+	},
+	{
+		name: "split", doc: "part i between the separators, from 0; -1 is the last; missing if there is none; also written split(s, separator)[i]",
+		args: []argument{{"s", Text}, {"separator", Text}, {"i", Number}}, gives: Text, does: of3(split),
+	},
+	{
+		name: "extract", doc: "what the first group of a constant regular expression matches, or all of it if it has no group; missing if it does not match",
+		args: typed(Text, "s", "regex"), gives: Text, pattern: extracting,
+	},
+	{name: "replace", doc: "s with new in the place of each old; missing if that has more than 1 MiB", args: typed(Text, "s", "old", "new"), gives: Text, does: of3(replace)},
 }
 
-func of1(name, doc string, f func(float64) float64) scalar {
-	return scalar{name: name, doc: doc, args: []string{"x"}, takes: Number, gives: Number, strict: true, one: f}
+// typed returns arguments that have one type.
+func typed(t Type, names ...string) (args []argument) {
+	for _, name := range names {
+		args = append(args, argument{name, t})
+	}
+	return args
+}
+
+func numeric1(name, doc string, f func(float64) float64) scalar {
+	return scalar{name: name, doc: doc, args: typed(Number, "x"), gives: Number, does: of1(f)}
 }
 
 func scalarNamed(name string) *scalar {
@@ -129,34 +164,3 @@ func clamp(x, low, high float64) float64 { return min(max(x, low), high) }
 func degrees(x float64) float64 { return x * (180 / math.Pi) }
 
 func radians(x float64) float64 { return x * (math.Pi / 180) }
-
-// square returns the same bits as math.Pow(x, 2) at a tenth of its cost. Both round
-// exactly once, except if the result is subnormal.
-func square(x float64) float64 {
-	y := x * x
-	if y < 0x1p-1021 {
-		return math.Pow(x, 2)
-	}
-	return y
-}
-
-// number takes decimal digits with a sign, a point and an exponent, and spaces around them.
-func number(text []byte) float64 {
-	text = bytes.TrimSpace(text)
-	foreign := func(c rune) bool { return !strings.ContainsRune("+-.0123456789eE", c) }
-	v, err := strconv.ParseFloat(string(text), 64)
-	if err != nil || bytes.ContainsFunc(text, foreign) {
-		return math.NaN()
-	}
-	return v
-}
-
-func length(text []byte) float64 { return float64(utf8.RuneCount(text)) }
-
-func indexOf(text, part []byte) float64 {
-	i := bytes.Index(text, part)
-	if i < 0 {
-		return -1
-	}
-	return length(text[:i])
-}

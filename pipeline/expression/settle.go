@@ -1,5 +1,10 @@
 package expression
 
+import (
+	"cmp"
+	"slices"
+)
+
 // This file settles the types that inference leaves open.
 
 // wantRoot requires a type of the whole expression.
@@ -22,6 +27,8 @@ func (c *inference) wantSums() {
 			c.errs.add(n.args[0].start, "%s", c.clash(n, n.args[0], Number))
 		case k.typ == Any && k.flag:
 			k.typ = Number
+		default:
+			k.summed = true
 		}
 	}
 }
@@ -29,47 +36,49 @@ func (c *inference) wantSums() {
 // wantOrders reports conditions that are compared by < and its like.
 func (c *inference) wantOrders() {
 	for _, n := range c.orders {
-		if k := c.of(n.args[0]); k.settled() != Boolean {
+		if c.typ(n.args[0]) != Boolean {
 			continue
 		}
 		wrong := n.args[0]
 		if wrong.op == opRead { // the other side may have made it a condition
 			wrong = n.args[1]
 		}
-		c.errs.add(wrong.start, "%s compares numbers or texts, and %s is a condition", symbols[n.op].text, c.shown(wrong))
+		c.errs.add(wrong.start, "%s compares numbers or strings, and %s is a condition", symbols[n.op].text, c.shown(wrong))
 	}
 }
 
-// result returns the inferred types. Types that are still open become Boolean or
-// Number.
-func (c *inference) result() *Checked {
-	t := c.tree
-	r := &Checked{tree: t, types: make([]Type, t.nodes), exact: c.exact, rests: make([]int, len(t.names))}
-	for i := range r.types {
-		r.types[i] = c.class(i).settled()
-	}
-	r.Type = r.types[t.root.id]
-	for i, n := range t.names {
-		k := c.class(t.nodes + i)
-		r.Reads = append(r.Reads, Read{
-			Name: n.path, Call: n.call, Type: k.settled(), Open: k.typ == Any && !k.flag, Offset: n.at,
-		})
-	}
-	for i, n := range t.names {
-		if c.rests[i] {
-			r.rests[i] = len(r.Reads)
-			r.Reads = append(r.Reads, Read{Name: n.path, Call: n.call, Type: Rest, Offset: n.at})
-		}
-	}
-	return r
-}
-
-func (k *class) settled() Type {
-	switch {
+// typ returns the type of a node.
+func (c *inference) typ(n *node) Type {
+	switch k := c.of(n); {
 	case k.typ != Any:
 		return k.typ
-	case k.flag:
+	case k.flag && k.number == nil:
 		return Boolean
+	case c.exact && k.named && !k.summed && !k.flag:
+		return Value
 	}
 	return Number
 }
+
+// result returns the checked expression whose values are those of root.
+func (l *lowering) result(root *term, typ Type) *Checked {
+	var sources []source
+	root.postorder(map[*term]bool{}, func(t *term) {
+		if t.read.typ != Any {
+			sources = append(sources, t.read)
+		}
+	})
+	slices.SortFunc(sources, func(a, b source) int {
+		return cmp.Or(cmp.Compare(bit(a.isPart()), bit(b.isPart())), cmp.Compare(a.name, b.name), cmp.Compare(a.typ, b.typ))
+	})
+	c := &Checked{Type: typ, root: root, index: map[source]int{}, parts: l.keepsRests(l.tree.root)}
+	for i, s := range sources {
+		n, k := l.tree.names[s.name], l.class(l.tree.nodes+s.name)
+		open := k.typ == Any && !k.flag && k.number == nil && !s.isPart()
+		c.Reads = append(c.Reads, Read{Name: n.path, Call: n.call, Type: s.typ, Open: open, Guarded: n.guarded(), Offset: n.at})
+		c.index[s] = i
+	}
+	return c
+}
+
+func (s source) isPart() bool { return s.typ == Rest || s.typ == Float }

@@ -27,19 +27,25 @@ var elsewhere = map[string]string{
 	"approxdistinct": "approx_count_distinct", "cardinality": "approx_count_distinct", "dcount": "approx_count_distinct",
 	"windowstart": "window_start", "windowend": "window_end", "tumblestart": "window_start", "tumbleend": "window_end",
 	"float": "number", "double": "number", "cast": "number", "tonumber": "number", "tofloat": "number", "parsefloat": "number",
+	"substr": "substring", "slice": "substring", "left": "substring", "mid": "substring", "splitpart": "split", "regexpextract": "extract", "regexpsubstr": "extract",
+	"timestamp": "epoch", "unixtimestamp": "epoch", "tounixtime": "epoch", "totimestamp": "epoch", "parsetime": "epoch", "strptime": "epoch", "seconds": "epoch",
 }
 
 // absent are functions that people look for, with the reason why they do not exist.
 // Some would make a result depend on when it is computed, others need arrays.
 var absent = map[string]string{
-	"now":    "there is no clock, so that the same records always give the same results",
-	"date":   "there are no dates: times are numbers of seconds",
-	"random": "there are no random numbers, so that the same records always give the same results",
-	"rand":   "there are no random numbers, so that the same records always give the same results",
-	"if":     "write condition ? a : b",
-	"filter": "there are no loops over arrays; to count the records of a window that meet a condition, use count_if",
-	"map":    "there are no loops over arrays; an expression is computed for each record anyway",
-	"reduce": "there are no loops over arrays; to combine the records of a window, use aggregate functions",
+	"now":      "there is no clock, so that the same records always give the same results",
+	"date":     "times are numbers of seconds; epoch(s) gives those of a string",
+	"datediff": "subtract the two times, which gives seconds",
+	"coalesce": "write a ?? b",
+	"ifnull":   "write a ?? b",
+	"isnull":   "write x == nil",
+	"random":   "there are no random numbers, so that the same records always give the same results",
+	"rand":     "there are no random numbers, so that the same records always give the same results",
+	"if":       "write condition ? a : b",
+	"filter":   "there are no loops over arrays; to count the records of a window that meet a condition, use count_if",
+	"map":      "there are no loops over arrays; an expression is computed for each record anyway",
+	"reduce":   "there are no loops over arrays; to combine the records of a window, use aggregate functions",
 }
 
 // Suggest returns the known function or operation that an unknown name probably stands for, or "". It

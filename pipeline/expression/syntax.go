@@ -47,11 +47,11 @@ func (s *scanned) lexical(e *file.Error) *Error {
 	begin := s.next()
 	switch {
 	case strings.HasPrefix(e.Message, "literal not terminated"):
-		return &Error{begin, fmt.Sprintf("this text has no end; want a second %c", rune(s.src[min(begin, len(s.src)-1)]))}
+		return &Error{begin, fmt.Sprintf("this string has no end; want a second %c", rune(s.src[min(begin, len(s.src)-1)]))}
 	case strings.HasPrefix(e.Message, "bad number"):
 		return &Error{begin, fmt.Sprintf("%s is neither a number nor a name; a name begins with a letter or _", word(s.src[begin:]))}
 	case strings.HasPrefix(e.Message, "invalid char escape"), strings.HasPrefix(e.Message, "unable to unescape"):
-		return &Error{at, "unknown escape in a text; want \\\\, \\\", \\', \\n, \\t or \\u263a, or put the text between backticks, where \\ is a plain character"}
+		return &Error{at, "unknown escape in a string; want \\\\, \\\", \\', \\n, \\t or \\u263a, or put the string between backticks, where \\ is a plain character"}
 	}
 	if at < len(s.src) {
 		return &Error{at, fmt.Sprintf("unexpected %c", []rune(s.src[at:])[0])}

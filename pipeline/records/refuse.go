@@ -49,12 +49,15 @@ func (rs *rowDecoder) derive(plan *planner.Plan, source int) {
 func (d *deriver) times(b *stream.Batch, from, to int) (n int, err error) {
 	d.cut(b, from, to)
 	field := d.source.Spec.Time
-	numbers, texts := d.Times(&d.view)
+	numbers, texts, values := d.Times(&d.view)
 	for n = range to - from {
 		at := &b.Times[from+n]
-		if texts != nil {
+		switch {
+		case texts != nil:
 			*at, err = codec.TimeOfText(texts[n])
-		} else {
+		case values != nil:
+			*at, err = codec.TimeOfValue(values[n], string(field.Unit))
+		default:
 			*at, err = codec.TimeOfNumber(numbers[n], string(field.Unit))
 		}
 		if err != nil {
@@ -120,7 +123,7 @@ func (rs *rowDecoder) leavesOut(tests columns, r *kgo.Record, body []byte) bool 
 		return false
 	}
 	rs.meta(&d.one, r, 0)
-	d.Derive(&d.one, len(d.source.Derived))
+	d.Derive(&d.one)
 	return d.Pass()[0] != 1
 }
 

@@ -18,7 +18,8 @@ type condition struct {
 var conditions = []condition{
 	{"x >= 30", func(e *entry) bool { return e.x >= 30 }},
 	{"x >= 20 && a < 700", func(e *entry) bool { return e.x >= 20 && e.a < 700 }},
-	{"b != nil || x < 60", func(e *entry) bool { return e.x == e.x && (e.b == e.b || e.x < 60) }},
+	{"b != nil || x < 60", func(e *entry) bool { return e.b == e.b || e.x < 60 }},
+	{"b > 0 or x > 70", func(e *entry) bool { return e.b > 0 || e.x > 70 }},
 	{"(b ?? a) > -300", func(e *entry) bool {
 		if e.b == e.b {
 			return e.b > -300
@@ -49,7 +50,7 @@ var derivations = []derivation{
 		}
 		return "b\x00"
 	}, true},
-	{"side", `x > 50 ? "hi" : "lo"`, nil, func(e *entry) string {
+	{"side", `x > 50 ? "hi" : x <= 50 ? "lo" : nil`, nil, func(e *entry) string {
 		switch v := truth(e); {
 		case v != v:
 			return ""

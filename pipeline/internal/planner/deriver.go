@@ -13,8 +13,7 @@ type Deriver struct {
 	In expression.Input // the batch's columns as expressions read them
 
 	source  *Source
-	derived []*expression.Evaluator
-	rests   []*expression.Evaluator // of derived fields; nil if nothing reads them
+	derived []*expression.Evaluator // by instance
 	where   *expression.Evaluator   // nil: every record passes
 	topic   [][]byte                // memory for $topic
 	number  []float64
@@ -23,13 +22,8 @@ type Deriver struct {
 // NewDeriver makes an evaluator for one owner.
 func (s *Source) NewDeriver() *Deriver {
 	r := &Deriver{source: s}
-	for _, d := range s.Derived {
-		r.derived = append(r.derived, d.Expr.NewEvaluator())
-		var rests *expression.Evaluator
-		if d.Rests != nil {
-			rests = d.Rests.NewEvaluator()
-		}
-		r.rests = append(r.rests, rests)
+	for _, in := range s.instances {
+		r.derived = append(r.derived, in.expr.NewEvaluator())
 	}
 	if s.Where != nil {
 		r.where = s.Where.NewEvaluator()
@@ -37,17 +31,17 @@ func (s *Source) NewDeriver() *Deriver {
 	return r
 }
 
-// Derive evaluates the first n derived fields for the rows of b.
-func (r *Deriver) Derive(b *stream.Batch, n int) {
+// Derive evaluates the derived fields for the rows of b.
+func (r *Deriver) Derive(b *stream.Batch) { r.derive(b, len(r.derived)) }
+
+// derive evaluates the first n instances.
+func (r *Deriver) derive(b *stream.Batch, n int) {
 	r.inputs(b)
-	for i, d := range r.source.Derived[:n] {
-		if d.Kind == expression.Text {
-			r.In.Texts[d.Slot] = r.derived[i].Texts(&r.In)
+	for i := range n {
+		if in := &r.source.instances[i]; in.inTexts() {
+			r.In.Texts[in.slot] = r.derived[i].Texts(&r.In)
 		} else {
-			r.In.Numbers[d.Slot] = r.derived[i].Numbers(&r.In)
-		}
-		if r.rests[i] != nil {
-			r.In.Numbers[d.Rest] = r.rests[i].Numbers(&r.In)
+			r.In.Numbers[in.slot] = r.derived[i].Numbers(&r.In)
 		}
 	}
 }
@@ -68,13 +62,10 @@ func (r *Deriver) inputs(b *stream.Batch) {
 	r.In.Rows = n
 	r.In.Numbers = append(r.In.Numbers[:0], b.Numbers[:s.Numbers]...)
 	r.In.Texts = append(r.In.Texts[:0], b.Texts[:s.Texts]...)
-	for _, d := range s.Derived {
-		if d.Kind == expression.Text {
+	for i := range s.instances {
+		if s.instances[i].inTexts() {
 			r.In.Texts = append(r.In.Texts, nil)
 		} else {
-			r.In.Numbers = append(r.In.Numbers, nil)
-		}
-		if d.Rests != nil {
 			r.In.Numbers = append(r.In.Numbers, nil)
 		}
 	}
@@ -89,16 +80,20 @@ func (r *Deriver) inputs(b *stream.Batch) {
 	r.In.Texts, r.In.Numbers = append(r.In.Texts, r.topic), append(r.In.Numbers, r.number)
 }
 
-// Times evaluates the derived field that holds event time for the rows of b: its values are numbers or
-// texts.
-func (r *Deriver) Times(b *stream.Batch) (numbers []float64, texts [][]byte) {
-	i := r.source.TimeIndex()
-	r.Derive(b, i+1)
-	f := r.source.Derived[i]
-	if f.Kind == expression.Text {
-		return nil, r.In.Texts[f.Slot]
+// Times evaluates the derived field that holds event time for the rows of b. Its values are numbers,
+// strings, or group values of either type.
+func (r *Deriver) Times(b *stream.Batch) (numbers []float64, texts, values [][]byte) {
+	f := r.source.Derived[r.source.TimeIndex()]
+	i := slices.IndexFunc(r.source.instances, func(in instance) bool { return in.use == use{f.name, f.Kind} })
+	r.derive(b, i+1)
+	switch slot := r.source.instances[i].slot; f.Kind {
+	case expression.Text:
+		return nil, r.In.Texts[slot], nil
+	case expression.Value:
+		return nil, nil, r.In.Texts[slot]
+	default:
+		return r.In.Numbers[slot], nil, nil
 	}
-	return r.In.Numbers[f.Slot], nil
 }
 
 // TimeIndex is the index in Derived of the field that holds event time, or -1 if none does.
@@ -107,34 +102,4 @@ func (s *Source) TimeIndex() int {
 		return -1
 	}
 	return slices.IndexFunc(s.Derived, func(d derived) bool { return d.name == s.Spec.Time.Field })
-}
-
-// conditionColumns are the columns that the condition reads, itself or by derived fields.
-func (d *sourceCompiler) conditionColumns() (columns []stream.Column) {
-	visited := map[*expression.Checked]bool{nil: true}
-	var visit func(*expression.Checked)
-	visit = func(c *expression.Checked) {
-		if visited[c] {
-			return
-		}
-		visited[c] = true
-		for _, r := range c.Reads {
-			if i := slices.IndexFunc(d.Derived, func(f derived) bool { return f.name == r.Name }); i >= 0 {
-				visit(d.derive[i].checked)
-				visit(d.Derived[i].rests)
-				continue
-			}
-			form := formOf(r.Type)
-			i := slices.IndexFunc(d.columns, func(c stream.Column) bool {
-				return c.Path == r.Name && (c.Form == form || c.Form == stream.Boolean && form == stream.Number)
-			})
-			if i >= 0 && !slices.Contains(columns, d.columns[i]) {
-				columns = append(columns, d.columns[i])
-			}
-		}
-	}
-	if d.where != nil {
-		visit(d.where.checked)
-	}
-	return columns
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
@@ -28,24 +27,7 @@ func (p *Plan) addRests(compilers []*sourceCompiler) {
 		for _, d := range compilers {
 			d.args = append(d.args, nil)
 			of := d.Inputs[i]
-			d.readRests(of.derived)
-			d.Inputs = append(d.Inputs, Argument{Slot: d.columnIf(of.field, stream.Rest), derived: of.derived})
-		}
-	}
-}
-
-// readRests has the rests of a derived field evaluated, if it has any.
-func (d *sourceCompiler) readRests(name string) {
-	i := slices.IndexFunc(d.Derived, func(f derived) bool { return f.name == name })
-	if i < 0 || d.Derived[i].rests == nil || d.Derived[i].Rest != Absent {
-		return
-	}
-	d.Derived[i].Rest = 0 // finish gives it a slot
-	for _, r := range d.Derived[i].rests.Reads {
-		if _, known := d.scope(r.Name); r.Type == expression.Rest && known {
-			d.readRests(r.Name)
-		} else if r.Type == expression.Rest {
-			d.column(r.Name, stream.Rest)
+			d.Inputs = append(d.Inputs, Argument{Slot: d.columnIf(of.field, stream.Rest), derived: d.restsOf(of.derived)})
 		}
 	}
 }

@@ -1,0 +1,213 @@
+package planner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file compiles derived fields. One that only chooses among fields, such as id ?? sn, has no
+// type of its own. Like a field, it is read in whichever type each use needs. So a derived field is
+// evaluated once for each type in which it is read: these are its instances.
+
+// derived is a derived field.
+type derived struct {
+	name string
+	Kind expression.Type // Value: it has no type of its own
+	parsed
+}
+
+// instance is a derived field in one type. Its values are a column of an expression.Input, after
+// those of the decoder.
+type instance struct {
+	use
+	checked *expression.Checked
+	expr    *expression.Expression
+	slot    int
+}
+
+// use is a derived field, and the type in which it is read.
+type use struct {
+	name string
+	as   expression.Type
+}
+
+// lenient is the type of an instance that gives a Value's numbers, and is missing for other strings.
+const lenient = expression.Any
+
+func (i *instance) inTexts() bool { return i.as == expression.Text || i.as == expression.Value }
+
+func (d *sourceCompiler) parseDerived() (named []parsed, errs spec.Errors) {
+	for _, n := range d.Spec.Derive {
+		e := parsed{at: d.Spec.Path + ".derive." + n.Name}
+		var err error
+		if e.tree, err = expression.Parse(n.Text); err != nil {
+			errs = append(errs, d.plan.inExpression(e.at, err)...)
+		}
+		named = append(named, e)
+	}
+	return named, errs
+}
+
+// checkDerived finds the types of derived fields, each after the fields that it reads.
+func (d *sourceCompiler) checkDerived(named []parsed) spec.Errors {
+	order, errs := d.order(named)
+	if errs != nil {
+		return errs
+	}
+	for _, i := range order {
+		f := derived{name: d.Spec.Derive[i].Name, parsed: named[i]}
+		var err error
+		if f.checked, err = f.tree.Infer(d.scope, expression.Whole); err != nil {
+			errs = append(errs, d.plan.inExpression(f.at, err)...)
+			continue
+		}
+		f.Kind = f.checked.Type
+		d.Derived = append(d.Derived, f)
+		if f.Kind != expression.Value || d.Spec.Time != nil && d.Spec.Time.Field == f.name {
+			d.instantiate(use{f.name, f.Kind})
+		}
+	}
+	return errs
+}
+
+// order sorts derived fields so that each comes after the fields that it reads.
+func (d *sourceCompiler) order(named []parsed) (order []int, errs spec.Errors) {
+	index := map[string]int{}
+	for i, n := range d.Spec.Derive {
+		index[n.Name] = i
+	}
+	const open, done = 1, 2
+	state := make([]int, len(named))
+	var visit func(i int, path []string)
+	visit = func(i int, path []string) {
+		state[i] = open
+		path = append(path, d.Spec.Derive[i].Name)
+		for _, r := range named[i].tree.Names() {
+			j, ok := index[r.Name]
+			switch {
+			case !ok || state[j] == done:
+			case state[j] == open:
+				errs = append(errs, d.plan.Spec.ErrorAt(named[i].at, r.Offset, "%s is derived from itself: %s; to read the field of that name, give the derived field another name",
+					r.Name, strings.Join(append(slices.Clone(path), r.Name), " reads ")))
+			default:
+				visit(j, path)
+			}
+		}
+		state[i] = done
+		order = append(order, i)
+	}
+	for i := range named {
+		if state[i] == 0 {
+			visit(i, nil)
+		}
+	}
+	return order, errs
+}
+
+// instantiate adds an instance, after those that it reads, unless it is there. It reports whether
+// the derived field can be read in that type.
+func (d *sourceCompiler) instantiate(u use) bool {
+	if d.instance(u) != nil {
+		return true
+	}
+	f, _ := d.find(u.name)
+	e := f.parsed
+	switch u.as {
+	case f.Kind:
+	case lenient:
+		e.checked = e.checked.Lenient()
+	default:
+		var err error
+		if e.checked, err = e.tree.Derive(d.scope, u.as); err != nil {
+			return false
+		}
+	}
+	d.reads(e, false)
+	d.instances = append(d.instances, instance{use: u, checked: e.checked})
+	return true
+}
+
+// instance finds an instance, or returns nil.
+func (s *Source) instance(u use) *instance {
+	if i := slices.IndexFunc(s.instances, func(in instance) bool { return in.use == u }); i >= 0 {
+		return &s.instances[i]
+	}
+	return nil
+}
+
+// slotOf gives the column of an instance, or Absent.
+func (s *Source) slotOf(u use) int {
+	if in := s.instance(u); in != nil {
+		return in.slot
+	}
+	return Absent
+}
+
+// operated gives the instance of which a derived field's operations are computed. A string has none.
+// One without a type is refused where it is no number, unless another use takes strings.
+func (d *sourceCompiler) operated(f derived) (u use, ok bool) {
+	has := func(as expression.Type) bool { return d.instance(use{f.name, as}) != nil }
+	switch {
+	case d.used(f.name) || has(expression.Text) && !has(expression.Number) && (f.Kind == expression.Text || !d.lists(f.name)):
+		return u, false
+	case f.Kind != expression.Value:
+		return use{f.name, f.Kind}, true
+	case has(expression.Number) || d.lists(f.name) || !has(expression.Value) && !has(expression.Seconds):
+		return use{f.name, expression.Number}, true
+	}
+	return use{f.name, lenient}, true
+}
+
+// restsOf gives the instance with the rests of another one; none if it is computed.
+func (d *sourceCompiler) restsOf(u use) use {
+	f, ok := d.find(u.name)
+	if !ok || u.as != expression.Number || f.Kind != expression.Value && !f.checked.HasParts() {
+		return use{}
+	}
+	u.as = expression.Rest
+	d.instantiate(u)
+	return u
+}
+
+// instantiateUnused evaluates the derived fields that nothing reads, so that their names are checked.
+func (d *sourceCompiler) instantiateUnused() {
+	for _, f := range slices.Backward(d.Derived) {
+		if !slices.ContainsFunc(d.instances, func(in instance) bool { return in.name == f.name }) {
+			d.instantiate(use{f.name, f.Kind})
+		}
+	}
+}
+
+// eachRead calls each for the reads of an expression, and of the derived fields that it reads.
+func (s *Source) eachRead(c *expression.Checked, each func(expression.Read)) {
+	visited := map[*instance]bool{nil: true}
+	var visit func(*expression.Checked)
+	visit = func(c *expression.Checked) {
+		for _, r := range c.Reads {
+			each(r)
+			if in := s.instance(use{r.Name, r.Type}); !visited[in] {
+				visited[in] = true
+				visit(in.checked)
+			}
+		}
+	}
+	visit(c)
+}
+
+// valueGroup says where the group values of a derived field without a type come from.
+func (d *sourceCompiler) valueGroup(name string) GroupColumn {
+	g := GroupColumn{Kind: GroupKey, derived: use{name, expression.Value}}
+	d.instantiate(g.derived)
+	d.eachRead(d.instance(g.derived).checked, func(r expression.Read) {
+		if r.Type != expression.Value {
+			return
+		}
+		if g.from = append(g.from, r.Name); !r.Open { // it stands beside a number
+			g.types = numberTypes
+		}
+	})
+	return g
+}
