@@ -44,7 +44,7 @@ func TestExplain(t *testing.T) {
 	}
 	want := []string{
 		`source.derive.norm by columns: hypot(x, y)`,
-		`source.derive.label by vm: upper(name)`,
+		`source.derive.label by columns: upper(name)`,
 		`source.where by columns: x > 0`,
 		`aggregates.spread by columns: max(y) - min(y)`,
 		`aggregates.far by columns: quantile(norm, 0.9) - median(norm) + mean(x * 2) / mean( x*2 )`,
@@ -54,7 +54,7 @@ func TestExplain(t *testing.T) {
 		`norm by []: mean+stdev, max, quantile+median`,
 		`x * 2 by [columns]: mean`,
 		`x > 1 by [columns]: count_if`,
-		`name by []: count_distinct`, `upper(name) == "A" by [vm]: count_if`,
+		`name by []: count_distinct`, `upper(name) == "A" by [columns]: count_if`,
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

@@ -1,5 +1,7 @@
 package timestring
 
+import "math"
+
 // Seconds converts n ticks, of which a second has per, to seconds. It also returns what these lose
 // as a float64, so that the difference of two times is as exact as their ticks.
 func Seconds(n, per int64) (seconds, rest float64) {
@@ -9,6 +11,5 @@ func Seconds(n, per int64) (seconds, rest float64) {
 
 // Rest returns n / per - seconds, where seconds is near n / per.
 func Rest(seconds float64, n, per int64) float64 {
-	held := float64((seconds - float64(n/per)) * float64(per)) // the conversion keeps it from being fused
-	return (float64(n%per) - held) / float64(per)
+	return math.FMA(float64(n/per)-seconds, float64(per), float64(n%per)) / float64(per)
 }

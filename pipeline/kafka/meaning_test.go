@@ -1,0 +1,141 @@
+package kafka
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+	"time"
+)
+
+// meaning is some records of one window, and the results that a user means by a spec.
+type meaning struct {
+	source, rest string // of the pipeline, as YAML in flow style
+	json         []string
+	avro         string // the fields of a schema, for values
+	values       []fields
+	want         string // the results after their window_size
+}
+
+var meanings = map[string]meaning{
+	"true or missing is true": {
+		source: `where: 'job == "api" or app == "api"'`, rest: "operations: sum",
+		json: []string{`{"job":"api","v":1}`, `{"app":"api","v":2}`, `{"job":"db","v":4}`}, want: `"count":2,"sum_v":3`,
+	},
+	"false and missing is false": {
+		source: `where: 'not (v > 1 and test)'`, rest: "aggregates: {s: sum(v)}",
+		json: []string{`{"v":1}`, `{"v":2}`, `{"v":4,"test":false}`}, want: `"count":2,"s":5`,
+	},
+	"a branch that is not taken does not count": {
+		source: `fields: t, derive: {t: 'c != nil ? c : (f - 32) / 1.8'}`, rest: "operations: mean",
+		json: []string{`{"c":"20"}`, `{"f":68}`}, want: `"count":2,"mean_t":20`,
+	},
+	"nil as a branch, and logic over aggregates": {
+		rest: `aggregates: {m: 'mean(i == 110 ? x : nil)', any: 'max(gone) > 1 or max(x) > 1', ratio: '(sum(gone) / count(gone)) ?? -1'}`,
+		json: []string{`{"i":110,"x":1}`, `{"i":111,"x":5}`, `{"x":7}`, `{"i":110,"x":2}`}, want: `"count":4,"m":1.5,"any":1,"ratio":-1`,
+	},
+	"a chosen string stays a string": {
+		source: "derive: {dev: 'id ?? sn'}, exclude_fields: [id, sn]", rest: "group_by: dev, operations: mean",
+		json: []string{`{"id":"0012"}`, `{"id":"12"}`, `{"id":12}`, `{"sn":"89000000000000000001"}`, `{"sn":89000000000000000002}`},
+		want: `"count":1,"dev":"0012" "count":1,"dev":"12" "count":1,"dev":"89000000000000000001" "count":1,"dev":"89000000000000000002" "count":1,"dev":12`,
+	},
+	"beside a number too": {
+		source: "derive: {same: id, dev: 'same ?? 0'}", rest: "group_by: dev, aggregates: {ids: 'count_distinct(id ?? 0)'}",
+		json: []string{`{"id":"0012"}`, `{"id":"x"}`, `{}`, `{"id":0}`}, want: `"count":1,"dev":"0012","ids":1 "count":1,"dev":"x","ids":1 "count":2,"dev":0,"ids":1`,
+	},
+	"a derived field has the type of each use": {
+		source: `fields: t, derive: {dev: 'id ?? sn', t: 'a ?? b'}, where: 'dev != "test" && t != nil'`, rest: "operations: sum, aggregates: {n: count_distinct(dev)}",
+		json: []string{`{"id":"01","a":"1.5"}`, `{"sn":"1","b":2}`, `{"sn":"test","a":4}`, `{"id":"c"}`}, want: `"count":2,"sum_t":3.5,"n":2`,
+	},
+	"its operations pass over strings that another use takes": {
+		source: `derive: {dev: 'id ?? sn'}, fields: "d*"`, rest: "operations: count, aggregates: {n: count_distinct(dev)}",
+		json: []string{`{"id":"a"}`, `{"sn":"7"}`}, want: `"count":2,"count_dev":1,"n":2`,
+	},
+	"fields are compared by what they hold": {
+		rest: "aggregates: {ne: count_if(a != b), lt: count_if(a < b), ge: count_if(a >= b)}",
+		json: []string{
+			`{"a":"192.0.2.1","b":"192.0.2.2"}`, `{"a":"9","b":"10"}`, `{"a":"012","b":"12"}`, `{"a":"12","b":12}`, `{"a":"N/A","b":1}`, `{"a":true,"b":"true"}`,
+			`{"a":"2026-12-24T19:00:00+02:00","b":"2026-12-24T18:00:00Z"}`, `{"a":18446744073709551616,"b":18446744073709551617}`, `{"a":1}`,
+		},
+		want: `"count":9,"ne":6,"lt":4,"ge":3`,
+	},
+	"anything can be there": {
+		source: "where: 'error != nil'", rest: "aggregates: {n: count()}",
+		json: []string{`{"error":"timeout"}`, `{"error":{"code":5}}`, `{"error":null}`, `{}`}, want: `"count":2,"n":2`,
+	},
+	"a number is compared as it is written": {
+		source: `where: 'v in ["2.50", "89014103211118510720", "1E3"]'`, rest: "aggregates: {n: count()}",
+		json: []string{`{"v":2.50}`, `{"v":89014103211118510720}`, `{"v":1E3}`, `{"v":2.5}`, `{"v":89014103211118510721}`}, want: `"count":3,"n":3`,
+	},
+	"differences of times": {
+		rest: "aggregates: {s: min(b - a), most: max(b - a), e: max(epoch(b) - epoch(a)), ns: max(received - sent), digit: max(received % 10)}",
+		json: []string{
+			`{"a":"2026-12-24 18:15:00","b":"2026-12-24 18:25:00","sent":1798135200000000001,"received":1798135200000000101}`,
+			`{"a":"2026-12-24T18:15:00.100Z","b":"2026-12-24T18:15:00.123Z"}`,
+		},
+		want: `"count":2,"s":0.023,"most":600,"e":600,"ns":100,"digit":1`,
+	},
+	"through derived fields": {
+		source: "fields: s, derive: {end: 'b ?? c', s: 'end - a'}, where: 'end != nil'", rest: "aggregates: {all: sum(s)}",
+		json: []string{`{"a":"2026-12-24 18:15:00","c":"2026-12-24 18:25:00"}`, `{"a":1798135200000000001,"b":1798135200000000101}`}, want: `"count":2,"all":700`,
+	},
+	"a chosen event time": {
+		source: "derive: {at: 'ts ?? created'}, time: {field: at, unit: ms}", rest: "operations: mean, min_sample_size: 1, aggregates: {n: count()}",
+		json: []string{`{"ts":"1700000000100"}`, `{"created":"2023-11-14T22:13:20.2Z"}`}, want: `"count":2,"n":2`,
+	},
+	"a part of a string": {
+		source: `derive: {verb: 'split(line, " ")[0]'}`, rest: "group_by: verb, operations: mean",
+		json: []string{`{"line":"GET /a HTTP/1.1"}`, `{"line":"GET /b HTTP/1.1"}`}, want: `"count":2,"verb":"GET"`,
+	},
+	"a float is not above its own limit": {
+		source: "derive: {t: 'gone ?? temp', cold: -temp}",
+		rest: "aggregates: {above: count_if(temp > 20.1), at: 'count_if(temp in [20.1])', chosen: count_if(t > 20.1), size: count_if(abs(cold) > 20.1), " +
+			"field: count_if(temp > limit), double: count_if(wide > 20.1), least: min(temp) > 20.1}",
+		avro: `{"name":"temp","type":"float"},{"name":"gone","type":["null","float"]},{"name":"limit","type":"double"},{"name":"wide","type":"double"}`,
+		values: []fields{
+			{"temp": float32(20.1), "gone": nil, "limit": 20.1, "wide": float64(float32(20.1))},
+			{"temp": float32(20.1), "gone": nil, "limit": 20.1, "wide": 20.1},
+			{"temp": float32(20.2), "gone": nil, "limit": 20.1, "wide": math.NaN()},
+		},
+		want: `"count":3,"above":1,"at":2,"chosen":1,"size":1,"field":1,"double":1,"least":0`,
+	},
+	"strings and times of Avro": {
+		source: "derive: {dev: 'id ?? sn'}, where: 'a != b && a != nil'", rest: "group_by: dev, aggregates: {s: max(b - a), ns: round(max(received - sent) * 1e9)}",
+		avro: `{"name":"id","type":["null","string"]},{"name":"sn","type":"long"},{"name":"a","type":"string"},{"name":"b","type":"string"},` +
+			`{"name":"sent","type":{"type":"long","logicalType":"timestamp-nanos"}},{"name":"received","type":{"type":"long","logicalType":"timestamp-nanos"}}`,
+		values: []fields{
+			{"id": "0012", "sn": int64(1), "a": "2026-12-24 18:15:00", "b": "2026-12-24 18:25:00", "sent": time.Unix(1798135200, 1), "received": time.Unix(1798135200, 101)},
+		},
+		want: `"count":1,"dev":"0012","s":600,"ns":100`,
+	},
+}
+
+// TestExpressionsMeanWhatUsersMean runs each case from the records to the results. No record is bad.
+func TestExpressionsMeanWhatUsersMean(t *testing.T) {
+	topics, topicOf := map[string]int32{}, map[string]string{}
+	for name := range meanings {
+		topicOf[name] = strings.ToLower(strings.NewReplacer(" ", "-", ",", "").Replace(name))
+		topics[topicOf[name]] = 1
+	}
+	w := newWorld(t, 1, topics)
+	for name, m := range meanings {
+		topic, format := topicOf[name], "json"
+		if m.avro != "" {
+			format = "avro"
+			w.putAs(`{"type":"record","name":"r","fields":[`+m.avro+`]}`, topic, 0, "", epoch, m.values...)
+		}
+		w.putTexts(topic, 0, epoch, m.json...)
+		const text = "pipelines: {%s: {source: {topics: %[1]s, format: %s, %s}, window: 1s, on_error: fail, sink: {format: json}, %s}}"
+		if err := w.runSpec(fmt.Sprintf(text, topic, format, m.source, m.rest), 1); err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		results := w.texts(topic + "-aggregated")
+		for i := range results {
+			_, results[i], _ = strings.Cut(strings.TrimSuffix(results[i], "}"), `"window_size":1,`)
+		}
+		if got := strings.Join(results, " "); got != m.want {
+			t.Errorf("%s:\ngot  %s\nwant %s", name, got, m.want)
+		}
+	}
+}
