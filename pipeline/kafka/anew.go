@@ -49,7 +49,7 @@ func (s *session) checkReplaced(age time.Duration) error {
 	if len(found) == 0 {
 		return nil
 	}
-	return fmt.Errorf("source topics were deleted: %s", strings.Join(few(slices.Sorted(maps.Keys(found))), ", "))
+	return fmt.Errorf("source topics were deleted: %s", strings.Join(stream.Few(slices.Sorted(maps.Keys(found))), ", "))
 }
 
 // followReplaced prepares the next session for topics that were deleted, whatever has ended the last one.

@@ -37,7 +37,7 @@ func (r *run) lookAtKeys(ctx context.Context, all []*newTopic) {
 			keys = append(keys, r.keysOf(ctx, source, topic, tails[topic])...)
 		}
 		if err := plan.CheckKeys(source, keys); err != nil {
-			r.log.Warn("the keys do not have what the spec names; check the spelling", "missing", err)
+			r.warnOfMisfit("the keys", err)
 		}
 	}
 }

@@ -149,6 +149,6 @@ func (r *run) leave(all []*newTopic, with content, message string) {
 		}
 	}
 	if len(names) > 0 {
-		r.log.Info(message, "topics", few(names))
+		r.log.Info(message, "topics", stream.Few(names))
 	}
 }

@@ -119,7 +119,7 @@ func (r *run) checkTypes(ctx context.Context) error {
 		err = r.plan.CheckFields(func(source int) []planner.Schema { return all[source] })
 	}
 	if err == nil {
-		r.log.Warn("the newest schemas do not have what the spec names; unless other records have it, check the spelling", "missing", missing)
+		r.warnOfMisfit("the newest schemas", missing)
 	}
 	return err
 }

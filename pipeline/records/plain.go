@@ -82,12 +82,6 @@ func (d *Decoder) join(t topicShard, names []string) (of *decoder, layout planne
 	return of, *to, err
 }
 
-// takes reports whether a field that the spec does not name is aggregated.
-func (s *Serde) takes(source int, name string) bool {
-	none := func(string) (stream.Field, bool) { return stream.Field{}, false }
-	return len(s.plan.Select(source, shown{name}.Fields(), none)) > 0
-}
-
 // compilePlain returns the decoder for a topic of plain JSON. It makes a new one if the layout has
 // grown. Such a decoder remembers what records look like, so it belongs to one goroutine.
 func (d *Decoder) compilePlain(t topicShard) (*decoder, error) {
@@ -105,6 +99,7 @@ func (d *Decoder) compilePlain(t topicShard) (*decoder, error) {
 	if err != nil {
 		return nil, err
 	}
+	columns.OnIgnored(d.keepIgnored)
 	of := &decoder{codec: columns}
 	if source := planner.Open(plan).Sources[t.source]; source.Where != nil {
 		if of.tests, err = codec.NewJSONDecoderWithin(testsWithin(source), source.Tests, nil); err != nil {

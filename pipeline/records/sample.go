@@ -1,13 +1,9 @@
 package records
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
@@ -17,110 +13,81 @@ import (
 
 // This file compares records of plain JSON with the names in a spec.
 
-// Sample is a record of plain JSON that is used like a schema.
+// Sample is an object of plain JSON that is used like a schema.
 type Sample struct {
 	body   []byte
 	within string // where names begin
+	leaves []stream.Leaf
 }
 
-// SampleOf returns the sample that a record's value is, if it is plain JSON with an object at the path
-// within. The error says that it has no object there.
+// mostOffered limits the paths in a message.
+const mostOffered = 10
+
+// SampleOf returns the first of SamplesOf. The error says that there is none, because the record has no
+// object at the path within.
 func SampleOf(value []byte, within string) (s Sample, ok bool, err error) {
-	if s, ok = firstObject(value); !ok {
-		return s, false, nil
+	all, err := SamplesOf(value, within)
+	if len(all) == 0 {
+		return s, false, err
 	}
-	s.within = within
-	if _, err = s.read(absent, stream.Key); errors.Is(err, codec.ErrNothing) {
-		return s, false, nil
-	}
-	return s, err == nil, err
+	return all[0], true, nil
 }
 
-// firstObject returns the first object in a record's value, if that is plain JSON.
-func firstObject(value []byte) (s Sample, ok bool) {
-	s.body, _ = codec.PlainBody(value) // after an error the body is empty, and cannot be read
-	if objects, ok := codec.Objects(s.body); ok && len(objects) > 0 {
-		s.body = objects[0]
+// SamplesOf returns a sample for each shape that the objects in a record's value have, if that is
+// plain JSON. The error says that one of them has no object at the path within.
+func SamplesOf(value []byte, within string) (all []Sample, err error) {
+	body, _ := codec.PlainBody(value) // after an error the body is empty, and cannot be read
+	record, inner := readerOf("", absent, stream.Key), readerOf(within, absent, stream.Key)
+	shapes := map[string]bool{}
+	for _, object := range objectsIn(body) {
+		if _, wrong := record(object); wrong != nil {
+			continue
+		}
+		if _, wrong := inner(object); wrong != nil {
+			if !errors.Is(wrong, codec.ErrNothing) {
+				err = wrong
+			}
+			continue
+		}
+		s := Sample{object, within, codec.JSONLeaves(object, within)}
+		if shape := fmt.Sprint(s.leaves); !shapes[shape] && len(all) < mostShapes {
+			all, shapes[shape] = append(all, s), true
+		}
 	}
-	_, err := s.read(absent, stream.Key)
-	return s, err == nil
+	return all, err
+}
+
+// mostShapes limits the samples of one record.
+const mostShapes = 100
+
+// objectsIn returns the objects in a JSON text that holds several, or else the text.
+func objectsIn(body []byte) [][]byte {
+	if objects, ok := codec.Objects(body); ok {
+		return objects
+	}
+	return [][]byte{body}
 }
 
 // absent is a path that no record has: an error in reading it is an error of the record.
 const absent = "\x00"
 
 // ObjectsOf returns the paths of the objects in a record's value that have numbers.
-func ObjectsOf(value []byte) (paths []string) {
+func ObjectsOf(value []byte) []string {
 	s, _, _ := SampleOf(value, "")
-	for _, path := range s.numbers() {
-		if end := strings.LastIndexByte(path, '.'); end > 0 && !slices.Contains(paths, path[:end]) {
-			paths = append(paths, path[:end])
+	return s.paths(func(l stream.Leaf) string {
+		last := len(l.Steps) - 1
+		if l.Kind != stream.LeafPlain && l.Kind != stream.LeafQuoted || l.Steps[last].Array {
+			return ""
 		}
-	}
-	return paths[:min(len(paths), 10)]
+		return stream.Leaf{Steps: l.Steps[:last]}.First()
+	})
 }
 
-// NumbersAsTexts returns the fields that would be aggregated if their texts were
-// numbers. The first sample that has a field decides. Fields that the spec lists are
-// aggregated anyway, and fields that it uses as texts are meant to be texts.
-func (s *Serde) NumbersAsTexts(source int, samples []planner.Schema) (names []string) {
-	first := map[string]Sample{}
-	named := s.plan.Listed(source)
-	for _, c := range s.plan.NewLayout(source).Columns {
-		if c.Form != stream.Number {
-			named = append(named, c.Path)
-		}
-	}
-	for _, from := range samples {
-		for _, name := range from.Known() {
-			if _, met := first[name]; !met {
-				first[name] = from.(Sample)
-			}
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(first)) {
-		key, _ := first[name].read(name, stream.Key)
-		_, err := first[name].read(name, stream.Number)
-		if key != nil && key.Type() == stream.KeyText && err == nil && !slices.Contains(named, name) && s.takes(source, name) {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
-// InnerNumbers returns the paths of some numbers in the objects and arrays of the
-// samples, if otherwise no field would be aggregated.
-func (s *Serde) InnerNumbers(source int, samples []planner.Schema) (paths []string) {
-	if len(s.plan.Operations) == 0 || len(s.plan.Spec.Sources[source].Fields) > 0 || len(s.plan.NewLayout(source).Fields) > 0 {
-		return nil
-	}
-	for _, from := range samples {
-		object := from.(Sample).object()
-		for _, name := range slices.Sorted(maps.Keys(object)) {
-			if _, number := object[name].(float64); !number {
-				paths = appendNumbers(paths, name, object[name])
-			} else if s.takes(source, name) {
-				return nil
-			}
-		}
-	}
-	slices.Sort(paths)
-	paths = slices.Compact(paths)
-	return paths[:min(len(paths), 10)]
-}
-
-// appendNumbers appends the paths of the numbers in a value.
-func appendNumbers(paths []string, path string, value any) []string {
-	switch v := value.(type) {
-	case float64:
-		return append(paths, path)
-	case []any:
-		for i := range v {
-			paths = appendNumbers(paths, fmt.Sprintf("%s[%d]", path, i), v[i])
-		}
-	case map[string]any:
-		for name := range v {
-			paths = appendNumbers(paths, path+"."+name, v[name])
+// paths returns the first few paths that a function gives for leaves, each once. It gives "" for none.
+func (s Sample) paths(of func(stream.Leaf) string) (paths []string) {
+	for _, l := range s.leaves {
+		if path := of(l); path != "" && len(paths) < mostOffered && !slices.Contains(paths, path) {
+			paths = append(paths, path)
 		}
 	}
 	return paths
@@ -128,34 +95,38 @@ func appendNumbers(paths []string, path string, value any) []string {
 
 // Describe implements planner.Schema. It returns the value itself instead of a type.
 func (s Sample) Describe(path string, form stream.Form) (value string, fits, ok bool) {
-	key, err := s.read(path, stream.Key)
+	key, err := readerOf(s.within, path, stream.Key)(s.body)
 	if err == nil && key == nil {
-		return "", false, false
+		null := slices.ContainsFunc(s.leaves, func(l stream.Leaf) bool { return l.Kind == stream.LeafNull && l.First() == path })
+		return planner.Null, false, null
 	}
 	value = "an object or an array"
 	if err == nil {
 		value = string(key.AppendJSON(nil))
 	}
-	_, err = s.read(path, form)
+	_, err = readerOf(s.within, path, form)(s.body)
 	return value, err == nil, true
 }
 
-// read reads one value in a form. It returns the value only for the form Key.
-func (s Sample) read(path string, form stream.Form) (stream.GroupValue, error) {
-	d, err := codec.NewJSONDecoderWithin(s.within, []stream.Column{{Path: path, Form: form, Unit: "ns"}}, nil)
-	if err != nil {
-		return nil, err
+// readerOf returns what reads one value of objects in a form. That returns the value only for the
+// form Key.
+func readerOf(within, path string, form stream.Form) func(body []byte) (stream.GroupValue, error) {
+	d, err := codec.NewJSONDecoderWithin(within, []stream.Column{{Path: path, Form: form, Unit: "ns"}}, nil)
+	return func(body []byte) (stream.GroupValue, error) {
+		if err != nil {
+			return nil, err
+		}
+		row := stream.Batch{Numbers: [][]float64{{0}}, Texts: [][][]byte{{nil}}, Times: []int64{0}}
+		_, err := d.DecodeRun([][]byte{body}, 0, &row)
+		return row.Texts[0][0], err
 	}
-	row := stream.Batch{Numbers: [][]float64{{0}}, Texts: [][][]byte{{nil}}, Times: []int64{0}}
-	_, err = d.DecodeRun([][]byte{s.body}, 0, &row)
-	return row.Texts[0][0], err
 }
 
 // Fields implements planner.Numbers.
 func (s Sample) Fields() (numbers []stream.Field) {
-	for name, value := range s.object() {
-		if _, number := value.(float64); number {
-			numbers = append(numbers, stream.Field{Path: name})
+	for _, l := range s.leaves {
+		if l.Kind == stream.LeafPlain && len(l.Steps) == 1 {
+			numbers = append(numbers, stream.Field{Path: l.Name()})
 		}
 	}
 	return numbers
@@ -170,71 +141,80 @@ func (s Sample) Number(path string) (stream.Field, bool) {
 // Expand implements planner.Numbers. If a glob reaches only numbers in arrays, it returns them with
 // an error, because a decoder does not take them.
 func (s Sample) Expand(glob string) (numbers []stream.Field, err error) {
-	var elements []string
-	for _, path := range planner.Reached(glob, s.numbers()) {
-		numbers = append(numbers, stream.Field{Path: path})
-		if index.MatchString(path) {
-			elements = append(elements, index.ReplaceAllString(path, "[0:N]"))
+	var elements []stream.Field
+	offers := s.paths(func(l stream.Leaf) string {
+		switch f := (stream.Field{Path: l.First()}); {
+		case l.Kind != stream.LeafPlain || !planner.Reaches(glob, f.Path):
+		case l.InArray():
+			elements = append(elements, f)
+			return l.Range()
+		default:
+			numbers = append(numbers, f)
 		}
+		return ""
+	})
+	if len(numbers) == 0 && len(elements) > 0 {
+		return elements, fmt.Errorf("%s takes no field, since globs do not enter arrays of plain JSON; write %s", glob, strings.Join(offers, ", "))
 	}
-	if len(elements) > 0 && len(elements) == len(numbers) {
-		elements = slices.Compact(elements)
-		return numbers, fmt.Errorf("%s takes no field, since globs do not enter arrays of plain JSON; write %s (N: how many elements)",
-			glob, strings.Join(elements[:min(len(elements), 10)], ", "))
-	}
-	return slices.DeleteFunc(numbers, func(f stream.Field) bool { return index.MatchString(f.Path) }), nil
+	return numbers, nil
 }
 
 // Offer implements planner.Numbers.
-func (s Sample) Offer(glob string) (paths []string) {
-	for _, path := range s.numbers() {
+func (s Sample) Offer(glob string) []string {
+	return s.paths(func(l stream.Leaf) string {
+		path := l.First()
+		if (l.Kind == stream.LeafQuoted || l.Kind == stream.LeafBoolean) && planner.Reaches(glob, path) {
+			return l.Range()
+		}
 		for end := strings.LastIndexAny(path, ".["); end > 0; end = strings.LastIndexAny(path[:end], ".[") {
-			offer := index.ReplaceAllString(path, "[0:N]")
-			if len(planner.Reached(glob, []string{path[:end]})) > 0 && !slices.Contains(paths, offer) {
-				paths = append(paths, offer)
+			if (l.Kind == stream.LeafPlain || l.Kind == stream.LeafQuoted) && planner.Reaches(glob, path[:end]) {
+				return l.Range()
 			}
 		}
-	}
-	return paths[:min(len(paths), 10)]
-}
-
-// index matches the index of an array element.
-var index = regexp.MustCompile(`\[[0-9]+\]`)
-
-// numbers returns the paths of all numbers in the sample, sorted.
-func (s Sample) numbers() (paths []string) {
-	for name, value := range s.object() {
-		paths = appendNumbers(paths, name, value)
-	}
-	slices.Sort(paths)
-	return paths
-}
-
-// object returns the members of the object in which names begin.
-func (s Sample) object() (members map[string]any) {
-	var v any
-	_ = json.Unmarshal(codec.StrictJSON(s.body), &v) // SampleOf checked it
-	for _, step := range strings.FieldsFunc(s.within, func(c rune) bool { return strings.ContainsRune(".[]", c) }) {
-		if text, ok := v.(string); ok {
-			_ = json.Unmarshal([]byte(text), &v)
-		}
-		switch in := v.(type) {
-		case map[string]any:
-			v = in[step]
-		case []any:
-			if i, err := strconv.Atoi(step); err == nil && i < len(in) {
-				v = in[i]
-			}
-		}
-	}
-	if text, ok := v.(string); ok {
-		_ = json.Unmarshal([]byte(text), &v)
-	}
-	members, _ = v.(map[string]any)
-	return members
+		return ""
+	})
 }
 
 // Known implements planner.Schema.
-func (s Sample) Known() []string {
-	return slices.Collect(maps.Keys(s.object()))
+func (s Sample) Known() (paths []string) {
+	for _, l := range s.leaves {
+		paths = append(paths, l.First())
+	}
+	return paths
+}
+
+// NumbersAsTexts returns the fields of some samples that hold numbers as strings and are not aggregated.
+//
+// Deprecated: WatchNumbers logs all numbers that are not aggregated.
+func (s *Serde) NumbersAsTexts(source int, samples []planner.Schema) []string {
+	return s.omitted(source, samples, func(l stream.Leaf) bool { return l.Kind == stream.LeafQuoted })
+}
+
+// InnerNumbers returns the paths of some numbers in the objects and arrays of the
+// samples, if otherwise no field would be aggregated.
+//
+// Deprecated: WatchNumbers logs all numbers that are not aggregated.
+func (s *Serde) InnerNumbers(source int, samples []planner.Schema) []string {
+	var all []planner.Numbers
+	for _, from := range samples {
+		all = append(all, from.(Sample))
+	}
+	if len(planner.Open(s.plan).Taken(source, all...)) > 0 {
+		return nil
+	}
+	paths := s.omitted(source, samples, func(l stream.Leaf) bool { return l.Kind == stream.LeafPlain && len(l.Steps) > 1 })
+	return paths[:min(len(paths), mostOffered)]
+}
+
+// omitted returns the paths of some leaves of samples, if they are not aggregated.
+func (s *Serde) omitted(source int, samples []planner.Schema, some func(stream.Leaf) bool) (paths []string) {
+	c := planner.Open(s.plan).NewCoverage(source)
+	for _, from := range samples {
+		c.Add(slices.DeleteFunc(slices.Clone(from.(Sample).leaves), func(l stream.Leaf) bool { return !some(l) }), nil)
+	}
+	for _, o := range c.News() {
+		paths = append(paths, o.Paths...)
+	}
+	slices.Sort(paths)
+	return paths
 }

@@ -6,7 +6,7 @@
 // A Serde knows the writer schemas of the sources and the sink schemas that follow from them
 // (describe.go). Several goroutines can decode at once, each with a Decoder of its own. rows.go
 // fills the columns of a batch, and plain.go reads JSON, which has no schema. framing.go finds schema
-// ids, and keys.go decodes keys.
+// ids, and keys.go decodes keys. inspect.go finds numbers that are not aggregated.
 package records
 
 import (
@@ -42,6 +42,7 @@ type Serde struct {
 	PlainKeys *registry.Client                        // has the schemas of keys in sources of plain JSON; nil: none is given
 
 	binaryKeys sync.Map // the topics whose keys were warned of
+	numbers    *numbers // nil: nobody wants to know which are not aggregated
 
 	mu      sync.Mutex // guards the rest, and what is known about shards
 	byTopic map[string]topicShard
@@ -58,6 +59,7 @@ type Decoder struct {
 	rows   rowDecoder
 	plain  map[*planner.Layout]plainDecoder // of the shards whose records are plain JSON
 	frames map[string]frames                // by topic
+	inspector
 }
 
 // frames are what a decoder has learnt about the records of one topic.
@@ -115,6 +117,7 @@ type decoder struct {
 	tests   columns // those that where needs; nil: none, or they cannot be read
 	reason  string  // why its records cannot be used; "" if they can
 	unknown time.Time
+	schema  *codec.Schema // with the source's names; nil for plain JSON
 }
 
 // columns reads records into the columns of a batch, beginning at a row. It stops at
@@ -196,6 +199,7 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 		}
 	}
 	rs.end()
+	d.inspect(ctx, records)
 	return rs.err
 }
 
@@ -365,6 +369,8 @@ func (s *Serde) compile(t topicShard, id registry.ID, schema *codec.Schema, err 
 			return nil, err
 		}
 		d.codec, d.reason = s.project(t, schema, id)
+		d.schema = schema
+		s.numbers.add(t.source, schema, nil)
 	}
 	if d.reason != "" && time.Since(t.told) > forget {
 		t.told = time.Now()

@@ -49,14 +49,10 @@ func (sel selector) reaches(at string) (takes, enters bool) {
 	return reach(parts, names, len(names) < maxReach)
 }
 
-// Reached returns the paths that a glob of fields takes.
-func Reached(glob string, paths []string) (taken []string) {
-	for _, path := range paths {
-		if takes, _ := (selector{text: glob, glob: true}).reaches(path); takes {
-			taken = append(taken, path)
-		}
-	}
-	return taken
+// Reaches reports whether a glob of fields matches a path.
+func Reaches(glob, path string) bool {
+	takes, _ := selector{text: glob, glob: true}.reaches(path)
+	return takes
 }
 
 func reach(glob, names []string, enter bool) (takes, enters bool) {
@@ -77,9 +73,9 @@ func reach(glob, names []string, enter bool) (takes, enters bool) {
 }
 
 // matchesName reports whether one part of a glob matches one of a path. The indices of an element
-// match only themselves.
+// match only themselves. Other brackets belong to the name, as in temp[C].
 func matchesName(glob, name string) bool {
-	if at := strings.IndexByte(name, '['); at >= 0 {
+	if at := strings.IndexByte(name, '['); at >= 0 && element.ReplaceAllString(name[at:], "") == "" {
 		indices := name[at:]
 		if !strings.HasSuffix(glob, indices) {
 			return false

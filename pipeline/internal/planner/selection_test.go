@@ -338,8 +338,8 @@ func TestNumbersLeftOut(t *testing.T) {
 		taken, left string
 	}{
 		{"", []planner.Numbers{flat}, "value0 value1", "time"},
-		{"", []planner.Numbers{nested}, "", "header.* az.* az.in.wave[0:N] price legs[0:N].*"},
-		{"", []planner.Numbers{flat, nested, flat}, "value0 value1", "time header.* az.* az.in.wave[0:N] price legs[0:N].*"},
+		{"", []planner.Numbers{nested}, "", "header.* az.* az.in.wave[0:N] price legs[0:N].load"},
+		{"", []planner.Numbers{flat, nested, flat}, "value0 value1", "time header.* az.* az.in.wave[0:N] price legs[0:N].load"},
 		{"az.in.wave[0:1] az.in.*", []planner.Numbers{nested}, "az.in.wave[0]", ""},
 		{"value*", []planner.Numbers{flat, nested}, "value0 value1", ""},
 		{"value* az.* legs[0:1].load price", []planner.Numbers{flat, nested}, "value0 value1 az.angle legs[0].load price", "az.in.wave[0:N]"},

@@ -112,6 +112,9 @@ func instead(offers []string) string {
 	if strings.Contains(text, "[0:N]") {
 		text += " (N: how many elements)"
 	}
+	if strings.Contains(text+",", "."+stream.AnyKey+",") || strings.Contains(text, "."+stream.AnyKey+".") {
+		text += " (KEY: a key of the map)"
+	}
 	return text
 }
 

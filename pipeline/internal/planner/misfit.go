@@ -1,0 +1,75 @@
+package planner
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+)
+
+// This file says what to write where a field has another type than its use needs.
+
+// misfit describes such a field. typ is its type, or its value in a sample.
+func (s *Source) misfit(n fieldReference, typ string, known []Schema) string {
+	wrong := typ // a path that leads into a type without members
+	if !strings.HasPrefix(typ, "field ") {
+		wrong = fmt.Sprintf("field %s is %s, not %s", n.name, typ, want(n.form))
+	}
+	if _, scalar, _ := describe(known, n.path, stream.Key); scalar {
+		return wrong + s.conversion(n, typ, known)
+	}
+	if n.listed {
+		return wrong + offers(n.path, known)
+	}
+	for _, schema := range known {
+		for _, path := range schema.Known() {
+			if _, fits, _ := describe(known, path, n.form); isInside(path, n.path) && fits {
+				return wrong + "; write a path into it, such as " + path
+			}
+		}
+	}
+	return wrong
+}
+
+func isInside(path, outer string) bool {
+	return strings.HasPrefix(path, outer+".") || strings.HasPrefix(path, outer+"[")
+}
+
+// conversion says how to get the form that is needed from a scalar.
+func (s *Source) conversion(n fieldReference, typ string, known []Schema) string {
+	is := func(form stream.Form) bool { _, fits, _ := describe(known, n.path, form); return fits }
+	x := s.reference(leafAt(n.name))
+	switch {
+	case n.form == stream.Boolean && is(stream.Number) && !strings.HasPrefix(typ, `"`):
+		return fmt.Sprintf("; write %s != 0", x)
+	case n.form == stream.Boolean && strings.HasPrefix(typ, `"`):
+		return fmt.Sprintf("; write %s == %s", x, typ)
+	case n.form == stream.Boolean:
+		return fmt.Sprintf(`; compare it with a string, as in %s == "true"`, x)
+	case n.form == stream.Text && is(stream.Boolean):
+		return fmt.Sprintf("; compare it with true or false, as in %s == true", x)
+	case n.form == stream.Text && is(stream.Number):
+		return fmt.Sprintf("; compare it with a number, as in %s == 1", x)
+	case n.form != stream.Number:
+		return ""
+	case strings.Contains(typ, "enum "):
+		return fmt.Sprintf(`; for a number, compare it with a symbol, as in %s == "A" ? 1 : 0`, x)
+	case n.listed:
+		name := stream.AvroName(strings.ReplaceAll(n.name, "]", "")) + "_number"
+		return fmt.Sprintf("; write %s in its place, with derive: {%[1]s: %s}, or %s if it holds times", name, quoted("number("+x+")"), quoted("epoch("+x+")"))
+	}
+	return fmt.Sprintf("; write number(%s), or epoch(%[1]s) if it holds times", x)
+}
+
+// leafAt returns the leaf at a path of the spec.
+func leafAt(path string) (l stream.Leaf) {
+	for part := range strings.SplitSeq(path, ".") {
+		l.Steps = append(l.Steps, stream.Step{Key: element.ReplaceAllString(part, "")})
+		for _, index := range element.FindAllString(part, -1) {
+			i, _ := strconv.Atoi(strings.Trim(index, "[]")) // they are digits
+			l.Steps = append(l.Steps, stream.Step{Array: true, From: i, To: i + 1})
+		}
+	}
+	return l
+}

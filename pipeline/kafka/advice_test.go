@@ -1,0 +1,210 @@
+package kafka
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"maps"
+	"math/big"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/testkit"
+)
+
+// These tests follow the advice of real messages: they take it out of the log or the error, put it into the
+// spec, run again, and check the value.
+
+// topicOf is what a topic holds: objects of plain JSON, or records of Avro with the fields of their schema.
+type topicOf struct {
+	json   []string
+	schema string
+	avro   []fields
+}
+
+func jsonOf(records ...string) topicOf { return topicOf{json: records} }
+
+func avroOf(schema string, records ...fields) topicOf { return topicOf{schema: schema, avro: records} }
+
+// logLine is a line of the log.
+type logLine struct {
+	Level, Msg, Write, Missing string
+	Fields                     []string
+}
+
+// follower runs one spec after another on a topic.
+type follower struct {
+	*world
+	format string
+	runs   int
+}
+
+func newFollower(t *testing.T, topic topicOf) *follower {
+	f := &follower{world: bareWorld(t, "mount"), format: "json"}
+	if topic.schema == "" {
+		f.putTexts("mount", 0, epoch, topic.json...)
+	} else {
+		f.putAs(record(topic.schema), "mount", 0, "", epoch, topic.avro...)
+		f.format = "avro"
+	}
+	return f
+}
+
+// run returns the log of a new pipeline with these settings of its source, and more of its own.
+func (f *follower) run(source, more string) (lines []logLine, err error) {
+	f.runs++
+	text := fmt.Sprintf("pipelines:\n  p%d:\n    source: {topics: mount, format: %s, %s}\n    window: 1h\n    operations: mean\n"+
+		"    sink: {topic: out%[1]d, format: json}\n    %[4]s\n", f.runs, f.format, source, more)
+	ctx, cancel := context.WithTimeout(f.t.Context(), patient)
+	defer cancel()
+	var log bytes.Buffer
+	cfg := f.config("w")
+	cfg.UntilEnd, cfg.CloseOpen, cfg.Log = true, true, slog.New(slog.NewJSONHandler(&log, nil))
+	_, err = Run(ctx, cfg, []*planner.Plan{testkit.Parsed(f.t, text)})
+	for d := json.NewDecoder(&log); d.More(); {
+		var line logLine
+		if err := d.Decode(&line); err != nil {
+			f.t.Fatal(err)
+		}
+		lines = append(lines, line)
+	}
+	return lines, err
+}
+
+// wantResult runs a spec that must have no error and no warning, and compares the end of its one result.
+func (f *follower) wantResult(source, more, want string) {
+	f.t.Helper()
+	lines, err := f.run(source, more)
+	if i := slices.IndexFunc(lines, func(l logLine) bool { return l.Write != "" || l.Missing != "" }); err != nil || i >= 0 {
+		f.t.Fatalf("with %s %s: %v, and the log %+v", source, more, err, lines)
+	}
+	got := f.texts(fmt.Sprint("out", f.runs))
+	if len(got) != 1 || !slices.Equal(membersOf(got[0]), membersOf(want)) {
+		f.t.Errorf("with %s %s\ngot  %s\nwant %s", source, more, got, want)
+	}
+}
+
+// membersOf returns the members of a result from count on, sorted.
+func membersOf(result string) []string {
+	members := strings.Split(strings.TrimSuffix(result[strings.Index(result, `"count"`):], "}"), ",")
+	return slices.Sorted(slices.Values(members))
+}
+
+var settingName = regexp.MustCompile(`(?:^|, )(fields|exclude_fields|derive|where|within|time): `)
+
+// overwrite returns the settings of a source, with those of the advice in place of its own.
+func overwrite(source, advice string) string {
+	settings := map[string]string{}
+	for _, text := range []string{source, advice} {
+		for i, value := range settingName.Split(text, -1)[min(len(text), 1):] {
+			if text != "" {
+				name := settingName.FindAllStringSubmatch(text, -1)[i][1]
+				settings[name] = name + ": " + value
+			}
+		}
+	}
+	return strings.Join(slices.Sorted(maps.Values(settings)), ", ")
+}
+
+const (
+	intField    = `{"name":"n","type":"int"},`
+	mapField    = `{"name":"m","type":{"type":"map","values":"double"}}`
+	stringField = `{"name":"s","type":"string"}`
+	waveField   = `{"name":"wave","type":{"type":"array","items":"double"}}`
+	azField     = `{"name":"az","type":{"type":"record","name":"Az","fields":[{"name":"x","type":"int"}]}}`
+)
+
+func TestAdviceForNumbersLeftOut(t *testing.T) {
+	for name, c := range map[string]struct {
+		topic        topicOf
+		source       string
+		named, after string // the level and the fields of the one message; the result with its advice
+	}{
+		"sometimes a string":          {jsonOf(`{"w":10,"n":1}`, `{"w":"30"}`), "", "WARN partial [w]", `"count":2,"mean_w":20,"mean_n":1`},
+		"sometimes a word":            {jsonOf(`{"w":"N/A"}`, `{"w":"30"}`, `{"w":10}`), "", "WARN partial [w]", `"count":3,"mean_w_number":20`},
+		"sometimes true":              {jsonOf(`{"w":true}`, `{"w":0}`), "", "WARN partial [w]", `"count":2,"mean_w":0.5`},
+		"in a later object":           {jsonOf(`[{"w":10},{"w":"30","a":{"b":"1"}}]`), "exclude_fields: a", "WARN partial [w]", `"count":2,"mean_w":20`},
+		"a string under a glob":       {jsonOf(`{"v":{"mtu":1500,"octets":"5000"},"x":1}`), "fields: v.*", "WARN [v.octets]", `"count":1,"mean_v_mtu":1500,"mean_v_octets":5000`},
+		"a key with a dot":            {jsonOf(`{"f":{"idle":80,"Heap.used":99}}`), "fields: f.*", "WARN [f.Heap.used]", `"count":1,"mean_f_idle":80,"mean_f_Heap_used":99`},
+		"through a key with a dot":    {jsonOf(`{"g":{"up":{"v":1},"jvm.heap":{"v":2,"w":3}}}`), "fields: g.*.v", "WARN [g.jvm.heap.v]", `"count":1,"mean_g_up_v":1,"mean_g_jvm_heap_v":2`},
+		"a name of the window":        {jsonOf(`{"idle":80,"count":7}`), "", "WARN [count]", `"count":1,"mean_idle":80,"mean_count":7`},
+		"time":                        {jsonOf(`{"x":1,"time":7,"on":true,"id":"12"}`), "", "INFO [time on id]", `"count":1,"mean_x":1,"mean_time":7,"mean_on":1,"mean_id":12`},
+		"in an object":                {jsonOf(`{"up":1}`, `{"up":1,"cpu":{"float":10,"t[C]":3}}`), "", "WARN [cpu.float cpu.t[C]]", `"count":2,"mean_up":1,"mean_cpu_float":10,"mean_cpu_t_C":3`},
+		"sometimes an array":          {jsonOf(`{"p":7}`, `{"p":[4]}`, `{"p":[4,26]}`), "fields: '**'", "WARN [p[0:2]]", `"count":3,"mean_p":7,"mean_p_0":4,"mean_p_1":26`},
+		"an array of objects":         {jsonOf(`{"x":1,"legs":[{"x":2,"y":9},{"x":3}]}`), "fields: '**.x'", "WARN [legs[0:2].x]", `"count":1,"mean_x":1,"mean_legs_0_x":2,"mean_legs_1_x":3`},
+		"beside NaN":                  {jsonOf(`{"env":{"t":20,"h":NaN,"p":-Infinity}}`), "", "WARN [env.t]", `"count":1,"mean_env_t":20`},
+		"within a string":             {jsonOf(`{"seq":{"n":1},"d":"{\"t-1\":\"2\"}"}`, `{"d":{"t-1":"off"}}`), "within: d", "WARN [t-1]", `"count":2,"mean_t_1_number":2`},
+		"compared in where":           {jsonOf(`{"x":1,"count":7}`, `{"x":"1","count":0,"a":[1]}`), "where: count > 0", "WARN [count]", `"count":1,"mean_x":1,"mean_count":7`},
+		"Avro: a map":                 {avroOf(intField+mapField, fields{"n": 1, "m": map[string]any{"a.b": 2.0}}, fields{"n": 1, "m": map[string]any{"c": 3.0}}), "fields: '**'", "WARN [m.a.b m.c]", `"count":2,"mean_n":1,"mean_m_a_b":2,"mean_m_c":3`},
+		"Avro: an array and a record": {avroOf(intField+waveField+","+azField, fields{"n": 1, "wave": []float64{2, 3}, "az": map[string]any{"x": 4}}), "", "WARN [wave[0:2] az.x]", `"count":1,"mean_n":1,"mean_wave_0":2,"mean_wave_1":3,"mean_az_x":4`},
+		"Avro: a string":              {avroOf(intField+stringField, fields{"n": 1, "s": "2.5"}), "", "INFO [s]", `"count":1,"mean_n":1,"mean_s_number":2.5`},
+		"Avro: a number or a string":  {avroOf(intField+`{"name":"u","type":["null","double","string"]}`, fields{"n": 1, "u": 10.0}, fields{"n": 1, "u": "30"}, fields{"n": 1, "u": "off"}), "", "WARN [u]", `"count":3,"mean_n":1,"mean_u_number":20`},
+		"Avro: a decimal":             {avroOf(intField+`{"name":"d","type":{"type":"bytes","logicalType":"decimal","precision":9,"scale":1}}`, fields{"n": 1, "d": big.NewRat(5, 2)}), "", "WARN [d]", `"count":1,"mean_n":1,"mean_d":2.5`},
+		"Avro: results of one name":   {avroOf(`{"name":"az_x","type":"int"},`+azField, fields{"az_x": 1, "az": map[string]any{"x": 2}}), "fields: '**'", "WARN [az.x]", `"count":1,"mean_az_x":1,"mean_az_x_number":2`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFollower(t, c.topic)
+			lines, err := f.run(c.source, "")
+			lines = slices.DeleteFunc(lines, func(l logLine) bool { return l.Write == "" })
+			if err != nil || len(lines) != 1 {
+				t.Fatalf("got %v and the advice %+v", err, lines)
+			}
+			level := lines[0].Level
+			if strings.Contains(lines[0].Msg, "partial") {
+				level += " partial"
+			}
+			if got := fmt.Sprint(level, " ", lines[0].Fields); got != c.named {
+				t.Errorf("got %s, want %s", got, c.named)
+			}
+			f.wantResult(overwrite(c.source, lines[0].Write), "", c.after)
+		})
+	}
+}
+
+// In each case, the first group of advice replaces wrong in the spec. A second group is a further setting.
+func TestAdviceForNamesAndTypes(t *testing.T) {
+	word := avroOf(intField+stringField, fields{"n": 1, "s": "2.5"}, fields{"n": 0, "s": "true"})
+	nested := avroOf(intField+azField+","+waveField+","+mapField, fields{"n": 1, "az": map[string]any{"x": 4}, "wave": []float64{2}, "m": map[string]any{"a": 3.0}})
+	for name, c := range map[string]struct {
+		topic                        topicOf
+		source, wrong, advice, after string
+		misspelt                     bool
+	}{
+		"a listed string":        {word, "fields: [s]", "[s]", `write (\S+) in its place, with (derive: \{.*\})`, `"count":2,"mean_s_number":2.5`, false},
+		"a string in a sum":      {word, "fields: n, derive: {d: s + 1}", "s +", `write (number\(s\))`, `"count":2,"mean_n":0.5,"mean_d":3.5`, false},
+		"a number as condition":  {word, "fields: n, where: n", "where: n", `write (n != 0)`, `"count":1,"mean_n":1`, false},
+		"a string as condition":  {word, "fields: n, where: s", "where: s", `as in (s == "true")`, `"count":1,"mean_n":0`, false},
+		"a number as string":     {word, `fields: n, where: n == "1"`, `n == "1"`, `as in (n == 1)`, `"count":1,"mean_n":1`, false},
+		"a listed record":        {nested, "fields: [az]", "[az]", `write (az\.\*)`, `"count":1,"mean_az_x":4`, false},
+		"a listed array":         {nested, "fields: ['wave']", "wave", `write (\S+) \(N: `, `"count":1,"mean_wave_0":2`, false},
+		"a glob into a map":      {nested, "fields: ['m.*']", "m.*", `write (\S+) \(KEY: `, `"count":1,"mean_m_a":3`, false},
+		"a record in a sum":      {nested, "fields: n, derive: {d: az + 1}", "az +", `such as (\S+)`, `"count":1,"mean_n":1,"mean_d":5`, false},
+		"a misspelt path":        {nested, "fields: [az.y]", "az.y", `did you mean (\S+)\?`, `"count":1,"mean_az_x":4`, false},
+		"JSON: a misspelt path":  {jsonOf(`{"x":1}`, `[{"x":1},{"gps":{"speed":2}}]`), "fields: [gps.sped]", "gps.sped", `did you mean (\S+)\?`, `"count":3,"mean_gps_speed":2`, true},
+		"JSON: a listed array":   {jsonOf(`{"wave":[1,2]}`), "fields: ['wave']", "wave", `; write (\S+)`, `"count":1,"mean_wave_0":1,"mean_wave_1":2`, false},
+		"JSON: only strings":     {jsonOf(`{"v":{"a":"1"}}`), "fields: ['v.*']", "v.*", `; write (\S+)`, `"count":1,"mean_v_a":1`, false},
+		"JSON: a word condition": {jsonOf(`{"x":1,"s":"on"}`, `{"x":2,"s":"off"}`), "where: s", "where: s", `write (s == "on")`, `"count":1,"mean_x":1`, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFollower(t, c.topic)
+			lines, err := f.run(c.source, "")
+			told := fmt.Sprintln(err)
+			for _, l := range lines {
+				told += l.Msg + " " + l.Missing + "\n"
+			}
+			found := regexp.MustCompile(c.advice).FindStringSubmatch(told)
+			if found == nil || strings.Contains(told, "spelling") != c.misspelt {
+				t.Fatalf("got %s", told)
+			}
+			advice := strings.NewReplacer(":N]", ":1]", ".KEY", ".a").Replace(found[1])
+			around := regexp.MustCompile(`^(\[|where: )?.*?(\]| [+*])?$`).FindStringSubmatch(c.wrong)
+			source := strings.Replace(c.source, c.wrong, around[1]+advice+around[2], 1)
+			f.wantResult(overwrite(source, strings.Join(found[2:], "")), "", c.after)
+		})
+	}
+}

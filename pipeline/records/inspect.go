@@ -1,0 +1,205 @@
+package records
+
+import (
+	"bytes"
+	"context"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file logs numbers that are not aggregated. It looks at each schema, at the last records before
+// the start, at the first ones that are read, and at a few now and then. No result depends on it.
+
+// numbers holds what is known about the numbers of a plan's sources.
+type numbers struct {
+	mu      sync.Mutex
+	sources []*planner.Coverage
+}
+
+// WatchNumbers makes the serde log numbers that are not aggregated, each once, with what to write for
+// them. It must be called before anything is decoded.
+func (s *Serde) WatchNumbers() {
+	if len(s.plan.Operations) == 0 {
+		return
+	}
+	s.numbers = &numbers{}
+	for source := range s.plan.Spec.Sources {
+		s.numbers.sources = append(s.numbers.sources, planner.Open(s.plan).NewCoverage(source))
+	}
+}
+
+// Known is what the start knows about the records of a topic.
+type Known struct {
+	Topic   string
+	Schemas []*codec.Schema // with the source's names
+	Last    []*kgo.Record
+}
+
+// LogNumbers logs the numbers of some topics that are not aggregated, after WatchNumbers.
+func (s *Serde) LogNumbers(ctx context.Context, topics []Known) {
+	if s.numbers == nil {
+		return
+	}
+	trial := New(s.plan, s.source, s.sink, slog.New(slog.DiscardHandler)) // these records must not add fields to the sinks
+	trial.numbers, trial.partition, trial.PlainKeys = s.numbers, nil, s.PlainKeys
+	d := trial.NewDecoder()
+	d.thorough = true
+	for _, t := range topics {
+		source, _ := s.plan.SourceOf(t.Topic)
+		for _, schema := range t.Schemas {
+			s.numbers.add(source, schema, nil)
+		}
+		for i, r := range t.Last {
+			var rows Buffer
+			rows.Reserve(1)
+			if d.Decode(ctx, stream.Partition{Topic: t.Topic, ID: r.Partition}, t.Last[i:i+1], &rows) != nil {
+				break // the worker will meet the error again
+			}
+		}
+	}
+	s.logNumbers()
+}
+
+// add notes the numbers of an Avro body, or of its schema if body is nil.
+func (n *numbers) add(source int, schema *codec.Schema, body []byte) {
+	if n != nil {
+		n.note(source, schema.Leaves(body), schema)
+	}
+}
+
+func (n *numbers) note(source int, leaves []stream.Leaf, schema planner.Numbers) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.sources[source].Add(leaves, schema)
+}
+
+// omissionLines are the lines of the log, by concern.
+var omissionLines = [...]struct {
+	level slog.Level
+	text  string
+}{
+	planner.Doubtful: {slog.LevelInfo, "these fields can be read as numbers, and are not aggregated"},
+	planner.Missing:  {slog.LevelWarn, "these numbers are not aggregated"},
+	planner.Partial:  {slog.LevelWarn, "results of these fields are partial: some records have them in a type that is not aggregated"},
+}
+
+// logNumbers logs what was found since the last time.
+func (s *Serde) logNumbers() {
+	s.numbers.mu.Lock()
+	defer s.numbers.mu.Unlock()
+	for source, c := range s.numbers.sources {
+		for _, o := range c.News() {
+			line := omissionLines[o.Concern]
+			attrs := []any{"source", s.plan.Spec.Sources[source].Path, "fields", stream.Few(o.Paths)}
+			if o.Write == "" {
+				line.text += "; no path in a spec leads to them"
+			} else {
+				line.text += "; to aggregate them, write this in the source"
+				attrs = append(attrs, "write", o.Write)
+			}
+			s.log.Log(context.Background(), line.level, line.text, attrs...)
+		}
+	}
+}
+
+// inspector chooses the records that a decoder looks at.
+type inspector struct {
+	thorough bool                 // it looks at all, and does not log
+	due      map[string]time.Time // by topic; absent: none of its records was looked at
+	turn     int                  // moves the choice within batches
+	ignored  [][]byte             // objects of this batch with a value that operations ignore
+}
+
+// How many records of a topic are looked at. A look costs as much as decoding some hundred records.
+const (
+	lookBurst = 16                     // at once, with few topics
+	lookEvery = 250 * time.Millisecond // over all topics, in the long run
+	lookBytes = 16 << 10               // a record counts once more for so many bytes
+)
+
+// keepIgnored keeps an object for the end of the batch.
+func (in *inspector) keepIgnored(body []byte) {
+	if n := len(in.ignored); n == 0 || n < lookBurst && !bytes.Equal(in.ignored[n-1], body) {
+		in.ignored = append(in.ignored, bytes.Clone(body))
+	}
+}
+
+// pick returns the records to look at, spread over the batch.
+func (in *inspector) pick(topic string, records []*kgo.Record, now time.Time) (chosen []*kgo.Record) {
+	if in.thorough {
+		return records
+	}
+	if in.due == nil {
+		in.due = map[string]time.Time{}
+	}
+	every := lookEvery * time.Duration(max(len(in.due), 1))
+	due, saved := in.due[topic], time.Duration(max(lookBurst-len(in.due), 1))*every
+	if earliest := now.Add(-saved); due.Before(earliest) {
+		due = earliest
+	}
+	n := min(int(now.Sub(due)/every), len(records))
+	for i := 0; i < n && due.Before(now); i++ {
+		in.turn++
+		r := records[i*len(records)/n+in.turn%(len(records)/n)]
+		chosen, due = append(chosen, r), due.Add(every*time.Duration(1+len(r.Value)/lookBytes))
+	}
+	in.due[topic] = due
+	return chosen
+}
+
+// inspect looks at some records of the batch that was just decoded.
+func (d *Decoder) inspect(ctx context.Context, records []*kgo.Record) {
+	rs, ignored := &d.rows, d.ignored
+	if d.ignored = nil; d.serde.numbers == nil || rs.err != nil || rs.decoder == nil {
+		return
+	}
+	chosen := d.pick(rs.topic.name, records, time.Now())
+	for _, r := range chosen {
+		switch {
+		case r.Attrs.IsControl():
+		case rs.topic.plain:
+			body, _ := codec.PlainBody(r.Value) // after an error there is nothing to look at
+			for _, object := range objectsIn(body) {
+				d.inspectJSON(rs.decoder.tests, r, object)
+			}
+		default:
+			d.inspectAvro(ctx, r)
+		}
+	}
+	for _, object := range ignored {
+		tests := rs.decoder.tests
+		if slices.ContainsFunc(rs.deriver.source.Tests, func(c stream.Column) bool { return strings.HasPrefix(c.Path, keyPath) }) {
+			tests = nil // the object's key is not known
+		}
+		d.inspectJSON(tests, records[0], object)
+	}
+	rs.err = nil // a look never ends a session
+	if !d.thorough && len(chosen)+len(ignored) > 0 {
+		d.serde.logNumbers()
+	}
+}
+
+func (d *Decoder) inspectJSON(tests columns, r *kgo.Record, object []byte) {
+	if t := d.rows.topic; !d.rows.leavesOut(tests, r, object) {
+		d.serde.numbers.note(t.source, codec.JSONLeaves(object, d.serde.plan.Spec.Sources[t.source].Within), nil)
+	}
+}
+
+func (d *Decoder) inspectAvro(ctx context.Context, r *kgo.Record) {
+	t := d.rows.topic
+	id, body, err := d.rows.values.Split(ctx, r.Value, r.Headers)
+	d.serde.mu.Lock()
+	of := t.known(id)
+	d.serde.mu.Unlock()
+	if err == nil && of != nil && of.schema != nil && !d.rows.leavesOut(of.tests, r, body) {
+		d.serde.numbers.add(t.source, of.schema, body)
+	}
+}
