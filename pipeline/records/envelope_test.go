@@ -54,6 +54,8 @@ func TestFatesOfRecords(t *testing.T) {
 		"a byte 0 at the end":         {``, "", `{"x":"+Inf"}` + "\x00", "[100]"},
 		"lines encoded twice":         {``, "", `"{\"x\":1}\n{\"x\":2}"`, "[100 100]"},
 		"elements encoded twice":      {``, "", `["{\"x\":1}","{\"x\":2}"]`, "[100 100]"},
+		"where reads only the key":    {`where: $key.id == 1`, `{"id":2}`, "\x00\x00\x00\x00\x01\x02", "left out"},
+		"that key has no JSON":        {`where: $key.id == 1`, `{"id":1}`, "\x00\x00\x00\x00\x01\x02", "begins with byte 0x00"},
 		"UTF-16":                      {``, "", "\xff\xfe{\x00}\x00", "UTF-16"},
 	} {
 		if got := fate(t, c.source, c.key, c.value); !strings.Contains(got, c.want) {

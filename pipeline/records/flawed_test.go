@@ -64,6 +64,9 @@ func TestWhereComesFirst(t *testing.T) {
 		"too many fields":        {where, here, many + "}", stamped, "1 filtered"},
 		"deleted and undecoded":  {"within: d, fields: [x, y], " + where, here, `[{"d":null},{"d":{"x":-1,"y":"a"}}]`, stamped, "1 filtered, 1 deleted"},
 		"bad among several":      {"fields: x", here, "{\"x\":1}\n{\"x\":\"a\"}\n{\"x\":1}", stamped, "3 bad: object 2"},
+		"other key, no JSON":     {`where: '$key == "a"'`, "b", "up", stamped, "1 filtered"},
+		"other key, Avro":        {`where: '$key == "a"'`, "b", "\x00\x00\x00\x00\x01\x02", stamped, "1 filtered"},
+		"this key, no JSON":      {`where: '$key == "a"'`, here, "up", stamped, "1 bad"},
 		"tombstone":              {where, "", "", unstamped, "rows [0 2], bad [], tombstones [1]"},
 	} {
 		if got := between(t, c.source, kgo.Record{Key: []byte(c.key), Value: []byte(c.value), Timestamp: c.at}); !strings.HasPrefix(got, c.want) {

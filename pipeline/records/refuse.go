@@ -1,7 +1,10 @@
 package records
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
@@ -20,10 +23,13 @@ type deriver struct {
 	source *planner.Source
 	view   stream.Batch // some rows of a batch
 	one    stream.Batch // one record, as far as where reads it
+
+	valueless bool // there is a where, and it reads nothing of the value
 }
 
 func newDeriver(s *planner.Source) *deriver {
 	d := &deriver{Deriver: s.NewDeriver(), source: s, one: stream.Batch{Offsets: []int64{0}}}
+	d.valueless = s.Where != nil && !slices.ContainsFunc(s.Tests, func(c stream.Column) bool { return c.Path != keyPath && !stream.IsKeyField(c.Path) })
 	for range s.Numbers {
 		d.one.Numbers = append(d.one.Numbers, []float64{0})
 	}
@@ -111,12 +117,9 @@ func (s *Serde) compileTests(t topicShard, schema *codec.Schema) columns {
 // leavesOut reports whether where leaves out a record, whatever else is wrong with it. tests reads the
 // columns that where needs; nil: they cannot be read.
 func (rs *rowDecoder) leavesOut(tests columns, r *kgo.Record, body []byte) bool {
-	if tests == nil {
-		return false
-	}
 	d := rs.deriver
 	d.one.Partition, d.one.Arena = rs.batch.Partition, d.one.Arena[:0]
-	if n, _ := tests.DecodeRun([][]byte{body}, 0, &d.one); n == 0 {
+	if !d.valueless && !decodes(tests, body, &d.one) {
 		return false
 	}
 	if rs.key != nil && !rs.testKey(r, &d.one) {
@@ -125,6 +128,32 @@ func (rs *rowDecoder) leavesOut(tests columns, r *kgo.Record, body []byte) bool 
 	rs.meta(&d.one, r, 0)
 	d.Derive(&d.one)
 	return d.Pass()[0] != 1
+}
+
+// decodes fills the only row of b, and reports whether that is possible.
+func decodes(by columns, body []byte, b *stream.Batch) bool {
+	if by == nil {
+		return false
+	}
+	n, _ := by.DecodeRun([][]byte{body}, 0, b)
+	return n == 1
+}
+
+// unframed sets a record aside, or leaves it out, if err says that it has no schema id. It returns any
+// other error.
+func (rs *rowDecoder) unframed(ctx context.Context, r *kgo.Record, err error) error {
+	if !errors.As(err, new(FrameError)) {
+		return err
+	}
+	if rs.deriver.valueless && rs.key != nil {
+		if err := rs.chooseKey(ctx, r); err != nil {
+			return err
+		}
+	}
+	if bad := rs.bad(r, err.Error()); rs.leavesOut(nil, r, nil) {
+		*bad = stream.BadRecord{Offset: r.Offset, LeftOut: true}
+	}
+	return nil
 }
 
 // refuse sets aside the record at a place of the batch, or leaves it out.

@@ -193,15 +193,6 @@ func (rs *rowDecoder) bad(r *kgo.Record, reason string) *stream.BadRecord {
 	return &rs.batch.Bad[len(rs.batch.Bad)-1]
 }
 
-// unframed sets a record aside if err says that it has no schema id. It returns any other error.
-func (rs *rowDecoder) unframed(r *kgo.Record, err error) error {
-	if !errors.As(err, new(FrameError)) {
-		return err
-	}
-	rs.bad(r, err.Error())
-	return nil
-}
-
 func badRecord(r *kgo.Record, reason string) stream.BadRecord {
 	return stream.BadRecord{Offset: r.Offset, Reason: reason, Record: kept(r)}
 }

@@ -249,7 +249,7 @@ func (d *Decoder) gather(ctx context.Context, place int, at int64, r *kgo.Record
 		id, body, err = rs.values.Split(ctx, r.Value, r.Headers)
 	}
 	if err != nil {
-		return rs.unframed(r, err)
+		return rs.unframed(ctx, r, err)
 	}
 	if rs.decoder == nil || id != rs.id || rs.key != nil {
 		if err := d.choose(ctx, id, r); err != nil {
