@@ -63,6 +63,3 @@ func total(name string, n int64, f pipeline.Fates) Entry {
 	}
 	return entry(name, n, "it adds up")
 }
-
-// late is the number of records that are late with all their rows.
-func (s *standing) late() int64 { return s.sum.Records().Late }

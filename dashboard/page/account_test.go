@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/status"
 )
 
 // Records and rows each have an account, and each says whether it adds up.
@@ -16,12 +17,13 @@ func TestAccounts(t *testing.T) {
 	for counts, wants := range map[pipeline.Counts][]string{
 		several: {
 			"EVERY RECORD Aggregated 1 ", "Deletions 1 ", "Dead letters 1 ", "Tombstones 1 ", "Other offsets 2 transaction markers", "Committed 6 it adds up",
-			"EVERY ROW Aggregated 5 ", "Deletions 2 ", "Dead letters 3 ", "Rows 10 it adds up",
+			"EVERY ROW Aggregated 5 ", "Deletions 2 ", "Dead letters 3 ", "Rows 10 it adds up", "3 rows cannot be read", "They are in 1 record.",
 		},
 		wrong: {"Rows 11 it differs by 1"},
 	} {
 		p, id := reading("p", 1, 1), pipeline.Partition{Topic: "dome-000"}
 		p.Counts[id], p.Offsets[id] = counts, 6
+		p.Losses = []status.Loss{{Records: 1, Rows: 3, What: "records cannot be read", Last: now}}
 		pages := serving(t, simple, kept{}, p)
 		_, text := get(t, pages, "/", "Accept", "text/plain")
 		for _, want := range wants {

@@ -106,12 +106,16 @@ func sourcesOf(p *pipeline.Plan) string {
 
 func (d *Detail) figures(s *standing) {
 	bad := func(behind time.Duration) bool { return behind > dashboard.BehindAfter }
+	late := "late records"
+	if s.sum.Further > 0 {
+		late = "late rows"
+	}
 	d.Figures = []Figure{
 		{"records read a second", dashboard.Short(s.Rate), false},
 		{"records to read or commit", dashboard.Short(float64(s.Lag)), bad(s.reading) && s.Lag > 0},
 		{"reading is behind", age(s.reading), bad(s.reading) && s.Grade.Alarm()},
 		{"watermark is behind", age(s.watermark), bad(s.watermark) && s.Grade.Alarm()},
-		{"late records", dashboard.Short(float64(s.late())), s.late() > 0},
+		{late, dashboard.Short(float64(s.sum.Late)), s.sum.Late > 0},
 		{"dead letters", dashboard.Short(float64(s.Letters)), s.Letters > 0},
 	}
 }
@@ -125,10 +129,12 @@ func (d *Detail) lost(s *standing, now time.Time) {
 		if l.Example.Reason != "" {
 			example += ": " + l.Example.Reason
 		}
+		lost := Lost{dashboard.Digits(l.Records), l.What, l.Advice, example}
 		if s.sum.Further > 0 {
-			example = fmt.Sprintf("That is %s. %s", many(int(l.Rows), "row"), example)
+			lost.Count, lost.Text = dashboard.Digits(l.Rows), strings.Replace(l.What, "records", "rows", 1)
+			lost.Example = fmt.Sprintf("They are in %s. %s", many(int(l.Records), "record"), example)
 		}
-		d.Lost = append(d.Lost, Lost{dashboard.Digits(l.Records), l.What, l.Advice, example})
+		d.Lost = append(d.Lost, lost)
 	}
 	if s.Letters > 0 && (s.Plan.Spec.OnError == spec.OnErrorDeadLetter || s.Plan.Spec.Late == spec.LateDeadLetter) {
 		d.Letters = s.Plan.DeadLetter()

@@ -88,7 +88,7 @@ var figures = []figure{
 	{"Lag", "time", func(s *standing) float64 { return seconds(s.reading) }, writeSeconds},
 	{"Watermark", "behind", func(s *standing) float64 { return seconds(s.watermark) }, writeSeconds},
 	{"Written", "windows", func(s *standing) float64 { return float64(s.Windows) }, dashboard.Short},
-	{"Late", "records", func(s *standing) float64 { return float64(s.late()) }, dashboard.Short},
+	{"Late", "records", func(s *standing) float64 { return float64(s.sum.Records().Late) }, dashboard.Short},
 	{"Dead", "letters", func(s *standing) float64 { return float64(s.Letters) }, dashboard.Short},
 }
 

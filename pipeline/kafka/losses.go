@@ -40,7 +40,7 @@ func (r *run) warnOfLosses(w *engine.Worker, last bool) {
 		example := all[why].Example
 		counts := []any{"records", lost - warned.lost, "of", withValue(read) - withValue(warned.read)}
 		if read.Further > warned.read.Further {
-			counts = append(counts, "rows", all[why].Rows-warned.rows, "of_rows", read.Rows().Sum()-warned.read.Rows().Sum())
+			counts = append(counts, "rows", all[why].Rows-warned.rows, "rows_read", read.Rows().Sum()-warned.read.Rows().Sum())
 		}
 		r.log.Warn(what, append(counts, "topic", example.Partition.Topic, "partition", example.Partition.ID,
 			"offset", example.Offset, "reason", example.Reason, "advice", advice)...)
