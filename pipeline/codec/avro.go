@@ -30,8 +30,8 @@ const (
 // four levels: an object, its list of fields, a field, and a union.
 const jsonLevels = 4 * MaxLevels
 
-// defaultMark is the property that replaces a field's default. This package never
-// reads the default itself, and hides it from the parser for two reasons:
+// defaultMark is the property that replaces a field's default by its JSON text.
+// This hides the default from the parser, for two reasons:
 // registries often hold defaults that do not fit their type, and nested defaults
 // cost the parser exponential time.
 const defaultMark = "aggrun.default"
@@ -121,9 +121,10 @@ func markFields(fields any) {
 			continue
 		}
 		delete(f, defaultMark)
-		if _, ok := f["default"]; ok {
+		if v, ok := f["default"]; ok {
 			delete(f, "default")
-			f[defaultMark] = true
+			text, _ := json.Marshal(v) // it was decoded from JSON
+			f[defaultMark] = string(text)
 		}
 	}
 }
@@ -205,7 +206,7 @@ func (c *converter) convertFields(n *node, s *avro.RecordSchema, level int) erro
 		n.fields[i] = field{
 			name: f.Name(), aliases: f.Aliases(), typ: typ, doc: f.Doc(),
 			units: text(f.Prop("units")), description: text(f.Prop("description")), beside: text(f.Prop("logicalType")),
-			hasDefault: f.Prop(defaultMark) != nil,
+			initial: text(f.Prop(defaultMark)),
 		}
 	}
 	return nil

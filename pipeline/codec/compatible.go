@@ -142,7 +142,7 @@ func (c *comparison) compareField(path string, f field, writer *node) {
 			return
 		}
 	}
-	if !f.hasDefault {
+	if f.initial == "" {
 		c.add(full, "the writer has no such field, and the reader no default for it (%s)", f.typ)
 	}
 }

@@ -107,7 +107,7 @@ func TestAdviceOnIntegerKeysWorks(t *testing.T) {
 		t.Fatal(log, err)
 	}
 	w := write()
-	if _, err := w.runWithLog(fmt.Sprintf(debeziumSums, ", where: $key > 150, "+advice[0][1]) + "    group_by: $key\n"); err != nil {
+	if _, err := w.runWithLog(fmt.Sprintf(debeziumSums, ", where: $key > 150 and $key != 9007199254740992, "+advice[0][1]) + "    group_by: $key\n"); err != nil {
 		t.Fatal(err)
 	}
 	w.wantGroups("[200] 2", "[9007199254740993] 1")
@@ -116,9 +116,9 @@ func TestAdviceOnIntegerKeysWorks(t *testing.T) {
 func TestIntegerKeysInAvroResults(t *testing.T) {
 	w := bareWorld(t, "mount")
 	w.putRaw([]byte{0, 0, 0, 100}, framed(w.register(record(`{"name":"x","type":"double"}`), "mount"), double(1)...))
-	log, err := w.runWithLog(fmt.Sprintf(meansOf, ", key: int32") + "    group_by: $key\n    aggregates: {m: max($key), n: count_distinct($key)}\n")
+	log, err := w.runWithLog(fmt.Sprintf(meansOf, ", key: int32, derive: {k: $key}, where: $key > 0.1") + "    group_by: [$key, k]\n    aggregates: {m: max($key), n: count_distinct($key)}\n")
 	if err != nil || strings.Contains(log, "spelling") {
 		t.Fatal(log, err)
 	}
-	w.wantLines("mount-aggregated", `[100] {"count":1,"key":100,"m":100,"mean_x":1,"n":1,"time":0.5}`)
+	w.wantLines("mount-aggregated", `[100,100] {"count":1,"k":100,"key":100,"m":100,"mean_x":1,"n":1,"time":0.5}`)
 }

@@ -19,6 +19,7 @@ func (r *run) sample(ctx context.Context, all []*newTopic) {
 	tails := r.tails(ctx, namesOf(all))
 	for _, a := range all {
 		a.last = tails[a.Topic].records // the worker will meet an error again
+		r.serde.WarnOfDecimals(a.Topic, a.last)
 		within, told := r.plan.Spec.Sources[a.source].Within, false
 		for _, rec := range a.last {
 			found, err := records.SamplesOf(rec.Value, within)

@@ -2,6 +2,7 @@ package records
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
@@ -73,6 +74,9 @@ func (d *Decoder) join(t topicShard, names []string) (of *decoder, layout planne
 	}
 	if names = slices.DeleteFunc(names, has); len(to.Fields)+len(names) > mostShown {
 		return nil, layout, stream.Stopf("the records of topic %s have more than %d fields with numbers: list those that you want in fields", t.name, mostShown)
+	}
+	if slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".scale") }) {
+		d.serde.WarnOfDecimals(t.name, d.rows.from)
 	}
 	if err := d.serde.grow(t, shown(names)); err != nil {
 		return nil, layout, err

@@ -41,6 +41,7 @@ type Serde struct {
 	Count     func(topic string) int                  // returns how many partitions a topic has now; 0: not known
 	PlainKeys *registry.Client                        // has the schemas of keys in sources of plain JSON; nil: none is given
 
+	decimals   sync.Map // the topics whose decimals were warned of
 	binaryKeys sync.Map // the topics whose keys were warned of
 	numbers    *numbers // nil: nobody wants to know which are not aggregated
 

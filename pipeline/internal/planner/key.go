@@ -15,7 +15,7 @@ import (
 // keyType is the type of $key in expressions.
 func (s *Source) keyType() expression.Type {
 	if s.Spec.Key != "" {
-		return expression.Number
+		return expression.Whole
 	}
 	return expression.Text
 }

@@ -1,0 +1,36 @@
+package kafka
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestDefaultsOfNewerSchemas(t *testing.T) {
+	const added = `,{"name":"valid","type":"boolean","default":true},{"name":"site","type":"string","default":"a"},{"name":"gain","type":"int","default":2}`
+	for _, c := range []struct{ source, more, advice, result string }{
+		{source: "where: valid", advice: "write (valid ?? true)", result: `mount {"count":1,"mean_x":20,"time":0.5}`},
+		{source: "where: '(valid ?? true)'", result: `mount {"count":2,"mean_x":15,"time":0.5}`},
+		{source: "derive: {y: x * gain}", advice: "write (gain ?? 2)"},
+		{source: "map: {gain: g}", more: "aggregates: {y: sum(x * g)}", advice: "write (g ?? 2)"},
+		{source: "where: gain != nil", more: "aggregates: {y: sum(x * gain)}"},
+		{more: "group_by: site", advice: `write derive: {site_or_default: 'site ?? \"a\"'} in the source, and group by site_or_default`},
+		{source: `derive: {site_or_default: 'site ?? "a"'}`, more: "group_by: site_or_default", result: `["a"] {"count":2,"mean_x":15,"site_or_default":"a","time":0.5}`},
+		{more: "group_by: $key.unit", advice: "$key.unit ?? 1"},
+	} {
+		t.Run(c.source+c.more, func(t *testing.T) {
+			w := bareWorld(t, "mount")
+			w.subject("mount-key", record(``))
+			w.subject("mount-key", record(`{"name":"unit","type":"int","default":1}`))
+			w.putRaw(nil, framed(w.register(record(`{"name":"x","type":"int"}`), "mount"), 20))
+			w.putRaw(nil, framed(w.register(record(`{"name":"x","type":"int"}`+added), "mount"), 40, 1, 2, 'a', 4))
+			log, err := w.runWithLog(fmt.Sprintf(meansOf, ", fields: x, "+c.source) + "    " + c.more + "\n")
+			if err != nil || !strings.Contains(log, c.advice) || strings.Contains(log, "defaults") != (c.advice != "") {
+				t.Errorf("want %q in the log: %s, %v", c.advice, log, err)
+			}
+			if c.result != "" {
+				w.wantLines("mount-aggregated", c.result)
+			}
+		})
+	}
+}

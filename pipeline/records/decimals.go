@@ -1,0 +1,83 @@
+package records
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file warns of the decimals that Connect's JsonConverter writes. They are strings in base64, so
+// they are not aggregated, and a glob takes the scale of one for a measurement.
+
+// WarnOfDecimals warns once for a topic of plain JSON if some records have such decimals, and the spec
+// would use them.
+func (s *Serde) WarnOfDecimals(topic string, records []*kgo.Record) {
+	source, _ := s.plan.SourceOf(topic)
+	var used []string
+	for _, r := range records {
+		for _, path := range decimalsOf(r.Value) {
+			name, inside := strings.CutPrefix(path, "."+s.plan.Spec.Sources[source].Within)
+			if name = strings.TrimPrefix(name, "."); inside && !slices.Contains(used, name) && s.uses(source, name) {
+				used = append(used, name)
+			}
+		}
+	}
+	if len(used) == 0 {
+		return
+	}
+	if _, told := s.decimals.LoadOrStore(topic, true); !told {
+		slices.Sort(used)
+		s.log.Warn("these fields are decimals that cannot be read as numbers; "+codec.DecimalAdvice, "topic", topic, "fields", used)
+	}
+}
+
+// uses reports whether the spec would read a number at a path, or its scale.
+func (s *Serde) uses(source int, path string) bool {
+	number, _ := s.plan.Opens(source, path, strings.Contains(path, "."))
+	scale, _ := s.plan.Opens(source, path+".scale", true)
+	return number || scale || slices.ContainsFunc(s.plan.NewLayout(source).Columns, func(c stream.Column) bool {
+		return c.Path == path && c.Form != stream.Key && c.Form != stream.Text || c.Path == path+".scale"
+	})
+}
+
+// connectSchema is the schema that the JsonConverter writes beside a payload.
+type connectSchema struct {
+	Name, Field string
+	Fields      []connectSchema
+}
+
+// decimalsOf returns the paths of the decimals in a record's value. Each begins with a dot.
+func decimalsOf(value []byte) []string {
+	var record map[string]any
+	var envelope struct{ Schema connectSchema }
+	body, _ := codec.PlainBody(value)
+	if objects, ok := codec.Objects(body); ok && len(objects) > 0 {
+		body = objects[0]
+	}
+	body = codec.StrictJSON(body)
+	_, _ = json.Unmarshal(body, &record), json.Unmarshal(body, &envelope) // what cannot be read has no decimals
+	envelope.Schema.Field = "payload"
+	return appendDecimals(nil, "", record, connectSchema{Fields: []connectSchema{envelope.Schema}})
+}
+
+func appendDecimals(paths []string, path string, v any, schema connectSchema) []string {
+	members, _ := v.(map[string]any)
+	_, isString := v.(string)
+	_, hasScale := members["scale"].(float64)
+	_, hasValue := members["value"].(string)
+	if isString && strings.HasSuffix(schema.Name, "connect.data.Decimal") || len(members) == 2 && hasScale && hasValue {
+		return append(paths, path)
+	}
+	for name, inner := range members {
+		var of connectSchema
+		if i := slices.IndexFunc(schema.Fields, func(f connectSchema) bool { return f.Field == name }); i >= 0 {
+			of = schema.Fields[i]
+		}
+		paths = appendDecimals(paths, path+"."+name, inner, of)
+	}
+	return paths
+}
