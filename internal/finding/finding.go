@@ -1,0 +1,97 @@
+// Package finding is what a check has to say about a pipeline: startup refuses or logs it, and
+// aggrun plan prints it.
+//
+// Each Finding has a Code from one table, which also gives its usual severity and generates
+// docs/reference/findings.md. The rows are in two files: startup.go has those about a spec and
+// its cluster, changes.go those about a change of a spec. Users name codes in --allow, so a
+// released code keeps its name and its meaning.
+package finding
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/spec"
+)
+
+// Severity says how much a finding matters. A larger one matters more.
+type Severity int
+
+// The severities.
+const (
+	Note    Severity = iota // worth knowing; never fails a plan
+	Warning                 // the deploy works, but perhaps not as intended
+	Error                   // the deploy is refused, or loses or duplicates results
+)
+
+// String returns note, warning or error.
+func (s Severity) String() string { return [...]string{"note", "warning", "error"}[s] }
+
+// Finding is one thing that a check has found.
+type Finding struct {
+	Code     Code
+	Severity Severity
+	Pipeline string        // "" if it concerns no single pipeline
+	Topic    string        // "" if it concerns no single topic
+	Pos      spec.Position // zero if no place in a spec is the cause
+	Path     string        // of the value at Pos, such as pipelines.dome.window
+	Message  string        // what is wrong and what to do; complete without Attrs
+	Attrs    []any         // keys and values for the log, as slog takes them
+}
+
+// New returns a finding with the usual severity of its code.
+func New(code Code, format string, args ...any) Finding {
+	return Finding{Code: code, Severity: code.Severity(), Message: fmt.Sprintf(format, args...)}
+}
+
+// FromError returns a finding with the place and the message of an error in a spec.
+func FromError(code Code, e spec.Error) Finding {
+	return Finding{Code: code, Severity: code.Severity(), Pos: e.Pos, Path: e.Path, Message: e.Msg}
+}
+
+// At returns f as a finding of the pipeline p, at a path below it such as "sink.topic".
+func (f Finding) At(p spec.Pipeline, path string) Finding {
+	e := p.Errorf(path, "")
+	f.Pipeline, f.Pos, f.Path = p.Name, e.Pos, e.Path
+	return f
+}
+
+// On returns f as a finding about a topic.
+func (f Finding) On(topic string) Finding {
+	f.Topic = topic
+	return f
+}
+
+// With returns f with more keys and values for the log.
+func (f Finding) With(attrs ...any) Finding {
+	f.Attrs = slices.Concat(f.Attrs, attrs)
+	return f
+}
+
+// String returns "file:line:col: severity[code]: message".
+func (f Finding) String() string {
+	text := fmt.Sprintf("%s[%s]: %s", f.Severity, f.Code, f.Message)
+	if f.Pos.File == "" {
+		return text
+	}
+	return f.Pos.String() + ": " + text
+}
+
+// Sort puts the most severe findings first, orders the rest by place, and drops repetitions.
+func Sort(all []Finding) []Finding {
+	slices.SortStableFunc(all, compare)
+	return slices.CompactFunc(all, func(a, b Finding) bool { return compare(a, b) == 0 })
+}
+
+func compare(a, b Finding) int {
+	return cmp.Or(
+		cmp.Compare(b.Severity, a.Severity),
+		cmp.Compare(a.Pos.File, b.Pos.File),
+		cmp.Compare(a.Pos.Line, b.Pos.Line),
+		cmp.Compare(a.Pos.Column, b.Pos.Column),
+		cmp.Compare(a.Pipeline, b.Pipeline),
+		cmp.Compare(a.Code, b.Code),
+		cmp.Compare(a.Topic, b.Topic),
+		cmp.Compare(a.Message, b.Message))
+}
