@@ -176,6 +176,9 @@ func keepsUp(p *status.Pipeline, slow *pipeline.ShardStatus, now time.Time) Verd
 		age = time.Duration(p.Clock(now) - at)
 	}
 	switch {
+	case slow.HistoryDue > p.Clock(now):
+		return Verdict{Well, "Old records have stopped coming", "Their last window stays open for another " + Seconds(time.Duration(slow.HistoryDue-p.Clock(now))) +
+			", in case more follow. If the import is complete, stop the workers and run once with --until-end --close-open."}
 	case silent == all && all > 0:
 		return Verdict{Well, "No records come", "The last one is " + Seconds(age) + " old."}
 	case silent == 1:

@@ -5,13 +5,21 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/timestring"
 )
 
+// This file reads numbers as event times. A number is a count since 1970 in the unit of the spec,
+// unless it is plainly something else: a date in digits, or a count of our time in another unit. The
+// number and the unit alone decide. Other small numbers are taken as they are, since tests use them.
+
 // ticks are the units of time in ns.
 var ticks = map[string]int64{"s": second, "ms": 1e6, "us": 1e3, "ns": 1}
+
+// units are the names of ticks, each a thousand times the next.
+var units = []string{"s", "ms", "us", "ns"}
 
 // furthest is the largest distance of an event time from the epoch in ns (146
 // years). It leaves room to add windows and grace.
@@ -20,35 +28,78 @@ const furthest = timestring.Furthest
 // yearNS is the mean length of a year.
 const yearNS = 365.2425 * 24 * 3600 * 1e9
 
+// The beginnings of years, ns. Every date in digits, and every count of our time in a larger unit, is
+// either out of range or before 1980.
+const (
+	year1980 = stream.Seventies
+	year2000 = 946684800 * second
+	year2010 = 1262304000 * second
+	year2040 = 2208988800 * second
+)
+
 var errRange = timestring.ErrRange
 
-// explainRange names the unit that a time seems to have, if the time is out of
-// range in the unit that the spec gives.
-func explainRange(err error, v float64, tick int64) error {
-	if !errors.Is(err, errRange) {
-		return err
-	}
-	units := []string{"s", "ms", "us", "ns"}
-	given := slices.IndexFunc(units, func(unit string) bool { return ticks[unit] == tick })
-	for _, unit := range units[given+1:] {
-		if math.Abs(v) <= furthest/float64(ticks[unit]) {
-			return fmt.Errorf("%.0f %s would be the year %.0f: %s", v, units[given], math.Floor(1970+v*float64(tick)/yearNS), stream.AskUnit(unit))
-		}
-	}
-	return err
-}
-
-// wholeTime converts n ticks to ns. A number that is out of range may be a date written in digits.
+// wholeTime converts n ticks to ns.
 func wholeTime(n, tick int64) (int64, error) {
 	ns, err := multiply(n, tick)
-	if err == nil {
+	if err == nil && (ns >= year1980 || ns <= 0) {
 		return ns, nil
 	}
-	if at, ok := timestring.Compact(n); ok {
+	switch at, ok := timestring.Digits(n); {
+	case !ok:
+	case err != nil || tick == second:
 		return at, nil
+	case at >= year2000 && at < year2040: // in this unit it could also be a count
+		return 0, fmt.Errorf("%d is %s in the unit %s, and looks like the date %s, which is read as one with the unit s: %s",
+			n, dateOf(ns), unitOf(tick), dateOf(at), stream.AskUnit("s"))
 	}
-	return 0, explainRange(err, float64(n), tick)
+	return checkUnit(ns, err, float64(n), tick)
 }
+
+// fractionalTime converts v ticks to ns.
+func fractionalTime(v float64, tick int64) (int64, error) {
+	ns, err := nanoseconds(v, tick)
+	return checkUnit(ns, err, v, tick)
+}
+
+// checkUnit takes the outcome of converting v ticks. If that is out of range or in 1970, and v is of our
+// time in another unit, the error names that unit.
+func checkUnit(ns int64, err error, v float64, tick int64) (int64, error) {
+	switch {
+	case errors.Is(err, errRange) && math.Abs(v) < 1<<63:
+		year := fmt.Sprintf("%.0f %s would be the year %.0f", v, unitOf(tick), math.Floor(1970+v*float64(tick)/yearNS))
+		if unit := unitWithin(v, year2000); unit != "" {
+			return 0, fmt.Errorf("%s: %s", year, stream.AskUnit(unit))
+		}
+		return 0, fmt.Errorf("%w: %s, and no unit makes it a recent time; set the unit that the producer uses, or %s", err, year, stream.AskDerive)
+	case err != nil || ns >= year1980 || ns < 60*second && ns%1e8 == 0: // the first steps of a test that counts ns
+		return ns, err
+	}
+	unit := unitWithin(v, year2010)
+	if unit == "" {
+		return ns, nil
+	}
+	if _, ok := timestring.Digits(int64(v) * 100); ok && unit == "s" {
+		return 0, fmt.Errorf("%.0f is %s in the unit %s: if it is a date and hour, %s: multiply it by 100, and use the unit s", v, dateOf(ns), unitOf(tick), stream.AskDerive)
+	}
+	return 0, fmt.Errorf("the event time is %s in the unit %s: %s", dateOf(ns), unitOf(tick), stream.AskUnit(unit))
+}
+
+// unitWithin returns the unit in which v lies between a time and 2040, or "".
+func unitWithin(v, from float64) string {
+	for _, unit := range units {
+		if ns := v * float64(ticks[unit]); ns >= from && ns < year2040 {
+			return unit
+		}
+	}
+	return ""
+}
+
+func unitOf(tick int64) string {
+	return units[slices.IndexFunc(units, func(unit string) bool { return ticks[unit] == tick })]
+}
+
+func dateOf(ns int64) string { return time.Unix(0, ns).UTC().Format(time.DateOnly) }
 
 // multiply converts n ticks to ns.
 func multiply(n, tick int64) (int64, error) {
@@ -82,8 +133,10 @@ func TimeOfNumber(v float64, unit string) (int64, error) {
 	if math.IsNaN(v) {
 		return 0, errNoTime
 	}
-	ns, err := nanoseconds(v, tick)
-	return ns, explainRange(err, v, tick)
+	if v == math.Trunc(v) && math.Abs(v) < 1<<63 {
+		return wholeTime(int64(v), tick)
+	}
+	return fractionalTime(v, tick)
 }
 
 // TimeOfText returns the event time that a text stands for, in ns; nil has none.

@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
-	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -55,17 +53,13 @@ func (r *run) tails(ctx context.Context, topics []string) map[string]*tail {
 // allBad decodes the last records of a topic, and returns the bad ones. It returns none if one record can
 // be used, or after an error: the worker meets that again, and reports it.
 func (r *run) allBad(ctx context.Context, a *newTopic, last []*kgo.Record) (bad []stream.BadRecord) {
-	trial := records.New(r.plan, r.source, r.sink, slog.New(slog.DiscardHandler))
-	trial.PlainKeys = r.keys
-	trial.Count = func(string) int { return len(a.Partitions) }
-	decoder := trial.NewDecoder()
-	for i, rec := range last {
-		var rows records.Buffer
-		rows.Reserve(1)
-		if decoder.Decode(ctx, stream.Partition{Topic: a.Topic, ID: rec.Partition}, last[i:i+1], &rows) != nil || len(rows.Batches[0].Offsets) > 0 {
+	decoder := r.trialDecoder(func(string) int { return len(a.Partitions) })
+	for _, rec := range last {
+		b, ok := decodeOne(ctx, decoder, rec)
+		if !ok || len(b.Offsets) > 0 {
 			return nil
 		}
-		bad = append(bad, rows.Batches[0].Bad...)
+		bad = append(bad, b.Bad...)
 	}
 	return bad
 }

@@ -3,7 +3,6 @@ package kafka
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -55,7 +54,7 @@ func (r *run) warnOfTimes(ctx context.Context) {
 	var sinks, sources []string
 	for _, topic := range r.topics.names() {
 		sinks = append(sinks, r.plan.Sink(topic))
-		if source, _ := r.plan.SourceOf(topic); r.plan.Spec.Sources[source].Time == nil {
+		if !r.timed(topic) {
 			sources = append(sources, topic)
 		}
 	}
@@ -70,8 +69,7 @@ func (r *run) warnOfTimes(ctx context.Context) {
 	}
 	if sinks = replaced(sinks); len(sinks) > 0 {
 		r.log.Warn("the broker replaces the timestamps of results by the time at which it writes them (message.timestamp.type=LogAppendTime): "+
-			"who reads these sinks sees results in the wrong windows", "sinks", sinks, "command", fmt.Sprintf(
-			"kafka-configs.sh --bootstrap-server BROKER --alter --entity-type topics --entity-name %s --add-config %s=%s", sinks[0], timestampType, createTime))
+			"who reads these sinks sees results in the wrong windows", "sinks", sinks, "command", alterCommand(sinks[0], timestampType, createTime))
 	}
 	if sources = replaced(sources); len(sources) > 0 {
 		r.log.Info("event time is when the broker wrote a record (message.timestamp.type=LogAppendTime); "+

@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -44,5 +45,26 @@ func TestUnitWithAPartitioner(t *testing.T) {
 		if err != nil || sum.Aggregated != 1 {
 			t.Errorf("%s: %+v, %v; want 1 aggregated", name, sum, err)
 		}
+	}
+}
+
+// Days of a spreadsheet are refused at the start, with advice that works. A count from 0 is only warned of.
+func TestOtherEpochs(t *testing.T) {
+	w := newWorld(t, 1, map[string]int32{"mount": 1})
+	w.putTexts("mount", 0, epoch, `{"ts":45244.5,"x":1}`)
+	const advice = "derive: {event_time: '(ts - 25569) * 86400'} and time: event_time"
+	if _, err := w.runPlain(fmt.Sprintf(plainSums, ", time: ts"), true); err == nil || !strings.HasSuffix(err.Error(), advice) {
+		t.Errorf("got %v, want %s", err, advice)
+	}
+	_, err := w.runPlain(fmt.Sprintf(plainSums, ", "+strings.Replace(advice, " and", ",", 1)), true)
+	if got := strings.Join(w.texts("mount-aggregated"), ""); err != nil || !strings.Contains(got, `"time":1699963200.5`) {
+		t.Errorf("%s, %v; want noon of 2023-11-14", got, err)
+	}
+
+	w = newWorld(t, 1, map[string]int32{"mount": 1})
+	w.putTexts("mount", 0, epoch, append([]string{`{"ts":0,"x":1}`}, slices.Repeat([]string{`{"ts":45244,"x":1}`}, 20)...)...)
+	log, err := w.runLogged(fmt.Sprintf(plainSums, ", time: ts"))
+	if err != nil || strings.Count(log, "an event time lies decades in the past") != 1 || strings.Contains(log, "cannot be read") {
+		t.Errorf("%v\n%s", err, log)
 	}
 }

@@ -37,7 +37,7 @@ func (p *Buffer) Reset() {
 	}
 	for i := range p.Batches {
 		b := &p.Batches[i]
-		*b = stream.Batch{Numbers: b.Numbers[:0], Texts: b.Texts[:0], Tombstones: b.Tombstones[:0]}
+		*b = stream.Batch{Numbers: b.Numbers[:0], Texts: b.Texts[:0], Tombstones: b.Tombstones[:0], Leading: b.Leading[:0]}
 	}
 	p.used, p.Batches, p.arena = 0, p.Batches[:0], p.arena[:0]
 }

@@ -44,7 +44,7 @@ func (w *watched) decode(values ...string) (*stream.Batch, string) {
 	w.t.Helper()
 	var records []*kgo.Record
 	for i, value := range values {
-		records = append(records, &kgo.Record{Topic: "a", Offset: int64(i), Timestamp: time.UnixMilli(1000), Value: []byte(value)})
+		records = append(records, &kgo.Record{Topic: "a", Offset: int64(i), Timestamp: time.Unix(1_700_000_000, 0), Value: []byte(value)})
 	}
 	var rows Buffer
 	rows.Reserve(len(records))
@@ -119,7 +119,7 @@ func TestLogOfWideRecordsIsBounded(t *testing.T) {
 // After the first records, a few per second are looked at, however many come.
 func TestFewRecordsAreLookedAt(t *testing.T) {
 	var in inspector
-	batch, now, looked := slices.Repeat([]*kgo.Record{{}}, 100), time.Unix(1, 0), 0
+	batch, now, looked := slices.Repeat([]*kgo.Record{{}}, 100), time.Unix(1_700_000_000, 0), 0
 	for range 1000 {
 		looked += len(in.pick("a", batch, now))
 		now = now.Add(10 * time.Millisecond)

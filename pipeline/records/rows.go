@@ -1,13 +1,9 @@
 package records
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math"
-	"slices"
-	"time"
 
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
@@ -27,7 +23,6 @@ type rowDecoder struct {
 	topic topicShard
 	from  []*kgo.Record   // the batch's records, in offset order
 	time  *spec.TimeField // the field that holds event time; nil: the record's timestamp is it
-	most  time.Duration   // how far event time may be ahead of the record's timestamp
 	keys  []stream.Column // those that hold the record's key as a string
 	ctx   context.Context // of the batch: a key may need its schema
 
@@ -125,7 +120,7 @@ func (rs *rowDecoder) decode() {
 	rs.n = 0
 }
 
-// complete adds keys and derived event times to rows whose values are decoded, and checks the times.
+// complete adds keys and derived event times to rows whose values are decoded.
 // It returns how many rows there are before the first wrong one, and what is wrong with that one.
 func (rs *rowDecoder) complete(row int, places []int) (n int, err error) {
 	if n = len(places); rs.flawed && n > 0 {
@@ -139,16 +134,12 @@ func (rs *rowDecoder) complete(row int, places []int) (n int, err error) {
 			n = i
 		}
 	}
-	if rs.time == nil {
-		return n, err
-	}
-	if rs.deriver.source.TimeIndex() >= 0 {
+	if rs.time != nil && rs.deriver.source.TimeIndex() >= 0 {
 		if timed, wrong := rs.deriver.times(rs.batch, row, row+n); wrong != nil {
 			n, err = timed, wrong
 		}
 	}
-	n, early := rs.punctual(row, places[:n])
-	return n, cmp.Or(early, err)
+	return n, err
 }
 
 // joined reports whether err only says that the record has new fields. They have columns
@@ -163,18 +154,6 @@ func (rs *rowDecoder) joined(err error, r *kgo.Record, body []byte) bool {
 		rs.widen()
 	}
 	return true
-}
-
-// punctual returns how many rows there are before the first one that is too far ahead,
-// and what is wrong with that one.
-func (rs *rowDecoder) punctual(row int, places []int) (int, error) {
-	for i, place := range places {
-		at, r := rs.batch.Times[row+i], rs.from[place]
-		if wrong := cmp.Or(ahead(at, r, rs.most), otherUnit(at, r, rs.time)); wrong != nil {
-			return i, wrong
-		}
-	}
-	return len(places), nil
 }
 
 // keep adds the rows of records whose columns are filled.
@@ -218,37 +197,4 @@ func eventTime(r *kgo.Record) (at int64, reason string) {
 	default:
 		return ns, ""
 	}
-}
-
-// ahead returns why an event time that a field holds is refused. The time is compared
-// with the record's own timestamp, which is the same whenever the record is read.
-func ahead(at int64, r *kgo.Record, most time.Duration) error {
-	switch ms := r.Timestamp.UnixMilli(); {
-	case !inMillis(r):
-		return errors.New("the record's timestamp is out of range, so its event time cannot be checked")
-	case ms == -1:
-		return errors.New("the record has no timestamp, so its event time cannot be checked")
-	case at/1e6-ms > most.Milliseconds():
-		return fmt.Errorf("event time is more than max_future (%v) ahead of the record's timestamp", most)
-	}
-	return nil
-}
-
-// units are the units of time, each a thousand times the next.
-var units = []spec.TimeUnit{spec.Seconds, spec.Milliseconds, spec.Microseconds, spec.Nanoseconds}
-
-// otherUnit returns an error if an event time lies near 1970 in the unit that the spec gives, and
-// near the record's timestamp in another one. Whether it does depends on the record alone.
-func otherUnit(at int64, r *kgo.Record, field *spec.TimeField) error {
-	stamp := r.Timestamp.UnixNano()
-	if at <= 0 || at > stamp/500 {
-		return nil
-	}
-	by := float64(at)
-	for i := slices.Index(units, field.Unit) - 1; i >= 0; i-- {
-		if by *= 1000; math.Abs(by-float64(stamp)) < float64(stamp)/20 {
-			return fmt.Errorf("field %s: the event time is %s in the unit %s: %s", field.Field, time.Unix(0, at).UTC().Format(time.DateOnly), field.Unit, stream.AskUnit(string(units[i])))
-		}
-	}
-	return nil
 }

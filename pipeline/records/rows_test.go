@@ -1,11 +1,10 @@
 package records
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/spec"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -35,45 +34,12 @@ func TestEventTime(t *testing.T) {
 	}
 }
 
-// An event time that a field holds is compared with the record's timestamp, if there is
-// one.
-func TestAhead(t *testing.T) {
+// A record without a usable timestamp cannot be found by time, whatever kgo makes of it.
+func TestUnusableTimestampsAreLed(t *testing.T) {
 	const now = 1_700_000_000_000
-	for _, c := range []struct {
-		at, stamp int64 // ms
-		want      string
-	}{
-		{now, now, ""},
-		{now + 60_000, now, ""},
-		{now + 60_001, now, "event time is more than max_future (1m0s) ahead of the record's timestamp"},
-		{now, -1, "the record has no timestamp, so its event time cannot be checked"},
-		{now, now * 1000, "the record's timestamp is out of range, so its event time cannot be checked"},
-	} {
-		err := ahead(c.at*1e6, received(c.stamp), time.Minute)
-		if c.want == "" && err != nil || c.want != "" && (err == nil || err.Error() != c.want) {
-			t.Errorf("%d against %d: %v, want %q", c.at, c.stamp, err, c.want)
-		}
-	}
-}
-
-// A time that the spec reads in too small a unit lies near 1970. The reason names the right unit.
-// A clock that was never set is no matter of units.
-func TestOtherUnit(t *testing.T) {
-	const now = 1_700_000_000_000 // ms
-	for _, c := range []struct {
-		unit spec.TimeUnit
-		at   int64 // ns, as the unit gives it
-		want string
-	}{
-		{spec.Milliseconds, now * 1e3, "field ts: the event time is 1970-01-20 in the unit ms: is its unit s?"},
-		{spec.Nanoseconds, now, "field ts: the event time is 1970-01-01 in the unit ns: is its unit ms?"},
-		{spec.Milliseconds, now * 1e6, "<nil>"},
-		{spec.Seconds, 5e9, "<nil>"},
-		{spec.Milliseconds, 0, "<nil>"},
-		{spec.Milliseconds, 86_400e9, "<nil>"},
-	} {
-		if got := fmt.Sprint(otherUnit(c.at, received(now), &spec.TimeField{Field: "ts", Unit: c.unit})); got != c.want {
-			t.Errorf("%d ns in %s: %s, want %s", c.at, c.unit, got, c.want)
+	for ms, want := range map[int64]bool{now: false, now - 5000: false, now + 1e9: false, now - 5001: true, 0: true, -1: true, now * 1000: true} {
+		if got := stream.Leads(now*1e6, stampOf(received(ms))); got != want {
+			t.Errorf("timestamp %d: leads is %v", ms, got)
 		}
 	}
 }

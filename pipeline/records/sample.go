@@ -105,7 +105,7 @@ func (s Sample) Describe(path string, form stream.Form) (value string, fits, ok 
 		value = string(key.AppendJSON(nil))
 	}
 	_, err = readerOf(s.within, path, form)(s.body)
-	return value, err == nil, true
+	return value, err == nil || form == stream.Time && stream.IsOfUnit(err.Error()), true // the unit is checked apart
 }
 
 // readerOf returns what reads one value of objects in a form. That returns the value only for the

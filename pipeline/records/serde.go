@@ -49,6 +49,8 @@ type Serde struct {
 	byTopic map[string]topicShard
 	bySink  map[string]*shard
 
+	doubted sync.Map // the topics whose event times were warned of
+
 	shared   sync.Mutex // held by Decode
 	decoding *Decoder   // of Decode
 }
@@ -182,7 +184,7 @@ func (s *Serde) Decode(ctx context.Context, id stream.Partition, records []*kgo.
 func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kgo.Record, to *Buffer) error {
 	rs, p := &d.rows, &d.serde.plan.Spec
 	t, layout := d.serde.look(id.Topic)
-	rs.time, rs.most = p.Sources[t.source].Time, p.MaxFuture
+	rs.time = p.Sources[t.source].Time
 	rs.derive(d.serde.plan, t.source)
 	rs.frames, rs.ctx = d.framesOf(t, layout), ctx
 	rs.begin(t, layout, to, id, records)
@@ -201,6 +203,7 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 	}
 	rs.end()
 	d.inspect(ctx, records)
+	d.compareTimes()
 	return rs.err
 }
 

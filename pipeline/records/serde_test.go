@@ -113,9 +113,9 @@ func random(rng *rand.Rand, offset int64, timed bool) (*kgo.Record, row) {
 		at -= rng.Int64N(5000)
 		want.time = at * 1e6
 	}
-	ahead := timed && rng.IntN(40) == 0
-	if ahead {
+	if timed && rng.IntN(40) == 0 { // far ahead of its timestamp
 		at += 3600_000
+		want.time = at * 1e6
 	}
 	switch want.schema {
 	case 0:
@@ -148,8 +148,6 @@ func random(rng *rand.Rand, offset int64, timed bool) (*kgo.Record, row) {
 	case want.bad == "" && rng.IntN(60) == 0:
 		r.Value = append(body, 0)
 		want.bad = fmt.Sprintf("the value does not match its schema: at byte %d of %d: bytes follow the record's end", len(body)-5, len(body)-4)
-	case want.bad == "" && ahead:
-		want.bad = "event time is more than max_future (5m0s) ahead of the record's timestamp"
 	}
 	return r, want
 }

@@ -177,8 +177,8 @@ func (p *producer) enrich(e *entry) {
 	e.key = p.key(d)
 	if e.stamp = e.time; p.s.stamped(p.to.id.Topic) && e.what != control {
 		e.stamp = e.at + d.between(-10*sec, 3*sec)
-		if d.chance(3) { // as far ahead as allowed, or a little further
-			e.stamp = e.time - int64(p.s.spec.MaxFuture) - d.between(0, 2)
+		if d.chance(3) { // about as far behind as a search by timestamps reaches, or of no use
+			e.stamp = e.time - int64(p.s.spec.MaxFuture) - d.between(0, 2)*3600*sec
 		}
 	}
 }

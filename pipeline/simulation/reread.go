@@ -11,7 +11,7 @@ func (s *script) keeps() map[kept]answer {
 		plain = plain && len(src.trims) == 0 && src.born == 0
 		largest := int64(0)
 		for _, e := range src.entries {
-			plain = plain && e.schema < firstUnknown && (s.timed(src.id.Topic) || e.time < e.at+int64(s.spec.MaxFuture)) &&
+			plain = plain && e.schema < firstUnknown && e.time < e.at+int64(s.spec.MaxFuture) &&
 				e.time >= largest-int64(s.spec.Window.Grace)
 			largest = max(largest, e.time)
 		}

@@ -2,6 +2,8 @@ package status
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/engine"
@@ -12,23 +14,51 @@ import (
 func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice string) {
 	switch why {
 	case engine.Late:
-		what = "records are late: their windows were written before they came"
-		if l.Grace() == 0 {
-			return what, "they are days older than the windows that are open: read them by another pipeline with a sink of its own"
-		}
-		grace := s.Window.Grace + time.Duration(l.Grace())
-		if grace > time.Second {
-			grace = (grace + time.Second - 1).Truncate(time.Second)
-		}
-		if l.Rows < 10 {
-			return what, fmt.Sprintf("with window.grace: %v they would have been in time", grace)
-		}
-		return what, fmt.Sprintf("with window.grace: %v, 9 of 10 late records would have been in time", grace)
+		return "records are late: their windows were written before they came", lateAdvice(l, s)
 	case engine.Future:
-		return "records are refused: their event time is ahead of the clock by more than max_future",
-			"set the clocks of their producers, or raise max_future"
+		return "records are refused: their event time is ahead of the clock by more than max_future", futureAdvice(s)
 	case engine.Grouping:
 		return "records are refused: there is no room for their group", fmt.Sprintf("raise max_groups (%d), or group by fewer values", s.MaxGroups)
 	}
 	return "records cannot be read", "on_error says what becomes of such records"
+}
+
+// lateAdvice names the settings with which late records would have been in time.
+func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
+	silence, alone := l.Silence()
+	var settings, cause string
+	switch {
+	case !alone && l.Grace() == 0:
+		return "they are days older than the windows that are open: read them by another pipeline with a sink of its own"
+	case silence == engine.UnknownSilence:
+		settings, cause = `idle: "off", and without --close-open,`, "an earlier run closed their windows when no more records came: "
+	case silence > 0:
+		length := time.Duration(silence)
+		settings = fmt.Sprintf("idle: %v", (length*3/2 + time.Second).Truncate(time.Second)) // the next pause may be a little longer
+		cause = fmt.Sprintf("their partition counted as idle in a pause of %v: ", length.Round(time.Second/10))
+	}
+	if !alone {
+		grace := s.Window.Grace + time.Duration(l.Grace())
+		if grace > time.Second {
+			grace = (grace + time.Second - 1).Truncate(time.Second)
+		}
+		if settings != "" {
+			settings = " and " + settings
+		}
+		settings = fmt.Sprintf("window.grace: %v%s", grace, settings)
+	}
+	if l.Rows < 10 {
+		return fmt.Sprintf("%swith %s they would have been in time", cause, settings)
+	}
+	return fmt.Sprintf("%swith %s, 9 of 10 late records would have been in time", cause, strings.TrimSuffix(settings, ","))
+}
+
+// futureAdvice also covers an hour in ten digits, which cannot be told from seconds of the 2030s.
+func futureAdvice(s *spec.Pipeline) string {
+	advice := "set the clocks of their producers, or raise max_future"
+	if i := slices.IndexFunc(s.Sources, func(s spec.Source) bool { return s.Time != nil && s.Time.Unit == spec.Seconds }); i >= 0 {
+		return fmt.Sprintf("if %[1]s is a date and hour such as 2026122418, write derive: {event_time: '%[1]s * 100'} and time: event_time; otherwise %[2]s",
+			s.Sources[i].Time.Field, advice)
+	}
+	return advice
 }

@@ -79,7 +79,7 @@ func (p Rules) startedBefore(at map[stream.Partition]int64, bounds map[stream.Pa
 		case at[id] == b.Start && b.Start == b.End.High: // what was there can be as new as the clock
 			end = max(end, p.Lacking(clock))
 		case p.timed(id):
-			end = max(end, p.Lacking(min(boundary+p.MaxFuture, clock)))
+			end = max(end, p.Lacking(p.unreadThrough(id, boundary, clock)))
 		}
 	}
 	return end, nil

@@ -30,6 +30,7 @@ func (s *shard) apply(p *partition, b *stream.Batch, now int64) error {
 		p.wasIdle = false
 		s.discardUncommitted() // the uncommitted C did not wait for this partition
 	}
+	s.noteSilence(p, now)
 	before := p.progress
 	s.scratch.ignored, s.scratch.accepted.rows = s.scratch.ignored[:0], s.scratch.accepted.rows[:0]
 	from, _ := slices.BinarySearch(b.Offsets, p.applied)
@@ -51,6 +52,11 @@ func (s *shard) apply(p *partition, b *stream.Batch, now int64) error {
 	}
 	timed, from := s.timed(b, from)
 	p.read(timed, from, p.end(b, now), s.plan.LastRecords())
+	s.noteLeads(p, b)
+	if p.largest > before.largest {
+		p.raisedAt = now
+		p.learnAge(b, now)
+	}
 	if p.largest > before.largest || p.watermark > before.watermark {
 		s.moved(p, now)
 	}

@@ -22,11 +22,14 @@ var ErrOffsetsRefused = errors.New("the broker refuses the offsets of a commit, 
 
 // What the offset of a partition takes in a commit, about, bytes.
 const (
-	offsetSize = 400 // beside the topic's name and the ticks
+	offsetSize = 400 // beside the topic's name, the ticks and the leads
 	tickSize   = 12
+	leadSize   = 22
 )
 
-func (p *partition) offsetSize() int { return offsetSize + len(p.ID.Topic) + tickSize*len(p.ticks) }
+func (p *partition) offsetSize() int {
+	return offsetSize + len(p.ID.Topic) + tickSize*len(p.ticks) + leadSize*len(p.leads)
+}
 
 // moved reports whether the broker may not have the partition's offset yet.
 func (p *partition) moved() bool { return !p.lastCommit.own || p.lastCommit.offset != p.applied }

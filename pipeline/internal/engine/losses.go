@@ -29,7 +29,15 @@ type Loss struct {
 	Rows    int64
 	Example stream.DeadLetter // one of them, without its record
 	missed  [missedSpans]int64
+
+	silence  int64 // the longest silence of a partition in which the windows of late records were closed, ns
+	silenced int64 // late rows that have no other cause
 }
+
+// Silence is how long partitions were silent, at most, while windows of the late records were closed
+// without them, ns. It is 0 if that never happened, and UnknownSilence if an earlier run closed them.
+// alone reports whether nine of ten late records have no other cause.
+func (l *Loss) Silence() (length int64, alone bool) { return l.silence, 10*l.silenced >= 9*l.Rows }
 
 // missed counts late records by how much more grace they would have needed: i counts those that
 // needed up to 2^i times missedLeast.
@@ -43,7 +51,7 @@ const (
 func (l *Loss) Grace() int64 {
 	n := int64(0)
 	for i, more := range l.missed[:missedSpans-1] {
-		if n += more; n > 0 && 10*n >= 9*l.Rows {
+		if n += more; n > 0 && 10*n >= 9*(l.Rows-l.silenced) {
 			return missedLeast << i
 		}
 	}
@@ -76,6 +84,7 @@ func (l *Losses) Add(other *Losses) {
 			continue
 		}
 		l[i].Records, l[i].Rows, l[i].Example = l[i].Records+other[i].Records, l[i].Rows+other[i].Rows, other[i].Example
+		l[i].silence, l[i].silenced = max(l[i].silence, other[i].silence), l[i].silenced+other[i].silenced
 		for k, n := range other[i].missed {
 			l[i].missed[k] += n
 		}

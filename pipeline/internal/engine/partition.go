@@ -19,8 +19,15 @@ type partition struct {
 	stopAt         int64 // under --until-end: where the partition ended at the start; else None
 
 	ticks       []checkpoint.Tick
+	leads       checkpoint.Leads
+	replay      int64 // replay_from of the last commit
 	unresolved  checkpoint.UnknownIDs
 	deadLetters []stream.DeadLetter // for the next commit
+
+	backlogEnd int64 // where the partition ended when it was assigned
+	historyAge int64 // as in a checkpoint
+	raisedAt   int64 // when a record last raised the largest event time; None: not since the partition was assigned
+	silence    silence
 
 	activeSince int64       // when a record last moved event time on, or the partition became active again
 	wasIdle     bool        // the uncommitted C did not wait for it
@@ -61,6 +68,8 @@ func (p *partition) checkpoint(plan planner.Opened, closed int64) checkpoint.Che
 		Topic:       p.topic,
 		Closed:      closed,
 		Skipped:     p.skippedThrough,
+		HistoryAge:  p.historyAge,
+		Leads:       p.leads,
 	}
 	c.Ticks = checkpoint.TicksFrom(p.ticks, c.Replay)
 	c.Unknown, c.Forgotten = p.unresolved.Since(c.Replay)
@@ -69,7 +78,7 @@ func (p *partition) checkpoint(plan planner.Opened, closed int64) checkpoint.Che
 
 // prune drops what only records below offset r need.
 func (p *partition) prune(r int64) {
-	p.ticks = checkpoint.TicksFrom(p.ticks, r)
+	p.replay, p.ticks = r, checkpoint.TicksFrom(p.ticks, r)
 	ids, forgotten := p.unresolved.Since(r)
 	p.unresolved = checkpoint.Recall(ids, forgotten)
 }

@@ -106,7 +106,7 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 // loseLate notes late rows whose last window ended at end. One of them is at offset.
 func (s *shard) loseLate(p *partition, offset, records, rows, end int64) {
 	example := stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: lateReason}
-	p.lose(Late, records, rows, example).miss(rows, max(s.closedThrough, s.committedThrough)-end+1)
+	s.explainLate(p.lose(Late, records, rows, example), p, rows, end)
 }
 
 const lateReason = "late: its window was closed"

@@ -26,8 +26,8 @@ var ErrRange = errors.New("a time is out of range")
 // before the offset, the name of the zone after it, and dates with names of days and months
 // (words.go). A time without an offset is in UTC. A fraction is cut off after nine digits.
 func Parse(b []byte) (int64, error) {
-	p := parser{rest: trimSpaces(b)}
-	if t := p.rest; len(t) > 2 && (t[0]-'0' > 9 || t[2]-'0' > 9) { // neither a year nor basic digits
+	p := parser{rest: unwrap(trimSpaces(b))}
+	if t := p.rest; len(t) > 2 && (t[0]-'0' > 9 || t[1]-'0' > 9 || t[2]-'0' > 9 || namesMonth(t)) { // neither a year nor basic digits
 		return parseWords(b, t)
 	}
 	at := p.date() * 86400

@@ -2,7 +2,7 @@ package timestring
 
 import (
 	"bytes"
-	"strconv"
+	"fmt"
 	"strings"
 )
 
@@ -15,6 +15,8 @@ import (
 //	Mon Jan  2 15:04:05 2006           C and Python
 //	Mon Jan 02 15:04:05 UTC 2006       Java's Date
 //	Jan 2, 2006, 3:04:05 PM            Java's DateFormat
+//	02/Jan/2006:15:04:05 -0700         nginx and Apache (logs.go)
+//	02-JAN-2006 03.04.05.000000 PM     Oracle
 //
 // It also reads /Date(1136214245000)/, as older serializers of C# write it. text is for the error.
 func parseWords(text, b []byte) (int64, error) {
@@ -26,7 +28,19 @@ func parseWords(text, b []byte) (int64, error) {
 		if word[0] == '(' && d.offset != unread { // (Central European Time)
 			break
 		}
-		d.read(bytes.TrimSuffix(word, []byte(",")))
+		word = bytes.TrimSuffix(word, []byte(","))
+		if rest, ok := d.joinedDate(word); ok {
+			word = rest
+		}
+		if len(word) > 0 {
+			d.read(word)
+		}
+	}
+	if d.year == unread && d.month != unread && d.clock != unread { // as in the syslog of RFC 3164
+		return 0, fmt.Errorf("%.40q has no year of four digits: let the producer write one, or remove time to use the record's timestamp", text)
+	}
+	if d.clock == unread && d.offset == unread { // a date alone
+		d.clock = 0
 	}
 	if d.day == unread || d.month == unread || d.year == unread || d.clock == unread {
 		d.bad, d.unclear = true, false
@@ -55,6 +69,8 @@ func (d *datedWords) read(word []byte) {
 		d.set(&d.year, p.digits(4, 0, 9999))
 	case digits == len(word) && digits > 0:
 		d.set(&d.day, p.short(1, 31))
+	case digits == 2 && word[2] == '.':
+		d.set(&d.clock, p.dottedClock())
 	case digits > 0:
 		d.set(&d.clock, p.looseClock())
 	case indexName(months, name) >= 0:
@@ -113,21 +129,4 @@ func parseDate(text, b []byte) (int64, error) {
 	p.bad = p.bad || n == 0 || !p.word(")/")
 	ns, err := p.end(text, floor(ms, 1000))
 	return ns + (ms-1000*floor(ms, 1000))*1e6, err
-}
-
-// Compact reads a whole number as the digits of a date and time: 20060102150405, or with
-// milliseconds 20060102150405999. As a count since the epoch such a number is out of range in most
-// units.
-func Compact(n int64) (ns int64, ok bool) {
-	var digits [20]byte
-	p := parser{rest: strconv.AppendInt(digits[:0], n, 10)}
-	if len(p.rest) != 14 && len(p.rest) != 17 {
-		return 0, false
-	}
-	at := p.date()*86400 + p.clock()
-	if len(p.rest) > 0 {
-		p.nanos = p.digits(3, 0, 999) * 1e6
-	}
-	ns, err := p.end(nil, at)
-	return ns, err == nil
 }
