@@ -37,18 +37,22 @@ aggregates:                                   # named expressions over aggregate
   spread: "max(value0) - min(value0)"
   p99: "quantile(hypot(value0, value1), 0.99)"
   hot: "count_if(temperature > 30) / count()"
+  hottest: "max_by(sensor, temperature)"
+  per_second: "count() / window_size()"
 ` + "```" + `
 
 What holds for all of them:
 
 - **Arguments.** x and y are fields or expressions, computed for each record. What follows them is a constant. Under ` + "`operations`" + `, x is always a numeric field. Functions with other arguments can only be used under ` + "`aggregates`" + `.
+- **Arrays.** ` + "`wave[*]` stands for all elements of an array: `mean(wave[*])`, `count_if(abs(wave[*]) > limit)`, `max_by(disks[*].name, disks[*].used)`" + `. Each element counts like a record with the time of its own record, also for ` + "`max_samples`" + `. Several arrays in one call go side by side, element by element; a shorter one is missing at the end. An array that is empty, null or absent adds nothing. In JSON, any other value in its place makes the record bad.
+- **Strings.** ` + "`first`, `last`, `mode`, `min_by` and `max_by` give what the record has: `last(id)` of `\"0012\"` is `\"0012\"`, and a boolean is 1 or 0. If the expression computes with the result, as in `last(x) - first(x)` or `last(x) * 1`" + `, x is read as a number, also from a JSON string. [formats.md](formats.md#results) says how strings are written.
 - **Missing values**, which are null, NaN or a field that is not there, are left out. n is the number of values that are there.
 - **Infinities** are values: the mean of 1 and +Inf is +Inf. If there is no answer, as for the mean of +Inf and -Inf, the result is no value. JSON has no infinities, so a JSON sink has null where an Avro sink has one.
 - **No value** is null in the sink, or NaN with ` + "`nulls: nan`" + `.
 - **Few values.** Each function follows its formula and its empty case below. There are two exceptions, under ` + "`operations` with fewer values than `min_sample_size`: the operations of kafka-aggregator (`min`, `q1`, `mean`, `median`, `stdev`, `q3`, `max`) give the first value, and with `small_sample: null`" + ` all except counts and times give no value.
 - **Order.** Records are in the order of event time. Those with the same time are in the order of topic, partition and offset.
 - **Accuracy.** Sums are kept in twice the precision of a double, about the first value, so that neither a large offset (1e9 + noise) nor huge or tiny values cost digits. Reading the records again gives the same results, to the bit.
-- **Numbers** are doubles: a long beyond 2^53 is rounded to the nearest one. The functions of distinct values still distinguish longs that have the same double, if the argument is a field.
+- **Numbers** are doubles: a long beyond 2^53 is rounded to the nearest one. The functions of distinct values, and the y of ` + "`min_by` and `max_by`" + `, still distinguish longs that have the same double, if the argument is a field.
 `
 
 func page() string {

@@ -34,6 +34,7 @@ type curve struct {
 	name        string
 	measure     results.Measure
 	past        []float64
+	text        string // the newest result in quotes, if it is a string
 	low, high   float64
 	count, size float64 // records and seconds of the newest window
 }
@@ -77,6 +78,10 @@ func (v *screen) Write(r *results.Record) error {
 	c.low, c.high = math.NaN(), math.NaN()
 	if c.measure.Low != "" {
 		c.low, c.high = r.Number(c.measure.Low), r.Number(c.measure.High)
+	}
+	c.text = ""
+	if text, ok := r.Text(c.measure.Mid); ok {
+		c.text = strconv.Quote(text)
 	}
 	c.past = append(c.past, r.Number(c.measure.Mid))
 	c.past = c.past[max(0, len(c.past)-pastKept):]
@@ -152,7 +157,11 @@ func (v *screen) draw(width, height int) (lines []string) {
 			line += "  " + v.paint(fit(sparks(c.past[max(0, len(c.past)-room):]), room))
 		}
 		places := c.places()
-		line += fmt.Sprintf("%10s%10s%10s%10.0f", short(c.past[len(c.past)-1], places), short(c.low, places), short(c.high, places), c.count)
+		figures := fmt.Sprintf("%10s%10s%10s", short(c.past[len(c.past)-1], places), short(c.low, places), short(c.high, places))
+		if c.text != "" {
+			figures = "  " + fit(c.text, 28)
+		}
+		line += fmt.Sprintf("%s%10.0f", figures, c.count)
 		if room < 8 {
 			line = cutTo(line, width)
 		}

@@ -22,7 +22,7 @@ func TestScreenFits(t *testing.T) {
 		v := &screen{w: &b, colour: r.IntN(2) == 0, size: func() (int, int) { return width, height }}
 		for range 1 + r.IntN(60) {
 			c := &curve{of: results.Series{Key: strings.Repeat("é", r.IntN(60))}, past: []float64{math.NaN()}, low: math.NaN(), count: 1e6}
-			c.name = c.of.Key
+			c.name, c.text = c.of.Key, strings.Repeat("é", max(0, r.IntN(100)-50))
 			for range r.IntN(300) {
 				c.past = append(c.past, r.NormFloat64()*math.Pow(10, float64(r.IntN(20)-10)))
 			}

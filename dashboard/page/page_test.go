@@ -177,6 +177,22 @@ func TestOnePipeline(t *testing.T) {
 	wellFormed(t, html)
 }
 
+// Results that are strings are shown in place of figures.
+func TestStringResults(t *testing.T) {
+	all := windows("dome-000-aggregated", "dome-000", 3)
+	for i, state := range []any{"a/b;<c>", nil, "full"} {
+		all[i].Names, all[i].Values = append(all[i].Names[:3], "state"), append(all[i].Values[:3], state)
+	}
+	text := `pipelines: {p: {source: "dome-*", window: 1s, aggregates: {state: last(status)}}}`
+	_, html := get(t, serving(t, text, kept{all: all}, reading("p", 1, 1)), "/")
+	wellFormed(t, html)
+	for _, want := range []string{"state <b>“full”</b>", "<details open>", `<td class="n">“a/b;&lt;c&gt;”`, "/“a%2Fb%3B&lt;c&gt;”/"} {
+		if !strings.Contains(html, want) {
+			t.Errorf("the page lacks %q:\n%s", want, html)
+		}
+	}
+}
+
 // Groups are found in the results, and can be chosen as well.
 func TestGroups(t *testing.T) {
 	var all []results.Record
@@ -298,7 +314,7 @@ func TestDraw(t *testing.T) {
 		end, scale := r.Int64N(2*now.UnixNano()), math.Pow(10, float64(r.IntN(40)-20))
 		for range r.IntN(9) {
 			end += int64(time.Second) * (1 + r.Int64N(3)*r.Int64N(1000))
-			w := point{end, int64(time.Second), float64(r.IntN(3)), r.NormFloat64() * scale, r.NormFloat64() * scale, r.NormFloat64() * scale}
+			w := point{end, int64(time.Second), float64(r.IntN(3)), r.NormFloat64() * scale, r.NormFloat64() * scale, r.NormFloat64() * scale, ""}
 			if r.IntN(4) == 0 {
 				w.mid = odd[r.IntN(len(odd))]
 			}

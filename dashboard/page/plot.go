@@ -19,7 +19,30 @@ type point struct {
 	end, size      int64 // ns
 	count          float64
 	mid, low, high float64 // NaN: there is none
+	text           string  // the result in quotes, if it is a string; mid is NaN then
 }
+
+// longestText is how many characters of a string are shown.
+const longestText = 60
+
+// quoted shows a result that is a string.
+func quoted(text string) string {
+	if runes := []rune(text); len(runes) > longestText {
+		text = string(runes[:longestText-1]) + "…"
+	}
+	return "“" + text + "”"
+}
+
+// shown is the value of the line, for people.
+func (w point) shown(unit float64) string {
+	if w.text != "" {
+		return w.text
+	}
+	return value(w.mid, unit)
+}
+
+// separators escapes what separates the values of a plot, for its script.
+var separators = strings.NewReplacer("%", "%25", "/", "%2F", ";", "%3B")
 
 // Plot is a measure over time. Its box is as wide as it has steps of the windows, and 1000 tall.
 type Plot struct {
@@ -69,11 +92,14 @@ func draw(all []point, size, step time.Duration, now time.Time) *Plot {
 	p.curves(all, steps)
 	p.bars(all, steps)
 	p.times(wide, step, time.Unix(0, newest.end).Add(right))
-	p.Mid, p.Min, p.Max, p.Count = value(newest.mid, p.unit), value(newest.low, p.unit), value(newest.high, p.unit), dashboard.Digits(int64(newest.count))
+	p.Mid, p.Min, p.Max, p.Count = newest.shown(p.unit), value(newest.low, p.unit), value(newest.high, p.unit), dashboard.Digits(int64(newest.count))
 	p.Clock = span(newest.end-int64(size), newest.end, now)
 	p.X0, p.Y0 = percent((done-.5)/wide), percent(p.y(newest.mid)/1000)
 	p.Says = fmt.Sprintf("In %s all values were between %s and %s. The newest is %s.",
 		dashboard.Span(time.Duration(done*float64(step))), value(low, p.unit), value(high, p.unit), p.Mid)
+	if newest.text != "" {
+		p.Says = "The newest value is " + p.Mid + "."
+	}
 	return p
 }
 
@@ -218,7 +244,7 @@ func (p *Plot) bars(all []point, steps func(point) float64) {
 	var bars, values strings.Builder
 	for _, w := range all {
 		fmt.Fprintf(&bars, "M%s 100V%sh%sV100Z", number(steps(w)+.2), number(100-100*w.count/most), wide)
-		fmt.Fprintf(&values, "%s/%s/%s/%s/%.0f;", number(steps(w)), value(w.mid, p.unit), value(w.low, p.unit), value(w.high, p.unit), w.count)
+		fmt.Fprintf(&values, "%s/%s/%s/%s/%.0f;", number(steps(w)), separators.Replace(w.shown(p.unit)), value(w.low, p.unit), value(w.high, p.unit), w.count)
 	}
 	p.Bars, p.Values = bars.String(), values.String()
 }

@@ -27,6 +27,7 @@ type Plots struct {
 	Small    []Small
 	Pager    Pager
 	Last     []Line
+	Strings  bool   // the measure has strings, which no curve shows
 	CSV      string // the address of all results
 	Failed   string // why there are no results
 
@@ -181,6 +182,7 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 		i = slices.IndexFunc(all, func(m results.Measure) bool { return !slices.Contains(s.Plan.Spec.GroupBy, m.Name) })
 	}
 	v.Measure = all[max(i, 0)]
+	_, v.Strings = newest.Text(v.Measure.Mid)
 	for _, m := range all {
 		v.Measures = append(v.Measures, m.Name)
 	}
@@ -192,7 +194,7 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	for _, w := range slices.Backward(large[max(0, len(large)-inFigures):]) {
 		v.Last = append(v.Last, Line{
 			span(w.end-int64(size), w.end, now), dashboard.Digits(int64(w.count)),
-			value(w.mid, v.Plot.unit), value(w.low, v.Plot.unit), value(w.high, v.Plot.unit),
+			w.shown(v.Plot.unit), value(w.low, v.Plot.unit), value(w.high, v.Plot.unit),
 		})
 	}
 	for i := range v.Small {
@@ -239,6 +241,9 @@ func points(found []results.Record, of results.Series, m results.Measure, n int)
 			continue
 		}
 		w := point{size: int64(r.Size()), end: r.Middle().Add(r.Size() / 2).UnixNano(), count: r.Number(results.Count), mid: r.Number(m.Mid), low: math.NaN(), high: math.NaN()}
+		if text, ok := r.Text(m.Mid); ok {
+			w.text = quoted(text)
+		}
 		if m.Low != "" {
 			w.low, w.high = r.Number(m.Low), r.Number(m.High)
 		}

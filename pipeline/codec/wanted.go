@@ -14,6 +14,7 @@ type wanted struct {
 	columns []column           // that end here
 	fields  map[string]*wanted // of a record
 	items   map[int]*wanted    // of an array
+	every   []elements         // of an array, beside items
 }
 
 // under returns the tree at the end of steps below w, and makes it if needed.
@@ -47,6 +48,9 @@ func (w *wanted) child(s step) *wanted {
 // is wrong with the others.
 func (w *wanted) all() []column {
 	columns := slices.Concat(w.guard, w.columns)
+	for i := range w.every {
+		columns = append(columns, w.every[i].ofNone())
+	}
 	for _, name := range slices.Sorted(maps.Keys(w.fields)) {
 		columns = append(columns, w.fields[name].all()...)
 	}

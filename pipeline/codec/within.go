@@ -31,6 +31,9 @@ func (s *Schema) Within(path string) (*Schema, error) {
 	if err != nil {
 		return nil, err
 	}
+	if slices.Contains(steps, everyStep) {
+		return nil, allElements(path)
+	}
 	found, err := s.root.follow(steps)
 	if err != nil {
 		return nil, err

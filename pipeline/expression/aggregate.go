@@ -30,7 +30,7 @@ type Call struct {
 // wants returns the type that a function's argument must have.
 func wants(f functions.Function) Type {
 	switch {
-	case f.Takes == functions.Numbers, f.Takes == functions.TwoNumbers, f.Text != nil:
+	case f.Takes == functions.Numbers, f.Takes == functions.TwoNumbers:
 		return Number
 	case f.Takes == functions.Condition:
 		return Boolean
@@ -45,6 +45,9 @@ func wants(f functions.Function) Type {
 func (c *Call) Check(scope Scope) (*Checked, error) {
 	if c.Arg == nil {
 		return nil, nil
+	}
+	if c.Function.Text != nil { // the result is a Number to Check
+		return c.Arg.Check(scope, Number)
 	}
 	return c.Arg.Check(scope, wants(c.Function))
 }
@@ -178,11 +181,18 @@ func (b *builder) shared(c *Call, literals []functions.Literal) *node {
 	c.Key = key(c, literals)
 	for i, known := range b.calls {
 		if known.Key == c.Key {
-			return b.name(c.Key, i, c.Offset)
+			return b.result(c, i)
 		}
 	}
 	b.calls = append(b.calls, c)
-	return b.name(c.Key, len(b.calls)-1, c.Offset)
+	return b.result(c, len(b.calls)-1)
+}
+
+// result returns a read of call i. If it may be a string, Infer asks the scope for the type of its Key.
+func (b *builder) result(c *Call, i int) *node {
+	n := b.name(c.Key, i, c.Offset)
+	b.tree.names[n.name].open = c.Function.Text != nil
+	return n
 }
 
 func key(c *Call, literals []functions.Literal) string {

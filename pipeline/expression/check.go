@@ -119,9 +119,7 @@ func (t *Tree) inferred(scope Scope, want Type, exact bool) *lowering {
 // typeOf returns the type of a name whose type is known beforehand.
 func typeOf(n name, scope Scope, exact bool) Type {
 	switch {
-	case n.open && exact:
-		return Any
-	case n.call >= 0:
+	case n.call >= 0 && !(n.open && exact):
 		return Number
 	case scope != nil:
 		if typ, ok := scope(n.path); ok {

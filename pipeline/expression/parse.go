@@ -39,7 +39,7 @@ func read(src string, aggregates bool) (*Tree, []*Call, error) {
 	if at := commented(src); at >= 0 {
 		return nil, nil, Errors{{Offset: at, Msg: "comments are not in the language: write them in the spec, after #; for integer division, write floor(x / y)"}}
 	}
-	parsed, err := parse(src, aggregates)
+	parsed, err := parse(withoutStars(src), aggregates)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -102,6 +102,9 @@ var identifier = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 // step returns the last part of a path, or what is wrong with it.
 func (b *builder) step(m *ast.MemberNode, path string) (step, wrong string) {
 	at := b.at(m.Property.Location())
+	if b.src[at] == '*' {
+		return b.allElements(path)
+	}
 	switch p := m.Property.(type) {
 	case *ast.StringNode:
 		if p.Value == "" || strings.ContainsAny(p.Value, "[]") {

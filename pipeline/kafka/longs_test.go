@@ -26,7 +26,7 @@ pipelines:
     operations: [count_distinct, mode]
     aggregates:
       distinct: count_distinct(device)
-      often: mode(device)
+      often: mode(device) + 0
       one: count_if(device == 1661382530015060001)
       two: count_if(device in [1661382530015060002, 1661382530015060003])
       above: count_if(device > 1661382530015060001)

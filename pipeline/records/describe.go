@@ -91,6 +91,7 @@ func (s *Serde) output(sh *shard) (encoder encoder, out stream.Output, grown int
 	defer s.mu.Unlock()
 	if sh.encoder == nil {
 		out, err = s.plan.Output(sh.layouts)
+		sh.addTypes(out.Aggregates)
 	}
 	return sh.encoder, out, sh.grown, err
 }
@@ -109,7 +110,7 @@ func (s *Serde) registerOutput(ctx context.Context, sink string, out stream.Outp
 }
 
 // keepRegistered adds the names that the record has in the registered schema, and the types that
-// group values have there. The records in the sink may come from writer schemas that this process
+// group values and aggregates have there. The records in the sink may come from writer schemas that this process
 // has not met.
 func (s *Serde) keepRegistered(ctx context.Context, sink string, out *stream.Output) error {
 	registered, err := s.sink.Latest(ctx, sink+"-value")
@@ -120,6 +121,7 @@ func (s *Serde) keepRegistered(ctx context.Context, sink string, out *stream.Out
 		return err
 	}
 	out.Formerly = registered.Names()
+	keepTypes(out.Aggregates, registered)
 	for i := range out.Group {
 		g := &out.Group[i]
 		if info, ok, err := registered.Field(g.Name); ok && err == nil {

@@ -103,17 +103,20 @@ func (s *Serde) Encode(ctx context.Context, results []stream.Result, into *Outgo
 }
 
 // Prepare is the first half of Encode, and the only one that can fail: it registers the schemas of
-// a commit's results. It looks at their sinks alone.
+// a commit's results. It looks at their sinks, and at the types of the aggregates that have values.
 func (s *Serde) Prepare(ctx context.Context, results []stream.Result, into *Outgoing) error {
 	into.begin(len(results), s.plan.Spec.Name)
-	for i := range results {
-		if sink := results[i].Sink; i == 0 || sink != results[i-1].Sink {
-			encoder, err := s.encoding(ctx, s.sinkShard(sink))
-			if err != nil {
-				return err
-			}
-			into.encoders = append(into.encoders, encoder)
+	for len(results) > 0 {
+		sh, n := s.sinkShard(results[0].Sink), 1
+		for n < len(results) && results[n].Sink == results[0].Sink {
+			n++
 		}
+		s.learnTypes(sh, results[:n])
+		encoder, err := s.encoding(ctx, sh)
+		if err != nil {
+			return err
+		}
+		into.encoders, results = append(into.encoders, encoder), results[n:]
 	}
 	return nil
 }

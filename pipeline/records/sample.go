@@ -96,6 +96,12 @@ func (s Sample) paths(of func(stream.Leaf) string) (paths []string) {
 // Describe implements planner.Schema. It returns the value itself instead of a type.
 func (s Sample) Describe(path string, form stream.Form) (value string, fits, ok bool) {
 	key, err := readerOf(s.within, path, stream.Key)(s.body)
+	if stream.HasEvery(path) {
+		if err != nil {
+			return err.Error(), false, true
+		}
+		key = firstElement(key)
+	}
 	if err == nil && key == nil {
 		null := slices.ContainsFunc(s.leaves, func(l stream.Leaf) bool { return l.Kind == stream.LeafNull && l.First() == path })
 		return planner.Null, false, null
@@ -106,6 +112,16 @@ func (s Sample) Describe(path string, form stream.Form) (value string, fits, ok 
 	}
 	_, err = readerOf(s.within, path, form)(s.body)
 	return value, err == nil || form == stream.Time && stream.IsOfUnit(err.Error()), true // the unit is checked apart
+}
+
+// firstElement returns the first value that is not missing in a row of elements, or nil.
+func firstElement(row []byte) stream.GroupValue {
+	for _, v := range stream.ElementTexts(nil, row) {
+		if v != nil {
+			return v
+		}
+	}
+	return nil
 }
 
 // readerOf returns what reads one value of objects in a form. That returns the value only for the

@@ -35,6 +35,7 @@ type Serde struct {
 	sink      *registry.Client
 	log       *slog.Logger
 	empty     []float64                               // the operations of a field without a value
+	untyped   []int                                   // aggregates whose types are learnt from results
 	Unknown   func()                                  // called when a registry does not know a schema id
 	Patience  time.Duration                           // how long a registry may take to know the schema of a record
 	partition func(r *kgo.Record, partitions int) int // the producer's partitioner; nil if none is known
@@ -97,6 +98,7 @@ type shard struct {
 	decoders []map[writerSchema]*decoder // by source
 	told     time.Time                   // when a schema that cannot be used was last logged
 	rounds   bool                        // it was logged that results round ids
+	types    []stream.Aggregate          // what results have shown of the types of aggregates
 	encoder  encoder                     // for everything that the layouts have; nil after they have grown
 	grown    int                         // how often the layouts have grown
 
@@ -146,7 +148,7 @@ func New(plan *planner.Plan, source []*registry.Client, sink *registry.Client, l
 		plan: plan, source: source, sink: sink, log: log, Unknown: func() {}, empty: plan.Empty(), partition: partitioner(plan.Spec.Partitioner),
 		byTopic: map[string]topicShard{}, bySink: map[string]*shard{}, Count: func(string) int { return 0 },
 	}
-	s.decoding = s.NewDecoder()
+	s.untyped, s.decoding = planner.Open(plan).Untyped(), s.NewDecoder()
 	return s
 }
 

@@ -47,6 +47,14 @@ func (r *Record) Number(name string) float64 {
 	return math.NaN()
 }
 
+// Text returns the string of that name, if the value is one.
+func (r *Record) Text(name string) (text string, ok bool) {
+	if i := slices.Index(r.Names, name); i >= 0 {
+		text, ok = r.Values[i].(string)
+	}
+	return text, ok
+}
+
 // IsResult reports whether the record is the result of a window.
 func (r *Record) IsResult() bool {
 	return len(r.Names) >= 3 && r.Names[0] == Time && r.Names[1] == WindowSize && r.Names[2] == Count

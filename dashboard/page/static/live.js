@@ -89,7 +89,7 @@ let reading = null; // its number; null is the newest
 // points returns the windows of the plot: [step, line, low, high, count] each.
 function points() {
   const plot = document.querySelector('figure');
-  return plot ? plot.dataset.values.split(';').slice(0, -1).map(text => text.split('/')) : [];
+  return plot ? plot.dataset.values.split(';').slice(0, -1).map(text => text.split('/').map(decodeURIComponent)) : [];
 }
 function windowAt(i) { // ms
   const {from, step} = document.querySelector('figure')?.dataset ?? {};

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -102,7 +103,10 @@ func elements(item string, at []int) (from, to int, ranged bool, err error) {
 		last, _ := strconv.Atoi(r[2])
 		return 0, 0, false, fmt.Errorf("found the range %s: want %s, which takes the elements %s to %d: the end is not included", found, instead(fmt.Sprintf("[%s:%d]", r[1], last+1)), r[1], last)
 	}
-	if found == "[*]" || found == "[]" || strings.Contains(found, ":") {
+	if found == stream.Every {
+		return 0, 0, false, fmt.Errorf("found [*]: for all elements as one, write mean(%s) under aggregates; for each by itself, want a range with an end, as in %s, which takes the first eight", item, instead("[0:8]"))
+	}
+	if found == "[]" || strings.Contains(found, ":") {
 		return 0, 0, false, fmt.Errorf("found %s: schemas do not say how many elements an array has: want a range with an end, as in %s, which takes the first eight", found, instead("[0:8]"))
 	}
 	return 0, 0, false, nil

@@ -2,9 +2,11 @@ package planner
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
@@ -22,6 +24,9 @@ func (s *Source) misfit(n fieldReference, typ string, known []Schema) string {
 	if n.listed {
 		return wrong + offers(n.path, known)
 	}
+	if _, fits, _ := describe(known, n.path+stream.Every, n.form); fits && strings.HasPrefix(n.at, "aggregates.") {
+		return fmt.Sprintf("%s; write %s[*] for all its elements, or %[2]s[0] for the first", wrong, n.name)
+	}
 	for _, schema := range known {
 		for _, path := range schema.Known() {
 			if _, fits, _ := describe(known, path, n.form); isInside(path, n.path) && fits {
@@ -30,6 +35,18 @@ func (s *Source) misfit(n fieldReference, typ string, known []Schema) string {
 		}
 	}
 	return wrong
+}
+
+// underAggregates says how to get an operation of a listed field that has strings.
+func (p *Plan) underAggregates(n fieldReference, known []Schema) string {
+	op := slices.IndexFunc(p.Operations, func(f functions.Function) bool { return f.Takes != functions.Numbers })
+	_, isText, _ := describe(known, n.path, stream.Text)
+	if op < 0 || !n.listed || !isText {
+		return ""
+	}
+	name := p.Operations[op].Name
+	return fmt.Sprintf("; operations take numbers: for %s of strings, remove it from fields and write aggregates: {%s: %s}",
+		name, stream.OutputName(name, n.name), quoted(name+"("+p.parts.Sources[0].reference(leafAt(n.name))+")"))
 }
 
 func isInside(path, outer string) bool {

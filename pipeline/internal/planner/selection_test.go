@@ -268,7 +268,7 @@ func TestSelectionsThatTakeNothing(t *testing.T) {
 		"angle":            "fields[0]: no source topic has a field angle (did you mean az.angle?)",
 		"angel* angle*":    "fields[0]: no source topic has a number at angel*\nfields[1]: no source topic has a number at angle* (did you mean az.angle?)",
 
-		"temperatureItem[*]":      "fields[0]: found [*]: schemas do not say how many elements an array has: want a range with an end, as in temperatureItem[0:8], which takes the first eight",
+		"temperatureItem[*]":      "fields[0]: found [*]: for all elements as one, write mean(temperatureItem[*]) under aggregates; for each by itself, want a range with an end, as in temperatureItem[0:8], which takes the first eight",
 		"temperatureItem[2:]":     "fields[0]: found [2:]: schemas do not say how many elements an array has: want a range with an end, as in temperatureItem[0:8], which takes the first eight",
 		"temperatureItem[0:N]":    "fields[0]: found [0:N]: schemas do not say how many elements an array has: want a range with an end, as in temperatureItem[0:8], which takes the first eight",
 		"temperatureItem[0..3]":   "fields[0]: found the range [0..3]: want temperatureItem[0:4], which takes the elements 0 to 3: the end is not included",

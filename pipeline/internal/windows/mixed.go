@@ -1,6 +1,8 @@
 package windows
 
 import (
+	"slices"
+
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
@@ -12,12 +14,15 @@ import (
 type mixedColumns struct {
 	numbers, rests []float64
 	strings        [][]byte
+
+	hadNumber, hadString bool // in any batch so far
 }
 
 // split replaces the texts of an input. They are strings, or group values if tagged is set.
 func (r *program) split(input int, tagged bool) {
 	m, texts := &r.mixed[input], r.texts[input]
 	if texts == nil {
+		r.numbers[input], r.strings[input] = nil, nil
 		return
 	}
 	m.numbers, m.rests = resize(m.numbers, len(texts)), resize(m.rests, len(texts))
@@ -31,6 +36,8 @@ func (r *program) split(input int, tagged bool) {
 		}
 	}
 	r.numbers[input], r.anyString = m.numbers, r.anyString || r.strings[input] != nil
+	m.hadString = m.hadString || r.strings[input] != nil
+	m.hadNumber = m.hadNumber || slices.ContainsFunc(m.numbers, func(v float64) bool { return v == v })
 	if rests := r.plan.Rests(input); rests > 0 {
 		r.numbers[rests] = m.rests
 	}
@@ -73,4 +80,31 @@ func (r *program) hasString(rows Selection, from, to int) bool {
 		}
 	}
 	return false
+}
+
+// untagged gives a group value as a number, or as a string.
+func untagged(v stream.GroupValue) (number float64, text []byte) {
+	switch {
+	case v == nil:
+		return nan, nil
+	case v.Type() == stream.KeyText:
+		return nan, v.Text()
+	case v.Type() == stream.KeyBoolean:
+		return float64(v[1]), nil
+	}
+	return v.Number(), nil
+}
+
+// onlyNumbers reports whether every input without a type has had numbers, and none a string.
+func (cs *Store) onlyNumbers() bool {
+	for i := range cs.plan.Inputs {
+		if !cs.plan.Inputs[i].Mixed || !cs.programs[0].source.Inputs[i].Tagged {
+			continue
+		}
+		if slices.ContainsFunc(cs.programs, func(r *program) bool { return r.mixed[i].hadString }) ||
+			!slices.ContainsFunc(cs.programs, func(r *program) bool { return r.mixed[i].hadNumber }) {
+			return false
+		}
+	}
+	return true
 }

@@ -1,0 +1,50 @@
+package stream
+
+import (
+	"encoding/binary"
+	"math"
+	"strings"
+)
+
+// Every stands in a path for all elements of an array: wave[*], readings[*].x. A path has it once
+// at most. Its column is in Batch.Texts, whatever its form. Each row holds the values of all
+// elements, one after the other, as the AppendElement functions write them.
+const Every = "[*]"
+
+// HasEvery reports whether a path stands for all elements of an array.
+func HasEvery(path string) bool { return strings.Contains(path, Every) }
+
+// AppendElementNumber appends an element of a form of numbers: 8 bytes, as Avro writes a double.
+func AppendElementNumber(dst []byte, v float64) []byte {
+	return binary.LittleEndian.AppendUint64(dst, math.Float64bits(v))
+}
+
+// AppendElementText appends an element of a form of bytes: its length plus 1, or 0 if it is
+// missing, and then the bytes.
+func AppendElementText(dst, text []byte) []byte {
+	if text == nil {
+		return append(dst, 0)
+	}
+	return append(binary.AppendUvarint(dst, uint64(len(text))+1), text...)
+}
+
+// ElementNumbers appends the numbers that a row holds.
+func ElementNumbers(dst []float64, row []byte) []float64 {
+	for ; len(row) >= 8; row = row[8:] {
+		dst = append(dst, math.Float64frombits(binary.LittleEndian.Uint64(row)))
+	}
+	return dst
+}
+
+// ElementTexts appends views of the texts that a row holds.
+func ElementTexts(dst [][]byte, row []byte) [][]byte {
+	for len(row) > 0 {
+		size, n := binary.Uvarint(row)
+		var text []byte
+		if row = row[n:]; size > 0 {
+			text, row = row[:size-1:size-1], row[size-1:]
+		}
+		dst = append(dst, text)
+	}
+	return dst
+}
