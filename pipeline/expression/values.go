@@ -73,7 +73,7 @@ func compareValues(a, b stream.GroupValue, equality bool, float float64) (order 
 	s, isString := stringBeside(a, b)
 	t, otherIsString := stringBeside(b, a)
 	strings := isString && otherIsString
-	if strings && equality {
+	if strings && (equality || a.Type() != b.Type()) { // "true" holds no number
 		return bytes.Compare(s, t), true
 	}
 	if x, y := exactOf(a), exactOf(b); x.x == x.x && y.x == y.x {

@@ -59,6 +59,10 @@ var meanings = map[string]meaning{
 		},
 		want: `"count":9,"ne":6,"lt":4,"ge":3`,
 	},
+	"a boolean beside a string is a string in every comparison": {
+		rest: "aggregates: {eq: count_if(a == b), lt: count_if(a < b), ge: count_if(a >= b)}",
+		json: []string{`{"a":"1","b":true}`, `{"a":"2.50","b":false}`}, want: `"count":2,"eq":0,"lt":2,"ge":0`,
+	},
 	"anything can be there": {
 		source: "where: 'error != nil'", rest: "aggregates: {n: count()}",
 		json: []string{`{"error":"timeout"}`, `{"error":{"code":5}}`, `{"error":null}`, `{}`}, want: `"count":2,"n":2`,
@@ -74,6 +78,10 @@ var meanings = map[string]meaning{
 			`{"a":"2026-12-24T18:15:00.100Z","b":"2026-12-24T18:15:00.123Z"}`,
 		},
 		want: `"count":2,"s":0.023,"most":600,"e":600,"ns":100,"digit":1`,
+	},
+	"times that are compared and subtracted in one expression": {
+		rest: "aggregates: {s: 'sum(b >= a ? b - a : nil)'}",
+		json: []string{`{"a":"2026-12-24 18:15:00","b":"2026-12-24 18:25:00"}`, `{"a":"2026-12-24T18:15:00Z","b":"2026-12-24T19:00:00+02:00"}`}, want: `"count":2,"s":600`,
 	},
 	"through derived fields": {
 		source: "fields: s, derive: {end: 'b ?? c', s: 'end - a'}, where: 'end != nil'", rest: "aggregates: {all: sum(s)}",
