@@ -1,6 +1,9 @@
 # Checked by `make lint`. A modest set: each linter finds mistakes, none argues about taste.
 version: "2"
 
+run:
+  build-tags: [sqlite]
+
 linters:
   default: none
   enable:

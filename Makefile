@@ -37,6 +37,7 @@ race: ## all tests at full size, under the race detector
 vet: ## go vet, and gofmt changes nothing
 	$(GO) vet ./...
 	$(GO) vet -tags purego ./functions
+	$(GO) vet -tags sqlite ./pipeline/internal/sqlcheck
 	@unformatted=$$(gofmt -l $$(git ls-files --cached --others --exclude-standard '*.go')); \
 	if [ -n "$$unformatted" ]; then echo "not gofmt-ed:"; echo "$$unformatted"; exit 1; fi
 
@@ -71,6 +72,11 @@ mutants: ## seeded bugs of the protocol, each of which the simulator has to catc
 .PHONY: client-mutants
 client-mutants: ## seeded bugs of the client, each of which a named test or some of 40 seeds have to catch
 	AGGRUN_MUTANTS=1 $(GO) test -count=1 -v -run TestMutants -timeout 60m ./pipeline/kafka/faults/
+
+.PHONY: expressions-check
+expressions-check: ## N random pipelines against SQLite, and seeded bugs that this has to catch; needs Python (N=20000)
+	@testdata/real/need python3:python3
+	GOGC=400 AGGRUN_SEEDS=$(N) $(GO) test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/sqlcheck/
 
 .PHONY: fuzz
 fuzz: ## every fuzz target for T each (T=10s)
