@@ -96,7 +96,7 @@ func (n *node) leafKind() (kind stream.LeafKind, ok bool) {
 	case word && number:
 		return stream.LeafMixed, true
 	case word:
-		return stream.LeafWord, true
+		return stream.LeafString, true
 	}
 	return kind, number
 }
@@ -122,7 +122,7 @@ func (w *walker) value(n *node, steps []stream.Step) {
 	kind, isLeaf := n.leafKind()
 	switch text := w.scalar(m); {
 	case w.err != nil || m.kind == kindNull:
-	case m.kind == kindString && kind == stream.LeafWord:
+	case m.kind == kindString && kind == stream.LeafString:
 		w.add(n, steps, kindOfString(text))
 	case m.kind == kindArray || m.kind == kindMap:
 		w.items(m, steps)

@@ -12,7 +12,7 @@ import (
 func shownLeaves(leaves []stream.Leaf) string {
 	var all []string
 	for _, l := range leaves {
-		text := l.Range() + ":" + strings.Fields("plain decimal mixed quoted boolean time word null")[l.Kind]
+		text := l.Range() + ":" + strings.Fields("plain decimal mixed quoted boolean time word null string")[l.Kind]
 		if l.Unreadable {
 			text += "!"
 		}
@@ -56,7 +56,7 @@ func TestAvroLeaves(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := fmt.Sprintln(shownLeaves(s.Leaves(nil))) + shownLeaves(s.Leaves(body))
-	want := "s:word u:mixed odd:plain! odd[0:N]:plain! level:decimal m.KEY[0:N]:plain on:boolean\n" +
+	want := "s:string u:mixed odd:plain! odd[0:N]:plain! level:decimal m.KEY[0:N]:plain on:boolean\n" +
 		"s:quoted u:mixed odd:plain! level:decimal m.k[0:2]:plain on:boolean"
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)

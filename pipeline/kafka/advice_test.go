@@ -34,7 +34,7 @@ func avroOf(schema string, records ...fields) topicOf { return topicOf{schema: s
 // logLine is a line of the log.
 type logLine struct {
 	Level, Msg, Write, Missing string
-	Fields                     []string
+	Fields, Objects            []string
 }
 
 // follower runs one spec after another on a topic.
@@ -55,11 +55,11 @@ func newFollower(t *testing.T, topic topicOf) *follower {
 	return f
 }
 
-// run returns the log of a new pipeline with these settings of its source, and more of its own.
-func (f *follower) run(source, more string) (lines []logLine, err error) {
+// run returns the log of a new pipeline with these settings of its source.
+func (f *follower) run(source string) (lines []logLine, err error) {
 	f.runs++
 	text := fmt.Sprintf("pipelines:\n  p%d:\n    source: {topics: mount, format: %s, %s}\n    window: 1h\n    operations: mean\n"+
-		"    sink: {topic: out%[1]d, format: json}\n    %[4]s\n", f.runs, f.format, source, more)
+		"    sink: {topic: out%[1]d, format: json}\n", f.runs, f.format, source)
 	ctx, cancel := context.WithTimeout(f.t.Context(), patient)
 	defer cancel()
 	var log bytes.Buffer
@@ -77,15 +77,15 @@ func (f *follower) run(source, more string) (lines []logLine, err error) {
 }
 
 // wantResult runs a spec that must have no error and no warning, and compares the end of its one result.
-func (f *follower) wantResult(source, more, want string) {
+func (f *follower) wantResult(source, want string) {
 	f.t.Helper()
-	lines, err := f.run(source, more)
+	lines, err := f.run(source)
 	if i := slices.IndexFunc(lines, func(l logLine) bool { return l.Write != "" || l.Missing != "" }); err != nil || i >= 0 {
-		f.t.Fatalf("with %s %s: %v, and the log %+v", source, more, err, lines)
+		f.t.Fatalf("with %s: %v, and the log %+v", source, err, lines)
 	}
 	got := f.texts(fmt.Sprint("out", f.runs))
 	if len(got) != 1 || !slices.Equal(membersOf(got[0]), membersOf(want)) {
-		f.t.Errorf("with %s %s\ngot  %s\nwant %s", source, more, got, want)
+		f.t.Errorf("with %s\ngot  %s\nwant %s", source, got, want)
 	}
 }
 
@@ -149,7 +149,7 @@ func TestAdviceForNumbersLeftOut(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFollower(t, c.topic)
-			lines, err := f.run(c.source, "")
+			lines, err := f.run(c.source)
 			lines = slices.DeleteFunc(lines, func(l logLine) bool { return l.Write == "" })
 			if err != nil || len(lines) != 1 {
 				t.Fatalf("got %v and the advice %+v", err, lines)
@@ -161,13 +161,15 @@ func TestAdviceForNumbersLeftOut(t *testing.T) {
 			if got := fmt.Sprint(level, " ", lines[0].Fields); got != c.named {
 				t.Errorf("got %s, want %s", got, c.named)
 			}
-			f.wantResult(overwrite(c.source, lines[0].Write), "", c.after)
+			f.wantResult(overwrite(c.source, lines[0].Write), c.after)
 		})
 	}
 }
 
 // In each case, the first group of advice replaces wrong in the spec. A second group is a further setting.
 func TestAdviceForNamesAndTypes(t *testing.T) {
+	const times = `{"name":"a","type":"string"},{"name":"e","type":{"type":"enum","name":"E","symbols":["A","B"]}},{"name":"on","type":"boolean"}`
+	others := avroOf(times, fields{"a": "1970-01-01 00:10:00", "e": "A", "on": true})
 	word := avroOf(intField+stringField, fields{"n": 1, "s": "2.5"}, fields{"n": 0, "s": "true"})
 	nested := avroOf(intField+azField+","+waveField+","+mapField, fields{"n": 1, "az": map[string]any{"x": 4}, "wave": []float64{2}, "m": map[string]any{"a": 3.0}})
 	for name, c := range map[string]struct {
@@ -177,6 +179,14 @@ func TestAdviceForNamesAndTypes(t *testing.T) {
 	}{
 		"a listed string":        {word, "fields: [s]", "[s]", `write (\S+) in its place, with (derive: \{.*\})`, `"count":2,"mean_s_number":2.5`, false},
 		"a string in a sum":      {word, "fields: n, derive: {d: s + 1}", "s +", `write (number\(s\))`, `"count":2,"mean_n":0.5,"mean_d":3.5`, false},
+		"a string of a time":     {others, "fields: d, derive: {d: a * 1}", "a *", `or (epoch\(a\))`, `"count":1,"mean_d":600`, false},
+		"an enum as number":      {others, "fields: d, derive: {d: '(e) * 1'}", "(e)", `as in (.*)`, `"count":1,"mean_d":1`, false},
+		"a boolean as string":    {others, `fields: on, where: on == "true"`, `on == "true"`, `as in (on == true)`, `"count":1,"mean_on":1`, false},
+		"a glob of a boolean":    {others, "fields: ['o*']", "o*", `; write (\S+)`, `"count":1,"mean_on":1`, false},
+		"a class of digits":      {nested, "fields: ['wave[0-0]']", "wave[0-0]", `; write (\S+)`, `"count":1,"mean_wave_0":2`, false},
+		"names in one string":    {nested, "fields: 'n, az.x'", "'n, az.x'", `for a list, write (.*)`, `"count":1,"mean_n":1,"mean_az_x":4`, false},
+		"a wrong within":         {nested, "within: data", "data", `the records in it are (\S+)`, `"count":1,"mean_x":4`, false},
+		"JSON: a wrong within":   {jsonOf(`{"r":[{"x":1},{"x":3}],"d":{"x":"2","y":4}}`), "fields: y, within: data", "data", `objects \[(\S+)\]`, `"count":1,"mean_y":4`, false},
 		"a number as condition":  {word, "fields: n, where: n", "where: n", `write (n != 0)`, `"count":1,"mean_n":1`, false},
 		"a string as condition":  {word, "fields: n, where: s", "where: s", `as in (s == "true")`, `"count":1,"mean_n":0`, false},
 		"a number as string":     {word, `fields: n, where: n == "1"`, `n == "1"`, `as in (n == 1)`, `"count":1,"mean_n":1`, false},
@@ -192,19 +202,30 @@ func TestAdviceForNamesAndTypes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFollower(t, c.topic)
-			lines, err := f.run(c.source, "")
+			lines, err := f.run(c.source)
 			told := fmt.Sprintln(err)
 			for _, l := range lines {
-				told += l.Msg + " " + l.Missing + "\n"
+				told += fmt.Sprintln(l.Msg, "objects", l.Objects, l.Missing)
 			}
 			found := regexp.MustCompile(c.advice).FindStringSubmatch(told)
 			if found == nil || strings.Contains(told, "spelling") != c.misspelt {
 				t.Fatalf("got %s", told)
 			}
 			advice := strings.NewReplacer(":N]", ":1]", ".KEY", ".a").Replace(found[1])
-			around := regexp.MustCompile(`^(\[|where: )?.*?(\]| [+*])?$`).FindStringSubmatch(c.wrong)
-			source := strings.Replace(c.source, c.wrong, around[1]+advice+around[2], 1)
-			f.wantResult(overwrite(source, strings.Join(found[2:], "")), "", c.after)
+			around := regexp.MustCompile(`^(?:(\[).*(\])|(\().*(\))|(where: ).*|.*( [+*])|.*)$`) // what stays of wrong
+			source := strings.Replace(c.source, c.wrong, around.ReplaceAllString(c.wrong, "$1$3${5}"+advice+"$2$4$6"), 1)
+			f.wantResult(overwrite(source, strings.Join(found[2:], "")), c.after)
 		})
+	}
+}
+
+// Schemas have a string and a number under one name. Any advice would make the records of one of them bad.
+func TestWarningOfFieldThatChangedItsType(t *testing.T) {
+	f := newFollower(t, avroOf(`{"name":"w","type":"string"}`, fields{"w": "30"}))
+	f.putAs(record(`{"name":"w","type":"double"}`), "mount", 0, "", epoch, fields{"w": 10.0})
+	lines, err := f.run("")
+	i := slices.IndexFunc(lines, func(l logLine) bool { return strings.Contains(l.Msg, "partial") })
+	if err != nil || i < 0 || lines[i].Level != "WARN" || lines[i].Write != "" {
+		t.Error(err, lines)
 	}
 }

@@ -100,7 +100,7 @@ func (s *Serde) logNumbers() {
 			line := omissionLines[o.Concern]
 			attrs := []any{"source", s.plan.Spec.Sources[source].Path, "fields", stream.Few(o.Paths)}
 			if o.Write == "" {
-				line.text += "; no path in a spec leads to them"
+				line.text += "; no setting takes them from all records"
 			} else {
 				line.text += "; to aggregate them, write this in the source"
 				attrs = append(attrs, "write", o.Write)

@@ -71,6 +71,29 @@ func TestNumbersOfLaterRecordsAreLoggedOnce(t *testing.T) {
 	}
 }
 
+// To list w would make the records bad in which it is an array.
+func TestNoAdviceThatMakesRecordsBad(t *testing.T) {
+	w := watch(t, func(*spec.Pipeline) {})
+	if _, log := w.decode(`{"w":1}`, `{"w":"2"}`, `{"w":["a"]}`); !strings.Contains(log, "fields=[w]") || strings.Contains(log, "write") {
+		t.Errorf("got %s", log)
+	}
+}
+
+// A field that is null, or of another type, is spelt correctly.
+func TestSpellingIsDoubtedOnlyOfAbsentFields(t *testing.T) {
+	sample, _, _ := SampleOf([]byte(`{"x":1,"none":null,"nan":NaN,"word":"a","gps":{"lat":1}}`), "")
+	for field, want := range map[string]string{"none": "fits", "nan": "fits", "word": "type", "gps": "type", "gps.lon": "spelling"} {
+		plan := watch(t, func(p *spec.Pipeline) { p.Sources[0].Fields = []string{field} }).serde.plan
+		got := "fits"
+		if err := plan.CheckFields(func(int) []planner.Schema { return []planner.Schema{sample} }); err != nil {
+			got = map[bool]string{false: "type", true: "spelling"}[planner.Misspelt(err)]
+		}
+		if got != want {
+			t.Errorf("%s: got %s, want %s", field, got, want)
+		}
+	}
+}
+
 func TestNumbersThatAreNotWantedAreNotLogged(t *testing.T) {
 	const record = `{"x":1,"name":"a","none":null,"id":"12","ok":true,"a":{"b":2,"on":true},"wave":[1,2]}`
 	for name, change := range map[string]func(*spec.Pipeline){
@@ -81,7 +104,7 @@ func TestNumbersThatAreNotWantedAreNotLogged(t *testing.T) {
 		"no operations": func(p *spec.Pipeline) { p.Operations, p.Aggregates = nil, []spec.Named{{Name: "m", Text: "mean(x)"}} },
 		"used": func(p *spec.Pipeline) {
 			p.Sources[0].Where, p.Sources[0].Derive = "ok", []spec.Named{{Name: "d", Text: "$record.a.b * 2"}}
-			p.GroupBy, p.Aggregates = []string{"id"}, []spec.Named{{Name: "m", Text: "max(wave[1])"}}
+			p.GroupBy, p.Aggregates = []string{"id"}, []spec.Named{{Name: "m", Text: "max(wave[*])"}}
 		},
 	} {
 		if _, log := watch(t, change).decode(record); log != "" {

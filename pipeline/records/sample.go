@@ -17,8 +17,10 @@ import (
 type Sample struct {
 	body   []byte
 	within string // where names begin
-	leaves []stream.Leaf
 }
+
+// leaves are not kept, since there may be samples of thousands of partitions.
+func (s Sample) leaves() []stream.Leaf { return codec.JSONLeaves(s.body, s.within) }
 
 // mostOffered limits the paths in a message.
 const mostOffered = 10
@@ -38,8 +40,8 @@ func SampleOf(value []byte, within string) (s Sample, ok bool, err error) {
 func SamplesOf(value []byte, within string) (all []Sample, err error) {
 	body, _ := codec.PlainBody(value) // after an error the body is empty, and cannot be read
 	record, inner := readerOf("", absent, stream.Key), readerOf(within, absent, stream.Key)
-	shapes := map[string]bool{}
-	for _, object := range objectsIn(body) {
+	shapes, objects := map[string]bool{}, objectsIn(body)
+	for _, object := range objects {
 		if _, wrong := record(object); wrong != nil {
 			continue
 		}
@@ -49,8 +51,11 @@ func SamplesOf(value []byte, within string) (all []Sample, err error) {
 			}
 			continue
 		}
-		s := Sample{object, within, codec.JSONLeaves(object, within)}
-		if shape := fmt.Sprint(s.leaves); !shapes[shape] && len(all) < mostShapes {
+		s, shape := Sample{object, within}, ""
+		if len(objects) > 1 {
+			shape = fmt.Sprint(s.leaves())
+		}
+		if !shapes[shape] && len(all) < mostShapes {
 			all, shapes[shape] = append(all, s), true
 		}
 	}
@@ -71,12 +76,14 @@ func objectsIn(body []byte) [][]byte {
 // absent is a path that no record has: an error in reading it is an error of the record.
 const absent = "\x00"
 
-// ObjectsOf returns the paths of the objects in a record's value that have numbers.
+// ObjectsOf returns the paths of the objects in a record's value that have numbers. One of several
+// in an array is not among them, since within would leave out the others.
 func ObjectsOf(value []byte) []string {
 	s, _, _ := SampleOf(value, "")
 	return s.paths(func(l stream.Leaf) string {
 		last := len(l.Steps) - 1
-		if l.Kind != stream.LeafPlain && l.Kind != stream.LeafQuoted || l.Steps[last].Array {
+		several := slices.ContainsFunc(l.Steps, func(s stream.Step) bool { return s.To-s.From > 1 })
+		if l.Kind != stream.LeafPlain && l.Kind != stream.LeafQuoted || l.Steps[last].Array || several {
 			return ""
 		}
 		return stream.Leaf{Steps: l.Steps[:last]}.First()
@@ -85,7 +92,7 @@ func ObjectsOf(value []byte) []string {
 
 // paths returns the first few paths that a function gives for leaves, each once. It gives "" for none.
 func (s Sample) paths(of func(stream.Leaf) string) (paths []string) {
-	for _, l := range s.leaves {
+	for _, l := range s.leaves() {
 		if path := of(l); path != "" && len(paths) < mostOffered && !slices.Contains(paths, path) {
 			paths = append(paths, path)
 		}
@@ -103,7 +110,7 @@ func (s Sample) Describe(path string, form stream.Form) (value string, fits, ok 
 		key = firstElement(key)
 	}
 	if err == nil && key == nil {
-		null := slices.ContainsFunc(s.leaves, func(l stream.Leaf) bool { return l.Kind == stream.LeafNull && l.First() == path })
+		null := slices.ContainsFunc(s.leaves(), func(l stream.Leaf) bool { return l.Kind == stream.LeafNull && l.First() == path })
 		return planner.Null, false, null
 	}
 	value = "an object or an array"
@@ -140,7 +147,7 @@ func readerOf(within, path string, form stream.Form) func(body []byte) (stream.G
 
 // Fields implements planner.Numbers.
 func (s Sample) Fields() (numbers []stream.Field) {
-	for _, l := range s.leaves {
+	for _, l := range s.leaves() {
 		if l.Kind == stream.LeafPlain && len(l.Steps) == 1 {
 			numbers = append(numbers, stream.Field{Path: l.Name()})
 		}
@@ -193,7 +200,7 @@ func (s Sample) Offer(glob string) []string {
 
 // Known implements planner.Schema.
 func (s Sample) Known() (paths []string) {
-	for _, l := range s.leaves {
+	for _, l := range s.leaves() {
 		paths = append(paths, l.First())
 	}
 	return paths
@@ -226,7 +233,7 @@ func (s *Serde) InnerNumbers(source int, samples []planner.Schema) []string {
 func (s *Serde) omitted(source int, samples []planner.Schema, some func(stream.Leaf) bool) (paths []string) {
 	c := planner.Open(s.plan).NewCoverage(source)
 	for _, from := range samples {
-		c.Add(slices.DeleteFunc(slices.Clone(from.(Sample).leaves), func(l stream.Leaf) bool { return !some(l) }), nil)
+		c.Add(slices.DeleteFunc(from.(Sample).leaves(), func(l stream.Leaf) bool { return !some(l) }), nil)
 	}
 	for _, o := range c.News() {
 		paths = append(paths, o.Paths...)

@@ -37,7 +37,7 @@ func (c *Coverage) advise(places []*place) advice {
 		case len(a.fields)+len(a.derive) == maxItems || room <= 0 || l.Unreadable:
 		case globs[glob] > 0 && globs[glob] <= room:
 			a.fields, room = append(a.fields, glob), room-globs[glob]
-		case !nameable(l):
+		case !nameable(l) || c.harms(at):
 		case c.listable(at) && (at.taken || !a.names[c.source.result(l.First())]):
 			item, n := within(l, room)
 			a.fields, room, a.names[c.source.result(l.First())] = append(a.fields, item), room-n, true
@@ -48,15 +48,19 @@ func (c *Coverage) advise(places []*place) advice {
 	return a
 }
 
+// harms reports whether each way to name a number would make other records bad: those with an object
+// there, or if some schemas have a string there and others a number, those of one of them.
+func (c *Coverage) harms(at *place) bool {
+	if c.plain() {
+		return c.nests[at.leaf.Name()]
+	}
+	return at.has(stream.LeafString) && at.has(stream.LeafPlain, stream.LeafDecimal, stream.LeafBoolean, stream.LeafTime)
+}
+
 // listable reports whether fields can list a number without harm. It must not make records bad, and
 // its results need names of their own.
 func (c *Coverage) listable(at *place) bool {
-	switch l := at.leaf; {
-	case at.words, l.Kind == stream.LeafMixed, l.Kind == stream.LeafQuoted && !c.plain():
-		return false
-	default:
-		return at.taken || !c.names[c.source.result(l.First())]
-	}
+	return !at.has(stream.LeafWord, stream.LeafString, stream.LeafMixed) && (at.taken || !c.names[c.source.result(at.leaf.First())])
 }
 
 // globs returns the globs that can stand for plain numbers in objects, and how many each takes. In
@@ -111,7 +115,7 @@ func (a *advice) addDerived(at *place, taken map[string]bool) {
 		name += "_"
 	}
 	text := a.source.reference(at.leaf)
-	if at.words || at.leaf.Kind == stream.LeafQuoted || at.leaf.Kind == stream.LeafMixed {
+	if at.has(stream.LeafWord, stream.LeafQuoted, stream.LeafMixed) {
 		text = "number(" + text + ")"
 	}
 	a.derive, a.names["_"+name] = append(a.derive, name+": "+quoted(text)), true

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file says what to write where a field has another type than its use needs.
@@ -22,14 +23,14 @@ func (s *Source) misfit(n fieldReference, typ string, known []Schema) string {
 		return wrong + s.conversion(n, typ, known)
 	}
 	if n.listed {
-		return wrong + offers(n.path, known)
+		return wrong + offers(n.path, known) + spec.AsList(n.name)
 	}
 	if _, fits, _ := describe(known, n.path+stream.Every, n.form); fits && strings.HasPrefix(n.at, "aggregates.") {
 		return fmt.Sprintf("%s; write %s[*] for all its elements, or %[2]s[0] for the first", wrong, n.name)
 	}
 	for _, schema := range known {
 		for _, path := range schema.Known() {
-			if _, fits, _ := describe(known, path, n.form); isInside(path, n.path) && fits {
+			if isInside(path, n.path) && takes(schema, path, n.form) {
 				return wrong + "; write a path into it, such as " + path
 			}
 		}
@@ -49,6 +50,11 @@ func (p *Plan) underAggregates(n fieldReference, known []Schema) string {
 		name, stream.OutputName(name, n.name), quoted(name+"("+p.parts.Sources[0].reference(leafAt(n.name))+")"))
 }
 
+func takes(s Schema, path string, form stream.Form) bool {
+	_, fits, ok := s.Describe(path, form)
+	return fits && ok
+}
+
 func isInside(path, outer string) bool {
 	return strings.HasPrefix(path, outer+".") || strings.HasPrefix(path, outer+"[")
 }
@@ -56,7 +62,7 @@ func isInside(path, outer string) bool {
 // conversion says how to get the form that is needed from a scalar.
 func (s *Source) conversion(n fieldReference, typ string, known []Schema) string {
 	is := func(form stream.Form) bool { _, fits, _ := describe(known, n.path, form); return fits }
-	x := s.reference(leafAt(n.name))
+	x := s.reference(leafAt(strings.ReplaceAll(n.name, stream.Every, "[0]")))
 	switch {
 	case n.form == stream.Boolean && is(stream.Number) && !strings.HasPrefix(typ, `"`):
 		return fmt.Sprintf("; write %s != 0", x)
@@ -68,7 +74,7 @@ func (s *Source) conversion(n fieldReference, typ string, known []Schema) string
 		return fmt.Sprintf("; compare it with true or false, as in %s == true", x)
 	case n.form == stream.Text && is(stream.Number):
 		return fmt.Sprintf("; compare it with a number, as in %s == 1", x)
-	case n.form != stream.Number:
+	case n.form != stream.Number && n.form != stream.Seconds:
 		return ""
 	case strings.Contains(typ, "enum "):
 		return fmt.Sprintf(`; for a number, compare it with a symbol, as in %s == "A" ? 1 : 0`, x)

@@ -102,7 +102,7 @@ func noNumber(glob string, known []Schema, schemas []Numbers) string {
 	if slices.ContainsFunc(schemas, func(s Numbers) bool { _, ok := s.Number(first); return ok }) {
 		return glob + " takes no field, since [a-z] stands for one character" + instead([]string{elements})
 	}
-	return "no source topic has a number at " + glob + cmp.Or(suggest(strings.Trim(glob, "*?"), known), offers(glob, known))
+	return "no source topic has a number at " + glob + cmp.Or(offers(glob, known), suggest(strings.Trim(glob, "*?"), known))
 }
 
 // instead says what to write in fields.
@@ -123,7 +123,9 @@ func instead(offers []string) string {
 func suggest(name string, known []Schema) string {
 	var near, inner []string
 	for _, s := range known {
-		near = append(near, s.Known()...)
+		for _, path := range s.Known() {
+			near = append(near, path, path[:strings.IndexAny(path+".", ".[")])
+		}
 		if n, ok := s.(Numbers); ok && len(inner) == 0 {
 			found, _ := n.Expand("**." + name) // only a suggestion
 			for _, f := range found {

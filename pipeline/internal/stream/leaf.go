@@ -34,9 +34,10 @@ const (
 	LeafMixed                   // a union of numbers and strings
 	LeafQuoted                  // a string that holds a number
 	LeafBoolean
-	LeafTime // a logical type of time
-	LeafWord // any other string
-	LeafNull // null or NaN
+	LeafTime   // a logical type of time
+	LeafWord   // any other string
+	LeafNull   // null or NaN
+	LeafString // a string of a schema, which may hold anything
 )
 
 // IsNumber reports whether the leaf can be aggregated in some way.
