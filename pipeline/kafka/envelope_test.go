@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"encoding/binary"
 	"fmt"
 	"strings"
 	"testing"
@@ -121,5 +122,22 @@ func TestFieldJoinsAmongSeveralObjects(t *testing.T) {
 	const want = `mount {"time":1700000000.5,"window_size":1,"count":5,"min_x":1,"min_y":3,"min_z":5}`
 	if got := w.texts("mount-aggregated"); len(got) != 1 || got[0] != want {
 		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+// Debezium's timestamps state their unit. A spec may state it too, also for a choice between two of them.
+func TestTimestampsOfDebezium(t *testing.T) {
+	const micros = `{"type":"long","connect.name":"io.debezium.time.MicroTimestamp"}`
+	for _, source := range []string{
+		"time: created", "time: {field: created, unit: us}",
+		`derive: {at: "updated ?? created"}, time: at`, `derive: {at: "updated ?? created"}, time: {field: at, unit: us}`,
+	} {
+		w := bareWorld(t, "mount")
+		id := w.register(record(`{"name":"x","type":"int"},{"name":"updated","type":["null",`+micros+`]},{"name":"created","type":`+micros+`}`), "mount")
+		w.putRaw(nil, binary.AppendVarint(framed(id, 2, 0), epoch.UnixMicro()-1))
+		if err := w.runSpec(fmt.Sprintf(meansOf, ", "+source), 1); err != nil {
+			t.Fatal(source, err)
+		}
+		w.wantLines("mount-aggregated", `mount {"count":1,"mean_x":1,"time":-0.5}`)
 	}
 }

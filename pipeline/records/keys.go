@@ -174,9 +174,6 @@ func (k *Keys) schema(ctx context.Context, id registry.ID, patient bool) (keySch
 // advice says what a binary key may be, and what to do then.
 func (k *Keys) advice(key []byte, f keyFrame) string {
 	advice := fmt.Sprintf("0x%.20x is no string", key)
-	if len(key) == 4 || len(key) == 8 {
-		advice += fmt.Sprintf("; if it is the integer %d, write key: int%d in the source", integerOf(key), 8*len(key))
-	}
 	switch {
 	case !f.framed:
 	case k.framing.registry == nil:
@@ -184,7 +181,10 @@ func (k *Keys) advice(key []byte, f keyFrame) string {
 	case f.wrong != "":
 		advice += "; if it has a schema, " + f.wrong
 	default:
-		advice += fmt.Sprintf("; it does not match schema id %v", f.id)
+		advice += fmt.Sprintf("; it is no Avro of schema id %v", f.id)
+	}
+	if len(key) == 4 || len(key) == 8 {
+		advice += fmt.Sprintf("; if it is the integer %d, write key: int%d in the source", integerOf(key), 8*len(key))
 	}
 	return advice
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -52,9 +53,12 @@ func (rs *rowDecoder) derive(plan *planner.Plan, source int) {
 
 // times computes the event times of the rows [from, to) of b. It stops at the first row without one,
 // and returns what is wrong there.
-func (d *deriver) times(b *stream.Batch, from, to int) (n int, err error) {
+func (d *deriver) times(b *stream.Batch, from, to int, seconds bool) (n int, err error) {
 	d.cut(b, from, to)
-	field := d.source.Spec.Time
+	field := *d.source.Spec.Time
+	if seconds {
+		field.Unit = spec.Seconds
+	}
 	numbers, texts, values := d.Times(&d.view)
 	for n = range to - from {
 		at := &b.Times[from+n]

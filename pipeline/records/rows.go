@@ -135,7 +135,7 @@ func (rs *rowDecoder) complete(row int, places []int) (n int, err error) {
 		}
 	}
 	if rs.time != nil && rs.deriver.source.TimeIndex() >= 0 {
-		if timed, wrong := rs.deriver.times(rs.batch, row, row+n); wrong != nil {
+		if timed, wrong := rs.deriver.times(rs.batch, row, row+n, rs.decoder.seconds); wrong != nil {
 			n, err = timed, wrong
 		}
 	}

@@ -121,6 +121,7 @@ type decoder struct {
 	codec   columns
 	tests   columns // those that where needs; nil: none, or they cannot be read
 	reason  string  // why its records cannot be used; "" if they can
+	seconds bool    // a derived event time is one of its timestamps, so the unit in the spec does not count
 	unknown time.Time
 	schema  *codec.Schema // with the source's names; nil for plain JSON
 }
@@ -375,6 +376,7 @@ func (s *Serde) compile(t topicShard, id registry.ID, schema *codec.Schema, err 
 			return nil, err
 		}
 		d.codec, d.reason = s.project(t, schema, id)
+		d.seconds = schema.AreTimes(planner.Open(s.plan).Sources[t.source].TimeChoices())
 		d.schema = schema
 		s.numbers.add(t.source, schema, nil)
 	}

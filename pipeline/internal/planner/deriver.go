@@ -103,3 +103,16 @@ func (s *Source) TimeIndex() int {
 	}
 	return slices.IndexFunc(s.Derived, func(d derived) bool { return d.name == s.Spec.Time.Field })
 }
+
+// TimeChoices returns the fields among which the derived event time chooses, as a ?? b does. It returns
+// none if the time is computed, or not derived.
+func (s *Source) TimeChoices() (paths []string) {
+	if i := s.TimeIndex(); i >= 0 && s.Derived[i].Kind == expression.Value {
+		s.eachRead(s.Derived[i].checked, func(r expression.Read) {
+			if _, isDerived := s.find(r.Name); r.Type == expression.Value && !isDerived {
+				paths = append(paths, r.Name)
+			}
+		})
+	}
+	return paths
+}
