@@ -41,6 +41,7 @@ func TestFatesOfRecords(t *testing.T) {
 	for name, c := range map[string]struct{ source, key, value, want string }{
 		"time derived from the key":   {`derive: {at: number($key)}, time: at`, "42", `{"x":1}`, "[42]"},
 		"the same of several objects": {`derive: {at: number($key) + x}, time: at`, "42", `[{"x":1},{"x":2}]`, "[43 44]"},
+		"a number in a string key":    {`where: $key.value > 150`, "200", `{"x":1}`, "[100]"},
 		"another type has no data":    {`within: data, where: '$record.type == "a"'`, "", `{"type":"b"}`, "left out"},
 		"the wanted type has no data": {`within: data, where: '$record.type == "a"'`, "", `{"type":"a"}`, "no object at data"},
 		"within is misspelt":          {`within: dta, where: x > 0`, "", `{"data":{"x":1}}`, "no object at dta"},

@@ -20,6 +20,14 @@ func (s *Source) keyType() expression.Type {
 	return expression.Text
 }
 
+// keyAdvice completes the error of an expression that uses $key as a number.
+func keyAdvice(msg string) string {
+	if !strings.Contains(msg, metaKey+" is a string") || !strings.Contains(msg, "number") {
+		return ""
+	}
+	return "; for a numeric key, write $key.value, or key: int32 or key: int64 in the source if Kafka's integer serializers write the keys"
+}
+
 // keyColumn gives the slot from which an expression reads $key.
 func (s *Source) keyColumn(r expression.Read) int {
 	if s.Spec.Key != "" {
