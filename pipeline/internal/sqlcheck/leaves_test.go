@@ -136,6 +136,7 @@ var aggregated = grammar{
 		{"(max(f) <compare> <record float>)", "(max(f) $1 $2)"},
 	},
 	"STRING": {{"<constant string>", "$1"}},
+	"picked": picks("string"),
 	"rounded": {
 		{"sum(<record number>)", "sum(1.0 * $1)"},
 		{"mean(<record number>)", "avg($1)"},

@@ -49,7 +49,7 @@ var forms = []func(q *query, record, window *drawer, depth int){
 	},
 	func(q *query, record, window *drawer, depth int) { // expressions over aggregates
 		q.where, q.groupBy = record.draw("condition", 1), pick(record.rng, nil, []string{"p"}, []string{"s"})
-		q.aggregate = window.draw(pick(window.rng, "number", "rounded", "condition"), depth)
+		q.aggregate = window.draw(pick(window.rng, "number", "rounded", "condition", "picked"), depth)
 	},
 }
 

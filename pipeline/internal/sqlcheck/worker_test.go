@@ -135,10 +135,13 @@ func (b *broker) Commit(c *engine.Commit) (bool, error) {
 }
 
 func aggregateOf(r stream.Result) any {
-	if math.IsNaN(r.Aggregates[0]) {
-		return nil
+	switch number, text := r.Aggregate(0); {
+	case text != nil:
+		return string(text)
+	case !math.IsNaN(number):
+		return number
 	}
-	return r.Aggregates[0]
+	return nil
 }
 
 // groupValue returns a value as SQLite has it.
