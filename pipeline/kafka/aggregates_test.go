@@ -201,3 +201,21 @@ func TestStringsOfJSONInAggregates(t *testing.T) {
 		t.Errorf("got %.200q", got)
 	}
 }
+
+// The errors for strings under operations, and for an array without [*], give advice that works.
+func TestAdviceForStringsAndArrays(t *testing.T) {
+	w := newWorld(t, 1, map[string]int32{"cpu": 1})
+	w.putCPUs("avro")
+	for wrong, advice := range map[string]string{
+		"source: {topics: cpu, fields: status}, operations: last": "aggregates: {last_status: last(status)}",
+		"source: cpu, aggregates: {m: mean(wave)}":                "write wave[*] for all its elements",
+	} {
+		if err := w.runSpec("pipelines: {p: {window: 1s, "+wrong+"}}", 1); err == nil || !strings.Contains(err.Error(), advice) {
+			t.Errorf("%s: %v", wrong, err)
+		}
+	}
+	if err := w.runSpec("pipelines: {q: {window: 1s, source: cpu, aggregates: {last_status: last(status), m: 'mean(wave[*])'}, sink: out}}", 1); err != nil {
+		t.Fatal(err)
+	}
+	w.wantLines("out", `q {"count":4,"last_status":"full","m":3,"time":0.5}`)
+}
