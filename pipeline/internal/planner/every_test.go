@@ -14,7 +14,7 @@ func TestAllElementsAreNoValue(t *testing.T) {
 	for at, change := range map[string]func(*spec.Pipeline){
 		"group_by[0]": func(p *spec.Pipeline) { p.GroupBy = []string{"a[*].b"} },
 		"within":      func(p *spec.Pipeline) { p.Sources[0].Within = "a[*].b" },
-		"time.field":  func(p *spec.Pipeline) { p.Sources[0].Time = &spec.Time{Field: "a[*].b", Unit: spec.Seconds} },
+		"time.field":  func(p *spec.Pipeline) { p.Sources[0].Time = &spec.TimeField{Field: "a[*].b", Unit: spec.Seconds} },
 		"map.a[*].b":  func(p *spec.Pipeline) { p.Sources[0].Map = map[string]string{"a[*].b": "c"} },
 	} {
 		_, err := planner.Compile(testkit.Sample(change), planner.Options{})
