@@ -48,11 +48,11 @@ pipelines:
 
 // stateCheck describes a pipeline for the tests. Its sink has the same name.
 type stateCheck struct {
-	name, source   string
-	size, advance  int64 // ms
-	grouped, timed bool
-	operations     []string
-	where          func(fields map[string]any) bool
+	name, source    string
+	size, advance   int64 // ms
+	grouped, timed  bool
+	operations      []string
+	where, wasWhere func(fields map[string]any) bool // now, and for the results in the state
 }
 
 var stateChecks = []stateCheck{
@@ -62,13 +62,15 @@ var stateChecks = []stateCheck{
 	{name: "timed", source: "dome", size: 1000, advance: 1000, timed: true, operations: []string{"median", "max"}},
 	{name: "json", source: "door", size: 2000, advance: 2000, grouped: true, operations: []string{"mean", "max"}},
 	{name: "json-timed", source: "door", size: 1000, advance: 1000, timed: true, operations: []string{"median"}},
-	{name: "either", source: "door", size: 2000, advance: 2000, operations: []string{"mean"}, where: bothAndEither},
+	{name: "either", source: "door", size: 2000, advance: 2000, operations: []string{"mean"}, where: either, wasWhere: bothAndEither},
 }
 
-// bothAndEither is the condition of the pipeline either, which is missing if one of
-// its fields is.
+// either is the condition of the pipeline of that name.
+func either(fields map[string]any) bool { return fields["job"] == "api" || fields["app"] == "api" }
+
+// bothAndEither is that condition in releases where true or missing was missing.
 func bothAndEither(fields map[string]any) bool {
-	return fields["job"] != nil && fields["app"] != nil && (fields["job"] == "api" || fields["app"] == "api")
+	return fields["job"] != nil && fields["app"] != nil && either(fields)
 }
 
 // stateSources have the same values, in Avro and in JSON.
@@ -90,9 +92,9 @@ func TestReleasedState(t *testing.T) {
 			s := stateStage(t)
 			s.load(file)
 			checks := slices.DeleteFunc(slices.Clone(stateChecks), func(c stateCheck) bool { return len(s.records(c.source)) == 0 })
-			begun := map[string]int{}
+			begun := map[string][]*kgo.Record{}
 			for _, c := range checks {
-				begun[c.name] = len(s.records(c.name))
+				begun[c.name] = s.records(c.name)
 			}
 			s.must("run", "-f", s.spec(statePipelines), "--only", strings.Join(slices.Sorted(maps.Keys(begun)), ","), "--until-end", "--close-open")
 			for _, c := range checks {
@@ -225,20 +227,24 @@ func (r *storedRecord) record() *kgo.Record {
 
 // checkState compares a sink with its source. Each window must be there once, with
 // the values of all its records, and so must the dead letter. Some of the results,
-// but not all, must have been there at the start: begun is their number.
-func (s *stage) checkState(c stateCheck, begun int) {
+// but not all, must have been there at the start: begun. Each window follows one rule.
+func (s *stage) checkState(c stateCheck, begun []*kgo.Record) {
 	s.t.Helper()
 	want := c.windows(s.stateSamples(c.source))
-	if begun == 0 || begun >= len(want) {
-		s.t.Errorf("%s: %d of %d results were there at the start", c.name, begun, len(want))
+	if len(begun) == 0 || len(begun) >= len(want) {
+		s.t.Errorf("%s: %d of %d results were there at the start", c.name, len(begun), len(want))
 	}
 	for _, r := range s.records(c.name) {
 		got := s.stateFields(s.SinkRegistry, r)
 		window := c.window(r.Timestamp.UnixMilli()-c.size/2, got)
 		in := want[window]
 		delete(want, window)
-		if c.where != nil {
-			in = slices.DeleteFunc(in, func(x sample) bool { return !c.where(x.fields) })
+		where := c.where
+		if slices.ContainsFunc(begun, func(old *kgo.Record) bool { return old.Timestamp.Equal(r.Timestamp) }) {
+			where = c.wasWhere
+		}
+		if where != nil {
+			in = slices.DeleteFunc(in, func(x sample) bool { return !where(x.fields) })
 		}
 		if count, _ := number(got["count"]); len(in) == 0 || int(count) != len(in) {
 			s.t.Errorf("%s: window %s has %v records, want %d; 0: it should not be there, or not again", c.name, window, got["count"], len(in))

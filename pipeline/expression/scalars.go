@@ -108,8 +108,8 @@ var scalars = []scalar{
 	{name: "hasPrefix", doc: "the same as s startsWith part", args: typed(Text, "s", "part"), gives: Boolean, does: operators[opStartsWith]},
 	{name: "hasSuffix", doc: "the same as s endsWith part", args: typed(Text, "s", "part"), gives: Boolean, does: operators[opEndsWith]},
 	{
-		name: "substring", doc: "length characters, or all, from position start on, counted from 0; missing if a number is negative",
-		args: []argument{{"s", Text}, {"start", Number}, {"length", Number}}, optional: true, gives: Text, does: of3(substring),
+		name: "substring", doc: "n characters, or all, from position i on, counted from 0; missing if a number is negative",
+		args: []argument{{"s", Text}, {"i", Number}, {"n", Number}}, optional: true, gives: Text, does: of3(substring),
 	},
 	{
 		name: "split", doc: "part i between the separators, from 0; -1 is the last; missing if there is none; also written split(s, separator)[i]",
