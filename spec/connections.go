@@ -15,6 +15,7 @@ import (
 // topics.
 type Kafka struct {
 	Brokers []string // host:port
+	Group   string   // prefix of the consumer groups; "": the spec does not say
 	TLS     *TLS     // nil: connections are not encrypted
 	SASL    *SASL    // nil: no login
 }
@@ -166,6 +167,7 @@ func (c checker) secret(p place, v cue.Value, want string) {
 // connections decodes the connections to the cluster and the registries.
 func (d decoder) connections(s *Spec) {
 	d.into(&s.Kafka.Brokers, "kafka", "brokers")
+	d.into(&s.Kafka.Group, "kafka", "group")
 	s.Kafka.TLS = decoder{lookup(d.v, "kafka"), "kafka", d.at, d.r}.tls()
 	if v := lookup(d.v, "kafka", "sasl"); v.Exists() {
 		s.Kafka.SASL = decoder{v, "kafka.sasl", d.at, d.r}.sasl()

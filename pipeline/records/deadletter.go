@@ -32,7 +32,7 @@ const (
 func (s *Serde) DeadLetter(d stream.DeadLetter) *kgo.Record {
 	original, objects := originalOf(d)
 	own := []kgo.RecordHeader{
-		header(HeaderPipeline, s.plan.Spec.Name),
+		header(HeaderPipeline, s.plan.Spec.Identity()),
 		header(headerTopic, d.Partition.Topic),
 		header(headerPartition, strconv.Itoa(int(d.Partition.ID))),
 		header(headerOffset, strconv.FormatInt(d.Offset, 10)),

@@ -105,7 +105,7 @@ func (s *Serde) Encode(ctx context.Context, results []stream.Result, into *Outgo
 // Prepare is the first half of Encode, and the only one that can fail: it registers the schemas of
 // a commit's results. It looks at their sinks, and at the types of the aggregates that have values.
 func (s *Serde) Prepare(ctx context.Context, results []stream.Result, into *Outgoing) error {
-	into.begin(len(results), s.plan.Spec.Name)
+	into.begin(len(results), s.plan.Spec.Identity())
 	for len(results) > 0 {
 		sh, n := s.sinkShard(results[0].Sink), 1
 		for n < len(results) && results[n].Sink == results[0].Sink {
@@ -140,17 +140,17 @@ func (s *Serde) sinkShard(sink string) *shard {
 	return s.bySink[sink]
 }
 
-// WindowEnd returns the window end of a result, ns, and whether the pipeline wrote it.
-func WindowEnd(r *kgo.Record, name string) (end int64, ours bool) {
-	var pipelineName, text string
+// WindowEnd returns the window end of a result, ns, and whether the pipeline with this id wrote it.
+func WindowEnd(r *kgo.Record, id string) (end int64, ours bool) {
+	var writer, text string
 	for _, h := range r.Headers {
 		switch h.Key {
 		case HeaderPipeline:
-			pipelineName = string(h.Value)
+			writer = string(h.Value)
 		case HeaderWindowEnd:
 			text = string(h.Value)
 		}
 	}
 	ms, err := strconv.ParseInt(text, 10, 64)
-	return ms * 1e6, pipelineName == name && err == nil
+	return ms * 1e6, writer == id && err == nil
 }

@@ -18,7 +18,7 @@ env: {}
 secret: ""
 
 args: []                      # more flags of `aggrun run`, such as [--only=wind]
-group: aggrun                 # workers of one group share the pipelines
+group: aggrun                 # workers of one group share the pipelines; overrides kafka.group of the specs
 replicas: 2                   # workers replace one another; one alone is enough for the work of most clusters
 
 # The number of workers follows how many records wait. This needs KEDA. More workers than sink topics have nothing to do.
@@ -27,7 +27,7 @@ autoscaling:
   minReplicas: 2
   maxReplicas: 6
   lag: 500000                 # records of a pipeline that may wait for each worker
-  pipelines: []               # by default those of all specs in YAML and JSON
+  pipelines: []               # their ids or, without one, names; by default those of all specs in YAML and JSON
   brokers: ""                 # by default AGGRUN_BROKERS of env
   metadata: {}                # more settings of KEDA's trigger kafka, such as {tls: enable, sasl: scram_sha512}
   authentication: ""          # the TriggerAuthentication with KEDA's login

@@ -22,13 +22,15 @@ helm.sh/chart: {{ printf "aggrun-%s" .Chart.Version | replace "+" "_" | trunc 63
 {{ $repository }}:{{ $tag }}
 {{- end -}}
 
-{{/* The pipelines whose lag is watched, as a JSON list. */}}
+{{/* The ids of the pipelines whose lag is watched, as a JSON list. */}}
 {{- define "aggrun.pipelines" -}}
 {{- $names := .Values.autoscaling.pipelines -}}
 {{- if not $names -}}
   {{- range $file, $text := .Values.specs -}}
     {{- if not (hasSuffix ".cue" $file) -}}
-      {{- $names = concat $names (keys (dig "pipelines" dict (fromYaml $text))) -}}
+      {{- range $name, $pipeline := dig "pipelines" dict (fromYaml $text) -}}
+        {{- $names = append $names (dig "id" $name (default dict $pipeline)) -}}
+      {{- end -}}
     {{- end -}}
   {{- end -}}
 {{- end -}}

@@ -1,0 +1,30 @@
+package spec
+
+// This file tells a pipeline's identity from its name, so that a pipeline can be renamed.
+
+import "cmp"
+
+// Identity returns the id of p or, without one, its name. Whatever is stored in Kafka or
+// compared between workers uses it. Whatever people read uses the name.
+func (p Pipeline) Identity() string { return cmp.Or(p.ID, p.Name) }
+
+// refuseSharedIDs reports pipelines with the identity of another one. They would be taken for
+// versions of one pipeline, and only one of them would run.
+func refuseSharedIDs(pipelines []Pipeline, r *report) {
+	owners := map[string]Pipeline{}
+	for _, p := range pipelines {
+		if p.Identity() == p.Name {
+			owners[p.Name] = p
+		}
+	}
+	for _, p := range pipelines {
+		switch owner, taken := owners[p.Identity()]; {
+		case !taken:
+			owners[p.ID] = p
+		case owner.Name != p.Name:
+			e := p.Errorf("id", "%s is also the id of pipeline %s (%v), so only one of them would run: "+
+				"keep this id for the pipeline that has run under it, and give the other one a new id", p.ID, owner.Name, owner.Pos("id"))
+			r.add(e.Pos, e.Path, "%s", e.Msg)
+		}
+	}
+}
