@@ -83,9 +83,6 @@ func mixed(plan *planner.Plan, batches []*stream.Batch) bool {
 	return false
 }
 
-// Fields returns the fields of a source whose operations were computed.
-func (s *Sink) Fields(source int) []stream.Field { return s.fields[source] }
-
 func (s *Sink) add(r *stream.Result) {
 	values := append(make([]float64, 0, len(s.Names)), float64(r.Count))
 	for source, fields := range s.fields {

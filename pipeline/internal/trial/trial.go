@@ -9,7 +9,6 @@ package trial
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -17,17 +16,15 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // Input is what a plan is tried on.
 type Input struct {
-	Topics     []Topic
-	Registries []*registry.Client // by source of the plan; nil for plain JSON
-	Keys       *registry.Client   // of Avro keys beside plain JSON; may be nil
-	Now        time.Time          // the clock, for max_future
+	Topics []Topic
+	Serde  *records.Serde // a new one of the plan, for this trial alone; it needs no registry for sinks
+	Now    time.Time      // the clock, for max_future
 }
 
 // Topic is a source topic of the plan, and some of its records.
@@ -37,18 +34,27 @@ type Topic struct {
 	Records    []*kgo.Record // those of each partition in offset order; they are not changed
 }
 
-// Outcome is what a plan made of the records. A record without a value is in none of the counts.
+// Outcome is what a plan made of the records.
 type Outcome struct {
-	Used     int64 // records in at least one window
-	Filtered int64 // left out by where, or deletions
-	Bad      int64 // cannot be used, whatever on_error does with them
-
+	Counts                     // of all topics
+	Topics   map[string]Counts // of each
 	FirstBad stream.DeadLetter // without its record; set if Bad is not 0
 	Sinks    map[string]*Sink
 }
 
+// Counts say what happened to records. A record without a value is in none of them.
+type Counts struct {
+	Used     int64 // in at least one window
+	Filtered int64 // left out by where, or deletions
+	Bad      int64 // cannot be used, whatever on_error does with them
+}
+
 // Records is the number of records that were tried.
-func (o *Outcome) Records() int64 { return o.Used + o.Filtered + o.Bad }
+func (c Counts) Records() int64 { return c.Used + c.Filtered + c.Bad }
+
+func (c Counts) plus(f engine.Fates) Counts {
+	return Counts{c.Used + f.Aggregated, c.Filtered + f.Filtered + f.Deleted, c.Bad + f.Bad}
+}
 
 // Results is the number of results in all sinks.
 func (o *Outcome) Results() (n int) {
@@ -63,11 +69,11 @@ func (o *Outcome) Results() (n int) {
 func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	lenient := *plan
 	lenient.Spec.OnError = spec.OnErrorDeadLetter
-	batches, err := decode(ctx, &lenient, in)
+	batches, err := decode(ctx, in)
 	if err != nil {
 		return nil, err
 	}
-	o := &Outcome{Sinks: newSinks(plan, batches)}
+	o := &Outcome{Topics: map[string]Counts{}, Sinks: newSinks(plan, batches)}
 	if len(batches) == 0 {
 		return o, nil
 	}
@@ -75,9 +81,8 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, counts := range worker.Totals() {
-		fates := counts.Records()
-		o.Used, o.Filtered, o.Bad = o.Used+fates.Aggregated, o.Filtered+fates.Filtered+fates.Deleted, o.Bad+fates.Bad
+	for id, counts := range worker.Totals() {
+		o.Counts, o.Topics[id.Topic] = o.plus(counts.Records()), o.Topics[id.Topic].plus(counts.Records())
 	}
 	return o, nil
 }
@@ -96,10 +101,8 @@ func (o *Outcome) take(c *engine.Commit) {
 // batchRecords is the most records in a batch. A records.Buffer holds no more.
 const batchRecords = 4096
 
-func decode(ctx context.Context, plan *planner.Plan, in Input) (batches []stream.Batch, err error) {
-	serde := records.New(plan, in.Registries, nil, slog.New(slog.DiscardHandler))
-	serde.PlainKeys = in.Keys
-	partitions := map[string]int{}
+func decode(ctx context.Context, in Input) (batches []stream.Batch, err error) {
+	serde, partitions := in.Serde, map[string]int{}
 	for _, t := range in.Topics {
 		partitions[t.Name] = t.Partitions
 	}

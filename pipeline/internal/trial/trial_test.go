@@ -2,11 +2,13 @@ package trial
 
 import (
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/testkit"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -24,7 +26,7 @@ func try(t *testing.T, source, rest string, values ...string) *Outcome {
 			Topic: "a", Partition: int32(i % 2 * 2), Offset: int64(1000 + 3*i), Value: []byte(v), Timestamp: now.Add(time.Duration(i) * 400 * time.Millisecond),
 		})
 	}
-	o, err := Run(t.Context(), plan, Input{Topics: []Topic{topic}, Registries: []*registry.Client{nil}, Now: now})
+	o, err := Run(t.Context(), plan, Input{Topics: []Topic{topic}, Serde: records.New(plan, []*registry.Client{nil}, nil, slog.New(slog.DiscardHandler)), Now: now})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +45,7 @@ func TestRun(t *testing.T) {
 			}
 			got += fmt.Sprint("; null ", s.AlwaysNull())
 		}
-		if got != want || (o.Bad > 0) != (o.FirstBad.Reason != "") {
+		if got != want || (o.Bad > 0) != (o.FirstBad.Reason != "") || o.Topics["a"] != o.Counts {
 			t.Errorf("%s, %s:\ngot  %s (%s)\nwant %s", source, rest, got, o.FirstBad.Reason, want)
 		}
 	}
