@@ -74,14 +74,14 @@ func TestReadmeLeads(t *testing.T) {
 	}
 }
 
-// TestMetricsExist checks that docs/metrics.md has the metrics that other pages name.
+// TestMetricsExist checks that docs/reference/metrics.md has the metrics that other pages name.
 func TestMetricsExist(t *testing.T) {
 	all := pages(t)
-	i := slices.IndexFunc(all, func(p documents.Page) bool { return p.Path == "docs/metrics.md" })
+	i := slices.IndexFunc(all, func(p documents.Page) bool { return p.Path == "docs/reference/metrics.md" })
 	for _, p := range all {
 		for _, metric := range regexp.MustCompile(`\baggrun_[a-z_]+\b`).FindAllString(p.Text, -1) {
 			if !strings.Contains(all[i].Text, "`"+metric+"`") {
-				t.Errorf("%s names %s, which docs/metrics.md does not have", p.Path, metric)
+				t.Errorf("%s names %s, which docs/reference/metrics.md does not have", p.Path, metric)
 			}
 		}
 	}

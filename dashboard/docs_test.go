@@ -13,7 +13,7 @@ import (
 
 // docs is the page for users. `go test ./dashboard -update` writes its tables: each ends
 // at an empty line after a comment with its name.
-const docs = "../docs/metrics.md"
+const docs = "../docs/reference/metrics.md"
 
 func TestDocsAreCurrent(t *testing.T) {
 	page, err := os.ReadFile(docs)

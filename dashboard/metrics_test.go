@@ -16,7 +16,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-var update = flag.Bool("update", false, "write docs/metrics.md and testdata/metrics.txt")
+var update = flag.Bool("update", false, "write docs/reference/metrics.md and testdata/metrics.txt")
 
 // The whole output for a pipeline, in Prometheus' form. Users rely on the names and
 // labels, so a change of them needs an entry in CHANGELOG.md.

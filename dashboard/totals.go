@@ -12,7 +12,7 @@ import (
 
 // total says how values become one.
 type total struct {
-	word string // in docs/metrics.md
+	word string // in docs/reference/metrics.md
 	help string // added to the help of the metric; %s is partitions or shards
 	of   func(a, b reading, label string) reading
 }

@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write docs/functions.md")
+var update = flag.Bool("update", false, "write docs/reference/functions.md")
 
 // docs is the page for users. `go test ./functions -update` writes it.
-const docs = "../docs/functions.md"
+const docs = "../docs/reference/functions.md"
 
 func TestDocsAreCurrent(t *testing.T) {
 	text := page()
@@ -21,7 +21,7 @@ func TestDocsAreCurrent(t *testing.T) {
 		}
 	}
 	if got, err := os.ReadFile(docs); err != nil || string(got) != text {
-		t.Errorf("docs/functions.md is not what the table says (%v): go test ./functions -update", err)
+		t.Errorf("docs/reference/functions.md is not what the table says (%v): go test ./functions -update", err)
 	}
 }
 
@@ -45,7 +45,7 @@ What holds for all of them:
 
 - **Arguments.** x and y are fields or expressions, computed for each record. What follows them is a constant. Under ` + "`operations`" + `, x is always a numeric field. Functions with other arguments can only be used under ` + "`aggregates`" + `.
 - **Arrays.** ` + "`wave[*]` stands for all elements of an array: `mean(wave[*])`, `count_if(abs(wave[*]) > limit)`, `max_by(disks[*].name, disks[*].used)`" + `. Each element counts like a record with the time of its own record, also for ` + "`max_samples`" + `. Several arrays in one call go side by side, element by element; a shorter one is missing at the end. An array that is empty, null or absent adds nothing. In JSON, any other value in its place makes the record bad.
-- **Strings.** ` + "`first`, `last`, `mode`, `min_by` and `max_by` give what the record has: `last(id)` of `\"0012\"` is `\"0012\"`, and a boolean is 1 or 0. If the expression computes with the result, as in `last(x) - first(x)` or `last(x) * 1`" + `, x is read as a number, also from a JSON string. [formats.md](formats.md#results) says how strings are written.
+- **Strings.** ` + "`first`, `last`, `mode`, `min_by` and `max_by` give what the record has: `last(id)` of `\"0012\"` is `\"0012\"`, and a boolean is 1 or 0. If the expression computes with the result, as in `last(x) - first(x)` or `last(x) * 1`" + `, x is read as a number, also from a JSON string. [formats.md](../guides/formats.md#results) says how strings are written.
 - **Missing values**, which are null, NaN or a field that is not there, are left out. n is the number of values that are there.
 - **Infinities** are values: the mean of 1 and +Inf is +Inf. If there is no answer, as for the mean of +Inf and -Inf, the result is no value. JSON has no infinities, so a JSON sink has null where an Avro sink has one.
 - **No value** is null in the sink, or NaN with ` + "`nulls: nan`" + `.

@@ -16,7 +16,7 @@
 // float64 is infinite. A result that has no answer (the mean of +Inf and -Inf) is no value.
 //
 // To add a function, write a row in the file of its family, with the method that reads it, or a
-// new file and one line in the table. Help, checks, tests and docs/functions.md read the table.
+// new file and one line in the table. Help, checks, tests and docs/reference/functions.md read the table.
 // The row's ofFew is optional: it makes small windows faster (few.go).
 package functions
 

@@ -245,7 +245,7 @@ func TestDocumentedSpecs(t *testing.T) {
 	found := 0
 	for _, p := range documentPages(t) {
 		for _, b := range p.Blocks() {
-			if b.Kind != "yaml" || !strings.Contains("\n"+b.Text, "\npipelines:") || p.Path == "docs/spec.md" { // spec/ has a test for it
+			if b.Kind != "yaml" || !strings.Contains("\n"+b.Text, "\npipelines:") || p.Path == "docs/reference/spec.md" { // spec/ has a test for it
 				continue
 			}
 			found++

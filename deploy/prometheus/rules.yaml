@@ -1,5 +1,5 @@
 # Alerts for aggrun. They need no setting: aggrun's processes are found by their metrics, in any job, with and without
-# --partition-metrics. rules_test.yaml shows when each of them fires. docs/metrics.md lists them.
+# --partition-metrics. rules_test.yaml shows when each of them fires. docs/reference/metrics.md lists them.
 groups:
   - name: aggrun
     rules:

@@ -1,6 +1,6 @@
 // Package retry says what an error of a broker or registry means: try again, wait for somebody, or
 // stop. The code that calls brokers and registries asks its table, and a test writes the table into
-// docs/reliability.md.
+// docs/operations/recovery.md.
 package retry
 
 import (

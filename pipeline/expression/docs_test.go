@@ -8,7 +8,7 @@ import (
 )
 
 // docs is the page for users. `go test ./pipeline/expression -update` writes it.
-const docs = "../../docs/expressions.md"
+const docs = "../../docs/reference/expressions.md"
 
 func TestDocsAreCurrent(t *testing.T) {
 	intro, err := os.ReadFile("testdata/expressions.md.tmpl")
@@ -27,7 +27,7 @@ func TestDocsAreCurrent(t *testing.T) {
 		}
 	}
 	if got, err := os.ReadFile(docs); err != nil || string(got) != text {
-		t.Errorf("docs/expressions.md is not current (%v): go test ./pipeline/expression -update", err)
+		t.Errorf("docs/reference/expressions.md is not current (%v): go test ./pipeline/expression -update", err)
 	}
 }
 

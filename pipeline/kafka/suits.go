@@ -37,7 +37,7 @@ func (a *admin) suits(ctx context.Context) error {
 		}
 		if missing, old := lacks(b); b.Err == nil && len(missing) > 0 {
 			return stream.Stopf("the brokers have no transactions (%s), and without them a window could be written twice: "+
-				"use Apache Kafka 2.5 or later, or a service that has them (docs/connecting.md lists some)", strings.Join(missing, ", "))
+				"use Apache Kafka 2.5 or later, or a service that has them (docs/operations/connecting.md lists some)", strings.Join(missing, ", "))
 		} else if b.Err == nil && old {
 			return stream.Stopf("broker %d is older than Apache Kafka 2.5, which is needed: before that, a worker that wakes up late could write a window twice; upgrade the brokers", b.NodeID)
 		}

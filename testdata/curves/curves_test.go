@@ -87,7 +87,7 @@ func TestTables(t *testing.T) {
 // TestDocument checks that the tables and pictures of the document match the numbers
 // beside it. Each curve has to have its table and, once measured, its picture.
 func TestDocument(t *testing.T) {
-	const dir = "../../docs/performance"
+	const dir = "../../docs/reference/benchmarks"
 	var text []byte
 	for _, path := range []string{dir + ".md", dir + "-curves.md"} {
 		page, err := os.ReadFile(path)
@@ -108,7 +108,7 @@ func TestDocument(t *testing.T) {
 		t.Errorf("its tables are not those of the numbers: go run ./testdata/curves --draw (%v)", err)
 	}
 	for _, c := range curves() {
-		if !strings.Contains(string(text), "<!-- table: "+c.name+" -->") || c.name != sizing && !strings.Contains(string(text), "(performance/"+c.name+".svg)") {
+		if !strings.Contains(string(text), "<!-- table: "+c.name+" -->") || c.name != sizing && !strings.Contains(string(text), "(benchmarks/"+c.name+".svg)") {
 			t.Errorf("%s is not in the document", c.name)
 		}
 		if m := n.of(c.name); len(m.Points) > 1 {

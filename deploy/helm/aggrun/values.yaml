@@ -32,7 +32,7 @@ autoscaling:
   metadata: {}                # more settings of KEDA's trigger kafka, such as {tls: enable, sasl: scram_sha512}
   authentication: ""          # the TriggerAuthentication with KEDA's login
 
-resources:                    # docs/performance.md tells what pipelines take
+resources:                    # docs/reference/benchmarks.md tells what pipelines take
   requests: {cpu: 250m, memory: 512Mi}
   limits: {memory: 1Gi}
 

@@ -36,7 +36,7 @@ var differences = map[string]difference{
 }
 
 func TestDifferencesAreListed(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/expressions.md")
+	page, err := os.ReadFile("../../../docs/reference/expressions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func TestDifferencesAreListed(t *testing.T) {
 	section, _, _ = strings.Cut(section, "\n## ")
 	for name, d := range differences {
 		if !strings.Contains(section, d.listed) {
-			t.Errorf("%s: the section \"Differences from SQL\" of docs/expressions.md does not say %q", name, d.listed)
+			t.Errorf("%s: the section \"Differences from SQL\" of docs/reference/expressions.md does not say %q", name, d.listed)
 		}
 	}
 }
