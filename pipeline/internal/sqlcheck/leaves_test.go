@@ -148,6 +148,7 @@ var aggregated = grammar{
 		{"var_pop(<record SIMPLE>)", "(avg($1 * $1) - avg($1) * avg($1))"},
 		{"var_samp(<record SIMPLE>)", "((sum($1 * $1) - sum($1) * avg($1)) / (count($1) - 1))"},
 		{"corr(<record SIMPLE>, <record SIMPLE>)", covariation("$1", "$2", two) + " / sqrt(" + covariation("$1", "$1", two) + " * " + covariation("$2", "$2", two) + ")"},
-		{"slope(<record SIMPLE>)", covariation("$1", "id", one) + " / " + covariation("id", "id", one)},
+		// 0 * sum($1) is NULL if a value is infinite: its deviation from the mean is no number.
+		{"slope(<record SIMPLE>)", "0 * sum($1) + " + covariation("$1", "id", one) + " / " + covariation("id", "id", one)},
 	},
 }
