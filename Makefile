@@ -27,7 +27,7 @@ test: ## all tests, quickly, on the embedded broker
 
 .PHONY: test-long
 test-long: ## all tests at full size: every random case, schedule and run
-	AGGRUN_TEST_LONG=1 $(GO) test -timeout 30m ./... ./testdata/curves
+	AGGRUN_TEST_LONG=1 $(GO) test -timeout 30m ./...
 
 .PHONY: race
 race: ## all tests at full size, under the race detector
@@ -129,7 +129,7 @@ sbom: build ## bin/aggrun.cdx.json: what bin/aggrun is made of, in CycloneDX
 .PHONY: release
 release: ## dist/: archives, images, the Helm chart and their checksums, for all platforms or for some (ONLY=linux/amd64)
 	rm -rf dist
-	GO="$(GO)" $(GO) run ./deploy/release -bill "$(CYCLONEDX)" -only "$(ONLY)"
+	GO="$(GO)" $(GO) run ./internal/cmd/release -bill "$(CYCLONEDX)" -only "$(ONLY)"
 
 .PHONY: deploy-check
 deploy-check: ## what people install: a release, go install, the image, the systemd unit, the chart, docker-compose.yaml

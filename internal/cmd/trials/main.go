@@ -1,0 +1,118 @@
+//go:build unix
+
+// Command trials tests a built aggrun on a real Kafka from outside, as an operator would see it. Every worker is a
+// process of its own, and the trials ask the broker about its state.
+//
+//	. .kafka/env                                   # the addresses, as `make kafka-up` prints them
+//	go run ./internal/cmd/trials kills                 # five minutes, twenty kills
+//	go run ./internal/cmd/trials kills --kills 2
+//	go run ./internal/cmd/trials kills --format json   # on topics of plain JSON; rebalances can do so, too
+//
+// Two trials need a special instance: brokers needs three brokers, and denied needs an authorizer
+// (testdata/real/authorizer.properties).
+//
+// Each trial uses names of its own. At its end it removes the topics, groups and subjects that it made, and ends the
+// processes that it started. It prints its findings to stdout, line by line. The last line is PASS, or FAIL with the
+// first finding that was wrong, and the exit code agrees with it. A trial only connects to this machine.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+)
+
+// trial is one test. bind declares its flags and returns the function that runs it.
+type trial struct {
+	name, doc string
+	bind      func(*flag.FlagSet) func(context.Context, *stage) error
+}
+
+var trials = []trial{
+	{"kills", "two workers, one of them killed again and again under load", bindKills},
+	{"lone", "a lone worker killed and restarted again and again", bindLone},
+	{"rebalances", "workers that come and go faster than their group settles", bindRebalances},
+	{"frozen", "workers that sleep for longer than their group waits, and wake", bindFrozen},
+	{"brokers", "three brokers, one of them killed and started again, each in turn", bindBrokers},
+	{"registry", "registries that are down, slow, broken or wrong while topics appear", bindRegistry},
+	{"deadletter", "a dead-letter topic that goes missing", bindDeadLetter},
+	{"denied", "a sink, and the dead-letter topic, that may not be written to for a while", bindDenied},
+	{"retention", "records removed that open windows need", bindLost(retention)},
+	{"expired", "a group whose offsets are gone", bindLost(expired)},
+	{"changed", "a spec that is changed under traffic, again and again", bindChanged},
+	{"releases", "workers of an older release and of this one, in turns and side by side", bindReleases},
+	{"silence", "a long silence of all sources, then all of it at once", bindSilence},
+	{"exact", "every value of every window against Python's statistics", bindExact},
+}
+
+func main() {
+	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer cancel()
+	if err := try(ctx, os.Stdout, os.Args[1:]); err != nil {
+		if !errors.Is(err, flag.ErrHelp) {
+			fmt.Println("FAIL:", err)
+		}
+		cancel()
+		os.Exit(1)
+	}
+}
+
+// try runs the trial that args name.
+func try(ctx context.Context, out io.Writer, args []string) error {
+	for _, t := range trials {
+		if len(args) == 0 || args[0] != t.name {
+			continue
+		}
+		fs := flag.NewFlagSet(t.name, flag.ContinueOnError)
+		run := t.bind(fs)
+		s := &stage{out: out, trial: t.name}
+		s.bind(fs)
+		if err := fs.Parse(args[1:]); err != nil {
+			return flag.ErrHelp
+		}
+		if fs.NArg() > 0 {
+			return fmt.Errorf("%s takes flags alone, not %q", t.name, fs.Args())
+		}
+		if err := s.play(ctx, run); err != nil {
+			return err
+		}
+		s.say("PASS")
+		return nil
+	}
+	for _, t := range trials {
+		fmt.Fprintf(os.Stderr, "  %-12s%s\n", t.name, t.doc)
+	}
+	return errors.New("name one of these trials")
+}
+
+// pause waits for a time, or until ctx ends.
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
+
+// await polls until a condition is true.
+func await(ctx context.Context, limit time.Duration, what string, ready func() (bool, error)) error {
+	for end := time.Now().Add(limit); ; {
+		ok, err := ready()
+		if ok || err != nil {
+			return err
+		}
+		if time.Now().After(end) {
+			return fmt.Errorf("after %v still not: %s", limit, what)
+		}
+		if err := pause(ctx, 200*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
