@@ -8,6 +8,7 @@ PROMTOOL ?= $(GO) run -tags remove_all_sd github.com/prometheus/prometheus/cmd/p
 HELM     ?= $(GO) run helm.sh/helm/v4/cmd/helm@v4.3.2
 CRANE    ?= $(GO) run github.com/google/go-containerregistry/cmd/crane@v0.22.1
 COMPOSE  ?= $(GO) run github.com/compose-spec/compose-go/v2/cmd@v2.16.2
+MUTANTS  = $(GO) run ./internal/cmd/mutants -only '$(or $(ONLY),*)'
 N        ?= 20000
 T        ?= 10s
 
@@ -15,7 +16,7 @@ T        ?= 10s
 
 .PHONY: help
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: build
 build: ## bin/aggrun
@@ -51,11 +52,11 @@ page: ## use the page in a headless browser; PICTURES=DIR keeps pictures of it
 
 .PHONY: simulate
 simulate: ## N simulated schedules of the protocol (N=20000)
-	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -run TestSimulate -timeout 30m ./pipeline/simulation/
+	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -run TestSimulate -timeout 30m ./pipeline/internal/simulation/
 
 .PHONY: exhaustive
 exhaustive: ## every run of small schedules of the protocol, within two faults and with these SWITCHES (SWITCHES=0)
-	AGGRUN_EXHAUSTIVE=1 AGGRUN_SWITCHES=$(SWITCHES) $(GO) test -count=1 -v -run TestExhaustive -timeout 60m ./pipeline/simulation/
+	AGGRUN_EXHAUSTIVE=1 AGGRUN_SWITCHES=$(SWITCHES) $(GO) test -count=1 -v -run TestExhaustive -timeout 60m ./pipeline/internal/simulation/
 
 .PHONY: faults
 faults: ## N seeds of the real client on the embedded broker that fails (N=100)
@@ -66,17 +67,22 @@ error-codes: ## each error code of brokers and registries, once at each request;
 	AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 $(GO) test -count=1 -v -run 'TestEvery.*Error' -timeout 30m ./pipeline/kafka/
 
 .PHONY: mutants
-mutants: ## seeded bugs of the protocol, each of which the simulator has to catch
-	AGGRUN_MUTANTS=1 $(GO) test -count=1 -v -run TestMutants -timeout 60m ./pipeline/simulation/
+mutants: ## seeded bugs of the protocol, each of which the simulator has to catch; all, or some (ONLY=hop-*)
+	$(MUTANTS) protocol
 
 .PHONY: client-mutants
 client-mutants: ## seeded bugs of the client, each of which a named test or some of 40 seeds have to catch
-	AGGRUN_MUTANTS=1 $(GO) test -count=1 -v -run TestMutants -timeout 60m ./pipeline/kafka/faults/
+	$(MUTANTS) client
+
+.PHONY: mutants-apply
+mutants-apply: ## only check that the patch of every mutant applies; run it after moving or renaming code
+	$(MUTANTS) -apply
 
 .PHONY: expressions-check
 expressions-check: ## N random pipelines against SQLite, and seeded bugs that this has to catch; needs Python (N=20000)
 	@testdata/real/need python3:python3
 	GOGC=400 AGGRUN_SEEDS=$(N) $(GO) test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/sqlcheck/
+	$(MUTANTS) expressions
 
 .PHONY: fuzz
 fuzz: ## every fuzz target for T each (T=10s)

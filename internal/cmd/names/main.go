@@ -34,7 +34,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	w := &writer{imports: map[string]bool{}}
+	w := &writer{imports: map[string]bool{}, public: found}
 	for _, p := range found {
 		for _, name := range p.Scope().Names() {
 			if o := p.Scope().Lookup(name); o.Exported() {
@@ -88,6 +88,7 @@ func load(pattern string) (found []*types.Package, err error) {
 
 // writer collects declarations, each of which uses a name.
 type writer struct {
+	public  []*types.Package
 	imports map[string]bool
 	body    strings.Builder
 }
@@ -106,9 +107,12 @@ func (w *writer) file() ([]byte, error) {
 }
 
 // short returns the name of a package in the test. A type of an internal package is named
-// by the public package that contains the internal one.
+// by the public package that it was moved from, or else by the one that contains the internal one.
 func (w *writer) short(p *types.Package) string {
-	front, _, inside := strings.Cut(p.Path(), "/internal/")
+	front, rest, inside := strings.Cut(p.Path(), "/internal/")
+	if former := front + "/" + rest; slices.ContainsFunc(w.public, func(p *types.Package) bool { return p.Path() == former }) {
+		front = former
+	}
 	w.imports[front] = true
 	if inside {
 		return path.Base(front)

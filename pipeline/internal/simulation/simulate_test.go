@@ -39,7 +39,7 @@ func TestSimulate(t *testing.T) {
 	sum := simulate(first, n)
 	fmt.Printf("%d schedules in %.1f s, %d records in the median, %d failed\n%s", len(sum.records), time.Since(start).Seconds(), sum.median(), len(sum.failed), &sum.reached)
 	for _, o := range sum.failed[:min(len(sum.failed), 5)] {
-		t.Errorf("seed %d: %v\nagain: AGGRUN_SEED=%[1]d go test -count=1 -v -run TestSimulate ./pipeline/simulation/", o.Seed, o.Violations)
+		t.Errorf("seed %d: %v\nagain: AGGRUN_SEED=%[1]d go test -count=1 -v -run TestSimulate ./pipeline/internal/simulation/", o.Seed, o.Violations)
 	}
 	if missed := sum.reached.Missed(); n >= 5000 && len(missed) > 0 && !sum.stop {
 		t.Errorf("never reached: %q", missed)

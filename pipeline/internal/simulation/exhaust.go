@@ -80,7 +80,7 @@ func (t *trial) run(trace io.Writer) {
 		t.out.Reached[i] += n - e.before[i]
 	}
 	if len(w.judge.violations) > 0 {
-		t.out.Violation = fmt.Sprintf("%s\n\t%s\nagain: AGGRUN_CHOICES='%s/%d/%d/%s' go test -count=1 -v -run TestExhaustive ./pipeline/simulation/",
+		t.out.Violation = fmt.Sprintf("%s\n\t%s\nagain: AGGRUN_CHOICES='%s/%d/%d/%s' go test -count=1 -v -run TestExhaustive ./pipeline/internal/simulation/",
 			w.judge.violations, e, t.out.Name, e.bound.Faults, e.bound.Switches, e.digits())
 	}
 }

@@ -1,0 +1,99 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// suite is a folder of mutants, and the tests that have to catch them.
+type suite struct {
+	name, folder string
+	hunt         func(mutant) (hunt, error)
+}
+
+var suites = []suite{
+	{"protocol", "testdata/mutants", huntProtocol},
+	{"client", "testdata/mutants/client", huntClient},
+	{"expressions", "testdata/mutants/expressions", huntExpressions},
+}
+
+// hunt is the package whose tests have to catch a mutant, and the attempts that they have, in turn.
+type hunt struct {
+	pkg, tags string
+	attempts  []attempt
+}
+
+// attempt is one run of tests. A failure only counts if the output has evidence, so that a test that
+// fails for another reason does not hide a gap.
+type attempt struct {
+	tests    string
+	env      []string
+	evidence *regexp.Regexp
+}
+
+var violation = regexp.MustCompile(`(?m)seed \d+: .*$|\w+_test.go:\d+: .*$`)
+
+// huntProtocol plays schedules until one fails. Few schedules catch most mutants; one that seldom
+// matters takes many. The hint Seed names a schedule that has caught the mutant before, which is
+// played first. AGGRUN_MUTANTS_BY names other tests to run instead.
+func huntProtocol(m mutant) (hunt, error) {
+	h, by := hunt{pkg: "pipeline/internal/simulation"}, os.Getenv("AGGRUN_MUTANTS_BY")
+	play := func(tests, first string, schedules int) {
+		env := []string{"AGGRUN_STOP=1", "AGGRUN_FIRST_SEED=" + first, "AGGRUN_SEEDS=" + strconv.Itoa(schedules)}
+		h.attempts = append(h.attempts, attempt{cmp.Or(by, tests), env, violation})
+	}
+	if seed := m.hints["Seed"]; seed != "" && by == "" {
+		play("TestSimulate", seed, 1)
+	}
+	play("TestSimulate", "0", 400)
+	play("TestSilence|TestNights", "0", 400)
+	play("TestSimulate", "0", 20_000)
+	return h, nil
+}
+
+// A single seed might fail for another reason, such as a busy machine, so three have to.
+var threeSeeds = regexp.MustCompile(`seeds with violations +([3-9]|[1-9]\d+)\b`)
+
+// huntClient runs the test that the hint Test names, which has to print what the hint Says has. Without
+// hints, it plays 40 seeds on the broker that fails.
+func huntClient(m mutant) (hunt, error) {
+	test, says := m.hints["Test"], m.hints["Says"]
+	if (test == "") != (says == "") {
+		return hunt{}, errors.New("want both lines, Test and Says, or neither")
+	}
+	if test == "" {
+		return hunt{pkg: "pipeline/kafka/faults", attempts: []attempt{{"TestFaults", []string{"AGGRUN_SEEDS=40"}, threeSeeds}}}, nil
+	}
+	pkg, err := packageOf(test, "pipeline/kafka", "pipeline/internal/*")
+	return hunt{pkg: pkg, attempts: []attempt{{test, nil, regexp.MustCompile(regexp.QuoteMeta(says))}}}, err
+}
+
+// packageOf returns the first package that has a test.
+func packageOf(test string, patterns ...string) (string, error) {
+	for _, pattern := range patterns {
+		files, _ := filepath.Glob(pattern + "/*_test.go") // the patterns are valid
+		for _, file := range files {
+			code, err := os.ReadFile(file)
+			if err != nil {
+				return "", err
+			}
+			if strings.Contains(string(code), "\nfunc "+test+"(") {
+				return filepath.Dir(file), nil
+			}
+		}
+	}
+	return "", fmt.Errorf("%s is not in %s", test, strings.Join(patterns, " or "))
+}
+
+var casesDiffer = regexp.MustCompile(`\d+ cases .* [1-9]\d* differ`)
+
+// huntExpressions compares random pipelines with SQLite, which needs Python.
+func huntExpressions(mutant) (hunt, error) {
+	return hunt{"pipeline/internal/sqlcheck", "sqlite", []attempt{{"TestAgainstSQLite", []string{"AGGRUN_SEEDS=2000"}, casesDiffer}}}, nil
+}
