@@ -81,7 +81,7 @@ func variablesOf(t *testing.T, c *testcluster.Cluster, command string) (names []
 	t.Helper()
 	args := []string{command}
 	if strings.Contains(released(unset, command, "--help").stdout, "--spec ") {
-		args = append(args, "-f", "demo.yaml")
+		args = append(args, "-f", "internal/demo/demo.yaml")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -112,7 +113,7 @@ func (o *tailOptions) run(ctx context.Context, s streams, name string) error {
 	if from.Registry, err = o.schemas(ctx, topics[0], loaded, s); err != nil {
 		return err
 	}
-	return o.print(ctx, from, topics, newRows(s, o.format.word, plans))
+	return o.print(ctx, from, topics, display.Rows(s.out, o.format.word, plans))
 }
 
 // tailed returns the topics of a name: that of a topic, or of a pipeline.
@@ -170,7 +171,7 @@ func (o *tailOptions) schemas(ctx context.Context, topic string, loaded *spec.Sp
 }
 
 // print prints what there is, and with --follow what comes after.
-func (o *tailOptions) print(ctx context.Context, from results.Cluster, topics []string, to display) error {
+func (o *tailOptions) print(ctx context.Context, from results.Cluster, topics []string, to display.Display) error {
 	begin := results.From{Last: 2*int64(o.last) + 50} // transactions leave marks between the records
 	all := o.since.Start != nil
 	if all {
@@ -203,11 +204,11 @@ func (o *tailOptions) print(ctx context.Context, from results.Cluster, topics []
 	if err := write(ctx, reader, past, to); err != nil || !o.follow {
 		return err
 	}
-	_, err = follow(ctx, reader, to)
+	_, err = display.Follow(ctx, reader, to)
 	return err
 }
 
-func write(ctx context.Context, r *results.Reader, records []*kgo.Record, to display) error {
+func write(ctx context.Context, r *results.Reader, records []*kgo.Record, to display.Display) error {
 	for _, raw := range records {
 		found, err := r.Decode(ctx, raw)
 		if ctx.Err() != nil {
@@ -221,4 +222,11 @@ func write(ctx context.Context, r *results.Reader, records []*kgo.Record, to dis
 		}
 	}
 	return to.Flush()
+}
+
+// sinksAmong returns the topics among these that the plans write results to.
+func sinksAmong(plans []*pipeline.Plan, topics []string) []string {
+	return slices.DeleteFunc(slices.Clone(topics), func(topic string) bool {
+		return !slices.ContainsFunc(plans, func(p *pipeline.Plan) bool { return p.Writes(topic) && topic != p.DeadLetter() })
+	})
 }

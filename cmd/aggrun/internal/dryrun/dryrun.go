@@ -1,4 +1,5 @@
-package main
+// Package dryrun describes plans in words, for `aggrun run --dry-run`.
+package dryrun
 
 import (
 	"fmt"
@@ -14,9 +15,9 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// dryRun prints what a worker would run. Equal specs give equal text, in whatever
+// Print prints what a worker would run. Equal specs give equal text, in whatever
 // language they are written.
-func dryRun(w io.Writer, cfg kafka.Config, plans []*pipeline.Plan) error {
+func Print(w io.Writer, cfg kafka.Config, plans []*pipeline.Plan) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "brokers\t%s%s\n", orNone(strings.Join(cfg.Brokers, ", ")), by(present(cfg.Cluster.String())))
 	registries := map[string]string{spec.SourceRegistry: "", spec.SinkRegistry: ""}
@@ -49,8 +50,9 @@ func present(text string) []string {
 type line struct{ name, text string }
 
 func reading(p *pipeline.Plan, cfg kafka.Config) []line {
+	description, _, _ := strings.Cut(strings.TrimSpace(p.Spec.Description), "\n")
 	lines := []line{
-		{"description", firstLine(p.Spec.Description)},
+		{"description", description},
 		{"group", cfg.Group + "." + p.Spec.Identity()},
 		{"start", startText(p.Spec.Start, cfg.Start)},
 	}

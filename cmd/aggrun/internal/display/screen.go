@@ -1,4 +1,4 @@
-package main
+package display
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/term"
 
@@ -44,20 +45,21 @@ const (
 	spareRows = 6   // of the terminal, for what stands above and below
 )
 
-// newDisplay returns a screen if the output is a terminal that can show it, and rows otherwise.
-func newDisplay(s streams, plans []*pipeline.Plan) display {
-	terminal := terminalOf(s)
-	name, _ := s.env("TERM")
+// Live returns a screen if out is a terminal that can show it. Otherwise it returns rows, and leaves out
+// results from before begin, since they would fill a log. env looks up environment variables.
+func Live(out io.Writer, env func(string) (string, bool), plans []*pipeline.Plan, begin time.Time) Display {
+	terminal := terminalOf(out)
+	name, _ := env("TERM")
 	if terminal == nil || name == "dumb" || name == "" || runtime.GOOS == "windows" {
-		return newRows(s, "table", plans)
+		return since{Rows(out, "table", plans), begin}
 	}
-	plain, set := s.env("NO_COLOR")
-	return &screen{w: s.out, colour: !set || plain == "", plans: plans, size: func() (int, int) { return sizeOf(terminal) }}
+	plain, set := env("NO_COLOR")
+	return &screen{w: out, colour: !set || plain == "", plans: plans, size: func() (int, int) { return sizeOf(terminal) }}
 }
 
 // terminalOf returns the terminal that results go to, or nil.
-func terminalOf(s streams) *os.File {
-	if file, ok := s.out.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
+func terminalOf(out io.Writer) *os.File {
+	if file, ok := out.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
 		return file
 	}
 	return nil

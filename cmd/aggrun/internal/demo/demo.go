@@ -1,0 +1,158 @@
+// Package demo runs pipelines on invented records, on an embedded broker.
+//
+//	plans -> invented topics and fields -> producer -> pipelines -> sinks -> display
+package demo
+
+import (
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
+	"github.com/aggrun/aggrun/connect"
+	"github.com/aggrun/aggrun/embedded"
+	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/spec"
+)
+
+//go:embed demo.yaml
+var ownSpec string
+
+// Spec returns the demo's own spec, in YAML, for records of a format.
+func Spec(format spec.Format) string {
+	if format == spec.FormatJSON {
+		return strings.Replace(ownSpec, `"example-*"`, `{topics: ["example-*"], format: json}`, 1)
+	}
+	return ownSpec
+}
+
+// The demo's topics. It starts with demoPast of old records, so that there is something to see at
+// once.
+const (
+	demoPartitions = 4
+	demoFields     = 10
+	demoPast       = 4 * time.Minute
+)
+
+// Demo is a producer, the pipelines, and a reader of their sinks.
+type Demo struct {
+	Topics []example.Topic
+
+	cluster  *embedded.Cluster
+	source   example.Source
+	plans    []*pipeline.Plan
+	sinks    []string
+	produced example.Progress
+	reports  []kafka.Report
+}
+
+// Prepare invents topics that the plans read, and creates them on the cluster.
+func Prepare(ctx context.Context, cluster *embedded.Cluster, plans []*pipeline.Plan) (*Demo, error) {
+	names, err := inventTopics(plans)
+	if err != nil {
+		return nil, err
+	}
+	d := &Demo{Topics: inventFields(plans, names), cluster: cluster, plans: plans, sinks: sinks(plans, names)}
+	d.source = example.Source{
+		Cluster:  &connect.Cluster{Brokers: cluster.Brokers()},
+		Registry: connect.Open(spec.SourceRegistry, cluster.SourceRegistry()),
+	}
+	if _, err := d.source.Init(ctx, d.Topics, demoPartitions, -1); err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+// settle is how long the pipelines continue after the producer has stopped.
+const settle = 600 * time.Millisecond
+
+// Run produces frequency records per second to each topic until ctx ends. The pipelines then continue
+// for a moment. Results go to the display, and at the end a summary goes to messages.
+func (d *Demo) Run(ctx context.Context, cfg kafka.Config, frequency float64, to display.Display, messages io.Writer) error {
+	schemas, err := registry.New(connect.Open(spec.SinkRegistry, d.cluster.SinkRegistry()), cfg.Log)
+	if err != nil {
+		return err
+	}
+	reader, err := results.Cluster{Options: d.source.Cluster.Options(), Registry: schemas}.Follow(d.sinks)
+	if err != nil {
+		return err
+	}
+	defer reader.Close()
+	after, stop := context.WithCancel(context.WithoutCancel(ctx))
+	defer stop()
+	ended := make(chan error, 2)
+	load := example.Load{Topics: d.Topics, Start: time.Now().Add(-demoPast).Truncate(time.Second), Frequency: frequency, Seed: 1, Calm: true}
+	d.begin(ctx, after, stop, cfg, load, ended)
+	shown, err := display.Follow(after, reader, to)
+	if err := errors.Join(err, <-ended, <-ended); err != nil {
+		return err
+	}
+	d.conclude(messages, shown)
+	return nil
+}
+
+// begin starts the producer, which runs until ctx ends, and the pipelines, which
+// run until after ends. The first failure stops both.
+func (d *Demo) begin(ctx, after context.Context, stop func(), cfg kafka.Config, load example.Load, ended chan<- error) {
+	ctx, enough := context.WithCancel(ctx)
+	context.AfterFunc(after, enough)
+	go func() {
+		var err error
+		if d.produced, err = d.source.Produce(ctx, load, 0, nil); err != nil {
+			stop()
+		}
+		time.AfterFunc(settle, stop)
+		ended <- err
+	}()
+	go func() {
+		var err error
+		d.reports, err = kafka.Run(after, cfg, d.plans)
+		stop()
+		ended <- err
+	}()
+}
+
+// conclude prints a summary.
+func (d *Demo) conclude(w io.Writer, shown display.Shown) {
+	var sum pipeline.Counts
+	for _, r := range d.reports {
+		for _, c := range r.Counts {
+			sum.Add(c)
+		}
+	}
+	filtered := ""
+	if sum.Filtered > 0 {
+		filtered = fmt.Sprintf("%d filtered, ", sum.Filtered)
+	}
+	fmt.Fprintf(w, "\n%d records produced, %d aggregated, %s%d late, %d dead letters\n", d.produced.Written, sum.Aggregated, filtered, sum.Late, sum.Bad)
+	if slices.ContainsFunc(d.plans, several) {
+		fmt.Fprintf(w, "%d results written\n", shown.Results)
+	} else {
+		fmt.Fprintf(w, "%d windows written with %d records; %d records are in windows that are still open\n",
+			shown.Results, shown.Records, max(0, sum.Aggregated-shown.Records))
+	}
+	fmt.Fprint(w, whatNext)
+}
+
+// whatNext is what the demo ends with.
+const whatNext = `
+Next, your own topics:
+  aggrun help run          the commands to type, with examples
+  aggrun demo -f SPEC      try a spec on invented records
+  aggrun run -f SPEC       run it on your Kafka
+`
+
+// several reports whether a window can have several results, or a record several
+// windows.
+func several(p *pipeline.Plan) bool {
+	return len(p.Spec.GroupBy) > 0 || p.Spec.Window.Advance < p.Spec.Window.Size
+}

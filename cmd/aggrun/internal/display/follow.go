@@ -1,0 +1,80 @@
+// Package display shows results as they come: as rows, or on a terminal as curves that are redrawn in place.
+package display
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/results"
+)
+
+// Display shows results as they come.
+type Display interface {
+	Write(r *results.Record) error
+	Flush() error // after the results that came together
+}
+
+// rows prints each result as a line, as programs and logs want it.
+type rows struct{ results.Formatter }
+
+func (rows) Flush() error { return nil }
+
+// Rows returns a display that prints a line for each result, in a format of results.NewFormatter.
+func Rows(out io.Writer, format string, plans []*pipeline.Plan) Display {
+	var first []string
+	for _, p := range plans {
+		for _, a := range p.Spec.Aggregates {
+			first = append(first, a.Name)
+		}
+	}
+	width := 0
+	if terminal := terminalOf(out); terminal != nil {
+		width, _ = sizeOf(terminal)
+	}
+	return rows{results.NewFormatter(format, out, first, width)}
+}
+
+// since leaves out the results from before a time.
+type since struct {
+	Display
+	begin time.Time
+}
+
+func (s since) Write(r *results.Record) error {
+	if r.IsResult() && r.Middle().Before(s.begin) {
+		return nil
+	}
+	return s.Display.Write(r)
+}
+
+// Shown counts the results that were displayed, and the records in them.
+type Shown struct{ Results, Records int64 }
+
+// Follow displays what a reader reads, until ctx ends.
+func Follow(ctx context.Context, r *results.Reader, to Display) (sum Shown, err error) {
+	for {
+		records, err := r.Poll(ctx)
+		if err != nil || ctx.Err() != nil {
+			return sum, err
+		}
+		for _, raw := range records {
+			found, err := r.Decode(ctx, raw)
+			if ctx.Err() != nil {
+				return sum, nil //nolint:nilerr // the caller has ended the reading, and the error says no more
+			}
+			if err != nil {
+				return sum, err
+			}
+			sum.Results++
+			sum.Records += int64(found.Number(results.Count))
+			if err := to.Write(&found); err != nil {
+				return sum, err
+			}
+		}
+		if err := to.Flush(); err != nil {
+			return sum, err
+		}
+	}
+}
