@@ -61,15 +61,19 @@ func headingsOf(p documents.Page) (all []string) {
 	return all
 }
 
-// TestReadmeLeads checks that README.md leads to every page under docs.
+// TestReadmeLeads checks that README.md and the index of the manual lead to every page under docs.
 func TestReadmeLeads(t *testing.T) {
-	readme, err := os.ReadFile("README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, p := range pages(t) {
-		if strings.HasPrefix(p.Path, "docs/") && !strings.Contains(string(readme), "("+p.Path+")") {
-			t.Errorf("README.md does not link to %s", p.Path)
+	for _, folder := range []string{"", "docs/"} {
+		index := folder + "README.md"
+		text, err := os.ReadFile(index)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, p := range pages(t) {
+			link := "(" + strings.TrimPrefix(p.Path, folder) + ")"
+			if strings.HasPrefix(p.Path, "docs/") && p.Path != index && !strings.Contains(string(text), link) {
+				t.Errorf("%s does not link to %s", index, p.Path)
+			}
 		}
 	}
 }

@@ -199,9 +199,9 @@ func typedLines(text string) (lines [][]string) {
 	return lines
 }
 
-// TestExamples checks that docs/overview.md has a line for every example.
+// TestExamples checks that docs/README.md has a line for every example.
 func TestExamples(t *testing.T) {
-	overview, err := os.ReadFile("../../docs/overview.md")
+	index, err := os.ReadFile("../../docs/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,8 +210,8 @@ func TestExamples(t *testing.T) {
 		t.Fatal("no examples", err)
 	}
 	for _, file := range files {
-		if link := "(../examples/" + filepath.Base(file) + ")"; !strings.Contains(string(overview), link) {
-			t.Errorf("docs/overview.md does not link to %s", link)
+		if link := "(../examples/" + filepath.Base(file) + ")"; !strings.Contains(string(index), link) {
+			t.Errorf("docs/README.md does not link to %s", link)
 		}
 	}
 }

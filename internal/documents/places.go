@@ -17,7 +17,6 @@ var Elsewhere = []struct{ Command, Where string }{
 	{"go run ./cmd/aggrun demo", "cmd/aggrun/testdata/script/demo.txtar"},
 	{"go test ./...", ".ci/run"},
 	{"kafka-configs.sh ", "testdata/real/secure"},
-	{"go install github.com/aggrun/aggrun/cmd/aggrun@latest", "testdata/deploy/check"},
 	{"tar -xzf aggrun_", "testdata/deploy/check"},
 	{"sudo install ", "testdata/deploy/check"},
 	{"sha256sum --check ", "testdata/deploy/check"},
