@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -74,7 +75,7 @@ func (f *follower) take(fetches kgo.Fetches) {
 func (f *follower) stop() error {
 	f.cancel()
 	<-f.done
-	if f.err == context.Canceled {
+	if errors.Is(f.err, context.Canceled) {
 		return nil
 	}
 	return f.err

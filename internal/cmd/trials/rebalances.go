@@ -76,7 +76,8 @@ func (r *rebalances) storm(ctx context.Context, d *disturbed, random *rand.Rand)
 			return nil, err
 		}
 		n := len(d.workers)
-		group, what := d.members(ctx, d.first), ""
+		group := d.members(ctx, d.first)
+		var what string
 		if n == 1 || n < r.most && random.IntN(2) == 0 {
 			what = fmt.Sprintf("w%d comes", i+1)
 			err = d.join(fmt.Sprintf("w%d", i+1))

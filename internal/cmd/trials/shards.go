@@ -92,7 +92,7 @@ func (s *stage) owned(ctx context.Context, p *pipeline, h *holder, f *follower, 
 		return nil, err
 	}
 	if err := transactions[id].Err; err != nil {
-		return nil, nil // it has not begun a transaction yet
+		return nil, nil //nolint:nilerr // it has not begun a transaction yet
 	}
 	var owned []string
 	for _, topic := range topics {
@@ -105,9 +105,9 @@ func (s *stage) owned(ctx context.Context, p *pipeline, h *holder, f *follower, 
 }
 
 // transaction returns the state of a worker's latest transaction at the broker.
-func (s *disturbed) transaction(ctx context.Context, h *holder) string {
-	id := s.first.producer(h.instance)
-	found, err := s.admin.DescribeTransactions(ctx, id)
+func (d *disturbed) transaction(ctx context.Context, h *holder) string {
+	id := d.first.producer(h.instance)
+	found, err := d.admin.DescribeTransactions(ctx, id)
 	if err = cmp.Or(err, found[id].Err); err != nil {
 		return "none"
 	}
