@@ -51,7 +51,7 @@ func TestDraw(t *testing.T) {
 	if err != nil || len(drawn) != 2 {
 		t.Fatalf("drew %q, %v", drawn, err)
 	}
-	for _, name := range []string{"samples.svg", "where.svg"} {
+	for _, name := range []string{"samples.svg", "width.svg"} {
 		picture, err := os.ReadFile(filepath.Join(dir, name))
 		if err != nil {
 			t.Fatal(err)
@@ -64,7 +64,7 @@ func TestDraw(t *testing.T) {
 // stays.
 func TestTables(t *testing.T) {
 	document := "before\n"
-	for _, name := range []string{"where", "window", stagesName, "memory", "results", sizing, "works", "idle", "hop"} {
+	for _, name := range []string{"width", "batch", stagesName, "memory", "results", sizing, "works", "idle", "groups"} {
 		document += "<!-- table: " + name + " -->\nold\n<!-- end of table -->\n"
 	}
 	works, err := readReports("testdata")
@@ -162,7 +162,7 @@ PASS
 // measurement replaces the old one.
 func TestNumbers(t *testing.T) {
 	n := fixedNumbers(t)
-	m := n.of("where")
+	m := n.of("width")
 	m.Runs = 9
 	n.put(m)
 	dir := filepath.Join(t.TempDir(), "new")
@@ -175,7 +175,7 @@ func TestNumbers(t *testing.T) {
 	}
 	was, _ := json.Marshal(n)
 	is, _ := json.Marshal(again)
-	if !bytes.Equal(was, is) || again.of("where").Runs != 9 || len(again.Curves) != len(fixedNumbers(t).Curves) {
+	if !bytes.Equal(was, is) || again.of("width").Runs != 9 || len(again.Curves) != len(fixedNumbers(t).Curves) {
 		t.Errorf("read %s", is)
 	}
 }

@@ -5,7 +5,7 @@
 //	. .kafka/env                                          # the addresses, as `make kafka-up` prints them
 //	go run ./internal/cmd/curves --brokers $AGGRUN_TEST_BROKERS \
 //	    --source-registry $AGGRUN_TEST_SOURCE_REGISTRY --sink-registry $AGGRUN_TEST_SINK_REGISTRY
-//	go run ./internal/cmd/curves --only hop,stages            # measure only these again
+//	go run ./internal/cmd/curves --only batch,stages          # measure only these again
 //	go run ./internal/cmd/curves --draw                       # measure nothing, only draw
 //
 //	curves (curves.go) -> aggrun bench --json (measure.go) -> numbers.json (numbers.go) -> SVG (chart.go, svg.go)

@@ -19,10 +19,9 @@ type report struct {
 
 // work is what a report says of one work.
 type work struct {
-	Work string  `json:"work"`
-	Doc  string  `json:"what"`
-	Goal float64 `json:"goal"`
-	Idle int     `json:"idle_pipelines"`
+	Work string `json:"work"`
+	Doc  string `json:"what"`
+	Idle int    `json:"idle_pipelines"`
 	Load struct {
 		Records int64 `json:"records"`
 	} `json:"load"`

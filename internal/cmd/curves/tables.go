@@ -93,18 +93,15 @@ func cluster(name string) string {
 	return "Kafka"
 }
 
+// curveTable gives times relative to the first point, since the machine's speed differs between curves.
 func curveTable(c curve, m measured) string {
 	if len(m.Points) == 0 {
 		return notYet
 	}
-	all := [][]string{{c.axis, "ns a record", "ns of the raw drain", "10⁶ records/s", "ratio to the raw drain", "peak MB"}}
+	all := [][]string{{c.axis, "relative CPU time per record", "ratio to the raw drain", "peak MB"}}
 	for _, s := range m.Points {
-		speed, ratio := s.Summary[runSpeed], s.Summary["ratio"]
-		all = append(all, []string{
-			c.label(s.X), fmt.Sprintf("%.0f", 1e3*s.Summary[runCPU].Median), fmt.Sprintf("%.0f", 1e3*s.Summary[floorCPU].Median),
-			fmt.Sprintf("%.2f", speed.Median/1e6), ratio.withRange(),
-			fmt.Sprintf("%.0f", s.Summary[runPeak].Max),
-		})
+		cost := s.Summary[runCPU].Median / m.Points[0].Summary[runCPU].Median
+		all = append(all, []string{c.label(s.X), fmt.Sprintf("%.1f", cost), s.Summary["ratio"].withRange(), fmt.Sprintf("%.0f", s.Summary[runPeak].Max)})
 	}
 	return rows(all) + m.source()
 }
@@ -118,7 +115,7 @@ func stagesTable(n numbers) string {
 		byName[c.Stage] = c
 	}
 	all := [][]string{{"stage", "ns", "a", "measured by"}}
-	if s, ok := n.of("operations").at(5); ok {
+	if s, ok := n.of("batch").at(1000); ok {
 		all = append(all, []string{"fetch: receive, check, cut into records of 93 bytes", fmt.Sprintf("%.0f", 1e3*s.Summary[floorCPU].Median), "record", "`aggrun bench`: the floor"})
 	}
 	for _, s := range stages() {

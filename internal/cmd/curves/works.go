@@ -54,21 +54,21 @@ func reportTable(reports []report, head []string, row func(report, work) []strin
 func (s spread) withRange() string { return fmt.Sprintf("%.2f (%.2f to %.2f)", s.Median, s.Min, s.Max) }
 
 func worksTable(reports []report) string {
-	head := []string{"work", "what", "ratio to the raw drain", "goal", "10⁶ records/s", "ns a record", "peak MB"}
+	head := []string{"workload", "what", "ratio to the raw drain", "10⁶ records/s", "ns per record", "peak MB"}
 	return reportTable(reports, head, func(_ report, w work) []string {
 		if w.Idle > 0 {
 			return nil
 		}
 		s := w.Summary
 		return []string{
-			w.Work, w.Doc, s["ratio"].withRange(), fmt.Sprintf("%.2f", w.Goal),
+			w.Work, w.Doc, s["ratio"].withRange(),
 			fmt.Sprintf("%.2f", s[runSpeed].Median/1e6), fmt.Sprintf("%.0f", 1e3*s[runCPU].Median), fmt.Sprintf("%.0f", s[runPeak].Max),
 		}
 	})
 }
 
 func idleTable(reports []report) string {
-	return reportTable(reports, []string{"work", "idle pipelines", "speed beside them / speed alone"}, func(_ report, w work) []string {
+	return reportTable(reports, []string{"workload", "idle pipelines", "speed beside them / speed alone"}, func(_ report, w work) []string {
 		if w.Idle == 0 {
 			return nil
 		}
@@ -83,7 +83,7 @@ var fewerResults = map[string]string{"small": "first", "small-groups": "groups"}
 // resultsTable says what one result costs: the extra processor time of a work, divided by its extra
 // results.
 func resultsTable(reports []report) string {
-	return reportTable(reports, []string{"work", "compared with", "µs a result"}, func(r report, w work) []string {
+	return reportTable(reports, []string{"workload", "compared with", "µs per result"}, func(r report, w work) []string {
 		at := slices.IndexFunc(r.Works, func(o work) bool { return o.Work == fewerResults[w.Work] && o.Load == w.Load })
 		if at < 0 {
 			return nil
