@@ -6,6 +6,7 @@ package spec
 // comprehensions the value came from.
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -95,9 +96,12 @@ func places(v cue.Value) (key, value token.Pos) {
 	if f, ok := v.Source().(*ast.Field); ok {
 		return f.Label.Pos(), f.Value.Pos()
 	}
-	if op, parts := v.Expr(); op == cue.AndOp && v.IncompleteKind()&(cue.StructKind|cue.ListKind) == 0 {
+	if op, parts := v.Expr(); op == cue.AndOp {
+		// What an imported schema adds (see permit) and the values of tags are written nowhere.
+		parts = slices.DeleteFunc(parts, func(p cue.Value) bool { return !p.Pos().IsValid() })
+		single := v.IncompleteKind()&(cue.StructKind|cue.ListKind) == 0
 		for _, p := range parts {
-			if p.IsConcrete() && p.Pos().IsValid() {
+			if len(parts) == 1 || single && p.IsConcrete() {
 				return places(p)
 			}
 		}

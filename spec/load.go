@@ -23,8 +23,12 @@ type Options struct {
 	// evaluation. It is measured many times a second. 0 means DefaultMemory.
 	Memory uint64
 	// Tags are CUE's tags: "name=value" for fields with @tag(name), or a short form
-	// that a field or an @if declares. A tag that no file declares is an error.
+	// that a field or an @if declares. A tag that no file declares is listed in
+	// Spec.UnusedTags, or is an error if it looks like a misspelling of one that is not set.
 	Tags []string
+	// Exclude has globs of files and folders that are not read. A glob matches any part
+	// of a path: values.yaml, *.test.json, teams/old.
+	Exclude []string
 }
 
 // The default bounds of an evaluation. For comparison, two thousand pipelines in
@@ -35,15 +39,16 @@ const (
 )
 
 // Load reads the specs at paths and returns everything that they declare. A path is
-// a file (.cue, .yaml, .yml, .json), a folder (its files of these kinds) or DIR/...
-// (also those of every folder under it). CUE files of one folder and package are
-// one instance. They may import CUE's standard packages and those of their own
-// module; nothing is downloaded.
+// a file (.cue, .yaml, .yml, .json), a folder (its files of these kinds), DIR/...
+// (also those of every folder under it) or a glob of these. Files that plainly belong
+// to other tools are read only if a path names them. CUE files of one folder and
+// package are one instance. They may import CUE's standard packages and those of
+// their own module; nothing is downloaded.
 //
 // The error is of type Errors and has every mistake found. Its file names start
 // with the given paths.
 func Load(paths []string, opts Options) (*Spec, error) {
-	sources, errs := find(paths)
+	sources, errs := find(paths, opts.Exclude)
 	if len(errs) > 0 {
 		return nil, errs.Err()
 	}
@@ -70,6 +75,7 @@ func assemble(sources []source, tags []string) (*Spec, Errors) {
 	ctx := cuecontext.New()
 	files := parse(sources, r)
 	declared := declarations(files, r)
+	unused := checkTags(files, tags, r)
 	flat := flatten(evaluate(ctx, files, tags, r), r)
 	expand(flat)
 	user := ctx.BuildFile(flat)
@@ -83,8 +89,9 @@ func assemble(sources []source, tags []string) (*Spec, Errors) {
 		r.add(at.at["pipelines"], "pipelines", "there are none in %s: want a mapping of names to pipelines", names(sources))
 	}
 	if len(r.errs) > 0 {
-		return nil, r.errs
+		return nil, append(r.errs, strays(sources, r.errs)...)
 	}
+	s.UnusedTags = unused
 	return s, nil
 }
 

@@ -12,45 +12,141 @@ import (
 	"cuelang.org/go/cue/ast"
 )
 
-// checkTags reports the tags that no file declares.
-func checkTags(files []file, tags []string, r *report) {
-	for _, t := range tags {
-		if r.torn || slices.ContainsFunc(files, func(f file) bool { return f.declares(t) }) {
+// checkTags returns the tags that no file declares. They are no error, because one command line
+// serves all folders of a repository. It reports those that seem to be meant for a declared tag
+// that is not set: its default would be deployed in their place.
+func checkTags(files []file, tags []string, r *report) (unused []string) {
+	if len(tags) == 0 || r.torn {
+		return nil
+	}
+	declared := instance(files).tags()
+	var unset []tag
+	for _, d := range declared {
+		isSet := func(other tag) bool { return other.name == d.name && slices.ContainsFunc(tags, other.takes) }
+		if !slices.ContainsFunc(declared, isSet) {
+			unset = append(unset, d)
+		}
+	}
+	for _, given := range tags {
+		if declares(declared, given) {
 			continue
 		}
-		name, _, _ := strings.Cut(t, "=")
-		r.extra(Position{}, "", "unknown tag %q: no file has a field with @tag(%s)", name, name)
+		unused = append(unused, given)
+		for _, d := range unset {
+			if meant := d.meantBy(given); meant != "" {
+				r.extra(d.pos, "", "no file declares the tag of -t %s, and %s is not set: want -t %s", given, d.name, meant)
+				break
+			}
+		}
 	}
+	return unused
 }
 
-func (in instance) declares(tag string) bool {
-	return slices.ContainsFunc(in, func(f file) bool { return f.declares(tag) })
+// tag is a declaration: @tag(name) on a field, or a word of @if.
+type tag struct {
+	name   string
+	shorts []string // the bare words that set it
+	pos    Position
+	field  *ast.Field // nil for @if
+	path   string     // of field
+	kind   string     // of its values: int, number or bool; "" or string for strings
+}
+
+// takes reports whether a given tag, "name=value" or a bare word, sets t.
+func (t tag) takes(given string) bool {
+	if name, _, valued := strings.Cut(given, "="); valued {
+		return t.field != nil && name == t.name
+	}
+	return slices.Contains(t.shorts, given)
+}
+
+// meantBy returns how to set t, if a given tag that no file declares seems to be meant for it.
+func (t tag) meantBy(given string) string {
+	name, value, valued := strings.Cut(given, "=")
+	near := Suggest(name, []string{t.name}) != "" || Suggest(t.name, []string{name}) != ""
+	switch {
+	case t.field == nil && (near || value == t.name):
+		return t.name
+	case t.field == nil:
+		return ""
+	case near && valued:
+		return t.name + "=" + value
+	case near:
+		return t.name + "=VALUE"
+	case !valued && len(t.shorts) > 0:
+		return strings.Join(t.shorts, " or -t ")
+	case !valued && strings.Contains(syntaxOf(t.field.Value), `"`+name+`"`):
+		return t.name + "=" + name
+	}
+	return ""
+}
+
+func declares(declared []tag, given string) bool {
+	return slices.ContainsFunc(declared, func(t tag) bool { return t.takes(given) })
+}
+
+// own returns those of the given tags that the files declare.
+func (in instance) own(given []string) []string {
+	if len(given) == 0 {
+		return nil
+	}
+	declared := in.tags()
+	return slices.DeleteFunc(slices.Clone(given), func(t string) bool { return !declares(declared, t) })
 }
 
 var word = regexp.MustCompile(`[A-Za-z_][A-Za-z0-9_]*`)
 
-// declares reports whether f uses tag. "name=value" needs a field with @tag(name).
-// A bare name needs a field that declares it as a short form, or an @if with that
-// word.
-func (f file) declares(tag string) bool {
-	name, _, valued := strings.Cut(tag, "=")
-	found := false
-	ast.Walk(f.ast, func(n ast.Node) bool {
-		a, ok := n.(*ast.Attribute)
-		if !ok {
-			return !found
-		}
-		switch key, body := a.Split(); {
-		case key == "if" && !valued:
-			found = found || slices.Contains(word.FindAllString(body, -1), name)
-		case key == "tag" && valued:
-			found = found || word.FindString(body) == name
-		case key == "tag":
-			_, short, _ := strings.Cut(body, "short=")
-			short, _, _ = strings.Cut(short, ",")
-			found = found || slices.Contains(strings.Split(short, "|"), name)
+// tags returns the declarations in the files.
+func (in instance) tags() (all []tag) {
+	var fields []*ast.Field // those around the node that is visited
+	enter := func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.Field:
+			fields = append(fields, n)
+		case *ast.Attribute:
+			all = append(all, tagsOf(n, fields)...)
 		}
 		return true
-	}, nil)
-	return found
+	}
+	leave := func(n ast.Node) {
+		if _, ok := n.(*ast.Field); ok {
+			fields = fields[:len(fields)-1]
+		}
+	}
+	for _, f := range in {
+		if f.kind == cueKind {
+			ast.Walk(f.ast, enter, leave)
+		}
+	}
+	return all
+}
+
+// tagsOf returns what an attribute declares. It is that of the last of fields, or of a file.
+func tagsOf(a *ast.Attribute, fields []*ast.Field) (all []tag) {
+	switch key, body := a.Split(); {
+	case key == "if":
+		for _, name := range word.FindAllString(body, -1) {
+			all = append(all, tag{name: name, shorts: []string{name}, pos: position(a.Pos())})
+		}
+	case key == "tag" && len(fields) > 0:
+		var steps []string
+		for _, f := range fields {
+			label, _, _ := ast.LabelName(f.Label)
+			steps = append(steps, label)
+		}
+		field := fields[len(fields)-1]
+		shorts := strings.FieldsFunc(option(body, "short"), func(c rune) bool { return c == '|' })
+		all = append(all, tag{
+			name: word.FindString(body), shorts: shorts, kind: option(body, "type"),
+			pos: position(field.Value.Pos()), field: field, path: strings.Join(steps, "."),
+		})
+	}
+	return all
+}
+
+// option returns the value of key=value in the body of an attribute.
+func option(body, key string) string {
+	_, value, _ := strings.Cut(body, key+"=")
+	value, _, _ = strings.Cut(value, ",")
+	return strings.TrimSpace(value)
 }

@@ -146,7 +146,7 @@ func (o *benchOptions) run(ctx context.Context, s streams) error {
 		Self: bench.Self{Args: []string{"bench", "--log-level", o.level.word, "--log-format", o.format.word, "--" + benchJob}, Stderr: s.err},
 	}
 	if len(o.paths) > 0 {
-		b.Chosen = &bench.Chosen{Paths: o.paths, Tags: o.tags, Only: o.only, VM: o.vm}
+		b.Chosen = &bench.Chosen{Paths: o.paths, Tags: o.tags, Exclude: o.exclude, Only: o.only, VM: o.vm}
 	}
 	where, stop, err := o.cluster(&b.Cluster)
 	if err != nil {

@@ -67,6 +67,7 @@ percentile of every 10 seconds, say. A few lines of YAML describe them.`,
 		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title})
 		for _, c := range group.commands {
 			c.GroupID = group.title
+			c.Flags().SetOutput(s.err)
 			c.Flags().SortFlags, c.DisableFlagsInUseLine = false, !c.HasFlags()
 			c.Flags().VisitAll(func(f *pflag.Flag) { completeChoice(c, f) })
 			if c.Args == nil {

@@ -33,10 +33,10 @@ func (f *specs) vet() error {
 		return err
 	}
 	var mistakes spec.Errors
-	for i, p := range plans {
-		for _, first := range plans[:i] {
-			if sink, ok := p.SharedSink(first, plans); ok {
-				mistakes = append(mistakes, bothWrite(first, p, sink))
+	for i, earlier := range overlaps(plans) {
+		for _, j := range earlier {
+			if sink, ok := plans[i].SharedSink(plans[j], plans); ok {
+				mistakes = append(mistakes, bothWrite(plans[j], plans[i], sink))
 				break
 			}
 		}

@@ -1,0 +1,115 @@
+package spec
+
+// This file leaves out files that are no specs: those that the user excludes, and those that
+// plainly belong to another tool. Any other file is read, so a misspelled spec is never ignored.
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// topFields are the fields at the top of a spec.
+var topFields = []string{"kafka", "registries", "pipelines"}
+
+// foreignKeys are sets of top-level keys by which the files of other tools are recognized.
+var foreignKeys = [][]string{
+	{"apiVersion", "kind"},            // Kubernetes
+	{"apiVersion", "name", "version"}, // a Helm chart
+	{"type", "name", "fields"},        // an Avro record
+	{"type", "properties"},            // JSON Schema
+	{"$schema", "$defs"},
+	{"$schema", "definitions"},
+	{"$schema", "properties"},
+}
+
+// foreignNames matches files of other tools that need no particular keys.
+var foreignNames = regexp.MustCompile(`^(kustomization|(docker-)?compose(\..+)?)\.ya?ml$`)
+
+// isForeign reports whether s is recognized as another tool's, and has no key like those of a spec.
+func isForeign(s source) bool {
+	if kindOf(s.name) == cueKind {
+		return false
+	}
+	keys := topKeys(s)
+	hasAll := func(set []string) bool {
+		return !slices.ContainsFunc(set, func(key string) bool { return !slices.Contains(keys, key) })
+	}
+	return (foreignNames.MatchString(filepath.Base(s.name)) || slices.ContainsFunc(foreignKeys, hasAll)) && !likeSpec(keys)
+}
+
+func likeSpec(keys []string) bool {
+	return slices.ContainsFunc(keys, func(key string) bool { return Suggest(key, topFields) != "" })
+}
+
+var yamlKey = regexp.MustCompile(`^["']?([\w$-]+)["']?[ \t]*:`)
+
+// topKeys returns the keys at the top of a file. YAML is not parsed for them, because manifests
+// have several documents, and Helm's templates are not YAML yet.
+func topKeys(s source) (keys []string) {
+	data := bytes.TrimPrefix(s.data, []byte("\ufeff"))
+	var object map[string]json.RawMessage
+	if json.Unmarshal(data, &object) == nil {
+		return slices.Collect(maps.Keys(object))
+	}
+	for line := range bytes.Lines(data) {
+		if m := yamlKey.FindSubmatch(line); m != nil {
+			keys = append(keys, string(m[1]))
+		}
+	}
+	return keys
+}
+
+// strays says how to leave out each file that has errors and does not look like a spec, if it is
+// one of several.
+func strays(sources []source, errs Errors) (advice Errors) {
+	failed := map[string]bool{}
+	for _, e := range errs {
+		failed[e.Pos.File] = true
+	}
+	for _, s := range sources {
+		if len(sources) > 1 && failed[s.name] && kindOf(s.name) != cueKind && !likeSpec(topKeys(s)) && !bytes.Contains(s.data, []byte("pipelines")) {
+			advice = append(advice, Error{Pos: Position{File: s.name}, Msg: "if this file is no spec, leave it out with --exclude " + filepath.Base(s.name)})
+		}
+	}
+	return advice
+}
+
+// exclusions are globs, each split into the steps of a path.
+type exclusions [][]string
+
+func newExclusions(globs []string) (all exclusions, errs Errors) {
+	for _, g := range globs {
+		if _, err := path.Match(filepath.ToSlash(g), ""); err != nil {
+			errs = append(errs, Error{Msg: fmt.Sprintf("cannot exclude %q: %v", g, err)})
+			continue
+		}
+		// A glob matches anywhere, and a folder stands for all that is in it.
+		all = append(all, steps(strings.TrimSuffix(strings.TrimSuffix(strings.TrimPrefix(g, "**/"), "/**"), "/...")))
+	}
+	return all, errs
+}
+
+// match reports whether one of the globs matches successive steps of name.
+func (all exclusions) match(name string) bool {
+	if len(all) == 0 {
+		return false
+	}
+	matches := func(glob, step string) bool { ok, _ := path.Match(glob, step); return ok }
+	for rest := steps(name); len(rest) > 0; rest = rest[1:] {
+		for _, g := range all {
+			if len(g) <= len(rest) && slices.EqualFunc(g, rest[:len(g)], matches) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func steps(name string) []string { return strings.Split(filepath.ToSlash(filepath.Clean(name)), "/") }
