@@ -2,9 +2,85 @@ package finding
 
 // The codes of what startup refuses or warns about.
 const (
-	InvalidSpec Code = "invalid-spec"
+	InvalidSpec          Code = "invalid-spec"
+	RegistryMissing      Code = "registry-missing"
+	Unavailable          Code = "unavailable"
+	PermissionDenied     Code = "permission-denied"
+	NoTopic              Code = "no-topic"
+	TopicMissing         Code = "topic-missing"
+	OutputsSkipped       Code = "outputs-skipped"
+	SourcesOverlap       Code = "sources-overlap"
+	SourceCompacted      Code = "source-compacted"
+	SourceRetention      Code = "source-retention"
+	SourceTimestamps     Code = "source-timestamps"
+	WrongFormat          Code = "wrong-format"
+	WrongRegistry        Code = "wrong-registry"
+	SchemaUnusable       Code = "schema-unusable"
+	WithinMissing        Code = "within-missing"
+	WithinUnmatched      Code = "within-unmatched"
+	FieldMissing         Code = "field-missing"
+	FieldNotSeen         Code = "field-not-seen"
+	FieldConflict        Code = "field-conflict"
+	NameUnused           Code = "name-unused"
+	DefaultsIgnored      Code = "defaults-ignored"
+	DecimalsUnread       Code = "decimals-unread"
+	KeysUndecoded        Code = "keys-undecoded"
+	NothingAggregated    Code = "nothing-aggregated"
+	NumbersNotAggregated Code = "numbers-not-aggregated"
+	WrongTimeUnit        Code = "wrong-time-unit"
+	SinkConflict         Code = "sink-conflict"
+	SinkMissing          Code = "sink-missing"
+	SinkInvalid          Code = "sink-invalid"
+	SinkIncompatible     Code = "sink-incompatible"
+	SinkRetention        Code = "sink-retention"
+	SinkTimestamps       Code = "sink-timestamps"
+	TakeoverRefused      Code = "takeover-refused"
+	OffsetsUnusable      Code = "offsets-unusable"
+	OffsetsGone          Code = "offsets-gone"
+	WindowsWrittenTwice  Code = "windows-written-twice"
+	ResultsExpired       Code = "results-expired"
+	RecordsMissing       Code = "records-missing"
+	ReplayTooLong        Code = "replay-too-long"
 )
 
 var startup = []Kind{
 	{InvalidSpec, Error, "The spec cannot be read, or its values do not fit together.", "Fix it as the message says. `aggrun vet` reports the same."},
+	{RegistryMissing, Error, "The spec needs a schema registry that is not given.", "Give it in `registries` or by its flag, or say `format: json`."},
+	{Unavailable, Error, "A broker or registry does not answer about a topic, or answers with an error.", "Try again, and look at the service if it lasts."},
+	{PermissionDenied, Error, "A permission is missing.", "Grant what `aggrun acls` prints."},
+	{NoTopic, Warning, "No topic matches the source, so the pipeline waits for one.", "Check the pattern, or allow it if the topics come later."},
+	{TopicMissing, Error, "A topic that the spec names does not exist.", "Check the spelling, create the topic, or name it by a glob to wait for it."},
+	{OutputsSkipped, Note, "A pattern matches topics that hold results or dead letters, and does not take them.", "To read one, name it exactly."},
+	{SourcesOverlap, Error, "Patterns of two sources of a pipeline match the same topic.", "Exclude it from one of them."},
+	{SourceCompacted, Error, "A source topic is compacted, so records of open windows could vanish.", "Aggregate from a topic with `cleanup.policy=delete`."},
+	{SourceRetention, Error, "A source topic keeps records for less than 4 × (size + grace).", "Raise its `retention.ms`, or use a smaller window."},
+	{SourceTimestamps, Note, "The timestamps of a source topic are those of the broker, and they are the event time.", "If a field has the time of the measurement, name it in `time`."},
+	{WrongFormat, Error, "The records are plain JSON, and the spec expects Avro.", "Say `format: json` in the source."},
+	{WrongRegistry, Error, "The registry does not know the schemas of the last records.", "Give the right registry. For results of another pipeline, say `registry: sink`."},
+	{SchemaUnusable, Error, "The schema of a topic is not Avro, or cannot be read.", "Set `format`, or exclude the topic."},
+	{WithinMissing, Error, "No schema of a topic has a record where `within` leads.", "Fix `within`."},
+	{WithinUnmatched, Warning, "Recent records have nothing where `within` leads.", "Fix `within`, unless such records are meant to be dead letters."},
+	{FieldMissing, Error, "No schema has a field that the spec names, or its type does not fit.", "Check the spelling and the type."},
+	{FieldNotSeen, Warning, "Recent records, keys or schemas lack a field that the spec names, or its type does not fit. Others may have it.", "Check the spelling and the type, or allow it if the field is rare."},
+	{FieldConflict, Error, "Two fields would have the same name in results.", "Rename one with `map`, or exclude it."},
+	{NameUnused, Warning, "A name in `fields`, `map` or `exclude_fields` has no effect.", "Check the spelling, or remove it."},
+	{DefaultsIgnored, Warning, "A field has a default in the newest schema, and is missing in older records.", "Write the default with `??`."},
+	{DecimalsUnread, Warning, "A field is a decimal of Kafka Connect in base64, which cannot be read as a number.", "Set `decimal.format=NUMERIC` in the converter."},
+	{KeysUndecoded, Warning, "The spec reads keys, and some of them cannot be decoded.", "Set `key` in the source, or give the registry of the keys."},
+	{NothingAggregated, Warning, "No field of a topic is aggregated.", "Check `fields`, or exclude the topic."},
+	{NumbersNotAggregated, Warning, "Records have numbers that are not aggregated, or only in part.", "Write what the message says, or list them in `exclude_fields`."},
+	{WrongTimeUnit, Error, "The event times of all recent records have another unit than the spec says.", "Set the unit in `time`, or compute the time with `derive`."},
+	{SinkConflict, Error, "Two pipelines write the same sink.", "Give one of them another `sink.topic`."},
+	{SinkMissing, Error, "A sink does not exist, and `sink.create` is false.", "Create it, or set `sink.create: true`."},
+	{SinkInvalid, Error, "The brokers refuse the name of a sink.", "Change `sink.topic`."},
+	{SinkIncompatible, Error, "The registry would refuse the schema of the results.", "Write to another `sink.topic`, or change the compatibility level of the subject."},
+	{SinkRetention, Warning, "A first start would write results that the sink removes at once.", "Raise `retention.ms` of the sink, or set a later `start`."},
+	{SinkTimestamps, Warning, "A sink replaces the timestamps of results by those of the broker.", "Set its `message.timestamp.type` to `CreateTime`."},
+	{TakeoverRefused, Error, "This version cannot continue from the commits of the deployed one.", "Do what the message says, or use a new pipeline name and sink."},
+	{OffsetsUnusable, Error, "Reading cannot continue at the group's offsets: records are gone, another program has committed them, or a restart would exceed `max_replay`.", "Do what the message says."},
+	{OffsetsGone, Warning, "The group has no offsets of some topics whose sinks have results. Reading continues after these.", "Nothing, if the topics were recreated."},
+	{WindowsWrittenTwice, Error, "The group has no offsets, and the sink has results of windows that would be written.", "Start once with `--resume-from-sink` or `--start`, or write to another sink."},
+	{ResultsExpired, Warning, "The group has no offsets, and results in the sink have expired. Windows that the sink would not keep are skipped.", "Start once with `--start earliest` to write them."},
+	{RecordsMissing, Warning, "Windows would lack records that are gone, or would be skipped for it.", "Raise the retention of the source, so that it does not happen again."},
+	{ReplayTooLong, Warning, "By their timestamps, the open windows hold more records than `max_replay`, so a restart may be refused.", "Use a smaller window, or raise `max_replay`."},
 }

@@ -3,6 +3,7 @@ package kafka
 import (
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
@@ -10,8 +11,6 @@ import (
 
 // This file warns of records that are in no result. The first one of each reason is logged at
 // once. While more are lost, a line a minute says how many.
-
-const warnEvery = time.Minute
 
 // losses are the records that the pipeline lost in this process, and what was logged of them.
 type losses struct {
@@ -31,10 +30,10 @@ func (r *run) warnOfLosses(w *engine.Worker, last bool) {
 	for why := range r.losses.warned {
 		warned := &r.losses.warned[why]
 		lost := r.losses.before[why].Records + session[why].Records
-		if lost == warned.lost || !last && time.Since(warned.at) < warnEvery {
+		if lost == warned.lost || !last && time.Since(warned.at) < cluster.WarnEvery {
 			continue
 		}
-		all, read := r.losses.before, sumOf(r.report.Counts, w.Totals())
+		all, read := r.losses.before, sumOf(r.counts, w.Totals())
 		all.Add(session)
 		what, advice := status.Explain(engine.Reason(why), &all[why], &r.plan.Spec)
 		example := all[why].Example
@@ -71,7 +70,7 @@ func (r *run) lostEverything() error {
 			lost, reason = lost+l.Records, l.Example.Reason
 		}
 	}
-	for _, c := range r.report.Counts {
+	for _, c := range r.counts {
 		usable += c.Aggregated + c.Filtered + c.Late
 	}
 	if !r.first || lost == 0 || usable > 0 {

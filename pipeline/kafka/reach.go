@@ -9,6 +9,8 @@ import (
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
 )
 
 // This file waits for the brokers at the start of a process.
@@ -18,15 +20,15 @@ const unattendedLooks = 12
 
 // awaitBrokers waits until a broker answers, or ctx ends. It returns an error if the brokers refuse
 // us, or lack what pipelines need.
-func (cfg Config) awaitBrokers(ctx context.Context) error {
-	var waiting reminder
+func (cfg Config) awaitBrokers(ctx context.Context, plans []*planner.Plan) error {
+	var waiting cluster.Reminder
 	began, refusals := time.Now(), 0
 	for wait := (connect.Backoff{Least: cfg.Timing.MetadataMin, Most: cfg.Timing.Discover / 2}); ; wait.Sleep(ctx) {
 		err := cfg.ping(ctx)
 		if err == nil {
-			err = cfg.common.admin.suits(ctx)
+			err = cfg.common.cluster.CheckVersions(ctx)
 		}
-		if err == nil || isStop(err) || ctx.Err() != nil {
+		if err == nil || cluster.IsStop(err) || ctx.Err() != nil {
 			return err
 		}
 		if cfg.isRefused(err) {
@@ -38,10 +40,10 @@ func (cfg Config) awaitBrokers(ctx context.Context) error {
 		if most := unattendedLooks * cfg.Timing.Discover; cfg.UntilEnd && time.Since(began) > most {
 			return fmt.Errorf("no broker has answered for %v: %w; are the brokers' addresses right?", most, err)
 		}
-		for _, name := range cfg.pipelines {
-			cfg.Monitor.of(name).waits(fmt.Errorf("no broker answers; %w", err))
+		for _, plan := range plans {
+			cfg.Monitor.of(plan.Spec.Name).waits(fmt.Errorf("no broker answers; %w", err))
 		}
-		if waiting.due("") {
+		if waiting.Due("") {
 			cfg.Log.Warn("no broker answers; waiting", "brokers", strings.Join(cfg.Brokers, ","), "error", err)
 		}
 	}
@@ -76,7 +78,7 @@ func isDoubtful(err error) bool {
 
 // explain adds what an error of a broker means, if that is known.
 func (cfg Config) explain(err error) error {
-	if cfg.Cluster == nil || isStop(err) {
+	if cfg.Cluster == nil || cluster.IsStop(err) {
 		return err
 	}
 	return cfg.Cluster.Explain(err)

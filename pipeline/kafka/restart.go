@@ -3,13 +3,11 @@ package kafka
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/internal/retry"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
-	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 )
 
 // This file restarts a pipeline after an error. An attempt prepares the pipeline as a new process
@@ -25,7 +23,7 @@ func (r *run) attempts(ctx context.Context, stops func(error)) error {
 		if final != nil && (errors.Is(err, final) || ctx.Err() != nil) {
 			return final
 		}
-		began, results := time.Now(), r.report.Results
+		began, results := time.Now(), r.work.Results
 		if final = nil; err == nil {
 			stopped = nil
 			stops(nil)
@@ -40,7 +38,7 @@ func (r *run) attempts(ctx context.Context, stops func(error)) error {
 		if time.Since(began) > time.Minute {
 			wait.Reset()
 		}
-		if time.Since(began) > time.Minute || r.report.Results > results {
+		if time.Since(began) > time.Minute || r.work.Results > results {
 			r.streak = streak{}
 		}
 		switch wait.Most = r.cfg.Timing.Discover; {
@@ -55,7 +53,7 @@ func (r *run) attempts(ctx context.Context, stops func(error)) error {
 		case r.prepared || r.cfg.UntilEnd:
 			return err
 		default:
-			stopped, wait.Most = stopFor(err, "%v", err), stoppedLooks*r.cfg.Timing.Discover
+			stopped, wait.Most = cluster.StopFor(err, "%v", err), stoppedLooks*r.cfg.Timing.Discover
 			stops(err)
 		}
 	}
@@ -66,15 +64,15 @@ func (r *run) attempts(ctx context.Context, stops func(error)) error {
 const stoppedLooks = 6
 
 // prepareAfter prepares an attempt. final is the Stop that ended the sessions of the attempt before,
-// or nil. It is returned unless one of the topics that were read is left out now: then that topic
+// or nil. It is returned unless one of the topics that were read is excluded now: then that topic
 // may have been its cause, and the others can continue.
 func (r *run) prepareAfter(ctx context.Context, final error) error {
-	before := r.topics.names()
+	before := r.work.Topics.Names()
 	if err := r.prepare(ctx); err != nil {
 		return err
 	}
 	for _, name := range before {
-		if !r.topics.has(name) {
+		if !r.work.Topics.Has(name) {
 			return nil
 		}
 	}
@@ -84,7 +82,7 @@ func (r *run) prepareAfter(ctx context.Context, final error) error {
 // sinks returns the sinks of the topics that are read.
 func (r *run) sinks() map[string]bool {
 	sinks := map[string]bool{}
-	for _, name := range r.topics.names() {
+	for _, name := range r.work.Topics.Names() {
 		sinks[r.plan.Sink(name)] = true
 	}
 	return sinks
@@ -94,12 +92,12 @@ func (r *run) sinks() map[string]bool {
 // itself stops the pipeline at once. A service's refusal does so only if it lasts: permissions,
 // tokens and settings reach one node after the other.
 func (r *run) actionFor(err error) retry.Action {
-	if isMistake(err) {
+	if cluster.IsUserError(err) {
 		return retry.Stop
 	}
 	kind := retry.Of(err)
 	action := kind.Starting
-	if r.joined.Load() {
+	if r.work.Joined.Load() {
 		action = kind.Running
 	}
 	if action == retry.Wait && r.cfg.UntilEnd {
@@ -110,30 +108,6 @@ func (r *run) actionFor(err error) retry.Action {
 	}
 	return action
 }
-
-// denied says what was tried when brokers answered with an error. It returns a Stop if they refuse
-// the request, since a new session does not change that.
-func (r *run) denied(err error, what string) error {
-	switch retry.Of(err) {
-	case retry.Denied:
-		return stopFor(err, "no permission to %s: %v", what, err)
-	case retry.Invalid:
-		return stopFor(err, "cannot %s: %v", what, err)
-	}
-	return fmt.Errorf("%s: %w", what, err)
-}
-
-// stopFor returns a Stop that an answer of brokers has caused.
-func stopFor(answer error, format string, args ...any) error {
-	return retry.Because(answer, stream.Stopf(format, args...))
-}
-
-// isMistake reports whether aggrun has found something wrong, and no service's error is the cause.
-func isMistake(err error) bool {
-	return (isStop(err) || errors.As(err, new(*registry.SchemaError))) && retry.Of(err) == retry.Passing
-}
-
-func isStop(err error) bool { return errors.As(err, new(*stream.Stop)) }
 
 // streak has the time at which each kind of error was first met, since the pipeline last made progress.
 type streak map[*retry.Kind]time.Time
@@ -151,22 +125,7 @@ func (s streak) lasts(kind *retry.Kind, limit time.Duration) bool {
 func (r *run) waitsFor(err error) {
 	err = r.cfg.explain(err)
 	r.watch.waits(err)
-	if r.waiting.due(err.Error()) {
+	if r.waiting.Due(err.Error()) {
 		r.log.Warn("the pipeline waits, and tries again", "error", err)
 	}
-}
-
-// reminder limits a line of the log to one a minute, as long as its text is the same.
-type reminder struct {
-	text string
-	at   time.Time
-}
-
-// due reports whether to log a text now.
-func (r *reminder) due(text string) bool {
-	if text == r.text && time.Since(r.at) < warnEvery {
-		return false
-	}
-	r.text, r.at = text, time.Now()
-	return true
 }

@@ -61,11 +61,3 @@ func (s *stages) leads(i, j int, seen map[int]bool) bool {
 func follows(plan, other *planner.Plan) bool {
 	return slices.ContainsFunc(plan.Exact(), other.Writes)
 }
-
-// onlyFollows reports whether every topic that the plan names is made by another plan.
-func (r *run) onlyFollows() bool {
-	names := r.plan.Exact()
-	return len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool {
-		return !slices.ContainsFunc(r.cfg.Writers, func(p *planner.Plan) bool { return p != r.plan && p.Writes(name) })
-	})
-}

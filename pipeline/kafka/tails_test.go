@@ -6,12 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/testkit"
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kfake"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // twoTails returns a world with two topics, and a plan that reads their last records at the start.
@@ -22,23 +20,10 @@ func twoTails(t *testing.T) (*world, *planner.Plan) {
 	return w, testkit.Parsed(t, "pipelines: {p: {source: {topics: [a, b], format: json, time: ts}, window: 1s, operations: sum}}")
 }
 
-func TestTailBesideATopicThatFails(t *testing.T) {
-	w, plan := twoTails(t)
-	w.fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.ListOffsets}, Topic: "b", Err: kerr.UnknownServerError, Count: -1})
-	r, err := newRun(w.config("w"), plan)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.close()
-	if got := r.tails(t.Context(), []string{"a", "b"}); got["a"].err != nil || len(got["a"].records) != 1 || got["b"].err == nil {
-		t.Errorf("a: %d records, %v; b: %v", len(got["a"].records), got["a"].err, got["b"].err)
-	}
-}
-
 // A batch that is too large stays so. The start does not wait for it, and the worker says what to do.
 func TestTailWithABatchThatIsTooLarge(t *testing.T) {
 	w, plan := twoTails(t)
-	w.append(stream.Partition{Topic: "b"}, zeroBatch(maxBatch+1))
+	w.append(stream.Partition{Topic: "b"}, zeroBatch(cluster.MaxBatch+1))
 	cfg := w.config("w")
 	cfg.UntilEnd = true
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

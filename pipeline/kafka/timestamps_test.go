@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,7 +21,7 @@ func (w *world) timestampTypeOf(topic string) string {
 		w.t.Fatal(found, err)
 	}
 	for _, c := range found[0].Configs {
-		if c.Key == timestampType && c.Value != nil {
+		if c.Key == cluster.TimestampType && c.Value != nil {
 			return *c.Value
 		}
 	}
@@ -58,7 +59,7 @@ func TestClusterThatDecidesAboutTimestamps(t *testing.T) {
 		req := kreq.(*kmsg.CreateTopicsRequest)
 		resp := req.ResponseKind().(*kmsg.CreateTopicsResponse)
 		for _, topic := range req.Topics {
-			if slices.ContainsFunc(topic.Configs, func(c kmsg.CreateTopicsRequestTopicConfig) bool { return c.Name == timestampType }) {
+			if slices.ContainsFunc(topic.Configs, func(c kmsg.CreateTopicsRequestTopicConfig) bool { return c.Name == cluster.TimestampType }) {
 				answer := kmsg.NewCreateTopicsResponseTopic()
 				answer.Topic, answer.ErrorCode = topic.Topic, kerr.PolicyViolation.Code
 				resp.Topics = append(resp.Topics, answer)
@@ -79,7 +80,7 @@ func TestReplacedTimestampsAreLogged(t *testing.T) {
 	w := newWorld(t, 1, nil)
 	value := "LogAppendTime"
 	for _, topic := range []string{"mount", "mount-aggregated"} {
-		if _, err := kadm.NewClient(w.client).CreateTopic(context.Background(), 1, 1, map[string]*string{timestampType: &value}, topic); err != nil {
+		if _, err := kadm.NewClient(w.client).CreateTopic(context.Background(), 1, 1, map[string]*string{cluster.TimestampType: &value}, topic); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/registry"
-
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -24,6 +22,26 @@ func (s *Serde) Describe(ctx context.Context, topic string, partitions int, sche
 	}
 	_, err = s.encoding(ctx, sh)
 	return err
+}
+
+// Learn does what Describe does, but registers nothing.
+func (s *Serde) Learn(topic string, partitions int, schema *codec.Schema) error {
+	_, err := s.learn(topic, partitions, schema)
+	return err
+}
+
+// Output returns what the results in the sink of a topic have so far, or nil if the topic has nothing
+// to aggregate.
+func (s *Serde) Output(topic string) (*stream.Output, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := s.of(topic)
+	if len(t.layouts[t.source].Fields)+len(s.plan.Spec.Aggregates) == 0 {
+		return nil, nil
+	}
+	out, err := s.plan.Output(t.layouts)
+	t.addTypes(out.Aggregates)
+	return &out, err
 }
 
 // learn adds the fields of a topic's schema to its shard. It returns nil as long as the
@@ -96,30 +114,34 @@ func (s *Serde) output(sh *shard) (encoder encoder, out stream.Output, grown int
 	return sh.encoder, out, sh.grown, err
 }
 
-// registerOutput registers the schema of a sink's records, with what has to be kept of the
-// registered one.
+// registerOutput registers the schema of a sink's records.
 func (s *Serde) registerOutput(ctx context.Context, sink string, out stream.Output) (int32, error) {
-	if err := s.keepRegistered(ctx, sink, &out); err != nil {
+	registered, err := s.sink.Latest(ctx, sink+"-value")
+	if err != nil && !isSchemaError(err) { // a schema that is not ours: registering reports that
 		return 0, err
 	}
-	schema, err := codec.SinkSchema(sink, s.plan.Spec.Sink, out)
+	schema, err := s.SinkSchema(sink, out, registered)
 	if err != nil {
-		return 0, stream.Stopf("sink schema of %s: %v", sink, err)
+		return 0, err
 	}
 	return s.sink.Register(ctx, sink+"-value", schema)
 }
 
-// keepRegistered adds the names that the record has in the registered schema, and the types that
-// group values and aggregates have there. The records in the sink may come from writer schemas that this process
-// has not met.
-func (s *Serde) keepRegistered(ctx context.Context, sink string, out *stream.Output) error {
-	registered, err := s.sink.Latest(ctx, sink+"-value")
-	if errors.As(err, new(*registry.SchemaError)) {
-		registered, err = nil, nil // the schema is not ours: registering it reports that
+// SinkSchema derives the schema of a sink's records. If one is registered, it keeps the names that the
+// record has there, and the types of group values and aggregates: the records in the sink may come from
+// writer schemas that this process has not met.
+func (s *Serde) SinkSchema(sink string, out stream.Output, registered *codec.Schema) (*codec.Schema, error) {
+	if registered != nil {
+		keepRegistered(&out, registered)
 	}
-	if registered == nil || err != nil {
-		return err
+	schema, err := codec.SinkSchema(sink, s.plan.Spec.Sink, out)
+	if err != nil {
+		return nil, stream.Stopf("sink schema of %s: %v", sink, err)
 	}
+	return schema, nil
+}
+
+func keepRegistered(out *stream.Output, registered *codec.Schema) {
 	out.Formerly = registered.Names()
 	keepTypes(out.Aggregates, registered)
 	for i := range out.Group {
@@ -130,5 +152,4 @@ func (s *Serde) keepRegistered(ctx context.Context, sink string, out *stream.Out
 			g.Types = slices.Compact(g.Types)
 		}
 	}
-	return nil
 }

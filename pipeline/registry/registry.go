@@ -126,6 +126,19 @@ func (r *Client) Latest(ctx context.Context, subject string) (*codec.Schema, err
 	return schema, err
 }
 
+// Reach returns why the registry does not answer, or refuses the login. It asks once, for a subject
+// that need not exist, and need not be permitted.
+func (r *Client) Reach(ctx context.Context) error {
+	_, err := r.client.SchemaByVersion(ctx, "aggrun-value", latestVersion)
+	if err == nil || isNotFound(err) || retry.Denied.Has(err) || retry.Busy.Has(err) {
+		return nil
+	}
+	if refused, ok := errors.AsType[*connect.Refusal](r.access.Explain(err)); ok {
+		return refused
+	}
+	return fmt.Errorf("the %s registry does not answer: %w; is its URL right?", r.Name, err)
+}
+
 // learn remembers a schema.
 func (r *Client) learn(id named, schema *codec.Schema) {
 	r.mu.Lock()
@@ -207,13 +220,8 @@ func (r *Client) references(ctx context.Context, refs []sr.SchemaReference, into
 func (r *Client) Register(ctx context.Context, subject string, derived *codec.Schema) (id int32, err error) {
 	schema := sr.Schema{Schema: derived.Text()}
 	err = r.ask(ctx, func() error {
-		check, err := r.client.CheckCompatibility(ctx, subject, latestVersion, schema)
-		if err != nil && !isNotFound(err) {
-			return refusal(subject, err)
-		}
-		if err == nil && !check.Is {
-			return stream.Stopf("sink registry, subject %s: the derived schema is incompatible with the registered one: %s; "+
-				"write to another sink.topic, or change the subject's compatibility level", subject, r.differences(ctx, subject, derived))
+		if err := r.compatible(ctx, subject, derived); err != nil {
+			return err
 		}
 		registered, err := r.client.RegisterSchema(ctx, subject, schema, -1, -1) // the registry chooses both numbers
 		if err != nil {
@@ -223,6 +231,23 @@ func (r *Client) Register(ctx context.Context, subject string, derived *codec.Sc
 		return nil
 	})
 	return id, err
+}
+
+// Compatible returns a Stop if Register would refuse a schema as incompatible. It registers nothing.
+func (r *Client) Compatible(ctx context.Context, subject string, derived *codec.Schema) error {
+	return r.ask(ctx, func() error { return r.compatible(ctx, subject, derived) })
+}
+
+func (r *Client) compatible(ctx context.Context, subject string, derived *codec.Schema) error {
+	check, err := r.client.CheckCompatibility(ctx, subject, latestVersion, sr.Schema{Schema: derived.Text()})
+	if err != nil && !isNotFound(err) {
+		return refusal(subject, err)
+	}
+	if err == nil && !check.Is {
+		return stream.Stopf("sink registry, subject %s: the derived schema is incompatible with the registered one: %s; "+
+			"write to another sink.topic, or change the subject's compatibility level", subject, r.differences(ctx, subject, derived))
+	}
+	return nil
 }
 
 // differences says why a schema cannot follow the latest of its subject. Not every

@@ -1,0 +1,46 @@
+// Package cluster reads a Kafka cluster and its schema registries: topics, settings, offsets, the
+// commits of groups, last records and schemas. It decides nothing, writes nothing, and joins no group.
+//
+// One Client serves all pipelines of a process, so that hundreds of them send no more requests than
+// one. It asks about many topics in one request. Unlike kadm, it keeps the answers about the other
+// topics when one topic has an error.
+package cluster
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Client reads a cluster. Several goroutines can use it at once.
+type Client struct {
+	client  *kgo.Client
+	admin   *kadm.Client
+	options []kgo.Opt
+	retry   time.Duration
+	limit   time.Duration
+	ends    *ends
+
+	listing chan struct{}     // held by the goroutine that asks for the topics or reads the fields below
+	topics  kadm.TopicDetails // must not be changed
+	failed  error             // the error, if there are no topics
+	listed  time.Time         // when the topics were asked for
+}
+
+// Config is what a Client needs beside its connection.
+type Config struct {
+	Options []kgo.Opt     // of the clients that it makes to read records, with the brokers
+	Retry   time.Duration // the longest pause before a coordinator that is not ready is asked again
+	Limit   time.Duration // of a request for a caller that has no context
+}
+
+// New returns a Client that sends its requests through client.
+func New(client *kgo.Client, cfg Config) *Client {
+	c := &Client{
+		client: client, admin: kadm.NewClient(client), options: cfg.Options, retry: cfg.Retry, limit: cfg.Limit,
+		listing: make(chan struct{}, 1),
+	}
+	c.ends = newEnds(c)
+	return c
+}

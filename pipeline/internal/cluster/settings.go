@@ -1,0 +1,102 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// The settings of topics that matter here.
+const (
+	CleanupPolicy = "cleanup.policy"
+	RetentionMS   = "retention.ms"
+	MaxMessage    = "max.message.bytes"
+	TimestampType = "message.timestamp.type"
+)
+
+// The values of TimestampType.
+const (
+	CreateTime    = "CreateTime"
+	LogAppendTime = "LogAppendTime"
+)
+
+// Settings holds the settings of a topic, by name.
+type Settings struct {
+	Value   map[string]string
+	Default map[string]string // those that the topic takes from its broker, as a new topic would
+	Err     error             // says what was tried
+}
+
+// Settings returns the settings of each topic.
+func (c *Client) Settings(ctx context.Context, topics []string) map[string]Settings {
+	if len(topics) == 0 {
+		return nil
+	}
+	req := kmsg.NewPtrDescribeConfigsRequest()
+	for _, topic := range slices.Compact(slices.Sorted(slices.Values(topics))) {
+		r := kmsg.NewDescribeConfigsRequestResource()
+		r.ResourceType, r.ResourceName = kmsg.ConfigResourceTypeTopic, topic
+		r.ConfigNames = []string{CleanupPolicy, RetentionMS, TimestampType, MaxMessage}
+		req.Resources = append(req.Resources, r)
+	}
+	resp, err := req.RequestWith(ctx, c.client)
+	all := map[string]Settings{}
+	for topic, err := range Unanswered(topics, err) {
+		all[topic] = noSettings(topic, err)
+	}
+	if err == nil {
+		for _, r := range resp.Resources {
+			all[r.ResourceName] = settingsOf(r)
+		}
+	}
+	return all
+}
+
+func noSettings(topic string, err error) Settings {
+	return Settings{Err: Denied(err, "describe the configuration of topic "+topic)}
+}
+
+func settingsOf(r kmsg.DescribeConfigsResponseResource) Settings {
+	if err := kerr.ErrorForCode(r.ErrorCode); err != nil {
+		return noSettings(r.ResourceName, err)
+	}
+	s := Settings{Value: map[string]string{}, Default: map[string]string{}}
+	for _, c := range r.Configs {
+		if c.Value == nil {
+			continue
+		}
+		if s.Value[c.Name] = *c.Value; c.Source != kmsg.ConfigSourceDynamicTopicConfig {
+			s.Default[c.Name] = *c.Value
+		}
+	}
+	return s
+}
+
+// Retention returns how long a topic keeps records, by their timestamps. limited is
+// false if it keeps them for ever.
+func (s Settings) Retention() (kept time.Duration, limited bool) {
+	ms, err := strconv.ParseInt(s.Value[RetentionMS], 10, 64)
+	if err != nil || ms < 0 || ms > math.MaxInt64/int64(time.Millisecond) {
+		return 0, false
+	}
+	return time.Duration(ms) * time.Millisecond, true
+}
+
+// Expiry is Retention, if it counts from the time that a producer gives a record.
+func (s Settings) Expiry() (kept time.Duration, limited bool) {
+	kept, limited = s.Retention()
+	policy := s.Value[CleanupPolicy]
+	return kept, limited && s.Value[TimestampType] != LogAppendTime && (policy == "" || strings.Contains(policy, "delete"))
+}
+
+// AlterCommand returns the command that changes a setting of a topic.
+func AlterCommand(topic, name, value string) string {
+	return fmt.Sprintf("kafka-configs.sh --bootstrap-server BROKER --alter --entity-type topics --entity-name %s --add-config %s=%s", topic, name, value)
+}

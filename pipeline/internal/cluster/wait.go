@@ -1,0 +1,51 @@
+package cluster
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/registry"
+)
+
+// Pause waits for d. It returns an error if ctx ends before.
+func Pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
+
+// Each calls do for each piece of work, as many at a time as a registry is asked.
+func Each[T any](work []T, do func(T)) {
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, registry.AtOnce)
+	for _, w := range work {
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			do(w)
+		})
+	}
+	wg.Wait()
+}
+
+// WarnEvery is how often a warning is repeated while its cause lasts.
+const WarnEvery = time.Minute
+
+// Reminder limits a line of the log to one a minute, as long as its text is the same.
+type Reminder struct {
+	text string
+	at   time.Time
+}
+
+// Due reports whether to log a text now.
+func (r *Reminder) Due(text string) bool {
+	if text == r.text && time.Since(r.at) < WarnEvery {
+		return false
+	}
+	r.text, r.at = text, time.Now()
+	return true
+}

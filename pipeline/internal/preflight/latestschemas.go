@@ -1,0 +1,135 @@
+package preflight
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// findSchemas finds the schemas from which topics start: the latest of the topic's subject, or else
+// those of its last records. A topic without records is left without a schema. Plain JSON has none.
+func (c *check) findSchemas(ctx context.Context, all Topics) {
+	all = all.where(func(a *Topic) bool { return !c.isPlain(a) })
+	c.findLatest(ctx, all)
+	without := all.Usable().where(func(a *Topic) bool { return a.latest == nil })
+	c.readTails(ctx, without)
+	cluster.Each(without, func(a *Topic) { a.Err = c.findInRecords(ctx, a) })
+	c.readKnown(ctx, without)
+}
+
+// findLatest finds the newest schemas of the topics' subjects. Registries are asked about a few at a time.
+func (c *check) findLatest(ctx context.Context, all Topics) {
+	cluster.Each(all.where(func(a *Topic) bool { return a.latest == nil && !c.isPlain(a) }), func(a *Topic) {
+		ctx, cancel := context.WithTimeout(ctx, c.Limits.Registry)
+		defer cancel()
+		a.latest, a.Err = c.schemas.Latest(ctx, a.Source, a.Name+"-value")
+	})
+}
+
+// findInRecords finds the types of a topic's last records. If one of them can be used, the others are
+// no error.
+func (c *check) findInRecords(ctx context.Context, a *Topic) error {
+	if a.Tail.Err != nil {
+		return a.Tail.Err
+	}
+	ids, err := c.schemas.IDs(ctx, a.Source, a.Name, a.Last())
+	if err != nil {
+		return err
+	}
+	a.Schemas, err = c.typesOf(ctx, a, ids, 0)
+	if len(a.Schemas) == 0 && err == nil && c.UntilEnd { // there is no next look
+		a.Schemas, err = c.typesOf(ctx, a, ids, c.Limits.Schema)
+	}
+	switch source := c.source(a); {
+	case err != nil:
+		return err
+	case len(a.Schemas) > 0:
+		if areMismatches(c.allBad(ctx, a)) {
+			return &wrongRegistry{registry: source.Registry, topics: []string{a.Name + ": it has other schemas under these ids"}}
+		}
+	case len(ids) > 0:
+		return &wrongRegistry{registry: source.Registry, topics: []string{fmt.Sprintf("%s: %v", a.Name, ids)}}
+	case arePlain(a.Last()):
+		return stopf(finding.WrongFormat, source.Path+".format", "its records begin with {, not with a schema id: if they are plain JSON, say format: json in the source")
+	}
+	return nil
+}
+
+func (c *check) typesOf(ctx context.Context, a *Topic, ids []registry.ID, patience time.Duration) (types []*codec.Schema, unusable error) {
+	for _, id := range ids {
+		switch schema, err := c.schemas.ByID(ctx, a.Source, a.Name, id, patience); {
+		case errors.As(err, new(*registry.SchemaError)):
+			unusable = err
+		case err != nil:
+			return nil, err
+		case schema != nil:
+			types = append(types, schema)
+		}
+	}
+	if len(types) > 0 {
+		return types, nil
+	}
+	return nil, unusable
+}
+
+// readKnown lets topics be read that the group has read before, though the registry no longer knows
+// their last schemas: their records are done, and the shard needs all of its topics.
+func (c *check) readKnown(ctx context.Context, all Topics) {
+	all = all.where(func(a *Topic) bool { return errors.As(a.Err, new(*wrongRegistry)) })
+	if len(all) == 0 {
+		return
+	}
+	commits, err := c.commits(ctx)
+	for _, a := range all {
+		if err != nil || slices.ContainsFunc(a.Partitions, func(id stream.Partition) bool { return commits[id].Offset > 0 }) {
+			a.Err = err
+		}
+	}
+}
+
+// areMismatches reports whether there are bad records, and none of them matches its schema.
+func areMismatches(bad []stream.BadRecord) bool {
+	return len(bad) > 0 && !slices.ContainsFunc(bad, func(b stream.BadRecord) bool { return !strings.HasPrefix(b.Reason, stream.Mismatch) })
+}
+
+// wrongRegistry says that a registry has none of the schemas of the last records of topics.
+// Then the registry is wrong, and not the records. Such a topic is not read before that is fixed:
+// otherwise all of its records would be dead letters.
+type wrongRegistry struct {
+	registry string
+	topics   []string // with the ids
+}
+
+func (e *wrongRegistry) Error() string {
+	const most = 5
+	shown, more := strings.Join(e.topics[:min(len(e.topics), most)], ", "), ""
+	if n := len(e.topics) - most; n > 0 {
+		more = fmt.Sprintf(" and %d more", n)
+	}
+	return fmt.Sprintf("the %s registry does not know the schema ids in the last records of %d topics (%s%s): is it the right registry? "+
+		"If the records are results of another pipeline, say registry: sink in the source. If nobody can read them, exclude the topics", e.registry, len(e.topics), shown, more)
+}
+
+// arePlain reports whether all records that have a value are JSON objects.
+func arePlain(records []*kgo.Record) bool {
+	plain := false
+	for _, rec := range records {
+		switch {
+		case len(rec.Value) > 0 && rec.Value[0] != '{':
+			return false
+		case len(rec.Value) > 0:
+			plain = true
+		}
+	}
+	return plain
+}

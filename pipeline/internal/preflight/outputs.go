@@ -1,0 +1,144 @@
+package preflight
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file keeps patterns from taking the results and dead letters of other specs. A pattern that
+// matches nothing else is meant for them, and takes them.
+
+// content is what a topic holds.
+type content uint8
+
+const (
+	undecided content = iota // it has no records
+	original                 // what producers write
+	output                   // results or dead letters
+)
+
+// skippedTopic tells a topic from one that was recreated with its name.
+type skippedTopic struct {
+	name string
+	id   kadm.TopicID
+}
+
+// Sources returns the topics that a start would take for the sources of a plan, without checking them.
+func Sources(ctx context.Context, plan *planner.Plan, from Cluster, schemas Schemas, known Known) (Topics, error) {
+	c := newCheck(plan, from, schemas, known)
+	_, err := c.findTopics(ctx)
+	return c.report.Topics, err
+}
+
+// withoutOutputs removes the topics that other specs write. list holds the topics that exist.
+func (c *check) withoutOutputs(ctx context.Context, found Topics, list kadm.TopicDetails) Topics {
+	found = found.where(func(a *Topic) bool { return c.Memory.skipped[skippedTopic{a.Name, a.ID}] != output })
+	suspects := found.Usable().where(func(a *Topic) bool { return len(c.patterns(a.Name)) > 0 && c.source(a).Registry != spec.SinkRegistry })
+	c.findContents(ctx, suspects)
+	skipped := c.neverRead(ctx, suspects.Usable().where(func(a *Topic) bool { return !c.isMeant(a, list) }))
+	c.skip(skipped, output, "these topics hold results or dead letters of aggrun, so patterns do not take them; to read one, name it exactly")
+	c.skip(skipped, undecided, "these topics are empty and named like sinks, so patterns take them only after their first record")
+	c.report.Skipped = skipped.Names()
+	return found.where(func(a *Topic) bool { return !slices.Contains(skipped, a) })
+}
+
+// findContents finds what topics hold. Their last records are read only if their schemas do not tell.
+func (c *check) findContents(ctx context.Context, all Topics) {
+	c.findLatest(ctx, all)
+	unclear := func(a *Topic) bool { return a.latest == nil || isResultSchema(a.latest) }
+	c.readTails(ctx, all.Usable().where(unclear))
+	for _, a := range all.Usable() {
+		if a.content = original; unclear(a) {
+			a.content, a.Err = contentOf(a)
+		}
+	}
+	for _, a := range all.Usable() {
+		for _, pattern := range c.patterns(a.Name) {
+			c.Memory.mixed[pattern] = c.Memory.mixed[pattern] || a.content == original
+		}
+	}
+}
+
+// contentOf judges the last records of a topic. Whoever reads the topic reports a missing permission.
+func contentOf(a *Topic) (content, error) {
+	switch last := a.Last(); {
+	case cluster.IsStop(a.Tail.Err) || slices.ContainsFunc(last, isOriginal):
+		return original, nil
+	case a.Tail.Err != nil || len(last) == 0:
+		return undecided, a.Tail.Err
+	}
+	return output, nil
+}
+
+func (c *check) patterns(topic string) []string { return planner.Open(c.plan).Patterns(topic) }
+
+func isResultSchema(s *codec.Schema) bool {
+	_, ok := s.Number("window_size")
+	return ok
+}
+
+// isOriginal reports whether a record is neither a result nor a dead letter. A dead letter that was
+// written to its source again is an original.
+func isOriginal(r *kgo.Record) bool {
+	_, from, _, _ := records.Origin(r)
+	return from.Topic == r.Topic || !slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == records.HeaderPipeline })
+}
+
+// isMeant reports whether one of the patterns takes a topic. A sink is created before its first
+// result, so only its name tells at first. Otherwise two specs would make sinks of each other's sinks
+// without end.
+func (c *check) isMeant(a *Topic, list kadm.TopicDetails) bool {
+	written := a.content == output || strings.HasSuffix(a.Name, "-aggregated") || strings.HasSuffix(a.Name, "-dead-letter")
+	return a.content == original || slices.ContainsFunc(c.patterns(a.Name), func(pattern string) bool {
+		return (!written || !c.Memory.mixed[pattern]) && !c.extendsMatch(a.Name, pattern, list)
+	})
+}
+
+// extendsMatch reports whether a topic is named after another one that the pattern matches.
+func (c *check) extendsMatch(topic, pattern string, list kadm.TopicDetails) bool {
+	matches := func(name string) bool { return list.Has(name) && slices.Contains(c.patterns(name), pattern) }
+	for i, c := range topic {
+		if strings.ContainsRune("-._", c) && (matches(topic[:i]) || matches(topic[i+1:])) {
+			return true
+		}
+	}
+	return false
+}
+
+// neverRead returns the topics of which the group has no commit. The others stay sources, since a
+// shard needs all of its topics.
+func (c *check) neverRead(ctx context.Context, all Topics) Topics {
+	if len(all) == 0 {
+		return nil
+	}
+	commits, err := c.commits(ctx)
+	return all.where(func(a *Topic) bool {
+		a.Err = err
+		return err == nil && !slices.ContainsFunc(a.Partitions, commits.Has)
+	})
+}
+
+// skip remembers the topics with a content, and reports each once.
+func (c *check) skip(all Topics, with content, message string) {
+	var news Topics
+	for _, a := range all {
+		if had, ok := c.Memory.skipped[skippedTopic{a.Name, a.ID}]; a.content == with && (!ok || had != with) {
+			c.Memory.skipped[skippedTopic{a.Name, a.ID}] = with
+			news = append(news, a)
+		}
+	}
+	if len(news) > 0 {
+		c.warn(finding.OutputsSkipped, c.topicsPath(news[0].Source), message, "topics", stream.Few(news.Names()))
+	}
+}

@@ -1,0 +1,117 @@
+// Package session is one membership of a pipeline's consumer group, with one stream of transactions.
+//
+//	brokers -> readers -> chunks -> Session.Poll -> engine.Worker -> Session.Commit -> one transaction
+//
+// A Session is the engine.Client of its worker. It polls and decodes records into columns ahead of
+// the worker (read.go, pipeline/records). What the worker decides to commit becomes one transaction
+// (commit.go). Assignments reach the worker as events, in the order in which Kafka made them
+// (balancer.go, assign.go). So the worker's state has one owner and needs no lock. After any error
+// whose outcome is unknown, the session is thrown away, and the next one starts from what the broker
+// has. A Pipeline holds what lasts from one session to the next.
+package session
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/pipeline/status"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Config is what all sessions of a pipeline are given.
+type Config struct {
+	Plan      *planner.Plan
+	Writers   []*planner.Plan // all plans that are loaded
+	Pipelines []string        // the ids of all plans that this process runs
+	Group     string          // the consumer group
+	Instance  string          // the name of this process
+	Loaded    time.Time       // when the spec was loaded
+	UntilEnd  bool
+	Timing    Timing
+
+	Brokers []string
+	Options []kgo.Opt // for every client, after its own
+	Cluster *cluster.Client
+	Schemas *cluster.Schemas
+	Pauses  *PauseDetector
+
+	Owner Owner
+	Watch Watcher
+	Log   *slog.Logger
+	Fatal func(error) // ends the process
+}
+
+// Timing is how long things may take, as in kafka.Timing.
+type Timing struct {
+	Session, Heartbeat, Rebalance, Transaction, Discover, Schema, Refusal, MetadataMin time.Duration
+}
+
+// Owner decides which topics a pipeline has.
+type Owner interface {
+	// Discover returns the topics that it has added. An error ends the session.
+	Discover(ctx context.Context) (added []string, err error)
+	// CheckDeleted returns an error if a source topic was deleted, as of no longer than age ago.
+	CheckDeleted(ctx context.Context, age time.Duration) error
+	// Excludes reports whether a source topic could not be used at the start.
+	Excludes(topic string) bool
+	// CreateDeadLetter creates the topic of dead letters, unless it exists.
+	CreateDeadLetter(ctx context.Context) error
+}
+
+// Watcher learns what a session does, to report it.
+type Watcher interface {
+	Works(at status.Work)
+	Follow(e engine.Event)
+	Fetched(id stream.Partition, log status.Log)
+	Committed(c *engine.Commit, began time.Time, committed bool)
+	Doubts()
+	Supersedes(is bool)
+}
+
+// Pipeline is a plan over all its sessions in this process.
+type Pipeline struct {
+	Config
+
+	// Each start sets these, before its first session.
+	Serde   *records.Serde
+	Topics  *Topics
+	Origin  checkpoint.Origin
+	Expired map[string]bool // sinks whose results have expired
+
+	// Sessions set these.
+	Results    int64       // that were committed
+	LastCommit time.Time   // when it was answered
+	Joined     atomic.Bool // it has been a member of its group
+	ReadDenied atomic.Bool // a broker has denied a fetch
+
+	throttle     *throttle
+	uncompressed bool // brokers refuse compressed records
+	sizes        sizes
+	history      history
+	stands       atomic.Bool      // this process stands by for a newer version of the pipeline
+	forbidden    map[string]error // topics that must be in no transaction (refused.go)
+}
+
+// NewPipeline returns a pipeline that has no topics yet.
+func NewPipeline(cfg Config) *Pipeline {
+	return &Pipeline{Config: cfg, Topics: &Topics{}, Expired: map[string]bool{}, throttle: newThrottle(cfg.Timing.Session, cfg.Log)}
+}
+
+// Learn takes the settings of a topic that is written to.
+func (p *Pipeline) Learn(topic string, s cluster.Settings) {
+	if s.Err == nil {
+		p.sizes.learn(topic, s.Value[cluster.MaxMessage])
+		p.history.learn(topic, s)
+	}
+}
+
+// transactionalID is the same for each session of a named instance.
+func (p *Pipeline) transactionalID() string { return p.Group + "." + p.Instance }

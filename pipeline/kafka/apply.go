@@ -1,0 +1,82 @@
+package kafka
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/preflight"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file does what a report of preflight says. Nothing else writes before a session does.
+
+// apply creates the sinks and registers their schemas. If a sink cannot be prepared, its
+// topics get the error.
+func (r *run) apply(ctx context.Context, report *preflight.Report) {
+	for name, sink := range report.Sinks {
+		if sink.Exists {
+			r.work.Learn(name, sink.Settings)
+		}
+	}
+	errs := r.createSinks(ctx, report.Create)
+	for _, a := range report.Topics.Usable() {
+		a.Err = errs[a.Sink]
+	}
+	var led sync.WaitGroup
+	defer led.Wait()
+	led.Go(func() {
+		r.cluster.AwaitLeaders(ctx, slices.DeleteFunc(slices.Clone(report.Create), func(name string) bool { return errs[name] != nil }))
+	})
+	cluster.Each(report.Topics.Usable().BySink(), func(shared preflight.Topics) {
+		if shared[0].Err = r.describe(ctx, shared); shared[0].Err != nil {
+			shared.Hold()
+		}
+	})
+}
+
+// add adds the usable topics of a report that was applied to those that are read.
+func (r *run) add(ctx context.Context, report *preflight.Report) {
+	r.logLines(ctx, report.Log[report.StartLog:])
+	r.inspect(ctx, report.Topics.Usable())
+	for _, a := range report.Topics.Usable() {
+		r.memory.Reads(a)
+		r.work.Topics.Add(a.Name, a.ID)
+	}
+}
+
+// describe adds the topics of a sink to the serde, and registers the schema that follows from all of them.
+func (r *run) describe(ctx context.Context, shared preflight.Topics) error {
+	ctx, cancel := context.WithTimeout(ctx, r.cfg.Timing.Transaction) // the trouble may be with this subject alone
+	defer cancel()
+	for _, a := range shared {
+		if err := a.Teach(r.work.Serde); err != nil {
+			return err
+		}
+	}
+	for _, a := range shared {
+		if n := len(a.Schemas); n > 0 {
+			if err := r.work.Serde.Describe(ctx, a.Name, len(a.Partitions), a.Schemas[n-1]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// inspect shows the last records to the serde. It logs what is odd about them now, and not again when
+// it meets the same in the records that are read.
+func (r *run) inspect(ctx context.Context, all preflight.Topics) {
+	for _, a := range all {
+		source := planner.Open(r.plan).Sources[a.Source]
+		if source.Spec.Format == spec.FormatJSON {
+			r.work.Serde.WarnOfDecimals(a.Name, a.Last())
+		}
+		if source.ReadsKey() {
+			r.work.Serde.SampleKeys(ctx, a.Name, a.Last())
+		}
+	}
+	r.work.Serde.LogNumbers(ctx, all.Known())
+}

@@ -1,0 +1,186 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+)
+
+// This file starts a pipeline, and looks for its new topics. Each is preflight.Check, then apply.
+
+// prepare checks topics, sinks, schemas and the group's commits before the first record is read, and
+// prepares the sinks. It waits until a topic can be used. A start that is refused writes nothing.
+func (r *run) prepare(ctx context.Context) error {
+	for {
+		r.reset()
+		report, err := r.check(ctx, nil)
+		r.logLines(ctx, report.Log[:report.StartLog])
+		if err == nil {
+			err = r.admit(ctx, &report)
+		}
+		if err != nil {
+			return err
+		}
+		if len(report.Topics.Usable()) > 0 {
+			r.add(ctx, &report)
+			r.exclude(r.excluded)
+			r.begin(&report)
+			return nil
+		}
+		if err := r.awaitTopics(ctx, report.Follows); err != nil {
+			return err
+		}
+	}
+}
+
+// check checks a start, or what is new for a running pipeline.
+func (r *run) check(ctx context.Context, running *preflight.Running) (preflight.Report, error) {
+	known := r.cfg.known(r.plan)
+	known.Memory, known.Running, known.Began = r.memory, running, r.began
+	known.Joined, known.ReadDenied = r.work.Joined.Load(), r.work.ReadDenied.Load()
+	if running == nil { // otherwise a session is at work, and only a start needs these
+		known.Present, known.Committed = r.work.Origin.Present, !r.work.LastCommit.IsZero()
+	}
+	return preflight.Check(ctx, r.plan, r.cluster, r.work.Schemas, known)
+}
+
+// known returns what the settings of the process mean for the checks of a plan.
+func (cfg Config) known(plan *planner.Plan) preflight.Known {
+	return preflight.Known{
+		Group: cfg.groupOf(plan), Writers: cfg.Writers, Log: cfg.Log.With("pipeline", plan.Spec.Name),
+		Start: cfg.Start, Accept: cfg.Accept, FromSink: cfg.FromSink, UntilEnd: cfg.UntilEnd,
+		Limits: preflight.Limits{ListAge: cfg.Timing.Discover / 4, Registry: cfg.Timing.Transaction, Schema: cfg.Timing.Schema},
+	}
+}
+
+// groupOf returns the consumer group of a plan.
+func (cfg Config) groupOf(plan *planner.Plan) string { return cfg.Group + "." + plan.Spec.Identity() }
+
+func (r *run) logLines(ctx context.Context, lines []preflight.Line) {
+	for _, l := range lines {
+		r.log.Log(ctx, l.Level, l.Message, l.Attrs...)
+	}
+}
+
+// admit applies the report of a start, unless the start is refused or has to wait.
+func (r *run) admit(ctx context.Context, report *preflight.Report) error {
+	awaits := func() error { return r.awaitsTransient(report.Topics.Transient().Err(), len(report.Topics.Usable())) }
+	if err := awaits(); err != nil {
+		return err
+	}
+	if report.Refusal != nil {
+		r.exclude(report.Topics.Excluded())
+		r.logLines(ctx, report.Log[report.StartLog:])
+		return report.Refusal
+	}
+	r.apply(ctx, report)
+	r.excluded = report.Topics.Excluded()
+	return awaits() // brokers or the registry may have refused a sink
+}
+
+// begin hands what a start has decided to its sessions.
+func (r *run) begin(report *preflight.Report) {
+	r.work.Origin = report.Origin
+	maps.DeleteFunc(r.work.Origin.Stops, func(id stream.Partition, _ int64) bool { return !r.work.Topics.Has(id.Topic) })
+	for _, sink := range report.Expired {
+		r.work.Expired[sink] = true
+	}
+	for _, shared := range report.Topics.Usable().BySink() {
+		if sink := report.Sinks[shared[0].Sink]; sink.Oldest != stream.None {
+			r.work.WarnOfRetention(sink.Name, sink.Oldest)
+		}
+	}
+	r.first, r.prepared, r.began = r.first || report.First, true, cmp.Or(r.began, time.Now())
+}
+
+// errNothing says that under --until-end there is nothing to read, as it should be.
+var errNothing = errors.New("nothing to read")
+
+// awaitsTransient returns an error as long as a start waits for topics whose error err may pass. If
+// other topics are usable, it waits only for a moment. Under --until-end it waits for what passes by itself.
+func (r *run) awaitsTransient(err error, usable int) error {
+	switch kind := retry.Of(err); {
+	case err == nil || usable == 0:
+		return err
+	case !r.streak.lasts(kind, r.cfg.Timing.Refusal), r.cfg.UntilEnd && kind.Starting == retry.Again:
+		return errors.New(err.Error()) // without its kind, so that it never stops the pipeline
+	}
+	return nil
+}
+
+// awaitTopics pauses because no topic can be read. It returns an error if none is to be waited for.
+// follows says that other plans write all topics of this one.
+func (r *run) awaitTopics(ctx context.Context, follows bool) error {
+	switch err := r.excluded.Err(); {
+	case err != nil && (r.cfg.UntilEnd || cluster.IsUserError(err)):
+		return stream.Stopf("%v", err)
+	case r.cfg.UntilEnd && follows:
+		r.log.Info("nothing to do: the pipeline reads results of another one, which has none yet")
+		return errNothing
+	case r.cfg.UntilEnd:
+		return stream.Stopf("no topic matches the source, and with --until-end none is waited for")
+	case err == nil && r.waiting.Due(""):
+		r.log.Warn("no topic matches the source yet; waiting")
+		r.watch.waits(errors.New("no topic matches the source yet; topics that are created later join by themselves"))
+	}
+	r.exclude(r.excluded)
+	return cluster.Pause(ctx, r.cfg.Timing.Discover)
+}
+
+// errUsable ends an attempt when a topic comes back that only a start can add.
+var errUsable = errors.New("a topic can be used again: restarting the pipeline to take it up")
+
+// Discover implements session.Owner. It checks the topics that match the source and are not read yet,
+// and adds those that can be used. The next call checks the others again.
+func (r *run) Discover(ctx context.Context) (added []string, err error) {
+	report, err := r.check(ctx, &preflight.Running{Topics: r.work.Topics.Names(), Excluded: r.excluded, Origin: r.work.Origin})
+	r.logLines(ctx, report.Log[:report.StartLog])
+	if err = cmp.Or(err, report.Refusal); err == nil {
+		r.apply(ctx, &report)
+	}
+	usable := report.Topics.Usable()
+	switch {
+	case ctx.Err() != nil:
+		return nil, nil
+	case err != nil:
+		if r.looking.Due(err.Error()) {
+			r.log.Warn("the look for new topics failed; trying again", "error", err)
+		}
+		return nil, nil
+	case slices.ContainsFunc(usable, func(a *preflight.Topic) bool { return a.NeedsStart }):
+		return nil, errUsable
+	case len(usable) > 0:
+		r.add(ctx, &report)
+	}
+	r.exclude(report.Topics.Excluded())
+	return usable.Names(), nil
+}
+
+// Excludes implements session.Owner.
+func (r *run) Excludes(topic string) bool { return r.excluded.Has(topic) }
+
+// exclude reports which topics are not read.
+func (r *run) exclude(topics preflight.Topics) {
+	err := topics.Err()
+	r.watch.leavesOut(len(topics), err)
+	if err != nil && r.leaving.Due(err.Error()) {
+		r.log.Warn("topics cannot be used, and are not read until that is mended; if they are not wanted, exclude them in the source", "topics", len(topics), "reason", err)
+	}
+}
+
+// unread returns the error with which a run under --until-end ends if it has excluded topics.
+func (r *run) unread() error {
+	if len(r.excluded) == 0 {
+		return nil
+	}
+	return stream.Stopf("%v; the other topics are processed", r.excluded.Err())
+}

@@ -1,0 +1,106 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aggrun/aggrun/connect"
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// This file follows source topics that are deleted while they are read, and perhaps recreated. The
+// offsets of a deleted topic say nothing about the records of the next topic with its name.
+
+// replaced returns the source topics that were deleted, as of no longer than age ago. Those that were
+// recreated have their new id. The last topics of a pipeline are waited for: a member needs a subscription.
+func (r *run) replaced(ctx context.Context, age time.Duration) (map[string]*kadm.TopicID, error) {
+	list, err := r.cluster.List(ctx, age)
+	if err != nil {
+		return nil, cluster.Denied(err, "list topics")
+	}
+	found, all := map[string]*kadm.TopicID{}, r.work.Topics.IDs()
+	var unlisted []string
+	for name, id := range all {
+		if now, listed := list[name]; !listed {
+			unlisted = append(unlisted, name)
+		} else if none := (kadm.TopicID{}); id != none && now.ID != none && now.ID != id {
+			found[name] = &now.ID
+		}
+	}
+	missing, _ := r.cluster.Missing(ctx, unlisted) // brokers do not list a topic that is denied to us, either
+	for name, err := range missing {
+		if errors.Is(err, kerr.UnknownTopicOrPartition) && len(missing) < len(all) {
+			found[name] = nil
+		}
+	}
+	return found, nil
+}
+
+// CheckDeleted implements session.Owner.
+func (r *run) CheckDeleted(ctx context.Context, age time.Duration) error {
+	found, _ := r.replaced(ctx, age) // after an error, the next look finds out
+	if len(found) == 0 {
+		return nil
+	}
+	return fmt.Errorf("source topics were deleted: %s", strings.Join(stream.Few(slices.Sorted(maps.Keys(found))), ", "))
+}
+
+// followReplaced prepares the next session for topics that were deleted, whatever has ended the last one.
+func (r *run) followReplaced(ctx context.Context) error {
+	for wait := (connect.Backoff{Least: r.cfg.Timing.MetadataMin, Most: r.cfg.Timing.Discover / 2}); ; wait.Sleep(ctx) {
+		found, err := r.replaced(ctx, 0)
+		for name, id := range found {
+			err = errors.Join(err, r.replace(ctx, name, id))
+		}
+		if err == nil || ctx.Err() != nil || cluster.IsStop(err) {
+			return err
+		}
+		if r.waiting.Due(err.Error()) {
+			r.log.Warn("the pipeline cannot join its group yet; trying again", "error", r.cfg.explain(err))
+		}
+	}
+}
+
+// replace forgets where a deleted topic began. id is that of the next topic with its name, or nil.
+func (r *run) replace(ctx context.Context, topic string, id *kadm.TopicID) error {
+	if err := r.continueAfterResults(ctx, r.plan.Sink(topic)); err != nil {
+		return err
+	}
+	maps.DeleteFunc(r.work.Origin.Present, func(p stream.Partition, _ bool) bool { return p.Topic == topic })
+	maps.DeleteFunc(r.work.Origin.Stops, func(p stream.Partition, _ int64) bool { return p.Topic == topic })
+	if id == nil {
+		r.work.Topics.Remove(topic)
+		r.log.Warn("a topic was deleted: the records of its open windows are lost, and the other topics continue", "topic", topic)
+		return nil
+	}
+	r.work.Topics.Add(topic, *id)
+	r.log.Warn("a topic was deleted and made anew: the records of its open windows are lost, and all of the new topic is read", "topic", topic)
+	return nil
+}
+
+// continueAfterResults makes the shard of a sink continue after its last result if it has no commits.
+// Brokers forget the group's offsets of a deleted topic.
+func (r *run) continueAfterResults(ctx context.Context, sink string) error {
+	if missing, _ := r.cluster.Missing(ctx, []string{sink}); errors.Is(missing[sink], kerr.UnknownTopicOrPartition) {
+		return nil // it was deleted with its source
+	}
+	ends, _, err := r.cluster.LastWindows(ctx, r.plan.Spec.Identity(), []string{sink}, cluster.SinkLimit, r.log)
+	if err != nil {
+		return err
+	}
+	for other, end := range r.work.Origin.Written {
+		if found, ok := ends[other]; !ok || end > found {
+			ends[other] = end
+		}
+	}
+	r.work.Origin.Written = ends
+	return nil
+}
