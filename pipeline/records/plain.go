@@ -12,6 +12,11 @@ import (
 // This file reads plain JSON, which has no schema. The fields that the spec names have
 // columns from the beginning. Any other field joins with the first record that has a number
 // there, like a field of a new writer schema.
+//
+// What counts in a record must not depend on earlier records, or a restart would change results. So
+// a field that fields does not list has a column of its own for its operations, which takes only
+// numbers, and expressions have another. Unless a glob reaches into objects, that column takes only
+// the number under that very key.
 
 // plainDecoder is a decoder of plain JSON, and how many columns the layout had when it was made.
 type plainDecoder struct {

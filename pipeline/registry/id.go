@@ -18,7 +18,8 @@ import (
 // id of Apicurio.
 type ID struct {
 	// Number is the id of Confluent's API. Other kinds have a negative number, which stands for them
-	// in checkpoints.
+	// in checkpoints. If the spec reads fields of keys, a checkpoint's number stands for the schemas of
+	// both key and value.
 	Number    int32
 	high, low uint64 // the GUID, if it is one
 }
