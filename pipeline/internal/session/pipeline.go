@@ -1,13 +1,3 @@
-// Package session is one membership of a pipeline's consumer group, with one stream of transactions.
-//
-//	brokers -> readers -> chunks -> Session.Poll -> engine.Worker -> Session.Commit -> one transaction
-//
-// A Session is the engine.Client of its worker. It polls and decodes records into columns ahead of
-// the worker (read.go, pipeline/records). What the worker decides to commit becomes one transaction
-// (commit.go). Assignments reach the worker as events, in the order in which Kafka made them
-// (balancer.go, assign.go). So the worker's state has one owner and needs no lock. After any error
-// whose outcome is unknown, the session is thrown away, and the next one starts from what the broker
-// has. A Pipeline holds what lasts from one session to the next.
 package session
 
 import (
