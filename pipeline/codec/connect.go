@@ -44,7 +44,7 @@ func (n *node) connect(name string, parameters any) {
 	switch t := connectTimes[name]; {
 	case n.logical != "":
 	case slices.Contains(t.kinds, n.kind):
-		n.logical = t.logical
+		n.logical, n.byName = t.logical, true
 	case name == connectDecimal && n.kind == kindBytes:
 		byName, _ := parameters.(map[string]any)
 		if scale, err := strconv.ParseInt(text(byName["scale"]), 10, 32); err == nil {
@@ -53,6 +53,19 @@ func (n *node) connect(name string, parameters any) {
 	case (name == variableDecimal || n.name == variableDecimal) && n.hasScaleAndValue():
 		n.logical = "decimal"
 	}
+}
+
+// IsConnectTime reports whether the field at a path is a time by its connect.name alone. To other
+// readers of Avro it is a plain number.
+func (s *Schema) IsConnectTime(path string) bool {
+	at, err := s.locate(path)
+	if err != nil {
+		return false
+	}
+	found, _ := s.find(at) // after an error there are none
+	return slices.ContainsFunc(found, func(f field) bool {
+		return slices.ContainsFunc(f.typ.members(), func(m *node) bool { return m.byName })
+	})
 }
 
 func (n *node) hasScaleAndValue() bool {

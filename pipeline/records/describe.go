@@ -59,6 +59,7 @@ func (s *Serde) learn(topic string, partitions int, schema *codec.Schema) (*shar
 	if err := s.grow(t, schema); err != nil {
 		return nil, err
 	}
+	s.warnOfSeconds(t, schema)
 	if len(t.layouts[t.source].Fields)+len(s.plan.Spec.Aggregates) == 0 {
 		return nil, nil
 	}

@@ -44,6 +44,7 @@ type Serde struct {
 
 	decimals   sync.Map // the topics whose decimals were warned of
 	binaryKeys sync.Map // the topics whose keys were warned of
+	inSeconds  sync.Map // the paths of times that were said to be in seconds
 	numbers    *numbers // nil: nobody wants to know which are not aggregated
 
 	mu      sync.Mutex // guards the rest, and what is known about shards
@@ -378,6 +379,7 @@ func (s *Serde) compile(t topicShard, id registry.ID, schema *codec.Schema, err 
 		d.codec, d.reason = s.project(t, schema, id)
 		d.seconds = schema.AreTimes(planner.Open(s.plan).Sources[t.source].TimeChoices())
 		d.schema = schema
+		s.warnOfSeconds(t, schema)
 		s.numbers.add(t.source, schema, nil)
 	}
 	if d.reason != "" && time.Since(t.told) > forget {
