@@ -53,6 +53,16 @@ func TestAvroKeyOfOneValue(t *testing.T) {
 	w.wantLines("mount-aggregated", `["a"] {"count":1,"mean_x":1,"site":"a","time":0.5}`)
 }
 
+func TestFloatInAvroKeyBesideJSON(t *testing.T) {
+	w := bareWorld(t, "mount")
+	key := w.subject("mount-key", record(`{"name":"limit","type":"float"}`)).ID
+	w.putRaw(framed(key, 0xcd, 0xcc, 0xa0, 0x41), []byte(`{"x":1}`))
+	if log, err := w.runWithLog(fmt.Sprintf(debeziumSums, ", where: $key.limit == 20.1") + "    group_by: $partition\n"); err != nil {
+		t.Fatal(log, err)
+	}
+	w.wantGroups(`[0] 1`)
+}
+
 func TestFieldsOfJSONKeys(t *testing.T) {
 	w := bareWorld(t, "mount")
 	w.putRaw([]byte(`{"payload":{"id":"a"},"at":1699999990,"gain":2}`), []byte(`[{"x":1},{"x":2}]`))
