@@ -80,6 +80,12 @@ func (l *lowering) part(n *node, as Type) *term {
 		return l.read(n, as)
 	case n.op == opPlus, as == Float && (n.op == opMinus || n.op == opCall && n.fn.name == "abs"):
 		return l.lower(n.args[0], as)
+	case as == Float && n.op == opCall && (n.fn.more || n.fn.name == "clamp"): // it gives one of its arguments
+		sum := zero
+		for _, a := range n.args {
+			sum = apply(plus, sum, l.lower(a, Float))
+		}
+		return sum
 	case as == Float:
 	case n.op == opNumber:
 		return constant(n.rest)
@@ -96,6 +102,9 @@ func (l *lowering) compare(r relation, x, y *node) *term {
 	a, b := l.value(x), l.value(y)
 	switch l.typ(x) {
 	case Text:
+		if r.less != r.greater && (isMoment(a) || isMoment(b)) {
+			return apply(r.ofTimes(), a, b)
+		}
 		return apply(r.ofStrings(), a, b)
 	case Boolean:
 		return apply(r.ofNumbers(), a, b)

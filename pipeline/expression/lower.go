@@ -156,6 +156,8 @@ func (l *lowering) call(n *node) *term {
 		return l.applied(fn.pattern(n.pattern), n.args[:1])
 	case fn.does == modulo:
 		return l.remainder(n.args[0], n.args[1])
+	case fn.name == "number" && l.exact && l.isField(n.args[0]): // it may be a number already
+		return apply(numberOfValue, l.read(n.args[0], Value))
 	case fn.more:
 		folded := l.value(n.args[0])
 		for _, a := range n.args[1:] {
@@ -166,6 +168,11 @@ func (l *lowering) call(n *node) *term {
 		return apply(fn.does, l.value(n.args[0]), l.value(n.args[1]), constant(math.Inf(1)))
 	}
 	return l.applied(n.fn.does, n.args)
+}
+
+// isField reports whether n is a name that can be read in any type.
+func (l *lowering) isField(n *node) bool {
+	return n.op == opRead && !l.class(l.tree.nodes+n.name).known
 }
 
 func matching(pattern *regexp.Regexp) *primitive {

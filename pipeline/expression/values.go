@@ -3,6 +3,7 @@ package expression
 import (
 	"bytes"
 	"cmp"
+	"math"
 	"math/big"
 	"strconv"
 
@@ -24,6 +25,14 @@ var boxed = of2(func(x, rest float64) []byte {
 
 // unboxed gives the number that a Value is or holds.
 var unboxed = measuring(func(v []byte) float64 { return exactOf(v).x })
+
+// numberOfValue is number(x) of a field. Like their strings, true and false hold no number.
+var numberOfValue = measuring(func(v []byte) float64 {
+	if stream.GroupValue(v).Type() == stream.KeyBoolean {
+		return nan
+	}
+	return exactOf(v).x
+})
 
 // exactNumber is the number x + rest. x is NaN if there is none.
 type exactNumber struct{ x, rest float64 }
@@ -68,7 +77,8 @@ func (r relation) ofValues() *primitive {
 	})
 }
 
-// compareValues orders two Values. ok is false for a number and a string that holds none.
+// compareValues orders two Values. ok is false for a number and a string that holds neither a number
+// nor a time. The number may be in a string: "3" is not less than "N/A".
 func compareValues(a, b stream.GroupValue, equality bool, float float64) (order int, ok bool) {
 	s, isString := stringBeside(a, b)
 	t, otherIsString := stringBeside(b, a)
@@ -76,18 +86,49 @@ func compareValues(a, b stream.GroupValue, equality bool, float float64) (order 
 	if strings && (equality || a.Type() != b.Type()) { // "true" holds no number
 		return bytes.Compare(s, t), true
 	}
-	if x, y := exactOf(a), exactOf(b); x.x == x.x && y.x == y.x {
+	x, y := exactOf(a), exactOf(b)
+	if x.x == x.x && y.x == y.x {
 		return cmp.Or(cmp.Compare(roundIf(x.x, float), roundIf(y.x, float)), cmp.Compare(x.rest, y.rest)), true
 	}
-	if !strings {
-		return 0, false
+	if x, y = secondsOr(s, x), secondsOr(t, y); x.x == x.x && y.x == y.x {
+		return cmp.Or(cmp.Compare(x.x, y.x), cmp.Compare(x.rest, y.rest)), true
 	}
-	if x, ok := timeIn(s); ok {
-		if y, ok := timeIn(t); ok {
-			return cmp.Compare(x, y), true
+	return bytes.Compare(s, t), strings && !isNumeral(s) && !isNumeral(t)
+}
+
+// secondsOr returns the time that s holds, or else a number.
+func secondsOr(s []byte, number exactNumber) exactNumber {
+	if seconds, rest := epoch(s); seconds == seconds {
+		return exactNumber{seconds, rest}
+	}
+	return number
+}
+
+// isNumeral reports whether a string holds a number, or a word such as NaN that stands for one.
+func isNumeral(s []byte) bool {
+	word := bytes.TrimLeft(s, "+-")
+	is := func(w string) bool { return bytes.EqualFold(word, []byte(w)) }
+	return is("nan") || is("inf") || is("infinity") || !math.IsNaN(number(s))
+}
+
+// ofTimes orders strings as times if both hold one, and otherwise by their bytes.
+func (r relation) ofTimes() *primitive {
+	return relating(func(s, t []byte) float64 {
+		if x, ok := timeIn(s); ok {
+			if y, ok := timeIn(t); ok {
+				return r.holds(cmp.Compare(x, y))
+			}
 		}
-	}
-	return bytes.Compare(s, t), true
+		return r.holds(bytes.Compare(s, t))
+	})
+}
+
+// isMoment reports whether a term is a constant with a time of day. A date alone is left to the order of
+// bytes, which compares it with the day of a time in that time's own zone.
+func isMoment(t *term) bool {
+	s, _ := t.constant.([]byte)
+	_, ok := timeIn(s)
+	return ok && bytes.IndexByte(s, ':') >= 0
 }
 
 // stringBeside returns the string that v is. Beside a string, a boolean is one too.
@@ -102,6 +143,10 @@ func stringBeside(v, other stream.GroupValue) (s []byte, ok bool) {
 }
 
 func timeIn(s []byte) (ns int64, ok bool) {
-	ns, err := timestring.Parse(s)
+	if len(s) >= len("200601021504") && bytes.IndexFunc(s, func(c rune) bool { return c < '0' || c > '9' }) < 0 {
+		digits, _ := strconv.ParseInt(string(s), 10, 64) // one that is too large is no date either
+		return timestring.Digits(digits)
+	}
+	ns, err := timestring.ParseOrClock(s)
 	return ns, err == nil
 }

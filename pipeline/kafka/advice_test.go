@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -118,6 +119,20 @@ const (
 	waveField   = `{"name":"wave","type":{"type":"array","items":"double"}}`
 	azField     = `{"name":"az","type":{"type":"record","name":"Az","fields":[{"name":"x","type":"int"}]}}`
 )
+
+func TestAdviceForStringInAnotherSchema(t *testing.T) {
+	f := newFollower(t, avroOf(stringField, fields{"s": "10"}, fields{"s": "off"}))
+	f.putAs(`{"type":"record","name":"Other","fields":[{"name":"s","type":"double"}]}`, "mount", 0, "", epoch, fields{"s": 30.0})
+	lines, err := f.run("")
+	advice := ""
+	for _, l := range lines {
+		advice = cmp.Or(l.Write, advice)
+	}
+	if err != nil || advice == "" {
+		t.Fatalf("%v, and the log %+v", err, lines)
+	}
+	f.wantResult(advice, `"count":3,"mean_s_number":20`)
+}
 
 func TestAdviceForNumbersLeftOut(t *testing.T) {
 	for name, c := range map[string]struct {

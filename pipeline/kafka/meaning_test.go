@@ -63,6 +63,34 @@ var meanings = map[string]meaning{
 		rest: "aggregates: {eq: count_if(a == b), lt: count_if(a < b), ge: count_if(a >= b)}",
 		json: []string{`{"a":"1","b":true}`, `{"a":"2.50","b":false}`}, want: `"count":2,"eq":0,"lt":2,"ge":0`,
 	},
+	"a placeholder is neither above nor below a reading": {
+		rest: "aggregates: {above: count_if(load > limit), below: count_if(load < limit)}",
+		json: []string{
+			`{"load":"3","limit":"+Inf"}`, `{"load":"3","limit":"N/A"}`, `{"load":"3","limit":""}`, `{"load":"NaN","limit":"+Inf"}`,
+			`{"load":"3","limit":"2"}`, `{"load":"a","limit":"b"}`,
+		},
+		want: `"count":6,"above":1,"below":1`,
+	},
+	"a time in a string beside seconds, and beside a constant": {
+		rest: `aggregates: {after: count_if(due > at), same: count_if(due == at), later: 'count_if(due >= "2023-11-14T22:13:20Z")'}`,
+		json: []string{`{"at":1700000000,"due":"2023-11-14 22:13:21"}`, `{"at":1700000000,"due":"2023-11-14T21:13:20-01:00"}`, `{"due":"2023-11-14T22:00:00Z"}`},
+		want: `"count":3,"after":1,"same":1,"later":2`,
+	},
+	"times of day, and dates in digits": {
+		rest: "aggregates: {s: sum(b - a), e: sum(epoch(b) - epoch(a)), digits: sum(epoch(to) - epoch(from))}",
+		json: []string{`{"a":"18:15:00","b":"18:25:00.5"}`, `{"a":"9:59","b":"10:00"}`, `{"from":"20261224125900","to":202612241300}`},
+		want: `"count":3,"s":660.5,"e":660.5,"digits":60`,
+	},
+	"number takes the numbers of Avro": {
+		rest: "aggregates: {s: sum(number(x) + number(n) + number(s))}",
+		avro: `{"name":"x","type":"double"},{"name":"n","type":"int"},{"name":"s","type":"string"}`, values: []fields{{"x": 0.5, "n": 2, "s": "30"}},
+		want: `"count":1,"s":32.5`,
+	},
+	"the greater of floats is a float": {
+		rest: "aggregates: {most: 'count_if(max(a, b) > 20.1)', least: 'count_if(min(a, 99) > 20.1)', held: 'count_if(clamp(a, 0, 99) > 20.1)'}",
+		avro: `{"name":"a","type":"float"},{"name":"b","type":"float"}`, values: []fields{{"a": float32(20.1), "b": float32(1)}, {"a": float32(20.2), "b": float32(1)}},
+		want: `"count":2,"most":1,"least":1,"held":1`,
+	},
 	"anything can be there": {
 		source: "where: 'error != nil'", rest: "aggregates: {n: count()}",
 		json: []string{`{"error":"timeout"}`, `{"error":{"code":5}}`, `{"error":null}`, `{}`}, want: `"count":2,"n":2`,
@@ -90,6 +118,10 @@ var meanings = map[string]meaning{
 	"a chosen event time": {
 		source: "derive: {at: 'ts ?? created'}, time: {field: at, unit: ms}", rest: "operations: mean, min_sample_size: 1, aggregates: {n: count()}",
 		json: []string{`{"ts":"1700000000100"}`, `{"created":"2023-11-14T22:13:20.2Z"}`}, want: `"count":2,"n":2`,
+	},
+	"event time in a part of a string": {
+		source: `derive: {at: 'split(file, "_")[1]'}, time: at`, rest: "aggregates: {n: count()}",
+		json: []string{`{"file":"a_20231114221320"}`, `{"file":"a_1700000000"}`, `{"file":"a_2023-11-14T22:13:20Z"}`}, want: `"count":3,"n":3`,
 	},
 	"a part of a string": {
 		source: `derive: {verb: 'split(line, " ")[0]'}`, rest: "group_by: verb, operations: mean",

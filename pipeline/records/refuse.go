@@ -64,7 +64,9 @@ func (d *deriver) times(b *stream.Batch, from, to int, seconds bool) (n int, err
 		at := &b.Times[from+n]
 		switch {
 		case texts != nil:
-			*at, err = codec.TimeOfText(texts[n])
+			if *at, err = codec.TimeOfText(texts[n]); err != nil && texts[n] != nil { // it may hold a number, as a field may
+				*at, err = codec.TimeOfValue(stream.AppendKeyText(nil, texts[n]), string(field.Unit))
+			}
 		case values != nil:
 			*at, err = codec.TimeOfValue(values[n], string(field.Unit))
 		default:

@@ -48,13 +48,13 @@ func (c *Coverage) advise(places []*place) advice {
 	return a
 }
 
-// harms reports whether each way to name a number would make other records bad: those with an object
-// there, or if some schemas have a string there and others a number, those of one of them.
+// harms reports whether each way to name a number would lose other records: if they have an object
+// there, or if some schemas have a string there and others a boolean, which number(x) does not take.
 func (c *Coverage) harms(at *place) bool {
 	if c.plain() {
 		return c.nests[at.leaf.Name()]
 	}
-	return at.has(stream.LeafString) && at.has(stream.LeafPlain, stream.LeafDecimal, stream.LeafBoolean, stream.LeafTime)
+	return at.has(stream.LeafString) && at.has(stream.LeafBoolean)
 }
 
 // listable reports whether fields can list a number without harm. It must not make records bad, and
@@ -115,7 +115,7 @@ func (a *advice) addDerived(at *place, taken map[string]bool) {
 		name += "_"
 	}
 	text := a.source.reference(at.leaf)
-	if at.has(stream.LeafWord, stream.LeafQuoted, stream.LeafMixed) {
+	if at.has(stream.LeafWord, stream.LeafQuoted, stream.LeafMixed, stream.LeafString) {
 		text = "number(" + text + ")"
 	}
 	a.derive, a.names["_"+name] = append(a.derive, name+": "+quoted(text)), true

@@ -17,7 +17,8 @@ type difference struct {
 // These tell the types of m and w. SQLite has no booleans, but their strings show them.
 const (
 	bothStrings   = "typeof(m) = 'text' AND typeof(w) = 'text'"
-	stringAndBool = "(typeof(m) = 'text' AND w_string IN ('true', 'false') OR typeof(w) = 'text' AND m_string IN ('true', 'false'))"
+	stringAndBool = "(typeof(m) = 'text' AND typeof(w) = 'integer' AND w_string IN ('true', 'false') OR " +
+		"typeof(w) = 'text' AND typeof(m) = 'integer' AND m_string IN ('true', 'false'))"
 )
 
 // differences are all that the translation knows of aggrun's own rules.
@@ -32,7 +33,7 @@ var differences = map[string]difference{
 	"equality": {"a number beside a string", "CASE WHEN m IS NULL OR w IS NULL THEN NULL WHEN " + bothStrings + " OR " + stringAndBool +
 		" THEN m_string = w_string ELSE m_number IS w_number END"},
 	"order": {"order of two strings", "CASE WHEN " + stringAndBool + " THEN m_string $1 w_string WHEN " + bothStrings +
-		" THEN COALESCE(m_number $1 w_number, m $1 w) ELSE m_number $1 w_number END"},
+		" AND m_number IS NULL AND w_number IS NULL THEN m $1 w ELSE m_number $1 w_number END"},
 }
 
 func TestDifferencesAreListed(t *testing.T) {

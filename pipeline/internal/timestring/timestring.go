@@ -44,6 +44,16 @@ func Parse(b []byte) (int64, error) {
 	return p.end(b, at)
 }
 
+// ParseOrClock is Parse that also takes a time of day, such as 15:04:05.25 or 3:04 PM, as ns since
+// midnight.
+func ParseOrClock(b []byte) (int64, error) {
+	p := parser{rest: trimSpaces(b)}
+	if bytes.IndexByte(p.rest[:min(len(p.rest), 3)], ':') < 0 {
+		return Parse(b)
+	}
+	return p.end(b, p.looseClock())
+}
+
 // end returns the time that was read, if nothing is left of the text.
 func (p *parser) end(text []byte, seconds int64) (int64, error) {
 	switch {
