@@ -10,19 +10,30 @@ import (
 
 func schemaCommand(s streams) *cobra.Command {
 	var json bool
+	var topics topicSchemas
 	c := &cobra.Command{
 		Use:   "schema",
-		Short: "Print the schema of spec files, for editors and cue",
+		Short: "Print the schema of spec files, or download those of topics",
 		Long: `Schema prints the schema that this version checks spec files with. Editors use it
 (as JSON Schema) to complete and check specs while you type, and the cue tool uses
-it (as CUE) to check them.`,
+it (as CUE) to check them.
+
+With --topics, it writes a file for each topic that some specs read, so that
+"aggrun plan --offline" can check their fields: TOPIC.avsc, or for plain JSON
+TOPIC.jsonl, which has the shapes of recent records and none of their values.`,
 		Example: `  # For editors: a JSON Schema.
   aggrun schema --json > schema.json
 
   # For the cue tool.
   aggrun schema > schema.cue
-  cue vet -c schema.cue examples/seed/pipeline.yaml -d '#Spec'`,
-		RunE: func(*cobra.Command, []string) error {
+  cue vet -c schema.cue examples/seed/pipeline.yaml -d '#Spec'
+
+  # For aggrun plan --offline.
+  aggrun schema --topics -f examples/seed --into schemas`,
+		RunE: func(c *cobra.Command, _ []string) error {
+			if topics.wanted() {
+				return topics.download(c.Context(), s, json)
+			}
 			text := aggrun.Schema()
 			if json {
 				text = aggrun.JSONSchema()
@@ -32,5 +43,6 @@ it (as CUE) to check them.`,
 		},
 	}
 	c.Flags().BoolVar(&json, "json", false, "print a JSON Schema (draft 2020-12) instead of CUE")
+	topics.bind(c.Flags())
 	return c
 }

@@ -3,11 +3,13 @@ package main
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/spec"
 )
 
-func vetCommand(streams) *cobra.Command {
+func vetCommand(s streams) *cobra.Command {
 	var f specs
+	format := choice{"text", []string{"text", "github"}}
 	c := &cobra.Command{
 		Use:   "vet",
 		Short: "Check spec files; needs no Kafka",
@@ -19,9 +21,15 @@ fields that a spec names is checked when the pipeline starts.`,
 
   # Check all specs in a folder and in the folders below it.
   aggrun vet -f examples/many-topics/...`,
-		RunE: func(*cobra.Command, []string) error { return f.vet() },
+		RunE: func(*cobra.Command, []string) error {
+			if format.word == "github" {
+				return annotate(s.out, f.vet())
+			}
+			return f.vet()
+		},
 	}
 	f.bind(c.Flags())
+	c.Flags().Var(&format, formatFlag, "print errors as text, or as annotations for a workflow of GitHub")
 	return c
 }
 
@@ -32,6 +40,11 @@ func (f *specs) vet() error {
 	if err != nil {
 		return err
 	}
+	return patternSinks(plans).Err()
+}
+
+// patternSinks finds pipelines whose patterns lead to one sink.
+func patternSinks(plans []*pipeline.Plan) spec.Errors {
 	var mistakes spec.Errors
 	for i, earlier := range overlaps(plans) {
 		for _, j := range earlier {
@@ -41,5 +54,5 @@ func (f *specs) vet() error {
 			}
 		}
 	}
-	return mistakes.Err()
+	return mistakes
 }

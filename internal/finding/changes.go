@@ -2,9 +2,62 @@ package finding
 
 // The codes of what only aggrun plan reports.
 const (
-	WindowChanged Code = "window-changed"
+	PipelineRenamed Code = "pipeline-renamed"
+	PipelineRemoved Code = "pipeline-removed"
+	ClusterChanged  Code = "cluster-changed"
+	TopicsAdded     Code = "topics-added"
+	TopicsDropped   Code = "topics-dropped"
+	PatternUnused   Code = "pattern-unused"
+	SinkChanged     Code = "sink-changed"
+	SinkShared      Code = "sink-shared"
+	FormatChanged   Code = "format-changed"
+	SchemaChanged   Code = "schema-changed"
+	WindowChanged   Code = "window-changed"
+	GroupsChanged   Code = "groups-changed"
+	FieldRemoved    Code = "field-removed"
+	FieldInUse      Code = "field-in-use"
+	SinkInUse       Code = "sink-in-use"
+	ValuesChanged   Code = "values-changed"
+	LimitTightened  Code = "limit-tightened"
+	SettingIgnored  Code = "setting-ignored"
+	NoResults       Code = "no-results"
+	OnlyBadRecords  Code = "only-bad-records"
+	BadRecords      Code = "bad-records"
+	AlwaysNull      Code = "always-null"
+	WouldStop       Code = "would-stop"
+	NoSchemaFile    Code = "no-schema-file"
+	BaseUnusable    Code = "base-unusable"
+)
+
+const (
+	allow      = "If that is intended, allow it."
+	newVersion = "Add a second pipeline with a sink of its own, move the consumers, and then remove the first. Or allow it."
 )
 
 var changes = []Kind{
-	{WindowChanged, Warning, "The sink will hold windows of two sizes or alignments.", "Write to a new sink, or allow it."},
+	{PipelineRenamed, Error, "A pipeline has another name or `id`, and so a new consumer group. It would write its windows again.", "Add the `id` that the message names."},
+	{PipelineRemoved, Warning, "A pipeline is gone, and its sinks get no more results.", allow},
+	{ClusterChanged, Warning, "The spec names other brokers or another registry than the base.", "If it is the same service under a new address, allow it."},
+	{TopicsAdded, Warning, "The pipeline reads topics that it did not read before.", allow},
+	{TopicsDropped, Warning, "The pipeline no longer reads some topics.", allow},
+	{PatternUnused, Warning, "A glob or an entry of `exclude` matches no topic.", "Check its spelling. If the topics come later, allow it."},
+	{SinkChanged, Warning, "Results go to another topic. The old one gets no more, and the new one has no history.", "Move the consumers, and allow it."},
+	{SinkShared, Warning, "The sink has records of another pipeline or program.", "Write to another `sink.topic`, or allow it."},
+	{FormatChanged, Warning, "The sink will hold both Avro and plain JSON.", newVersion},
+	{SchemaChanged, Warning, "Results get another Avro name, or another way to write missing values.", "Check the consumers, and allow it."},
+	{WindowChanged, Warning, "The sink will hold windows of two sizes or alignments.", newVersion},
+	{GroupsChanged, Warning, "`group_by` changes, so a window has other results, with other keys.", newVersion},
+	{FieldRemoved, Warning, "Results lose a field. Consumers get null there, though a registry calls that compatible.", "Check the consumers, and allow it."},
+	{FieldInUse, Error, "A pipeline reads a field that the pipeline before it does not write.", "Keep the field, or change both pipelines together."},
+	{SinkInUse, Error, "A pipeline reads a sink that gets no more results, or gets them in another format.", "Keep the sink as it is, or change both pipelines together."},
+	{ValuesChanged, Warning, "Result fields keep their names but are computed differently, or of other records.", "Give the new values new names. Or allow it."},
+	{LimitTightened, Warning, "Less `grace`, `idle`, `max_future` or `max_groups`, or another handling of bad or late records, can cost records.", allow},
+	{SettingIgnored, Warning, "A setting has no effect, such as `start` for a pipeline that has offsets, or `sink.partitions` for a topic that exists.", "Remove it, or do what the message says."},
+	{NoResults, Warning, "`where` leaves out every recent record.", "Check the condition. If it waits for rare records, allow it."},
+	{OnlyBadRecords, Error, "No recent record can be used, and some are bad.", "Fix the cause that the message names."},
+	{BadRecords, Warning, "Some recent records are bad: more than under the base, or without a base at least one in ten.", "Fix the cause that the message names, or allow it."},
+	{AlwaysNull, Warning, "A result field that the spec asks for has no value in any recent window.", "Check the names and the formula. If the field is rare, allow it."},
+	{WouldStop, Error, "Recent records would stop the pipeline.", "Fix the cause that the message names."},
+	{NoSchemaFile, Note, "`--schemas` has no file for a topic, so its fields are not checked. It is a warning if the name looks misspelled.", "Run `aggrun schema --topics` again."},
+	{BaseUnusable, Note, "`--base` has no specs, or invalid ones, so they are not compared.", "Nothing, if this change adds or fixes them. Otherwise check the path."},
 }

@@ -62,7 +62,7 @@ func ParseSchema(text string, references ...string) (*Schema, error) {
 		return nil, err
 	}
 	root.measure(map[*node]bool{})
-	return &Schema{text: text, root: root, inner: root, top: root}, nil
+	return &Schema{text: text, refs: references, root: root, inner: root, top: root}, nil
 }
 
 func parseText(text string, cache *avro.SchemaCache) (avro.Schema, error) {

@@ -51,7 +51,7 @@ func (s *Schema) Within(path string) (*Schema, error) {
 	if len(n.branches) == 1 {
 		n = n.branches[0]
 	}
-	return &Schema{text: s.text, root: s.root, inner: n, base: steps, top: n}, nil
+	return &Schema{text: s.text, refs: s.refs, root: s.root, inner: n, base: steps, top: n}, nil
 }
 
 // location is a parsed path. It begins at the record itself if it is outer, else where names begin.

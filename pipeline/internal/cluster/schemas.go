@@ -67,6 +67,14 @@ func (s *Schemas) OfSink(ctx context.Context, sink string) (*codec.Schema, error
 	return s.sink.Latest(ctx, sink+"-value")
 }
 
+// OfResult returns the schema of a result in a sink, or nil if the plan's registries do not know it.
+func (s *Schemas) OfResult(ctx context.Context, sink string, id int32) (*codec.Schema, error) {
+	if s.sink == nil {
+		return nil, nil
+	}
+	return s.sink.ByID(ctx, sink+"-value", id)
+}
+
 // Compatible returns a Stop if the sink's registry would refuse a schema as incompatible.
 func (s *Schemas) Compatible(ctx context.Context, sink string, schema *codec.Schema) error {
 	return s.sink.Compatible(ctx, sink+"-value", schema)

@@ -36,6 +36,11 @@ type Settings struct {
 
 // Settings returns the settings of each topic.
 func (c *Client) Settings(ctx context.Context, topics []string) map[string]Settings {
+	return c.NamedSettings(ctx, topics, []string{CleanupPolicy, RetentionMS, TimestampType, MaxMessage})
+}
+
+// NamedSettings returns some settings of each topic.
+func (c *Client) NamedSettings(ctx context.Context, topics, names []string) map[string]Settings {
 	if len(topics) == 0 {
 		return nil
 	}
@@ -43,7 +48,7 @@ func (c *Client) Settings(ctx context.Context, topics []string) map[string]Setti
 	for _, topic := range slices.Compact(slices.Sorted(slices.Values(topics))) {
 		r := kmsg.NewDescribeConfigsRequestResource()
 		r.ResourceType, r.ResourceName = kmsg.ConfigResourceTypeTopic, topic
-		r.ConfigNames = []string{CleanupPolicy, RetentionMS, TimestampType, MaxMessage}
+		r.ConfigNames = names
 		req.Resources = append(req.Resources, r)
 	}
 	resp, err := req.RequestWith(ctx, c.client)

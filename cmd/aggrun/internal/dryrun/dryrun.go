@@ -35,6 +35,7 @@ func Print(w io.Writer, cfg kafka.Config, plans []*pipeline.Plan) error {
 			fmt.Fprintf(t, "  %s\t%s\n", line.name, line.text)
 		}
 	}
+	fmt.Fprintln(t, "\nNothing was checked against a cluster. To see what a deploy would do there, use aggrun plan.")
 	return t.Flush()
 }
 

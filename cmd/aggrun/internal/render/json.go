@@ -1,0 +1,49 @@
+package render
+
+import (
+	"encoding/json"
+	"io"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/preview"
+)
+
+// jsonPlan is the format json. Programs read it, so its names stay. Lists are never null.
+type jsonPlan struct {
+	Passes    bool               `json:"passes"`
+	Summary   map[string]int     `json:"summary"`
+	Pipelines []preview.Pipeline `json:"pipelines"`
+	Findings  []jsonFinding      `json:"findings"`
+	Unchecked []string           `json:"unchecked"`
+}
+
+type jsonFinding struct {
+	Code     finding.Code `json:"code"`
+	Severity string       `json:"severity"`
+	Allowed  bool         `json:"allowed"`
+	Pipeline string       `json:"pipeline,omitempty"`
+	Topic    string       `json:"topic,omitempty"`
+	File     string       `json:"file,omitempty"`
+	Line     int          `json:"line,omitempty"`
+	Column   int          `json:"column,omitempty"`
+	Path     string       `json:"path,omitempty"`
+	Message  string       `json:"message"`
+}
+
+func printJSON(w io.Writer, p *Plan) error {
+	out := jsonPlan{
+		Passes: p.Passes(),
+		Summary: map[string]int{
+			"add": p.Count(preview.Add), "change": p.Count(preview.Change), "remove": p.Count(preview.Remove),
+			"errors": p.count(finding.Error), "warnings": p.count(finding.Warning), "allowed": p.countAllowed(),
+		},
+		Pipelines: append([]preview.Pipeline{}, p.Pipelines...), Findings: []jsonFinding{}, Unchecked: append([]string{}, p.Unchecked...),
+	}
+	for _, f := range p.Findings {
+		out.Findings = append(out.Findings, jsonFinding{f.Code, f.Severity.String(), p.allowed(f), f.Pipeline, f.Topic, f.Pos.File, f.Pos.Line, f.Pos.Column, f.Path, f.Message})
+	}
+	e := json.NewEncoder(w)
+	e.SetEscapeHTML(false)
+	e.SetIndent("", "  ")
+	return e.Encode(out)
+}

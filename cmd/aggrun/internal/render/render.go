@@ -1,0 +1,131 @@
+// Package render prints the report of aggrun plan, and decides whether it passes.
+//
+//	preview.Report, --strict, --allow -> Plan -> one of Formats
+//
+// Messages quote names and values from specs and topics. Each format keeps them plain text.
+package render
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/preview"
+)
+
+// Plan is a report, and the rules by which it passes.
+type Plan struct {
+	preview.Report
+	Strict bool
+	Allow  []Allowance
+}
+
+// Format is a way to print a plan.
+type Format struct {
+	Name  string
+	Print func(io.Writer, *Plan) error
+}
+
+// Formats is the table of formats. The first is the default.
+var Formats = []Format{
+	{"text", printer(text)},
+	{"markdown", printer(markdown)},
+	{"json", printJSON},
+	{"github", printer(github)},
+}
+
+func printer(format func(*Plan) string) func(io.Writer, *Plan) error {
+	return func(w io.Writer, p *Plan) error {
+		_, err := io.WriteString(w, format(p))
+		return err
+	}
+}
+
+// Passes reports whether the exit code is 0.
+func (p *Plan) Passes() bool {
+	return p.count(finding.Error) == 0 && (!p.Strict || p.count(finding.Warning) == 0)
+}
+
+// allowed reports whether --allow accepts a finding. A note needs no allowance.
+func (p *Plan) allowed(f finding.Finding) bool {
+	return f.Severity > finding.Note && slices.ContainsFunc(p.Allow, func(a Allowance) bool { return a.covers(f) })
+}
+
+// count returns the number of findings of a severity that are not allowed.
+func (p *Plan) count(s finding.Severity) (n int) {
+	for _, f := range p.Findings {
+		if f.Severity == s && !p.allowed(f) {
+			n++
+		}
+	}
+	return n
+}
+
+func (p *Plan) countAllowed() int {
+	return len(p.Findings) - p.count(finding.Error) - p.count(finding.Warning) - p.count(finding.Note)
+}
+
+// label is the severity of a finding, or "allowed".
+func (p *Plan) label(f finding.Finding) string {
+	if p.allowed(f) {
+		return "allowed"
+	}
+	return f.Severity.String()
+}
+
+// summary counts the changes and the findings.
+func (p *Plan) summary() string {
+	changes := fmt.Sprintf("%d to add, %d to change, %d to remove. ", p.Count(preview.Add), p.Count(preview.Change), p.Count(preview.Remove))
+	if p.Count(preview.Unknown) == len(p.Pipelines) {
+		changes = ""
+	}
+	findings := plural(p.count(finding.Error), "error") + ", " + plural(p.count(finding.Warning), "warning")
+	if n := p.countAllowed(); n > 0 {
+		findings += fmt.Sprintf(", %d allowed", n)
+	}
+	return "Plan: " + changes + findings + ". Nothing was written."
+}
+
+// unchecked says what could not be checked, or returns "".
+func (p *Plan) unchecked() string {
+	if len(p.Unchecked) == 0 {
+		return ""
+	}
+	return "Not checked: " + strings.Join(p.Unchecked, "; ") + "."
+}
+
+// message is that of a finding. It begins with the pipeline, unless it has the name already.
+func message(f finding.Finding) string {
+	if f.Pipeline == "" || f.Code == finding.InvalidSpec || slices.Contains(strings.FieldsFunc(f.Message, endsName), f.Pipeline) {
+		return f.Message
+	}
+	return f.Pipeline + ": " + f.Message
+}
+
+func endsName(r rune) bool { return strings.ContainsRune(" ,:;'", r) }
+
+// printable replaces what a terminal or a log viewer would take for a command, and what reorders text.
+// Line breaks stay.
+func printable(text string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case r == '\t':
+			return ' '
+		case r != '\n' && unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp):
+			return unicode.ReplacementChar
+		}
+		return r
+	}, text)
+}
+
+func oneLine(text string) string { return strings.ReplaceAll(printable(text), "\n", " ") }
+
+func plural(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}

@@ -1,0 +1,67 @@
+package render
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/preview"
+)
+
+var marks = map[preview.Action]string{preview.Add: "+", preview.Change: "~", preview.Remove: "-"}
+
+// text is for a terminal: the pipelines, the findings, the summary.
+func text(p *Plan) string {
+	var findings strings.Builder
+	for _, f := range p.Findings {
+		findings.WriteString(p.findingLine(f) + "\n")
+	}
+	return paragraphs(strings.Join(p.blocks(), ""), findings.String(), p.lastLines())
+}
+
+// paragraphs joins those that are not empty. Each ends with a line break.
+func paragraphs(all ...string) string {
+	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "\n")
+}
+
+func (p *Plan) lastLines() string {
+	return strings.TrimSpace(p.summary()+"\n"+oneLine(p.unchecked())) + "\n"
+}
+
+func (p *Plan) findingLine(f finding.Finding) string {
+	line := fmt.Sprintf("%s[%s]: %s", p.label(f), f.Code, strings.ReplaceAll(printable(message(f)), "\n", "\n    "))
+	if f.Pos.File == "" {
+		return line
+	}
+	return oneLine(f.Pos.String()) + ": " + line
+}
+
+// blocks returns the lines of each pipeline that changes, and then a line for the others.
+func (p *Plan) blocks() (blocks []string) {
+	for _, entry := range p.Pipelines {
+		if mark, ok := marks[entry.Action]; ok {
+			blocks = append(blocks, block(mark, entry))
+		}
+	}
+	if n := p.Count(preview.Keep); n > 0 {
+		blocks = append(blocks, "  "+plural(n, "pipeline")+" unchanged\n")
+	}
+	if n := p.Count(preview.Unknown); n > 0 {
+		blocks = append(blocks, "  "+plural(n, "pipeline")+" checked, with nothing to compare\n")
+	}
+	return blocks
+}
+
+func block(mark string, entry preview.Pipeline) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s %s   %s\n", mark, entry.Name, oneLine(entry.Summary))
+	width := 0
+	for _, d := range entry.Details {
+		width = max(width, len(d.Name))
+	}
+	for _, d := range entry.Details {
+		fmt.Fprintf(&b, "    %-*s  %s\n", width, oneLine(d.Name), oneLine(d.Text))
+	}
+	return b.String()
+}

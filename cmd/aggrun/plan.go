@@ -1,0 +1,176 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/render"
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/spec"
+)
+
+func planCommand(s streams) *cobra.Command {
+	o := &planOptions{}
+	c := &cobra.Command{
+		Use:   "plan",
+		Short: "Show what a deploy of spec files would do; writes nothing",
+		Long: `Plan shows what a deploy of some specs would do, for the review of a pull request.
+It reports what startup would refuse, what changes for consumers of the sinks,
+settings that would be ignored, and what the specs make of recent records.
+
+It only reads, and joins no group: "aggrun acls --for plan" prints what it needs.
+It exits with 1 after an error, and under --strict after a warning too.`,
+		Example: `  # Compare with what is deployed.
+  aggrun plan -f examples/seed --brokers localhost:9092 \
+      --source-registry http://localhost:8081 --sink-registry http://localhost:28081
+
+  # In CI that cannot reach Kafka, with the target branch checked out in base.
+  aggrun plan -f pipelines --base base/pipelines --offline --schemas schemas --strict
+
+  # Accept an intended change, and make a comment for the pull request.
+  aggrun plan -f pipelines --base base/pipelines --strict \
+      --allow window-changed:dome --format markdown > comment.md`,
+		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
+	}
+	o.bind(c.Flags())
+	_ = c.RegisterFlagCompletionFunc("allow", completeCodes) // the flag exists
+	return c
+}
+
+// planOptions are the flags of plan.
+type planOptions struct {
+	inspection
+	base, allow     []string
+	schemas         string
+	offline, strict bool
+	format          choice
+}
+
+func (o *planOptions) bind(fs *pflag.FlagSet) {
+	o.specs.bind(fs)
+	fs.StringArrayVar(&o.base, "base", nil, "`PATH` of the specs before the change, as for -f; repeatable")
+	fs.BoolVar(&o.offline, "offline", false, "do not connect; check only what --base and --schemas tell")
+	fs.StringVar(&o.schemas, "schemas", "", "with --offline: the folder `DIR` that aggrun schema --topics has filled")
+	_ = cobra.MarkFlagDirname(fs, "schemas") // the flag exists
+	fs.BoolVar(&o.strict, "strict", false, "exit with 1 after a warning too")
+	fs.StringSliceVar(&o.allow, "allow", nil, "accept the findings of `CODE[:PIPELINE]`; repeatable")
+	for _, f := range render.Formats {
+		o.format.allowed = append(o.format.allowed, f.Name)
+	}
+	o.format.word = o.format.allowed[0]
+	fs.Var(&o.format, formatFlag, "for a terminal, a comment on a pull request, programs, or a workflow of GitHub")
+	o.bindCluster(fs)
+}
+
+func completeCodes(*cobra.Command, []string, string) (codes []cobra.Completion, _ cobra.ShellCompDirective) {
+	for _, k := range finding.Kinds() {
+		codes = append(codes, string(k.Code))
+	}
+	return codes, cobra.ShellCompDirectiveNoFileComp
+}
+
+func (o *planOptions) run(ctx context.Context, s streams) error {
+	plan := &render.Plan{Strict: o.strict}
+	for _, text := range o.allow {
+		a, err := render.ParseAllowance(text)
+		if err != nil {
+			return fmt.Errorf("--allow: %w", err)
+		}
+		plan.Allow = append(plan.Allow, a)
+	}
+	if o.schemas != "" && !o.offline {
+		fmt.Fprintln(s.err, "aggrun: --schemas is not used without --offline: the registries have the schemas")
+	}
+	report, err := o.report(ctx, s)
+	if err != nil {
+		return err
+	}
+	plan.Report = *report
+	if err := render.Formats[slices.Index(o.format.allowed, o.format.word)].Print(s.out, plan); err != nil || plan.Passes() {
+		return err
+	}
+	warnOfAllowances(s.err, plan)
+	return errPrinted
+}
+
+// report reviews the specs. Errors in them are findings, so that each format has them.
+func (o *planOptions) report(ctx context.Context, s streams) (*preview.Report, error) {
+	loaded, plans, err := o.load()
+	if invalid, ok := errors.AsType[spec.Errors](err); ok {
+		return &preview.Report{Findings: findingsOf(finding.InvalidSpec, invalid), Unchecked: []string{"everything else, since the specs are invalid"}}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var cfg kafka.Config
+	if !o.offline {
+		if cfg, err = o.config(loaded, s); errors.Is(err, errNoBrokers) {
+			err = fmt.Errorf("%w; or say --offline", err)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	base := o.loadBase()
+	report, err := kafka.Preview(ctx, cfg, plans, base.plans, preview.Options{Offline: o.offline, Schemas: o.schemas, Based: base.spec != nil, Invalid: base.invalid})
+	if err != nil {
+		return nil, err
+	}
+	report.Findings = slices.Concat(report.Findings, base.findings, o.compareConnections(base.spec, loaded))
+	if o.offline { // online, startup finds these
+		report.Findings = append(report.Findings, findingsOf(finding.SinkConflict, patternSinks(plans))...)
+	}
+	report.Findings = finding.Sort(report.Findings)
+	return report, nil
+}
+
+// findingsOf turns errors in specs into findings. Their messages keep the path, and the line with its caret.
+func findingsOf(code finding.Code, errs spec.Errors) (all []finding.Finding) {
+	for _, e := range errs {
+		f := finding.FromError(code, e)
+		if rest, ok := strings.CutPrefix(e.Path, "pipelines."); ok {
+			f.Pipeline, _, _ = strings.Cut(rest, ".")
+		}
+		e.Pos.File = ""
+		f.Message = e.Error()
+		all = append(all, f)
+	}
+	return all
+}
+
+// annotate prints errors in specs for a workflow of GitHub. It returns other errors as they are.
+func annotate(w io.Writer, err error) error {
+	invalid, ok := errors.AsType[spec.Errors](err)
+	if !ok {
+		return err
+	}
+	for _, f := range findingsOf(finding.InvalidSpec, invalid) {
+		fmt.Fprint(w, render.Annotation(f))
+	}
+	return errPrinted
+}
+
+// warnOfAllowances points out --allow for a pipeline that there is not, since that may be why a plan
+// fails. It is no error: the pipeline may have been removed since.
+func warnOfAllowances(w io.Writer, plan *render.Plan) {
+	var known []string
+	for _, p := range plan.Pipelines {
+		known = append(known, p.Name)
+	}
+	for _, a := range plan.Allow {
+		if len(known) > 0 && !slices.Contains(known, cmp.Or(a.Pipeline, known[0])) {
+			fmt.Fprintf(w, "aggrun: --allow %s:%s: there is no pipeline %[2]s%s\n", a.Code, a.Pipeline, pipeline.DidYouMean(a.Pipeline, known))
+		}
+	}
+}

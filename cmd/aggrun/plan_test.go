@@ -1,0 +1,276 @@
+package main
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/avro"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sr"
+)
+
+// plannedSpec is deployed, and is the base of each pull request. The line #new stands for added pipelines.
+const plannedSpec = `
+pipelines:
+  dome:
+    source: {topics: MY-dome, where: 'state == "tracking"', derive: {warm: temp + 1}}
+    window: {size: 2s, grace: 2s}
+    operations: [mean, max]
+    aggregates: {spread: max(temp) - min(temp)}
+    sink: {topic: MY-dome-stats}
+  peaks:
+    source: {topics: MY-dome-stats, registry: sink, fields: [max_temp]}
+    window: 10s
+    operations: [max]
+  mast:
+    source: {topics: MY-mast, format: json, time: {field: at, unit: ms}}
+    window: 5s
+    aggregates: {gust: max(speed), calm: min(speed)}
+    sink: {topic: MY-mast-stats, partitions: 1}
+  mounts:
+    source: {topics: ["MY-mount-*"]}
+    window: 4s
+    operations: [min, stdev]
+    sink: {topic: "{topic}-stats", partitions: 2}
+  #new
+`
+
+// pullRequest is a change of plannedSpec, and the codes of its errors and warnings. Those of errors end
+// with !. A code in alone or offline that is "=" stands for the codes of online.
+type pullRequest struct {
+	name    string
+	edits   []string // pairs of old and new text
+	online  string   // with --base
+	alone   string   // online, without --base
+	offline string   // with --base and --schemas
+}
+
+func added(pipeline string) []string { return []string{"#new", pipeline} }
+
+var harmful = []pullRequest{
+	{"Avro field misspelled", []string{"min(temp)", "min(tmep)"}, "field-missing! values-changed", "=", "="},
+	{"topic misspelled", []string{"topics: MY-mast,", "topics: MY-mats,"}, "topic-missing! topics-added topics-dropped", "topic-missing! topics-dropped", "no-schema-file topics-added topics-dropped"},
+	{"format forgotten", added("wind: {source: MY-mast, window: 1s, operations: [max]}"), "wrong-format!", "=", "="},
+	{"source compacted", added("table: {source: MY-compacted, window: 1s, operations: [max]}"), "source-compacted!", "=", ""},
+	{"retention too short", added("brief: {source: MY-brief, window: 1h, operations: [max]}"), "source-retention!", "=", ""},
+	{"added back without offsets", added("former: {source: MY-dome, window: 1s, operations: [max], sink: MY-former}"), "windows-written-twice!", "=", ""},
+	{"nulls as NaN", []string{"partitions: 2}", "partitions: 2, nulls: nan}"}, "schema-changed sink-incompatible!", "=", "="},
+	{"renamed", []string{"  mast:", "  wind:"}, "pipeline-renamed!", "sink-shared", "="},
+	{"where matches nothing", []string{`"tracking"`, `"TRACKING"`}, "no-results values-changed", "=", "values-changed"},
+	{"where narrowed", []string{`"tracking"`, `"tracking" && temp > 3`}, "values-changed", "=", "="},
+	{"wrong time unit", []string{"unit: ms", "unit: s"}, "only-bad-records! values-changed", "=", "values-changed"},
+	{"JSON field misspelled", []string{"calm:", "lull: min(sped), calm:"}, "always-null field-not-seen", "=", "field-not-seen"},
+	{"glob misspelled", []string{"mount-*", "mont-*"}, "no-topic topics-dropped", "=", "no-schema-file topics-added topics-dropped"},
+	{"second glob misspelled", []string{`"MY-mount-*"`, `"MY-mount-*", "MY-lfit-*"`}, "pattern-unused", "=", "topics-added"},
+	{"topic excluded", []string{`mount-*"]`, `mount-*"], exclude: [MY-mount-b]`}, "topics-dropped", "=", "="},
+	{"topic added", []string{`"MY-mount-*"`, `"MY-mount-*", MY-lift`}, "topics-added", "=", "="},
+	{"sink of another spec", added("lift: {source: MY-lift, window: 1s, operations: [max], sink: MY-former}"), "sink-shared", "=", ""},
+	{"sink renamed", []string{"MY-mast-stats", "MY-wind-stats"}, "sink-changed", "=", "="},
+	{"sink renamed to an empty topic", []string{"MY-mast-stats", "MY-empty"}, "sink-changed", "=", "="},
+	{"sink renamed that a stage reads", []string{"{topic: MY-dome-stats}", "{topic: MY-stats}"}, "sink-changed sink-in-use!", "sink-changed", "="},
+	{"sink from Avro to JSON", []string{"partitions: 2}", "partitions: 2, format: json}"}, "format-changed", "=", "="},
+	{"format that a stage reads", []string{"{topic: MY-dome-stats}", "{topic: MY-dome-stats, format: json}"}, "format-changed sink-in-use!", "=", "="},
+	{"one sink for all topics", []string{"{topic}-stats", "MY-all"}, "sink-changed takeover-refused!", "=", "="},
+	{"record renamed", []string{"partitions: 2}", "partitions: 2, name: mount}"}, "schema-changed", "=", "="},
+	{"window changed", []string{"size: 2s", "size: 5s"}, "window-changed", "=", "="},
+	{"group_by added", []string{"window: 4s", "window: 4s\n    group_by: state"}, "groups-changed", "=", "="},
+	{"operation removed that a stage reads", []string{"[mean, max]", "[mean]"}, "field-in-use! field-removed", "=", "="},
+	{"aggregate removed", []string{", calm: min(speed)", ""}, "field-removed", "=", "="},
+	{"field left out", []string{`mount-*"]`, `mount-*"], fields: [temp]`}, "field-removed", "=", "="},
+	{"field renamed", []string{`mount-*"]`, `mount-*"], map: {load: weight}`}, "field-removed", "=", "="},
+	{"formula changed", []string{"gust: max(speed)", "gust: max(speed) * 3.6"}, "values-changed", "=", "="},
+	{"operands swapped", []string{"max(temp) - min(temp)", "min(temp) - max(temp)"}, "values-changed", "=", "="},
+	{"derived field changed", []string{"temp + 1", "temp + 2"}, "values-changed", "=", "="},
+	{"less grace", []string{"grace: 2s", "grace: 0s"}, "limit-tightened", "=", "="},
+	{"pipeline removed", []string{"  peaks:\n    source: {topics: MY-dome-stats, registry: sink, fields: [max_temp]}\n    window: 10s\n    operations: [max]\n", ""}, "pipeline-removed", "", "="},
+	{"start changed", []string{"window: 5s", "window: 5s\n    start: -1h"}, "setting-ignored", "", "="},
+	{"partitions changed", []string{"partitions: 1", "partitions: 8"}, "setting-ignored", "=", "="},
+	{"retention changed", []string{"partitions: 1", "partitions: 1, config: {retention.ms: 30d}"}, "setting-ignored", "=", "="},
+	{"max_groups without groups", []string{"window: 5s", "window: 5s\n    max_groups: 5"}, "setting-ignored", "=", "="},
+	{"too few groups", added("few: {source: MY-lift, window: 9s, operations: [max], group_by: temp, max_groups: 1}"), "bad-records", "=", ""},
+	{"wrong partitioner", added("keyed: {source: MY-mount-a, window: 1s, operations: [max], group_by: $key, shard: partition, partitioner: crc32}"), "would-stop!", "=", ""},
+	{"new stage misspells a field", added("top: {source: {topics: MY-lift-aggregated, registry: sink, fields: [max_tmp]}, window: 9s, operations: [max]}\n  lift: {source: MY-lift, window: 1s, operations: [max]}"), "field-in-use!", "=", "="},
+}
+
+var harmless = []pullRequest{
+	{name: "nothing"},
+	{name: "description", edits: []string{"  dome:", "  dome:\n    description: the dome"}},
+	{name: "operation added", edits: []string{"[mean, max]", "[stdev, mean, max]"}},
+	{name: "aggregate added", edits: []string{"gust:", "usual: mean(speed), gust:"}},
+	{name: "derived field added", edits: []string{"warm: temp + 1", "warm: temp + 1, cold: temp - 1"}},
+	{name: "helper and aggregate added", edits: []string{"format: json,", "format: json, derive: {knots: speed * 1.94},", "gust:", "knots: max(knots), gust:"}},
+	{name: "field added", edits: []string{"[max_temp]", "[max_temp, mean_load]"}},
+	{name: "field added to both stages", edits: []string{"[mean, max]", "[mean, max, min]", "[max_temp]", "[max_temp, min_temp]"}},
+	{name: "fields written out", edits: []string{`mount-*"]`, `mount-*"], fields: [load, temp]`}},
+	{name: "pipeline added", edits: added("lift: {source: MY-lift, window: 1s, operations: [max, stdev], start: latest}")},
+	{name: "two stages added", edits: added("top: {source: {topics: MY-lift-aggregated, registry: sink, fields: [max_temp]}, window: 9s, operations: [max]}\n  lift: {source: MY-lift, window: 1s, operations: [max]}")},
+	{name: "pipeline of rare records", edits: added("rare: {source: {topics: MY-lift, where: 'load == 0'}, window: 1s, operations: [max]}")},
+	{name: "more grace", edits: []string{"grace: 2s", "grace: 10s"}},
+	{name: "glob written out", edits: []string{`"MY-mount-*"`, "MY-mount-a, MY-mount-b"}},
+	{name: "renamed with id", edits: []string{"  mast:", "  wind:\n    id: mast"}},
+	{name: "reordered", edits: []string{"[min, stdev]", "[stdev, min]", "gust: max(speed), calm: min(speed)", "calm: min(speed), gust: max(speed)"}},
+	{name: "defaults written out", edits: []string{"window: 4s", "window: {size: 4000ms, advance: 4s}\n    late: drop\n    start: earliest"}},
+	{name: "higher limits", edits: []string{"window: 4s", "window: 4s\n    max_future: 1h\n    idle: 1m\n    late: dead_letter"}},
+	{name: "expressions respelled", edits: []string{`'state == "tracking"'`, `"(state=='tracking')"`, "max(temp) - min(temp)", "(max( temp ))-min(temp)"}, alone: "values-changed"},
+}
+
+// TestEndToEndPlan deploys a spec, and plans pull requests against it.
+func TestEndToEndPlan(t *testing.T) {
+	s := newStage(t)
+	s.fillPlannedTopics()
+	base, schemas := s.spec(plannedSpec), t.TempDir()
+	s.must("run", "-f", base, "--until-end")
+	s.must("run", "--until-end", "--group", s.Prefix+"expired", "-f", s.spec("pipelines: {former: {source: MY-dome, window: 1s, operations: [max], sink: MY-former}}"))
+	s.must("schema", "--topics", "--into", schemas, "-f", base)
+	s.must("schema", "--topics", "--into", schemas, "-f", s.spec("pipelines: {lift: {source: MY-lift, window: 1s, operations: [max]}}"))
+	before := s.inventory()
+	var plans sync.WaitGroup
+	slots := make(chan struct{}, 4)
+	for _, pr := range slices.Concat(harmful, harmless) {
+		for old := range slices.Chunk(pr.edits, 2) {
+			if strings.Count(plannedSpec, old[0]) != 1 {
+				t.Fatalf("%s: the spec does not have %q once", pr.name, old[0])
+			}
+		}
+		next := s.spec(strings.NewReplacer(pr.edits...).Replace(plannedSpec))
+		slots <- struct{}{}
+		plans.Go(func() {
+			defer func() { <-slots }()
+			s.checkPlan(pr.name, pr.online, "-f", next, "--base", base)
+			s.checkPlan(pr.name, strings.Replace(pr.alone, "=", pr.online, 1), "-f", next)
+			s.checkPlan(pr.name, strings.Replace(pr.offline, "=", pr.online, 1), "-f", next, "--base", base, "--offline", "--schemas", schemas)
+		})
+	}
+	plans.Wait()
+	if after := s.inventory(); after != before {
+		t.Errorf("plan has changed the cluster from\n%s\nto\n%s", before, after)
+	}
+}
+
+// TestEndToEndPlanAfterDeploy checks that a change is reported until it is deployed, and again when it is
+// rolled back.
+func TestEndToEndPlanAfterDeploy(t *testing.T) {
+	s := newStage(t)
+	s.fillPlannedTopics()
+	const old = `pipelines: {p: {source: {topics: "MY-mount-*"}, window: 1s, operations: [min]}}`
+	first, second := s.spec(old), s.spec(strings.NewReplacer("1s", "2s", "[min]", "[min, max]", "mount-*", "mount-a").Replace(old))
+	s.must("run", "-f", first, "--until-end")
+	s.checkPlan("before", "topics-dropped window-changed", "-f", second)
+	if out := s.must("plan", "-f", second).stdout; !strings.Contains(out, "will hold windows of 1s and windows of 2s") {
+		t.Errorf("the old window is not named:\n%s", out)
+	}
+	s.fillAvro(s.Prefix+"mount-a", 2, time.Minute)
+	s.must("run", "-f", second, "--until-end")
+	s.checkPlan("after", "", "-f", second)
+	s.checkPlan("after, with a base", "", "-f", second, "--base", second)
+	s.checkPlan("rollback", "field-removed window-changed", "-f", first)
+	s.checkPlan("a base that is not deployed", "field-removed window-changed", "-f", first, "--base", first)
+}
+
+// checkPlan compares the errors and warnings of a plan with their codes, and checks its exit code.
+func (s *stage) checkPlan(name, want string, args ...string) {
+	s.t.Helper()
+	o := s.run(append([]string{"plan", "--strict", "--format", "json"}, args...)...)
+	var report struct {
+		Findings []struct{ Code, Severity, Message string }
+	}
+	if err := json.Unmarshal([]byte(o.stdout), &report); err != nil {
+		s.t.Errorf("%s: %v\n%s", name, err, o.stderr)
+	}
+	var codes []string
+	for _, f := range report.Findings {
+		if mark, counts := map[string]string{"error": "!", "warning": ""}[f.Severity]; counts {
+			codes = append(codes, f.Code+mark)
+		}
+	}
+	slices.Sort(codes)
+	if got := strings.Join(slices.Compact(codes), " "); got != want || (o.code == 0) != (want == "") {
+		flags := slices.DeleteFunc(args, func(arg string) bool { return !strings.HasPrefix(arg, "--") })
+		s.t.Errorf("%s %v: exit code %d\ngot  %s\nwant %s\n%v", name, flags, o.code, got, want, report.Findings)
+	}
+}
+
+func (s *stage) fillPlannedTopics() {
+	s.CreateTopicWith(s.t, "compacted", 1, map[string]string{"cleanup.policy": "compact"})
+	s.CreateTopicWith(s.t, "brief", 1, map[string]string{"retention.ms": "3600000"})
+	s.CreateTopic(s.t, "empty", 1)
+	for name, partitions := range map[string]int32{"dome": 1, "lift": 1, "mount-a": 2, "mount-b": 1} {
+		s.fillAvro(s.CreateTopic(s.t, name, partitions), partitions, 5*time.Minute)
+	}
+	s.fill(s.CreateTopic(s.t, "mast", 1), 1, 5*time.Minute, func(i int, at time.Time) []byte {
+		return fmt.Appendf(nil, `{"at": %d, "speed": %d}`, at.UnixMilli(), i%13)
+	})
+}
+
+func (s *stage) fillAvro(topic string, partitions int32, ago time.Duration) {
+	const text = `{"type": "record", "name": "reading", "fields": [
+		{"name": "state", "type": "string"}, {"name": "temp", "type": "double"}, {"name": "load", "type": "double"}]}`
+	registered, err := s.registryAt(s.SourceRegistry).CreateSchema(s.context(), topic+"-value", sr.Schema{Schema: text})
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	schema, err := avro.Parse(text)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	s.fill(topic, partitions, ago, func(i int, _ time.Time) []byte {
+		record := map[string]any{"state": []string{"tracking", "tracking", "parked"}[i%3], "temp": float64(i % 7), "load": float64(i)}
+		value, err := schema.AppendEncode(binary.BigEndian.AppendUint32([]byte{0}, uint32(registered.ID)), record)
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		return value
+	})
+}
+
+// fill writes 30 s of records, more than plan tries at first. All have the same key.
+func (s *stage) fill(topic string, partitions int32, ago time.Duration, value func(i int, at time.Time) []byte) {
+	var records []*kgo.Record
+	began := time.Now().Add(-ago)
+	for i := range 300 {
+		at := began.Add(time.Duration(i) * 100 * time.Millisecond)
+		records = append(records, &kgo.Record{Topic: topic, Partition: int32(i) % partitions, Key: []byte("d"), Timestamp: at, Value: value(i, at)})
+	}
+	if err := s.client.ProduceSync(s.context(), records...).FirstErr(); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *stage) registryAt(url string) *sr.Client {
+	client, err := sr.NewClient(sr.URLs(url))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return client
+}
+
+// inventory lists the test's topics with their ends, its groups with their offsets, and its sinks' subjects.
+func (s *stage) inventory() string {
+	ctx := s.context()
+	var lines []string
+	ends, err := s.admin.ListEndOffsets(ctx)
+	groups, err2 := s.admin.ListGroups(ctx)
+	subjects, err3 := s.registryAt(s.SinkRegistry).Subjects(ctx)
+	if err = errors.Join(err, err2, err3); err != nil {
+		s.t.Fatal(err)
+	}
+	ends.Each(func(o kadm.ListedOffset) { lines = append(lines, fmt.Sprint(o.Topic, " ", o.Partition, " ", o.Offset)) })
+	for _, group := range groups.Groups() {
+		offsets, _ := s.admin.FetchOffsets(ctx, group)
+		lines = append(lines, fmt.Sprint(group, offsets.Sorted()))
+	}
+	for _, subject := range subjects {
+		versions, _ := s.registryAt(s.SinkRegistry).SubjectVersions(ctx, subject)
+		lines = append(lines, fmt.Sprint(subject, versions))
+	}
+	slices.Sort(lines)
+	return strings.Join(slices.DeleteFunc(lines, func(line string) bool { return !strings.HasPrefix(line, s.Prefix) }), "\n")
+}

@@ -1,0 +1,91 @@
+package main
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file reads the specs of --base. Whatever is wrong with them is only a note: it must not block
+// the pull request that adds or fixes them.
+
+// base is what can be used of the specs before a change.
+type base struct {
+	spec     *spec.Spec // nil: nothing
+	plans    []*pipeline.Plan
+	invalid  []string // the ids of the pipelines that cannot be compiled
+	findings []finding.Finding
+}
+
+func (o *planOptions) loadBase() (b base) {
+	before := specs{tags: o.tags, exclude: o.exclude}
+	for before.paths = o.base; len(before.paths) > 0 && b.spec == nil; {
+		loaded, _, err := before.load()
+		if b.spec = loaded; loaded == nil {
+			b.note("the base is not compared", err)
+			before.paths = usablePaths(before.paths, err)
+		}
+	}
+	if b.spec == nil {
+		return b
+	}
+	for _, p := range b.spec.Pipelines {
+		if plan, err := pipeline.Compile(p, pipeline.Options{}); err == nil {
+			b.plans = append(b.plans, plan)
+		} else {
+			b.invalid = append(b.invalid, p.Identity())
+			b.note("the base of "+p.Name+" is not compared", err)
+		}
+	}
+	return b
+}
+
+func (b *base) note(what string, err error) {
+	first, _, _ := strings.Cut(err.Error(), "\n")
+	b.findings = append(b.findings, finding.New(finding.BaseUnusable, "%s: %s", what, first))
+}
+
+// usablePaths leaves out the paths that do not exist or have no specs. If there are none of these, it returns none.
+func usablePaths(paths []string, err error) []string {
+	errs, _ := errors.AsType[spec.Errors](err)
+	left := slices.DeleteFunc(slices.Clone(paths), func(path string) bool {
+		return slices.ContainsFunc(errs, func(e spec.Error) bool { return e.Pos == spec.Position{File: path} })
+	})
+	if len(left) == len(paths) {
+		return nil
+	}
+	return left
+}
+
+// compareConnections finds changes of what all pipelines have in common. old may be nil.
+func (o *planOptions) compareConnections(old, next *spec.Spec) (found []finding.Finding) {
+	if old == nil {
+		return nil
+	}
+	add := func(path string, f finding.Finding) {
+		f.Pos, f.Path = next.Pos(path), path
+		found = append(found, f)
+	}
+	if was, is := o.group.over(old), o.group.over(next); was != is {
+		f := finding.New(finding.PipelineRenamed, "the group changes from %s to %s, so every pipeline would start over, though its sinks have its windows already. Keep group: %[1]s", was, is)
+		if !o.offline {
+			f.Severity = finding.Warning // startup says whether they have
+		}
+		add("kafka.group", f)
+	}
+	was, is := old.Kafka.Brokers, next.Kafka.Brokers
+	if len(was) > 0 && len(is) > 0 && !slices.ContainsFunc(was, func(broker string) bool { return slices.Contains(is, broker) }) {
+		add("kafka.brokers", finding.New(finding.ClusterChanged, "the brokers change from %s to %s. On another cluster, every pipeline starts over", strings.Join(was, ", "), strings.Join(is, ", ")))
+	}
+	for _, name := range slices.Sorted(maps.Keys(next.Registries)) {
+		if was, is := old.Registries[name].URL, next.Registries[name].URL; was != "" && strings.TrimSuffix(was, "/") != strings.TrimSuffix(is, "/") {
+			add("registries."+name, finding.New(finding.ClusterChanged, "registry %s changes from %s to %s. Another registry has other schemas under the same ids", name, was, is))
+		}
+	}
+	return found
+}

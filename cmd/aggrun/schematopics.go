@@ -1,0 +1,78 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/pipeline/kafka"
+)
+
+// topicSchemas are the flags of schema --topics.
+type topicSchemas struct {
+	inspection
+	topics bool
+	into   string
+}
+
+func (o *topicSchemas) bind(flags *pflag.FlagSet) {
+	flags.BoolVar(&o.topics, "topics", false, "download the schemas of the topics that the specs of -f read")
+	flags.StringVar(&o.into, "into", "", "with --topics: the folder `DIR` for the files")
+	_ = cobra.MarkFlagDirname(flags, "into") // the flag exists
+	o.specs.bind(flags)
+	o.bindCluster(flags)
+}
+
+func (o *topicSchemas) wanted() bool { return o.topics || o.into != "" || len(o.paths) > 0 }
+
+func (o *topicSchemas) download(ctx context.Context, s streams, json bool) error {
+	if !o.topics || o.into == "" || json {
+		return errors.New("schema: for the schemas of topics, want --topics -f PATH --into DIR, without --json")
+	}
+	loaded, plans, err := o.load()
+	if err != nil {
+		return err
+	}
+	cfg, err := o.config(loaded, s)
+	if err != nil {
+		return err
+	}
+	files, err := kafka.PreviewSchemas(ctx, cfg, plans)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(o.into, 0o777); err != nil {
+		return err
+	}
+	if len(files) == 0 {
+		fmt.Fprintln(s.err, "no topic matches the sources")
+	}
+	for _, f := range files {
+		if f.Text == nil {
+			fmt.Fprintf(s.err, "no file for %s: %s\n", f.Topic, f.Problem)
+		} else if err := o.write(s, f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// write saves a file, and removes the one that its topic had in another format.
+func (o *topicSchemas) write(s streams, f preview.SchemaFile) error {
+	path := filepath.Join(o.into, f.Name)
+	if err := os.WriteFile(path, f.Text, 0o666); err != nil {
+		return err
+	}
+	fmt.Fprintln(s.out, path)
+	if err := os.Remove(filepath.Join(o.into, f.Replaces)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,137 @@
+package review
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/preflight"
+	"github.com/aggrun/aggrun/pipeline/registry"
+)
+
+// This file makes the files that schemafiles.go reads.
+
+// SchemaFiles returns a file for each topic that the plans read, by name. It leaves out their own
+// results, whose fields follow from the specs.
+func SchemaFiles(ctx context.Context, from Inspector, plans []*planner.Plan) ([]preview.SchemaFile, error) {
+	reports, err := from.Check(ctx, plans, plans, fewRecords)
+	if err != nil {
+		return nil, err
+	}
+	files := map[string]preview.SchemaFile{}
+	for i, plan := range plans {
+		if _, err := from.Schemas(plan); err != nil {
+			return nil, fmt.Errorf("pipeline %s: %w", plan.Spec.Name, err)
+		}
+		for _, a := range reports[i].Topics {
+			if files[a.Name].Text != nil || slices.ContainsFunc(plans, func(p *planner.Plan) bool { return p.Writes(a.Name) }) {
+				continue
+			}
+			if files[a.Name], err = schemaFile(ctx, from, plan, a); err != nil {
+				return nil, err
+			}
+		}
+	}
+	var all []preview.SchemaFile
+	for _, name := range sortedKeys(files) {
+		all = append(all, files[name])
+	}
+	return all, nil
+}
+
+func schemaFile(ctx context.Context, from Inspector, plan *planner.Plan, a *preflight.Topic) (preview.SchemaFile, error) {
+	f := preview.SchemaFile{Topic: a.Name, Name: a.Name + avroFile, Replaces: a.Name + jsonFile, Problem: "it has no schema and no records"}
+	if examples := examplesOf(recordValues(a.Tail)); len(examples) > 0 {
+		return preview.SchemaFile{Topic: a.Name, Name: f.Replaces, Replaces: f.Name, Text: examples}, nil
+	}
+	types := a.Schemas
+	if len(types) == 0 { // the spec may not fit it
+		schemas, _ := from.Schemas(plan) // SchemaFiles has checked that
+		latest, err := schemas.Latest(ctx, a.Source, a.Name+"-value")
+		if err != nil && !errors.As(err, new(*registry.SchemaError)) {
+			return f, err
+		}
+		if latest == nil {
+			if a.Err != nil {
+				f.Problem = a.Err.Error()
+			}
+			return f, nil
+		}
+		types = append(types, latest)
+	}
+	var err error
+	f.Text, err = avroText(types)
+	return f, err
+}
+
+// avroText returns one schema, or a list in which each comes after those that it refers to.
+func avroText(types []*codec.Schema) ([]byte, error) {
+	var texts []string
+	for _, schema := range types {
+		texts = append(append(texts, schema.References()...), schema.Text())
+	}
+	texts = without(texts, nil)
+	text := strings.Join(texts, ",")
+	if len(texts) > 1 {
+		text = "[" + text + "]"
+	}
+	var indented bytes.Buffer
+	err := json.Indent(&indented, []byte(strings.TrimSpace(text)), "", "  ")
+	return append(indented.Bytes(), '\n'), err
+}
+
+// mostExamples bounds the shapes of one topic: a producer may write ids as keys.
+const mostExamples = 16
+
+// examplesOf returns a line for each shape that records of plain JSON have. The files go into a
+// repository, so they have none of the values.
+func examplesOf(values [][]byte) []byte {
+	var lines []string
+	for _, value := range values {
+		for _, object := range objectsIn(value) {
+			var record map[string]any
+			if json.Unmarshal(codec.StrictJSON(object), &record) == nil && record != nil {
+				line, _ := json.Marshal(blank(record)) // it was JSON
+				lines = append(lines, string(line)+"\n")
+			}
+		}
+	}
+	lines = sorted(lines)
+	slices.SortStableFunc(lines, func(a, b string) int { return len(b) - len(a) }) // those with most fields are kept
+	return []byte(strings.Join(lines[:min(len(lines), mostExamples)], ""))
+}
+
+// blank replaces each value by a fixed one that can be used in the same ways.
+func blank(value any) any {
+	switch v := value.(type) {
+	case map[string]any:
+		for key := range v {
+			v[key] = blank(v[key])
+		}
+	case []any:
+		for i := range v {
+			v[i] = blank(v[i])
+		}
+	case float64:
+		return 0
+	case bool:
+		return false
+	case string:
+		if _, err := strconv.ParseFloat(v, 64); err == nil {
+			return "0"
+		}
+		if _, err := codec.TimeOfText([]byte(v)); err == nil {
+			return "2026-01-01T00:00:00Z"
+		}
+		return "text"
+	}
+	return value
+}

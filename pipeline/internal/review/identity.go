@@ -1,0 +1,83 @@
+package review
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file finds pipelines that cannot continue the work of their base.
+
+// pairRenamed joins a pipeline that is added with one that is removed, if they seem to be the same.
+func (r *review) pairRenamed() {
+	for _, added := range r.changes {
+		if added.base != nil || added.next == nil {
+			continue
+		}
+		i := slices.IndexFunc(r.changes, func(c *change) bool { return c.next == nil && c.base != nil && added.next.succeeds(c.base) })
+		if i >= 0 {
+			added.base, r.changes[i].base = r.changes[i].base, nil
+		}
+	}
+	r.changes = slices.DeleteFunc(r.changes, func(c *change) bool { return c.base == nil && c.next == nil })
+}
+
+// succeeds reports whether v aggregates a topic of old into the same sink, or in the same way.
+func (v *version) succeeds(old *version) bool {
+	return len(v.keptSinks(old)) > 0 || v.Fingerprint == old.Fingerprint && len(v.topics) > 0 && slices.Equal(namesOf(v.topics), namesOf(old.topics))
+}
+
+func (c *change) checkIdentity() {
+	if c.base.id() != c.next.id() {
+		c.reportRenamed()
+	} else if c.Offline {
+		c.checkShards()
+	}
+}
+
+// reportRenamed is an error if windows would be written twice. Online, that needs results in the sinks.
+func (c *change) reportRenamed() {
+	old := c.base.id()
+	f := finding.New(finding.PipelineRenamed, "%s was %s, and would start over with a new consumer group", c.name(), old)
+	sinks := c.next.keptSinks(c.base)
+	if len(sinks) > 0 {
+		f.Message += ", though " + list(sinks) + " may have its windows already"
+	}
+	f.Message += ". To continue where it is, add the line: id: " + old
+	written := c.Offline || slices.ContainsFunc(c.next.findings, func(f finding.Finding) bool {
+		return f.Code == finding.SinkShared || f.Code == finding.WindowsWrittenTwice
+	})
+	if len(sinks) == 0 || !written || c.next.Spec.Start.Kind == spec.StartLatest {
+		f.Severity = finding.Warning
+	}
+	c.next.findings = slices.DeleteFunc(c.next.findings, func(f finding.Finding) bool { return f.Code == finding.SinkShared })
+	c.report(f, "id")
+}
+
+// checkShards says offline what startup says of the commits online.
+func (c *change) checkShards() {
+	err := checkpoint.MayTakeOver(c.base.Fingerprint, c.next.Fingerprint)
+	if err == nil {
+		return
+	}
+	path := "sink.topic"
+	if c.base.Spec.Shard != c.next.Spec.Shard || c.base.Spec.Partitioner != c.next.Spec.Partitioner {
+		path = "shard"
+	}
+	c.report(finding.New(finding.TakeoverRefused, "startup would refuse it: %v", err), path)
+}
+
+func (c *change) describeRemoved() {
+	name, sinks := c.base.Spec.Name, c.base.sinks()
+	c.entry = preview.Pipeline{Name: name, Action: preview.Remove, Summary: "removed; its topics and its offsets stay"}
+	f := finding.New(finding.PipelineRemoved, "%s is removed", name)
+	if len(sinks) > 0 {
+		c.detail("wrote", "%s", list(sinks))
+		f.Message += ": " + list(sinks) + " will get no more results of it"
+	}
+	f.Pipeline = name // its place is in the base, where a pull request cannot show it
+	c.findings = append(c.findings, f)
+}

@@ -1,0 +1,152 @@
+package review
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file checks pipelines that read the results of others. Startup compares such a second stage
+// with what the first has written so far. Here it is compared with what the first will write.
+
+// feed is a sink, and the pipeline that writes it.
+type feed struct {
+	*change
+	sink string
+}
+
+// feeds are the sinks of some versions. Offline, a sink may be known only as a pattern.
+type feeds struct {
+	named    map[string]*change
+	patterns []feed
+	of       func(*change) *version // nil if the change has none
+}
+
+func (r *review) feedsOf(of func(*change) *version) feeds {
+	all := feeds{named: map[string]*change{}, of: of}
+	for _, c := range r.changes {
+		if of(c) == nil {
+			continue
+		}
+		for _, sink := range of(c).sinks() {
+			if strings.ContainsAny(sink, "*?[/{") {
+				all.patterns = append(all.patterns, feed{c, sink})
+			} else {
+				all.named[sink] = c
+			}
+		}
+	}
+	return all
+}
+
+// find returns the feed of a topic that a source names.
+func (all feeds) find(name string) (feed, bool) {
+	if c := all.named[name]; c != nil {
+		return feed{c, name}, true
+	}
+	for _, f := range all.patterns {
+		if v := all.of(f.change); !isGlob(name) && v.Writes(name) && v.DeadLetter() != name {
+			return f, true
+		}
+	}
+	return feed{}, false
+}
+
+func (r *review) checkStages() {
+	next, before := r.feedsOf(func(c *change) *version { return c.next }), r.feedsOf(func(c *change) *version { return c.base })
+	for _, reader := range r.changes {
+		if reader.next == nil {
+			continue
+		}
+		for source, s := range reader.next.Spec.Sources {
+			var own []feed
+			for _, name := range s.Topics {
+				if f, ok := next.find(name); ok {
+					own = append(own, f)
+				} else if f, ok := before.find(name); ok {
+					reader.report(finding.New(finding.SinkInUse, "%s reads %s, which %s will no longer write", reader.name(), name, f.base.Spec.Name).On(name), topicsPath(s))
+				}
+			}
+			reader.checkStage(source, own)
+		}
+	}
+}
+
+// checkStage compares a source with the pipelines that write some of its topics.
+func (c *change) checkStage(source int, from []feed) {
+	s := c.next.Spec.Sources[source]
+	var columns []column
+	certain := len(from) == len(s.Topics) && len(c.next.Spec.Sources) == 1 // no other topic can have a field
+	for _, f := range from {
+		if format := formatText(f.next.Spec.Sink.Format); format != formatText(s.Format) {
+			c.report(finding.New(finding.SinkInUse, "%s reads %s as %s, but %s writes it as %s. Give both the same format",
+				c.name(), f.sink, formatText(s.Format), f.name(), format).On(f.sink), s.Path+".format")
+		}
+		topics := f.next.bySink()[f.sink]
+		out, _ := f.next.output(topics, f.next)
+		columns = append(columns, columnsOf(out)...)
+		certain = certain && !slices.ContainsFunc(topics, func(t *topic) bool { return t.refused || len(t.values) > 0 })
+	}
+	if len(from) > 0 {
+		c.checkNeeds(source, from, columns, certain)
+	}
+	if len(from) > 0 && len(from) == len(s.Topics) && slices.ContainsFunc(from, func(f feed) bool { return f.entry.Action != preview.Keep }) {
+		c.dropOutdated()
+	}
+}
+
+// checkNeeds reports the fields that a second stage names, and that results will not have.
+func (c *change) checkNeeds(source int, from []feed, columns []column, certain bool) {
+	needs := c.next.Listed(source)
+	for _, f := range c.next.Named(source) {
+		needs = append(needs, f.Path)
+	}
+	for _, name := range without(needs, windowFields) {
+		if strings.HasPrefix(name, "$") || covered(columns, name) && !from[0].loses(name, columns) {
+			continue
+		}
+		at := c.next.Spec.Pos(c.next.Spec.Sources[source].Path)
+		if i := slices.IndexFunc(from, func(f feed) bool { return f.loses(name, columns) }); i >= 0 {
+			from[i].reportInUse(name, fmt.Sprintf("%s reads (%s:%d)", c.name(), at.File, at.Line))
+		} else if certain {
+			c.report(finding.New(finding.FieldInUse, "%s reads %s, which %s does not write%s", c.name(), name, from[0].name(), suggestion(name, columns)), c.next.Spec.Sources[source].Path)
+		}
+	}
+}
+
+// loses reports whether the results lose a field. One that is lost by name is lost even if a glob may
+// stand for others like it.
+func (f feed) loses(name string, left []column) bool {
+	return !slices.Contains(columnNames(left), name) && slices.ContainsFunc(f.lost[f.sink], func(c column) bool {
+		return c.name == name || c.covers(name) && !covered(left, name)
+	})
+}
+
+func (f feed) reportInUse(name, by string) {
+	lost := f.lost[f.sink]
+	cause := f.causeOf(lost[slices.IndexFunc(lost, func(c column) bool { return c.covers(name) })])
+	f.report(finding.New(finding.FieldInUse, "%s no longer writes %s, which %s", f.name(), name, by).On(f.sink), cause)
+}
+
+func suggestion(name string, columns []column) string {
+	if near := spec.Suggest(name, columnNames(columns)); near != "" {
+		return " (did you mean " + near + "?)"
+	}
+	return ""
+}
+
+// dropOutdated removes what was found by looking at sinks as they are now. The deploy creates them,
+// or gives them other fields.
+func (c *change) dropOutdated() {
+	c.state = slices.DeleteFunc(c.state, func(f finding.Finding) bool { return slices.Contains(ofPresentResults, f.Code) })
+}
+
+// ofPresentResults are the codes that depend on the fields and values that a topic has now.
+var ofPresentResults = []finding.Code{
+	finding.FieldMissing, finding.FieldNotSeen, finding.NameUnused, finding.NothingAggregated, finding.DefaultsIgnored,
+	finding.AlwaysNull, finding.NoResults,
+}

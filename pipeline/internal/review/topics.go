@@ -1,0 +1,107 @@
+package review
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+)
+
+// This file finds topics that are no longer read, or newly read, and patterns without an effect.
+
+func (c *change) checkTopics() {
+	dropped, unsure := onlyIn(c.base, c.next)
+	if len(unsure) > 0 {
+		c.report(as(finding.Note, finding.New(finding.TopicsDropped, "%s names its topics instead of %s. If that matches others, they are no longer read", c.name(), list(unsure))), c.topicsPath(nil))
+	}
+	added, unsure := onlyIn(c.next, c.base)
+	if len(unsure) > 0 {
+		c.report(as(finding.Note, finding.New(finding.TopicsAdded, "%s reads %s instead of named topics. If that matches others, they are read too", c.name(), list(unsure))), c.topicsPath(nil))
+	}
+	dropped = slices.DeleteFunc(dropped, func(t *topic) bool { return t.refused })
+	c.reportTopics(namesOf(dropped), added)
+}
+
+func (c *change) reportTopics(dropped []string, added []*topic) {
+	if len(dropped) > 0 && !c.has(finding.TopicsDropped) {
+		c.detail("topics", "- %s", list(dropped))
+		c.report(finding.New(finding.TopicsDropped, "%s no longer reads %s", c.name(), list(dropped)), c.topicsPath(nil))
+	}
+	if len(added) > 0 && !c.has(finding.TopicsAdded) {
+		c.detail("topics", "+ %s", list(namesOf(added)))
+		c.report(finding.New(finding.TopicsAdded, "%s now reads %s, for %s", c.name(), list(namesOf(added)), list(c.next.sinksOf(added))), c.topicsPath(added[0]))
+	}
+}
+
+func (c *change) topicsPath(t *topic) string {
+	if t == nil {
+		return topicsPath(c.next.Spec.Sources[0])
+	}
+	return topicsPath(c.next.Spec.Sources[t.source])
+}
+
+// onlyIn returns the topics that a reads and b does not. unsure are patterns of a that b may have
+// written out as names: only a list of the topics can tell.
+func onlyIn(a, b *version) (topics []*topic, unsure []string) {
+	for _, t := range a.topics {
+		switch {
+		case b.reads(t):
+		case t.pattern && a.isBase && a.matchesKnown(t): // the known topics stand for it
+		case t.pattern && a.isWrittenOut(t, b):
+			unsure = append(unsure, t.name)
+		default:
+			topics = append(topics, t)
+		}
+	}
+	return topics, unsure
+}
+
+// matchesKnown reports whether a pattern of v matches a topic with a known schema.
+func (v *version) matchesKnown(pattern *topic) bool {
+	return slices.ContainsFunc(v.topics, func(t *topic) bool { return t.known() && v.matches(pattern.source, pattern.name, t.name) })
+}
+
+// isWrittenOut reports whether other names a topic that v reads only by a pattern.
+func (v *version) isWrittenOut(pattern *topic, other *version) bool {
+	return slices.ContainsFunc(without(other.Exact(), v.Exact()), func(name string) bool { return v.matches(pattern.source, pattern.name, name) })
+}
+
+// matches reports whether a glob or the regex of a source matches a topic.
+func (v *version) matches(source int, pattern, name string) bool {
+	if isRegex(pattern) {
+		i, ok := v.SourceOf(name)
+		return ok && i == source
+	}
+	return globMatches(pattern, name)
+}
+
+func globMatches(glob, name string) bool {
+	ok, _ := path.Match(glob, name) // a malformed glob matches nothing
+	return ok
+}
+
+// unusedPatterns finds globs and entries of exclude that match none of the topics that exist. If no
+// topic is read at all, startup says so.
+func (v *version) unusedPatterns(exist []string) (found []finding.Finding) {
+	if len(v.topics) == 0 {
+		return nil
+	}
+	for i, s := range v.Spec.Sources {
+		for _, pattern := range patterns(s) {
+			if !slices.ContainsFunc(v.topics, func(t *topic) bool { return v.matches(i, pattern, t.name) }) {
+				found = append(found, finding.New(finding.PatternUnused, "%s matches no topic that %s can read", pattern, v.Spec.Name).At(v.Spec, topicsPath(s)))
+			}
+		}
+		for j, glob := range s.Exclude {
+			if !slices.ContainsFunc(exist, func(name string) bool { return globMatches(glob, name) }) {
+				f := finding.New(finding.PatternUnused, "exclude has %s, which matches no topic", glob)
+				if isGlob(glob) || misspelled(glob, namesOf(v.topics)) == "" { // it may be there for topics to come
+					f.Severity = finding.Note
+				}
+				found = append(found, f.At(v.Spec, fmt.Sprintf("%s.exclude[%d]", s.Path, j)))
+			}
+		}
+	}
+	return found
+}
