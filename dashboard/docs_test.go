@@ -49,6 +49,9 @@ func pipelineTable() string {
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s | %s |\n", m.name, m.kind, m.unit, strings.Join(labels, ", "), word, m.help)
 	}
 	b.WriteString("| `aggrun_build_info` | gauge | 1 | `version`, `goversion` | | Always 1. The labels are the versions of aggrun and of Go. |\n")
+	for _, m := range reloadMetrics {
+		fmt.Fprintf(&b, "| `%s` | gauge | %s | | | %s |\n", m.name, m.unit, m.help)
+	}
 	return b.String()
 }
 

@@ -51,12 +51,11 @@ func (h *History) Watch(ctx context.Context, source Source) {
 func (h *History) sample(all []status.Pipeline, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.past == nil {
-		h.past = map[string][]sample{}
-	}
+	before := h.past
+	h.past = make(map[string][]sample, len(all)) // without those that a reload has removed
 	for i := range all {
 		p := &all[i]
-		past := append(h.past[p.Name], sample{now, Read(p), Lag(p), partitionsOf(p)})
+		past := append(before[p.Name], sample{now, Read(p), Lag(p), partitionsOf(p)})
 		h.past[p.Name] = past[max(0, len(past)-samples):]
 	}
 }

@@ -22,7 +22,8 @@ Ctrl-C. It prints the environment variables with which the other commands find
 them. It is for development only: there is no replication, and all topics are gone
 when it stops, unless you give a --dir.
 
-With -f it also runs your pipelines there, and serves a page with their results.`,
+With -f it also runs your pipelines there, and serves a page with their results.
+SIGHUP reloads them.`,
 		Example: `  # Start it in the background, and point this shell at it.
   aggrun dev > dev.env & sleep 1; source dev.env
 
@@ -87,12 +88,16 @@ func (o *devOptions) pipelines(ctx context.Context, cluster *embedded.Cluster, s
 		return nil, err
 	}
 	cfg := within(cluster, loaded, "dev", o.logger(s.err), s)
-	url, unlisten, err := o.serve(ctx, observe(ctx, &cfg), &cfg, plans)
+	watched := observe(ctx, &cfg)
+	url, unlisten, err := o.serve(ctx, watched, &cfg)
 	if err != nil {
 		return nil, err
 	}
 	served(s, url)
+	signals, stop := hangups(ctx)
+	reloader{specs: o.specs, metrics: watched.reloads}.attach(ctx, &cfg, signals)
 	return func(ctx context.Context) error {
+		defer stop()
 		defer unlisten()
 		_, err := kafka.Run(ctx, cfg, plans)
 		return err

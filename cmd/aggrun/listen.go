@@ -17,7 +17,6 @@ import (
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/dashboard/page"
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/pipeline/results"
@@ -63,19 +62,20 @@ type observed struct {
 	monitor *kafka.Monitor
 	history *dashboard.History
 	events  *dashboard.Events
+	reloads *dashboard.Reloads
 }
 
 // observe watches the pipelines that will run with cfg, until ctx ends.
 func observe(ctx context.Context, cfg *kafka.Config) *observed {
-	o := &observed{kafka.NewMonitor(), &dashboard.History{}, &dashboard.Events{}}
+	o := &observed{kafka.NewMonitor(), &dashboard.History{}, &dashboard.Events{}, dashboard.NewReloads(time.Now())}
 	cfg.Monitor, cfg.Log = o.monitor, slog.New(o.events.Handler(cfg.Log.Handler()))
 	go o.history.Watch(ctx, o.monitor.Pipelines)
 	return o
 }
 
-// serve shows the page, metrics and health of the plans' pipelines, which run with cfg, until stop is
+// serve shows the page, metrics and health of the pipelines that run with cfg, until stop is
 // called. url is "" if nothing is served. It returns an error if the address is not available.
-func (l *listening) serve(ctx context.Context, o *observed, cfg *kafka.Config, plans []*pipeline.Plan) (url string, stop func(), err error) {
+func (l *listening) serve(ctx context.Context, o *observed, cfg *kafka.Config) (url string, stop func(), err error) {
 	if l.address == "" && !l.always {
 		return "", func() {}, nil
 	}
@@ -91,11 +91,8 @@ func (l *listening) serve(ctx context.Context, o *observed, cfg *kafka.Config, p
 	clients := dashboard.NewClients()
 	cfg.Options = append(cfg.Options, kgo.WithHooks(clients))
 	pages := &page.Pages{
-		Pipelines: o.monitor.Pipelines, Specs: map[string]page.Spec{}, History: o.history, Events: o.events,
+		Pipelines: o.monitor.Pipelines, Plans: o.monitor.Plan, History: o.history, Events: o.events,
 		Results: views, Build: build, Worker: nameOf(cfg), Began: time.Now(), Now: time.Now,
-	}
-	for _, p := range plans {
-		pages.Specs[p.Spec.Name] = page.Spec{Written: p.Spec.Written(), Plan: p}
 	}
 	all := http.NewServeMux()
 	all.Handle("/", pages.Handler())
@@ -103,7 +100,7 @@ func (l *listening) serve(ctx context.Context, o *observed, cfg *kafka.Config, p
 	if l.partitions {
 		gatherer = dashboard.Gatherer
 	}
-	health := dashboard.Handler(o.monitor.Pipelines, gatherer(o.monitor.Pipelines, clients, build, time.Now), time.Now)
+	health := dashboard.Handler(o.monitor.Pipelines, o.reloads.With(gatherer(o.monitor.Pipelines, clients, build, time.Now)), time.Now)
 	for _, route := range []string{"/metrics", "/livez", "/readyz"} {
 		all.Handle(route, health)
 	}

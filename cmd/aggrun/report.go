@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -24,12 +24,9 @@ const (
 type done struct{ read, rows, further, results, late, lost, lostRows, lag int64 }
 
 // report logs until ctx ends.
-func (o *observed) report(ctx context.Context, log *slog.Logger, plans []*pipeline.Plan) {
-	idle := map[string]time.Duration{}
-	for _, p := range plans {
-		idle[p.Spec.Name] = p.Spec.Idle
-	}
-	before, since, next := done{}, time.Now(), firstReport
+func (o *observed) report(ctx context.Context, log *slog.Logger) {
+	var last []status.Pipeline
+	since, next := time.Now(), firstReport
 	for {
 		select {
 		case <-ctx.Done():
@@ -38,11 +35,12 @@ func (o *observed) report(ctx context.Context, log *slog.Logger, plans []*pipeli
 		}
 		next = reportEvery
 		now, all := time.Now(), o.monitor.Pipelines()
-		is := workOf(all)
+		last = slices.DeleteFunc(last, func(p status.Pipeline) bool { return o.monitor.Plan(p.Name) == nil }) // removed by a reload
+		is, before := workOf(all), workOf(last)
 		if is != before {
-			log.Info("working", is.attributes(before, now.Sub(since), o.worst(all, idle, now))...)
+			log.Info("working", is.attributes(before, now.Sub(since), o.worst(all, now))...)
 		}
-		before, since = is, now
+		last, since = all, now
 	}
 }
 
@@ -82,11 +80,14 @@ func (w done) attributes(before done, took time.Duration, worst string) []any {
 }
 
 // worst returns the verdict on the pipeline that needs a look most, as the page shows it.
-func (o *observed) worst(all []status.Pipeline, idle map[string]time.Duration, now time.Time) (text string) {
+func (o *observed) worst(all []status.Pipeline, now time.Time) (text string) {
 	gravest := dashboard.Begins
 	for i := range all {
-		p := &all[i]
-		if v := dashboard.Judge(p, idle[p.Name], o.history.Of(p, now), now); v.Grade.Alarm() && v.Grade < gravest {
+		p, plan := &all[i], o.monitor.Plan(all[i].Name)
+		if plan == nil {
+			continue
+		}
+		if v := dashboard.Judge(p, plan.Spec.Idle, o.history.Of(p, now), now); v.Grade.Alarm() && v.Grade < gravest {
 			gravest, text = v.Grade, strings.ReplaceAll(fmt.Sprintf("%s: %v", p.Name, v), "\u202f", " ")
 		}
 	}

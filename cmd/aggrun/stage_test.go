@@ -31,6 +31,7 @@ type stage struct {
 	admin   *kadm.Client
 	schemas map[string]*avro.Schema // by registry and id
 	env     map[string]string       // variables of commands, in addition to those of the cluster
+	hangups chan os.Signal          // stands in for SIGHUP, for the next command
 }
 
 func newStage(t *testing.T) *stage {
@@ -82,6 +83,9 @@ type work struct {
 // start starts a command line with the cluster in its environment.
 func (s *stage) start(args ...string) *work {
 	ctx, cancel := context.WithCancel(s.context())
+	if s.hangups != nil {
+		ctx = context.WithValue(ctx, hangupsKey{}, s.hangups)
+	}
 	w := &work{cancel, make(chan outcome, 1), &buffer{}}
 	environment := map[string]string{
 		"AGGRUN_BROKERS":         strings.Join(s.Brokers, ","),

@@ -34,7 +34,8 @@ var templates = template.Must(template.New("").Funcs(template.FuncMap{"odd": fun
 // Pages shows the pipelines of a process.
 type Pages struct {
 	Pipelines dashboard.Source
-	Specs     map[string]Spec // by pipeline; each has one
+	Specs     map[string]Spec                      // by pipeline; one that has none is not shown
+	Plans     func(pipeline string) *pipeline.Plan // in place of Specs, if plans can be reloaded
 	History   *dashboard.History
 	Events    *dashboard.Events
 	Results   Results // nil: none are shown
@@ -50,6 +51,16 @@ type Pages struct {
 type Spec struct {
 	Written string
 	Plan    *pipeline.Plan
+}
+
+func (p *Pages) specOf(name string) Spec {
+	if p.Plans == nil {
+		return p.Specs[name]
+	}
+	if plan := p.Plans(name); plan != nil {
+		return Spec{plan.Spec.Written(), plan}
+	}
+	return Spec{}
 }
 
 // Results returns the last results in sinks, as results.Views does.
@@ -167,7 +178,9 @@ func (p *Pages) standings(now time.Time) []standing {
 		snapshots := p.Pipelines()
 		all := make([]standing, 0, len(snapshots))
 		for i := range snapshots {
-			all = append(all, p.standingOf(&snapshots[i], now))
+			if spec := p.specOf(snapshots[i].Name); spec.Plan != nil {
+				all = append(all, p.standingOf(&snapshots[i], spec, now))
+			}
 		}
 		p.shared.at, p.shared.all = now, all
 	}

@@ -23,8 +23,8 @@ type standing struct {
 // unknown is a time behind the clock that is not known.
 const unknown = time.Duration(-1)
 
-func (p *Pages) standingOf(of *status.Pipeline, now time.Time) standing {
-	s := standing{Pipeline: of, Spec: p.Specs[of.Name], slow: dashboard.Slowest(of), reading: unknown, watermark: unknown}
+func (p *Pages) standingOf(of *status.Pipeline, spec Spec, now time.Time) standing {
+	s := standing{Pipeline: of, Spec: spec, slow: dashboard.Slowest(of), reading: unknown, watermark: unknown}
 	s.Trend = p.History.Of(of, now)
 	s.Verdict = dashboard.Judge(of, s.Plan.Spec.Idle, s.Trend, now)
 	for _, c := range of.Counts {

@@ -56,7 +56,7 @@ func (r *run) check(ctx context.Context, running *preflight.Running) (preflight.
 // known returns what the settings of the process mean for the checks of a plan.
 func (cfg Config) known(plan *planner.Plan) preflight.Known {
 	return preflight.Known{
-		Group: cfg.groupOf(plan), Writers: cfg.Writers, Log: cfg.Log.With("pipeline", plan.Spec.Name),
+		Group: cfg.groupOf(plan), Writers: cfg.writers(), Log: cfg.Log.With("pipeline", plan.Spec.Name),
 		Start: cfg.Start, Accept: cfg.Accept, FromSink: cfg.FromSink, UntilEnd: cfg.UntilEnd,
 		Limits: preflight.Limits{ListAge: cfg.Timing.Discover / 4, Registry: cfg.Timing.Transaction, Schema: cfg.Timing.Schema},
 	}

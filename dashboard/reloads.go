@@ -1,0 +1,45 @@
+package dashboard
+
+import (
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// reloadMetrics has the name, unit and help of each metric of Reloads.
+var reloadMetrics = [...]struct{ name, unit, help string }{
+	{"aggrun_last_reload_successful", "1", "0 if the last reload of the specs was rejected, so that the process runs older specs than its files have; else 1."},
+	{"aggrun_specs_loaded_timestamp_seconds", "seconds", "When the specs that run were loaded: at the start, or by the last reload that succeeded."},
+}
+
+// Reloads has the metrics that tell whether a process runs the specs in its files.
+type Reloads struct {
+	registry           *prometheus.Registry
+	successful, loaded prometheus.Gauge
+}
+
+// NewReloads returns the metrics of a process that has loaded its specs at a time.
+func NewReloads(loaded time.Time) *Reloads {
+	r := &Reloads{registry: prometheus.NewRegistry()}
+	for i, gauge := range []*prometheus.Gauge{&r.successful, &r.loaded} {
+		*gauge = prometheus.NewGauge(prometheus.GaugeOpts{Name: reloadMetrics[i].name, Help: reloadMetrics[i].help})
+		r.registry.MustRegister(*gauge)
+	}
+	r.Note(nil, loaded)
+	return r
+}
+
+// Note notes a reload at a time. err is why it was rejected, or nil.
+func (r *Reloads) Note(err error, at time.Time) {
+	if err != nil {
+		r.successful.Set(0)
+		return
+	}
+	r.successful.Set(1)
+	r.loaded.Set(float64(at.UnixMilli()) / 1e3)
+}
+
+// With returns a gatherer of these metrics and the others.
+func (r *Reloads) With(others prometheus.Gatherer) prometheus.Gatherer {
+	return separate{others, r.registry}
+}

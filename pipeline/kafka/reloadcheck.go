@@ -1,0 +1,139 @@
+package kafka
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/preflight"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file finds what a reload changes, and whether its new versions could start.
+
+// changes is what a reload would do.
+type changes struct {
+	ids                     []string        // of all pipelines that run afterwards
+	writers                 []*planner.Plan // with the plans that go on in place of their copies
+	ending, starting        []*planner.Plan
+	fresh                   []*planner.Plan // those of starting that have not run before
+	added, changed, removed []string        // names, for the log
+	restarted               []string        // unchanged, but stopped for good
+}
+
+func (f *fleet) compare(r Reload) (c changes, err error) {
+	left, kept := maps.Clone(f.members), map[*planner.Plan]*planner.Plan{}
+	for _, plan := range r.Plans {
+		id, name := plan.Spec.Identity(), plan.Spec.Name
+		m := left[id]
+		delete(left, id)
+		switch c.ids = append(c.ids, id); {
+		case m == nil:
+			c.added, c.fresh = append(c.added, name), append(c.fresh, plan)
+		case !runAlike(m.plan.Spec, plan.Spec):
+			c.changed, c.fresh, c.ending = append(c.changed, name), append(c.fresh, plan), append(c.ending, m.plan)
+		case m.hasEnded():
+			c.restarted, c.ending = append(c.restarted, name), append(c.ending, m.plan)
+		default:
+			kept[plan] = m.plan
+			continue
+		}
+		c.starting = append(c.starting, plan)
+	}
+	for _, id := range slices.Sorted(maps.Keys(left)) {
+		c.removed, c.ending = append(c.removed, left[id].plan.Spec.Name), append(c.ending, left[id].plan)
+	}
+	if r.Writers == nil {
+		r.Writers = r.Plans
+	}
+	for _, plan := range r.Writers {
+		c.writers = append(c.writers, cmp.Or(kept[plan], plan))
+	}
+	if len(r.Plans) == 0 {
+		err = errors.New("there is no pipeline to run")
+	}
+	return c, err
+}
+
+// runAlike reports whether two specs differ at most in where they are written, and in what only
+// people read.
+func runAlike(a, b spec.Pipeline) bool {
+	text := func(p spec.Pipeline) []byte {
+		p.Description, p.ID = "", p.Identity()
+		exported, _ := json.Marshal(p) // plain data
+		return exported
+	}
+	return bytes.Equal(text(a), text(b))
+}
+
+func (c changes) attrs(pipelines int) (all []any) {
+	for _, kind := range []struct {
+		key   string
+		names []string
+	}{{"added", c.added}, {"changed", c.changed}, {"removed", c.removed}, {"restarted", c.restarted}} {
+		if len(kind.names) > 0 {
+			all = append(all, kind.key, kind.names)
+		}
+	}
+	return append(all, "unchanged", pipelines-len(c.starting))
+}
+
+// check returns why new versions could not start. It writes nothing, and the old ones run meanwhile.
+func (f *fleet) check(ctx context.Context, c changes) error {
+	if len(c.fresh) == 0 {
+		return ctx.Err()
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*f.cfg.Timing.Transaction)
+	defer cancel()
+	next := &Inspector{f.cfg}
+	next.cfg.Writers, next.cfg.reloaded = c.writers, nil
+	next.Cluster().Forget() // topics may have been created for this change just now
+	reports, err := next.Check(ctx, c.fresh, 1)
+	if err != nil {
+		return fmt.Errorf("the changes cannot be checked: %w", err)
+	}
+	var errs []error
+	for i, plan := range c.fresh {
+		errs = append(errs, named(plan, withUpstream(f.refusal(ctx, plan, &reports[i]), plan, c.fresh)))
+	}
+	return errors.Join(errs...)
+}
+
+// refusal returns why a plan with a report must not start, or must not replace its old version.
+func (f *fleet) refusal(ctx context.Context, plan *planner.Plan, report *preflight.Report) error {
+	usable, excluded := report.Topics.Usable(), report.Topics.Excluded()
+	old := f.members[plan.Spec.Identity()]
+	switch {
+	case report.Refusal != nil:
+		return report.Refusal
+	case len(usable) == 0 && len(excluded) > 0:
+		return excluded.Err()
+	case old == nil || len(usable) > 0 && len(excluded) == 0 || report.Follows && len(usable) == 0:
+		return nil
+	}
+	before, err := (&Inspector{f.cfg}).Check(ctx, []*planner.Plan{old.plan}, 1)
+	if err != nil {
+		return err
+	}
+	read := before[0].Topics.Usable()
+	if len(usable) == 0 && len(read) > 0 {
+		return fmt.Errorf("no topic matches its source, while the running version reads %s: fix the source, or create its topics first", read[0].Name)
+	}
+	return slices.DeleteFunc(excluded, func(t *preflight.Topic) bool { return !read.Has(t.Name) }).Err()
+}
+
+// withUpstream adds advice to the refusal of a plan that reads the results of another changed one. It
+// was compared with the results of today.
+func withUpstream(err error, plan *planner.Plan, fresh []*planner.Plan) error {
+	i := slices.IndexFunc(fresh, func(other *planner.Plan) bool { return other != plan && follows(plan, other) })
+	if err == nil || i < 0 {
+		return err
+	}
+	return fmt.Errorf("%w; if it needs the change of pipeline %s, reload with only that change first", err, fresh[i].Spec.Name)
+}
