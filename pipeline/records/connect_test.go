@@ -17,17 +17,25 @@ import (
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 )
 
-func TestWarningOfTimesInSeconds(t *testing.T) {
-	const micro = `{"type":"long","connect.name":"io.debezium.time.MicroTimestamp"}`
+// registryOf returns a registry of records with these fields. Their ids count from 1.
+func registryOf(t *testing.T, fields ...string) *registry.Client {
 	fake := srfake.NewRegistry()
-	fake.SeedSchema("t-value", 1, 1, sr.Schema{Schema: `{"type":"record","name":"R","fields":[{"name":"a","type":` + micro +
-		`},{"name":"b","type":["null",` + micro + `]},{"name":"c","type":{"type":"long","logicalType":"timestamp-micros"}},{"name":"x","type":"int"}]}`})
+	for i, f := range fields {
+		fake.SeedSchema("t-value", i+1, i+1, sr.Schema{Schema: `{"type":"record","name":"R","fields":[` + f + `]}`})
+	}
 	server := httptest.NewServer(fake.Handler())
-	defer server.Close()
+	t.Cleanup(server.Close)
 	client, err := registry.New(connect.Open("source", server.URL), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
+	return client
+}
+
+func TestWarningOfTimesInSeconds(t *testing.T) {
+	const micro = `{"type":"long","connect.name":"io.debezium.time.MicroTimestamp"}`
+	client := registryOf(t, `{"name":"a","type":`+micro+`},{"name":"b","type":["null",`+micro+`]},`+
+		`{"name":"c","type":{"type":"long","logicalType":"timestamp-micros"}},{"name":"x","type":"int"}`)
 	for source, want := range map[string]string{
 		`derive: {s: (b - a) / 1e6}`: `fields="[a b]"`,
 		`where: a > 1.7e15`:          `fields=[a]`,

@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -116,6 +117,8 @@ type inspector struct {
 	due      map[string]time.Time // by topic; absent: none of its records was looked at
 	turn     int                  // moves the choice within batches
 	ignored  [][]byte             // objects of this batch with a value that operations ignore
+	// met are the decoders of this batch. The shard drops its own when a later schema adds a field.
+	met map[registry.ID]*decoder
 }
 
 // How many records of a topic are looked at. A look costs as much as decoding some hundred records.
@@ -196,10 +199,7 @@ func (d *Decoder) inspectJSON(tests columns, r *kgo.Record, object []byte) {
 func (d *Decoder) inspectAvro(ctx context.Context, r *kgo.Record) {
 	t := d.rows.topic
 	id, body, err := d.rows.values.Split(ctx, r.Value, r.Headers)
-	d.serde.mu.Lock()
-	of := t.known(id)
-	d.serde.mu.Unlock()
-	if err == nil && of != nil && of.schema != nil && !d.rows.leavesOut(of.tests, r, body) {
+	if of := d.met[id]; err == nil && of != nil && of.schema != nil && !d.rows.leavesOut(of.tests, r, body) {
 		d.serde.numbers.add(t.source, of.schema, body)
 	}
 }

@@ -79,6 +79,24 @@ func TestNoAdviceThatMakesRecordsBad(t *testing.T) {
 	}
 }
 
+// The second schema adds a field, so the decoder of the first is dropped within the batch.
+func TestRecordsBeforeANewSchemaAreLookedAt(t *testing.T) {
+	var log bytes.Buffer
+	client := registryOf(t, `{"name":"x","type":"string"}`, `{"name":"x","type":"int"}`)
+	plan := testkit.Parsed(t, "pipelines: {p: {window: 1s, operations: mean, source: t}}")
+	s := New(plan, []*registry.Client{client}, nil, slog.New(slog.NewTextHandler(&log, nil)))
+	s.WatchNumbers()
+	var to Buffer
+	to.Reserve(2)
+	err := s.Decode(t.Context(), stream.Partition{Topic: "t"}, []*kgo.Record{
+		{Topic: "t", Value: []byte(withID(1, "\x0410")), Timestamp: time.Unix(17e8, 0)},
+		{Topic: "t", Value: []byte(withID(2, "\x02")), Timestamp: time.Unix(17e8, 0), Offset: 1},
+	}, &to)
+	if got := log.String(); err != nil || !strings.Contains(got, "partial") || !strings.Contains(got, "number(x)") {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
+
 // A field that is null, or of another type, is spelt correctly.
 func TestSpellingIsDoubtedOnlyOfAbsentFields(t *testing.T) {
 	sample, _, _ := SampleOf([]byte(`{"x":1,"none":null,"nan":NaN,"word":"a","gps":{"lat":1}}`), "")

@@ -77,7 +77,7 @@ type frames struct {
 // NewDecoder makes a decoder for another goroutine.
 func (s *Serde) NewDecoder() *Decoder {
 	d := &Decoder{serde: s, plain: map[*planner.Layout]plainDecoder{}, frames: map[string]frames{}}
-	d.rows.join = d.join
+	d.rows.join, d.met = d.join, map[registry.ID]*decoder{}
 	return d
 }
 
@@ -193,6 +193,7 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 	rs.frames, rs.ctx = d.framesOf(t, layout), ctx
 	rs.begin(t, layout, to, id, records)
 	defer rs.drop()
+	defer clear(d.met)
 	for place, r := range records {
 		if r.Attrs.IsControl() {
 			continue
@@ -283,7 +284,7 @@ func (d *Decoder) choose(ctx context.Context, id registry.ID, r *kgo.Record) (er
 		if rs.decoder, rs.layout, err = d.decoder(ctx, rs.topic, id); err != nil {
 			return err
 		}
-		rs.id = id
+		rs.id, d.met[id] = id, rs.decoder
 		rs.widen()
 	}
 	rs.failing, rs.usual = nil, 0
