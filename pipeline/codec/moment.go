@@ -50,8 +50,8 @@ func wholeTime(n, tick int64) (int64, error) {
 	case err != nil || tick == second:
 		return at, nil
 	case at >= year2000 && at < year2040: // in this unit it could also be a count
-		return 0, fmt.Errorf("%d is %s in the unit %s, and looks like the date %s, which is read as one with the unit s: %s",
-			n, dateOf(ns), unitOf(tick), dateOf(at), stream.AskUnit("s"))
+		return 0, wrongUnit("s", "%d is %s in the unit %s, and looks like the date %s, which is read as one with the unit s",
+			n, dateOf(ns), unitOf(tick), dateOf(at))
 	}
 	return checkUnit(ns, err, float64(n), tick)
 }
@@ -69,9 +69,9 @@ func checkUnit(ns int64, err error, v float64, tick int64) (int64, error) {
 	case errors.Is(err, errRange) && math.Abs(v) < 1<<63:
 		year := fmt.Sprintf("%.0f %s would be the year %.0f", v, unitOf(tick), math.Floor(1970+v*float64(tick)/yearNS))
 		if unit := unitWithin(v, year2000); unit != "" {
-			return 0, fmt.Errorf("%s: %s", year, stream.AskUnit(unit))
+			return 0, wrongUnit(unit, "%s", year)
 		}
-		return 0, fmt.Errorf("%w: %s, and no unit makes it a recent time; set the unit that the producer uses, or %s", err, year, stream.AskDerive)
+		return 0, wrongUnit("", "%w: %s, and no unit makes it a recent time; set the unit that the producer uses, or compute the time with derive", err, year)
 	case err != nil || ns >= year1980 || ns < 60*second && ns%1e8 == 0: // the first steps of a test that counts ns
 		return ns, err
 	}
@@ -80,9 +80,14 @@ func checkUnit(ns int64, err error, v float64, tick int64) (int64, error) {
 		return ns, nil
 	}
 	if _, ok := timestring.Digits(int64(v) * 100); ok && unit == "s" {
-		return 0, fmt.Errorf("%.0f is %s in the unit %s: if it is a date and hour, %s: multiply it by 100, and use the unit s", v, dateOf(ns), unitOf(tick), stream.AskDerive)
+		return 0, wrongUnit("", "%.0f is %s in the unit %s: if it is a date and hour, compute the time with derive: multiply it by 100, and use the unit s", v, dateOf(ns), unitOf(tick))
 	}
-	return 0, fmt.Errorf("the event time is %s in the unit %s: %s", dateOf(ns), unitOf(tick), stream.AskUnit(unit))
+	return 0, wrongUnit(unit, "the event time is %s in the unit %s", dateOf(ns), unitOf(tick))
+}
+
+// wrongUnit returns the error of a number that seems to have another unit, or with "" none at all.
+func wrongUnit(unit, format string, args ...any) error {
+	return &stream.UnitError{Err: fmt.Errorf(format, args...), Unit: unit}
 }
 
 // unitWithin returns the unit in which v lies between a time and 2040, or "".

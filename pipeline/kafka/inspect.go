@@ -16,6 +16,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/preflight"
+	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
@@ -74,9 +75,7 @@ func (in *Inspector) reach(ctx context.Context, plans []*planner.Plan) error {
 	for i, name := range names {
 		wg.Go(func() { errs[1+i] = in.cfg.common.registries[name].Reach(ctx) })
 	}
-	if errs[0] = in.cfg.ping(ctx); errs[0] == nil {
-		errs[0] = in.Cluster().CheckVersions(ctx)
-	} else if !errors.As(errs[0], new(*connect.Refusal)) {
+	if errs[0] = in.cfg.ping(ctx); errs[0] != nil && !errors.As(errs[0], new(*connect.Refusal)) {
 		errs[0] = fmt.Errorf("no broker answers at %s: %w", strings.Join(in.cfg.Brokers, ","), errs[0])
 	}
 	wg.Wait()
@@ -87,6 +86,9 @@ func (in *Inspector) reach(ctx context.Context, plans []*planner.Plan) error {
 // no longer than ctx lasts. The error holds that of each plan that cannot be checked.
 func (in *Inspector) Check(ctx context.Context, plans []*planner.Plan, sample int) ([]preflight.Report, error) {
 	reports, errs := make([]preflight.Report, len(plans)), make([]error, len(plans))
+	if err := in.Cluster().CheckVersions(ctx); err != nil {
+		return reports, err
+	}
 	from, err := in.snapshot(ctx, plans, int64(max(sample, 1)))
 	if err != nil {
 		return reports, err
@@ -113,6 +115,14 @@ func (in *Inspector) check(ctx context.Context, plan *planner.Plan, from *snapsh
 	known := in.cfg.known(plan)
 	known.Sample = from.sample
 	return preflight.Check(ctx, plan, from, schemas, known)
+}
+
+// Sources returns the topics that a worker would take for the sources of a plan, sorted. It asks no
+// registry, so only their last records tell which of them hold results.
+func (in *Inspector) Sources(ctx context.Context, plan *planner.Plan) ([]string, error) {
+	none := registries{source: make([]*registry.Client, len(plan.Spec.Sources))}
+	topics, err := preflight.Sources(ctx, plan, in.Cluster(), none.schemas(plan), in.cfg.known(plan))
+	return topics.Names(), err
 }
 
 // snapshot is a cluster whose topics were listed once, and whose source topics were read by one client.

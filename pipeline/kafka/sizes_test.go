@@ -54,3 +54,20 @@ func TestServiceWithoutCompression(t *testing.T) {
 		t.Error("nothing was written uncompressed")
 	}
 }
+
+// Dead letters are written in batches that their topic takes. One that is too large by itself is cut.
+func TestDeadLettersInASmallTopic(t *testing.T) {
+	for _, create := range []bool{true, false} {
+		w := newWorld(t, 1, map[string]int32{"wells": 1, "out": 1})
+		w.create("p-dead-letter", map[string]string{"max.message.bytes": "4000"})
+		texts := []string{`{"n":1}`, fmt.Sprintf("%v", w.rng.Perm(3000))}
+		for i := range 300 {
+			texts = append(texts, fmt.Sprintf("%26v%26v", math.Sqrt(float64(i)), w.rng.Float64()))
+		}
+		w.putTexts("wells", 0, epoch, texts...)
+		sum, err := w.runPlain(fmt.Sprintf("pipelines: {p: {source: {topics: wells, format: json}, window: 1s, operations: sum, sink: {topic: out, create: %v}}}", create), true)
+		if n := len(w.texts("p-dead-letter")); err != nil || n != len(texts)-1 {
+			t.Errorf("create: %v: %d dead letters of %+v, %v; want %d", create, n, sum, err, len(texts)-1)
+		}
+	}
+}

@@ -21,8 +21,10 @@ const (
 
 const (
 	maxDeadLetter = 900 << 10 // by default a topic takes 1 MiB, everything included
-	keptOfLarger  = 64 << 10  // what is kept of the value, and of the key, if a letter is larger
-	maxHeaders    = 64 << 10  // a letter that is too large has no headers of the original if they are larger
+	keptOfLarger  = 64 << 10  // what is kept of the value, and of the key, if a letter is larger; larger headers are dropped
+
+	letterFrame = 8   // the lengths of a header, at most
+	batchFrame  = 160 // what a batch of one record adds, with headerTruncated
 )
 
 // DeadLetter makes the dead letter of a record. It has the record's bytes and says
@@ -43,11 +45,16 @@ func (s *Serde) DeadLetter(d stream.DeadLetter) *kgo.Record {
 		own = append(own, header(headerObjects, objects))
 	}
 	letter := &kgo.Record{Topic: s.plan.DeadLetter(), Key: original.Key, Value: original.Value, Headers: slices.Clone(original.Headers)}
-	if headers := size(original.Headers); len(letter.Value)+len(letter.Key)+headers > maxDeadLetter {
+	most := maxDeadLetter
+	if s.LetterLimit > 0 {
+		most = min(most, max(s.LetterLimit-size(own)-letterFrame*(len(own)+len(original.Headers))-batchFrame, 0))
+	}
+	if headers := size(original.Headers); len(letter.Value)+len(letter.Key)+headers > most {
+		kept := min(keptOfLarger, most/3)
 		own = append(own, header(headerTruncated, strconv.Itoa(len(letter.Value))))
-		letter.Value = letter.Value[:min(len(letter.Value), keptOfLarger)]
-		letter.Key = letter.Key[:min(len(letter.Key), keptOfLarger)]
-		if headers > maxHeaders {
+		letter.Value = letter.Value[:min(len(letter.Value), kept)]
+		letter.Key = letter.Key[:min(len(letter.Key), kept)]
+		if headers > kept {
 			letter.Headers = nil
 		}
 	}

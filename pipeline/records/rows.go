@@ -112,7 +112,7 @@ func (rs *rowDecoder) decode() {
 			i++
 		case err != nil && !rs.joined(err, rs.from[rs.places[i]], rs.bodies[i]):
 			if !rs.several(i) {
-				rs.refuse(rs.from[rs.places[i]], rs.bodies[i], err.Error())
+				rs.refuse(rs.from[rs.places[i]], rs.bodies[i], err.Error()).Classify(err)
 			}
 			i++
 		}

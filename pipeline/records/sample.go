@@ -118,7 +118,7 @@ func (s Sample) Describe(path string, form stream.Form) (value string, fits, ok 
 		value = string(key.AppendJSON(nil))
 	}
 	_, err = readerOf(s.within, path, form)(s.body)
-	return value, err == nil || form == stream.Time && stream.IsOfUnit(err.Error()), true // the unit is checked apart
+	return value, err == nil || form == stream.Time && errors.As(err, new(*stream.UnitError)), true // the unit is checked apart
 }
 
 // firstElement returns the first value that is not missing in a row of elements, or nil.

@@ -42,6 +42,10 @@ type Serde struct {
 	Count     func(topic string) int                  // returns how many partitions a topic has now; 0: not known
 	PlainKeys *registry.Client                        // has the schemas of keys in sources of plain JSON; nil: none is given
 
+	// LetterLimit is the max.message.bytes of the topic of dead letters; 0: the default. Only the
+	// goroutine that makes dead letters may set it.
+	LetterLimit int
+
 	decimals   sync.Map // the topics whose decimals were warned of
 	binaryKeys sync.Map // the topics whose keys were warned of
 	inSeconds  sync.Map // the paths of times that were said to be in seconds

@@ -31,10 +31,11 @@ func (rs *rowDecoder) several(i int) (ok bool) {
 		rs.refuse(r, rs.bodies[i], fmt.Sprintf("the record has more than %d objects", codec.MaxObjects))
 		return true
 	}
-	switch m, reason := rs.addObjects(i, objects); {
-	case reason != "":
+	switch m, wrong, err := rs.addObjects(i, objects); {
+	case err != nil:
 		b.Offsets, b.Schemas = b.Offsets[:first], b.Schemas[:first]
-		bad := badRecord(r, reason)
+		bad := badRecord(r, stream.OfObject(wrong, err.Error()))
+		bad.Classify(err)
 		bad.Objects = len(objects)
 		b.Bad = append(b.Bad, bad)
 	case len(m.Numbers) == 0:
@@ -47,8 +48,8 @@ func (rs *rowDecoder) several(i int) (ok bool) {
 }
 
 // addObjects adds rows for the objects of the gathered record i. It stops at the first bad one, and
-// returns the reason.
-func (rs *rowDecoder) addObjects(i int, objects [][]byte) (m stream.MultiRow, reason string) {
+// returns its number and its error.
+func (rs *rowDecoder) addObjects(i int, objects [][]byte) (m stream.MultiRow, wrong int, err error) {
 	r := rs.from[rs.places[i]]
 	m = stream.MultiRow{Offset: r.Offset, Numbers: make([]int32, 0, len(objects))}
 	rs.rows.extend(rs.batch, len(rs.batch.Offsets)+len(objects))
@@ -63,10 +64,10 @@ func (rs *rowDecoder) addObjects(i int, objects [][]byte) (m stream.MultiRow, re
 		case rs.leavesOut(rs.decoder.tests, r, objects[n]):
 			m.Filtered++
 		default:
-			return m, stream.OfObject(n+1, err.Error())
+			return m, n + 1, err
 		}
 	}
-	return m, ""
+	return m, 0, nil
 }
 
 // addObject adds the row for one object of the gathered record i.

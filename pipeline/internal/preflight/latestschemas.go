@@ -99,7 +99,7 @@ func (c *check) readKnown(ctx context.Context, all Topics) {
 
 // areMismatches reports whether there are bad records, and none of them matches its schema.
 func areMismatches(bad []stream.BadRecord) bool {
-	return len(bad) > 0 && !slices.ContainsFunc(bad, func(b stream.BadRecord) bool { return !strings.HasPrefix(b.Reason, stream.Mismatch) })
+	return len(bad) > 0 && !slices.ContainsFunc(bad, func(b stream.BadRecord) bool { return b.Kind != stream.BadMismatch })
 }
 
 // wrongRegistry says that a registry has none of the schemas of the last records of topics.

@@ -37,8 +37,11 @@ type skippedTopic struct {
 // Sources returns the topics that a start would take for the sources of a plan, without checking them.
 func Sources(ctx context.Context, plan *planner.Plan, from Cluster, schemas Schemas, known Known) (Topics, error) {
 	c := newCheck(plan, from, schemas, known)
+	if _, err := c.commits(ctx); err != nil { // whoever lists topics need not be permitted to see the group
+		c.report.Commits = cluster.Commits{}
+	}
 	_, err := c.findTopics(ctx)
-	return c.report.Topics, err
+	return c.report.Topics.where(func(a *Topic) bool { return len(a.Partitions) > 0 }), err
 }
 
 // withoutOutputs removes the topics that other specs write. list holds the topics that exist.

@@ -38,7 +38,7 @@ func (c *check) otherUnit(ctx context.Context, a *Topic) (reason string) {
 	for _, bad := range c.allBad(ctx, a) {
 		if unit := bad.OtherUnit(); unit != "" {
 			reason = fmt.Sprintf("%s Then write time: {field: %s, unit: %s}", bad.Reason, c.source(a).Time.Field, unit)
-		} else if reason == "" && stream.IsOfUnit(bad.Reason) {
+		} else if reason == "" && bad.Kind == stream.BadUnit {
 			reason = bad.Reason
 		}
 	}

@@ -26,6 +26,7 @@ func (s *Session) readyDeadLetter() (ready bool, err error) {
 	}
 	settings := s.Cluster.Settings(s.ctx, []string{name})[name] // after an error, the attempt to write says more
 	s.Learn(name, settings)
+	s.Serde.LetterLimit = int(s.sizes.of(name))
 	s.lettersReady = settings.Err == nil || retry.Denied.Has(settings.Err)
 	return true, nil
 }

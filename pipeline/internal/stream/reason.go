@@ -1,29 +1,44 @@
 package stream
 
-import "strings"
+import "errors"
 
-// Mismatch begins the reason for a bad record whose bytes do not match the schema of its id.
-const Mismatch = "the value does not match its schema"
+// BadKind says what is wrong with a bad record, for the checks that depend on it. Its reason is only
+// for people.
+type BadKind uint8
 
-// AskDerive is part of the reason for a bad record whose event time is a number that no unit makes right.
-const AskDerive = "compute the time with derive"
+// The kinds of bad records.
+const (
+	BadOther    BadKind = iota
+	BadMismatch         // its bytes do not match the schema of its id
+	BadUnit             // its event time is a number, but not of its unit
+)
 
-const unitQuestion = "is its unit "
+// ErrMismatch is the error of a record of the kind BadMismatch.
+var ErrMismatch = errors.New("the value does not match its schema")
 
-// AskUnit returns the end of a reason for a bad record whose event time seems to have another unit.
-func AskUnit(unit string) string { return unitQuestion + unit + "?" }
-
-// IsOfUnit reports whether a reason says that an event time is a number, but not of its unit.
-func IsOfUnit(reason string) bool {
-	return strings.Contains(reason, unitQuestion) || strings.Contains(reason, AskDerive)
+// UnitError is the error of a record of the kind BadUnit.
+type UnitError struct {
+	Err  error
+	Unit string // that the number seems to have; "" if none makes it right
 }
 
-// OtherUnit returns the unit that the record's reason asks for, or "" if it asks for none.
-func (b *BadRecord) OtherUnit() string {
-	for _, unit := range []string{"s", "ms", "us", "ns"} {
-		if strings.HasSuffix(b.Reason, AskUnit(unit)) {
-			return unit
-		}
+func (e *UnitError) Error() string {
+	if e.Unit == "" {
+		return e.Err.Error()
 	}
-	return ""
+	return e.Err.Error() + ": is its unit " + e.Unit + "?"
 }
+
+func (e *UnitError) Unwrap() error { return e.Err }
+
+// Classify sets the kind of a record from the error that made it bad.
+func (b *BadRecord) Classify(err error) {
+	if wrong, ok := errors.AsType[*UnitError](err); ok {
+		b.Kind, b.unit = BadUnit, wrong.Unit
+	} else if errors.Is(err, ErrMismatch) {
+		b.Kind = BadMismatch
+	}
+}
+
+// OtherUnit returns the unit that the record's event time seems to have, or "" if it seems to have none.
+func (b *BadRecord) OtherUnit() string { return b.unit }

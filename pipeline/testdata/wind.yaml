@@ -1,0 +1,5 @@
+pipelines:
+  wind:
+    source: {topics: mast, format: json}
+    window: 1m
+    operations: [mean, max]
