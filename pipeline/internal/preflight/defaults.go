@@ -22,8 +22,8 @@ func (c *check) warnOfDefaults(ctx context.Context, all Topics) {
 		if c.isPlain(a) {
 			continue
 		}
-		values := versions{newest: a.Schemas, older: func() []*codec.Schema { return c.olderValues(ctx, a) }}
-		keys := c.keyVersions(ctx, a)
+		values := versions{newest: a.Schemas, older: func() []*codec.Schema { return olderValues(ctx, c, a) }}
+		keys := keyVersions(ctx, c, a)
 		err := planner.Open(c.plan).CheckDefaults(a.Source, func(path string) (string, bool) {
 			if inKey, ok := strings.CutPrefix(path, stream.InKey); ok {
 				return keys.fallback(inKey)
@@ -69,17 +69,17 @@ func sameType(newer, older *codec.Schema) bool {
 }
 
 // olderValues returns the versions of a topic's subject, and the types of its last records.
-func (c *check) olderValues(ctx context.Context, a *Topic) []*codec.Schema {
+func olderValues(ctx context.Context, c *check, a *Topic) []*codec.Schema {
 	listed, _ := c.schemas.Versions(ctx, a.Source, a.Name+"-value")
 	c.readTails(ctx, Topics{a})
 	ids, _ := c.schemas.IDs(ctx, a.Source, a.Name, a.Last())
-	last, _ := c.typesOf(ctx, a, ids, 0)
-	types, _ := c.unwrapped(a.Source, append(listed, last...)...)
+	last, _ := typesOf(ctx, c, a, ids, 0)
+	types, _ := unwrapped(c, a.Source, append(listed, last...)...)
 	return types
 }
 
 // keyVersions returns the versions of the subject of a topic's keys, if the spec reads keys.
-func (c *check) keyVersions(ctx context.Context, a *Topic) (v versions) {
+func keyVersions(ctx context.Context, c *check, a *Topic) (v versions) {
 	if !planner.Open(c.plan).Sources[a.Source].ReadsKey() {
 		return v
 	}

@@ -127,7 +127,7 @@ func (c *check) conclude() {
 		c.findExcluded(a, len(usable) > 0 && !c.isNeeded(a))
 	}
 	if r.Refusal == nil {
-		c.listEffects(usable)
+		listEffects(c, usable)
 	}
 	r.Findings = finding.Sort(r.Findings)
 }

@@ -33,7 +33,7 @@ func (c *check) checkFields(ctx context.Context) error {
 	if missing == nil {
 		return nil
 	}
-	listed, err := c.withVersions(ctx, all, latest)
+	listed, err := withVersions(ctx, c, all, latest)
 	if err == nil {
 		err = c.plan.CheckFields(bySource(listed))
 	}
@@ -54,7 +54,7 @@ func bySource(schemas [][]planner.Schema) func(source int) []planner.Schema {
 
 // withVersions adds the versions of the topics' subjects to their latest schemas, by source. A source
 // has none if one of its topics has records and no subject.
-func (c *check) withVersions(ctx context.Context, all Topics, latest [][]planner.Schema) ([][]planner.Schema, error) {
+func withVersions(ctx context.Context, c *check, all Topics, latest [][]planner.Schema) ([][]planner.Schema, error) {
 	schemas := slices.Clone(latest)
 	for _, a := range all {
 		if c.isPlain(a) || slices.ContainsFunc(all, func(b *Topic) bool { return b.untyped && b.Source == a.Source }) {
@@ -66,7 +66,7 @@ func (c *check) withVersions(ctx context.Context, all Topics, latest [][]planner
 			return nil, err
 		}
 		for _, version := range versions {
-			if types, err := c.unwrapped(a.Source, version); err == nil { // otherwise it may have names of $record
+			if types, err := unwrapped(c, a.Source, version); err == nil { // otherwise it may have names of $record
 				version = types[0]
 			}
 			schemas[a.Source] = append(schemas[a.Source], described{version})

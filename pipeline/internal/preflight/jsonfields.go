@@ -13,7 +13,7 @@ import (
 // nothing else depends on these records.
 
 // sampleJSON reads the last records of those topics that are plain JSON. The worker will meet an error again.
-func (c *check) sampleJSON(ctx context.Context, all Topics) {
+func sampleJSON(ctx context.Context, c *check, all Topics) {
 	all = all.where(c.isPlain)
 	c.readTails(ctx, all)
 	for _, a := range all {

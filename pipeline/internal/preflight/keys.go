@@ -10,7 +10,7 @@ import (
 // checkKeys warns of keys that cannot be decoded, and of fields of keys that the spec names and new
 // topics do not have. It looks at the schemas of keys, and at the last keys. It ignores errors, since
 // the worker meets them again.
-func (c *check) checkKeys(ctx context.Context, all Topics) {
+func checkKeys(ctx context.Context, c *check, all Topics) {
 	plan := planner.Open(c.plan)
 	for source, s := range plan.Sources {
 		if !s.ReadsKey() {
@@ -20,7 +20,7 @@ func (c *check) checkKeys(ctx context.Context, all Topics) {
 		topics := all.where(func(a *Topic) bool { return a.Source == source })
 		c.readTails(ctx, topics)
 		for _, a := range topics {
-			keys = append(keys, c.keysOf(ctx, a)...)
+			keys = append(keys, keysOf(ctx, c, a)...)
 		}
 		if err := plan.CheckKeys(source, keys); err != nil {
 			c.warnOfMisfit(finding.FieldNotSeen, "the keys", err)
@@ -30,7 +30,7 @@ func (c *check) checkKeys(ctx context.Context, all Topics) {
 
 // keysOf finds the schema of a topic's keys, and returns it. Without one, it returns the last keys.
 // Plain JSON does not wait for a registry that its keys may not need.
-func (c *check) keysOf(ctx context.Context, a *Topic) (keys []planner.Schema) {
+func keysOf(ctx context.Context, c *check, a *Topic) (keys []planner.Schema) {
 	trial := c.trial(finding.KeysUndecoded, c.source(a).Path)
 	trial.Patience = c.Limits.Schema
 	samples := trial.SampleKeys(ctx, a.Name, a.Last())

@@ -18,17 +18,17 @@ import (
 
 // findSchemas finds the schemas from which topics start: the latest of the topic's subject, or else
 // those of its last records. A topic without records is left without a schema. Plain JSON has none.
-func (c *check) findSchemas(ctx context.Context, all Topics) {
+func findSchemas(ctx context.Context, c *check, all Topics) {
 	all = all.where(func(a *Topic) bool { return !c.isPlain(a) })
-	c.findLatest(ctx, all)
+	findLatest(ctx, c, all)
 	without := all.Usable().where(func(a *Topic) bool { return a.latest == nil })
 	c.readTails(ctx, without)
-	cluster.Each(without, func(a *Topic) { a.Err = c.findInRecords(ctx, a) })
-	c.readKnown(ctx, without)
+	cluster.Each(without, func(a *Topic) { a.Err = findInRecords(ctx, c, a) })
+	readKnown(ctx, c, without)
 }
 
 // findLatest finds the newest schemas of the topics' subjects. Registries are asked about a few at a time.
-func (c *check) findLatest(ctx context.Context, all Topics) {
+func findLatest(ctx context.Context, c *check, all Topics) {
 	cluster.Each(all.where(func(a *Topic) bool { return a.latest == nil && !c.isPlain(a) }), func(a *Topic) {
 		ctx, cancel := context.WithTimeout(ctx, c.Limits.Registry)
 		defer cancel()
@@ -38,7 +38,7 @@ func (c *check) findLatest(ctx context.Context, all Topics) {
 
 // findInRecords finds the types of a topic's last records. If one of them can be used, the others are
 // no error.
-func (c *check) findInRecords(ctx context.Context, a *Topic) error {
+func findInRecords(ctx context.Context, c *check, a *Topic) error {
 	if a.Tail.Err != nil {
 		return a.Tail.Err
 	}
@@ -46,9 +46,9 @@ func (c *check) findInRecords(ctx context.Context, a *Topic) error {
 	if err != nil {
 		return err
 	}
-	a.Schemas, err = c.typesOf(ctx, a, ids, 0)
+	a.Schemas, err = typesOf(ctx, c, a, ids, 0)
 	if len(a.Schemas) == 0 && err == nil && c.UntilEnd { // there is no next look
-		a.Schemas, err = c.typesOf(ctx, a, ids, c.Limits.Schema)
+		a.Schemas, err = typesOf(ctx, c, a, ids, c.Limits.Schema)
 	}
 	switch source := c.source(a); {
 	case err != nil:
@@ -65,7 +65,7 @@ func (c *check) findInRecords(ctx context.Context, a *Topic) error {
 	return nil
 }
 
-func (c *check) typesOf(ctx context.Context, a *Topic, ids []registry.ID, patience time.Duration) (types []*codec.Schema, unusable error) {
+func typesOf(ctx context.Context, c *check, a *Topic, ids []registry.ID, patience time.Duration) (types []*codec.Schema, unusable error) {
 	for _, id := range ids {
 		switch schema, err := c.schemas.ByID(ctx, a.Source, a.Name, id, patience); {
 		case errors.As(err, new(*registry.SchemaError)):
@@ -84,7 +84,7 @@ func (c *check) typesOf(ctx context.Context, a *Topic, ids []registry.ID, patien
 
 // readKnown lets topics be read that the group has read before, though the registry no longer knows
 // their last schemas: their records are done, and the shard needs all of its topics.
-func (c *check) readKnown(ctx context.Context, all Topics) {
+func readKnown(ctx context.Context, c *check, all Topics) {
 	all = all.where(func(a *Topic) bool { return errors.As(a.Err, new(*wrongRegistry)) })
 	if len(all) == 0 {
 		return

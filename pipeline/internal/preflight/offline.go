@@ -31,8 +31,8 @@ func CheckOffline(ctx context.Context, plan *planner.Plan, topics []Described) (
 		c.report.Sinks[plan.Sink(d.Name)] = &Sink{Name: plan.Sink(d.Name), Oldest: stream.None}
 	}
 	all := c.report.Topics
-	c.sampleJSON(ctx, all.Usable())
-	c.checkSinkSchemas(ctx, all.Usable())
+	sampleJSON(ctx, c, all.Usable())
+	checkSinkSchemas(ctx, c, all.Usable())
 	c.settle()
 	c.logFields(ctx, all.Usable())
 	err := c.checkFields(ctx)
@@ -54,7 +54,7 @@ func (c *check) describedTopic(d Described) *Topic {
 		a.Err = stopf(finding.WrongFormat, path, "its records are plain JSON: say format: json in the source")
 	default:
 		var err error
-		a.Schemas, err = c.unwrapped(a.Source, d.Schemas...)
+		a.Schemas, err = unwrapped(c, a.Source, d.Schemas...)
 		a.unwrapped, a.Err = err == nil, withCode(finding.WithinMissing, "", err)
 	}
 	return a

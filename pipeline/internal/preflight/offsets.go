@@ -22,7 +22,7 @@ func (c *check) checkShards(ctx context.Context, all Topics) error {
 	if _, err := c.commits(ctx); err != nil {
 		return err
 	}
-	c.checkTimeUnits(ctx, all.Usable())
+	checkTimeUnits(ctx, c, all.Usable())
 	c.settle()
 	for _, shared := range all.BySink() {
 		c.holdSiblings(shared)

@@ -45,20 +45,20 @@ func Sources(ctx context.Context, plan *planner.Plan, from Cluster, schemas Sche
 }
 
 // withoutOutputs removes the topics that other specs write. list holds the topics that exist.
-func (c *check) withoutOutputs(ctx context.Context, found Topics, list kadm.TopicDetails) Topics {
+func withoutOutputs(ctx context.Context, c *check, found Topics, list kadm.TopicDetails) Topics {
 	found = found.where(func(a *Topic) bool { return c.Memory.skipped[skippedTopic{a.Name, a.ID}] != output })
-	suspects := found.Usable().where(func(a *Topic) bool { return len(c.patterns(a.Name)) > 0 && c.source(a).Registry != spec.SinkRegistry })
-	c.findContents(ctx, suspects)
-	skipped := c.neverRead(ctx, suspects.Usable().where(func(a *Topic) bool { return !c.isMeant(a, list) }))
-	c.skip(skipped, output, "these topics hold results or dead letters of aggrun, so patterns do not take them; to read one, name it exactly")
-	c.skip(skipped, undecided, "these topics are empty and named like sinks, so patterns take them only after their first record")
+	suspects := found.Usable().where(func(a *Topic) bool { return len(patterns(c, a.Name)) > 0 && c.source(a).Registry != spec.SinkRegistry })
+	findContents(ctx, c, suspects)
+	skipped := neverRead(ctx, c, suspects.Usable().where(func(a *Topic) bool { return !isMeant(c, a, list) }))
+	skip(c, skipped, output, "these topics hold results or dead letters of aggrun, so patterns do not take them; to read one, name it exactly")
+	skip(c, skipped, undecided, "these topics are empty and named like sinks, so patterns take them only after their first record")
 	c.report.Skipped = skipped.Names()
 	return found.where(func(a *Topic) bool { return !slices.Contains(skipped, a) })
 }
 
 // findContents finds what topics hold. Their last records are read only if their schemas do not tell.
-func (c *check) findContents(ctx context.Context, all Topics) {
-	c.findLatest(ctx, all)
+func findContents(ctx context.Context, c *check, all Topics) {
+	findLatest(ctx, c, all)
 	unclear := func(a *Topic) bool { return a.latest == nil || isResultSchema(a.latest) }
 	c.readTails(ctx, all.Usable().where(unclear))
 	for _, a := range all.Usable() {
@@ -67,7 +67,7 @@ func (c *check) findContents(ctx context.Context, all Topics) {
 		}
 	}
 	for _, a := range all.Usable() {
-		for _, pattern := range c.patterns(a.Name) {
+		for _, pattern := range patterns(c, a.Name) {
 			c.Memory.mixed[pattern] = c.Memory.mixed[pattern] || a.content == original
 		}
 	}
@@ -84,7 +84,7 @@ func contentOf(a *Topic) (content, error) {
 	return output, nil
 }
 
-func (c *check) patterns(topic string) []string { return planner.Open(c.plan).Patterns(topic) }
+func patterns(c *check, topic string) []string { return planner.Open(c.plan).Patterns(topic) }
 
 func isResultSchema(s *codec.Schema) bool {
 	_, ok := s.Number("window_size")
@@ -101,16 +101,16 @@ func isOriginal(r *kgo.Record) bool {
 // isMeant reports whether one of the patterns takes a topic. A sink is created before its first
 // result, so only its name tells at first. Otherwise two specs would make sinks of each other's sinks
 // without end.
-func (c *check) isMeant(a *Topic, list kadm.TopicDetails) bool {
+func isMeant(c *check, a *Topic, list kadm.TopicDetails) bool {
 	written := a.content == output || strings.HasSuffix(a.Name, "-aggregated") || strings.HasSuffix(a.Name, "-dead-letter")
-	return a.content == original || slices.ContainsFunc(c.patterns(a.Name), func(pattern string) bool {
-		return (!written || !c.Memory.mixed[pattern]) && !c.extendsMatch(a.Name, pattern, list)
+	return a.content == original || slices.ContainsFunc(patterns(c, a.Name), func(pattern string) bool {
+		return (!written || !c.Memory.mixed[pattern]) && !extendsMatch(c, a.Name, pattern, list)
 	})
 }
 
 // extendsMatch reports whether a topic is named after another one that the pattern matches.
-func (c *check) extendsMatch(topic, pattern string, list kadm.TopicDetails) bool {
-	matches := func(name string) bool { return list.Has(name) && slices.Contains(c.patterns(name), pattern) }
+func extendsMatch(c *check, topic, pattern string, list kadm.TopicDetails) bool {
+	matches := func(name string) bool { return list.Has(name) && slices.Contains(patterns(c, name), pattern) }
 	for i, c := range topic {
 		if strings.ContainsRune("-._", c) && (matches(topic[:i]) || matches(topic[i+1:])) {
 			return true
@@ -121,7 +121,7 @@ func (c *check) extendsMatch(topic, pattern string, list kadm.TopicDetails) bool
 
 // neverRead returns the topics of which the group has no commit. The others stay sources, since a
 // shard needs all of its topics.
-func (c *check) neverRead(ctx context.Context, all Topics) Topics {
+func neverRead(ctx context.Context, c *check, all Topics) Topics {
 	if len(all) == 0 {
 		return nil
 	}
@@ -133,7 +133,7 @@ func (c *check) neverRead(ctx context.Context, all Topics) Topics {
 }
 
 // skip remembers the topics with a content, and reports each once.
-func (c *check) skip(all Topics, with content, message string) {
+func skip(c *check, all Topics, with content, message string) {
 	var news Topics
 	for _, a := range all {
 		if had, ok := c.Memory.skipped[skippedTopic{a.Name, a.ID}]; a.content == with && (!ok || had != with) {

@@ -6,12 +6,12 @@ import (
 )
 
 // checkOverlaps refuses a topic that two sources read, or whose sink another pipeline writes.
-func (c *check) checkOverlaps(a *Topic) {
+func checkOverlaps(c *check, a *Topic) {
 	if err := c.plan.CheckTopic(a.Name); err != nil {
 		a.refuse(withCode(finding.SourcesOverlap, "", err))
 	}
 	for _, other := range c.Writers {
-		if other != c.plan && c.writesSame(other, a) {
+		if other != c.plan && writesSame(c, other, a) {
 			a.refuse(stopf(finding.SinkConflict, "sink.topic", "pipelines %s and %s both write %s: give one of them another sink.topic, such as \"{topic}-%[1]s\"", c.plan.Spec.Name, other.Spec.Name, a.Sink))
 			return
 		}
@@ -20,6 +20,6 @@ func (c *check) checkOverlaps(a *Topic) {
 
 // writesSame reports whether another plan writes to a topic's sink too, from this topic or by
 // a fixed name.
-func (c *check) writesSame(other *planner.Plan, a *Topic) bool {
+func writesSame(c *check, other *planner.Plan, a *Topic) bool {
 	return other.Sink(a.Name) == a.Sink && (other.Matches(a.Name, c.Writers) || other.Sink("") == a.Sink)
 }

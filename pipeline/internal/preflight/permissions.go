@@ -10,7 +10,7 @@ import (
 
 // checkPermissions refuses the topics that we may not read. Not all services report permissions
 // correctly, so they are asked only after a read was denied.
-func (c *check) checkPermissions(ctx context.Context, all Topics) {
+func checkPermissions(ctx context.Context, c *check, all Topics) {
 	if !c.ReadDenied {
 		return
 	}

@@ -53,7 +53,8 @@ type Schemas interface {
 	Trial(log *slog.Logger) *records.Serde
 }
 
-// check is one call of Check.
+// check is one call of Check: what it is given, has read, and has found. The checks are functions
+// that take it.
 type check struct {
 	Known
 	plan    *planner.Plan
@@ -113,26 +114,26 @@ func (c *check) run(ctx context.Context) error {
 // checkTopics checks what brokers know about the topics and their sinks.
 func (c *check) checkTopics(ctx context.Context, all Topics, list kadm.TopicDetails) {
 	for _, a := range all.Usable() {
-		c.checkOverlaps(a)
+		checkOverlaps(c, a)
 	}
-	c.checkPermissions(ctx, all.Usable())
-	c.findSinks(ctx, all.Usable(), list)
+	checkPermissions(ctx, c, all.Usable())
+	findSinks(ctx, c, all.Usable(), list)
 	c.readSettings(ctx, all.Usable())
-	c.checkRetention(all.Usable())
+	checkRetention(c, all.Usable())
 	c.settle()
 }
 
 // checkSchemas finds the schemas of the topics, and derives those of their sinks.
 func (c *check) checkSchemas(ctx context.Context, all Topics) {
-	c.findSchemas(ctx, all.Usable())
+	findSchemas(ctx, c, all.Usable())
 	if c.Running == nil {
-		c.sampleJSON(ctx, all.Usable())
+		sampleJSON(ctx, c, all.Usable())
 	}
-	c.checkKeys(ctx, all.Usable())
+	checkKeys(ctx, c, all.Usable())
 	for _, a := range all.Usable() {
-		a.Err = c.unwrap(ctx, a)
+		a.Err = unwrap(ctx, c, a)
 	}
-	c.checkSinkSchemas(ctx, all.Usable())
+	checkSinkSchemas(ctx, c, all.Usable())
 	c.settle()
 }
 

@@ -27,14 +27,14 @@ func (c *check) preview(ctx context.Context) error {
 	positions, err := c.plan.Locate(usable.partitions(), c.commitsOf(usable), c.report.Origin, logs)
 	c.report.Positions = positions
 	for _, pos := range positions {
-		c.findGaps(pos)
+		findGaps(c, pos)
 	}
 	return c.refuse(finding.OffsetsUnusable, "", err)
 }
 
 // findGaps reports records that windows would lack. A first start always begins somewhere in a log, so
 // its first window does not count.
-func (c *check) findGaps(pos checkpoint.Position) {
+func findGaps(c *check, pos checkpoint.Position) {
 	gap := func(message string, attrs ...any) {
 		c.find(finding.RecordsMissing, "", message, append([]any{"topic", pos.Topic}, attrs...)...)
 	}

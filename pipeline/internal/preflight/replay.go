@@ -18,8 +18,8 @@ import (
 // warnOfReplay warns of shards that have more than max_replay records in the newest size + grace of
 // time. It leaves out what this version of the pipeline has committed.
 func (c *check) warnOfReplay(ctx context.Context, all Topics, l cluster.Logs) {
-	all = all.where(func(a *Topic) bool { return !c.hasCheckpoint(a) })
-	again := c.estimateReplay(ctx, all, l)
+	all = all.where(func(a *Topic) bool { return !hasCheckpoint(c, a) })
+	again := estimateReplay(ctx, c, all, l)
 	for _, shard := range slices.Sorted(maps.Keys(again)) {
 		if n := again[shard]; n > c.plan.Spec.MaxReplay {
 			c.warn(finding.ReplayTooLong, "max_replay", "if event times are as dense as timestamps, a restart has more records to read again than max_replay allows: then use a smaller window, or raise max_replay",
@@ -28,7 +28,7 @@ func (c *check) warnOfReplay(ctx context.Context, all Topics, l cluster.Logs) {
 	}
 }
 
-func (c *check) hasCheckpoint(a *Topic) bool {
+func hasCheckpoint(c *check, a *Topic) bool {
 	return slices.ContainsFunc(a.Partitions, func(id stream.Partition) bool {
 		commit := c.report.Commits[id]
 		k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
@@ -38,12 +38,12 @@ func (c *check) hasCheckpoint(a *Topic) bool {
 
 // estimateReplay returns the records of the newest size + grace, by shard. It returns none after an
 // error, since a start does not depend on an estimate.
-func (c *check) estimateReplay(ctx context.Context, all Topics, l cluster.Logs) map[string]int64 {
+func estimateReplay(ctx context.Context, c *check, all Topics, l cluster.Logs) map[string]int64 {
 	bounds, err := l.Bounds(all.partitions())
 	if err != nil {
 		return nil
 	}
-	newest, err := l.Newest(c.beyondReplay(bounds))
+	newest, err := l.Newest(beyondReplay(c, bounds))
 	if err != nil {
 		return nil
 	}
@@ -70,7 +70,7 @@ func (c *check) estimateReplay(ctx context.Context, all Topics, l cluster.Logs) 
 }
 
 // beyondReplay returns the partitions of the shards that have more than max_replay records at all.
-func (c *check) beyondReplay(bounds map[stream.Partition]checkpoint.Bounds) (ids []stream.Partition) {
+func beyondReplay(c *check, bounds map[stream.Partition]checkpoint.Bounds) (ids []stream.Partition) {
 	all := map[string]int64{}
 	for id, b := range bounds {
 		all[c.plan.Shard(id)] += b.End.High - b.Start

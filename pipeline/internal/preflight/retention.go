@@ -8,7 +8,7 @@ import (
 )
 
 // checkRetention refuses topics whose records cannot be read a second time.
-func (c *check) checkRetention(all Topics) {
+func checkRetention(c *check, all Topics) {
 	need := 4 * (c.plan.Spec.Window.Size + c.plan.Spec.Window.Grace)
 	for _, a := range all {
 		if policy := a.Settings.Value[cluster.CleanupPolicy]; strings.Contains(policy, "compact") {

@@ -18,7 +18,7 @@ import (
 // checkSinkRetention finds the oldest event time of each sink, and warns if the sink would not keep its
 // results. A worker logs that when the sink exists, since only then are its settings certain.
 func (c *check) checkSinkRetention(all Topics, l cluster.Logs) error {
-	first, err := c.firstTimes(all.partitions(), l)
+	first, err := firstTimes(c, all.partitions(), l)
 	if err != nil {
 		return err
 	}
@@ -32,13 +32,13 @@ func (c *check) checkSinkRetention(all Topics, l cluster.Logs) error {
 			if sink.Settings.Err != nil {
 				return sink.Settings.Err
 			}
-			c.findExpiring(sink, shared[0])
+			findExpiring(c, sink, shared[0])
 		}
 	}
 	return nil
 }
 
-func (c *check) findExpiring(sink *Sink, source *Topic) {
+func findExpiring(c *check, sink *Sink, source *Topic) {
 	settings, advice := sink.Settings, "run "+cluster.AlterCommand(sink.Name, cluster.RetentionMS, "-1")
 	if !sink.Exists {
 		settings.Value, advice = map[string]string{cluster.RetentionMS: source.Settings.Default[cluster.RetentionMS]}, "set sink.config.retention.ms: -1"
@@ -60,7 +60,7 @@ func (c *check) findExpiring(sink *Sink, source *Topic) {
 }
 
 // firstTimes returns the event time of the first record of each partition that has one.
-func (c *check) firstTimes(ids []stream.Partition, l cluster.Logs) (map[stream.Partition]int64, error) {
+func firstTimes(c *check, ids []stream.Partition, l cluster.Logs) (map[stream.Partition]int64, error) {
 	bounds, err := l.Bounds(slices.DeleteFunc(slices.Clone(ids), func(id stream.Partition) bool { return !c.timed(id.Topic) }))
 	if err != nil {
 		return nil, err

@@ -15,7 +15,7 @@ import (
 
 // findSinks finds out which sinks exist, and refuses the topics whose sink is missing and is not to be
 // created. list holds the topics that exist.
-func (c *check) findSinks(ctx context.Context, all Topics, list kadm.TopicDetails) {
+func findSinks(ctx context.Context, c *check, all Topics, list kadm.TopicDetails) {
 	var unlisted []string
 	for _, shared := range all.BySink() {
 		name := shared[0].Sink
@@ -46,7 +46,7 @@ func (c *check) existing(sinks []string) []string {
 }
 
 // listEffects lists what has to be created and registered for some topics.
-func (c *check) listEffects(usable Topics) {
+func listEffects(c *check, usable Topics) {
 	for _, shared := range usable.BySink() {
 		sink := c.report.Sinks[shared[0].Sink]
 		if !sink.Exists {

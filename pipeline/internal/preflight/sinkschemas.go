@@ -20,17 +20,17 @@ import (
 // This file derives the schemas of sinks, and asks their registry whether it would take them.
 
 // checkSinkSchemas refuses the topics whose fields make the schema of their sink impossible.
-func (c *check) checkSinkSchemas(ctx context.Context, all Topics) {
+func checkSinkSchemas(ctx context.Context, c *check, all Topics) {
 	if c.Sample > 0 {
 		c.readTails(ctx, all)
 	}
 	cluster.Each(all.BySink(), func(shared Topics) {
 		trial := c.schemas.Trial(slog.New(slog.DiscardHandler))
-		c.learnRunning(trial, shared[0].Sink)
+		learnRunning(c, trial, shared[0].Sink)
 		var out *stream.Output
 		var first *Topic
 		for _, a := range shared {
-			if more, err := c.learn(ctx, trial, a); err != nil {
+			if more, err := learn(ctx, c, trial, a); err != nil {
 				a.spoil(withCode(finding.FieldConflict, c.source(a).Path, err))
 			} else if more != nil {
 				out, first = more, cmp.Or(first, a)
@@ -39,7 +39,7 @@ func (c *check) checkSinkSchemas(ctx context.Context, all Topics) {
 		if out == nil || c.plan.Spec.Sink.Format == spec.FormatJSON {
 			return
 		}
-		if err := c.deriveSchema(ctx, trial, c.report.Sinks[first.Sink], *out); err != nil {
+		if err := deriveSchema(ctx, c, trial, c.report.Sinks[first.Sink], *out); err != nil {
 			first.spoil(withCode(finding.SinkIncompatible, "sink", err))
 		}
 	})
@@ -68,7 +68,7 @@ func (a *Topic) Teach(serde *records.Serde) error {
 }
 
 // learnRunning adds the topics that a sink has already.
-func (c *check) learnRunning(trial *records.Serde, sink string) {
+func learnRunning(c *check, trial *records.Serde, sink string) {
 	if c.Running == nil {
 		return
 	}
@@ -81,7 +81,7 @@ func (c *check) learnRunning(trial *records.Serde, sink string) {
 
 // learn adds a topic to its sink. It returns what results have by then, or nil if the topic's fields
 // are not known. Those of plain JSON join with its records, so only a sample shows them.
-func (c *check) learn(ctx context.Context, trial *records.Serde, a *Topic) (*stream.Output, error) {
+func learn(ctx context.Context, c *check, trial *records.Serde, a *Topic) (*stream.Output, error) {
 	if err := a.Teach(trial); err != nil {
 		return nil, err
 	}
@@ -100,7 +100,7 @@ func (c *check) learn(ctx context.Context, trial *records.Serde, a *Topic) (*str
 }
 
 // deriveSchema finds the schema of a sink, and returns why the registry would refuse it.
-func (c *check) deriveSchema(ctx context.Context, trial *records.Serde, sink *Sink, out stream.Output) (err error) {
+func deriveSchema(ctx context.Context, c *check, trial *records.Serde, sink *Sink, out stream.Output) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Limits.Registry)
 	defer cancel()
 	sink.Registered, err = c.schemas.OfSink(ctx, sink.Name)

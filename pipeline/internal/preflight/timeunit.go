@@ -15,16 +15,16 @@ import (
 // spec is fixed.
 
 // checkTimeUnits refuses the topics that were never read, and whose last records all have another unit.
-func (c *check) checkTimeUnits(ctx context.Context, all Topics) {
+func checkTimeUnits(ctx context.Context, c *check, all Topics) {
 	all = all.where(func(a *Topic) bool { return c.timed(a.Name) && !c.report.Commits.Has(stream.Partition{Topic: a.Name}) })
 	c.readTails(ctx, all)
 	for _, a := range all {
 		if a.Err = a.Tail.Err; a.Err != nil {
 			continue
 		}
-		reason := c.otherUnit(ctx, a)
+		reason := otherUnit(ctx, c, a)
 		if reason == "" {
-			reason, a.Err = c.otherEpoch(ctx, a)
+			reason, a.Err = otherEpoch(ctx, c, a)
 		}
 		if reason != "" {
 			wrong := c.plan.Spec.Errorf(c.source(a).Path+".time", "topic %s, %s", a.Name, reason)
@@ -34,7 +34,7 @@ func (c *check) checkTimeUnits(ctx context.Context, all Topics) {
 }
 
 // otherUnit returns why records seem to have another unit, or "" if one of them can be used.
-func (c *check) otherUnit(ctx context.Context, a *Topic) (reason string) {
+func otherUnit(ctx context.Context, c *check, a *Topic) (reason string) {
 	for _, bad := range c.allBad(ctx, a) {
 		if unit := bad.OtherUnit(); unit != "" {
 			reason = fmt.Sprintf("%s Then write time: {field: %s, unit: %s}", bad.Reason, c.source(a).Time.Field, unit)
@@ -47,7 +47,7 @@ func (c *check) otherUnit(ctx context.Context, a *Topic) (reason string) {
 
 // otherEpoch returns why records seem to count something else than seconds since 1970, or "". The first
 // record has to agree with the last ones, since a test that counts from 0 passes any number.
-func (c *check) otherEpoch(ctx context.Context, a *Topic) (reason string, err error) {
+func otherEpoch(ctx context.Context, c *check, a *Topic) (reason string, err error) {
 	field := c.source(a).Time
 	if field.Unit != spec.Seconds {
 		return "", nil
@@ -67,7 +67,7 @@ func (c *check) otherEpoch(ctx context.Context, a *Topic) (reason string, err er
 	if reason == "" {
 		return "", nil
 	}
-	first, err := c.firstTimes([]stream.Partition{id}, c.cluster.Logs(ctx, cluster.NewClock()))
+	first, err := firstTimes(c, []stream.Partition{id}, c.cluster.Logs(ctx, cluster.NewClock()))
 	if err != nil || first[id] < newest/2 {
 		return "", err
 	}

@@ -34,7 +34,7 @@ func (c *check) findTopics(ctx context.Context) (kadm.TopicDetails, error) {
 		}
 	}
 	slices.SortFunc(found, func(a, b *Topic) int { return cmp.Compare(a.Name, b.Name) })
-	c.report.Topics = append(c.unlisted(ctx, list), c.withoutOutputs(ctx, found, list)...)
+	c.report.Topics = append(c.unlisted(ctx, list), withoutOutputs(ctx, c, found, list)...)
 	c.report.Follows = c.onlyFollows()
 	if len(c.report.Topics) == 0 && c.Running == nil && !c.report.Follows {
 		c.find(finding.NoTopic, c.topicsPath(0), "no topic matches the source yet, so the pipeline waits; check the spelling")

@@ -17,7 +17,7 @@ func (c *check) logFields(ctx context.Context, all Topics) {
 	if len(c.plan.Operations) == 0 || len(all) == 0 {
 		return
 	}
-	c.logTaken(all)
+	logTaken(c, all)
 	c.readTails(ctx, all.where(c.needsRecords)) // the worker will meet an error again
 	trial := c.trial(finding.NumbersNotAggregated, "")
 	trial.WatchNumbers()
@@ -42,7 +42,7 @@ func (c *check) needsRecords(a *Topic) bool {
 }
 
 // logTaken logs which fields of schemas have operations, and warns of topics that have none.
-func (c *check) logTaken(all Topics) {
+func logTaken(c *check, all Topics) {
 	plan := planner.Open(c.plan)
 	schemas := make([][]planner.Numbers, len(plan.Sources))
 	var bare []string

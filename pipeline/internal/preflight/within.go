@@ -9,12 +9,12 @@ import (
 )
 
 // unwrap makes the names of a topic's types begin where its source says.
-func (c *check) unwrap(ctx context.Context, a *Topic) (err error) {
+func unwrap(ctx context.Context, c *check, a *Topic) (err error) {
 	if a.latest != nil {
-		a.Schemas, err = c.unwrapSubject(ctx, a)
+		a.Schemas, err = unwrapSubject(ctx, c, a)
 	} else if a.untyped = len(a.Schemas) > 0; a.untyped {
 		var wrong error
-		if a.Schemas, wrong = c.unwrapped(a.Source, a.Schemas...); wrong != nil {
+		if a.Schemas, wrong = unwrapped(c, a.Source, a.Schemas...); wrong != nil {
 			c.warn(finding.WithinUnmatched, c.source(a).Path+".within", "the last records have no record where within leads", "topic", a.Name, "reason", wrong)
 		}
 	}
@@ -23,20 +23,20 @@ func (c *check) unwrap(ctx context.Context, a *Topic) (err error) {
 }
 
 // unwrapSubject unwraps the latest schema of a topic, or else the other versions of its subject.
-func (c *check) unwrapSubject(ctx context.Context, a *Topic) ([]*codec.Schema, error) {
-	if types, err := c.unwrapped(a.Source, a.latest); err == nil {
+func unwrapSubject(ctx context.Context, c *check, a *Topic) ([]*codec.Schema, error) {
+	if types, err := unwrapped(c, a.Source, a.latest); err == nil {
 		return types, nil
 	}
 	versions, err := c.schemas.Versions(ctx, a.Source, a.Name+"-value")
 	if err != nil {
 		return nil, err
 	}
-	return c.unwrapped(a.Source, append(versions, a.latest)...)
+	return unwrapped(c, a.Source, append(versions, a.latest)...)
 }
 
 // unwrapped returns the schemas that have a record at within, with the source's names. If none has
 // one, the error is a Stop.
-func (c *check) unwrapped(source int, schemas ...*codec.Schema) (types []*codec.Schema, err error) {
+func unwrapped(c *check, source int, schemas ...*codec.Schema) (types []*codec.Schema, err error) {
 	s := c.plan.Spec.Sources[source]
 	for _, schema := range schemas {
 		if schema, err = schema.Within(s.Within); err == nil {
