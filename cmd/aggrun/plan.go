@@ -113,7 +113,10 @@ func (o *planOptions) report(ctx context.Context, s streams) (*preview.Report, e
 	if err != nil {
 		return nil, err
 	}
-	var cfg kafka.Config
+	cfg := kafka.Config{Registries: map[string]string{}}
+	for name, r := range loaded.Registries {
+		cfg.Registries[name] = r.URL
+	}
 	if !o.offline {
 		if cfg, err = o.config(loaded, s); errors.Is(err, errNoBrokers) {
 			err = fmt.Errorf("%w; or say --offline", err)
@@ -123,7 +126,9 @@ func (o *planOptions) report(ctx context.Context, s streams) (*preview.Report, e
 		}
 	}
 	base := o.loadBase()
-	report, err := kafka.Preview(ctx, cfg, plans, base.plans, preview.Options{Offline: o.offline, Schemas: o.schemas, Based: base.spec != nil, Invalid: base.invalid})
+	report, err := kafka.Preview(ctx, cfg, plans, base.plans, preview.Options{
+		Offline: o.offline, Schemas: o.schemas, Based: base.spec != nil, Invalid: base.invalid, Registries: cfg.Registries,
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -97,6 +97,7 @@ var harmful = []pullRequest{
 	{"max_groups without groups", []string{"window: 5s", "window: 5s\n    max_groups: 5"}, "setting-ignored", "=", "="},
 	{"too few groups", added("few: {source: MY-lift, window: 9s, operations: [max], group_by: temp, max_groups: 1}"), "bad-records", "=", ""},
 	{"wrong partitioner", added("keyed: {source: MY-mount-a, window: 1s, operations: [max], group_by: $key, shard: partition, partitioner: crc32}"), "would-stop!", "=", ""},
+	{"new stage forgets the registry", added("top: {source: MY-lift-aggregated, window: 9s, operations: [max]}\n  lift: {source: MY-lift, window: 1s, operations: [max]}"), "wrong-registry!", "=", ""},
 	{"new stage misspells a field", added("top: {source: {topics: MY-lift-aggregated, registry: sink, fields: [max_tmp]}, window: 9s, operations: [max]}\n  lift: {source: MY-lift, window: 1s, operations: [max]}"), "field-in-use!", "=", "="},
 }
 

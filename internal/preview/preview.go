@@ -11,6 +11,8 @@ type Options struct {
 	// Based says that the base is known. Invalid has the ids of its pipelines that cannot be compiled.
 	Based   bool
 	Invalid []string
+
+	Registries map[string]string // their URLs by name, as far as they are known
 }
 
 // Report is the plan of a deploy.

@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"context"
+	"time"
 
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
@@ -11,6 +12,9 @@ import (
 
 // This file is the way from aggrun's commands to pipeline/internal/review. Its types are internal, so
 // other programs cannot use it.
+
+// previewLimit ends the wait for a service that has answered at first, and then no longer does.
+const previewLimit = 5 * time.Minute
 
 // Preview returns what aggrun plan prints: what a deploy of plans in place of base would do. It writes
 // nothing. With o.Offline, it does not use cfg.
@@ -23,6 +27,8 @@ func Preview(ctx context.Context, cfg Config, plans, base []*planner.Plan, o pre
 		return nil, err
 	}
 	defer in.Close()
+	ctx, cancel := context.WithTimeout(ctx, previewLimit)
+	defer cancel()
 	return review.Online(ctx, reviewed{in}, plans, base, o)
 }
 
@@ -33,6 +39,8 @@ func PreviewSchemas(ctx context.Context, cfg Config, plans []*planner.Plan) ([]p
 		return nil, err
 	}
 	defer in.Close()
+	ctx, cancel := context.WithTimeout(ctx, previewLimit)
+	defer cancel()
 	return review.SchemaFiles(ctx, reviewed{in}, plans)
 }
 

@@ -150,6 +150,7 @@ func (c *Client) Read(ctx context.Context, limit time.Duration, unread Ranges, u
 				maps.DeleteFunc(unread, func(id stream.Partition, _ checkpoint.Range) bool { return id.Topic == fe.Topic })
 			}
 		}
+		var done []stream.Partition
 		fetches.EachPartition(func(f kgo.FetchTopicPartition) {
 			id := stream.Partition{Topic: f.Topic, ID: f.Partition}
 			wanted, ok := unread[id]
@@ -160,9 +161,10 @@ func (c *Client) Read(ctx context.Context, limit time.Duration, unread Ranges, u
 			}
 			if n := len(f.Records); ok && n > 0 && f.Records[n-1].Offset+1 >= wanted.To {
 				delete(unread, id)
-				client.PauseFetchPartitions(ByTopic([]stream.Partition{id}))
+				done = append(done, id)
 			}
 		})
+		client.PauseFetchPartitions(ByTopic(done)) // each call copies all that are paused
 	}
 	return failed, nil
 }

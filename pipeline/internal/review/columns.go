@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
@@ -130,26 +129,4 @@ func (v *version) mentioned(source int) []string {
 	s := v.Spec.Sources[source]
 	globs := slices.DeleteFunc(slices.Clone(s.Fields), func(name string) bool { return !isFieldGlob(name) })
 	return slices.Concat(v.Listed(source), slices.Sorted(maps.Keys(s.Map)), s.ExcludeFields, globs, []string{"*"})
-}
-
-// numbersIn returns the paths of the numbers in records of plain JSON.
-func numbersIn(values [][]byte, within string) (paths []string) {
-	for _, value := range values {
-		for _, object := range objectsIn(value) {
-			for _, l := range codec.JSONLeaves(object, within) {
-				if l.Kind == stream.LeafPlain {
-					paths = append(paths, l.First())
-				}
-			}
-		}
-	}
-	return paths
-}
-
-func objectsIn(value []byte) [][]byte {
-	body, _ := codec.PlainBody(value) // after an error it is empty
-	if objects, ok := codec.Objects(body); ok {
-		return objects
-	}
-	return [][]byte{body}
 }

@@ -49,7 +49,7 @@ func SchemaFiles(ctx context.Context, from Inspector, plans []*planner.Plan) ([]
 
 func schemaFile(ctx context.Context, from Inspector, plan *planner.Plan, a *preflight.Topic) (preview.SchemaFile, error) {
 	f := preview.SchemaFile{Topic: a.Name, Name: a.Name + avroFile, Replaces: a.Name + jsonFile, Problem: "it has no schema and no records"}
-	if examples := examplesOf(recordValues(a.Tail)); len(examples) > 0 {
+	if examples := examplesOf(valuesOfTail(a.Tail)); len(examples) > 0 {
 		return preview.SchemaFile{Topic: a.Name, Name: f.Replaces, Replaces: f.Name, Text: examples}, nil
 	}
 	types := a.Schemas

@@ -78,6 +78,5 @@ func (c *change) describeRemoved() {
 		c.detail("wrote", "%s", list(sinks))
 		f.Message += ": " + list(sinks) + " will get no more results of it"
 	}
-	f.Pipeline = name // its place is in the base, where a pull request cannot show it
-	c.findings = append(c.findings, f)
+	c.findings = append(c.findings, f.At(c.base.Spec, ""))
 }

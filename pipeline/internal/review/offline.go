@@ -67,6 +67,7 @@ func (w *offline) inspect(ctx context.Context, versions []*version) error {
 		}
 		if w.given {
 			w.findMissing(v)
+			w.findTaken(v)
 		}
 	}
 	return nil
@@ -139,6 +140,15 @@ func (w *offline) findMissing(v *version) {
 		}
 		if v.findings = append(v.findings, f); !v.isBase {
 			w.missing = append(w.missing, t.name)
+		}
+	}
+}
+
+// findTaken finds sinks that have a file. Results of the specs get none, so somebody else writes there.
+func (w *offline) findTaken(v *version) {
+	for _, sink := range v.sinks() {
+		if _, has := w.files[sink]; has {
+			v.findings = append(v.findings, finding.New(finding.SinkShared, "%s has a schema file, so it has other records. Write to another sink.topic, or remove the file if it is out of date", sink).On(sink).At(v.Spec, "sink.topic"))
 		}
 	}
 }

@@ -115,21 +115,9 @@ func (w *online) topicOf(v *version, a *preflight.Topic) *topic {
 		t.records += b.End.High - b.Start
 	}
 	if t.rate = rateOf(tail); v.Spec.Sources[t.source].Format == spec.FormatJSON {
-		t.values = recordValues(tail)
+		t.values = oneOfEachShape(tail)
 	}
 	return t
-}
-
-func recordValues(tail *cluster.Tail) (values [][]byte) {
-	if tail == nil {
-		return nil
-	}
-	for _, r := range tail.Records {
-		if len(r.Value) > 0 {
-			values = append(values, r.Value)
-		}
-	}
-	return values
 }
 
 // rateOf estimates records per second, from the timestamps of the last records of each partition.

@@ -115,6 +115,8 @@ func (c *change) mayBeWrittenOut(lost column) bool {
 func (c *change) causeOf(lost column) string {
 	p := c.next.Spec
 	switch {
+	case lost.op == "" && c.has(finding.GroupsChanged):
+		return "group_by"
 	case lost.op == "":
 		return "aggregates"
 	case !slices.Contains(p.Operations, lost.op):

@@ -8,8 +8,10 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/testkit"
 	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // Whole pull requests are tried in cmd/aggrun: plan_test.go, and the script plan.txtar.
@@ -145,5 +147,18 @@ func TestExamplesHaveNoValues(t *testing.T) {
 	})
 	if want := `{"at":"2026-01-01T00:00:00Z","in":{"x":[0,null]},"n":"0","on":false,"who":"text"}` + "\n" + `{"x":0}` + "\n"; string(got) != want {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestShapes(t *testing.T) {
+	tail := &cluster.Tail{}
+	for _, value := range []string{
+		`{"v0" : 1, "s": "a"}`, `{"v0" : -2.5, "s": "b\":"}`, `{"v1" : 1, "s": "a"}`, `{"v0" : null, "s": "a"}`, `{"v0" : "1", "s": "a"}`, `{"v0\`, "",
+	} {
+		tail.Records = append(tail.Records, &kgo.Record{Value: []byte(value)})
+	}
+	values := oneOfEachShape(tail)
+	if got := fmt.Sprint(len(values), numbersIn(values, "")); got != "5 [v0 v1]" {
+		t.Error(got)
 	}
 }

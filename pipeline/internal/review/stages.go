@@ -86,6 +86,7 @@ func (c *change) checkStage(source int, from []feed) {
 			c.report(finding.New(finding.SinkInUse, "%s reads %s as %s, but %s writes it as %s. Give both the same format",
 				c.name(), f.sink, formatText(s.Format), f.name(), format).On(f.sink), s.Path+".format")
 		}
+		c.checkRegistry(s, f)
 		topics := f.next.bySink()[f.sink]
 		out, _ := f.next.output(topics, f.next)
 		columns = append(columns, columnsOf(out)...)
@@ -97,6 +98,20 @@ func (c *change) checkStage(source int, from []feed) {
 	if len(from) > 0 && len(from) == len(s.Topics) && slices.ContainsFunc(from, func(f feed) bool { return f.entry.Action != preview.Keep }) {
 		c.dropOutdated()
 	}
+}
+
+// checkRegistry finds a second stage that would look for the schemas of results in another registry.
+func (c *change) checkRegistry(s spec.Source, f feed) {
+	reads, writes := strings.TrimSuffix(c.Registries[s.Registry], "/"), strings.TrimSuffix(c.Registries[spec.SinkRegistry], "/")
+	if s.Format == spec.FormatJSON || f.next.Spec.Sink.Format == spec.FormatJSON || reads == "" || writes == "" || reads == writes ||
+		slices.ContainsFunc(c.state, func(known finding.Finding) bool { return known.Code == finding.WrongRegistry }) ||
+		slices.ContainsFunc(c.next.topics, func(t *topic) bool { return t.name == f.sink && t.known() }) { // two addresses of one registry
+		return
+	}
+	if c.same && c.Offline { // that cannot be ruled out
+		return
+	}
+	c.report(finding.New(finding.WrongRegistry, "the schemas of %s are in the sink registry, and %s looks in another: say registry: sink in the source", f.sink, c.name()).On(f.sink), s.Path+".registry")
 }
 
 // checkNeeds reports the fields that a second stage names, and that results will not have.

@@ -55,5 +55,8 @@ func (c *change) demote(stands func(finding.Finding) bool) {
 var varying = regexp.MustCompile(`\S+:\d+:\d+|\d{4}-\d\d-\d\dT\S+`)
 
 func isSame(a, b finding.Finding) bool {
+	if a.Code == finding.NumbersNotAggregated { // it lists fewer when a field is added
+		return a.Code == b.Code
+	}
 	return a.Code == b.Code && a.Topic == b.Topic && varying.ReplaceAllString(a.Message, "") == varying.ReplaceAllString(b.Message, "")
 }
