@@ -11,7 +11,7 @@ import (
 //   - Rest is what the float64 loses, of a whole number beyond 2^53 (functions.Rest) or of a time.
 //   - Float is 1 if the field is a float, with 7 digits. What it is compared with is rounded too.
 //
-// Fields and constants have these parts, also behind ??, ? : and a sign, and so have derived fields
+// Fields and constants have these parts, also behind ??, ? :, a sign and abs, and so have derived fields
 // that are no more than that. All other numbers are float64 and nothing more.
 
 // leastRounded and mostRounded bound the magnitudes at which a whole number of up to 64 bits may
@@ -42,8 +42,10 @@ func (c *inference) makeupOf(n *node) (m makeup) {
 		of = n.args[1:]
 	case opElse, opPlus, opMinus, opNil:
 	default:
-		timed := n.op == opCall && n.fn.rest != nil
-		return makeup{field: timed, other: !timed}
+		if !n.isAbs() {
+			timed := n.op == opCall && n.fn.rest != nil
+			return makeup{field: timed, other: !timed}
+		}
 	}
 	for _, a := range of {
 		each := c.makeupOf(a)
@@ -51,6 +53,8 @@ func (c *inference) makeupOf(n *node) (m makeup) {
 	}
 	return m
 }
+
+func (n *node) isAbs() bool { return n.op == opCall && n.fn.name == "abs" }
 
 // keepsRests reports whether n only chooses among fields and constants.
 func (c *inference) keepsRests(n *node) bool {
@@ -78,7 +82,7 @@ func (l *lowering) part(n *node, as Type) *term {
 	switch {
 	case n.op == opRead && l.hasParts[n.name]:
 		return l.read(n, as)
-	case n.op == opPlus, as == Float && (n.op == opMinus || n.op == opCall && n.fn.name == "abs"):
+	case n.op == opPlus, as == Float && (n.op == opMinus || n.isAbs()):
 		return l.lower(n.args[0], as)
 	case as == Float && n.op == opCall && (n.fn.more || n.fn.name == "clamp"): // it gives one of its arguments
 		sum := zero
@@ -91,6 +95,8 @@ func (l *lowering) part(n *node, as Type) *term {
 		return constant(n.rest)
 	case n.op == opMinus:
 		return apply(negated, l.lower(n.args[0], Rest))
+	case n.isAbs():
+		return apply(times, apply(scalarNamed("sign").does, l.value(n.args[0])), l.lower(n.args[0], Rest))
 	case n.op == opCall && n.fn.rest != nil:
 		return l.applied(n.fn.rest, n.args)
 	}

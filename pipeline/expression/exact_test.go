@@ -103,7 +103,7 @@ func ofLongs(t *testing.T, source string, longs map[string]int64, vm bool) float
 func TestRestsOfExpressions(t *testing.T) {
 	const a = 1661382530015060001
 	for source, want := range map[string]float64{
-		"a": functions.Rest[int64](a), "-a": -functions.Rest[int64](a), "gone ?? +a": functions.Rest[int64](a), "(a ?? gone) ?? 1": functions.Rest[int64](a),
+		"a": functions.Rest[int64](a), "abs(-a)": functions.Rest[int64](a), "-a": -functions.Rest[int64](a), "gone ?? +a": functions.Rest[int64](a), "(a ?? gone) ?? 1": functions.Rest[int64](a),
 		"gone ?? 9007199254740993": 1, "gone ?? -9223372036854775807": 1,
 		"a + 0": 0, "a > 0 ? a : nil": functions.Rest[int64](a), "floor(a)": 0, "$partition": 0, "5": 0, "a == 1": 0,
 	} {
@@ -195,7 +195,7 @@ func TestConstantsThatNoDoubleHolds(t *testing.T) {
 	const id = "1661382530015060001"
 	derived := func(name string) (Type, bool) { return Number, name == "derived" }
 	for _, source := range []string{
-		"a + " + id + ".0 > 0", "a + " + id + " > 0", "derived == " + id, "a % 10 == " + id, "abs(a) in [3, " + id + "]", "$partition != -" + id, "a > 0 ? " + id + " : a", id,
+		"a + " + id + ".0 > 0", "a + " + id + " > 0", "derived == " + id, "a % 10 == " + id, "floor(a) in [3, " + id + "]", "$partition != -" + id, "a > 0 ? " + id + " : a", id,
 	} {
 		tree, err := Parse(source)
 		if err != nil {

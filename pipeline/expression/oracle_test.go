@@ -98,9 +98,8 @@ func (o oracle) numeric(t *tree) float64 {
 		if v, err := strconv.ParseFloat(strings.TrimSpace(o.text(t.args[0])), 64); err == nil {
 			return v
 		}
-		return math.NaN()
 	}
-	if t.what == "epoch" {
+	if t.what == "epoch" || t.what == "number of" {
 		if at, err := time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(o.text(t.args[0])))); err == nil {
 			return float64(at.Unix())
 		}

@@ -98,7 +98,7 @@ var scalars = []scalar{
 	{name: "lower", doc: "s in lower case", args: typed(Text, "s"), gives: Text, does: changing(bytes.ToLower)},
 	{name: "upper", doc: "s in upper case", args: typed(Text, "s"), gives: Text, does: changing(bytes.ToUpper)},
 	{name: "trim", doc: "s without the spaces around it", args: typed(Text, "s"), gives: Text, does: changing(bytes.TrimSpace)},
-	{name: "number", doc: "the number that s holds; missing if it holds none", args: typed(Text, "s"), gives: Number, does: measuring(number)},
+	{name: "number", doc: "the number that s holds, or epoch(s) of a date; missing if it holds neither", args: typed(Text, "s"), gives: Number, does: measuring(numberOrTime)},
 	{
 		name: "epoch", doc: "the time that s holds, in seconds since the Unix epoch; missing if it holds none",
 		args: typed(Text, "s"), gives: Number, does: measuring(epochSeconds), rest: measuring(epochRest),

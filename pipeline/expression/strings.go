@@ -27,6 +27,16 @@ func number(s []byte) float64 {
 	return v
 }
 
+// numberOrTime is number(s). A date counts as its seconds, so that the difference of two is not
+// missing in silence.
+func numberOrTime(s []byte) float64 {
+	x := number(s)
+	if x != x && len(s) >= len("2006-01-02") {
+		return epochSeconds(s)
+	}
+	return x
+}
+
 // epoch returns the seconds of a time, and what their float64 loses.
 func epoch(s []byte) (seconds, rest float64) {
 	ns, ok := timeIn(s)

@@ -28,8 +28,11 @@ var unboxed = measuring(func(v []byte) float64 { return exactOf(v).x })
 
 // numberOfValue is number(x) of a field. Like their strings, true and false hold no number.
 var numberOfValue = measuring(func(v []byte) float64 {
-	if stream.GroupValue(v).Type() == stream.KeyBoolean {
+	switch v := stream.GroupValue(v); v.Type() {
+	case stream.KeyBoolean:
 		return nan
+	case stream.KeyText:
+		return numberOrTime(v.Text())
 	}
 	return exactOf(v).x
 })

@@ -79,11 +79,11 @@ func TestRoundedLongsAreLogged(t *testing.T) {
 	var log bytes.Buffer
 	cfg := w.config("w")
 	cfg.UntilEnd, cfg.CloseOpen, cfg.Log = true, true, slog.New(slog.NewTextHandler(&log, nil))
-	plan := testkit.Parsed(t, "pipelines: {p: {source: ids, window: 1s, operations: [mean, last, max], min_sample_size: 1}}")
+	plan := testkit.Parsed(t, "pipelines: {p: {source: ids, window: 1s, operations: [mean, last, max], min_sample_size: 1, aggregates: {span: max(device) - min(device)}}}")
 	if _, err := Run(context.Background(), cfg, []*planner.Plan{plan}); err != nil {
 		t.Fatal(err)
 	}
-	if strings.Count(log.String(), "sink=ids-aggregated fields=[device]") != 1 {
+	if strings.Count(log.String(), "sink=ids-aggregated fields=[device]") != 1 || strings.Count(log.String(), "aggregates read numbers beyond 2^53") != 1 {
 		t.Errorf("got %s", log.String())
 	}
 }

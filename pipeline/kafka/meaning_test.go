@@ -111,6 +111,10 @@ var meanings = map[string]meaning{
 		rest: "aggregates: {s: 'sum(b >= a ? b - a : nil)'}",
 		json: []string{`{"a":"2026-12-24 18:15:00","b":"2026-12-24 18:25:00"}`, `{"a":"2026-12-24T18:15:00Z","b":"2026-12-24T19:00:00+02:00"}`}, want: `"count":2,"s":600`,
 	},
+	"and of numbers in strings, and in aggregates": {
+		rest: "aggregates: {s: max(number(b) - number(a)), ns: range(at - 1798135200000000000)}",
+		json: []string{`{"a":"2026-12-24 18:15:00","b":"2026-12-24 18:25:00","at":1798135200000000001}`, `{"at":1798135200000000101}`}, want: `"count":2,"s":600,"ns":100`,
+	},
 	"through derived fields": {
 		source: "fields: s, derive: {end: 'b ?? c', s: 'end - a'}, where: 'end != nil'", rest: "aggregates: {all: sum(s)}",
 		json: []string{`{"a":"2026-12-24 18:15:00","c":"2026-12-24 18:25:00"}`, `{"a":1798135200000000001,"b":1798135200000000101}`}, want: `"count":2,"all":700`,
@@ -128,8 +132,8 @@ var meanings = map[string]meaning{
 		json: []string{`{"line":"GET /a HTTP/1.1"}`, `{"line":"GET /b HTTP/1.1"}`}, want: `"count":2,"verb":"GET"`,
 	},
 	"a float is not above its own limit": {
-		source: "derive: {t: 'gone ?? temp', cold: -temp}",
-		rest: "aggregates: {above: count_if(temp > 20.1), at: 'count_if(temp in [20.1])', chosen: count_if(t > 20.1), size: count_if(abs(cold) > 20.1), " +
+		source: "derive: {t: 'gone ?? temp', cold: -temp, size: abs(cold)}",
+		rest: "aggregates: {above: count_if(temp > 20.1), at: 'count_if(temp in [20.1])', chosen: count_if(t > 20.1), size: count_if(size > 20.1), " +
 			"field: count_if(temp > limit), double: count_if(wide > 20.1), least: min(temp) > 20.1}",
 		avro: `{"name":"temp","type":"float"},{"name":"gone","type":["null","float"]},{"name":"limit","type":"double"},{"name":"wide","type":"double"}`,
 		values: []fields{

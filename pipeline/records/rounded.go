@@ -17,6 +17,11 @@ var exactly = []string{"min", "max", "first", "last", "mode"}
 func (s *Serde) warnOfRounded(sh *shard, r *stream.Result) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if r.Rounded && !sh.roundsAggregates {
+		sh.roundsAggregates = true
+		s.log.Warn("aggregates read numbers beyond 2^53, which are rounded if they are integers, since results are doubles: "+
+			"subtract a constant first, as in range(at - 1798135200000000000), or group by ids", "sink", sh.sink)
+	}
 	if sh.rounds {
 		return
 	}

@@ -98,14 +98,15 @@ type topicShard struct {
 // shard is one sink topic. If each partition is a shard of the plan, the shards of one
 // sink share it.
 type shard struct {
-	sink     string
-	layouts  []*planner.Layout           // by source; nil for those without a topic
-	decoders []map[writerSchema]*decoder // by source
-	told     time.Time                   // when a schema that cannot be used was last logged
-	rounds   bool                        // it was logged that results round ids
-	types    []stream.Aggregate          // what results have shown of the types of aggregates
-	encoder  encoder                     // for everything that the layouts have; nil after they have grown
-	grown    int                         // how often the layouts have grown
+	sink             string
+	layouts          []*planner.Layout           // by source; nil for those without a topic
+	decoders         []map[writerSchema]*decoder // by source
+	told             time.Time                   // when a schema that cannot be used was last logged
+	rounds           bool                        // it was logged that results round ids
+	roundsAggregates bool                        // and that aggregates may
+	types            []stream.Aggregate          // what results have shown of the types of aggregates
+	encoder          encoder                     // for everything that the layouts have; nil after they have grown
+	grown            int                         // how often the layouts have grown
 
 	registering sync.Mutex // held while an encoder is made; taken before the serde's lock
 }

@@ -1,6 +1,7 @@
 package windows
 
 import (
+	"math"
 	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/pipeline/expression"
@@ -62,6 +63,7 @@ func (o *aggregateValues) read(i int, r *stream.Result, inputs []fieldState) {
 		if v, ok = c.Value(a); !ok && c.Text != nil {
 			text = c.Text(a)
 		}
+		r.Rounded = r.Rounded || 1<<53 <= math.Abs(v) && math.Abs(v) <= 1<<64
 	case c.OfWindow != nil:
 		v = c.OfWindow(r.Start, r.End)
 	}
