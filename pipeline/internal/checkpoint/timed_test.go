@@ -23,8 +23,9 @@ func byField(p *spec.Pipeline) {
 func asStrict(k checkpoint.Checkpoint, done int64) string {
 	b, _ := base64.StdEncoding.DecodeString(k.Encode(done))
 	end := 2 + 4*int(b[1])
-	b[1] -= 2
-	b = slices.Delete(b[:len(b)-4], end-8, end)
+	const later = 2 + len(k.Settings) // words
+	b[1] -= byte(later)
+	b = slices.Delete(b[:len(b)-4], end-4*later, end)
 	return base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
 }
 

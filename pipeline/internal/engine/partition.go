@@ -70,6 +70,7 @@ func (p *partition) checkpoint(plan planner.Opened, closed int64) checkpoint.Che
 		Skipped:     p.skippedThrough,
 		HistoryAge:  p.historyAge,
 		Leads:       p.leads,
+		Settings:    plan.Settings,
 	}
 	c.Ticks = checkpoint.TicksFrom(p.ticks, c.Replay)
 	c.Unknown, c.Forgotten = p.unresolved.Since(c.Replay)

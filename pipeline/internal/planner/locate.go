@@ -9,7 +9,7 @@ import (
 
 func (p *Plan) rules() checkpoint.Rules {
 	return checkpoint.Rules{
-		Fingerprint: p.Fingerprint, Windows: p.parts.Windows,
+		Fingerprint: p.Fingerprint, Settings: p.parts.Settings, Windows: p.parts.Windows,
 		Grace: p.parts.Grace, MaxFuture: p.parts.MaxFuture, MaxReplay: p.Spec.MaxReplay,
 		Shard: p.Shard, Sink: p.Sink, Timed: p.timed,
 	}

@@ -24,10 +24,10 @@ type balancer struct {
 	shard   func(stream.Partition) string
 	joining func(owned []stream.Partition)
 	synced  func(owned []stream.Partition, counts map[string]int32)
-	version string               // this member's version of the pipeline
-	loaded  int64                // when that version was loaded, ns
-	atWork  func(version string) // learns which version has the group's partitions
-	large   func(bytes int)      // learns that the members tell each other too much
+	version version         // this member's version of the pipeline
+	loaded  int64           // when that version was loaded, ns
+	atWork  func(version)   // learns which version has the group's partitions
+	large   func(bytes int) // learns that the members tell each other too much
 
 	worker    string   // this process
 	pipeline  string   // whose group it is
@@ -41,12 +41,12 @@ type balancer struct {
 // version of the pipeline, when it was loaded, and the name of its process. The leader
 // sends the version that is at work.
 type userData struct {
-	Counts  map[string]int32 `json:"counts,omitempty"`
-	Version string           `json:"version,omitempty"`
-	Loaded  int64            `json:"loaded,omitempty"` // ns
-	Worker  string           `json:"worker,omitempty"`
-	Packed  []byte           `json:"packed,omitempty"`  // Counts, compressed, in their place
-	Unpacks bool             `json:"unpacks,omitempty"` // the member reads Packed
+	Counts map[string]int32 `json:"counts,omitempty"`
+	version
+	Loaded  int64  `json:"loaded,omitempty"` // ns
+	Worker  string `json:"worker,omitempty"`
+	Packed  []byte `json:"packed,omitempty"`  // Counts, compressed, in their place
+	Unpacks bool   `json:"unpacks,omitempty"` // the member reads Packed
 }
 
 // fewCounts is the size of counts that are not worth packing, bytes.
@@ -86,7 +86,7 @@ func (b *balancer) JoinGroupMetadata(interests []string, current map[string][]in
 	b.joining(owned)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	data := userData{Counts: b.counts, Version: b.version, Loaded: b.loaded, Worker: b.worker, Unpacks: true}
+	data := userData{Counts: b.counts, version: b.version, Loaded: b.loaded, Worker: b.worker, Unpacks: true}
 	m := kmsg.NewConsumerMemberMetadata()
 	m.Version = 3
 	m.Topics = slices.Sorted(slices.Values(interests))
@@ -121,7 +121,7 @@ func (b *balancer) ParseSyncAssignment(assignment []byte) (map[string][]int32, e
 	b.mu.Lock()
 	b.counts = d.Counts
 	b.mu.Unlock()
-	b.atWork(d.Version)
+	b.atWork(d.version)
 	b.synced(cluster.Sorted(topics), d.Counts)
 	return topics, nil
 }
@@ -138,6 +138,7 @@ func (b *balancer) MemberBalancer(members []kmsg.JoinGroupResponseMember) (kgo.G
 // Balance returns the leader's decision.
 func (b *balancer) Balance(c *kgo.ConsumerBalancer, counts map[string]int32) kgo.IntoSyncAssignment {
 	var members []assign.Member
+	var versions []version
 	var errs []error
 	said, unpack := 0, map[string]bool{}
 	c.EachMember(func(m *kmsg.JoinGroupResponseMember, md *kmsg.ConsumerMemberMetadata) {
@@ -149,22 +150,26 @@ func (b *balancer) Balance(c *kgo.ConsumerBalancer, counts map[string]int32) kgo
 		for _, o := range md.OwnedPartitions {
 			owned[o.Topic] = o.Partitions
 		}
+		versions = append(versions, d.version)
 		members = append(members, assign.Member{
 			ID: m.MemberID, Topics: md.Topics, Owned: cluster.Sorted(owned),
 			Generation: md.Generation, Counts: d.Counts,
-			Version: d.Version, Loaded: d.Loaded, Worker: cmp.Or(d.Worker, fmt.Sprint(d.Loaded)), // the first release has no names
+			Loaded: d.Loaded, Worker: cmp.Or(d.Worker, fmt.Sprint(d.Loaded)), // the first release has no names
 		})
 	})
 	if err := errors.Join(errs...); err != nil {
 		c.SetError(fmt.Errorf("a member's user data: %w", err))
 	}
+	named := nameVersions(members, versions)
 	assign.Rank(members, b.pipeline, b.pipelines)
-	return &plan{assign.Balance(b.shard, members, counts), unpack, said, b.large}
+	decided := assign.Balance(b.shard, members, counts)
+	return &plan{decided, named[decided.Version], unpack, said, b.large}
 }
 
 // plan is an assignment that can be encoded for the members.
 type plan struct {
 	assign.Assignment
+	atWork version
 	unpack map[string]bool // whether a member reads packed counts
 	said   int             // the size of what the members told, bytes
 	large  func(bytes int) // learns that the group may be too large for the brokers
@@ -176,7 +181,7 @@ const mostSaid = 900_000
 
 // IntoSyncAssignment encodes the partitions of each member, and the counts for all.
 func (p *plan) IntoSyncAssignment() []kmsg.SyncGroupRequestGroupAssignment {
-	data, all := userData{Counts: p.Counts, Version: p.Version}, p.said
+	data, all := userData{Counts: p.Counts, version: p.atWork}, p.said
 	forms := map[bool][]byte{false: data.encode(false), true: data.encode(true)}
 	var out []kmsg.SyncGroupRequestGroupAssignment
 	for member, ids := range p.Members {

@@ -114,7 +114,7 @@ func (p *Pipeline) Join(ctx context.Context) (*Session, error) {
 	s.balancer = &balancer{
 		shard:   p.Plan.Shard,
 		joining: s.joining,
-		version: p.Plan.Fingerprint.String(),
+		version: p.version(),
 		loaded:  p.Loaded.UnixNano(),
 		atWork:  p.atWork,
 		large:   p.warnOfLargeGroup,

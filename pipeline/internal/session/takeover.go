@@ -12,9 +12,10 @@ import (
 
 // atWork logs once that this process stands by, and once that it no longer does.
 // Leaders from releases without versions send "".
-func (p *Pipeline) atWork(version string) {
-	own := p.Plan.Fingerprint.String()
-	stands := version != "" && version != own
+func (p *Pipeline) atWork(v version) {
+	own := p.version()
+	changed := own.settings().Changed(v.settings())
+	stands := v.Version != "" && v.Version != own.Version || len(changed) > 0
 	if p.stands.Swap(stands) == stands {
 		return
 	}
@@ -23,12 +24,12 @@ func (p *Pipeline) atWork(version string) {
 		p.Log.Info("no newer version of this pipeline runs any more: taking shards again")
 		return
 	}
-	other, err := checkpoint.ParseFingerprint(version)
+	other, err := checkpoint.ParseFingerprint(v.Version)
 	if err != nil {
-		p.Log.Warn("a newer version of this pipeline runs in the group: standing by", "version", version)
+		p.Log.Warn("a newer version of this pipeline runs in the group: standing by", "version", v.Version)
 		return
 	}
-	p.Log.Warn("a newer version of this pipeline runs in the group: standing by", "differs_in", p.Plan.Fingerprint.Changed(other))
+	p.Log.Warn("a newer version of this pipeline runs in the group: standing by", "differs_in", append(p.Plan.Fingerprint.Changed(other), changed...))
 }
 
 // tellTakeover logs what has changed if shards are taken over from another version of
