@@ -29,6 +29,9 @@ const (
 	NumbersNotAggregated Code = "numbers-not-aggregated"
 	WrongTimeUnit        Code = "wrong-time-unit"
 	SinkConflict         Code = "sink-conflict"
+	SinkShared           Code = "sink-shared"
+	SinkContinued        Code = "sink-continued"
+	SinkBusy             Code = "sink-busy"
 	SinkMissing          Code = "sink-missing"
 	SinkInvalid          Code = "sink-invalid"
 	SinkIncompatible     Code = "sink-incompatible"
@@ -71,6 +74,9 @@ var startup = []Kind{
 	{NumbersNotAggregated, Warning, "Records have numbers that are not aggregated, or only in part.", "Write what the message says, or list them in `exclude_fields`."},
 	{WrongTimeUnit, Error, "The event times of all recent records have another unit than the spec says.", "Set the unit in `time`, or compute the time with `derive`."},
 	{SinkConflict, Error, "Two pipelines write the same sink.", "Give one of them another `sink.topic`."},
+	{SinkShared, Warning, "A sink has other results too: of another source, with other windows or fields, or of another program.", "Write to another `sink.topic`, or allow it."},
+	{SinkContinued, Warning, "A topic is new in a pipeline, and its sink has its results from another writer. Reading continues after these.", "Nothing, if the topic was moved here."},
+	{SinkBusy, Warning, "Another writer still aggregates a topic into its sink. The topic is read when that one has stopped.", "Stop the other writer, or remove the topic from its source."},
 	{SinkMissing, Error, "A sink does not exist, and `sink.create` is false.", "Create it, or set `sink.create: true`."},
 	{SinkInvalid, Error, "The brokers refuse the name of a sink.", "Change `sink.topic`."},
 	{SinkIncompatible, Error, "The registry would refuse the schema of the results.", "Write to another `sink.topic`, or change the compatibility level of the subject."},
@@ -79,7 +85,7 @@ var startup = []Kind{
 	{TakeoverRefused, Error, "This version cannot continue from the commits of the deployed one.", "Do what the message says, or use a new pipeline name and sink."},
 	{OffsetsUnusable, Error, "Reading cannot continue at the group's offsets: records are gone, another program has committed them, or a restart would exceed `max_replay`.", "Do what the message says."},
 	{OffsetsGone, Warning, "The group has no offsets of some topics whose sinks have results. Reading continues after these.", "Nothing, if the topics were recreated."},
-	{WindowsWrittenTwice, Error, "The group has no offsets, and the sink has results of windows that would be written.", "Start once with `--resume-from-sink` or `--start`, or write to another sink."},
+	{WindowsWrittenTwice, Error, "The group has no offsets, and the sink has results of windows that would be written: of this pipeline, of a former name, or of kafka-aggregator.", "After a rename, add `id` with the former name. Otherwise start once with `--resume-from-sink` or `--start`, or write to another sink."},
 	{ResultsExpired, Warning, "The group has no offsets, and results in the sink have expired. Windows that the sink would not keep are skipped.", "Start once with `--start earliest` to write them."},
 	{RecordsMissing, Warning, "Windows would lack records that are gone, or would be skipped for it.", "Raise the retention of the source, so that it does not happen again."},
 	{ReplayTooLong, Warning, "By their timestamps, the open windows hold more records than `max_replay`, so a restart may be refused.", "Use a smaller window, or raise `max_replay`."},

@@ -71,7 +71,7 @@ func (s Settings) Changed(other Settings) (names []string) {
 	return names
 }
 
-// Changed names all that differs between the version that made c, and the one with f and s.
-func (c *Checkpoint) Changed(f Fingerprint, s Settings) []string {
+// changed names all that differs between the version that made c, and the one with f and s.
+func (c *Checkpoint) changed(f Fingerprint, s Settings) []string {
 	return append(f.Changed(c.Fingerprint), s.Changed(c.Settings)...)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/internal/retry"
@@ -106,4 +107,22 @@ func (c *Client) Members(ctx context.Context, group string) (members []kadm.Desc
 	groups, err := c.admin.DescribeGroups(ctx, group)
 	g := groups[group]
 	return g.Members, err == nil && g.Err == nil && (g.State == "Stable" || len(g.Members) == 0)
+}
+
+// Groups returns the names of the groups that we may describe, sorted.
+func (c *Client) Groups(ctx context.Context) ([]string, error) {
+	listed, err := c.admin.ListGroups(ctx)
+	return listed.Groups(), err
+}
+
+// Reading reports whether a member of a group has a partition of one of the topics, or may have one
+// after a rebalance that is under way. A group that cannot be described has no members.
+func (c *Client) Reading(ctx context.Context, group string, topics []string) bool {
+	members, stable := c.Members(ctx, group)
+	return slices.ContainsFunc(members, func(m kadm.DescribedGroupMember) bool {
+		assigned, ok := m.Assigned.AsConsumer()
+		return !stable || ok && slices.ContainsFunc(assigned.Topics, func(t kmsg.ConsumerMemberAssignmentTopic) bool {
+			return len(t.Partitions) > 0 && slices.Contains(topics, t.Topic)
+		})
+	})
 }

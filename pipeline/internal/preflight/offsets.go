@@ -46,6 +46,7 @@ func (c *check) checkReturning(ctx context.Context, all Topics) error {
 	if c.Running == nil {
 		return nil
 	}
+	c.holdBusy(ctx, all)
 	for _, a := range all {
 		a.NeedsStart = c.Running.Excluded.Has(a.Name)
 	}

@@ -36,10 +36,12 @@ type Cluster interface {
 	Logs(ctx context.Context, clock cluster.Clock) cluster.Logs
 	Bounds(ctx context.Context, topics []string) (map[stream.Partition]checkpoint.Bounds, error)
 	Tails(ctx context.Context, topics []string, n int64) map[string]*cluster.Tail
-	LastWindows(ctx context.Context, pipeline string, sinks []string, limit time.Duration, log *slog.Logger) (last map[string]int64, trimmed []string, err error)
+	LastResults(ctx context.Context, sinks []string, limit time.Duration, log *slog.Logger, wanted func(*kgo.Record) (bool, error)) (trimmed []string, err error)
 
 	Commits(ctx context.Context, group string) (cluster.Commits, error)
 	StableCommits(ctx context.Context, group string, ids []stream.Partition) (cluster.Commits, error)
+	Groups(ctx context.Context) ([]string, error)
+	Reading(ctx context.Context, group string, topics []string) bool
 }
 
 // Schemas reads the registries of a plan. cluster.Schemas describes the methods.
@@ -49,6 +51,7 @@ type Schemas interface {
 	IDs(ctx context.Context, source int, topic string, of []*kgo.Record) ([]registry.ID, error)
 	ByID(ctx context.Context, source int, topic string, id registry.ID, patience time.Duration) (*codec.Schema, error)
 	OfSink(ctx context.Context, sink string) (*codec.Schema, error)
+	OfResult(ctx context.Context, sink string, id int32) (*codec.Schema, error)
 	Compatible(ctx context.Context, sink string, schema *codec.Schema) error
 	Trial(log *slog.Logger) *records.Serde
 }

@@ -35,7 +35,7 @@ func (c *check) findOrigin(ctx context.Context, usable Topics) error {
 		}
 	}
 	if c.Start == nil || c.Committed || known && c.Joined {
-		another, err := c.checkWritten(ctx, usable.partitions(), known || c.Committed)
+		another, err := c.checkWritten(ctx, usable, known || c.Committed)
 		if err != nil {
 			return c.refuse(finding.WindowsWrittenTwice, "sink.topic", err)
 		}
@@ -72,35 +72,66 @@ func (c *check) uncommitted(ids []stream.Partition, commits cluster.Commits) []s
 	return slices.Sorted(maps.Keys(fresh))
 }
 
-// checkWritten refuses to begin again if sinks have results of a group whose offsets are gone: every
-// window would be written twice. Under FromSink, the shards continue after their last results instead.
-// They always do if the group has offsets of other topics (others): then some topics were recreated, and
-// the pipeline is the same. another reports that another member has begun one of the sinks since its
-// commits were read. Such a member commits before its results can be seen.
-func (c *check) checkWritten(ctx context.Context, ids []stream.Partition, others bool) (another bool, err error) {
+// checkWritten keeps shards without commits from writing the windows again that their sinks have. another
+// reports that another member has begun one of the sinks since its commits were read. Such a member commits
+// before its results can be seen.
+func (c *check) checkWritten(ctx context.Context, usable Topics, others bool) (another bool, err error) {
+	ids := usable.partitions()
 	sinks := c.existing(c.uncommitted(ids, c.report.Commits))
-	ends, trimmed, err := c.cluster.LastWindows(ctx, c.plan.Spec.Identity(), sinks, cluster.SinkLimit, c.Log)
-	if err != nil || len(ends)+len(trimmed) == 0 {
+	found, trimmed, err := c.findWritten(ctx, usable, sinks)
+	written := slices.DeleteFunc(slices.Clone(sinks), func(sink string) bool { return found[sink].end == stream.None })
+	if err == nil && len(written) > 0 {
+		another, err = c.hasBegun(ctx, ids, written)
+	}
+	if another || err != nil {
+		return another, err
+	}
+	for _, sink := range sinks {
+		c.warnOfShared(sink, found[sink])
+	}
+	if err := c.resume(ctx, found, others); err != nil {
 		return false, err
 	}
+	return false, c.skipExpired(trimmed)
+}
+
+// hasBegun reports whether one of some sinks has commits by now.
+func (c *check) hasBegun(ctx context.Context, ids []stream.Partition, sinks []string) (bool, error) {
 	commits, err := c.cluster.StableCommits(ctx, c.Group, ids)
 	if err != nil {
 		return false, err
 	}
-	fresh, written := c.uncommitted(ids, commits), slices.Sorted(maps.Keys(ends))
-	if slices.ContainsFunc(written, func(sink string) bool { return !slices.Contains(fresh, sink) }) {
-		return true, nil
-	}
-	for _, sink := range written {
-		if err := c.mayResume(sink, cluster.Moment(ends[sink]), others); err != nil {
-			return false, err
+	fresh := c.uncommitted(ids, commits)
+	return slices.ContainsFunc(sinks, func(sink string) bool { return !slices.Contains(fresh, sink) }), nil
+}
+
+// resume makes shards continue after the last results in their sinks, or refuses the start. They continue
+// under FromSink. They also do if the group has offsets of other topics (others): then the pipeline is the
+// same, and some topics were recreated, or have come from another pipeline.
+func (c *check) resume(ctx context.Context, found map[string]*written, others bool) error {
+	own, foreign := map[string]int64{}, map[string]*written{}
+	for _, sink := range slices.Sorted(maps.Keys(found)) {
+		if w := found[sink]; w.by != nil {
+			foreign[sink] = w
+		} else if w.end != stream.None {
+			if err := c.mayResume(sink, cluster.Moment(w.end), others); err != nil {
+				return err
+			}
+			own[sink] = w.end
 		}
 	}
-	if !c.FromSink && len(ends) > 0 {
-		c.warn(finding.OffsetsGone, "", "the group has no offsets of the topics of some sinks, which were probably deleted and made anew: continuing after the last results there", "sinks", written)
+	if !c.FromSink && len(own) > 0 {
+		c.warn(finding.OffsetsGone, "", "the group has no offsets of the topics of some sinks, which were probably deleted and made anew: continuing after the last results there", "sinks", slices.Sorted(maps.Keys(own)))
 	}
-	c.report.Origin.Written = ends
-	return false, c.skipExpired(trimmed)
+	switch c.report.Origin.Written = own; {
+	case len(foreign) == 0:
+		return nil
+	case !c.FromSink && !others:
+		return c.refuseToRepeat(ctx, foreign)
+	}
+	ends, err := c.succeed(ctx, foreign)
+	maps.Copy(c.report.Origin.Written, ends)
+	return err
 }
 
 // mayResume returns why a shard without commits must not continue after the last result in its sink.

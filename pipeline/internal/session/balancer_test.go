@@ -18,7 +18,7 @@ func member(id string, interests []string, current map[string][]int32) (kmsg.Joi
 		shard:   func(id stream.Partition) string { return id.Topic + "-aggregated" },
 		joining: func(ids []stream.Partition) { *owned = ids },
 		synced:  func(ids []stream.Partition, _ map[string]int32) { *owned = ids },
-		atWork:  func(string) {},
+		atWork:  func(version) {},
 		large:   func(int) {},
 	}
 	m := kmsg.NewJoinGroupResponseMember()
