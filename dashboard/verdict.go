@@ -77,6 +77,9 @@ func Judge(p *status.Pipeline, idle time.Duration, trend Trend, now time.Time) V
 	case s.Replaying:
 		return Verdict{Begins, "Taking up work: the records of open windows are read again", "No record counts twice."}
 	}
+	if p.FiltersAll {
+		return Verdict{Loses, "No results: the new where leaves out every recent record", "Check the condition. Windows that close meanwhile stay without a result."}
+	}
 	if v, ok := waits(p, s, idle, trend, now); ok {
 		return v
 	}

@@ -29,6 +29,11 @@ func TestJudge(t *testing.T) {
 		"all is well": {func(*status.Pipeline) {}, 0, Trend{}, Well, "Keeping up"},
 		"it stopped": {func(p *status.Pipeline) { p.State, p.Error = status.Stopped, "no permission: see the ACLs" }, 0, Trend{}, Broken,
 			"Stopped: no permission: see the ACLs. Nothing is lost."},
+		"a new version stands by": {func(p *status.Pipeline) {
+			p.State, p.Error = status.Preparing, "standing by: this version can use none of the last 9 records, so it does not take over; offset 1 is bad"
+		}, 0, Trend{}, Broken, "Standing by: this version can use none of the last 9 records, so it does not take over. Offset 1 is bad."},
+		"a new where lets nothing pass": {func(p *status.Pipeline) { p.FiltersAll = true }, 0, Trend{}, Loses,
+			"No results: the new where leaves out every recent record. Check the condition. Windows that close meanwhile stay without a result."},
 		"a sink refuses": {func(p *status.Pipeline) {
 			p.Worker.Shards[0].Stopped = pipeline.Stopped{Reason: "no permission", Since: ago(time.Minute).UnixNano(), Next: now.Add(44 * time.Second).UnixNano()}
 			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", Sink: "other", Torn: pipeline.None})

@@ -38,6 +38,8 @@ const (
 	SinkRetention        Code = "sink-retention"
 	SinkTimestamps       Code = "sink-timestamps"
 	TakeoverRefused      Code = "takeover-refused"
+	StandingBy           Code = "standing-by"
+	NoResults            Code = "no-results"
 	OffsetsUnusable      Code = "offsets-unusable"
 	OffsetsGone          Code = "offsets-gone"
 	WindowsWrittenTwice  Code = "windows-written-twice"
@@ -83,6 +85,8 @@ var startup = []Kind{
 	{SinkRetention, Warning, "A first start would write results that the sink removes at once.", "Raise `retention.ms` of the sink, or set a later `start`."},
 	{SinkTimestamps, Warning, "A sink replaces the timestamps of results by those of the broker.", "Set its `message.timestamp.type` to `CreateTime`."},
 	{TakeoverRefused, Error, "This version cannot continue from the commits of the deployed one.", "Do what the message says, or use a new pipeline name and sink."},
+	{StandingBy, Error, "A new version can use no recent record. It stands by, and does not replace the deployed one.", "Fix the cause that the message names."},
+	{NoResults, Warning, "`where` leaves out every recent record.", "Check the condition. If it waits for rare records, allow it."},
 	{OffsetsUnusable, Error, "Reading cannot continue at the group's offsets: records are gone, another program has committed them, or a restart would exceed `max_replay`.", "Do what the message says."},
 	{OffsetsGone, Warning, "The group has no offsets of some topics whose sinks have results. Reading continues after these.", "Nothing, if the topics were recreated."},
 	{WindowsWrittenTwice, Error, "The group has no offsets, and the sink has results of windows that would be written: of this pipeline, of a former name, or of kafka-aggregator.", "After a rename, add `id` with the former name. Otherwise start once with `--resume-from-sink` or `--start`, or write to another sink."},

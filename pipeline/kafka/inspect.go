@@ -151,6 +151,9 @@ func (s *snapshot) List(context.Context, time.Duration) (kadm.TopicDetails, erro
 
 // Tails implements preflight.Cluster.
 func (s *snapshot) Tails(ctx context.Context, topics []string, n int64) map[string]*cluster.Tail {
+	if n > s.sample {
+		return s.Client.Tails(ctx, topics, n)
+	}
 	tails := s.Client.Tails(ctx, slices.DeleteFunc(slices.Clone(topics), func(name string) bool { return s.tails[name] != nil }), n)
 	for _, name := range topics {
 		tails[name] = cmp.Or(s.tails[name], tails[name])

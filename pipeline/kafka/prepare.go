@@ -23,8 +23,11 @@ func (r *run) prepare(ctx context.Context) error {
 	for {
 		r.reset()
 		report, err := r.check(ctx, nil)
+		if err == nil && r.standsBy(ctx, report.Refusal) {
+			continue
+		}
 		r.logLines(ctx, report.Log[:report.StartLog])
-		if err == nil {
+		if err = cmp.Or(err, ctx.Err()); err == nil {
 			err = r.admit(ctx, &report)
 		}
 		if err != nil {
@@ -90,6 +93,7 @@ func (r *run) admit(ctx context.Context, report *preflight.Report) error {
 // begin hands what a start has decided to its sessions.
 func (r *run) begin(report *preflight.Report) {
 	r.work.Origin = report.Origin
+	r.watch.filters(report.Filtering)
 	maps.DeleteFunc(r.work.Origin.Stops, func(id stream.Partition, _ int64) bool { return !r.work.Topics.Has(id.Topic) })
 	for _, sink := range report.Expired {
 		r.work.Expired[sink] = true

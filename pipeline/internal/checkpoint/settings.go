@@ -75,3 +75,10 @@ func (s Settings) Changed(other Settings) (names []string) {
 func (c *Checkpoint) changed(f Fingerprint, s Settings) []string {
 	return append(f.Changed(c.Fingerprint), s.Changed(c.Settings)...)
 }
+
+// TakesOtherRecords reports whether the version with f and s may use other records than the one that made
+// c, because of a change of its spec. An upgrade of aggrun alone is none.
+func TakesOtherRecords(c *Checkpoint, f Fingerprint, s Settings) bool {
+	changed := c.changed(f, s)
+	return f.effect(c.Fingerprint) >= onRecords && !slices.Contains(changed, correctedName) || slices.Contains(changed, SettingTopics)
+}

@@ -81,8 +81,11 @@ func (s *Schemas) Compatible(ctx context.Context, sink string, schema *codec.Sch
 }
 
 // Trial returns a serde that decodes as a worker's does. It has no registry for sinks, so it cannot encode.
-func (s *Schemas) Trial(log *slog.Logger) *records.Serde {
-	trial := records.New(s.plan, s.source, nil, log)
+func (s *Schemas) Trial(log *slog.Logger) *records.Serde { return s.TrialOf(s.plan, log) }
+
+// TrialOf is Trial for a variant of the plan, which has the same sources.
+func (s *Schemas) TrialOf(plan *planner.Plan, log *slog.Logger) *records.Serde {
+	trial := records.New(plan, s.source, nil, log)
 	trial.PlainKeys = s.keys
 	return trial
 }

@@ -54,6 +54,7 @@ type Schemas interface {
 	OfResult(ctx context.Context, sink string, id int32) (*codec.Schema, error)
 	Compatible(ctx context.Context, sink string, schema *codec.Schema) error
 	Trial(log *slog.Logger) *records.Serde
+	TrialOf(plan *planner.Plan, log *slog.Logger) *records.Serde
 }
 
 // check is one call of Check: what it is given, has read, and has found. The checks are functions
@@ -150,5 +151,8 @@ func (c *check) checkStart(ctx context.Context, usable Topics) error {
 	}
 	c.warnOfJSONFields()
 	c.warnOfTimestamps(usable)
-	return c.findOrigin(ctx, usable)
+	if err := c.findOrigin(ctx, usable); err != nil {
+		return err
+	}
+	return c.tryRecent(ctx, usable.Usable())
 }

@@ -20,8 +20,9 @@ type Report struct {
 	Sinks    map[string]*Sink // of Topics, by name
 	Findings []finding.Finding
 
-	Refusal error // why the pipeline must not go on, though it has usable topics; nil if it may
-	Follows bool  // every topic that the plan names is written by another plan
+	Refusal   error // why the pipeline must not go on, though it has usable topics; nil if it may
+	Filtering bool  // it replaces another version, and its where leaves out every recent record of a source
+	Follows   bool  // every topic that the plan names is written by another plan
 
 	Origin  checkpoint.Origin
 	First   bool            // the group has committed nothing

@@ -1,0 +1,155 @@
+package preflight
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/trial"
+)
+
+// This file tries a new version on recent records before it joins its group. There it would get all
+// shards, and what it has set aside is not read again when the spec is fixed.
+
+// StandBy is the refusal of a version that can use no recent record. It passes when such a record comes.
+type StandBy struct {
+	error
+	path string // in the spec
+}
+
+func (s *StandBy) Unwrap() error { return s.error }
+
+// recentRecords is about how many records of a source are tried if its very last ones are of no use.
+const recentRecords = 1000
+
+// tryRecent makes a new version stand by if it would spoil a source that is used now, or has no source
+// that it can use. It warns if a changed where leaves out all recent records.
+func (c *check) tryRecent(ctx context.Context, usable Topics) error {
+	deployed := c.replaced(usable)
+	if deployed == nil || c.report.Refusal != nil || c.logged >= 0 {
+		return nil
+	}
+	var used bool
+	var spoiled, useless *StandBy
+	for i := range c.plan.Spec.Sources {
+		topics := usable.where(func(a *Topic) bool { return a.Source == i })
+		o, bad, err := c.trySource(ctx, topics)
+		switch {
+		case err != nil:
+			return err
+		case o.Used > 0:
+			used = true
+		case bad && slices.ContainsFunc(topics, c.wasUsed):
+			spoiled = c.standBy(topics[0], o)
+		case bad:
+			useless = c.standBy(topics[0], o)
+		case o.Filtered > 0 && c.source(topics[0]).Where != "" && !checkpoint.SameFilter(deployed.Fingerprint, c.plan.Fingerprint):
+			c.report.Filtering = true
+			c.warn(finding.NoResults, c.source(topics[0]).Path+".where", "where leaves out every recent record: this version takes over, and has no result of this source until a record passes",
+				"where", c.source(topics[0]).Where, "records", o.Records())
+		}
+	}
+	if spoiled == nil && !used {
+		spoiled = useless
+	}
+	if spoiled == nil {
+		return nil
+	}
+	return c.refuse(finding.StandingBy, spoiled.path, spoiled)
+}
+
+// replaced returns a checkpoint of the version that this one would replace. It returns nil if there is
+// none, or if that takes the same records. Topics that are no longer read keep the commits of earlier
+// versions, so they count only if the topics are all new.
+func (c *check) replaced(usable Topics) (deployed *checkpoint.Checkpoint) {
+	commits := c.commitsOf(usable)
+	if len(commits) == 0 {
+		commits = c.report.Commits
+	}
+	for _, commit := range commits {
+		k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
+		switch {
+		case err != nil:
+		case !checkpoint.TakesOtherRecords(&k, c.plan.Fingerprint, planner.Open(c.plan).Settings):
+			return nil
+		case deployed == nil || k.Closed > deployed.Closed:
+			deployed = &k
+		}
+	}
+	return deployed
+}
+
+// wasUsed reports whether the group has had a record of a topic that was not bad.
+func (c *check) wasUsed(a *Topic) bool {
+	return slices.ContainsFunc(a.Partitions, func(id stream.Partition) bool {
+		k, err := checkpoint.DecodeCheckpoint(c.report.Commits[id].Metadata, c.report.Commits[id].Offset)
+		return err == nil && k.Largest != stream.None
+	})
+}
+
+// trySource tries the recent records of a source's topics. bad reports that none is used, and that where
+// is not the reason.
+func (c *check) trySource(ctx context.Context, topics Topics) (o *trial.Outcome, bad bool, err error) {
+	c.readTails(ctx, topics)
+	var recent []trial.Topic
+	for _, a := range topics {
+		recent = append(recent, trial.Topic{Name: a.Name, Partitions: len(a.Partitions), Records: a.Last()})
+	}
+	if o, err = c.try(ctx, c.plan, recent); err != nil || o.Used > 0 || len(topics) == 0 {
+		return o, false, err
+	}
+	tails := c.cluster.Tails(ctx, topics.Names(), int64(recentRecords/len(topics)))
+	for i, a := range topics {
+		if err := tails[a.Name].Err; err != nil && !cluster.IsStop(err) { // the worker reports the others
+			return nil, false, err
+		}
+		recent[i].Records = tails[a.Name].Records
+	}
+	if o, err = c.try(ctx, c.plan, recent); err != nil || o.Used > 0 || o.Bad == 0 {
+		return o, false, err
+	}
+	if o.Bad > o.Filtered {
+		return o, true, nil
+	}
+	bad, err = c.badWithoutWhere(ctx, topics[0].Source, recent)
+	return o, bad, err
+}
+
+// badWithoutWhere tells a spec that spoils the few records which pass its where from one that lets none
+// pass, in a topic that has a few bad ones anyway.
+func (c *check) badWithoutWhere(ctx context.Context, source int, recent []trial.Topic) (bool, error) {
+	p := c.plan.Spec
+	p.Sources = slices.Clone(p.Sources)
+	p.Sources[source].Where = ""
+	unfiltered, err := planner.Compile(p, planner.Options{})
+	if err != nil {
+		return false, nil //nolint:nilerr // then nothing speaks against the version
+	}
+	o, err := c.try(ctx, unfiltered, recent)
+	return err == nil && o.Used == 0 && o.Bad > 0, err
+}
+
+// try returns no records if they would stop the pipeline. Then it leaves its group, and the old version goes on.
+func (c *check) try(ctx context.Context, plan *planner.Plan, recent []trial.Topic) (*trial.Outcome, error) {
+	serde := c.schemas.TrialOf(plan, slog.New(slog.DiscardHandler))
+	o, err := trial.Run(ctx, plan, trial.Input{Topics: recent, Serde: serde, Now: time.Now()})
+	if cluster.IsUserError(err) {
+		return &trial.Outcome{}, nil
+	}
+	return o, err
+}
+
+func (c *check) standBy(a *Topic, o *trial.Outcome) *StandBy {
+	path, first := c.source(a).Path, o.FirstBad
+	if stream.IsOfUnit(first.Reason) || (&stream.BadRecord{Reason: first.Reason}).OtherUnit() != "" {
+		path += ".time"
+	}
+	return &StandBy{stream.Stopf("this version can use none of the last %d records, so it does not take over; offset %d of topic %s, partition %d: %s",
+		o.Records(), first.Offset, first.Partition.Topic, first.Partition.ID, first.Reason), path}
+}
