@@ -9,7 +9,6 @@ const (
 	TopicsDropped   Code = "topics-dropped"
 	PatternUnused   Code = "pattern-unused"
 	SinkChanged     Code = "sink-changed"
-	SinkShared      Code = "sink-shared"
 	FormatChanged   Code = "format-changed"
 	SchemaChanged   Code = "schema-changed"
 	WindowChanged   Code = "window-changed"
@@ -20,7 +19,6 @@ const (
 	ValuesChanged   Code = "values-changed"
 	LimitTightened  Code = "limit-tightened"
 	SettingIgnored  Code = "setting-ignored"
-	NoResults       Code = "no-results"
 	OnlyBadRecords  Code = "only-bad-records"
 	BadRecords      Code = "bad-records"
 	AlwaysNull      Code = "always-null"
@@ -42,7 +40,6 @@ var changes = []Kind{
 	{TopicsDropped, Warning, "The pipeline no longer reads some topics.", allow},
 	{PatternUnused, Warning, "A glob or an entry of `exclude` matches no topic.", "Check its spelling. If the topics come later, allow it."},
 	{SinkChanged, Warning, "Results go to another topic. The old one gets no more, and the new one has no history.", "Move the consumers, and allow it."},
-	{SinkShared, Warning, "The sink has records of another pipeline or program.", "Write to another `sink.topic`, or allow it."},
 	{FormatChanged, Warning, "The sink will hold both Avro and plain JSON.", newVersion},
 	{SchemaChanged, Warning, "Results get another Avro name, or another way to write missing values.", "Check the consumers, and allow it."},
 	{WindowChanged, Warning, "The sink will hold windows of two sizes or alignments.", newVersion},
@@ -53,7 +50,6 @@ var changes = []Kind{
 	{ValuesChanged, Warning, "Result fields keep their names but are computed differently, or of other records.", "Give the new values new names. Or allow it."},
 	{LimitTightened, Warning, "Less `grace`, `idle`, `max_future` or `max_groups`, or another handling of bad or late records, can cost records.", allow},
 	{SettingIgnored, Warning, "A setting has no effect, such as `start` for a pipeline that has offsets, or `sink.partitions` for a topic that exists.", "Remove it, or do what the message says."},
-	{NoResults, Warning, "`where` leaves out every recent record.", "Check the condition. If it waits for rare records, allow it."},
 	{OnlyBadRecords, Error, "No recent record can be used, and some are bad.", "Fix the cause that the message names."},
 	{BadRecords, Warning, "Some recent records are bad: more than under the base, or without a base at least one in ten.", "Fix the cause that the message names, or allow it."},
 	{AlwaysNull, Warning, "A result field that the spec asks for has no value in any recent window.", "Check the names and the formula. If the field is rare, allow it."},

@@ -32,7 +32,7 @@ func (w *online) readDeployed(ctx context.Context, versions []*version, reports 
 	var mu sync.Mutex
 	var errs []error
 	cluster.Each(versions, func(v *version) {
-		v.findings = append(v.findings, v.foreignRecords(tails)...)
+		v.findings = append(v.findings, v.foreignRecords(tails, reports[v].Commits)...)
 		if v.deployed = deployedOf(v, reports[v].Commits); v.deployed == nil {
 			return
 		}

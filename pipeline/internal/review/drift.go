@@ -45,18 +45,20 @@ func (c *change) compareWithDeployed(d *deployed) {
 	}
 }
 
-// checkNewSinks finds topics that have offsets, though their sink has never had a result.
+// checkNewSinks finds topics that were committed with another sink. Commits of the first releases do not
+// say so; then it shows only if the sink has never had a result.
 func (c *change) checkNewSinks(d *deployed) {
 	moved := slices.DeleteFunc(slices.Clone(c.next.topics), func(t *topic) bool {
 		sink := c.next.sinkOf(t)
 		k, committed := d.commits[t.name]
 		_, exists := c.next.existing[sink]
-		return !committed || t.refused || exists && !(d.empty[sink] && d.isOf(c.next) && c.next.hasResultsThrough(sink, k))
+		renamed := slices.Contains(checkpoint.SettingsOf(c.next.Spec).Changed(k.Settings), checkpoint.SettingSink)
+		return !committed || t.refused || exists && !renamed && !(d.empty[sink] && d.isOf(c.next) && c.next.hasResultsThrough(sink, k))
 	})
 	if len(moved) > 0 && !c.has(finding.SinkChanged) {
 		sinks := list(c.next.sinksOf(moved))
 		c.detail("sink", "now %s", sinks)
-		c.report(finding.New(finding.SinkChanged, "%s will write to %s, which has none of its results so far. Consumers have to move, and earlier results do not", c.name(), sinks), "sink.topic")
+		c.report(finding.New(finding.SinkChanged, "%s will write to %s from now on. Consumers have to move, and earlier results do not", c.name(), sinks), "sink.topic")
 	}
 }
 

@@ -106,9 +106,13 @@ func windowSize(result any) time.Duration {
 }
 
 // foreignRecords finds sinks whose last records are not this pipeline's. Older ones that others wrote
-// before it took the sink over do not count.
-func (v *version) foreignRecords(tails map[string]*cluster.Tail) (found []finding.Finding) {
-	for _, sink := range sortedKeys(v.existing) {
+// before it took the sink over do not count. Startup judges the sinks of topics without commits.
+func (v *version) foreignRecords(tails map[string]*cluster.Tail, commits cluster.Commits) (found []finding.Finding) {
+	committed := slices.DeleteFunc(slices.Clone(v.topics), func(t *topic) bool { return !commits.Has(stream.Partition{Topic: t.name}) })
+	for _, sink := range v.sinksOf(committed) {
+		if _, exists := v.existing[sink]; !exists {
+			continue
+		}
 		var own, foreign time.Time
 		writer := ""
 		for _, r := range tails[sink].Records {

@@ -34,6 +34,7 @@ func (v *version) sampleFindings() (found []finding.Finding) {
 		found = append(found, finding.New(finding.WouldStop, "on_error is fail, and %s", v.badText()).At(v.Spec, "on_error"))
 	}
 	switch {
+	case v.startupSays(finding.StandingBy, finding.NoResults):
 	case s.Used == 0 && s.Bad > s.Filtered:
 		found = append(found, finding.New(finding.OnlyBadRecords, "%s can use no recent record: %s", v.Spec.Name, v.badText()).On(s.FirstBad.Partition.Topic).At(v.Spec, v.badPath()))
 	case s.Used == 0:
@@ -53,6 +54,11 @@ func (v *version) sampleFindings() (found []finding.Finding) {
 		found = append(found, finding.New(finding.AlwaysNull, "%s is null in all results of recent records", what).At(v.Spec, path))
 	}
 	return found
+}
+
+// startupSays reports whether the checks of startup have a finding with one of the codes.
+func (v *version) startupSays(codes ...finding.Code) bool {
+	return slices.ContainsFunc(v.findings, func(f finding.Finding) bool { return slices.Contains(codes, f.Code) })
 }
 
 // silentSources finds sources that give no result while others do, and topics that have only bad records.
@@ -89,7 +95,7 @@ func (v *version) badPath() string {
 // checkBadRecords warns of bad records that the change causes. A few are normal in many topics.
 func (c *change) checkBadRecords() {
 	s := c.next.sample
-	if s == nil || s.Bad == 0 || s.Used == 0 && s.Bad > s.Filtered {
+	if s == nil || s.Bad == 0 || c.next.startupSays(finding.StandingBy) || s.Used == 0 && s.Bad > s.Filtered {
 		return
 	}
 	f := finding.New(finding.BadRecords, "%s", c.next.badText()).On(s.FirstBad.Partition.Topic).At(c.next.Spec, c.next.badPath())
