@@ -75,7 +75,7 @@ var harmful = []pullRequest{
 	{"sink of another spec", added("lift: {source: MY-lift, window: 1s, operations: [max], sink: MY-former}"), "sink-shared", "=", ""},
 	{"sink renamed", []string{"MY-mast-stats", "MY-wind-stats"}, "sink-changed", "=", "="},
 	{"sink renamed to an empty topic", []string{"MY-mast-stats", "MY-empty"}, "sink-changed", "=", "="},
-	{"sink renamed to one with results", []string{"MY-mast-stats", "MY-former"}, "sink-changed sink-shared", "=", "sink-changed"},
+	{"sink renamed to one with results", []string{"MY-mast-stats", "MY-former"}, "setting-ignored sink-changed sink-shared", "=", "sink-changed"},
 	{"sink renamed that a stage reads", []string{"{topic: MY-dome-stats}", "{topic: MY-stats}"}, "sink-changed sink-in-use!", "sink-changed", "="},
 	{"sink from Avro to JSON", []string{"partitions: 2}", "partitions: 2, format: json}"}, "format-changed", "=", "="},
 	{"format that a stage reads", []string{"{topic: MY-dome-stats}", "{topic: MY-dome-stats, format: json}"}, "format-changed sink-in-use!", "=", "="},

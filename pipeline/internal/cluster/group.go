@@ -83,8 +83,9 @@ func (c *Client) fetchOffsets(ctx context.Context, group string, topics []kmsg.O
 	of.Group, of.Topics = group, topics
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.RequireStable, req.Groups = stable, append(req.Groups, of)
-	commits := Commits{}
-	for wait := (connect.Backoff{Least: c.retry / 10, Most: c.retry}); ; {
+	wait := connect.Backoff{Least: c.retry / 10, Most: c.retry}
+	for try := 0; ; try++ {
+		commits := Commits{}
 		resp, err := req.RequestWith(ctx, c.client)
 		if err == nil {
 			err = commits.Add(resp)
@@ -92,6 +93,7 @@ func (c *Client) fetchOffsets(ctx context.Context, group string, topics []kmsg.O
 		switch {
 		case err == nil, errors.Is(err, kerr.GroupIDNotFound):
 			return commits, nil
+		case topics == nil && errors.Is(err, kerr.UnknownTopicID) && try < 3: // another request may have pruned kgo's names of topics
 		case !retry.Loading.Has(err):
 			return commits, Denied(err, "read the offsets of group "+group)
 		}

@@ -49,7 +49,7 @@ func (c *check) tryRecent(ctx context.Context, usable Topics) error {
 			spoiled = c.standBy(topics[0], o)
 		case bad:
 			useless = c.standBy(topics[0], o)
-		case o.Filtered > 0 && c.source(topics[0]).Where != "" && !checkpoint.SameFilter(deployed.Fingerprint, c.plan.Fingerprint):
+		case o.Filtered > 0 && c.source(topics[0]).Where != "" && !checkpoint.Agree(deployed.Fingerprint, c.plan.Fingerprint, "where"):
 			c.report.Filtering = true
 			c.warn(finding.NoResults, c.source(topics[0]).Path+".where", "where leaves out every recent record: this version takes over, and has no result of this source until a record passes",
 				"where", c.source(topics[0]).Where, "records", o.Records())

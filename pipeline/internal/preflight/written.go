@@ -98,7 +98,7 @@ func (c *check) sameRecords(by *writer, key string, topics Topics) bool {
 	case namesTopic && !oneSink: // ours would have the same key
 		return true
 	case by.commit != nil:
-		return checkpoint.SameFilter(by.commit.Fingerprint, c.plan.Fingerprint)
+		return checkpoint.Agree(by.commit.Fingerprint, c.plan.Fingerprint, "where", "map", "time")
 	}
 	return !by.elsewhere || namesTopic || grouped && !oneSink // offsets of a dropped topic expire
 }
