@@ -46,7 +46,7 @@ func (c *check) checkReturning(ctx context.Context, all Topics) error {
 	if c.Running == nil {
 		return nil
 	}
-	c.holdBusy(ctx, all)
+	holdBusy(ctx, c, all)
 	for _, a := range all {
 		a.NeedsStart = c.Running.Excluded.Has(a.Name)
 	}

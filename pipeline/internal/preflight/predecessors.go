@@ -21,7 +21,7 @@ import (
 
 // refuseToRepeat refuses a first start that would write windows which are in their sinks, or which a
 // writer that is still at work is about to write.
-func (c *check) refuseToRepeat(ctx context.Context, sinks map[string]*written) error {
+func refuseToRepeat(ctx context.Context, c *check, sinks map[string]*written) error {
 	var ids []stream.Partition
 	for _, w := range sinks {
 		ids = append(ids, w.topics.partitions()...)
@@ -37,12 +37,12 @@ func (c *check) refuseToRepeat(ctx context.Context, sinks map[string]*written) e
 		sink := c.plan.Sink(pos.Topic)
 		twice[sink] = twice[sink] || pos.Offset < pos.End.High && max(pos.Checkpoint.Closed, c.report.Sinks[sink].Oldest) < sinks[sink].end
 	}
-	maps.DeleteFunc(sinks, func(sink string, w *written) bool { return !twice[sink] && !c.isAtWork(ctx, w) })
-	return c.repeated(sinks)
+	maps.DeleteFunc(sinks, func(sink string, w *written) bool { return !twice[sink] && !isAtWork(ctx, c, w) })
+	return repeated(c, sinks)
 }
 
 // repeated returns the refusal for some sinks, with the ways to go on; nil if there are none.
-func (c *check) repeated(sinks map[string]*written) error {
+func repeated(c *check, sinks map[string]*written) error {
 	names, last := slices.Sorted(maps.Keys(sinks)), int64(stream.None)
 	if len(names) == 0 {
 		return nil
@@ -60,11 +60,11 @@ func (c *check) repeated(sinks map[string]*written) error {
 		flags = "--resume-from-sink to continue after its results, or " + flags
 	}
 	return stream.Stopf("sink %s has results of %s to %s%s, and group %s has no offsets there: windows would be written twice; %sstop it and use %s; "+
-		"if its results are of other records, use --start earliest, or another sink", names[0], w.by, cluster.Moment(w.end), more, c.Group, c.adviseID(w.by), flags)
+		"if its results are of other records, use --start earliest, or another sink", names[0], w.by, cluster.Moment(w.end), more, c.Group, adviseID(c, w.by), flags)
 }
 
 // adviseID says how to continue under a writer's identity, if that is free.
-func (c *check) adviseID(by *writer) string {
+func adviseID(c *check, by *writer) string {
 	if by.id == "" || slices.ContainsFunc(c.Writers, func(p *planner.Plan) bool { return p.Spec.Identity() == by.id }) {
 		return ""
 	}
@@ -74,7 +74,7 @@ func (c *check) adviseID(by *writer) string {
 		return ""
 	case by.group == "" && !by.denied:
 		how += " and start once with --resume-from-sink, since its offsets are gone"
-	case by.group != "" && by.group != c.groupOf(by.id):
+	case by.group != "" && by.group != groupOf(c, by.id):
 		how += " and use --group " + strings.TrimSuffix(by.group, "."+by.id)
 	}
 	return fmt.Sprintf("if %s was renamed, add the line %s; otherwise ", by.id, how)
@@ -89,21 +89,21 @@ func (by *writer) String() string {
 
 // succeed returns after which window the sinks continue. The topics of a sink are excluded as long as its
 // writer is at work.
-func (c *check) succeed(ctx context.Context, sinks map[string]*written) (ends map[string]int64, err error) {
+func succeed(ctx context.Context, c *check, sinks map[string]*written) (ends map[string]int64, err error) {
 	if c.plan.Spec.Shard == spec.ShardPartition {
-		return nil, c.repeated(sinks) // results do not say where each partition continues
+		return nil, repeated(c, sinks) // results do not say where each partition continues
 	}
 	var free Topics
 	for _, sink := range slices.Sorted(maps.Keys(sinks)) {
-		if w := sinks[sink]; c.isAtWork(ctx, w) {
-			c.awaitWriter(sink, w)
+		if w := sinks[sink]; isAtWork(ctx, c, w) {
+			awaitWriter(c, sink, w)
 			delete(sinks, sink)
 		} else {
 			free = append(free, w.topics...)
 		}
 	}
 	names := slices.Sorted(maps.Keys(sinks))
-	again, _, err := c.findWritten(ctx, free, names) // a writer may have stopped only just now
+	again, _, err := findWritten(ctx, c, free, names) // a writer may have stopped only just now
 	ends = map[string]int64{}
 	for _, sink := range names {
 		if ends[sink] = max(sinks[sink].end, again[sink].end); !c.FromSink {
@@ -115,7 +115,7 @@ func (c *check) succeed(ctx context.Context, sinks map[string]*written) (ends ma
 }
 
 // isAtWork reports whether the writer of a sink is known to write it still.
-func (c *check) isAtWork(ctx context.Context, w *written) bool {
+func isAtWork(ctx context.Context, c *check, w *written) bool {
 	if k := w.by.commit; k != nil && slices.Contains(k.Settings.Changed(planner.Open(c.plan).Settings), checkpoint.SettingSink) {
 		return false
 	}
@@ -128,7 +128,7 @@ type busy struct {
 	group string
 }
 
-func (c *check) awaitWriter(sink string, w *written) {
+func awaitWriter(c *check, sink string, w *written) {
 	why := fmt.Sprintf("%s still writes its results into sink %s; it is read as soon as group %s has stopped reading it", w.by, sink, w.by.group)
 	var err error = &busy{errors.New(why), w.by.group}
 	if c.UntilEnd {
@@ -141,7 +141,7 @@ func (c *check) awaitWriter(sink string, w *written) {
 
 // holdBusy keeps the topics excluded whose writers are still at work, without the restart that a new look
 // at their sinks would need.
-func (c *check) holdBusy(ctx context.Context, all Topics) {
+func holdBusy(ctx context.Context, c *check, all Topics) {
 	for _, shared := range all.BySink() {
 		i := slices.IndexFunc(c.Running.Excluded, func(a *Topic) bool { return a.Sink == shared[0].Sink })
 		if i < 0 {

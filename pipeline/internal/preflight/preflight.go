@@ -154,5 +154,5 @@ func (c *check) checkStart(ctx context.Context, usable Topics) error {
 	if err := c.findOrigin(ctx, usable); err != nil {
 		return err
 	}
-	return c.tryRecent(ctx, usable.Usable())
+	return tryRecent(ctx, c, usable.Usable())
 }

@@ -78,25 +78,25 @@ func (c *check) uncommitted(ids []stream.Partition, commits cluster.Commits) []s
 func (c *check) checkWritten(ctx context.Context, usable Topics, others bool) (another bool, err error) {
 	ids := usable.partitions()
 	sinks := c.existing(c.uncommitted(ids, c.report.Commits))
-	found, trimmed, err := c.findWritten(ctx, usable, sinks)
+	found, trimmed, err := findWritten(ctx, c, usable, sinks)
 	written := slices.DeleteFunc(slices.Clone(sinks), func(sink string) bool { return found[sink].end == stream.None })
 	if err == nil && len(written) > 0 {
-		another, err = c.hasBegun(ctx, ids, written)
+		another, err = hasBegun(ctx, c, ids, written)
 	}
 	if another || err != nil {
 		return another, err
 	}
 	for _, sink := range sinks {
-		c.warnOfShared(sink, found[sink])
+		warnOfShared(c, sink, found[sink])
 	}
-	if err := c.resume(ctx, found, others); err != nil {
+	if err := resume(ctx, c, found, others); err != nil {
 		return false, err
 	}
 	return false, c.skipExpired(trimmed)
 }
 
 // hasBegun reports whether one of some sinks has commits by now.
-func (c *check) hasBegun(ctx context.Context, ids []stream.Partition, sinks []string) (bool, error) {
+func hasBegun(ctx context.Context, c *check, ids []stream.Partition, sinks []string) (bool, error) {
 	commits, err := c.cluster.StableCommits(ctx, c.Group, ids)
 	if err != nil {
 		return false, err
@@ -108,7 +108,7 @@ func (c *check) hasBegun(ctx context.Context, ids []stream.Partition, sinks []st
 // resume makes shards continue after the last results in their sinks, or refuses the start. They continue
 // under FromSink. They also do if the group has offsets of other topics (others): then the pipeline is the
 // same, and some topics were recreated, or have come from another pipeline.
-func (c *check) resume(ctx context.Context, found map[string]*written, others bool) error {
+func resume(ctx context.Context, c *check, found map[string]*written, others bool) error {
 	own, foreign := map[string]int64{}, map[string]*written{}
 	for _, sink := range slices.Sorted(maps.Keys(found)) {
 		if w := found[sink]; w.by != nil {
@@ -127,9 +127,9 @@ func (c *check) resume(ctx context.Context, found map[string]*written, others bo
 	case len(foreign) == 0:
 		return nil
 	case !c.FromSink && !others:
-		return c.refuseToRepeat(ctx, foreign)
+		return refuseToRepeat(ctx, c, foreign)
 	}
-	ends, err := c.succeed(ctx, foreign)
+	ends, err := succeed(ctx, c, foreign)
 	maps.Copy(c.report.Origin.Written, ends)
 	return err
 }

@@ -31,7 +31,7 @@ type sinkResult struct {
 }
 
 // decodeResult returns an error only if the registry does not answer.
-func (c *check) decodeResult(ctx context.Context, r *kgo.Record) (sinkResult, error) {
+func decodeResult(ctx context.Context, c *check, r *kgo.Record) (sinkResult, error) {
 	var value any
 	id, body, framing := codec.Header(r.Value)
 	if framing != nil {
@@ -67,7 +67,7 @@ func number(v any) (f float64) {
 
 // sameWindow returns the end of a result's window, ns, if the plan has that window too. Ends are known
 // to a millisecond.
-func (c *check) sameWindow(r *kgo.Record, result sinkResult) (end int64, ok bool) {
+func sameWindow(c *check, r *kgo.Record, result sinkResult) (end int64, ok bool) {
 	const ms = int64(time.Millisecond)
 	windows := planner.Open(c.plan).Windows
 	end, told := records.WindowEnd(r, cluster.WriterOf(r))
@@ -78,7 +78,7 @@ func (c *check) sameWindow(r *kgo.Record, result sinkResult) (end int64, ok bool
 }
 
 // sameGroups reports whether a result is grouped as the plan's are. The key of a group is a JSON array.
-func (c *check) sameGroups(r *kgo.Record, result sinkResult) bool {
+func sameGroups(c *check, r *kgo.Record, result sinkResult) bool {
 	var values []json.RawMessage
 	_ = json.Unmarshal(r.Key, &values) // then it has no group
 	groups := planner.Open(c.plan).Groups
@@ -91,7 +91,7 @@ func (c *check) sameGroups(r *kgo.Record, result sinkResult) bool {
 // sameValues reports whether a result has one of the values that the plan computes, or only the count
 // like it. Not all have to agree: a rename or a migration often comes with a field more or less. fields
 // are those with operations; nil if they are not known.
-func (c *check) sameValues(result sinkResult, fields []stream.Field) bool {
+func sameValues(c *check, result sinkResult, fields []stream.Field) bool {
 	const always = 3 // time, window_size and count
 	computes := func(name string) bool {
 		return slices.ContainsFunc(c.plan.Spec.Operations, func(op string) bool {
@@ -114,7 +114,7 @@ func (c *check) sameValues(result sinkResult, fields []stream.Field) bool {
 
 // operatedFields returns the fields of a sink's topics that have operations. Those of plain JSON are the
 // ones of the last records.
-func (c *check) operatedFields(ctx context.Context, shared Topics) (fields []stream.Field) {
+func operatedFields(ctx context.Context, c *check, shared Topics) (fields []stream.Field) {
 	c.readTails(ctx, shared.where(c.isPlain))
 	trial := c.schemas.Trial(slog.New(slog.DiscardHandler))
 	for _, a := range shared {

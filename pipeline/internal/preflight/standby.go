@@ -30,8 +30,8 @@ const recentRecords = 1000
 
 // tryRecent makes a new version stand by if it would spoil a source that is used now, or has no source
 // that it can use. It warns if a changed where leaves out all recent records.
-func (c *check) tryRecent(ctx context.Context, usable Topics) error {
-	deployed := c.replaced(usable)
+func tryRecent(ctx context.Context, c *check, usable Topics) error {
+	deployed := replaced(c, usable)
 	if deployed == nil || c.report.Refusal != nil || c.logged >= 0 {
 		return nil
 	}
@@ -39,16 +39,16 @@ func (c *check) tryRecent(ctx context.Context, usable Topics) error {
 	var spoiled, useless *StandBy
 	for i := range c.plan.Spec.Sources {
 		topics := usable.where(func(a *Topic) bool { return a.Source == i })
-		o, bad, err := c.trySource(ctx, topics)
+		o, bad, err := trySource(ctx, c, topics)
 		switch {
 		case err != nil:
 			return err
 		case o.Used > 0:
 			used = true
-		case bad && slices.ContainsFunc(topics, c.wasUsed):
-			spoiled = c.standBy(topics[0], o)
+		case bad && wasUsed(c, topics):
+			spoiled = standBy(ctx, c, topics[0], o)
 		case bad:
-			useless = c.standBy(topics[0], o)
+			useless = standBy(ctx, c, topics[0], o)
 		case o.Filtered > 0 && c.source(topics[0]).Where != "" && !checkpoint.Agree(deployed.Fingerprint, c.plan.Fingerprint, "where"):
 			c.report.Filtering = true
 			c.warn(finding.NoResults, c.source(topics[0]).Path+".where", "where leaves out every recent record: this version takes over, and has no result of this source until a record passes",
@@ -67,7 +67,7 @@ func (c *check) tryRecent(ctx context.Context, usable Topics) error {
 // replaced returns a checkpoint of the version that this one would replace. It returns nil if there is
 // none, or if that takes the same records. Topics that are no longer read keep the commits of earlier
 // versions, so they count only if the topics are all new.
-func (c *check) replaced(usable Topics) (deployed *checkpoint.Checkpoint) {
+func replaced(c *check, usable Topics) (deployed *checkpoint.Checkpoint) {
 	commits := c.commitsOf(usable)
 	if len(commits) == 0 {
 		commits = c.report.Commits
@@ -85,9 +85,9 @@ func (c *check) replaced(usable Topics) (deployed *checkpoint.Checkpoint) {
 	return deployed
 }
 
-// wasUsed reports whether the group has had a record of a topic that was not bad.
-func (c *check) wasUsed(a *Topic) bool {
-	return slices.ContainsFunc(a.Partitions, func(id stream.Partition) bool {
+// wasUsed reports whether the group has had a record of the topics that was not bad.
+func wasUsed(c *check, topics Topics) bool {
+	return slices.ContainsFunc(topics.partitions(), func(id stream.Partition) bool {
 		k, err := checkpoint.DecodeCheckpoint(c.report.Commits[id].Metadata, c.report.Commits[id].Offset)
 		return err == nil && k.Largest != stream.None
 	})
@@ -95,13 +95,13 @@ func (c *check) wasUsed(a *Topic) bool {
 
 // trySource tries the recent records of a source's topics. bad reports that none is used, and that where
 // is not the reason.
-func (c *check) trySource(ctx context.Context, topics Topics) (o *trial.Outcome, bad bool, err error) {
+func trySource(ctx context.Context, c *check, topics Topics) (o *trial.Outcome, bad bool, err error) {
 	c.readTails(ctx, topics)
 	var recent []trial.Topic
 	for _, a := range topics {
 		recent = append(recent, trial.Topic{Name: a.Name, Partitions: len(a.Partitions), Records: a.Last()})
 	}
-	if o, err = c.try(ctx, c.plan, recent); err != nil || o.Used > 0 || len(topics) == 0 {
+	if o, err = try(ctx, c, c.plan, recent); err != nil || o.Used > 0 || len(topics) == 0 {
 		return o, false, err
 	}
 	tails := c.cluster.Tails(ctx, topics.Names(), int64(recentRecords/len(topics)))
@@ -111,19 +111,19 @@ func (c *check) trySource(ctx context.Context, topics Topics) (o *trial.Outcome,
 		}
 		recent[i].Records = tails[a.Name].Records
 	}
-	if o, err = c.try(ctx, c.plan, recent); err != nil || o.Used > 0 || o.Bad == 0 {
+	if o, err = try(ctx, c, c.plan, recent); err != nil || o.Used > 0 || o.Bad == 0 {
 		return o, false, err
 	}
 	if o.Bad > o.Filtered {
 		return o, true, nil
 	}
-	bad, err = c.badWithoutWhere(ctx, topics[0].Source, recent)
+	bad, err = badWithoutWhere(ctx, c, topics[0].Source, recent)
 	return o, bad, err
 }
 
 // badWithoutWhere tells a spec that spoils the few records which pass its where from one that lets none
 // pass, in a topic that has a few bad ones anyway.
-func (c *check) badWithoutWhere(ctx context.Context, source int, recent []trial.Topic) (bool, error) {
+func badWithoutWhere(ctx context.Context, c *check, source int, recent []trial.Topic) (bool, error) {
 	p := c.plan.Spec
 	p.Sources = slices.Clone(p.Sources)
 	p.Sources[source].Where = ""
@@ -131,12 +131,12 @@ func (c *check) badWithoutWhere(ctx context.Context, source int, recent []trial.
 	if err != nil {
 		return false, nil //nolint:nilerr // then nothing speaks against the version
 	}
-	o, err := c.try(ctx, unfiltered, recent)
+	o, err := try(ctx, c, unfiltered, recent)
 	return err == nil && o.Used == 0 && o.Bad > 0, err
 }
 
 // try returns no records if they would stop the pipeline. Then it leaves its group, and the old version goes on.
-func (c *check) try(ctx context.Context, plan *planner.Plan, recent []trial.Topic) (*trial.Outcome, error) {
+func try(ctx context.Context, c *check, plan *planner.Plan, recent []trial.Topic) (*trial.Outcome, error) {
 	serde := c.schemas.TrialOf(plan, slog.New(slog.DiscardHandler))
 	o, err := trial.Run(ctx, plan, trial.Input{Topics: recent, Serde: serde, Now: time.Now()})
 	if cluster.IsUserError(err) {
@@ -145,9 +145,9 @@ func (c *check) try(ctx context.Context, plan *planner.Plan, recent []trial.Topi
 	return o, err
 }
 
-func (c *check) standBy(a *Topic, o *trial.Outcome) *StandBy {
+func standBy(ctx context.Context, c *check, a *Topic, o *trial.Outcome) *StandBy {
 	path, first := c.source(a).Path, o.FirstBad
-	if stream.IsOfUnit(first.Reason) || (&stream.BadRecord{Reason: first.Reason}).OtherUnit() != "" {
+	if otherUnit(ctx, c, a) != "" {
 		path += ".time"
 	}
 	return &StandBy{stream.Stopf("this version can use none of the last %d records, so it does not take over; offset %d of topic %s, partition %d: %s",

@@ -45,40 +45,40 @@ const kafkaAggregatorGroup = "kafkaaggregator"
 
 // findWritten looks through some sinks of the usable topics. trimmed lists those that have lost records,
 // and have none of the plan's windows.
-func (c *check) findWritten(ctx context.Context, usable Topics, sinks []string) (found map[string]*written, trimmed []string, err error) {
+func findWritten(ctx context.Context, c *check, usable Topics, sinks []string) (found map[string]*written, trimmed []string, err error) {
 	found = map[string]*written{}
 	for _, shared := range usable.BySink() {
 		found[shared[0].Sink] = &written{topics: shared, end: stream.None, writers: map[string]*writer{}, others: map[string]bool{}}
 	}
 	trimmed, err = c.cluster.LastResults(ctx, sinks, cluster.SinkLimit, c.Log, func(r *kgo.Record) (bool, error) {
-		return c.judge(ctx, found[r.Topic], r)
+		return judge(ctx, c, found[r.Topic], r)
 	})
 	return found, trimmed, err
 }
 
 // judge reports whether a record is a result that the plan would write, and notes it in w.
-func (c *check) judge(ctx context.Context, w *written, r *kgo.Record) (same bool, err error) {
+func judge(ctx context.Context, c *check, w *written, r *kgo.Record) (same bool, err error) {
 	if end, ours := records.WindowEnd(r, c.plan.Spec.Identity()); ours {
 		if end >= w.end {
 			w.end, w.by = end, nil
 		}
 		return true, nil
 	}
-	result, err := c.decodeResult(ctx, r)
+	result, err := decodeResult(ctx, c, r)
 	if err != nil {
 		return false, err
 	}
 	if w.fields == nil {
-		w.fields = c.operatedFields(ctx, w.topics)
+		w.fields = operatedFields(ctx, c, w.topics)
 	}
 	id := cluster.WriterOf(r)
-	end, same := c.sameWindow(r, result)
-	if same = same && c.sameGroups(r, result) && c.sameValues(result, w.fields); same && w.writers[id] == nil {
-		if w.writers[id], err = c.findWriter(ctx, id, w.topics); err != nil {
+	end, same := sameWindow(c, r, result)
+	if same = same && sameGroups(c, r, result) && sameValues(c, result, w.fields); same && w.writers[id] == nil {
+		if w.writers[id], err = findWriter(ctx, c, id, w.topics); err != nil {
 			return false, err
 		}
 	}
-	if !same || !c.sameRecords(w.writers[id], string(r.Key), w.topics) {
+	if !same || !sameRecords(c, w.writers[id], string(r.Key), w.topics) {
 		w.others[id] = true
 		return false, nil
 	}
@@ -89,7 +89,7 @@ func (c *check) judge(ctx context.Context, w *written, r *kgo.Record) (same bool
 }
 
 // sameRecords reports whether a result with a key may be of the records that the plan takes from topics.
-func (c *check) sameRecords(by *writer, key string, topics Topics) bool {
+func sameRecords(c *check, by *writer, key string, topics Topics) bool {
 	grouped, oneSink := len(c.plan.Spec.GroupBy) > 0, planner.Open(c.plan).OneSink()
 	namesTopic := by.id != "" && !grouped && key != by.id
 	switch {
@@ -104,14 +104,14 @@ func (c *check) sameRecords(by *writer, key string, topics Topics) bool {
 }
 
 // findWriter looks for the group of a pipeline: beside ours, or else under another prefix.
-func (c *check) findWriter(ctx context.Context, id string, topics Topics) (*writer, error) {
+func findWriter(ctx context.Context, c *check, id string, topics Topics) (*writer, error) {
 	if id == "" {
 		return &writer{group: kafkaAggregatorGroup}, nil
 	}
 	by := &writer{id: id}
 	listed, _ := c.cluster.Groups(ctx) // then only the one beside ours is known
 	listed = slices.DeleteFunc(listed, func(group string) bool { return !strings.HasSuffix(group, "."+id) })
-	for _, group := range append([]string{c.groupOf(id)}, listed...) {
+	for _, group := range append([]string{groupOf(c, id)}, listed...) {
 		commits, err := c.cluster.Commits(ctx, group)
 		if err != nil && !cluster.IsStop(err) {
 			return nil, err
@@ -127,12 +127,12 @@ func (c *check) findWriter(ctx context.Context, id string, topics Topics) (*writ
 }
 
 // groupOf returns the group of another pipeline under our prefix.
-func (c *check) groupOf(id string) string {
+func groupOf(c *check, id string) string {
 	return strings.TrimSuffix(c.Group, c.plan.Spec.Identity()) + id
 }
 
 // warnOfShared warns of a sink that has other results.
-func (c *check) warnOfShared(sink string, w *written) {
+func warnOfShared(c *check, sink string, w *written) {
 	var names []string
 	for _, id := range slices.Sorted(maps.Keys(w.others)) {
 		if w.by == nil || w.by.id != id { // or else they are its earlier results
