@@ -173,8 +173,26 @@ func TestEndToEndPlanAfterDeploy(t *testing.T) {
 	s.must("run", "-f", second, "--until-end")
 	s.checkPlan("after", "", "-f", second)
 	s.checkPlan("after, with a base", "", "-f", second, "--base", second)
-	s.checkPlan("rollback", "field-removed window-changed", "-f", first)
-	s.checkPlan("a base that is not deployed", "field-removed window-changed", "-f", first, "--base", first)
+	s.checkPlan("the same topic by a glob", "", "-f", s.spec(strings.NewReplacer("1s", "2s", "[min]", "[min, max]", "mount-*", "mount-[a]").Replace(old)))
+	s.checkPlan("rollback", "field-removed topics-added window-changed", "-f", first)
+	s.checkPlan("a base that is not deployed", "field-removed topics-added window-changed", "-f", first, "--base", first)
+}
+
+// TestEndToEndPlanStandingWarnings checks that the warnings of a deployed spec do not fail harmless changes.
+func TestEndToEndPlanStandingWarnings(t *testing.T) {
+	s := newStage(t)
+	s.fill(s.CreateTopic(t, "mast", 1), 1, time.Minute, func(i int, _ time.Time) []byte {
+		return fmt.Appendf(nil, `{"speed": %d, "inner": {"x": 1}}`, i)
+	})
+	const old = `pipelines: {p: {source: {topics: [MY-mast, "MY-later-*"], format: json}, window: 1s, operations: [min], aggregates: {a: max(rare)}}}`
+	first := s.spec(old)
+	s.checkPlan("new", "always-null field-not-seen numbers-not-aggregated pattern-unused", "-f", first)
+	s.must("run", "-f", first, "--until-end")
+	for _, next := range []string{first, s.spec(strings.Replace(old, "[min]", "[min, max]", 1))} {
+		s.checkPlan("deployed", "", "-f", next)
+		s.checkPlan("deployed", "", "-f", next, "--base", first)
+	}
+	s.checkPlan("another rare field", "always-null field-not-seen", "-f", s.spec(strings.Replace(old, "a: ", "b: max(sped), a: ", 1)), "--base", first)
 }
 
 // checkPlan compares the errors and warnings of a plan with their codes, and checks its exit code.

@@ -37,7 +37,19 @@ func (d *deployed) differsFrom(p spec.Pipeline) []string {
 	return without(checkpoint.FingerprintOf(p).Changed(d.fingerprint), []string{aspectRelease})
 }
 
-func (d *deployed) isOf(v *version) bool { return len(d.differsIn(v)) == 0 }
+// otherSettings names what differs beside the aspects.
+func (d *deployed) otherSettings(v *version) []string {
+	return checkpoint.SettingsOf(v.Spec).Changed(d.settings)
+}
+
+func (d *deployed) isOf(v *version) bool { return len(d.differsIn(v))+len(d.otherSettings(v)) == 0 }
+
+// namesSameTopics reports whether the deployed version is known to have the names and patterns of v.
+func (d *deployed) namesSameTopics(v *version) bool { return namesSameTopics(d.settings, v) }
+
+func namesSameTopics(s checkpoint.Settings, v *version) bool {
+	return s != checkpoint.Settings{} && !slices.Contains(checkpoint.SettingsOf(v.Spec).Changed(s), checkpoint.SettingTopics)
+}
 
 // grace returns that of the deployed version, if it differs from p's and is a usual one.
 func (d *deployed) grace(p spec.Pipeline) (time.Duration, bool) {

@@ -17,6 +17,7 @@ import (
 // deployed is the version of a pipeline that has committed last.
 type deployed struct {
 	fingerprint checkpoint.Fingerprint
+	settings    checkpoint.Settings              // zero if one of the first releases has committed
 	commits     map[string]checkpoint.Checkpoint // by topic: the one that has come furthest
 	dropped     []string                         // topics that it reads, and the next version does not
 	last        map[string]*lastResult           // by sink
@@ -46,10 +47,12 @@ func (w *online) readDeployed(ctx context.Context, versions []*version, reports 
 }
 
 // deployedOf returns nil if the group has no commit of aggrun. Partitions that are no longer read keep
-// the fingerprints of older versions, so the commit that has closed the latest window counts.
+// the fingerprints of older versions, so the commit that has closed the latest window counts, and
+// among equals one that v could have made.
 func deployedOf(v *version, commits cluster.Commits) *deployed {
 	d := &deployed{commits: map[string]checkpoint.Checkpoint{}, last: map[string]*lastResult{}, empty: map[string]bool{}}
 	var newest *checkpoint.Checkpoint
+	settings := checkpoint.SettingsOf(v.Spec)
 	for id, commit := range commits {
 		k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
 		if err != nil || commit.Offset < 0 {
@@ -58,14 +61,14 @@ func deployedOf(v *version, commits cluster.Commits) *deployed {
 		if known, ok := d.commits[id.Topic]; !ok || k.Largest > known.Largest {
 			d.commits[id.Topic] = k
 		}
-		if newest == nil || k.Closed > newest.Closed || k.Closed == newest.Closed && k.Fingerprint == v.Fingerprint {
+		if newest == nil || k.Closed > newest.Closed || k.Closed == newest.Closed && k.Fingerprint == v.Fingerprint && len(settings.Changed(k.Settings)) == 0 {
 			newest = &k
 		}
 	}
 	if newest == nil {
 		return nil
 	}
-	d.fingerprint = newest.Fingerprint
+	d.fingerprint, d.settings = newest.Fingerprint, newest.Settings
 	return d
 }
 
@@ -75,7 +78,7 @@ func deployedOf(v *version, commits cluster.Commits) *deployed {
 func (w *online) stillRead(ctx context.Context, v *version, commits cluster.Commits) []string {
 	d := v.deployed
 	others := slices.DeleteFunc(sortedKeys(d.commits), func(name string) bool { return !w.listed.Has(name) || v.reads(&topic{name: name}) })
-	if len(others) == 0 {
+	if len(others) == 0 || d.namesSameTopics(v) {
 		return nil
 	}
 	if assigned := w.assigned(ctx, v); len(assigned) > 0 {
@@ -94,7 +97,7 @@ func (w *online) stillRead(ctx context.Context, v *version, commits cluster.Comm
 	}
 	return slices.DeleteFunc(others, func(name string) bool {
 		k := d.commits[name]
-		return k.Fingerprint != d.fingerprint || unread[name] && furthest > k.Largest+int64(v.Spec.Window.Size+v.Spec.Window.Grace)
+		return k.Fingerprint != d.fingerprint || k.Settings != d.settings || unread[name] && furthest > k.Largest+int64(v.Spec.Window.Size+v.Spec.Window.Grace)
 	})
 }
 

@@ -19,12 +19,13 @@ import (
 func (c *change) compareWithDeployed(d *deployed) {
 	v := c.next
 	aspects := d.differsIn(v)
-	if len(aspects) > 0 {
-		c.detail("deployed", "differs in %s", strings.Join(aspects, ", "))
+	if all := slices.Concat(aspects, d.otherSettings(v)); len(all) > 0 {
+		c.detail("deployed", "differs in %s", strings.Join(all, "; "))
 	}
 	added := slices.DeleteFunc(slices.Clone(v.topics), func(t *topic) bool {
-		_, committed := d.commits[t.name]
-		return committed || t.refused || t.partitions == 0
+		k, committed := d.commits[t.name]
+		isBack := namesSameTopics(k.Settings, v) // its commit is of a version to which this one goes back
+		return d.namesSameTopics(v) || committed && !isBack || t.refused || t.partitions == 0
 	})
 	c.reportTopics(d.dropped, added)
 	c.checkNewSinks(d)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -18,8 +19,8 @@ func (c *change) checkState() {
 	written := slices.Concat(c.next.ignoredSettings(), c.next.ignoredAtSinks())
 	c.state = observed
 	c.checkBadRecords()
-	if c.base == nil && c.runsAlready() {
-		c.demote(func(f finding.Finding) bool { return f.Code != finding.PatternUnused }) // a fingerprint has no topics
+	if c.base == nil && c.next.deployed != nil {
+		c.demote(c.deployedHas)
 	}
 	if c.base == nil && c.next.deployed != nil && c.next.Spec.Start.Kind != spec.StartEarliest {
 		written = append(written, as(finding.Note, c.next.ignored("start", onlyAtFirst, c.name()))) // it may have had its effect
@@ -36,10 +37,22 @@ func (c *change) checkState() {
 	}
 }
 
-// runsAlready reports whether the deployed version reads the same records and fields.
-func (c *change) runsAlready() bool {
+// ofTopics are the codes that say more about topics than about what a spec computes of them.
+var ofTopics = []finding.Code{finding.NumbersNotAggregated, finding.DecimalsUnread, finding.SinkTimestamps, finding.SinkShared}
+
+// deployedHas guesses, without a base, whether the deployed version has a finding too.
+func (c *change) deployedHas(f finding.Finding) bool {
 	d := c.next.deployed
-	return d != nil && (c.entry.Action == preview.Keep || len(c.findings) == 0 && len(without(d.differsIn(c.next), []string{aspectOperations, aspectGrace})) == 0)
+	switch {
+	case f.Code == finding.PatternUnused:
+		return d.namesSameTopics(c.next)
+	case c.entry.Action == preview.Keep:
+		return true
+	case len(c.findings) > 0:
+		return false
+	}
+	harmless := []string{aspectOperations, aspectGrace, checkpoint.SettingErrors, checkpoint.SettingLimits}
+	return slices.Contains(ofTopics, f.Code) || len(without(slices.Concat(d.differsIn(c.next), d.otherSettings(c.next)), harmless)) == 0
 }
 
 // demote makes standing warnings notes. Bad records alone refuse nothing, so they become a warning.
