@@ -47,7 +47,7 @@ func wholeTime(n, tick int64) (int64, error) {
 	}
 	switch at, ok := timestring.Digits(n); {
 	case !ok:
-	case err != nil || tick == second:
+	case errors.Is(err, errRange) || tick == second:
 		return at, nil
 	case at >= year2000 && at < year2040: // in this unit it could also be a count
 		return 0, wrongUnit("s", "%d is %s in the unit %s, and looks like the date %s, which is read as one with the unit s",

@@ -154,7 +154,7 @@ func (r *run) Discover(ctx context.Context) (added []string, err error) {
 	usable := report.Topics.Usable()
 	switch {
 	case ctx.Err() != nil:
-		return nil, nil
+		return nil, nil //nolint:nilerr // the session ends anyway, and that is no failure
 	case err != nil:
 		if r.looking.Due(err.Error()) {
 			r.log.Warn("the look for new topics failed; trying again", "error", err)
