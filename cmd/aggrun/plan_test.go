@@ -92,7 +92,7 @@ var harmful = []pullRequest{
 	{"derived field changed", []string{"temp + 1", "temp + 2"}, "values-changed", "=", "="},
 	{"less grace", []string{"grace: 2s", "grace: 0s"}, "limit-tightened", "=", "="},
 	{"pipeline removed", []string{"  peaks:\n    source: {topics: MY-dome-stats, registry: sink, fields: [max_temp]}\n    window: 10s\n    operations: [max]\n", ""}, "pipeline-removed", "", "="},
-	{"start changed", []string{"window: 5s", "window: 5s\n    start: -1h"}, "setting-ignored", "", "="},
+	{"start changed", []string{"window: 5s", "window: 5s\n    start: -1h"}, "start-ignored", "", "="},
 	{"partitions changed", []string{"partitions: 1", "partitions: 8"}, "setting-ignored", "=", "="},
 	{"retention changed", []string{"partitions: 1", "partitions: 1, config: {retention.ms: 30d}"}, "setting-ignored", "=", "="},
 	{"max_groups without groups", []string{"window: 5s", "window: 5s\n    max_groups: 5"}, "setting-ignored", "=", "="},

@@ -49,7 +49,7 @@ var changes = []Kind{
 	{SinkInUse, Error, "A pipeline reads a sink that gets no more results, or gets them in another format.", "Keep the sink as it is, or change both pipelines together."},
 	{ValuesChanged, Warning, "Result fields keep their names but are computed differently, or of other records.", "Give the new values new names. Or allow it."},
 	{LimitTightened, Warning, "Less `grace`, `idle`, `max_future` or `max_groups`, or another handling of bad or late records, can cost records.", allow},
-	{SettingIgnored, Warning, "A setting has no effect, such as `start` for a pipeline that has offsets, or `sink.partitions` for a topic that exists.", "Remove it, or do what the message says."},
+	{SettingIgnored, Warning, "A setting has no effect, such as `max_groups` without `group_by`, or `sink.partitions` for a topic that exists.", "Remove it, or do what the message says."},
 	{OnlyBadRecords, Error, "No recent record can be used, and some are bad.", "Fix the cause that the message names."},
 	{BadRecords, Warning, "Some recent records are bad: more than under the base, or without a base at least one in ten.", "Fix the cause that the message names, or allow it."},
 	{AlwaysNull, Warning, "A result field that the spec asks for has no value in any recent window.", "Check the names and the formula. If the field is rare, allow it."},

@@ -43,6 +43,7 @@ const (
 	OffsetsUnusable      Code = "offsets-unusable"
 	OffsetsGone          Code = "offsets-gone"
 	WindowsWrittenTwice  Code = "windows-written-twice"
+	StartIgnored         Code = "start-ignored"
 	ResultsExpired       Code = "results-expired"
 	RecordsMissing       Code = "records-missing"
 	ReplayTooLong        Code = "replay-too-long"
@@ -90,6 +91,7 @@ var startup = []Kind{
 	{OffsetsUnusable, Error, "Reading cannot continue at the group's offsets: records are gone, another program has committed them, or a restart would exceed `max_replay`.", "Do what the message says."},
 	{OffsetsGone, Warning, "The group has no offsets of some topics whose sinks have results. Reading continues after these.", "Nothing, if the topics were recreated."},
 	{WindowsWrittenTwice, Error, "The group has no offsets, and the sink has results of windows that would be written: of this pipeline, of a former name, or of kafka-aggregator.", "After a rename, add `id` with the former name. Otherwise start once with `--resume-from-sink` or `--start`, or write to another sink."},
+	{StartIgnored, Warning, "`--start`, or a changed `start`, has no effect, because the group has offsets.", "Give the pipeline a new `id` and a new sink. Or stop its workers, delete its consumer group, and start once with `--start`."},
 	{ResultsExpired, Warning, "The group has no offsets, and results in the sink have expired. Windows that the sink would not keep are skipped.", "Start once with `--start earliest` to write them."},
 	{RecordsMissing, Warning, "Windows would lack records that are gone, or would be skipped for it.", "Raise the retention of the source, so that it does not happen again."},
 	{ReplayTooLong, Warning, "By their timestamps, the open windows hold more records than `max_replay`, so a restart may be refused.", "Use a smaller window, or raise `max_replay`."},

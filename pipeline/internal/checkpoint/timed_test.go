@@ -23,7 +23,7 @@ func byField(p *spec.Pipeline) {
 func asStrict(k checkpoint.Checkpoint, done int64) string {
 	b, _ := base64.StdEncoding.DecodeString(k.Encode(done))
 	end := 2 + 4*int(b[1])
-	const later = 2 + len(k.Settings) // words
+	const later = 3 + len(k.Settings) // words
 	b[1] -= byte(later)
 	b = slices.Delete(b[:len(b)-4], end-4*later, end)
 	return base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))

@@ -71,6 +71,7 @@ func (p *partition) checkpoint(plan planner.Opened, closed int64) checkpoint.Che
 		HistoryAge:  p.historyAge,
 		Leads:       p.leads,
 		Settings:    plan.Settings,
+		Start:       plan.Start,
 	}
 	c.Ticks = checkpoint.TicksFrom(p.ticks, c.Replay)
 	c.Unknown, c.Forgotten = p.unresolved.Since(c.Replay)

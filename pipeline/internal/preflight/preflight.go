@@ -154,5 +154,6 @@ func (c *check) checkStart(ctx context.Context, usable Topics) error {
 	if err := c.findOrigin(ctx, usable); err != nil {
 		return err
 	}
+	warnOfStart(c, usable)
 	return tryRecent(ctx, c, usable.Usable())
 }

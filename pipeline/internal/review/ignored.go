@@ -54,10 +54,16 @@ func (v *version) ignored(path, format string, args ...any) finding.Finding {
 	return finding.New(finding.SettingIgnored, "%s has no effect: %s", path, fmt.Sprintf(format, args...)).At(v.Spec, path)
 }
 
-const (
-	onlyAtCreation = "aggrun does not alter topics"
-	onlyAtFirst    = "%s has offsets, and continues from them. To compute from there anew, add a pipeline with a sink of its own"
-)
+const onlyAtCreation = "aggrun does not alter topics"
+
+// ignoredStart reports the start of a pipeline that has offsets, unless startup does.
+func (v *version) ignoredStart(severity finding.Severity) []finding.Finding {
+	if slices.ContainsFunc(v.findings, func(f finding.Finding) bool { return f.Code == finding.StartIgnored }) {
+		return nil
+	}
+	const why = "start has no effect: %s has offsets, and continues from them. To compute from there anew, add a pipeline with a sink of its own"
+	return []finding.Finding{as(severity, finding.New(finding.StartIgnored, why, v.Spec.Name).At(v.Spec, "start"))}
+}
 
 // ignoredAtSinks finds settings for the creation of a topic that differ from those of sinks that exist.
 func (v *version) ignoredAtSinks() (found []finding.Finding) {
@@ -83,7 +89,7 @@ func (v *version) ignoredAtSinks() (found []finding.Finding) {
 func (c *change) checkIgnoredChanges() {
 	old, next := c.base, c.next
 	if startText(old.Spec.Start) != startText(next.Spec.Start) && next.hasSetting("start") && old.id() == next.id() && (c.Offline || next.deployed != nil) {
-		c.findings = append(c.findings, next.ignored("start", onlyAtFirst, c.name()))
+		c.findings = append(c.findings, next.ignoredStart(finding.Warning)...)
 	}
 	sinks := next.keptSinks(old)
 	if !c.Offline || len(sinks) == 0 || !next.Spec.Sink.Create {

@@ -23,7 +23,7 @@ func (c *change) checkState() {
 		c.demote(c.deployedHas)
 	}
 	if c.base == nil && c.next.deployed != nil && c.next.Spec.Start.Kind != spec.StartEarliest {
-		written = append(written, as(finding.Note, c.next.ignored("start", onlyAtFirst, c.name()))) // it may have had its effect
+		written = append(written, c.next.ignoredStart(finding.Note)...) // it may have had its effect
 	}
 	c.state = append(c.state, written...)
 	switch {
