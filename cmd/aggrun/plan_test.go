@@ -62,6 +62,8 @@ var harmful = []pullRequest{
 	{"source compacted", added("table: {source: MY-compacted, window: 1s, operations: [max]}"), "source-compacted!", "=", ""},
 	{"retention too short", added("brief: {source: MY-brief, window: 1h, operations: [max]}"), "source-retention!", "=", ""},
 	{"added back without offsets", added("former: {source: MY-dome, window: 1s, operations: [max], sink: MY-former}"), "windows-written-twice!", "=", ""},
+	{"more replicas than brokers", added("lift: {source: MY-lift, window: 1s, operations: [max], sink: {replication: 9}}"), "sink-invalid!", "=", ""},
+	{"setting of a new sink misspelled", added("lift: {source: MY-lift, window: 1s, operations: [max], sink: {config: {cleanup.polcy: delete}}}"), "sink-invalid!", "=", ""},
 	{"nulls as NaN", []string{"partitions: 2}", "partitions: 2, nulls: nan}"}, "schema-changed sink-incompatible!", "=", "="},
 	{"renamed", []string{"  mast:", "  wind:"}, "pipeline-renamed! windows-written-twice!", "windows-written-twice!", "pipeline-renamed!"},
 	{"where matches nothing", []string{`"tracking"`, `"TRACKING"`}, "no-results values-changed", "=", "values-changed"},
@@ -113,6 +115,7 @@ var harmless = []pullRequest{
 	{name: "field added to both stages", edits: []string{"[mean, max]", "[mean, max, min]", "[max_temp]", "[max_temp, min_temp]"}},
 	{name: "fields written out", edits: []string{`mount-*"]`, `mount-*"], fields: [load, temp]`}},
 	{name: "pipeline added", edits: added("lift: {source: MY-lift, window: 1s, operations: [max, stdev], start: latest}")},
+	{name: "pipeline with sink settings", edits: added("lift: {source: MY-lift, window: 1s, operations: [max], sink: {replication: 1, config: {retention.ms: 30d}}}")},
 	{name: "two stages added", edits: added("top: {source: {topics: MY-lift-aggregated, registry: sink, fields: [max_temp]}, window: 9s, operations: [max]}\n  lift: {source: MY-lift, window: 1s, operations: [max]}")},
 	{name: "pipeline of rare records", edits: added("rare: {source: {topics: MY-lift, where: 'load == 0'}, window: 1s, operations: [max]}")},
 	{name: "more grace", edits: []string{"grace: 2s", "grace: 10s"}},
@@ -168,6 +171,14 @@ func TestEndToEndPlanAfterDeploy(t *testing.T) {
 	s.checkPlan("before", "topics-dropped window-changed", "-f", second)
 	if out := s.must("plan", "-f", second).stdout; !strings.Contains(out, "will hold windows of 1s and windows of 2s") {
 		t.Errorf("the old window is not named:\n%s", out)
+	}
+	for edit, want := range map[[2]string]string{
+		{"mount-*", "mont-*"}:          "changed; waits for a topic",
+		{"[min]", "[min], start: -1h"}: "changed; results stay the same",
+	} {
+		if out := s.must("plan", "--base", first, "-f", s.spec(strings.Replace(old, edit[0], edit[1], 1))).stdout; !strings.Contains(out, want) {
+			t.Errorf("%s: want %q:\n%s", edit[1], want, out)
+		}
 	}
 	s.fillAvro(s.Prefix+"mount-a", 2, time.Minute)
 	s.must("run", "-f", second, "--until-end")

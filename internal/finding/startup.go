@@ -81,7 +81,7 @@ var startup = []Kind{
 	{SinkContinued, Warning, "A topic is new in a pipeline, and its sink has its results from another writer. Reading continues after these.", "Nothing, if the topic was moved here."},
 	{SinkBusy, Warning, "Another writer still aggregates a topic into its sink. The topic is read when that one has stopped.", "Stop the other writer, or remove the topic from its source."},
 	{SinkMissing, Error, "A sink does not exist, and `sink.create` is false.", "Create it, or set `sink.create: true`."},
-	{SinkInvalid, Error, "The brokers refuse the name of a sink.", "Change `sink.topic`."},
+	{SinkInvalid, Error, "The brokers refuse the name of a new sink, its number of replicas, or the name of one of its settings.", "Change `sink.topic`, `sink.replication` or `sink.config`."},
 	{SinkIncompatible, Error, "The registry would refuse the schema of the results.", "Write to another `sink.topic`, or change the compatibility level of the subject."},
 	{SinkRetention, Warning, "A first start would write results that the sink removes at once.", "Raise `retention.ms` of the sink, or set a later `start`."},
 	{SinkTimestamps, Warning, "A sink replaces the timestamps of results by those of the broker.", "Set its `message.timestamp.type` to `CreateTime`."},

@@ -39,7 +39,7 @@ func (c *Client) Settings(ctx context.Context, topics []string) map[string]Setti
 	return c.NamedSettings(ctx, topics, []string{CleanupPolicy, RetentionMS, TimestampType, MaxMessage})
 }
 
-// NamedSettings returns some settings of each topic.
+// NamedSettings returns some settings of each topic, or with nil all.
 func (c *Client) NamedSettings(ctx context.Context, topics, names []string) map[string]Settings {
 	if len(topics) == 0 {
 		return nil

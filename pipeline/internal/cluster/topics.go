@@ -109,6 +109,12 @@ func (c *Client) Missing(ctx context.Context, names []string) (missing, errs map
 	return missing, errs
 }
 
+// CountBrokers returns how many brokers the cluster has now.
+func (c *Client) CountBrokers(ctx context.Context) (int, error) {
+	m, err := c.admin.BrokerMetadata(ctx)
+	return len(m.Brokers), err
+}
+
 // Partitions returns the partitions of some topics.
 func (c *Client) Partitions(ctx context.Context, names []string) ([]stream.Partition, error) {
 	list, err := c.described(ctx, names)

@@ -33,11 +33,15 @@ func (c *change) changeText() string {
 		return "changed, and not deployed yet; " + c.startText()
 	case slices.ContainsFunc(c.next.findings, isError) || c.has(finding.TakeoverRefused) || c.has(finding.SinkIncompatible):
 		return "changed; startup would refuse it"
-	case c.base != nil && c.base.Fingerprint == c.next.Fingerprint && len(c.findings) == 0:
+	case slices.ContainsFunc(c.next.findings, func(f finding.Finding) bool { return f.Code == finding.NoTopic }):
+		return "changed; waits for a topic, and does not take over before"
+	case c.base != nil && c.base.Fingerprint == c.next.Fingerprint && !slices.ContainsFunc(c.findings, hasEffect):
 		return "changed; results stay the same"
 	}
 	return "changed; takes over at the next window"
 }
+
+func hasEffect(f finding.Finding) bool { return f.Code != finding.SettingIgnored }
 
 func isError(f finding.Finding) bool { return f.Severity == finding.Error }
 

@@ -59,7 +59,7 @@ func (c *change) checkNewSinks(d *deployed) {
 	if len(moved) > 0 && !c.has(finding.SinkChanged) {
 		sinks := list(c.next.sinksOf(moved))
 		c.detail("sink", "now %s", sinks)
-		c.report(finding.New(finding.SinkChanged, "%s will write to %s from now on. Consumers have to move, and earlier results do not", c.name(), sinks), "sink.topic")
+		c.report(finding.New(finding.SinkChanged, "%s will write to %s from now on. Move its consumers; earlier results are not copied", c.name(), sinks), "sink.topic")
 	}
 }
 

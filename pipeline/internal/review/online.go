@@ -62,6 +62,7 @@ func (w *online) inspect(ctx context.Context, versions []*version) error {
 		v.findings = append(v.findings, v.unusedPatterns(w.listed.Names())...)
 	}
 	w.readSinkSettings(ctx, versions)
+	w.checkNewSinks(ctx, slices.DeleteFunc(next, func(v *version) bool { return len(reports[v].Create) == 0 }))
 	return w.readDeployed(ctx, versions, reports)
 }
 

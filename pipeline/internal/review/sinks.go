@@ -30,7 +30,7 @@ func (v *version) keptSinks(old *version) []string {
 func (c *change) checkSinks() (kept []string) {
 	moved := slices.DeleteFunc(slices.Clone(c.next.topics), func(t *topic) bool { return !c.base.reads(t) || c.base.sinkOf(t) == c.next.sinkOf(t) })
 	if moved = realOnes(moved); len(moved) > 0 {
-		c.report(finding.New(finding.SinkChanged, "%s will write to %s instead of %s. Consumers have to move, and earlier results do not",
+		c.report(finding.New(finding.SinkChanged, "%s will write to %s instead of %s. Move its consumers; earlier results are not copied",
 			c.name(), list(c.next.sinksOf(moved)), list(c.base.sinksOf(moved))), "sink.topic")
 	}
 	all := c.next.sinksOf(realOnes(c.next.topics))
