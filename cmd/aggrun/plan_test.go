@@ -15,6 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/aggrun/aggrun/internal/testsize"
 )
 
 // plannedSpec is deployed, and is the base of each pull request. The line #new stands for added pipelines.
@@ -127,7 +129,8 @@ var harmless = []pullRequest{
 	{name: "expressions respelled", edits: []string{`'state == "tracking"'`, `"(state=='tracking')"`, "max(temp) - min(temp)", "(max( temp ))-min(temp)"}, alone: "values-changed"},
 }
 
-// TestEndToEndPlan deploys a spec, and plans pull requests against it.
+// TestEndToEndPlan deploys a spec, and plans pull requests against it: each in one of three ways, or at
+// full size in all of them.
 func TestEndToEndPlan(t *testing.T) {
 	s := newStage(t)
 	s.fillPlannedTopics()
@@ -139,7 +142,7 @@ func TestEndToEndPlan(t *testing.T) {
 	before := s.inventory()
 	var plans sync.WaitGroup
 	slots := make(chan struct{}, 4)
-	for _, pr := range slices.Concat(harmful, harmless) {
+	for i, pr := range slices.Concat(harmful, harmless) {
 		for old := range slices.Chunk(pr.edits, 2) {
 			if strings.Count(plannedSpec, old[0]) != 1 {
 				t.Fatalf("%s: the spec does not have %q once", pr.name, old[0])
@@ -149,9 +152,11 @@ func TestEndToEndPlan(t *testing.T) {
 		slots <- struct{}{}
 		plans.Go(func() {
 			defer func() { <-slots }()
-			s.checkPlan(pr.name, pr.online, "-f", next, "--base", base)
-			s.checkPlan(pr.name, strings.Replace(pr.alone, "=", pr.online, 1), "-f", next)
-			s.checkPlan(pr.name, strings.Replace(pr.offline, "=", pr.online, 1), "-f", next, "--base", base, "--offline", "--schemas", schemas)
+			for way, flags := range [][]string{{"--base", base}, nil, {"--base", base, "--offline", "--schemas", schemas}} {
+				if want := []string{pr.online, pr.alone, pr.offline}[way]; testsize.Long() || way == i%3 {
+					s.checkPlan(pr.name, strings.Replace(want, "=", pr.online, 1), append([]string{"-f", next}, flags...)...)
+				}
+			}
 		})
 	}
 	plans.Wait()
