@@ -178,10 +178,12 @@ func TestEndToEndPlanAfterDeploy(t *testing.T) {
 		t.Errorf("the old window is not named:\n%s", out)
 	}
 	for edit, want := range map[[2]string]string{
-		{"mount-*", "mont-*"}:          "changed; waits for a topic",
-		{"[min]", "[min], start: -1h"}: "changed; results stay the same",
+		{"mount-*", "mont-*"}: "changed; waits for a topic",
+		{"{p:", "{q:"}:        "renamed; startup would refuse it",
+		{`*"}`, `*", format: json}, sink: {format: avro}`}: "changed; stands by",
+		{"[min]", "[min], start: -1h"}:                     "changed; results stay the same",
 	} {
-		if out := s.must("plan", "--base", first, "-f", s.spec(strings.Replace(old, edit[0], edit[1], 1))).stdout; !strings.Contains(out, want) {
+		if out := s.run("plan", "--base", first, "-f", s.spec(strings.Replace(old, edit[0], edit[1], 1))).stdout; !strings.Contains(out, want) {
 			t.Errorf("%s: want %q:\n%s", edit[1], want, out)
 		}
 	}

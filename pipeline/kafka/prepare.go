@@ -177,7 +177,7 @@ func (r *run) exclude(topics preflight.Topics) {
 	err := topics.Err()
 	r.watch.leavesOut(len(topics), err)
 	if err != nil && r.leaving.Due(err.Error()) {
-		r.log.Warn("topics cannot be used, and are not read until that is mended; if they are not wanted, exclude them in the source", "topics", len(topics), "reason", err)
+		r.log.Warn("topics cannot be used, and are not read until that is fixed; if they are not wanted, exclude them in the source", "topics", len(topics), "reason", err)
 	}
 }
 

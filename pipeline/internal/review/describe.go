@@ -26,14 +26,19 @@ func (c *change) describe() {
 }
 
 func (c *change) changeText() string {
+	renamed := c.base != nil && c.base.id() != c.next.id()
 	switch {
-	case c.base != nil && c.base.id() != c.next.id():
+	case renamed && slices.ContainsFunc(c.next.findings, isError):
+		return "renamed; startup would refuse it"
+	case renamed:
 		return "renamed; starts over"
 	case !c.Offline && c.next.deployed == nil:
 		return "changed, and not deployed yet; " + c.startText()
+	case c.next.has(finding.StandingBy):
+		return "changed; stands by, and does not take over"
 	case slices.ContainsFunc(c.next.findings, isError) || c.has(finding.TakeoverRefused) || c.has(finding.SinkIncompatible):
 		return "changed; startup would refuse it"
-	case slices.ContainsFunc(c.next.findings, func(f finding.Finding) bool { return f.Code == finding.NoTopic }):
+	case c.next.has(finding.NoTopic):
 		return "changed; waits for a topic, and does not take over before"
 	case c.base != nil && c.base.Fingerprint == c.next.Fingerprint && !slices.ContainsFunc(c.findings, hasEffect):
 		return "changed; results stay the same"

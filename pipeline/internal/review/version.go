@@ -60,6 +60,10 @@ func versionsOf(plans []*planner.Plan) (all []*version) {
 
 func (v *version) id() string { return v.Spec.Identity() }
 
+func (v *version) has(code finding.Code) bool {
+	return slices.ContainsFunc(v.findings, func(f finding.Finding) bool { return f.Code == code })
+}
+
 func (t *topic) known() bool { return len(t.types)+len(t.values) > 0 }
 
 // sourceOf returns the source of v that reads a topic of any version.
