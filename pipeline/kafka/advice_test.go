@@ -234,13 +234,13 @@ func TestAdviceForNamesAndTypes(t *testing.T) {
 	}
 }
 
-// Schemas have a string and a number under one name. Any advice would make the records of one of them bad.
+// Schemas have a string and a number under one name. Listing the field would make the records of one of them bad.
 func TestWarningOfFieldThatChangedItsType(t *testing.T) {
 	f := newFollower(t, avroOf(`{"name":"w","type":"string"}`, fields{"w": "30"}))
 	f.putAs(record(`{"name":"w","type":"double"}`), "mount", 0, "", epoch, fields{"w": 10.0})
 	lines, err := f.run("")
 	i := slices.IndexFunc(lines, func(l logLine) bool { return strings.Contains(l.Msg, "partial") })
-	if err != nil || i < 0 || lines[i].Level != "WARN" || lines[i].Write != "" {
+	if err != nil || i < 0 || lines[i].Level != "WARN" || !strings.Contains(lines[i].Write, "number(w)") {
 		t.Error(err, lines)
 	}
 }

@@ -25,7 +25,7 @@ type shared struct {
 
 func newShared(cfg Config) (*shared, error) {
 	options := append([]kgo.Opt{kgo.SeedBrokers(cfg.Brokers...)}, cfg.Options...)
-	client, err := kgo.NewClient(append([]kgo.Opt{kgo.MetadataMinAge(cfg.Timing.MetadataMin)}, options...)...)
+	client, err := kgo.NewClient(append([]kgo.Opt{kgo.MetadataMinAge(cfg.Timing.MetadataMin), cluster.OffsetsByName()}, options...)...)
 	if err != nil {
 		return nil, fmt.Errorf("kafka client: %w", err)
 	}

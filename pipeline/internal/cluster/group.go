@@ -12,7 +12,9 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 )
 
 // Commits are what a group has committed, by partition.
@@ -76,6 +78,15 @@ func (c *Client) StableCommits(ctx context.Context, group string, ids []stream.P
 	return commits, err
 }
 
+// OffsetsByName is an option for the client that New gets. Since version 10, brokers answer OffsetFetch
+// with the ids of topics. kgo looks up their names in a cache that other requests prune, and then
+// reports UNKNOWN_TOPIC_ID for topics that exist.
+func OffsetsByName() kgo.Opt {
+	versions := kversion.Stable()
+	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
+	return kgo.MaxVersions(versions)
+}
+
 // fetchOffsets asks for some topics, or with nil for all, until the coordinator is ready to answer.
 // A group that does not exist has committed nothing.
 func (c *Client) fetchOffsets(ctx context.Context, group string, topics []kmsg.OffsetFetchRequestGroupTopic, stable bool) (Commits, error) {
@@ -84,7 +95,7 @@ func (c *Client) fetchOffsets(ctx context.Context, group string, topics []kmsg.O
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.RequireStable, req.Groups = stable, append(req.Groups, of)
 	wait := connect.Backoff{Least: c.retry / 10, Most: c.retry}
-	for try := 0; ; try++ {
+	for {
 		commits := Commits{}
 		resp, err := req.RequestWith(ctx, c.client)
 		if err == nil {
@@ -93,7 +104,6 @@ func (c *Client) fetchOffsets(ctx context.Context, group string, topics []kmsg.O
 		switch {
 		case err == nil, errors.Is(err, kerr.GroupIDNotFound):
 			return commits, nil
-		case topics == nil && errors.Is(err, kerr.UnknownTopicID) && try < 3: // another request may have pruned kgo's names of topics
 		case !retry.Loading.Has(err):
 			return commits, Denied(err, "read the offsets of group "+group)
 		}
