@@ -69,12 +69,14 @@ func TestEndToEndReload(t *testing.T) {
 	producer := s.start(append([]string{"produce", "--frequency", "100"}, name...)...)
 	s.awaitResults(sink, 2)
 
+	const uncreatable = "sink: {topic: '{topic}-x', replication: 9}\n    "
 	for text, want := range map[string]string{
 		strings.Replace(takeoverSpec, "window", "windw", 1):                       "windw: unknown field; did you mean window?",
 		strings.Replace(takenOverSpec, "value0", "valu0", 1):                      "no source topic has a field valu0",
 		strings.Replace(takeoverSpec, "mount-*", "muont-*", 1):                    "no topic matches its source",
 		strings.Replace(takeoverSpec, "idle:", "sink: MY-all\n    idle:", 1):      "pipeline MY-p: ",
 		takeoverSpec + "  MY-new: {source: MY-no, window: 1s, operations: max}\n": "pipeline MY-new: ",
+		strings.Replace(takeoverSpec, "idle:", uncreatable+"idle:", 1):            "pipeline MY-p: cannot create topic MY-mount-000-x",
 		"kafka: {group: other}" + takenOverSpec:                                   "kafka.group has changed, which needs a restart",
 	} {
 		w.reload(text+rest, want)

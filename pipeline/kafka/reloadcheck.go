@@ -100,7 +100,11 @@ func (f *fleet) check(ctx context.Context, c changes) error {
 	}
 	var errs []error
 	for i, plan := range c.fresh {
-		errs = append(errs, named(plan, withUpstream(f.refusal(ctx, plan, &reports[i]), plan, c.fresh)))
+		err := withUpstream(f.refusal(ctx, plan, &reports[i]), plan, c.fresh)
+		if sinks := reports[i].Create; err == nil && len(sinks) > 0 { // all have the same settings
+			err = f.cfg.common.refusesSink(ctx, plan.Spec.Sink, sinks[0])
+		}
+		errs = append(errs, named(plan, err))
 	}
 	return errors.Join(errs...)
 }

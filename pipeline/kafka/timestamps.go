@@ -18,13 +18,13 @@ import (
 
 // createKeepingTimes creates topics that keep timestamps, unless their settings say otherwise, and
 // returns the error of each. A cluster may not let this be set; then it decides.
-func (r *run) createKeepingTimes(ctx context.Context, topics []kmsg.CreateTopicsRequestTopic) map[string]error {
-	errs := r.cfg.common.create(ctx, keepingTimes(topics))
+func (s *shared) createKeepingTimes(ctx context.Context, topics []kmsg.CreateTopicsRequestTopic, validateOnly bool) map[string]error {
+	errs := s.create(ctx, keepingTimes(topics), validateOnly)
 	refused := slices.DeleteFunc(slices.Clone(topics), func(t kmsg.CreateTopicsRequestTopic) bool {
 		return !errors.Is(errs[t.Topic], kerr.InvalidConfig) && !errors.Is(errs[t.Topic], kerr.PolicyViolation)
 	})
 	if len(refused) > 0 {
-		maps.Copy(errs, r.cfg.common.create(ctx, refused))
+		maps.Copy(errs, s.create(ctx, refused, validateOnly))
 	}
 	return errs
 }
