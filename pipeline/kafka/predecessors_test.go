@@ -138,9 +138,9 @@ func TestSharedSink(t *testing.T) {
 	}
 	w.mustRunAs(as("first", func(*spec.Pipeline) {}), func(c *Config) { c.Group = "team" })
 	w.refusal(as("same", func(*spec.Pipeline) {}), "add the line id: first and use --group team;")
+	w.refusal(as("where", func(p *spec.Pipeline) { p.Sources[0].Where = "value0 > 500" }), "use --start earliest")
 	for name, change := range map[string]func(*spec.Pipeline){
 		"source": func(p *spec.Pipeline) { p.Sources[0].Topics = []string{"src-b"} },
-		"where":  func(p *spec.Pipeline) { p.Sources[0].Where = "value0 > 500" },
 		"window": func(p *spec.Pipeline) { p.Window.Size *= 2 },
 		"offset": func(p *spec.Pipeline) { p.Window.Offset = time.Second / 2 },
 		"values": func(p *spec.Pipeline) { p.Operations = []string{"max"} },

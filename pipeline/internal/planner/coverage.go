@@ -20,6 +20,7 @@ type Coverage struct {
 	listed map[string]bool // the names, as of leaves, that fields lists
 	uses   map[string]bool // those that the spec uses otherwise
 	byName map[string]*place
+	others int             // places that were not taken when they were added
 	news   []*place        // that may have something to tell
 	nests  map[string]bool // the names of objects, arrays and maps of which a member is known
 	names  map[string]bool // of results, without the operation
@@ -119,8 +120,11 @@ func (c *Coverage) add(l stream.Leaf, taken bool) {
 // place returns the place of a leaf, or nil if there are too many.
 func (c *Coverage) place(l stream.Leaf, taken bool) *place {
 	name := l.Name()
-	if c.byName[name] == nil && (taken || len(c.byName) < maxPlaces) {
+	if c.byName[name] == nil && (taken || c.others < maxPlaces) {
 		c.byName[name] = &place{}
+		if !taken {
+			c.others++
+		}
 		for n := 1; n < len(l.Steps) && l.Steps[n].Key != stream.AnyKey; n++ {
 			c.nests[stream.Leaf{Steps: l.Steps[:n]}.Name()] = true
 		}

@@ -33,7 +33,7 @@ const recentRecords = 1000
 func tryRecent(ctx context.Context, c *check, usable Topics) error {
 	deployed := replaced(c, usable)
 	if deployed == nil || c.report.Refusal != nil || c.logged >= 0 {
-		return nil
+		return nil //nolint:nilerr // a refusal is in the report, and is no failure of the check
 	}
 	var used bool
 	var spoiled, useless *StandBy
@@ -49,7 +49,7 @@ func tryRecent(ctx context.Context, c *check, usable Topics) error {
 			spoiled = standBy(ctx, c, topics[0], o)
 		case bad:
 			useless = standBy(ctx, c, topics[0], o)
-		case o.Filtered > 0 && c.source(topics[0]).Where != "" && !checkpoint.Agree(deployed.Fingerprint, c.plan.Fingerprint, "where"):
+		case o.Filtered > 0 && c.source(topics[0]).Where != "" && slices.Contains(c.plan.Fingerprint.Changed(deployed.Fingerprint), "where"):
 			c.report.Filtering = true
 			c.warn(finding.NoResults, c.source(topics[0]).Path+".where", "where leaves out every recent record: this version takes over, and has no result of this source until a record passes",
 				"where", c.source(topics[0]).Where, "records", o.Records())

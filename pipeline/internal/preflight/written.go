@@ -89,18 +89,14 @@ func judge(ctx context.Context, c *check, w *written, r *kgo.Record) (same bool,
 }
 
 // sameRecords reports whether a result with a key may be of the records that the plan takes from topics.
+// Another where does not rule that out, since a rename may come with any change.
 func sameRecords(c *check, by *writer, key string, topics Topics) bool {
 	grouped, oneSink := len(c.plan.Spec.GroupBy) > 0, planner.Open(c.plan).OneSink()
 	namesTopic := by.id != "" && !grouped && key != by.id
-	switch {
-	case namesTopic && !topics.Has(key):
+	if namesTopic && !topics.Has(key) {
 		return false
-	case namesTopic && !oneSink: // ours would have the same key
-		return true
-	case by.commit != nil:
-		return checkpoint.Agree(by.commit.Fingerprint, c.plan.Fingerprint, "where", "map", "time")
 	}
-	return !by.elsewhere || namesTopic || grouped && !oneSink // offsets of a dropped topic expire
+	return by.commit != nil || !by.elsewhere || namesTopic || grouped && !oneSink // offsets of a dropped topic expire
 }
 
 // findWriter looks for the group of a pipeline: beside ours, or else under another prefix.
