@@ -57,6 +57,11 @@ type pullRequest struct {
 
 func added(pipeline string) []string { return []string{"#new", pipeline} }
 
+// asAggregate replaces the operation of peaks by an aggregate of the same name.
+func asAggregate(function string) []string {
+	return []string{", fields: [max_temp]", "", "operations: [max]", "aggregates: {max_max_temp: " + function + "(max_temp)}"}
+}
+
 var harmful = []pullRequest{
 	{"Avro field misspelled", []string{"min(temp)", "min(tmep)"}, "field-missing! values-changed", "=", "="},
 	{"topic misspelled", []string{"topics: MY-mast,", "topics: MY-mats,"}, "topic-missing! topics-added topics-dropped", "topic-missing! topics-dropped", "no-schema-file topics-added topics-dropped"},
@@ -75,6 +80,12 @@ var harmful = []pullRequest{
 	{"glob misspelled", []string{"mount-*", "mont-*"}, "no-topic topics-dropped", "=", "no-schema-file topics-added topics-dropped"},
 	{"second glob misspelled", []string{`"MY-mount-*"`, `"MY-mount-*", "MY-lfit-*"`}, "pattern-unused", "=", "topics-added"},
 	{"topic excluded", []string{`mount-*"]`, `mount-*"], exclude: [MY-mount-b]`}, "topics-dropped", "=", "="},
+	{"exclude misspelled", []string{`mount-*"]`, `mount-*"], exclude: [MY-mont-b]`}, "pattern-unused", "=", "="},
+	{"glob widened to a regex", []string{`topics: ["MY-mount-*"]`, `regex: "MY-(mount-.*|lift)"`}, "topics-added", "=", "="},
+	{"start in the future", added("lift: {source: MY-lift, window: 1s, operations: [max], start: 2200-01-01T00:00:00Z}"), "start-in-future", "=", "="},
+	{"new sink compacted", added("lift: {source: MY-lift, window: 1s, operations: [max], sink: {config: {cleanup.policy: compact}}}"), "sink-compacted", "=", "="},
+	{"dead letters moved", []string{"window: 5s", "window: 5s\n    dead_letter_topic: MY-rejects"}, "dead-letters-moved", "", "="},
+	{"operation replaced by another aggregate", asAggregate("min"), "values-changed", "=", "="},
 	{"topic added", []string{`"MY-mount-*"`, `"MY-mount-*", MY-lift`}, "topics-added", "=", "="},
 	{"sink of another spec", added("lift: {source: MY-lift, window: 1s, operations: [max], sink: MY-former}"), "sink-shared", "=", ""},
 	{"sink renamed", []string{"MY-mast-stats", "MY-wind-stats"}, "sink-changed", "=", "="},
@@ -122,6 +133,9 @@ var harmless = []pullRequest{
 	{name: "pipeline of rare records", edits: added("rare: {source: {topics: MY-lift, where: 'load == 0'}, window: 1s, operations: [max]}")},
 	{name: "more grace", edits: []string{"grace: 2s", "grace: 10s"}},
 	{name: "glob written out", edits: []string{`"MY-mount-*"`, "MY-mount-a, MY-mount-b"}},
+	{name: "glob as a regex", edits: []string{`topics: ["MY-mount-*"]`, `regex: "MY-mount-.*"`}},
+	{name: "glob as a regex of the same topics", edits: []string{`topics: ["MY-mount-*"]`, `regex: "MY-mount-[a-z]+"`}},
+	{name: "operation as an aggregate", edits: asAggregate("max"), alone: "values-changed"},
 	{name: "renamed with id", edits: []string{"  mast:", "  wind:\n    id: mast"}},
 	{name: "reordered", edits: []string{"[min, stdev]", "[stdev, min]", "gust: max(speed), calm: min(speed)", "calm: min(speed), gust: max(speed)"}},
 	{name: "defaults written out", edits: []string{"window: 4s", "window: {size: 4000ms, advance: 4s}\n    late: drop\n    start: earliest"}},
@@ -205,6 +219,9 @@ func TestEndToEndPlanStandingWarnings(t *testing.T) {
 	const old = `pipelines: {p: {source: {topics: [MY-mast, "MY-later-*"], format: json}, window: 1s, operations: [min], aggregates: {a: max(rare)}}}`
 	first := s.spec(old)
 	s.checkPlan("new", "always-null field-not-seen numbers-not-aggregated pattern-unused", "-f", first)
+	if out := s.must("plan", "-f", first).stdout; !strings.Contains(out, "not aggregated (inner.x). To aggregate them, write this in the source: fields: [") {
+		t.Errorf("the advice is not a sentence:\n%s", out)
+	}
 	s.must("run", "-f", first, "--until-end")
 	for _, next := range []string{first, s.spec(strings.Replace(old, "[min]", "[min, max]", 1))} {
 		s.checkPlan("deployed", "", "-f", next)

@@ -2,29 +2,32 @@ package finding
 
 // The codes of what only aggrun plan reports.
 const (
-	PipelineRenamed Code = "pipeline-renamed"
-	PipelineRemoved Code = "pipeline-removed"
-	ClusterChanged  Code = "cluster-changed"
-	TopicsAdded     Code = "topics-added"
-	TopicsDropped   Code = "topics-dropped"
-	PatternUnused   Code = "pattern-unused"
-	SinkChanged     Code = "sink-changed"
-	FormatChanged   Code = "format-changed"
-	SchemaChanged   Code = "schema-changed"
-	WindowChanged   Code = "window-changed"
-	GroupsChanged   Code = "groups-changed"
-	FieldRemoved    Code = "field-removed"
-	FieldInUse      Code = "field-in-use"
-	SinkInUse       Code = "sink-in-use"
-	ValuesChanged   Code = "values-changed"
-	LimitTightened  Code = "limit-tightened"
-	SettingIgnored  Code = "setting-ignored"
-	OnlyBadRecords  Code = "only-bad-records"
-	BadRecords      Code = "bad-records"
-	AlwaysNull      Code = "always-null"
-	WouldStop       Code = "would-stop"
-	NoSchemaFile    Code = "no-schema-file"
-	BaseUnusable    Code = "base-unusable"
+	PipelineRenamed  Code = "pipeline-renamed"
+	PipelineRemoved  Code = "pipeline-removed"
+	ClusterChanged   Code = "cluster-changed"
+	TopicsAdded      Code = "topics-added"
+	TopicsDropped    Code = "topics-dropped"
+	PatternUnused    Code = "pattern-unused"
+	SinkChanged      Code = "sink-changed"
+	SinkCompacted    Code = "sink-compacted"
+	DeadLettersMoved Code = "dead-letters-moved"
+	StartInFuture    Code = "start-in-future"
+	FormatChanged    Code = "format-changed"
+	SchemaChanged    Code = "schema-changed"
+	WindowChanged    Code = "window-changed"
+	GroupsChanged    Code = "groups-changed"
+	FieldRemoved     Code = "field-removed"
+	FieldInUse       Code = "field-in-use"
+	SinkInUse        Code = "sink-in-use"
+	ValuesChanged    Code = "values-changed"
+	LimitTightened   Code = "limit-tightened"
+	SettingIgnored   Code = "setting-ignored"
+	OnlyBadRecords   Code = "only-bad-records"
+	BadRecords       Code = "bad-records"
+	AlwaysNull       Code = "always-null"
+	WouldStop        Code = "would-stop"
+	NoSchemaFile     Code = "no-schema-file"
+	BaseUnusable     Code = "base-unusable"
 )
 
 const (
@@ -40,6 +43,9 @@ var changes = []Kind{
 	{TopicsDropped, Warning, "The pipeline no longer reads some topics.", allow},
 	{PatternUnused, Warning, "A glob or an entry of `exclude` matches no topic.", "Check its spelling. If the topics come later, allow it."},
 	{SinkChanged, Warning, "Results go to another topic. The old one gets no more, and the new one has no history.", "Move the consumers, and allow it."},
+	{SinkCompacted, Warning, "`sink.config` makes a new sink compacted. It keeps only the last result of each key, so earlier windows are lost.", "Remove `cleanup.policy`. If only the latest results matter, allow it."},
+	{DeadLettersMoved, Warning, "Dead letters go to another topic, and the old one gets no more.", "Move the consumers, and allow it."},
+	{StartInFuture, Warning, "The `start` of a new pipeline is in the future, so it has no results until then.", "Check the date. " + allow},
 	{FormatChanged, Warning, "The sink will hold both Avro and plain JSON.", newVersion},
 	{SchemaChanged, Warning, "Results get another Avro name, or another way to write missing values.", "Check the consumers, and allow it."},
 	{WindowChanged, Warning, "The sink will hold windows of two sizes or alignments.", newVersion},

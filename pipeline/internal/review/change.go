@@ -62,6 +62,7 @@ func (c *change) compareWithBase() {
 	c.checkIdentity()
 	c.checkTopics()
 	c.checkLimits()
+	c.checkDeadLetters()
 	c.checkIgnoredChanges()
 	if kept := c.checkSinks(); len(kept) > 0 {
 		c.checkFormat(kept)

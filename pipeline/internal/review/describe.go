@@ -46,7 +46,9 @@ func (c *change) changeText() string {
 	return "changed; takes over at the next window"
 }
 
-func hasEffect(f finding.Finding) bool { return f.Code != finding.SettingIgnored }
+func hasEffect(f finding.Finding) bool {
+	return f.Code != finding.SettingIgnored && f.Code != finding.DeadLettersMoved
+}
 
 func isError(f finding.Finding) bool { return f.Severity == finding.Error }
 

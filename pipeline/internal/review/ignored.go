@@ -30,7 +30,7 @@ func (v *version) ignoredSettings() (found []finding.Finding) {
 		{"min_sample_size", bare, noOperations},
 		{"small_sample", bare, noOperations},
 		{"max_samples", plan.ExactQuantiles() == "", "it applies only to exact quantiles"},
-		{"dead_letter_topic", p.OnError != spec.OnErrorDeadLetter && p.Late != spec.LateDeadLetter, "neither on_error nor late is dead_letter"},
+		{"dead_letter_topic", !v.hasDeadLetters(), "neither on_error nor late is dead_letter"},
 		{"sink.partitions", !p.Sink.Create, noCreate},
 		{"sink.replication", !p.Sink.Create, noCreate},
 		{"sink.config", !p.Sink.Create, noCreate},

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -104,6 +105,19 @@ func (v *version) definition(c column) (path, text string) {
 		text = tree.String()
 	}
 	return "aggregates." + c.name, token.ReplaceAllStringFunc(text, func(name string) string { return outside(p.Sources, name) })
+}
+
+// asAggregate writes the definition of a column as that of an aggregate. Operations have rules of
+// their own for few values; the default ones change only stdev.
+func (v *version) asAggregate(c column, definition string) string {
+	if c.op == "" {
+		return definition
+	}
+	text := c.op + "(" + definition + ")"
+	if n := v.Spec.MinSample; n > 2 || n == 2 && (c.op == "stdev" || v.Spec.SmallSample != spec.FirstValue) {
+		text += fmt.Sprintf(" with min_sample_size %d", n)
+	}
+	return text
 }
 
 // isRearranged reports whether two expressions have the same names, constants and operators.

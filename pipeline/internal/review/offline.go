@@ -29,10 +29,11 @@ func Offline(ctx context.Context, plans, base []*planner.Plan, o preview.Options
 		return nil, err
 	}
 	w := &offline{files: files, given: o.Schemas != "", names: sortedKeys(files)}
-	for _, p := range slices.Concat(plans, base) {
+	for i, p := range slices.Concat(plans, base) {
 		w.names = append(w.names, p.Exact()...)
 		for _, s := range p.Spec.Sources {
-			w.names = append(w.names, s.Exclude...)
+			isNewSlip := func(name string) bool { return i < len(plans) && w.meant(name) != "" }
+			w.names = append(w.names, slices.DeleteFunc(slices.Clone(s.Exclude), isNewSlip)...)
 		}
 	}
 	w.names = sorted(w.names)
@@ -67,6 +68,7 @@ func (w *offline) inspect(ctx context.Context, versions []*version) error {
 		}
 		if w.given {
 			w.findMissing(v)
+			w.findMisspelledExcludes(v)
 			w.findTaken(v)
 		}
 	}
@@ -142,6 +144,27 @@ func (w *offline) findMissing(v *version) {
 			w.missing = append(w.missing, t.name)
 		}
 	}
+}
+
+// findMisspelledExcludes finds the entries of exclude that Offline has not taken for topics.
+func (w *offline) findMisspelledExcludes(v *version) {
+	for _, s := range v.Spec.Sources {
+		for i, name := range s.Exclude {
+			if !slices.Contains(w.names, name) {
+				f := finding.New(finding.PatternUnused, "exclude has %s, which matches no schema file (did you mean %s?)", name, w.meant(name))
+				v.findings = append(v.findings, f.At(v.Spec, fmt.Sprintf("%s.exclude[%d]", s.Path, i)))
+			}
+		}
+	}
+}
+
+// meant returns the topic for which a name or a glob without any file seems to be a slip.
+func (w *offline) meant(glob string) string {
+	known := sortedKeys(w.files)
+	if slices.ContainsFunc(known, func(name string) bool { return globMatches(glob, name) }) {
+		return ""
+	}
+	return misspelled(glob, known)
 }
 
 // findTaken finds sinks that have a file. Results of the specs get none, so somebody else writes there.

@@ -37,6 +37,18 @@ func (c *change) checkSinks() (kept []string) {
 	return without(all, without(all, slices.Concat(c.base.sinks(), c.next.keptSinks(c.base))))
 }
 
+// checkDeadLetters reports that they move. If the id changes, the default topic does, and that is reported.
+func (c *change) checkDeadLetters() {
+	old, next := c.base.DeadLetter(), c.next.DeadLetter()
+	if old != next && c.base.id() == c.next.id() && c.base.hasDeadLetters() && c.next.hasDeadLetters() {
+		c.report(finding.New(finding.DeadLettersMoved, "%s will write dead letters to %s. Consumers of %s will get no more of them", c.name(), next, old), "dead_letter_topic")
+	}
+}
+
+func (v *version) hasDeadLetters() bool {
+	return v.Spec.OnError == spec.OnErrorDeadLetter || v.Spec.Late == spec.LateDeadLetter
+}
+
 // realOnes leaves out the patterns that match one of the other topics.
 func realOnes(topics []*topic) []*topic {
 	return slices.DeleteFunc(slices.Clone(topics), func(pattern *topic) bool {

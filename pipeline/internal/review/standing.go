@@ -16,7 +16,7 @@ import (
 
 func (c *change) checkState() {
 	observed := slices.Concat(c.next.findings, c.next.sampleFindings())
-	written := slices.Concat(c.next.ignoredSettings(), c.next.ignoredAtSinks())
+	written := slices.Concat(c.next.ignoredSettings(), c.next.ignoredAtSinks(), c.atFirstStart(c.next))
 	c.state = observed
 	c.checkBadRecords()
 	if c.base == nil && c.next.deployed != nil {
@@ -30,7 +30,7 @@ func (c *change) checkState() {
 	case c.same:
 		c.demote(func(finding.Finding) bool { return true })
 	case c.base != nil:
-		before := slices.Concat(c.base.findings, c.base.sampleFindings(), c.base.ignoredSettings(), c.base.ignoredAtSinks())
+		before := slices.Concat(c.base.findings, c.base.sampleFindings(), c.base.ignoredSettings(), c.base.ignoredAtSinks(), c.atFirstStart(c.base))
 		c.demote(func(f finding.Finding) bool {
 			return slices.ContainsFunc(before, func(old finding.Finding) bool { return isSame(old, f) })
 		})

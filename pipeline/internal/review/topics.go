@@ -3,6 +3,7 @@ package review
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
@@ -17,10 +18,16 @@ func (c *change) checkTopics() {
 	}
 	added, unsure := onlyIn(c.next, c.base)
 	if len(unsure) > 0 {
-		c.report(as(finding.Note, finding.New(finding.TopicsAdded, "%s reads %s instead of named topics. If that matches others, they are read too", c.name(), list(unsure))), c.topicsPath(nil))
+		c.report(as(finding.Note, finding.New(finding.TopicsAdded, "%s now names its topics by %s. If that matches others than before, they are read too", c.name(), list(unsure))), c.topicsPath(nil))
 	}
 	dropped = slices.DeleteFunc(dropped, func(t *topic) bool { return t.refused })
-	c.reportTopics(namesOf(dropped), added)
+	names := namesOf(dropped)
+	for i, t := range dropped {
+		if c.Offline && !t.pattern && !t.known() && !slices.Contains(c.base.Exact(), t.name) { // only exclude names it
+			names[i] += " (if it exists)"
+		}
+	}
+	c.reportTopics(names, added)
 }
 
 func (c *change) reportTopics(dropped []string, added []*topic) {
@@ -42,13 +49,13 @@ func (c *change) topicsPath(t *topic) string {
 }
 
 // onlyIn returns the topics that a reads and b does not. unsure are patterns of a that b may have
-// written out as names: only a list of the topics can tell.
+// written out as names, or in another way: only a list of the topics can tell.
 func onlyIn(a, b *version) (topics []*topic, unsure []string) {
 	for _, t := range a.topics {
 		switch {
 		case b.reads(t):
 		case t.pattern && a.isBase && a.matchesKnown(t): // the known topics stand for it
-		case t.pattern && a.isWrittenOut(t, b):
+		case t.pattern && (a.isWrittenOut(t, b) || a.matchesKnown(t) && b.hasRewritten(t)):
 			unsure = append(unsure, t.name)
 		default:
 			topics = append(topics, t)
@@ -65,6 +72,20 @@ func (v *version) matchesKnown(pattern *topic) bool {
 // isWrittenOut reports whether other names a topic that v reads only by a pattern.
 func (v *version) isWrittenOut(pattern *topic, other *version) bool {
 	return slices.ContainsFunc(without(other.Exact(), v.Exact()), func(name string) bool { return v.matches(pattern.source, pattern.name, name) })
+}
+
+// hasRewritten reports whether v has a glob for a regex, or a regex for a glob, that begins alike.
+// One that begins otherwise is likely to match topics that have no file yet.
+func (v *version) hasRewritten(pattern *topic) bool {
+	prefix := func(t *topic) (literal string) {
+		if re, err := regexp.Compile(asRegex(t.name)); err == nil {
+			literal, _ = re.LiteralPrefix()
+		}
+		return literal
+	}
+	return slices.ContainsFunc(v.topics, func(t *topic) bool {
+		return t.pattern && isRegex(t.name) != isRegex(pattern.name) && prefix(t) == prefix(pattern)
+	})
 }
 
 // matches reports whether a glob or the regex of a source matches a topic.

@@ -69,6 +69,9 @@ func (v valueChanges) checkColumns(kept []both) {
 	for _, k := range kept {
 		_, old := v.base.definition(k.old)
 		path, next := v.next.definition(k.next)
+		if k.old.op != k.next.op {
+			old, next = v.base.asAggregate(k.old, old), v.next.asAggregate(k.next, next)
+		}
 		if key := (change{path, old, next}); old != next {
 			if names[key] == nil {
 				order = append(order, key)

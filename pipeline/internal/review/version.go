@@ -2,6 +2,7 @@ package review
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -69,7 +70,9 @@ func (t *topic) known() bool { return len(t.types)+len(t.values) > 0 }
 // sourceOf returns the source of v that reads a topic of any version.
 func (v *version) sourceOf(t *topic) (int, bool) {
 	if isRegex(t.name) {
-		i := slices.IndexFunc(v.Spec.Sources, func(s spec.Source) bool { return slices.Contains(patterns(s), t.name) })
+		i := slices.IndexFunc(v.Spec.Sources, func(s spec.Source) bool {
+			return slices.ContainsFunc(patterns(s), func(pattern string) bool { return asRegex(pattern) == asRegex(t.name) })
+		})
 		return i, i >= 0
 	}
 	i, _ := v.SourceOf(t.name)
@@ -114,6 +117,16 @@ func patterns(s spec.Source) []string {
 }
 
 func isRegex(name string) bool { return strings.HasPrefix(name, "/") }
+
+var unquoteWildcards = strings.NewReplacer(`\*`, ".*", `\?`, ".", `\[`, "[", `\]`, "]", `\^`, "^")
+
+// asRegex writes a pattern of either kind as a regex without anchors.
+func asRegex(pattern string) string {
+	if isRegex(pattern) {
+		return strings.TrimSuffix(strings.TrimPrefix(pattern[1:len(pattern)-1], "^"), "$")
+	}
+	return unquoteWildcards.Replace(regexp.QuoteMeta(pattern))
+}
 
 func isGlob(name string) bool { return strings.ContainsAny(name, "*?[") }
 

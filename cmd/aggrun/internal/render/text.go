@@ -45,7 +45,11 @@ func (p *Plan) blocks() (blocks []string) {
 		}
 	}
 	if n := p.Count(preview.Keep); n > 0 {
-		blocks = append(blocks, "  "+plural(n, "pipeline")+" unchanged\n")
+		state := " unchanged\n"
+		if slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.PipelineRenamed && f.Path == "kafka.group" }) {
+			state = " with the same settings, but another consumer group\n"
+		}
+		blocks = append(blocks, "  "+plural(n, "pipeline")+state)
 	}
 	if n := p.Count(preview.Unknown); n > 0 {
 		blocks = append(blocks, "  "+plural(n, "pipeline")+" checked, with nothing to compare\n")
