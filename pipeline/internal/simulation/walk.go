@@ -32,9 +32,10 @@ var timesOfSilence = map[string][]string{
 }
 
 // skippedFields lists the fields that decide nothing: shared values that never change,
-// memory that is written before it is read, and mere counters.
+// memory that is written before it is read, mere counters, and what only chooses advice.
 var skippedFields = map[string][]string{
-	"Worker":         {"shards", "plan", "client", "generation", "lastCommit", "totals", "metadata", "lengths", "shardNames"},
+	"Worker":         {"shards", "plan", "client", "generation", "lastCommit", "totals", "metadata", "lengths", "shardNames", "scratch"},
+	"partition":      {"raisedAt", "silence"},
 	"shard":          {"plan", "fields", "panes"},
 	"Store":          {"plan", "states", "records", "free", "slab", "panes", "paneSlab", "programs", "folder", "gathering", "grouper", "emitter", "room"},
 	"pane":           {"sorted"},
