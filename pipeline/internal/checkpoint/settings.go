@@ -27,7 +27,7 @@ const (
 	SettingLimits = "idle or max_samples"
 )
 
-// settings are stored in commits, in this order. A value that is written out equals its default.
+// settings are stored in commits, in this order; Sections follow, so their number is fixed. A value that is written out equals its default.
 var settings = [...]struct {
 	name string
 	text func(spec.Pipeline) string
