@@ -58,20 +58,20 @@ func (p Rules) startedBefore(at map[stream.Partition]int64, bounds map[stream.Pa
 	if err != nil {
 		return stream.None, err
 	}
-	low, high := int64(0), last/p.Advance+1 // boundaries, counted from the first one after 1970
+	low, high := p.Ceil(0), p.FirstEnd(p.Ceil(last)) // boundaries
 	for low < high {
-		middle := low + (high-low)/2
-		found, err := log.AtTime(ids, p.Ceil(middle*p.Advance))
+		middle := p.Pane(low + (high-low)/2)
+		found, err := log.AtTime(ids, middle)
 		if err != nil {
 			return stream.None, err
 		}
 		if earlier(found, at) {
-			low = middle + 1
+			low = p.FirstEnd(middle)
 		} else {
 			high = middle
 		}
 	}
-	boundary := p.Ceil(low * p.Advance)
+	boundary := low
 	end := max(trimmed, p.Lacking(boundary))
 	for _, id := range ids {
 		clock := o.latestClock(bounds[id])

@@ -115,7 +115,7 @@ func (s *shard) applyRun(p *partition, b *stream.Batch, i, end int, limit int64,
 				}
 			}
 			var largest int64
-			j, largest = sameSpan(b.Times, i, until, start, min(start+s.plan.Advance-1, limit))
+			j, largest = sameSpan(b.Times, i, until, start, min(s.plan.FirstEnd(start)-1, limit))
 			known := len(s.scratch.ignored)
 			if err := s.applyPane(p, b, start, i, j, live); err != nil {
 				return err

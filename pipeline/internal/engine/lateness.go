@@ -103,7 +103,7 @@ func (s *shard) lastWrittenWithout(p *partition) int64 {
 func (s *shard) loseToIdle(p *partition, offset, records, rows, pane int64) {
 	l := p.lose(Idle, records, rows, stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: lateReason})
 	l.silence = max(l.silence, p.silence.length)
-	l.gap = l.gap.With(Gap{s.plan.NextEnd(pane, s.skippedThrough()) - s.plan.Size, s.lastWrittenWithout(p)})
+	l.gap = l.gap.With(Gap{s.plan.StartOf(s.plan.NextEnd(pane, s.skippedThrough())), s.lastWrittenWithout(p)})
 }
 
 // Gap is a span of event time with windows that lack records, ns. The zero Gap is empty.

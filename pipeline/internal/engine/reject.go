@@ -93,7 +93,7 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 		return
 	}
 	p.uncommitted.Late += n
-	if pane := end - s.plan.Size; s.idledFor(p, pane) {
+	if pane := s.plan.StartOf(end); s.idledFor(p, pane) {
 		s.loseToIdle(p, b.Offsets[rows.At(0)], n, n, pane)
 	} else {
 		s.loseToDisorder(p, b.Offsets[rows.At(0)], n, n, pane)

@@ -75,7 +75,8 @@ func sameWindow(c *check, r *kgo.Record, result sinkResult) (end int64, ok bool)
 	if !told {
 		end = int64(math.Round((result.middle+result.size/2)*1e3)) * ms
 	}
-	return end, math.Abs(result.size*1e9/float64(windows.Size)-1) < 1e-6 && windows.Pane(end+ms-1) >= end
+	own := windows.Pane(end + ms - 1)
+	return end, math.Abs(result.size*1e9/float64(own-windows.StartOf(own))-1) < 1e-6 && own >= end
 }
 
 // sameGroups reports whether a result is grouped as the plan's are. The key of a group is a JSON array.
