@@ -28,6 +28,7 @@ type listening struct {
 	address    string
 	always     bool // without an address, take a free port
 	partitions bool // metrics of each partition
+	profiles   bool // serve /debug/pprof/
 }
 
 func (l *listening) bindListen(fs *pflag.FlagSet) {
@@ -103,6 +104,9 @@ func (l *listening) serve(ctx context.Context, o *observed, cfg *kafka.Config) (
 	health := dashboard.Handler(o.monitor.Pipelines, o.reloads.With(gatherer(o.monitor.Pipelines, clients, build, time.Now)), time.Now)
 	for _, route := range []string{"/metrics", "/livez", "/readyz", "/startedz"} {
 		all.Handle(route, health)
+	}
+	if l.profiles {
+		serveProfiles(all)
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // pipelines that are shutting down are reported too
 	var served sync.WaitGroup
