@@ -53,5 +53,14 @@ func (d decoder) groups(sources []Source) (names []string) {
 	return f.Series()
 }
 
+// series returns the names of series, in the spelling of group_by.
+func (d decoder) series() (names []string) {
+	d.into(&names, "series")
+	for i, name := range names {
+		names[i] = quotedEntry.ReplaceAllString(name, "$1.$2")
+	}
+	return names
+}
+
 // quotedEntry matches attributes["a.b"], as expressions write the path attributes.a.b.
 var quotedEntry = regexp.MustCompile(`^(\w+)\[["']([^"'\[\]]+)["']\]$`)

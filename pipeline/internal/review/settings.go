@@ -27,6 +27,9 @@ func settingsOf(p spec.Pipeline) []setting {
 	all = append(all, []setting{
 		{"start", startText(p.Start)},
 		{"group_by", sequence(p.GroupBy)},
+		{"series", sequence(p.Series)},
+		{"max_gap", gapText(p.MaxGap)},
+		{"window.empty", fmt.Sprint(p.Window.Empty)},
 		{"window", windowText(p.Window)},
 		{"window.grace", duration(p.Window.Grace)},
 		{"operations", sequence(p.Operations)},
@@ -146,6 +149,13 @@ func timeText(t *spec.TimeField) string {
 func idleText(d time.Duration) string {
 	if d == 0 {
 		return "off"
+	}
+	return duration(d)
+}
+
+func gapText(d time.Duration) string {
+	if d == 0 {
+		return ""
 	}
 	return duration(d)
 }
