@@ -70,9 +70,9 @@ func (s *shard) apply(p *partition, b *stream.Batch, now int64) error {
 // applyRows applies the rows in runs. The rows of a run are all live or all replayed, and have
 // the same limit of event time.
 func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) error {
-	apply := (*shard).applyRun
+	apply := s.applyRun
 	if b.Several {
-		apply = (*shard).applyRecords
+		apply = s.kind.applyRecords
 	}
 	for i := from; i < len(b.Offsets); {
 		live := b.Offsets[i] >= p.committed
@@ -84,7 +84,7 @@ func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) er
 			until = min(until, p.committed)
 		}
 		end, _ := slices.BinarySearch(b.Offsets, until)
-		if err := apply(s, p, b, i, end, limit, live); err != nil {
+		if err := apply(p, b, i, end, limit, live); err != nil {
 			return err
 		}
 		i = end
@@ -107,17 +107,15 @@ func (s *shard) applyRun(p *partition, b *stream.Batch, i, end int, limit int64,
 		case !live && p.unresolved.Refused(b.Schemas[i], b.Offsets[i]):
 			s.ignore(i, j)
 		default:
-			start := s.plan.Pane(b.Times[i])
 			if i >= until {
 				until = end
 				if !live {
 					until = p.unresolved.Next(b, i, end)
 				}
 			}
-			var largest int64
-			j, largest = sameSpan(b.Times, i, until, start, min(s.plan.FirstEnd(start)-1, limit))
 			known := len(s.scratch.ignored)
-			if err := s.applyPane(p, b, start, i, j, live); err != nil {
+			next, largest, err := s.kind.applyRun(p, b, i, until, limit, live)
+			if j = next; err != nil {
 				return err
 			}
 			if ignored := s.scratch.ignored[known:]; len(ignored) > 0 {

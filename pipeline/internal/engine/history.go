@@ -29,7 +29,7 @@ func (s *shard) silentWatermarkOf(p *partition) int64 {
 func (s *shard) historyDue() int64 {
 	age := int64(0)
 	for _, p := range s.partitions {
-		if p.Count() > 0 {
+		if s.kind.lastEnd(p) != stream.None {
 			age = max(age, p.historyAge)
 		}
 	}

@@ -34,7 +34,7 @@ func (o outage) play(t *testing.T, idle time.Duration) Losses {
 		}
 		sh.waits(now, now+1)
 		if p := sh.partitions[0]; o.takeover && now == today+80 {
-			k := p.checkpoint(sh.plan, sh.committedThrough)
+			k := p.checkpoint(sh, sh.committedThrough)
 			k.Replay = p.applied
 			sh.restore(checkpoint.Position{Partition: p.ID, Offset: p.applied, Checkpoint: k, Stop: stream.None, End: p.ends}, (now+1)*1e9)
 		}

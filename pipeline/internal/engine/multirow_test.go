@@ -100,7 +100,7 @@ func (l *ledger) commit(through int64) {
 // restart continues from the last commit in a new shard.
 func (l *ledger) restart() {
 	p := l.partition()
-	pos := checkpoint.Position{Partition: p.ID, Offset: p.committed, Stop: stream.None, Checkpoint: p.checkpoint(l.shard.plan, l.shard.committedThrough)}
+	pos := checkpoint.Position{Partition: p.ID, Offset: p.committed, Stop: stream.None, Checkpoint: p.checkpoint(l.shard, l.shard.committedThrough)}
 	l.shard = emptyShard(l.plan, 0)
 	l.shard.restore(pos, clockNow)
 	l.read()

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/windows"
 )
@@ -50,19 +49,14 @@ type knownCommit struct {
 	closedThrough int64 // C of an own commit
 }
 
-// replayFrom is the first offset of the windows that end after closed. The next owner starts
-// reading there.
-func (p *partition) replayFrom(closed int64, w stream.Windows) int64 {
-	return p.FirstNeeded(closed, p.applied, w)
-}
-
 func (p *partition) replaying() bool { return p.applied < p.committed }
 
 // checkpoint is what a commit at p.applied has to remember.
-func (p *partition) checkpoint(plan planner.Opened, closed int64) checkpoint.Checkpoint {
+func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
+	plan := s.plan
 	c := checkpoint.Checkpoint{
 		Fingerprint: plan.Fingerprint,
-		Replay:      p.replayFrom(closed, plan.Windows),
+		Replay:      s.kind.replayFrom(p, closed),
 		Largest:     p.largest,
 		Delay:       p.delay,
 		Topic:       p.topic,
@@ -75,6 +69,9 @@ func (p *partition) checkpoint(plan planner.Opened, closed int64) checkpoint.Che
 	}
 	c.Ticks = checkpoint.TicksFrom(p.ticks, c.Replay)
 	c.Unknown, c.Forgotten = p.unresolved.Since(c.Replay)
+	if id, data := s.kind.section(p, closed); data != "" {
+		c.Sections[id] = data
+	}
 	return c
 }
 

@@ -30,7 +30,7 @@ func (s *shard) pendingWork() pending {
 		return pending{blocked: 1, heldBlocked: s.held(), allRead: !slices.ContainsFunc(s.partitions, func(p *partition) bool { return p.stopAt == stream.None }), closedThrough: stream.None}
 	}
 	d := pending{ready: s.readyToCommit(), closedThrough: stream.None}
-	results, states := s.estimatePending()
+	results, states := s.kind.waiting()
 	if results > 0 {
 		d.closedThrough = s.closedThrough
 	}
@@ -57,25 +57,13 @@ func (s *shard) readyToCommit() bool {
 
 // finished reports whether all that was read is committed.
 func (s *shard) finished() bool {
-	results, _ := s.estimatePending()
+	results, _ := s.kind.waiting()
 	for _, p := range s.partitions {
 		if results > 0 || len(p.deadLetters) > 0 || p.committed != p.applied || p.lastCommit.offset == stream.None {
 			return false
 		}
 	}
 	return s.blocked == nil
-}
-
-// estimatePending estimates how many results wait for a commit, and how many groups it frees. It
-// assumes that every group is in every partition. If each group is in one partition only, there
-// are as many times more results as there are partitions; then the number of groups triggers the
-// commit.
-func (s *shard) estimatePending() (results, states int) {
-	for _, p := range s.partitions {
-		r, c := p.Waits(s.committedThrough, s.closedThrough, s.plan.Windows)
-		results, states = max(results, r), states+c
-	}
-	return results, states
 }
 
 // sumPending adds up what waits in all shards.

@@ -17,6 +17,7 @@ type shard struct {
 	sink              string
 	partitions        []*partition     // those that are here, in Partition order
 	panes             []*windows.Panes // the open panes of these partitions
+	kind              kind
 	store             *windows.Store
 	scratch           *scratch
 	committedThrough  int64            // C: every window that ends at or before it is decided, and this is committed
@@ -40,7 +41,9 @@ type shard struct {
 }
 
 func newShard(plan planner.Opened, name, sink string, cs *windows.Store) *shard {
-	return &shard{plan: plan, name: name, sink: sink, store: cs, scratch: &scratch{}, closedThrough: stream.None, committedThrough: stream.None, splitSince: stream.None, fields: make([][]stream.Field, len(plan.Sources))}
+	s := &shard{plan: plan, name: name, sink: sink, store: cs, scratch: &scratch{}, closedThrough: stream.None, committedThrough: stream.None, splitSince: stream.None, fields: make([][]stream.Field, len(plan.Sources))}
+	s.kind = newKind(s)
+	return s
 }
 
 func (s *shard) partition(id stream.Partition) *partition {
@@ -78,6 +81,7 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	s.discardUncommitted()
 	i, _ := s.search(p.ID)
 	s.partitions, s.panes = slices.Insert(s.partitions, i, p), slices.Insert(s.panes, i, &p.Panes)
+	s.kind.restore(p, pos)
 	s.allResumed = false
 	s.unblock()
 	s.markActive(now)
@@ -89,7 +93,7 @@ func (s *shard) drop(id stream.Partition) {
 	if !ok {
 		return
 	}
-	s.store.Drop(&s.partitions[i].Panes)
+	s.kind.drop(s.partitions[i])
 	s.partitions, s.panes = slices.Delete(s.partitions, i, i+1), slices.Delete(s.panes, i, i+1)
 	s.unblock()
 	s.discardUncommitted()
@@ -104,7 +108,7 @@ func (s *shard) discardUncommitted() { s.closedThrough = s.committedThrough }
 // would have to discard.
 func (s *shard) closeCommitted() {
 	s.committedThrough = s.committingThrough
-	s.dropClosed()
+	s.kind.forget()
 	if s.committedThrough == s.committableThrough() {
 		for _, p := range s.partitions {
 			p.wasIdle = false

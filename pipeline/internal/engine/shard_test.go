@@ -238,7 +238,7 @@ func TestShardsOfUnlikeWidth(t *testing.T) {
 				t.Fatalf("%s: %+v, want one result of %d values", sh.sink, rs, 2*width)
 			}
 			sh.committedThrough = sh.closedThrough
-			sh.dropClosed()
+			sh.kind.forget()
 		}
 	}
 	b := &stream.Batch{Partition: narrow.partitions[0].ID, Offsets: []int64{9}, Next: 10, Times: []int64{9e9}, Schemas: []int32{1}}
@@ -276,7 +276,7 @@ func TestManyUnknownSchemas(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	text := live.partitions[0].checkpoint(planner.Open(plan), stream.None).Encode(5000)
+	text := live.partitions[0].checkpoint(live, stream.None).Encode(5000)
 	if len(text) > 1000 {
 		t.Errorf("the metadata has %d bytes", len(text))
 	}

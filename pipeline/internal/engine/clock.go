@@ -1,0 +1,68 @@
+package engine
+
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/windows"
+)
+
+// clock is the kind of windows that lie where stream.Windows says, whatever the records are. Other
+// kinds embed it, and replace what differs.
+type clock struct{ s *shard }
+
+func (clock) readable(_ *partition, b *stream.Batch) int64 { return b.Next }
+
+func (k clock) applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (int, int64, error) {
+	start := k.s.plan.Pane(b.Times[i])
+	j, largest := sameSpan(b.Times, i, until, start, min(k.s.plan.FirstEnd(start)-1, limit))
+	return j, largest, k.s.applyPane(p, b, start, i, j, live)
+}
+
+func (k clock) applyRecords(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error {
+	return k.s.applyRecords(p, b, i, end, limit, live)
+}
+
+func (clock) closable() int64 { return math.MaxInt64 }
+
+// committable is the end of the last closed window, whether it had a record or not. No window ends
+// between that and closedThrough. A changed spec that takes over may have windows that end there. It has
+// to compute them, since no decided window holds their records.
+func (k clock) committable() int64 { return k.s.plan.Pane(k.s.closedThrough) }
+
+// waiting assumes that every group is in every partition. If each group is in one partition only, there
+// are as many times more results as there are partitions; then the number of groups triggers the commit.
+func (k clock) waiting() (results, states int) {
+	s := k.s
+	for _, p := range s.partitions {
+		r, c := p.Waits(s.committedThrough, s.closedThrough, s.plan.Windows)
+		results, states = max(results, r), states+c
+	}
+	return results, states
+}
+
+func (k clock) emit(e windows.Emission, most int) ([]stream.Result, int64, bool) {
+	s := k.s
+	return s.store.Emit(s.panes, e, s.committedThrough, s.closedThrough, most)
+}
+
+func (k clock) forget() {
+	for _, p := range k.s.partitions {
+		k.s.store.Forget(&p.Panes, k.s.committedThrough)
+	}
+}
+
+func (k clock) nextEnd(p *partition) int64 { return p.NextEnd(k.s.committedThrough, k.s.plan.Windows) }
+
+func (k clock) lastEnd(p *partition) int64 { return p.End(k.s.plan.Windows) }
+
+func (clock) restore(*partition, checkpoint.Position) {}
+
+func (k clock) drop(p *partition) { k.s.store.Drop(&p.Panes) }
+
+func (k clock) replayFrom(p *partition, closed int64) int64 {
+	return p.FirstNeeded(closed, p.applied, k.s.plan.Windows)
+}
+
+func (clock) section(*partition, int64) (checkpoint.Section, string) { return 0, "" }

@@ -1,0 +1,74 @@
+package engine
+
+import (
+	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/windows"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// kind is what differs between kinds of windows. Each shard has its own. Watermarks, C, commits and
+// ownership are the same for all kinds. A window ends where C has to be for it to close.
+type kind interface {
+	placing
+	closing
+	replaying
+}
+
+// placing puts rows in windows, and decides which are late.
+type placing interface {
+	// readable returns the offset before which the records of a batch can be applied now.
+	readable(p *partition, b *stream.Batch) int64
+	// applyRun applies the rows from i on that share a place, at least one. They lie before until, and
+	// their times are at most limit. It returns the next row, and the largest of their times.
+	applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (next int, largest int64, err error)
+	// applyRecords applies rows [i, end) of a batch whose records have several rows.
+	applyRecords(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error
+}
+
+// closing turns closed windows into results.
+type closing interface {
+	// closable is the largest C that the kind allows now, whatever the watermark.
+	closable() int64
+	// committable is the C of a commit that holds all closed windows.
+	committable() int64
+	// waiting estimates how many results wait for a commit, and how many group states it frees. results
+	// is 0 if none waits.
+	waiting() (results, states int)
+	// emit lists the results that wait, as windows.Store.Emit does.
+	emit(e windows.Emission, most int) (results []stream.Result, through int64, all bool)
+	// forget drops what the committed C has decided.
+	forget()
+	// nextEnd is the end of the first window that has records of p and is not decided, or None.
+	nextEnd(p *partition) int64
+	// lastEnd is the end of the last window that holds records of p, or None.
+	lastEnd(p *partition) int64
+}
+
+// replaying lets the next owner of a partition rebuild its open windows.
+type replaying interface {
+	// restore prepares for the records of a partition that has just been assigned.
+	restore(p *partition, pos checkpoint.Position)
+	// drop releases what windows hold of a partition.
+	drop(p *partition)
+	// replayFrom is the first offset that the windows which end after closed need.
+	replayFrom(p *partition, closed int64) int64
+	// section is what the kind has to remember in a commit whose C is closed; "" if nothing.
+	section(p *partition, closed int64) (id checkpoint.Section, data string)
+}
+
+// kinds are the kinds of windows. A spec has the first one that matches.
+var kinds = []struct {
+	matches func(spec.Window) bool
+	make    func(*shard) kind
+}{
+	{func(spec.Window) bool { return true }, func(s *shard) kind { return clock{s} }},
+}
+
+func newKind(s *shard) kind {
+	i := 0
+	for !kinds[i].matches(s.plan.Spec.Window) {
+		i++
+	}
+	return kinds[i].make(s)
+}
