@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -21,8 +22,12 @@ func (r *run) apply(ctx context.Context, report *preflight.Report) {
 		}
 	}
 	errs := r.createSinks(ctx, report.Create)
+	var noState error
+	if report.CreateState && len(report.Topics.Usable()) > 0 {
+		noState = r.CreateStateTopic(ctx)
+	}
 	for _, a := range report.Topics.Usable() {
-		a.Err = errs[a.Sink]
+		a.Err = cmp.Or(errs[a.Sink], noState)
 	}
 	var led sync.WaitGroup
 	defer led.Wait()

@@ -100,6 +100,9 @@ func (c *check) run(ctx context.Context) error {
 	all := c.report.Topics
 	c.checkTopics(ctx, all, list)
 	c.checkSchemas(ctx, all)
+	if err := c.checkState(ctx); err != nil {
+		return err
+	}
 	if err := c.checkShards(ctx, all); err != nil {
 		return err
 	}

@@ -24,6 +24,7 @@ type Report struct {
 	Filtering bool  // it replaces another version, and its where leaves out every recent record of a source
 	Follows   bool  // every topic that the plan names is written by another plan
 
+	State   string // the state topic, if the pipeline cannot run without it
 	Origin  checkpoint.Origin
 	First   bool            // the group has committed nothing
 	Expired []string        // sinks whose results have expired, so that the origin skips windows
@@ -33,8 +34,9 @@ type Report struct {
 	Positions []checkpoint.Position
 
 	// The effects, in this order. There are none if the pipeline is refused.
-	Create   []string    // sinks, with the settings in the spec
-	Register []NewSchema // those that are not the latest of their subjects yet
+	Create      []string    // sinks, with the settings in the spec
+	CreateState bool        // the state topic
+	Register    []NewSchema // those that are not the latest of their subjects yet
 
 	Log      []Line // what a worker logs of this
 	StartLog int    // the lines from here on are logged only when the usable topics are added

@@ -80,7 +80,7 @@ func (s *Session) locate(ctx context.Context, asked []stream.Partition) ([]check
 	}
 	_ = committed.Add(s.fetched) // kgo has dealt with its errors
 	s.keepTopicIDs(s.fetched)
-	positions, err := s.Plan.Locate(asked, committed, s.Origin, s.Cluster.Logs(ctx, s.clock).Decoding(s.Schemas.Trial))
+	positions, err := s.Plan.Locate(asked, committed, s.Origin, s.logs(ctx))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -41,6 +41,9 @@ func (s *Session) CommitGradually(c *engine.Commit, compute func(n int)) (bool, 
 			return false, err
 		}
 	}
+	if saved, err := s.saveState(c); !saved {
+		return false, err
+	}
 	s.warnOfOldResults(c.Results)
 	records := s.outboxOf(c, compute)
 	began := time.Now()

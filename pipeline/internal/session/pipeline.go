@@ -56,6 +56,8 @@ type Owner interface {
 	Excludes(topic string) bool
 	// CreateDeadLetter creates the topic of dead letters, unless it exists.
 	CreateDeadLetter(ctx context.Context) error
+	// CreateStateTopic creates the state topic, unless it exists.
+	CreateStateTopic(ctx context.Context) error
 }
 
 // Backfill is what differs in the sessions of a backfill.

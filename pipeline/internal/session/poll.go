@@ -49,6 +49,8 @@ func (s *Session) Poll(req engine.Request) (engine.Fetch, error) {
 			err = cmp.Or(err, wrong.err)
 		}
 	}
+	s.stateLog = s.state.Extent()
+	f.State = s.stateLog
 	f.Now, f.Busy, f.Most = s.clock.Now(), s.lastTransaction.busy() || s.throttle.paused(), s.throttle.limit()
 	return f, cmp.Or(s.ctx.Err(), err)
 }

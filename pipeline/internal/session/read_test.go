@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/statetopic"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/testkit"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -24,6 +25,7 @@ import (
 func TestAssignments(t *testing.T) {
 	id := func(n int32) stream.Partition { return stream.Partition{Topic: "t", ID: n} }
 	s := &Session{
+		state:    &statetopic.Topic{},
 		Pipeline: NewPipeline(Config{Watch: unwatched{}}), ctx: t.Context(), clock: cluster.NewClock(), timer: time.NewTimer(0),
 		decoded: make(chan *chunk, 1), chunkPool: &chunkPool{count: make(chan struct{}, 20)},
 		assignments: map[stream.Partition]assignment{}, startOffsets: map[stream.Partition]startOffset{},

@@ -11,6 +11,8 @@ import (
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/state"
+	"github.com/aggrun/aggrun/pipeline/internal/statetopic"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -43,6 +45,7 @@ type Session struct {
 	retry     connect.Backoff
 	refused   int // commits that the broker refused in a row, without a reason
 	wg        sync.WaitGroup
+	state     *statetopic.Topic
 
 	// Only the worker's goroutine uses the following fields.
 	readers         []*reader
@@ -55,7 +58,8 @@ type Session struct {
 	out             records.Outgoing
 	compressor      compressor
 	lastTransaction lastTransaction
-	lettersReady    bool // the topic of dead letters was there
+	stateLog        state.Extent // as the worker knows it
+	lettersReady    bool         // the topic of dead letters was there
 }
 
 // queue carries events from kgo's goroutines to the worker's, in order. changes counts
@@ -109,8 +113,12 @@ func (p *Pipeline) Join(ctx context.Context) (*Session, error) {
 		assignments: map[stream.Partition]assignment{}, startOffsets: map[stream.Partition]startOffset{}, timer: time.NewTimer(pollWait),
 		retry: connect.Backoff{Least: 50 * time.Millisecond, Most: 5 * time.Second},
 	}
-	s.queue.told = s.tell
+	s.queue.told, s.state = s.tell, s.newStateTopic()
 	s.ctx, s.cancel = context.WithCancel(ctx)
+	if err := s.refreshState(); err != nil {
+		s.cancel()
+		return nil, err
+	}
 	s.balancer = &balancer{
 		shard:   p.Plan.Shard,
 		joining: s.joining,
@@ -220,11 +228,13 @@ func (s *Session) Close() {
 		}
 	}
 	s.tx.Close()
+	s.state.Close()
 }
 
 // discovering adds new topics to the subscription.
 func (s *Session) discovering() {
 	for cluster.Pause(s.ctx, s.Timing.Discover) == nil {
+		_ = s.refreshState() // the next write reports what is wrong
 		added, err := s.Owner.Discover(s.ctx)
 		if s.ctx.Err() != nil {
 			return

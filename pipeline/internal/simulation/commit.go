@@ -24,6 +24,7 @@ func (s *session) Commit(c *engine.Commit) (bool, error) {
 	if s.w.lasts(storm) && s.w.chance(70) {
 		s.nap(s.w.between(0, 2*sec))
 	}
+	s.w.state.Append(c.State...)
 	s.crashAt(crashBeforeBegin)
 	t, err := s.begin(c)
 	if err != nil {

@@ -55,6 +55,7 @@ func (s *session) Poll(req engine.Request) (engine.Fetch, error) {
 		s.w.reached[staleBatch]++
 	}
 	f := engine.Fetch{Now: s.w.now + s.life.skew, Generation: s.changes, Busy: s.busy(), Events: s.events, Ends: s.answers, Batches: batches}
+	f.State = s.w.state.Extent()
 	s.toldOf(s.events)
 	s.events, s.answers, s.told = nil, nil, s.known
 	return f, nil

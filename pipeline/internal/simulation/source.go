@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/state"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
@@ -96,6 +97,14 @@ func (l look) Bounds(ids []stream.Partition) (map[stream.Partition]checkpoint.Bo
 		m[id] = checkpoint.Bounds{Start: s.begin(l.w.now), End: l.end(s)}
 	}
 	return m, nil
+}
+
+// Load implements state.Loader.
+func (l look) Load(wanted []state.Pointer) (map[state.Pointer][][]byte, error) {
+	if l.fail {
+		return nil, errLook
+	}
+	return l.w.state.Load(wanted)
 }
 
 func (l look) end(s *source) stream.End {

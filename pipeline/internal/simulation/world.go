@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/state"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
@@ -36,6 +37,7 @@ type world struct {
 	sessions  int
 	faults    []fault
 	holders   map[string]*session // the session that last received each shard
+	state     state.Memory        // the state topic
 	judge     *judge
 	reached   Tally
 	late      int            // late records

@@ -1,0 +1,58 @@
+package session
+
+import (
+	"context"
+	"errors"
+
+	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/state"
+	"github.com/aggrun/aggrun/pipeline/internal/statetopic"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file connects a worker to the state topic.
+
+func (s *Session) newStateTopic() *statetopic.Topic {
+	return &statetopic.Topic{Config: statetopic.Config{
+		Name: planner.StateTopic(s.Group), Options: append([]kgo.Opt{kgo.SeedBrokers(s.Brokers...)}, s.Options...),
+		Cluster: s.Cluster, Clock: s.clock, Create: s.Owner.CreateStateTopic,
+	}}
+}
+
+// refreshState finds the offsets of the state topic, if the pipeline depends on it.
+func (s *Session) refreshState() error {
+	if !planner.Open(s.Plan).Carries || s.Backfill != nil {
+		return nil
+	}
+	return s.state.Refresh(s.ctx)
+}
+
+// logs returns all that Locate may read.
+func (s *Session) logs(ctx context.Context) checkpoint.Log {
+	return struct {
+		cluster.Sampler
+		state.Loader
+	}{s.Cluster.Logs(ctx, s.clock).Decoding(s.Schemas.Trial), s.state.Loader(ctx)}
+}
+
+// saveState writes the state that the checkpoints of a commit point to. If it returns false without an
+// error, the commit can be built again. No worker continues from the commits of a backfill.
+func (s *Session) saveState(c *engine.Commit) (saved bool, err error) {
+	if len(c.State) == 0 || s.Backfill != nil {
+		return true, nil
+	}
+	if err = statetopic.ErrLost; s.state.Extent().Lost == s.stateLog.Lost {
+		_, err = s.state.Write(s.ctx, c.State)
+	}
+	if err == nil || cluster.IsStop(err) || s.ctx.Err() != nil {
+		return err == nil, err
+	}
+	s.Log.Warn("state cannot be written; the pipeline waits", "topic", s.state.Name, "error", err)
+	if !errors.Is(err, statetopic.ErrLost) {
+		s.retry.Sleep(s.ctx)
+	}
+	return false, nil
+}
