@@ -115,6 +115,11 @@ documents: kafka-up ## what the documents say, typed on the real Kafka in a fres
 verify-real: build kafka-up ## every value of a run on the real Kafka against Python's statistics
 	@testdata/verify/run
 
+.PHONY: costs
+costs: kafka-up ## CPU, memory and delay on the real Kafka, beside another aggrun if OLD=PATH (ONLY=live-* N=5); needs Linux
+	@. "$${AGGRUN_REAL_DIR:-.kafka}/env" && $(GO) run ./internal/cmd/trials costs --old '$(OLD)' --only '$(or $(ONLY),*)' \
+		--runs $(if $(filter command line environment,$(origin N)),$(N),5)
+
 .PHONY: mirror-check
 mirror-check: build ## a real MirrorMaker 2 between two clusters, one of whose workers is killed
 	@testdata/mirror/run

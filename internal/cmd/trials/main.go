@@ -51,6 +51,7 @@ var trials = []trial{
 	{"releases", "workers of an older release and of this one, in turns and side by side", bindReleases},
 	{"silence", "a long silence of all sources, then all of it at once", bindSilence},
 	{"exact", "every value of every window against Python's statistics", bindExact},
+	{"costs", "CPU, memory and delay of workers, beside those of another release", bindCosts},
 }
 
 func main() {

@@ -60,7 +60,9 @@ func (s *stage) startWith(environment []string, name, program string, args ...st
 	if err := p.cmd.Start(); err != nil {
 		return nil, err
 	}
+	s.starting.Lock()
 	s.procs = append(s.procs, p)
+	s.starting.Unlock()
 	go func() {
 		p.err = p.cmd.Wait()
 		close(p.done)

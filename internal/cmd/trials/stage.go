@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -44,6 +45,8 @@ type stage struct {
 	procs  []*process
 	wrong  []string
 	began  time.Time
+
+	starting sync.Mutex // several goroutines may add to procs
 }
 
 func (s *stage) bind(fs *flag.FlagSet) {

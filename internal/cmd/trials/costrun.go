@@ -1,0 +1,154 @@
+//go:build unix
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// costRun is one run of a case with one binary.
+type costRun struct {
+	*stage
+	binary  string
+	name    string // topics whose names begin with it are deleted after the run
+	found   *figures
+	workers []*process
+}
+
+// note records a figure. Its name includes the unit.
+func (r *costRun) note(figure string, value float64) { r.found.add(figure, value) }
+
+// play measures, and then ends the workers that still run.
+func (r *costRun) play(ctx context.Context, do measure) error {
+	err := do(ctx, r)
+	return errors.Join(err, r.stopWorkers(ctx), r.deleteTopics(ctx, r.name))
+}
+
+func (r *costRun) stopWorkers(ctx context.Context) (err error) {
+	for _, w := range r.workers {
+		if !w.ended() {
+			err = errors.Join(err, w.stop(ctx))
+		}
+	}
+	return err
+}
+
+// worker starts aggrun run with one pipeline, whose settings are given as YAML without the braces of
+// the flow style. Workers with the same pipeline name are one group. The name has to begin with r.name.
+func (r *costRun) worker(pipeline, settings string, args ...string) (*process, error) {
+	name := fmt.Sprintf("%s-%d", pipeline, len(r.workers))
+	path := filepath.Join(r.dir, name+".yaml")
+	if err := os.WriteFile(path, fmt.Appendf(nil, "pipelines:\n  %s: {%s}\n", pipeline, settings), 0o644); err != nil {
+		return nil, err
+	}
+	w, err := r.start(name, r.binary, append([]string{"run", "-f", path, "--group", groupPrefix,
+		"--brokers", r.brokers, "--source-registry", r.sourceRegistry, "--sink-registry", r.sinkRegistry}, args...)...)
+	if err == nil {
+		r.workers = append(r.workers, w)
+	}
+	return w, err
+}
+
+// awaitResult waits until a committed result is in a sink, which need not exist yet.
+func (r *costRun) awaitResult(ctx context.Context, w *process, sink string) error {
+	for time.Since(w.born) < 5*time.Minute && !w.ended() {
+		ends, err := r.admin.ListCommittedOffsets(ctx, sink)
+		for _, end := range ends[sink] {
+			if err == nil && end.Err == nil && end.Offset > 0 {
+				return nil
+			}
+		}
+		if err := pause(ctx, 50*time.Millisecond); err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("no result in %s:\n%s", sink, w.said(30))
+}
+
+// usage is what a process has used since it started.
+type usage struct {
+	cpu  float64 // s
+	peak float64 // resident memory, MB
+}
+
+// usage works on Linux only, both while the process runs and after it has ended.
+func (p *process) usage() (u usage, err error) {
+	if p.ended() {
+		return usageOf(p.cmd.ProcessState), nil
+	}
+	dir := "/proc/" + strconv.Itoa(p.cmd.Process.Pid)
+	threads, _ := filepath.Glob(dir + "/task/*/schedstat") // in ns, where stat has hundredths of a second
+	for _, path := range threads {
+		ns, _ := numberAfter(path, "") // a thread may have ended
+		u.cpu += ns / 1e9
+	}
+	if u.cpu == 0 {
+		return u, fmt.Errorf("%s does not say how much CPU time %s has used: this needs Linux", dir, p.name)
+	}
+	kB, err := numberAfter(dir+"/status", "VmHWM:")
+	u.peak = kB / 1024
+	return u, err
+}
+
+// numberAfter returns the number that follows a label in a file.
+func numberAfter(path, label string) (n float64, err error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return 0, err
+	}
+	_, rest, _ := strings.Cut(string(text), label)
+	_, err = fmt.Sscan(rest, &n)
+	return n, err
+}
+
+func usageOf(state *os.ProcessState) usage {
+	return usage{(state.UserTime() + state.SystemTime()).Seconds(), float64(state.SysUsage().(*syscall.Rusage).Maxrss) / 1024}
+}
+
+// createTopics creates topics of one partition that keep all records, and waits until they have leaders.
+func (s *stage) createTopics(ctx context.Context, names ...string) error {
+	forever := "-1"
+	for some := range slices.Chunk(names, 500) {
+		created, err := s.admin.CreateTopics(ctx, 1, -1, map[string]*string{"retention.ms": &forever}, some...)
+		if err = errors.Join(err, created.Error()); err != nil {
+			return err
+		}
+		err = await(ctx, 2*time.Minute, "every partition has a leader", func() (bool, error) {
+			ends, err := s.admin.ListEndOffsets(ctx, some...)
+			return err == nil && ends.Error() == nil, nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deleteTopics deletes the topics whose names begin with prefix. A broker needs seconds for thousands,
+// which must not count for the next run. It makes changes in order, so it has finished when it leads a
+// topic that was created afterwards.
+func (s *stage) deleteTopics(ctx context.Context, prefix string) error {
+	all, err := s.admin.ListTopics(ctx)
+	if err != nil {
+		return err
+	}
+	names := slices.DeleteFunc(all.Names(), func(name string) bool { return !strings.HasPrefix(name, prefix) })
+	for some := range slices.Chunk(names, 500) {
+		if _, err := s.admin.DeleteTopics(ctx, some...); err != nil {
+			return err
+		}
+	}
+	if len(names) < 100 {
+		return nil
+	}
+	return s.createTopics(ctx, prefix+"-deleted")
+}
