@@ -68,6 +68,10 @@ var (
 		},
 		statuses: []int{409, 422},
 	}
+	Session = &Kind{
+		Meaning: "`--session-timeout` is outside the limits of the brokers", Starting: Stop, Running: Stop,
+		brokers: []*kerr.Error{kerr.InvalidSessionTimeout},
+	}
 	Gone = &Kind{
 		Meaning: "the records to be read next are gone", Starting: Stop, Running: Stop,
 		brokers: []*kerr.Error{kerr.OffsetOutOfRange},
@@ -94,7 +98,7 @@ var (
 )
 
 // table has the kinds in the order in which they are looked for: a code comes before its status.
-var table = []*Kind{Busy, Denied, Login, Elsewhere, Unfit, Invalid, Gone, Fenced, Loading, Passing}
+var table = []*Kind{Busy, Denied, Login, Elsewhere, Unfit, Invalid, Session, Gone, Fenced, Loading, Passing}
 
 // Of returns the kind of an error.
 func Of(err error) *Kind {

@@ -31,7 +31,7 @@ func newShared(cfg Config) (*shared, error) {
 	}
 	return &shared{
 		client: client, pauses: session.NewPauseDetector(), registries: map[string]*registry.Client{},
-		cluster: cluster.New(client, cluster.Config{Options: options, Retry: cfg.Timing.MetadataMin, Limit: cfg.Timing.Session}),
+		cluster: cluster.New(client, cluster.Config{Options: options, Retry: cfg.Timing.MetadataMin, Limit: session.Timing(cfg.Timing).Request()}),
 	}, nil
 }
 

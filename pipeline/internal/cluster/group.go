@@ -121,6 +121,28 @@ func (c *Client) Members(ctx context.Context, group string) (members []kadm.Desc
 	return g.Members, err == nil && g.Err == nil && (g.State == "Stable" || len(g.Members) == 0)
 }
 
+// RemoveMembers removes members from a group by their ids, and returns how many were still there.
+func (c *Client) RemoveMembers(ctx context.Context, group string, ids []string) (removed int, err error) {
+	req := kmsg.NewPtrLeaveGroupRequest()
+	req.Group = group
+	for _, id := range ids {
+		req.Members = append(req.Members, kmsg.LeaveGroupRequestMember{MemberID: id, Reason: new("its instance has restarted")})
+	}
+	resp, err := req.RequestWith(ctx, c.client)
+	if err != nil {
+		return 0, err
+	}
+	err = kerr.ErrorForCode(resp.ErrorCode)
+	for _, m := range resp.Members {
+		if refusal := kerr.ErrorForCode(m.ErrorCode); refusal == nil {
+			removed++
+		} else if !errors.Is(refusal, kerr.UnknownMemberID) {
+			err = refusal
+		}
+	}
+	return removed, err
+}
+
 // Groups returns the names of the groups that we may describe, sorted.
 func (c *Client) Groups(ctx context.Context) ([]string, error) {
 	listed, err := c.admin.ListGroups(ctx)

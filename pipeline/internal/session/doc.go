@@ -27,6 +27,10 @@
 //     waiting while offsets are pending (KIP-447).
 //   - An open transaction of a killed instance keeps its successor waiting for the broker's timeout,
 //     unless that takes over the transactional id before it reads offsets (session.go).
+//   - Any client that may join a group may remove a member by its id. So a restarted instance removes its
+//     predecessor (duplicate.go). Static membership (KIP-345) would not do: a restarted member gets its
+//     old assignment without a rebalance, though its spec may have changed or a shard may be half moved,
+//     and a member that misses a rebalance stays in the group.
 //   - Brokers also fence a producer whose transaction has timed out. So an instance that is fenced twice
 //     stops only if the group has another member of its name (duplicate.go).
 //   - A quota makes kgo hold back everything for a broker, heartbeats too. So records are written in

@@ -24,8 +24,8 @@ type lastTransaction struct {
 	mute     bool          // the broker is too old to tell, or may not; owned by the goroutine that asks, until complete is closed
 }
 
-// ended begins to ask whether the transaction is complete, for at most half of a
-// session's timeout.
+// ended begins to ask whether the transaction is complete, for at most half of the
+// time of a request.
 func (p *lastTransaction) ended(s *Session) {
 	if p.mute {
 		return
@@ -34,7 +34,7 @@ func (p *lastTransaction) ended(s *Session) {
 	p.complete = complete
 	s.wg.Go(func() {
 		defer close(complete)
-		ctx, cancel := context.WithTimeout(s.ctx, s.Timing.Session/2)
+		ctx, cancel := context.WithTimeout(s.ctx, s.Timing.Request()/2)
 		defer cancel()
 		p.mute = s.completed(ctx)
 	})

@@ -46,6 +46,9 @@ type Timing struct {
 	Session, Heartbeat, Rebalance, Transaction, Discover, Schema, Refusal, MetadataMin time.Duration
 }
 
+// Request is how long an answer of brokers may take. It does not grow with a long session timeout.
+func (t Timing) Request() time.Duration { return min(t.Session, 10*time.Second) }
+
 // Owner decides which topics a pipeline has.
 type Owner interface {
 	// Discover returns the topics that it has added. An error ends the session.
@@ -100,11 +103,12 @@ type Pipeline struct {
 	history      history
 	stands       atomic.Bool      // this process stands by for a newer version of the pipeline
 	forbidden    map[string]error // topics that must be in no transaction (refused.go)
+	predecessors []string         // members that the next session removes (duplicate.go)
 }
 
 // NewPipeline returns a pipeline that has no topics yet.
 func NewPipeline(cfg Config) *Pipeline {
-	return &Pipeline{Config: cfg, Topics: &Topics{}, Expired: map[string]bool{}, throttle: newThrottle(cfg.Timing.Session, cfg.Log)}
+	return &Pipeline{Config: cfg, Topics: &Topics{}, Expired: map[string]bool{}, throttle: newThrottle(cfg.Timing.Request(), cfg.Log)}
 }
 
 // Learn takes the settings of a topic that is written to.

@@ -97,6 +97,9 @@ func (s *Session) fetchError(fe kgo.FetchError) error {
 		return s.ctx.Err()
 	case errors.Is(fe.Err, cluster.ErrEnough):
 		return nil
+	case retry.Session.Has(fe.Err):
+		return cluster.StopFor(fe.Err, "the brokers refuse a session timeout of %v: set --session-timeout between their group.min.session.timeout.ms "+
+			"and group.max.session.timeout.ms, which are 6s and 30m by default", s.Timing.Session)
 	case retry.Gone.Has(fe.Err):
 		if err := s.Owner.CheckDeleted(s.ctx, 0); err != nil {
 			return err
@@ -124,7 +127,7 @@ func (s *Session) ask(ids []stream.Partition) {
 		return
 	}
 	s.wg.Go(func() {
-		ctx, cancel := context.WithTimeout(s.ctx, s.Timing.Session)
+		ctx, cancel := context.WithTimeout(s.ctx, s.Timing.Request())
 		defer cancel()
 		ends, err := s.Cluster.Ends(ctx, ids, cluster.EndsAge(s.Plan.Spec.Idle), s.clock)
 		if err != nil && s.ctx.Err() == nil && time.Since(s.warned) > cluster.WarnEvery {

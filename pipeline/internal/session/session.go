@@ -145,6 +145,7 @@ func (p *Pipeline) Join(ctx context.Context) (*Session, error) {
 		s.Close()
 		return nil, err
 	}
+	s.wg.Go(s.removePredecessors) // after fence, so that their offsets are no longer pending
 	s.wg.Go(s.discovering)
 	s.wg.Go(s.watching)
 	return s, nil
