@@ -27,6 +27,9 @@ type disturbed struct {
 	// Every steer-th kill waits until the victim has a transaction open. By chance alone
 	// this is rare.
 	steer int
+	// The first worker that joins, and every second one after it, runs the binary old, if it is set.
+	old    string
+	joined int
 }
 
 // killed is one kill.
@@ -83,6 +86,9 @@ func (d *disturbed) begin(ctx context.Context, instances ...string) error {
 // join starts one more worker.
 func (d *disturbed) join(instance string) error {
 	h := &holder{instance: instance}
+	if d.joined++; d.joined%2 == 1 {
+		h.binary = d.old
+	}
 	d.workers = append(d.workers, h)
 	return d.revive(h)
 }

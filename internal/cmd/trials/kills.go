@@ -23,6 +23,7 @@ type kills struct {
 	records              int64
 	least, most, restart time.Duration
 	limit                time.Duration // for the median time until new results are visible
+	old                  string
 }
 
 func bindKills(fs *flag.FlagSet) func(context.Context, *stage) error {
@@ -37,6 +38,7 @@ func bindKills(fs *flag.FlagSet) func(context.Context, *stage) error {
 	fs.IntVar(&k.steer, "steer", 4, "every `N`th kill, if by chance, waits until the victim has a transaction open; 0 for none")
 	fs.DurationVar(&k.restart, "restart", time.Second, "`TIME` until a killed worker is started again")
 	fs.DurationVar(&k.limit, "limit", 20*time.Second, "most `TIME` until new results are visible, at the median")
+	fs.StringVar(&k.old, "old", "", "`PATH` of an older aggrun, which two of three workers run unless they are to fail at a point")
 	return k.run
 }
 
@@ -46,7 +48,7 @@ func (k *kills) run(ctx context.Context, s *stage) error {
 	if err != nil {
 		return err
 	}
-	d.steer = k.steer
+	d.steer, d.old = k.steer, k.old
 	points, err := s.points(ctx, d.first)
 	if err != nil {
 		return err
@@ -55,7 +57,11 @@ func (k *kills) run(ctx context.Context, s *stage) error {
 	if err != nil {
 		return err
 	}
-	if err := d.begin(ctx, "w1", "w2"); err != nil {
+	instances := []string{"w1", "w2"}
+	if k.old != "" {
+		instances = append(instances, "w3")
+	}
+	if err := d.begin(ctx, instances...); err != nil {
 		return err
 	}
 	s.say("%.0f records/s to %d topics of %d partitions, 20 %% disordered, partition 0 empty, partition 1 silent for 30 s; seed %d",

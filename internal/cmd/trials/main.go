@@ -7,6 +7,7 @@
 //	go run ./internal/cmd/trials kills                 # five minutes, twenty kills
 //	go run ./internal/cmd/trials kills --kills 2
 //	go run ./internal/cmd/trials kills --format json   # on topics of plain JSON; rebalances can do so, too
+//	go run ./internal/cmd/trials kills --old PATH      # with an older release in the group; rebalances too
 //
 // Two trials need a special instance: brokers needs three brokers, and denied needs an authorizer
 // (testdata/real/authorizer.properties).

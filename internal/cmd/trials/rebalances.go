@@ -20,6 +20,8 @@ type rebalances struct {
 	changes, topics, most int
 	rate                  float64
 	soonest, latest       time.Duration
+	restarts              bool
+	old                   string
 }
 
 func bindRebalances(fs *flag.FlagSet) func(context.Context, *stage) error {
@@ -30,6 +32,8 @@ func bindRebalances(fs *flag.FlagSet) func(context.Context, *stage) error {
 	fs.Float64Var(&r.rate, "rate", 10_000, "records a second, all topics together")
 	fs.DurationVar(&r.soonest, "least", time.Second, "least `TIME` between two changes")
 	fs.DurationVar(&r.latest, "most", 5*time.Second, "most `TIME` between two changes")
+	fs.BoolVar(&r.restarts, "restarts", false, "before each change, kill a worker and start it again under its name")
+	fs.StringVar(&r.old, "old", "", "`PATH` of an older aggrun, which every second worker runs")
 	return r.run
 }
 
@@ -38,6 +42,7 @@ func (r *rebalances) run(ctx context.Context, s *stage) error {
 	if err != nil {
 		return err
 	}
+	d.old = r.old
 	producer, err := s.produce(s.name, r.topics, "--frequency", strconv.FormatFloat(r.rate/float64(r.topics), 'f', -1, 64),
 		"--disorder", "20", "--disorder-by", "2s", "--empty", "0")
 	if err != nil {
@@ -76,6 +81,11 @@ func (r *rebalances) storm(ctx context.Context, d *disturbed, random *rand.Rand)
 			return nil, err
 		}
 		n := len(d.workers)
+		if r.restarts {
+			if err := d.restart(d.workers[random.IntN(n)]); err != nil {
+				return nil, err
+			}
+		}
 		group := d.members(ctx, d.first)
 		var what string
 		if n == 1 || n < r.most && random.IntN(2) == 0 {
@@ -92,6 +102,13 @@ func (r *rebalances) storm(ctx context.Context, d *disturbed, random *rand.Rand)
 		d.say("%4d  %s  %-12s  %s", i+1, d.at(), what, group)
 	}
 	return left, nil
+}
+
+// restart kills a worker, and starts it again at once.
+func (d *disturbed) restart(h *holder) error {
+	h.process.kill()
+	d.say("%4s  %s  %s is killed, and starts again", "", d.at(), h.instance)
+	return d.revive(h)
 }
 
 // leave tells a worker to stop, which takes it some time.
