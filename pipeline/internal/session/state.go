@@ -18,7 +18,7 @@ import (
 func (s *Session) newStateTopic() *statetopic.Topic {
 	return &statetopic.Topic{Config: statetopic.Config{
 		Name: planner.StateTopic(s.Group), Options: append([]kgo.Opt{kgo.SeedBrokers(s.Brokers...)}, s.Options...),
-		Cluster: s.Cluster, Clock: s.clock, Create: s.Owner.CreateStateTopic,
+		Cluster: s.Cluster, Clock: s.clock, Create: func(ctx context.Context) error { return s.Owner.CreateStateTopic(ctx) },
 	}}
 }
 
