@@ -51,6 +51,7 @@ type Stopped struct {
 
 // sinkBackoff is the state of a blocked shard.
 type sinkBackoff struct {
+	refused   *shard // whose results were refused; the shards of the other window sizes wait with it
 	reason    string
 	since     int64
 	wait      int64
@@ -66,13 +67,15 @@ func (w *Worker) Stopped() []Stopped {
 	var all []Stopped
 	for _, t := range w.sorted {
 		if s := t.blocked; s != nil {
-			all = append(all, s.of(t))
+			all = append(all, s.stopped())
 		}
 	}
 	return all
 }
 
-func (s *sinkBackoff) of(t *shard) Stopped { return Stopped{t.name, t.sink, s.reason, s.since, s.next} }
+func (s *sinkBackoff) stopped() Stopped {
+	return Stopped{s.refused.name, s.refused.sink, s.reason, s.since, s.next}
+}
 
 // blockRefused blocks the shards whose results were refused, or blocks them for longer. A shard
 // that had no results for the sink goes on, and loses nothing by that. left reports whether more
@@ -93,7 +96,9 @@ func (w *Worker) blockRefused(r *Refused, left bool) error {
 	if !found {
 		return errors.New("sinks refuse results that the commit did not contain: " + r.Error())
 	}
-	w.sumPending()
+	for _, size := range w.sizes {
+		size.sumPending()
+	}
 	return nil
 }
 
@@ -102,12 +107,12 @@ func (w *Worker) blockRefused(r *Refused, left bool) error {
 func (w *Worker) shareBackoff(sink string) {
 	wait, final := int64(0), false
 	for _, t := range w.sorted {
-		if s := t.blocked; s != nil && t.sink == sink {
+		if s := t.blocked; s != nil && s.refused.sink == sink {
 			wait, final = max(wait, s.wait), final || s.triedLast
 		}
 	}
 	for _, t := range w.sorted {
-		if s := t.blocked; s != nil && t.sink == sink {
+		if s := t.blocked; s != nil && s.refused.sink == sink {
 			s.wait, s.next, s.triedLast = wait, w.now+wait, final
 		}
 	}
@@ -115,18 +120,25 @@ func (w *Worker) shareBackoff(sink string) {
 
 func (s *shard) block(reason string, now int64, left bool) {
 	if s.blocked == nil {
-		s.blocked = &sinkBackoff{since: now, wait: minBackoff / 2}
+		s.blocked = &sinkBackoff{refused: s, since: now, wait: minBackoff / 2}
 	}
 	b := s.blocked
 	b.reason, b.wait, b.triedLast = reason, min(2*b.wait, maxBackoff), !left
 	b.next = now + b.wait
 	s.pending = s.pendingWork()
+	for _, o := range s.others {
+		o.blocked = b
+		o.pending = o.pendingWork()
+	}
 }
 
 // unblock lets a blocked shard go on. align then resumes its partitions.
 func (s *shard) unblock() {
 	if s.blocked != nil {
 		s.blocked, s.anyPaused, s.changed = nil, true, true
+		for _, o := range s.others {
+			o.unblock()
+		}
 	}
 }
 
@@ -167,7 +179,7 @@ func (w *Worker) retryBlocked() error {
 	t.unblock()
 	w.applyCommitted()
 	for _, o := range w.sorted {
-		if s := o.blocked; s != nil && o.sink == t.sink && t.hasResults {
+		if s := o.blocked; s != nil && s.refused.sink == t.sink && t.hasResults {
 			s.next = w.now
 		}
 	}
@@ -181,7 +193,7 @@ func (w *Worker) nextRetry(left bool) *shard {
 	var first *shard
 	for _, t := range w.sorted {
 		s := t.blocked
-		if s == nil || !t.readyToCommit() {
+		if s == nil || s.refused != t || !t.readyToCommit() {
 			continue
 		}
 		s.triedLast = s.triedLast && !left
@@ -199,7 +211,7 @@ func (w *Worker) nextRetry(left bool) *shard {
 // onlyBlockedLeft reports whether, under --until-end, nothing is left to do but the work of
 // blocked shards.
 func (w *Worker) onlyBlockedLeft() bool {
-	return w.Read() && !slices.ContainsFunc(w.sorted, func(t *shard) bool { return t.blocked == nil && !t.finished() })
+	return w.Read() && !w.anyShard(func(t *shard) bool { return t.blocked == nil && !t.finished() })
 }
 
 // checkStopped ends the pipeline under --until-end when everything else is done and sinks still
@@ -216,7 +228,7 @@ func (w *Worker) checkStopped() error {
 		case !s.blocked.triedLast:
 			return nil
 		default:
-			all = append(all, fmt.Sprintf("shard %s: %s", s.name, s.blocked.reason))
+			all = append(all, fmt.Sprintf("shard %s: %s", s.blocked.refused.name, s.blocked.reason))
 		}
 	}
 	return stream.Stopf("%s; everything else is committed, and no record is lost: solve the problem and start again", strings.Join(all, "; "))

@@ -1,6 +1,10 @@
 package engine
 
-import "github.com/aggrun/aggrun/pipeline/internal/stream"
+import (
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+)
 
 // This file has what a client without a broker needs. It knows when its records end, and its
 // commits cost nothing.
@@ -19,17 +23,20 @@ func (Ended) apply(w *Worker) {
 
 // Flush commits all that waits, whether a commit is due or not.
 func Flush(w *Worker) error {
-	for {
-		if how, err := w.transact(); err != nil || how != committed {
-			return err
+	for _, size := range w.sizes {
+		for how := committed; how == committed; {
+			var err error
+			if how, err = size.transact(); err != nil {
+				return err
+			}
 		}
 	}
+	return nil
 }
 
 // Waiting returns the dead letters of a partition that wait for a commit.
 func Waiting(w *Worker, id stream.Partition) []stream.DeadLetter {
-	_, p := w.find(id)
-	return p.deadLetters
+	return w.deadLetters(id)
 }
 
 // CommittedThrough returns the end of the last decided window of a partition's shard, or None.
@@ -39,4 +46,4 @@ func CommittedThrough(w *Worker, id stream.Partition) int64 {
 }
 
 // IsLate reports whether a dead letter is that of a late record.
-func IsLate(d stream.DeadLetter) bool { return d.Reason == lateReason }
+func IsLate(d stream.DeadLetter) bool { return strings.HasPrefix(d.Reason, lateReason) }

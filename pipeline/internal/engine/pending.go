@@ -52,8 +52,10 @@ func (s *shard) pendingWork() pending {
 // readyToCommit reports whether every partition is here, and no committed record has to be read
 // again.
 func (s *shard) readyToCommit() bool {
-	return s.wasComplete && s.isComplete() && !slices.ContainsFunc(s.partitions, (*partition).replaying)
+	return s.wasComplete && s.isComplete() && !s.replaying() && !slices.ContainsFunc(s.others, (*shard).replaying)
 }
+
+func (s *shard) replaying() bool { return slices.ContainsFunc(s.partitions, (*partition).replaying) }
 
 // finished reports whether all that was read is committed.
 func (s *shard) finished() bool {

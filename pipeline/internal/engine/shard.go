@@ -37,7 +37,8 @@ type shard struct {
 	committing bool    // it is part of the commit that is being made
 	hasResults bool    // that commit has results of it
 
-	blocked *sinkBackoff // set while the sink refuses results
+	blocked *sinkBackoff // set while the sink refuses results, or that of another size does
+	others  []*shard     // of the same partitions in the workers of the other window sizes
 }
 
 func newShard(plan planner.Opened, name, sink string, cs *windows.Store) *shard {
