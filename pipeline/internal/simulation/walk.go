@@ -36,7 +36,7 @@ var timesOfSilence = map[string][]string{
 var skippedFields = map[string][]string{
 	"Worker":         {"shards", "plan", "client", "generation", "lastCommit", "totals", "metadata", "lengths", "shardNames", "scratch", "sizes", "others"},
 	"partition":      {"raisedAt", "silence"},
-	"shard":          {"others", "plan", "fields", "panes"},
+	"shard":          {"others", "plan", "fields", "panes", "kind"},
 	"Store":          {"plan", "states", "records", "free", "slab", "panes", "paneSlab", "programs", "folder", "gathering", "grouper", "emitter", "room"},
 	"sinkBackoff":    {"refused"},
 	"pane":           {"sorted"},
