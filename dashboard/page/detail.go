@@ -64,6 +64,9 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 	d.Title, d.Alert, d.Up = s.Name, s.Grade.Alarm(), q.Get("pipeline")
 	if d.About == "" {
 		d.About = "statistics of " + sourcesOf(s.Plan) + ", every " + dashboard.Span(s.Plan.Spec.Window.Advance)
+		if w := s.Plan.Spec.Window; w.Unit != "" {
+			d.About = "statistics of " + sourcesOf(s.Plan) + ", every " + w.Length()
+		}
 	}
 	if d.Grade == dashboard.Well && d.More == "" && s.Windows > 0 {
 		d.More = fmt.Sprintf("Results are out %s after their window ends.", dashboard.Span(s.Delay))

@@ -41,23 +41,12 @@ func (s *standing) next(shard *pipeline.ShardStatus, now time.Time) *Next {
 		n.list(s, waited, math.MaxInt64, now)
 		return n
 	}
-	end := nextEnd(shard.Closed, window.Size, window.Advance, window.Offset)
+	start, end := s.Plan.WindowAfter(shard.Closed)
 	closes := end + int64(window.Grace)
-	n.Window = span(end-int64(window.Size), end, now)
+	n.Window = span(start, end, now)
 	n.Text = s.why(shard, waited, end, closes, now)
 	n.list(s, waited, closes, now)
 	return n
-}
-
-// nextEnd returns the end of the first window that ends after closed. Windows begin at multiples of
-// advance, shifted by offset.
-func nextEnd(closed int64, size, advance, offset time.Duration) int64 {
-	shift := int64((size + offset) % advance)
-	rest := (closed - shift) % int64(advance)
-	if rest < 0 {
-		rest += int64(advance)
-	}
-	return closed - rest + int64(advance)
 }
 
 // waitedFor returns the partitions that are not silent.

@@ -338,21 +338,12 @@ func TestDraw(t *testing.T) {
 	}
 }
 
-// The next window is the first one that ends after C.
-func TestNextEnd(t *testing.T) {
-	r := rand.New(rand.NewPCG(3, 4))
-	for range 1000 {
-		advance := time.Duration(1 + r.IntN(20))
-		size, offset := advance*time.Duration(1+r.IntN(4)), time.Duration(r.IntN(int(advance)))
-		closed := r.Int64N(200) - 100
-		want := int64(math.MaxInt64)
-		for n := int64(-300); n < 300; n++ {
-			if end := n*int64(advance) + int64(offset+size); end > closed {
-				want = min(want, end)
-			}
-		}
-		if got := nextEnd(closed, size, advance, offset); got != want {
-			t.Fatalf("after %d, with size %d, advance %d and offset %d: %d, want %d", closed, size, advance, offset, got, want)
+// A window of a day or more has the date of its end, too.
+func TestSpanOfLongWindows(t *testing.T) {
+	from := time.Date(2026, 2, 28, 23, 0, 0, 0, time.UTC)
+	for length, want := range map[time.Duration]string{time.Hour: "23:00 to 00:00", 743 * time.Hour: "28 Feb, 23:00 to 31 Mar, 22:00"} {
+		if got := span(from.UnixNano(), from.Add(length).UnixNano(), from); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -52,7 +52,7 @@ type Plot struct {
 	Y, X       []Tick
 	From       int64  // ms: when the first window ended
 	Step       int64  // ms: from one window to the next
-	Values     string // for the read-out, by window: step/line/low/high/count;...
+	Values     string // for the read-out, by window: step/line/low/high/count[/start/end];...
 	Newest     int    // the number of the newest window
 	Out, Rest  string // where written windows end, and how much is left; "" where that is little
 	Narrow     bool   // a small screen has no room for a text there
@@ -93,7 +93,7 @@ func draw(all []point, size, step time.Duration, now time.Time) *Plot {
 	p.bars(all, steps)
 	p.times(wide, step, time.Unix(0, newest.end).Add(right))
 	p.Mid, p.Min, p.Max, p.Count = newest.shown(p.unit), value(newest.low, p.unit), value(newest.high, p.unit), dashboard.Digits(int64(newest.count))
-	p.Clock = span(newest.end-int64(size), newest.end, now)
+	p.Clock = span(newest.end-newest.size, newest.end, now)
 	p.X0, p.Y0 = percent((done-.5)/wide), percent(p.y(newest.mid)/1000)
 	p.Says = fmt.Sprintf("In %s all values were between %s and %s. The newest is %s.",
 		dashboard.Span(time.Duration(done*float64(step))), value(low, p.unit), value(high, p.unit), p.Mid)
@@ -244,7 +244,11 @@ func (p *Plot) bars(all []point, steps func(point) float64) {
 	var bars, values strings.Builder
 	for _, w := range all {
 		fmt.Fprintf(&bars, "M%s 100V%sh%sV100Z", number(steps(w)+.2), number(100-100*w.count/most), wide)
-		fmt.Fprintf(&values, "%s/%s/%s/%s/%.0f;", number(steps(w)), separators.Replace(w.shown(p.unit)), value(w.low, p.unit), value(w.high, p.unit), w.count)
+		fmt.Fprintf(&values, "%s/%s/%s/%s/%.0f", number(steps(w)), separators.Replace(w.shown(p.unit)), value(w.low, p.unit), value(w.high, p.unit), w.count)
+		if w.size/1e6 != p.Size || math.Abs(steps(w)-math.Round(steps(w))) > 1e-4 { // windows differ in length
+			fmt.Fprintf(&values, "/%d/%d", (w.end-w.size)/1e6, w.end/1e6)
+		}
+		values.WriteByte(';')
 	}
 	p.Bars, p.Values = bars.String(), values.String()
 }
@@ -391,9 +395,15 @@ func span(from, to int64, now time.Time) string {
 	case from%60e9 == 0 && to%60e9 == 0:
 		form = "15:04"
 	}
+	date := func(t time.Time) string {
+		return strings.TrimSuffix(t.Format("2 Jan 2006"), now.UTC().Format(" 2006")) + ", "
+	}
+	if to-from >= int64(23*time.Hour) { // a day, or more
+		return date(a) + a.Format(form) + " to " + date(b) + b.Format(form)
+	}
 	text := a.Format(form) + " to " + b.Format(form)
-	if day := a.Format("2 Jan 2006"); day != now.UTC().Format("2 Jan 2006") {
-		text = strings.TrimSuffix(day, now.UTC().Format(" 2006")) + ", " + text
+	if a.Format(time.DateOnly) != now.UTC().Format(time.DateOnly) {
+		text = date(a) + text
 	}
 	return text
 }

@@ -193,7 +193,7 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	}
 	for _, w := range slices.Backward(large[max(0, len(large)-inFigures):]) {
 		v.Last = append(v.Last, Line{
-			span(w.end-int64(size), w.end, now), dashboard.Digits(int64(w.count)),
+			span(w.end-w.size, w.end, now), dashboard.Digits(int64(w.count)),
 			w.shown(v.Plot.unit), value(w.low, v.Plot.unit), value(w.high, v.Plot.unit),
 		})
 	}

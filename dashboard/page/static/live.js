@@ -86,7 +86,7 @@ document.addEventListener('click', event => {
 // The read-out is of the window below the pointer, or that the keys have gone to.
 let reading = null; // its number; null is the newest
 
-// points returns the windows of the plot: [step, line, low, high, count] each.
+// points returns the windows of the plot: [step, line, low, high, count] each, and start and end if windows differ in length.
 function points() {
   const plot = document.querySelector('figure');
   return plot ? plot.dataset.values.split(';').slice(0, -1).map(text => text.split('/').map(decodeURIComponent)) : [];
@@ -113,20 +113,18 @@ function span(from, to) {
   const [a, b] = [from, to].map(time => new Date(time).toISOString());
   const end = from % 1000 || to % 1000 ? 23 : from % 60000 || to % 60000 ? 19 : 16;
   const today = document.querySelector('header time').dateTime;
-  let day = '';
-  if (a.slice(0, 10) !== today.slice(0, 10)) {
-    const month = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ')[a.slice(5, 7) - 1];
-    day = +a.slice(8, 10) + ' ' + month + (a.slice(0, 4) === today.slice(0, 4) ? '' : ' ' + a.slice(0, 4)) + ', ';
-  }
-  return day + a.slice(11, end) + ' to ' + b.slice(11, end);
+  const date = t => +t.slice(8, 10) + ' ' + 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ')[t.slice(5, 7) - 1] +
+    (t.slice(0, 4) === today.slice(0, 4) ? '' : ' ' + t.slice(0, 4)) + ', ';
+  const long = to - from >= 23 * 3600e3; // a day, or more
+  return (long || a.slice(0, 10) !== today.slice(0, 10) ? date(a) : '') + a.slice(11, end) + ' to ' + (long ? date(b) : '') + b.slice(11, end);
 }
 function read() {
   const plot = document.querySelector('figure');
   if (!plot) return;
   const {size, wide, low, high} = plot.dataset, all = points();
   const i = Math.min(reading ?? all.length - 1, all.length - 1);
-  const [at, line, from, to, count] = all[i];
-  const time = span(windowAt(i) - size, windowAt(i));
+  const [at, line, from, to, count, start, end] = all[i];
+  const time = end ? span(+start, +end) : span(windowAt(i) - size, windowAt(i));
   [line, from, to, (+count).toLocaleString('en-US')].forEach((text, i) => { plot.querySelectorAll('b')[i].textContent = text; });
   plot.querySelector('time').textContent = time;
   plot.querySelector('input').ariaValueText = `${time}: ${line}, from ${from} to ${to}`;

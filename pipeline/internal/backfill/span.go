@@ -35,7 +35,7 @@ func (j *Job) requested() (span, error) {
 	s := span{start: plan.Ceil(from), after: plan.Lacking(from), end: plan.Pane(to)}
 	if s.empty() {
 		return s, stream.Stopf("no window of %v lies entirely between --from and --to: the nearest is from %s to %s",
-			j.Plan.Spec.Window.Size, cluster.Moment(plan.Pane(from)), cluster.Moment(plan.LastEnd(plan.Pane(from))))
+			j.Plan.Spec.Window.Length(), cluster.Moment(plan.Pane(from)), cluster.Moment(plan.LastEnd(plan.Pane(from))))
 	}
 	if s.end = min(s.end, plan.Pane(j.now-plan.Grace)); s.empty() {
 		return s, stream.Stopf("no window between --from and --to has ended yet: the first one ends at %s", cluster.Moment(plan.LastEnd(s.start)))

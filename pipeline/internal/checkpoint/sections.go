@@ -12,6 +12,7 @@ const (
 	SectionRollups                 // the checkpoints of further window sizes
 	SectionSpans                   // how far the topic of spans was read
 	SectionSessions                // which records were late for sessions
+	SectionCalendar                // where the first undecided window begins
 	sectionCount
 )
 

@@ -67,6 +67,7 @@ func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
 		Settings:    plan.Settings,
 		Start:       plan.Start,
 	}
+	c.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(plan.Windows, closed)
 	c.Ticks = checkpoint.TicksFrom(p.ticks, c.Replay)
 	c.Unknown, c.Forgotten = p.unresolved.Since(c.Replay)
 	if id, data := s.kind.section(p, closed); data != "" {

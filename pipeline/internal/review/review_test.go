@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/pipeline/codec"
@@ -47,6 +48,8 @@ type pathValue struct {
 
 func valuesIn(path string, v reflect.Value) (all []pathValue) {
 	switch {
+	case path == ".Window.Timezone":
+		return []pathValue{{path, v}}
 	case v.Kind() == reflect.Pointer:
 		return valuesIn(path, v.Elem())
 	case path == ".Sources" && v.Kind() == reflect.Slice:
@@ -74,6 +77,8 @@ func alter(v reflect.Value) {
 		v.SetBytes([]byte("x"))
 	case map[string][]byte:
 		v.Set(reflect.ValueOf(map[string][]byte{"x": nil}))
+	case *time.Location:
+		v.Set(reflect.ValueOf(time.FixedZone("x", 0)))
 	case bool:
 		v.SetBool(!v.Bool())
 	default:

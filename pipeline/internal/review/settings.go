@@ -173,11 +173,17 @@ func startText(s spec.Start) string {
 // windowText describes where windows lie. It leaves grace out.
 func windowText(w spec.Window) string {
 	text := duration(w.Size)
+	if w.Unit != "" {
+		text = w.Length()
+	}
 	if w.Advance > 0 && w.Advance < w.Size {
 		text += " every " + duration(w.Advance)
 	}
 	if w.Offset > 0 {
 		text += " offset " + duration(w.Offset)
+	}
+	if w.Timezone != nil {
+		text += " in " + w.Timezone.String()
 	}
 	return text
 }

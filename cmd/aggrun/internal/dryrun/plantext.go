@@ -25,6 +25,9 @@ func eventTime(field *spec.TimeField) string {
 }
 
 func window(w spec.Window) string {
+	if w.Unit != "" || w.Timezone != nil {
+		return calendar(w)
+	}
 	kind := "tumbling"
 	if w.Advance < w.Size {
 		kind = fmt.Sprintf("one every %v", w.Advance)
@@ -33,6 +36,15 @@ func window(w spec.Window) string {
 		return fmt.Sprintf("%v, %s, from %v after the Unix epoch on", w.Size, kind, w.Offset)
 	}
 	return fmt.Sprintf("%v, %s, from the Unix epoch on", w.Size, kind)
+}
+
+// calendar describes windows that follow the calendar, or a local clock.
+func calendar(w spec.Window) string {
+	from := "midnight" + map[spec.CalendarUnit]string{spec.UnitWeek: " on Monday", spec.UnitMonth: " on the first"}[w.Unit]
+	if w.Offset > 0 {
+		from = fmt.Sprintf("%v after %s", w.Offset, from)
+	}
+	return fmt.Sprintf("%s, tumbling, from %s in %s", w.Length(), from, w.Timezone)
 }
 
 // pane names what accumulators are kept for: the windows or, if windows overlap,

@@ -1,0 +1,30 @@
+package planner
+
+import (
+	"cmp"
+
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// windowsOf says where the windows of a spec lie.
+func windowsOf(s spec.Window) stream.Windows {
+	w := stream.Windows{Size: int64(s.Size), Advance: int64(cmp.Or(s.Advance, s.Size)), Offset: int64(s.Offset)}
+	var months int64
+	switch s.Unit {
+	case spec.UnitWeek:
+		w.Offset += stream.Monday
+	case spec.UnitMonth:
+		months = s.Units()
+	}
+	if months > 0 || s.Timezone != nil {
+		w.Calendar = stream.NewCalendar(w.Size, months, w.Offset, s.Clock())
+	}
+	return w
+}
+
+// WindowAfter returns the first window that ends after t. All are in ns since the epoch.
+func (p *Plan) WindowAfter(t int64) (start, end int64) {
+	w := p.parts.Windows
+	return w.Undecided(t), w.FirstEnd(w.Pane(t))
+}

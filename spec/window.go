@@ -1,0 +1,155 @@
+package spec
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"strconv"
+	"strings"
+	"time"
+	_ "time/tzdata" // for machines without time zones: Windows, and most containers
+)
+
+// CalendarUnit is what the size of a calendar window is counted in.
+type CalendarUnit string
+
+// The units of calendar windows, as specs write them.
+const (
+	UnitWeek  CalendarUnit = "w"  // from Monday on
+	UnitMonth CalendarUnit = "mo" // from the first on
+)
+
+const fullDay = 24 * time.Hour
+
+// calendarUnits have the nominal length of each unit, the length of the shortest one, and the most that a window has.
+var calendarUnits = map[CalendarUnit]struct {
+	nominal, shortest time.Duration
+	most              int64
+}{
+	UnitWeek:  {7 * fullDay, 7 * fullDay, 520},
+	UnitMonth: {31 * fullDay, 28 * fullDay, 120},
+}
+
+// Units is how many weeks or months a window has, or 0 if its size is a duration.
+func (w Window) Units() int64 {
+	if unit, ok := calendarUnits[w.Unit]; ok {
+		return int64(w.Size / unit.nominal)
+	}
+	return 0
+}
+
+// Length is the size of a window as a spec writes it: 90s, 1d or 1mo.
+func (w Window) Length() string {
+	if w.Unit != "" {
+		return strconv.FormatInt(w.Units(), 10) + string(w.Unit)
+	}
+	if w.Size > 0 && w.Size%fullDay == 0 {
+		return strconv.FormatInt(int64(w.Size/fullDay), 10) + "d"
+	}
+	return short(w.Size)
+}
+
+// Clock gives, in order, each time at which the clock of the time zone is set, and how far ahead of UTC it
+// is from then on, both in ns. It covers all event times. For UTC it gives nothing.
+func (w Window) Clock() iter.Seq2[int64, int64] {
+	return func(yield func(from, ahead int64) bool) {
+		if w.Timezone == nil {
+			return
+		}
+		last := -1 << 31
+		for at := time.Date(1800, 1, 1, 0, 0, 0, 0, w.Timezone); at.Year() < 2140; {
+			if _, ahead := at.Zone(); ahead != last {
+				if last = ahead; !yield(at.UnixNano(), int64(ahead)*1e9) {
+					return
+				}
+			}
+			switch _, end := at.ZoneBounds(); {
+			case end.IsZero():
+				return
+			case end.After(at):
+				at = end
+			default: // where Go computes zones from a rule, it ends leap years a day early
+				at = at.Add(fullDay)
+			}
+		}
+	}
+}
+
+// windowSize is the size of a window as it is written.
+type windowSize struct {
+	size time.Duration
+	unit CalendarUnit
+}
+
+// parseWindowSize parses a duration, or a number of weeks or months.
+func parseWindowSize(s string) (windowSize, error) {
+	for name, unit := range calendarUnits {
+		if digits, ok := strings.CutSuffix(s, string(name)); ok {
+			n, err := strconv.ParseInt(digits, 10, 64)
+			if err != nil || n < 1 || n > unit.most {
+				return windowSize{}, fmt.Errorf("found %q, want 1%s to %d%[2]s", s, name, unit.most)
+			}
+			return windowSize{time.Duration(n) * unit.nominal, name}, nil
+		}
+	}
+	d, err := parseSpan(s)
+	return windowSize{size: d}, err
+}
+
+// parseTimezone returns nil for UTC.
+func parseTimezone(name string) (*time.Location, error) {
+	zone, err := time.LoadLocation(name)
+	switch {
+	case name == "UTC":
+		zone = nil
+	case name == "Local" || name == "localtime":
+		return nil, fmt.Errorf("found %q, which differs from machine to machine: want the name of a time zone, such as Europe/Berlin", name)
+	case err != nil || name == "":
+		return nil, fmt.Errorf("found %q, want a time zone of the IANA database, in its spelling, such as Europe/Berlin, America/Santiago or UTC", name)
+	}
+	return zone, nil
+}
+
+func (w *Window) parseAdvance(s string) (time.Duration, error) {
+	if w.Unit != "" {
+		return 0, errors.New("windows of weeks and months do not overlap: leave it out, or write window.size in days")
+	}
+	return parseSpan(s)
+}
+
+func (d decoder) window(w *Window) {
+	var written windowSize
+	parsed(d, &written, parseWindowSize, "window", "size")
+	w.Size, w.Advance, w.Unit = written.size, written.size, written.unit
+	parsed(d, &w.Advance, w.parseAdvance, "window", "advance")
+	parsed(d, &w.Grace, ParseDuration, "window", "grace")
+	parsed(d, &w.Offset, ParseDuration, "window", "offset")
+	parsed(d, &w.Timezone, parseTimezone, "window", "timezone")
+	d.into(&w.Empty, "window", "empty")
+}
+
+// maxPanes bounds the number of windows that contain the same moment.
+const maxPanes = 120
+
+// refuseWindow reports values of a window that do not fit each other.
+func refuseWindow(w Window, refuse func(path, format string, args ...any)) {
+	size, advance := w.Size, w.Advance
+	switch {
+	case size <= 0: // reported
+	case advance != size && w.Timezone != nil:
+		refuse("window.advance", "windows in a time zone do not overlap: leave out advance or timezone")
+	case w.Timezone != nil && size%fullDay != 0 && fullDay%size != 0:
+		refuse("window.size", "found %s, want whole days, or a size that divides a day: with timezone, windows begin at midnight", short(size))
+	case w.Unit == UnitMonth && w.Offset >= calendarUnits[w.Unit].shortest*time.Duration(w.Units()):
+		refuse("window.offset", "found %s, want less than 28d for each month of window.size", short(w.Offset))
+	case size%advance != 0:
+		refuse("window.advance", "found %s, want a duration that divides window.size, %s, without a remainder", short(advance), short(size))
+	case size/advance > maxPanes:
+		refuse("window.advance", "found %s, want at least %s: window.size, %s, is at most %d times it",
+			short(advance), short((size+maxPanes-1)/maxPanes), short(size), maxPanes)
+	case w.Offset >= advance && advance < size:
+		refuse("window.offset", "found %s, want less than window.advance, %s", short(w.Offset), short(advance))
+	case w.Offset >= advance:
+		refuse("window.offset", "found %s, want less than window.size, %s", short(w.Offset), short(size))
+	}
+}
