@@ -2,6 +2,7 @@ package records
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"time"
 
@@ -31,6 +32,7 @@ type Outgoing struct {
 	now     int64    // ns
 
 	encoders []format.Encoder // for each run of results of one sink
+	sinks    []string         // of the same runs
 	runs     int              // how many of these have begun
 }
 
@@ -43,7 +45,15 @@ func (o *Outgoing) begin(n int, pipeline string) {
 		o.All = make([]*kgo.Record, 0, n)
 	}
 	o.All, o.bytes, o.from, o.now = o.All[:0], o.bytes[:0], append(o.from[:0], pipeline...), time.Now().UnixNano()
-	o.encoders, o.runs, o.filled = o.encoders[:0], 0, 0
+	o.encoders, o.sinks, o.runs, o.filled = o.encoders[:0], o.sinks[:0], 0, 0
+}
+
+// Continue removes the records, and prepares for more results of one of the same sinks, in the same schema.
+func (o *Outgoing) Continue(results []stream.Result) {
+	sink := results[0].Sink
+	encoder := o.encoders[slices.Index(o.sinks, sink)]
+	o.begin(len(results), string(o.from))
+	o.encoders, o.sinks = append(o.encoders, encoder), append(o.sinks, sink)
 }
 
 // since returns what was appended to the bytes when there were n.
@@ -117,7 +127,7 @@ func (s *Serde) Prepare(ctx context.Context, results []stream.Result, into *Outg
 		if err != nil {
 			return err
 		}
-		into.encoders, results = append(into.encoders, encoder), results[n:]
+		into.encoders, into.sinks, results = append(into.encoders, encoder), append(into.sinks, results[0].Sink), results[n:]
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/testkit"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -15,6 +16,7 @@ import (
 type noting struct {
 	*flow
 	commits int
+	pages   int
 	bits    strings.Builder
 }
 
@@ -37,36 +39,54 @@ type inParts struct {
 	random *rand.Rand
 }
 
+func (inParts) TakesPages() bool { return true }
+
 func (s inParts) CommitGradually(c *Commit, compute func(int)) (bool, error) {
 	if s.aborts(c) {
 		compute(len(c.Results) / 2)
 		return false, nil
 	}
-	for from := 0; from < len(c.Results); {
-		to := min(from+s.random.IntN(5), len(c.Results))
-		compute(to)
-		s.bits.WriteString(testkit.Bits(c.Results[from:to]))
-		from = to
+	for page, left := c.Results, c.Unlisted; ; left -= len(page) {
+		for from := 0; from < len(page); {
+			to := min(from+s.random.IntN(5), len(page))
+			compute(to)
+			s.bits.WriteString(testkit.Bits(page[from:to]))
+			from = to
+		}
+		if left == 0 {
+			break
+		}
+		page = c.NextPage()
+		s.pages++
 	}
 	return true, nil
 }
 
-// A gradual client gets the same bits as any other.
+// A gradual client gets the same bits as any other, also if it gets the groups of a window in pages.
 func TestGradualClient(t *testing.T) {
-	plan := testkit.Compiled(t, func(p *spec.Pipeline) {
-		p.Operations, p.GroupBy = testkit.FirstWork, []string{"key"}
-		p.Window = spec.Window{Size: 2 * time.Second, Advance: time.Second}
-		p.Aggregates = []spec.Named{{Name: "spread", Text: "max(v0) - min(v0)"}}
-	})
-	whole, parts := &noting{flow: newStream(plan, 1, 200, 7)}, &noting{flow: newStream(plan, 1, 200, 7)}
-	for s, client := range map[*noting]Client{whole: whole, parts: inParts{parts, rand.New(rand.NewPCG(1, 2))}} {
-		w := NewWorker(plan, client, false)
-		for i := range testsize.Rounds(20, 100) {
-			s.reads = i > 1
-			s.step(t, w)
+	for _, page := range []int{1, 2, 3, 6, 7, 10_000} {
+		plan, err := planner.Compile(testkit.Sample(func(p *spec.Pipeline) {
+			p.Operations, p.GroupBy = testkit.FirstWork, []string{"key"}
+			p.Window = spec.Window{Size: 2 * time.Second, Advance: time.Second}
+			p.Aggregates = []spec.Named{{Name: "spread", Text: "max(v0) - min(v0)"}}
+		}), planner.Options{Results: page})
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if whole.commits < testsize.Rounds(4, 6) || whole.bits.Len() == 0 || parts.bits.String() != whole.bits.String() {
-		t.Errorf("%d commits: the results differ, in %d and %d bytes", whole.commits, parts.bits.Len(), whole.bits.Len())
+		const groups = 7
+		whole, parts := &noting{flow: newStream(plan, 1, 200, groups)}, &noting{flow: newStream(plan, 1, 200, groups)}
+		for s, client := range map[*noting]Client{whole: whole, parts: inParts{parts, rand.New(rand.NewPCG(1, 2))}} {
+			w := NewWorker(plan, client, false)
+			for i := range testsize.Rounds(20, 100) {
+				s.reads = i > 1
+				s.step(t, w)
+			}
+		}
+		if whole.commits < testsize.Rounds(4, 6) || whole.bits.Len() == 0 || parts.bits.String() != whole.bits.String() {
+			t.Errorf("pages of %d, %d commits: the results differ, in %d and %d bytes", page, whole.commits, parts.bits.Len(), whole.bits.Len())
+		}
+		if (parts.pages > 0) != (page < groups) {
+			t.Errorf("%d pages of %d for windows of %d groups", parts.pages, page, groups)
+		}
 	}
 }

@@ -55,13 +55,13 @@ func (s *Session) CommitGradually(c *engine.Commit, compute func(n int)) (bool, 
 	if committed {
 		s.retry.Reset()
 		s.refused = 0
-		s.Results += int64(len(c.Results))
+		s.Results += int64(len(c.Results) + c.Unlisted)
 		s.LastCommit = time.Now()
 	}
 	return committed, err
 }
 
-func (s *Session) transact(c *engine.Commit, records outbox) (bool, error) {
+func (s *Session) transact(c *engine.Commit, records *outbox) (bool, error) {
 	records.makeWhile(s.lastTransaction.busy)
 	s.lastTransaction.await()
 	s.throttle.await(s.ctx)
@@ -77,12 +77,12 @@ func (s *Session) transact(c *engine.Commit, records outbox) (bool, error) {
 // produce writes the records and waits for all of them. It returns nil if none failed.
 // kgo would commit the records that succeeded, so each failure has to be known before
 // the transaction ends.
-func (s *Session) produce(records outbox) *promises {
+func (s *Session) produce(records *outbox) *promises {
 	var all promises
 	kept := all.keep // one function for all records: each use of the method makes a new one
 	next, n := 0, records.count()
-	for few := s.throttle.begin(n); next < n; few *= 2 {
-		some := min(few, n-next)
+	for few := s.throttle.begin(n); next < n; few = min(2*few, n) {
+		some := min(few, records.ready(next))
 		all.wait.Add(some)
 		for range some {
 			r := records.at(next)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -14,8 +15,11 @@ type outbox struct {
 	commit  *engine.Commit
 	compute func(n int) // as for engine.Gradual
 	serde   *records.Serde
-	made    *records.Outgoing // prepared for the commit's results
+	made    *records.Outgoing // prepared for the page
 	marker  Backfill          // nil: the pipeline is live
+
+	page  []stream.Result // the commit's results, then one page after the other of those that are unlisted
+	first int             // the number of the page's first record
 }
 
 // madeAtOnce is how many results are computed and then encoded. They stay in a processor's cache.
@@ -25,9 +29,12 @@ const madeAtOnce = 64
 // commits would be computed to their end first. The last records of a commit never wait.
 const linger = 500 * time.Microsecond
 
+// TakesPages implements engine.Paged.
+func (*Session) TakesPages() bool { return true }
+
 // outboxOf returns the outbox of a commit, and notes whether its results are small. Others are
 // computed at once: quantiles of long windows can take more time than a transaction may.
-func (s *Session) outboxOf(c *engine.Commit, compute func(n int)) outbox {
+func (s *Session) outboxOf(c *engine.Commit, compute func(n int)) *outbox {
 	small := areSmall(c.Results)
 	if !small {
 		compute(len(c.Results))
@@ -35,29 +42,45 @@ func (s *Session) outboxOf(c *engine.Commit, compute func(n int)) outbox {
 	if len(c.Results) > 0 {
 		s.small.Store(small)
 	}
-	return outbox{c, compute, s.Serde, &s.out, s.Backfill}
+	return &outbox{commit: c, compute: compute, serde: s.Serde, made: &s.out, marker: s.Backfill, page: c.Results}
 }
 
-func (o outbox) count() int { return len(o.commit.Results) + len(o.commit.DeadLetters) }
+func (o *outbox) results() int { return len(o.commit.Results) + o.commit.Unlisted }
 
-// at returns record i.
-func (o outbox) at(i int) *kgo.Record {
-	if letter := i - len(o.commit.Results); letter >= 0 {
+func (o *outbox) count() int { return o.results() + len(o.commit.DeadLetters) }
+
+// ready returns how many records there are from record i on, up to the end of a page. The client must
+// be done with the records before i, since the next page takes their memory.
+func (o *outbox) ready(i int) int {
+	if i == o.first+len(o.page) && i < o.results() {
+		o.page, o.first = o.commit.NextPage(), i
+		o.made.Continue(o.page)
+	}
+	if end := o.first + len(o.page); end < o.results() {
+		return end - i
+	}
+	return o.count() - i
+}
+
+// at returns record i, which is ready.
+func (o *outbox) at(i int) *kgo.Record {
+	if letter := i - o.results(); letter >= 0 {
 		return o.serde.DeadLetter(o.commit.DeadLetters[letter])
 	}
+	i -= o.first
 	o.makeWhile(func() bool { return len(o.made.All) <= i })
 	r := o.made.All[i]
 	if o.marker != nil {
-		r.Headers = append(r.Headers, o.marker.Mark(&o.commit.Results[i]))
+		r.Headers = append(r.Headers, o.marker.Mark(&o.page[i]))
 	}
 	return r
 }
 
-// makeWhile makes the records of results as long as wanted says so, and some are left.
-func (o outbox) makeWhile(wanted func() bool) {
-	for results := o.commit.Results; len(o.made.All) < len(results) && wanted(); {
-		n := min(len(o.made.All)+madeAtOnce, len(results))
+// makeWhile makes the records of the page as long as wanted says so, and some are left.
+func (o *outbox) makeWhile(wanted func() bool) {
+	for len(o.made.All) < len(o.page) && wanted() {
+		n := min(len(o.made.All)+madeAtOnce, len(o.page))
 		o.compute(n)
-		o.serde.EncodeThrough(results[:n], o.made)
+		o.serde.EncodeThrough(o.page[:n], o.made)
 	}
 }

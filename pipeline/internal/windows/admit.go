@@ -6,7 +6,7 @@ package windows
 // Groups is how many groups the pane that starts at start has.
 func (p *Panes) Groups(start int64) int {
 	if pn := p.find(start); pn != nil {
-		return len(pn.groups)
+		return len(pn.states)
 	}
 	return 0
 }
@@ -26,11 +26,11 @@ func (cs *Store) Overflow(p *Panes, start int64, rows []int32) (row int32, reaso
 	d.begin(0, cs.Held)
 	groups := p.Groups(start)
 	for _, row := range rows {
-		g, to := d.placeOf(r.key(&d.key, int(row)))
-		if to.run == d.run || pn != nil && pn.groups[g.id] != nil {
+		g := d.index.of(r.key(&d.key, int(row)))
+		if d.hasMet(g) || pn != nil && pn.stateOf(g) != nil {
 			continue
 		}
-		*to = place{d.run, noGroup}
+		d.meet(g)
 		if groups++; groups > cs.plan.Spec.MaxGroups {
 			return row, d.tooMany
 		}

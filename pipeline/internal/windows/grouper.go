@@ -8,30 +8,43 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
-// This file distributes the rows of a pane to the states of their groups. Every group has a
-// number, and rows are sorted by counting.
+// This file distributes the rows of a pane to the states of their groups. Every group of a run has a
+// place, and rows are sorted by counting.
 
-// group is the values that records are grouped by, and the key of its results.
+// group is the values that records are grouped by.
 type group struct {
-	id     groupID
-	values []stream.GroupValue // made with the first result, like key
+	id        groupID
+	named     *groupName // made with the first result
+	at        int32      // its place in the last run that had it
+	oneOfMany bool       // its name is not kept
+}
+
+// groupName is what the results of a group say about it.
+type groupName struct {
+	values []stream.GroupValue
 	key    string
 }
 
+// is reports whether two groups are equal. They may have been made at different times.
+func (g *group) is(o *group) bool { return g == o || g.id == o.id }
+
 // name gives the group's values and the key of its results.
 func (g *group) name() ([]stream.GroupValue, string) {
-	if g.key == "" {
-		g.values = g.id.values()
-		g.key = string(stream.GroupKey(g.values))
+	if g.named != nil {
+		return g.named.values, g.named.key
 	}
-	return g.values, g.key
+	values := g.id.values()
+	key := string(stream.GroupKey(values))
+	if !g.oneOfMany {
+		g.named = &groupName{values, key}
+	}
+	return values, key
 }
 
 // grouper distributes one run of rows after another.
 type grouper struct {
 	index  groupIndex
-	places []place // by the group's number
-	run    uint64  // counts the runs: the places of an earlier run are not valid
+	met    []*group // in this run, like groups
 	groups []groupRows
 	counts []int   // how many rows each group has
 	byRow  []int32 // the place in groups of each row's group, or noGroup
@@ -41,12 +54,6 @@ type grouper struct {
 	refused          []Refusal
 	longest          int    // the largest length of a key
 	tooMany, tooLong string // why rows are refused
-}
-
-// place says where a group is in groups, in one run.
-type place struct {
-	run uint64
-	at  int32
 }
 
 // noGroup stands for the group of rows that are refused, because of one group too many or group
@@ -75,8 +82,7 @@ func (d *grouper) begin(rows, held int) {
 	if d.index.full(held) {
 		d.index.clear()
 	}
-	d.run++
-	d.refused = d.refused[:0]
+	d.met, d.refused = d.met[:0], d.refused[:0]
 	d.groups, d.counts, d.byRow = d.groups[:0], d.counts[:0], resize(d.byRow, rows)
 }
 
@@ -148,37 +154,36 @@ func (cs *Store) groupOf(p *Panes, r *program, start, offset int64, key []byte) 
 	if len(key) > d.longest {
 		return noGroup, d.tooLong
 	}
-	g, to := d.placeOf(key)
-	if to.run != d.run { // the first of the group in this run
-		*to = place{d.run, noGroup}
-		if c := cs.stateOf(p, r, start, offset, g); c != nil {
-			to.at = int32(len(d.groups))
-			d.groups, d.counts = append(d.groups, groupRows{state: c}), append(d.counts, 0)
-		}
+	g := d.index.of(key)
+	if d.hasMet(g) {
+		return g.at, ""
 	}
-	return to.at, d.tooMany
+	c := cs.stateOf(p, r, start, offset, g)
+	if c == nil {
+		return noGroup, d.tooMany
+	}
+	d.meet(g)
+	d.groups, d.counts = append(d.groups, groupRows{state: c}), append(d.counts, 0)
+	return g.at, ""
 }
 
-// placeOf returns the group of a key, and its place.
-func (d *grouper) placeOf(key []byte) (*group, *place) {
-	n := d.index.of(key)
-	if n >= len(d.places) {
-		d.places = append(d.places, make([]place, n+1-len(d.places))...)
-	}
-	return d.index.groups[n], &d.places[n]
-}
+// hasMet reports whether a group has a place in this run.
+func (d *grouper) hasMet(g *group) bool { return int(g.at) < len(d.met) && d.met[g.at] == g }
+
+// meet gives a group the next place.
+func (d *grouper) meet(g *group) { g.at, d.met = int32(len(d.met)), append(d.met, g) }
 
 // stateOf gives the state of a group. It makes a new one if max_groups allows that, else it
 // gives nil.
 func (cs *Store) stateOf(p *Panes, r *program, start, offset int64, g *group) *groupState {
 	pn := p.find(start)
 	if pn != nil {
-		if c := pn.groups[g.id]; c != nil {
+		if c := pn.stateOf(g); c != nil {
 			return c
 		}
 	}
 	switch {
-	case pn != nil && len(pn.groups) >= cs.plan.Spec.MaxGroups:
+	case pn != nil && len(pn.states) >= cs.plan.Spec.MaxGroups:
 		return nil
 	case pn == nil:
 		pn = p.pane(cs, start, offset)

@@ -6,59 +6,61 @@ import (
 	mathbits "math/bits"
 )
 
-// groupIndex numbers groups from 0, in the order in which they come. It is a hash table that
-// lasts from batch to batch. No result depends on the numbers.
+// groupIndex finds the group of a key. It lasts from batch to batch, so that the states of a group
+// in all panes share it.
 type groupIndex struct {
 	groups []*group
-	slots  []slot
+	table
 	seed   maphash.Seed
 	salt   [2]uint64 // of the hash of short keys, by seed
 	bytes  int       // of keys
 	single bool      // a key is one value, without its length
 }
 
-// slot is an entry of the table.
-type slot struct {
-	hash   uint64
-	key    string // of the group's id
-	number int32
-	taken  bool
-}
-
 // The index may grow to these bounds, however few group states are held. A group state keeps its
-// group even when the group's number is forgotten.
+// group even when the index has forgotten it.
 const (
-	fewestSlots   = 64
 	maxNumbered   = 1 << 16
 	maxGroupNames = 4 << 20 // bytes
 )
 
-// full reports whether it is time to forget all numbers: there are many, and more than twice as
-// many as group states. Forgetting the numbers of groups that are in open windows would not
-// help, since their next record numbers them again.
+// maxNamed is how many groups keep the key of their results. It takes more memory than the group.
+const maxNamed = 1 << 14
+
+// full reports whether it is time to forget all groups: there are many, and more than twice as
+// many as group states. Forgetting groups that are in open windows would not help, since their
+// next record brings them back.
 func (n *groupIndex) full(held int) bool {
 	return (len(n.groups) >= maxNumbered || n.bytes >= maxGroupNames) && len(n.groups) > 2*held
 }
 
 func (n *groupIndex) clear() { *n = groupIndex{seed: n.seed, single: n.single} }
 
-// of gives the number of the group that key identifies.
-func (n *groupIndex) of(key []byte) int {
+// of gives the group that key identifies.
+func (n *groupIndex) of(key []byte) *group {
 	if len(n.slots) == 0 {
 		n.salt = [2]uint64{maphash.String(n.seed, "first"), maphash.String(n.seed, "last")}
-		n.grow()
+		n.slots = make([]slot, firstSlots)
 	}
-	hash := n.hash(key)
-	for at := int(hash); ; at++ {
-		s := &n.slots[at&(len(n.slots)-1)]
-		if !s.taken {
-			return n.add(key, hash)
+	hash, skip := uint32(n.hash(key)), 0
+	if n.single {
+		skip = lengthBytes
+	}
+	for steps := uint32(0); ; steps++ {
+		s := n.at(hash, steps)
+		if s.item == 0 {
+			return n.addGroup(key, hash)
 		}
-		if s.hash == hash && s.key == string(key) {
-			return int(s.number)
+		if s.hash == hash {
+			if g := n.groups[s.item-1]; string(g.id[skip:]) == string(key) {
+				return g
+			}
 		}
 	}
 }
+
+// firstSlots leaves most slots free while groups are few, so that a search mostly takes one step.
+const firstSlots = 1024
 
 // hash gives the hash of a key. The usual key, an integer or a short text, is read as two words
 // that may overlap. Each is mixed with an unknown salt, so that nobody can choose keys with
@@ -77,15 +79,12 @@ func (n *groupIndex) hash(key []byte) uint64 {
 	return high ^ low
 }
 
-func (n *groupIndex) add(key []byte, hash uint64) int {
-	if len(n.slots) <= 2*len(n.groups) {
-		n.grow()
-	}
-	g := &group{id: n.id(key)}
-	n.put(slot{hash, string(g.id[len(g.id)-len(key):]), int32(len(n.groups)), true})
+func (n *groupIndex) addGroup(key []byte, hash uint32) *group {
+	g := &group{id: n.id(key), oneOfMany: len(n.groups) >= maxNamed}
 	n.groups = append(n.groups, g)
+	n.add(hash, len(n.groups))
 	n.bytes += len(key)
-	return len(n.groups) - 1
+	return g
 }
 
 func (n *groupIndex) id(key []byte) groupID {
@@ -93,23 +92,4 @@ func (n *groupIndex) id(key []byte) groupID {
 		return groupID(key)
 	}
 	return groupID(append(binary.BigEndian.AppendUint32(nil, uint32(len(key))), key...))
-}
-
-// put stores s in the first free slot from its hash on.
-func (n *groupIndex) put(s slot) {
-	at, mask := int(s.hash), len(n.slots)-1
-	for n.slots[at&mask].taken {
-		at++
-	}
-	n.slots[at&mask] = s
-}
-
-func (n *groupIndex) grow() {
-	old := n.slots
-	n.slots = make([]slot, max(fewestSlots, 2*len(old)))
-	for _, s := range old {
-		if s.taken {
-			n.put(s)
-		}
-	}
 }

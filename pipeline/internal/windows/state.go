@@ -57,6 +57,8 @@ type Store struct {
 	panes     []*pane
 	paneSlab  int // panes that were made together last
 	few       int // records of a group state that are kept as they are, at most
+	weight    int // see Weight
+	inPages   bool
 	programs  []*program
 	folder    foldBuffer
 	gathering gathering
@@ -68,7 +70,7 @@ type Store struct {
 func NewStore(plan planner.Opened) *Store {
 	cs := &Store{
 		plan: plan, free: make([][]*sums, len(plan.Sources)), slab: make([]int, len(plan.Sources)),
-		few: fewOf(plan), gathering: gathering{rests: plan.HasRests()}, grouper: newGrouper(plan), emitter: newEmitter(plan),
+		few: fewOf(plan), weight: 1, gathering: gathering{rests: plan.HasRests()}, grouper: newGrouper(plan), emitter: newEmitter(plan),
 	}
 	for i, s := range plan.Sources {
 		cs.programs = append(cs.programs, newProgram(s))
@@ -78,7 +80,7 @@ func NewStore(plan planner.Opened) *Store {
 }
 
 // These bound what is kept for later, and what is made together. After a gap in event time many
-// group states are free at once, and most pipelines need few.
+// group states are free at once, and most pipelines need few. Wide states count by their weight.
 const (
 	maxFree       = 4096
 	maxFreeStates = 24 << 10 // more than a commit of a backlog mostly frees
@@ -119,7 +121,7 @@ func (cs *Store) put(source int, c *groupState) {
 		cs.light--
 		cs.kept -= int(c.count)
 	}
-	if len(cs.states) >= maxFreeStates {
+	if len(cs.states)*cs.weight >= maxFreeStates {
 		*c = groupState{} // states that were made together keep each other in memory
 		return
 	}
@@ -166,7 +168,7 @@ func (cs *Store) putSums(source int, s *sums) {
 		s.inputs[i].reset()
 	}
 	cs.room -= s.room
-	if len(cs.free[source]) < maxFree {
+	if len(cs.free[source])*cs.weight < maxFree {
 		s.room = s.roomOf()
 		cs.room += s.room
 		cs.free[source] = append(cs.free[source], s)
