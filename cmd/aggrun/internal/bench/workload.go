@@ -119,7 +119,7 @@ func newFiller(load Load, topics []string, schemas []int32, now time.Time) *fill
 		f.encoders = append(f.encoders, encoder{schemas[i], load.format(), load.Keys > 0, load.fields(), rand.New(rand.NewPCG(1, uint64(2+i)))})
 	}
 	hash := kgo.StickyKeyPartitioner(nil).ForTopic("")
-	for k := range load.Keys {
+	for k := range min(int64(load.Keys), load.Records) {
 		text := fmt.Appendf(nil, "key-%d", k)
 		f.keys = append(f.keys, key{text, int32(hash.Partition(&kgo.Record{Key: text}, load.Partitions))})
 	}

@@ -46,6 +46,10 @@ func Works() []Work {
 			text(`source: {topics: [bench], fields: ["value*"]}`, "window: 1s", basic)},
 		{"small-groups", "the first, group_by of 100 keys, 10 Hz each: 10 records a result", 0.45, standard.with(func(l *Load) { l.Keys, l.Rate = 100, 1000 }),
 			text(`source: {topics: [bench], fields: ["value*"]}`, "group_by: [salIndex]", "window: 1s", basic)},
+		manyKeys("keys", "100,000", 100_000, standard.Records),
+		manyKeys("million-keys", "1,000,000", 1_000_000, 9_000_000),
+		{"wide", "the first, 1,000 fields, 10 Hz: 10 records a result", 0, standard.with(func(l *Load) { l.Records, l.Fields, l.Rate = 50_000, 1000, 10 }),
+			text(`source: {topics: [bench], fields: ["value*"]}`, "window: 1s", basic)},
 		{"json", "the first, records and results in plain JSON", 0.55, standard,
 			text(`source: {topics: [bench], format: json, fields: ["value*"]}`, "window: 1s", basic, "sink: {format: json}")},
 		{"protobuf", "the first, records in Protobuf with a registry", 0.75, standard.with(func(l *Load) { l.Format = spec.FormatProtobuf }),
@@ -55,6 +59,13 @@ func Works() []Work {
 		{"otlp", "the first, records in OTLP with a gauge for each field, results in plain JSON", 0, standard.with(func(l *Load) { l.Records /= 10 }),
 			text("source: {topics: [bench], format: otlp}", "window: 1s", basic)},
 	}
+}
+
+// manyKeys returns a work that shows the memory of groups. Each has 3 records in a window.
+func manyKeys(name, written string, keys int, records int64) Work {
+	return Work{name, "the first, group_by of " + written + " keys, 3 Hz each", 0,
+		standard.with(func(l *Load) { l.Records, l.Keys, l.Rate = records, keys, 3*float64(keys) }),
+		text(`source: {topics: [bench], fields: ["value*"]}`, "group_by: [salIndex]", fmt.Sprint("max_groups: ", keys), "window: 1s", basic)}
 }
 
 const basic = "operations: [count, min, max, mean, stdev]"
