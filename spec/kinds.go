@@ -51,6 +51,9 @@ var unsuited = []struct {
 
 // refuseUnsuited reports the fields that do not go with the kind of a pipeline's window.
 func (d decoder) refuseUnsuited(kind WindowKind) {
+	if kind == KindClock && !lookup(d.v, "window", string(kind)).Exists() { // the kind is not known, which is reported
+		return
+	}
 	for _, field := range unsuited {
 		v, at := lookup(d.v, strings.Split(field.path, ".")...), d.path+"."+field.path
 		if on, err := v.Bool(); field.why[kind] == "" || !v.Exists() || err == nil && !on {

@@ -125,6 +125,7 @@ func (d decoder) window(w *Window) {
 	parsed(d, &w.Grace, ParseDuration, "window", "grace")
 	parsed(d, &w.Offset, ParseDuration, "window", "offset")
 	parsed(d, &w.Timezone, parseTimezone, "window", "timezone")
+	d.sessions(w)
 	d.into(&w.Empty, "window", "empty")
 }
 
@@ -135,6 +136,8 @@ const maxPanes = 120
 func refuseWindow(w Window, refuse func(path, format string, args ...any)) {
 	size, advance := w.Size, w.Advance
 	switch {
+	case w.Kind() == KindSessions:
+		refuseSessions(w, refuse)
 	case size <= 0: // reported
 	case advance != size && w.Timezone != nil:
 		refuse("window.advance", "windows in a time zone do not overlap: leave out advance or timezone")

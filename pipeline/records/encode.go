@@ -87,7 +87,7 @@ func (o *Outgoing) add(r *stream.Result, encoder format.Encoder) {
 	o.bytes = encoder.Append(o.bytes, r)
 	value := o.since(at)
 	at = len(o.bytes)
-	o.bytes = strconv.AppendInt(o.bytes, r.End/1e6, 10)
+	o.bytes = strconv.AppendInt(o.bytes, r.Closes()/1e6, 10)
 	headers[0] = kgo.RecordHeader{Key: HeaderPipeline, Value: o.from}
 	headers[1] = kgo.RecordHeader{Key: HeaderWindowEnd, Value: o.since(at)}
 	*record = kgo.Record{Topic: r.Sink, Key: key, Value: value, Headers: appendGroupNames(headers, encoder), Timestamp: time.Unix(0, o.stamp(r))}

@@ -110,14 +110,14 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 
 // writes reports whether the sink needs a result.
 func (c *Client) writes(r *stream.Result) bool {
-	m, present := c.present[c.job.idOf(r.Sink, r.Key, r.End)]
+	m, present := c.present[c.job.idOf(r.Sink, r.Key, r.Closes())]
 	return !present || c.job.request.Mode == Overwrite && !m.covers(c.job.markFor(r))
 }
 
 // count notes a result that was committed, or left out.
 func (c *Client) count(r *stream.Result) {
 	c.computed++
-	id := c.job.idOf(r.Sink, r.Key, r.End)
+	id := c.job.idOf(r.Sink, r.Key, r.Closes())
 	switch m, present := c.present[id]; {
 	case !present:
 	case c.writes(r):

@@ -15,6 +15,7 @@ type scratch struct {
 	record   record
 	accepted accepted
 	rows     []int32
+	now      int64 // when the batch came
 }
 
 // apply applies a batch of p's records, in offset order, each once. Records that were applied
@@ -32,6 +33,7 @@ func (s *shard) apply(p *partition, b *stream.Batch, now int64) error {
 	}
 	s.noteSilence(p, b, now)
 	before := p.progress
+	s.scratch.now = now
 	s.scratch.ignored, s.scratch.accepted.rows = s.scratch.ignored[:0], s.scratch.accepted.rows[:0]
 	from, _ := slices.BinarySearch(b.Offsets, p.applied)
 	if from < len(b.Offsets) {
@@ -157,12 +159,17 @@ func largestWithout(times []int64, from, to int, ignored []int32) int64 {
 
 // applyPane applies rows [from, to), all of one pane.
 func (s *shard) applyPane(p *partition, b *stream.Batch, start int64, from, to int, live bool) error {
+	return s.applyPlaced(p, b, start, s.plan.LastEnd(start) <= s.committedThrough, from, to, live)
+}
+
+// applyPlaced applies rows of one pane, which have no open window if closed says so.
+func (s *shard) applyPlaced(p *partition, b *stream.Batch, start int64, closed bool, from, to int, live bool) error {
 	rows := s.store.Passing(p.Source, from, to)
 	n := rows.Length()
 	if live {
 		p.uncommitted.Filtered += int64(to - from - n)
 	}
-	switch closed := s.plan.LastEnd(start) <= s.committedThrough; {
+	switch {
 	case n == 0:
 		return nil
 	case closed && live:
@@ -174,7 +181,7 @@ func (s *shard) applyPane(p *partition, b *stream.Batch, start int64, from, to i
 		}
 		return nil
 	}
-	refused := s.store.Accumulate(&p.Panes, b, start, rows)
+	refused := s.kind.accumulate(p, b, start, rows)
 	for _, r := range refused {
 		if s.ignore(r.Row, r.Row+1); !live {
 			continue

@@ -24,6 +24,28 @@ func (k clock) applyRecords(p *partition, b *stream.Batch, i, end int, limit int
 	return k.s.applyRecords(p, b, i, end, limit, live)
 }
 
+func (k clock) placeRecord(_ *partition, b *stream.Batch, r *record, rows windows.Selection, _ int64, _ bool) {
+	s := k.s
+	for n := range rows.Length() {
+		at := paneRow{s.plan.Pane(b.Times[rows.At(n)]), int32(rows.At(n))}
+		if r.passing = append(r.passing, at); s.plan.LastEnd(at.pane) <= s.committedThrough {
+			r.closed++
+		}
+	}
+}
+
+func (clock) groups(p *partition, pane int64) int { return p.Groups(pane) }
+
+func (k clock) overflow(p *partition, pane int64, rows []int32) (int32, string) {
+	return k.s.store.Overflow(&p.Panes, pane, rows)
+}
+
+func (k clock) accumulate(p *partition, b *stream.Batch, pane int64, rows windows.Selection) []windows.Refusal {
+	return k.s.store.Accumulate(&p.Panes, b, pane, rows)
+}
+
+func (k clock) lateThrough(*partition) int64 { return max(k.s.closedThrough, k.s.committedThrough) }
+
 func (clock) closable() int64 { return math.MaxInt64 }
 
 // committable is the end of the last closed window, whether it had a record or not. No window ends
@@ -56,6 +78,12 @@ func (k clock) forget() {
 func (k clock) nextEnd(p *partition) int64 { return p.NextEnd(k.s.committedThrough, k.s.plan.Windows) }
 
 func (k clock) lastEnd(p *partition) int64 { return p.End(k.s.plan.Windows) }
+
+func (k clock) span() int64 { return k.s.plan.MaxSpan() }
+
+func (k clock) samples(low int64) (int64, int) {
+	return k.s.store.CountSamples(k.s.panes, low, k.s.committedThrough)
+}
 
 func (clock) restore(*partition, checkpoint.Position) {}
 

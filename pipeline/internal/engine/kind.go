@@ -11,6 +11,7 @@ import (
 // ownership are the same for all kinds. A window ends where C has to be for it to close.
 type kind interface {
 	placing
+	filling
 	closing
 	replaying
 }
@@ -24,6 +25,19 @@ type placing interface {
 	applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (next int, largest int64, err error)
 	// applyRecords applies rows [i, end) of a batch whose records have several rows.
 	applyRecords(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error
+}
+
+// filling is what shard.applyPlaced and shard.applyRecords need of panes.
+type filling interface {
+	// placeRecord lists the passing rows of a record with their panes, and counts those that have no open window.
+	placeRecord(p *partition, b *stream.Batch, r *record, rows windows.Selection, limit int64, live bool)
+	// groups is how many groups a pane has.
+	groups(p *partition, pane int64) int
+	// overflow and accumulate are as in windows.Store.
+	overflow(p *partition, pane int64, rows []int32) (row int32, reason string)
+	accumulate(p *partition, b *stream.Batch, pane int64, rows windows.Selection) []windows.Refusal
+	// lateThrough is the time up to which a window of p's next record has to end for it to be late.
+	lateThrough(p *partition) int64
 }
 
 // closing turns closed windows into results.
@@ -43,6 +57,10 @@ type closing interface {
 	nextEnd(p *partition) int64
 	// lastEnd is the end of the last window that holds records of p, or None.
 	lastEnd(p *partition) int64
+	// span is how much event time has to be held in any case, beside grace.
+	span() int64
+	// samples is as windows.Store.CountSamples.
+	samples(low int64) (values int64, windows int)
 }
 
 // replaying lets the next owner of a partition rebuild its open windows.
@@ -62,6 +80,7 @@ var kinds = []struct {
 	matches func(spec.Window) bool
 	make    func(*shard) kind
 }{
+	{func(w spec.Window) bool { return w.Kind() == spec.KindSessions }, newSessions},
 	{func(spec.Window) bool { return true }, func(s *shard) kind { return clock{s} }},
 }
 

@@ -44,11 +44,12 @@ type accepted struct {
 // time.
 func (s *shard) applyRecords(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error {
 	for r := &s.scratch.record; i < end; i = r.to {
-		s.readRecord(p, b, r, i)
+		s.readRecord(b, r, i)
 		if !live && p.unresolved.Refused(b.Schemas[i], r.Offset) {
 			s.ignore(r.from, r.to)
 			continue
 		}
+		s.placeRecord(p, b, r, limit, live)
 		s.admit(p, b, r, limit)
 		s.moveTime(p, b, r, limit, live)
 		for _, at := range r.passing[max(r.closed, r.refused):] {
@@ -66,16 +67,14 @@ func (s *shard) applyRecords(p *partition, b *stream.Batch, i, end int, limit in
 }
 
 // readRecord makes r the record that begins at a row.
-func (s *shard) readRecord(p *partition, b *stream.Batch, r *record, from int) {
+func (s *shard) readRecord(b *stream.Batch, r *record, from int) {
 	*r = record{from: from, passing: r.passing[:0]}
 	r.MultiRow, r.to = b.RecordAt(from)
-	rows := s.store.Passing(p.Source, from, r.to)
-	for k := range rows.Length() {
-		at := paneRow{s.plan.Pane(b.Times[rows.At(k)]), int32(rows.At(k))}
-		if r.passing = append(r.passing, at); s.plan.LastEnd(at.pane) <= s.committedThrough {
-			r.closed++
-		}
-	}
+}
+
+// placeRecord finds the panes of a record's passing rows.
+func (s *shard) placeRecord(p *partition, b *stream.Batch, r *record, limit int64, live bool) {
+	s.kind.placeRecord(p, b, r, s.store.Passing(p.Source, r.from, r.to), limit, live)
 	slices.SortStableFunc(r.passing, func(a, b paneRow) int { return cmp.Compare(a.pane, b.pane) })
 }
 
@@ -111,7 +110,7 @@ func (s *shard) admit(p *partition, b *stream.Batch, r *record, limit int64) {
 // overflow returns the first of the rows of one pane whose group is one too many, and the reason.
 func (s *shard) overflow(p *partition, b *stream.Batch, rows []paneRow) (row int32, reason string) {
 	pane := rows[0].pane
-	if p.Groups(pane)+len(s.scratch.accepted.rows)+len(rows) <= s.plan.Spec.MaxGroups {
+	if s.kind.groups(p, pane)+len(s.scratch.accepted.rows)+len(rows) <= s.plan.Spec.MaxGroups {
 		return 0, ""
 	}
 	s.flush(p, b)
@@ -120,7 +119,7 @@ func (s *shard) overflow(p *partition, b *stream.Batch, rows []paneRow) (row int
 		list = append(list, at.row)
 	}
 	s.scratch.rows = list
-	return s.store.Overflow(&p.Panes, pane, list)
+	return s.kind.overflow(p, pane, list)
 }
 
 // refuse refuses the first n passing rows, because of one of them.
@@ -161,7 +160,7 @@ func (s *shard) accept(p *partition, b *stream.Batch, at paneRow) {
 // flush accumulates the rows that wait. admit has seen to it that none is refused.
 func (s *shard) flush(p *partition, b *stream.Batch) {
 	if a := &s.scratch.accepted; len(a.rows) > 0 {
-		s.store.Accumulate(&p.Panes, b, a.pane, windows.Listed(a.rows))
+		s.kind.accumulate(p, b, a.pane, windows.Listed(a.rows))
 		a.rows = a.rows[:0]
 	}
 }

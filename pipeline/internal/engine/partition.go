@@ -2,6 +2,7 @@ package engine
 
 import (
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/sessionwindows"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/windows"
 )
@@ -21,7 +22,8 @@ type partition struct {
 	leads       checkpoint.Leads
 	replay      int64 // replay_from of the last commit
 	unresolved  checkpoint.UnknownIDs
-	deadLetters []stream.DeadLetter // for the next commit
+	sessions    *sessionwindows.Partition // nil for other kinds of windows
+	deadLetters []stream.DeadLetter       // for the next commit
 
 	backlogEnd int64 // where the partition ended when it was assigned
 	historyAge int64 // as in a checkpoint

@@ -9,6 +9,9 @@ import (
 
 // windowsOf says where the windows of a spec lie.
 func windowsOf(s spec.Window) stream.Windows {
+	if s.Kind() == spec.KindSessions { // they close at whole milliseconds
+		return stream.Windows{Size: 1e6, Advance: 1e6, Reach: int64(s.Longest())}
+	}
 	w := stream.Windows{Size: int64(s.Size), Advance: int64(cmp.Or(s.Advance, s.Size)), Offset: int64(s.Offset)}
 	var months int64
 	switch s.Unit {

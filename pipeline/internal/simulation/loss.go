@@ -27,7 +27,7 @@ func (w *world) lose() {
 	}
 	w.logf("the offsets of the group are gone")
 	clear(w.group.offsets)
-	w.judge.lose()
+	w.referee.lose()
 	for _, p := range w.processes {
 		if p.alive {
 			p.kill()

@@ -142,7 +142,7 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 		s.err = err
 		return
 	}
-	s.w.judge.located(s, positions)
+	s.w.referee.located(s, positions)
 	for _, pos := range positions {
 		s.w.logf("%s: assigned %v at %d, done %d, C %s", s, pos.Partition, pos.Checkpoint.Replay, pos.Offset, s.w.clockTime(pos.Checkpoint.Closed))
 		s.taken[pos.Partition] = pos

@@ -39,6 +39,7 @@ type world struct {
 	holders   map[string]*session // the session that last received each shard
 	state     state.Memory        // the state topic
 	judge     *judge
+	referee   referee
 	reached   Tally
 	late      int            // late records
 	partial   int            // records that were late for some of their windows only
@@ -87,6 +88,7 @@ func makeWorld(s *script, plans [2]*planner.Plan, trace io.Writer) *world {
 	}
 	w.group = group{w: w, offsets: map[stream.Partition]checkpoint.Committed{}, pending: map[stream.Partition]int{}}
 	w.judge = newJudge(w)
+	w.referee = w.judge
 	return w
 }
 
@@ -165,13 +167,13 @@ func (w *world) watch() {
 	switch {
 	case w.script.untilEnd && !slices.ContainsFunc(w.processes, func(p *process) bool { return !p.ended }):
 		for _, p := range w.processes {
-			w.judge.finished(p)
+			w.referee.finished(p)
 		}
 		w.over = true
-	case !w.script.untilEnd && quiet && w.judge.drained() == "" && w.rests():
+	case !w.script.untilEnd && quiet && w.referee.drained() == "" && w.rests():
 		w.over = true
-	case w.now > max(w.script.quiet, w.judge.openEnd())+bound:
-		w.judge.violate("V6: not done: %s", w.judge.drained())
+	case w.now > max(w.script.quiet, w.referee.openEnd())+bound:
+		w.judge.violate("V6: not done: %s", w.referee.drained())
 		w.over = true
 	default:
 		w.after(sec, w.watch)

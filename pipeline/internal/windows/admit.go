@@ -22,12 +22,16 @@ func (cs *Store) TooLong(source, row int) (reason string) {
 // Overflow returns the first of the rows of one pane whose group max_groups would refuse, and the
 // reason. That is "" if there is room for all.
 func (cs *Store) Overflow(p *Panes, start int64, rows []int32) (row int32, reason string) {
-	d, r, pn := &cs.grouper, cs.programs[p.Source], p.find(start)
+	pn := p.find(start)
+	return cs.overflow(p, p.Groups(start), rows, func(g *group) bool { return pn != nil && pn.stateOf(g) != nil })
+}
+
+func (cs *Store) overflow(p *Panes, groups int, rows []int32, has func(*group) bool) (row int32, reason string) {
+	d, r := &cs.grouper, cs.programs[p.Source]
 	d.begin(0, cs.Held)
-	groups := p.Groups(start)
 	for _, row := range rows {
 		g := d.index.of(r.key(&d.key, int(row)))
-		if d.hasMet(g) || pn != nil && pn.stateOf(g) != nil {
+		if d.hasMet(g) || has(g) {
 			continue
 		}
 		d.meet(g)

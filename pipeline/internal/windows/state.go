@@ -64,6 +64,7 @@ type Store struct {
 	gathering gathering
 	grouper   grouper
 	emitter   emitter
+	loose     []*Loose // of a run, like grouper.groups
 }
 
 // NewStore makes the store of a worker's shards.

@@ -1,0 +1,30 @@
+package spec
+
+// This file has the fields of session windows.
+
+const (
+	defaultSessionMax = fullDay
+	longestSessionMax = 3660 * fullDay
+)
+
+func (d decoder) sessions(w *Window) {
+	if parsed(d, &w.Session, parseSpan, "window", "session"); w.Session > 0 {
+		w.Max = defaultSessionMax
+		parsed(d, &w.Max, parseSpan, "window", "max")
+	}
+}
+
+// refuseSessions reports a gap and a maximum that do not fit each other.
+func refuseSessions(w Window, refuse func(path, format string, args ...any)) {
+	switch {
+	case w.Session > w.Max:
+		refuse("window.session", "found %s, want at most window.max, which is %s: raise that, since it bounds the length of sessions", short(w.Session), short(w.Max))
+	case w.Max > longestSessionMax:
+		refuse("window.max", "found %s, want at most %s", short(w.Max), short(longestSessionMax))
+	}
+}
+
+// Gap describes sessions, such as "sessions that end after a pause of 30s, with max 1d".
+func (w Window) Gap() string {
+	return "sessions that end after a pause of " + short(w.Session) + ", with max " + short(w.Max)
+}
