@@ -9,7 +9,7 @@ HELM     ?= $(GO) run helm.sh/helm/v4/cmd/helm@v4.3.2
 CRANE    ?= $(GO) run github.com/google/go-containerregistry/cmd/crane@v0.22.1
 COMPOSE  ?= $(GO) run github.com/compose-spec/compose-go/v2/cmd@v2.16.2
 ACTIONLINT ?= $(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.7
-MUTANTS  = $(GO) run ./internal/cmd/mutants -only '$(or $(ONLY),*)'
+MUTANTS  = $(GO) run ./internal/cmd/mutants -only '$(or $(ONLY),*)' -part $(or $(PART),1/1)
 N        ?= 20000
 T        ?= 10s
 
@@ -74,7 +74,7 @@ error-codes: ## each error code of brokers and registries, once at each request;
 	AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 $(GO) test -count=1 -v -run 'TestEvery.*Error' -timeout 30m ./pipeline/kafka/
 
 .PHONY: mutants
-mutants: ## seeded bugs of the protocol, each of which the simulator has to catch; all, or some (ONLY=hop-*)
+mutants: ## seeded bugs of the protocol, each of which the simulator has to catch; all, or some (ONLY=hop-*, PART=2/4)
 	$(MUTANTS) protocol
 
 .PHONY: client-mutants

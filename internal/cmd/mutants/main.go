@@ -3,6 +3,7 @@
 //
 //	go run ./internal/cmd/mutants protocol                 # a suite: protocol, client or expressions
 //	go run ./internal/cmd/mutants -only 'hop-*' protocol   # some of its mutants
+//	go run ./internal/cmd/mutants -part 2/4 protocol       # every fourth, from the second on
 //	go run ./internal/cmd/mutants -apply                   # only check that all patches apply
 //
 // A mutant is caught if a test reports the failure that its suite expects. A compile error, a timeout
@@ -11,6 +12,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -27,6 +29,7 @@ func main() {
 	r := runner{out: os.Stdout}
 	flag.BoolVar(&r.applyOnly, "apply", false, "only check that the patches apply; build and run nothing")
 	flag.StringVar(&r.only, "only", "*", "take only the mutants whose names match `GLOB`")
+	flag.Func("part", "take only part `I/N` of the mutants", r.part.set)
 	flag.DurationVar(&r.timeout, "timeout", 20*time.Minute, "`TIME` that one run of tests may take")
 	flag.Parse()
 	chosen, err := choose(flag.Args())
@@ -64,7 +67,27 @@ type runner struct {
 	out       io.Writer
 	applyOnly bool
 	only      string
+	part      part
 	timeout   time.Duration
+}
+
+// part is one of n parts of a list. The zero value is the whole.
+type part struct{ i, n int }
+
+func (p *part) set(text string) error {
+	if _, err := fmt.Sscanf(text, "%d/%d", &p.i, &p.n); err != nil || p.i < 1 || p.i > p.n {
+		return errors.New("want 1/4, 2/4 or the like")
+	}
+	return nil
+}
+
+func (p part) of(all []string) (some []string) {
+	for i, one := range all {
+		if p.n == 0 || i%p.n == p.i-1 {
+			some = append(some, one)
+		}
+	}
+	return some
 }
 
 // run tries all mutants of the suites, also after one has failed.
@@ -78,7 +101,7 @@ func (r runner) run(ctx context.Context, chosen []suite) error {
 		if len(paths) == 0 && r.only == "*" {
 			return fmt.Errorf("%s has no mutants: run this in the module's root", s.folder)
 		}
-		for _, path := range paths {
+		for _, path := range r.part.of(paths) {
 			tried++
 			if err := r.try(ctx, s, path); ctx.Err() != nil {
 				return ctx.Err()

@@ -81,3 +81,13 @@ func write(t *testing.T, name, content string) {
 		t.Fatal(err)
 	}
 }
+
+func TestPartsMakeTheWhole(t *testing.T) {
+	all := []string{"a", "b", "c", "d", "e"}
+	for text, want := range map[string]string{"1/1": "abcde", "1/2": "ace", "2/2": "bd", "0/2": "", "3/2": "", "2": ""} {
+		var p part
+		if err := p.set(text); (err != nil) != (want == "") || err == nil && strings.Join(p.of(all), "") != want {
+			t.Errorf("%s: got %q, %v, want %q", text, p.of(all), err, want)
+		}
+	}
+}
