@@ -42,16 +42,3 @@ func (t *Cursor) text(v *Value) ([]byte, error) {
 	}
 	return t.Out.Arena[from:len(t.Out.Arena):len(t.Out.Arena)], nil
 }
-
-// AppendJSONNumber appends the shortest text that is read back as v. JSON has no NaN and no
-// infinity: both become null.
-func AppendJSONNumber(dst []byte, v float64) []byte {
-	size := math.Abs(v)
-	switch {
-	case math.IsNaN(v) || math.IsInf(v, 0):
-		return append(dst, "null"...)
-	case size != 0 && (size < 1e-6 || size >= 1e21):
-		return strconv.AppendFloat(dst, v, 'e', -1, 64)
-	}
-	return strconv.AppendFloat(dst, v, 'f', -1, 64)
-}

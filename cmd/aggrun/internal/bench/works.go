@@ -50,6 +50,8 @@ func Works() []Work {
 		manyKeys("million-keys", "1,000,000", 1_000_000, 9_000_000),
 		{"wide", "the first, 1,000 fields, 10 Hz: 10 records a result", 0, standard.with(func(l *Load) { l.Records, l.Fields, l.Rate = 50_000, 1000, 10 }),
 			text(`source: {topics: [bench], fields: ["value*"]}`, "window: 1s", basic)},
+		{"small-json", "small, with results in plain JSON", 0, standard.with(func(l *Load) { l.Rate = 10 }),
+			text(`source: {topics: [bench], fields: ["value*"]}`, "window: 1s", basic, "sink: {format: json}")},
 		{"json", "the first, records and results in plain JSON", 0.55, standard,
 			text(`source: {topics: [bench], format: json, fields: ["value*"]}`, "window: 1s", basic, "sink: {format: json}")},
 		{"protobuf", "the first, records in Protobuf with a registry", 0.75, standard.with(func(l *Load) { l.Format = spec.FormatProtobuf }),
