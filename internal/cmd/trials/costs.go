@@ -33,6 +33,8 @@ type measure func(context.Context, *costRun) error
 var costs = []cost{
 	{"live-60", true, liveCost(60, 10)},
 	{"idle-60", true, liveCost(60, 0)},
+	{"restart", true, restartCost},
+	{"json-results", false, resultsCost},
 	{"workers-4", false, workersCost(200, 4)},
 	{"start-200", false, startCost(200, oneSink)},
 	{"start-2000", false, startCost(2000, oneSink)},
