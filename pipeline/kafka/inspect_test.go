@@ -111,10 +111,7 @@ func TestCheckAgreesWithTheStart(t *testing.T) {
 				t.Errorf("got  %s\nwant %s\n%v\nbefore: %s\nafter: %s", got, c.want, report.Findings, before, w.state())
 			}
 			_, err := w.runWithLog(whole(c.spec))
-			// A worker learns the fields of plain JSON from its records, so it may have committed its
-			// takeover by the time that the registry refuses the schema.
-			wrote := w.state() != before && name != "JSON to an incompatible sink"
-			if refused := strings.HasPrefix(c.want, "error"); refused != (err != nil) || refused && (wrote || len(report.Create)+len(report.Register) > 0) {
+			if refused := strings.HasPrefix(c.want, "error"); refused != (err != nil) || refused && (w.state() != before || len(report.Create)+len(report.Register) > 0) {
 				t.Errorf("the start gives %v, and was to create %v\nbefore: %s\nafter: %s", err, report.Create, before, w.state())
 			}
 		})

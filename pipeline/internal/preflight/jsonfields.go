@@ -11,7 +11,7 @@ import (
 
 // This file reads the last records of topics of plain JSON at the start, to warn of names in
 // the spec that none of them has. They may be right, since a field may come seldom. So
-// nothing else depends on these records.
+// no result depends on these records.
 
 // sampleJSON reads the last records of those topics that are plain JSON. The worker will meet an error again.
 func sampleJSON(ctx context.Context, c *check, all Topics) {
