@@ -60,7 +60,7 @@ func (a Argument) Missing() string { return arguments[a].missing }
 
 var units = [...]string{
 	SameUnit: "the unit of x", SquaredUnit: "the unit of x, squared", NoUnit: "none", SecondsUnit: "s",
-	PerSecondUnit: "the unit of x, per second",
+	PerSecondUnit: "the unit of x, per second", TimesSecondsUnit: "the unit of x, times seconds",
 }
 
 func (u Unit) String() string { return units[u] }

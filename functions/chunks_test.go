@@ -42,7 +42,7 @@ func (s *side) snapshot() string {
 
 // valued gives the functions that have accumulators, with params for those that need them.
 func valued() []Function {
-	all := slices.DeleteFunc(All(), func(f Function) bool { return f.Takes == Nothing })
+	all := slices.DeleteFunc(All(), func(f Function) bool { return f.Takes == Nothing || f.Kind.Carried() })
 	for i, f := range all {
 		if f.Value == nil {
 			all[i].Value, _ = f.With([]Literal{{Number: 0.9}})

@@ -50,7 +50,8 @@ What holds for all of them:
 - **Infinities** are values: the mean of 1 and +Inf is +Inf. If there is no answer, as for the mean of +Inf and -Inf, the result is no value. JSON has no infinities, so a JSON sink has null where an Avro sink has one.
 - **No value** is null in the sink, or NaN with ` + "`nulls: nan`" + `.
 - **Few values.** Each function follows its formula and its empty case below. There are two exceptions, under ` + "`operations` with fewer values than `min_sample_size`: the operations of kafka-aggregator (`min`, `q1`, `mean`, `median`, `stdev`, `q3`, `max`) give the first value, and with `small_sample: null`" + ` all except counts and times give no value.
-- **Order.** Records are in the order of event time. Those with the same time are in the order of topic, partition and offset.
+- **Series.** ` + "`increase`, `rate`, `delta`, `integral` and `time_weighted_mean` follow each series across windows, and add up the series of a group. A difference belongs to the window of its later sample. The first sample of a series, and one after more than `max_gap`, is a baseline. `min_sample_size` does not apply." + `
+- **Order.** Records are in the order of event time. Those with the same time are in the order of topic, partition and offset. With ` + "`series`" + `, other functions take such records series by series.
 - **Accuracy.** Sums are kept in twice the precision of a double, about the first value, so that neither a large offset (1e9 + noise) nor huge or tiny values cost digits. Reading the records again gives the same results, to the bit.
 - **Numbers** are doubles: a long beyond 2^53 is rounded to the nearest one. The functions of distinct values, and the y of ` + "`min_by` and `max_by`" + `, still distinguish longs that have the same double, if the argument is a field.
 `

@@ -35,6 +35,9 @@ func TestExamplesOfTheTable(t *testing.T) {
 			value, _ = f.With(params)
 		}
 		a := New(f.Kind)
+		if values, window, ok := strings.Cut(m[3], " in the window "); ok {
+			m[3], value = values, inWindow(t, f, window)
+		}
 		for _, text := range strings.Split(m[3], ", ") {
 			if x, y, two := strings.Cut(text, " with "); two {
 				a.(RowAccumulator).AddRows(&Rows{Times: []int64{0}, X: []float64{parse(t, x)}, Y: []float64{parse(t, y)}})
@@ -47,6 +50,20 @@ func TestExamplesOfTheTable(t *testing.T) {
 		if got, ok := value(a); !ok || got != parse(t, m[4]) {
 			t.Errorf("%s: %v, %v", f.Example, got, ok)
 		}
+	}
+}
+
+// inWindow reads a function of series in the window "from 0 s to 10 s".
+func inWindow(t *testing.T, f Function, window string) func(Accumulator) (float64, bool) {
+	t.Helper()
+	var start, end int64
+	if _, err := fmt.Sscanf(window, "from %d s to %d s", &start, &end); err != nil {
+		t.Fatal(err)
+	}
+	return func(a Accumulator) (float64, bool) {
+		total := Total{Kind: f.Kind, Start: start * 1e9, End: end * 1e9, MaxGap: 86400e9}
+		total.Add(a.(Track).Points())
+		return f.OfTotal(&total)
 	}
 }
 

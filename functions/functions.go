@@ -10,7 +10,8 @@
 // reading gave. Results do not depend on the machine either: no product can be fused with the
 // addition that follows it.
 //
-// Strings and second arguments come as Rows (rows.go).
+// Strings and second arguments come as Rows (rows.go). Functions of counters and gauges also need the
+// sample before the window, so a Total adds up their tracks (track.go, counters.go).
 //
 // Infinities are values. NaN is missing, and never reaches an accumulator. A result too large for a
 // float64 is infinite. A result that has no answer (the mean of +Inf and -Inf) is no value.
@@ -75,6 +76,9 @@ const (
 	Comoments               // sums of squares and products of x and y, or of x and event time
 	Cardinality             // hashes of distinct values, or a sketch of them
 	TextEnds                // Ends of values that may be strings
+	Counter                 // samples of a series, without those inside a run that only rises
+	Gauge                   // samples of a series, without those that are not beside a gap
+	Held                    // every sample of a series
 	kinds
 )
 
@@ -107,6 +111,8 @@ type Function struct {
 	Text func(Accumulator) []byte
 	// OfWindow computes a function that takes Nothing, from the window's bounds in ns.
 	OfWindow func(start, end int64) float64
+	// OfTotal computes a function whose Kind is Carried. Its Value gives no result.
+	OfTotal func(*Total) (float64, bool)
 	// With gives Value for params. It is nil if there are no Params. The error is a *ParamError.
 	With func(params []Literal) (func(Accumulator) (float64, bool), error)
 
@@ -118,11 +124,12 @@ type Unit int
 
 // The units of results.
 const (
-	SameUnit      Unit = iota // as the argument
-	SquaredUnit               // its square
-	NoUnit                    // a count
-	SecondsUnit               // a time, in seconds since the epoch, or a duration
-	PerSecondUnit             // the argument's, per second
+	SameUnit         Unit = iota // as the argument
+	SquaredUnit                  // its square
+	NoUnit                       // a count
+	SecondsUnit                  // a time, in seconds since the epoch, or a duration
+	PerSecondUnit                // the argument's, per second
+	TimesSecondsUnit             // the argument's, times seconds
 )
 
 // Argument is what a function is computed of.

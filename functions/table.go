@@ -23,6 +23,7 @@ var families = []Family{
 	{"distinct values", distinctValues},
 	{"first and last", firstAndLast},
 	{"trends and correlation", trends},
+	{"counters and gauges", countersAndGauges},
 	{"the window", windowBounds},
 }
 
@@ -41,6 +42,9 @@ var accumulators = [kinds]func(n int) []Accumulator{
 	Comoments:   slab[comoments],
 	Cardinality: slab[cardinality],
 	TextEnds:    slab[textEnds],
+	Counter:     makeTracks(Counter),
+	Gauge:       makeTracks(Gauge),
+	Held:        makeTracks(Held),
 }
 
 // All gives the functions, in the table's order.

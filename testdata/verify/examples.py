@@ -296,6 +296,43 @@ def json_schema() -> Iterator[dict]:
     return by_minute("json-schema", "meters-1m", "meter", {"power": None, "voltage": None})
 
 
+def compact(*group: str) -> str:
+    return json.dumps(group, separators=(",", ":"))
+
+
+def bit_rate() -> Iterator[dict]:
+    last, steps = {}, []
+    for r in load("bit-rate", "input.jsonl"):
+        v = r["value"]
+        before = last.get((v["host"], v["port"]), v["rx_bytes"])
+        last[v["host"], v["port"]] = v["rx_bytes"]
+        steps.append(r | {"value": v | {"step": v["rx_bytes"] - (before if v["rx_bytes"] >= before else 0)}})
+    for start, rows in windows(steps, 60_000):
+        for host in {r["host"] for r in rows}:
+            own = [r["step"] for r in rows if r["host"] == host]
+            fields = {"bytes": sum(own), "bits_per_second": sum(own) * 8 / 60}
+            yield result("traffic-1m", compact(host), start, 60_000, own, fields, {"host": host})
+
+
+def energy() -> Iterator[dict]:
+    records = load("energy", "input.jsonl")
+    for start in range(records[0]["timestamp"], records[-1]["timestamp"], 3_600_000):
+        for plug in ("heater", "kettle"):
+            own = {r["timestamp"]: r["value"]["watts"] for r in records if r["value"]["plug"] == plug}
+            watts = [own[max(t for t in own if t <= at)] for at in range(max(start, min(own)), start + 3_600_000, 1000)]
+            fields = {"kwh": sum(watts) / 3.6e6, "mean_watts": mean(watts), "minutes_on": sum(w > 0 for w in watts) / 60}
+            rows = [t for t in own if start <= t < start + 3_600_000]
+            yield result("energy-1h", compact(plug), start, 3_600_000, rows, fields, {"plug": plug})
+
+
+def silent_sensor() -> Iterator[dict]:
+    records = load("silent-sensor", "input.jsonl")
+    for start, rows in windows(records, 60_000):
+        for sensor in {r["value"]["sensor"] for r in records if start - 180_000 < r["timestamp"] < start + 60_000}:
+            own = [r["celsius"] for r in rows if r["sensor"] == sensor]
+            yield result("sensors-1m", compact(sensor), start, 60_000, own, {"celsius": mean(own), "silent": int(not own)}, {"sensor": sensor})
+
+
 def near(got, want):
     if isinstance(got, float) or isinstance(want, float):
         return got is not None and want is not None and math.isclose(got, want, rel_tol=TOLERANCE, abs_tol=TOLERANCE)
@@ -321,6 +358,7 @@ def main():
     known = {f.__name__.replace("_", "-"): f for f in (
         seed, minutes, many_topics, fan_in, group_by_index, wind_vector, outlier_fraction, hopping_mean, lorawan, debezium,
         gateways, mirrored, tags, telegraf, opentelemetry, protobuf, json_schema,
+        bit_rate, energy, silent_sensor,
     )}
     folders = {p.name for p in EXAMPLES.iterdir()} - {"config-repo"}  # it shows workflows, and has no expected.jsonl
     wrong = [f"{name}: say here what it must give" for name in folders - known.keys()]

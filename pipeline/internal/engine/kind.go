@@ -85,6 +85,9 @@ var kinds = []struct {
 }
 
 func newKind(s *shard) kind {
+	if s.plan.Carries {
+		return newCarrying(s)
+	}
 	i := 0
 	for !kinds[i].matches(s.plan.Spec.Window) {
 		i++

@@ -86,7 +86,7 @@ func (s *shard) admit(p *partition, b *stream.Batch, r *record, limit int64) {
 			return
 		}
 	}
-	if len(s.plan.Groups) == 0 || r.closed == len(r.passing) {
+	if s.plan.Keys == 0 || r.closed == len(r.passing) {
 		return
 	}
 	for _, at := range r.passing {

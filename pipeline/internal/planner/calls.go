@@ -22,6 +22,7 @@ type call struct {
 	Value     func(functions.Accumulator) (float64, bool)
 	Text      func(functions.Accumulator) []byte // nil: it gives no string
 	OfWindow  func(start, end int64) float64
+	OfTotal   func(*functions.Total) (float64, bool)
 }
 
 // callCompiler compiles the calls of one aggregate.
@@ -45,7 +46,7 @@ func (cc callCompiler) check(c *expression.Call) (expression.Type, spec.Errors) 
 	}
 	x, errs := cc.argument(c, expression.Any)
 	_, more := cc.check(c.Y)
-	return x.as, append(errs, more...)
+	return x.as, slices.Concat(errs, more, cc.refuseElements(c))
 }
 
 // compile gives the index of a call that is read in a type, and adds it the first time.
@@ -53,7 +54,7 @@ func (cc callCompiler) compile(c *expression.Call, as expression.Type) (int, spe
 	if i := slices.IndexFunc(cc.parts.Calls, func(have call) bool { return have.key == c.Key && have.As == as }); i >= 0 {
 		return i, nil
 	}
-	made := call{name: c.Function.Name, key: c.Key, As: as, Input: -1, Value: c.Value, OfWindow: c.Function.OfWindow}
+	made := call{name: c.Function.Name, key: c.Key, As: as, Input: -1, Value: c.Value, OfWindow: c.Function.OfWindow, OfTotal: c.Function.OfTotal}
 	if c.Arg != nil {
 		if c.Function.Text == nil || as == expression.Value || as == expression.Presence {
 			as = expression.Any

@@ -58,6 +58,9 @@ func (p *Plan) refuseEvery() (errs spec.Errors) {
 	for i, name := range p.Spec.GroupBy {
 		refuse(fmt.Sprintf("group_by[%d]", i), name)
 	}
+	for i, name := range p.Spec.Series {
+		refuse(fmt.Sprintf("series[%d]", i), name)
+	}
 	for _, s := range p.Spec.Sources {
 		if stream.HasEvery(s.Within) {
 			errs = append(errs, p.Spec.Errorf(s.Path+".within", "each element of an array on the way is a row by itself; write %s", strings.ReplaceAll(s.Within, stream.Every, "")))

@@ -25,10 +25,10 @@ func (v *version) ignoredSettings() (found []finding.Finding) {
 	p, plan := v.Spec, planner.Open(v.Plan)
 	bare := len(p.Operations) == 0
 	all := []moot{
-		{"max_groups", len(p.GroupBy) == 0, "it needs group_by"},
+		{"max_groups", plan.Keys == 0, "it needs group_by"},
 		{"min_sample_size", bare, noOperations},
 		{"small_sample", bare, noOperations},
-		{"max_samples", plan.ExactQuantiles() == "", "it applies only to exact quantiles"},
+		{"max_samples", plan.ExactQuantiles() == "" && !plan.Carries, "it applies only to exact quantiles, counters and gauges"},
 		{"dead_letter_topic", !v.hasDeadLetters(), "neither on_error nor late is dead_letter"},
 		{"sink.partitions", !p.Sink.Create, noCreate},
 		{"sink.replication", !p.Sink.Create, noCreate},

@@ -23,7 +23,7 @@ func (c *change) checkLimits() {
 		{"idle", next.Idle != 0 && (old.Idle == 0 || next.Idle < old.Idle), true, "records of a partition that was silent for this long can be late"},
 		{"idle", next.Idle == 0 && old.Idle != 0, true, "one silent partition will hold back all results of its sink"},
 		{"max_future", next.MaxFuture < old.MaxFuture, untried, "records that are further ahead of the clock become bad records"},
-		{"max_groups", next.MaxGroups < old.MaxGroups && len(next.GroupBy) > 0, untried, "records of further groups become bad records"},
+		{"max_groups", next.MaxGroups < old.MaxGroups && len(next.GroupBy)+len(next.Series) > 0, untried, "records of further groups become bad records"},
 		{"on_error", next.OnError == spec.OnErrorFail && old.OnError != next.OnError, true, "one bad record will stop the pipeline"},
 		{"on_error", next.OnError == spec.OnErrorSkip && old.OnError != next.OnError, true, "bad records will be kept nowhere"},
 		{"late", next.Late == spec.LateDrop && old.Late != next.Late, true, "late records will be kept nowhere"},

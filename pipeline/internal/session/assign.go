@@ -87,6 +87,9 @@ func (s *Session) locate(ctx context.Context, asked []stream.Partition) ([]check
 	if len(positions) != len(asked) {
 		return nil, nil, fmt.Errorf("located %d of %d partitions", len(positions), len(asked))
 	}
+	if err := s.recall(positions); err != nil {
+		return nil, nil, err
+	}
 	counts, err := s.Kept(ctx)
 	return positions, counts, err
 }

@@ -15,6 +15,7 @@ type aggregateValues struct {
 	in         expression.Input // one row; a call has its index as a slot
 	tagged     [][]byte         // by call: memory for its result as a group value
 	evaluators []*expression.Evaluator
+	carried    []float64 // by call: its value, if it is a function of series
 }
 
 func newAggregateValues(p planner.Opened) *aggregateValues {
@@ -58,6 +59,9 @@ func (o *aggregateValues) read(i int, r *stream.Result, inputs []fieldState) {
 	c := &o.plan.Calls[i]
 	v, ok, text := float64(r.Count), true, []byte(nil)
 	switch {
+	case c.OfTotal != nil:
+		v = o.carried[i]
+		ok = !missing(v)
 	case c.Input >= 0:
 		a := inputs[c.Input].accumulators[c.Slot]
 		if v, ok = c.Value(a); !ok && c.Text != nil {

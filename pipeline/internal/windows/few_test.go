@@ -21,7 +21,7 @@ import (
 func TestFewRecordsGiveTheSameBits(t *testing.T) {
 	var operations []string
 	for _, f := range functions.All() {
-		if f.Operation && f.Kind != functions.Samples {
+		if f.Operation && f.Kind != functions.Samples && !f.Kind.Carried() {
 			operations = append(operations, f.Name)
 		}
 	}

@@ -65,14 +65,18 @@ const noGroup = -1
 const maxGroupBytes = 16 << 10
 
 func newGrouper(plan planner.Opened) grouper {
-	longest, single := maxGroupBytes, len(plan.Groups) == 1
+	longest, single := maxGroupBytes, plan.Keys == 1
 	if single {
 		longest -= lengthBytes
+	}
+	counted := "groups"
+	if len(plan.Spec.Series) > 0 {
+		counted = "series"
 	}
 	return grouper{
 		index:   groupIndex{seed: maphash.MakeSeed(), single: single},
 		longest: longest,
-		tooMany: fmt.Sprintf("its window has more groups than max_groups (%d)", plan.Spec.MaxGroups),
+		tooMany: fmt.Sprintf("its window has more %s than max_groups (%d)", counted, plan.Spec.MaxGroups),
 		tooLong: fmt.Sprintf("its group values have more than %d bytes", maxGroupBytes),
 	}
 }

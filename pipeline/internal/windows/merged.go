@@ -39,8 +39,11 @@ const none = -1
 
 // of makes t the total of shares, in their order. The total is valid until the next call.
 func (t *merged) of(plan planner.Opened, shares []paneState) {
+	if t.few = none; len(shares) == 0 { // a window without records
+		t.reset()
+		return
+	}
 	fixed, c := len(plan.Inputs), shares[0].state
-	t.few = none
 	if len(shares) == 1 && c.sums != nil { // a single one is used as it is
 		clear(t.joined)
 		t.count, t.inputs, t.joined[shares[0].source] = c.count, c.inputs[:fixed], c.inputs[fixed:]

@@ -31,7 +31,8 @@ type sums struct {
 // fieldState is what the values of one input were folded into.
 type fieldState struct {
 	n            int64 // values
-	kept         int64 // how many times exact quantiles keep each value: 1, or 0 if there is none
+	kept         int32 // how many times exact quantiles keep each value: 1, or 0 if there is none
+	tracked      bool  // an accumulator is a functions.Track
 	firstTime    int64 // of firstValue, the earliest value; both count while n is below min_sample_size
 	firstValue   float64
 	accumulators []functions.Accumulator
@@ -207,6 +208,9 @@ func newFieldStates(p planner.Opened, from, to, count int) []fieldState {
 				made[k] = made[k][1:]
 				if k == functions.Samples {
 					s.kept = 1
+				} else if k.Carried() {
+					s.tracked = true
+					all[len(all)-1].(functions.Track).SetMaxGap(p.MaxGap)
 				}
 			}
 			s.accumulators = all[at:len(all):len(all)]

@@ -147,6 +147,8 @@ func unit(units string, u functions.Unit) string {
 		return "(" + units + ")^2"
 	case u == functions.PerSecondUnit:
 		return "(" + units + ")/s"
+	case u == functions.TimesSecondsUnit:
+		return "(" + units + ")*s"
 	}
 	return units
 }

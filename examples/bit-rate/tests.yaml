@@ -1,0 +1,4 @@
+tests:
+  bit-rate:
+    records: input.jsonl
+    results: expected.jsonl

@@ -1,0 +1,4 @@
+tests:
+  energy:
+    records: input.jsonl
+    results: expected.jsonl

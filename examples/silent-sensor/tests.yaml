@@ -1,0 +1,4 @@
+tests:
+  silent-sensor:
+    records: input.jsonl
+    results: expected.jsonl

@@ -1,0 +1,160 @@
+package engine
+
+import (
+	"github.com/aggrun/aggrun/pipeline/internal/carry"
+	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/state"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/windows"
+)
+
+// carrying is the kind of clock windows whose results depend on earlier windows: those with counters,
+// held values or window.empty. Its table is the carry at the committed C, and, while a commit is being
+// made, at the C of that commit.
+type carrying struct {
+	clock
+	table    *carry.Table
+	closed   int64 // the C at which it is right
+	restored bool
+	chain    state.Chain // that has the committed table
+	next     state.Chain // of the commit that is being made
+	rewrite  bool        // the next commit needs a new base
+}
+
+func newCarrying(s *shard) kind {
+	return &carrying{clock: clock{s}, table: carry.New(), closed: stream.None}
+}
+
+// restore takes the stored carry, unless the worker has it already. It has if it kept a partition of the
+// shard, since nobody else could commit.
+func (k *carrying) restore(p *partition, pos checkpoint.Position) {
+	if c := pos.Carry; c != nil && (!k.restored || c.Closed > k.closed) {
+		k.table, k.closed, k.restored, k.chain, k.rewrite = c.Table, c.Closed, true, c.Chain, c.Rewrite
+	}
+	if len(pos.Fields) > len(k.s.fields[p.Source]) {
+		k.s.fields[p.Source] = pos.Fields
+	}
+}
+
+// storeCarry adds to a commit what it changes in the carry of a shard. The results are listed by now. A
+// commit without results changes nothing, though an aborted one before it may have.
+func (w *Worker) storeCarry(c *Commit, t *shard) {
+	k, ok := t.kind.(*carrying)
+	if !ok {
+		return
+	}
+	if !t.hasResults {
+		k.table.Discard()
+	}
+	var link state.Link
+	switch k.next = k.chain; {
+	case k.rewrite || k.table.Changed() && k.chain.WantsBase(w.stateLog, w.now):
+		k.next, link = state.Begin(k.table.Base(), w.stateLog, w.now)
+	case k.table.Changed():
+		k.next, link = k.chain.Extend(k.table.Delta())
+	default:
+		return
+	}
+	c.State = append(c.State, link)
+}
+
+func (k *carrying) section(*partition, int64) (checkpoint.Section, string) {
+	return checkpoint.SectionCarry, checkpoint.CarrySection(k.s.plan.CarryMark, k.next.Pointer)
+}
+
+// waiting adds the results of windows without records. Their number is an upper bound.
+func (k *carrying) waiting() (results, states int) {
+	s := k.s
+	results, states = k.clock.waiting()
+	if !s.plan.Spec.Window.Empty || s.committedThrough == stream.None || s.committableThrough() == s.committedThrough {
+		return results, states
+	}
+	if start := s.plan.Undecided(s.committedThrough); s.plan.Lasts(k.table.Newest(), start) {
+		windows := min(uint64(s.committableThrough()-s.committedThrough)/uint64(s.plan.FirstEnd(start)-start), uint64(s.plan.MaxResults))
+		results = max(results, int(max(windows, 1))*max(len(k.table.Series()), 1))
+	}
+	return results, states
+}
+
+func (k *carrying) emit(e windows.Emission, most int) ([]stream.Result, int64, bool) {
+	k.table.Discard()
+	e.Carry = k.table
+	return k.clock.emit(e, most)
+}
+
+// forget also keeps what the commit has changed in the carry.
+func (k *carrying) forget() {
+	k.clock.forget()
+	k.table.Keep()
+	k.chain, k.closed, k.rewrite = k.next, k.s.committedThrough, false
+	k.expire(k.s.plan.MaxGap / 4)
+}
+
+// expire drops the series that no window needs any more. slack saves doing so for each window.
+func (k *carrying) expire(slack int64) {
+	if s := k.s; s.committedThrough != stream.None {
+		if start := s.plan.Undecided(s.committedThrough); start > stream.None+s.plan.MaxGap {
+			k.table.Expire(start-s.plan.MaxGap, slack)
+		}
+	}
+}
+
+// longestSilence bounds how far C follows the clock, so that times do not overflow.
+const longestSilence = int64(100 * 365 * 24 * 3600e9)
+
+// lastEnd lets C follow the clock while all partitions are silent, as long as groups are known. Under
+// --until-end, results end with the last window that has a record.
+func (k *carrying) lastEnd(p *partition) int64 {
+	s, end := k.s, k.clock.lastEnd(p)
+	if !s.plan.Spec.Window.Empty || p.stopAt != stream.None || p.largest == stream.None {
+		return end
+	}
+	if last := s.plan.Lacking(p.largest + min(s.plan.MaxGap, longestSilence)); last > s.committedThrough {
+		return max(end, last)
+	}
+	return end
+}
+
+// renew has all partitions commit a new base, before retention removes the old one.
+func (k *carrying) renew() {
+	k.rewrite = true
+	for _, p := range k.s.partitions {
+		p.lastCommit.own, p.lastCommit.metadata = false, ""
+	}
+}
+
+// checkCarry renews what is old. It ends the pipeline if the series of its shards take more than
+// max_samples: forgetting some would lose their increases.
+func (w *Worker) checkCarry() error {
+	if !w.plan.Carries {
+		return nil
+	}
+	for _, t := range w.sorted {
+		if k := t.kind.(*carrying); !k.rewrite && k.chain.Aged(w.stateLog, w.now) {
+			k.renew()
+		}
+	}
+	size, series := w.carried()
+	if size > w.plan.MaxSamples {
+		for _, t := range w.sorted {
+			k := t.kind.(*carrying)
+			k.table.Discard()
+			k.expire(0)
+		}
+		size, series = w.carried()
+	}
+	if size <= w.plan.MaxSamples {
+		return nil
+	}
+	return stream.Stopf("the last samples of %d series take %d values, more than max_samples (%d, of 8 bytes each): raise max_samples, "+
+		"or shorten max_gap, after which a silent series is forgotten", series, size, w.plan.MaxSamples)
+}
+
+// carried is how many values and series the carry of all shards has.
+func (w *Worker) carried() (size int64, series int) {
+	for _, t := range w.sorted {
+		table := t.kind.(*carrying).table
+		size, series = size+table.Size(), series+len(table.Series())
+	}
+	return size, series
+}
