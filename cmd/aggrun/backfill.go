@@ -156,7 +156,7 @@ func (o *backfillOptions) elsewhere(plans, live []*pipeline.Plan) ([]*pipeline.P
 	}
 	for _, p := range plans {
 		for _, other := range live {
-			if other.Spec.Name == p.Spec.Name && other.Spec.Sink.Topic == o.sink || slices.ContainsFunc(knownSinks(p), other.Writes) {
+			if other.Spec.Name == p.Spec.Name && slices.Contains(sinkTemplates(other), p.Spec.Sink.Topic) || slices.ContainsFunc(knownSinks(p), other.Writes) {
 				return nil, fmt.Errorf("--sink %s is written by pipeline %s: give another topic; to repair the live sink, give --only-missing or --overwrite instead", o.sink, other.Spec.Name)
 			}
 		}
@@ -171,9 +171,7 @@ func (f *specs) withSink(plans []*pipeline.Plan, sink string) ([]*pipeline.Plan,
 	}
 	var moved []*pipeline.Plan
 	for _, p := range plans {
-		changed := p.Spec
-		changed.Sink.Topic = sink
-		plan, err := pipeline.Compile(changed, pipeline.Options{VM: f.vm})
+		plan, err := pipeline.Compile(p.Spec.WithSink(sink), pipeline.Options{VM: f.vm})
 		if err != nil {
 			return nil, fmt.Errorf("--sink %s cannot be the sink.topic of pipeline %s:\n%w", sink, p.Spec.Name, err)
 		}

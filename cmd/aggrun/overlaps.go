@@ -25,11 +25,13 @@ func overlaps(plans []*pipeline.Plan) [][]int {
 				bySource.add(literal, i)
 			}
 		}
-		bySink.add(longest(placeholder.Split(p.Spec.Sink.Topic, -1)), i)
+		for _, template := range sinkTemplates(p) {
+			bySink.add(longest(placeholder.Split(template, -1)), i)
+		}
 	}
 	earlier := make([][]int, len(plans))
 	for i, p := range plans {
-		sources, sinks := bySource.within(namesOf(p)), bySink.within(append(knownSinks(p), p.Spec.Sink.Topic))
+		sources, sinks := bySource.within(namesOf(p)), bySink.within(append(knownSinks(p), sinkTemplates(p)...))
 		if countAll(sinks) < countAll(sources) {
 			sources = sinks
 		}

@@ -42,12 +42,12 @@ func TestReleasedMetrics(t *testing.T) {
 func (s *stage) families(name string) map[string]*dto.MetricFamily {
 	s.t.Helper()
 	s.history(name, 1, "1", "--max-messages", "300", "--frequency", "100", "--start", "-1m")
-	w := s.start("run", "-f", s.spec(strings.ReplaceAll("pipelines:\n  MY-NAME: {source: MY-NAME-000, window: 1s, idle: 200ms, operations: [count], sink: MY-NAME-out}\n", "NAME", name)))
+	w := s.start("run", "-f", s.spec(strings.ReplaceAll("pipelines:\n  MY-NAME: {source: MY-NAME-000, window: 1s, rollups: 2s, idle: 200ms, operations: [count], sink: MY-NAME-out}\n", "NAME", name)))
 	defer w.end()
 	at, text := w.at(s.t), ""
 	testcluster.Eventually(s.t, func() bool {
 		_, text, _ = get(at + "/metrics")
-		return allWritten.MatchString(text)
+		return allWritten.MatchString(text) && strings.Contains(text, "\naggrun_rollup_closed_through")
 	})
 	for _, path := range []string{"/", "/metrics", "/livez", "/readyz", "/?pipeline=" + s.Prefix + name, "/results.csv"} {
 		if code, _, err := get(at + path); err != nil || code != http.StatusOK {

@@ -20,7 +20,7 @@ func (d *Detail) account(s *standing) {
 	if rows := s.sum.Rows(); s.sum.Further > 0 {
 		d.Rows, d.RowSum = s.entries(rows), total("Rows", moved-s.sum.Other+s.sum.Further, rows)
 	}
-	d.Came = fmt.Sprintf("It wrote %s, in %s.", many(int(s.Results), "result"), many(int(s.Windows), "window"))
+	d.Came = fmt.Sprintf("It wrote %s, in %s.", many(int(s.Results), "result"), many(int(s.Windows), "window")) + s.rollupAccounts()
 }
 
 // entries returns the lines of an account. Fates that few pipelines have are left out while they are 0.

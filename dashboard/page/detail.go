@@ -67,6 +67,7 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 		if w := s.Plan.Spec.Window; w.Unit != "" {
 			d.About = "statistics of " + sourcesOf(s.Plan) + ", every " + w.Length()
 		}
+		d.About += rollupsText(s.Plan)
 	}
 	if d.Grade == dashboard.Well && d.More == "" && s.Windows > 0 {
 		d.More = fmt.Sprintf("Results are out %s after their window ends.", dashboard.Span(s.Delay))
@@ -152,8 +153,8 @@ func (s *standing) shardOf(series string) *pipeline.ShardStatus {
 	sink, topic, _ := strings.Cut(series, " ")
 	found := s.slow
 	for i := range s.Worker.Shards {
-		shard := &s.Worker.Shards[i]
-		if shard.Sink != sink {
+		shard := withSink(&s.Worker.Shards[i], sink)
+		if shard == nil {
 			continue
 		}
 		for j := range shard.Partitions {

@@ -94,6 +94,9 @@ func (s *standing) series() (all []results.Series) {
 			key = shard.Partitions[0].Topic
 		}
 		all = append(all, results.Series{Sink: shard.Sink, Key: key})
+		for _, rollup := range shard.Rollups {
+			all = append(all, results.Series{Sink: rollup.Sink, Key: key})
+		}
 	}
 	slices.SortFunc(all, results.Series.Compare)
 	return slices.Compact(all)
@@ -186,9 +189,9 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	for _, m := range all {
 		v.Measures = append(v.Measures, m.Name)
 	}
-	size, step := s.Plan.Spec.Window.Size, s.Plan.Spec.Window.Advance
+	window := s.planOf(c.all[c.at].Sink).Spec.Window
 	large := points(found, c.all[c.at], v.Measure, plotted)
-	if v.Plot = draw(large, size, step, now); v.Plot == nil {
+	if v.Plot = draw(large, window.Size, window.Advance, now); v.Plot == nil {
 		return v
 	}
 	for _, w := range slices.Backward(large[max(0, len(large)-inFigures):]) {
@@ -200,7 +203,8 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	for i := range v.Small {
 		few := points(found, c.shown[i], v.Measure, sketched)
 		if len(few) > 0 {
-			v.Small[i].Plot = draw(few, size, step, time.Unix(0, few[len(few)-1].end))
+			window = s.planOf(c.shown[i].Sink).Spec.Window
+			v.Small[i].Plot = draw(few, window.Size, window.Advance, time.Unix(0, few[len(few)-1].end))
 		}
 	}
 	return v

@@ -4,6 +4,7 @@ package finding
 const (
 	PipelineRenamed  Code = "pipeline-renamed"
 	PipelineRemoved  Code = "pipeline-removed"
+	RollupRemoved    Code = "rollup-removed"
 	ClusterChanged   Code = "cluster-changed"
 	TopicsAdded      Code = "topics-added"
 	TopicsDropped    Code = "topics-dropped"
@@ -39,6 +40,7 @@ const (
 var changes = []Kind{
 	{PipelineRenamed, Error, "A pipeline has another name or `id`, and so a new consumer group. It would write its windows again.", "Add the `id` that the message names."},
 	{PipelineRemoved, Warning, "A pipeline is gone, and its sinks get no more results.", allow},
+	{RollupRemoved, Warning, "A rollup is gone. Its sinks get no more results, and its open windows are never written.", allow},
 	{ClusterChanged, Warning, "The spec names other brokers or another registry than the base.", "If it is the same service under a new address, allow it."},
 	{TopicsAdded, Warning, "The pipeline reads topics that it did not read before.", allow},
 	{TopicsDropped, Warning, "The pipeline no longer reads some topics.", allow},

@@ -27,7 +27,9 @@ func (r *run) apply(ctx context.Context, report *preflight.Report) {
 		noState = r.CreateStateTopic(ctx)
 	}
 	for _, a := range report.Topics.Usable() {
-		a.Err = cmp.Or(errs[a.Sink], noState)
+		for _, sink := range r.plan.Sinks(a.Name) {
+			a.Err = cmp.Or(a.Err, errs[sink], noState)
+		}
 	}
 	var led sync.WaitGroup
 	defer led.Wait()

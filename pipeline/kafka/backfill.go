@@ -45,6 +45,7 @@ func (cfg Config) backfillGroup(plan *planner.Plan) string {
 // Timing and the connections.
 func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request BackfillRequest) (reports []BackfillReport, err error) {
 	cfg = cfg.withDefaults(plans)
+	plans, cfg.Writers = bySize(plans), bySize(cfg.Writers)
 	cfg.Instance, cfg.named, cfg.UntilEnd, cfg.backfill, cfg.Monitor = backfillInstance, false, true, true, nil
 	if cfg.common, err = newShared(cfg); err != nil {
 		return nil, err
@@ -71,6 +72,14 @@ func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request Ba
 		}
 	}
 	return reports, errors.Join(errs...)
+}
+
+// bySize replaces each plan with rollups by the plans of its sizes. Their ranges of whole windows differ.
+func bySize(plans []*planner.Plan) (sizes []*planner.Plan) {
+	for _, plan := range plans {
+		sizes = append(sizes, planner.Open(plan).Alone()...)
+	}
+	return sizes
 }
 
 // inStages puts each plan after those whose results it reads, unless they read each other's.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
@@ -12,9 +13,12 @@ import (
 // This file warns of records that are in no result. The first one of each reason is logged at
 // once. While more are lost, a line a minute says how many.
 
-// losses are the records that the pipeline lost in this process, and what was logged of them.
+// losses are the records that one window size of the pipeline lost in this process, and what was logged of them.
 type losses struct {
-	before engine.Losses // of earlier sessions
+	plan   *planner.Plan
+	rollup string                             // its size; "" for the first
+	counts map[stream.Partition]engine.Counts // of earlier sessions
+	before engine.Losses                      // of earlier sessions
 	outage outage
 	warned [len(engine.Losses{})]struct {
 		at   time.Time
@@ -24,19 +28,47 @@ type losses struct {
 	}
 }
 
+func newLosses(plan *planner.Plan) (all []*losses) {
+	for i, size := range plan.Sizes() {
+		all = append(all, &losses{plan: size, counts: map[stream.Partition]engine.Counts{}})
+		if i > 0 {
+			all[i].rollup = size.Spec.Window.Length()
+		}
+	}
+	return all
+}
+
+// tells reports whether losses for a reason are told. Some are the same in all sizes.
+func (l *losses) tells(why engine.Reason) bool {
+	return l.rollup == "" || why != engine.Future && why != engine.Unusable
+}
+
+func (l *losses) explain(why engine.Reason, lost *engine.Loss) (what, advice string) {
+	if what, advice = status.Explain(why, lost, &l.plan.Spec); l.rollup != "" {
+		what = "rollup " + l.rollup + ": " + what
+	}
+	return what, advice
+}
+
 // warnOfLosses logs what was lost since the last warning. At the end of a run, last is set, and
 // nothing waits for the next minute.
 func (r *run) warnOfLosses(w *engine.Worker, last bool) {
+	for i, size := range engine.Sizes(w) {
+		r.warnOfSize(r.losses[i], size, last)
+	}
+}
+
+func (r *run) warnOfSize(l *losses, w *engine.Worker, last bool) {
 	session := w.Losses()
-	for why := range r.losses.warned {
-		warned := &r.losses.warned[why]
-		lost := r.losses.before[why].Records + session[why].Records
-		if lost == warned.lost || !last && time.Since(warned.at) < cluster.WarnEvery {
+	for why := range l.warned {
+		warned := &l.warned[why]
+		lost := l.before[why].Records + session[why].Records
+		if lost == warned.lost || !l.tells(engine.Reason(why)) || !last && time.Since(warned.at) < cluster.WarnEvery {
 			continue
 		}
-		all, read := r.losses.before, sumOf(r.counts, w.Totals())
+		all, read := l.before, sumOf(l.counts, w.Totals())
 		all.Add(session)
-		what, advice := status.Explain(engine.Reason(why), &all[why], &r.plan.Spec)
+		what, advice := l.explain(engine.Reason(why), &all[why])
 		example := all[why].Example
 		counts := []any{"records", lost - warned.lost, "of", withValue(read) - withValue(warned.read)}
 		if read.Further > warned.read.Further {
@@ -45,7 +77,7 @@ func (r *run) warnOfLosses(w *engine.Worker, last bool) {
 		attrs := append(counts, "topic", example.Partition.Topic, "partition", example.Partition.ID,
 			"offset", example.Offset, "reason", example.Reason, "advice", advice)
 		if engine.Reason(why) == engine.Idle {
-			attrs = append(attrs, "repair", r.repair(w, &all[why]).Command)
+			attrs = append(attrs, "repair", r.repair(&l.outage, w, &all[why]).Command)
 		}
 		r.log.Warn(what, attrs...)
 		warned.at, warned.lost, warned.rows, warned.read = time.Now(), lost, all[why].Rows, read
@@ -54,18 +86,30 @@ func (r *run) warnOfLosses(w *engine.Worker, last bool) {
 
 // lostSoFar returns what was lost in this process, by reason.
 func (r *run) lostSoFar(w *engine.Worker) (lost []status.Loss) {
-	all := r.losses.before
-	all.Add(w.Losses())
-	for why := range all {
-		if l := &all[why]; l.Records > 0 {
-			what, advice := status.Explain(engine.Reason(why), l, &r.plan.Spec)
-			lost = append(lost, status.Loss{Records: l.Records, Rows: l.Rows, What: what, Advice: advice, Example: l.Example})
-			if engine.Reason(why) == engine.Idle {
-				lost[len(lost)-1].Repair = r.repair(w, l)
+	for i, size := range engine.Sizes(w) {
+		of := r.losses[i]
+		all := of.before
+		all.Add(size.Losses())
+		for why := range all {
+			if l := &all[why]; l.Records > 0 && of.tells(engine.Reason(why)) {
+				what, advice := of.explain(engine.Reason(why), l)
+				lost = append(lost, status.Loss{Records: l.Records, Rows: l.Rows, What: what, Advice: advice, Example: l.Example})
+				if engine.Reason(why) == engine.Idle {
+					lost[len(lost)-1].Repair = r.repair(&of.outage, size, l)
+				}
 			}
 		}
 	}
 	return lost
+}
+
+// rollupCounts returns what happened to the records in each rollup, in this process.
+func (r *run) rollupCounts(w *engine.Worker) (all []status.Rollup) {
+	for i, size := range engine.Sizes(w)[1:] {
+		l := r.losses[i+1]
+		all = append(all, status.Rollup{Size: l.rollup, Counts: sumOf(l.counts, size.Totals())})
+	}
+	return all
 }
 
 // lostEverything returns an error if, under --until-end, the first run of a group refuses all
@@ -73,7 +117,7 @@ func (r *run) lostSoFar(w *engine.Worker) (lost []status.Loss) {
 // these may be late or bad.
 func (r *run) lostEverything() error {
 	lost, usable, reason := int64(0), int64(0), ""
-	for why, l := range r.losses.before {
+	for why, l := range r.losses[0].before {
 		if why := engine.Reason(why); why != engine.Late && why != engine.Idle && l.Records > 0 {
 			lost, reason = lost+l.Records, l.Example.Reason
 		}

@@ -101,8 +101,10 @@ func (r *run) begin(report *preflight.Report) {
 		r.work.Expired[sink] = true
 	}
 	for _, shared := range report.Topics.Usable().BySink() {
-		if sink := report.Sinks[shared[0].Sink]; sink.Oldest != stream.None {
-			r.work.WarnOfRetention(sink.Name, sink.Oldest)
+		for _, name := range r.plan.Sinks(shared[0].Name) {
+			if sink := report.Sinks[name]; sink.Oldest != stream.None {
+				r.work.WarnOfRetention(name, sink.Oldest)
+			}
 		}
 	}
 	r.first, r.prepared, r.began = r.first || report.First, true, cmp.Or(r.began, time.Now())

@@ -71,8 +71,10 @@ func (r *run) followReplaced(ctx context.Context) error {
 
 // replace forgets where a deleted topic began. id is that of the next topic with its name, or nil.
 func (r *run) replace(ctx context.Context, topic string, id *kadm.TopicID) error {
-	if err := r.continueAfterResults(ctx, r.plan.Sink(topic)); err != nil {
-		return err
+	for _, sink := range r.plan.Sinks(topic) {
+		if err := r.continueAfterResults(ctx, sink); err != nil {
+			return err
+		}
 	}
 	maps.DeleteFunc(r.work.Origin.Present, func(p stream.Partition, _ bool) bool { return p.Topic == topic })
 	maps.DeleteFunc(r.work.Origin.Stops, func(p stream.Partition, _ int64) bool { return p.Topic == topic })

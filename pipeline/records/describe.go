@@ -20,8 +20,12 @@ func (s *Serde) Describe(ctx context.Context, topic string, partitions int, sche
 	if sh == nil || err != nil {
 		return err
 	}
-	_, err = s.encoding(ctx, sh)
-	return err
+	for _, sink := range s.plan.Sinks(topic) {
+		if _, err := s.encoding(ctx, sh, sink); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Learn does what Describe does, but registers nothing.
@@ -69,20 +73,20 @@ func (s *Serde) learn(topic string, partitions int, schema *format.Schema) (*sha
 // encoding returns an encoder for everything that the layouts have, after its schema is
 // registered. For each sink this happens one after the other, so that the registered
 // schema only grows.
-func (s *Serde) encoding(ctx context.Context, sh *shard) (format.Encoder, error) {
+func (s *Serde) encoding(ctx context.Context, sh *shard, sink string) (format.Encoder, error) {
 	sh.registering.Lock()
 	defer sh.registering.Unlock()
-	encoder, out, grown, err := s.output(sh)
+	encoder, out, grown, err := s.output(sh, sink)
 	if encoder != nil || err != nil {
 		return encoder, err
 	}
-	if encoder, err = s.newEncoder(ctx, sh.sink, out); err != nil {
+	if encoder, err = s.newEncoder(ctx, sink, out); err != nil {
 		return nil, err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if sh.grown == grown {
-		sh.encoder = encoder
+		sh.encoders[sink] = encoder
 	}
 	return encoder, nil
 }
@@ -107,14 +111,14 @@ func (s *Serde) newEncoder(ctx context.Context, sink string, out stream.Output) 
 
 // output returns the encoder of a sink. If there is none, it returns what to make one
 // for, and how often the sink had grown by then.
-func (s *Serde) output(sh *shard) (encoder format.Encoder, out stream.Output, grown int, err error) {
+func (s *Serde) output(sh *shard, sink string) (encoder format.Encoder, out stream.Output, grown int, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if sh.encoder == nil {
+	if sh.encoders[sink] == nil {
 		out, err = s.plan.Output(sh.layouts)
 		sh.addTypes(out.Aggregates)
 	}
-	return sh.encoder, out, sh.grown, err
+	return sh.encoders[sink], out, sh.grown, err
 }
 
 // registerOutput registers the schema of a sink's records.

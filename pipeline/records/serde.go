@@ -70,7 +70,7 @@ type topicShard struct {
 }
 
 // shard is one sink topic. If each partition is a shard of the plan, the shards of one
-// sink share it.
+// sink share it. So do the sinks of rollups, whose results have the same fields.
 type shard struct {
 	sink             string
 	layouts          []*planner.Layout           // by source; nil for those without a topic
@@ -79,7 +79,7 @@ type shard struct {
 	rounds           bool                        // it was logged that results round ids
 	roundsAggregates bool                        // and that aggregates may
 	types            []stream.Aggregate          // what results have shown of the types of aggregates
-	encoder          format.Encoder              // for everything that the layouts have; nil after they have grown
+	encoders         map[string]format.Encoder   // by sink, for everything that the layouts have; none after they have grown
 	grown            int                         // how often the layouts have grown
 
 	registering sync.Mutex // held while an encoder is made; taken before the serde's lock
@@ -87,7 +87,7 @@ type shard struct {
 
 // grew notes that the layouts have more than the encoder knows.
 func (sh *shard) grew() {
-	sh.encoder = nil
+	clear(sh.encoders)
 	sh.grown++
 }
 
@@ -113,8 +113,10 @@ func (s *Serde) of(topic string) topicShard {
 	sh, ok := s.bySink[sink]
 	if !ok {
 		n := len(s.source)
-		sh = &shard{sink: sink, layouts: make([]*planner.Layout, n), decoders: make([]map[writerSchema]*decoder, n)}
-		s.bySink[sink] = sh
+		sh = &shard{sink: sink, layouts: make([]*planner.Layout, n), decoders: make([]map[writerSchema]*decoder, n), encoders: map[string]format.Encoder{}}
+		for _, sink := range s.plan.Sinks(topic) {
+			s.bySink[sink] = sh
+		}
 	}
 	source, _ := s.plan.SourceOf(topic)
 	if sh.layouts[source] == nil {

@@ -93,7 +93,7 @@ func (j *Job) liveCheckpoints(ctx context.Context) (map[stream.Partition]checkpo
 		return nil, err
 	}
 	live, changed := map[stream.Partition]checkpoint.Checkpoint{}, []string(nil)
-	for id, c := range commits {
+	for id, c := range planner.Open(j.Plan).Commits(0, commits) {
 		if k, err := checkpoint.DecodeCheckpoint(c.Metadata, c.Offset); err == nil && j.Topics.Has(id.Topic) {
 			live[id] = k
 			changed = append(changed, j.Plan.Fingerprint.Changed(k.Fingerprint)...)

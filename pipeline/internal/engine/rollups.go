@@ -187,7 +187,7 @@ func (w *Worker) deadLetters(id stream.Partition) []stream.DeadLetter {
 			} else if IsLate(letters[i]) && !IsLate(d) {
 				letters[i] = d
 			}
-			sizes[d.Offset] = append(sizes[d.Offset], size.plan.Spec.Window.Size.String())
+			sizes[d.Offset] = append(sizes[d.Offset], size.plan.Spec.Window.Length())
 		}
 	}
 	for i, d := range letters {

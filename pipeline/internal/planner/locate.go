@@ -19,7 +19,7 @@ func (p *Plan) rules() checkpoint.Rules {
 
 // sizeRules returns the rules of each window size.
 func (p *Plan) sizeRules() (all checkpoint.Sizes) {
-	for _, size := range Open(p).Sizes() {
+	for _, size := range p.Sizes() {
 		all = append(all, size.rules())
 	}
 	return all

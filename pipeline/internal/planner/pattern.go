@@ -32,10 +32,17 @@ func (s *Source) patterns() []string {
 // SharedSink returns a sink that both plans write, because a pattern of one matches topics that the
 // other reads. A pattern in the sink stands for its topics. writers are all plans of the spec.
 func (p *Plan) SharedSink(q *Plan, writers []*Plan) (sink string, ok bool) {
-	if sink, ok = p.coveredSink(q, writers); !ok {
-		sink, ok = q.coveredSink(p, writers)
+	for _, p := range p.Sizes() {
+		for _, q := range q.Sizes() {
+			if sink, ok = p.coveredSink(q, writers); !ok {
+				sink, ok = q.coveredSink(p, writers)
+			}
+			if ok {
+				return sink, true
+			}
+		}
 	}
-	return sink, ok
+	return "", false
 }
 
 // coveredSink returns the sink of a name or pattern of p whose topics q reads too, if both name their

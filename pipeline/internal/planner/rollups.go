@@ -20,14 +20,14 @@ func (p *Plan) compileRollups(o Options) error {
 		}
 		p.parts.Rollups = append(p.parts.Rollups, rollup)
 	}
-	for _, size := range Open(p).Sizes() {
+	for _, size := range p.Sizes() {
 		size.parts.MaxOffsets /= len(sizes) // an offset holds the checkpoints of all
 	}
 	return nil
 }
 
-// Sizes returns the plan itself, and then those of its rollups.
-func (p Opened) Sizes() []*Plan { return append([]*Plan{p.Plan}, p.Rollups...) }
+// Sizes returns a plan for each window size: the plan itself, and then those of its rollups.
+func (p *Plan) Sizes() []*Plan { return append([]*Plan{p}, p.parts.Rollups...) }
 
 // Alone returns the plans that have one of the window sizes each, and no rollups.
 func (p Opened) Alone() []*Plan {
@@ -40,7 +40,7 @@ func (p Opened) Alone() []*Plan {
 }
 
 // Sinks returns the topics that results of a source topic go to, by size.
-func (p Opened) Sinks(topic string) (sinks []string) {
+func (p *Plan) Sinks(topic string) (sinks []string) {
 	for _, size := range p.Sizes() {
 		sinks = append(sinks, size.Sink(topic))
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"regexp"
+	"slices"
 )
 
 // This file says which plans have state, and where it is kept.
@@ -25,7 +26,9 @@ func StateTopic(group string) string {
 }
 
 // UsesState reports whether the plan may write to its state topic.
-func (p *parts) UsesState() bool { return p.Carries || p.Snapshots.Enabled }
+func (p *parts) UsesState() bool {
+	return p.Carries || p.Snapshots.Enabled || slices.ContainsFunc(p.Rollups, func(r *Plan) bool { return r.parts.UsesState() })
+}
 
 // Snapshots says when the open windows of a partition are saved.
 type Snapshots struct {

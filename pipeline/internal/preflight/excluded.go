@@ -127,7 +127,7 @@ func (c *check) conclude() {
 		c.findExcluded(a, len(usable) > 0 && !c.isNeeded(a))
 	}
 	if r.Refusal == nil {
-		listEffects(c, usable)
+		c.forSizes(usable, func(usable Topics) { listEffects(c, usable) })
 	}
 	r.Findings = finding.Sort(r.Findings)
 }

@@ -30,11 +30,13 @@ func CheckOffline(ctx context.Context, plan *planner.Plan, topics []Described) (
 	c := newCheck(plan, noCluster{}, noRegistry{plan: plan}, Known{})
 	for _, d := range topics {
 		c.report.Topics = append(c.report.Topics, c.describedTopic(d))
-		c.report.Sinks[plan.Sink(d.Name)] = &Sink{Name: plan.Sink(d.Name), Oldest: stream.None}
+		for _, sink := range plan.Sinks(d.Name) {
+			c.report.Sinks[sink] = &Sink{Name: sink, Oldest: stream.None}
+		}
 	}
 	all := c.report.Topics
 	sampleJSON(ctx, c, all.Usable())
-	checkSinkSchemas(ctx, c, all.Usable())
+	c.forSizes(all, func(usable Topics) { checkSinkSchemas(ctx, c, usable) })
 	c.settle()
 	c.logFields(ctx, all.Usable())
 	err := c.checkFields(ctx)

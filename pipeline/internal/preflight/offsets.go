@@ -38,7 +38,7 @@ func (c *check) checkShards(ctx context.Context, all Topics) error {
 	if c.checkPositions(all, l) != nil {
 		c.checkEachSink(all, l)
 	}
-	c.warnOfReplay(ctx, all.Usable(), l)
+	c.forSizes(all, func(usable Topics) { c.warnOfReplay(ctx, usable, l) })
 	return c.checkReturning(ctx, all.Usable())
 }
 

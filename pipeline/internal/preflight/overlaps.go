@@ -1,6 +1,8 @@
 package preflight
 
 import (
+	"slices"
+
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 )
@@ -11,7 +13,7 @@ func checkOverlaps(c *check, a *Topic) {
 		a.refuse(withCode(finding.SourcesOverlap, "", err))
 	}
 	for _, other := range c.Writers {
-		if other != c.plan && writesSame(c, other, a) {
+		if other.Spec.Name != c.plan.Spec.Name && slices.ContainsFunc(other.Sizes(), func(size *planner.Plan) bool { return writesSame(c, size, a) }) {
 			a.refuse(stopf(finding.SinkConflict, "sink.topic", "pipelines %s and %s both write %s: give one of them another sink.topic, such as \"{topic}-%[1]s\"", c.plan.Spec.Name, other.Spec.Name, a.Sink))
 			return
 		}

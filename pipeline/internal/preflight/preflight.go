@@ -121,13 +121,15 @@ func (c *check) run(ctx context.Context) error {
 
 // checkTopics checks what brokers know about the topics and their sinks.
 func (c *check) checkTopics(ctx context.Context, all Topics, list kadm.TopicDetails) {
-	for _, a := range all.Usable() {
-		checkOverlaps(c, a)
-	}
+	c.forSizes(all, func(usable Topics) {
+		for _, a := range usable {
+			checkOverlaps(c, a)
+		}
+	})
 	checkPermissions(ctx, c, all.Usable())
-	findSinks(ctx, c, all.Usable(), list)
+	c.forSizes(all, func(usable Topics) { findSinks(ctx, c, usable, list) })
 	c.readSettings(ctx, all.Usable())
-	checkRetention(c, all.Usable())
+	c.forSizes(all, func(usable Topics) { checkRetention(c, usable) })
 	c.settle()
 }
 
@@ -142,7 +144,7 @@ func (c *check) checkSchemas(ctx context.Context, all Topics) {
 	for _, a := range all.Usable() {
 		a.Err = unwrap(ctx, c, a)
 	}
-	checkSinkSchemas(ctx, c, all.Usable())
+	c.forSizes(all, func(usable Topics) { checkSinkSchemas(ctx, c, usable) })
 	c.settle()
 }
 
@@ -157,7 +159,8 @@ func (c *check) checkStart(ctx context.Context, usable Topics) error {
 	if c.warnOfJSONFields(); c.Backfill {
 		return nil
 	}
-	c.warnOfTimestamps(usable)
+	c.warnOfSourceTimestamps(usable)
+	c.forSizes(usable, c.warnOfSinkTimestamps)
 	if err := c.findOrigin(ctx, usable); err != nil {
 		return err
 	}

@@ -27,7 +27,9 @@ func (c *check) preview(ctx context.Context) error {
 	positions, err := c.plan.Locate(usable.partitions(), c.commitsOf(usable), c.report.Origin, logs)
 	c.report.Positions = positions
 	for _, pos := range positions {
-		findGaps(c, pos)
+		for _, size := range pos.Sizes() {
+			findGaps(c, *size)
+		}
 	}
 	return c.refuse(finding.OffsetsUnusable, "", err)
 }

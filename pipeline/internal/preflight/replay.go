@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
@@ -30,7 +31,7 @@ func (c *check) warnOfReplay(ctx context.Context, all Topics, l cluster.Logs) {
 
 func hasCheckpoint(c *check, a *Topic) bool {
 	return slices.ContainsFunc(a.Partitions, func(id stream.Partition) bool {
-		commit := c.report.Commits[id]
+		commit := planner.Open(c.plan).Commits(0, cluster.Commits{id: c.report.Commits[id]})[id]
 		k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
 		return err == nil && k.Fingerprint == c.plan.Fingerprint
 	})

@@ -30,12 +30,18 @@ func (c *check) findOrigin(ctx context.Context, usable Topics) error {
 		for _, id := range all {
 			o.Present[id] = true
 		}
-		if err := c.checkSinkRetention(usable, l); err != nil {
+		if err := c.eachSize(usable, func(usable Topics) error { return c.checkSinkRetention(usable, l) }); err != nil {
 			return err
 		}
 	}
 	if c.Start == nil || c.Committed || known && c.Joined {
-		another, err := c.checkWritten(ctx, usable, known || c.Committed)
+		another := false
+		err := c.eachSize(usable, func(usable Topics) (err error) {
+			if !another {
+				another, err = c.checkWritten(ctx, usable, known || c.Committed)
+			}
+			return err
+		})
 		if err != nil {
 			return c.refuse(finding.WindowsWrittenTwice, "sink.topic", err)
 		}
@@ -43,6 +49,9 @@ func (c *check) findOrigin(ctx context.Context, usable Topics) error {
 			o.Present = nil
 			return c.findOrigin(ctx, usable)
 		}
+	}
+	if err := c.checkAdded(ctx, usable); err != nil {
+		return err
 	}
 	return c.findStops(usable, l)
 }
@@ -123,7 +132,7 @@ func resume(ctx context.Context, c *check, found map[string]*written, others boo
 	if !c.FromSink && len(own) > 0 {
 		c.warn(finding.OffsetsGone, "", "the group has no offsets of the topics of some sinks, which were probably deleted and made anew: continuing after the last results there", "sinks", slices.Sorted(maps.Keys(own)))
 	}
-	switch c.report.Origin.Written = own; {
+	switch c.notesWritten(own); {
 	case len(foreign) == 0:
 		return nil
 	case !c.FromSink && !others:

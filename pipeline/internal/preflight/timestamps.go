@@ -8,10 +8,12 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 )
 
-// warnOfTimestamps tells of topics whose timestamps are the broker's: sinks that were there before,
-// and sources whose records have no other event time.
-func (c *check) warnOfTimestamps(all Topics) {
-	replaces := func(s cluster.Settings) bool { return s.Value[cluster.TimestampType] == cluster.LogAppendTime }
+func replaces(s cluster.Settings) bool {
+	return s.Value[cluster.TimestampType] == cluster.LogAppendTime
+}
+
+// warnOfSinkTimestamps tells of sinks that were there before, and whose timestamps are the broker's.
+func (c *check) warnOfSinkTimestamps(all Topics) {
 	var sinks []string
 	for _, shared := range all.BySink() {
 		if sink := c.report.Sinks[shared[0].Sink]; replaces(sink.Settings) && !replaces(cluster.Settings{Value: c.plan.Spec.Sink.Config}) {
@@ -22,6 +24,10 @@ func (c *check) warnOfTimestamps(all Topics) {
 		line := ReplacedTimestamps(sinks)
 		c.warn(finding.SinkTimestamps, "sink.topic", line.Message, line.Attrs...)
 	}
+}
+
+// warnOfSourceTimestamps tells of sources whose records have no other event time than the broker's.
+func (c *check) warnOfSourceTimestamps(all Topics) {
 	if sources := all.where(func(a *Topic) bool { return !c.timed(a.Name) && replaces(a.Settings) }); len(sources) > 0 {
 		c.warn(finding.SourceTimestamps, c.source(sources[0]).Path, "event time is when the broker wrote a record (message.timestamp.type=LogAppendTime); "+
 			"if a field has the time of the measurement, name it in source.time", "topics", sources.Names())

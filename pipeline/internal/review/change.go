@@ -52,6 +52,9 @@ func (c *change) compare() {
 	if d := c.next.deployed; d != nil && (c.base == nil || !d.isOf(c.base)) {
 		c.compareWithDeployed(d)
 	}
+	if d := c.next.deployed; d != nil {
+		c.checkDeployedRollups(d)
+	}
 	c.entry.Action = c.action()
 	c.checkState()
 	c.describe()
@@ -63,6 +66,7 @@ func (c *change) compareWithBase() {
 	c.checkTopics()
 	c.checkLimits()
 	c.checkDeadLetters()
+	c.checkRollups()
 	c.checkIgnoredChanges()
 	if kept := c.checkSinks(); len(kept) > 0 {
 		c.checkFormat(kept)

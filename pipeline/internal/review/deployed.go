@@ -17,7 +17,8 @@ import (
 // deployed is the version of a pipeline that has committed last.
 type deployed struct {
 	fingerprint checkpoint.Fingerprint
-	settings    checkpoint.Settings              // zero if one of the first releases has committed
+	settings    checkpoint.Settings // zero if one of the first releases has committed
+	rollups     []checkpoint.Nested
 	commits     map[string]checkpoint.Checkpoint // by topic: the one that has come furthest
 	dropped     []string                         // topics that it reads, and the next version does not
 	last        map[string]*lastResult           // by sink
@@ -69,7 +70,7 @@ func deployedOf(v *version, commits cluster.Commits) *deployed {
 	if newest == nil {
 		return nil
 	}
-	d.fingerprint, d.settings = newest.Fingerprint, newest.Settings
+	d.fingerprint, d.settings, d.rollups = newest.Fingerprint, newest.Settings, newest.Rollups()
 	return d
 }
 

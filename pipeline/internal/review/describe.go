@@ -42,6 +42,8 @@ func (c *change) changeText() string {
 		return "changed; startup would refuse it"
 	case c.next.has(finding.NoTopic):
 		return "changed; waits for a topic, and does not take over before"
+	case c.changesOnlyRollups():
+		return "changed in its rollups; the other window sizes go on undisturbed"
 	case c.base != nil && c.base.Fingerprint == c.next.Fingerprint && !slices.ContainsFunc(c.findings, hasEffect):
 		return "changed; results stay the same"
 	}
@@ -85,7 +87,8 @@ func (c *change) describeNew() {
 		out, _ := v.output(topics[sink], v)
 		fields = append(fields, columnNames(columnsOf(out))...)
 	}
-	for _, d := range []setting{{"reads", list(reads)}, {"window", windowText(v.Spec.Window)}, {"results", list(without(fields, nil))}, {"writes", list(v.sinksOf(realOnes(v.topics)))}} {
+	for _, d := range []setting{{"reads", list(reads)}, {"window", windowText(v.Spec.Window)}, {"rollups", list(rollupNames(v.Spec))},
+		{"results", list(without(fields, nil))}, {"writes", list(v.allSinksOf(realOnes(v.topics)))}} {
 		if d.value != "" {
 			c.detail(d.path, "%s", d.value)
 		}

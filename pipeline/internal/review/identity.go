@@ -72,7 +72,7 @@ func (c *change) checkShards() {
 
 // describeRemoved names what a pipeline leaves behind. aggrun deletes nothing.
 func (c *change) describeRemoved() {
-	name, sinks := c.base.Spec.Name, c.base.sinks()
+	name, sinks := c.base.Spec.Name, c.base.allSinksOf(c.base.topics)
 	c.entry = preview.Pipeline{Name: name, Action: preview.Remove, Summary: "removed; its topics and its offsets stay"}
 	f := finding.New(finding.PipelineRemoved, "%s is removed", name)
 	c.detail("leaves", "consumer group %s.%s, whose offsets expire after offsets.retention.minutes", c.Group, c.base.id())

@@ -81,7 +81,7 @@ func (w *online) check(ctx context.Context, versions []*version) (map[*version]p
 	reports, err := w.Check(ctx, plans, versions[0].writers, fewRecords)
 	byVersion := map[*version]preflight.Report{}
 	for i, v := range versions {
-		byVersion[v], v.findings = reports[i], reports[i].Findings
+		byVersion[v], v.findings, v.positions = reports[i], reports[i].Findings, reports[i].Positions
 		for _, a := range reports[i].Topics {
 			v.topics = append(v.topics, w.topicOf(v, a))
 		}

@@ -69,6 +69,8 @@ func alter(v reflect.Value) {
 	switch v.Interface().(type) {
 	case []string:
 		v.Set(reflect.ValueOf([]string{"x"}))
+	case []spec.Rollup:
+		v.Set(reflect.ValueOf([]spec.Rollup{{Name: "1h"}}))
 	case []spec.Named:
 		v.Set(reflect.ValueOf([]spec.Named{{Name: "x", Text: "y"}}))
 	case map[string]string:

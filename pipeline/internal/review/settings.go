@@ -32,6 +32,7 @@ func settingsOf(p spec.Pipeline) []setting {
 		{"window.empty", fmt.Sprint(p.Window.Empty)},
 		{"window", windowText(p.Window)},
 		{"window.grace", duration(p.Window.Grace)},
+		{"rollups", sequence(rollupNames(p))},
 		{"operations", sequence(p.Operations)},
 	}...)
 	all = append(all, expressions("aggregates", p.Aggregates)...)

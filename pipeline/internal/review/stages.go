@@ -32,7 +32,7 @@ func (r *review) feedsOf(of func(*change) *version) feeds {
 		if of(c) == nil {
 			continue
 		}
-		for _, sink := range of(c).sinks() {
+		for _, sink := range of(c).allSinksOf(of(c).topics) {
 			if strings.ContainsAny(sink, "*?[/{") {
 				all.patterns = append(all.patterns, feed{c, sink})
 			} else {
@@ -87,7 +87,7 @@ func (c *change) checkStage(source int, from []feed) {
 				c.name(), f.sink, formatText(s.Format), f.name(), format).On(f.sink), s.Path+".format")
 		}
 		c.checkRegistry(s, f)
-		topics := f.next.bySink()[f.sink]
+		topics := f.next.bySink()[f.next.firstSink(f.sink)]
 		out, _ := f.next.output(topics, f.next)
 		columns = append(columns, columnsOf(out)...)
 		certain = certain && !slices.ContainsFunc(topics, func(t *topic) bool { return t.refused || len(t.values) > 0 })
@@ -136,13 +136,13 @@ func (c *change) checkNeeds(source int, from []feed, columns []column, certain b
 // loses reports whether the results lose a field. One that is lost by name is lost even if a glob may
 // stand for others like it.
 func (f feed) loses(name string, left []column) bool {
-	return !slices.Contains(columnNames(left), name) && slices.ContainsFunc(f.lost[f.sink], func(c column) bool {
+	return !slices.Contains(columnNames(left), name) && slices.ContainsFunc(f.lost[f.next.firstSink(f.sink)], func(c column) bool {
 		return c.name == name || c.covers(name) && !covered(left, name)
 	})
 }
 
 func (f feed) reportInUse(name, by string) {
-	lost := f.lost[f.sink]
+	lost := f.lost[f.next.firstSink(f.sink)]
 	cause := f.causeOf(lost[slices.IndexFunc(lost, func(c column) bool { return c.covers(name) })])
 	f.report(finding.New(finding.FieldInUse, "%s no longer writes %s, which %s", f.name(), name, by).On(f.sink), cause)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/trial"
@@ -24,11 +25,12 @@ type version struct {
 	findings []finding.Finding
 
 	// These are known only online.
-	creates  []string             // topics and subjects, in words
-	existing map[string]sinkState // its sinks that exist
-	deployed *deployed            // nil: its group has no commits
-	sample   *trial.Outcome       // nil: no records were tried
-	stopped  error                // why recent records would stop it
+	creates   []string              // topics and subjects, in words
+	existing  map[string]sinkState  // its sinks that exist
+	deployed  *deployed             // nil: its group has no commits
+	positions []checkpoint.Position // where it would continue
+	sample    *trial.Outcome        // nil: no records were tried
+	stopped   error                 // why recent records would stop it
 }
 
 // topic is a source topic. Offline it can also be a pattern, which stands for the topics that it matches.

@@ -50,14 +50,13 @@ func (s *Session) assign(ctx context.Context, offsets map[string]map[int32]kgo.O
 		return nil, err
 	}
 	for _, pos := range positions {
-		offsets[pos.Topic][pos.ID] = kgo.NewOffset().At(pos.Checkpoint.Replay)
+		offsets[pos.Topic][pos.ID] = kgo.NewOffset().At(pos.First())
 	}
 	again := int64(0)
 	for _, pos := range positions {
-		again += pos.Offset - pos.Checkpoint.Replay
+		again += pos.Offset - pos.First()
 	}
-	s.tellTakeover(positions)
-	s.warnOfGaps(positions)
+	s.tellPositions(positions)
 	s.Log.Info("took up partitions", "partitions", len(positions), "records_to_read_again", again)
 	s.queue.add(engine.Assigned{Positions: positions, Counts: counts})
 	return offsets, nil
@@ -80,7 +79,11 @@ func (s *Session) locate(ctx context.Context, asked []stream.Partition) ([]check
 	}
 	_ = committed.Add(s.fetched) // kgo has dealt with its errors
 	s.keepTopicIDs(s.fetched)
-	positions, err := s.Plan.Locate(asked, committed, s.Origin, s.logs(ctx))
+	origin, err := s.originFor(ctx, committed)
+	if err != nil {
+		return nil, nil, err
+	}
+	positions, err := s.Plan.Locate(asked, committed, origin, s.logs(ctx))
 	if err != nil {
 		return nil, nil, err
 	}

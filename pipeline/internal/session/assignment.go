@@ -87,7 +87,7 @@ func (s *Session) follow(e engine.Event) {
 	case engine.Assigned:
 		for _, pos := range e.Positions {
 			s.lose(pos.Partition)
-			s.startOffsets[pos.Partition] = startOffset{pos.Checkpoint.Replay, pos.End.Stable - pos.Checkpoint.Replay}
+			s.startOffsets[pos.Partition] = startOffset{pos.First(), pos.End.Stable - pos.First()}
 		}
 	}
 }

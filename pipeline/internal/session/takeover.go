@@ -29,21 +29,21 @@ func (p *Pipeline) atWork(v version) {
 		p.Log.Warn("a newer version of this pipeline runs in the group: standing by", "version", v.Version)
 		return
 	}
-	p.Log.Warn("a newer version of this pipeline runs in the group: standing by", "differs_in", append(p.Plan.Fingerprint.Changed(other), changed...))
+	p.Log.Warn("a newer version of this pipeline runs in the group: standing by", "differs_in", append(planner.Open(p.Plan).Version().Changed(other), changed...))
 }
 
 // tellTakeover logs what has changed if shards are taken over from another version of
 // the pipeline. It also logs the windows that retention leaves incomplete.
-func (p *Pipeline) tellTakeover(positions []checkpoint.Position) {
+func (p *Pipeline) tellTakeover(plan *planner.Plan, positions []checkpoint.Position) {
 	told := map[string]bool{}
 	for _, pos := range positions {
-		shard, t := p.Plan.Shard(pos.Partition), pos.Takeover
+		shard, t := plan.Shard(pos.Partition), pos.Takeover
 		if t == nil || told[shard] {
 			continue
 		}
 		told[shard] = true
 		switch {
-		case p.Expired[p.Plan.Sink(pos.Topic)]: // it was logged
+		case p.Expired[plan.Sink(pos.Topic)]: // it was logged
 		case len(t.Changed) > 0:
 			p.Log.Info("taking over from another version of this pipeline: windows that end later are this one's", "shard", shard,
 				"differs_in", t.Changed, "closed_through", cluster.Moment(t.Closed))
@@ -51,14 +51,14 @@ func (p *Pipeline) tellTakeover(positions []checkpoint.Position) {
 			p.Log.Info("beginning after the last result in the sink", "sink", shard, "closed_through", cluster.Moment(t.Closed))
 		}
 	}
-	for shard, end := range lacking(p.Plan, positions) {
+	for shard, end := range lacking(plan, positions) {
 		p.Log.Warn("retention has removed records of windows that are still to be written: they are made of what is left", "shard", shard,
 			"of_windows_that_end_to", cluster.Moment(end))
 	}
 }
 
 // warnOfGaps logs records that are not read, and windows that are skipped because of that.
-func (p *Pipeline) warnOfGaps(positions []checkpoint.Position) {
+func (p *Pipeline) warnOfGaps(plan *planner.Plan, positions []checkpoint.Position) {
 	incomplete, anew := map[string]int64{}, map[string]bool{}
 	for _, pos := range positions {
 		if pos.Takeover != nil && pos.Takeover.ByTimestamps {
@@ -74,7 +74,7 @@ func (p *Pipeline) warnOfGaps(positions []checkpoint.Position) {
 			p.Log.Warn("a topic was deleted and made anew: it is read from its first record on; records of the old topic that were in open windows are lost", "topic", pos.Topic)
 		}
 		if pos.Incomplete != stream.None {
-			shard := p.Plan.Shard(pos.Partition)
+			shard := plan.Shard(pos.Partition)
 			incomplete[shard] = max(incomplete[shard], pos.Incomplete)
 		}
 	}

@@ -15,7 +15,7 @@ type version struct {
 }
 
 func (p *Pipeline) version() version {
-	return version{p.Plan.Fingerprint.String(), planner.Open(p.Plan).Settings[:]}
+	return version{planner.Open(p.Plan).Version().String(), planner.Open(p.Plan).Settings[:]}
 }
 
 // settings leaves out those that only a later release knows.

@@ -32,8 +32,9 @@ type Result struct {
 func newSinks(plan *planner.Plan, batches []stream.Batch) map[string]*Sink {
 	sinks, of := map[string]*Sink{}, map[string][]*stream.Batch{}
 	for i := range batches {
-		name := plan.Sink(batches[i].Partition.Topic)
-		of[name] = append(of[name], &batches[i])
+		for _, name := range plan.Sinks(batches[i].Partition.Topic) {
+			of[name] = append(of[name], &batches[i])
+		}
 	}
 	for name, batches := range of {
 		s := &Sink{fields: make([][]stream.Field, len(plan.Spec.Sources)), empty: plan.Empty(), isText: map[int]bool{}, Mixed: mixed(plan, batches)}

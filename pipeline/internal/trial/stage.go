@@ -49,8 +49,10 @@ func (r *Rig) reach(ctx context.Context) ([]*Stage, error) {
 				stages[i] = r.newStage(ctx, plan)
 			}
 			stages[i].Topics[topic] = counts[topic]
-			if sink := plan.Sink(topic); counts[sink] == 0 {
-				counts[sink], topics = r.sinkPartitions(plan), append(topics, sink)
+			for _, sink := range plan.Sinks(topic) {
+				if counts[sink] == 0 {
+					counts[sink], topics = r.sinkPartitions(plan), append(topics, sink)
+				}
 			}
 		}
 	}
@@ -80,7 +82,7 @@ func (r *Rig) newStage(ctx context.Context, plan *planner.Plan) *Stage {
 // follows reports whether s reads results of another stage.
 func (s *Stage) follows(other *Stage) bool {
 	for topic := range other.Topics {
-		if s.Topics[other.Plan.Sink(topic)] > 0 {
+		if slices.ContainsFunc(other.Plan.Sinks(topic), func(sink string) bool { return s.Topics[sink] > 0 }) {
 			return true
 		}
 	}
@@ -94,12 +96,13 @@ func (s *Stage) waitsForResults() bool {
 
 // start starts the worker. It makes a dead letter of every late or bad record, to name it.
 func (s *Stage) start() (err error) {
-	plan := *s.Plan
-	plan.Spec.OnError, plan.Spec.Late = spec.OnErrorDeadLetter, spec.LateDeadLetter
-	if s.rig.Backlog {
-		planner.Open(&plan).Idle = 0
-	}
-	s.driver, err = newDriver(&plan, s.Topics, s.rig.now, !s.rig.Backlog, s.take)
+	plan := planner.Open(s.Plan).With(func(size planner.Opened) {
+		size.Spec.OnError, size.Spec.Late = spec.OnErrorDeadLetter, spec.LateDeadLetter
+		if s.rig.Backlog {
+			size.Idle = 0
+		}
+	})
+	s.driver, err = newDriver(plan, s.Topics, s.rig.now, !s.rig.Backlog, s.take)
 	return err
 }
 

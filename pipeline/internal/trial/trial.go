@@ -73,8 +73,7 @@ func (o *Outcome) Results() (n int) {
 // Run tries a plan. The error is a stream.Stop if the records would stop the pipeline for another
 // reason than on_error: fail. Any other error is a registry's.
 func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
-	lenient := *plan
-	lenient.Spec.OnError = spec.OnErrorDeadLetter
+	lenient := planner.Open(plan).With(func(size planner.Opened) { size.Spec.OnError = spec.OnErrorDeadLetter })
 	batches, err := decode(ctx, in)
 	if err != nil {
 		return nil, err
@@ -83,7 +82,7 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	if len(batches) == 0 {
 		return o, nil
 	}
-	totals, err := Drive(&lenient, in.Now.UnixNano(), batches, o.take)
+	totals, err := Drive(lenient, in.Now.UnixNano(), batches, o.take)
 	if err != nil {
 		return nil, err
 	}

@@ -47,7 +47,7 @@ func fitting(p *pipeline.Plan, all []*pipeline.Plan, glob string) []string {
 // written reports whether a plan writes the topic. The source topic follows from
 // the topic's name.
 func written(topic string, all []*pipeline.Plan) bool {
-	for _, p := range all {
+	for _, p := range sizesOf(all) {
 		source := topic
 		if before, after, ok := strings.Cut(p.Sink("\x00"), "\x00"); ok {
 			source = strings.TrimSuffix(strings.TrimPrefix(topic, before), after)
@@ -57,6 +57,13 @@ func written(topic string, all []*pipeline.Plan) bool {
 		}
 	}
 	return false
+}
+
+func sizesOf(plans []*pipeline.Plan) (all []*pipeline.Plan) {
+	for _, p := range plans {
+		all = append(all, p.Sizes()...)
+	}
+	return all
 }
 
 // chained reports whether the other plans write everything that p reads.
@@ -75,7 +82,7 @@ func sinks(plans []*pipeline.Plan, topics []string) []string {
 	known := slices.Clone(topics)
 	var found []string
 	for i := 0; i < len(known); i++ {
-		for _, p := range plans {
+		for _, p := range sizesOf(plans) {
 			sink := p.Sink(known[i])
 			if p.Matches(known[i], plans) && !slices.Contains(found, sink) {
 				found, known = append(found, sink), append(known, sink)

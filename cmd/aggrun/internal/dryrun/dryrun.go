@@ -121,12 +121,11 @@ func computing(p *pipeline.Plan) []line {
 
 func writing(p *pipeline.Plan) []line {
 	sink := p.Spec.Sink
-	return []line{
-		{"sink topics", sink.Topic},
-		{"created with", made(sink)},
-		{"record", record(p)},
-		{"dead letters", p.DeadLetter()},
+	lines := []line{{"sink topics", sink.Topic}}
+	for _, r := range p.Spec.Rollups {
+		lines = append(lines, line{"rollup " + r.Name, r.Sink})
 	}
+	return append(lines, line{"created with", made(sink)}, line{"record", record(p)}, line{"dead letters", p.DeadLetter()})
 }
 
 // expressions returns a line for each expression under a path, with its text and

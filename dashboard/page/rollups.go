@@ -1,0 +1,62 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/pipeline"
+)
+
+// This file has what the page says of rollups. Each has its own series; the account is that of the first size.
+
+// planOf returns the plan of the window size that writes a sink.
+func (s *standing) planOf(sink string) *pipeline.Plan {
+	sizes := s.Plan.Sizes()
+	for i := range s.Worker.Shards {
+		for k, rollup := range s.Worker.Shards[i].Rollups {
+			if rollup.Sink == sink && k+1 < len(sizes) {
+				return sizes[k+1]
+			}
+		}
+	}
+	return s.Plan
+}
+
+// withSink returns the shard, or the rollup of it, that writes a sink; else nil.
+func withSink(shard *pipeline.ShardStatus, sink string) *pipeline.ShardStatus {
+	if shard.Sink == sink {
+		return shard
+	}
+	if i := slices.IndexFunc(shard.Rollups, func(r pipeline.ShardStatus) bool { return r.Sink == sink }); i >= 0 {
+		return &shard.Rollups[i]
+	}
+	return nil
+}
+
+// rollupsText completes the words about a pipeline's window.
+func rollupsText(p *pipeline.Plan) (text string) {
+	for _, r := range p.Spec.Rollups {
+		text += ", " + r.Name
+	}
+	return text
+}
+
+// rollupAccounts says what happened to the records in each rollup.
+func (s *standing) rollupAccounts() (text string) {
+	for _, r := range s.Rollups {
+		f := r.Counts.Records()
+		fates := []string{dashboard.Digits(f.Aggregated) + " aggregated"}
+		for _, fate := range []struct {
+			n    int64
+			name string
+		}{{f.Late, "late"}, {f.Bad, "dead letters"}, {f.Skipped, "skipped"}} {
+			if fate.n > 0 {
+				fates = append(fates, dashboard.Digits(fate.n)+" "+fate.name)
+			}
+		}
+		text += fmt.Sprintf(" Rollup %s: %s.", r.Size, strings.Join(fates, ", "))
+	}
+	return text
+}
