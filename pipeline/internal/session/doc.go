@@ -40,6 +40,8 @@
 //     written to, and does not say which. So each topic is asked for (refused.go).
 //   - The sizes of records follow the topic's max.message.bytes (sizes.go). If a broker takes no
 //     compressed records, they are written without compression (refused.go).
+//   - kgo fetches again as soon as it is polled, and writes each request to its connection at once. So
+//     live fetches are spaced there (pace.go).
 //   - A broker cuts off the last batch of a fetch if it does not fit, and sends it again with the next.
 //     Fetches of 2 MiB would waste a quarter of what is sent; more than cluster.FetchBytes gains little.
 package session

@@ -16,8 +16,9 @@ import (
 
 // How long a poll waits for records. If none come, the worker steps this often, to see
 // whether results have waited long enough or partitions were silent. After emptyPolls
-// empty polls in a row, it steps less often.
+// empty polls in a row, it steps less often. While fetches are paced, the next one is waited for.
 const (
+	pollPaced  = fetchEvery + 20*time.Millisecond
 	pollWait   = 50 * time.Millisecond
 	pollMost   = 250 * time.Millisecond
 	emptyPolls = 10
@@ -58,8 +59,11 @@ func (s *Session) Poll(req engine.Request) (engine.Fetch, error) {
 // await waits for a chunk, which it takes, for the ends of partitions, or for events.
 func (s *Session) await() map[stream.Partition]stream.End {
 	wait := pollWait
-	if s.empty > emptyPolls {
+	switch {
+	case s.empty > emptyPolls:
 		wait = pollMost
+	case s.empty == 0 && !s.UntilEnd && s.pacer.paces():
+		wait = pollPaced
 	}
 	if s.empty++; s.empty == emptyPolls {
 		s.caughtUp()

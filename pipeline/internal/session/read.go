@@ -105,8 +105,11 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) (err error) {
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.MetadataMinAge(r.Timing.MetadataMin),
 	}
+	if opts = append(opts, r.Options...); !r.UntilEnd {
+		opts = append(opts, r.pacer.options(r.tx.Client())...)
+	}
 	r.polled = r.clock.Now()
-	if r.client, err = kgo.NewClient(append(opts, r.Options...)...); err != nil {
+	if r.client, err = kgo.NewClient(opts...); err != nil {
 		return fmt.Errorf("kafka reader: %w", err)
 	}
 	r.size = fetchSizeOf(r.client)
@@ -267,6 +270,7 @@ func (r *reader) dispatch(of *fetched) error {
 			return
 		}
 		l.began = true
+		r.pacer.polled(f.FetchPartition)
 		r.Watch.Fetched(id, status.Log{Start: f.LogStartOffset, End: f.LastStableOffset})
 		end := stream.End{Stable: f.LastStableOffset, High: f.HighWatermark, Asked: of.since}
 		for unread := f.Records; err == nil && len(unread) > 0; {

@@ -35,6 +35,7 @@ type Session struct {
 	decoded   chan *chunk   // chunks that are ready for the worker
 	chunkPool *chunkPool    // chunks that are free
 	pool      recordPool
+	pacer     *pacer
 	small     atomic.Bool                          // the last results had few records each
 	ends      chan map[stream.Partition]stream.End // the answers of ask, one at a time
 	asking    atomic.Bool
@@ -106,7 +107,7 @@ func (q *queue) generation() int64 {
 // Join opens a session.
 func (p *Pipeline) Join(ctx context.Context) (*Session, error) {
 	s := &Session{
-		Pipeline: p, clock: cluster.NewClock(), compressor: compressor{unsent: newUnsent()},
+		Pipeline: p, clock: cluster.NewClock(), pacer: newPacer(), compressor: compressor{unsent: newUnsent()},
 		ends: make(chan map[stream.Partition]stream.End, 1),
 		news: make(chan struct{}, 1), decoded: make(chan *chunk, chunks), chunkPool: newChunkPool(),
 		topicIDs:    map[string][16]byte{},
