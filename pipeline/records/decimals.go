@@ -1,6 +1,7 @@
 package records
 
 import (
+	"bytes"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -56,6 +57,9 @@ func decimalsOf(value []byte) []string {
 	var record map[string]any
 	var envelope struct{ Schema connectSchema }
 	body, _ := plainjson.Body(value)
+	if !bytes.Contains(body, []byte("scale")) && !bytes.Contains(body, []byte("Decimal")) {
+		return nil // most records, and parsing them is slow
+	}
 	if objects, ok := plainjson.Objects(body); ok && len(objects) > 0 {
 		body = objects[0]
 	}

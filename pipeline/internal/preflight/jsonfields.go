@@ -20,7 +20,7 @@ func sampleJSON(ctx context.Context, c *check, all Topics) {
 	for _, a := range all {
 		source, told := c.source(a), false
 		c.trial(finding.DecimalsUnread, source.Path).WarnOfDecimals(a.Name, a.Last())
-		for _, rec := range a.Last() {
+		for _, rec := range all.sampleOf(a) {
 			shown := formats.AsJSON(source.Format, rec.Value)
 			found, err := records.SamplesOf(shown, source.Within)
 			for _, s := range found {

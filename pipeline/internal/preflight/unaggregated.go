@@ -27,7 +27,7 @@ func (c *check) logFields(ctx context.Context, all Topics) {
 // Known returns the schemas and the last records of topics, as a serde takes them.
 func (all Topics) Known() (known []records.Known) {
 	for _, a := range all {
-		known = append(known, records.Known{Topic: a.Name, Schemas: a.Schemas, Last: a.Last()})
+		known = append(known, records.Known{Topic: a.Name, Schemas: a.Schemas, Last: all.sampleOf(a)})
 	}
 	return known
 }

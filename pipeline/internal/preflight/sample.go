@@ -1,0 +1,23 @@
+package preflight
+
+import "github.com/twmb/franz-go/pkg/kgo"
+
+// How many of the last records are taken apart field by field. That costs as much as decoding hundreds, and
+// only feeds warnings.
+const (
+	mostSampled  = 4096 // of all topics together
+	leastSampled = 2    // of each topic
+)
+
+// sampleOf returns the last records of one of the topics, or its share of mostSampled, evenly spread.
+func (all Topics) sampleOf(a *Topic) []*kgo.Record {
+	last, share := a.Last(), max(mostSampled/len(all), leastSampled)
+	if len(last) <= share {
+		return last
+	}
+	some := make([]*kgo.Record, share)
+	for i := range some {
+		some[i] = last[i*(len(last)-1)/(share-1)]
+	}
+	return some
+}
