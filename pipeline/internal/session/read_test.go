@@ -26,7 +26,7 @@ func TestAssignments(t *testing.T) {
 	id := func(n int32) stream.Partition { return stream.Partition{Topic: "t", ID: n} }
 	s := &Session{
 		state:    &statetopic.Topic{},
-		Pipeline: NewPipeline(Config{Watch: unwatched{}}), ctx: t.Context(), clock: cluster.NewClock(), timer: time.NewTimer(0),
+		Pipeline: NewPipeline(Config{Watch: unwatched{}}), ctx: t.Context(), clock: cluster.NewClock(), timer: time.NewTimer(0), pacer: newPacer(),
 		decoded: make(chan *chunk, 1), chunkPool: &chunkPool{count: make(chan struct{}, 20)},
 		assignments: map[stream.Partition]assignment{}, startOffsets: map[stream.Partition]startOffset{},
 		readers: []*reader{{}, {}},
