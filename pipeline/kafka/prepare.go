@@ -85,6 +85,7 @@ func (r *run) admit(ctx context.Context, report *preflight.Report) error {
 		r.logLines(ctx, report.Log[report.StartLog:])
 		return report.Refusal
 	}
+	r.postpone(report)
 	r.apply(ctx, report)
 	r.excluded = report.Topics.Excluded()
 	return awaits() // brokers or the registry may have refused a sink
