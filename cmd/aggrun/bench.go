@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -90,7 +91,7 @@ func (o *benchOptions) bind(fs *pflag.FlagSet) {
 	first := bench.Works()[0]
 	o.records = quantities{first.Load.Records}
 	fs.StringVar(&o.work, "work", first.Name, "what to measure: the `NAME` of a load and its pipeline, list to show them, or all")
-	fs.Var(&o.records, "records", "records in all topics together, such as 3000000 or 3e6; several numbers are measured one after another")
+	fs.Var(&o.records, "records", "records in all topics together, such as 3000000 or 3e6; several numbers are measured one after another; with --work all, loads of costly records get fewer")
 	fs.IntVar(&o.runs, "runs", 5, "measure `N` times")
 	fs.IntVar(&o.warmUp, "warm-up", 1, "before that, run `N` times without measuring")
 	fs.StringVar(&o.json, "json", "", "write all numbers as JSON to `FILE`; without a FILE to stdout, instead of the table")
@@ -217,10 +218,16 @@ func (o *benchOptions) named() ([]bench.Work, error) {
 
 // sizes returns the numbers of records with which to measure a load.
 func (o *benchOptions) sizes(l bench.Load) []int64 {
-	if o.flags.Changed("records") {
-		return o.records
+	if !o.flags.Changed("records") {
+		return []int64{l.Records}
 	}
-	return []int64{l.Records}
+	sizes := slices.Clone(o.records)
+	if o.work == "all" {
+		for i, n := range sizes {
+			sizes[i] = l.ShareOf(n)
+		}
+	}
+	return sizes
 }
 
 // change applies the flags that were given to a load.

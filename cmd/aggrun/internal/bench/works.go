@@ -58,7 +58,7 @@ func Works() []Work {
 			text(`source: {topics: [bench], fields: ["value*"]}`, "window: 1s", basic)},
 		{"influx", "the first, records and results in line protocol", 0.45, standard,
 			text("source: {topics: [bench], format: influx}", "window: 1s", basic, "sink: {format: influx}")},
-		{"otlp", "the first, records in OTLP with a gauge for each field, results in plain JSON", 0, standard.with(func(l *Load) { l.Records /= 10 }),
+		{"otlp", "the first, records in OTLP with a gauge for each field, results in plain JSON", 0, standard.with(func(l *Load) { l.Records /= 50 }),
 			text("source: {topics: [bench], format: otlp}", "window: 1s", basic)},
 	}
 }
@@ -68,6 +68,14 @@ func manyKeys(name, written string, keys int, records int64) Work {
 	return Work{name, "the first, group_by of " + written + " keys, 3 Hz each", 0,
 		standard.with(func(l *Load) { l.Records, l.Keys, l.Rate = records, keys, 3*float64(keys) }),
 		text(`source: {topics: [bench], fields: ["value*"]}`, "group_by: [salIndex]", fmt.Sprint("max_groups: ", keys), "window: 1s", basic)}
+}
+
+// ShareOf returns how many records a load gets if the standard one gets n. A load that has fewer by default,
+// because its records cost more, gets fewer in proportion.
+func (l Load) ShareOf(n int64) int64 {
+	const least = 1000
+	share := min(float64(l.Records)/float64(standard.Records), 1)
+	return max(int64(float64(n)*share), min(n, least))
 }
 
 const basic = "operations: [count, min, max, mean, stdev]"
