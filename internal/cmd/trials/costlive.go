@@ -18,7 +18,7 @@ import (
 
 const (
 	liveWarmUp = 2 * time.Second // from the first result until the measurement begins
-	liveSpan   = 5 * time.Second // of the measurement
+	liveSpan   = 4 * time.Second // of one measurement
 )
 
 // liveCost measures a worker that reads n topics with hz records per second each, and has a sink for each.
@@ -39,75 +39,26 @@ func liveCost(n int, hz float64) func(context.Context, *stage, string) (measure,
 			if err := errors.Join(r.awaitResult(ctx, w, sink), pause(ctx, liveWarmUp)); err != nil {
 				return err
 			}
-			delays, stop := r.watchDelays(ctx, sink, r.name+"-"+sources[n/2], r.name+"-"+sources[0])
-			loads, err := loadsOf(ctx, w)
-			if err = errors.Join(err, stop()); err != nil {
-				return err
-			}
-			u, err := w.usage()
-			r.note("% of a core", loads[0])
-			r.note("peak MB", u.peak)
-			if hz > 0 {
-				r.note("result after its window's end, s", median(*delays))
-				r.note("the latest of them, s", slices.Max(append(*delays, 0)))
-			}
-			return err
+			return r.repeat(func() error { return r.noteLive(ctx, w, sink, r.name+"-"+sources[n/2], r.name+"-"+sources[0]) })
 		}, err
 	}
 }
 
-// workersCost measures one worker and a group of several at the same time, on n topics at 10 Hz.
-func workersCost(n, several int) func(context.Context, *stage, string) (measure, error) {
-	return func(ctx context.Context, s *stage, name string) (measure, error) {
-		sources, err := s.liveTopics(ctx, name, n, 10)
-		return func(ctx context.Context, r *costRun) error {
-			groups := append([]string{r.name + "-one"}, slices.Repeat([]string{r.name + "-several"}, several)...)
-			for _, group := range groups {
-				if _, err := r.worker(group, readingsSpec(name, group+sinkEach), "--start", "-3s"); err != nil {
-					return err
-				}
-			}
-			shares, err := r.awaitShares(ctx, groups[1], several, n)
-			for i := range 2 {
-				err = cmp.Or(err, r.awaitResult(ctx, r.workers[i], groups[i]+"-"+sources[n-1]))
-			}
-			if err = cmp.Or(err, pause(ctx, liveWarmUp)); err != nil {
-				return err
-			}
-			loads, err := loadsOf(ctx, r.workers...)
-			if err != nil {
-				return err
-			}
-			sum := 0.0
-			for _, load := range loads[1:] {
-				sum += load
-			}
-			r.note("one worker, % of a core", loads[0])
-			r.note(fmt.Sprintf("%d workers together, %% of a core", several), sum)
-			r.note("together / one", sum/loads[0])
-			r.note("topics of a worker, most / fewest", float64(slices.Max(shares))/float64(slices.Min(shares)))
-			r.note("CPU of a worker, most / least", slices.Max(loads[1:])/slices.Min(loads[1:]))
-			return nil
-		}, err
+// noteLive measures a worker for liveSpan, and the delay of the results in some of its sinks.
+func (r *costRun) noteLive(ctx context.Context, w *process, sinks ...string) error {
+	delays, stop := r.watchDelays(ctx, sinks...)
+	loads, err := loadsOf(ctx, w)
+	if err = errors.Join(err, stop()); err != nil {
+		return err
 	}
-}
-
-// awaitShares waits until the workers of a pipeline have all n topics and each has some. It returns how
-// many each has.
-func (r *costRun) awaitShares(ctx context.Context, pipeline string, workers, n int) (shares []int, err error) {
-	group := groupPrefix + "." + pipeline
-	err = await(ctx, 2*time.Minute, "the workers share the topics", func() (bool, error) {
-		described, _ := r.admin.DescribeGroups(ctx, group) // it may not exist yet
-		shares = nil
-		sum := 0
-		for _, m := range described[group].Members {
-			if assigned, ok := m.Assigned.AsConsumer(); ok && len(assigned.Topics) > 0 {
-				shares, sum = append(shares, len(assigned.Topics)), sum+len(assigned.Topics)
-			}
-		}
-		return len(shares) == workers && sum == n, nil
-	})
-	return shares, err
+	u, err := w.usage()
+	r.note("% of a core", loads[0])
+	r.note("peak MB", u.peak)
+	if len(*delays) > 0 {
+		r.note("result after its window's end, s", median(*delays))
+		r.note("the latest of them, s", slices.Max(*delays))
+	}
+	return err
 }
 
 // loadsOf returns the percent of a core that each process uses during liveSpan.

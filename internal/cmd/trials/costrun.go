@@ -22,10 +22,24 @@ type costRun struct {
 	name    string // topics whose names begin with it are deleted after the run
 	found   *figures
 	workers []*process
+	runs    int // of the case
 }
 
 // note records a figure. Its name includes the unit.
 func (r *costRun) note(figure string, value float64) { r.found.add(figure, value) }
+
+// repeat measures as often as the case has runs, which makes this run the only one. It suits workers that
+// have settled, and saves their start.
+func (r *costRun) repeat(measure func() error) (err error) {
+	r.found.repeated = true
+	for n := 0; n < r.runs && err == nil; n++ {
+		err = measure()
+	}
+	return err
+}
+
+// isOld reports whether the binary is the one to compare with.
+func (r *costRun) isOld() bool { return r.binary != r.stage.binary }
 
 // play measures, and then ends the workers that still run.
 func (r *costRun) play(ctx context.Context, do measure) error {

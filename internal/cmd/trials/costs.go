@@ -35,7 +35,9 @@ var costs = []cost{
 	{"idle-60", true, liveCost(60, 0)},
 	{"restart", true, restartCost},
 	{"json-results", false, resultsCost},
-	{"workers-4", false, workersCost(200, 4)},
+	{"workers-10hz", false, workersCost(200, 10, 4)},
+	{"workers-100hz", false, workersCost(200, 100, 4)},
+	{"workers-backlog", false, backlogWorkersCost(200, 4)},
 	{"start-200", false, startCost(200, oneSink)},
 	{"start-2000", false, startCost(2000, oneSink)},
 	{"start-2000-sinks", false, startCost(2000, sinkEach)},
@@ -51,7 +53,7 @@ func bindCosts(fs *flag.FlagSet) func(context.Context, *stage) error {
 	c := &comparison{}
 	fs.StringVar(&c.old, "old", "", "`PATH` of an aggrun to compare with")
 	fs.StringVar(&c.only, "only", "*", "measure only the cases that match one of `GLOB,...`")
-	fs.IntVar(&c.runs, "runs", 5, "measure each case `N` times")
+	fs.IntVar(&c.runs, "runs", 5, "measure each case `N` times; "+strings.Join(slowCosts, ", ")+" only once, unless --only has its name")
 	return c.run
 }
 
@@ -106,12 +108,12 @@ func (c *comparison) measure(ctx context.Context, s *stage, one cost, binaries [
 		return nil, err
 	}
 	found := make([]figures, len(binaries))
-	for n := range c.runs {
+	for n := range c.runsOf(one) {
 		errs := make([]error, len(binaries))
 		var wg sync.WaitGroup
 		for turn := range binaries {
 			i := (n + turn) % len(binaries) // each goes first in turn
-			r := &costRun{stage: s, binary: binaries[i], name: fmt.Sprintf("%s-%s-%d-%d-out", s.name, one.name, n, i), found: &found[i]}
+			r := &costRun{stage: s, binary: binaries[i], name: fmt.Sprintf("%s-%s-%d-%d-out", s.name, one.name, n, i), found: &found[i], runs: c.runs}
 			if wg.Go(func() { errs[i] = r.play(ctx, do) }); !one.together {
 				wg.Wait()
 			}
@@ -120,15 +122,30 @@ func (c *comparison) measure(ctx context.Context, s *stage, one cost, binaries [
 		if err := errors.Join(errs...); err != nil {
 			return nil, err
 		}
+		if found[len(found)-1].repeated {
+			break
+		}
 	}
 	done()
 	return found, s.deleteTopics(ctx, name)
 }
 
+// slowCosts take minutes for each run, most of them the broker's.
+var slowCosts = []string{"start-2000-sinks"}
+
+// runsOf returns how often a case is measured.
+func (c *comparison) runsOf(one cost) int {
+	if slices.Contains(slowCosts, one.name) && !slices.Contains(strings.Split(c.only, ","), one.name) {
+		return 1
+	}
+	return c.runs
+}
+
 // figures are what the runs of one binary have noted.
 type figures struct {
-	names  []string // in the order in which they were first noted
-	values map[string][]float64
+	names    []string // in the order in which they were first noted
+	values   map[string][]float64
+	repeated bool // one run has measured as often as all should
 }
 
 func (f *figures) add(name string, value float64) {
@@ -168,8 +185,11 @@ func costRows(name string, found []figures) (rows []string) {
 }
 
 func spreadOf(values []float64) string {
-	if len(values) == 0 {
+	switch len(values) {
+	case 0:
 		return "-"
+	case 1:
+		return fmt.Sprintf("%.4g (one run)", values[0])
 	}
 	format := "%.3g (%.3g to %.3g)"
 	if slices.Max(values) >= 999 {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,29 +24,48 @@ const (
 func startCost(n int, sink string) func(context.Context, *stage, string) (measure, error) {
 	return func(ctx context.Context, s *stage, name string) (measure, error) {
 		sources := manyTopics(name, n)
-		if err := s.createTopics(ctx, sources...); err != nil {
-			return nil, err
-		}
-		var records []*kgo.Record
-		first := time.Now().Add(-time.Minute)
-		for i := range 50 * n {
-			records = append(records, reading(sources[i/50], first.Add(time.Duration(i%50)*100*time.Millisecond)))
-		}
+		err := s.backlogTopics(ctx, sources, 50, 100*time.Millisecond)
 		return func(ctx context.Context, r *costRun) error {
 			w, err := r.worker(r.name, readingsSpec(name, r.name+sink))
 			if err != nil {
 				return err
 			}
-			if err := r.awaitResult(ctx, w, r.name+strings.Replace(sink, "{topic}", sources[0], 1)); err != nil {
+			sinkOf := func(topic string) string { return r.name + strings.Replace(sink, "{topic}", topic, 1) }
+			if err := r.awaitResult(ctx, w, sinkOf(sources[0])); err != nil {
 				return err
 			}
 			r.note("first result, s", time.Since(w.born).Seconds())
 			u, err := w.usage()
 			r.note("CPU until then, s", u.cpu)
 			r.note("peak MB", u.peak)
+			if err == nil && sink == sinkEach {
+				err = r.awaitResult(ctx, w, sinkOf(sources[n-1]))
+				r.note("a result in the last sink, s", time.Since(w.born).Seconds())
+			}
 			return err
-		}, s.client.ProduceSync(ctx, records...).FirstErr()
+		}, err
 	}
+}
+
+// backlogTopics creates topics, and writes n readings to each, one for every step of event time.
+func (s *stage) backlogTopics(ctx context.Context, topics []string, n int, step time.Duration) error {
+	if err := s.createTopics(ctx, topics...); err != nil {
+		return err
+	}
+	first, values := time.Now().Add(-time.Minute-time.Duration(n)*step), make([][]byte, n)
+	for i := range values {
+		values[i] = reading("", first).Value
+	}
+	for some := range slices.Chunk(topics, max(100_000/n, 1)) {
+		var records []*kgo.Record
+		for i := range n * len(some) {
+			records = append(records, &kgo.Record{Topic: some[i/n], Timestamp: first.Add(time.Duration(i%n) * step), Value: values[i%n]})
+		}
+		if err := s.client.ProduceSync(ctx, records...).FirstErr(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // manyTopics returns the names of the source topics of readingsSpec.
@@ -57,8 +77,10 @@ func manyTopics(name string, n int) (names []string) {
 }
 
 // readingsSpec returns the settings of a pipeline that computes five statistics of readings, each second.
-func readingsSpec(name, sink string) string {
-	return fmt.Sprintf(`source: {topics: ["%s-????"], format: json}, window: 1s, operations: [count, min, max, mean, stdev], sink: {topic: %q}`, name, sink)
+// ofSink are more settings of the sink, each after a comma.
+func readingsSpec(name, sink string, ofSink ...string) string {
+	return fmt.Sprintf(`source: {topics: ["%s-????"], format: json}, window: 1s, operations: [count, min, max, mean, stdev], sink: {topic: %q%s}`,
+		name, sink, strings.Join(ofSink, ""))
 }
 
 // reading returns a record of plain JSON with ten numbers.
