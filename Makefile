@@ -124,6 +124,10 @@ costs: kafka-up ## CPU, memory and delay on the real Kafka, beside another aggru
 mirror-check: build ## a real MirrorMaker 2 between two clusters, one of whose workers is killed
 	@testdata/mirror/run
 
+.PHONY: counters-check
+counters-check: build kafka-up ## counters and integrals on the real Kafka, while the worker is killed 20 times
+	@testdata/counters/run
+
 .PHONY: telemetry-check
 telemetry-check: build kafka-up ## line protocol and OTLP on the real Kafka, against Telegraf and OpenTelemetry's marshalers
 	@GO="$(GO)" testdata/telemetry/run

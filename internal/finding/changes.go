@@ -22,6 +22,8 @@ const (
 	FieldInUse       Code = "field-in-use"
 	SinkInUse        Code = "sink-in-use"
 	ValuesChanged    Code = "values-changed"
+	SeriesReset      Code = "series-reset"
+	HeldValuesLost   Code = "held-values-lost"
 	LimitTightened   Code = "limit-tightened"
 	SettingIgnored   Code = "setting-ignored"
 	OnlyBadRecords   Code = "only-bad-records"
@@ -58,6 +60,8 @@ var changes = []Kind{
 	{FieldInUse, Error, "A pipeline reads a field that the pipeline before it does not write.", "Keep the field, or change both pipelines together."},
 	{SinkInUse, Error, "A pipeline reads a sink that gets no more results, or gets them in another format.", "Keep the sink as it is, or change both pipelines together."},
 	{ValuesChanged, Warning, "Result fields keep their names but are computed differently, or of other records.", "Give the new values new names. Or allow it."},
+	{SeriesReset, Warning, "Counters and gauges begin again from baselines, since `where`, `derive`, `map`, `fields`, `time`, `group_by`, `series` or the window changes.", "Allow it. To get the growth between the last sample and the next one, backfill these windows."},
+	{HeldValuesLost, Note, "`integral` is used without `window.empty`, so a value that holds through a window without records is in no result.", "Add `empty: true` to `window`, unless every series reports in every window."},
 	{LimitTightened, Warning, "Less `grace`, `idle`, `max_future` or `max_groups`, or another handling of bad or late records, can cost records.", allow},
 	{SettingIgnored, Warning, "A setting has no effect, such as `max_groups` without `group_by`, or `sink.partitions` for a topic that exists.", "Remove it, or do what the message says."},
 	{OnlyBadRecords, Error, "No recent record can be used, and some are bad.", "Fix the cause that the message names."},

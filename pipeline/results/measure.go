@@ -66,7 +66,7 @@ func keepsUnit(operation string) bool {
 }
 
 // lines are the operations that make the best line, the best one first.
-var lines = []string{"mean", "median", "last", "first", "q1", "q3"}
+var lines = []string{"mean", "median", "last", "first", "q1", "q3", "time_weighted_mean"}
 
 // bands are the pairs that make a band, the best one first.
 var bands = [][2]string{{"min", "max"}, {"q1", "q3"}}

@@ -89,6 +89,8 @@ type Job struct {
 	cut     cluster.Ranges     // not scanned, because of Request.Lateness
 	revised map[string][]int64 // by sink: the event times of the source records that were replaced, ascending
 
+	firstAfter map[string]int64 // by sink: windows that end by then are not written
+
 	bad       int64
 	badReason string // of the first bad record
 	badWithin bool   // the timestamp of a bad record is in the windows
@@ -99,7 +101,7 @@ type Job struct {
 func Scan(ctx context.Context, src Source, request Request) (*Job, error) {
 	j := &Job{
 		Source: src, request: request, version: versionOf(src.Plan), now: time.Now().UnixNano(),
-		logs: map[stream.Partition]*scanned{}, cut: cluster.Ranges{}, revised: map[string][]int64{},
+		logs: map[stream.Partition]*scanned{}, cut: cluster.Ranges{}, revised: map[string][]int64{}, firstAfter: map[string]int64{},
 	}
 	if err := j.checkElsewhere(ctx); err != nil {
 		return j, err
@@ -127,14 +129,14 @@ func (j *Job) Positions(asked []stream.Partition) (positions []checkpoint.Positi
 	for _, id := range asked {
 		l := j.logs[id]
 		if l == nil {
-			l = &scanned{span: &span{after: stream.None}}
+			l = &scanned{span: &span{unwritten: stream.None, after: stream.None}}
 		}
 		positions = append(positions, checkpoint.Position{
 			Partition: id, Offset: l.From, Stop: l.To, Epoch: -1, Incomplete: stream.None,
 			End: stream.End{Stable: l.To, High: l.To, Asked: j.now},
 			Checkpoint: checkpoint.Checkpoint{
 				Fingerprint: j.Plan.Fingerprint, Replay: l.From,
-				Largest: stream.None, Closed: l.after, Skipped: l.after, Forgotten: stream.None,
+				Largest: stream.None, Closed: l.unwritten, Skipped: l.unwritten, Forgotten: stream.None,
 			},
 		})
 	}

@@ -23,6 +23,7 @@ type Client struct {
 	begun   bool // partitions were assigned
 
 	computed, outdated int64 // results
+	leadIn             int64 // records in the results that are only computed
 	kept               []stream.Result
 	reason             string // why the first bad record is bad
 }
@@ -94,7 +95,7 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 	}
 	c.kept = c.kept[:0]
 	for i := range commit.Results {
-		if r := &commit.Results[i]; c.writes(r) {
+		if r := &commit.Results[i]; !c.job.isLeadIn(r) && c.writes(r) {
 			c.kept = append(c.kept, *r)
 		}
 	}
@@ -116,6 +117,10 @@ func (c *Client) writes(r *stream.Result) bool {
 
 // count notes a result that was committed, or left out.
 func (c *Client) count(r *stream.Result) {
+	if c.job.isLeadIn(r) {
+		c.leadIn += r.Count
+		return
+	}
 	c.computed++
 	id := c.job.idOf(r.Sink, r.Key, r.Closes())
 	switch m, present := c.present[id]; {
@@ -142,6 +147,9 @@ func (c *Client) Finish(w *engine.Worker) {
 	}
 	j, fates := c.job, all.Records()
 	c.report.Sinks, c.report.Records, c.report.Present = j.Sinks(), fates.Aggregated, max(c.computed-c.report.Written, 0)
+	if w := j.Plan.Spec.Window; w.Advance == w.Size { // else a record is in several results
+		c.report.Records -= c.leadIn
+	}
 	if c.report.Bad = max(j.bad, fates.Bad); c.report.Bad > 0 {
 		j.Log.Warn("some records cannot be used, and are in no window (they may be from outside the range); a backfill writes no dead letters", "records", c.report.Bad, "example", c.reason)
 	}
@@ -159,6 +167,7 @@ func (c *Client) Finish(w *engine.Worker) {
 	}
 	if c.report.Written > 0 && j.request.Mode != Elsewhere {
 		j.warnOfStages()
+		j.warnOfCarry()
 	}
 }
 

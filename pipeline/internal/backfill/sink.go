@@ -54,7 +54,11 @@ func versionOf(plan *planner.Plan) uint32 {
 
 // markFor returns the mark that a result is written with.
 func (j *Job) markFor(r *stream.Result) mark {
-	return mark{j.version, uint32(r.Count), uint32(j.revisions(r))}
+	m := mark{j.version, uint32(r.Count), uint32(j.revisions(r))}
+	if planner.Open(j.Plan).Carries {
+		m.revisions += digest(r)
+	}
+	return m
 }
 
 // covers reports whether a result with this mark has all that one with the other has. It has more records
@@ -155,9 +159,9 @@ func (j *Job) sinkSpans() map[string]*span {
 		switch s := spans[sink]; {
 		case l.empty():
 		case s == nil:
-			spans[sink] = &span{l.start, l.after, l.end}
+			spans[sink] = &span{start: l.start, after: l.after, end: l.end}
 		default:
-			*s = span{min(s.start, l.start), min(s.after, l.after), max(s.end, l.end)}
+			*s = span{start: min(s.start, l.start), after: min(s.after, l.after), end: max(s.end, l.end)}
 		}
 	}
 	return spans

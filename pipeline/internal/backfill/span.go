@@ -15,7 +15,8 @@ import (
 // This file decides which windows of each shard are computed, and which offsets may hold their records.
 
 // span is the windows of a shard that end in (after, end]. Their records have event times in [start, end).
-type span struct{ start, after, end int64 }
+// Windows that end in (unwritten, after] are computed for the carry alone.
+type span struct{ start, unwritten, after, end int64 }
 
 func (s *span) empty() bool        { return s.end <= s.after }
 func (s *span) holds(t int64) bool { return t >= s.start && t < s.end }
@@ -67,11 +68,16 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 	plan, logs := planner.Open(j.Plan), j.Cluster.Logs(ctx, cluster.NewClock()).Decoding(j.Schemas.Trial)
 	unread, cut := cluster.Ranges{}, limits{asked: asked, removed: stream.None, closed: asked.end}
 	for _, ids := range byShard {
-		history, err := plan.History(ids, asked.start, live, bounds, logs)
+		history, err := plan.History(ids, asked.start-reach(plan), live, bounds, logs)
 		if err != nil {
 			return nil, err
 		}
-		s := cut.apply(plan.Windows, history.Lacking, j.closedThrough(ids, live))
+		s := cut.apply(plan.Windows, lackingWithLeadIn(plan, history.Lacking), j.closedThrough(ids, live))
+		s.leadIn(plan)
+		sink := plan.Sink(ids[0].Topic)
+		if at, ok := j.firstAfter[sink]; !ok || s.after > at { // shards of one partition share their sink
+			j.firstAfter[sink] = s.after
+		}
 		for _, id := range ids {
 			first, end := history.First[id], bounds[id].End.Stable
 			j.logs[id] = &scanned{span: s, Range: checkpoint.Range{From: first, To: first}}
@@ -147,6 +153,10 @@ func (l *limits) apply(w stream.Windows, lacking, closed int64) *span {
 
 // tell reports the windows of the request that are left out.
 func (j *Job) tell(l limits, shards int) error {
+	if l.gone == shards && planner.Open(j.Plan).Carries {
+		return stream.Stopf("retention has removed records of all windows between --from and --to, or of the max_gap before them, which has their baselines: "+
+			"windows can be computed from %s", cluster.Moment(l.removed))
+	}
 	if l.gone == shards {
 		return stream.Stopf("retention has removed records of all windows between --from and --to: the source is complete from %s", cluster.Moment(l.removed))
 	}

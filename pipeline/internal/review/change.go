@@ -57,6 +57,7 @@ func (c *change) compare() {
 	}
 	c.entry.Action = c.action()
 	c.checkState()
+	c.checkCarry()
 	c.describe()
 }
 

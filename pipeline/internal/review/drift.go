@@ -37,7 +37,7 @@ func (c *change) compareWithDeployed(d *deployed) {
 		return
 	}
 	c.checkLastFormat(d, sinks)
-	c.checkLastWindows(d, sinks, aspects)
+	c.checkLastWindows(d, sinks, d.withoutSeries(v, aspects))
 	if len(aspects) > 0 {
 		c.checkLastFields(d, sinks, aspects)
 	}

@@ -71,18 +71,21 @@ func (s *script) answerOf(samples []sample) (a answer) {
 	return a
 }
 
-// operations computes the operations of each field of a source. The order is: derived
-// fields, a, b.
-func (s *script) operations(source int, samples []sample) (out []float64) {
+// fieldsOf returns the fields of a source that have operations: derived fields, a, b.
+func (s *script) fieldsOf(source int) []func(e *entry) float64 {
 	of := make([]func(e *entry) float64, 0, 8)
 	for _, n := range s.spec.Sources[source].Derive {
 		if d := named(derivations, func(d derivation) bool { return d.name == n.Name }); d.aggregated && !slices.Contains(s.spec.GroupBy, n.Name) {
 			of = append(of, d.number)
 		}
 	}
-	of = append(of, func(e *entry) float64 { return e.a }, func(e *entry) float64 { return e.b })
+	return append(of, func(e *entry) float64 { return e.a }, func(e *entry) float64 { return e.b })
+}
+
+// operations computes the operations of each field of a source.
+func (s *script) operations(source int, samples []sample) (out []float64) {
 	values := make([]float64, 0, len(samples))
-	for _, field := range of {
+	for _, field := range s.fieldsOf(source) {
 		values = values[:0]
 		for i := range samples {
 			if samples[i].source != source {

@@ -1,6 +1,9 @@
 package simulation
 
 import (
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
@@ -28,6 +31,18 @@ func (s *session) layout(topic string, wide bool) *planner.Layout {
 		s.mustAdd(l, at.source, "b")
 	}
 	return l
+}
+
+// recall adds the fields that the carry has to the layouts.
+func (s *session) recall(positions []checkpoint.Position) {
+	for i := range positions {
+		for _, pos := range positions[i].Sizes() {
+			if pos.Carry != nil {
+				fields := pos.Carry.Table.Fields(s.script.of(pos.Topic))
+				pos.Fields = s.layout(pos.Topic, slices.ContainsFunc(fields, func(f stream.Field) bool { return f.Path == "b" })).Fields
+			}
+		}
+	}
 }
 
 func (s *session) mustAdd(l *planner.Layout, source int, path string) {

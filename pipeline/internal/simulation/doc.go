@@ -16,6 +16,7 @@
 //   - judge.go, admit.go, windows.go, letters.go, bounds.go, start.go and arith.go compute
 //     from the logs alone what had to become visible. They share no code with what they
 //     judge;
+//   - carry.go does the same for counters, held values and windows without records;
 //   - expressions.go has each expression as text, and beside it the same in Go;
 //   - tally.go lists what schedules have to reach.
 //

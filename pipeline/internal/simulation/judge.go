@@ -38,6 +38,7 @@ type shardModel struct {
 	idled   bool  // C last rose because of silence alone
 	silent  int64 // the largest C that rose because of silence alone
 	windows []*window
+	history history
 	visible map[kept]bool             // windows and groups that were emitted
 	tried   *script                   // with the spec that is to take over
 	seen    map[stream.Partition]bool // partitions that were taken up for tried
@@ -84,7 +85,7 @@ func (j *judge) ledger(id stream.Partition) *shardModel {
 			return l
 		}
 	}
-	l := &shardModel{script: j.s, sink: sink, closed: none, covered: none, skipped: none, silent: none, visible: map[kept]bool{}}
+	l := &shardModel{script: j.s, sink: sink, closed: none, covered: none, skipped: none, silent: none, visible: map[kept]bool{}, history: history{}}
 	if apart {
 		l.only = &id
 	}
@@ -279,7 +280,7 @@ func (j *judge) offset(l *shardModel, b *partitionModel, e *entry, letters *lett
 		}
 		j.checkLate(b, o)
 		j.late(b, o, letters, n)
-	case !j.admit(b, j.s.pane(at), j.group(b.id, e)):
+	case !j.admit(b, j.s.pane(at), j.group(b.id, e)+j.series(b.id, e)):
 		b.refused = append(b.refused, o)
 		j.overflow(b, o, letters, n)
 		return

@@ -68,6 +68,7 @@ func (j *judge) lose() {
 		l.closed = l.last()
 		l.skipped, l.silent, l.idled = l.closed, l.closed, false
 		l.follows = l.closed != none
+		clear(l.history)
 		if l.windows = nil; l.follows {
 			j.w.reached[followed]++
 		} else {

@@ -142,6 +142,7 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 		s.err = err
 		return
 	}
+	s.recall(positions)
 	s.w.referee.located(s, positions)
 	for _, pos := range positions {
 		s.w.logf("%s: assigned %v at %d, done %d, C %s", s, pos.Partition, pos.Checkpoint.Replay, pos.Offset, s.w.clockTime(pos.Checkpoint.Closed))

@@ -18,6 +18,7 @@ import (
 // That commit has to include all partitions of the shard, if their offsets fit in it.
 func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []engine.Offset) {
 	j.noteChange(l, before)
+	j.forgetHistory(l, before)
 	l.windows = nil
 	for _, b := range l.books {
 		if !b.begun {
@@ -60,7 +61,7 @@ func (j *judge) again(l *shardModel, b *partitionModel, o, from int64) {
 	}
 	pane, group := j.s.pane(at), j.group(b.id, e)
 	passes := j.passes(b.id.Topic, e)
-	if passes && (pane+j.size() <= l.closed || !j.admit(b, pane, group)) {
+	if passes && (pane+j.size() <= l.closed || !j.admit(b, pane, group+j.series(b.id, e))) {
 		return
 	}
 	if o >= from {

@@ -41,6 +41,7 @@ func (j *judge) emit(l *shardModel, results []stream.Result, closed int64) {
 			j.violate("%s: window [%s, %s) emitted at C %s, after %s", l.sink, j.w.clockTime(r.Start), j.w.clockTime(r.End), j.w.clockTime(closed), j.w.clockTime(before))
 		}
 	}
+	results = j.decideCarried(l, results, before, closed)
 	for len(l.windows) > 0 && l.windows[0].start+j.size() <= closed {
 		results = j.decide(l, l.windows[0], results)
 		l.windows = l.windows[1:]

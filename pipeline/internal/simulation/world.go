@@ -189,7 +189,7 @@ func (j *judge) openEnd() int64 {
 		for _, b := range l.books {
 			delay = max(delay, b.delay)
 		}
-		at = max(at, l.openEnd(j.size())+delay)
+		at = max(at, max(l.openEnd(j.size()), j.emptyEnd(l))+delay)
 	}
 	return at
 }
@@ -212,6 +212,9 @@ func (j *judge) drained() string {
 		waits := j.s.spec.Idle == 0
 		if len(l.windows) > 0 && (!waits || l.windows[0].start+j.size() <= j.less(low)) {
 			left = append(left, fmt.Sprintf("%s: %d windows", l.sink, len(l.windows)))
+		}
+		if !waits && j.emptyEnd(l) > l.closed {
+			left = append(left, l.sink+": windows without records")
 		}
 	}
 	return strings.Join(left, ", ")

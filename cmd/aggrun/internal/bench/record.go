@@ -71,6 +71,7 @@ type field struct {
 	name   string
 	kind   kind
 	offset float64
+	counts bool // it rises with time, and resets every ten minutes
 }
 
 // fields returns value0, value1 and so on or, for mixed types, int0, long1 and so
@@ -79,7 +80,7 @@ func (l Load) fields() []field {
 	all := kinds()
 	var fields []field
 	for i := range l.Fields {
-		f := field{name: fmt.Sprintf("value%d", i), kind: kind{"double", plain("double"), appendDouble}, offset: float64(10 * i)}
+		f := field{name: fmt.Sprintf("value%d", i), kind: kind{"double", plain("double"), appendDouble}, offset: float64(10 * i), counts: l.Counters}
 		if l.Mixed {
 			f.kind = all[i%len(all)]
 			f.name = fmt.Sprintf("%s%d", f.kind.name, i)
@@ -132,7 +133,11 @@ func (e *encoder) append(dst []byte, ms int64, key int64) []byte {
 	}
 	for i := range e.fields {
 		f := &e.fields[i]
-		dst = f.kind.append(dst, e.value(f))
+		if f.counts {
+			dst = f.kind.append(dst, f.offset+float64(ms%600_000))
+		} else {
+			dst = f.kind.append(dst, e.value(f))
+		}
 	}
 	return dst
 }

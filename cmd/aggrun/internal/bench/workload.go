@@ -22,6 +22,7 @@ type Load struct {
 	Plain       bool        `json:"plain_json"`          // instead of Avro
 	Format      spec.Format `json:"format,omitempty"`    // "" is Avro, or plain JSON if Plain
 	Mixed       bool        `json:"mixed"`               // fields of nine types in turn, instead of doubles
+	Counters    bool        `json:"counters,omitempty"`  // in Avro: the fields are counters
 	Partitions  int         `json:"partitions"`          // of each topic
 	Topics      int         `json:"topics"`              //
 	Rate        float64     `json:"rate"`                // records a second of event time in each topic

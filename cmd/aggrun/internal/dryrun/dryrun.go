@@ -102,6 +102,15 @@ func computing(p *pipeline.Plan) []line {
 			line{"group by", strings.Join(s.GroupBy, ", ")},
 			line{"max_groups", fmt.Sprintf("%d in each %s and partition", s.MaxGroups, pane(s.Window))})
 	}
+	if len(s.Series) > 0 {
+		lines = append(lines, line{"series", strings.Join(s.Series, ", ")})
+	}
+	if s.MaxGap > 0 {
+		lines = append(lines, line{"max_gap", s.MaxGap.String()})
+	}
+	if s.Window.Empty {
+		lines = append(lines, line{"empty windows", "have results"})
+	}
 	if len(p.Operations) > 0 {
 		lines = append(lines, line{"operations", strings.Join(s.Operations, ", ")})
 	}

@@ -1,0 +1,159 @@
+"""Kills a worker 20 times while it follows 1,000 counters and gauges on 4 partitions.
+
+The samples of each series take turns on all partitions. Three things must hold: the increases of all windows add up
+to each counter's growth; each integral is what fractions give, to the bit; and a run that nobody disturbs writes the
+same results. A second pipeline adds up series under operations, in hopping windows.
+"""
+
+import json
+import random
+import subprocess
+import sys
+import time
+from collections import defaultdict
+from fractions import Fraction
+from pathlib import Path
+
+from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic
+
+BROKERS, AGGRUN, WORK = sys.argv[1], sys.argv[2], Path(sys.argv[3])
+NAME = f"counters-{int(time.time())}"
+HOSTS, PORTS, PARTITIONS, KILLS, ROUNDS = 100, 10, 4, 20, 8  # each series has ROUNDS samples between two kills
+STEP, SIZE, MAX_GAP = 2000, 5000, 30_000  # ms
+SPEC = """pipelines:
+  each:
+    source: {{topics: {name}, format: json}}
+    group_by: [host, port]
+    window: {{size: 5s, grace: 3s, empty: true}}
+    max_gap: 30s
+    idle: off
+    aggregates: {{bytes: increase(rx), joules: integral(watts)}}
+    sink: {{topic: {name}-{run}-each, partitions: 1}}
+  hosts:
+    source: {{topics: {name}, format: json}}
+    group_by: host
+    series: port
+    window: {{size: 10s, advance: 5s, grace: 3s}}
+    idle: off
+    operations: [rate, delta, time_weighted_mean]
+    sink: {{topic: {name}-{run}-hosts, partitions: 1}}
+"""
+
+Series = tuple[int, int]
+Sample = tuple[int, int, float]  # time, counter, gauge
+
+
+def invent(dice: random.Random) -> tuple[dict[Series, list[Sample]], dict[Series, int]]:
+    """Returns the samples of each series, and the growth of its counter. Series pause for up to 10 samples."""
+    start = (int(time.time()) - 3600) * 1000
+    samples, growth = defaultdict(list), defaultdict(int)
+    for series in ((h, p) for h in range(HOSTS) for p in range(PORTS)):
+        counter, pause = dice.randrange(10**12), 0
+        for i in range((KILLS + 1) * ROUNDS):
+            if pause > 0:
+                pause -= 1
+                continue
+            pause = dice.randrange(11) if dice.random() < 0.02 else 0
+            step = dice.randrange(1, 10**6)
+            counter = step if dice.random() < 0.03 and step < counter else counter + step
+            growth[series] += step if samples[series] else 0
+            samples[series].append((start + i * STEP + dice.randrange(STEP), counter, round(dice.uniform(0, 3000), 1)))
+    return samples, growth
+
+
+def start(run: str, *flags: str) -> subprocess.Popen:
+    spec = WORK / f"{run}.yaml"
+    spec.write_text(SPEC.format(name=NAME, run=run))
+    command = [AGGRUN, "run", "-f", spec, "--brokers", BROKERS, "--group", f"{NAME}-{run}", "--instance", run, *flags]
+    return subprocess.Popen(command, stderr=(WORK / f"{run}.log").open("a"))
+
+
+def finish(run: str) -> None:
+    if start(run, "--until-end", "--close-open").wait() != 0:
+        sys.exit((WORK / f"{run}.log").read_text()[-2000:])
+
+
+def consumer(isolation: str) -> Consumer:
+    return Consumer({"bootstrap.servers": BROKERS, "group.id": NAME, "isolation.level": isolation, "enable.partition.eof": True})
+
+
+def read(topic: str) -> list[dict]:
+    c, results = consumer("read_committed"), []
+    c.assign([TopicPartition(topic, 0, 0)])
+    while not (m := c.poll(60)).error():
+        results.append(json.loads(m.value()))
+    assert m.error().code() == KafkaError._PARTITION_EOF, m.error()
+    return results
+
+
+def disturb(samples: dict[Series, list[Sample]], dice: random.Random) -> None:
+    """Writes the samples in portions. After each, it kills the worker a moment after that has begun to write results."""
+    rows = sorted((at, series, i, counter, watts) for series, own in samples.items() for i, (at, counter, watts) in enumerate(own))
+    producer, watcher = Producer({"bootstrap.servers": BROKERS}), consumer("read_uncommitted")
+    portion = -(-len(rows) // (KILLS + 1))
+    for kill in range(KILLS + 1):
+        sink = TopicPartition(f"{NAME}-killed-{dice.choice(['each', 'hosts'])}", 0)
+        before, worker = watcher.get_watermark_offsets(sink)[1], start("killed") if kill < KILLS else None
+        for at, (host, port), i, counter, watts in rows[kill * portion : (kill + 1) * portion]:
+            value = json.dumps({"host": host, "port": port, "rx": counter, "watts": watts})
+            producer.produce(NAME, value, partition=(i + port) % PARTITIONS, timestamp=at)
+        producer.flush()
+        if worker:
+            while watcher.get_watermark_offsets(sink)[1] <= before + 1:  # one offset is the marker of an aborted transaction
+                assert worker.poll() is None, (WORK / "killed.log").read_text()[-2000:]
+                time.sleep(0.005)
+            time.sleep(dice.choice([0, 0.02, 0.1, 0.5, 1.5]))
+            worker.kill()
+            worker.wait()
+
+
+def integrals(own: list[Sample], end: int) -> dict[int, Fraction]:
+    """Returns the integral of a gauge by the start of each window before end."""
+    found = defaultdict(Fraction)
+    for (at, _, watts), (following, _, _) in zip(own, own[1:] + [(end, 0, 0)]):
+        until = min(following, at + MAX_GAP)
+        for window in range(at // SIZE * SIZE, until, SIZE):
+            found[window] += Fraction(watts) * (min(until, window + SIZE) - max(at, window)) / 1000
+    return found
+
+
+def judge(samples: dict[Series, list[Sample]], growth: dict[Series, int]) -> list[str]:
+    wrong, results = [], {name: read(f"{NAME}-killed-{name}") for name in ("each", "hosts")}
+    wrong += [f"{name}: the undisturbed run differs" for name, got in results.items() if got != read(f"{NAME}-calm-{name}")]
+    by_series = defaultdict(list)
+    for r in results["each"]:
+        by_series[r["host"], r["port"]].append(r)
+    end = max(own[-1][0] for own in samples.values()) // SIZE * SIZE + SIZE
+    for series, own in samples.items():
+        if sum(r["bytes"] for r in by_series[series]) != growth[series]:
+            wrong.append(f"{series}: the increases do not add up to {growth[series]}")
+        if [(round(r["time"] * 1000) - SIZE // 2, r["joules"]) for r in by_series[series]] != [(at, float(v)) for at, v in integrals(own, end).items()]:
+            wrong.append(f"{series}: the integrals differ")
+    resets = sum(b[1] < a[1] for own in samples.values() for a, b in zip(own, own[1:]))
+    empty = sum(r["count"] == 0 for r in results["each"])
+    print(f"{len(samples)} counters, {sum(map(len, samples.values()))} samples, {resets} resets, {KILLS} kills: "
+          f"{len(results['each'])} results ({empty} without records) and {len(results['hosts'])} of series; {len(wrong)} wrong")
+    return wrong
+
+
+def main() -> int:
+    admin, dice = AdminClient({"bootstrap.servers": BROKERS}), random.Random(1)
+    topics = [NewTopic(NAME, PARTITIONS, 1)] + [NewTopic(f"{NAME}-killed-{name}", 1, 1) for name in ("each", "hosts")]
+    for created in admin.create_topics(topics).values():
+        created.result()
+    try:
+        samples, growth = invent(dice)
+        disturb(samples, dice)
+        finish("killed")
+        finish("calm")
+        wrong = judge(samples, growth)
+    finally:
+        for deleted in admin.delete_topics([t for t in admin.list_topics().topics if NAME in t]).values():
+            deleted.result()
+    print("\n".join(wrong[:10]), end="")
+    return 1 if wrong else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
