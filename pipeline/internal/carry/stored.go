@@ -87,6 +87,9 @@ func (l *loader) link(r *state.Reader) {
 	for range r.Count() {
 		c := Column{Name: Name{Source: int(r.Int()), Text: r.String()}}
 		c.Field = stream.Field{Path: c.Text, Name: r.String(), Doc: r.String(), Units: r.String(), Description: r.String()}
+		if c.Source == Argument {
+			c.Field = stream.Field{}
+		}
 		if l.numbers = append(l.numbers, -1); l.wanted(c.Name) {
 			l.numbers[len(l.numbers)-1] = l.table.Number(c)
 		}
