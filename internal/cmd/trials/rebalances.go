@@ -32,7 +32,7 @@ func bindRebalances(fs *flag.FlagSet) func(context.Context, *stage) error {
 	fs.Float64Var(&r.rate, "rate", 10_000, "records a second, all topics together")
 	fs.DurationVar(&r.soonest, "least", time.Second, "least `TIME` between two changes")
 	fs.DurationVar(&r.latest, "most", 5*time.Second, "most `TIME` between two changes")
-	fs.BoolVar(&r.restarts, "restarts", false, "before each change, kill a worker and start it again under its name")
+	fs.BoolVar(&r.restarts, "restarts", false, "after each change, kill a worker and start it again under its name")
 	fs.StringVar(&r.old, "old", "", "`PATH` of an older aggrun, which every second worker runs")
 	return r.run
 }
@@ -81,11 +81,6 @@ func (r *rebalances) storm(ctx context.Context, d *disturbed, random *rand.Rand)
 			return nil, err
 		}
 		n := len(d.workers)
-		if r.restarts {
-			if err := d.restart(d.workers[random.IntN(n)]); err != nil {
-				return nil, err
-			}
-		}
 		group := d.members(ctx, d.first)
 		var what string
 		if n == 1 || n < r.most && random.IntN(2) == 0 {
@@ -100,6 +95,11 @@ func (r *rebalances) storm(ctx context.Context, d *disturbed, random *rand.Rand)
 			return nil, err
 		}
 		d.say("%4d  %s  %-12s  %s", i+1, d.at(), what, group)
+		if r.restarts { // not before the change: a process that has only just started does not handle SIGTERM yet
+			if err := d.restart(d.workers[random.IntN(len(d.workers))]); err != nil {
+				return nil, err
+			}
+		}
 	}
 	return left, nil
 }
