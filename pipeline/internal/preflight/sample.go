@@ -5,7 +5,7 @@ import "github.com/twmb/franz-go/pkg/kgo"
 // How many of the last records are taken apart field by field. That costs as much as decoding hundreds, and
 // only feeds warnings.
 const (
-	mostSampled  = 4096 // of all topics together
+	mostSampled  = 1024 // of all topics together
 	leastSampled = 2    // of each topic
 )
 

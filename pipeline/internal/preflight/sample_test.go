@@ -23,7 +23,7 @@ func TestSampleOfManyTopics(t *testing.T) {
 			t.Errorf("%d topics: offsets %v, want %v", topics, got, want)
 		}
 	}
-	f(256, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15)
-	f(1000, 0, 5, 10, 15)
+	f(64, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15)
+	f(250, 0, 5, 10, 15)
 	f(10_000, 0, 15)
 }
