@@ -17,19 +17,22 @@ func (r *run) postpone(report *preflight.Report) {
 	if !report.First || report.Origin.Start.Kind != spec.StartEarliest || r.cfg.UntilEnd || r.cfg.backfill {
 		return
 	}
-	later, room := map[string]bool{}, topicsAtOnce(r.plan.Spec.Sink.Partitions)
+	now, later := map[string]bool{}, map[string]bool{} // the sinks to create; the first sinks of the other topics
 	for _, shared := range report.Topics.Usable().BySink() {
-		if name := shared[0].Sink; !report.Sinks[name].Exists {
-			if room--; room < 0 {
-				later[name] = true
-			}
+		missing := slices.DeleteFunc(r.plan.Sinks(shared[0].Name), func(name string) bool { return report.Sinks[name].Exists })
+		if len(missing) > 0 && len(now) >= topicsAtOnce(r.plan.Spec.Sink.Partitions) {
+			later[shared[0].Sink] = true
+			continue
+		}
+		for _, name := range missing {
+			now[name] = true
 		}
 	}
 	if len(later) == 0 {
 		return
 	}
-	report.Topics = slices.DeleteFunc(report.Topics, func(a *preflight.Topic) bool { return later[a.Sink] })
-	report.Create = slices.DeleteFunc(report.Create, func(name string) bool { return later[name] })
 	r.log.Info("brokers take long to create so many sinks: the pipeline starts with some, and adds the other topics when their sinks exist",
-		"sinks_now", len(report.Create), "sinks_later", len(later))
+		"sinks_now", len(now), "sinks_later", len(report.Create)-len(now))
+	report.Topics = slices.DeleteFunc(report.Topics, func(a *preflight.Topic) bool { return later[a.Sink] })
+	report.Create = slices.DeleteFunc(report.Create, func(name string) bool { return !now[name] })
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/spec"
@@ -12,13 +13,14 @@ import (
 // A first start reads the topics whose sinks one request creates, and the next look adds the others.
 func TestManySinksArePostponed(t *testing.T) {
 	all := []string{"src-a", "src-b", "src-c"}
-	f := func(start spec.StartKind, untilEnd bool, atFirst int) {
+	f := func(start spec.StartKind, untilEnd bool, atFirst int, rollups ...spec.Rollup) {
 		t.Helper()
 		w := newWorld(t, 22, map[string]int32{"src-a": 1, "src-b": 1, "src-c": 1})
 		cfg := w.config("w")
 		cfg.Timing, cfg.UntilEnd = cfg.Timing.withDefaults(), untilEnd
 		plan := w.plan(func(p *spec.Pipeline) {
 			p.Sink.Topic, p.Sink.Partitions, p.Start = "out-{topic}", mostCreated/2, spec.Start{Kind: start}
+			p.Rollups = rollups
 		})
 		cfg.Writers = []*planner.Plan{plan}
 		r, err := newRun(cfg, plan)
@@ -32,11 +34,12 @@ func TestManySinksArePostponed(t *testing.T) {
 		if added, err := r.Discover(context.Background()); err != nil || !slices.Equal(added, all[atFirst:]) {
 			t.Errorf("from %s, until the end %v: it adds %v: %v", start, untilEnd, added, err)
 		}
-		if missing, _ := r.cluster.Missing(context.Background(), []string{"out-src-a", "out-src-b", "out-src-c"}); len(missing) > 0 {
+		if missing, _ := r.cluster.Missing(context.Background(), slices.Concat(plan.Sinks("src-a"), plan.Sinks("src-b"), plan.Sinks("src-c"))); len(missing) > 0 {
 			t.Errorf("sinks are missing: %v", missing)
 		}
 	}
 	f(spec.StartEarliest, false, 2)
+	f(spec.StartEarliest, false, 1, spec.Rollup{Name: "2s", Size: 2 * time.Second, Sink: "slow-{topic}"})
 	f(spec.StartLatest, false, 3)
 	f(spec.StartEarliest, true, 3)
 }
