@@ -64,7 +64,7 @@ func TestDraw(t *testing.T) {
 // stays.
 func TestTables(t *testing.T) {
 	document := "before\n"
-	for _, name := range []string{"width", "batch", stagesName, "memory", "results", sizing, "works", "idle", "groups"} {
+	for _, name := range []string{"width", "batch", stagesName, "memory", sizing, "works", "idle", "groups"} {
 		document += "<!-- table: " + name + " -->\nold\n<!-- end of table -->\n"
 	}
 	works, err := readReports("testdata")

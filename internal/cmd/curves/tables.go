@@ -48,8 +48,6 @@ func tableOf(name string, n numbers, works []report) (string, error) {
 		return stagesTable(n), nil
 	case "memory":
 		return memoryTable(n), nil
-	case "results":
-		return resultsTable(works), nil
 	case "idle":
 		return idleTable(works), nil
 	case "works":

@@ -32,7 +32,7 @@ func readReports(dir string) (all []report, err error) {
 }
 
 // noReport stands in the place of a table whose works no report has.
-const noReport = "*Not measured yet: see [how this page is measured](#how-this-page-is-measured).*\n"
+const noReport = "*Not measured yet: see [how to measure again](#to-measure-again).*\n"
 
 // reportTable has a row for each work for which row gives one.
 func reportTable(reports []report, head []string, row func(report, work) []string) string {
@@ -73,22 +73,5 @@ func idleTable(reports []report) string {
 			return nil
 		}
 		return []string{w.Work, fmt.Sprint(w.Idle), w.Summary["ratio_with_idle_to_alone"].withRange()}
-	})
-}
-
-// fewerResults names, for works with small results, the work that has the same records and pipeline
-// at a higher rate.
-var fewerResults = map[string]string{"small": "first", "small-groups": "groups"}
-
-// resultsTable says what one result costs: the extra processor time of a work, divided by its extra
-// results.
-func resultsTable(reports []report) string {
-	return reportTable(reports, []string{"workload", "compared with", "µs per result"}, func(r report, w work) []string {
-		at := slices.IndexFunc(r.Works, func(o work) bool { return o.Work == fewerResults[w.Work] && o.Load == w.Load })
-		if at < 0 {
-			return nil
-		}
-		more := func(measure string) float64 { return w.Summary[measure].Median - r.Works[at].Summary[measure].Median }
-		return []string{w.Work, r.Works[at].Work, fmt.Sprintf("%.1f", more(runCPU)*float64(w.Load.Records)/more(results))}
 	})
 }
