@@ -162,3 +162,17 @@ func TestSpread(t *testing.T) {
 		}
 	}
 }
+
+func TestShareOf(t *testing.T) {
+	f := func(own, n, want int64) {
+		t.Helper()
+		if got := (Load{Records: own}).ShareOf(n); got != want {
+			t.Errorf("a load of %d records gets %d of %d, want %d", own, got, n, want)
+		}
+	}
+	f(standard.Records, 1e6, 1e6)
+	f(3*standard.Records, 1e6, 1e6)
+	f(standard.Records/50, 1e6, 20_000)
+	f(standard.Records/50, 2000, 1000)
+	f(standard.Records/50, 10, 10)
+}
