@@ -78,9 +78,11 @@ func (d *distinct) AddWithRests(values, rests []float64) {
 
 func (d *distinct) AddTexts(texts [][]byte) {
 	for _, text := range texts {
-		d.count(text, maphash.Bytes(textSeed, text)|stringBit, 1)
+		d.count(text, hashText(text), 1)
 	}
 }
+
+func hashText(text []byte) uint64 { return maphash.Bytes(textSeed, text) | stringBit }
 
 func (d *distinct) AddRows(rows *Rows) {
 	for i, x := range rows.X {

@@ -13,6 +13,7 @@ const (
 	SourceCompacted      Code = "source-compacted"
 	SourceRetention      Code = "source-retention"
 	StateTopic           Code = "state-topic"
+	SnapshotsRequired    Code = "snapshots-required"
 	SourceTimestamps     Code = "source-timestamps"
 	WrongFormat          Code = "wrong-format"
 	FormatDoubtful       Code = "format-doubtful"
@@ -62,8 +63,9 @@ var startup = []Kind{
 	{OutputsSkipped, Note, "A pattern matches topics that hold results or dead letters, and does not take them.", "To read one, name it exactly."},
 	{SourcesOverlap, Error, "Patterns of two sources of a pipeline match the same topic.", "Exclude it from one of them."},
 	{SourceCompacted, Error, "A source topic is compacted, so records of open windows could vanish.", "Aggregate from a topic with `cleanup.policy=delete`."},
-	{SourceRetention, Error, "A source topic keeps records for less than 4 × (size + grace).", "Raise its `retention.ms`, or use a smaller window."},
+	{SourceRetention, Error, "A source topic keeps records for less than 4 × (size + grace), or with windows of 10 minutes or more for less than a minute.", "Raise its `retention.ms`, or use a smaller window."},
 	{StateTopic, Error, "The pipeline needs its state topic, which is missing or keeps records for less than two days.", "Create the topic, or raise its `retention.ms`, as the message says."},
+	{SnapshotsRequired, Note, "A source keeps records for less than 4 × (size + grace), so restarts depend on snapshots in the state topic.", "Nothing. A change of the spec then has to skip the open windows."},
 	{SourceTimestamps, Note, "The timestamps of a source topic are those of the broker, and they are the event time.", "If a field has the time of the measurement, name it in `time`."},
 	{WrongFormat, Error, "The last records have another format than the spec says.", "Set `format` in the source as the message says."},
 	{FormatDoubtful, Warning, "The last records look like another format than the spec says. Protobuf reads many other records without an error, as messages of zeros.", "Set `format` in the source as the message says, unless the spec is right."},

@@ -49,6 +49,7 @@ func (r *run) add(ctx context.Context, report *preflight.Report) {
 	r.inspect(ctx, report.Topics.Usable())
 	for _, a := range report.Topics.Usable() {
 		r.memory.Reads(a)
+		r.work.Expires(a.Name, a.Expires)
 		r.work.Topics.Add(a.Name, a.ID)
 	}
 }

@@ -79,13 +79,16 @@ func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) er
 	for i := from; i < len(b.Offsets); {
 		live := b.Offsets[i] >= p.committed
 		if live {
-			p.tick(b.Offsets[i], now)
+			p.tick(b.Offsets[i], now, s.plan.MaxFuture, s.plan.Snapshots.Enabled)
 		}
 		limit, until := p.limit(b.Offsets[i], s.plan.MaxFuture)
 		if !live {
 			until = min(until, p.committed)
 		}
 		end, _ := slices.BinarySearch(b.Offsets, until)
+		if s.plan.Snapshots.Enabled {
+			p.noteRefused(b.Offsets[i], b.Times[i:end], limit)
+		}
 		if err := apply(p, b, i, end, limit, live); err != nil {
 			return err
 		}

@@ -22,17 +22,20 @@ var ErrOffsetsRefused = errors.New("the broker refuses the offsets of a commit, 
 
 // What the offset of a partition takes in a commit, about, bytes.
 const (
-	offsetSize = 400 // beside the topic's name, the ticks and the leads
-	tickSize   = 12
-	leadSize   = 22
+	offsetSize   = 400 // beside the topic's name, the ticks and the leads
+	tickSize     = 12
+	leadSize     = 22
+	snapshotSize = 72
 )
 
 func (p *partition) offsetSize() int {
-	return offsetSize + len(p.ID.Topic) + tickSize*len(p.ticks) + leadSize*len(p.leads)
+	return offsetSize + len(p.ID.Topic) + snapshotSize*int(min(p.snapshot.Offset, 1)) + tickSize*len(p.ticks) + leadSize*len(p.leads)
 }
 
 // moved reports whether the broker may not have the partition's offset yet.
-func (p *partition) moved() bool { return !p.lastCommit.own || p.lastCommit.offset != p.applied }
+func (p *partition) moved() bool {
+	return !p.lastCommit.own || p.lastCommit.offset != p.applied || p.snapshot.uncommitted
+}
 
 // fit chooses the partitions of a shard that are in the next commit (inCommit). room is how many bytes
 // are left for offsets. Unless others are in the commit already, at least one partition is. complete

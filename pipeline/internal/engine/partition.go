@@ -19,6 +19,8 @@ type partition struct {
 	stopAt         int64 // under --until-end: where the partition ended at the start; else None
 
 	ticks       []checkpoint.Tick
+	refused     int64 // the least event time that the last tick has refused
+	snapshot    snapshot
 	leads       checkpoint.Leads
 	replay      int64 // replay_from of the last commit
 	unresolved  checkpoint.UnknownIDs
@@ -70,6 +72,7 @@ func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
 		Start:       plan.Start,
 	}
 	c.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(plan.Windows, closed)
+	c.Sections[checkpoint.SectionSnapshot] = p.snapshot.section(c.Replay)
 	c.Ticks = checkpoint.TicksFrom(p.ticks, c.Replay)
 	c.Unknown, c.Forgotten = p.unresolved.Since(c.Replay)
 	if id, data := s.kind.section(p, closed); data != "" {

@@ -61,7 +61,7 @@ func (s *shard) replaying() bool { return slices.ContainsFunc(s.partitions, (*pa
 func (s *shard) finished() bool {
 	results, _ := s.kind.waiting()
 	for _, p := range s.partitions {
-		if results > 0 || len(p.deadLetters) > 0 || p.committed != p.applied || p.lastCommit.offset == stream.None {
+		if results > 0 || len(p.deadLetters) > 0 || p.committed != p.applied || p.snapshot.uncommitted || p.lastCommit.offset == stream.None {
 			return false
 		}
 	}

@@ -73,7 +73,8 @@ func (w *Worker) requestAll() Request {
 	}
 	for _, o := range w.others {
 		o.endsAsked = asked
-		r.Ends = append(r.Ends, o.request().Ends...)
+		own := o.request()
+		r.Ends, r.Save = append(r.Ends, own.Ends...), append(r.Save, own.Save...)
 		w.endsAsked = max(w.endsAsked, o.endsAsked)
 		for _, id := range slices.Concat(r.Resume, r.Pause) {
 			_, p := w.find(id)

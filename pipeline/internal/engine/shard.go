@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
@@ -67,7 +68,7 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 		Panes: windows.Panes{ID: pos.Partition, Source: source}, committed: pos.Offset, applied: pos.Checkpoint.Replay, epoch: pos.Epoch, topic: pos.Checkpoint.Topic,
 		skippedThrough: pos.Checkpoint.Skipped, stopAt: pos.Stop, ticks: pos.Checkpoint.Ticks,
 		unresolved: checkpoint.Recall(pos.Checkpoint.Unknown, pos.Checkpoint.Forgotten),
-		leads:      pos.Checkpoint.Leads, replay: pos.Checkpoint.Replay, historyAge: pos.Checkpoint.HistoryAge, backlogEnd: pos.End.High, raisedAt: stream.None,
+		leads:      pos.Checkpoint.Leads, replay: pos.Checkpoint.Replay, historyAge: pos.Checkpoint.HistoryAge, backlogEnd: pos.End.High, raisedAt: stream.None, refused: math.MaxInt64,
 		activeSince: now,
 		silence:     silence{from: max(s.committedThrough, pos.Checkpoint.Closed)},
 		progress:    progress{largest: pos.Checkpoint.Largest, watermark: stream.None, seen: stream.None, mark: pos.End, delay: pos.Checkpoint.Delay, known: pos.Checkpoint.Delay},

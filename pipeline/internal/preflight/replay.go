@@ -19,6 +19,9 @@ import (
 // warnOfReplay warns of shards that have more than max_replay records in the newest size + grace of
 // time. It leaves out what this version of the pipeline has committed.
 func (c *check) warnOfReplay(ctx context.Context, all Topics, l cluster.Logs) {
+	if planner.Open(c.plan).Snapshots.Enabled {
+		return
+	}
 	all = all.where(func(a *Topic) bool { return !hasCheckpoint(c, a) })
 	again := estimateReplay(ctx, c, all, l)
 	for _, shard := range slices.Sorted(maps.Keys(again)) {

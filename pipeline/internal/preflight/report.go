@@ -3,6 +3,7 @@ package preflight
 import (
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/codec"
@@ -52,6 +53,7 @@ type Topic struct {
 	Settings   cluster.Settings
 	Schemas    []*codec.Schema // those that its records are known to have, with the source's names
 	Key        *codec.Schema   // of its keys, if the spec reads them and they have one
+	Expires    time.Duration   // its retention, if that is too short for replay, so that snapshots are required
 	Tail       *cluster.Tail   // its bounds and last records; nil if they were not needed
 	Err        error           // why it is excluded
 	NeedsStart bool            // a running pipeline has found it, and only a start can add it

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -9,6 +10,8 @@ import (
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/state"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -17,11 +20,19 @@ const leastStateRetention = 48 * time.Hour
 
 // checkState checks the state topic of a pipeline that cannot run without it.
 func (c *check) checkState(ctx context.Context) error {
-	if c.Backfill || !planner.Open(c.plan).Carries {
+	expiring := c.report.Topics.Usable().where(func(a *Topic) bool { return a.Expires > 0 })
+	if c.Backfill || !planner.Open(c.plan).Carries && len(expiring) == 0 {
 		return nil
 	}
 	name := planner.StateTopic(c.Group)
+	if len(expiring) > 0 {
+		c.warn(finding.SnapshotsRequired, "window", "the source does not keep its records long enough to read open windows again, so they are saved in snapshots; workers must not be down for longer than the retention",
+			"topics", stream.Few(expiring.Names()), "retention", expiring[0].Expires, "state_topic", name)
+	}
 	c.report.State = name
+	if _, err := c.commits(ctx); err != nil { // first, so that what they point to is within the offsets found below
+		return err
+	}
 	missing, errs := c.cluster.Missing(ctx, []string{name})
 	switch absent := missing[name]; {
 	case retry.Denied.Has(errs[name]):
@@ -29,21 +40,25 @@ func (c *check) checkState(ctx context.Context) error {
 	case errs[name] != nil:
 		return errs[name]
 	case absent == nil:
-		return c.checkStateSettings(name, c.cluster.Settings(ctx, []string{name})[name])
+		return c.checkStateTopic(ctx, name)
 	case !errors.Is(absent, kerr.UnknownTopicOrPartition):
 		return cluster.Denied(absent, "describe topic "+name)
 	case !c.plan.Spec.Sink.Create:
 		return c.refuse(finding.StateTopic, "sink.create", stopf(finding.StateTopic, "", "the pipeline keeps state in topic %s, which does not exist: "+
 			"create it with one partition and retention.ms=1209600000 (14 days), or set sink.create: true", name))
 	}
-	c.report.CreateState = true
+	c.report.CreateState, c.report.Origin.State = true, &state.Extent{}
 	return nil
 }
 
-func (c *check) checkStateSettings(name string, s cluster.Settings) error {
+func (c *check) checkStateTopic(ctx context.Context, name string) error {
+	s := c.cluster.Settings(ctx, []string{name})[name]
 	if kept, limited := s.Retention(); limited && kept < leastStateRetention {
 		return c.refuse(finding.StateTopic, "", stopf(finding.StateTopic, "", "the pipeline keeps state in topic %s, whose retention.ms is %d, less than two days: state that is in use would be removed; run %s",
 			name, kept.Milliseconds(), cluster.AlterCommand(name, cluster.RetentionMS, "1209600000")))
 	}
-	return s.Err
+	bounds, err := c.cluster.Bounds(ctx, []string{name})
+	b := bounds[stream.Partition{Topic: name}]
+	c.report.Origin.State = &state.Extent{Start: b.Start, End: b.End.High}
+	return cmp.Or(s.Err, err)
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -89,6 +90,9 @@ func (c *change) describeRemoved() {
 	}
 	if c.base.Spec.OnError == spec.OnErrorDeadLetter || c.base.Spec.Late == spec.LateDeadLetter {
 		c.detail("letters", "dead-letter topic %s, if it has had any", c.base.DeadLetter())
+	}
+	if planner.Open(c.base.Plan).UsesState() {
+		c.detail("state", "topic %s, if it has saved any; its records expire after 14 days", planner.StateTopic(c.Group+"."+c.base.id()))
 	}
 	c.findings = append(c.findings, f.At(c.base.Spec, ""))
 }

@@ -89,6 +89,9 @@ func (w *online) check(ctx context.Context, versions []*version) (map[*version]p
 		for _, sink := range reports[i].Create {
 			v.creates = append(v.creates, "topic "+sink)
 		}
+		if reports[i].CreateState && reports[i].Refusal == nil {
+			v.creates = append(v.creates, "topic "+reports[i].State)
+		}
 		for _, schema := range reports[i].Register {
 			v.creates = append(v.creates, "schema "+schema.Subject)
 		}

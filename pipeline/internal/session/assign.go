@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -56,6 +58,9 @@ func (s *Session) assign(ctx context.Context, offsets map[string]map[int32]kgo.O
 	for _, pos := range positions {
 		again += pos.Offset - pos.First()
 	}
+	if again > s.Plan.Spec.MaxReplay && !planner.Open(s.Plan).LimitsReplay() {
+		s.Log.Warn("no snapshot has most records of the open windows: no result is written until they are read again", "records", again)
+	}
 	s.tellPositions(positions)
 	s.Log.Info("took up partitions", "partitions", len(positions), "records_to_read_again", again)
 	s.queue.add(engine.Assigned{Positions: positions, Counts: counts})
@@ -83,14 +88,14 @@ func (s *Session) locate(ctx context.Context, asked []stream.Partition) ([]check
 	if err != nil {
 		return nil, nil, err
 	}
-	positions, err := s.Plan.Locate(asked, committed, origin, s.logs(ctx))
-	if err != nil {
+	positions, err := s.Plan.Locate(asked, committed, s.withRetention(origin), s.logs(ctx))
+	if err = cmp.Or(err, ctx.Err()); err != nil { // a snapshot may be left out because the look-up was cut short
 		return nil, nil, err
 	}
 	if len(positions) != len(asked) {
 		return nil, nil, fmt.Errorf("located %d of %d partitions", len(positions), len(asked))
 	}
-	if err := s.recall(positions); err != nil {
+	if err := cmp.Or(s.recall(positions), s.restoreLayouts(positions)); err != nil {
 		return nil, nil, err
 	}
 	counts, err := s.Kept(ctx)

@@ -101,6 +101,7 @@ type Pipeline struct {
 	uncompressed bool // brokers refuse compressed records
 	sizes        sizes
 	history      history
+	snapshots    snapshots
 	stands       atomic.Bool      // this process stands by for a newer version of the pipeline
 	forbidden    map[string]error // topics that must be in no transaction (refused.go)
 	predecessors []string         // members that the next session removes (duplicate.go)

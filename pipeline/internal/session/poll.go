@@ -33,6 +33,7 @@ func (s *Session) Poll(req engine.Request) (engine.Fetch, error) {
 		}
 	}
 	s.ask(req.Ends)
+	s.upload(req.Save)
 	if s.applied != nil {
 		s.chunkPool.put(s.applied)
 		s.applied = nil
@@ -51,7 +52,7 @@ func (s *Session) Poll(req engine.Request) (engine.Fetch, error) {
 		}
 	}
 	s.stateLog = s.state.Extent()
-	f.State = s.stateLog
+	f.State, f.Saves, f.Saved = s.stateLog, s.Backfill == nil, s.uploads.take()
 	f.Now, f.Busy, f.Most = s.clock.Now(), s.lastTransaction.busy() || s.throttle.paused(), s.throttle.limit()
 	return f, cmp.Or(s.ctx.Err(), err)
 }

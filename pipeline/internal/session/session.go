@@ -47,6 +47,7 @@ type Session struct {
 	refused   int // commits that the broker refused in a row, without a reason
 	wg        sync.WaitGroup
 	state     *statetopic.Topic
+	uploads   outcomes
 
 	// Only the worker's goroutine uses the following fields.
 	readers         []*reader

@@ -24,7 +24,7 @@ func (s *Session) newStateTopic() *statetopic.Topic {
 
 // refreshState finds the offsets of the state topic, if the pipeline depends on it.
 func (s *Session) refreshState() error {
-	if !planner.Open(s.Plan).Carries || s.Backfill != nil {
+	if !planner.Open(s.Plan).Carries && !s.snapshots.required.Load() || s.Backfill != nil {
 		return nil
 	}
 	return s.state.Refresh(s.ctx)

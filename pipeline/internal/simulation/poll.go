@@ -20,6 +20,7 @@ func (s *session) Poll(req engine.Request) (engine.Fetch, error) {
 	s.open = nil
 	s.breathe(1, 4*ms)
 	s.heed(req)
+	s.upload(req.Save)
 	s.checkPaused()
 	s.ask(req.Ends)
 	wait := s.w.between(20*ms, s.w.script.doze)
@@ -55,7 +56,7 @@ func (s *session) Poll(req engine.Request) (engine.Fetch, error) {
 		s.w.reached[staleBatch]++
 	}
 	f := engine.Fetch{Now: s.w.now + s.life.skew, Generation: s.changes, Busy: s.busy(), Events: s.events, Ends: s.answers, Batches: batches}
-	f.State = s.w.state.Extent()
+	f.State, f.Saves, f.Saved, s.saved = s.w.state.Extent(), true, s.saved, nil
 	s.toldOf(s.events)
 	s.events, s.answers, s.told = nil, nil, s.known
 	return f, nil

@@ -156,7 +156,7 @@ func (p *process) chooseStart() error {
 	for p.w.pending() {
 		p.nap(200 * ms)
 	}
-	p.origin = checkpoint.Origin{Start: p.w.script.spec.Start, Now: p.w.now + p.life.skew, UntilEnd: p.w.script.untilEnd}
+	p.origin = checkpoint.Origin{Start: p.w.script.spec.Start, Now: p.w.now + p.life.skew, UntilEnd: p.w.script.untilEnd, Retention: p.w.script.snapshots.retention}
 	p.w.began = min(p.w.began, p.origin.Now)
 	fresh := len(p.w.group.offsets) == 0
 	if p.w.script.loss != 0 {

@@ -43,7 +43,8 @@ func (s *script) rolledOut() *script {
 }
 
 func (s *script) compile() (*planner.Plan, error) {
-	return planner.Compile(s.spec, planner.Options{Results: s.language.results, Offsets: s.offsets, Cells: s.cells})
+	plan, err := planner.Compile(s.spec, planner.Options{Results: s.language.results, Offsets: s.offsets, Cells: s.cells})
+	return s.snapshots.enable(plan), err
 }
 
 // plans returns the plans of both specs. They are the same if nothing is rolled out.

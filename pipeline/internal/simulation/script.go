@@ -35,12 +35,13 @@ type script struct {
 	tidy      bool  // apart from the faults, nothing goes wrong by chance
 	quiet     int64
 	language  language
-	cells     int      // the bound at which partitions that are ahead are paused; 0: never reached
-	devices   []device // the producers of each partition; none: one producer with a right clock
-	clocks    dice     // decide which device made a record
-	sparse    int64    // time between records; 0: records are frequent
-	offsets   int      // about how many bytes the offsets of a commit have; 0: any number
-	lag       int64    // how long a transaction may take to complete after its end was answered
+	cells     int           // the bound at which partitions that are ahead are paused; 0: never reached
+	devices   []device      // the producers of each partition; none: one producer with a right clock
+	clocks    dice          // decide which device made a record
+	sparse    int64         // time between records; 0: records are frequent
+	offsets   int           // about how many bytes the offsets of a commit have; 0: any number
+	snapshots *snapshotting // nil: windows are too short for them
+	lag       int64         // how long a transaction may take to complete after its end was answered
 }
 
 const firstUnknown = 100

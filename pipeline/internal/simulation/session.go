@@ -45,6 +45,7 @@ type session struct {
 	layouts map[layoutOf]*planner.Layout
 	lent    []stream.Batch // batches of the last poll, whose memory is used again
 
+	saved     []engine.Saved // since the last poll
 	worker    *engine.Worker
 	open      *pendingCommit          // the open transaction, or the last one
 	epoch     int                     // the epoch of its transactional id
@@ -143,6 +144,7 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 		return
 	}
 	s.recall(positions)
+	s.restoreLayouts(positions)
 	s.w.referee.located(s, positions)
 	for _, pos := range positions {
 		s.w.logf("%s: assigned %v at %d, done %d, C %s", s, pos.Partition, pos.Checkpoint.Replay, pos.Offset, s.w.clockTime(pos.Checkpoint.Closed))

@@ -34,7 +34,7 @@ var timesOfSilence = map[string][]string{
 // skippedFields lists the fields that decide nothing: shared values that never change,
 // memory that is written before it is read, mere counters, and what only chooses advice.
 var skippedFields = map[string][]string{
-	"Worker":         {"shards", "plan", "client", "generation", "lastCommit", "totals", "metadata", "lengths", "shardNames", "scratch", "sizes", "others"},
+	"Worker":         {"shards", "plan", "client", "generation", "lastCommit", "totals", "metadata", "lengths", "shardNames", "scratch", "snapshots", "sizes", "others"},
 	"partition":      {"raisedAt", "silence"},
 	"shard":          {"others", "plan", "fields", "panes", "kind"},
 	"Store":          {"plan", "states", "records", "free", "slab", "panes", "paneSlab", "programs", "folder", "gathering", "grouper", "emitter", "room"},

@@ -20,6 +20,15 @@ func (w *Writer) Float(v float64) {
 	w.Bytes = binary.LittleEndian.AppendUint64(w.Bytes, math.Float64bits(v))
 }
 
+// Bool appends a boolean.
+func (w *Writer) Bool(v bool) {
+	if v {
+		w.Uint(1)
+	} else {
+		w.Uint(0)
+	}
+}
+
 // Count appends the number of items that follow.
 func (w *Writer) Count(n int) { w.Uint(uint64(n)) }
 
@@ -87,6 +96,9 @@ func (r *Reader) Float() float64 {
 	}
 	return 0
 }
+
+// Bool reads a boolean.
+func (r *Reader) Bool() bool { return r.Uint() != 0 }
 
 // Count reads the number of items that follow. Each has at least one byte, so a wrong count cannot cause
 // a large allocation.

@@ -1,0 +1,245 @@
+package functions
+
+import (
+	"encoding/binary"
+	"math"
+)
+
+// This file defines how accumulators are stored in snapshots. The order of the values is the format: other
+// releases read it, and testdata/stored.txt has it. A decoded accumulator goes on with the bits of the original.
+
+// Encoder takes the values of which an accumulator consists.
+type Encoder interface {
+	Int(int64)
+	Float(float64)
+	String(string)
+	Count(items int)
+}
+
+// Decoder returns the values that an Encoder took, in order.
+type Decoder interface {
+	Int() int64
+	Float() float64
+	String() string
+	Count() int
+}
+
+// Encode writes an accumulator.
+func Encode(a Accumulator, to Encoder) { a.(storable).store(coder{to: to}) }
+
+// Decode reads what Encode wrote into an empty accumulator of the same kind.
+func Decode(a Accumulator, from Decoder) { a.(storable).store(coder{from: from}) }
+
+// storable is every accumulator. One method writes and reads, so that the two cannot disagree.
+type storable interface{ store(coder) }
+
+// coder writes the values that it is shown, or replaces them with those that it reads.
+type coder struct {
+	to   Encoder
+	from Decoder // nil: it writes
+}
+
+func (c coder) int(v *int64) {
+	if c.from != nil {
+		*v = c.from.Int()
+	} else {
+		c.to.Int(*v)
+	}
+}
+
+func (c coder) float(v *float64) {
+	if c.from != nil {
+		*v = c.from.Float()
+	} else {
+		c.to.Float(*v)
+	}
+}
+
+func (c coder) bytes(v *[]byte) {
+	if c.from != nil {
+		*v = append((*v)[:0], c.from.String()...)
+	} else {
+		c.to.String(string(*v))
+	}
+}
+
+// count writes n, or returns the number that it reads.
+func (c coder) count(n int) int {
+	if c.from != nil {
+		return c.from.Count()
+	}
+	c.to.Count(n)
+	return n
+}
+
+func (c coder) small(v *int) {
+	n := int64(*v)
+	c.int(&n)
+	*v = int(n)
+}
+
+// flag returns the value too, since what follows often depends on it.
+func (c coder) flag(v *bool) bool {
+	n := int64(0)
+	if *v {
+		n = 1
+	}
+	c.int(&n)
+	*v = n != 0
+	return *v
+}
+
+// word codes 64 bits that have no small values.
+func (c coder) word(v *uint64) {
+	f := math.Float64frombits(*v)
+	c.float(&f)
+	*v = math.Float64bits(f)
+}
+
+// storeList codes the items of a list.
+func storeList[T any](c coder, list *[]T, item func(*T)) {
+	if n := c.count(len(*list)); c.from != nil {
+		*list = append((*list)[:0], make([]T, n)...)
+	}
+	for i := range *list {
+		item(&(*list)[i])
+	}
+}
+
+func (t *tally) store(c coder) { c.int(&t.n) }
+
+func (t *conditions) store(c coder) { c.int(&t.n) }
+
+func (p *pair) store(c coder) {
+	c.float(&p.hi)
+	c.float(&p.lo)
+}
+
+func (s *sums) store(c coder) {
+	s.s1.store(c)
+	s.s2.store(c)
+}
+
+func (m *moments) store(c coder) {
+	c.int(&m.n)
+	c.float(&m.k)
+	m.near.store(c)
+	if c.flag(&m.wide) {
+		f := m.widen()
+		f.big.store(c)
+		f.small.store(c)
+		c.int(&f.up)
+		c.int(&f.down)
+	}
+}
+
+func (e *extent) store(c coder) {
+	c.float(&e.least)
+	c.float(&e.greatest)
+}
+
+func (s *samples) store(c coder) {
+	if n := c.count(len(s.keys)); c.from != nil {
+		s.grow(n)
+	}
+	for i := range s.keys {
+		c.word(&s.keys[i])
+	}
+}
+
+// store leaves out the hashes: those of strings differ between processes.
+func (d *distinct) store(c coder) {
+	var key []byte
+	for i := range c.count(len(d.entries)) {
+		n, isString := int64(0), false
+		if c.from == nil {
+			key, n, isString = d.key(i), d.entries[i].n, d.entries[i].hash&stringBit != 0
+		}
+		c.flag(&isString)
+		c.bytes(&key)
+		if c.int(&n); c.from != nil {
+			d.count(key, hashOfKey(key, isString), n)
+		}
+	}
+}
+
+// hashOfKey returns the hash with which distinct has added a key.
+func hashOfKey(key []byte, isString bool) uint64 {
+	if isString {
+		return hashText(key)
+	}
+	hash := uint64(0)
+	for ; len(key) >= 8; key = key[8:] {
+		hash = scramble(hash ^ binary.LittleEndian.Uint64(key))
+	}
+	return hash &^ stringBit
+}
+
+func (i *instant) store(c coder) {
+	c.int(&i.time)
+	c.float(&i.value)
+}
+
+func (e *ends) store(c coder) {
+	if c.flag(&e.any) {
+		e.first.store(c)
+		e.last.store(c)
+	}
+}
+
+func (e *textEnds) store(c coder) {
+	e.ends.store(c)
+	c.bytes(&e.firstText)
+	c.bytes(&e.lastText)
+}
+
+func (s *sketch) store(c coder) {
+	c.int(&s.zeros)
+	s.extent.store(c)
+	for i := range s.sides {
+		c.int(&s.sides[i].n)
+		c.small(&s.sides[i].from)
+		storeList(c, &s.sides[i].counts, c.int)
+	}
+}
+
+func (r *ranked) store(c coder) {
+	c.float(&r.y)
+	c.float(&r.rest)
+	r.instant.store(c)
+	c.bytes(&r.text)
+}
+
+func (e *extentBy) store(c coder) {
+	if c.flag(&e.any) {
+		e.least.store(c)
+		e.greatest.store(c)
+	}
+}
+
+func (a *axis) store(c coder) {
+	a.k.store(c)
+	c.small(&a.e)
+	a.sums.store(c)
+}
+
+func (m *comoments) store(c coder) {
+	c.int(&m.n)
+	m.x.store(c)
+	m.y.store(c)
+	m.xy.store(c)
+	c.flag(&m.infinite)
+}
+
+func (h *cardinality) store(c coder) {
+	storeList(c, &h.hashes, c.word)
+	c.bytes(&h.ranks)
+}
+
+func (t *track) store(c coder) {
+	c.small(&t.limit)
+	storeList(c, &t.points, func(p *Point) {
+		c.int(&p.Time)
+		c.float(&p.Value)
+	})
+}

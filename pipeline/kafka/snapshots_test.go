@@ -1,0 +1,66 @@
+package kafka
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+const monthly = "pipelines: {m: {source: {topics: ['*'], format: json}, window: 1mo, operations: [sum], min_sample_size: 1, sink: {topic: months, %s}}}"
+
+// monthWorld has a source that keeps two days, and a pipeline that has read and lost two records of a month.
+func monthWorld(t *testing.T) (w *world, stateTopic string) {
+	w = newWorld(t, 1, nil)
+	w.create("meters", map[string]string{"retention.ms": "172800000"})
+	for _, text := range []string{`{"a":1}`, `{"b":5,"a":2}`} {
+		w.putTexts("meters", 0, epoch, text)
+		if _, err := w.runPlain(fmt.Sprintf(monthly, ""), false); err != nil {
+			t.Fatal(err)
+		}
+		if err := w.fake.DeleteRecords("meters", 0, w.end(stream.Partition{Topic: "meters"})); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return w, planner.StateTopic(w.config("w").Group + ".m")
+}
+
+func TestMonthOutlastsItsRecords(t *testing.T) {
+	w, _ := monthWorld(t)
+	w.putTexts("meters", 0, epoch.Add(time.Second), `{"c":7}`)
+	if _, err := w.runPlain(fmt.Sprintf(monthly, ""), true); err != nil {
+		t.Fatal(err)
+	}
+	got := strings.Join(w.texts("months"), "\n")
+	for _, want := range []string{`"count":3`, `"sum_a":3`, `"sum_b":5`, `"sum_c":7`} {
+		if strings.Count(got, want) != 1 {
+			t.Errorf("%s is not once in %s", want, got)
+		}
+	}
+}
+
+func TestMonthWithoutItsStateStops(t *testing.T) {
+	w, stateTopic := monthWorld(t)
+	if _, err := kadm.NewClient(w.client).DeleteTopic(t.Context(), stateTopic); err != nil {
+		t.Fatal(err)
+	}
+	for sink, want := range map[string]string{"": "their snapshot is no longer in the state topic", "create: false": "create it with one partition"} {
+		if _, err := w.runPlain(fmt.Sprintf(monthly, sink), true); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("sink {%s}: %v, want %q", sink, err, want)
+		}
+	}
+	w.wantTopics("[meters months]")
+}
+
+func TestShortWindowsHaveNoStateTopic(t *testing.T) {
+	w := newWorld(t, 1, map[string]int32{"meters": 1})
+	w.putTexts("meters", 0, epoch, `{"a":1}`, `{"a":2}`, `{"a":3}`)
+	if _, err := w.runPlain("pipelines: {m: {source: {topics: [meters], format: json}, window: 5m, operations: [sum], max_replay: 4, sink: {topic: sums}}}", false); err != nil {
+		t.Fatal(err)
+	}
+	w.wantTopics("[meters sums]")
+}
