@@ -59,7 +59,7 @@ page: ## use the page in a headless browser; PICTURES=DIR keeps pictures of it
 
 .PHONY: simulate
 simulate: ## N simulated schedules of the protocol (N=20000)
-	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -run TestSimulate -timeout 30m ./pipeline/internal/simulation/
+	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -run 'TestSimulate|TestSnapshots' -timeout 30m ./pipeline/internal/simulation/
 
 .PHONY: exhaustive
 exhaustive: ## every run of small schedules of the protocol, within two faults and with these SWITCHES (SWITCHES=0)
@@ -135,6 +135,10 @@ telemetry-check: build kafka-up ## line protocol and OTLP on the real Kafka, aga
 .PHONY: schemas-check
 schemas-check: build kafka-up ## Protobuf and JSON Schema on the real Kafka, against Confluent's Python client
 	@testdata/schemas/run
+
+.PHONY: snapshots-check
+snapshots-check: build kafka-up ## snapshots on the real Kafka (OLD=PATH of an older release, CHECKS=restart)
+	@testdata/snapshots/run $(CHECKS)
 
 .PHONY: secure-up
 secure-up: ## a real Kafka with TLS, logins and an authorizer

@@ -1,0 +1,218 @@
+"""Checks snapshots on a real Kafka. Usage: check.py BROKERS AGGRUN FOLDER [CHECK...]
+
+month     a month over a source that keeps two days; workers are killed, and read records are deleted
+lost      state that is gone gives a replay while the records are there, else a stop; its advice works
+releases  workers of the program in $OLD and new ones take over from each other
+restart   how soon results resume with $RECORDS (50,000,000) in the open window; only if it is named
+"""
+
+import datetime
+import json
+import os
+import random
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic
+
+BROKERS, AGGRUN, FOLDER = sys.argv[1:4]
+CLIENT = {"bootstrap.servers": BROKERS}
+ADMIN = AdminClient(CLIENT)
+PRODUCER = Producer(CLIENT | {"linger.ms": 50, "queue.buffering.max.messages": 1_000_000})
+DAY = 86_400
+MARCH = int(datetime.datetime(2024, 3, 1, tzinfo=datetime.UTC).timestamp())
+
+
+def expect(holds: bool, what: object) -> None:
+    if not holds:
+        sys.exit(f"FAIL {what}")
+
+
+class Pipeline:
+    """A source of two partitions, a spec, and the workers that run it."""
+
+    def __init__(self, name: str, settings: str, retention_days: int) -> None:
+        self.name = f"snapshots-{name}-{os.getpid()}"
+        self.state = f"aggrun-state.aggrun.{self.name}"
+        self.spec = Path(FOLDER, f"{name}.yaml")
+        self.log = Path(FOLDER, f"{name}.log")
+        self.workers: list[subprocess.Popen[bytes]] = []
+        self.spec.write_text(
+            f"pipelines:\n  {self.name}: {{source: {{topics: [{self.name}], format: json, time: {{field: at, unit: s}}}},\n"
+            f"    sink: {{topic: {self.name}-out, format: json, config: {{retention.ms: '-1'}}}}, min_sample_size: 1, idle: 'off', {settings}}}\n"
+        )
+        ADMIN.create_topics([NewTopic(self.name, 2, config={"retention.ms": str(retention_days * DAY * 1000)})])[self.name].result()
+
+    def __enter__(self) -> "Pipeline":
+        return self
+
+    def __exit__(self, failed: object, *_: object) -> None:
+        for worker in self.workers:
+            worker.kill()
+            worker.wait()
+        if failed and self.log.exists():
+            print(self.log.read_text()[-3000:])
+        for done in ADMIN.delete_topics([self.name, self.name + "-out", self.state]).values():
+            done.exception()
+
+    def put(self, records: list[dict[str, Any]]) -> None:
+        for i, record in enumerate(records):
+            PRODUCER.produce(self.name, json.dumps(record), partition=i % 2)
+        PRODUCER.flush()
+
+    def start(self, *flags: str, program: str = AGGRUN) -> subprocess.Popen[bytes]:
+        with self.log.open("w") as log:
+            command = [program, "run", "-f", str(self.spec), "--brokers", BROKERS, "--instance", "a", *flags]
+            self.workers.append(subprocess.Popen(command, stdout=log, stderr=log))
+        return self.workers[-1]
+
+    def run(self, *flags: str, program: str = AGGRUN, code: int = 0) -> str:
+        expect(self.start("--until-end", *flags, program=program).wait(600) == code, f"exit code, want {code}")
+        return self.log.read_text()
+
+    def await_log(self, text: str) -> None:
+        deadline = time.monotonic() + 120
+        while text not in self.log.read_text():
+            expect(time.monotonic() < deadline and self.workers[-1].poll() is None, f"no {text!r} in the log")
+            time.sleep(0.1)
+
+    def ends(self) -> list[TopicPartition]:
+        consumer = Consumer(CLIENT | {"group.id": self.name})
+        ends = [TopicPartition(self.name, p, consumer.get_watermark_offsets(TopicPartition(self.name, p))[1]) for p in range(2)]
+        consumer.close()
+        return ends
+
+    def delete(self, before: list[TopicPartition]) -> None:
+        for done in ADMIN.delete_records(before).values():
+            done.result()
+
+    def lose_state(self) -> None:
+        self.delete([TopicPartition(self.state, 0, -1)])
+
+    def results(self) -> list[dict[str, Any]]:
+        consumer = Consumer(CLIENT | {"group.id": self.name, "enable.partition.eof": True, "enable.auto.commit": False})
+        left = len(consumer.list_topics(self.name + "-out").topics[self.name + "-out"].partitions)
+        consumer.assign([TopicPartition(self.name + "-out", p, 0) for p in range(left)])
+        found = []
+        while left:
+            message = consumer.poll(60)
+            if message.error() and message.error().code() == KafkaError._PARTITION_EOF:
+                left -= 1
+            else:
+                found.append(json.loads(message.value()))
+        consumer.close()
+        return found
+
+
+def days(first: int, last: int) -> list[dict[str, Any]]:
+    """Readings of 20 meters, every hour. They have a further field on the third day alone."""
+    rng = random.Random(first)
+    return [
+        {"at": MARCH + hour * 3600, "meter": f"m{meter}", "kwh": rng.randrange(1000)} | ({"volt": 230} if hour // 24 == 2 else {})
+        for hour in range(first * 24, last * 24)
+        for meter in rng.sample(range(20), 20)
+    ]
+
+
+def expect_month(p: Pipeline, records: list[dict[str, Any]]) -> None:
+    want: dict[str, tuple[int, int, int]] = {}
+    for r in records:
+        count, kwh, volt = want.get(r["meter"], (0, 0, 0))
+        want[r["meter"]] = (count + 1, kwh + r["kwh"], volt + r.get("volt", 0))
+    got = [(r["meter"], (r["count"], r["sum_kwh"], r["sum_volt"])) for r in p.results()]
+    expect(sorted(got) == sorted(want.items()), f"{got}, want {want}")
+
+
+MONTHLY = "group_by: meter, operations: [sum, median], window: "
+
+
+def month() -> str:
+    with Pipeline("month", MONTHLY + "1mo", 2) as p:
+        records: list[dict[str, Any]] = []
+        for first, last in (0, 4), (4, 11), (11, 18), (18, 25), (25, 31):
+            some = days(first, last)
+            records += some
+            p.put(some[: len(some) // 2])
+            worker = p.start()
+            p.await_log("took up partitions")
+            time.sleep(random.random() * 3)
+            worker.kill()
+            p.put(some[len(some) // 2 :])
+            p.run()
+            p.delete(p.ends())
+        p.put(days(31, 32))
+        expect("restored open windows from snapshots" in p.run(), "no restore")
+        expect_month(p, records)
+        return f"{len(records)} records, 5 kills, all records deleted 5 times: the sums of 20 meters are exact"
+
+
+def lost() -> str:
+    with Pipeline("lost", MONTHLY + "1mo", 2) as p:
+        p.put(days(0, 5))
+        p.run()
+        p.lose_state()
+        expect("the records of the open windows are read again" in p.run(), "no replay")
+        p.delete(p.ends())
+        p.run()
+        text = p.spec.read_text()
+        p.spec.write_text(text.replace("median", "max"))
+        expect("differs in operations" in p.run(code=1), "a changed spec is not refused")
+        p.spec.write_text(text)
+        p.lose_state()
+        expect("their snapshot is no longer in the state topic" in p.run(code=1), "no stop")
+        p.put(days(5, 6))
+        p.run("--accept-offsets", "--close-open")
+        expect(p.results() == [], "a part of the month is written")
+        return "replay while the records are there, then a stop; --accept-offsets skips the month"
+
+
+def releases() -> str:
+    old = os.environ.get("OLD")
+    if not old:
+        return "not checked: OLD names no program"
+    with Pipeline("releases", "group_by: meter, operations: [sum], max_replay: 20000, window: 8760h", 3650) as p:
+        records = []
+        for turn, program in enumerate([old, AGGRUN, AGGRUN, old, AGGRUN, AGGRUN, old]):
+            some = days(0, 25) if turn == 0 else days(24 + turn, 25 + turn)
+            records += some
+            p.put(some)
+            log = p.run(*(["--close-open"] if turn == 6 else []), program=program)
+            expect(("restored open windows" in log) == (turn in (2, 5)), f"restore in turn {turn}")
+        expect_month(p, records)
+        return "old, new, new, old, new, new, old in one window: the sums are exact"
+
+
+def restart() -> str:
+    n = int(os.environ.get("RECORDS", "50000000"))
+    with Pipeline("restart", "group_by: meter, operations: [sum, min, max], window: 24h", 30) as p:
+        values = [json.dumps({"at": MARCH + i, "meter": f"m{i}", "kwh": i}).encode() for i in range(1000)]
+        for i in range(n // 1000):
+            for value in values:
+                PRODUCER.produce(p.name, value, partition=i % 2)
+            if i % 500 == 0:
+                PRODUCER.flush()
+        PRODUCER.flush()
+        p.run()
+        costs = []
+        for prepare in lambda: None, p.lose_state:
+            prepare()
+            p.put([{"at": MARCH, "meter": "m0", "kwh": 1}] * 2)
+            began, before = time.monotonic(), os.times()
+            p.run()
+            costs.append((time.monotonic() - began, sum(os.times()[2:4]) - sum(before[2:4])))
+        p.run("--close-open")
+        expect(sum(r["count"] for r in p.results()) == n + 4, "the count of the window")
+        (soon, cheap), (late, costly) = costs
+        expect(late >= 10 * soon, f"{soon:.1f} s with snapshots, {late:.1f} s by replay")
+        return f"{n} records: from the start to a commit {soon:.1f} s ({cheap:.1f} s of CPU) with snapshots, {late:.1f} s ({costly:.1f} s) by replay"
+
+
+CHECKS: dict[str, Callable[[], str]] = {"month": month, "lost": lost, "releases": releases, "restart": restart}
+
+for check in sys.argv[4:] or ["month", "lost", "releases"]:
+    print(f"{check}: {CHECKS[check]()}", flush=True)
