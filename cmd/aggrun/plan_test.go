@@ -67,7 +67,7 @@ var harmful = []pullRequest{
 	{"topic misspelled", []string{"topics: MY-mast,", "topics: MY-mats,"}, "topic-missing! topics-added topics-dropped", "topic-missing! topics-dropped", "no-schema-file topics-added topics-dropped"},
 	{"format forgotten", added("wind: {source: MY-mast, window: 1s, operations: [max]}"), "wrong-format!", "=", "="},
 	{"source compacted", added("table: {source: MY-compacted, window: 1s, operations: [max]}"), "source-compacted!", "=", ""},
-	{"retention too short", added("brief: {source: MY-brief, window: 1h, operations: [max]}"), "source-retention!", "=", ""},
+	{"retention too short", added("brief: {source: MY-brief, window: {size: 5m, grace: 1h}, operations: [max]}"), "source-retention!", "=", ""},
 	{"added back without offsets", added("former: {source: MY-dome, window: 1s, operations: [max], sink: MY-former}"), "windows-written-twice!", "=", ""},
 	{"more replicas than brokers", added("lift: {source: MY-lift, window: 1s, operations: [max], sink: {replication: 9}}"), "sink-invalid!", "=", ""},
 	{"setting of a new sink misspelled", added("lift: {source: MY-lift, window: 1s, operations: [max], sink: {config: {cleanup.polcy: delete}}}"), "sink-invalid!", "=", ""},

@@ -2,11 +2,11 @@ package planner
 
 import (
 	"fmt"
+	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/spec"
 	"hash/crc32"
 	"regexp"
 	"slices"
-	"time"
 )
 
 // This file says which plans have state, and where it is kept.
@@ -32,12 +32,12 @@ func (p Opened) UsesState() bool {
 	return slices.ContainsFunc(p.Sizes(), func(size *Plan) bool { return size.parts.Carries || size.parts.Snapshots.Enabled })
 }
 
-// Retention returns how long sources have to keep their records: for replay alone, and with snapshots.
-func (p Opened) Retention() (replay, least time.Duration) {
+// Retention returns how long sources have to keep their records: for replay alone, and with snapshots, ns.
+func (p Opened) Retention() (replay, least int64) {
 	for _, size := range p.Sizes() {
-		need := 4 * (size.Spec.Window.Longest() + size.Spec.Window.Grace)
+		need := 4 * int64(size.Spec.Window.Longest()+size.Spec.Window.Grace)
 		if replay = max(replay, need); size.parts.Snapshots.Enabled {
-			need = time.Minute
+			need = checkpoint.Minute
 		}
 		least = max(least, need)
 	}
@@ -57,13 +57,13 @@ type Snapshots struct {
 const defaultReplay = 50_000_000
 
 // longWindow is the size from which windows have snapshots. Shorter ones never use the state topic.
-const longWindow = 10 * time.Minute
+const longWindow = 10 * checkpoint.Minute
 
 // compileSnapshots needs the inputs.
 func (p *Plan) compileSnapshots() {
 	p.parts.Snapshots = Snapshots{
-		Enabled: p.Spec.Window.Kind() == spec.KindClock && p.Spec.Window.Size >= longWindow,
-		First:   5_000_000, Next: 500_000, Gap: int64(10 * time.Second),
+		Enabled: p.Spec.Window.Kind() == spec.KindClock && int64(p.Spec.Window.Size) >= longWindow,
+		First:   5_000_000, Next: 500_000, Gap: 10e9,
 		label: p.Fingerprint.SnapshotLabel(p.shape()),
 	}
 }

@@ -11,7 +11,8 @@ import (
 
 // checkRetention refuses topics whose records cannot be read a second time, unless snapshots replace them.
 func checkRetention(c *check, all Topics) {
-	replay, least := planner.Open(c.plan).Retention()
+	forReplay, withSnapshots := planner.Open(c.plan).Retention()
+	replay, least := time.Duration(forReplay), time.Duration(withSnapshots)
 	expiring := map[string]int64{}
 	for _, a := range all {
 		if policy := a.Settings.Value[cluster.CleanupPolicy]; strings.Contains(policy, "compact") {
