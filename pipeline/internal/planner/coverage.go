@@ -26,6 +26,10 @@ type Coverage struct {
 	nests  map[string]bool // the names of objects, arrays and maps of which a member is known
 	names  map[string]bool // of results, without the operation
 	told   int             // how often there were omissions
+
+	// The last schema, and what is taken of it. To find that out costs as much as thousands of records.
+	schema Numbers
+	takes  func(stream.Leaf) bool
 }
 
 // place is what records have had at one path.
@@ -92,7 +96,10 @@ func (s *Source) leafName(path string) string {
 func (c *Coverage) Add(leaves []stream.Leaf, schema Numbers) {
 	takes := c.opens
 	if schema != nil {
-		takes = c.takenOf(schema)
+		if schema != c.schema {
+			c.schema, c.takes = schema, c.takenOf(schema)
+		}
+		takes = c.takes
 	}
 	for _, l := range leaves {
 		if at := c.byName[l.Steps[0].Key]; at != nil && at.taken && len(l.Steps) == 1 && l.Kind == stream.LeafPlain {

@@ -3,6 +3,7 @@ package windows
 import (
 	"fmt"
 	"hash/maphash"
+	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
@@ -30,16 +31,34 @@ func (g *group) is(o *group) bool { return g == o || g.id == o.id }
 
 // name gives the group's values and the key of its results.
 func (g *group) name() ([]stream.GroupValue, string) {
-	if g.named != nil {
-		return g.named.values, g.named.key
+	if g.named == nil {
+		values := g.id.values()
+		g.named = &groupName{values, string(stream.GroupKey(values))}
 	}
-	values := g.id.values()
-	key := string(stream.GroupKey(values))
-	if !g.oneOfMany {
-		g.named = &groupName{values, key}
-	}
-	return values, key
+	return g.named.values, g.named.key
 }
+
+// names is the memory for the names of groups that do not keep theirs. The next page uses it again.
+type names struct {
+	values []stream.GroupValue
+	ids    []byte
+	key    []byte
+}
+
+// of is like g.name. The values are valid until reset is called.
+func (n *names) of(g *group) ([]stream.GroupValue, string) {
+	if !g.oneOfMany {
+		return g.name()
+	}
+	value, id := len(n.values), len(n.ids)
+	n.ids = append(n.ids, g.id...)
+	n.values = appendValues(n.values, n.ids[id:])
+	values := slices.Clip(n.values[value:])
+	n.key = stream.AppendGroupKey(n.key[:0], values)
+	return values, string(n.key)
+}
+
+func (n *names) reset() { n.values, n.ids = n.values[:0], n.ids[:0] }
 
 // grouper distributes one run of rows after another.
 type grouper struct {

@@ -13,11 +13,12 @@ type records struct {
 	width int // inputs
 }
 
-// makeRecords makes the memory for the records of n group states in one piece. Each state has
+// makeRecords makes the memory for the records of n group states or more in one piece. Each state has
 // room for as many records as each says.
 func makeRecords(n, each, width int) []records {
 	size := each * (width + 1)
-	all, rows := make([]records, n), make([]float64, n*size)
+	rows := slab[float64](n * size)
+	all := make([]records, len(rows)/size)
 	for i := range all {
 		all[i] = records{rows[i*size : i*size : (i+1)*size], width}
 	}

@@ -9,6 +9,7 @@ package windows
 
 import (
 	"math"
+	"slices"
 
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
@@ -107,10 +108,16 @@ func (cs *Store) get(width int) *groupState {
 
 // makeStates makes group states side by side.
 func (cs *Store) makeStates() {
-	all := make([]groupState, largestSlab)
+	all := slab[groupState](largestSlab)
 	for i := range all {
 		cs.states = append(cs.states, &all[i])
 	}
+}
+
+// slab makes at least n items, and as many more as the allocator leaves room for.
+func slab[T any](n int) []T {
+	all := slices.Grow([]T(nil), n)
+	return all[:cap(all)]
 }
 
 // put takes a group state back. It keeps the memory of few records.
@@ -123,13 +130,14 @@ func (cs *Store) put(source int, c *groupState) {
 		cs.light--
 		cs.kept -= int(c.count)
 	}
-	if len(cs.states)*cs.weight >= maxFreeStates {
-		*c = groupState{} // states that were made together keep each other in memory
-		return
-	}
 	c.count, c.group, c.sums = 0, nil, nil
 	c.few.empty()
 	cs.states = append(cs.states, c)
+	// The next window needs about as many states as the open ones have.
+	for n := len(cs.states); n > cs.Held && n*cs.weight > maxFreeStates; n-- {
+		*cs.states[n-1] = groupState{} // states that were made together keep each other in memory
+		cs.states[n-1], cs.states = nil, cs.states[:n-1]
+	}
 }
 
 // width is how many inputs a group state has.
