@@ -31,11 +31,11 @@ func (s *script) pane(t int64) int64 {
 func (s *script) sink(topic string) string {
 	switch s.spec.Sink.Topic {
 	case oneSink:
-		return oneSink
+		return oneSink + s.suffix
 	case capturedSink:
-		return topic[1:] + "-aggregated"
+		return topic[1:] + "-aggregated" + s.suffix
 	}
-	return topic + "-aggregated"
+	return topic + "-aggregated" + s.suffix
 }
 
 // sample is a record in a window.

@@ -40,10 +40,16 @@ func (s *script) drawDenials(d dice) {
 	}
 }
 
-// denies reports whether a sink refuses results at some time in [from, to].
+// firstSink returns the sink of the first window size for that of any size.
+func firstSink(sink string) string {
+	before, _, _ := strings.Cut(sink, "-aggregated")
+	return before + "-aggregated"
+}
+
+// denies reports whether a sink, or that of another window size, refuses results at some time in [from, to].
 func (s *script) denies(sink string, from, to int64) bool {
 	for _, n := range s.denials {
-		if n.sink == sink && n.at <= to && from < n.until {
+		if firstSink(n.sink) == firstSink(sink) && n.at <= to && from < n.until {
 			return true
 		}
 	}
@@ -53,11 +59,13 @@ func (s *script) denies(sink string, from, to int64) bool {
 // refusal returns why a sink refuses results at a time, and whether it does.
 func (s *script) refusal(sink string, at int64) (engine.Refusal, bool) {
 	r := engine.Refusal{Reason: fmt.Sprintf("sink %s refuses results", sink)}
+	denied := false
 	for i := range s.denials {
-		n := &s.denials[i]
-		r.All = r.All || n.sink == sink && n.at <= at && at < n.until && n.all()
+		if n := &s.denials[i]; n.sink == sink && n.at <= at && at < n.until {
+			denied, r.All = true, r.All || n.all()
+		}
 	}
-	return r, s.denies(sink, at, at)
+	return r, denied
 }
 
 // forEver reports whether some sink never accepts results again.
@@ -73,10 +81,12 @@ func (s *script) forEver() bool {
 // refused returns the sinks that refuse results of a commit, or nil if none does. It
 // marks the shards of these results as stopped.
 func (s *session) refused(c *engine.Commit) *engine.Refused {
-	r := engine.Refused{Sinks: map[string]engine.Refusal{}}
+	r, lost := engine.Refused{Sinks: map[string]engine.Refusal{}}, &engine.Commit{}
 	for _, one := range c.Results {
 		if why, is := s.w.script.refusal(one.Sink, s.w.now); is {
 			r.Sinks[one.Sink] = why
+			one.Sink = firstSink(one.Sink)
+			lost.Results = append(lost.Results, one)
 		}
 	}
 	if len(r.Sinks) == 0 {
@@ -85,7 +95,7 @@ func (s *session) refused(c *engine.Commit) *engine.Refused {
 	s.w.logf("%s: %v", s, &r)
 	s.w.reached[sinkRefused]++
 	for _, l := range s.w.judge.ledgers {
-		if _, is := r.Sinks[l.sink]; is && len(s.w.judge.shareOf(l, c).results) > 0 {
+		if len(s.w.judge.shareOf(l, lost).results) > 0 {
 			if at := s.stopped[l]; at != nil {
 				s.w.reached[sinkRefusedAgain]++
 				at.vague = false

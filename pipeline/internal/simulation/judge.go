@@ -17,7 +17,8 @@ import (
 // shard's C covered it before that transaction.
 type judge struct {
 	w          *world
-	s          *script // the spec by which it judges
+	s          *script    // the spec by which it judges
+	scripts    [2]*script // before and after a rollout
 	prints     [2]string
 	ledgers    []*shardModel
 	results    int
@@ -59,8 +60,10 @@ type partitionModel struct {
 	groups  map[int64]map[string]bool // groups that max_groups admitted, by the start of their pane
 }
 
-func newJudge(w *world) *judge {
-	j := &judge{w: w, s: w.script}
+func newJudge(w *world) *judge { return judgeOf(w, w.scripts) }
+
+func judgeOf(w *world, scripts [2]*script) *judge {
+	j := &judge{w: w, s: scripts[0], scripts: scripts}
 	for _, src := range inOrder(w.script.sources) {
 		l := j.ledger(src.id)
 		l.books = append(l.books, &partitionModel{source: src, index: len(l.books), largest: none, groups: map[int64]map[string]bool{}})
@@ -106,7 +109,7 @@ func (j *judge) violate(format string, args ...any) {
 	if j.w.forgets != 0 {
 		return // later decisions depend on which process had read the schema
 	}
-	if len(j.violations) < 5 {
+	if j = j.w.judge; len(j.violations) < 5 {
 		j.violations = append(j.violations, fmt.Sprintf("%s: ", j.w.clockTime(j.w.now))+fmt.Sprintf(format, args...))
 		j.w.logf("VIOLATION %s", j.violations[len(j.violations)-1])
 	}
@@ -116,7 +119,7 @@ func (j *judge) violate(format string, args ...any) {
 // transaction passed.
 func (j *judge) commit(s *session, c *engine.Commit) map[stream.Partition]engine.Counts {
 	counts := map[stream.Partition]engine.Counts{}
-	letters := letterBox{letters: slices.Clone(c.DeadLetters)}
+	letters := letterBox{letters: slices.Clone(c.DeadLetters), shared: len(s.plan.Spec.Rollups) > 0}
 	if len(c.Offsets) == 0 {
 		j.violate("a commit without offsets")
 	}

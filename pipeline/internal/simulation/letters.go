@@ -8,7 +8,10 @@ import (
 )
 
 // letterBox holds the dead letters of a transaction that are not accounted for yet.
-type letterBox struct{ letters []stream.DeadLetter }
+type letterBox struct {
+	letters []stream.DeadLetter
+	shared  bool // other window sizes have the same letters, so that of a late record may say why one of them has refused it
+}
 
 // ground is the reason why a record is set aside.
 type ground int
@@ -31,7 +34,7 @@ func groundOf(d stream.DeadLetter) ground {
 
 func (b *letterBox) index(id stream.Partition, offset int64, why ground) int {
 	return slices.IndexFunc(b.letters, func(d stream.DeadLetter) bool {
-		return d.Partition == id && d.Offset == offset && d.Record == any(offset) && groundOf(d) == why
+		return d.Partition == id && d.Offset == offset && d.Record == any(offset) && (groundOf(d) == why || why == tooLate && groundOf(d) == tooManyGroups && b.shared)
 	})
 }
 

@@ -99,7 +99,7 @@ func (s *session) cursor(id stream.Partition) *cursor {
 // again.
 func (s *session) replaying() bool {
 	return slices.ContainsFunc(s.cursors, func(c *cursor) bool {
-		return c.next > c.position.Checkpoint.Replay && c.next < c.position.Offset
+		return c.next > c.position.First() && c.next < c.position.Offset
 	})
 }
 

@@ -134,7 +134,13 @@ func (s *session) ofShard(id stream.Partition) bool {
 // assign gives the worker its new partitions.
 func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 	at := look{s.w, s.life.skew, s.armed(lookFails)}
-	positions, err := s.plan.Locate(s.fetching, offsets, s.origin, at)
+	origin := s.origin
+	if r, ok := s.w.referee.(interface {
+		origin(*session) checkpoint.Origin
+	}); ok { // rollups look at their sinks again
+		origin = r.origin(s)
+	}
+	positions, err := s.plan.Locate(s.fetching, offsets, origin, at)
 	if err == nil && len(positions) != len(s.fetching) {
 		err = errors.New("not every partition was located")
 	}
@@ -151,7 +157,7 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 		s.taken[pos.Partition] = pos
 		s.cursors = append(s.cursors, &cursor{
 			source: s.w.source(pos.Partition), position: pos,
-			next: pos.Checkpoint.Replay, believed: pos.Checkpoint.Replay,
+			next: pos.First(), believed: pos.First(),
 		})
 	}
 	slices.SortFunc(s.cursors, func(a, b *cursor) int { return a.id.Compare(b.id) })

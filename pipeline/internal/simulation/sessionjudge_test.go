@@ -68,7 +68,7 @@ func (j *sessionJudge) lose() {
 
 func (j *sessionJudge) commit(s *session, c *engine.Commit) map[stream.Partition]engine.Counts {
 	j.s = s.script
-	counts, letters, results := map[stream.Partition]engine.Counts{}, letterBox{slices.Clone(c.DeadLetters)}, 0
+	counts, letters, results := map[stream.Partition]engine.Counts{}, letterBox{letters: slices.Clone(c.DeadLetters)}, 0
 	for _, l := range j.ledgers {
 		share := j.shareOf(l, c)
 		if len(share.offsets) == 0 {

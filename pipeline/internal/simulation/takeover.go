@@ -105,7 +105,7 @@ func (j *judge) refusedAgain(b *partitionModel, e *entry) bool {
 
 // checkPrint checks that the metadata of commits distinguishes the two specs.
 func (j *judge) checkPrint(s *session, id stream.Partition, text string) {
-	v := slices.Index(j.w.scripts[:], s.script)
+	v := slices.Index(j.scripts[:], s.script)
 	if j.prints[v] == "" {
 		j.prints[v] = text
 	}
