@@ -19,6 +19,7 @@ type pipeline struct {
 	source     string // name or glob of the source topics; "": all source topics of the trial
 	suffix     string // suffix of the sink topics
 	size       string // size of its windows; "": 1s
+	rollups    []string
 	operations []string
 	grace      string
 	idle       string
@@ -70,6 +71,9 @@ pipelines:
       config: {retention.ms: "-1"}
 %s`, strings.ReplaceAll(s.brokers, ",", `", "`), cmp.Or(p.sourceRegistry, s.sourceRegistry), cmp.Or(p.sinkRegistry, s.sinkRegistry),
 		p.name, source, window, p.idle, strings.Join(p.operations, ", "), p.suffix, sink)
+	if len(p.rollups) > 0 {
+		text += "    rollups: [" + strings.Join(p.rollups, ", ") + "]\n"
+	}
 	return os.WriteFile(p.path, []byte(text), 0o644)
 }
 

@@ -1,0 +1,11 @@
+# Each record is one sale. Days and months are those of the shops' time zone.
+pipelines:
+  totals:
+    source: {topics: sales, format: json}
+    group_by: shop
+    window: {size: 1d, timezone: Europe/Berlin, grace: 5m}
+    rollups: [1mo]
+    aggregates:
+      revenue: sum(amount)
+      largest: max(amount)
+    sink: "sales-{size}"   # sales-1d and sales-1mo

@@ -1,0 +1,4 @@
+tests:
+  totals:
+    records: input.jsonl
+    results: expected.jsonl
