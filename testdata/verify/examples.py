@@ -10,8 +10,9 @@ import statistics
 import sys
 from collections import defaultdict
 from collections.abc import Iterator
-from datetime import datetime
+from datetime import datetime, timedelta
 from pathlib import Path
+from zoneinfo import ZoneInfo
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
 TOLERANCE = 1e-12
@@ -314,6 +315,17 @@ def bit_rate() -> Iterator[dict]:
             yield result("traffic-1m", compact(host), start, 60_000, own, fields, {"host": host})
 
 
+def totals() -> Iterator[dict]:
+    zone, windows = ZoneInfo("Europe/Berlin"), defaultdict(list)
+    for record in load("totals", "input.jsonl"):
+        day = datetime.fromtimestamp(record["timestamp"] / 1000, zone).replace(hour=0, minute=0, second=0)
+        month = day.replace(day=1)
+        for size, start, end in (("1d", day, day + timedelta(days=1)), ("1mo", month, (month + timedelta(days=31)).replace(day=1))):
+            windows[size, int(start.timestamp() * 1000), int(end.timestamp() * 1000), record["value"]["shop"]].append(record["value"]["amount"])
+    for (size, start, end, shop), amounts in sorted(windows.items()):
+        yield result(f"sales-{size}", compact(shop), start, end - start, amounts, {"revenue": sum(amounts), "largest": max(amounts)}, {"shop": shop})
+
+
 def energy() -> Iterator[dict]:
     records = load("energy", "input.jsonl")
     for start in range(records[0]["timestamp"], records[-1]["timestamp"], 3_600_000):
@@ -358,7 +370,7 @@ def main():
     known = {f.__name__.replace("_", "-"): f for f in (
         seed, minutes, many_topics, fan_in, group_by_index, wind_vector, outlier_fraction, hopping_mean, lorawan, debezium,
         gateways, mirrored, tags, telegraf, opentelemetry, protobuf, json_schema,
-        bit_rate, energy, silent_sensor,
+        bit_rate, energy, silent_sensor, totals,
     )}
     folders = {p.name for p in EXAMPLES.iterdir()} - {"config-repo"}  # it shows workflows, and has no expected.jsonl
     wrong = [f"{name}: say here what it must give" for name in folders - known.keys()]

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -49,7 +50,7 @@ func newRollupJudge(w *world, seen map[string]int) *rollupJudge {
 	}
 	for _, j := range r.sizes {
 		j.absent, j.totals = map[*shardModel]bool{}, map[*session]map[stream.Partition]engine.Counts{}
-		if w.script.next == nil || w.script.changesOnlyRollups() {
+		if w.script.changesOnlyRollups() || reflect.DeepEqual(j.scripts[0].spec, j.scripts[1].spec) {
 			j.scripts[1] = j.scripts[0] // no size may notice
 		}
 	}
