@@ -3,6 +3,7 @@ package kafka
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/retry"
@@ -45,6 +46,10 @@ func (cfg Config) backfillGroup(plan *planner.Plan) string {
 // Timing and the connections.
 func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request BackfillRequest) (reports []BackfillReport, err error) {
 	cfg = cfg.withDefaults(plans)
+	var rollups []*planner.Plan
+	for _, plan := range plans {
+		rollups = append(rollups, plan.Sizes()[1:]...)
+	}
 	plans, cfg.Writers = bySize(plans), bySize(cfg.Writers)
 	cfg.Instance, cfg.named, cfg.UntilEnd, cfg.backfill, cfg.Monitor = backfillInstance, false, true, true, nil
 	if cfg.common, err = newShared(cfg); err != nil {
@@ -60,7 +65,7 @@ func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request Ba
 		report, err := BackfillReport{}, errors.New("it was not started, because it reads the results of a pipeline that has failed")
 		if !slices.ContainsFunc(failed, func(other *planner.Plan) bool { return follows(plan, other) }) {
 			cfg.common.cluster.Forget() // an earlier stage may have created topics
-			report, err = backfillPlan(ctx, cfg, plan, request)
+			report, err = backfillSize(ctx, cfg, plan, slices.Contains(rollups, plan), request)
 		}
 		if ctx.Err() != nil {
 			return reports, ctx.Err()
@@ -80,6 +85,25 @@ func bySize(plans []*planner.Plan) (sizes []*planner.Plan) {
 		sizes = append(sizes, planner.Open(plan).Alone()...)
 	}
 	return sizes
+}
+
+// backfillSize is backfillPlan for one window size. It is no error if the range is too short for a rollup.
+func backfillSize(ctx context.Context, cfg Config, plan *planner.Plan, isRollup bool, request BackfillRequest) (BackfillReport, error) {
+	if !isRollup {
+		return backfillPlan(ctx, cfg, plan, request)
+	}
+	size := plan.Spec.Window.Length()
+	cfg.Log = cfg.Log.With("rollup", size)
+	report, err := backfillPlan(ctx, cfg, plan, request)
+	report.Pipeline += ", rollup " + size
+	switch {
+	case errors.As(err, new(backfill.NoWindow)):
+		cfg.Log.Warn("a rollup is left out", "pipeline", plan.Spec.Name, "reason", err)
+		return report, nil
+	case err != nil:
+		return report, fmt.Errorf("rollup %s: %w", size, err)
+	}
+	return report, nil
 }
 
 // inStages puts each plan after those whose results it reads, unless they read each other's.

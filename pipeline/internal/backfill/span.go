@@ -29,17 +29,24 @@ func nanoseconds(t time.Time) int64 {
 	return min(max(int64(t.Sub(time.Unix(0, 0))), -farthest/2), farthest)
 }
 
+// NoWindow is the Stop of a request that has no window which can be computed.
+type NoWindow struct{ error }
+
+func (e NoWindow) Unwrap() error { return e.error }
+
+func noWindowf(format string, args ...any) error { return NoWindow{stream.Stopf(format, args...)} }
+
 // requested returns the windows that lie within the request, and have ended.
 func (j *Job) requested() (span, error) {
 	plan := planner.Open(j.Plan)
 	from, to := nanoseconds(j.request.From), nanoseconds(j.request.To)
 	s := span{start: plan.Ceil(from), after: plan.Lacking(from), end: plan.Pane(to)}
 	if s.empty() {
-		return s, stream.Stopf("no window of %v lies entirely between --from and --to: the nearest is from %s to %s",
+		return s, noWindowf("no window of %v lies entirely between --from and --to: the nearest is from %s to %s",
 			j.Plan.Spec.Window.Length(), cluster.Moment(plan.Pane(from)), cluster.Moment(plan.LastEnd(plan.Pane(from))))
 	}
 	if s.end = min(s.end, plan.Pane(j.now-plan.Grace)); s.empty() {
-		return s, stream.Stopf("no window between --from and --to has ended yet: the first one ends at %s", cluster.Moment(plan.LastEnd(s.start)))
+		return s, noWindowf("no window between --from and --to has ended yet: the first one ends at %s", cluster.Moment(plan.LastEnd(s.start)))
 	}
 	if plan.Pane(to) > j.now {
 		j.Log.Warn("windows that have not ended are left out", "after", cluster.Moment(s.end))
@@ -158,7 +165,7 @@ func (j *Job) tell(l limits, shards int) error {
 			"windows can be computed from %s", cluster.Moment(l.removed))
 	}
 	if l.gone == shards {
-		return stream.Stopf("retention has removed records of all windows between --from and --to: the source is complete from %s", cluster.Moment(l.removed))
+		return noWindowf("retention has removed records of all windows between --from and --to: the source is complete from %s", cluster.Moment(l.removed))
 	}
 	if l.removed != stream.None && !j.request.From.IsZero() {
 		j.Log.Warn("retention has removed records of the first windows: these are left out", "complete_from", cluster.Moment(l.removed))
