@@ -41,12 +41,16 @@ var violation = regexp.MustCompile(`(?m)seed \d+: .*$|\w+_test.go:\d+: .*$`)
 
 // huntProtocol plays schedules until one fails. Few schedules catch most mutants; one that seldom
 // matters takes many. The hint Seed names a schedule that has caught the mutant before, which is
-// played first. AGGRUN_MUTANTS_BY names other tests to run instead.
+// played first. The hint Test names the test of another kind of windows. AGGRUN_MUTANTS_BY names other tests to run instead.
 func huntProtocol(m mutant) (hunt, error) {
 	h, by := hunt{pkg: "pipeline/internal/simulation"}, os.Getenv("AGGRUN_MUTANTS_BY")
 	play := func(tests, first string, schedules int) {
 		env := []string{"AGGRUN_STOP=1", "AGGRUN_FIRST_SEED=" + first, "AGGRUN_SEEDS=" + strconv.Itoa(schedules)}
 		h.attempts = append(h.attempts, attempt{cmp.Or(by, tests), env, violation})
+	}
+	if test := m.hints["Test"]; test != "" {
+		play(test, cmp.Or(m.hints["Seed"], "0"), 2000)
+		return h, nil
 	}
 	if seed := m.hints["Seed"]; seed != "" && by == "" {
 		play("TestSimulate", seed, 1)

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// meters is a topic with a record for each minute of a day that is over.
+type meters struct {
+	*stage
+	day time.Time
+}
+
+func newMeters(t *testing.T) meters {
+	m := meters{newStage(t), time.Now().UTC().Truncate(24 * time.Hour).Add(-48 * time.Hour)}
+	m.must("init-example", "--name", m.Prefix+"m", "--topics", "1", "--partitions", "1", "--format", "json")
+	return m
+}
+
+// write adds the minutes [from, to). Each ten minutes have an id of their own, and the counter grows by 2 a minute.
+func (m meters) write(from, to int) {
+	var records []*kgo.Record
+	for i := from; i < to; i++ {
+		value := fmt.Sprintf(`{"id": %d, "counter": %d}`, i/10, 2*i)
+		records = append(records, &kgo.Record{Topic: m.Prefix + "m-000", Timestamp: m.day.Add(time.Duration(i) * time.Minute), Value: []byte(value)})
+	}
+	m.produce(records...)
+}
+
+func (m meters) pipeline(name, settings string) string {
+	return m.spec("pipelines:\n  MY-" + name + ": {source: {topics: MY-m-000, format: json}, aggregates: {grown: increase(counter)}, " + settings + "}\n")
+}
+
+// check compares the results in a sink, each as "minute of its start: count, increase".
+func (m meters) check(sink string, want ...string) {
+	m.t.Helper()
+	var got []string
+	for _, r := range m.records(m.Prefix + sink) {
+		var v map[string]float64
+		if err := json.Unmarshal(r.Value, &v); err != nil {
+			m.t.Fatal(err)
+		}
+		got = append(got, fmt.Sprintf("%03.0f: %v, %v", (v["time"]-v["window_size"]/2-float64(m.day.Unix()))/60, v["count"], v["grown"]))
+	}
+	if slices.Sort(got); !slices.Equal(got, want) {
+		m.t.Errorf("%s has %q, want %q", sink, got, want)
+	}
+}
+
+func (m meters) says(text string, want ...string) {
+	m.t.Helper()
+	for _, part := range want {
+		if !strings.Contains(text, part) {
+			m.t.Errorf("no %q in\n%s", part, text)
+		}
+	}
+}
+
+func TestRollupsAreAdded(t *testing.T) {
+	m := newMeters(t)
+	m.write(0, 100)
+	m.must("run", "--until-end", "-f", m.pipeline("p", "window: 30m, sink: MY-out"))
+
+	// The open hour has 40 records, and the open day 100.
+	path := m.pipeline("p", "window: 30m, sink: MY-out, rollups: [1h, 1d], max_replay: 90")
+	m.says(m.must("plan", "-f", path).stdout, "the other window sizes go on undisturbed",
+		"rollup 1h  new; begins with the window that starts at "+m.day.Add(time.Hour).Format(time.RFC3339),
+		"rollup 1d  new; begins with the window that starts at "+m.day.Add(24*time.Hour).Format(time.RFC3339))
+	m.write(100, 130)
+	m.must("run", "--until-end", "-f", path)
+	m.write(130, 185)
+	m.must("run", "--until-end", "-f", path)
+	m.check("out", "000: 30, 58", "030: 30, 60", "060: 30, 60", "090: 30, 60", "120: 30, 60", "150: 30, 60")
+	m.check("out-1h", "060: 60, 118", "120: 60, 120")
+	m.check("out-1d")
+
+	o := m.must("backfill", "-f", path, "--only-missing", "--from", "earliest", "--to", m.day.Add(time.Hour).Format(time.RFC3339))
+	m.says(o.stdout, "rollup 1h: ", "1 results written")
+	m.check("out-1h", "000: 60, 118", "060: 60, 118", "120: 60, 120")
+	m.says(m.run("plan", "-f", m.pipeline("p", "window: 30m, sink: MY-out, rollups: 1h")).stdout, "rollup-removed", "windows of 1d")
+}
+
+func TestRollupReplacesPipeline(t *testing.T) {
+	m := newMeters(t)
+	m.write(0, 70)
+	m.must("run", "--until-end", "-f", m.pipeline("hourly", "window: 1h, sink: MY-out-1h"))
+	m.write(70, 200)
+	m.must("run", "--until-end", "-f", m.pipeline("p", "window: 30m, sink: MY-out"))
+	m.must("run", "--until-end", "-f", m.pipeline("p", "window: 30m, sink: MY-out, rollups: 1h"))
+	m.check("out-1h", "000: 60, 118", "060: 60, 118", "120: 60, 120")
+}
+
+func TestRollupRefusesAlone(t *testing.T) {
+	m := newMeters(t)
+	m.write(0, 30)
+	o := m.must("run", "--until-end", "-f", m.pipeline("p", "window: 10m, sink: MY-out, rollups: [1h, 2h], group_by: id, max_groups: 2"))
+	m.says(o.stderr, "rollup 1h: records are refused: there is no room for their group")
+	letters := m.records(m.Prefix + "p-dead-letter")
+	if len(letters) != 10 {
+		t.Fatalf("%d dead letters, want one for each record of the third group", len(letters))
+	}
+	m.says(fmt.Sprintf("%s", letters[0].Headers), "(only in windows of 1h, 2h)")
+}
+
+func TestRollupNeedsRetention(t *testing.T) {
+	m := newMeters(t)
+	m.configure(m.Prefix+"m-000", "retention.ms", "60000")
+	o := m.run("run", "--until-end", "-f", m.pipeline("p", "window: 1s, rollups: 5m, sink: MY-out"))
+	m.says(o.stderr, "rollup 5m: its retention.ms is 60000")
+}
