@@ -90,8 +90,9 @@ func (a addition) begin(tries []int64, o Origin, log Log, into map[stream.Partit
 			return nil
 		}
 	}
-	closed := tries[len(tries)-1]
+	closed, window := tries[len(tries)-1], aspectOf(windowName)
 	for id, k := range a.first {
+		k.Fingerprint[window] = a.Fingerprint[window]
 		if a.Fingerprint.effect(k.Fingerprint) >= onRecords { // other records may count than those that it has seen
 			k.Largest = max(k.Largest, o.latestClock(a.bounds[id]))
 		}
