@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -81,7 +82,30 @@ func formatter(to, out io.Writer, format string, plans []*pipeline.Plan, width i
 	if terminal := terminalOf(out); terminal != nil {
 		width, _ = sizeOf(terminal)
 	}
-	return results.NewFormatter(format, to, first, width)
+	f := results.NewFormatter(format, to, first, width)
+	if table, ok := f.(fitter); ok && slices.ContainsFunc(plans, func(p *pipeline.Plan) bool { return len(p.Spec.Rollups) > 0 }) {
+		return bySink{f, table}
+	}
+	return f
+}
+
+// bySink is a table that names results by their sinks, since those of rollups have the same keys.
+type bySink struct {
+	results.Formatter
+	fitter
+}
+
+func (b bySink) Write(r *results.Record) error { return b.Formatter.Write(withoutKey(r)) }
+
+func (b bySink) Fit(r *results.Record) { b.fitter.Fit(withoutKey(r)) }
+
+func withoutKey(r *results.Record) *results.Record {
+	if r.Groups() > 0 {
+		return r
+	}
+	named := *r
+	named.Key = ""
+	return &named
 }
 
 // since leaves out the results from before a time.
