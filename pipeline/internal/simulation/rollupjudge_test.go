@@ -31,14 +31,15 @@ type sizeJudge struct {
 }
 
 const (
-	rollupResults = "results of rollups"
-	rollupLetter  = "letters of some sizes only"
-	rollupAdded   = "rollups added"
-	rollupRemoved = "rollups removed"
-	rollupFollows = "rollups that continue after their sink"
+	rollupResults  = "results of rollups"
+	rollupLetter   = "letters of some sizes only"
+	rollupAdded    = "rollups added"
+	rollupRemoved  = "rollups removed"
+	rollupRestored = "snapshots restored"
+	rollupFollows  = "rollups that continue after their sink"
 )
 
-var rollupEvents = []string{rollupResults, rollupLetter, rollupAdded, rollupRemoved, rollupFollows}
+var rollupEvents = []string{rollupResults, rollupLetter, rollupAdded, rollupRemoved, rollupFollows, rollupRestored}
 
 func newRollupJudge(w *world, seen map[string]int) *rollupJudge {
 	r := &rollupJudge{w: w, seen: seen, sizes: []*sizeJudge{{judge: w.judge}}}

@@ -27,6 +27,9 @@ func TestRollups(t *testing.T) {
 		if w.play(); len(w.judge.violations) > 0 {
 			t.Fatalf("seed %d: %v\nagain: AGGRUN_SEED=%[1]d go test -count=1 -v -run TestRollups ./pipeline/internal/simulation/", seed, w.judge.violations)
 		}
+		if n := w.script.snapshots; n != nil {
+			seen[rollupRestored] += n.restored
+		}
 	}
 	fmt.Printf("%d schedules: %v\n", n, seen)
 	if n >= 300 && len(seen) < len(rollupEvents) {
@@ -34,10 +37,17 @@ func TestRollups(t *testing.T) {
 	}
 }
 
-// drawRollups adds rollups to the schedule of a seed. Half of the rollouts only add and remove some.
+// drawRollups adds rollups to the schedule of a seed, which may have carry and snapshots too. Without carry, half of
+// the rollouts only add and remove rollups.
 func drawRollups(seed uint64) *script {
 	s, d := draw(seed), newDice(seed, 40)
-	s.halt, s.anew = noHalt, 0
+	carries := d.chance(30)
+	if carries {
+		s = drawCarry(seed)
+	}
+	if s.halt, s.anew = noHalt, 0; d.chance(40) {
+		s.drawSnapshots(newDice(seed, 41))
+	}
 	longest := max(s.spec.Window.Size, s.rolledOut().spec.Window.Size)
 	var all []spec.Rollup
 	for size := longest; len(all) < 2; {
@@ -47,7 +57,7 @@ func drawRollups(seed uint64) *script {
 	s.spec.Rollups = all[:pick(d, 1, 2)]
 	switch {
 	case s.next == nil:
-	case d.chance(50):
+	case carries || d.chance(50):
 		s.next.Rollups = s.spec.Rollups
 	default:
 		*s.next, s.offsets = s.spec, 0
