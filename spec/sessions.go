@@ -23,8 +23,3 @@ func refuseSessions(w Window, refuse func(path, format string, args ...any)) {
 		refuse("window.max", "found %s, want at most %s", short(w.Max), short(longestSessionMax))
 	}
 }
-
-// Gap describes sessions, such as "sessions that end after a pause of 30s, with max 1d".
-func (w Window) Gap() string {
-	return "sessions that end after a pause of " + short(w.Session) + ", with max " + short(w.Max)
-}

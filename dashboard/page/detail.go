@@ -66,6 +66,8 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 		d.About = "statistics of " + sourcesOf(s.Plan) + ", every " + dashboard.Span(s.Plan.Spec.Window.Advance)
 		if w := s.Plan.Spec.Window; w.Unit != "" {
 			d.About = "statistics of " + sourcesOf(s.Plan) + ", every " + w.Length()
+		} else if w.Session > 0 {
+			d.About = "statistics of " + sourcesOf(s.Plan) + ", for each session, which a pause of " + dashboard.Span(w.Session) + " ends"
 		}
 		d.About += rollupsText(s.Plan)
 	}

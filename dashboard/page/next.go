@@ -34,6 +34,9 @@ const slowest = 5
 
 func (s *standing) next(shard *pipeline.ShardStatus, now time.Time) *Next {
 	window := s.Plan.Spec.Window
+	if window.Session > 0 {
+		return s.nextSession(shard, now)
+	}
 	n := &Next{Silent: silentOf(shard)}
 	waited := waitedFor(shard)
 	if shard.Closed == pipeline.None {

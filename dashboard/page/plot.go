@@ -245,7 +245,7 @@ func (p *Plot) bars(all []point, steps func(point) float64) {
 	for _, w := range all {
 		fmt.Fprintf(&bars, "M%s 100V%sh%sV100Z", number(steps(w)+.2), number(100-100*w.count/most), wide)
 		fmt.Fprintf(&values, "%s/%s/%s/%s/%.0f", number(steps(w)), separators.Replace(w.shown(p.unit)), value(w.low, p.unit), value(w.high, p.unit), w.count)
-		if w.size/1e6 != p.Size || math.Abs(steps(w)-math.Round(steps(w))) > 1e-4 { // windows differ in length
+		if w.size/1e6 != p.Size || p.Size == 0 || math.Abs(steps(w)-math.Round(steps(w))) > 1e-4 { // windows differ in length
 			fmt.Fprintf(&values, "/%d/%d", (w.end-w.size)/1e6, w.end/1e6)
 		}
 		values.WriteByte(';')

@@ -181,8 +181,9 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 		return v
 	}
 	i := slices.IndexFunc(all, func(m results.Measure) bool { return m.Name == q.Get("field") })
-	if i < 0 { // a field that names the group is the same in all of its windows
-		i = slices.IndexFunc(all, func(m results.Measure) bool { return !slices.Contains(s.Plan.Spec.GroupBy, m.Name) })
+	if i < 0 { // a field that names the group is the same in all of its windows, and their bounds are the time axis
+		dull := append([]string{"window_start", "window_end"}, s.Plan.Spec.GroupBy...)
+		i = slices.IndexFunc(all, func(m results.Measure) bool { return !slices.Contains(dull, m.Name) })
 	}
 	v.Measure = all[max(i, 0)]
 	_, v.Strings = newest.Text(v.Measure.Mid)
@@ -191,7 +192,7 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	}
 	window := s.planOf(c.all[c.at].Sink).Spec.Window
 	large := points(found, c.all[c.at], v.Measure, plotted)
-	if v.Plot = draw(large, window.Size, window.Advance, now); v.Plot == nil {
+	if v.Plot = draw(large, window.Size, stepOf(window, large), now); v.Plot == nil {
 		return v
 	}
 	for _, w := range slices.Backward(large[max(0, len(large)-inFigures):]) {
@@ -204,7 +205,7 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 		few := points(found, c.shown[i], v.Measure, sketched)
 		if len(few) > 0 {
 			window = s.planOf(c.shown[i].Sink).Spec.Window
-			v.Small[i].Plot = draw(few, window.Size, window.Advance, time.Unix(0, few[len(few)-1].end))
+			v.Small[i].Plot = draw(few, window.Size, stepOf(window, few), time.Unix(0, few[len(few)-1].end))
 		}
 	}
 	return v

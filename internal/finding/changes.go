@@ -28,6 +28,8 @@ const (
 	SettingIgnored   Code = "setting-ignored"
 	OnlyBadRecords   Code = "only-bad-records"
 	BadRecords       Code = "bad-records"
+	LateRecords      Code = "late-records"
+	SessionsChanged  Code = "sessions-changed"
 	AlwaysNull       Code = "always-null"
 	WouldStop        Code = "would-stop"
 	NoSchemaFile     Code = "no-schema-file"
@@ -56,6 +58,7 @@ var changes = []Kind{
 	{SchemaChanged, Warning, "Results get another Avro name, or another way to write missing values.", "Check the consumers, and allow it."},
 	{WindowChanged, Warning, "The sink will hold windows of two sizes or alignments.", newVersion},
 	{GroupsChanged, Warning, "`group_by` changes, so a window has other results, with other keys.", newVersion},
+	{SessionsChanged, Warning, "A change decides anew where sessions end. Of those that are open during the deploy, parts can be lost or repeated.", newVersion},
 	{FieldRemoved, Warning, "Results lose a field. Consumers get null there, though a registry calls that compatible.", "Check the consumers, and allow it."},
 	{FieldInUse, Error, "A pipeline reads a field that the pipeline before it does not write.", "Keep the field, or change both pipelines together."},
 	{SinkInUse, Error, "A pipeline reads a sink that gets no more results, or gets them in another format.", "Keep the sink as it is, or change both pipelines together."},
@@ -66,6 +69,7 @@ var changes = []Kind{
 	{SettingIgnored, Warning, "A setting has no effect, such as `max_groups` without `group_by`, or `sink.partitions` for a topic that exists.", "Remove it, or do what the message says."},
 	{OnlyBadRecords, Error, "No recent record can be used, and some are bad.", "Fix the cause that the message names."},
 	{BadRecords, Warning, "Some recent records are bad: more than under the base, or without a base at least one in ten.", "Fix the cause that the message names, or allow it."},
+	{LateRecords, Warning, "At least 1 in 100 recent records is late for sessions: it is more than `grace` behind a record before it in its partition.", "Raise `window.grace`."},
 	{AlwaysNull, Warning, "A result field that the spec asks for has no value in any recent window.", "Check the names and the formula. If the field is rare, allow it."},
 	{WouldStop, Error, "Recent records would stop the pipeline.", "Fix the cause that the message names."},
 	{NoSchemaFile, Note, "`--schemas` has no file for a topic, so its fields are not checked. It is a warning if the name looks misspelled.", "Run `aggrun schema --topics` again."},

@@ -206,6 +206,21 @@ def lorawan():
             yield result("lorawan-climate", json.dumps([device]), int(start), 300_000, mine, fields, {"device": device})
 
 
+def trips() -> Iterator[dict]:
+    found: dict[str, list[list[dict]]] = defaultdict(list)
+    for r in sorted(load("trips", "input.jsonl"), key=lambda r: r["timestamp"]):
+        mine = found[r["value"]["vehicle"]]
+        if not mine or r["timestamp"] - mine[-1][-1]["timestamp"] >= 300_000:
+            mine.append([])
+        mine[-1].append(r)
+    for vehicle, mine in found.items():
+        for trip in mine:
+            start, end, rows = trip[0]["timestamp"], trip[-1]["timestamp"], [r["value"] for r in trip]
+            fields = operations(["mean", "max"], "speed", column(rows, "speed"))
+            fields |= {"window_start": start / 1000, "window_end": end / 1000, "km": rows[-1]["odometer"] - rows[0]["odometer"]}
+            yield result("vehicle-trips", json.dumps([vehicle]), start, end - start, rows, fields, {"vehicle": vehicle})
+
+
 def gateways():
     readings = [
         r | {"value": reading | {"site": r["value"]["site"], "device": device["id"]}}
@@ -370,7 +385,7 @@ def main():
     known = {f.__name__.replace("_", "-"): f for f in (
         seed, minutes, many_topics, fan_in, group_by_index, wind_vector, outlier_fraction, hopping_mean, lorawan, debezium,
         gateways, mirrored, tags, telegraf, opentelemetry, protobuf, json_schema,
-        bit_rate, energy, silent_sensor, totals,
+        bit_rate, energy, silent_sensor, totals, trips,
     )}
     folders = {p.name for p in EXAMPLES.iterdir()} - {"config-repo"}  # it shows workflows, and has no expected.jsonl
     wrong = [f"{name}: say here what it must give" for name in folders - known.keys()]

@@ -85,6 +85,7 @@ type Job struct {
 	request Request
 	version uint32 // of the spec
 	now     int64  // ns
+	lacking int64  // retention has removed records before it, ns; None
 	logs    map[stream.Partition]*scanned
 	cut     cluster.Ranges     // not scanned, because of Request.Lateness
 	revised map[string][]int64 // by sink: the event times of the source records that were replaced, ascending
@@ -100,7 +101,7 @@ type Job struct {
 // Scan finds the windows to be computed, and their records.
 func Scan(ctx context.Context, src Source, request Request) (*Job, error) {
 	j := &Job{
-		Source: src, request: request, version: versionOf(src.Plan), now: time.Now().UnixNano(),
+		Source: src, request: request, version: versionOf(src.Plan), now: time.Now().UnixNano(), lacking: stream.None,
 		logs: map[stream.Partition]*scanned{}, cut: cluster.Ranges{}, revised: map[string][]int64{}, firstAfter: map[string]int64{},
 	}
 	if err := j.checkElsewhere(ctx); err != nil {
@@ -136,7 +137,7 @@ func (j *Job) Positions(asked []stream.Partition) (positions []checkpoint.Positi
 			End: stream.End{Stable: l.To, High: l.To, Asked: j.now},
 			Checkpoint: checkpoint.Checkpoint{
 				Fingerprint: j.Plan.Fingerprint, Replay: l.From,
-				Largest: stream.None, Closed: l.unwritten, Skipped: l.unwritten, Forgotten: stream.None,
+				Largest: stream.None, Closed: l.unwritten, Skipped: l.unwritten, Forgotten: stream.None, Sections: j.sections(l.span),
 			},
 		})
 	}

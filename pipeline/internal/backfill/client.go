@@ -24,6 +24,8 @@ type Client struct {
 
 	computed, outdated int64 // results
 	leadIn             int64 // records in the results that are only computed
+	records            int64 // in those that were computed
+	partial            bool  // sessions were left out because of retention
 	kept               []stream.Result
 	reason             string // why the first bad record is bad
 }
@@ -95,7 +97,7 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 	}
 	c.kept = c.kept[:0]
 	for i := range commit.Results {
-		if r := &commit.Results[i]; !c.job.isLeadIn(r) && c.writes(r) {
+		if r := &commit.Results[i]; !c.job.isLeadIn(r) && c.job.asked(r) && c.writes(r) {
 			c.kept = append(c.kept, *r)
 		}
 	}
@@ -121,8 +123,13 @@ func (c *Client) count(r *stream.Result) {
 		c.leadIn += r.Count
 		return
 	}
-	c.computed++
 	id := c.job.idOf(r.Sink, r.Key, r.Closes())
+	if !c.job.asked(r) {
+		c.partial = c.partial || c.job.mayLack(r)
+		delete(c.present, id)
+		return
+	}
+	c.computed, c.records = c.computed+1, c.records+r.Count
 	switch m, present := c.present[id]; {
 	case !present:
 	case c.writes(r):
@@ -147,11 +154,16 @@ func (c *Client) Finish(w *engine.Worker) {
 	}
 	j, fates := c.job, all.Records()
 	c.report.Sinks, c.report.Records, c.report.Present = j.Sinks(), fates.Aggregated, max(c.computed-c.report.Written, 0)
-	if w := j.Plan.Spec.Window; w.Advance == w.Size { // else a record is in several results
+	if j.ofSessions() { // more were computed than asked for
+		c.report.Records = c.records
+	} else if w := j.Plan.Spec.Window; w.Advance == w.Size { // else a record is in several results
 		c.report.Records -= c.leadIn
 	}
 	if c.report.Bad = max(j.bad, fates.Bad); c.report.Bad > 0 {
 		j.Log.Warn("some records cannot be used, and are in no window (they may be from outside the range); a backfill writes no dead letters", "records", c.report.Bad, "example", c.reason)
+	}
+	if c.partial {
+		j.Log.Warn("retention may have removed the first records of some sessions: these are left out")
 	}
 	if late := fates.Late + fates.LatePartial; late > 0 {
 		j.Log.Warn("records that the scan could not decode are missing in their windows: run the backfill again with --overwrite", "records", late)

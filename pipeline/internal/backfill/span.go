@@ -41,12 +41,15 @@ func (j *Job) requested() (span, error) {
 	plan := planner.Open(j.Plan)
 	from, to := nanoseconds(j.request.From), nanoseconds(j.request.To)
 	s := span{start: plan.Ceil(from), after: plan.Lacking(from), end: plan.Pane(to)}
+	if j.ofSessions() {
+		s = j.sessionsIn(from, to)
+	}
 	if s.empty() {
 		return s, noWindowf("no window of %v lies entirely between --from and --to: the nearest is from %s to %s",
 			j.Plan.Spec.Window.Length(), cluster.Moment(plan.Pane(from)), cluster.Moment(plan.LastEnd(plan.Pane(from))))
 	}
 	if s.end = min(s.end, plan.Pane(j.now-plan.Grace)); s.empty() {
-		return s, noWindowf("no window between --from and --to has ended yet: the first one ends at %s", cluster.Moment(plan.LastEnd(s.start)))
+		return s, noWindowf("no window between --from and --to has ended yet: the first one ends at %s", cluster.Moment(plan.FirstEnd(s.after)))
 	}
 	if plan.Pane(to) > j.now {
 		j.Log.Warn("windows that have not ended are left out", "after", cluster.Moment(s.end))
@@ -79,6 +82,7 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 		if err != nil {
 			return nil, err
 		}
+		j.lacking = max(j.lacking, history.Lacking)
 		s := cut.apply(plan.Windows, lackingWithLeadIn(plan, history.Lacking), j.closedThrough(ids, live))
 		s.leadIn(plan)
 		sink := plan.Sink(ids[0].Topic)
@@ -149,7 +153,7 @@ func (l *limits) apply(w stream.Windows, lacking, closed int64) *span {
 	s := l.asked
 	if lacking > s.after {
 		s.start, s.after = w.Undecided(lacking), lacking
-		if l.removed = max(l.removed, s.start); s.empty() {
+		if l.removed = max(l.removed, s.start+w.Reach); s.empty() {
 			l.gone++
 		}
 	}

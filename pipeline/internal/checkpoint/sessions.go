@@ -3,6 +3,7 @@ package checkpoint
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
@@ -59,9 +60,16 @@ func SessionsOf(c *Checkpoint) Sessions {
 	return s
 }
 
+// MovesSessions reports whether sessions can end elsewhere after a change of an aspect.
+func MovesSessions(aspect string) bool {
+	return slices.Contains([]string{"window", "group_by", "where", "derive", "time"}, aspect)
+}
+
 // lookBackForSessions prepares the section for a replay that another version of the spec begins earlier. The
 // floors stay, unless event times are others now.
-func (p Rules) lookBackForSessions(c *Checkpoint, closed int64, otherTimes bool) {
+func (p Rules) lookBackForSessions(pos *Position, closed int64, otherTimes bool) {
+	c := &pos.Checkpoint
+	pos.Takeover.OtherSessions = c.Sections[SectionSessions] != "" && c.Replay < pos.Offset && slices.ContainsFunc(pos.Takeover.Changed, MovesSessions)
 	if !p.Sessions {
 		return
 	}

@@ -32,25 +32,38 @@ func (k *sessions) present(live bool) (closed, now int64) {
 
 func (k *sessions) applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (int, int64, error) {
 	s, offset, at := k.s, b.Offsets[i], b.Times[i]
-	closed, now := k.present(live)
-	from, end, ok := int64(0), int64(0), false
-	if at >= closed || s.store.Passing(p.Source, i, i+1).Length() > 0 { // a filtered row needs no floor
-		from, end, ok = p.sessions.Place(offset, at, closed)
+	passes := s.store.Passes(p.Source)
+	if passes != nil && passes[i] != 1 {
+		return k.skipFiltered(p, b, i, until, limit, live)
 	}
+	closed, now := k.present(live)
+	from, end, ok := p.sessions.Place(offset, at, closed)
 	if p.sessions.Pass(offset, at, now); !ok {
 		return i + 1, at, s.applyPlaced(p, b, s.plan.Pane(at), true, i, i+1, live)
 	}
-	j, largest := p.sessions.PassRun(b, i+1, until, from, min(end-1, limit), now)
+	j, largest := p.sessions.PassRun(b, passes, i+1, until, from, min(end-1, limit), now)
 	return j, max(largest, at), s.applyPlaced(p, b, end, false, i, j, live)
+}
+
+// skipFiltered is applyRun for rows that where leaves out. They move the watermark, but make no other row late, so
+// where can keep out a producer with a wrong clock.
+func (k *sessions) skipFiltered(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (int, int64, error) {
+	passes, j, largest := k.s.store.Passes(p.Source), i, b.Times[i]
+	for ; j < until && passes[j] != 1 && b.Times[j] <= limit; j++ {
+		largest = max(largest, b.Times[j])
+	}
+	return j, largest, k.s.applyPlaced(p, b, 0, true, i, j, live)
 }
 
 // placeRecord compares all rows of a record with the records before it, so their order does not matter.
 func (k *sessions) placeRecord(p *partition, b *stream.Batch, r *record, rows windows.Selection, limit int64, live bool) {
 	closed, now := k.present(live)
+	largest := int64(stream.None)
 	for n := range rows.Length() {
 		at := b.Times[rows.At(n)]
 		row := paneRow{at, int32(rows.At(n))}
 		if at <= limit { // else the record is refused
+			largest = max(largest, at)
 			var ok bool
 			if _, row.pane, ok = p.sessions.Place(r.Offset, at, closed); !ok {
 				row.pane = k.s.plan.Pane(at)
@@ -58,12 +71,6 @@ func (k *sessions) placeRecord(p *partition, b *stream.Batch, r *record, rows wi
 			}
 		}
 		r.passing = append(r.passing, row)
-	}
-	largest := int64(stream.None)
-	for _, at := range b.Times[r.from:r.to] {
-		if at <= limit {
-			largest = max(largest, at)
-		}
 	}
 	if largest != stream.None {
 		p.sessions.Pass(r.Offset, largest, now)

@@ -80,6 +80,10 @@ func (r *run) onBatch(s *trial.Stage, b *stream.Batch) {
 		switch {
 		case passes != nil && passes[i] != 1:
 			a.filtered.add(r.lineOf(b.Offsets[i]))
+		case s.Plan.Spec.Window.Kind() == spec.KindSessions: // their own partition makes records late
+			if at < a.latest {
+				a.behind = max(a.behind, a.latest-at)
+			}
 		case at < closed:
 			if a.behind = max(a.behind, a.latest-at); windows.LastEnd(windows.Pane(at)) > closed {
 				a.partial.add(r.lineOf(b.Offsets[i]))

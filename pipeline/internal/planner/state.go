@@ -36,6 +36,9 @@ func (p Opened) UsesState() bool {
 func (p Opened) Retention() (replay, least int64) {
 	for _, size := range p.Sizes() {
 		need := 4 * int64(size.Spec.Window.Longest()+size.Spec.Window.Grace)
+		if size.Spec.Window.Kind() == spec.KindSessions { // they are the longest only at worst
+			need /= 2
+		}
 		if replay = max(replay, need); size.parts.Snapshots.Enabled {
 			need = checkpoint.Minute
 		}

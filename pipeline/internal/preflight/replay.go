@@ -26,7 +26,7 @@ func (c *check) warnOfReplay(ctx context.Context, all Topics, l cluster.Logs) {
 	again := estimateReplay(ctx, c, all, l)
 	for _, shard := range slices.Sorted(maps.Keys(again)) {
 		if n := again[shard]; n > c.plan.Spec.MaxReplay {
-			c.warn(finding.ReplayTooLong, "max_replay", "if event times are as dense as timestamps, a restart has more records to read again than max_replay allows: then use a smaller window, or raise max_replay",
+			c.warn(finding.ReplayTooLong, "max_replay", "if event times are as dense as timestamps, a restart has more records to read again than max_replay allows: then use "+smallerWindow(c.plan.Spec.Window)+", or raise max_replay",
 				"shard", shard, "records", n, "max_replay", c.plan.Spec.MaxReplay)
 		}
 	}
@@ -55,7 +55,7 @@ func estimateReplay(ctx context.Context, c *check, all Topics, l cluster.Logs) m
 		return slices.ContainsFunc(a.Partitions, func(id stream.Partition) bool { _, ok := newest[id]; return ok })
 	})
 	c.readTails(ctx, all)
-	span, since := int64(c.plan.Spec.Window.Size+c.plan.Spec.Window.Grace), map[stream.Partition]int64{}
+	span, since := int64(c.plan.Spec.Window.Longest()+c.plan.Spec.Window.Grace), map[stream.Partition]int64{}
 	for _, a := range all {
 		for _, rec := range a.Last() {
 			// If the last records are long before the largest timestamp, that is of a wrong clock.

@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // checkRetention refuses topics whose records cannot be read a second time, unless snapshots replace them.
@@ -25,8 +26,25 @@ func checkRetention(c *check, all Topics) {
 		case least == time.Minute && replay > least:
 			a.refuse(stopf(finding.SourceRetention, "window", "its retention.ms is %d, less than a minute: records could be removed before a snapshot has them; raise retention.ms", kept.Milliseconds()))
 		default:
-			a.refuse(stopf(finding.SourceRetention, "window", "its retention.ms is %d, less than 4 x (window.size + window.grace) = %d: records could be removed before they are read again; raise retention.ms, or use a smaller window", kept.Milliseconds(), least.Milliseconds()))
+			a.refuse(stopf(finding.SourceRetention, "window", "its retention.ms is %d, less than %s = %d: records could be removed before they are read again; raise retention.ms, or use %s",
+				kept.Milliseconds(), retentionFormula(c.plan.Spec.Window), least.Milliseconds(), smallerWindow(c.plan.Spec.Window)))
 		}
 	}
 	c.report.Origin.Retention = func(topic string) int64 { return expiring[topic] }
+}
+
+// retentionFormula says how the retention that sources need follows from the spec.
+func retentionFormula(w spec.Window) string {
+	if w.Kind() == spec.KindSessions {
+		return "2 x (2 x window.max + window.session + window.grace)"
+	}
+	return "4 x (window.size + window.grace)"
+}
+
+// smallerWindow names what makes a replay shorter.
+func smallerWindow(w spec.Window) string {
+	if w.Kind() == spec.KindSessions {
+		return "a smaller window.max"
+	}
+	return "a smaller window"
 }

@@ -75,6 +75,9 @@ func sameWindow(c *check, r *kgo.Record, result sinkResult) (end int64, ok bool)
 	if !told {
 		end = int64(math.Round((result.middle+result.size/2)*1e3)) * ms
 	}
+	if gap := c.plan.Spec.Window.Session; gap > 0 { // the header says when a session closed
+		return end, math.Abs(float64(end)/1e9-(result.middle+result.size/2)-gap.Seconds()) < 2e-3
+	}
 	own := windows.Pane(end + ms - 1)
 	return end, math.Abs(result.size*1e9/float64(own-windows.StartOf(own))-1) < 1e-6 && own >= end
 }

@@ -98,7 +98,7 @@ func (c *change) checkLastWindows(d *deployed, sinks, aspects []string) {
 	last := d.last[sinks[0]]
 	if slices.Contains(aspects, aspectWindow) && !c.has(finding.WindowChanged) {
 		old := "the windows that it has"
-		if last.size != 0 && last.size != c.next.Spec.Window.Size {
+		if c.next.Spec.Window.Kind() == spec.KindClock && last.size != 0 && last.size != c.next.Spec.Window.Size {
 			old = "windows of " + duration(last.size)
 			c.detail("window", "%s", arrow(duration(last.size), windowText(c.next.Spec.Window)))
 		}

@@ -12,6 +12,7 @@ import (
 func (c *change) checkLimits() {
 	old, next := c.base.Spec, c.next.Spec
 	c.checkGrace(old.Window.Grace)
+	c.checkOpenSessions()
 	// Recent records show whether these two limits matter.
 	untried := c.next.sample == nil || c.next.sample.Records() == 0
 	for _, limit := range []struct {

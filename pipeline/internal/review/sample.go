@@ -40,7 +40,7 @@ func (v *version) sampleFindings() (found []finding.Finding) {
 	case s.Used == 0:
 		found = append(found, finding.New(finding.NoResults, "%s would write nothing: it leaves out all of the last %s", v.Spec.Name, plural(s.Records(), "record")).At(v.Spec, source.Path+".where"))
 	default:
-		found = append(found, v.silentSources()...)
+		found = slices.Concat(found, v.silentSources(), v.lateRecords())
 	}
 	for _, null := range v.alwaysNull() {
 		path, _ := v.definition(null)
@@ -170,6 +170,9 @@ func (c *change) describeSample() {
 	text := fmt.Sprintf("last %s: %d used", plural(s.Records(), "record"), s.Used)
 	if s.Filtered > 0 {
 		text += fmt.Sprintf(", %d filtered", s.Filtered)
+	}
+	if s.Late > 0 {
+		text += fmt.Sprintf(", %d late", s.Late)
 	}
 	if s.Bad > 0 {
 		text += fmt.Sprintf(", %d bad", s.Bad)

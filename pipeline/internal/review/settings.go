@@ -173,6 +173,9 @@ func startText(s spec.Start) string {
 
 // windowText describes where windows lie. It leaves grace out.
 func windowText(w spec.Window) string {
+	if w.Kind() == spec.KindSessions {
+		return "session " + duration(w.Session) + " max " + duration(w.Max)
+	}
 	text := duration(w.Size)
 	if w.Unit != "" {
 		text = w.Length()

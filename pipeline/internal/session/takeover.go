@@ -1,6 +1,8 @@
 package session
 
 import (
+	"slices"
+
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
@@ -50,6 +52,10 @@ func (p *Pipeline) tellTakeover(plan *planner.Plan, positions []checkpoint.Posit
 		default:
 			p.Log.Info("beginning after the last result in the sink", "sink", shard, "closed_through", cluster.Moment(t.Closed))
 		}
+	}
+	if i := slices.IndexFunc(positions, func(pos checkpoint.Position) bool { return pos.Takeover != nil && pos.Takeover.OtherSessions }); i >= 0 {
+		p.Log.Warn("sessions were open when the spec changed, and this version may end them elsewhere: the parts that it ends before the takeover are not written",
+			"closed_through", cluster.Moment(positions[i].Takeover.Closed))
 	}
 	for shard, end := range lacking(plan, positions) {
 		p.Log.Warn("retention has removed records of windows that are still to be written: they are made of what is left", "shard", shard,

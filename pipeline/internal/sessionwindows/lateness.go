@@ -90,8 +90,9 @@ func (l *Lateness) tolerated(now int64) int64 {
 }
 
 // PassRun passes the rows of a batch from i on, as long as they are in time and in [first, last], and need no
-// change. It follows Pass for the row before. It returns the next row, and the largest of their times or None.
-func (l *Lateness) PassRun(b *stream.Batch, i, until int, first, last, now int64) (next int, largest int64) {
+// change. It follows Pass for the row before. Rows that do not pass where leave the bar as it is. It returns the
+// next row, and the largest of their times or None.
+func (l *Lateness) PassRun(b *stream.Batch, passes []float64, i, until int, first, last, now int64) (next int, largest int64) {
 	change := int64(math.MaxInt64)
 	if l.next < len(l.changes) {
 		change = l.changes[l.next].From
@@ -104,8 +105,7 @@ func (l *Lateness) PassRun(b *stream.Batch, i, until int, first, last, now int64
 		if at < max(first, l.bar) || at > last {
 			break
 		}
-		if at > largest {
-			largest = at
+		if largest = max(largest, at); passes == nil || passes[i] == 1 {
 			l.raise(at)
 		}
 	}

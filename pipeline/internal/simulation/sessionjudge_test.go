@@ -26,9 +26,10 @@ var sessionEvents = []string{"sessions", "cut", "over partitions", "late by own 
 
 // sessionShard is what the judge knows of a shard beside its shardModel.
 type sessionShard struct {
-	samples []sample
-	catchUp int64         // records before this C are not late while it is committed
-	unread  map[int]int64 // by partition: records before this time are not needed to catch up
+	samples  []sample
+	filtered int64         // the largest time of a record that where has left out
+	catchUp  int64         // records before this C are not late while it is committed
+	unread   map[int]int64 // by partition: records before this time are not needed to catch up
 }
 
 // wanted is one session.
@@ -109,8 +110,8 @@ func (j *sessionJudge) begin(l *shardModel, b *partitionModel, pos checkpoint.Po
 	if k.Skipped != none && (pos.Takeover != nil || start == spec.StartTime || start == spec.StartAgo) {
 		j.seen["caught up"]++
 		j.shard(l).catchUp = k.Skipped
-		j.readTo(l, b, pos.Offset, nil)
 		j.shard(l).unread[b.index] = checkpoint.SessionsOf(k).Horizon // only for the counts
+		j.readTo(l, b, pos.Offset, nil)
 	}
 	b.done = pos.Offset
 }
@@ -138,6 +139,11 @@ func (j *sessionJudge) readTo(l *shardModel, b *partitionModel, to int64, letter
 
 // record judges a record that can be used.
 func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letters *letterBox, n *engine.Counts) {
+	if !j.passes(b.id.Topic, e) {
+		n.Filtered++
+		j.shard(l).filtered = max(j.shard(l).filtered, e.time)
+		return
+	}
 	gap, most, grace := j.window()
 	sh, at, o := j.shard(l), e.time, b.done
 	own := b.largest != none && at < b.largest-grace
@@ -149,8 +155,6 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 	}
 	group := j.group(b.id, e)
 	switch late := own || byC; {
-	case !j.passes(b.id.Topic, e):
-		n.Filtered++
 	case at < sh.unread[b.index] && !late:
 		n.Skipped++
 		sh.samples = append(sh.samples, sample{e, at, b.index, j.s.of(b.id.Topic), o, group})
@@ -200,7 +204,7 @@ func (j *sessionJudge) sessions(l *shardModel, after int64) (all []wanted) {
 
 // checkC checks that C neither goes back, nor ahead of both the records and the clock: silence is not yet a pause.
 func (j *sessionJudge) checkC(s *session, l *shardModel, closed int64) {
-	newest := j.w.now + s.life.skew
+	newest := max(j.w.now+s.life.skew, j.shard(l).filtered)
 	for _, b := range l.books {
 		newest = max(newest, b.largest)
 	}

@@ -64,14 +64,17 @@ func names(plan *planner.Plan, fields [][]stream.Field) []string {
 // mixed reports whether one pane has rows of all sources of the batches. The last records of a
 // fast topic and of a slow one may share no window.
 func mixed(plan *planner.Plan, batches []*stream.Batch) bool {
-	panes := map[int]map[int64]bool{} // by source
+	panes, windows := map[int]map[int64]bool{}, planner.Open(plan).Windows // by source
+	if gap := int64(plan.Spec.Window.Session); gap > 0 {
+		windows = stream.Windows{Size: gap, Advance: gap}
+	}
 	for _, b := range batches {
 		source, _ := plan.SourceOf(b.Partition.Topic)
 		if panes[source] == nil {
 			panes[source] = map[int64]bool{}
 		}
 		for _, at := range b.Times {
-			panes[source][planner.Open(plan).Pane(at)] = true
+			panes[source][windows.Pane(at)] = true
 		}
 	}
 	sources := map[int64]int{} // by pane

@@ -5,7 +5,7 @@
 //	plans -> NewRig; records -> Rig.Arrive or Rig.Feed -> encoded results, late and bad records
 //
 // Run is for aggrun plan. It asks registries only for writer schemas. All records arrive at once,
-// and then every window closes. So no record is late, and the first and the last windows may have
+// and then every window closes. So only sessions have late records, and the first and the last windows may have
 // fewer records than in a real run.
 //
 // A Rig is for aggrun test and aggrun eval. Records arrive one after another on a virtual clock,
@@ -53,13 +53,14 @@ type Counts struct {
 	Used     int64 // in at least one window
 	Filtered int64 // left out by where, or deletions
 	Bad      int64 // cannot be used, whatever on_error does with them
+	Late     int64 // for sessions, which the order in a partition decides
 }
 
 // Records is the number of records that were tried.
-func (c Counts) Records() int64 { return c.Used + c.Filtered + c.Bad }
+func (c Counts) Records() int64 { return c.Used + c.Filtered + c.Bad + c.Late }
 
 func (c Counts) plus(f engine.Fates) Counts {
-	return Counts{c.Used + f.Aggregated, c.Filtered + f.Filtered + f.Deleted, c.Bad + f.Bad}
+	return Counts{c.Used + f.Aggregated, c.Filtered + f.Filtered + f.Deleted, c.Bad + f.Bad, c.Late + f.Late}
 }
 
 // Results is the number of results in all sinks.

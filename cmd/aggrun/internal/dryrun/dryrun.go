@@ -158,6 +158,9 @@ func expressions(p *pipeline.Plan, path, name string) (lines []line) {
 // Functions that read the same state are joined by +.
 func accumulators(p *pipeline.Plan) []line {
 	of := pane(p.Spec.Window)
+	if p.Spec.Window.Kind() == spec.KindSessions {
+		of = "session"
+	}
 	if len(p.Spec.GroupBy) > 0 {
 		of = "group and " + of
 	}

@@ -25,6 +25,9 @@ func eventTime(field *spec.TimeField) string {
 }
 
 func window(w spec.Window) string {
+	if w.Kind() == spec.KindSessions {
+		return fmt.Sprintf("sessions that end at a pause of %v, cut at a multiple of %v once they are that long", w.Session, w.Max)
+	}
 	if w.Unit != "" || w.Timezone != nil {
 		return calendar(w)
 	}
@@ -50,6 +53,9 @@ func calendar(w spec.Window) string {
 // pane names what accumulators are kept for: the windows or, if windows overlap,
 // their panes.
 func pane(w spec.Window) string {
+	if w.Kind() == spec.KindSessions {
+		return fmt.Sprintf("span of %v", w.Session)
+	}
 	if w.Advance < w.Size {
 		return fmt.Sprintf("pane of %v", w.Advance)
 	}

@@ -1,0 +1,42 @@
+package page
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file has what the page says about sessions, which have neither a size nor a next window.
+
+func (s *standing) nextSession(shard *pipeline.ShardStatus, now time.Time) *Next {
+	n, waited, w := &Next{Silent: silentOf(shard)}, waitedFor(shard), s.Plan.Spec.Window
+	switch {
+	case shard.Stopped.Reason != "":
+		n.Text = "Sessions wait until their sink takes results."
+	case shard.Replaying:
+		n.Text = "The records of open sessions are read again."
+	case shard.Due == pipeline.None:
+		n.Text = "No session is open."
+	case len(waited) == 0:
+		n.Text = "All partitions are silent, so the clock alone closes the open sessions."
+	default:
+		n.Text = fmt.Sprintf("A session is written once all partitions are %s past its last record.", dashboard.Span(w.Session+w.Grace))
+	}
+	n.list(s, waited, max(shard.Due, shard.Closed), now)
+	return n
+}
+
+// stepOf is the time from one of some windows to the next: that of the spec or, if their records decide it, the mean.
+func stepOf(w spec.Window, all []point) time.Duration {
+	if w.Advance > 0 {
+		return w.Advance
+	}
+	step := max(w.Session, time.Millisecond)
+	if n := len(all); n > 1 {
+		step = max(step, time.Duration((all[n-1].end-all[0].end)/int64(n-1)).Truncate(time.Millisecond))
+	}
+	return step
+}
