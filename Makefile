@@ -59,7 +59,7 @@ page: ## use the page in a headless browser; PICTURES=DIR keeps pictures of it
 
 .PHONY: simulate
 simulate: ## N simulated schedules of the protocol (N=20000)
-	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -run 'TestSimulate|TestSnapshots' -timeout 30m ./pipeline/internal/simulation/
+	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -run 'TestSimulate|TestSnapshots|TestSessions' -timeout 30m ./pipeline/internal/simulation/
 
 .PHONY: exhaustive
 exhaustive: ## every run of small schedules of the protocol, within two faults and with these SWITCHES (SWITCHES=0)
@@ -131,6 +131,10 @@ counters-check: build kafka-up ## counters and integrals on the real Kafka, whil
 .PHONY: telemetry-check
 telemetry-check: build kafka-up ## line protocol and OTLP on the real Kafka, against Telegraf and OpenTelemetry's marshalers
 	@GO="$(GO)" testdata/telemetry/run
+
+.PHONY: sessions-check
+sessions-check: build kafka-up ## sessions of 10,000 keys on the real Kafka, with kills, against Python
+	@testdata/sessions/run
 
 .PHONY: schemas-check
 schemas-check: build kafka-up ## Protobuf and JSON Schema on the real Kafka, against Confluent's Python client

@@ -26,7 +26,8 @@ func backfillCommand(s streams) *cobra.Command {
 		Short: "Compute old windows beside the live pipeline",
 		Long: `Backfill computes the windows that lie entirely between --from and --to, from all
 records that the source has of them, also those that were late. The live pipeline
-keeps running: its offsets and its dead letters are not touched.
+keeps running: its offsets and its dead letters are not touched. Of sessions, it
+computes those that overlap the range.
 
 Say where the results go with --sink, --only-missing or --overwrite. After an
 interruption, run the same command again: it writes only what is still missing.`,

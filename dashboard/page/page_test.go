@@ -193,6 +193,22 @@ func TestStringResults(t *testing.T) {
 	}
 }
 
+// Sessions have no size, and one of a single record no length.
+func TestSessions(t *testing.T) {
+	all := windows("dome-000-aggregated", "dome-000", 3)
+	for i, length := range []float64{0, 0.5, 0} {
+		all[i].Names, all[i].Values = append(all[i].Names[:3], "window_start", "km"), append(all[i].Values[:1], length, 1.0, 1e9, 7.0)
+	}
+	text := `pipelines: {p: {source: "dome-*", window: {session: 30s}, aggregates: {km: sum(x)}}}`
+	_, html := get(t, serving(t, text, kept{all: all}, reading("p", 1, 1)), "/")
+	wellFormed(t, html)
+	for _, want := range []string{"for each session", "A session is written once all partitions are 31", "<option selected>km"} {
+		if !strings.Contains(html, want) {
+			t.Errorf("the page lacks %q:\n%s", want, html)
+		}
+	}
+}
+
 // Groups are found in the results, and can be chosen as well.
 func TestGroups(t *testing.T) {
 	var all []results.Record
