@@ -173,7 +173,7 @@ func startText(s spec.Start) string {
 
 // windowText describes where windows lie. It leaves grace out.
 func windowText(w spec.Window) string {
-	if w.Kind() == spec.KindSessions {
+	if w.Session+w.Max > 0 {
 		return "session " + duration(w.Session) + " max " + duration(w.Max)
 	}
 	text := duration(w.Size)
