@@ -54,14 +54,14 @@ func (t *Table) groupOf(id string, due int64) *group {
 }
 
 // ripen takes groups from the queue that have a session which closes by to, the earliest first. It takes
-// all that close by must, and otherwise stops once most sessions wait.
+// all that close by must, and otherwise stops once most groups are ripe.
 func (t *Table) ripen(must, to int64, most int) {
 	for len(t.queue) > 0 {
 		g := t.queue[0]
-		if g.due > to || t.waits >= most && g.due > max(must, t.latest) {
+		if g.due > to || len(t.ripe) >= most && g.due > max(must, t.latest) {
 			return
 		}
-		due, n := t.dueOf(g, to)
+		due, n := t.dueOf(g, to, most-t.waits)
 		if due > g.due && len(g.tracks) > 0 {
 			g.due = due
 			heap.Fix(&t.queue, 0)
@@ -72,8 +72,9 @@ func (t *Table) ripen(must, to int64, most int) {
 	}
 }
 
-// dueOf returns when the first session of a group closes that is still held, and how many close by to.
-func (t *Table) dueOf(g *group, to int64) (due int64, n int) {
+// dueOf returns when the first session of a group closes that is still held, and how many close by to. It
+// counts no further than to most, or 1.
+func (t *Table) dueOf(g *group, to int64, most int) (due int64, n int) {
 	due, t.swept = math.MaxInt64, t.swept[:0]
 	for s := range t.sessionsOf(g) {
 		if !s.held() {
@@ -82,7 +83,9 @@ func (t *Table) dueOf(g *group, to int64) (due int64, n int) {
 		if due = min(due, s.Closes); s.Closes > to {
 			break
 		}
-		n++
+		if n++; n >= most {
+			break
+		}
 	}
 	return due, n
 }
@@ -107,6 +110,7 @@ func (t *Table) Closed(from, to int64, most int) (all []Session, through int64) 
 		to = min(to, t.queue[0].due-Grain)
 	}
 	all, t.swept = t.closed[:0], t.swept[:0]
+	trimAt := 2 * min(most, math.MaxInt/4)
 	for _, g := range t.ripe {
 		for s := range t.sessionsOf(g) {
 			if s.Closes > to {
@@ -116,11 +120,23 @@ func (t *Table) Closed(from, to int64, most int) (all []Session, through int64) 
 				all = append(all, s)
 			}
 		}
+		if len(all) >= trimAt { // a backlog can close many commits' worth at once
+			all, to = earliest(all, most, to)
+			trimAt = 2 * len(all)
+		}
 	}
-	slices.SortFunc(all, func(a, b Session) int {
-		return cmp.Or(cmp.Compare(a.Closes, b.Closes), cmp.Compare(a.group.id, b.group.id), cmp.Compare(a.Start, b.Start))
-	})
 	t.closed = all
+	return earliest(all, most, to)
+}
+
+// earliest sorts the sessions that close by to, and returns the first ones as Closed does.
+func earliest(all []Session, most int, to int64) (first []Session, through int64) {
+	slices.SortFunc(all, func(a, b Session) int {
+		if a.Closes != b.Closes {
+			return cmp.Compare(a.Closes, b.Closes)
+		}
+		return cmp.Or(cmp.Compare(a.group.id, b.group.id), cmp.Compare(a.Start, b.Start))
+	})
 	for n := most; n < len(all); n++ {
 		if all[n].Closes > all[n-1].Closes {
 			return all[:n], all[n-1].Closes
@@ -178,11 +194,11 @@ func (t *Table) Forget(closed int64) {
 			delete(t.groups, g.id)
 			continue
 		}
-		g.due, _ = t.dueOf(g, closed)
+		g.due, _ = t.dueOf(g, closed, 0)
 		heap.Push(&t.queue, g)
 	}
 	clear(t.ripe)
-	clear(t.closed)
+	clear(t.closed[:cap(t.closed)])
 	t.ripe, t.waits, t.latest = t.ripe[:0], 0, stream.None
 }
 
