@@ -22,7 +22,11 @@ func TestCarry(t *testing.T) {
 	}
 	results, records, failed := 0, int64(0), 0
 	for seed := first; seed < first+uint64(n) && failed < 3; seed++ {
-		w := newWorld(drawCarry(seed), seed, trace)
+		s := drawCarry(seed)
+		if seed%2 == 1 {
+			s.drawSnapshots(newDice(seed, 40))
+		}
+		w := newWorld(s, seed, trace)
 		if w.play(); len(w.judge.violations) > 0 {
 			failed++
 			t.Errorf("seed %d: %v\nagain: AGGRUN_SEED=%[1]d go test -count=1 -v -run TestCarry ./pipeline/internal/simulation/", seed, w.judge.violations[0])

@@ -105,6 +105,15 @@ func (s *session) restoreLayouts(positions []checkpoint.Position) {
 	}
 }
 
+// rebuiltFrom returns the first offset that the open windows of a position have, by replay or from a snapshot.
+func rebuiltFrom(pos checkpoint.Position) int64 {
+	if pos.Snapshot == nil {
+		return pos.Checkpoint.Replay
+	}
+	m, _ := readMetadata(pos.Metadata, pos.Offset)
+	return m.replay
+}
+
 // expire removes the records that the snapshots of a commit hold, unless a session is still to read them.
 func (w *world) expire(c *engine.Commit) {
 	if n := w.script.snapshots; n == nil || !n.expires || len(w.script.spec.Rollups) > 0 {

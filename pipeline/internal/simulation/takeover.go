@@ -32,7 +32,7 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 		}
 		clear(b.groups)
 		for o := b.begin(j.w.now); o < b.done; o++ {
-			j.again(l, b, o, s.taken[b.id].Checkpoint.Replay)
+			j.again(l, b, o, rebuiltFrom(s.taken[b.id]))
 			j.between(l, b, o, before)
 		}
 	}
