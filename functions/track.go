@@ -50,11 +50,30 @@ func makeTracks(kind Kind) func(n int) []Accumulator {
 }
 
 func (t *track) Add(times []int64, values []float64) {
-	for i, v := range values {
-		if t.points = append(t.points, Point{times[i], v}); len(t.points) >= t.limit && t.kind != Held {
+	for len(values) > 0 {
+		n := len(values)
+		if t.kind != Held {
+			n = min(n, max(t.limit-len(t.points), 1))
+		}
+		added := t.extend(n)
+		for i := range added {
+			added[i] = Point{times[i], values[i]}
+		}
+		if times, values = times[n:], values[n:]; t.kind != Held && len(t.points) >= t.limit {
 			t.thin()
 		}
 	}
+}
+
+// extend adds n points with any content, and returns them. A track that has more than a handful gets room
+// for fewPoints at once, which is all that most ever need.
+func (t *track) extend(n int) []Point {
+	at := len(t.points)
+	if at+n > max(cap(t.points), fewPoints/8) {
+		t.points = slices.Grow(t.points, max(n, fewPoints-at))
+	}
+	t.points = slices.Grow(t.points, n)[:at+n]
+	return t.points[at:]
 }
 
 // thin keeps the first and the last sample, and both sides of each gap and of each reset. Two samples that it
@@ -76,7 +95,8 @@ func (t *track) Merge(other Accumulator) { t.points = append(t.points, other.(*t
 
 func (t *track) Reset() { t.points, t.limit = t.points[:0], fewPoints }
 
-func (t *track) Room() int { return 2 * cap(t.points) }
+// Room leaves out what any track may have, like Kept.
+func (t *track) Room() int { return 2 * max(cap(t.points)-fewPoints, 0) }
 
 func (t *track) Free() { t.points, t.limit = nil, fewPoints }
 
