@@ -144,6 +144,15 @@ schemas-check: build kafka-up ## Protobuf and JSON Schema on the real Kafka, aga
 snapshots-check: build kafka-up ## snapshots on the real Kafka (OLD=PATH of an older release, CHECKS=restart)
 	@testdata/snapshots/run $(CHECKS)
 
+.PHONY: spans-check
+spans-check: build kafka-up ## window.from on the real Kafka, with kills and live, against Python's statistics
+	@testdata/spans/run
+
+.PHONY: spans-simulate
+spans-simulate: ## N simulated schedules of window.from, and seeded bugs that they have to catch (N=20000)
+	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -v -timeout 30m ./pipeline/internal/simulation/declared
+	$(MUTANTS) spans
+
 .PHONY: secure-up
 secure-up: ## a real Kafka with TLS, logins and an authorizer
 	@testdata/real/secure up

@@ -93,7 +93,7 @@ func (h *History) Of(p *status.Pipeline, now time.Time) Trend {
 func recordsSince(was, is pipeline.Fates) pipeline.Fates {
 	return pipeline.Fates{
 		Aggregated: is.Aggregated - was.Aggregated, Filtered: is.Filtered - was.Filtered, Deleted: is.Deleted - was.Deleted, Late: is.Late - was.Late,
-		Skipped: is.Skipped - was.Skipped, Bad: is.Bad - was.Bad, Tombstones: is.Tombstones - was.Tombstones,
+		Skipped: is.Skipped - was.Skipped, Bad: is.Bad - was.Bad, Tombstones: is.Tombstones - was.Tombstones, Outside: is.Outside - was.Outside,
 	}
 }
 

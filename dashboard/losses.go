@@ -28,6 +28,15 @@ func loses(p *status.Pipeline, trend Trend, now time.Time) (worst Verdict, found
 			}
 		}
 	}
+	for _, s := range p.Spans {
+		if s.What != "" && now.Sub(s.Last) < newsFor && (!found || Loses < worst.Grade) {
+			what, why, _ := strings.Cut(s.What, ": ")
+			if s.Records == 1 {
+				what = "span does not count"
+			}
+			worst, found = Verdict{Grade: Loses, Text: "Keeping up, but " + Digits(s.Records) + " " + what, More: sentence(why) + " " + sentence(s.Advice)}, true
+		}
+	}
 	return worst, found
 }
 
@@ -119,6 +128,8 @@ func leavesOut(p *status.Pipeline, trend Trend) (Verdict, bool) {
 		v.Grade, when = Loses, "so far"
 	}
 	switch {
+	case none.Outside > 0:
+		v.Grade, v.Text, v.More = Well, "No results: every record "+when+" is outside the spans", "If there were spans, check window.start, window.end and window.scale."
 	case none.Filtered > 0:
 		v.Text, v.More = "No results: where leaves out every record "+when, "Check the condition, unless it is meant for rare records."
 	case none.Deleted+none.Tombstones > 0:

@@ -3,6 +3,7 @@ package dashboard
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline"
@@ -41,7 +42,7 @@ func waits(p *status.Pipeline, s *pipeline.ShardStatus, idle time.Duration, tren
 		late = time.Duration(clock - s.Watermark)
 	}
 	switch {
-	case s.Watermark != pipeline.None && late < BehindAfter || q == nil:
+	case s.Watermark != pipeline.None && late < BehindAfter || q == nil || q.Waits:
 		return Verdict{}, false
 	case float64(trend.Lag) > 2*trend.Rate+100: // more than what has just come
 		return behind(trend), true
@@ -85,6 +86,10 @@ func without(idle, silent time.Duration) string {
 		return "Windows wait for as long as it takes, since the spec says idle: off."
 	}
 	return fmt.Sprintf("Windows wait another %s, then go on.", Seconds(max(idle-silent, 0)))
+}
+
+func waitsForSpans(s *pipeline.ShardStatus) bool {
+	return slices.ContainsFunc(s.Partitions, func(q pipeline.PartitionStatus) bool { return q.Waits })
 }
 
 // newest returns the largest event time that a shard has read.
@@ -131,6 +136,8 @@ func keepsUp(p *status.Pipeline, slow *pipeline.ShardStatus, now time.Time) Verd
 			", in case more follow. If the import is complete, stop the workers and run once with --until-end --close-open."}
 	case silent == all && all > 0:
 		return Verdict{Well, "No records come", "The last one is " + Seconds(age) + " old."}
+	case waitsForSpans(slow):
+		return Verdict{Well, "Keeping up: the newest records wait for their spans", ""}
 	case silent == 1:
 		return Verdict{Well, "Keeping up, without 1 silent partition", ""}
 	case silent > 1:

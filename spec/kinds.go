@@ -15,11 +15,15 @@ type WindowKind string
 const (
 	KindClock    WindowKind = "size"    // the clock, or a calendar
 	KindSessions WindowKind = "session" // pauses in the records of each group
+	KindSpans    WindowKind = "from"    // the records of another topic
 )
 
 // Kind returns the kind of a window.
 func (w Window) Kind() WindowKind {
-	if w.Session > 0 {
+	switch {
+	case w.Spans != nil:
+		return KindSpans
+	case w.Session > 0:
 		return KindSessions
 	}
 	return KindClock
@@ -27,7 +31,10 @@ func (w Window) Kind() WindowKind {
 
 // Longest is about how much event time the records of one open window can cover.
 func (w Window) Longest() time.Duration {
-	if w.Kind() == KindSessions {
+	switch {
+	case w.Spans != nil:
+		return w.Spans.Wait
+	case w.Session > 0:
 		return 2*w.Max + w.Session
 	}
 	return w.Size
@@ -38,16 +45,49 @@ var unsuited = []struct {
 	path string
 	why  map[WindowKind]string
 }{
-	{"window.size", map[WindowKind]string{KindSessions: "a session lasts as long as its records keep coming, and window.max bounds it"}},
-	{"window.advance", map[WindowKind]string{KindSessions: "the sessions of a group do not overlap"}},
-	{"window.offset", map[WindowKind]string{KindSessions: "a session begins with its first record"}},
-	{"window.timezone", map[WindowKind]string{KindSessions: "a session begins with its first record, not at midnight"}},
+	{"window.size", map[WindowKind]string{
+		KindSessions: "a session lasts as long as its records keep coming, and window.max bounds it",
+		KindSpans:    "the topic's records say how long each window is",
+	}},
+	{"window.advance", map[WindowKind]string{
+		KindSessions: "the sessions of a group do not overlap",
+		KindSpans:    "the topic's records say where windows begin; if these overlap, write overlap: true",
+	}},
+	{"window.offset", map[WindowKind]string{
+		KindSessions: "a session begins with its first record",
+		KindSpans:    "the topic's records say where windows begin",
+	}},
+	{"window.timezone", map[WindowKind]string{
+		KindSessions: "a session begins with its first record, not at midnight",
+		KindSpans:    "the topic's records say where windows begin",
+	}},
 	{"window.empty", map[WindowKind]string{KindSessions: "there is no session without records"}},
-	{"window.max", map[WindowKind]string{KindClock: "it bounds the length of sessions"}},
-	{"rollups", map[WindowKind]string{KindSessions: "sessions do not add up to longer windows"}},
-	{"series", map[WindowKind]string{KindSessions: "it is for functions that carry values from one window to the next"}},
-	{"max_gap", map[WindowKind]string{KindSessions: "window.session is the pause that ends a session"}},
+	{"window.max", map[WindowKind]string{
+		KindClock: "it bounds the length of sessions",
+		KindSpans: "it bounds the length of sessions, and window.wait that of spans",
+	}},
+	{"rollups", map[WindowKind]string{
+		KindSessions: "sessions do not add up to longer windows",
+		KindSpans:    "spans do not add up to longer windows",
+	}},
+	{"series", map[WindowKind]string{
+		KindSessions: "it is for functions that carry values from one window to the next",
+		KindSpans:    "it is for functions that carry values from one window to the next",
+	}},
+	{"max_gap", map[WindowKind]string{
+		KindSessions: "window.session is the pause that ends a session",
+		KindSpans:    "it is for functions that carry values from one window to the next",
+	}},
+	{"window.session", map[WindowKind]string{KindSpans: "windows end where the topic's records say, or at a pause, not both"}},
+	{"window.start", onlySpans},
+	{"window.end", onlySpans},
+	{"window.keep", onlySpans},
+	{"window.scale", onlySpans},
+	{"window.wait", onlySpans},
+	{"window.overlap", onlySpans},
 }
+
+var onlySpans = map[WindowKind]string{KindClock: "it needs window.from", KindSessions: "it needs window.from"}
 
 // refuseUnsuited reports the fields that do not go with the kind of a pipeline's window.
 func (d decoder) refuseUnsuited(kind WindowKind) {
@@ -66,7 +106,7 @@ func (d decoder) refuseUnsuited(kind WindowKind) {
 // withBounds puts the start and the end of windows before the aggregates, if only the records say where
 // windows lie. An aggregate of the same name takes the place of one.
 func withBounds(kind WindowKind, aggregates []Named) []Named {
-	if kind == KindClock {
+	if kind != KindSessions {
 		return aggregates
 	}
 	var bounds []Named

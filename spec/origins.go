@@ -35,7 +35,7 @@ func (p Pipeline) path(path string) string {
 	if path == "" {
 		return "pipelines." + p.Name
 	}
-	return "pipelines." + p.Name + "." + path
+	return "pipelines." + p.Name + "." + p.asWritten(path)
 }
 
 // parent returns path without its last step: a.b[2] -> a.b -> a -> "".

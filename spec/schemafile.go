@@ -53,7 +53,7 @@ func readSchemaFiles(s *Spec, r *report) {
 	}
 	files := map[key]*schemaFile{}
 	for _, p := range s.Pipelines {
-		for _, src := range p.Sources {
+		for _, src := range p.AllSources() {
 			path := src.Path + ".format.schema"
 			if src.Schema == nil || r.seen[p.path(path)] || r.seen[p.path(src.Path+".format.type")] {
 				continue

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -51,6 +52,7 @@ bad, late or filtered are named on standard error.`,
 	o.bind(fs)
 	fs.StringVar(&o.time, "time", "", "take event time from `FIELD[:UNIT]`, as time in the source would; UNIT is s, ms, us or ns")
 	fs.StringVar(&o.Topic, "topic", "", "the `TOPIC` that the lines are records of, if the specs read several")
+	fs.StringVar(&o.SpansName, "spans", "", "the `FILE` with the records of window.from, one in each line")
 	fs.StringVar(&o.Only, "only", "", "print only the results of the pipeline `NAME`")
 	fs.StringVar(&o.Schemas, "schemas", "", "look for TOPIC.avsc, .proto or .schema.json in `DIR` first, and then beside the spec; without one, lines are read as JSON")
 	fs.Var(&o.format, formatFlag, "print a table, a JSON object a line, or CSV")
@@ -75,6 +77,13 @@ func (o *evalOptions) run(ctx context.Context, s streams, path string) error {
 		return err
 	}
 	defer file.Close()
+	if o.SpansName != "" {
+		all, err := os.ReadFile(o.SpansName)
+		if err != nil {
+			return fmt.Errorf("--spans: %w", err)
+		}
+		o.Spans = bytes.NewReader(all)
+	}
 	rows := display.BufferedRows(s.out, o.format.word, plans)
 	o.Result, o.Flush = rows.Write, rows.Flush
 	o.Note = func(e spec.Error) { fmt.Fprintln(s.err, render.Note(e)) }

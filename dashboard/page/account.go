@@ -42,6 +42,7 @@ func (s *standing) entries(f pipeline.Fates) []Entry {
 		{"Aggregated", f.Aggregated, aggregated, true},
 		{"Filtered", f.Filtered, "where was not true of them", false},
 		{"Deletions", f.Deleted, "null in place of their fields", false},
+		{"Outside", f.Outside, "they are in no span", s.Plan.Spec.Window.Spans != nil},
 		{"Late", f.Late, "their windows were written", true},
 		{"Dead letters", f.Bad, "they could not be used", true},
 		{"Skipped", f.Skipped, skipped, true},

@@ -62,6 +62,9 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 		Name: s.Name, About: s.Plan.Spec.Description, Verdict: s.Verdict, Spec: s.Written, Short: strings.Count(s.Written, "\n") < 12, Sink: s.Plan.Spec.Sink.Topic,
 	}
 	d.Title, d.Alert, d.Up = s.Name, s.Grade.Alarm(), q.Get("pipeline")
+	if spans := s.Plan.Spec.Window.Spans; d.About == "" && spans != nil {
+		d.About = "statistics of " + sourcesOf(s.Plan) + ", for each span of " + spans.Topic()
+	}
 	if d.About == "" {
 		d.About = "statistics of " + sourcesOf(s.Plan) + ", every " + dashboard.Span(s.Plan.Spec.Window.Advance)
 		if w := s.Plan.Spec.Window; w.Unit != "" {

@@ -39,6 +39,9 @@ func (s *standing) next(shard *pipeline.ShardStatus, now time.Time) *Next {
 	}
 	n := &Next{Silent: silentOf(shard)}
 	waited := waitedFor(shard)
+	if window.Spans != nil {
+		return s.nextSpan(shard, now)
+	}
 	if shard.Closed == pipeline.None {
 		n.Text = "The first window is written once all partitions have passed its end."
 		n.list(s, waited, math.MaxInt64, now)

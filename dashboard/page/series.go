@@ -69,9 +69,9 @@ func (p *Pages) read(ctx context.Context, s *standing, q url.Values) (found []re
 		return nil, c, nil
 	}
 	found, err = p.Results.Last(ctx, c.sinks(), func(there []results.Series) []results.Series {
-		c.know(there)
+		c.know(s.plotted(there))
 		c.pick(q, s)
-		return c.shown
+		return s.keysOf(c.shown, there)
 	})
 	return found, c, err
 }
@@ -90,7 +90,7 @@ func (s *standing) series() (all []results.Series) {
 	for i := range s.Worker.Shards {
 		shard := &s.Worker.Shards[i]
 		key := ""
-		if len(s.Plan.Spec.GroupBy) == 0 && s.Plan.Sink("") != shard.Sink && len(shard.Partitions) > 0 {
+		if len(s.Plan.Spec.Keys()) == 0 && s.Plan.Sink("") != shard.Sink && len(shard.Partitions) > 0 {
 			key = shard.Partitions[0].Topic
 		}
 		all = append(all, results.Series{Sink: shard.Sink, Key: key})
@@ -191,7 +191,7 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 		v.Measures = append(v.Measures, m.Name)
 	}
 	window := s.planOf(c.all[c.at].Sink).Spec.Window
-	large := points(found, c.all[c.at], v.Measure, plotted)
+	large := points(s.recordsOf(c.all[c.at], found), v.Measure, plotted)
 	if v.Plot = draw(large, window.Size, stepOf(window, large), now); v.Plot == nil {
 		return v
 	}
@@ -202,7 +202,7 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 		})
 	}
 	for i := range v.Small {
-		few := points(found, c.shown[i], v.Measure, sketched)
+		few := points(s.recordsOf(c.shown[i], found), v.Measure, sketched)
 		if len(few) > 0 {
 			window = s.planOf(c.shown[i].Sink).Spec.Window
 			v.Small[i].Plot = draw(few, window.Size, stepOf(window, few), time.Unix(0, few[len(few)-1].end))
@@ -239,10 +239,10 @@ func (v *Plots) choose(c *chosen, q url.Values) {
 }
 
 // points returns the last n windows of a series, sorted by time.
-func points(found []results.Record, of results.Series, m results.Measure, n int) (all []point) {
+func points(found []results.Record, m results.Measure, n int) (all []point) {
 	for i := len(found) - 1; i >= 0 && len(all) < n; i-- {
 		r := &found[i]
-		if r.Topic != of.Sink || r.Key != of.Key || !r.IsResult() {
+		if !r.IsResult() {
 			continue
 		}
 		w := point{size: int64(r.Size()), end: r.Middle().Add(r.Size() / 2).UnixNano(), count: r.Number(results.Count), mid: r.Number(m.Mid), low: math.NaN(), high: math.NaN()}
@@ -307,7 +307,7 @@ func (p *Pages) serveResults(w http.ResponseWriter, r *http.Request) {
 	}
 	out := results.NewCSV(w, found[len(found)-1].Names)
 	for i := range found {
-		if (results.Series{Sink: found[i].Topic, Key: found[i].Key}) != c.all[c.at] {
+		if s.seriesOf(results.Series{Sink: found[i].Topic, Key: found[i].Key}) != c.all[c.at] {
 			continue
 		}
 		if err := out.Write(&found[i]); err != nil {

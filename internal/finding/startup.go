@@ -51,6 +51,8 @@ const (
 	ResultsExpired       Code = "results-expired"
 	RecordsMissing       Code = "records-missing"
 	ReplayTooLong        Code = "replay-too-long"
+	SpansLost            Code = "spans-lost"
+	SpansInTAI           Code = "spans-in-tai"
 )
 
 var startup = []Kind{
@@ -103,4 +105,6 @@ var startup = []Kind{
 	{ResultsExpired, Warning, "The group has no offsets, and results in the sink have expired. Windows that the sink would not keep are skipped.", "Start once with `--start earliest` to write them."},
 	{RecordsMissing, Warning, "Windows would lack records that are gone, or would be skipped for it.", "Raise the retention of the source, so that it does not happen again."},
 	{ReplayTooLong, Warning, "By their timestamps, the open windows hold more records than `max_replay`, so a restart may be refused.", "Use a smaller window, or raise `max_replay`."},
+	{SpansLost, Warning, "Some of the last records of `window.from` declare spans that do not count, and would have no result.", "Follow the advice in the message: it names the setting."},
+	{SpansInTAI, Warning, "The last spans end about 37 s after their records were written, as times in TAI would.", "If they are TAI, write `scale: tai` in the window."},
 }

@@ -35,6 +35,9 @@ type EvalOptions struct {
 	Schemas string          // as in TestOptions
 	Time    *spec.TimeField // replaces that of the sources; may be nil
 
+	Spans     io.Reader // the records of window.from; nil: none are given
+	SpansName string
+
 	Result func(*results.Record) error
 	Flush  func() error     // after the results that came together
 	Note   func(spec.Error) // of lines that are in no result, and of doubts about the spec

@@ -211,6 +211,7 @@ func (b *backfiller) compute(ctx context.Context) error {
 		}
 		b.tellStopped(was, w.Stopped())
 	}
+	b.accountSpans(w, true)
 	client.Finish(w)
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 
 // registries are those of a plan. Plain JSON has none.
 type registries struct {
-	source []*registry.Client // by source of the plan
+	source []*registry.Client // by source of the plan, and then that of window.from
 	sink   *registry.Client
 	keys   *registry.Client // of Avro keys beside plain JSON; nil: none is given, or needed
 }
@@ -28,7 +28,7 @@ func (cfg Config) registries(plan *planner.Plan) (r registries, err error) {
 	if r.sink, err = cfg.registry(plan.Spec.Sink.NeedsRegistry(), spec.SinkRegistry); err != nil {
 		return r, err
 	}
-	for _, s := range plan.Spec.Sources {
+	for _, s := range plan.Spec.AllSources() {
 		source, err := cfg.registry(s.NeedsRegistry(), s.Registry)
 		if err != nil {
 			return r, err

@@ -59,5 +59,5 @@ func (s *stages) leads(i, j int, seen map[int]bool) bool {
 
 // follows reports whether a plan names a topic that another one writes. A glob never matches one.
 func follows(plan, other *planner.Plan) bool {
-	return slices.ContainsFunc(plan.Exact(), other.Writes)
+	return slices.ContainsFunc(planner.Open(plan).Named(), other.Writes)
 }

@@ -43,8 +43,7 @@ func (s *Serde) Output(topic string) (*stream.Output, error) {
 	if len(t.layouts[t.source].Fields)+len(s.plan.Spec.Aggregates) == 0 {
 		return nil, nil
 	}
-	out, err := s.plan.Output(t.layouts)
-	t.addTypes(out.Aggregates)
+	out, err := s.outputOf(t.shard)
 	return &out, err
 }
 
@@ -115,8 +114,7 @@ func (s *Serde) output(sh *shard, sink string) (encoder format.Encoder, out stre
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if sh.encoders[sink] == nil {
-		out, err = s.plan.Output(sh.layouts)
-		sh.addTypes(out.Aggregates)
+		out, err = s.outputOf(sh)
 	}
 	return sh.encoders[sink], out, sh.grown, err
 }

@@ -123,6 +123,7 @@ func (s *Serde) Prepare(ctx context.Context, results []stream.Result, into *Outg
 			n++
 		}
 		s.learnTypes(sh, results[:n])
+		s.learnKept(results[:n])
 		encoder, err := s.encoding(ctx, sh, results[0].Sink)
 		if err != nil {
 			return err

@@ -51,8 +51,12 @@ type Serde struct {
 	mu      sync.Mutex // guards the rest, and what is known about shards
 	byTopic map[string]topicShard
 	bySink  map[string]*shard
+	kept    []stream.GroupField // window.keep
 
 	doubted sync.Map // the topics whose event times were warned of
+
+	declaring sync.Mutex // held by DecodeSpans
+	spans     *spanDecoder
 
 	shared   sync.Mutex // held by Decode
 	decoding *Decoder   // of Decode
@@ -100,6 +104,7 @@ func New(plan *planner.Plan, source []*registry.Client, sink *registry.Client, l
 	for _, of := range plan.Spec.Sources {
 		s.files = append(s.files, sync.OnceValues(func() (*format.Schema, error) { return formats.Load(of) }))
 	}
+	s.kept = planner.Open(plan).ResultGroups()[:len(plan.Spec.Keys())-len(plan.Spec.GroupBy)]
 	s.untyped, s.decoding = planner.Open(plan).Untyped(), s.NewDecoder()
 	return s
 }
@@ -112,7 +117,7 @@ func (s *Serde) of(topic string) topicShard {
 	sink := s.plan.Sink(topic)
 	sh, ok := s.bySink[sink]
 	if !ok {
-		n := len(s.source)
+		n := len(s.plan.Spec.Sources)
 		sh = &shard{sink: sink, layouts: make([]*planner.Layout, n), decoders: make([]map[writerSchema]*decoder, n), encoders: map[string]format.Encoder{}}
 		for _, sink := range s.plan.Sinks(topic) {
 			s.bySink[sink] = sh

@@ -360,6 +360,31 @@ def silent_sensor() -> Iterator[dict]:
             yield result("sensors-1m", compact(sensor), start, 60_000, own, {"celsius": mean(own), "silent": int(not own)}, {"sensor": sensor})
 
 
+def in_span(records: list[dict], start: int, end: int) -> list[dict]:
+    return [r["value"] for r in records if start <= r["timestamp"] < end]
+
+
+def exposures() -> Iterator[dict]:
+    records = load("exposures", "input.jsonl")
+    telemetry = [r for r in records if r["topic"] != "camera.exposures"]
+    for image in (r["value"] for r in records if r["topic"] == "camera.exposures"):
+        start, end = (round((image[name] - 37) * 1000) for name in ("dateObs", "dateEnd"))
+        rows = in_span(telemetry, start, end)
+        speeds, widths = present(column(rows, "speed")), present(column(rows, "fwhm"))
+        fields = {"wind_mean": mean(speeds), "wind_max": max(speeds), "seeing": statistics.median(widths) if widths else None}
+        yield result("exposure-telemetry", json.dumps([image["imageName"]]), start, end - start, rows, fields, {"imageName": image["imageName"]})
+
+
+def batches() -> Iterator[dict]:
+    records = load("batches", "input.jsonl")
+    for report in (r["value"] for r in records if r["value"].get("status") == "done"):
+        start, end = (round(datetime.fromisoformat(report[name]).timestamp() * 1000) for name in ("loaded", "unloaded"))
+        rows = in_span([r for r in records if r["topic"] == "oven"], start, end)
+        temps, kept = column(rows, "temp"), {name: report[name] for name in ("batch", "product")}
+        fields = {"mean_temp": mean(temps), "max_temp": max(temps, default=None), "too_hot": sum(t > 185 for t in temps)}
+        yield result("batch-quality", json.dumps(list(kept.values()), separators=(",", ":")), start, end - start, rows, fields, kept)
+
+
 def near(got, want):
     if isinstance(got, float) or isinstance(want, float):
         return got is not None and want is not None and math.isclose(got, want, rel_tol=TOLERANCE, abs_tol=TOLERANCE)
@@ -383,6 +408,7 @@ def check(folder, want):
 
 def main():
     known = {f.__name__.replace("_", "-"): f for f in (
+        exposures, batches,
         seed, minutes, many_topics, fan_in, group_by_index, wind_vector, outlier_fraction, hopping_mean, lorawan, debezium,
         gateways, mirrored, tags, telegraf, opentelemetry, protobuf, json_schema,
         bit_rate, energy, silent_sensor, totals, trips,

@@ -19,6 +19,7 @@ type suite struct {
 
 var suites = []suite{
 	{"protocol", "testdata/mutants", huntProtocol},
+	{"spans", "testdata/mutants/spans", huntSpans},
 	{"client", "testdata/mutants/client", huntClient},
 	{"expressions", "testdata/mutants/expressions", huntExpressions},
 }
@@ -59,6 +60,11 @@ func huntProtocol(m mutant) (hunt, error) {
 	play("TestSilence|TestNights", "0", 400)
 	play("TestSimulate", "0", 20_000)
 	return h, nil
+}
+
+// huntSpans plays schedules of windows that another topic declares.
+func huntSpans(mutant) (hunt, error) {
+	return hunt{pkg: "pipeline/internal/simulation/declared", attempts: []attempt{{"TestSchedules", []string{"AGGRUN_SEEDS=3000"}, violation}}}, nil
 }
 
 // A single seed might fail for another reason, such as a busy machine, so three have to.

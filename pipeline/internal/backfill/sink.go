@@ -35,7 +35,7 @@ func newResultID(topic, key string, end int64) resultID {
 
 // idOf ignores the key of a result without a group: a former name of the pipeline has another one.
 func (j *Job) idOf(sink, key string, end int64) resultID {
-	if len(j.Plan.Spec.GroupBy) == 0 {
+	if len(j.Plan.Spec.Keys()) == 0 {
 		key = ""
 	}
 	return newResultID(sink, key, end)

@@ -10,7 +10,7 @@ const (
 	SectionSnapshot Section = iota // where the snapshot of the partition's open windows is
 	SectionCarry                   // where the last samples of the shard's series are
 	SectionRollups                 // the checkpoints of further window sizes
-	SectionSpans                   // how far the topic of spans was read
+	SectionSpans                   // which spans were known, and which records were applied early
 	SectionSessions                // which records were late for sessions
 	SectionCalendar                // where the first undecided window begins
 	sectionCount

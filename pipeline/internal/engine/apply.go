@@ -16,6 +16,7 @@ type scratch struct {
 	accepted accepted
 	rows     []int32
 	now      int64 // when the batch came
+	declared declared
 }
 
 // apply applies a batch of p's records, in offset order, each once. Records that were applied
@@ -58,6 +59,13 @@ func (s *shard) apply(p *partition, b *stream.Batch, now int64) error {
 		p.watermark = *b.Floor
 	}
 	s.noteLeads(p, b)
+	s.progressed(p, &before, b, now)
+	p.applied, p.epoch = b.Next, b.Epoch
+	return nil
+}
+
+// progressed notes how far a batch has moved the event time of its partition.
+func (s *shard) progressed(p *partition, before *progress, b *stream.Batch, now int64) {
 	if p.largest > before.largest {
 		p.raisedAt = now
 		p.learnAge(b, now)
@@ -65,8 +73,6 @@ func (s *shard) apply(p *partition, b *stream.Batch, now int64) error {
 	if p.largest > before.largest || p.watermark > before.watermark {
 		s.moved(p, now)
 	}
-	p.applied, p.epoch = b.Next, b.Epoch
-	return nil
 }
 
 // applyRows applies the rows in runs. The rows of a run are all live or all replayed, and have

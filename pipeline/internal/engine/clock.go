@@ -12,7 +12,9 @@ import (
 // kinds embed it, and replace what differs.
 type clock struct{ s *shard }
 
-func (clock) readable(_ *partition, b *stream.Batch) int64 { return b.Next }
+func (k clock) take(p *partition, b *stream.Batch, now int64) error { return k.s.apply(p, b, now) }
+
+func (clock) request(r Request) Request { return r }
 
 func (k clock) applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (int, int64, error) {
 	start := k.s.plan.Pane(b.Times[i])

@@ -17,7 +17,12 @@ type Counts struct {
 	Further     int64 // objects that are not the first of their record
 	LatePartial int64 // of Aggregated: some of its windows were decided already
 	Deleted     int64 // of Filtered: null at within
+	Outside     int64 // of Filtered: in no span
 	Tombstones  int64 // of Other: records without a value
+
+	// Early is how many more records are counted than the offset has passed: a record that waits for its span
+	// has come before them. It falls when the offset passes them, which may be in another process.
+	Early int64
 
 	Extra Fates // how many more rows than records have each fate
 }
@@ -27,6 +32,7 @@ type Fates struct {
 	Aggregated int64 // in at least one window
 	Filtered   int64 // where was false or missing
 	Deleted    int64 // null at within
+	Outside    int64 // in none of the spans that another topic declares
 	Late       int64 // all its windows were decided
 	Skipped    int64 // its windows lack records from before the start, or it is bad under on_error: skip
 	Bad        int64 // in a dead letter, and not for being late
@@ -40,6 +46,7 @@ type Fates struct {
 func (c *Counts) Add(other Counts) {
 	c.count(other.fates())
 	c.Further += other.Further
+	c.Early += other.Early
 	c.Extra.add(other.Extra, 1)
 }
 
@@ -64,7 +71,7 @@ func (c Counts) Rows() Fates {
 // fates returns the rows, and the offsets that have none.
 func (c Counts) fates() Fates {
 	return Fates{
-		Aggregated: c.Aggregated, Filtered: c.Filtered - c.Deleted, Deleted: c.Deleted, Late: c.Late, Skipped: c.Skipped, Bad: c.Bad,
+		Aggregated: c.Aggregated, Filtered: c.Filtered - c.Deleted - c.Outside, Deleted: c.Deleted, Outside: c.Outside, Late: c.Late, Skipped: c.Skipped, Bad: c.Bad,
 		Tombstones: c.Tombstones, Other: c.Other - c.Tombstones, LatePartial: c.LatePartial,
 	}
 }
@@ -72,8 +79,9 @@ func (c Counts) fates() Fates {
 // count is the inverse of fates.
 func (c *Counts) count(f Fates) {
 	c.Aggregated += f.Aggregated
-	c.Filtered += f.Filtered + f.Deleted
+	c.Filtered += f.Filtered + f.Deleted + f.Outside
 	c.Deleted += f.Deleted
+	c.Outside += f.Outside
 	c.Late += f.Late
 	c.Skipped += f.Skipped
 	c.Bad += f.Bad
@@ -97,6 +105,8 @@ func (c *Counts) countRecord(rows, refused Fates) {
 		record.Late = 1
 	case rows.Skipped > 0:
 		record.Skipped = 1
+	case rows.Outside > 0:
+		record.Outside = 1
 	case rows.Filtered > 0:
 		record.Filtered = 1
 	default:
@@ -110,13 +120,14 @@ func (c *Counts) countRecord(rows, refused Fates) {
 
 // Sum is the number of records or rows.
 func (f Fates) Sum() int64 {
-	return f.Aggregated + f.Filtered + f.Deleted + f.Late + f.Skipped + f.Bad + f.Tombstones + f.Other
+	return f.Aggregated + f.Filtered + f.Deleted + f.Outside + f.Late + f.Skipped + f.Bad + f.Tombstones + f.Other
 }
 
 func (f *Fates) add(other Fates, sign int64) {
 	f.Aggregated += sign * other.Aggregated
 	f.Filtered += sign * other.Filtered
 	f.Deleted += sign * other.Deleted
+	f.Outside += sign * other.Outside
 	f.Late += sign * other.Late
 	f.Skipped += sign * other.Skipped
 	f.Bad += sign * other.Bad

@@ -18,8 +18,10 @@ type kind interface {
 
 // placing puts rows in windows, and decides which are late.
 type placing interface {
-	// readable returns the offset before which the records of a batch can be applied now.
-	readable(p *partition, b *stream.Batch) int64
+	// take applies the records of a batch, as far as that can be done now.
+	take(p *partition, b *stream.Batch, now int64) error
+	// request adds what the next poll has to do for records that could not be applied.
+	request(r Request) Request
 	// applyRun applies the rows from i on that share a place, at least one. They lie before until, and
 	// their times are at most limit. It returns the next row, and the largest of their times.
 	applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (next int, largest int64, err error)
@@ -81,6 +83,7 @@ var kinds = []struct {
 	make    func(*shard) kind
 }{
 	{func(w spec.Window) bool { return w.Kind() == spec.KindSessions }, newSessions},
+	{func(w spec.Window) bool { return w.Kind() == spec.KindSpans }, newSpanKind},
 	{func(spec.Window) bool { return true }, func(s *shard) kind { return clock{s} }},
 }
 

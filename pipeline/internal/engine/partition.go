@@ -13,6 +13,7 @@ type partition struct {
 	progress
 	committed      int64 // the committed offset: records below it only rebuild open windows
 	applied        int64 // the next offset to apply
+	front          int64 // if it is above applied, the records up to it were looked at, and wait for their spans
 	epoch          int32 // leader epoch of the last record applied
 	topic          checkpoint.TopicMark
 	skippedThrough int64 // windows that end at or before it lack records from before the start
@@ -52,6 +53,9 @@ type knownCommit struct {
 	own           bool
 	closedThrough int64 // C of an own commit
 }
+
+// reached is the offset up to which the partition is read.
+func (p *partition) reached() int64 { return max(p.applied, p.front) }
 
 func (p *partition) replaying() bool { return p.applied < p.committed }
 

@@ -41,7 +41,7 @@ func (s *shard) pendingWork() pending {
 	for _, p := range s.partitions {
 		d.deadLetters += len(p.deadLetters)
 		d.newPartition = d.newPartition || p.lastCommit.offset == stream.None
-		d.allRead = d.allRead && p.stopAt != stream.None && p.applied >= p.stopAt
+		d.allRead = d.allRead && p.stopAt != stream.None && p.reached() >= p.stopAt
 	}
 	if d.deadLetters > 0 {
 		d.closedThrough = s.closedThrough

@@ -172,6 +172,9 @@ func (r *run) explain(s *trial.Stage, a *account, fates engine.Fates) {
 			text = append(text, fmt.Sprintf("\n  %d %s: %v%s", kind.n, kind.what, kind.lines, kind.advice))
 		}
 	}
+	if fates.Outside > 0 {
+		text = append(text, fmt.Sprintf("\n  %d outside every span", fates.Outside))
+	}
 	if len(text) > 0 {
 		r.Note(spec.Error{Msg: fmt.Sprintf("%s: %d of %d records used%s", s.Plan.Spec.Name, fates.Aggregated, r.read+r.unfit.n, strings.Join(text, ""))})
 	}

@@ -39,6 +39,9 @@ func (r *run) prepare(all []*planner.Plan) (err error) {
 	if plans, err = r.adapt(plans, all, plain); err != nil {
 		return err
 	}
+	if plans, err = adaptSpans(plans); err != nil {
+		return err
+	}
 	r.decode = results.Cluster{Registry: registry.Client}.Decoder()
 	r.rig, err = trial.NewRig(r.ctx, trial.Setup{
 		Plans: plans, Writers: all, Topics: map[string]int32{r.Topic: 1}, Registry: registry, Log: r.Log, Backlog: true,
@@ -50,7 +53,7 @@ func (r *run) prepare(all []*planner.Plan) (err error) {
 	for _, s := range r.rig.Stages {
 		r.accounts[s] = newAccount(s, r.Topic)
 	}
-	return nil
+	return r.readSpans()
 }
 
 // choose returns the plans that may run, and sets the topic.
@@ -59,6 +62,9 @@ func (r *run) choose(plans []*planner.Plan) ([]*planner.Plan, error) {
 		plans = producer.Upstream(plans[slices.IndexFunc(plans, func(p *planner.Plan) bool { return p.Spec.Name == r.Only })], plans)
 	}
 	names, patterns := producer.Inputs(plans)
+	names = slices.DeleteFunc(names, func(name string) bool { // those of window.from are in --spans
+		return !slices.ContainsFunc(plans, func(p *planner.Plan) bool { return slices.Contains(p.Exact(), name) })
+	})
 	switch possible := append(names, patterns...); {
 	case r.Topic != "":
 	case len(possible) != 1:

@@ -116,3 +116,30 @@ func (s *Source) TimeChoices() (paths []string) {
 	}
 	return paths
 }
+
+// GroupValue returns a group value of one row of the batch that was derived last. It may point into the batch.
+func (r *Deriver) GroupValue(g GroupColumn, id stream.Partition, row int) stream.GroupValue {
+	switch g.Kind {
+	case GroupKey:
+		return r.In.Texts[g.Slot][row]
+	case GroupTopic:
+		return stream.AppendKeyText(nil, id.Topic)
+	case GroupPartition:
+		return stream.AppendKeyInteger(nil, int64(id.ID))
+	case GroupText:
+		if text := r.In.Texts[g.Slot][row]; text != nil {
+			return stream.AppendKeyText(nil, text)
+		}
+		return nil
+	}
+	switch v := r.In.Numbers[g.Slot][row]; {
+	case v != v:
+		return nil
+	case g.Kind == GroupBoolean:
+		return stream.AppendKeyBoolean(nil, v == 1)
+	case g.Rest != Absent:
+		return stream.AppendKeySum(nil, v, r.In.Numbers[g.Rest][row])
+	default:
+		return stream.AppendKeyNumber(nil, v)
+	}
+}

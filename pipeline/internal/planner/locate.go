@@ -11,7 +11,7 @@ import (
 func (p *Plan) rules() checkpoint.Rules {
 	return checkpoint.Rules{
 		Fingerprint: p.Fingerprint, Settings: p.parts.Settings, Windows: p.parts.Windows, Label: int64(p.Spec.Window.Size),
-		Grace: p.parts.Grace, MaxFuture: p.parts.MaxFuture, MaxReplay: p.Spec.MaxReplay,
+		Grace: p.parts.Grace, MaxFuture: p.parts.MaxFuture, MaxReplay: p.Spec.MaxReplay, Declared: p.parts.Spans != nil,
 		Shard: p.Shard, Sink: p.Sink, Timed: p.timed, Sessions: p.Spec.Window.Kind() == spec.KindSessions,
 		Carry:         checkpoint.CarryRules{Mark: p.parts.CarryMark, Wants: Open(p).wants},
 		SnapshotLabel: Open(p).SnapshotLabel, AnyReplay: !Open(p).LimitsReplay(),

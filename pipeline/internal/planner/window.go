@@ -9,6 +9,9 @@ import (
 
 // windowsOf says where the windows of a spec lie.
 func windowsOf(s spec.Window) stream.Windows {
+	if s.Spans != nil { // a span may end at any nanosecond
+		return stream.Windows{Size: 1, Advance: 1, Reach: int64(s.Longest())}
+	}
 	if s.Kind() == spec.KindSessions { // they close at whole milliseconds
 		return stream.Windows{Size: 1e6, Advance: 1e6, Reach: int64(s.Longest())}
 	}

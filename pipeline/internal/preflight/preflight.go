@@ -54,6 +54,7 @@ type Schemas interface {
 	OfResult(ctx context.Context, sink string, id int32) (*codec.Schema, error)
 	Compatible(ctx context.Context, sink string, schema *codec.Schema) error
 	Trial(log *slog.Logger) *records.Serde
+	Reading(reader *planner.Plan) *cluster.Schemas
 	TrialOf(plan *planner.Plan, log *slog.Logger) *records.Serde
 }
 
@@ -99,6 +100,9 @@ func (c *check) run(ctx context.Context) error {
 	}
 	all := c.report.Topics
 	c.checkTopics(ctx, all, list)
+	if err := c.checkSpans(ctx, all.Usable()); err != nil {
+		return err
+	}
 	c.checkSchemas(ctx, all)
 	if err := c.checkState(ctx); err != nil {
 		return err

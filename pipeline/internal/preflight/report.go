@@ -51,12 +51,13 @@ type Topic struct {
 	Source     int // of the plan
 	Sink       string
 	Settings   cluster.Settings
-	Schemas    []*codec.Schema // those that its records are known to have, with the source's names
-	Key        *codec.Schema   // of its keys, if the spec reads them and they have one
-	Expires    time.Duration   // its retention, if that is too short for replay, so that snapshots are required
-	Tail       *cluster.Tail   // its bounds and last records; nil if they were not needed
-	Err        error           // why it is excluded
-	NeedsStart bool            // a running pipeline has found it, and only a start can add it
+	Schemas    []*codec.Schema     // those that its records are known to have, with the source's names
+	Key        *codec.Schema       // of its keys, if the spec reads them and they have one
+	Expires    time.Duration       // its retention, if that is too short for replay, so that snapshots are required
+	Kept       []stream.GroupField // the fields of window.keep, as the schemas of the spans have them
+	Tail       *cluster.Tail       // its bounds and last records; nil if they were not needed
+	Err        error               // why it is excluded
+	NeedsStart bool                // a running pipeline has found it, and only a start can add it
 
 	latest     *codec.Schema // of its subject; nil while it has none
 	registered *codec.Schema // the same, also if only records say which of its types the topic has

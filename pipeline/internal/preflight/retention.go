@@ -38,6 +38,9 @@ func retentionFormula(w spec.Window) string {
 	if w.Kind() == spec.KindSessions {
 		return "2 x (2 x window.max + window.session + window.grace)"
 	}
+	if w.Kind() == spec.KindSpans {
+		return "4 x (window.wait + window.grace)"
+	}
 	return "4 x (window.size + window.grace)"
 }
 
@@ -45,6 +48,9 @@ func retentionFormula(w spec.Window) string {
 func smallerWindow(w spec.Window) string {
 	if w.Kind() == spec.KindSessions {
 		return "a smaller window.max"
+	}
+	if w.Kind() == spec.KindSpans {
+		return "a smaller window.wait"
 	}
 	return "a smaller window"
 }

@@ -75,6 +75,9 @@ func sameWindow(c *check, r *kgo.Record, result sinkResult) (end int64, ok bool)
 	if !told {
 		end = int64(math.Round((result.middle+result.size/2)*1e3)) * ms
 	}
+	if c.plan.Spec.Window.Spans != nil { // a span may have any length
+		return end, true
+	}
 	if gap := c.plan.Spec.Window.Session; gap > 0 { // the header says when a session closed
 		return end, math.Abs(float64(end)/1e9-(result.middle+result.size/2)-gap.Seconds()) < 2e-3
 	}
@@ -86,7 +89,7 @@ func sameWindow(c *check, r *kgo.Record, result sinkResult) (end int64, ok bool)
 func sameGroups(c *check, r *kgo.Record, result sinkResult) bool {
 	var values []json.RawMessage
 	_ = json.Unmarshal(r.Key, &values) // then it has no group
-	groups := planner.Open(c.plan).Groups
+	groups := planner.Open(c.plan).ResultGroups()
 	return len(values) == len(groups) && !slices.ContainsFunc(groups, func(g stream.GroupField) bool {
 		_, has := result.fields[g.Name]
 		return result.fields != nil && !has
@@ -114,7 +117,7 @@ func sameValues(c *check, result sinkResult, fields []stream.Field) bool {
 			return true
 		}
 	}
-	return result.fields == nil || len(result.fields) == always+len(c.plan.Spec.GroupBy) && len(fields)+len(c.plan.Spec.Aggregates) == 0
+	return result.fields == nil || len(result.fields) == always+len(c.plan.Spec.Keys()) && len(fields)+len(c.plan.Spec.Aggregates) == 0
 }
 
 // operatedFields returns the fields of a sink's topics that have operations. Those of plain JSON are the

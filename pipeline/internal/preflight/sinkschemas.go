@@ -52,7 +52,7 @@ func (a *Topic) spoil(err error) {
 
 // Teach tells a serde of the schemas of a topic. It registers nothing.
 func (a *Topic) Teach(serde *records.Serde) error {
-	if a.Key != nil {
+	if serde.Keep(a.Kept); a.Key != nil {
 		serde.DescribeKey(a.Name, a.Key)
 	}
 	if len(a.Schemas) == 0 {

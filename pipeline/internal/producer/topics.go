@@ -17,8 +17,8 @@ import (
 // Inputs returns the names and patterns of the topics that plans read and none of them writes.
 func Inputs(plans []*planner.Plan) (names, patterns []string) {
 	for _, p := range plans {
-		exact := p.Exact()
-		for _, s := range p.Spec.Sources {
+		exact := planner.Open(p).Named()
+		for _, s := range p.Spec.AllSources() {
 			for _, topic := range append(slices.Clip(s.Topics), s.Regex) {
 				switch {
 				case topic == "":
@@ -39,7 +39,7 @@ func Inputs(plans []*planner.Plan) (names, patterns []string) {
 func Upstream(plan *planner.Plan, all []*planner.Plan) []*planner.Plan {
 	found := []*planner.Plan{plan}
 	for i := 0; i < len(found); i++ {
-		topics := found[i].Exact()
+		topics := planner.Open(found[i]).Named()
 		for _, p := range all {
 			if !slices.Contains(found, p) && slices.ContainsFunc(topics, p.Writes) {
 				found = append(found, p)
@@ -55,6 +55,9 @@ func SourceOf(topic string, stages []*trial.Stage) (_ spec.Source, ok bool) {
 		if i, _ := s.Plan.SourceOf(topic); s.Topics[topic] > 0 {
 			return s.Plan.Spec.Sources[i], true
 		}
+		if s.Declares(topic) {
+			return s.Plan.Spec.Window.Spans.From, true
+		}
 	}
 	return spec.Source{}, false
 }
@@ -64,6 +67,9 @@ func SourceOf(topic string, stages []*trial.Stage) (_ spec.Source, ok bool) {
 // the warnings, and as spec.Errors what would refuse the start. An inferred schema refuses nothing:
 // the real one may have more.
 func Start(ctx context.Context, s *trial.Stage, topics map[string]*Topic, values map[string][][]byte) (warnings []spec.Error, err error) {
+	if err := checkSpans(ctx, s, topics); err != nil {
+		return nil, err
+	}
 	var described []preflight.Described
 	for name := range s.Topics {
 		if t := topics[name]; t != nil && (t.File != "" || len(t.Schemas) == 0 && len(values[name]) > 0) {
@@ -99,4 +105,25 @@ func Start(ctx context.Context, s *trial.Stage, topics map[string]*Topic, values
 		}
 	}
 	return warnings, refusals.Err()
+}
+
+// checkSpans compares window.from with the schema file of its topic, if there is one.
+func checkSpans(ctx context.Context, s *trial.Stage, topics map[string]*Topic) error {
+	of := planner.Open(s.Plan).Spans
+	if of == nil || topics[of.Topic] == nil || topics[of.Topic].File == "" {
+		return nil
+	}
+	var refusals spec.Errors
+	for _, reader := range []*planner.Plan{of.Start, of.End} {
+		report, err := preflight.CheckOffline(ctx, reader, []preflight.Described{{Name: of.Topic, Schemas: topics[of.Topic].Schemas}})
+		if err != nil {
+			return err
+		}
+		for _, f := range report.Findings {
+			if f.Severity == finding.Error {
+				refusals = append(refusals, spec.Error{Pos: f.Pos, Path: f.Path, Msg: f.Message})
+			}
+		}
+	}
+	return refusals.Err()
 }

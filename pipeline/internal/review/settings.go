@@ -177,6 +177,9 @@ func windowText(w spec.Window) string {
 		return "session " + duration(w.Session) + " max " + duration(w.Max)
 	}
 	text := duration(w.Size)
+	if w.Spans != nil {
+		return spansText(w.Spans)
+	}
 	if w.Unit != "" {
 		text = w.Length()
 	}

@@ -111,8 +111,8 @@ func (c *change) checkWindows(sinks []string) {
 	if was := windowText(old.Window); was != windowText(next.Window) {
 		c.reportWindow(sinks, "windows of "+was)
 	}
-	if !slices.Equal(old.GroupBy, next.GroupBy) {
-		c.reportGroups(sinks, groupsText(old.GroupBy))
+	if !slices.Equal(old.Keys(), next.Keys()) {
+		c.reportGroups(sinks, groupsText(old.Keys()))
 	}
 }
 
@@ -121,7 +121,7 @@ func (c *change) reportWindow(sinks []string, old string) {
 }
 
 func (c *change) reportGroups(sinks []string, old string) {
-	c.report(finding.New(finding.GroupsChanged, "%s has %s, and will have %s, with other keys. %s", list(sinks), old, groupsText(c.next.Spec.GroupBy), keepApart), "group_by")
+	c.report(finding.New(finding.GroupsChanged, "%s has %s, and will have %s, with other keys. %s", list(sinks), old, groupsText(c.next.Spec.Keys()), keepApart), "group_by")
 }
 
 func groupsText(groupBy []string) string {

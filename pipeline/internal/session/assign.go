@@ -43,6 +43,9 @@ func (s *Session) assign(ctx context.Context, offsets map[string]map[int32]kgo.O
 	}
 	s.consumer.Load().PauseFetchPartitions(asked) // s.tx may not be set yet
 	positions, counts, err := s.locate(ctx, cluster.Sorted(asked))
+	if err == nil {
+		err = s.readSpans(ctx, positions)
+	}
 	if err != nil {
 		// kgo would only join again, so the worker's next poll returns the error. If a
 		// rebalance cut the look-up short, kgo asks again by itself.

@@ -27,6 +27,7 @@ const (
 // Poll implements engine.Client. It returns what was polled and decoded ahead.
 func (s *Session) Poll(req engine.Request) (engine.Fetch, error) {
 	s.resume(req.Resume)
+	s.readAgain(req.Again)
 	for _, id := range req.Pause {
 		if l, ok := s.assignments[id]; ok {
 			l.reader.tell(change{kind: pauseReading, id: id})
@@ -45,6 +46,7 @@ func (s *Session) Poll(req engine.Request) (engine.Fetch, error) {
 		s.Watch.Follow(e)
 		s.follow(e)
 	}
+	f.Spans = s.spans.take(f.Events, req.Decided)
 	if s.applied != nil {
 		f.Batches = s.stillAssigned(s.applied)
 		if wrong := s.applied.failure; wrong != nil && s.assignments[wrong.id].number == wrong.number {

@@ -73,6 +73,7 @@ const (
 	endReading
 	pauseReading
 	resumeReading
+	readingAgain
 )
 
 // newReader starts a reader that has nothing to read yet.
@@ -89,7 +90,7 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) (err error) {
 		return err
 	}
 	wait := fetchWait
-	if r.UntilEnd {
+	if r.UntilEnd || r.Plan.Spec.Window.Spans != nil { // each span has partitions resumed
 		wait = endWait
 	}
 	opts := []kgo.Opt{
@@ -222,6 +223,8 @@ func (r *reader) change(changes []change) error {
 	case endReading:
 		r.client.RemoveConsumePartitions(cluster.ByTopic(ids))
 		r.client.ResumeFetchPartitions(cluster.ByTopic(ids)) // a later assignment begins unpaused
+	case readingAgain:
+		r.seek(changes, ids)
 	case pauseReading:
 		r.client.PauseFetchPartitions(cluster.ByTopic(ids))
 	case resumeReading:

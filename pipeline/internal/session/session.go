@@ -31,6 +31,7 @@ type Session struct {
 	clock     cluster.Clock
 	queue     queue
 	balancer  *balancer
+	spans     spanFeed
 	news      chan struct{} // signals events
 	decoded   chan *chunk   // chunks that are ready for the worker
 	chunkPool *chunkPool    // chunks that are free

@@ -10,9 +10,11 @@ import (
 	"github.com/aggrun/aggrun/internal/offline"
 	"github.com/aggrun/aggrun/pipeline/internal/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/producer"
+	"github.com/aggrun/aggrun/pipeline/internal/spans"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/trial"
 	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -101,7 +103,7 @@ func (r *record) offset() offset {
 }
 
 func (r *run) start() (err error) {
-	setup := trial.Setup{Plans: r.plans, Writers: r.plans, Registry: r.registry, OnResult: r.onResult, OnLoss: r.onLoss}
+	setup := trial.Setup{Plans: r.plans, Writers: r.plans, Registry: r.registry, OnResult: r.onResult, OnLoss: r.onLoss, OnSpan: r.onSpan}
 	if setup.Topics, err = r.address(r.test); err != nil {
 		return err
 	}
@@ -176,6 +178,11 @@ func (r *run) onResult(s *trial.Stage, of *stream.Result, record *kgo.Record) er
 }
 
 func (r *run) onLoss(s *trial.Stage, d stream.DeadLetter) error {
+	return r.lose(s, d, s.Plan.Spec.OnError == spec.OnErrorFail)
+}
+
+// lose notes a late or bad record. If fails is set, a bad one stops the pipeline.
+func (r *run) lose(s *trial.Stage, d stream.DeadLetter, fails bool) error {
 	key, name := lossKey{offset{d.Partition, d.Offset}, engine.IsLate(d)}, s.Plan.Spec.Name
 	l := loss{r.test.place, fmt.Sprintf("result %d of %s is ", d.Offset+1, d.Partition.Topic)}
 	rec := r.sent[key.offset]
@@ -193,13 +200,19 @@ func (r *run) onLoss(s *trial.Stage, d stream.DeadLetter) error {
 	default:
 		l.reason += fmt.Sprintf("late in pipeline %s, which needs more grace", name)
 	}
-	if !key.late && s.Plan.Spec.OnError == spec.OnErrorFail {
+	if !key.late && fails {
 		return l.at.errorf("%s; the pipeline stops here (on_error: fail)", l.reason)
 	}
 	if !r.lost[key] {
 		r.lost[key], r.losses[key.late] = true, append(r.losses[key.late], l)
 	}
 	return nil
+}
+
+// onSpan counts the record of a span that does not count as a bad one.
+func (r *run) onSpan(s *trial.Stage, e spans.Entry) error {
+	id := stream.Partition{Topic: s.Plan.Spec.Window.Spans.Topic(), ID: e.Partition}
+	return r.lose(s, stream.DeadLetter{Partition: id, Offset: e.Offset, Reason: status.ExplainSpan(e).String()}, false)
 }
 
 // tally compares the number of late or bad records with the one that the test states.

@@ -2,10 +2,12 @@ package trial
 
 import (
 	"math"
+	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/spans"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
@@ -19,11 +21,12 @@ type driver struct {
 	fetch engine.Fetch // for the next poll
 	next  map[stream.Partition]int64
 	ends  map[stream.Partition]stream.End
+	again func([]engine.Offset) ([]stream.Batch, error) // reads records that have waited for their spans
 }
 
 // newDriver starts a worker. A shard must be whole, so it gets all partitions of the topics, which
 // counts has. If it is not live, it begins in a backlog.
-func newDriver(plan *planner.Plan, counts map[string]int32, now int64, live bool, take func(*engine.Commit) error) (*driver, error) {
+func newDriver(plan *planner.Plan, counts map[string]int32, ledger *spans.Ledger, now int64, live bool, take func(*engine.Commit) error) (*driver, error) {
 	d := &driver{take: take, next: map[stream.Partition]int64{}, ends: map[stream.Partition]stream.End{}}
 	d.Worker = engine.NewWorker(plan, d, true)
 	synced, assigned := engine.Synced{Counts: counts}, engine.Assigned{}
@@ -37,7 +40,7 @@ func newDriver(plan *planner.Plan, counts map[string]int32, now int64, live bool
 			})
 		}
 	}
-	d.fetch = engine.Fetch{Now: now, Events: []engine.Event{synced, assigned}}
+	d.fetch = engine.Fetch{Now: now, Events: []engine.Event{synced, assigned}, Spans: spans.News{Ledger: ledger}}
 	return d, d.Step()
 }
 
@@ -50,7 +53,7 @@ func endAt(next, now int64, live bool) stream.End {
 }
 
 // feed lets the worker poll once. It commits if that is due.
-func (d *driver) feed(now int64, live bool, batches []stream.Batch) error {
+func (d *driver) feed(now int64, live bool, batches []stream.Batch, news spans.News) error {
 	for id, next := range d.next {
 		d.ends[id] = endAt(next, now, live)
 	}
@@ -58,7 +61,7 @@ func (d *driver) feed(now int64, live bool, batches []stream.Batch) error {
 		b := &batches[i]
 		b.End, d.next[b.Partition] = endAt(b.Next, now, live), b.Next
 	}
-	d.fetch = engine.Fetch{Now: now, Ends: d.ends, Batches: batches}
+	d.fetch = engine.Fetch{Now: now, Ends: d.ends, Batches: batches, Spans: news}
 	return d.Step()
 }
 
@@ -72,7 +75,17 @@ func (d *driver) finish() error {
 }
 
 // Poll implements engine.Client.
-func (d *driver) Poll(engine.Request) (engine.Fetch, error) { return d.fetch, nil }
+func (d *driver) Poll(r engine.Request) (engine.Fetch, error) {
+	if len(r.Again) == 0 {
+		return d.fetch, nil
+	}
+	f := d.fetch
+	again, err := d.again(r.Again)
+	f.Batches = append(slices.DeleteFunc(slices.Clone(f.Batches), func(b stream.Batch) bool {
+		return slices.ContainsFunc(r.Again, func(o engine.Offset) bool { return o.Partition == b.Partition })
+	}), again...)
+	return f, err
+}
 
 // Commit implements engine.Client.
 func (d *driver) Commit(c *engine.Commit) (bool, error) {
@@ -87,9 +100,9 @@ func Drive(plan *planner.Plan, now int64, batches []stream.Batch, take func(*eng
 	for _, b := range batches {
 		counts[b.Partition.Topic] = max(counts[b.Partition.Topic], b.Partition.ID+1)
 	}
-	d, err := newDriver(plan, counts, now, false, func(c *engine.Commit) error { take(c); return nil })
+	d, err := newDriver(plan, counts, oneSpan(plan, batches), now, false, func(c *engine.Commit) error { take(c); return nil })
 	if err == nil {
-		err = d.feed(now, false, batches)
+		err = d.feed(now, false, batches, spans.News{})
 	}
 	if err == nil {
 		err = d.finish()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/spans"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -30,6 +31,7 @@ type Setup struct {
 	// These are called as it happens. An error ends the run. The arguments are valid during the call.
 	OnResult func(*Stage, *stream.Result, *kgo.Record) error
 	OnLoss   func(*Stage, stream.DeadLetter) error // a late or bad record, whatever the spec does with these
+	OnSpan   func(*Stage, spans.Entry) error       // a span that does not count, unless Backlog is set
 	OnBatch  func(*Stage, *stream.Batch)           // before it is applied; may be nil
 }
 
@@ -112,6 +114,12 @@ func (r *Rig) Finish() error {
 		if err := s.feed(nil, Behind); err != nil {
 			return err
 		}
+		if s.ledger != nil { // no more spans come, so the records that wait are applied
+			s.ledger.Complete()
+			if err := cmp.Or(s.settle(), s.settle()); err != nil {
+				return err
+			}
+		}
 		if err := s.driver.finish(); err != nil {
 			return err
 		}
@@ -125,6 +133,10 @@ func (r *Rig) EventTime(record *kgo.Record) (int64, error) {
 	for _, s := range r.Stages {
 		batches, err := s.decode([]*kgo.Record{record})
 		if err != nil {
+			return 0, err
+		}
+		end, err := s.spanEnd(record)
+		if largest = max(largest, end); err != nil {
 			return 0, err
 		}
 		for _, b := range batches {

@@ -24,6 +24,7 @@ type Stage struct {
 	Topics map[string]int32 // that it reads, and how many partitions each has
 	Serde  *records.Serde
 
+	declaring
 	rig    *Rig
 	ctx    context.Context
 	driver *driver // nil until the clock starts
@@ -39,6 +40,12 @@ func (r *Rig) reach(ctx context.Context) ([]*Stage, error) {
 	for topics := slices.Sorted(maps.Keys(counts)); len(topics) > 0; topics = topics[1:] {
 		topic := topics[0]
 		for i, plan := range r.Plans {
+			if planner.Open(plan).Declares(topic) {
+				if stages[i] == nil {
+					stages[i] = r.newStage(ctx, plan)
+				}
+				stages[i].partitions, stages[i].ledger = counts[topic], ledgerOf(plan, counts[topic])
+			}
 			if !plan.Matches(topic, r.Writers) {
 				continue
 			}
@@ -69,6 +76,7 @@ func (r *Rig) sinkPartitions(plan *planner.Plan) int32 {
 
 func (r *Rig) newStage(ctx context.Context, plan *planner.Plan) *Stage {
 	s := &Stage{Plan: plan, Topics: map[string]int32{}, rig: r, ctx: ctx, fresh: map[stream.Partition]int64{}}
+	s.ledger, s.logs = ledgerOf(plan, 1), map[stream.Partition][]*kgo.Record{}
 	for _, topic := range plan.Exact() {
 		if !r.Backlog && plan.Matches(topic, nil) {
 			s.Topics[topic] = 1
@@ -82,7 +90,7 @@ func (r *Rig) newStage(ctx context.Context, plan *planner.Plan) *Stage {
 // follows reports whether s reads results of another stage.
 func (s *Stage) follows(other *Stage) bool {
 	for topic := range other.Topics {
-		if slices.ContainsFunc(other.Plan.Sinks(topic), func(sink string) bool { return s.Topics[sink] > 0 }) {
+		if slices.ContainsFunc(other.Plan.Sinks(topic), func(sink string) bool { return s.Topics[sink] > 0 || s.Declares(sink) }) {
 			return true
 		}
 	}
@@ -102,7 +110,8 @@ func (s *Stage) start() (err error) {
 			size.Idle = 0
 		}
 	})
-	s.driver, err = newDriver(plan, s.Topics, s.rig.now, !s.rig.Backlog, s.take)
+	s.driver, err = newDriver(plan, s.Topics, s.ledger, s.rig.now, !s.rig.Backlog, s.take)
+	s.driver.again = s.readAgain
 	return err
 }
 
@@ -112,6 +121,10 @@ func (s *Stage) feed(of []*kgo.Record, pace Pace) error {
 		if err := s.start(); err != nil {
 			return err
 		}
+	}
+	news, err := s.declare(of)
+	if err != nil {
+		return err
 	}
 	batches, err := s.decode(of)
 	if err == nil && len(s.inbox) > 0 {
@@ -128,7 +141,10 @@ func (s *Stage) feed(of []*kgo.Record, pace Pace) error {
 		}
 	}
 	defer clear(s.fresh)
-	if err := s.driver.feed(s.rig.now, pace == Live, batches); err != nil {
+	if err := s.driver.feed(s.rig.now, pace == Live, batches, news); err != nil {
+		return err
+	}
+	if err := s.settle(); err != nil {
 		return err
 	}
 	if pace != Behind {
@@ -157,7 +173,7 @@ func (s *Stage) decode(of []*kgo.Record) ([]stream.Batch, error) {
 // reported while they waited for their commit.
 func (s *Stage) lose(letters []stream.DeadLetter) error {
 	for _, d := range letters {
-		if from, ok := s.fresh[d.Partition]; ok && d.Offset >= from {
+		if from, ok := s.fresh[d.Partition]; ok && d.Offset >= from || s.ledger != nil && !s.rig.Backlog {
 			if err := s.rig.OnLoss(s, d); err != nil {
 				return err
 			}
@@ -193,6 +209,9 @@ func (r *Rig) pass(result *kgo.Record) {
 	var kept *kgo.Record
 	for _, s := range r.Stages {
 		partitions := s.Topics[result.Topic]
+		if s.Declares(result.Topic) {
+			partitions = s.partitions
+		}
 		if partitions == 0 {
 			continue
 		}

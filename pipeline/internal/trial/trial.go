@@ -60,7 +60,7 @@ type Counts struct {
 func (c Counts) Records() int64 { return c.Used + c.Filtered + c.Bad + c.Late }
 
 func (c Counts) plus(f engine.Fates) Counts {
-	return Counts{c.Used + f.Aggregated, c.Filtered + f.Filtered + f.Deleted, c.Bad + f.Bad, c.Late + f.Late}
+	return Counts{c.Used + f.Aggregated + f.Outside, c.Filtered + f.Filtered + f.Deleted, c.Bad + f.Bad, c.Late + f.Late}
 }
 
 // Results is the number of results in all sinks.

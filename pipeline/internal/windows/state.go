@@ -67,6 +67,7 @@ type Store struct {
 	grouper   grouper
 	emitter   emitter
 	loose     []*Loose // of a run, like grouper.groups
+	alone     Panes    // the pane of one span
 }
 
 // NewStore makes the store of a worker's shards.

@@ -58,6 +58,9 @@ type Demo struct {
 // Prepare invents topics that the plans read, and creates them on the cluster.
 func Prepare(ctx context.Context, cluster *embedded.Cluster, plans []*pipeline.Plan) (*Demo, error) {
 	for _, p := range plans {
+		if p.Spec.Window.Spans != nil {
+			return nil, p.Spec.Errorf("window.from", "the demo invents no spans: to try this spec on files of records, use aggrun eval --spans, or aggrun test")
+		}
 		for _, s := range p.Spec.Sources {
 			if !s.NeedsRegistry() && s.Format != spec.FormatJSON {
 				return nil, p.Spec.Errorf(s.Path+".format", "the demo invents records only in plain JSON, or with a registry: to try this spec on a file of records, use aggrun eval")

@@ -31,6 +31,10 @@ func window(w spec.Window) string {
 	if w.Unit != "" || w.Timezone != nil {
 		return calendar(w)
 	}
+	if s := w.Spans; s != nil {
+		order := map[bool]string{false: "one after the other", true: "overlapping"}[s.Overlap]
+		return fmt.Sprintf("the spans of %s, from %s to %s in %s, %s, declared within %v", s.Topic(), s.Start.Field, s.End.Field, strings.ToUpper(string(s.Scale)), order, s.Wait)
+	}
 	kind := "tumbling"
 	if w.Advance < w.Size {
 		kind = fmt.Sprintf("one every %v", w.Advance)

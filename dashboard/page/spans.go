@@ -1,0 +1,67 @@
+package page
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/results"
+)
+
+// This file has what the page says about windows that another topic declares.
+
+func (s *standing) nextSpan(shard *pipeline.ShardStatus, now time.Time) *Next {
+	n, spans := &Next{Silent: silentOf(shard)}, s.Plan.Spec.Window.Spans
+	switch {
+	case shard.Stopped.Reason != "":
+		n.Text = "Spans wait until their sink takes results."
+	case shard.Replaying:
+		n.Text = "The records of open spans are read again."
+	case spans.Overlap:
+		n.Text = "A span of " + spans.Topic() + " is written " + dashboard.Span(spans.Wait) + " after its end, when all that overlap it are known."
+	case shard.Due == pipeline.None:
+		n.Text = "Records wait until " + spans.Topic() + " declares the next span."
+	default:
+		n.Text = "A span is written once all partitions have passed its end."
+	}
+	n.list(s, slices.DeleteFunc(waitedFor(shard), func(q *pipeline.PartitionStatus) bool { return q.Waits }), max(shard.Due, shard.Closed), now)
+	return n
+}
+
+// seriesOf returns the series in which results with a key are plotted. What they keep of their spans is left
+// out, or each span would be a series of its own.
+func (s *standing) seriesOf(of results.Series) results.Series {
+	spec := &s.Plan.Spec
+	kept := len(spec.Keys()) - len(spec.GroupBy)
+	if kept == 0 {
+		return of
+	}
+	var values []json.RawMessage
+	if _ = json.Unmarshal([]byte(of.Key), &values); len(values) <= kept {
+		return results.Series{Sink: of.Sink}
+	}
+	key, _ := json.Marshal(values[kept:]) // they are JSON
+	return results.Series{Sink: of.Sink, Key: string(key)}
+}
+
+// plotted returns the series of keys, each once.
+func (s *standing) plotted(keys []results.Series) []results.Series {
+	all := make([]results.Series, len(keys))
+	for i, key := range keys {
+		all[i] = s.seriesOf(key)
+	}
+	slices.SortFunc(all, results.Series.Compare)
+	return slices.Compact(all)
+}
+
+// keysOf returns those of the keys whose results are in some series.
+func (s *standing) keysOf(series, keys []results.Series) []results.Series {
+	return slices.DeleteFunc(slices.Clone(keys), func(key results.Series) bool { return !slices.Contains(series, s.seriesOf(key)) })
+}
+
+// recordsOf returns the results of one series.
+func (s *standing) recordsOf(of results.Series, found []results.Record) []results.Record {
+	return slices.DeleteFunc(slices.Clone(found), func(r results.Record) bool { return s.seriesOf(results.Series{Sink: r.Topic, Key: r.Key}) != of })
+}

@@ -1,0 +1,9 @@
+// Package declared simulates windows that another topic declares. It has only tests.
+//
+// One seed is one world (world_test.go): logs of records and of spans, with the times at which they are
+// appended. Workers of the real engine read them from a model broker in virtual time (broker_test.go), and are
+// killed, moved, changed, and stopped at the end of the logs. The judge (judge_test.go) reads the logs and the
+// transactions, and shares no logic with the engine.
+//
+// AGGRUN_SEEDS is the number of schedules, and AGGRUN_FIRST_SEED the first of them.
+package declared

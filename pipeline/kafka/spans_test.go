@@ -1,0 +1,127 @@
+package kafka
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/testkit"
+)
+
+const spansSpec = `
+pipelines:
+  runs:
+    source: {topics: [bench], format: json}
+    window: {from: reports, start: {field: from, unit: ms}, end: {field: to, unit: ms}, keep: run, wait: %s, grace: 10ms}
+    min_sample_size: 1
+    aggregates: {sum: sum(x)}
+    sink: out
+`
+
+// spanWorld has readings of 1, 2, 4 and so on, 10 ms apart.
+type spanWorld struct {
+	*world
+	first time.Time
+}
+
+func newSpanWorld(t *testing.T, ago time.Duration) spanWorld {
+	w := spanWorld{newWorld(t, 1, map[string]int32{"bench": 1, "reports": 1}), time.Now().Add(-ago).Truncate(time.Second)}
+	for i := range 12 {
+		w.putTexts("bench", 0, w.at(10*i), fmt.Sprintf(`{"x": %d}`, 1<<i))
+	}
+	return w
+}
+
+func (w spanWorld) at(ms int) time.Time { return w.first.Add(time.Duration(ms) * time.Millisecond) }
+
+func (w spanWorld) declare(name string, from, to, written int) {
+	w.putTexts("reports", 0, w.at(written), fmt.Sprintf(`{"run": %q, "from": %d, "to": %d}`, name, w.at(from).UnixMilli(), w.at(to).UnixMilli()))
+}
+
+// sums returns the key and the sum of each result.
+func (w spanWorld) sums() (all []string) {
+	for _, text := range w.texts("out") {
+		key, _, _ := strings.Cut(text, " ")
+		_, sum, _ := strings.Cut(text, `"sum":`)
+		all = append(all, key+" "+strings.TrimSuffix(sum, "}"))
+	}
+	return all
+}
+
+func (w spanWorld) want(sums ...string) {
+	w.t.Helper()
+	if got := w.sums(); !slices.Equal(got, sums) {
+		w.t.Errorf("results %q, want %q", got, sums)
+	}
+}
+
+func TestRecordsWaitForTheirSpans(t *testing.T) {
+	runBeside(t)
+	w, text := newSpanWorld(t, time.Minute), fmt.Sprintf(spansSpec, "1h")
+	w.declare("a", 10, 30, 40)
+	counts, err := w.runPlain(text, false)
+	if f := counts.Records(); err != nil || f.Aggregated != 2 || f.Outside != 1 || f.Sum() != 3 {
+		t.Fatalf("the first run: %+v, %v", f, err)
+	}
+
+	log, stop := w.start(testkit.Parsed(t, text))
+	w.declare("b", 40, 60, 70)
+	w.await("the second result", func() bool { return len(w.sums()) == 2 })
+	w.declare("b", 40, 60, 80)
+	w.declare("corrected", 50, 70, 80)
+	w.putTexts("reports", 0, w.at(80), `{"run": "open"}`)
+	w.declare("c", 70, 90, 100)
+	w.await("the third result", func() bool { return len(w.sums()) == 3 })
+	stop()
+	w.want(`["a"] 6`, `["b"] 48`, `["c"] 384`)
+	for _, line := range []string{"they begin before the end of an earlier one", "their records cannot be read"} {
+		if !strings.Contains(log.String(), line) {
+			t.Errorf("the log lacks %q:\n%s", line, log)
+		}
+	}
+}
+
+func TestSpanThatWasHeldUpIsWhole(t *testing.T) {
+	runBeside(t)
+	w, text := newSpanWorld(t, time.Hour), fmt.Sprintf(spansSpec, "1m")
+	if counts, err := w.runPlain(text, false); err != nil || counts.Records().Outside != 12 {
+		t.Fatalf("the first run: %+v, %v", counts, err)
+	}
+	w.declare("a", 10, 30, 40)
+	_, stop := w.start(testkit.Parsed(t, text))
+	w.await("the result of a span that came before the start", func() bool { return len(w.sums()) == 1 })
+	w.declare("b", 40, 60, 70)
+	w.await("the result of a span that came after it", func() bool { return len(w.sums()) == 2 })
+	stop()
+	w.want(`["a"] 6`, `["b"] 48`)
+}
+
+func TestBackfillOfSpans(t *testing.T) {
+	runBeside(t)
+	w := newSpanWorld(t, time.Hour)
+	for i, name := range []string{"begins before", "a", "b", "ends after"} {
+		w.declare(name, 30*i, 30*i+20, 30*i+30)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), patient)
+	defer cancel()
+	for _, written := range []int64{2, 0} {
+		plans := []*planner.Plan{testkit.Parsed(t, fmt.Sprintf(spansSpec, "1m"))}
+		reports, err := Backfill(ctx, w.config("w"), plans, BackfillRequest{From: w.at(5), To: w.at(105), Mode: BackfillOnlyMissing})
+		if err != nil || reports[0].Written != written {
+			t.Fatalf("%+v, %v; want %d results", reports, err, written)
+		}
+	}
+	w.want(`["a"] 24`, `["b"] 192`)
+}
+
+func TestMissingTopicOfSpansIsRefused(t *testing.T) {
+	runBeside(t)
+	w := newWorld(t, 1, map[string]int32{"bench": 1})
+	if _, err := w.runPlain(fmt.Sprintf(spansSpec, "1m"), false); err == nil || !strings.Contains(err.Error(), "topic reports of window.from does not exist") {
+		t.Errorf("error %v", err)
+	}
+}

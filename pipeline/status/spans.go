@@ -1,0 +1,54 @@
+package status
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/spans"
+)
+
+// Spans counts the records of the topic that declares windows, for one of their fates.
+type Spans struct {
+	Fate    string // as metrics name it
+	Records int64
+
+	// These are set if the spans have no result.
+	What    string // the reason, in words
+	Advice  string // what would help
+	Example string // the last of them
+	Last    time.Time
+}
+
+func (s Spans) String() string { return fmt.Sprintf("%s (%s); %s", s.What, s.Example, s.Advice) }
+
+var lostSpans = [spans.Fates]struct{ what, advice string }{
+	spans.Unusable:    {"their records cannot be read", "check window.start, window.end and window.from.format; leave out other records with window.from.where"},
+	spans.Backwards:   {"they do not end after they start", "check window.start and window.end; leave out such records with window.from.where"},
+	spans.Overdue:     {"they were declared more than window.wait after they began", "check the units of window.start and window.end; records of old spans need the timestamps that they had then"},
+	spans.Ahead:       {"they end more than window.wait after their record was written", "check the units of window.start and window.end, and window.scale; for spans that are declared in advance, raise window.wait"},
+	spans.Overlapping: {"they begin before the end of an earlier one", "if spans may overlap or come out of order, write overlap: true in the window"},
+	spans.Closed:      {"later ones were written before their record came", "raise window.wait, and run aggrun backfill --only-missing for them"},
+}
+
+// usualWait is the longest wait that is advised.
+const usualWait = 30 * 24 * time.Hour
+
+// ExplainSpan says in words why a span has no result, and what would help.
+func ExplainSpan(e spans.Entry) Spans {
+	of := lostSpans[e.Fate]
+	s := Spans{Fate: e.Fate.String(), What: "spans do not count: " + of.what, Advice: of.advice, Example: e.Reason}
+	if e.Span == nil {
+		return s
+	}
+	start := time.Unix(0, e.Span.Start)
+	s.Example = fmt.Sprintf("from %s to %s, declared at %s", moment(e.Span.Start), moment(e.Span.End), moment(e.Stamp))
+	if e.Span.Key != "" {
+		s.Example = "span " + e.Span.Key + " " + s.Example
+	}
+	if need := time.Unix(0, max(e.Stamp, e.Span.End)).Sub(start); e.Fate == spans.Overdue && need <= usualWait {
+		s.Advice = fmt.Sprintf("raise window.wait to %v or more", (need + time.Second - 1).Truncate(time.Second))
+	}
+	return s
+}
+
+func moment(ns int64) string { return time.Unix(0, ns).UTC().Format(time.RFC3339Nano) }

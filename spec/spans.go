@@ -1,0 +1,117 @@
+package spec
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Spans says which topic declares the windows of a pipeline, and how.
+type Spans struct {
+	From       Source // of one topic
+	Start, End TimeField
+	Keep       []string // fields of its records that results have
+	Scale      TimeScale
+	Wait       time.Duration // a span is declared at most this long after it began
+	Overlap    bool
+}
+
+// Topic is the topic that declares the spans.
+func (s *Spans) Topic() string { return s.From.Topics[0] }
+
+// TimeScale is the scale of the times of spans.
+type TimeScale string
+
+// The choices of window.scale.
+const (
+	ScaleUTC TimeScale = "utc"
+	ScaleTAI TimeScale = "tai"
+)
+
+const (
+	defaultWait = time.Hour
+	longestWait = 3650 * 24 * time.Hour
+)
+
+// spans decodes the fields of a window that go with from. The topic has the format and the registry of the
+// first source, unless it says otherwise.
+func (d decoder) spans(first Source) *Spans {
+	given := lookup(d.v, "window", "from")
+	if !given.Exists() {
+		return nil
+	}
+	from := decoder{given, d.path + ".window.from", d.at, d.r}
+	s := &Spans{From: from.source("window.from"), Scale: ScaleUTC, Wait: defaultWait}
+	s.From.Topics, s.From.Time = []string{""}, nil
+	from.into(&s.From.Topics[0], "topic")
+	if !lookup(given, "format").Exists() && !lookup(given, "registry").Exists() && first.Schema == nil {
+		s.From.Format, s.From.Registry = first.Format, first.Registry
+	}
+	s.Start, s.End = d.spanTime("start", s.From.Format), d.spanTime("end", s.From.Format)
+	d.into(&s.Keep, "window", "keep")
+	d.into(&s.Scale, "window", "scale")
+	d.into(&s.Overlap, "window", "overlap")
+	parsed(d, &s.Wait, parseWait, "window", "wait")
+	return s
+}
+
+func (d decoder) spanTime(name string, f Format) TimeField {
+	t := TimeField{Unit: defaultUnit}
+	if d.into(&t.Field, "window", name, "field"); f.HasOwn(t.Field) {
+		t.Unit = formats[f].unit
+	}
+	if at := d.path + ".window." + name; t.Field == "" && !d.r.seen[at] && !d.r.seen[at+".field"] {
+		d.r.add(d.at.at[d.path+".window"], at, "is missing: want the field of window.from that has the %s of a span", name)
+	}
+	d.into(&t.Unit, "window", name, "unit")
+	return t
+}
+
+func parseWait(s string) (time.Duration, error) {
+	d, err := parseSpan(s)
+	if err == nil && d > longestWait {
+		return 0, fmt.Errorf("found %q, want at most %s", s, short(longestWait))
+	}
+	return d, err
+}
+
+// Keys are the names whose values tell the results of one window apart: window.keep, then group_by.
+func (p Pipeline) Keys() []string {
+	if p.Window.Spans == nil {
+		return p.GroupBy
+	}
+	return slices.Concat(p.Window.Spans.Keep, p.GroupBy)
+}
+
+// AllSources are the sources, and then window.from if there is one.
+func (p Pipeline) AllSources() []Source {
+	if p.Window.Spans == nil {
+		return p.Sources
+	}
+	return append(slices.Clip(p.Sources), p.Window.Spans.From)
+}
+
+// SpanReaders returns two pipelines that read the topic of spans. Their event times are the start and the
+// end, and they group by what is kept. Their errors name the fields of p's window.
+func (p Pipeline) SpanReaders() (start, end Pipeline) {
+	of := func(name string, t TimeField) Pipeline {
+		s, reader := p.Window.Spans, defaults(p.Name)
+		reader.ID, reader.origins, reader.bound, reader.DeadLetters = p.ID, p.origins, name, p.DeadLetters
+		reader.Sources, reader.GroupBy = []Source{s.From}, s.Keep
+		reader.Sources[0].Time = &t
+		reader.Window = Window{Size: time.Second, Advance: time.Second}
+		reader.Sink.Topic, reader.Sink.Format = "{topic}-spans", FormatJSON
+		return reader
+	}
+	return of("start", p.Window.Spans.Start), of("end", p.Window.Spans.End)
+}
+
+// asWritten turns a path in one of the SpanReaders into the path that the user wrote.
+func (p Pipeline) asWritten(path string) string {
+	if p.bound == "" {
+		return path
+	}
+	return strings.NewReplacer("window.from.time", "window."+p.bound, "window.from.topics[0]", "window.from.topic",
+		"window.from.topics", "window.from.topic", "group_by", "window.keep").Replace(path)
+}
