@@ -1,10 +1,12 @@
 package planner
 
 import (
+	"math"
 	"math/rand/v2"
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -109,4 +111,19 @@ func numberOfWindow(w spec.Window, at time.Time) int64 {
 		return int64(12*clock.Year()+int(clock.Month())-1) / w.Units()
 	}
 	return clock.UnixNano() / int64(w.Size)
+}
+
+// The engine asks for the pane of None if a record is late before the first commit.
+func TestCalendarsTakeAnyTime(t *testing.T) {
+	for _, zone := range []*time.Location{nil, zoneNamed(t, "Europe/Berlin"), zoneNamed(t, "America/Santiago")} {
+		for _, months := range []time.Duration{1, 120} {
+			w := windowsOf(spec.Window{Size: months * 31 * day, Unit: spec.UnitMonth, Timezone: zone})
+			if first, last := w.Pane(stream.None), w.Pane(math.MaxInt64); first != stream.None || time.Unix(0, last).Year() < 2239 {
+				t.Errorf("%d months in %v: the first pane is at %d, the last at %d", months, zone, first, last)
+			}
+			if end := w.FirstEnd(stream.None); time.Unix(0, end).Year() > 1701 {
+				t.Errorf("%d months in %v: the first pane ends at %d", months, zone, end)
+			}
+		}
+	}
 }

@@ -12,6 +12,9 @@ const (
 
 	// Monday is the first Monday of 1970: the Offset of weeks.
 	Monday = 4 * day
+
+	// A calendar has no boundaries that are further from the epoch than this and one window: they would overflow.
+	farthest = 270 * 366 * day
 )
 
 // Calendar has the boundaries of windows that follow a local clock, or months. A window begins when the
@@ -59,8 +62,12 @@ func NewCalendar(size, months, offset int64, zone iter.Seq2[int64, int64]) *Cale
 // Longest is the length of the longest window since 1970.
 func (c *Calendar) Longest() int64 { return c.longest }
 
-// Floor is the last boundary at or before t.
+// Floor is the last boundary at or before t, or None.
 func (c *Calendar) Floor(t int64) int64 {
+	if t < -farthest {
+		return None
+	}
+	t = min(t, farthest)
 	for i := c.search(t); ; i-- {
 		p := c.periods[i]
 		at := c.grid.floor(t+p.ahead) - p.ahead
@@ -74,8 +81,12 @@ func (c *Calendar) Floor(t int64) int64 {
 	}
 }
 
-// Next is the first boundary after t.
+// Next is the first boundary after t, or the largest time.
 func (c *Calendar) Next(t int64) int64 {
+	if t > farthest {
+		return math.MaxInt64
+	}
+	t = max(t, -farthest)
 	for i := c.search(t); ; i++ {
 		p := c.periods[i]
 		at := c.grid.next(t+p.ahead) - p.ahead
