@@ -51,6 +51,9 @@ func (s *Session) CommitGradually(c *engine.Commit, compute func(n int)) (bool, 
 		return false, err
 	}
 	committed, err := s.transact(c, records)
+	if s.overrun.ended(committed, time.Now()) && err == nil {
+		err = errOverrun
+	}
 	s.Watch.Committed(c, began, committed)
 	if committed {
 		s.retry.Reset()
@@ -65,6 +68,7 @@ func (s *Session) transact(c *engine.Commit, records *outbox) (bool, error) {
 	records.makeWhile(s.lastTransaction.busy)
 	s.lastTransaction.await()
 	s.throttle.await(s.ctx)
+	s.overrun.began = time.Now()
 	if err := s.tx.Begin(); err != nil {
 		return false, cluster.Denied(err, "begin a transaction")
 	}
@@ -98,6 +102,7 @@ func (s *Session) produce(records *outbox) *promises {
 		if all.err != nil {
 			return &all
 		}
+		s.overrun.wrote = time.Now()
 		if !more && next < n {
 			if s.throttle.worthAborting(n) {
 				return &promises{err: errTooFast}

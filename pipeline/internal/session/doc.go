@@ -35,7 +35,7 @@
 //     stops only if the group has another member of its name (duplicate.go).
 //   - A quota makes kgo hold back everything for a broker, heartbeats too. So records are written in
 //     portions. The results of one window cannot be divided, and their transaction waits between
-//     portions (throttle.go).
+//     portions (throttle.go). If that outlasts the transaction, the next session asks for a longer one (overrun.go).
 //   - Before transaction.version=2, a broker refuses a whole transaction if one of its topics may not be
 //     written to, and does not say which. So each topic is asked for (refused.go).
 //   - The sizes of records follow the topic's max.message.bytes (sizes.go). If a broker takes no

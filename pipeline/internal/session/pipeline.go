@@ -98,6 +98,7 @@ type Pipeline struct {
 	ReadDenied atomic.Bool // a broker has denied a fetch
 
 	throttle     *throttle
+	overrun      overrun
 	uncompressed bool // brokers refuse compressed records
 	sizes        sizes
 	history      history
@@ -109,7 +110,10 @@ type Pipeline struct {
 
 // NewPipeline returns a pipeline that has no topics yet.
 func NewPipeline(cfg Config) *Pipeline {
-	return &Pipeline{Config: cfg, Topics: &Topics{}, Expired: map[string]bool{}, throttle: newThrottle(cfg.Timing.Request(), cfg.Log)}
+	return &Pipeline{
+		Config: cfg, Topics: &Topics{}, Expired: map[string]bool{},
+		throttle: newThrottle(cfg.Timing.Request(), cfg.Log), overrun: overrun{log: cfg.Log, timeout: cfg.Timing.Transaction},
+	}
 }
 
 // Learn takes the settings of a topic that is written to.

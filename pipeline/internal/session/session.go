@@ -166,7 +166,8 @@ func (s *Session) tell() {
 // with the first transaction. But if a dead worker of this instance left a transaction
 // open, the broker withholds the group's offsets until it ends, and this ends it.
 func (s *Session) fence() error {
-	if _, _, err := s.tx.Client().ProducerID(s.ctx); err != nil {
+	_, _, err := s.tx.Client().ProducerID(s.ctx)
+	if s.overrun.asked(err); err != nil {
 		return cluster.Denied(err, "take over transactional id "+s.transactionalID())
 	}
 	return nil
@@ -211,7 +212,7 @@ func (s *Session) options() []kgo.Opt {
 		kgo.SessionTimeout(t.Session),
 		kgo.HeartbeatInterval(t.Heartbeat),
 		kgo.RebalanceTimeout(t.Rebalance),
-		kgo.TransactionTimeout(t.Transaction),
+		kgo.TransactionTimeout(s.overrun.timeout),
 		kgo.MetadataMaxAge(t.Discover),
 		kgo.MetadataMinAge(min(t.MetadataMin, t.Discover)),
 		kgo.OnOffsetsFetched(s.offsetsFetched),

@@ -1,0 +1,72 @@
+package kafka
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/testkit"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A window whose results take longer than a transaction may is written in a longer one, and once.
+func TestWindowOutlastsItsTransaction(t *testing.T) {
+	if log := playOverrun(t, "900000"); log.count("asking for longer transactions") == 0 || log.count("transaction.max.timeout.ms") > 0 {
+		t.Errorf("the log says\n%s", log)
+	}
+}
+
+// If brokers refuse that, the log says so, and the worker goes on trying.
+func TestBrokersRefuseLongerTransactions(t *testing.T) {
+	if log := playOverrun(t, "600"); log.count("transaction.max.timeout.ms") == 0 {
+		t.Errorf("the log says\n%s", log)
+	}
+}
+
+// playOverrun writes a window to brokers that are too slow for it until the worker has asked for more time.
+func playOverrun(t *testing.T, allowed string) *journal {
+	const groups, timeout = 60, 600 * time.Millisecond
+	w := newGuardedWorld(t, 1, map[string]int32{"wells": 1}, nil, kfake.BrokerConfigs(map[string]string{"transaction.max.timeout.ms": allowed}))
+	texts := make([]string, groups)
+	for i := range texts {
+		texts[i] = fmt.Sprintf(`{"well":%d,"n":1}`, i)
+	}
+	w.putTexts("wells", 0, epoch, texts...)
+	var asked atomic.Bool
+	w.fake.ControlKey(int16(kmsg.InitProducerID), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		w.fake.KeepControl()
+		if r := req.(*kmsg.InitProducerIDRequest); r.TransactionalID != nil && int64(r.TransactionTimeoutMillis) > timeout.Milliseconds() {
+			asked.Store(true)
+		}
+		return nil, nil, false
+	})
+	w.fake.ControlKey(int16(kmsg.Produce), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		if w.fake.KeepControl(); !asked.Load() && req.(*kmsg.ProduceRequest).TransactionID != nil {
+			w.fake.SleepControl(func() { time.Sleep(timeout / 20) })
+		}
+		return nil, nil, false
+	})
+	plan, err := planner.Compile(testkit.Parsed(t, "pipelines: {p: {source: {topics: [wells], format: json}, window: 24h, group_by: well, "+
+		"operations: [sum], sink: {topic: out}}}").Spec, planner.Options{Results: 2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var log journal
+	cfg := w.config("w")
+	cfg.UntilEnd, cfg.CloseOpen, cfg.Registries, cfg.Log = true, true, nil, slog.New(slog.NewTextHandler(&log, nil))
+	cfg.Timing.Transaction = timeout
+	ctx, cancel := context.WithTimeout(t.Context(), patient)
+	defer cancel()
+	if _, err := Run(ctx, cfg, []*planner.Plan{plan}); err != nil {
+		t.Fatalf("%v\n%s", err, &log)
+	}
+	if n := len(w.texts("out")); n != groups {
+		t.Errorf("%d results, want %d", n, groups)
+	}
+	return &log
+}
