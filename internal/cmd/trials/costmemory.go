@@ -14,8 +14,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
-
-	"github.com/aggrun/aggrun/pipeline/codec"
 )
 
 // backlog describes Avro records of doubles, in windows of 1 s.
@@ -64,7 +62,8 @@ func (b backlog) fill(ctx context.Context, s *stage, topic string) error {
 	outcome := kgo.AbortingFirstErrPromise(client)
 	first, each := time.Now().Add(-time.Minute-time.Duration(b.windows)*time.Second).Truncate(time.Second), b.keys*b.perResult
 	for i := range b.records() {
-		value := binary.AppendVarint(codec.AppendHeader(make([]byte, 0, 16+8*b.fields), schema), int64(i%b.keys))
+		header := binary.BigEndian.AppendUint32(make([]byte, 1, 16+8*b.fields), uint32(schema)) // behind the magic byte, 0
+		value := binary.AppendVarint(header, int64(i%b.keys))
 		for range b.fields {
 			value = binary.LittleEndian.AppendUint64(value, math.Float64bits(rand.Float64()))
 		}
