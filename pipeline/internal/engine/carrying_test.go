@@ -150,14 +150,15 @@ func TestCarryIsWrittenAgainBeforeRetentionRemovesIt(t *testing.T) {
 func TestChangedAggregatesKeepTheirCarry(t *testing.T) {
 	of := func(fields ...string) func(*spec.Pipeline) {
 		return func(p *spec.Pipeline) {
-			p.Aggregates = nil
+			p.Series, p.Aggregates = []string{"port"}, nil
 			for _, f := range fields {
 				p.Aggregates = append(p.Aggregates, spec.Named{Name: "n" + f, Text: "increase(" + f + ")"})
 			}
 		}
 	}
 	m := &meter{}
-	m.wants(t, "0:1 [0]", m.start(t, false, of("x")), m.run(20, 100))
+	ports := append([]float64{100}, make([]float64, 29)...) // so many that no delta outweighs the base
+	m.wants(t, "0:30 [0]", m.start(t, false, of("x")), m.run(20, ports...))
 	m.wants(t, "20:1 [0 1]", m.start(t, false, of("y", "x")), m.run(20, 101))
 	m.wants(t, "40:1 [4]", m.start(t, false, of("y")), m.run(20, 103))
 	m.wants(t, "60:1 [0 8]", m.start(t, false, of("x", "y")), m.run(20, 107))
