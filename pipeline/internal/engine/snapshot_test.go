@@ -58,6 +58,7 @@ type rig struct {
 	now     int64
 	results []map[string]any
 	counts  engine.Counts
+	unsaved bool // it takes no snapshots
 
 	worker *engine.Worker
 	serde  *records.Serde
@@ -103,6 +104,11 @@ func (r *rig) Load(p []state.Pointer) (map[state.Pointer][][]byte, error) { retu
 func (r *rig) restart(accept bool) error {
 	r.account()
 	r.serde = records.New(r.plan, make([]*registry.Client, 1), nil, slog.New(slog.DiscardHandler))
+	if len(r.commits) > 0 { // the checks of a start show it some records first, so it numbers fields in another order
+		var sample records.Buffer
+		sample.Reserve(1)
+		r.must(r.serde.Decode(r.t.Context(), both[0], []*kgo.Record{{Topic: "t", Value: []byte(`{"at":1700000000000,"c":1,"b":1}`)}}, &sample))
+	}
 	r.worker = engine.NewWorker(r.plan, r, true)
 	positions, err := r.plan.Locate(both, r.commits, checkpoint.Origin{Now: r.now, AcceptOffsets: accept, Retention: func(string) int64 { return 1 }}, r)
 	for i := range positions {
@@ -132,7 +138,7 @@ func (r *rig) account() {
 
 func (r *rig) Poll(req engine.Request) (engine.Fetch, error) {
 	f := r.fetch
-	r.fetch, f.Now, f.Saves = engine.Fetch{}, r.now, true
+	r.fetch, f.Now, f.Saves = engine.Fetch{}, r.now, !r.unsaved
 	for _, u := range req.Save {
 		pointer, links := u.Links(records.StoredLayout(r.serde, "t"), r.state.Extent(), r.now)
 		r.state.Append(links...)
@@ -222,6 +228,7 @@ func TestKilledWorkersGiveTheSameBits(t *testing.T) {
 		plan := longPlan(t, text)
 		for seed := range uint64(testsize.Seeds(5, 200)) {
 			calm, killed, kills := newRig(t, plan), newRig(t, plan), rand.New(rand.NewPCG(seed, 0))
+			calm.unsaved = true
 			for round := range uint64(16) {
 				calm.round(rand.New(rand.NewPCG(seed, round+1)))
 				if killed.round(rand.New(rand.NewPCG(seed, round+1))); kills.IntN(2) == 0 {
