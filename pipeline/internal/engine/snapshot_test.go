@@ -268,6 +268,9 @@ func TestStoredSnapshots(t *testing.T) {
 		text, err := os.ReadFile(file)
 		calm.must(err)
 		calm.must(json.Unmarshal(text, &old))
+		if !reflect.DeepEqual(calm.stored().Links, old.Links) {
+			t.Errorf("%s: this release writes other bytes", file)
+		}
 		next.state.Append(slices.Repeat([]state.Link{{}}, int(calm.state.Extent().End))...) // up to where the pointers begin
 		next.state.Append(old.Links...)
 		next.commits, next.ends, next.now = map[stream.Partition]checkpoint.Committed{both[0]: old.Commits[0], both[1]: old.Commits[1]}, maps.Clone(calm.ends), calm.now
