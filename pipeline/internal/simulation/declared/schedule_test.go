@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -39,7 +40,7 @@ type schedule struct {
 	seen     map[string]int
 	options  planner.Options
 	sessions [2]*session
-	quiet    int64          // when a record was last found uncommitted
+	quiet    int64          // when a record was last found uncommitted, or was read again
 	owner    map[string]int // by shard
 }
 
@@ -75,6 +76,11 @@ func (s *schedule) play() error {
 func (s *schedule) settled(calm int64) bool {
 	for id, log := range s.logs {
 		if s.committed[id].Offset < int64(len(log)) {
+			s.quiet = s.now
+		}
+	}
+	for _, run := range s.sessions {
+		if slices.ContainsFunc(run.worker.Status().Shards, func(shard engine.ShardStatus) bool { return shard.Replaying }) {
 			s.quiet = s.now
 		}
 	}
