@@ -14,6 +14,8 @@ type clock struct{ s *shard }
 
 func (k clock) take(p *partition, b *stream.Batch, now int64) error { return k.s.apply(p, b, now) }
 
+func (clock) holding(*partition) bool { return false }
+
 func (clock) request(r Request) Request { return r }
 
 func (k clock) applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (int, int64, error) {

@@ -20,6 +20,8 @@ type kind interface {
 type placing interface {
 	// take applies the records of a batch, as far as that can be done now.
 	take(p *partition, b *stream.Batch, now int64) error
+	// holding reports whether C waits for records of p that were read before, and are not applied.
+	holding(p *partition) bool
 	// request adds what the next poll has to do for records that could not be applied.
 	request(r Request) Request
 	// applyRun applies the rows from i on that share a place, at least one. They lie before until, and

@@ -30,6 +30,7 @@ type hold struct {
 	again   int64       // what waiting was, until all that was looked at is read again; MaxInt64
 	blind   bool        // one of them may have rows when it is read again
 	folded  spans.Early // the early records that the panes have; after a restart, fewer than are counted
+	owed    int64       // after a restart, the panes lack early records until the partition is read to here
 	paused  bool
 }
 
@@ -188,7 +189,7 @@ func (k *spanKind) request(r Request) Request {
 			continue
 		}
 		horizon := k.horizon(p)
-		enough := h.next >= p.front && p.stopAt == stream.None && p.watermark > horizon && p.watermark-horizon >= k.s.plan.Grace
+		enough := h.next >= max(p.front, h.owed) && p.stopAt == stream.None && p.watermark > horizon && p.watermark-horizon >= k.s.plan.Grace
 		switch {
 		case horizon > h.wake:
 			r.Again = append(r.Again, Offset{Partition: p.ID, At: p.applied})
@@ -202,3 +203,5 @@ func (k *spanKind) request(r Request) Request {
 	}
 	return r
 }
+
+func (k *spanKind) holding(p *partition) bool { return max(p.front, k.holds[p].owed) > p.applied }

@@ -138,10 +138,13 @@ func (k *spanKind) whole() int64 {
 	return whole
 }
 
-// closable keeps C before spans that are not known, and before records that wait.
+// closable keeps C before spans that are not known, and before records that wait or are counted and not read again.
 func (k *spanKind) closable() int64 {
 	limit := int64(math.MaxInt64)
 	for p, h := range k.holds {
+		if p.reached() < h.owed {
+			return stream.None
+		}
 		limit = min(limit, k.horizon(p), h.waiting, h.again)
 	}
 	return limit
@@ -180,10 +183,14 @@ func (k *spanKind) lastEnd(p *partition) int64 {
 }
 
 func (k *spanKind) restore(p *partition, pos checkpoint.Position) {
-	k.holds[p] = &hold{
+	h := &hold{
 		State: pos.Checkpoint.Spans(), restored: true, closed: pos.Checkpoint.Closed,
 		next: p.applied, waiting: math.MaxInt64, wake: math.MaxInt64, again: math.MaxInt64,
 	}
+	for _, run := range h.Early {
+		h.owed = max(h.owed, run.Offset)
+	}
+	k.holds[p] = h
 }
 
 func (k *spanKind) drop(p *partition) {

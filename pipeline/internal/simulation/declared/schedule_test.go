@@ -18,7 +18,11 @@ import (
 func TestSchedules(t *testing.T) {
 	first, _ := strconv.Atoi(os.Getenv("AGGRUN_FIRST_SEED"))
 	seen, n := map[string]int{}, testsize.Seeds(80, 2000)
-	for seed := first; seed < first+n; seed++ {
+	seeds := []int{1955} // a fast clock raises the watermark before early records are read again
+	for seed := range n {
+		seeds = append(seeds, first+seed)
+	}
+	for _, seed := range seeds {
 		d := dice{rand.New(rand.NewPCG(uint64(seed), 19))}
 		s := &schedule{seen: seen, broker: &broker{
 			world: newWorld(d), dice: d, now: epoch, committed: map[stream.Partition]checkpoint.Committed{}, totals: map[stream.Partition]engine.Counts{},
@@ -31,7 +35,7 @@ func TestSchedules(t *testing.T) {
 			t.Fatalf("seed %d: %v (%+v)", seed, err, s.settings)
 		}
 	}
-	t.Log(n, "schedules:", seen)
+	t.Log(len(seeds), "schedules:", seen)
 }
 
 // schedule runs two workers.
