@@ -96,6 +96,9 @@ func (p Rules) open(ref SnapshotRef, links [][]byte) *Snapshot {
 	return s
 }
 
+// otherRules is why a snapshot is not used by a worker whose windows lie elsewhere.
+const otherRules = "was made with other rules of the time zone"
+
 // snapshots are what the commits of some partitions point to.
 type snapshots struct {
 	usable   map[stream.Partition]*Snapshot
@@ -115,6 +118,8 @@ func (p Rules) loadSnapshots(asked []stream.Partition, committed map[stream.Part
 		case ref.IsZero() || ref.Offset > c.Offset || c.ofEarlierTopic():
 		case p.SnapshotLabel == nil || ref.Label != p.SnapshotLabel(id.Topic):
 			s.unusable[id] = "is of another version of the spec, or of aggrun"
+		case p.otherZoneData(&k): // the takeover reads its records again
+			s.unusable[id] = otherRules
 		case ref.Offset < bounds[id].Start:
 			s.unusable[id] = fmt.Sprintf("ends at offset %d", ref.Offset)
 		case o.State != nil && (ref.First < o.State.Start || ref.First >= o.State.End):
@@ -148,7 +153,7 @@ func (p Rules) loaded(ref SnapshotRef, links [][]byte, err error) (*Snapshot, st
 	if s := p.open(ref, links); s != nil {
 		return s, ""
 	}
-	return nil, "was made with other rules of the time zone"
+	return nil, otherRules
 }
 
 // outdated names the changes of the spec, if they are why the snapshot of a checkpoint cannot be used.
