@@ -2,6 +2,7 @@ package engine
 
 import (
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/windows"
 	"github.com/aggrun/aggrun/spec"
@@ -81,20 +82,18 @@ type replaying interface {
 
 // kinds are the kinds of windows. A spec has the first one that matches.
 var kinds = []struct {
-	matches func(spec.Window) bool
+	matches func(planner.Opened) bool
 	make    func(*shard) kind
 }{
-	{func(w spec.Window) bool { return w.Kind() == spec.KindSessions }, newSessions},
-	{func(w spec.Window) bool { return w.Kind() == spec.KindSpans }, newSpanKind},
-	{func(spec.Window) bool { return true }, func(s *shard) kind { return clock{s} }},
+	{func(p planner.Opened) bool { return p.Spec.Window.Kind() == spec.KindSessions }, newSessions},
+	{func(p planner.Opened) bool { return p.Spec.Window.Kind() == spec.KindSpans }, newSpanKind},
+	{func(p planner.Opened) bool { return p.Carries }, newCarrying},
+	{func(planner.Opened) bool { return true }, func(s *shard) kind { return clock{s} }},
 }
 
 func newKind(s *shard) kind {
-	if s.plan.Carries {
-		return newCarrying(s)
-	}
 	i := 0
-	for !kinds[i].matches(s.plan.Spec.Window) {
+	for !kinds[i].matches(s.plan) {
 		i++
 	}
 	return kinds[i].make(s)
