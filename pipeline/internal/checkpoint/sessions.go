@@ -102,3 +102,14 @@ func (p Rules) firstNeeded(t int64) int64 {
 	}
 	return t
 }
+
+// lackingSessions marks positions that begin after records up to a time, which may be None. Other windows
+// that lack records are skipped, but nothing shows whether a session had any.
+func (p Rules) lackingSessions(positions []Position, through int64) []Position {
+	for i := range positions {
+		if p.Sessions {
+			positions[i].Incomplete = through
+		}
+	}
+	return positions
+}

@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file finds what a worker finds out only after it has joined its group, for a report that is
@@ -49,7 +50,11 @@ func findGaps(c *check, pos checkpoint.Position) {
 	if pos.Anew {
 		gap("a topic was deleted and recreated: it is read from its first record on; records of the old topic that were in open windows are lost")
 	}
-	if pos.Incomplete != stream.None && (pos.Committed || pos.Takeover != nil) {
+	switch {
+	case pos.Incomplete == stream.None || !pos.Committed && pos.Takeover == nil:
+	case c.plan.Spec.Window.Kind() == spec.KindSessions:
+		gap("records are missing before the offsets at which reading continues: a session that was going on is written from its first record that is read")
+	default:
 		gap("records are missing before the offsets at which reading continues: windows that would lack them are skipped")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file reports versions of a pipeline: which one is at work, and what this one
@@ -85,6 +86,10 @@ func (p *Pipeline) warnOfGaps(plan *planner.Plan, positions []checkpoint.Positio
 		}
 	}
 	for shard, end := range incomplete {
+		if plan.Spec.Window.Kind() == spec.KindSessions {
+			p.Log.Warn("earlier records are not read: a session that was going on is written from its first record that is read", "shard", shard, "not_read_through", cluster.Moment(end))
+			continue
+		}
 		p.Log.Warn("records are missing before the offsets at which reading continues: windows that would lack them are skipped", "shard", shard, "skipped_through", cluster.Moment(end))
 	}
 }
