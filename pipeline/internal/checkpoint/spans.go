@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/spans"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
@@ -35,6 +36,14 @@ func SpansAfter(positions []Position) int64 {
 		after = min(after, positions[i].Checkpoint.Closed)
 	}
 	return after
+}
+
+// LostSpans reports whether the last span that positions have written is gone from a ledger that begins after
+// a time. Then those that were declared next may be gone too.
+func LostSpans(positions []Position, ledger *spans.Ledger, after int64) bool {
+	return !ledger.Follows() && slices.ContainsFunc(positions, func(pos Position) bool {
+		return pos.Committed && pos.Checkpoint.Closed == after && after > pos.Checkpoint.Skipped
+	})
 }
 
 // LookBack moves positions back to the records of open spans that their commits did not keep: those of a

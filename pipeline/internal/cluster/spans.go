@@ -35,6 +35,8 @@ type SpanReader struct {
 	ends    map[stream.Partition]stream.End // of the next mark; nil: they are not asked for yet
 	marked  time.Time
 	counted time.Time
+
+	Trimmed bool // reading began where retention has cut a partition
 }
 
 // ReadSpans reads the spans that end after a time, up to the end of their topic. The reader has to be closed.
@@ -63,8 +65,13 @@ func (r *SpanReader) connect(ctx context.Context, since int64) (err error) {
 	if err != nil {
 		return err
 	}
+	bounds, err := r.cluster.Logs(ctx, r.clock).Bounds(r.ids)
+	if err != nil {
+		return err
+	}
 	from := map[int32]kgo.Offset{}
 	for id, at := range found {
+		r.Trimmed = r.Trimmed || at.Offset > 0 && at.Offset == bounds[id].Start
 		r.next[id], from[id.ID] = at.Offset, kgo.NewOffset().At(at.Offset)
 	}
 	if r.batch, err = NewDecompressor(); err != nil {

@@ -45,6 +45,10 @@ func (s *Session) readSpans(ctx context.Context, positions []checkpoint.Position
 	if err != nil {
 		return err
 	}
+	if reader.Trimmed && checkpoint.LostSpans(positions, ledger, after) {
+		s.Log.Warn("retention has removed the last written span from its topic: later spans that it has removed get no result, and their records count as outside every span",
+			"topic", plan.Spans.Topic, "closed_through", cluster.Moment(after))
+	}
 	if s.Backfill != nil {
 		ledger.Complete()
 	} else if err := plan.LookBack(positions, ledger, s.Origin, s.Cluster.Logs(ctx, s.clock).Decoding(s.Schemas.Trial)); err != nil {

@@ -59,6 +59,7 @@ type Ledger struct {
 	marked  int64 // the latest end at the last mark
 	settled int64 // and at the mark before it: earlier spans of other partitions have come since
 	whole   bool
+	follows bool // a span that ends at after was read
 	entries []Entry
 }
 
@@ -102,6 +103,7 @@ func ReadAll(rules Rules, partitions int, after int64, next func() (n News, now 
 func (l *Ledger) Take(n News, now, decided int64) (added []*stream.Span) {
 	for _, d := range n.Declared {
 		fate := l.judge(d, now)
+		l.follows = l.follows || d.Span != nil && d.Span.End == l.after
 		switch {
 		case fate != Counted:
 		case d.Span.End > l.after:
@@ -180,6 +182,9 @@ func (l *Ledger) Horizon() int64 {
 	}
 	return horizon
 }
+
+// Follows reports whether the topic still has a span that ends at the time after which the ledger begins.
+func (l *Ledger) Follows() bool { return l.follows }
 
 // Complete says that no more spans come.
 func (l *Ledger) Complete() { l.whole = true }
