@@ -125,3 +125,15 @@ func TestMissingTopicOfSpansIsRefused(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 }
+
+func TestCloseOpenLeavesEmptySpansThatAreStillToCome(t *testing.T) {
+	runBeside(t)
+	w, text := newSpanWorld(t, time.Minute), fmt.Sprintf(spansSpec, "1h, empty: true")
+	w.declare("a", 10, 30, 40)
+	w.declare("over", 200, 300, 310)
+	w.declare("planned", 1_800_000, 1_900_000, 320)
+	if _, err := w.runPlain(text, true); err != nil {
+		t.Fatal(err)
+	}
+	w.want(`["a"] 6`, `["over"] null`)
+}

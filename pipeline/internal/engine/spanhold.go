@@ -23,6 +23,7 @@ type hold struct {
 	spans.State
 	restored bool  // Digest is still to be compared with the ledger
 	closed   int64 // the C of Digest
+	began    int64 // under --until-end, the clock at the start; else MaxInt64
 
 	next    int64       // the offset that comes next; if it is above the partition's applied, records wait
 	waiting int64       // the earliest time of those that wait; MaxInt64

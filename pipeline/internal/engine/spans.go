@@ -171,12 +171,12 @@ func (k *spanKind) emit(e windows.Emission, most int) ([]stream.Result, int64, b
 }
 
 // lastEnd lets silence close spans without records, too, if they have results. A partition that never had a
-// record is idle at once, so its silence does not count.
+// record is idle at once, so its silence does not count. A span that ends after the start of --until-end may still get records.
 func (k *spanKind) lastEnd(p *partition) int64 {
 	if !k.s.plan.Spec.Window.Empty || p.largest == stream.None && p.stopAt == stream.None {
 		return k.clock.lastEnd(p)
 	}
-	if end := k.known().LastEnd(math.MaxInt64); end > k.s.committedThrough {
+	if end := max(k.known().LastEnd(k.holds[p].began), k.clock.lastEnd(p)); end > k.s.committedThrough {
 		return end
 	}
 	return stream.None
@@ -185,7 +185,10 @@ func (k *spanKind) lastEnd(p *partition) int64 {
 func (k *spanKind) restore(p *partition, pos checkpoint.Position) {
 	h := &hold{
 		State: pos.Checkpoint.Spans(), restored: true, closed: pos.Checkpoint.Closed,
-		next: p.applied, waiting: math.MaxInt64, wake: math.MaxInt64, again: math.MaxInt64,
+		next: p.applied, waiting: math.MaxInt64, wake: math.MaxInt64, again: math.MaxInt64, began: math.MaxInt64,
+	}
+	if pos.Stop != stream.None {
+		h.began = pos.End.Asked
 	}
 	for _, run := range h.Early {
 		h.owed = max(h.owed, run.Offset)
