@@ -64,3 +64,22 @@ func TestShortWindowsHaveNoStateTopic(t *testing.T) {
 	}
 	w.wantTopics("[meters sums]")
 }
+
+// A glob may match a topic that needs snapshots. Without the state topic, the others are read all the same.
+func TestOnlyTopicsThatNeedSnapshotsWaitForTheStateTopic(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	for topic, retention := range map[string]string{"kept": "-1", "brief": "172800000", "months": "-1", "m-dead-letter": "-1"} {
+		w.create(topic, map[string]string{"retention.ms": retention})
+	}
+	w.putTexts("kept", 0, epoch, `{"a":1}`)
+	w.putTexts("brief", 0, epoch, `{"a":2}`)
+	_, err := w.runPlain(fmt.Sprintf(monthly, "create: false"), true)
+	for _, want := range []string{"topic brief", "create it with one partition", "the other topics are processed"} {
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%v, want %q", err, want)
+		}
+	}
+	if got := strings.Join(w.texts("months"), "\n"); !strings.Contains(got, `"sum_a":1`) {
+		t.Errorf("results: %s", got)
+	}
+}
