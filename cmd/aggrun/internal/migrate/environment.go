@@ -67,7 +67,7 @@ var ofCluster = []variable{
 
 // withoutCounterpart are the variables that no spec has, with the reasons.
 var withoutCounterpart = []struct{ names, reason string }{
-	{"STORE", "aggrun has no state store. After a restart, it reads the records of open windows again"},
+	{"STORE", "aggrun needs no local store. After a restart, it reads the records of open windows again"},
 	{"AGENTS_OUTPUT_DIR AGENT_TEMPLATE_FILE", "aggrun generates no code. What a template of your own computes belongs in derive and aggregates"},
 	{"NTOPICS NFIELDS FREQUENCY MAX_MESSAGES SOURCE_TOPIC_NAME_PREFIX SOURCE_TOPIC_NAME_PRFIX",
 		"it describes the example, for which aggrun init-example and aggrun produce have flags"},
