@@ -58,8 +58,9 @@ page: ## use the page in a headless browser; PICTURES=DIR keeps pictures of it
 	testdata/page/run $(PICTURES)
 
 .PHONY: simulate
-simulate: ## N simulated schedules of the protocol (N=20000)
-	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -run 'TestSimulate|TestSnapshots|TestSessions' -timeout 30m ./pipeline/internal/simulation/
+simulate: ## N simulated schedules of the protocol, and of each kind of window and of state (N=20000)
+	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -run 'TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions' -timeout 90m ./pipeline/internal/simulation/
+	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -timeout 30m ./pipeline/internal/simulation/declared
 
 .PHONY: exhaustive
 exhaustive: ## every run of small schedules of the protocol, within two faults and with these SWITCHES (SWITCHES=0)
@@ -75,7 +76,7 @@ error-codes: ## each error code of brokers and registries, once at each request;
 
 .PHONY: mutants
 mutants: ## seeded bugs of the protocol, each of which the simulator has to catch; all, or some (ONLY=hop-*, PART=2/4)
-	$(MUTANTS) protocol
+	$(MUTANTS) protocol spans
 
 .PHONY: client-mutants
 client-mutants: ## seeded bugs of the client, each of which a named test or some of 40 seeds have to catch
@@ -147,11 +148,6 @@ snapshots-check: build kafka-up ## snapshots on the real Kafka (OLD=PATH of an o
 .PHONY: spans-check
 spans-check: build kafka-up ## window.from on the real Kafka, with kills and live, against Python's statistics
 	@testdata/spans/run
-
-.PHONY: spans-simulate
-spans-simulate: ## N simulated schedules of window.from, and seeded bugs that they have to catch (N=20000)
-	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -v -timeout 30m ./pipeline/internal/simulation/declared
-	$(MUTANTS) spans
 
 .PHONY: secure-up
 secure-up: ## a real Kafka with TLS, logins and an authorizer

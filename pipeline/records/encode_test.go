@@ -80,7 +80,7 @@ func resultsOf(g *rand.Rand, n int) []stream.Result {
 // encodePlainly does the same as encode, without reusing memory.
 func encodePlainly(t *testing.T, s *Serde, results []stream.Result) (all []*kgo.Record) {
 	for _, r := range results {
-		encoder, err := s.encoding(context.Background(), s.bySink[r.Sink])
+		encoder, err := s.encoding(context.Background(), s.bySink[r.Sink], r.Sink)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -168,7 +168,7 @@ func clearSubjects(ctx context.Context, url, name string) error {
 // own returns the names that begin with that of a bench.
 func own(names []string, name string) (mine []string) {
 	for _, n := range names {
-		if strings.HasPrefix(n, name) {
+		if strings.HasPrefix(strings.TrimPrefix(n, "aggrun-state."), name) { // state topics are named after their groups
 			mine = append(mine, n)
 		}
 	}
