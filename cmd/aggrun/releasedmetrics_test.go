@@ -35,6 +35,7 @@ func TestReleasedMetrics(t *testing.T) {
 		checkMetric(t, apart[name], name, kind, labels)
 		checkMetric(t, plain[name], name, kind, slices.DeleteFunc(labels, func(l string) bool { return slices.Contains(ofPartitions, l) }))
 	}
+	apart["aggrun_spans_total"] = &dto.MetricFamily{} // only pipelines with window.from have it
 	t.Run("named in files", func(t *testing.T) { checkNames(t, vocabulary(plain), vocabulary(apart)) })
 }
 
