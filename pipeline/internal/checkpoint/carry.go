@@ -73,10 +73,13 @@ const (
 )
 
 // locateCarry gives positions the carry of their shards.
-func (p Rules) locateCarry(positions []Position, committed map[stream.Partition]Committed, accept bool, log Log) error {
-	loader, loads := log.(state.Loader)
-	if p.Carry.Mark == 0 || !loads {
+func (p Rules) locateCarry(positions []Position, committed map[stream.Partition]Committed, o Origin, log Log) error {
+	if p.Carry.Mark == 0 {
 		return nil
+	}
+	loader, loads := log.(state.Loader)
+	if !loads {
+		return p.checkCarry(committed, o)
 	}
 	last, byShard := p.lastCheckpoints(committed), map[string]*Carry{}
 	for i := range positions {
@@ -88,7 +91,27 @@ func (p Rules) locateCarry(positions []Position, committed map[stream.Partition]
 			*pos.Carry = Carry{Closed: pos.Checkpoint.Closed, Table: carry.New(), Baselines: skipped}
 		}
 	}
-	return p.load(byShard, accept, loader)
+	return p.load(byShard, o.AcceptOffsets, loader)
+}
+
+// checkCarry finds, without loading it, a carry that lies beyond the end of the state topic.
+func (p Rules) checkCarry(committed map[stream.Partition]Committed, o Origin) error {
+	if o.State == nil || o.AcceptOffsets {
+		return nil
+	}
+	last := p.lastCheckpoints(committed)
+	for _, shard := range slices.Sorted(maps.Keys(last)) {
+		if mark, pointer := last[shard].Carried(); mark == p.Carry.Mark && !pointer.IsZero() && pointer.First >= o.State.End {
+			return carryGone(shard)
+		}
+	}
+	return nil
+}
+
+func carryGone(shard string) error {
+	return stream.Stopf("shard %s: the last samples of its series are gone from the state topic, damaged, or written by a later release; "+
+		"use --accept-offsets once to continue without them: the next sample of each series is then a baseline, "+
+		"and the growth before it is in no window", shard)
 }
 
 // lastCheckpoints returns the checkpoint with the latest carry of each shard that has commits.
@@ -150,9 +173,7 @@ func (p Rules) load(byShard map[string]*Carry, accept bool, from state.Loader) e
 		case accept:
 			c.Rewrite, c.Baselines = true, lostCarry
 		default:
-			return stream.Stopf("shard %s: the last samples of its series are gone from the state topic, damaged, or written by a later release; "+
-				"use --accept-offsets once to continue without them: the next sample of each series is then a baseline, "+
-				"and the growth before it is in no window", shard)
+			return carryGone(shard)
 		}
 	}
 	return nil
