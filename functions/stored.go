@@ -108,11 +108,11 @@ func storeList[T any](c coder, list *[]T, item func(*T)) {
 
 func (t *tally) store(c coder) { c.int(&t.n) }
 
-func (t *conditions) store(c coder) { c.int(&t.n) }
+func (c *conditions) store(to coder) { to.int(&c.n) }
 
-func (p *pair) store(c coder) {
-	c.float(&p.hi)
-	c.float(&p.lo)
+func (a *pair) store(c coder) {
+	c.float(&a.hi)
+	c.float(&a.lo)
 }
 
 func (s *sums) store(c coder) {
@@ -223,17 +223,17 @@ func (a *axis) store(c coder) {
 	a.sums.store(c)
 }
 
-func (m *comoments) store(c coder) {
-	c.int(&m.n)
-	m.x.store(c)
-	m.y.store(c)
-	m.xy.store(c)
-	c.flag(&m.infinite)
+func (c *comoments) store(to coder) {
+	to.int(&c.n)
+	c.x.store(to)
+	c.y.store(to)
+	c.xy.store(to)
+	to.flag(&c.infinite)
 }
 
-func (h *cardinality) store(c coder) {
-	storeList(c, &h.hashes, c.word)
-	c.bytes(&h.ranks)
+func (c *cardinality) store(to coder) {
+	storeList(to, &c.hashes, to.word)
+	to.bytes(&c.ranks)
 }
 
 func (t *track) store(c coder) {

@@ -90,7 +90,8 @@ func (k *spanKind) lookAhead(p *partition, b *stream.Batch, now int64) error {
 	horizon := k.horizon(p)
 	h.blind = h.blind || slices.ContainsFunc(b.Bad, func(r stream.BadRecord) bool { return r.Unknown && r.Offset >= h.next })
 	from, _ := slices.BinarySearch(b.Offsets, h.next)
-	for i, to := from, 0; i < len(b.Offsets); i = to {
+	var to int
+	for i := from; i < len(b.Offsets); i = to {
 		_, to = b.RecordAt(i)
 		first, last := slices.Min(b.Times[i:to]), slices.Max(b.Times[i:to])
 		if h.folded.Has(b.Offsets[i], last) {
@@ -152,7 +153,8 @@ func (k *spanKind) applyEarly(p *partition, b *stream.Batch, from, to int, run s
 func (k *spanKind) passEarly(p *partition, b *stream.Batch) {
 	early := k.holds[p].Early
 	from, _ := slices.BinarySearch(b.Offsets, max(p.applied, p.committed))
-	for i, to := from, 0; i < len(b.Offsets) && early.Has(b.Offsets[i], stream.None); i = to {
+	var to int
+	for i := from; i < len(b.Offsets) && early.Has(b.Offsets[i], stream.None); i = to {
 		if _, to = b.RecordAt(i); early.Has(b.Offsets[i], slices.Max(b.Times[i:to])) {
 			p.countEarly(b, i, -1)
 		}

@@ -175,7 +175,8 @@ func (k *spanKind) applyRecord(p *partition, b *stream.Batch, r *record, live bo
 	var late, refused []paneRow
 	slices.SortFunc(r.passing, func(a, b paneRow) int { return cmp.Compare(a.row, b.row) })
 	r.closed = len(r.passing) // countRow gets only late ones
-	for i, j := 0, 0; i < len(r.passing); i = j {
+	var j int
+	for i := 0; i < len(r.passing); i = j {
 		at, list := k.stretchAt(r.passing[i].pane), s.scratch.rows[:0]
 		for j = i; j < len(r.passing) && at.first <= r.passing[j].pane && r.passing[j].pane <= at.last; j++ {
 			list, h.Settled = append(list, r.passing[j].row), max(h.Settled, r.passing[j].pane+1)
