@@ -48,7 +48,7 @@ type pathValue struct {
 
 func valuesIn(path string, v reflect.Value) (all []pathValue) {
 	switch {
-	case path == ".Window.Timezone":
+	case path == ".Window.Timezone" || path == ".Window.Spans":
 		return []pathValue{{path, v}}
 	case v.Kind() == reflect.Pointer:
 		return valuesIn(path, v.Elem())
@@ -81,6 +81,8 @@ func alter(v reflect.Value) {
 		v.Set(reflect.ValueOf(map[string][]byte{"x": nil}))
 	case *time.Location:
 		v.Set(reflect.ValueOf(time.FixedZone("x", 0)))
+	case *spec.Spans:
+		v.Set(reflect.ValueOf(&spec.Spans{From: spec.Source{Topics: []string{"x"}}}))
 	case bool:
 		v.SetBool(!v.Bool())
 	default:

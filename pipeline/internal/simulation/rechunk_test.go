@@ -139,7 +139,7 @@ func (c *reader) begin(w *world) {
 func (c *reader) Poll(req engine.Request) (engine.Fetch, error) {
 	c.takeBack()
 	c.w.now += c.dice.between(1, 300*ms)
-	f := engine.Fetch{Now: c.w.now}
+	f := engine.Fetch{Now: c.w.now, State: c.w.state.Extent()}
 	if !c.begun {
 		c.begun = true
 		f.Events = c.take()
@@ -190,6 +190,7 @@ func (c *reader) take() []engine.Event {
 }
 
 func (c *reader) Commit(commit *engine.Commit) (bool, error) {
+	c.w.state.Append(commit.State...)
 	if c.cut && c.dice.chance(20) {
 		c.r.aborts++
 		for id, next := range c.next {
