@@ -39,6 +39,7 @@ var skippedFields = map[string][]string{
 	"shard":          {"others", "plan", "fields", "panes", "kind"},
 	"Store":          {"plan", "states", "records", "free", "slab", "panes", "paneSlab", "programs", "folder", "gathering", "grouper", "emitter", "room"},
 	"sinkBackoff":    {"refused"},
+	"scratch":        {"now"},
 	"pane":           {"groups"},
 	"partitionModel": {"source"},
 	"sample":         {"e"},
