@@ -179,6 +179,7 @@ func (c *reader) take() []engine.Event {
 		origin.Stops[src.id], origin.Present[src.id] = int64(len(src.entries)), true
 	}
 	positions := must(c.w.plan.Locate(ids, c.offsets, origin, look{w: c.w}))
+	c.recall(positions)
 	for _, pos := range positions {
 		c.next[pos.Partition], c.from[pos.Partition] = pos.Checkpoint.Replay, pos.Checkpoint.Replay
 		if pos.Checkpoint.Replay < pos.Offset {
