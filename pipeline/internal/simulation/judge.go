@@ -228,6 +228,13 @@ func (j *judge) heads(s *session, l *shardModel, offsets []engine.Offset) int64 
 			l.skipped = max(l.skipped, pos.Checkpoint.Skipped)
 			l.closed = max(l.closed, pos.Checkpoint.Skipped)
 			l.covered = max(l.covered, pos.Checkpoint.Skipped)
+			// If the offsets are split over commits, the first C can be the start of a partition that follows.
+			if slices.ContainsFunc(l.books, func(o *partitionModel) bool {
+				start, taken := s.taken[o.id]
+				return taken && !o.begun && start.Checkpoint.Skipped == closed
+			}) {
+				l.closed, l.covered = max(l.closed, closed), max(l.covered, closed)
+			}
 		}
 	}
 	if closed < l.closed {
