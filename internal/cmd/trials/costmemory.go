@@ -50,7 +50,7 @@ func memoryCost(b backlog) func(context.Context, *stage, string) (measure, error
 
 // fill writes the records. The keys take turns, and each has one partition. A single key has all.
 func (b backlog) fill(ctx context.Context, s *stage, topic string) error {
-	schema, err := b.register(ctx, s.sourceRegistry, topic+"-backlog")
+	schema, err := b.register(ctx, s.sourceRegistry, topic+"-value")
 	if err != nil {
 		return err
 	}
@@ -81,6 +81,12 @@ func (b backlog) register(ctx context.Context, registry, subject string) (id int
 	client, err := sr.NewClient(sr.URLs(registry))
 	if err != nil {
 		return 0, err
+	}
+	// The topic was made with another schema, and workers check their specs against the latest.
+	for _, how := range []sr.DeleteHow{sr.SoftDelete, sr.HardDelete} {
+		if _, err := client.DeleteSubject(ctx, subject, how); err != nil {
+			return 0, err
+		}
 	}
 	made, err := client.CreateSchema(ctx, subject, sr.Schema{Schema: `{"type": "record", "name": "Backlog", "fields": [` + strings.Join(members, ", ") + `]}`})
 	return int32(made.ID), err
