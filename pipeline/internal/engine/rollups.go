@@ -64,6 +64,11 @@ func (w *Worker) linkShards() {
 	}
 }
 
+// replays reports whether any size still reads committed records of a partition again.
+func (s *shard) replays(p *partition) bool {
+	return p.replaying() || slices.ContainsFunc(s.others, func(o *shard) bool { return o.partition(p.ID).replaying() })
+}
+
 // requestAll returns what all sizes ask of the next poll.
 func (w *Worker) requestAll() Request {
 	asked := w.endsAsked
