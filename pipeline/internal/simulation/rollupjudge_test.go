@@ -21,6 +21,7 @@ type rollupJudge struct {
 	w     *world
 	sizes []*sizeJudge // the first size, and then the rollups of both specs
 	seen  map[string]int
+	found map[string]int64 // by sink, the latest result that a worker has found there
 }
 
 type sizeJudge struct {
@@ -42,7 +43,7 @@ const (
 var rollupEvents = []string{rollupResults, rollupLetter, rollupAdded, rollupRemoved, rollupFollows, rollupRestored}
 
 func newRollupJudge(w *world, seen map[string]int) *rollupJudge {
-	r := &rollupJudge{w: w, seen: seen, sizes: []*sizeJudge{{judge: w.judge}}}
+	r := &rollupJudge{w: w, seen: seen, found: map[string]int64{}, sizes: []*sizeJudge{{judge: w.judge}}}
 	for _, rollup := range slices.Concat(w.scripts[0].spec.Rollups, w.scripts[1].spec.Rollups) {
 		if !slices.ContainsFunc(r.sizes, func(j *sizeJudge) bool { return j.size == rollup.Size }) {
 			j := judgeOf(w, [2]*script{w.scripts[0].alone(rollup), w.scripts[1].alone(rollup)})
@@ -90,6 +91,9 @@ func (r *rollupJudge) origin(s *session) checkpoint.Origin {
 				o.Written[l.sink] = max(end, known)
 			}
 		}
+	}
+	for sink, end := range o.Written {
+		r.found[sink] = max(r.found[sink], end)
 	}
 	return o
 }
@@ -258,7 +262,7 @@ func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 				b.raised, b.refused, l.closed = slices.Clone(like.raised), slices.Clone(like.refused), max(l.closed, pos.Checkpoint.Closed)
 			}
 		}
-		if most := max(first.closed, r.origin(view).Written[l.sink], l.last()); !trimmed && l.closed > most {
+		if most := max(first.closed, r.found[l.sink], l.last()); !trimmed && l.closed > most {
 			j.violate("%s begins at C %s, should at %s at most", l.sink, j.w.clockTime(l.closed), j.w.clockTime(most))
 		}
 		l.skipped, l.covered, l.at, l.left = l.closed, l.closed, first.at, r.w.now-r.w.script.t0

@@ -63,15 +63,16 @@ func (s *session) upload(all []*engine.Upload) {
 			w.state.Append(links...)
 			w.logf("%s: snapshot of %v: %v", s, u.Partition, saved.Err)
 			s.saved = append(s.saved, saved)
-			n.harm(&w.state, pointer, s.plan)
+			n.harm(&w.state, pointer, planner.Open(w.plan).Carries || planner.Open(s.plan).Carries)
 		})
 	}
 }
 
-// harm sometimes damages or removes a snapshot that replay can replace. Nothing replaces carry.
-func (n *snapshotting) harm(topic *state.Memory, p state.Pointer, plan *planner.Plan) {
+// harm sometimes damages or removes a snapshot that replay can replace. Nothing replaces carry,
+// and commits may point to it also while a spec without any is rolled out.
+func (n *snapshotting) harm(topic *state.Memory, p state.Pointer, carries bool) {
 	switch log := topic.Extent(); {
-	case n.expires || planner.Open(plan).Carries || log.End <= max(p.First, log.Start):
+	case n.expires || carries || log.End <= max(p.First, log.Start):
 	case n.chance(10):
 		topic.Damage(log.End - 1)
 	case n.chance(3):
