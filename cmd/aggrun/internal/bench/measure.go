@@ -71,7 +71,7 @@ func (j Job) Work(ctx context.Context, log *slog.Logger, w io.Writer) error {
 	if j.Pipeline != nil {
 		collector.MakeRoom(ctx) // like the command run; the floor is an ordinary client
 	}
-	m := &meter{reading: map[int32]time.Time{}}
+	m := newMeter(j.Pipeline != nil)
 	s, last, err := j.read(ctx, log, m)
 	end := used()
 	if err = errors.Join(err, idle.stop()); err != nil {
@@ -102,13 +102,23 @@ func (j Job) read(ctx context.Context, log *slog.Logger, m *meter) (Sample, time
 type meter struct {
 	mu      sync.Mutex
 	reading map[int32]time.Time // when each broker's latest response started to arrive
+	joining atomic.Bool         // until a pipeline is in its group, it fetches only samples for its checks
 	started atomic.Bool
 	first   usage
 }
 
+func newMeter(joins bool) *meter {
+	m := &meter{reading: map[int32]time.Time{}}
+	m.joining.Store(joins)
+	return m
+}
+
 // OnBrokerE2E records responses to fetches.
 func (m *meter) OnBrokerE2E(broker kgo.BrokerMetadata, key int16, e2e kgo.BrokerE2E) {
-	if key != kmsg.Fetch.Int16() || m.started.Load() {
+	if key == kmsg.SyncGroup.Int16() {
+		m.joining.Store(false)
+	}
+	if key != kmsg.Fetch.Int16() || m.joining.Load() || m.started.Load() {
 		return
 	}
 	m.mu.Lock()
