@@ -65,51 +65,53 @@ func MovesSessions(aspect string) bool {
 	return slices.Contains([]string{"window", "group_by", "where", "derive", "time"}, aspect)
 }
 
-// lookBackForSessions prepares the section for a replay that another version of the spec begins earlier. The
-// floors stay, unless event times are others now.
-func (p Rules) lookBackForSessions(pos *Position, closed int64, otherTimes bool) {
+// movesOpenSessions reports whether the version that takes a position over may end its open sessions elsewhere.
+func movesOpenSessions(pos *Position) bool {
 	c := &pos.Checkpoint
-	pos.Takeover.OtherSessions = c.Sections[SectionSessions] != "" && c.Replay < pos.Offset && slices.ContainsFunc(pos.Takeover.Changed, MovesSessions)
-	if !p.Sessions {
-		return
+	return c.Sections[SectionSessions] != "" && c.Replay < pos.Offset && slices.ContainsFunc(pos.Takeover.Changed, MovesSessions)
+}
+
+// sessionKind is the kind of windows that pauses end.
+type sessionKind struct{ clockKind }
+
+func (sessionKind) bound() string { return "window.max" }
+
+// firstNeeded is earlier, so that sessions which go on at t are read whole.
+func (k sessionKind) firstNeeded(t int64) int64 { return max(k.Undecided(t), 0) }
+
+// start marks positions that begin after records. Other windows that lack records are skipped, but nothing
+// shows whether a session had any.
+func (k sessionKind) start(positions []Position, t int64, trimmed func() (int64, error)) error {
+	lacking := positions[0].Checkpoint.Skipped
+	if t != stream.None {
+		k.catchUp(positions, t)
+		var err error
+		if lacking, err = trimmed(); err != nil || lacking <= k.firstNeeded(t) {
+			return err
+		}
 	}
+	for i := range positions {
+		positions[i].Incomplete = lacking
+	}
+	return nil
+}
+
+func (k sessionKind) catchUp(positions []Position, closed int64) {
+	for i := range positions {
+		c, s := &positions[i].Checkpoint, CatchingUp(k.Windows, closed)
+		s.CatchUp = c.Closed // retention can have made it later
+		c.Sections[SectionSessions] = s.Encode()
+	}
+}
+
+// lookBack keeps the floors, unless event times are others now.
+func (k sessionKind) lookBack(c *Checkpoint, closed int64, otherTimes bool) {
 	s := SessionsOf(c)
 	if s.Horizon, s.Bar = stream.None, stream.None; closed != stream.None {
-		s.Horizon = p.Undecided(closed)
+		s.Horizon = k.Undecided(closed)
 	}
 	if otherTimes {
 		s.Changes = nil
 	}
 	c.Sections[SectionSessions] = s.Encode()
-}
-
-// catchUp marks positions without a commit that begin early enough for all sessions which close after a C.
-func (p Rules) catchUp(positions []Position, closed int64) []Position {
-	for i := range positions {
-		if c := &positions[i].Checkpoint; p.Sessions {
-			s := CatchingUp(p.Windows, closed)
-			s.CatchUp = c.Closed // retention can have made it later
-			c.Sections[SectionSessions] = s.Encode()
-		}
-	}
-	return positions
-}
-
-// firstNeeded is the time from which on a start at t reads. Sessions that go on at t are read whole.
-func (p Rules) firstNeeded(t int64) int64 {
-	if p.Sessions {
-		return max(p.Undecided(t), 0)
-	}
-	return t
-}
-
-// lackingSessions marks positions that begin after records up to a time, which may be None. Other windows
-// that lack records are skipped, but nothing shows whether a session had any.
-func (p Rules) lackingSessions(positions []Position, through int64) []Position {
-	for i := range positions {
-		if p.Sessions {
-			positions[i].Incomplete = through
-		}
-	}
-	return positions
 }

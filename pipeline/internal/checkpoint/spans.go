@@ -12,6 +12,11 @@ import (
 // This file completes positions for windows that another topic declares. What these need depends on the
 // spans, and from where the spans are read depends on the positions.
 
+// spanKind is the kind of windows that another topic declares.
+type spanKind struct{ clockKind }
+
+func (spanKind) followsFromC() bool { return false }
+
 // Spans is what the checkpoint remembers about spans.
 func (c *Checkpoint) Spans() spans.State { return spans.StateOf(c.Sections[SectionSpans], c.Skipped) }
 

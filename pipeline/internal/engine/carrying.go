@@ -36,20 +36,16 @@ func (k *carrying) restore(p *partition, pos checkpoint.Position) {
 	}
 }
 
-// storeCarry adds to a commit what it changes in the carry of a shard. The results are listed by now. A
-// commit without results changes nothing, though an aborted one before it may have.
-func (w *Worker) storeCarry(c *Commit, t *shard) {
-	k, ok := t.kind.(*carrying)
-	if !ok {
-		return
-	}
-	if !t.hasResults {
+// store adds a base or a delta. A commit without results changes nothing, though an aborted one before it
+// may have.
+func (k *carrying) store(c *Commit, log state.Extent, now int64) {
+	if !k.s.hasResults {
 		k.table.Discard()
 	}
 	var link state.Link
 	switch k.next = k.chain; {
-	case k.rewrite || k.table.Changed() && k.chain.WantsBase(w.stateLog, w.now):
-		k.next, link = state.Begin(k.table.Base(), w.stateLog, w.now)
+	case k.rewrite || k.table.Changed() && k.chain.WantsBase(log, now):
+		k.next, link = state.Begin(k.table.Base(), log, now)
 	case k.table.Changed():
 		k.next, link = k.chain.Extend(k.table.Delta())
 	default:
@@ -116,11 +112,22 @@ func (k *carrying) lastEnd(p *partition) int64 {
 }
 
 // renew has all partitions commit a new base, before retention removes the old one.
-func (k *carrying) renew() {
+func (k *carrying) renew(log state.Extent, now int64) {
+	if k.rewrite || !k.chain.Aged(log, now) {
+		return
+	}
 	k.rewrite = true
 	for _, p := range k.s.partitions {
 		p.lastCommit.own, p.lastCommit.metadata = false, ""
 	}
+}
+
+func (k *carrying) carried(tight bool) (int64, int) {
+	if tight {
+		k.table.Discard()
+		k.expire(0)
+	}
+	return k.table.Size(), len(k.table.Series())
 }
 
 // checkCarry renews what is old. It ends the pipeline if the series of its shards take more than
@@ -130,18 +137,11 @@ func (w *Worker) checkCarry() error {
 		return nil
 	}
 	for _, t := range w.sorted {
-		if k := t.kind.(*carrying); !k.rewrite && k.chain.Aged(w.stateLog, w.now) {
-			k.renew()
-		}
+		t.kind.renew(w.stateLog, w.now)
 	}
-	size, series := w.carried()
+	size, series := w.carried(false)
 	if size > w.plan.MaxSamples {
-		for _, t := range w.sorted {
-			k := t.kind.(*carrying)
-			k.table.Discard()
-			k.expire(0)
-		}
-		size, series = w.carried()
+		size, series = w.carried(true)
 	}
 	if size <= w.plan.MaxSamples {
 		return nil
@@ -151,10 +151,10 @@ func (w *Worker) checkCarry() error {
 }
 
 // carried is how many values and series the carry of all shards has.
-func (w *Worker) carried() (size int64, series int) {
+func (w *Worker) carried(tight bool) (size int64, series int) {
 	for _, t := range w.sorted {
-		table := t.kind.(*carrying).table
-		size, series = size+table.Size(), series+len(table.Series())
+		values, n := t.kind.carried(tight)
+		size, series = size+values, series+n
 	}
 	return size, series
 }

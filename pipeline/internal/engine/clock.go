@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/state"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/windows"
 )
@@ -98,3 +99,9 @@ func (k clock) replayFrom(p *partition, closed int64) int64 {
 }
 
 func (clock) section(*partition, int64) (checkpoint.Section, string) { return 0, "" }
+
+func (clock) store(*Commit, state.Extent, int64) {}
+
+func (clock) renew(state.Extent, int64) {}
+
+func (clock) carried(bool) (int64, int) { return 0, 0 }

@@ -3,6 +3,7 @@ package engine
 import (
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/state"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/windows"
 	"github.com/aggrun/aggrun/spec"
@@ -15,6 +16,7 @@ type kind interface {
 	filling
 	closing
 	replaying
+	storing
 }
 
 // placing puts rows in windows, and decides which are late.
@@ -78,6 +80,16 @@ type replaying interface {
 	replayFrom(p *partition, closed int64) int64
 	// section is what the kind has to remember in a commit whose C is closed; "" if nothing.
 	section(p *partition, closed int64) (id checkpoint.Section, data string)
+}
+
+// storing is for what a kind keeps in the state topic from one window to the next.
+type storing interface {
+	// store adds to a commit what it changes there. The results are listed by now.
+	store(c *Commit, log state.Extent, now int64)
+	// renew has what is stored written again, if retention would remove it.
+	renew(log state.Extent, now int64)
+	// carried is how many values and series are kept. If tight is set, it first drops all that no window needs.
+	carried(tight bool) (size int64, series int)
 }
 
 // kinds are the kinds of windows. A spec has the first one that matches.

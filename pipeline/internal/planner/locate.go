@@ -3,7 +3,6 @@ package planner
 import (
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file finds where a plan continues from the group's commits. The rules are in checkpoint.
@@ -11,8 +10,8 @@ import (
 func (p *Plan) rules() checkpoint.Rules {
 	return checkpoint.Rules{
 		Fingerprint: p.Fingerprint, Settings: p.parts.Settings, Windows: p.parts.Windows, Label: int64(p.Spec.Window.Size),
-		Grace: p.parts.Grace, MaxFuture: p.parts.MaxFuture, MaxReplay: p.Spec.MaxReplay, Declared: p.parts.Spans != nil,
-		Shard: p.Shard, Sink: p.Sink, Timed: p.timed, Sessions: p.Spec.Window.Kind() == spec.KindSessions,
+		Grace: p.parts.Grace, MaxFuture: p.parts.MaxFuture, MaxReplay: p.Spec.MaxReplay,
+		Shard: p.Shard, Sink: p.Sink, Timed: p.timed, Kind: p.Spec.Window.Kind(),
 		Carry:         checkpoint.CarryRules{Mark: p.parts.CarryMark, Wants: Open(p).wants},
 		SnapshotLabel: Open(p).SnapshotLabel, AnyReplay: !Open(p).LimitsReplay(),
 	}
