@@ -57,6 +57,8 @@ type Total struct {
 	Kind               Kind
 	Start, End, MaxGap int64
 
+	Resets int64 // drops of counters
+
 	known bool    // a series has a sample in the window, or one that lasts into it
 	sum   pair    // of differences, or of values times ns
 	rough float64 // the same in plain arithmetic and with seconds, for infinities and overflows
@@ -92,6 +94,7 @@ func (t *Total) addDifferences(points []Point) {
 		case t.Kind == Counter && p.Value < before.Value:
 			t.addDifference(from, before.Value)
 			from = 0
+			t.Resets++
 		}
 		before = p
 	}

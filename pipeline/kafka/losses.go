@@ -58,6 +58,14 @@ func (r *run) warnOfLosses(w *engine.Worker, last bool) {
 	}
 }
 
+// warnOfResets logs once that the increases of a counter cannot be what the user meant.
+func (r *run) warnOfResets(w *engine.Worker) {
+	if reason := engine.TooManyResets(w); reason != "" && !r.warnedOfResets {
+		r.warnedOfResets = true
+		r.log.Warn("a counter resets very often, so its results are probably too large", "reason", reason)
+	}
+}
+
 func (r *run) warnOfSize(l *losses, w *engine.Worker, last bool) {
 	session := w.Losses()
 	for why := range l.warned {

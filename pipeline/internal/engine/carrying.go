@@ -158,3 +158,6 @@ func (w *Worker) carried(tight bool) (size int64, series int) {
 	}
 	return size, series
 }
+
+// TooManyResets is windows.Store.TooManyResets of the first size, whose results come soonest.
+func TooManyResets(w *Worker) string { return w.store.TooManyResets() }

@@ -143,6 +143,9 @@ func (r *run) conclude() error {
 			r.explain(s, a, fates)
 			useless = useless && fates.Aggregated == 0 && a.bad.n+r.unfit.n > 0
 		}
+		if reason := s.TooManyResets(); reason != "" {
+			r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: %s", s.Plan.Spec.Name, reason)})
+		}
 		if a.lostResults > 0 {
 			r.Note(spec.Error{Msg: fmt.Sprintf("%s: results of other pipelines that are in none of its own: %d, such as: %s", s.Plan.Spec.Name, a.lostResults, a.lostReason)})
 		}

@@ -166,3 +166,11 @@ func (s *Stage) Fates(topic string) engine.Fates {
 func (s *Stage) CommittedThrough(id stream.Partition) int64 {
 	return engine.CommittedThrough(s.driver.Worker, id)
 }
+
+// TooManyResets describes a counter that resets too often, or returns "".
+func (s *Stage) TooManyResets() string {
+	if s.driver == nil {
+		return ""
+	}
+	return engine.TooManyResets(s.driver.Worker)
+}

@@ -19,6 +19,7 @@ type follower struct {
 	reads   []readable // one for each call, then for each carried operation of each field
 
 	points []functions.Point // of one series
+	resets resets
 }
 
 // tracked is an accumulator of an input, and the total of its series.
@@ -27,6 +28,7 @@ type tracked struct {
 	input, slot int
 	column      int // of the carry
 	total       functions.Total
+	seen        *resetCount
 	last        functions.Point // that enters the carry, if any does
 }
 
@@ -68,7 +70,7 @@ func (f *follower) track(from int, c carry.Column, input, slot int) int {
 		return from + i
 	}
 	total := functions.Total{Kind: f.plan.KindsOf(input)[slot]}
-	f.tracked = append(f.tracked, tracked{source: c.Source, input: input, slot: slot, column: f.table.Number(c), total: total})
+	f.tracked = append(f.tracked, tracked{source: c.Source, input: input, slot: slot, column: f.table.Number(c), total: total, seen: f.resets.of(c.Name)})
 	return len(f.tracked) - 1
 }
 
@@ -96,6 +98,9 @@ func (f *follower) group(dst []float64, shares []paneState, known []*carry.Serie
 		n := leading(shares, func(s paneState) bool { return keyOf(s) == key })
 		f.series(key, before, shares[:n])
 		shares = shares[n:]
+	}
+	for i := range f.tracked {
+		f.resets.add(f.tracked[i].seen, f.tracked[i].total.Resets)
 	}
 	for i, r := range f.reads {
 		if dst[i] = nan; r.value != nil {
@@ -131,6 +136,9 @@ func (f *follower) add(t *tracked, s *carry.Series, shares []paneState) {
 	for _, share := range shares {
 		if (t.source == carry.Argument || t.source == share.source) && t.input < share.state.width() {
 			f.points = share.state.appendPoints(f.points, t.input, t.slot)
+			if t.total.Kind == functions.Counter {
+				t.seen.records += share.state.count
+			}
 		}
 	}
 	own := f.points[carried:]
