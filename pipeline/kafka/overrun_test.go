@@ -16,25 +16,30 @@ import (
 
 // A window whose results take longer than a transaction may is written in a longer one, and once.
 func TestWindowOutlastsItsTransaction(t *testing.T) {
-	if log := playOverrun(t, "900000"); log.count("asking for longer transactions") == 0 || log.count("transaction.max.timeout.ms") > 0 {
-		t.Errorf("the log says\n%s", log)
+	for name, operation := range map[string]string{"in pages": "sum", "exact quantiles": "median", "carry": "increase"} {
+		t.Run(name, func(t *testing.T) {
+			if log := playOverrun(t, operation, "900000"); log.count("asking for longer transactions") == 0 || log.count("transaction.max.timeout.ms") > 0 {
+				t.Errorf("the log says\n%s", log)
+			}
+		})
 	}
 }
 
 // If brokers refuse that, the log says so, and the worker goes on trying.
 func TestBrokersRefuseLongerTransactions(t *testing.T) {
-	if log := playOverrun(t, "600"); log.count("transaction.max.timeout.ms") == 0 {
+	if log := playOverrun(t, "sum", "600"); log.count("transaction.max.timeout.ms") == 0 {
 		t.Errorf("the log says\n%s", log)
 	}
 }
 
 // playOverrun writes a window to brokers that are too slow for it until the worker has asked for more time.
-func playOverrun(t *testing.T, allowed string) *journal {
+func playOverrun(t *testing.T, operation, allowed string) *journal {
 	const groups, timeout = 60, 600 * time.Millisecond
 	w := newGuardedWorld(t, 1, map[string]int32{"wells": 1}, nil, kfake.BrokerConfigs(map[string]string{"transaction.max.timeout.ms": allowed}))
+	w.create("out", map[string]string{"max.message.bytes": "1100"}) // each result takes a request
 	texts := make([]string, groups)
 	for i := range texts {
-		texts[i] = fmt.Sprintf(`{"well":%d,"n":1}`, i)
+		texts[i] = fmt.Sprintf(`{"well":"%0300d","n":1}`, i)
 	}
 	w.putTexts("wells", 0, epoch, texts...)
 	var asked atomic.Bool
@@ -52,7 +57,7 @@ func playOverrun(t *testing.T, allowed string) *journal {
 		return nil, nil, false
 	})
 	plan, err := planner.Compile(testkit.Parsed(t, "pipelines: {p: {source: {topics: [wells], format: json}, window: 24h, group_by: well, "+
-		"operations: [sum], sink: {topic: out}}}").Spec, planner.Options{Results: 2})
+		"operations: ["+operation+"], sink: {topic: out}}}").Spec, planner.Options{Results: 2})
 	if err != nil {
 		t.Fatal(err)
 	}

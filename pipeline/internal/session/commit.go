@@ -102,7 +102,6 @@ func (s *Session) produce(records *outbox) *promises {
 		if all.err != nil {
 			return &all
 		}
-		s.overrun.wrote = time.Now()
 		if !more && next < n {
 			if s.throttle.worthAborting(n) {
 				return &promises{err: errTooFast}

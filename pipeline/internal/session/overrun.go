@@ -3,9 +3,11 @@ package session
 import (
 	"errors"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file asks for longer transactions if a commit cannot be written in time. The results of one window
@@ -18,14 +20,21 @@ const longestTransaction = 15 * time.Minute
 // errOverrun ends a session, since a client keeps the timeout that it began with.
 var errOverrun = errors.New("a transaction has timed out")
 
-// overrun has the timeout of a pipeline's transactions. Only the worker's goroutine uses it.
+// overrun has the timeout of a pipeline's transactions. Only the worker's goroutine uses it, except for wrote.
 type overrun struct {
 	log      *slog.Logger
 	timeout  time.Duration // of the next session
 	accepted time.Duration // the last one that brokers took; 0: none yet
 	times    int           // transactions that were too slow since the last commit
 
-	began, wrote time.Time // when the transaction began, and when brokers last took records of it
+	began time.Time    // when the transaction began
+	wrote atomic.Int64 // when brokers last took records, Unix ns
+}
+
+// OnProduceBatchWritten implements kgo.HookProduceBatchWritten. The end of a portion would say too little:
+// all results can be in one, which then never succeeds.
+func (o *overrun) OnProduceBatchWritten(kgo.BrokerMetadata, string, int32, kgo.ProduceBatchMetrics) {
+	o.wrote.Store(time.Now().UnixNano())
 }
 
 // ended notes the outcome of a transaction, and reports whether the timeout has grown. That takes two that
@@ -34,7 +43,7 @@ func (o *overrun) ended(committed bool, now time.Time) bool {
 	if committed {
 		o.times = 0
 	}
-	if committed || now.Sub(o.began) < o.timeout || o.wrote.Sub(o.began) < o.timeout/2 {
+	if committed || now.Sub(o.began) < o.timeout || time.Unix(0, o.wrote.Load()).Sub(o.began) < o.timeout/2 {
 		return false
 	}
 	if o.times++; o.times < 2 {

@@ -217,7 +217,7 @@ func (s *Session) options() []kgo.Opt {
 		kgo.MetadataMinAge(min(t.MetadataMin, t.Discover)),
 		kgo.OnOffsetsFetched(s.offsetsFetched),
 		kgo.AdjustFetchOffsetsFn(s.assign),
-		kgo.WithHooks(s.throttle),
+		kgo.WithHooks(s.throttle, &s.overrun),
 		kgo.OnPartitionsRevoked(lost),
 		kgo.OnPartitionsLost(lost),
 	}
