@@ -22,13 +22,14 @@ func (r *run) apply(ctx context.Context, report *preflight.Report) {
 		}
 	}
 	errs := r.createSinks(ctx, report.Create)
-	var noState error
-	if report.CreateState && len(report.Topics.Usable()) > 0 {
-		noState = r.CreateStateTopic(ctx)
-	}
 	for _, a := range report.Topics.Usable() {
 		for _, sink := range r.plan.Sinks(a.Name) {
-			a.Err = cmp.Or(a.Err, errs[sink], noState)
+			a.Err = cmp.Or(a.Err, errs[sink])
+		}
+	}
+	if report.CreateState && len(report.Topics.Usable()) > 0 {
+		if err := r.CreateStateTopic(ctx); err != nil {
+			r.withoutState(report, err)
 		}
 	}
 	var led sync.WaitGroup

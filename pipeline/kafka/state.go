@@ -1,11 +1,14 @@
 package kafka
 
 import (
-	"cmp"
 	"context"
+	"fmt"
+	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -15,10 +18,35 @@ var stateSettings = map[string]string{cluster.CleanupPolicy: "delete", cluster.R
 // CreateStateTopic implements session.Owner.
 func (r *run) CreateStateTopic(ctx context.Context) error {
 	names := []string{planner.StateTopic(r.group)}
-	if missing, errs := r.cluster.Missing(ctx, names); len(missing) == 0 || !r.plan.Spec.Sink.Create {
-		return cmp.Or(errs[names[0]], missing[names[0]])
+	missing, errs := r.cluster.Missing(ctx, names)
+	if len(missing) == 0 {
+		return errs[names[0]]
 	}
-	_, errs := r.createTopics(ctx, names, newSink(spec.Sink{Partitions: 1, Replication: r.plan.Spec.Sink.Replication, Config: stateSettings}))
-	r.cluster.AwaitLeaders(ctx, names)
+	if !r.plan.Spec.Sink.Create {
+		return fmt.Errorf("topic %s has to be created by hand, since sink.create is false: %w", names[0], missing[names[0]])
+	}
+	_, errs = r.createTopics(ctx, names, newSink(spec.Sink{Partitions: 1, Replication: r.plan.Spec.Sink.Replication, Config: stateSettings}))
+	if errs[names[0]] == nil {
+		r.cluster.AwaitLeaders(ctx, names)
+	}
 	return errs[names[0]]
+}
+
+// withoutState excludes the topics that need the state topic, which could not be created. If that is refused, and
+// others do without it, these go on. As in preflight, they wait only for a topic of their sink that the spec names,
+// or that was read before.
+func (r *run) withoutState(report *preflight.Report, err error) {
+	usable := report.Topics.Usable()
+	spared := func(a *preflight.Topic) bool { return a.Expires == 0 && !planner.Open(r.plan).Carries }
+	lasting := cluster.IsStop(err) && slices.ContainsFunc(usable, spared)
+	for _, shared := range usable.BySink() {
+		for _, a := range slices.DeleteFunc(slices.Clone(shared), spared) {
+			if a.Err = err; lasting {
+				a.Err = stream.Stopf("its retention.ms is %d, so its open windows need snapshots: %v", a.Expires.Milliseconds(), err)
+			}
+			if !lasting || report.Commits.Has(stream.Partition{Topic: a.Name}) || slices.Contains(r.plan.Exact(), a.Name) {
+				shared.Hold()
+			}
+		}
+	}
 }
