@@ -160,3 +160,24 @@ func TestSlowUploadHoldsUpNoCommit(t *testing.T) {
 		t.Errorf("the log says\n%s", log)
 	}
 }
+
+// The worker says what has happened, writes its carry again, and loses no increase.
+func TestStateTopicIsDeletedUnderAWorker(t *testing.T) {
+	w := newWorld(t, 1, map[string]int32{"meters": 1})
+	w.read(0, 2)
+	plan := testkit.Parsed(t, fmt.Sprintf(stateSpec, counter))
+	log, stop := w.start(plan)
+	w.await("a result is committed", func() bool { return len(w.texts("out")) == 1 })
+	if _, err := kadm.NewClient(w.client).DeleteTopic(t.Context(), itsState); err != nil {
+		t.Fatal(err)
+	}
+	w.read(4)
+	w.await("the next is committed", func() bool { return len(w.texts("out")) == 2 })
+	stop()
+	if _, err := w.runPlain(fmt.Sprintf(stateSpec, counter), true); err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.Join(w.texts("out"), "\n"); strings.Count(got, `"increase_a":20`) != 2 || log.count("the state topic was deleted") != 1 {
+		t.Errorf("the results are\n%s\nand the log says\n%s", got, log)
+	}
+}

@@ -53,8 +53,7 @@ func (s *Session) Poll(req engine.Request) (engine.Fetch, error) {
 			err = cmp.Or(err, wrong.err)
 		}
 	}
-	s.stateLog = s.state.Extent()
-	f.State, f.Saves, f.Saved = s.stateLog, s.Backfill == nil, s.uploads.take()
+	f.State, f.Saves, f.Saved = s.followState(), s.Backfill == nil, s.uploads.take()
 	f.Now, f.Busy, f.Most = s.clock.Now(), s.lastTransaction.busy() || s.throttle.paused(), s.throttle.limit()
 	return f, cmp.Or(s.ctx.Err(), err)
 }

@@ -17,7 +17,7 @@ import (
 
 func (s *Session) newStateTopic() *statetopic.Topic {
 	return &statetopic.Topic{Config: statetopic.Config{
-		Name: planner.StateTopic(s.Group), Options: append([]kgo.Opt{kgo.SeedBrokers(s.Brokers...)}, s.Options...),
+		Name: planner.StateTopic(s.Group), Options: append([]kgo.Opt{kgo.SeedBrokers(s.Brokers...), kgo.MetadataMinAge(s.Timing.MetadataMin)}, s.Options...),
 		Cluster: s.Cluster, Clock: s.clock, Create: func(ctx context.Context) error { return s.Owner.CreateStateTopic(ctx) },
 	}}
 }
@@ -28,6 +28,15 @@ func (s *Session) refreshState() error {
 		return nil
 	}
 	return s.state.Refresh(s.ctx)
+}
+
+// followState returns the offsets of the state topic for the worker, and logs if they have gone back.
+func (s *Session) followState() state.Extent {
+	before := s.stateLog
+	if s.stateLog = s.state.Extent(); s.stateLog.Lost != before.Lost {
+		s.Log.Warn("the state topic was deleted or truncated: this worker writes the state of its shards again", "topic", s.state.Name)
+	}
+	return s.stateLog
 }
 
 // logs returns all that Locate may read.
@@ -50,8 +59,8 @@ func (s *Session) saveState(c *engine.Commit) (saved bool, err error) {
 	if err == nil || cluster.IsStop(err) || s.ctx.Err() != nil {
 		return err == nil, err
 	}
-	s.Log.Warn("state cannot be written; the pipeline waits", "topic", s.state.Name, "error", err)
-	if !errors.Is(err, statetopic.ErrLost) {
+	if !errors.Is(err, statetopic.ErrLost) { // the next poll logs that
+		s.Log.Warn("state cannot be written; the pipeline waits", "topic", s.state.Name, "error", err)
 		s.retry.Sleep(s.ctx)
 	}
 	return false, nil

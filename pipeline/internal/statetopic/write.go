@@ -105,6 +105,7 @@ func (t *Topic) connect(ctx context.Context) error {
 	producer, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableIdempotentWrite(), kgo.ProducerLinger(0),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerBatchMaxBytes(int32(batch)),
+		kgo.UnknownTopicRetries(1), // the next write creates a topic that was deleted
 	}, t.Options...)...)
 	if err != nil {
 		return fmt.Errorf("kafka client: %w", err)
