@@ -17,8 +17,10 @@ type meters struct {
 	day time.Time
 }
 
-func newMeters(t *testing.T) meters {
-	m := meters{newStage(t), time.Now().UTC().Truncate(24 * time.Hour).Add(-48 * time.Hour)}
+func newMeters(t *testing.T) meters { return metersOn(newStage(t)) }
+
+func metersOn(s *stage) meters {
+	m := meters{s, time.Now().UTC().Truncate(24 * time.Hour).Add(-48 * time.Hour)}
 	m.must("init-example", "--name", m.Prefix+"m", "--topics", "1", "--partitions", "1", "--format", "json")
 	return m
 }
