@@ -80,3 +80,19 @@ func TestOldSeriesExpire(t *testing.T) {
 		t.Errorf("left is %s", text(table))
 	}
 }
+
+// FuzzLoad reads any base and delta. A table that is accepted can be written and read again, and does not grow by that.
+func FuzzLoad(f *testing.F) {
+	_, links := chain() // those of testdata/v1.hex
+	f.Add(links[0], links[1])
+	f.Fuzz(func(t *testing.T, base, delta []byte) {
+		table, _, err := Load([][]byte{base, delta}, all)
+		if err != nil {
+			return
+		}
+		written := table.Base()
+		if again, _, err := Load([][]byte{written}, all); err != nil || len(again.Series()) > len(table.Series()) || len(written) > 2*(len(base)+len(delta)) {
+			t.Errorf("%s is written as %x: %v", text(table), written, err)
+		}
+	})
+}

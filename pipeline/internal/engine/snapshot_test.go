@@ -42,7 +42,7 @@ const (
 	epoch  = 1_700_000_000e9 / (60 * minute) * (60 * minute)
 )
 
-func longPlan(t *testing.T, text string) *planner.Plan {
+func longPlan(t testing.TB, text string) *planner.Plan {
 	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: [t], format: json, time: {field: at, unit: ms}}, idle: 'off', max_future: 10m, sink: {format: json}, "+text+"}}")
 	planner.Open(plan).Snapshots.Gap = 0
 	return plan

@@ -118,3 +118,25 @@ func TestValuesAreReadBack(t *testing.T) {
 		}
 	}
 }
+
+// FuzzAssembler puts any record anywhere among those of a chain, and also asks for any pointer. The chain
+// may get lost, but is never found with other bytes.
+func FuzzAssembler(f *testing.F) {
+	want := [][]byte{[]byte("base"), []byte("delta")}
+	c, base := Begin(want[0], Extent{}, 9e9)
+	c, delta := c.Extend(want[1])
+	records := append(base.Chunks(3), delta.Chunks(3)...)
+	for i, r := range records {
+		f.Add(c.Append(nil), r.Key, r.Value, uint(i))
+	}
+	f.Fuzz(func(t *testing.T, pointer, key, value []byte, at uint) {
+		m := Memory{records: slices.Insert(slices.Clone(records), int(at%uint(len(records)+1)), Chunk{key, value})}
+		found, _ := m.Load([]Pointer{c.Pointer, PointerOf(pointer)})
+		for p, links := range found {
+			if p.Head == c.Head && !equal(links, want) {
+				t.Errorf("the chain is %q", links)
+			}
+			Resume(p, links)
+		}
+	})
+}
