@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"math"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -75,7 +76,7 @@ func Judge(p *status.Pipeline, idle time.Duration, trend Trend, now time.Time) V
 	case s == nil:
 		return Verdict{Begins, "Waiting for records", "Topics that match and are created later join by themselves."}
 	case s.Replaying:
-		return Verdict{Begins, "Taking up work: the records of open windows are read again", "No record counts twice."}
+		return replaying()
 	}
 	if p.FiltersAll {
 		return Verdict{Loses, "No results: the new where leaves out every recent record", "Check the condition. Windows that close meanwhile stay without a result."}
@@ -89,7 +90,14 @@ func Judge(p *status.Pipeline, idle time.Duration, trend Trend, now time.Time) V
 	if v, ok := leavesOut(p, trend); ok {
 		return v
 	}
+	if slices.ContainsFunc(p.Worker.Shards, func(s pipeline.ShardStatus) bool { return s.Replaying }) { // it may have no watermark yet
+		return replaying()
+	}
 	return keepsUp(p, s, now)
+}
+
+func replaying() Verdict {
+	return Verdict{Begins, "Taking up work: the records of open windows are read again", "No record counts twice."}
 }
 
 // gravest returns the trouble of the worst grade; of several, the one that began first.

@@ -69,6 +69,9 @@ func TestJudge(t *testing.T) {
 			}
 			p.Worker.Shards[0].Watermark = ago(time.Hour).UnixNano()
 		}, time.Minute, Trend{}, Well, "Keeping up with records that are 1\u202fh old"},
+		"another shard than the slowest replays": {func(p *status.Pipeline) {
+			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", Torn: pipeline.None, Watermark: pipeline.None, Replaying: true})
+		}, 0, Trend{}, Begins, "Taking up work: the records of open windows are read again. No record counts twice."},
 		"a partition has few records": {func(p *status.Pipeline) { quiet(p, 8*time.Second) }, time.Minute, Trend{}, Well, "Keeping up"},
 		"it catches up": {func(p *status.Pipeline) {
 			quiet(p, time.Hour)
