@@ -21,6 +21,7 @@ type Detail struct {
 	Figures []Figure
 	Plots   *Plots
 	Next    *Next
+	Restart string // what a restart of the plotted shard would do; "": it has no snapshot
 	Ledger  []Entry
 	Sum     Entry
 	Rows    []Entry // the account of rows, if records hold several objects
@@ -62,20 +63,11 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 		Name: s.Name, About: s.Plan.Spec.Description, Verdict: s.Verdict, Spec: s.Written, Short: strings.Count(s.Written, "\n") < 12, Sink: s.Plan.Spec.Sink.Topic,
 	}
 	d.Title, d.Alert, d.Up = s.Name, s.Grade.Alarm(), q.Get("pipeline")
-	if spans := s.Plan.Spec.Window.Spans; d.About == "" && spans != nil {
-		d.About = "statistics of " + sourcesOf(s.Plan) + ", for each span of " + spans.Topic()
-	}
 	if d.About == "" {
-		d.About = "statistics of " + sourcesOf(s.Plan) + ", every " + dashboard.Span(s.Plan.Spec.Window.Advance)
-		if w := s.Plan.Spec.Window; w.Unit != "" {
-			d.About = "statistics of " + sourcesOf(s.Plan) + ", every " + w.Length()
-		} else if w.Session > 0 {
-			d.About = "statistics of " + sourcesOf(s.Plan) + ", for each session, which a pause of " + dashboard.Span(w.Session) + " ends"
-		}
-		d.About += rollupsText(s.Plan)
+		d.About = "statistics of " + sourcesOf(s.Plan) + ", " + windowText(s.Plan.Spec.Window) + rollupsText(s.Plan)
 	}
 	if d.Grade == dashboard.Well && d.More == "" && s.Windows > 0 {
-		d.More = fmt.Sprintf("Results are out %s after their window ends.", dashboard.Span(s.Delay))
+		d.More = fmt.Sprintf("The last results came %s after their window ended.", dashboard.Span(s.Delay))
 	}
 	for _, e := range p.Events.Of(s.Name) {
 		text := e.Text
@@ -89,13 +81,31 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 		d.figures(s)
 		d.Plots = p.plots(ctx, s, q, now)
 		d.Self = link(q, "field", d.Plots.Measure.Name, "series", d.Plots.Series)
-		d.Next = s.next(s.shardOf(d.Plots.Series), now)
+		sink, topic, _ := strings.Cut(d.Plots.Series, " ")
+		shard := s.shardOf(sink, topic)
+		d.Next, d.Restart = s.next(withSink(shard, sink), now), s.restartText(shard, now)
+		d.Sink = s.planOf(sink).Spec.Sink.Topic
 		d.Parts = s.parts(q, now)
 	}
 	if len(s.Counts) > 0 {
 		d.account(s)
 	}
 	return d
+}
+
+// windowText says for what there are results.
+func windowText(w spec.Window) string {
+	switch {
+	case w.Spans != nil:
+		return "for each span of " + w.Spans.Topic()
+	case w.Session > 0:
+		return "for each session, which a pause of " + dashboard.Span(w.Session) + " ends"
+	case w.Timezone != nil:
+		return "every " + w.Length() + " in " + w.Timezone.String()
+	case w.Unit != "":
+		return "every " + w.Length()
+	}
+	return "every " + dashboard.Span(w.Advance)
 }
 
 // sourcesOf names the topics that a pipeline reads, as the spec does.
@@ -119,9 +129,10 @@ func (d *Detail) figures(s *standing) {
 	if s.sum.Further > 0 {
 		late = "late rows"
 	}
+	lags := bad(s.reading) && s.Lag > 0 && (s.Plan.Spec.Window.Spans == nil || s.Grade.Alarm()) // records that wait for their spans are lag, too
 	d.Figures = []Figure{
 		{"records read a second", dashboard.Short(s.Rate), false},
-		{"records to read or commit", dashboard.Short(float64(s.Lag)), bad(s.reading) && s.Lag > 0},
+		{"records to read or commit", dashboard.Short(float64(s.Lag)), lags},
 		{"reading is behind", age(s.reading), bad(s.reading) && s.Grade.Alarm()},
 		{"watermark is behind", age(s.watermark), bad(s.watermark) && s.Grade.Alarm()},
 		{late, dashboard.Short(float64(s.sum.Late)), s.sum.Late > 0},
@@ -154,12 +165,11 @@ func (d *Detail) lost(s *standing, now time.Time) {
 }
 
 // shardOf returns the shard of a series, or the one whose windows wait longest.
-func (s *standing) shardOf(series string) *pipeline.ShardStatus {
-	sink, topic, _ := strings.Cut(series, " ")
+func (s *standing) shardOf(sink, topic string) *pipeline.ShardStatus {
 	found := s.slow
 	for i := range s.Worker.Shards {
-		shard := withSink(&s.Worker.Shards[i], sink)
-		if shard == nil {
+		shard := &s.Worker.Shards[i]
+		if withSink(shard, sink).Sink != sink {
 			continue
 		}
 		for j := range shard.Partitions {
@@ -167,7 +177,7 @@ func (s *standing) shardOf(series string) *pipeline.ShardStatus {
 				return shard
 			}
 		}
-		if found == s.slow && s.slow.Sink != sink {
+		if found == s.slow && withSink(s.slow, sink).Sink != sink {
 			found = shard
 		}
 	}

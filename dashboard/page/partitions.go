@@ -46,7 +46,9 @@ const (
 	silentWaited partState = iota
 	slowWaited
 	blocked
+	replaying
 	catchingUp
+	spanAwaited
 	silent
 	ahead
 	upToDate
@@ -55,7 +57,7 @@ const (
 func (s partState) String() string {
 	return [...]string{
 		"silent; windows wait for it", "the slowest; windows wait for it", "waits for its sink",
-		"catching up", "silent; not waited for", "ahead; waits for the others", "up to date",
+		"its records are read again", "catching up", "its records wait for their spans", "silent; not waited for", "ahead; waits for the others", "up to date",
 	}[s]
 }
 
@@ -90,6 +92,10 @@ func (s *standing) stateOf(shard *pipeline.ShardStatus, q *pipeline.PartitionSta
 	switch {
 	case shard.Stopped.Reason != "":
 		return blocked
+	case q.Applied < q.Committed:
+		return replaying
+	case q.Waits:
+		return spanAwaited
 	case q.Idle:
 		return silent
 	case late && !reads:

@@ -263,8 +263,12 @@ func (p *Plot) times(wide float64, step time.Duration, right time.Time) {
 			break
 		}
 	}
-	form := "2 Jan"
-	switch {
+	form, last, before := "2 Jan", right.Truncate(every), func(t time.Time) time.Time { return t.Add(-every) }
+	switch months := int(every / roundMonth); {
+	case months > 0:
+		year, month, _ := right.UTC().Date()
+		form, last = "Jan 2006", time.Date(year, month-(month-1)%time.Month(months), 1, 0, 0, 0, 0, time.UTC)
+		before = func(t time.Time) time.Time { return t.AddDate(0, -months, 0) }
 	case every < time.Second:
 		form = "15:04:05.0"
 	case every < time.Minute:
@@ -272,7 +276,7 @@ func (p *Plot) times(wide float64, step time.Duration, right time.Time) {
 	case every < 24*time.Hour:
 		form = "15:04"
 	}
-	for t := right.Truncate(every); right.Sub(t) < span && len(p.X) < 12; t = t.Add(-every) {
+	for t := last; right.Sub(t) < span && len(p.X) < 12; t = before(t) {
 		if x := 1 - float64(right.Sub(t))/float64(span); x > .05 && x < .95 {
 			text := t.UTC().Format(form)
 			if every < 24*time.Hour && t.UTC().Truncate(24*time.Hour).Equal(t) { // midnight
@@ -283,10 +287,14 @@ func (p *Plot) times(wide float64, step time.Duration, right time.Time) {
 	}
 }
 
+// roundMonth stands for a month of the calendar in rounds.
+const roundMonth = 30 * 24 * time.Hour
+
 var rounds = []time.Duration{
 	100 * time.Millisecond, time.Second, 5 * time.Second, 10 * time.Second, 30 * time.Second,
 	time.Minute, 5 * time.Minute, 10 * time.Minute, 30 * time.Minute,
-	time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour, 7 * 24 * time.Hour, 30 * 24 * time.Hour, 365 * 24 * time.Hour,
+	time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour, 7 * 24 * time.Hour,
+	roundMonth, 3 * roundMonth, 6 * roundMonth, 12 * roundMonth, 60 * roundMonth,
 }
 
 // sparkWide is the number of values in a full sparkline.

@@ -24,21 +24,23 @@ func (s *standing) planOf(sink string) *pipeline.Plan {
 	return s.Plan
 }
 
-// withSink returns the shard, or the rollup of it, that writes a sink; else nil.
+// withSink returns the rollup of a shard that writes a sink; else the shard.
 func withSink(shard *pipeline.ShardStatus, sink string) *pipeline.ShardStatus {
-	if shard.Sink == sink {
-		return shard
-	}
 	if i := slices.IndexFunc(shard.Rollups, func(r pipeline.ShardStatus) bool { return r.Sink == sink }); i >= 0 {
-		return &shard.Rollups[i]
+		rollup := shard.Rollups[i]
+		rollup.Replaying = shard.Replaying // no size writes until all have their open windows
+		return &rollup
 	}
-	return nil
+	return shard
 }
 
 // rollupsText completes the words about a pipeline's window.
 func rollupsText(p *pipeline.Plan) (text string) {
-	for _, r := range p.Spec.Rollups {
-		text += ", " + r.Name
+	for i, r := range p.Spec.Rollups {
+		if text += ", "; i == 0 {
+			text += "with rollups of "
+		}
+		text += r.Name
 	}
 	return text
 }

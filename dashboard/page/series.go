@@ -113,7 +113,7 @@ func (c *chosen) know(there []results.Series) {
 }
 
 // pick chooses the series that is asked for. Otherwise it takes the one that windows wait for if
-// somebody should look, or the first one.
+// somebody should look, or the first one of window.size.
 func (c *chosen) pick(q url.Values, s *standing) {
 	c.at = slices.IndexFunc(c.all, func(s results.Series) bool { return idOf(s) == q.Get("series") })
 	if c.at < 0 { // the groups of a sink take the place of the sink
@@ -128,7 +128,9 @@ func (c *chosen) pick(q url.Values, s *standing) {
 			}
 		}
 	}
-	c.at = max(c.at, 0)
+	if c.at < 0 { // rollups have their first results later
+		c.at = max(0, slices.IndexFunc(c.all, func(of results.Series) bool { return s.planOf(of.Sink) == s.Plan }))
+	}
 	from := c.at / beside * beside
 	c.shown = c.all[min(from, len(c.all)):min(from+beside, len(c.all))]
 }
@@ -149,11 +151,15 @@ func (c *chosen) sinks() []string {
 // idOf names a series in an address. Topics have no spaces.
 func idOf(s results.Series) string { return strings.TrimSpace(s.Sink + " " + s.Key) }
 
-// labelOf names a series for people: by its source topic or its group.
-func (c *chosen) labelOf(s results.Series) string {
-	label := s.Name()
-	if slices.ContainsFunc(c.all, func(other results.Series) bool { return other.Key == s.Key && other.Sink != s.Sink }) {
-		return s.Sink + ": " + label
+// labelOf names a series for people: by its source topic or its group. Its window size comes first, since
+// long labels are cut at the end.
+func (c *chosen) labelOf(s *standing, of results.Series) string {
+	label, size := of.Name(), s.planOf(of.Sink)
+	if slices.ContainsFunc(c.all, func(o results.Series) bool { return o.Key == of.Key && o.Sink != of.Sink && s.planOf(o.Sink) == size }) {
+		label = of.Sink + ": " + label
+	}
+	if len(s.Plan.Spec.Rollups) > 0 {
+		return size.Spec.Window.Length() + ": " + label
 	}
 	return label
 }
@@ -170,7 +176,7 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	}
 	v.Series = idOf(c.all[c.at])
 	v.CSV = "results.csv" + link(nil, "pipeline", s.Name, "series", v.Series)
-	v.choose(&c, q)
+	v.choose(s, &c, q)
 	if len(found) == 0 {
 		return v
 	}
@@ -190,6 +196,13 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	for _, m := range all {
 		v.Measures = append(v.Measures, m.Name)
 	}
+	for i := range v.Small {
+		few := points(s.recordsOf(c.shown[i], found), v.Measure, sketched)
+		if len(few) > 0 {
+			window := s.planOf(c.shown[i].Sink).Spec.Window
+			v.Small[i].Plot = draw(few, window.Size, stepOf(window, few), time.Unix(0, few[len(few)-1].end))
+		}
+	}
 	window := s.planOf(c.all[c.at].Sink).Spec.Window
 	large := points(s.recordsOf(c.all[c.at], found), v.Measure, plotted)
 	if v.Plot = draw(large, window.Size, stepOf(window, large), now); v.Plot == nil {
@@ -201,23 +214,16 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 			w.shown(v.Plot.unit), value(w.low, v.Plot.unit), value(w.high, v.Plot.unit),
 		})
 	}
-	for i := range v.Small {
-		few := points(s.recordsOf(c.shown[i], found), v.Measure, sketched)
-		if len(few) > 0 {
-			window = s.planOf(c.shown[i].Sink).Spec.Window
-			v.Small[i].Plot = draw(few, window.Size, stepOf(window, few), time.Unix(0, few[len(few)-1].end))
-		}
-	}
 	return v
 }
 
 // choose lists the series to choose from: as small plots, and by name.
-func (v *Plots) choose(c *chosen, q url.Values) {
+func (v *Plots) choose(is *standing, c *chosen, q url.Values) {
 	if len(c.all) < 2 {
 		return
 	}
 	for _, s := range c.shown {
-		v.Small = append(v.Small, Small{c.labelOf(s), link(q, "series", idOf(s)), nil, idOf(s) == v.Series})
+		v.Small = append(v.Small, Small{c.labelOf(is, s), link(q, "series", idOf(s)), nil, idOf(s) == v.Series})
 	}
 	last, n := (len(c.all)-1)/beside, c.at/beside
 	if last > 0 {
@@ -231,7 +237,7 @@ func (v *Plots) choose(c *chosen, q url.Values) {
 	}
 	from := max(0, min(c.at-choices/2, len(c.all)-choices))
 	for _, s := range c.all[from:min(from+choices, len(c.all))] {
-		v.All = append(v.All, Choice{idOf(s), c.labelOf(s), idOf(s) == v.Series})
+		v.All = append(v.All, Choice{idOf(s), c.labelOf(is, s), idOf(s) == v.Series})
 	}
 	if more := len(c.all) - choices; more > 0 {
 		v.More = dashboard.Digits(int64(more)) + " more: see the pages below"

@@ -19,6 +19,8 @@ func (s *standing) nextSpan(shard *pipeline.ShardStatus, now time.Time) *Next {
 		n.Text = "Spans wait until their sink takes results."
 	case shard.Replaying:
 		n.Text = "The records of open spans are read again."
+	case s.Plan.Spec.Window.Empty && !slices.ContainsFunc(shard.Partitions, func(q pipeline.PartitionStatus) bool { return q.Largest != pipeline.None }):
+		n.Text = "Spans without records are written once the source has had its first record."
 	case spans.Overlap:
 		n.Text = "A span of " + spans.Topic() + " is written " + dashboard.Span(spans.Wait) + " after its end, when all that overlap it are known."
 	case shard.Due == pipeline.None:

@@ -78,7 +78,7 @@ func (d *Detail) text(b *bytes.Buffer) {
 				fmt.Fprintf(t, "%s/%d\t%s behind\n", s.Topic, s.ID, s.Behind)
 			}
 		})
-		for _, more := range []string{d.Next.Rest, d.Next.Silent} {
+		for _, more := range []string{d.Next.Rest, d.Next.Silent, d.Restart} {
 			if more != "" {
 				fmt.Fprintln(b, more)
 			}

@@ -1,0 +1,94 @@
+package page
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/status"
+)
+
+// shows checks that a page has some texts, and lacks those that begin with !.
+func shows(t *testing.T, p *Pages, address, accept string, texts ...string) {
+	t.Helper()
+	_, page := get(t, p, address, "Accept", accept)
+	page = strings.ReplaceAll(page, "\u202f", " ")
+	for _, text := range texts {
+		if text, lacks := strings.CutPrefix(text, "!"); strings.Contains(page, text) == lacks {
+			t.Errorf("%s has %q: %v, want %v:\n%s", address, text, lacks, !lacks, page)
+		}
+	}
+}
+
+func TestSnapshots(t *testing.T) {
+	s := reading("p", 2, 3)
+	for i, age := range []time.Duration{time.Minute, time.Hour} {
+		q := &s.Worker.Shards[0].Partitions[i]
+		q.SnapshotTime, q.SnapshotBytes, q.Replay = now.Add(-age).UnixNano(), 750_000, 90
+	}
+	for _, accept := range []string{"text/html", "text/plain"} {
+		p := serving(t, simple, nil, s)
+		shows(t, p, "/", accept, "A restart would load 1.50 M bytes of snapshots, up to 1 h old, and read 120 records again.")
+		shows(t, p, "/?series=dome-001-aggregated", accept, "!A restart")
+	}
+}
+
+const withRollup = `pipelines: {p: {source: dome-000, window: {size: 15m, timezone: Europe/Berlin}, rollups: [1d], operations: [mean], sink: "out-{size}"}}`
+
+func readingWithRollup() status.Pipeline {
+	s := reading("p", 1, 1)
+	shard := &s.Worker.Shards[0]
+	rollup := *shard
+	shard.Sink, rollup.Sink, rollup.Partitions = "out-15m", "out-1d", slices.Clone(shard.Partitions)
+	shard.Rollups = []pipeline.ShardStatus{rollup}
+	return s
+}
+
+// The rollup's sink is the first by name, and has no result yet.
+func TestRollups(t *testing.T) {
+	p := serving(t, withRollup, kept{all: windows("out-15m", "", 5)}, readingWithRollup())
+	shows(t, p, "/", "text/html", "every 15m in Europe/Berlin, with rollups of 1d", "selected>15m: out-15m", "<figure", "A result, in out-15m")
+	shows(t, p, "/?series=out-1d", "text/html", "selected>1d: out-1d", "<span>15m: out-15m</span> <b>4", "A result, in out-1d", "1 Jan, 23:00 to 2 Jan, 23:00")
+}
+
+// Whichever size reads records again, all wait.
+func TestReplayOfOneSize(t *testing.T) {
+	s := readingWithRollup()
+	s.Worker.Shards[0].Replaying, s.Worker.Shards[0].Partitions[0].Applied = true, 50
+	for _, address := range []string{"/", "/?series=out-1d"} {
+		shows(t, serving(t, withRollup, nil, s), address, "text/html", "Taking up work", "Its records are read again.", `"says">its records are read again`)
+	}
+}
+
+const ofSpans = `pipelines: {p: {source: dome-000, window: {from: runs, start: a, end: b, wait: 2h, empty: true}, operations: [mean]}}`
+
+func TestWaitingForSpansIsNoAlarm(t *testing.T) {
+	s := reading("p", 1, 1)
+	q, at := &s.Worker.Shards[0].Partitions[0], now.Add(-time.Hour).UnixNano()
+	q.Waits, q.Largest, q.Watermark, q.End.Stable, s.Worker.Shards[0].Watermark = true, at, at, 500, at
+	shows(t, serving(t, ofSpans, nil, s), "/", "text/html", "<dd>400", `"says">its records wait for their spans`, `!class="look"><dt>records to`, "!its first record")
+}
+
+func TestSpansOfSourceWithoutRecords(t *testing.T) {
+	s := reading("p", 1, 1)
+	s.Worker.Shards[0].Partitions[0].Largest = pipeline.None
+	shows(t, serving(t, ofSpans, nil, s), "/", "text/plain", "once the source has had its first record")
+}
+
+func TestAxisOfLongWindows(t *testing.T) {
+	for step, want := range map[time.Duration]string{
+		4 * 24 * time.Hour:  "Dec 2025, Nov 2025, Oct 2025",
+		8 * 24 * time.Hour:  "Oct 2025, Jul 2025",
+		31 * 24 * time.Hour: "Jul 2025, Jan 2025, Jul 2024, Jan 2024",
+	} {
+		var got []string
+		for _, tick := range draw([]point{{end: now.UnixNano(), size: int64(step)}}, step, step, now).X {
+			got = append(got, tick.Text)
+		}
+		if strings.Join(got, ", ") != want {
+			t.Errorf("30 windows of %v have the marks %q, want %s", step, got, want)
+		}
+	}
+}
