@@ -116,3 +116,28 @@ func TestRollupNeedsRetention(t *testing.T) {
 	o := m.run("run", "--until-end", "-f", m.pipeline("p", "window: 1s, rollups: 5m, sink: MY-out"))
 	m.says(o.stderr, "rollup 5m: its retention.ms is 60000")
 }
+
+func TestPlanNamesCalendarWindows(t *testing.T) {
+	m := newMeters(t)
+	m.day = time.Date(2024, 3, 31, 12, 0, 0, 0, time.UTC) // in Berlin, that day has 23 hours and its month 743
+	m.write(0, 2)
+	for i, c := range [][3]string{
+		{"{size: 1mo, timezone: Europe/Berlin}", "{size: 1d, timezone: Europe/Berlin}", "1mo in Europe/Berlin -> 1d in Europe/Berlin"},
+		{"{size: 1d, timezone: Europe/Berlin}", "{size: 1w, timezone: Europe/Berlin}", "1d in Europe/Berlin -> 1w in Europe/Berlin"},
+		{"1w", "{size: 1w, timezone: Europe/Berlin}", "1w -> 1w in Europe/Berlin"},
+		{"{size: 1mo, timezone: Europe/Berlin}", "1mo", "will hold the windows that it has and windows of 1mo"},
+	} {
+		name := fmt.Sprint("p", i)
+		settings := "sink: {topic: MY-" + name + ", config: {retention.ms: -1}}, window: "
+		m.must("run", "--until-end", "--close-open", "-f", m.pipeline(name, settings+c[0]))
+		m.says(m.run("plan", "-f", m.pipeline(name, settings+c[1])).stdout, c[2])
+	}
+}
+
+func TestRollupBeginsItsSeriesAnew(t *testing.T) {
+	m := newMeters(t)
+	m.write(0, 70)
+	m.must("run", "--until-end", "-f", m.pipeline("p", "window: 30m, sink: MY-out, rollups: 1h"))
+	o := m.must("run", "--until-end", "-f", m.pipeline("p", "window: 30m, sink: MY-out, rollups: 1h, series: id"))
+	m.says(o.stderr, "shard="+m.Prefix+"out because=", "shard="+m.Prefix+"out-1h because=")
+}

@@ -121,3 +121,26 @@ func withoutNames(p spec.Pipeline, names []string) spec.Pipeline {
 	}
 	return p
 }
+
+// windowText describes the deployed window, which differs from p's, by the length of its last result. Days and
+// months vary in length, so it tries which of them has the deployed fingerprint. It is "" if it cannot tell.
+func (d *deployed) windowText(p spec.Pipeline, length time.Duration) string {
+	const day = 24 * time.Hour
+	next := p.Window
+	if next.Kind() != spec.KindClock || length == 0 {
+		return ""
+	}
+	days, months := length.Round(day), (length+14*day)/(730*time.Hour)
+	for _, w := range []spec.Window{{Size: length}, {Size: days}, spec.NominalWindow(days), spec.NominalWindow(months * 31 * day)} {
+		for _, w.Timezone = range []*time.Location{nil, next.Timezone} {
+			w.Empty = next.Empty
+			if p.Window = w; w.Size > 0 && !slices.Contains(d.differsFrom(p), aspectWindow) {
+				return windowText(w)
+			}
+		}
+	}
+	if length == next.Size || length >= day-time.Hour {
+		return ""
+	}
+	return duration(length)
+}

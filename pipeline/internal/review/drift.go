@@ -98,9 +98,9 @@ func (c *change) checkLastWindows(d *deployed, sinks, aspects []string) {
 	last := d.last[sinks[0]]
 	if slices.Contains(aspects, aspectWindow) && !c.has(finding.WindowChanged) {
 		old := "the windows that it has"
-		if c.next.Spec.Window.Kind() == spec.KindClock && last.size != 0 && last.size != c.next.Spec.Window.Size {
-			old = "windows of " + duration(last.size)
-			c.detail("window", "%s", arrow(duration(last.size), windowText(c.next.Spec.Window)))
+		if was := d.windowText(c.next.Spec, last.size); was != "" {
+			old = "windows of " + was
+			c.detail("window", "%s", arrow(was, windowText(c.next.Spec.Window)))
 		}
 		c.reportWindow(sinks, old)
 	}

@@ -180,7 +180,7 @@ func windowText(w spec.Window) string {
 	if w.Spans != nil {
 		return spansText(w.Spans)
 	}
-	if w.Unit != "" {
+	if w.Unit != "" || w.Timezone != nil {
 		text = w.Length()
 	}
 	if w.Advance > 0 && w.Advance < w.Size {

@@ -8,7 +8,7 @@ import (
 func (s *Session) recall(positions []checkpoint.Position) (err error) {
 	told := map[*checkpoint.Carry]bool{}
 	for i := range positions {
-		for _, pos := range positions[i].Sizes() {
+		for size, pos := range positions[i].Sizes() {
 			if pos.Carry == nil {
 				continue
 			}
@@ -18,7 +18,7 @@ func (s *Session) recall(positions []checkpoint.Position) (err error) {
 			}
 			if pos.Carry.Baselines != "" && !told[pos.Carry] {
 				s.Log.Warn("series begin anew: the next sample of each is a baseline, no value is held until then, and no group is known",
-					"shard", s.Plan.Shard(pos.Partition), "because", pos.Carry.Baselines)
+					"shard", s.Plan.Sizes()[size].Shard(pos.Partition), "because", pos.Carry.Baselines)
 			}
 			told[pos.Carry] = true
 		}
