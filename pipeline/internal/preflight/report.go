@@ -19,6 +19,7 @@ type Report struct {
 	Topics   Topics           // those that the sources match and that are not read yet; excluded ones have Err
 	Skipped  []string         // topics that patterns match and do not take, since they hold results or dead letters
 	Sinks    map[string]*Sink // of Topics, by name
+	Spans    *Topic           // that of window.from; nil unless it exists, and a source is usable
 	Findings []finding.Finding
 
 	Refusal   error // why the pipeline must not go on, though it has usable topics; nil if it may

@@ -35,6 +35,9 @@ func (c *check) checkSpans(ctx context.Context, all Topics) error {
 		if c.Running == nil {
 			c.adopt(sub)
 		}
+		if len(sub.report.Topics) > 0 {
+			c.report.Spans = sub.report.Topics[0]
+		}
 		if err != nil || len(sub.report.Topics.Usable()) == 0 {
 			return err
 		}

@@ -31,15 +31,23 @@ func SchemaFiles(ctx context.Context, from Inspector, plans []*planner.Plan) ([]
 		return nil, err
 	}
 	files := map[string]preview.SchemaFile{}
+	add := func(reader *planner.Plan, a *preflight.Topic) (err error) {
+		if files[a.Name].Text == nil && !slices.ContainsFunc(plans, func(p *planner.Plan) bool { return p.Writes(a.Name) }) {
+			files[a.Name], err = schemaFile(ctx, from, reader, a)
+		}
+		return err
+	}
 	for i, plan := range plans {
 		if _, err := from.Schemas(plan); err != nil {
 			return nil, fmt.Errorf("pipeline %s: %w", plan.Spec.Name, err)
 		}
 		for _, a := range reports[i].Topics {
-			if files[a.Name].Text != nil || slices.ContainsFunc(plans, func(p *planner.Plan) bool { return p.Writes(a.Name) }) {
-				continue
+			if err := add(plan, a); err != nil {
+				return nil, err
 			}
-			if files[a.Name], err = schemaFile(ctx, from, plan, a); err != nil {
+		}
+		if a := reports[i].Spans; a != nil {
+			if err := add(planner.Open(plan).Spans.End, a); err != nil {
 				return nil, err
 			}
 		}

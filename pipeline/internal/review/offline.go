@@ -80,6 +80,29 @@ func (w *offline) inspect(ctx context.Context, versions []*version) error {
 			w.findMisspelledExcludes(v)
 			w.findTaken(v)
 		}
+		if err := w.checkSpans(ctx, v); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkSpans checks the topic of window.from, as the source of the two plans that read it.
+func (w *offline) checkSpans(ctx context.Context, v *version) error {
+	spans := planner.Open(v.Plan).Spans
+	if spans == nil {
+		return nil
+	}
+	for _, plan := range []*planner.Plan{spans.Start, spans.End} {
+		reader := &version{Plan: plan, writers: v.writers, isBase: v.isBase, topics: []*topic{{name: spans.Topic}}}
+		w.noteFormats(reader)
+		if err := w.check(ctx, reader); err != nil {
+			return err
+		}
+		if w.given {
+			w.findMissing(reader)
+		}
+		v.findings = finding.Sort(append(v.findings, reader.findings...)) // both may find the same
 	}
 	return nil
 }
