@@ -82,6 +82,19 @@ func Prepare(ctx context.Context, cluster *embedded.Cluster, plans []*pipeline.P
 	return d, nil
 }
 
+// Warn tells of pipelines whose results a user would wait for in vain.
+func (d *Demo) Warn(w io.Writer) {
+	const instead = "to try it on files of records, use aggrun eval, or aggrun test"
+	for _, p := range d.plans {
+		switch window := p.Spec.Window; {
+		case window.Session > 0:
+			fmt.Fprintf(w, "pipeline %s: invented records never pause, so its sessions may not end; %s\n", p.Spec.Name, instead)
+		case window.Advance > demoPast:
+			fmt.Fprintf(w, "pipeline %s: the demo runs in real time, so windows of %s take long to end; %s\n", p.Spec.Name, window.Length(), instead)
+		}
+	}
+}
+
 // settle is how long the pipelines continue after the producer has stopped.
 const settle = 600 * time.Millisecond
 
@@ -164,5 +177,5 @@ Next, your own topics:
 // several reports whether a window can have several results, or a record several
 // windows.
 func several(p *pipeline.Plan) bool {
-	return len(p.Spec.GroupBy) > 0 || p.Spec.Window.Advance < p.Spec.Window.Size
+	return len(p.Spec.GroupBy) > 0 || p.Spec.Window.Advance < p.Spec.Window.Size || len(p.Spec.Rollups) > 0
 }

@@ -108,14 +108,14 @@ func withoutKey(r *results.Record) *results.Record {
 	return &named
 }
 
-// since leaves out the results from before a time.
+// since leaves out the results from before a time, except the last: the next one of a long window is far off.
 type since struct {
 	Display
 	begin time.Time
 }
 
 func (s since) Write(r *results.Record) error {
-	if r.IsResult() && r.Middle().Before(s.begin) {
+	if r.IsResult() && r.Middle().Add(r.Size()*3/2).Before(s.begin) {
 		return nil
 	}
 	return s.Display.Write(r)

@@ -101,11 +101,22 @@ func (v *screen) curve(r *results.Record) *curve {
 				if all := r.Measures(&p.Spec); len(all) > 0 {
 					c.measure = all[0]
 				}
+				c.name = sizeName(p, r.Topic) + of.Name()
 			}
 		}
 		v.lines = slices.Insert(v.lines, i, c)
 	}
 	return v.lines[i]
+}
+
+// sizeName tells the lines of a pipeline with rollups apart.
+func sizeName(p *pipeline.Plan, sink string) string {
+	for _, size := range slices.Backward(p.Sizes()) {
+		if len(p.Spec.Rollups) > 0 && size.Writes(sink) {
+			return size.Spec.Window.Length() + ": "
+		}
+	}
+	return ""
 }
 
 // Flush draws the lines over those that were drawn before.
