@@ -111,7 +111,7 @@ func (s *Session) restoreLayouts(positions []checkpoint.Position) error {
 		}
 	}
 	if restored > 0 {
-		s.Log.Info("restored open windows from snapshots", "partitions", restored, "bytes", bytes)
+		s.Log.Info("restored open windows from snapshots", "snapshots", restored, "bytes", bytes)
 	}
 	return nil
 }
