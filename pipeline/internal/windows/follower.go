@@ -99,9 +99,6 @@ func (f *follower) group(dst []float64, shares []paneState, known []*carry.Serie
 		f.series(key, before, shares[:n])
 		shares = shares[n:]
 	}
-	for i := range f.tracked {
-		f.resets.add(f.tracked[i].seen, f.tracked[i].total.Resets)
-	}
 	for i, r := range f.reads {
 		if dst[i] = nan; r.value != nil {
 			dst[i], _ = r.value(&f.tracked[r.tracked].total)
@@ -132,18 +129,18 @@ func (f *follower) add(t *tracked, s *carry.Series, shares []paneState) {
 			f.points = append(f.points, p)
 		}
 	}
-	carried := len(f.points)
+	carried, records, resets := len(f.points), int64(0), t.total.Resets
 	for _, share := range shares {
 		if (t.source == carry.Argument || t.source == share.source) && t.input < share.state.width() {
 			f.points = share.state.appendPoints(f.points, t.input, t.slot)
-			if t.total.Kind == functions.Counter {
-				t.seen.records += share.state.count
-			}
+			records += share.state.count
 		}
 	}
 	own := f.points[carried:]
 	functions.SortPoints(own)
-	t.total.Add(f.points)
+	if t.total.Add(f.points); t.total.Kind == functions.Counter && len(own) > 0 {
+		f.resets.add(t.seen, t.total.End, t.total.Resets-resets, records)
+	}
 	for _, p := range slices.Backward(own) {
 		if p.Time < f.next {
 			t.last = p

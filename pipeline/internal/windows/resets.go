@@ -9,10 +9,11 @@ import (
 // This file notices counters that reset too often to be counters. Mostly the spec has put several of them in
 // one series. Their increases are then far too large, and nothing else would show it.
 
-// A counter is doubtful from this many resets on, if at least one of recordsPerReset records has one.
+// A counter is doubtful if all of these hold.
 const (
-	fewResets       = 10
-	recordsPerReset = 10
+	fewRepeats      = 10   // single series have reset so often; a device that restarts resets all of its own once
+	mostWindows     = 0.75 // so many windows of its series have a reset
+	recordsPerReset = 50   // at most; a counter of the day's total, in windows of a day, has more
 )
 
 // resets counts the resets of each counter, in all series and windows.
@@ -22,8 +23,11 @@ type resets struct {
 }
 
 type resetCount struct {
-	name            string
-	resets, records int64
+	name               string
+	resets, records    int64
+	withReset, windows int64 // of each series
+	repeats            int64 // the most resets of a series, summed over windows
+	end, most          int64 // the last window, and its part of repeats
 }
 
 func (r *resets) of(name carry.Name) *resetCount {
@@ -36,9 +40,17 @@ func (r *resets) of(name carry.Name) *resetCount {
 	return r.counts[name]
 }
 
-// add takes the resets of a group, whose records are counted already.
-func (r *resets) add(c *resetCount, n int64) {
-	if c.resets += n; r.doubt == "" && c.resets >= fewResets && c.resets*recordsPerReset >= c.records {
+// add takes the resets and the records of one series in the window that ends at end.
+func (r *resets) add(c *resetCount, end, n, records int64) {
+	if c.records, c.windows = c.records+records, c.windows+1; n == 0 {
+		return
+	}
+	if end != c.end {
+		c.end, c.most = end, 0
+	}
+	c.resets, c.withReset = c.resets+n, c.withReset+1
+	c.repeats, c.most = c.repeats+max(n-c.most, 0), max(c.most, n)
+	if r.doubt == "" && c.repeats >= fewRepeats && float64(c.withReset) >= mostWindows*float64(c.windows) && c.resets*recordsPerReset >= c.records {
 		r.doubt = fmt.Sprintf("%s drops in %d of %d records, and increase and rate count each drop as a reset. "+
 			"If the records have several counters, add the field that tells them apart to series; for a gauge, use delta", c.name, c.resets, c.records)
 	}
