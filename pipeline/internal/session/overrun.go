@@ -27,14 +27,14 @@ type overrun struct {
 	accepted time.Duration // the last one that brokers took; 0: none yet
 	times    int           // transactions that were too slow since the last commit
 
-	began time.Time    // when the transaction began
-	wrote atomic.Int64 // when brokers last took records, Unix ns
+	began time.Time                 // when the transaction began
+	wrote atomic.Pointer[time.Time] // when brokers last took records
 }
 
 // OnProduceBatchWritten implements kgo.HookProduceBatchWritten. The end of a portion would say too little:
 // all results can be in one, which then never succeeds.
 func (o *overrun) OnProduceBatchWritten(kgo.BrokerMetadata, string, int32, kgo.ProduceBatchMetrics) {
-	o.wrote.Store(time.Now().UnixNano())
+	o.wrote.Store(new(time.Now()))
 }
 
 // ended notes the outcome of a transaction, and reports whether the timeout has grown. That takes two that
@@ -43,7 +43,7 @@ func (o *overrun) ended(committed bool, now time.Time) bool {
 	if committed {
 		o.times = 0
 	}
-	if committed || now.Sub(o.began) < o.timeout || time.Unix(0, o.wrote.Load()).Sub(o.began) < o.timeout/2 {
+	if wrote := o.wrote.Load(); committed || now.Sub(o.began) < o.timeout || wrote == nil || wrote.Sub(o.began) < o.timeout/2 {
 		return false
 	}
 	if o.times++; o.times < 2 {
