@@ -112,10 +112,11 @@ func withoutKey(r *results.Record) *results.Record {
 type since struct {
 	Display
 	begin time.Time
+	hops  bool // windows overlap, so the next one is near
 }
 
 func (s since) Write(r *results.Record) error {
-	if r.IsResult() && r.Middle().Add(r.Size()*3/2).Before(s.begin) {
+	if r.IsResult() && r.Middle().Before(s.begin) && (s.hops || r.Middle().Add(r.Size()*3/2).Before(s.begin)) {
 		return nil
 	}
 	return s.Display.Write(r)
