@@ -26,11 +26,13 @@ func metersOn(s *stage) meters {
 }
 
 // write adds the minutes [from, to). Each ten minutes have an id of their own, and the counter grows by 2 a minute.
-func (m meters) write(from, to int) {
+func (m meters) write(from, to int) { m.writeTo(0, from, to) }
+
+func (m meters) writeTo(partition int32, from, to int) {
 	var records []*kgo.Record
 	for i := from; i < to; i++ {
 		value := fmt.Sprintf(`{"id": %d, "counter": %d}`, i/10, 2*i)
-		records = append(records, &kgo.Record{Topic: m.Prefix + "m-000", Timestamp: m.day.Add(time.Duration(i) * time.Minute), Value: []byte(value)})
+		records = append(records, &kgo.Record{Topic: m.Prefix + "m-000", Partition: partition, Timestamp: m.day.Add(time.Duration(i) * time.Minute), Value: []byte(value)})
 	}
 	m.produce(records...)
 }
@@ -96,6 +98,40 @@ func TestRollupReplacesPipeline(t *testing.T) {
 	m.must("run", "--until-end", "-f", m.pipeline("p", "window: 30m, sink: MY-out"))
 	m.must("run", "--until-end", "-f", m.pipeline("p", "window: 30m, sink: MY-out, rollups: 1h"))
 	m.check("out-1h", "000: 60, 118", "060: 60, 118", "120: 60, 120")
+}
+
+// Under shard: partition, the last records of a sink may be those of a shard that is behind.
+func TestRollupIsAddedToShardsThatShareItsSink(t *testing.T) {
+	m := meters{newStage(t), time.Now().UTC().Truncate(24 * time.Hour).Add(-48 * time.Hour)}
+	m.must("init-example", "--name", m.Prefix+"m", "--topics", "1", "--partitions", "2", "--format", "json")
+	const first = "group_by: $partition, shard: partition, window: 1m, sink: {topic: MY-out, partitions: 1}"
+	run := func(settings string) outcome { return m.must("run", "--until-end", "-f", m.pipeline("p", settings)) }
+	m.writeTo(0, 0, 100)
+	m.writeTo(1, 0, 10)
+	run(first + ", rollups: 2m")
+	m.writeTo(1, 10, 80)
+	run(first + ", rollups: 2m")
+	run(first)
+	m.writeTo(0, 100, 120)
+	m.writeTo(1, 80, 120)
+	m.says(run(first+", rollups: 2m").stderr, "a rollup skips windows of this partition")
+
+	results := func() int {
+		seen := map[string]bool{}
+		for _, r := range m.records(m.Prefix + "out-2m") {
+			window, _, _ := strings.Cut(string(r.Value), ",")
+			if seen[window+string(r.Key)] {
+				t.Errorf("twice: %s", r.Value)
+			}
+			seen[window+string(r.Key)] = true
+		}
+		return len(seen)
+	}
+	results()
+	m.must("backfill", "-f", m.pipeline("p", first+", rollups: 2m"), "--only-missing", "--from", "earliest", "--to", m.day.Add(100*time.Minute).Format(time.RFC3339))
+	if n := results(); n != 2*59 {
+		t.Errorf("%d results after the backfill, want 59 of each partition", n)
+	}
 }
 
 func TestRollupRefusesAlone(t *testing.T) {

@@ -94,7 +94,7 @@ func (r *run) continueAfterResults(ctx context.Context, sink string) error {
 	if missing, _ := r.cluster.Missing(ctx, []string{sink}); errors.Is(missing[sink], kerr.UnknownTopicOrPartition) {
 		return nil // it was deleted with its source
 	}
-	ends, _, err := r.cluster.LastWindows(ctx, r.plan.Spec.Identity(), []string{sink}, cluster.SinkLimit, r.log)
+	ends, _, err := r.cluster.LastWindows(ctx, r.plan.Spec.Identity(), []string{sink}, cluster.ByEnd, cluster.SinkLimit, r.log)
 	if err != nil {
 		return err
 	}

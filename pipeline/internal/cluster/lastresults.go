@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -24,6 +25,23 @@ const (
 	SinkLimit = 2 * time.Minute
 )
 
+// Order says how the results of a pipeline follow each other in a partition of its sink.
+type Order int
+
+// The orders.
+const (
+	ByEnd    Order = iota // that of their windows' ends, so the last one is the latest
+	AnyOrder              // the whole sink has to be read to find the latest
+)
+
+// OrderOf returns the order of a pipeline's results. Shards that share a sink do not wait for each other.
+func OrderOf(p spec.Pipeline) Order {
+	if p.Shard == spec.ShardPartition {
+		return AnyOrder
+	}
+	return ByEnd
+}
+
 // WriterOf returns the id of the pipeline that wrote a record, or "" if another program did.
 func WriterOf(r *kgo.Record) (id string) {
 	for _, h := range r.Headers {
@@ -36,9 +54,9 @@ func WriterOf(r *kgo.Record) (id string) {
 
 // LastWindows returns the end of the last window of which a sink has a result of a pipeline, ns. Sinks
 // without one are left out. trimmed lists those of them that have lost records.
-func (c *Client) LastWindows(ctx context.Context, pipeline string, sinks []string, limit time.Duration, log *slog.Logger) (last map[string]int64, trimmed []string, err error) {
+func (c *Client) LastWindows(ctx context.Context, pipeline string, sinks []string, order Order, limit time.Duration, log *slog.Logger) (last map[string]int64, trimmed []string, err error) {
 	last = map[string]int64{}
-	trimmed, err = c.LastResults(ctx, sinks, limit, log, func(r *kgo.Record) (bool, error) {
+	trimmed, err = c.LastResults(ctx, sinks, order, limit, log, func(r *kgo.Record) (bool, error) {
 		end, ours := records.WindowEnd(r, pipeline)
 		if known, ok := last[r.Topic]; ours && (!ok || end > known) {
 			last[r.Topic] = end
@@ -51,14 +69,15 @@ func (c *Client) LastWindows(ctx context.Context, pipeline string, sinks []strin
 // LastResults reads each partition of the sinks backwards, until wanted has accepted a record of it.
 // wanted gets only the last result of each pipeline there, since a pipeline writes them in the order of
 // their windows' ends, and the last few records of other programs. Results of a backfill are out of that
-// order: wanted gets the one with the latest window of each read, and the search continues. trimmed lists the
-// sinks that have lost records, and have none that is wanted. That is known only after a sink was read completely.
-func (c *Client) LastResults(ctx context.Context, sinks []string, limit time.Duration, log *slog.Logger, wanted func(*kgo.Record) (bool, error)) (trimmed []string, err error) {
+// order, as are all under AnyOrder: wanted gets the one with the latest window of each read, and the search
+// continues. trimmed lists the sinks that have lost records, and have none that is wanted. That is known only after
+// a sink was read completely.
+func (c *Client) LastResults(ctx context.Context, sinks []string, order Order, limit time.Duration, log *slog.Logger, wanted func(*kgo.Record) (bool, error)) (trimmed []string, err error) {
 	left, err := c.StableBounds(ctx, sinks, limit, log)
 	if err != nil {
 		return nil, err
 	}
-	s := search{left: left, cut: map[string]bool{}, judged: map[writerAt]bool{}, last: map[writerAt][]*kgo.Record{}}
+	s := search{order: order, left: left, cut: map[string]bool{}, judged: map[writerAt]bool{}, last: map[writerAt][]*kgo.Record{}}
 	for id, b := range left {
 		s.cut[id.Topic] = s.cut[id.Topic] || b.Start > 0
 	}
@@ -86,6 +105,7 @@ func (c *Client) LastResults(ctx context.Context, sinks []string, limit time.Dur
 
 // search is the state of LastResults.
 type search struct {
+	order  Order
 	left   map[stream.Partition]checkpoint.Bounds // what is still to be read
 	cut    map[string]bool                        // sinks that have lost records, while nothing is found in them
 	last   map[writerAt][]*kgo.Record             // of the writers that this read has met first
@@ -96,14 +116,14 @@ type search struct {
 // writerAt is a writer in one partition.
 type writerAt struct {
 	stream.Partition
-	writer   string
-	backfill bool
+	writer    string
+	unordered bool
 }
 
 // note keeps a record while it is among the last of its writer.
 func (s *search) note(r *kgo.Record) {
 	s.passed++
-	at := writerAt{stream.Partition{Topic: r.Topic, ID: r.Partition}, WriterOf(r), records.BackfillMark(r) != nil}
+	at := writerAt{stream.Partition{Topic: r.Topic, ID: r.Partition}, WriterOf(r), s.order == AnyOrder || records.BackfillMark(r) != nil}
 	last := s.last[at]
 	switch end, isResult := records.WindowEnd(r, at.writer); {
 	case s.judged[at] || len(r.Value) == 0:
@@ -121,7 +141,7 @@ func (s *search) note(r *kgo.Record) {
 // judge ends the search in the partitions that have a wanted record.
 func (s *search) judge(wanted func(*kgo.Record) (bool, error)) error {
 	for at, last := range s.last {
-		s.judged[at] = !at.backfill
+		s.judged[at] = !at.unordered
 		for _, r := range last {
 			found, err := wanted(r)
 			if err != nil {
@@ -130,7 +150,7 @@ func (s *search) judge(wanted func(*kgo.Record) (bool, error)) error {
 			if found {
 				delete(s.cut, at.Topic)
 			}
-			if found && !at.backfill {
+			if found && !at.unordered {
 				delete(s.left, at.Partition)
 			}
 		}

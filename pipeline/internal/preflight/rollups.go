@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
@@ -72,7 +73,7 @@ func (c *check) checkAdded(ctx context.Context, all Topics) error {
 		if len(sinks) == 0 {
 			return nil
 		}
-		found, _, err := findWritten(ctx, c, usable, sinks)
+		found, _, err := findWritten(ctx, c, usable, sinks, cluster.OrderOf(c.plan.Spec))
 		for _, sink := range sinks {
 			w := found[sink]
 			if warnOfShared(c, sink, w); err != nil || w.end == stream.None {

@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -24,7 +25,7 @@ func (s *Session) originFor(ctx context.Context, committed cluster.Commits) (che
 	}
 	missing, _ := s.Cluster.Missing(ctx, sinks)
 	sinks = slices.DeleteFunc(sinks, func(sink string) bool { return errors.Is(missing[sink], kerr.UnknownTopicOrPartition) })
-	ends, _, err := s.Cluster.LastWindows(ctx, s.Plan.Spec.Identity(), sinks, cluster.SinkLimit, s.Log)
+	ends, _, err := s.Cluster.LastWindows(ctx, s.Plan.Spec.Identity(), sinks, cluster.OrderOf(s.Plan.Spec), cluster.SinkLimit, s.Log)
 	if err != nil {
 		return o, err
 	}
@@ -48,6 +49,7 @@ func (p *Pipeline) tellPositions(positions []checkpoint.Position) {
 		p.tellTakeover(size, own)
 		p.warnOfGaps(size, own)
 		p.tellAdded(size, own)
+		p.warnOfSkipped(size, own, positions)
 	}
 }
 
@@ -65,5 +67,17 @@ func (p *Pipeline) tellAdded(size *planner.Plan, positions []checkpoint.Position
 			from = cluster.Moment(closed[shard])
 		}
 		p.Log.Info("a rollup begins; aggrun backfill --only-missing computes its earlier windows", "size", size.Spec.Window.Length(), "shard", shard, "windows_from", from)
+	}
+}
+
+// warnOfSkipped logs where a new rollup begins after the open window of a partition that is its own shard. The
+// sink does not say which shard wrote a result, so each begins after the latest of all.
+func (p *Pipeline) warnOfSkipped(size *planner.Plan, own, first []checkpoint.Position) {
+	for i, pos := range own {
+		open := first[i].Checkpoint.Closed
+		if pos.Added && size.Spec.Shard == spec.ShardPartition && open != stream.None && pos.Checkpoint.Closed > open {
+			p.Log.Warn("a rollup skips windows of this partition; aggrun backfill --only-missing computes them", "size", size.Spec.Window.Length(),
+				"topic", pos.Topic, "partition", pos.ID, "from", cluster.Moment(planner.Open(size).Pane(open)), "to", cluster.Moment(pos.Checkpoint.Closed))
+		}
 	}
 }

@@ -244,7 +244,7 @@ func (r *rollupJudge) remove(j *sizeJudge, c *engine.Commit) {
 }
 
 // add begins a rollup in the shards that have run without it. It must not skip a window whose records are all there,
-// and that is open in the first size and not in its own sink.
+// that is open in the first size, and that ends after all results in its sink, also those of other shards.
 func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 	for _, o := range part.Offsets {
 		l, first := j.ledger(o.Partition), r.w.judge.ledger(o.Partition)
