@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -35,8 +35,8 @@ const (
 )
 
 // OrderOf returns the order of a pipeline's results. Shards that share a sink do not wait for each other.
-func OrderOf(p spec.Pipeline) Order {
-	if p.Shard == spec.ShardPartition {
+func OrderOf(p *planner.Plan) Order {
+	if planner.Open(p).SharesSinks() {
 		return AnyOrder
 	}
 	return ByEnd

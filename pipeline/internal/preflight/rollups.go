@@ -73,7 +73,7 @@ func (c *check) checkAdded(ctx context.Context, all Topics) error {
 		if len(sinks) == 0 {
 			return nil
 		}
-		found, _, err := findWritten(ctx, c, usable, sinks, cluster.OrderOf(c.plan.Spec))
+		found, _, err := findWritten(ctx, c, usable, sinks, cluster.OrderOf(c.plan))
 		for _, sink := range sinks {
 			w := found[sink]
 			if warnOfShared(c, sink, w); err != nil || w.end == stream.None {

@@ -10,7 +10,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
-	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -25,7 +24,7 @@ func (s *Session) originFor(ctx context.Context, committed cluster.Commits) (che
 	}
 	missing, _ := s.Cluster.Missing(ctx, sinks)
 	sinks = slices.DeleteFunc(sinks, func(sink string) bool { return errors.Is(missing[sink], kerr.UnknownTopicOrPartition) })
-	ends, _, err := s.Cluster.LastWindows(ctx, s.Plan.Spec.Identity(), sinks, cluster.OrderOf(s.Plan.Spec), cluster.SinkLimit, s.Log)
+	ends, _, err := s.Cluster.LastWindows(ctx, s.Plan.Spec.Identity(), sinks, cluster.OrderOf(s.Plan), cluster.SinkLimit, s.Log)
 	if err != nil {
 		return o, err
 	}
@@ -75,7 +74,7 @@ func (p *Pipeline) tellAdded(size *planner.Plan, positions []checkpoint.Position
 func (p *Pipeline) warnOfSkipped(size *planner.Plan, own, first []checkpoint.Position) {
 	for i, pos := range own {
 		open := first[i].Checkpoint.Closed
-		if pos.Added && size.Spec.Shard == spec.ShardPartition && open != stream.None && pos.Checkpoint.Closed > open {
+		if pos.Added && planner.Open(size).SharesSinks() && open != stream.None && pos.Checkpoint.Closed > open {
 			p.Log.Warn("a rollup skips windows of this partition; aggrun backfill --only-missing computes them", "size", size.Spec.Window.Length(),
 				"topic", pos.Topic, "partition", pos.ID, "from", cluster.Moment(planner.Open(size).Pane(open)), "to", cluster.Moment(pos.Checkpoint.Closed))
 		}
