@@ -96,13 +96,19 @@ func TestRestartWaitsForNoTimeout(t *testing.T) {
 	}
 }
 
-// Two live processes of one name do not remove each other in turns.
+// Two live processes of one name do not remove each other in turns. The first one sleeps until it is removed:
+// unlike Kafka, kfake never answers the JoinGroup of a member that is removed while it waits.
 func TestRemovedTwinJoinsAgain(t *testing.T) {
 	w := newWorld(t, 1, twoTopics())
 	w.feedAll(10, sources...)
-	first := w.launch(withoutTimeouts("one"), w.plan(nil))
+	f := &freezer{at: kmsg.Heartbeat, thaw: make(chan struct{})}
+	first := w.launch(withoutTimeouts("one", kgo.WithHooks(f), kgo.Dialer(f.dial)), w.plan(nil))
 	w.caughtUp(sources...)
+	f.armed.Store(true)
+	w.await("the first is frozen", f.frozen.Load)
 	second := w.launch(withoutTimeouts("one"), w.plan(nil))
+	w.await("the first is removed", func() bool { return second.log.count(removal) > 0 })
+	close(f.thaw)
 	w.await("one of them gives up", func() bool {
 		w.feedAll(10, sources...)
 		return first.hasEnded() || second.hasEnded()
