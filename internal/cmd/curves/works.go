@@ -38,12 +38,17 @@ const noReport = "*Not measured yet: see [how to measure again](#to-measure-agai
 func reportTable(reports []report, head []string, row func(report, work) []string) string {
 	all, sources := [][]string{head}, []string(nil)
 	for _, r := range reports {
-		for _, w := range r.Works {
-			if cells := row(r, w); cells != nil {
-				all = append(all, cells)
-				sources = append(sources, fmt.Sprintf("%s; %.3g million records, medians of %d runs.\n", r.on, float64(w.Load.Records)/1e6, len(w.Runs)))
+		shown := slices.DeleteFunc(slices.Clone(r.Works), func(w work) bool { return row(r, w) == nil })
+		if len(shown) == 0 {
+			continue
+		}
+		records := fmt.Sprintf("%.3g million records", float64(shown[0].Load.Records)/1e6)
+		for _, w := range shown {
+			if all = append(all, row(r, w)); w.Load.Records != shown[0].Load.Records {
+				records += fmt.Sprintf(", %.3g million for %s", float64(w.Load.Records)/1e6, w.Work)
 			}
 		}
+		sources = append(sources, fmt.Sprintf("%s; %s; medians of %d runs.\n", r.on, records, len(shown[0].Runs)))
 	}
 	if len(sources) == 0 {
 		return noReport
