@@ -11,9 +11,9 @@ import (
 
 // A counter is doubtful if all of these hold.
 const (
-	fewRepeats      = 10   // single series have reset so often; a device that restarts resets all of its own once
-	mostWindows     = 0.75 // so many windows of its series have a reset
-	recordsPerReset = 50   // at most; a counter of the day's total, in windows of a day, has more
+	fewRepeats      = 10  // single series have reset so often; a device that restarts resets all of its own once
+	manyWindows     = 0.4 // so many windows of its series have a reset
+	recordsPerReset = 20  // at most; a counter of the day's total that is read hourly has more
 )
 
 // resets counts the resets of each counter, in all series and windows.
@@ -50,7 +50,7 @@ func (r *resets) add(c *resetCount, end, n, records int64) {
 	}
 	c.resets, c.withReset = c.resets+n, c.withReset+1
 	c.repeats, c.most = c.repeats+max(n-c.most, 0), max(c.most, n)
-	if r.doubt == "" && c.repeats >= fewRepeats && float64(c.withReset) >= mostWindows*float64(c.windows) && c.resets*recordsPerReset >= c.records {
+	if r.doubt == "" && c.repeats >= fewRepeats && float64(c.withReset) >= manyWindows*float64(c.windows) && c.resets*recordsPerReset >= c.records {
 		r.doubt = fmt.Sprintf("%s drops in %d of %d records, and increase and rate count each drop as a reset. "+
 			"If the records have several counters, add the field that tells them apart to series; for a gauge, use delta", c.name, c.resets, c.records)
 	}

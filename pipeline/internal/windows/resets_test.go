@@ -17,9 +17,10 @@ func TestTooManyResets(t *testing.T) {
 		doubtful        bool
 	}{
 		{"two ports are mixed", 1, 60, every(1, 30), true},
+		{"two ports take turns, with one sample in a window", 1, 1, every(2, 1), true},
 		{"twelve ports come in the order of their values", 1, 12, every(1, 1), true},
 		{"a switch restarts at once, and then now and again", 48, 1, every(20, 1), false},
-		{"the day's total in windows of a day", 1000, 96, every(1, 1), false},
+		{"the day's total in windows of a day", 1000, 24, every(1, 1), false},
 		{"a gauge", 100, 10, every(1, 5), true},
 	} {
 		var r resets
