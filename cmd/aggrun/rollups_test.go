@@ -17,11 +17,11 @@ type meters struct {
 	day time.Time
 }
 
-func newMeters(t *testing.T) meters { return metersOn(newStage(t)) }
+func newMeters(t *testing.T) meters { return metersOn(newStage(t), 1) }
 
-func metersOn(s *stage) meters {
+func metersOn(s *stage, partitions int) meters {
 	m := meters{s, time.Now().UTC().Truncate(24 * time.Hour).Add(-48 * time.Hour)}
-	m.must("init-example", "--name", m.Prefix+"m", "--topics", "1", "--partitions", "1", "--format", "json")
+	m.must("init-example", "--name", m.Prefix+"m", "--topics", "1", "--partitions", fmt.Sprint(partitions), "--format", "json")
 	return m
 }
 
@@ -102,8 +102,7 @@ func TestRollupReplacesPipeline(t *testing.T) {
 
 // Under shard: partition, the last records of a sink may be those of a shard that is behind.
 func TestRollupIsAddedToShardsThatShareItsSink(t *testing.T) {
-	m := meters{newStage(t), time.Now().UTC().Truncate(24 * time.Hour).Add(-48 * time.Hour)}
-	m.must("init-example", "--name", m.Prefix+"m", "--topics", "1", "--partitions", "2", "--format", "json")
+	m := metersOn(newStage(t), 2)
 	const first = "group_by: $partition, shard: partition, window: 1m, sink: {topic: MY-out, partitions: 1}"
 	run := func(settings string) outcome { return m.must("run", "--until-end", "-f", m.pipeline("p", settings)) }
 	m.writeTo(0, 0, 100)
@@ -114,24 +113,44 @@ func TestRollupIsAddedToShardsThatShareItsSink(t *testing.T) {
 	run(first)
 	m.writeTo(0, 100, 120)
 	m.writeTo(1, 80, 120)
-	m.says(run(first+", rollups: 2m").stderr, "a rollup skips windows of this partition")
+	m.says(run(first+", rollups: 2m").stderr, "those that were behind skip windows")
 
-	results := func() int {
-		seen := map[string]bool{}
-		for _, r := range m.records(m.Prefix + "out-2m") {
-			window, _, _ := strings.Cut(string(r.Value), ",")
-			if seen[window+string(r.Key)] {
-				t.Errorf("twice: %s", r.Value)
-			}
-			seen[window+string(r.Key)] = true
-		}
-		return len(seen)
-	}
-	results()
+	m.eachOnce("out-2m")
 	m.must("backfill", "-f", m.pipeline("p", first+", rollups: 2m"), "--only-missing", "--from", "earliest", "--to", m.day.Add(100*time.Minute).Format(time.RFC3339))
-	if n := results(); n != 2*59 {
+	if n := m.eachOnce("out-2m"); n != 2*59 {
 		t.Errorf("%d results after the backfill, want 59 of each partition", n)
 	}
+}
+
+func TestRollupReplacesPipelineWhoseShardsShareItsSink(t *testing.T) {
+	m := metersOn(newStage(t), 2)
+	old := m.pipeline("old", "group_by: $partition, shard: partition, window: 2m, sink: {topic: MY-out-2m, partitions: 1}")
+	m.writeTo(0, 0, 100)
+	m.writeTo(1, 0, 10)
+	m.must("run", "--until-end", "-f", old)
+	m.writeTo(1, 10, 80)
+	m.must("run", "--until-end", "-f", old)
+	m.must("run", "--until-end", "-f", m.pipeline("p", "group_by: $partition, window: 1m, sink: MY-out"))
+	m.writeTo(0, 100, 120)
+	m.writeTo(1, 80, 120)
+	m.must("run", "--until-end", "-f", m.pipeline("p", "group_by: $partition, window: 1m, sink: MY-out, rollups: 2m"))
+	if n := m.eachOnce("out-2m"); n != 59+49 {
+		t.Errorf("%d results, want 59 of one partition, and 49 of the one that was 10 windows behind", n)
+	}
+}
+
+// eachOnce checks that a sink has no window of a group twice, and returns the number of its results.
+func (m meters) eachOnce(sink string) int {
+	m.t.Helper()
+	seen := map[string]bool{}
+	for _, r := range m.records(m.Prefix + sink) {
+		window, _, _ := strings.Cut(string(r.Value), ",")
+		if seen[window+string(r.Key)] {
+			m.t.Errorf("twice: %s", r.Value)
+		}
+		seen[window+string(r.Key)] = true
+	}
+	return len(seen)
 }
 
 func TestRollupRefusesAlone(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 )
 
 // This file begins a rollup that is added to a pipeline with commits. It gets the commits that it would have
-// made, had it been there. It never writes a window that its sink has or one that lacks records, and never
-// stops the other sizes. It begins at the first of these for which the source has all records, no more
-// than max_replay:
+// made, had it been there. It never writes a window that its sink has or one that lacks records, and a lack
+// of records never stops the other sizes. It begins at the first of these for which the source has all
+// records, no more than max_replay:
 //
 //  1. after the last result in its sink, if that is a few windows ago: it was removed, or a pipeline of its own
 //  2. with the window that is open in the first size

@@ -34,9 +34,10 @@ const (
 	AnyOrder              // the whole sink has to be read to find the latest
 )
 
-// OrderOf returns the order of a pipeline's results. Shards that share a sink do not wait for each other.
+// OrderOf returns the order of results like those of a plan, whichever pipeline wrote them. Shards that share
+// a sink do not wait for each other.
 func OrderOf(p *planner.Plan) Order {
-	if planner.Open(p).SharesSinks() {
+	if planner.Open(p).MayShardByPartition() {
 		return AnyOrder
 	}
 	return ByEnd

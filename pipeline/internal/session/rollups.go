@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -35,6 +36,12 @@ func (s *Session) originFor(ctx context.Context, committed cluster.Commits) (che
 			o.Written[sink] = end
 		}
 	}
+	for _, sink := range sinks {
+		if end, ok := o.Written[sink]; ok && s.Plan.Spec.Shard == spec.ShardPartition { // results do not say which shard wrote them
+			s.Log.Warn("all partitions of a new rollup continue after the latest result in its sink, so those that were behind skip windows; "+
+				"aggrun backfill --only-missing computes them", "sink", sink, "latest_result", cluster.Moment(end))
+		}
+	}
 	return o, nil
 }
 
@@ -48,7 +55,6 @@ func (p *Pipeline) tellPositions(positions []checkpoint.Position) {
 		p.tellTakeover(size, own)
 		p.warnOfGaps(size, own)
 		p.tellAdded(size, own)
-		p.warnOfSkipped(size, own, positions)
 	}
 }
 
@@ -66,17 +72,5 @@ func (p *Pipeline) tellAdded(size *planner.Plan, positions []checkpoint.Position
 			from = cluster.Moment(closed[shard])
 		}
 		p.Log.Info("a rollup begins; aggrun backfill --only-missing computes its earlier windows", "size", size.Spec.Window.Length(), "shard", shard, "windows_from", from)
-	}
-}
-
-// warnOfSkipped logs where a new rollup begins after the open window of a partition that is its own shard. The
-// sink does not say which shard wrote a result, so each begins after the latest of all.
-func (p *Pipeline) warnOfSkipped(size *planner.Plan, own, first []checkpoint.Position) {
-	for i, pos := range own {
-		open := first[i].Checkpoint.Closed
-		if pos.Added && planner.Open(size).SharesSinks() && open != stream.None && pos.Checkpoint.Closed > open {
-			p.Log.Warn("a rollup skips windows of this partition; aggrun backfill --only-missing computes them", "size", size.Spec.Window.Length(),
-				"topic", pos.Topic, "partition", pos.ID, "from", cluster.Moment(planner.Open(size).Pane(open)), "to", cluster.Moment(pos.Checkpoint.Closed))
-		}
 	}
 }
