@@ -122,7 +122,8 @@ func TestRollupIsAddedToShardsThatShareItsSink(t *testing.T) {
 	}
 }
 
-func TestRollupReplacesPipelineWhoseShardsShareItsSink(t *testing.T) {
+// afterShards has a stopped pipeline with shard: partition, whose last results are 10 windows before its latest.
+func afterShards(t *testing.T) meters {
 	m := metersOn(newStage(t), 2)
 	old := m.pipeline("old", "group_by: $partition, shard: partition, window: 2m, sink: {topic: MY-out-2m, partitions: 1}")
 	m.writeTo(0, 0, 100)
@@ -130,10 +131,26 @@ func TestRollupReplacesPipelineWhoseShardsShareItsSink(t *testing.T) {
 	m.must("run", "--until-end", "-f", old)
 	m.writeTo(1, 10, 80)
 	m.must("run", "--until-end", "-f", old)
+	return m
+}
+
+func TestResumeFromSinkThatShardsShare(t *testing.T) {
+	m := afterShards(t)
+	m.writeTo(0, 100, 120)
+	m.writeTo(1, 80, 120)
+	m.must("run", "--until-end", "--resume-from-sink", "-f", m.pipeline("p", "group_by: $partition, window: 2m, sink: MY-out-2m"))
+	if n := m.eachOnce("out-2m"); n != 59+49 {
+		t.Errorf("%d results, want 59 of one partition, and 49 of the one that was behind", n)
+	}
+}
+
+func TestRollupReplacesPipelineWhoseShardsShareItsSink(t *testing.T) {
+	m := afterShards(t)
 	m.must("run", "--until-end", "-f", m.pipeline("p", "group_by: $partition, window: 1m, sink: MY-out"))
 	m.writeTo(0, 100, 120)
 	m.writeTo(1, 80, 120)
-	m.must("run", "--until-end", "-f", m.pipeline("p", "group_by: $partition, window: 1m, sink: MY-out, rollups: 2m"))
+	o := m.must("run", "--until-end", "-f", m.pipeline("p", "group_by: $partition, window: 1m, sink: MY-out, rollups: 2m"))
+	m.says(o.stderr, "those that were behind skip windows")
 	if n := m.eachOnce("out-2m"); n != 59+49 {
 		t.Errorf("%d results, want 59 of one partition, and 49 of the one that was 10 windows behind", n)
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
-	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -37,9 +36,9 @@ func (s *Session) originFor(ctx context.Context, committed cluster.Commits) (che
 		}
 	}
 	for _, sink := range sinks {
-		if end, ok := o.Written[sink]; ok && s.Plan.Spec.Shard == spec.ShardPartition { // results do not say which shard wrote them
-			s.Log.Warn("all partitions of a new rollup continue after the latest result in its sink, so those that were behind skip windows; "+
-				"aggrun backfill --only-missing computes them", "sink", sink, "latest_result", cluster.Moment(end))
+		if end, ok := o.Written[sink]; ok && cluster.OrderOf(s.Plan) == cluster.AnyOrder { // results do not say which shard wrote them
+			s.Log.Warn("a new rollup begins no earlier than the latest result in its sink: if partitions wrote there under shard: partition, "+
+				"those that were behind skip windows; aggrun backfill --only-missing computes them", "sink", sink, "latest_result", cluster.Moment(end))
 		}
 	}
 	return o, nil
