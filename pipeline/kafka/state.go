@@ -33,8 +33,7 @@ func (r *run) CreateStateTopic(ctx context.Context) error {
 }
 
 // withoutState excludes the topics that need the state topic, which could not be created. If that is refused, and
-// others do without it, these go on. As in preflight, they wait only for a topic of their sink that the spec names,
-// or that was read before.
+// others do without it, these go on. They wait only for a topic of their sink that is expected.
 func (r *run) withoutState(report *preflight.Report, err error) {
 	usable := report.Topics.Usable()
 	spared := func(a *preflight.Topic) bool { return a.Expires == 0 && !planner.Open(r.plan).Carries }
@@ -44,7 +43,7 @@ func (r *run) withoutState(report *preflight.Report, err error) {
 			if a.Err = err; lasting {
 				a.Err = stream.Stopf("its retention.ms is %d, so its open windows need snapshots: %v", a.Expires.Milliseconds(), err)
 			}
-			if !lasting || report.Commits.Has(stream.Partition{Topic: a.Name}) || slices.Contains(r.plan.Exact(), a.Name) {
+			if !lasting || report.Expects(r.plan, a) {
 				shared.Hold()
 			}
 		}

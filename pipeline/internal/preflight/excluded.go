@@ -8,6 +8,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
@@ -64,7 +65,12 @@ func (c *check) holdSiblings(shared Topics) {
 // isNeeded reports whether windows need an excluded topic. They do not need one that only a glob
 // matches, that was never read, and that is unsuitable in itself. Nor do they need one that was deleted.
 func (c *check) isNeeded(a *Topic) bool {
-	return !a.deleted && (a.isTransient() || a.spoilsSink || c.report.Commits.Has(stream.Partition{Topic: a.Name}) || slices.Contains(c.plan.Exact(), a.Name))
+	return !a.deleted && (a.isTransient() || a.spoilsSink || c.report.Expects(c.plan, a))
+}
+
+// Expects reports whether the spec names a topic, or the group has read it before.
+func (r *Report) Expects(plan *planner.Plan, a *Topic) bool {
+	return r.Commits.Has(stream.Partition{Topic: a.Name}) || slices.Contains(plan.Exact(), a.Name)
 }
 
 // Hold excludes the usable topics of a sink, because another one is excluded.
