@@ -1,9 +1,11 @@
 package records
 
 import (
+	"bytes"
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
@@ -159,4 +161,14 @@ func kept(r *kgo.Record) *kgo.Record {
 	c := *r
 	c.Context = nil
 	return &c
+}
+
+// Clone returns a copy of a record that shares no memory with it, and so does not keep its fetch alive.
+func Clone(r *kgo.Record) *kgo.Record {
+	c := kept(r)
+	c.Key, c.Value, c.Headers = bytes.Clone(r.Key), bytes.Clone(r.Value), nil
+	for _, h := range r.Headers {
+		c.Headers = append(c.Headers, kgo.RecordHeader{Key: strings.Clone(h.Key), Value: bytes.Clone(h.Value)})
+	}
+	return c
 }

@@ -1,17 +1,16 @@
 package cluster
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -52,7 +51,7 @@ func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string
 	if err == nil {
 		few := func(topic string) int64 { return max(TailLeast, ceilDiv(n, int64(len(tails[topic].Bounds)))) }
 		failed, err = c.Read(ctx, tailLimit, lastOf(bounds, few), func(rec *kgo.Record) {
-			tails[rec.Topic].Records = append(tails[rec.Topic].Records, detached(rec))
+			tails[rec.Topic].Records = append(tails[rec.Topic].Records, records.Clone(rec))
 		})
 	}
 	if err != nil && len(topics) > 1 && ctx.Err() == nil {
@@ -66,16 +65,6 @@ func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string
 		}
 	}
 	return tails
-}
-
-// detached returns a copy of a record that does not keep its whole fetch in memory.
-func detached(r *kgo.Record) *kgo.Record {
-	c := *r
-	c.Key, c.Value, c.Headers, c.Context = bytes.Clone(r.Key), bytes.Clone(r.Value), nil, nil
-	for _, h := range r.Headers {
-		c.Headers = append(c.Headers, kgo.RecordHeader{Key: strings.Clone(h.Key), Value: bytes.Clone(h.Value)})
-	}
-	return &c
 }
 
 // lastOf returns the last few offsets of each partition. It leaves out empty partitions.

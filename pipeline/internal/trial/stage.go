@@ -1,7 +1,6 @@
 package trial
 
 import (
-	"bytes"
 	"context"
 	"maps"
 	"slices"
@@ -216,20 +215,12 @@ func (r *Rig) pass(result *kgo.Record) {
 			continue
 		}
 		if kept == nil {
-			kept = clone(result)
+			kept = records.Clone(result)
 			kept.Partition = int32(byKey.Partition(kept, int(partitions)))
 			r.number(kept)
 		}
 		s.inbox = append(s.inbox, kept)
 	}
-}
-
-func clone(of *kgo.Record) *kgo.Record {
-	r := &kgo.Record{Topic: of.Topic, Timestamp: of.Timestamp, Key: bytes.Clone(of.Key), Value: bytes.Clone(of.Value)}
-	for _, h := range of.Headers {
-		r.Headers = append(r.Headers, kgo.RecordHeader{Key: h.Key, Value: bytes.Clone(h.Value)})
-	}
-	return r
 }
 
 // number gives a record the next offset of its partition.
