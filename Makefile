@@ -40,7 +40,7 @@ vet: ## go vet, and gofmt changes nothing
 	$(GO) vet ./...
 	$(GO) vet -tags secure ./cmd/aggrun
 	$(GO) vet -tags purego ./functions
-	$(GO) vet -tags sqlite ./pipeline/internal/sqlcheck
+	$(GO) vet -tags sqlite ./pipeline/internal/verify/sqlcheck
 	@unformatted=$$(gofmt -l $$(git ls-files --cached --others --exclude-standard '*.go')); \
 	if [ -n "$$unformatted" ]; then echo "not gofmt-ed:"; echo "$$unformatted"; exit 1; fi
 
@@ -59,12 +59,12 @@ page: ## use the page in a headless browser; PICTURES=DIR keeps pictures of it
 
 .PHONY: simulate
 simulate: ## N simulated schedules of the protocol, and of each kind of window and of state (N=20000)
-	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -run 'TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions' -timeout 90m ./pipeline/internal/simulation/
-	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -timeout 30m ./pipeline/internal/simulation/declared
+	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -run 'TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions' -timeout 90m ./pipeline/internal/verify/simulation/
+	AGGRUN_SEEDS=$(N) $(GO) test -count=1 -timeout 30m ./pipeline/internal/verify/simulation/declared
 
 .PHONY: exhaustive
 exhaustive: ## every run of small schedules of the protocol, within two faults and with these SWITCHES (SWITCHES=0)
-	AGGRUN_EXHAUSTIVE=1 AGGRUN_SWITCHES=$(SWITCHES) $(GO) test -count=1 -v -run TestExhaustive -timeout 60m ./pipeline/internal/simulation/
+	AGGRUN_EXHAUSTIVE=1 AGGRUN_SWITCHES=$(SWITCHES) $(GO) test -count=1 -v -run TestExhaustive -timeout 60m ./pipeline/internal/verify/simulation/
 
 .PHONY: faults
 faults: ## N seeds of the real client on the embedded broker that fails (N=100)
@@ -89,7 +89,7 @@ mutants-apply: ## only check that the patch of every mutant applies; run it afte
 .PHONY: expressions-check
 expressions-check: ## N random pipelines against SQLite, and seeded bugs that this has to catch; needs Python (N=20000)
 	@testdata/real/need python3:python3
-	GOGC=400 AGGRUN_SEEDS=$(N) $(GO) test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/sqlcheck/
+	GOGC=400 AGGRUN_SEEDS=$(N) $(GO) test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/verify/sqlcheck/
 	$(MUTANTS) expressions
 
 .PHONY: fuzz

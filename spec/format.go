@@ -15,7 +15,7 @@ const (
 	FormatProtobuf Format = "protobuf" // Protobuf without a registry; the source has a schema file
 )
 
-// formats has what specs and plans need to know about each format. pipeline/internal/formats has the rest.
+// formats has what specs and plans need to know about each format. pipeline/internal/format/formats has the rest.
 var formats = map[Format]struct {
 	title      string   // in messages, of a format without schemas
 	schemaless bool     // its records say themselves which fields they have

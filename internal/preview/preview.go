@@ -1,5 +1,5 @@
 // Package preview is what aggrun plan has found: what a deploy would do to each pipeline, and the
-// findings. pipeline/internal/review makes a Report, and cmd/aggrun/internal/render prints it.
+// findings. pipeline/internal/checks/review makes a Report, and cmd/aggrun/internal/render prints it.
 package preview
 
 import "github.com/aggrun/aggrun/internal/finding"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/aggrun/aggrun/pipeline/internal/timestring"
+	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
 )
 
 // This file has the functions of strings. Positions count characters from 0. A part of a string

@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/timestring"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
 )
 
 // This file has the primitives of Values, whose type is known only row by row. They are held as

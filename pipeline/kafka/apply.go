@@ -6,9 +6,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/aggrun/aggrun/pipeline/internal/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
 // This file does what a report of preflight says. Nothing else writes before a session does.

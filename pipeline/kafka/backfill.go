@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/retry"
-	"github.com/aggrun/aggrun/pipeline/internal/backfill"
-	"github.com/aggrun/aggrun/pipeline/internal/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/session"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/backfill"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/member"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -124,7 +124,7 @@ type backfiller struct {
 	request BackfillRequest
 	report  BackfillReport
 	job     *backfill.Job
-	scanned *session.Topics // of the attempt whose source job has scanned
+	scanned *member.Topics // of the attempt whose source job has scanned
 }
 
 func backfillPlan(ctx context.Context, cfg Config, live *planner.Plan, request BackfillRequest) (BackfillReport, error) {
@@ -147,7 +147,7 @@ func backfillPlan(ctx context.Context, cfg Config, live *planner.Plan, request B
 	return b.report, err
 }
 
-// Discover implements session.Owner. A backfill keeps the topics that it has scanned.
+// Discover implements member.Owner. A backfill keeps the topics that it has scanned.
 func (b *backfiller) Discover(context.Context) ([]string, error) { return nil, nil }
 
 // session scans the source unless that is done, and runs one membership of the group.

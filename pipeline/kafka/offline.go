@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/aggrun/aggrun/internal/offline"
-	"github.com/aggrun/aggrun/pipeline/internal/eval"
-	"github.com/aggrun/aggrun/pipeline/internal/formats"
-	"github.com/aggrun/aggrun/pipeline/internal/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/spectest"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
+	"github.com/aggrun/aggrun/pipeline/internal/offline/eval"
+	"github.com/aggrun/aggrun/pipeline/internal/offline/spectest"
 	"github.com/aggrun/aggrun/spec"
 )
 

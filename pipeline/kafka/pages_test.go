@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/internal/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 )
 
 // Windows with more groups than a commit lists give the same records as if they were listed at once,

@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/preview"
-	"github.com/aggrun/aggrun/pipeline/internal/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/preflight"
-	"github.com/aggrun/aggrun/pipeline/internal/review"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/review"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
-// This file is the way from aggrun's commands to pipeline/internal/review. Its types are internal, so
+// This file is the way from aggrun's commands to pipeline/internal/checks/review. Its types are internal, so
 // other programs cannot use it.
 
 // previewLimit ends the wait for a service that has answered at first, and then no longer does.

@@ -7,13 +7,13 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
-	"github.com/aggrun/aggrun/pipeline/internal/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/survey"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/survey"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file is the way from aggrun init to pipeline/internal/survey.
+// This file is the way from aggrun init to pipeline/internal/checks/survey.
 
 // Propose returns what aggrun init prints: a commented spec for a topic, and the warnings and errors
 // that aggrun plan has for it. It writes nothing.

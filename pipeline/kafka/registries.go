@@ -3,9 +3,9 @@ package kafka
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
 )

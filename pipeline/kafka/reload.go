@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
 // This file replaces the plans of a Run while it runs. A changed pipeline ends, and starts again as it
@@ -27,12 +27,12 @@ type Reload struct {
 type fleet struct {
 	cfg     Config
 	stopped *stoppages
-	members map[string]*member // by id
-	ended   chan struct{}      // a member has ended since it was last read
+	members map[string]*running // by id
+	ended   chan struct{}       // a member has ended since it was last read
 }
 
-// member is one version of a pipeline.
-type member struct {
+// running is one version of a pipeline.
+type running struct {
 	plan    *planner.Plan
 	cancel  context.CancelFunc
 	retired atomic.Bool   // a reload ends it, so its last error does not stop the pipeline
@@ -41,7 +41,7 @@ type member struct {
 	err     error
 }
 
-func (m *member) hasEnded() bool {
+func (m *running) hasEnded() bool {
 	select {
 	case <-m.done:
 		return true
@@ -55,7 +55,7 @@ func runFleet(ctx context.Context, cfg Config, plans []*planner.Plan) (reports [
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	cfg.reloaded = &atomic.Pointer[[]*planner.Plan]{}
-	f := &fleet{cfg, &stoppages{cfg: cfg, end: cancel, why: map[string]string{}}, map[string]*member{}, make(chan struct{}, 1)}
+	f := &fleet{cfg, &stoppages{cfg: cfg, end: cancel, why: map[string]string{}}, map[string]*running{}, make(chan struct{}, 1)}
 	for _, plan := range plans {
 		f.start(ctx, plan)
 	}
@@ -89,7 +89,7 @@ func (f *fleet) isAtWork() bool {
 
 func (f *fleet) start(ctx context.Context, plan *planner.Plan) {
 	ctx, cancel := context.WithCancel(ctx)
-	m, cfg := &member{plan: plan, cancel: cancel, done: make(chan struct{})}, f.cfg
+	m, cfg := &running{plan: plan, cancel: cancel, done: make(chan struct{})}, f.cfg
 	f.members[plan.Spec.Identity()] = m
 	stops := func(err error) {
 		if !m.retired.Load() {

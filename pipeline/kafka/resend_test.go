@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/internal/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 )
 
 // A dead letter holds no object that was aggregated, so it can be sent again.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/internal/retry"
-	"github.com/aggrun/aggrun/pipeline/internal/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 )
 
 // This file restarts a pipeline after an error. An attempt prepares the pipeline as a new process

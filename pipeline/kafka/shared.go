@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"github.com/aggrun/aggrun/connect"
-	"github.com/aggrun/aggrun/pipeline/internal/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/session"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/member"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -17,7 +17,7 @@ import (
 type shared struct {
 	client  *kgo.Client
 	cluster *cluster.Client
-	pauses  *session.PauseDetector
+	pauses  *member.PauseDetector
 
 	mu         sync.Mutex
 	registries map[string]*registry.Client // by name
@@ -30,8 +30,8 @@ func newShared(cfg Config) (*shared, error) {
 		return nil, fmt.Errorf("kafka client: %w", err)
 	}
 	return &shared{
-		client: client, pauses: session.NewPauseDetector(), registries: map[string]*registry.Client{},
-		cluster: cluster.New(client, cluster.Config{Options: options, Retry: cfg.Timing.MetadataMin, Limit: session.Timing(cfg.Timing).Request()}),
+		client: client, pauses: member.NewPauseDetector(), registries: map[string]*registry.Client{},
+		cluster: cluster.New(client, cluster.Config{Options: options, Retry: cfg.Timing.MetadataMin, Limit: member.Timing(cfg.Timing).Request()}),
 	}, nil
 }
 

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/spans"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 

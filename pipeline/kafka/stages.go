@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file runs pipelines under --until-end that read the results of others. Each begins when those

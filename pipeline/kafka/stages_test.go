@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/internal/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
 )

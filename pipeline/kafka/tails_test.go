@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/testkit"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 )
 
 // twoTails returns a world with two topics, and a plan that reads their last records at the start.

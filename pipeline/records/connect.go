@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // warnOfSeconds names the times of Kafka Connect and Debezium whose values the spec reads, each once. Other

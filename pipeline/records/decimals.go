@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/internal/format/plainjson"
-	"github.com/aggrun/aggrun/pipeline/internal/formats"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 

@@ -3,7 +3,7 @@ package records
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // Remember adds fields that stored state knows to the layout of a topic, as if a record had brought them:

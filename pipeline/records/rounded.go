@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // Results are doubles. This file says so once for each sink where that changes ids: a long beyond

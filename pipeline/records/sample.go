@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/plainjson"
-	"github.com/aggrun/aggrun/pipeline/internal/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // This file compares records of plain JSON with the names in a spec.

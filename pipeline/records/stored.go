@@ -1,7 +1,7 @@
 package records
 
 import (
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // StoredLayout returns what s knows about the fields of a topic's shard, to be stored beside its state.

@@ -3,8 +3,8 @@ package records
 import (
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // This file finds the types of aggregates in the Avro schema of a sink. last(x) is a number or a

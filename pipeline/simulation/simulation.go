@@ -7,7 +7,7 @@ package simulation
 import (
 	"io"
 
-	"github.com/aggrun/aggrun/pipeline/internal/simulation"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation"
 )
 
 // Any stands for any number of switches.

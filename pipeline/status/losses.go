@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/spec"
 )
 

@@ -24,7 +24,7 @@ type stage struct {
 
 // stages returns the stages in the order of the flow.
 func stages() []stage {
-	const avro, expression, core, functions = "./pipeline/internal/format/avro", "./pipeline/expression", "./pipeline/internal/engine", "./functions"
+	const avro, expression, core, functions = "./pipeline/internal/format/avro", "./pipeline/expression", "./pipeline/internal/core/engine", "./functions"
 	all := []stage{
 		{"decode a poll: 10 doubles, wire format and time included", "record", "./pipeline/records", "DecodeChunks", "ns/record"},
 		{"decode 3 of 13 fields", "record", avro, "Decode/13_fields_3_selected", "ns/op"},

@@ -44,7 +44,7 @@ var violation = regexp.MustCompile(`(?m)seed \d+: .*$|\w+_test.go:\d+: .*$`)
 // matters takes many. The hint Seed names a schedule that has caught the mutant before, which is
 // played first. The hint Test names the test of another kind of windows. AGGRUN_MUTANTS_BY names other tests to run instead.
 func huntProtocol(m mutant) (hunt, error) {
-	h, by := hunt{pkg: "pipeline/internal/simulation"}, os.Getenv("AGGRUN_MUTANTS_BY")
+	h, by := hunt{pkg: "pipeline/internal/verify/simulation"}, os.Getenv("AGGRUN_MUTANTS_BY")
 	play := func(tests, first string, schedules int) {
 		env := []string{"AGGRUN_STOP=1", "AGGRUN_FIRST_SEED=" + first, "AGGRUN_SEEDS=" + strconv.Itoa(schedules)}
 		h.attempts = append(h.attempts, attempt{cmp.Or(by, tests), env, violation})
@@ -64,7 +64,7 @@ func huntProtocol(m mutant) (hunt, error) {
 
 // huntSpans plays schedules of windows that another topic declares.
 func huntSpans(mutant) (hunt, error) {
-	return hunt{pkg: "pipeline/internal/simulation/declared", attempts: []attempt{{"TestSchedules", []string{"AGGRUN_SEEDS=3000"}, violation}}}, nil
+	return hunt{pkg: "pipeline/internal/verify/simulation/declared", attempts: []attempt{{"TestSchedules", []string{"AGGRUN_SEEDS=3000"}, violation}}}, nil
 }
 
 // A single seed might fail for another reason, such as a busy machine, so three have to.
@@ -80,7 +80,7 @@ func huntClient(m mutant) (hunt, error) {
 	if test == "" {
 		return hunt{pkg: "pipeline/kafka/faults", attempts: []attempt{{"TestFaults", []string{"AGGRUN_SEEDS=40"}, threeSeeds}}}, nil
 	}
-	pkg, err := packageOf(test, "pipeline/kafka", "pipeline/internal/*")
+	pkg, err := packageOf(test, "pipeline/kafka", "pipeline/internal/*/*")
 	return hunt{pkg: pkg, attempts: []attempt{{test, nil, regexp.MustCompile(regexp.QuoteMeta(says))}}}, err
 }
 
@@ -105,5 +105,5 @@ var casesDiffer = regexp.MustCompile(`\d+ cases .* [1-9]\d* differ`)
 
 // huntExpressions compares random pipelines with SQLite, which needs Python.
 func huntExpressions(mutant) (hunt, error) {
-	return hunt{"pipeline/internal/sqlcheck", "sqlite", []attempt{{"TestAgainstSQLite", []string{"AGGRUN_SEEDS=2000"}, casesDiffer}}}, nil
+	return hunt{"pipeline/internal/verify/sqlcheck", "sqlite", []attempt{{"TestAgainstSQLite", []string{"AGGRUN_SEEDS=2000"}, casesDiffer}}}, nil
 }

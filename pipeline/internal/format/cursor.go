@@ -1,6 +1,6 @@
 package format
 
-import "github.com/aggrun/aggrun/pipeline/internal/stream"
+import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 
 // Cursor is the row of a batch in which values are stored. A decoder makes one for a run of records:
 //

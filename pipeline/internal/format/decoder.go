@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // Decoder reads bodies into the columns of a batch. It belongs to one goroutine, so it may keep state.

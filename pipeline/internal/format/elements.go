@@ -3,7 +3,7 @@ package format
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // everyStep is the step [*] of a path.

@@ -3,7 +3,7 @@ package format
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file has what formats share to read all entries of an object as one group value (stream.Entries).

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // Expand returns the fields that match a pattern of paths and are plain numbers, in

@@ -3,7 +3,7 @@ package format
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // class is the meaning of a type's values, however their bytes are written.

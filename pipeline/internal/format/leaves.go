@@ -3,8 +3,8 @@ package format
 import (
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format/scan"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // This file lists what a schema has, and what one of its records has. Only a record shows the

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/timestring"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
 )
 
 // This file reads numbers as event times. A number is a count since 1970 in the unit of the spec,

@@ -3,7 +3,7 @@ package format
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // MaxOffers limits what Offer returns.

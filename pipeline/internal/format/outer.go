@@ -3,7 +3,7 @@ package format
 import (
 	"strings"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // Outer reads the columns of something that holds several rows, once for all of them.

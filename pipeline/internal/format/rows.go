@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file reads records with a schema in which within leads through arrays. The Encoding cuts an array

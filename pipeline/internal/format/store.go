@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/timestring"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
 )
 
 // FieldError is an error in the value of one field. The body itself fits its

@@ -1,8 +1,8 @@
 package format
 
 import (
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format/scan"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // Dest says where a value goes, and in which form.

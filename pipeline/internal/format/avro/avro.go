@@ -13,8 +13,8 @@
 package avro
 
 import (
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // encoding is Avro's binary encoding.

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/timestring"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/timestring"
 	hamba "github.com/hamba/avro/v2"
 	twmb "github.com/twmb/avro"
 )

@@ -1,8 +1,8 @@
 package avro
 
 import (
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // Decoder reads the wanted columns of one writer schema's bodies. It is immutable,

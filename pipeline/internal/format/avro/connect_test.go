@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 const variableSchema = `{"type":"record","name":"VariableScaleDecimal","namespace":"io.debezium.data","fields":[

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // TestDecimalRandom compares with exact arithmetic that is rounded once.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // The mistakes that a body can have.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // This file reads all entries of an Avro map or record as one group value (stream.Entries). That takes a

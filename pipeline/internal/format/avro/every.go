@@ -1,8 +1,8 @@
 package avro
 
 import (
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // This file reads the columns of all elements of an array (stream.Every). Each column takes a pass

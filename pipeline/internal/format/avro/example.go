@@ -3,8 +3,8 @@ package avro
 import (
 	"fmt"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // ExampleSchema is the schema of an example topic. Its fields are time, value0,

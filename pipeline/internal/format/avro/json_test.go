@@ -6,9 +6,9 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/plainjson"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/hamba/avro/v2"
 )
 

@@ -3,7 +3,7 @@ package avro
 import (
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // dirtyBatch returns a batch of one row in which every slot has an old value.

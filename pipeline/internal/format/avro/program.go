@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // op is one operation on the bytes.

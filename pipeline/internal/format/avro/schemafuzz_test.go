@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 
 	twmb "github.com/twmb/avro"
 )

@@ -3,7 +3,7 @@ package avro
 import (
 	"encoding/binary"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file writes a group value that has all entries of an object, as an Avro map. Its values have the

@@ -6,7 +6,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // everyForm is a record with a value for each form. everyColumn has all of its

@@ -6,9 +6,9 @@ import (
 	"math"
 	"testing"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/plainjson"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/hamba/avro/v2"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // TestNumericTimes reads numbers that are no counts since the epoch, and texts that are.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // This file writes results. The library's encoder is not used: it writes a line end in a string as \n,

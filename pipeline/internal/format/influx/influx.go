@@ -14,8 +14,8 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/influxdata/line-protocol/v2/lineprotocol"
 )

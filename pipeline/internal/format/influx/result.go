@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // GroupNames implements format.Flattener.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	"github.com/influxdata/line-protocol/v2/lineprotocol"
 )
 

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/jsonschema"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 func TestNumbersOfSchemas(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 	common "go.opentelemetry.io/proto/slim/otlp/common/v1"
 	logs "go.opentelemetry.io/proto/slim/otlp/logs/v1"
 	metrics "go.opentelemetry.io/proto/slim/otlp/metrics/v1"

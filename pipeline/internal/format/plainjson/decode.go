@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/scan"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // This file fills columns from JSON records. They have no schema, so each value has

@@ -4,8 +4,8 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // Encoder writes results as JSON objects with the fields of SinkSchema, in the same

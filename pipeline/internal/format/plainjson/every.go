@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/scan"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // elements says how a column of all elements is read.

@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/scan"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // This file lists what a record of plain JSON has.

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // repeating writes an object whose few keys come several times, with values of every type.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // This file reads records that hold several rows: JSON lines, an array of objects, and the elements of

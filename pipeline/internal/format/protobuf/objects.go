@@ -4,8 +4,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // This file reads all entries of a map or a message as one group value (stream.Entries). That takes a

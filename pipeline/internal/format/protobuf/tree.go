@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/internal/stream"
 )
 
 // This file decodes a whole message. That is slow, and meant for keys, which repeat, and for samples.

@@ -1,0 +1,152 @@
+// Package backfill computes old windows beside a live pipeline, with the same engine and session.
+//
+//	Request -> windows of each shard -> scan of the source -> Job
+//	Job, session -> results in the sink -> Client -> engine.Worker
+//
+// Two things differ from a live run. First, no record is late. A scan reads the source once, and notes
+// for each offset the earliest event time that is still to come (scan.go). The engine takes that as its
+// watermark, so windows close as early as they can, and never too early.
+//
+// Second, the sink is the only state. Each session reads which results the sink has (sink.go), and its
+// Client leaves these out of the commits (client.go). So it needs no checkpoint that could be stale after
+// a kill, a change of the spec, or the deletion of the sink. All backfills of a pipeline share one
+// transactional id, and a session takes it over before it reads the sink. So nobody adds to what it has found.
+package backfill
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// Mode says what a backfill does about the results that its sink has.
+type Mode int
+
+// The modes.
+const (
+	Elsewhere   Mode = iota // the sink is not the live one, and has no other results of these windows
+	OnlyMissing             // they stay
+	Overwrite               // they are written again
+)
+
+// Request says what to backfill.
+type Request struct {
+	From, To time.Time // a zero From is the beginning of the logs
+	Mode     Mode
+	Lateness time.Duration  // the scan ends at the first timestamp that is so long after To; 0: at the ends of the logs
+	Progress func(Progress) // called often, by one goroutine
+}
+
+// Progress says how far a step has come.
+type Progress struct {
+	Pipeline    string
+	Step        string
+	Done, Total int64 // offsets
+}
+
+// The steps of a backfill, in their order.
+const (
+	stepScan    = "1/3 scanning the source"
+	stepSink    = "2/3 reading the sink"
+	stepCompute = "3/3 computing windows"
+)
+
+// Report says what a backfill of one pipeline has done.
+type Report struct {
+	Pipeline string
+	Sinks    []string
+	From, To time.Time // of the first and the last window that have records; zero if there is none
+	Records  int64     // in these windows
+	Bad      int64     // among the records that were scanned
+	Written  int64     // results
+	Replaced int64     // those of them that replace one in the sink
+	Present  int64     // results that were not written, since the sink has them
+}
+
+// Source is a pipeline that has passed the checks of a start.
+type Source struct {
+	Plan    *planner.Plan
+	Topics  preflight.Topics
+	Known   preflight.Known // its Group is the live one
+	Cluster *cluster.Client
+	Schemas *cluster.Schemas
+	Log     *slog.Logger
+}
+
+// Job is a backfill whose source is scanned. It implements member.Backfill.
+type Job struct {
+	Source
+	request Request
+	version uint32 // of the spec
+	now     int64  // ns
+	lacking int64  // retention has removed records before it, ns; None
+	logs    map[stream.Partition]*scanned
+	cut     cluster.Ranges     // not scanned, because of Request.Lateness
+	revised map[string][]int64 // by sink: the event times of the source records that were replaced, ascending
+
+	firstAfter map[string]int64 // by sink: windows that end by then are not written
+
+	bad       int64
+	badReason string // of the first bad record
+	badWithin bool   // the timestamp of a bad record is in the windows
+	usable    bool   // some record was neither bad nor left out, in the windows or not
+}
+
+// Scan finds the windows to be computed, and their records.
+func Scan(ctx context.Context, src Source, request Request) (*Job, error) {
+	j := &Job{
+		Source: src, request: request, version: versionOf(src.Plan), now: time.Now().UnixNano(), lacking: stream.None,
+		logs: map[stream.Partition]*scanned{}, cut: cluster.Ranges{}, revised: map[string][]int64{}, firstAfter: map[string]int64{},
+	}
+	if err := j.checkElsewhere(ctx); err != nil {
+		return j, err
+	}
+	unread, err := j.locate(ctx)
+	if err == nil {
+		err = j.scan(ctx, unread)
+	}
+	if err == nil && j.offsets() == 0 && (j.badWithin || j.bad > 0 && !j.usable) {
+		err = stream.Stopf("the windows have no usable record, and %d records cannot be used: %s", j.bad, j.badReason)
+	}
+	return j, err
+}
+
+// offsets is the number of offsets that a session reads.
+func (j *Job) offsets() (n int64) {
+	for _, l := range j.logs {
+		n += l.To - l.From
+	}
+	return n
+}
+
+// Positions implements member.Backfill. A partition that is newer than the scan has nothing to be read.
+func (j *Job) Positions(asked []stream.Partition) (positions []checkpoint.Position) {
+	for _, id := range asked {
+		l := j.logs[id]
+		if l == nil {
+			l = &scanned{span: &span{unwritten: stream.None, after: stream.None}}
+		}
+		positions = append(positions, checkpoint.Position{
+			Partition: id, Offset: l.From, Stop: l.To, Epoch: -1, Incomplete: stream.None,
+			End: stream.End{Stable: l.To, High: l.To, Asked: j.now},
+			Checkpoint: checkpoint.Checkpoint{
+				Fingerprint: j.Plan.Fingerprint, Replay: l.From,
+				Largest: stream.None, Closed: l.unwritten, Skipped: l.unwritten, Forgotten: stream.None, Sections: j.sections(l.span),
+			},
+		})
+	}
+	return positions
+}
+
+// progress reports a step, unless that has no name.
+func (j *Job) progress(step string, done, total int64) {
+	if j.request.Progress != nil && step != "" {
+		j.request.Progress(Progress{j.Plan.Spec.Name, step, done, total})
+	}
+}

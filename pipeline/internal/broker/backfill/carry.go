@@ -1,0 +1,63 @@
+package backfill
+
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file gives counters and held values their samples from before the first window. A backfill also
+// computes the windows of the max_gap before it, and does not write them.
+
+// reach is how long before a window a record can be, and still count in it.
+func reach(plan planner.Opened) int64 {
+	if !plan.Carries {
+		return 0
+	}
+	return min(plan.MaxGap, farthest/4)
+}
+
+// leadIn widens a span by the windows that are only computed.
+func (s *span) leadIn(plan planner.Opened) {
+	if s.unwritten = s.after; plan.Carries {
+		s.start = plan.Pane(s.start - reach(plan))
+		s.unwritten = plan.Lacking(s.start)
+	}
+}
+
+// lackingWithLeadIn returns the end of the last window that may lack a sample from before it, if windows up
+// to lacking may lack their own.
+func lackingWithLeadIn(plan planner.Opened, lacking int64) int64 {
+	if lacking == stream.None || !plan.Carries {
+		return lacking
+	}
+	return plan.Lacking(plan.Undecided(lacking) + reach(plan))
+}
+
+// isLeadIn reports whether a result is only computed.
+func (j *Job) isLeadIn(r *stream.Result) bool {
+	return planner.Open(j.Plan).Carries && r.End <= j.firstAfter[r.Sink]
+}
+
+// digest is a hash of a result's numbers, in any order. With a carry, a late record changes the window
+// after its own, whose count stays the same.
+func digest(r *stream.Result) (sum uint32) {
+	for _, values := range append([][]float64{r.Aggregates}, r.Fields...) {
+		for _, v := range values {
+			if !math.IsNaN(v) {
+				bits := math.Float64bits(v)
+				sum += uint32((bits ^ bits>>32) * 0x9E3779B97F4A7C15 >> 32)
+			}
+		}
+	}
+	return sum
+}
+
+// warnOfCarry says what a backfill cannot repair.
+func (j *Job) warnOfCarry() {
+	if len(planner.Open(j.Plan).CarriedFunctions()) > 0 && j.request.Mode != Elsewhere {
+		j.Log.Warn("if the live pipeline has missed the last samples of a counter in these windows, its next result has their growth too: " +
+			"so that the windows add up, use --overwrite, with a --to after that result")
+	}
+}

@@ -1,0 +1,189 @@
+package backfill
+
+import (
+	"context"
+	"fmt"
+	"hash/fnv"
+	"hash/maphash"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file finds which results of the windows the sinks have, and who wrote them.
+
+// resultID tells a result from those of other windows, groups and sinks.
+type resultID struct {
+	end  int64  // ms, as in the header
+	hash uint64 // only results of one window can collide
+}
+
+var seed = maphash.MakeSeed()
+
+func newResultID(topic, key string, end int64) resultID {
+	return resultID{end / 1e6, maphash.Comparable(seed, [2]string{topic, key})}
+}
+
+// idOf ignores the key of a result without a group: a former name of the pipeline has another one.
+func (j *Job) idOf(sink, key string, end int64) resultID {
+	if len(j.Plan.Spec.Keys()) == 0 {
+		key = ""
+	}
+	return newResultID(sink, key, end)
+}
+
+// mark says what a backfill has made a result of. Logs only grow, so results with the same mark are equal.
+// Those of workers have the zero mark.
+type mark struct{ version, count, revisions uint32 }
+
+// versionOf returns a hash, which is not 0, of all in a spec that changes the record of a result.
+func versionOf(plan *planner.Plan) uint32 {
+	h, sink := fnv.New32a(), plan.Spec.Sink
+	fmt.Fprintf(h, "%s %q %q %q %q", plan.Fingerprint, sink.Format, sink.Name, sink.Namespace, sink.Nulls)
+	return max(h.Sum32(), 1)
+}
+
+// markFor returns the mark that a result is written with.
+func (j *Job) markFor(r *stream.Result) mark {
+	m := mark{j.version, uint32(r.Count), uint32(j.revisions(r))}
+	if planner.Open(j.Plan).Carries {
+		m.revisions += digest(r)
+	}
+	return m
+}
+
+// covers reports whether a result with this mark has all that one with the other has. It has more records
+// if the other's scan was cut short.
+func (m mark) covers(other mark) bool {
+	return m.version == other.version && m.revisions == other.revisions && m.count >= other.count
+}
+
+// Mark implements member.Backfill.
+func (j *Job) Mark(r *stream.Result) kgo.RecordHeader {
+	m := j.markFor(r)
+	value := fmt.Appendf(nil, "%08x/%d", m.version, r.Count)
+	if m.revisions > 0 {
+		value = fmt.Appendf(value, "/%d", m.revisions)
+	}
+	return kgo.RecordHeader{Key: records.HeaderBackfill, Value: value}
+}
+
+func markOf(r *kgo.Record) mark {
+	version, rest, found := strings.Cut(string(records.BackfillMark(r)), "/")
+	if !found {
+		return mark{}
+	}
+	count, revisions, _ := strings.Cut(rest, "/")
+	v, _ := strconv.ParseUint(version, 16, 32) // then it is no mark of this version
+	n, _ := strconv.ParseUint(count, 10, 64)
+	k, _ := strconv.ParseUint(revisions, 10, 32) // 0 if there are none
+	return mark{uint32(v), uint32(n), uint32(k)}
+}
+
+// Sinks returns the topics that results go to.
+func (j *Job) Sinks() (sinks []string) {
+	for _, shared := range j.Topics.BySink() {
+		sinks = append(sinks, shared[0].Sink)
+	}
+	return sinks
+}
+
+// lastFew is how many offsets at the end of a partition show who writes it.
+const lastFew = 100
+
+// checkElsewhere refuses the live sink of a pipeline that the specs do not have. What a trial writes
+// there cannot be taken back.
+func (j *Job) checkElsewhere(ctx context.Context) error {
+	if j.request.Mode != Elsewhere {
+		return nil
+	}
+	bounds, err := j.Cluster.StableBounds(ctx, j.Sinks(), cluster.SinkLimit, j.Log)
+	if err != nil {
+		return err
+	}
+	last := cluster.Ranges{}
+	for id, b := range bounds {
+		if b.Start < b.End.Stable {
+			last[id] = checkpoint.Range{From: max(b.Start, b.End.Stable-lastFew), To: b.End.Stable}
+		}
+	}
+	return j.read(ctx, "", last, func(r *kgo.Record) error {
+		if writer := cluster.WriterOf(r); writer != "" && writer != j.Plan.Spec.Identity() && records.BackfillMark(r) == nil {
+			return stream.Stopf("%s is the sink of pipeline %q: give another --sink. To share it, make it the sink.topic of the spec, and give --only-missing instead", r.Topic, writer)
+		}
+		return nil
+	})
+}
+
+// readSinks returns the marks of the last results that the sinks have of the windows.
+func (j *Job) readSinks(ctx context.Context) (map[resultID]mark, error) {
+	spans := j.sinkSpans()
+	unread, err := j.sinkRanges(ctx, spans)
+	if err != nil {
+		return nil, err
+	}
+	present, judge := map[resultID]mark{}, preflight.NewJudge(j.Plan, j.Cluster, j.Schemas, j.Known, j.Topics)
+	return present, j.read(ctx, stepSink, unread, func(r *kgo.Record) error {
+		s := spans[r.Topic]
+		if end, told := records.WindowEnd(r, cluster.WriterOf(r)); told && !s.has(end) || len(r.Value) == 0 {
+			return nil
+		}
+		end, err := judge(ctx, r)
+		if err != nil || !s.has(end) {
+			return err
+		}
+		m := markOf(r)
+		if j.request.Mode == Elsewhere && m.version != j.version {
+			return stream.Stopf("%s has results of these windows already, from a worker or from another version of the spec: give another --sink, or delete the topic. "+
+				"To repair the sink of the spec, give --only-missing or --overwrite instead", r.Topic)
+		}
+		present[j.idOf(r.Topic, string(r.Key), end)] = m
+		return nil
+	})
+}
+
+// sinkSpans returns the windows of the sinks that have some.
+func (j *Job) sinkSpans() map[string]*span {
+	spans := map[string]*span{}
+	for id, l := range j.logs {
+		sink := j.Plan.Sink(id.Topic)
+		switch s := spans[sink]; {
+		case l.empty():
+		case s == nil:
+			spans[sink] = &span{start: l.start, after: l.after, end: l.end}
+		default:
+			*s = span{start: min(s.start, l.start), after: min(s.after, l.after), end: max(s.end, l.end)}
+		}
+	}
+	return spans
+}
+
+// sinkRanges returns the offsets that may hold results of the windows. No result has a timestamp before
+// its window, but an earlier backfill may have written it at any time since.
+func (j *Job) sinkRanges(ctx context.Context, spans map[string]*span) (cluster.Ranges, error) {
+	bounds, err := j.Cluster.StableBounds(ctx, slices.Sorted(maps.Keys(spans)), cluster.SinkLimit, j.Log)
+	if err != nil {
+		return nil, err
+	}
+	since := map[stream.Partition]int64{}
+	for id := range bounds {
+		since[id] = spans[id.Topic].start - 1e6
+	}
+	found, err := j.Cluster.Logs(ctx, cluster.NewClock()).AtTimes(since)
+	unread := cluster.Ranges{}
+	for id, at := range found {
+		if b := bounds[id]; max(at.Offset, b.Start) < b.End.Stable {
+			unread[id] = checkpoint.Range{From: max(at.Offset, b.Start), To: b.End.Stable}
+		}
+	}
+	return unread, err
+}

@@ -1,0 +1,161 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file reads the topic that declares windows. It belongs to no shard: each worker reads all of it,
+// beside the group, and commits nothing of it.
+
+// How often a SpanReader asks for the ends of its partitions, and whether there are more of them.
+const (
+	markEvery  = time.Second
+	countEvery = 5 * time.Second
+)
+
+// SpanReader follows a topic of spans. One goroutine uses it at a time.
+type SpanReader struct {
+	cluster *Client
+	topic   string
+	serde   *records.Serde
+	clock   Clock
+	client  *kgo.Client
+	batch   *Decompressor
+	ids     []stream.Partition
+	next    map[stream.Partition]int64
+	ends    map[stream.Partition]stream.End // of the next mark; nil: they are not asked for yet
+	marked  time.Time
+	counted time.Time
+
+	Trimmed bool // reading began where retention has cut a partition
+}
+
+// ReadSpans reads the spans that end after a time, up to the end of their topic. The reader has to be closed.
+func (c *Client) ReadSpans(ctx context.Context, plan *planner.Spans, serde *records.Serde, after int64, clock Clock) (*SpanReader, *spans.Ledger, error) {
+	r := &SpanReader{cluster: c, topic: plan.Topic, serde: serde, clock: clock, next: map[stream.Partition]int64{}, counted: time.Now()}
+	if err := r.connect(ctx, plan.Since(after)); err != nil {
+		return nil, nil, err
+	}
+	ledger, err := spans.ReadAll(plan.Rules, len(r.ids), after, func() (spans.News, int64, error) {
+		r.marked = time.Time{}
+		news, err := r.Next(ctx)
+		return news, clock.Now(), err
+	})
+	if err != nil {
+		r.Close()
+		return nil, nil, err
+	}
+	return r, ledger, nil
+}
+
+func (r *SpanReader) connect(ctx context.Context, since int64) (err error) {
+	if r.ids, err = r.cluster.Partitions(ctx, []string{r.topic}); err != nil {
+		return err
+	}
+	found, err := r.cluster.Logs(ctx, r.clock).AtTime(r.ids, since)
+	if err != nil {
+		return err
+	}
+	bounds, err := r.cluster.Logs(ctx, r.clock).Bounds(r.ids)
+	if err != nil {
+		return err
+	}
+	from := map[int32]kgo.Offset{}
+	for id, at := range found {
+		r.Trimmed = r.Trimmed || at.Offset > 0 && at.Offset == bounds[id].Start
+		r.next[id], from[id.ID] = at.Offset, kgo.NewOffset().At(at.Offset)
+	}
+	if r.batch, err = NewDecompressor(); err != nil {
+		return err
+	}
+	r.client, err = kgo.NewClient(append([]kgo.Opt{
+		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{r.topic: from}),
+		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
+		kgo.WithDecompressor(r.batch), kgo.FetchMaxBytes(FetchBytes), kgo.FetchMaxPartitionBytes(FetchBytes),
+	}, r.cluster.options...)...)
+	return err
+}
+
+// Close closes the connections.
+func (r *SpanReader) Close() { r.client.Close() }
+
+// Next waits for records, or until it is time for a mark.
+func (r *SpanReader) Next(ctx context.Context) (news spans.News, err error) {
+	if r.ends == nil && time.Since(r.marked) >= markEvery {
+		if err = r.ask(ctx); err != nil {
+			return news, err
+		}
+	}
+	if !r.atEnd() {
+		if news.Declared, err = r.poll(ctx); err != nil {
+			return news, err
+		}
+	}
+	if r.atEnd() {
+		news.Mark, r.ends, r.marked = r.ends[r.ids[0]].Asked, nil, time.Now()
+	}
+	return news, nil
+}
+
+func (r *SpanReader) ask(ctx context.Context) (err error) {
+	if time.Since(r.counted) >= countEvery {
+		ids, err := r.cluster.Partitions(ctx, []string{r.topic})
+		if err != nil {
+			return err
+		}
+		if r.counted = time.Now(); len(ids) != len(r.ids) {
+			return fmt.Errorf("topic %s has %d partitions now: joining again to read all of them", r.topic, len(ids))
+		}
+	}
+	r.ends, err = r.cluster.Logs(ctx, r.clock).Ends(r.ids)
+	for id, end := range r.ends {
+		if end.High < r.next[id] {
+			return fmt.Errorf("topic %s was truncated or recreated: joining again to read what it has now", r.topic)
+		}
+	}
+	return err
+}
+
+func (r *SpanReader) atEnd() bool {
+	for id, end := range r.ends {
+		if r.next[id] < end.Stable {
+			return false
+		}
+	}
+	return r.ends != nil
+}
+
+func (r *SpanReader) poll(ctx context.Context) ([]spans.Declared, error) {
+	limited, cancel := context.WithTimeout(ctx, markEvery)
+	defer cancel()
+	fetches := r.client.PollFetches(limited)
+	r.batch.Polled()
+	for _, fe := range fetches.Errors() {
+		if !errors.Is(fe.Err, ErrEnough) && (fe.Topic != "" || limited.Err() == nil) {
+			return nil, Denied(fe.Err, "read topic "+r.topic)
+		}
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	all := fetches.Records()
+	for _, record := range all {
+		r.next[stream.Partition{Topic: r.topic, ID: record.Partition}] = record.Offset + 1
+	}
+	return r.serde.DecodeSpans(ctx, all)
+}
+
+// Reading returns the registry of the topic of spans, for one of the plans that read it.
+func (s *Schemas) Reading(reader *planner.Plan) *Schemas {
+	return &Schemas{plan: reader, source: s.source[len(s.source)-1:], keys: s.keys}
+}

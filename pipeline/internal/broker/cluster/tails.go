@@ -1,0 +1,171 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file reads the last records of topics, outside of a session.
+
+// tailLimit limits the wait for the last records: compaction may have removed them.
+const tailLimit = 10 * time.Second
+
+// Tail holds the last committed records of a topic.
+type Tail struct {
+	Records []*kgo.Record // in the order of offsets within each partition
+	Bounds  map[stream.Partition]checkpoint.Bounds
+	Err     error
+}
+
+// Last returns the records that are among the last few offsets of their partitions.
+func (t *Tail) Last(few int64) []*kgo.Record {
+	return slices.DeleteFunc(slices.Clone(t.Records), func(r *kgo.Record) bool {
+		return r.Offset < t.Bounds[stream.Partition{Topic: r.Topic, ID: r.Partition}].End.Stable-few
+	})
+}
+
+// TailLeast is how many offsets of each partition a tail spans at least.
+const TailLeast = 16
+
+// Tails reads the last records of several topics, with one client: about n of each topic, in equal
+// parts from its partitions. The error of one topic is not that of the others.
+func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string]*Tail {
+	tails := map[string]*Tail{}
+	for _, topic := range topics {
+		tails[topic] = &Tail{Bounds: map[stream.Partition]checkpoint.Bounds{}}
+	}
+	bounds, err := c.Bounds(ctx, topics)
+	for id, b := range bounds {
+		tails[id.Topic].Bounds[id] = b
+	}
+	var failed map[string]error
+	if err == nil {
+		few := func(topic string) int64 { return max(TailLeast, ceilDiv(n, int64(len(tails[topic].Bounds)))) }
+		failed, err = c.Read(ctx, tailLimit, lastOf(bounds, few), func(rec *kgo.Record) {
+			tails[rec.Topic].Records = append(tails[rec.Topic].Records, records.Clone(rec))
+		})
+	}
+	if err != nil && len(topics) > 1 && ctx.Err() == nil {
+		Each(topics, func(topic string) { *tails[topic] = *c.Tails(ctx, []string{topic}, n)[topic] })
+		return tails
+	}
+	for topic, t := range tails {
+		// To try a batch again that is too large would not help. The worker reports it.
+		if t.Err = failed[topic]; t.Err == nil || errors.As(t.Err, new(*kgo.ErrDecompressTooLarge)) {
+			t.Err = err
+		}
+	}
+	return tails
+}
+
+// lastOf returns the last few offsets of each partition. It leaves out empty partitions.
+func lastOf(bounds map[stream.Partition]checkpoint.Bounds, few func(topic string) int64) Ranges {
+	last := Ranges{}
+	for id, b := range bounds {
+		if b.End.Stable > b.Start {
+			last[id] = checkpoint.Range{From: max(b.Start, b.End.Stable-few(id.Topic)), To: b.End.Stable}
+		}
+	}
+	return last
+}
+
+// Bounds returns the bounds of all partitions of the topics.
+func (c *Client) Bounds(ctx context.Context, topics []string) (map[stream.Partition]checkpoint.Bounds, error) {
+	if len(topics) == 0 {
+		return nil, nil
+	}
+	ids, err := c.Partitions(ctx, topics)
+	if err != nil {
+		return nil, err
+	}
+	return c.Logs(ctx, NewClock()).Bounds(ids)
+}
+
+// FetchBytes limits what one fetch brings, bytes, in all and of each partition. The
+// batch that no longer fits is sent in vain, so few partitions at a time are read
+// faster than many. A higher limit takes more memory and lets partitions run apart.
+const FetchBytes = 21 << 17
+
+// Ranges are offsets to be read, by partition.
+type Ranges map[stream.Partition]checkpoint.Range
+
+// starts returns where the ranges begin, in kgo's form.
+func (all Ranges) starts() map[string]map[int32]kgo.Offset {
+	from := map[string]map[int32]kgo.Offset{}
+	for id, r := range all {
+		if from[id.Topic] == nil {
+			from[id.Topic] = map[int32]kgo.Offset{}
+		}
+		from[id.Topic][id.ID] = kgo.NewOffset().At(r.From)
+	}
+	return from
+}
+
+// Read calls use for the committed records in ranges that are not empty. It stops after limit. It
+// deletes from unread the partitions that were read to their end. failed holds the topics that
+// cannot be read; these are deleted from unread too.
+func (c *Client) Read(ctx context.Context, limit time.Duration, unread Ranges, use func(*kgo.Record)) (failed map[string]error, err error) {
+	if len(unread) == 0 {
+		return nil, nil
+	}
+	batch, err := NewDecompressor()
+	if err != nil {
+		return nil, err
+	}
+	from := unread.starts()
+	client, err := kgo.NewClient(append([]kgo.Opt{
+		kgo.ConsumePartitions(from),
+		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
+		kgo.WithDecompressor(batch), kgo.FetchMaxBytes(FetchBytes), kgo.FetchMaxPartitionBytes(FetchBytes),
+	}, c.options...)...)
+	if err != nil {
+		return nil, fmt.Errorf("kafka client: %w", err)
+	}
+	defer client.Close()
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	failed = map[string]error{}
+	for len(unread) > 0 {
+		fetches := client.PollFetches(limited)
+		batch.Polled()
+		if limited.Err() != nil {
+			return failed, ctx.Err()
+		}
+		for _, fe := range fetches.Errors() {
+			switch {
+			case errors.Is(fe.Err, ErrEnough):
+			case from[fe.Topic] == nil:
+				return failed, Denied(fe.Err, "read the last records")
+			default:
+				failed[fe.Topic] = Denied(fe.Err, "read topic "+fe.Topic)
+				maps.DeleteFunc(unread, func(id stream.Partition, _ checkpoint.Range) bool { return id.Topic == fe.Topic })
+			}
+		}
+		var done []stream.Partition
+		fetches.EachPartition(func(f kgo.FetchTopicPartition) {
+			id := stream.Partition{Topic: f.Topic, ID: f.Partition}
+			wanted, ok := unread[id]
+			for _, rec := range f.Records {
+				if ok && rec.Offset < wanted.To && !rec.Attrs.IsControl() {
+					use(rec)
+				}
+			}
+			if n := len(f.Records); ok && n > 0 && f.Records[n-1].Offset+1 >= wanted.To {
+				delete(unread, id)
+				done = append(done, id)
+			}
+		})
+		client.PauseFetchPartitions(ByTopic(done)) // each call copies all that are paused
+	}
+	return failed, nil
+}

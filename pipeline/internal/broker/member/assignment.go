@@ -1,0 +1,133 @@
+package member
+
+import (
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file decides which partitions are read, from where, and by which reader.
+
+// assignment is a partition that is read, from when the worker takes it up until it is
+// lost. Its number tells it from earlier assignments of the same partition, whose
+// records may still be on their way.
+type assignment struct {
+	reader *reader
+	number int64
+}
+
+// startOffset is the offset at which the assignment of a partition begins.
+type startOffset struct {
+	offset int64
+	ahead  int64 // the number of records to read when its end was found
+}
+
+// backlog is the number of unread records that make another reader worthwhile.
+const backlog = 50_000
+
+// resume lets partitions be read: paused ones continue where they were, others begin at
+// their start offset.
+func (s *Session) resume(ids []stream.Partition) {
+	most, changes := 1, map[*reader][]change{}
+	if len(ids) > 0 && s.behind() >= backlog && !hasLittleMemory() {
+		most = maxReaders
+	}
+	for _, id := range ids {
+		if l, ok := s.assignments[id]; ok {
+			changes[l.reader] = append(changes[l.reader], change{kind: resumeReading, id: id})
+			continue
+		}
+		r := s.idlest(most)
+		s.number++
+		s.assignments[id] = assignment{r, s.number}
+		r.count++
+		changes[r] = append(changes[r], change{beginReading, id, s.number, s.startOffsets[id].offset})
+	}
+	for r, c := range changes {
+		r.tell(c...)
+	}
+}
+
+// idlest returns the reader that has the fewest partitions. If each has some and there
+// are fewer readers than most, it makes a new one. A second reader is for a backlog,
+// not for a session that keeps up: a client costs connections and memory, hundreds of
+// pipelines are mostly idle, and one reader is fast.
+func (s *Session) idlest(most int) *reader {
+	var least *reader
+	for _, r := range s.readers {
+		if least == nil || r.count < least.count {
+			least = r
+		}
+	}
+	if least != nil && (least.count == 0 || len(s.readers) >= most) {
+		return least
+	}
+	return s.newReader()
+}
+
+// behind returns how many records there were to read in the assigned partitions.
+func (s *Session) behind() (all int64) {
+	for _, at := range s.startOffsets {
+		all += at.ahead
+	}
+	return all
+}
+
+// follow ends the reading of partitions that are lost, and notes where those that are
+// assigned begin.
+func (s *Session) follow(e engine.Event) {
+	switch e := e.(type) {
+	case engine.Joining:
+		s.keep(e.Owned)
+	case engine.Synced:
+		s.keep(e.Owned)
+	case engine.Lost:
+		for _, id := range e.Partitions {
+			s.lose(id)
+		}
+	case engine.Assigned:
+		for _, pos := range e.Positions {
+			s.lose(pos.Partition)
+			s.startOffsets[pos.Partition] = startOffset{pos.First(), pos.End.Stable - pos.First()}
+		}
+	}
+}
+
+func (s *Session) keep(owned []stream.Partition) {
+	kept := make(map[stream.Partition]bool, len(owned))
+	for _, id := range owned {
+		kept[id] = true
+	}
+	for id := range s.startOffsets {
+		if !kept[id] {
+			s.lose(id)
+		}
+	}
+}
+
+func (s *Session) lose(id stream.Partition) {
+	delete(s.startOffsets, id)
+	if l, ok := s.assignments[id]; ok {
+		delete(s.assignments, id)
+		l.reader.count--
+		l.reader.tell(change{kind: endReading, id: id})
+	}
+}
+
+// stillAssigned returns the batches of a chunk whose partitions still have the assignment
+// under which they were read. The other partitions were lost after they were polled,
+// and the worker has forgotten what it applied of them.
+func (s *Session) stillAssigned(p *chunk) []stream.Batch {
+	current := func(i int) bool { return s.assignments[p.Batches[i].Partition].number == p.numbers[i] }
+	for i := range p.Batches {
+		if !current(i) {
+			var rest []stream.Batch // a new slice: the chunk's own keeps the memory of its batches
+			for i := range p.Batches {
+				if current(i) {
+					rest = append(rest, p.Batches[i])
+				}
+			}
+			return rest
+		}
+	}
+	return p.Batches
+}

@@ -1,0 +1,100 @@
+package member
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"github.com/aggrun/aggrun/pipeline/records"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// chunks is the number of chunks of a session. Each reader decodes one, and the worker
+// applies one. The rest is read ahead while the worker commits.
+const (
+	chunks    = 8
+	fewChunks = 5 // with little memory
+)
+
+// chunkPool holds the chunks that are free. The one that came back last is used first:
+// it may still be in the processor's cache.
+type chunkPool struct {
+	count chan struct{} // one element for each free chunk
+	mu    sync.Mutex
+	stack []*chunk
+}
+
+func newChunkPool() *chunkPool {
+	s := &chunkPool{count: make(chan struct{}, chunks)}
+	n := chunks
+	if hasLittleMemory() {
+		n = fewChunks
+	}
+	for range n {
+		s.put(&chunk{})
+	}
+	return s
+}
+
+func (s *chunkPool) put(p *chunk) {
+	s.mu.Lock()
+	s.stack = append(s.stack, p)
+	s.mu.Unlock()
+	s.count <- struct{}{} // never blocks: there is room for all
+}
+
+// each calls do with each free chunk.
+func (s *chunkPool) each(do func(*chunk)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range s.stack {
+		do(p)
+	}
+}
+
+// take waits for a free chunk. It returns nil if ctx ends.
+func (s *chunkPool) take(ctx context.Context) *chunk {
+	select {
+	case <-s.count:
+	case <-ctx.Done():
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	last := len(s.stack) - 1
+	p := s.stack[last]
+	s.stack = s.stack[:last]
+	return p
+}
+
+// chunk is a decoded part of what one poll brought, and the memory for it.
+type chunk struct {
+	records.Buffer
+	of      *fetched
+	numbers []int64  // the assignment numbers of the batches' partitions
+	failure *failure // why a partition cannot be read, in place of batches
+}
+
+// failure is the error of a partition, with the number of the assignment under which it
+// was read.
+type failure struct {
+	id     stream.Partition
+	number int64
+	err    error
+}
+
+// fetched is what one poll brought. The memory of its records is free once all of its
+// chunks have come back.
+type fetched struct {
+	fetches kgo.Fetches
+	since   int64        // when brokers answered, or earlier, ns
+	chunks  atomic.Int32 // chunks in use, and one more while others may follow
+}
+
+// empty removes what the chunk holds, and keeps its memory.
+func (p *chunk) empty() {
+	p.Buffer.Reset()
+	p.of, p.failure, p.numbers = nil, nil, p.numbers[:0]
+}

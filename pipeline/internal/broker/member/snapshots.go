@@ -1,0 +1,117 @@
+package member
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+)
+
+// This file writes a worker's snapshots in the background, and prepares those that were loaded.
+
+// snapshots is what a pipeline knows about them.
+type snapshots struct {
+	retention sync.Map    // by source topic that keeps its records too briefly for replay: for how long, ns
+	required  atomic.Bool // there is such a topic
+	failing   atomic.Bool // the last upload failed, and that was logged
+}
+
+// Expires notes that the open windows of a topic depend on snapshots, since it keeps its records only so long.
+func (p *Pipeline) Expires(topic string, retention time.Duration) {
+	if p.snapshots.retention.Store(topic, int64(retention)); retention > 0 {
+		p.snapshots.required.Store(true)
+	}
+}
+
+// withRetention returns an origin with what is known of topics that have joined since.
+func (p *Pipeline) withRetention(o checkpoint.Origin) checkpoint.Origin {
+	o.State = nil // it is out of date
+	o.Retention = func(topic string) int64 {
+		stored, _ := p.snapshots.retention.Load(topic)
+		retention, _ := stored.(int64)
+		return retention
+	}
+	return o
+}
+
+// outcomes carries the outcomes of uploads to the worker's goroutine.
+type outcomes struct {
+	mu    sync.Mutex
+	saved []engine.Saved
+}
+
+func (o *outcomes) add(s engine.Saved) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.saved = append(o.saved, s)
+}
+
+func (o *outcomes) take() (all []engine.Saved) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	all, o.saved = o.saved, nil
+	return all
+}
+
+// upload writes snapshots in the background.
+func (s *Session) upload(all []*engine.Upload) {
+	for _, u := range all {
+		s.wg.Go(func() {
+			pointer, links := u.Links(records.StoredLayout(s.Serde, u.Partition.Topic), s.state.Extent(), s.clock.Now())
+			var err error
+			pointer.First, err = s.state.Write(s.ctx, links)
+			s.tellUpload(u, err)
+			s.uploads.add(engine.Saved{Upload: u, Pointer: pointer, Err: err})
+			s.tell()
+		})
+	}
+}
+
+// tellUpload logs when uploads begin to fail, and when they work again.
+func (s *Session) tellUpload(u *engine.Upload, err error) {
+	if s.ctx.Err() != nil {
+		return
+	}
+	if err == nil {
+		s.Log.Debug("saved a snapshot", "topic", u.Partition.Topic, "partition", u.Partition.ID, "bytes", len(u.Data))
+	}
+	switch failed := s.snapshots.failing.Swap(err != nil); {
+	case err == nil && failed:
+		s.Log.Info("snapshots are saved again", "topic", s.state.Name)
+	case err == nil:
+	case s.snapshots.required.Load():
+		s.Log.Warn("a snapshot cannot be saved, and the source does not keep the records of open windows; trying again", "topic", s.state.Name, "error", err)
+	case !failed:
+		s.Log.Warn("snapshots cannot be saved, so a restart reads all records of the open windows again; results are not affected", "topic", s.state.Name, "error", err,
+			"advice", "create the topic, or grant the permissions that aggrun acls prints")
+	}
+}
+
+// restoreLayouts adds the fields that snapshots have to those of the serde, and logs what is restored.
+func (s *Session) restoreLayouts(positions []checkpoint.Position) error {
+	restored, bytes := 0, int64(0)
+	var all []*checkpoint.Position
+	for i := range positions {
+		all = append(all, positions[i].Sizes()...)
+	}
+	for _, pos := range all {
+		if pos.NoSnapshot != "" && pos.Incomplete == stream.None {
+			s.Log.Warn("a snapshot "+pos.NoSnapshot+": the records of the open windows are read again", "topic", pos.Topic, "partition", pos.ID)
+		}
+		if from := pos.Snapshot; from != nil {
+			var err error
+			if from.Inputs, from.Fields, err = records.RestoreLayout(s.Serde, pos.Topic, from.Layout); err != nil {
+				return err
+			}
+			restored, bytes = restored+1, bytes+from.Size
+		}
+	}
+	if restored > 0 {
+		s.Log.Info("restored open windows from snapshots", "snapshots", restored, "bytes", bytes)
+	}
+	return nil
+}

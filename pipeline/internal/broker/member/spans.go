@@ -1,0 +1,151 @@
+package member
+
+import (
+	"context"
+	"sync"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file brings the worker the spans that another topic declares. Each assignment reads that topic anew,
+// from where its shards need it to its end, before any of their records. That reader then takes the place of
+// the one before it.
+
+// spanFeed carries spans from the goroutines that read them to the worker's.
+type spanFeed struct {
+	mu      sync.Mutex
+	decided int64        // the worker needs the spans that end after it
+	running bool         // decided is set
+	waiting []*following // one for each assignment that the worker has not taken yet
+	current *following
+}
+
+// following is a reader of spans, and what it has read since the last poll.
+type following struct {
+	after  int64
+	ledger *spans.Ledger
+	stop   context.CancelFunc
+	news   spans.News
+}
+
+// readSpans reads the spans of positions that are being assigned, and completes the positions.
+func (s *Session) readSpans(ctx context.Context, positions []checkpoint.Position) error {
+	plan := planner.Open(s.Plan)
+	if plan.Spans == nil {
+		return nil
+	}
+	after := s.spans.needed(checkpoint.SpansAfter(positions))
+	reader, ledger, err := s.Cluster.ReadSpans(ctx, plan.Spans, s.Serde, after, s.clock)
+	if err != nil {
+		return err
+	}
+	if reader.Trimmed && checkpoint.LostSpans(positions, ledger, after) {
+		s.Log.Warn("retention has removed the last written span from its topic: later spans that it has removed get no result, and their records count as outside every span",
+			"topic", plan.Spans.Topic, "closed_through", cluster.Moment(after))
+	}
+	if s.Backfill != nil {
+		ledger.Complete()
+	} else if err := plan.LookBack(positions, ledger, s.Origin, s.Cluster.Logs(ctx, s.clock).Decoding(s.Schemas.Trial)); err != nil {
+		reader.Close()
+		return err
+	}
+	f := &following{after: after, ledger: ledger}
+	ctx, f.stop = context.WithCancel(s.ctx)
+	s.spans.mu.Lock()
+	s.spans.waiting = append(s.spans.waiting, f)
+	s.spans.mu.Unlock()
+	go s.followSpans(ctx, reader, f) // not in wg, since Close may be waiting already
+	return nil
+}
+
+// needed returns the time after which the spans of all shards end, with new ones whose C is closed.
+func (d *spanFeed) needed(closed int64) int64 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.running {
+		closed = min(closed, d.decided)
+	}
+	for _, f := range d.waiting {
+		closed = min(closed, f.after)
+	}
+	return closed
+}
+
+// followSpans reads on. Under --until-end, later spans are for the next run.
+func (s *Session) followSpans(ctx context.Context, reader *cluster.SpanReader, f *following) {
+	defer reader.Close()
+	for !s.UntilEnd {
+		news, err := reader.Next(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			s.queue.fail(err)
+			return
+		}
+		s.spans.mu.Lock()
+		if f.news.Declared = append(f.news.Declared, news.Declared...); f.news.Mark == 0 {
+			f.news.Mark = news.Mark // a second one was not asked for after all records before the first
+		}
+		s.spans.mu.Unlock()
+		s.tell()
+	}
+}
+
+// take returns the news of a poll with these events. decided is the worker's, before the events.
+func (d *spanFeed) take(events []engine.Event, decided int64) (news spans.News) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	var ledger *spans.Ledger
+	for _, e := range events {
+		if _, assigned := e.(engine.Assigned); !assigned || len(d.waiting) == 0 {
+			continue
+		}
+		if d.current != nil {
+			d.current.stop()
+		}
+		d.current, d.waiting = d.waiting[0], d.waiting[1:]
+		ledger, decided, d.running = d.current.ledger, d.current.after, true
+	}
+	if d.current == nil {
+		return news
+	}
+	news, d.current.news, d.current.ledger, d.decided = d.current.news, spans.News{}, nil, decided
+	news.Ledger = ledger
+	return news
+}
+
+// readAgain has partitions read from other offsets. What is on its way has an older number, and is dropped.
+func (s *Session) readAgain(offsets []engine.Offset) {
+	changes := map[*reader][]change{}
+	for _, o := range offsets {
+		if l, ok := s.assignments[o.Partition]; ok {
+			s.number++
+			s.assignments[o.Partition] = assignment{l.reader, s.number}
+			changes[l.reader] = append(changes[l.reader], change{kind: readingAgain, id: o.Partition, number: s.number, at: o.At})
+		}
+	}
+	for r, c := range changes {
+		r.tell(c...)
+	}
+}
+
+// seek moves the client back. It drops what it has fetched of these partitions.
+func (r *reader) seek(changes []change, ids []stream.Partition) {
+	offsets := map[string]map[int32]kgo.EpochOffset{}
+	for _, c := range changes {
+		r.cursors[c.id] = &cursor{number: c.number, at: c.at}
+		if offsets[c.id.Topic] == nil {
+			offsets[c.id.Topic] = map[int32]kgo.EpochOffset{}
+		}
+		offsets[c.id.Topic][c.id.ID] = kgo.EpochOffset{Epoch: -1, Offset: c.at}
+	}
+	r.client.SetOffsets(offsets)
+	r.client.ResumeFetchPartitions(cluster.ByTopic(ids))
+}

@@ -1,0 +1,6 @@
+// Package checks is the folder of the packages that find out what a spec would do, before it does. They
+// read the cluster, write nothing, and report findings (internal/finding).
+//
+// preflight has the checks of every start. review adds those of aggrun plan: what a change does, and how
+// recent records would fare. survey proposes a spec for aggrun init.
+package checks

@@ -1,0 +1,120 @@
+package preflight
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file compares a spec with topics that may hold several record types. Whether a pipeline starts
+// must not depend on the type that came last. So a name is an error only if no version of a topic's
+// subject has it. If a topic has no subject, nothing lists its types, and such a name gives a warning.
+
+// checkFields refuses fields that the spec names, but that no topic has, or that have an unsuitable
+// type. It only warns of names that have no effect.
+func (c *check) checkFields(ctx context.Context) error {
+	all := c.report.Topics.where(func(a *Topic) bool { return a.unwrapped })
+	latest := make([][]planner.Schema, len(c.plan.Spec.Sources))
+	for _, a := range all {
+		for _, s := range a.Schemas {
+			latest[a.Source] = append(latest[a.Source], described{s})
+		}
+	}
+	if err := c.plan.CheckNames(bySource(latest)); err != nil {
+		c.warn(finding.NameUnused, "", "some names in fields, map or exclude_fields have no effect"+spelling(err), "missing", err)
+	}
+	missing := c.plan.CheckFields(bySource(latest))
+	if missing == nil {
+		return nil
+	}
+	listed, err := withVersions(ctx, c, all, latest)
+	if err == nil {
+		err = c.plan.CheckFields(bySource(listed))
+	}
+	switch {
+	case err == nil:
+		c.warnOfMisfit(finding.FieldNotSeen, "the newest schemas", missing)
+	case cluster.IsUserError(err) && (c.Joined || len(c.report.Topics.Transient()) > 0):
+		c.warn(finding.FieldNotSeen, "", "the topics that are read now do not have what the spec names", "missing", err)
+	default:
+		return c.refuse(finding.FieldMissing, "", err)
+	}
+	return nil
+}
+
+func bySource(schemas [][]planner.Schema) func(source int) []planner.Schema {
+	return func(source int) []planner.Schema { return schemas[source] }
+}
+
+// withVersions adds the versions of the topics' subjects to their latest schemas, by source. A source
+// has none if one of its topics has records and no subject.
+func withVersions(ctx context.Context, c *check, all Topics, latest [][]planner.Schema) ([][]planner.Schema, error) {
+	schemas := slices.Clone(latest)
+	for _, a := range all {
+		if c.isPlain(a) || slices.ContainsFunc(all, func(b *Topic) bool { return b.untyped && b.Source == a.Source }) {
+			schemas[a.Source] = nil
+			continue
+		}
+		versions, err := c.schemas.Versions(ctx, a.Source, a.Name+"-value")
+		if err != nil {
+			return nil, err
+		}
+		for _, version := range versions {
+			if types, err := unwrapped(c, a.Source, version); err == nil { // otherwise it may have names of $record
+				version = types[0]
+			}
+			schemas[a.Source] = append(schemas[a.Source], described{version})
+		}
+	}
+	return schemas, nil
+}
+
+// warnOfMisfit warns of an error of comparing the spec with records or schemas. Others may fit.
+func (c *check) warnOfMisfit(code finding.Code, what string, err error) {
+	c.warn(code, "", what+" do not have what the spec needs"+spelling(err), "missing", err)
+}
+
+// spelling returns the advice for an error about names that nothing has. A field of another type is
+// spelt correctly.
+func spelling(err error) string {
+	if planner.Misspelt(err) {
+		return "; check the spelling"
+	}
+	return ""
+}
+
+// described is a writer schema as the planner asks about it.
+type described struct{ *codec.Schema }
+
+// Describe implements planner.Schema. A name that is only an alias is no error, even if it does
+// not count because the spec has the field's own name too: older records may have it.
+func (d described) Describe(path string, form stream.Form) (typ string, fits, ok bool) {
+	info, ok, err := d.Field(path)
+	if !ok && err == nil {
+		name := path[:strings.IndexAny(path+".", ".[")]
+		info, ok, err = d.Called(map[string]string{name: name}).Field(path)
+	}
+	if err != nil {
+		return err.Error(), false, true
+	}
+	if ok && form == stream.Text && !info.Forms.Has(form) { // decoders also take numbers in a union with strings
+		_, err = d.Compile([]stream.Column{{Path: path, Form: form}})
+		return info.Type, err == nil, true
+	}
+	return info.Type, info.Forms.Has(form), ok
+}
+
+// Known implements planner.Schema.
+func (d described) Known() []string {
+	var paths []string
+	for _, l := range d.Leaves(nil) {
+		paths = append(paths, l.First())
+	}
+	return paths
+}

@@ -1,0 +1,78 @@
+package preflight
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
+	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file recognizes topics in another format than the spec says. Each of their records would be a
+// dead letter, and would not be read again when the spec is fixed.
+
+// otherFormat returns a Stop if the last records are plainly of another format than the source says.
+func (c *check) otherFormat(a *Topic) error {
+	source, values := c.source(a), a.lastValues()
+	path := source.Path + ".format"
+	switch f, ok := formats.Recognize(values...); {
+	case ok && f.Name != source.Format:
+		return stopf(finding.WrongFormat, path, "its records are %s: say format: %s in the source", f.Title, f.Name)
+	case !source.NeedsRegistry() && len(values) > 0 && !slices.ContainsFunc(values, func(v []byte) bool { return !hasSchemaID(source.Format, v) }):
+		return stopf(finding.WrongFormat, path, "its records begin with a schema id: remove format: %s from the source, and give the source registry", source.Format)
+	}
+	return nil
+}
+
+// lastValues returns the values of the last records, except the empty ones.
+func (a *Topic) lastValues() (values [][]byte) {
+	for _, r := range a.Last() {
+		if len(r.Value) > 0 {
+			values = append(values, r.Value)
+		}
+	}
+	return values
+}
+
+// doubtFormat warns if the last records look like another format, but not surely enough to refuse them.
+// unread says that none of them can be read.
+func (c *check) doubtFormat(a *Topic, unread bool) {
+	source, values := c.source(a), a.lastValues()
+	var message string
+	switch f, ok := formats.Recognize(values...); {
+	case ok && f.Name != source.Format:
+		message = fmt.Sprintf("the last records look like %s, so results may be wrong: if they are, say format: %s in the source", f.Title, f.Name)
+	case !ok && unread && source.Format != spec.FormatProtobuf && formats.LikeProtobuf(values):
+		message = "the last records look like Protobuf without a schema id: if they are, say format: {type: protobuf, schema: FILE.proto} in the source"
+	default:
+		return
+	}
+	c.warn(finding.FormatDoubtful, source.Path+".format", message, "topic", a.Name)
+}
+
+// hasSchemaID reports whether a value begins with a schema id that a format does not skip.
+func hasSchemaID(name spec.Format, value []byte) bool {
+	_, _, err := format.Header(value)
+	return err == nil && len(formats.AsJSON(name, value)) == 0
+}
+
+// checkFormats refuses topics that need no registry, if none of their last records can be read and these
+// are of another format. A topic that the group has read before goes on, since it may only have bad records.
+func checkFormats(ctx context.Context, c *check, all Topics) {
+	all = all.where(func(a *Topic) bool {
+		return !c.source(a).NeedsRegistry() && !c.report.Commits.Has(stream.Partition{Topic: a.Name})
+	})
+	c.readTails(ctx, all)
+	for _, a := range all {
+		unread := slices.ContainsFunc(c.allBad(ctx, a), func(b stream.BadRecord) bool { return !b.LeftOut })
+		if wrong := c.otherFormat(a); wrong != nil && unread {
+			a.refuse(wrong)
+		} else {
+			c.doubtFormat(a, unread)
+		}
+	}
+}

@@ -1,0 +1,43 @@
+package preflight
+
+import (
+	"context"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// checkHeaders warns of headers that the spec names, and none of the last records of new topics has.
+func checkHeaders(ctx context.Context, c *check, all Topics) {
+	for source, s := range planner.Open(c.plan).Sources {
+		named := s.Headers()
+		if len(named) == 0 {
+			continue
+		}
+		topics := all.where(func(a *Topic) bool { return a.Source == source })
+		c.readTails(ctx, topics)
+		seen, some := headersOf(topics)
+		for _, name := range named {
+			if some && !slices.Contains(seen, name) {
+				c.warn(finding.FieldNotSeen, s.Spec.Path, "the last records of the topics do not have a header that the spec names; check the spelling",
+					"missing", stream.InHeader+name+planner.DidYouMean(name, seen), "headers", stream.Few(seen))
+			}
+		}
+	}
+}
+
+// headersOf returns the names of the headers in the last records, and whether there are any records.
+func headersOf(topics Topics) (names []string, some bool) {
+	for _, a := range topics {
+		for _, r := range a.Last() {
+			some = true
+			for _, h := range r.Headers {
+				names = append(names, h.Key)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), some
+}

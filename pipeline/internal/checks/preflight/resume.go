@@ -1,0 +1,188 @@
+package preflight
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file decides where a pipeline begins if its group has no offsets, so that no window is written
+// twice.
+
+// findOrigin completes the origin from what the group has committed, and from the results in sinks.
+func (c *check) findOrigin(ctx context.Context, usable Topics) error {
+	c.report.Commits = nil // the checks before may have taken long
+	commits, err := c.commits(ctx)
+	if err != nil {
+		return err
+	}
+	o, all, clock := &c.report.Origin, c.report.Topics.partitions(), cluster.NewClock()
+	l, known := c.cluster.Logs(ctx, clock), slices.ContainsFunc(all, commits.Has)
+	o.Now = clock.Now()
+	if !known {
+		c.report.First, o.Present = true, map[stream.Partition]bool{}
+		for _, id := range all {
+			o.Present[id] = true
+		}
+		if err := c.eachSize(usable, func(usable Topics) error { return c.checkSinkRetention(usable, l) }); err != nil {
+			return err
+		}
+	}
+	if c.Start == nil || c.Committed || known && c.Joined {
+		another := false
+		err := c.eachSize(usable, func(usable Topics) (err error) {
+			if !another {
+				another, err = c.checkWritten(ctx, usable, known || c.Committed)
+			}
+			return err
+		})
+		if err != nil {
+			return c.refuse(finding.WindowsWrittenTwice, "sink.topic", err)
+		}
+		if another {
+			o.Present = nil
+			return c.findOrigin(ctx, usable)
+		}
+	}
+	if err := c.checkAdded(ctx, usable); err != nil {
+		return err
+	}
+	return c.findStops(usable, l)
+}
+
+// findStops finds where a run under --until-end ends.
+func (c *check) findStops(usable Topics, l cluster.Logs) error {
+	if !c.UntilEnd {
+		return nil
+	}
+	ends, err := l.Ends(usable.partitions())
+	c.report.Origin.Stops = map[stream.Partition]int64{}
+	for id, end := range ends {
+		c.report.Origin.Stops[id] = end.Stable
+	}
+	return err
+}
+
+// uncommitted returns the sinks whose topics have no partition with a commit.
+func (c *check) uncommitted(ids []stream.Partition, commits cluster.Commits) []string {
+	fresh := map[string]bool{}
+	for _, id := range ids {
+		sink := c.plan.Sink(id.Topic)
+		without, met := fresh[sink]
+		fresh[sink] = (without || !met) && !commits.Has(id)
+	}
+	maps.DeleteFunc(fresh, func(_ string, without bool) bool { return !without })
+	return slices.Sorted(maps.Keys(fresh))
+}
+
+// checkWritten keeps shards without commits from writing the windows again that their sinks have. another
+// reports that another member has begun one of the sinks since its commits were read. Such a member commits
+// before its results can be seen.
+func (c *check) checkWritten(ctx context.Context, usable Topics, others bool) (another bool, err error) {
+	ids := usable.partitions()
+	sinks := c.existing(c.uncommitted(ids, c.report.Commits))
+	found, trimmed, err := findWritten(ctx, c, usable, sinks, cluster.ByEnd)
+	written := slices.DeleteFunc(slices.Clone(sinks), func(sink string) bool { return found[sink].end == stream.None })
+	if err == nil && len(written) > 0 {
+		another, err = hasBegun(ctx, c, ids, written)
+	}
+	if another || err != nil {
+		return another, err
+	}
+	for _, sink := range sinks {
+		warnOfShared(c, sink, found[sink])
+	}
+	if err := resume(ctx, c, found, others); err != nil {
+		return false, err
+	}
+	return false, c.skipExpired(trimmed)
+}
+
+// hasBegun reports whether one of some sinks has commits by now.
+func hasBegun(ctx context.Context, c *check, ids []stream.Partition, sinks []string) (bool, error) {
+	commits, err := c.cluster.StableCommits(ctx, c.Group, ids)
+	if err != nil {
+		return false, err
+	}
+	fresh := c.uncommitted(ids, commits)
+	return slices.ContainsFunc(sinks, func(sink string) bool { return !slices.Contains(fresh, sink) }), nil
+}
+
+// resume makes shards continue after the last results in their sinks, or refuses the start. They continue
+// under FromSink. They also do if the group has offsets of other topics (others): then the pipeline is the
+// same, and some topics were recreated, or have come from another pipeline.
+func resume(ctx context.Context, c *check, found map[string]*written, others bool) error {
+	own, foreign := map[string]int64{}, map[string]*written{}
+	for _, sink := range slices.Sorted(maps.Keys(found)) {
+		if w := found[sink]; w.by != nil {
+			foreign[sink] = w
+		} else if w.end != stream.None {
+			if err := c.mayResume(sink, cluster.Moment(w.end), others); err != nil {
+				return err
+			}
+			own[sink] = w.end
+		}
+	}
+	if !c.FromSink && len(own) > 0 {
+		c.warn(finding.OffsetsGone, "", "the group has no offsets of the topics of some sinks, which were probably deleted and made anew: continuing after the last results there", "sinks", slices.Sorted(maps.Keys(own)))
+	}
+	switch c.notesWritten(own); {
+	case len(foreign) == 0:
+		return nil
+	case !c.FromSink && !others:
+		return refuseToRepeat(ctx, c, foreign)
+	}
+	ends, err := succeed(ctx, c, foreign)
+	maps.Copy(c.report.Origin.Written, ends)
+	return err
+}
+
+// mayResume returns why a shard without commits must not continue after the last result in its sink.
+func (c *check) mayResume(sink, end string, others bool) error {
+	switch {
+	case !c.FromSink && !others:
+		return stream.Stopf("group %s has no offsets, and sink %s has results of this pipeline to %s: windows would be written twice; "+
+			"use --resume-from-sink to continue after them, --start to begin from a time of your own, or another sink", c.Group, sink, end)
+	case c.plan.Spec.Shard == spec.ShardPartition && !c.FromSink:
+		return stream.Stopf("the group has no offsets of the topics of sink %s, which has results to %s: with shard: partition, these do not say where each partition continues; "+
+			"use --start earliest to read the topics from their first record, or another sink", sink, end)
+	case c.plan.Spec.Shard == spec.ShardPartition:
+		return stream.Stopf("--resume-from-sink does not work with shard: partition: the results in sink %s, "+
+			"to %s, do not say which shard wrote them; use --start with a later time, or another sink", sink, end)
+	}
+	return nil
+}
+
+// skipExpired makes a pipeline without offsets begin with the first window whose result the sink would
+// keep, if the sink has lost records and has no result of the pipeline. Offsets of a group expire when
+// no worker runs for a week, and results by then, too. Without this, every window would be written a
+// second time. Results of earlier windows would be removed as they are written.
+func (c *check) skipExpired(sinks []string) error {
+	for _, sink := range sinks {
+		settings := c.report.Sinks[sink].Settings
+		if settings.Err != nil {
+			return settings.Err
+		}
+		kept, limited := settings.Retention()
+		now := time.Unix(0, c.report.Origin.Now)
+		if !limited || kept > now.Sub(time.Unix(0, 0)) {
+			continue
+		}
+		since := now.Add(c.plan.Spec.Window.Size/2 - kept) // a result has the time of its window's middle
+		if start := c.report.Origin.Start; start.Kind == spec.StartLatest ||
+			start.Kind == spec.StartTime && !start.Time.Before(since) || start.Kind == spec.StartAgo && !now.Add(-start.Ago).Before(since) {
+			continue
+		}
+		c.warn(finding.ResultsExpired, "start", "the group has no offsets, and results in the sink have expired: windows that the sink would not keep are skipped, since they may have been written before; "+
+			"use --start earliest to write them", "sink", sink, "retention", kept, "skipped_through", since.UTC())
+		c.report.Origin.Written[sink] = since.UnixNano()
+		c.report.Expired = append(c.report.Expired, sink)
+	}
+	return nil
+}

@@ -1,0 +1,97 @@
+package preflight
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file repeats the checks that depend on the window or the sink for each rollup.
+
+// eachSize runs a check for each window size. Meanwhile the plan is that of the size alone, and the topics
+// have its sinks. What is wrong with a topic in any size excludes it in all.
+func (c *check) eachSize(all Topics, run func(usable Topics) error) error {
+	whole := c.plan
+	defer c.become(whole)
+	for i, size := range planner.Open(whole).Alone() {
+		c.become(size)
+		known := map[*Topic]int{}
+		for _, a := range all {
+			known[a] = len(a.unsuitable)
+		}
+		if err := run(all.Usable()); err != nil {
+			return err
+		}
+		for a, n := range known {
+			if i > 0 {
+				a.unsuitable = append(a.unsuitable[:n], ofRollup(whole.Spec.Rollups[i-1].Name, a.unsuitable[n:], a.unsuitable[:n])...)
+			}
+		}
+	}
+	return nil
+}
+
+// forSizes is eachSize for a check that cannot fail.
+func (c *check) forSizes(all Topics, run func(usable Topics)) {
+	_ = c.eachSize(all, func(usable Topics) error { run(usable); return nil })
+}
+
+func (c *check) become(plan *planner.Plan) {
+	if c.plan == plan {
+		return
+	}
+	c.plan = plan
+	for _, a := range c.report.Topics {
+		a.Sink = plan.Sink(a.Name)
+	}
+}
+
+// ofRollup names the rollup in its errors, and leaves out those that the first size has too.
+func ofRollup(name string, errs, known []error) (named []error) {
+	for _, err := range errs {
+		if !slices.ContainsFunc(known, func(k error) bool { return k.Error() == err.Error() }) {
+			named = append(named, fmt.Errorf("rollup %s: %w", name, err))
+		}
+	}
+	return named
+}
+
+// checkAdded finds the last results in the sinks of rollups that the group's commits lack, whoever wrote them.
+// A pipeline that has computed the same windows must have stopped, or both would write them.
+func (c *check) checkAdded(ctx context.Context, all Topics) error {
+	added := planner.Open(c.plan).Added(c.commitsOf(all))
+	return c.eachSize(all, func(usable Topics) error {
+		sinks := c.existing(slices.DeleteFunc(slices.Clone(added), func(sink string) bool {
+			return !slices.ContainsFunc(usable, func(a *Topic) bool { return a.Sink == sink })
+		}))
+		if len(sinks) == 0 {
+			return nil
+		}
+		found, _, err := findWritten(ctx, c, usable, sinks, cluster.OrderOf(c.plan))
+		for _, sink := range sinks {
+			w := found[sink]
+			if warnOfShared(c, sink, w); err != nil || w.end == stream.None {
+				continue
+			}
+			if c.notesWritten(map[string]int64{sink: w.end}); w.by != nil && isAtWork(ctx, c, w) {
+				err = c.refuse(finding.SinkBusy, "rollups", stream.Stopf("%s still writes its results into %s, the sink of the new rollup %s: windows would be written twice; "+
+					"stop it first, and the rollup continues after its last result", w.by, sink, c.plan.Spec.Window.Length()))
+			}
+		}
+		return err
+	})
+}
+
+// notesWritten adds the last windows of some sinks to the origin.
+func (c *check) notesWritten(ends map[string]int64) {
+	if c.report.Origin.Written == nil {
+		c.report.Origin.Written = map[string]int64{}
+	}
+	maps.Copy(c.report.Origin.Written, ends)
+}

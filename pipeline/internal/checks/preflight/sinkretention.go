@@ -1,0 +1,86 @@
+package preflight
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file compares the history that a first start would read with the retention of sinks, which
+// counts from the time of a result's window.
+
+// checkSinkRetention finds the oldest event time of each sink, and warns if the sink would not keep its
+// results. A worker logs that when the sink exists, since only then are its settings certain.
+func (c *check) checkSinkRetention(all Topics, l cluster.Logs) error {
+	first, err := firstTimes(c, all.partitions(), l)
+	if err != nil {
+		return err
+	}
+	for id, t := range first {
+		if sink := c.report.Sinks[c.plan.Sink(id.Topic)]; sink.Oldest == stream.None || t < sink.Oldest {
+			sink.Oldest = t
+		}
+	}
+	for _, shared := range all.BySink() {
+		if sink := c.report.Sinks[shared[0].Sink]; sink.Oldest != stream.None {
+			if sink.Settings.Err != nil {
+				return sink.Settings.Err
+			}
+			findExpiring(c, sink, shared[0])
+		}
+	}
+	return nil
+}
+
+func findExpiring(c *check, sink *Sink, source *Topic) {
+	settings, advice := sink.Settings, "run "+cluster.AlterCommand(sink.Name, cluster.RetentionMS, "-1")
+	if !sink.Exists {
+		settings.Value, advice = map[string]string{cluster.RetentionMS: source.Settings.Default[cluster.RetentionMS]}, "set sink.config.retention.ms: -1"
+		maps.Copy(settings.Value, c.plan.Spec.Sink.Config)
+	}
+	oldest := time.Unix(0, sink.Oldest)
+	switch start := c.report.Origin.Start; {
+	case start.Kind == spec.StartLatest:
+		return
+	case start.Kind == spec.StartTime && start.Time.After(oldest):
+		oldest = start.Time
+	case start.Kind == spec.StartAgo && start.Ago < time.Since(oldest):
+		oldest = time.Now().Add(-start.Ago)
+	}
+	if kept, limited := settings.Expiry(); limited && time.Since(oldest) > kept+time.Minute {
+		c.find(finding.SinkRetention, "sink.config", "the sink's retention.ms is shorter than the history to be read: the broker will remove results as they are written; "+advice,
+			"sink", sink.Name, "retention", kept, "oldest_record", cluster.Moment(oldest.UnixNano()))
+	}
+}
+
+// firstTimes returns the event time of the first record of each partition that has one.
+func firstTimes(c *check, ids []stream.Partition, l cluster.Logs) (map[stream.Partition]int64, error) {
+	bounds, err := l.Bounds(slices.DeleteFunc(slices.Clone(ids), func(id stream.Partition) bool { return !c.timed(id.Topic) }))
+	if err != nil {
+		return nil, err
+	}
+	ranges := map[stream.Partition]checkpoint.Range{}
+	for id, b := range bounds {
+		ranges[id] = checkpoint.Range{From: b.Start, To: min(b.Start+checkpoint.SampleSize, b.End.Stable)}
+	}
+	sampled, err := l.Decoding(c.schemas.Trial).EventTimes(ranges)
+	if err != nil {
+		return nil, err
+	}
+	stamps, err := l.AtTime(ids, 0)
+	first := map[stream.Partition]int64{}
+	for id, stamp := range stamps {
+		if times := sampled[id]; len(times) > 0 {
+			first[id] = slices.Min(times)
+		} else if stamp.Time != stream.None && !c.timed(id.Topic) {
+			first[id] = stamp.Time
+		}
+	}
+	return first, err
+}

@@ -1,0 +1,153 @@
+package preflight
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
+	"github.com/aggrun/aggrun/pipeline/status"
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// This file checks the topic that declares windows. Two plans read it as their source, so the checks are
+// those of sources.
+
+// checkSpans refuses a start if the spans cannot be read, and gives the topics the types of window.keep.
+func (c *check) checkSpans(ctx context.Context, all Topics) error {
+	plan := planner.Open(c.plan).Spans
+	if plan == nil || len(all) == 0 {
+		return nil
+	}
+	var topic *Topic
+	for _, reader := range []*planner.Plan{plan.Start, plan.End} {
+		known := c.Known
+		known.Memory, known.Running = nil, nil
+		sub := newCheck(reader, c.cluster, c.schemas.Reading(reader), known)
+		err := sub.checkSpanTopic(ctx, c.plan)
+		if c.Running == nil {
+			c.adopt(sub)
+		}
+		if len(sub.report.Topics) > 0 {
+			c.report.Spans = sub.report.Topics[0]
+		}
+		if err != nil || len(sub.report.Topics.Usable()) == 0 {
+			return err
+		}
+		topic = sub.report.Topics[0]
+	}
+	serde := c.schemas.Reading(plan.End).Trial(slog.New(slog.DiscardHandler))
+	_ = topic.Teach(serde) // it has no fields whose names could clash
+	for _, a := range all {
+		a.Kept = serde.Groups(topic.Name)
+	}
+	if c.Running == nil && !c.Backfill {
+		c.readTails(ctx, Topics{topic})
+		c.warnOfSpans(ctx, plan, topic)
+	}
+	return nil
+}
+
+// checkSpanTopic is run for a plan that reads the spans of another. An error may pass.
+func (c *check) checkSpanTopic(ctx context.Context, of *planner.Plan) error {
+	list, err := c.cluster.List(ctx, c.Limits.ListAge)
+	if err != nil {
+		return cluster.Denied(err, "list topics")
+	}
+	name := c.plan.Exact()[0]
+	d, listed := list[name]
+	if !listed {
+		return c.refuseUnlisted(ctx, name)
+	}
+	all := Topics{c.newTopic(d)}
+	c.report.Topics = all
+	checkPermissions(ctx, c, all.Usable())
+	c.readSettings(ctx, all.Usable())
+	checkRetention(&check{plan: of}, all.Usable())
+	findSchemas(ctx, c, all.Usable())
+	sampleJSON(ctx, c, all.Usable())
+	for _, a := range all.Usable() {
+		a.Err = unwrap(ctx, c, a)
+	}
+	if c.excludeUnsuitable(); len(all.Transient()) > 0 {
+		return all.Err()
+	}
+	if err := all.Err(); err != nil {
+		c.findExcluded(all[0], false)
+		c.report.Refusal = stream.Stopf("%v", err)
+		return nil
+	}
+	err = c.checkFields(ctx)
+	c.warnOfJSONFields()
+	return err
+}
+
+// refuseUnlisted refuses a topic of spans that does not exist, unless another pipeline will create it.
+func (c *check) refuseUnlisted(ctx context.Context, name string) error {
+	for _, w := range c.Writers {
+		if w.Writes(name) {
+			return nil
+		}
+	}
+	missing, errs := c.cluster.Missing(ctx, []string{name})
+	if !errors.Is(missing[name], kerr.UnknownTopicOrPartition) {
+		return about(name, errors.Join(errs[name], missing[name], errUnlisted))
+	}
+	return c.refuse(finding.TopicMissing, "window.from", stream.Stopf("topic %s of window.from does not exist: check the spelling, or create it", name))
+}
+
+// adopt takes what the check of a topic of spans has found. Both of its plans may find the same.
+func (c *check) adopt(sub *check) {
+	c.report.Findings = append(c.report.Findings, sub.report.Findings...)
+	if c.report.Refusal == nil {
+		c.report.Refusal = sub.report.Refusal
+	}
+	for _, l := range sub.report.Log {
+		if l.Level >= slog.LevelWarn && !c.hasLogged(l) {
+			c.report.Log = append(c.report.Log, l)
+		}
+	}
+}
+
+func (c *check) hasLogged(l Line) bool {
+	text := fmt.Sprint(l)
+	return slices.ContainsFunc(c.report.Log, func(other Line) bool { return fmt.Sprint(other) == text })
+}
+
+// A span in TAI that is taken for UTC ends about 37 s after it really did, less the time until its record came.
+const (
+	leastTAILead = int64(20 * time.Second)
+	mostTAILead  = int64(39 * time.Second)
+)
+
+// warnOfSpans judges the last records of the topic of spans.
+func (c *check) warnOfSpans(ctx context.Context, plan *planner.Spans, topic *Topic) {
+	declared, err := c.schemas.Trial(slog.New(slog.DiscardHandler)).DecodeSpans(ctx, topic.Last())
+	if err != nil { // the worker meets it again
+		return
+	}
+	ledger := spans.NewLedger(plan.Rules, len(topic.Partitions), stream.None)
+	ledger.Take(spans.News{Declared: declared}, time.Now().UnixNano(), stream.None)
+	byFate, inTAI := [spans.Fates][]spans.Entry{}, 0
+	for _, e := range ledger.Entries() {
+		byFate[e.Fate] = append(byFate[e.Fate], e)
+		if e.Span != nil && e.Span.End-e.Stamp >= leastTAILead && e.Span.End-e.Stamp <= mostTAILead {
+			inTAI++
+		}
+	}
+	for fate, entries := range byFate {
+		if n := len(entries); n > 0 && spans.Fate(fate).Lost() {
+			c.find(finding.SpansLost, "window.from", fmt.Sprintf("%d of the last %d %v", n, len(declared), status.ExplainSpan(entries[n-1])))
+		}
+	}
+	if !plan.TAI && 2*inTAI > len(declared) {
+		c.warn(finding.SpansInTAI, "window.end", "the last spans end about half a minute after their records were written: if their times are in TAI, write scale: tai in the window", "topic", topic.Name)
+	}
+}

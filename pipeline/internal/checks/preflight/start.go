@@ -1,0 +1,48 @@
+package preflight
+
+import (
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file warns of a start that has no effect, because the group has offsets.
+
+const insteadOfStart = " has no effect: the group has offsets, and the pipeline continues from them. " +
+	"To compute from there beside the present results, give the pipeline a new id and a new sink. " +
+	"To move the pipeline itself, stop its workers, delete the consumer group, and start once with --start; windows from there on that the sink has are then written again"
+
+// warnOfStart warns of --start, and of a start that was changed in the spec. One that stays in the spec
+// has had its effect.
+func warnOfStart(c *check, usable Topics) {
+	switch {
+	case c.report.First || c.report.Refusal != nil || !c.Began.IsZero():
+	case c.Start == nil:
+		if hasNewStart(c, usable) {
+			c.warn(finding.StartIgnored, "start", "the changed start"+insteadOfStart, "group", c.Group)
+		}
+	case c.Start.Kind == spec.StartEarliest && len(c.uncommitted(usable.partitions(), c.report.Commits)) > 0:
+		// Topics without offsets do begin there, whatever their sinks have.
+	default:
+		c.warn(finding.StartIgnored, "", "--start"+insteadOfStart, "group", c.Group)
+	}
+}
+
+// hasNewStart reports whether the spec has a start, and all commits that know of one know another. A
+// partition without new records may keep an old commit, so one with this start is enough.
+func hasNewStart(c *check, usable Topics) (differs bool) {
+	if c.plan.Spec.Pos("start") == c.plan.Spec.Pos("") {
+		return false // removing a start that has had its effect asks for nothing
+	}
+	for _, commit := range c.commitsOf(usable) {
+		switch k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset); {
+		case err != nil || k.Start == 0:
+		case k.Start == planner.Open(c.plan).Start:
+			return false
+		default:
+			differs = true
+		}
+	}
+	return differs
+}

@@ -1,0 +1,81 @@
+package preflight
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// leastStateRetention is what a state topic needs: state in use is written again after one day.
+const leastStateRetention = 48 * time.Hour
+
+// checkState checks the state topic of a pipeline that cannot run without it. If only some of its topics
+// need it, these are excluded, and do not hold up the others.
+func (c *check) checkState(ctx context.Context) error {
+	usable, carries := c.report.Topics.Usable(), planner.Open(c.plan).Carries
+	expiring := usable.where(func(a *Topic) bool { return a.Expires > 0 })
+	if c.Backfill || !carries && len(expiring) == 0 {
+		return nil
+	}
+	if _, err := c.commits(ctx); err != nil { // first, so that what they point to is within the offsets found below
+		return err
+	}
+	name := planner.StateTopic(c.Group)
+	err := c.findStateTopic(ctx, name)
+	if cluster.IsStop(err) && !carries && (c.Running != nil || len(expiring) < len(usable)) {
+		for _, a := range expiring {
+			a.refuse(stopf(finding.StateTopic, "", "its retention.ms is %d, so its open windows need snapshots: %v", a.Expires.Milliseconds(), err))
+		}
+		c.settle()
+		return nil
+	}
+	if c.report.State = name; len(expiring) > 0 {
+		c.warn(finding.SnapshotsRequired, "window", "the source does not keep its records long enough to read open windows again, so they are saved in snapshots; workers must not be down for longer than the retention",
+			"topics", stream.Few(expiring.Names()), "retention", expiring[0].Expires, "state_topic", name)
+	}
+	if wrong, ok := errors.AsType[*coded](err); ok {
+		return c.refuse(wrong.code, wrong.path, err)
+	}
+	return err
+}
+
+// findStateTopic notes the offsets of the state topic, or that it is to be created.
+func (c *check) findStateTopic(ctx context.Context, name string) error {
+	missing, errs := c.cluster.Missing(ctx, []string{name})
+	switch absent := missing[name]; {
+	case retry.Denied.Has(errs[name]):
+		return cluster.Denied(kerr.TopicAuthorizationFailed, "use the state topic "+name+" (aggrun acls prints what is needed)")
+	case errs[name] != nil:
+		return errs[name]
+	case absent == nil:
+		return c.checkStateTopic(ctx, name)
+	case !errors.Is(absent, kerr.UnknownTopicOrPartition):
+		return cluster.Denied(absent, "describe topic "+name)
+	case !c.plan.Spec.Sink.Create:
+		return stopf(finding.StateTopic, "sink.create", "the pipeline keeps state in topic %s, which does not exist: "+
+			"create it with one partition and retention.ms=1209600000 (14 days), or set sink.create: true", name)
+	}
+	c.report.CreateState, c.report.Origin.State = true, &state.Extent{}
+	return nil
+}
+
+func (c *check) checkStateTopic(ctx context.Context, name string) error {
+	s := c.cluster.Settings(ctx, []string{name})[name]
+	if kept, limited := s.Retention(); limited && kept < leastStateRetention {
+		return stopf(finding.StateTopic, "", "the pipeline keeps state in topic %s, whose retention.ms is %d, less than two days: state that is in use would be removed; run %s",
+			name, kept.Milliseconds(), cluster.AlterCommand(name, cluster.RetentionMS, "1209600000"))
+	}
+	bounds, err := c.cluster.Bounds(ctx, []string{name})
+	b := bounds[stream.Partition{Topic: name}]
+	c.report.Origin.State = &state.Extent{Start: b.Start, End: b.End.High}
+	return cmp.Or(s.Err, err)
+}

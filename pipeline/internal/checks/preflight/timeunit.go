@@ -1,0 +1,79 @@
+package preflight
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file compares the unit of event time in the spec with the last records of topics. With a wrong
+// unit every record would be a dead letter or in a wrong window, and would not be read again when the
+// spec is fixed.
+
+// checkTimeUnits refuses the topics that were never read, and whose last records all have another unit.
+func checkTimeUnits(ctx context.Context, c *check, all Topics) {
+	all = all.where(func(a *Topic) bool { return c.timed(a.Name) && !c.report.Commits.Has(stream.Partition{Topic: a.Name}) })
+	c.readTails(ctx, all)
+	for _, a := range all {
+		if a.Err = a.Tail.Err; a.Err != nil {
+			continue
+		}
+		reason := otherUnit(ctx, c, a)
+		if reason == "" {
+			reason, a.Err = otherEpoch(ctx, c, a)
+		}
+		if reason != "" {
+			wrong := c.plan.Spec.Errorf(c.source(a).Path+".time", "topic %s, %s", a.Name, reason)
+			a.refuse(&located{withCode(finding.WrongTimeUnit, "", stream.StopAt(wrong))})
+		}
+	}
+}
+
+// otherUnit returns why records seem to have another unit, or "" if one of them can be used.
+func otherUnit(ctx context.Context, c *check, a *Topic) (reason string) {
+	field := ""
+	if s := c.source(a); s.Time != nil && !s.Format.HasOwn(s.Time.Field) {
+		field = "field: " + s.Time.Field + ", "
+	}
+	for _, bad := range c.allBad(ctx, a) {
+		if unit := bad.OtherUnit(); unit != "" {
+			reason = fmt.Sprintf("%s Then write time: {%sunit: %s}", bad.Reason, field, unit)
+		} else if reason == "" && bad.Kind == stream.BadUnit {
+			reason = bad.Reason
+		}
+	}
+	return reason
+}
+
+// otherEpoch returns why records seem to count something else than seconds since 1970, or "". The first
+// record has to agree with the last ones, since a test that counts from 0 passes any number.
+func otherEpoch(ctx context.Context, c *check, a *Topic) (reason string, err error) {
+	field := c.source(a).Time
+	if field.Unit != spec.Seconds {
+		return "", nil
+	}
+	var newest int64
+	var id stream.Partition
+	decoder := c.decoder(a)
+	for _, rec := range a.Last() {
+		b, _ := cluster.DecodeOne(ctx, decoder, rec)
+		for _, at := range b.Times {
+			if reason = stream.OtherEpoch(at, rec.Timestamp.UnixNano(), field.Field); reason == "" || at >= stream.Seventies {
+				return "", nil
+			}
+			newest, id = at, b.Partition
+		}
+	}
+	if reason == "" {
+		return "", nil
+	}
+	first, err := firstTimes(c, []stream.Partition{id}, c.cluster.Logs(ctx, cluster.NewClock()))
+	if err != nil || first[id] < newest/2 {
+		return "", err
+	}
+	return fmt.Sprintf("the event time is %s in the unit s; %s", cluster.Moment(newest), reason), nil
+}

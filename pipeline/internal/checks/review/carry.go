@@ -1,0 +1,59 @@
+package review
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+)
+
+// This file finds what a deploy does to counters, held values and empty windows.
+
+// checkCarry reports a change after which series begin anew, and held values that no result would have.
+func (c *change) checkCarry() {
+	next := planner.Open(c.next.Plan)
+	if old := c.oldCarryMark(); old != 0 && next.Carries && old != next.CarryMark {
+		c.report(finding.New(finding.SeriesReset, "%s cannot continue from the last samples of its series. The next sample of each is a baseline: "+
+			"the growth before it is in no window, no value is held until then, and no group is known", c.name()), "window")
+	}
+	if b := c.base; b != nil && planner.Open(b.Plan).Carries && next.Carries && !c.has(finding.ValuesChanged) && planner.Open(b.Plan).MaxGap != next.MaxGap {
+		c.report(finding.New(finding.ValuesChanged, "max_gap changes, and so do the results of series that pause"), "max_gap")
+	}
+	if slices.Contains(next.CarriedFunctions(), "integral") && !next.Spec.Window.Empty {
+		c.state = append(c.state, finding.New(finding.HeldValuesLost, "a group has no result in a window without its records, so the sum of integral lacks such windows. "+
+			"If a series can be silent for a whole window, add empty: true to window").At(next.Spec, "window"))
+	}
+}
+
+// oldCarryMark returns the mark of the version that runs, or else that of the base. It is 0 if that has no carry.
+func (c *change) oldCarryMark() checkpoint.CarryMark {
+	switch {
+	case c.next.deployed != nil:
+		return c.next.deployed.carryMark()
+	case c.base != nil:
+		return planner.Open(c.base.Plan).CarryMark
+	}
+	return 0
+}
+
+func (d *deployed) carryMark() checkpoint.CarryMark {
+	for _, topic := range sortedKeys(d.commits) {
+		if k := d.commits[topic]; k.Fingerprint == d.fingerprint {
+			mark, _ := k.Carried()
+			return mark
+		}
+	}
+	return 0
+}
+
+// withoutSeries leaves out the aspects that differ only in series, max_gap or window.empty, as far as that
+// can be told. These settings share their hashes with group_by and window.
+func (d *deployed) withoutSeries(v *version, aspects []string) []string {
+	p := v.Spec
+	if d.carryMark() == checkpoint.MarkOfCarry(p) {
+		return without(aspects, []string{aspectWindow})
+	}
+	p.Series, p.MaxGap, p.Window.Empty = nil, 0, false
+	return without(aspects, without([]string{aspectWindow, aspectGroupBy}, d.differsFrom(p)))
+}

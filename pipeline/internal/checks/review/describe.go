@@ -1,0 +1,117 @@
+package review
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file says in words what a deploy does to a pipeline.
+
+func (c *change) describe() {
+	switch c.entry.Action {
+	case preview.Add:
+		c.entry.Summary = "new; " + c.startText()
+		c.describeNew()
+	case preview.Change:
+		c.entry.Summary = c.changeText()
+	}
+	if len(c.next.creates) > 0 && c.entry.Action != preview.Keep {
+		c.detail("creates", "%s", list(c.next.creates))
+	}
+	c.describeSample()
+}
+
+func (c *change) changeText() string {
+	renamed := c.base != nil && c.base.id() != c.next.id()
+	switch {
+	case renamed && slices.ContainsFunc(c.next.findings, isError):
+		return "renamed; startup would refuse it"
+	case renamed:
+		return "renamed; starts over"
+	case !c.Offline && c.next.deployed == nil:
+		return "changed, and not deployed yet; " + c.startText()
+	case c.next.has(finding.StandingBy):
+		return "changed; stands by, and does not take over"
+	case slices.ContainsFunc(c.next.findings, isError) || c.has(finding.TakeoverRefused) || c.has(finding.SinkIncompatible):
+		return "changed; startup would refuse it"
+	case c.next.has(finding.NoTopic):
+		return "changed; waits for a topic, and does not take over before"
+	case c.changesOnlyRollups():
+		return "changed in its rollups; the other window sizes go on undisturbed"
+	case c.base != nil && c.base.Fingerprint == c.next.Fingerprint && !slices.ContainsFunc(c.findings, hasEffect):
+		return "changed; results stay the same"
+	}
+	return "changed; takes over at the next window"
+}
+
+func hasEffect(f finding.Finding) bool {
+	return f.Code != finding.SettingIgnored && f.Code != finding.DeadLettersMoved
+}
+
+func isError(f finding.Finding) bool { return f.Severity == finding.Error }
+
+func (c *change) startText() string {
+	switch start := c.next.Spec.Start; {
+	case slices.ContainsFunc(c.next.findings, isError):
+		return "startup would refuse it"
+	case c.next.deployed != nil:
+		return "continues from the offsets of its group"
+	case start.Kind == spec.StartLatest:
+		return "starts with the next whole window"
+	case start.Kind != spec.StartEarliest:
+		return "starts at " + startText(start)
+	case c.Offline:
+		return "starts at the earliest record"
+	}
+	var records int64
+	for _, t := range c.next.topics {
+		records += t.records
+	}
+	return "starts at the earliest record, " + about(records) + " to read"
+}
+
+func (c *change) describeNew() {
+	v := c.next
+	var reads, fields []string
+	for _, t := range realOnes(v.topics) {
+		reads = append(reads, t.name+v.topicText(t))
+	}
+	topics := v.bySink()
+	for _, sink := range sortedKeys(topics) {
+		out, _ := v.output(topics[sink], v)
+		fields = append(fields, columnNames(columnsOf(out))...)
+	}
+	for _, d := range []setting{{"reads", list(reads)}, {"window", windowText(v.Spec.Window)}, {"rollups", list(rollupNames(v.Spec))},
+		{"results", list(without(fields, nil))}, {"writes", list(v.allSinksOf(realOnes(v.topics)))}} {
+		if d.value != "" {
+			c.detail(d.path, "%s", d.value)
+		}
+	}
+}
+
+// topicText describes a topic, if the pipeline has few and something is known.
+func (v *version) topicText(t *topic) string {
+	if len(v.topics) > 2 || t.partitions == 0 {
+		return ""
+	}
+	format := strings.TrimPrefix(formats.Of(v.Spec.Sources[t.source].Format).Title, "plain ")
+	if len(t.types) > 0 {
+		format = formats.OfSchema(t.types[0]).Title
+	}
+	text := format + ", " + plural(t.partitions, "partition")
+	switch {
+	case t.rate >= 10:
+		text += fmt.Sprintf(", %.0f records/s", t.rate)
+	case t.rate >= .01:
+		text += fmt.Sprintf(", %.2g records/s", t.rate)
+	case t.rate > 0:
+		text += ", under 0.01 records/s"
+	}
+	return " (" + text + ")"
+}

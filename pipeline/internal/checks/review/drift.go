@@ -1,0 +1,179 @@
+package review
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/offline/rig"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file compares a version with the deployed one, if there is no base or the base is not what runs.
+// It adds only codes that the base has not given.
+
+// compareWithDeployed finds what it can without the old spec.
+func (c *change) compareWithDeployed(d *deployed) {
+	v := c.next
+	aspects := d.differsIn(v)
+	if all := slices.Concat(aspects, d.otherSettings(v)); len(all) > 0 {
+		c.detail("deployed", "differs in %s", strings.Join(all, "; "))
+	}
+	added := slices.DeleteFunc(slices.Clone(v.topics), func(t *topic) bool {
+		k, committed := d.commits[t.name]
+		isBack := namesSameTopics(k.Settings, v) // its commit is of a version to which this one goes back
+		return d.namesSameTopics(v) || committed && !isBack || t.refused || t.partitions == 0
+	})
+	c.reportTopics(d.dropped, added)
+	c.checkNewSinks(d)
+	if old, ok := d.grace(v.Spec); ok && !c.has(finding.LimitTightened) {
+		c.checkGrace(old)
+	}
+	sinks := sortedKeys(d.last)
+	if len(sinks) == 0 {
+		return
+	}
+	c.checkLastFormat(d, sinks)
+	c.checkLastWindows(d, sinks, d.withoutSeries(v, aspects))
+	if len(aspects) > 0 {
+		c.checkLastFields(d, sinks, aspects)
+	}
+	if !c.has(finding.ValuesChanged) && len(added)+len(d.dropped) == 0 {
+		c.checkLastValues(d, sinks)
+	}
+}
+
+// checkNewSinks finds topics that were committed with another sink. Commits of the first releases do not
+// say so; then it shows only if the sink has never had a result.
+func (c *change) checkNewSinks(d *deployed) {
+	moved := slices.DeleteFunc(slices.Clone(c.next.topics), func(t *topic) bool {
+		sink := c.next.sinkOf(t)
+		k, committed := d.commits[t.name]
+		_, exists := c.next.existing[sink]
+		renamed := slices.Contains(checkpoint.SettingsOf(c.next.Spec).Changed(k.Settings), checkpoint.SettingSink)
+		return !committed || t.refused || exists && !renamed && !(d.empty[sink] && d.isOf(c.next) && c.next.hasResultsThrough(sink, k))
+	})
+	if len(moved) > 0 && !c.has(finding.SinkChanged) {
+		sinks := list(c.next.sinksOf(moved))
+		c.detail("sink", "now %s", sinks)
+		c.report(finding.New(finding.SinkChanged, "%s will write to %s from now on. Move its consumers; earlier results are not copied", c.name(), sinks), "sink.topic")
+	}
+}
+
+// hasResultsThrough reports whether recent records give results of windows that are committed as written.
+func (v *version) hasResultsThrough(sink string, k checkpoint.Checkpoint) bool {
+	return v.sample != nil && v.sample.Sinks[sink] != nil &&
+		slices.ContainsFunc(v.sample.Sinks[sink].Results, func(r rig.Result) bool { return k.Skipped < r.End && r.End <= k.Closed })
+}
+
+func (c *change) checkLastFormat(d *deployed, sinks []string) {
+	want := c.next.Spec.Sink
+	other := slices.DeleteFunc(slices.Clone(sinks), func(sink string) bool { return string(d.last[sink].format) == formatText(want.Format) })
+	last := d.last[sinks[0]]
+	switch {
+	case c.has(finding.FormatChanged) || c.has(finding.SchemaChanged):
+	case len(other) > 0:
+		c.detail("sink.format", "now %s", formatText(want.Format))
+		c.reportFormat(other, d.last[other[0]].format)
+	case last.schema == nil:
+	case last.hasOtherNulls(want.Nulls):
+		c.detail("sink.nulls", "now %s", want.Nulls)
+		c.reportNulls(sinks)
+	case last.schema.Names()[0] != recordName(want, sinks[0]):
+		c.detail("sink.name", "%s", arrow(last.schema.Names()[0], recordName(want, sinks[0])))
+		c.reportRecordName(sinks, last.schema.Names()[0])
+	}
+}
+
+// hasOtherNulls looks at the last field, which is a value unless there are only groups.
+func (l *lastResult) hasOtherNulls(want spec.Nulls) bool {
+	all := l.schema.All()
+	return len(l.names) > 0 && (all[len(all)-1].Type == "double") != (want == spec.NullsNaN)
+}
+
+func (c *change) checkLastWindows(d *deployed, sinks, aspects []string) {
+	last := d.last[sinks[0]]
+	if slices.Contains(aspects, aspectWindow) && !c.has(finding.WindowChanged) {
+		old := "the windows that it has"
+		if was := d.windowText(c.next.Spec, last.size); was != "" {
+			old = "windows of " + was
+			c.detail("window", "%s", arrow(was, windowText(c.next.Spec.Window)))
+		}
+		c.reportWindow(sinks, old)
+	}
+	if slices.Contains(aspects, aspectGroupBy) && !c.has(finding.GroupsChanged) {
+		old := groupsText(nil)
+		if strings.HasPrefix(string(last.key), "[") {
+			old = "results of other groups"
+		}
+		c.reportGroups(sinks, old)
+	}
+}
+
+func (c *change) checkLastFields(d *deployed, sinks, aspects []string) {
+	if len(c.lost) > 0 {
+		return
+	}
+	// Unless one of these differs, an operation lacks a field only because recent records do.
+	selects := len(without(aspects, []string{aspectFields, aspectMap, aspectDerive, aspectGroupBy, aspectTime, aspectAggregates})) < len(aspects)
+	var gained []string
+	topics := c.next.bySink()
+	for _, sink := range sinks {
+		out, err := c.next.output(topics[sink], c.next)
+		if err != nil || d.last[sink].names == nil || !slices.ContainsFunc(topics[sink], (*topic).known) {
+			continue
+		}
+		names := columnNames(columnsOf(out))
+		if d.last[sink].format != spec.FormatInflux { // a line leaves out the fields without a value
+			gained = append(gained, without(names, d.last[sink].names)...)
+		}
+		for _, name := range without(d.last[sink].names, names) {
+			if lost := c.next.columnLike(name, aspects); selects || !slices.Contains(c.next.Spec.Operations, lost.op) {
+				c.lost[sink] = append(c.lost[sink], lost)
+			}
+		}
+	}
+	c.reportResults(gained)
+}
+
+// columnLike guesses from its name how a field of the last results was computed.
+func (v *version) columnLike(name string, aspects []string) column {
+	for _, op := range v.Spec.Operations {
+		if field, ok := strings.CutPrefix(name, op+"_"); ok {
+			return column{name: name, op: op, field: stream.Field{Path: field}}
+		}
+	}
+	if op, _, ok := strings.Cut(name, "_"); ok && slices.Contains(aspects, aspectOperations) {
+		return column{name: name, op: op}
+	}
+	return column{name: name}
+}
+
+// checkLastValues reports the aspects that change values, unless the spec has only gained something.
+func (c *change) checkLastValues(d *deployed, sinks []string) {
+	var names []string
+	for _, sink := range sinks {
+		names = append(names, d.last[sink].names...)
+	}
+	if len(names) == 0 { // their schema is in a registry that this version does not use
+		return
+	}
+	source := c.next.Spec.Sources[0].Path
+	paths := map[string]string{
+		aspectWhere: source + ".where", aspectTime: source + ".time", aspectDerive: source + ".derive", aspectMap: source + ".map",
+		aspectAggregates: "aggregates", aspectSmallSample: "min_sample_size",
+	}
+	for _, lost := range slices.Concat(slices.Collect(maps.Values(c.lost))...) { // these explain a difference, and are reported
+		if lost.op == "" || slices.Contains(c.next.Spec.Operations, lost.op) {
+			paths[aspectAggregates], paths[aspectDerive], paths[aspectMap] = "", "", ""
+		}
+	}
+	for _, aspect := range d.differsBeyondAdditions(c.next.Spec, without(names, nil)) {
+		if paths[aspect] != "" {
+			c.report(finding.New(finding.ValuesChanged, "%s differs from the deployed version, and so may the values in %s. --base shows how", aspect, list(sinks)), paths[aspect])
+		}
+	}
+}

@@ -1,0 +1,98 @@
+package review
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file finds pipelines that cannot continue the work of their base.
+
+// pairRenamed joins a pipeline that is added with one that is removed, if they seem to be the same.
+func (r *review) pairRenamed() {
+	for _, added := range r.changes {
+		if added.base != nil || added.next == nil {
+			continue
+		}
+		i := slices.IndexFunc(r.changes, func(c *change) bool { return c.next == nil && c.base != nil && added.next.succeeds(c.base) })
+		if i >= 0 {
+			added.base, r.changes[i].base = r.changes[i].base, nil
+		}
+	}
+	r.changes = slices.DeleteFunc(r.changes, func(c *change) bool { return c.base == nil && c.next == nil })
+}
+
+// succeeds reports whether v aggregates a topic of old into the same sink, or in the same way.
+func (v *version) succeeds(old *version) bool {
+	return len(v.keptSinks(old)) > 0 || v.Fingerprint == old.Fingerprint && len(v.topics) > 0 && slices.Equal(namesOf(v.topics), namesOf(old.topics))
+}
+
+func (c *change) checkIdentity() {
+	if c.base.id() != c.next.id() {
+		c.reportRenamed()
+	} else if c.Offline {
+		c.checkShards()
+	}
+}
+
+// reportRenamed is an error if windows would be written twice. Online, that needs results in the sinks.
+func (c *change) reportRenamed() {
+	old := c.base.id()
+	f := finding.New(finding.PipelineRenamed, "%s was %s, and would start over with a new consumer group", c.name(), old)
+	sinks := c.next.keptSinks(c.base)
+	if len(sinks) > 0 {
+		f.Message += ", though " + list(sinks) + " may have its windows already"
+	}
+	f.Message += ". To continue where it is, add the line: id: " + old
+	written := c.Offline || slices.ContainsFunc(c.next.findings, func(f finding.Finding) bool {
+		return f.Code == finding.SinkShared || f.Code == finding.WindowsWrittenTwice
+	})
+	if len(sinks) == 0 || !written || c.next.Spec.Start.Kind == spec.StartLatest {
+		f.Severity = finding.Warning
+	}
+	c.next.findings = slices.DeleteFunc(c.next.findings, func(f finding.Finding) bool { return f.Code == finding.SinkShared })
+	c.report(f, "id")
+}
+
+// checkShards says offline what startup says of the commits online.
+func (c *change) checkShards() {
+	err := checkpoint.MayTakeOver(c.base.Fingerprint, c.next.Fingerprint)
+	if err == nil {
+		return
+	}
+	path := "sink.topic"
+	if c.base.Spec.Shard != c.next.Spec.Shard || c.base.Spec.Partitioner != c.next.Spec.Partitioner {
+		path = "shard"
+	}
+	c.report(finding.New(finding.TakeoverRefused, "startup would refuse it: %v", err), path)
+}
+
+// describeRemoved names what a pipeline leaves behind. aggrun deletes nothing.
+func (c *change) describeRemoved() {
+	name, sinks := c.base.Spec.Name, c.base.allSinksOf(c.base.topics)
+	c.entry = preview.Pipeline{Name: name, Action: preview.Remove, Summary: "removed; its topics and its offsets stay"}
+	f := finding.New(finding.PipelineRemoved, "%s is removed", name)
+	c.detail("leaves", "consumer group %s.%s, whose offsets expire after offsets.retention.minutes", c.Group, c.base.id())
+	if len(sinks) > 0 {
+		c.detail("wrote", "%s", list(sinks))
+		f.Message += ": " + list(sinks) + " will get no more results of it"
+	}
+	if len(sinks) > 0 && c.base.Spec.Sink.NeedsRegistry() {
+		var subjects []string
+		for _, sink := range sinks {
+			subjects = append(subjects, sink+"-value")
+		}
+		c.detail("subjects", "%s, in the sink registry", list(subjects))
+	}
+	if c.base.Spec.OnError == spec.OnErrorDeadLetter || c.base.Spec.Late == spec.LateDeadLetter {
+		c.detail("letters", "dead-letter topic %s, if it has had any", c.base.DeadLetter())
+	}
+	if planner.Open(c.base.Plan).UsesState() {
+		c.detail("state", "topic %s, if it has saved any; its records expire after 14 days", planner.StateTopic(c.Group+"."+c.base.id()))
+	}
+	c.findings = append(c.findings, f.At(c.base.Spec, ""))
+}

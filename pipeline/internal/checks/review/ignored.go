@@ -1,0 +1,105 @@
+package review
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+)
+
+// This file finds settings that have no effect. Those that a spec must not have are refused when it
+// is loaded.
+
+// moot is a setting that has no effect under a condition.
+type moot struct {
+	path string
+	when bool
+	why  string
+}
+
+// ignoredSettings finds those that the rest of the spec makes moot.
+func (v *version) ignoredSettings() (found []finding.Finding) {
+	const noOperations, noCreate = "it applies only to operations", "it applies only to topics that aggrun creates, and sink.create is false"
+	p, plan := v.Spec, planner.Open(v.Plan)
+	bare := len(p.Operations) == 0
+	all := []moot{
+		{"max_groups", plan.Keys == 0, "it needs group_by"},
+		{"min_sample_size", bare, noOperations},
+		{"small_sample", bare, noOperations},
+		{"max_samples", plan.ExactQuantiles() == "" && !plan.Carries, "it applies only to exact quantiles, counters and gauges"},
+		{"dead_letter_topic", !v.hasDeadLetters(), "neither on_error nor late is dead_letter"},
+		{"sink.partitions", !p.Sink.Create, noCreate},
+		{"sink.replication", !p.Sink.Create, noCreate},
+		{"sink.config", !p.Sink.Create, noCreate},
+	}
+	for _, s := range plan.Sources {
+		all = append(all,
+			moot{s.Spec.Path + ".fields", bare, noOperations},
+			moot{s.Spec.Path + ".exclude_fields", bare, noOperations},
+			moot{s.Spec.Path + ".key", !s.ReadsKey(), "nothing reads $key"},
+			moot{s.Spec.Path + ".registry", !s.Spec.NeedsRegistry() && !s.ReadsKey(), "its format needs no registry"})
+	}
+	for _, m := range all {
+		if m.when && v.hasSetting(m.path) {
+			found = append(found, v.ignored(m.path, "%s. Remove it", m.why))
+		}
+	}
+	return found
+}
+
+func (v *version) ignored(path, format string, args ...any) finding.Finding {
+	return finding.New(finding.SettingIgnored, "%s has no effect: %s", path, fmt.Sprintf(format, args...)).At(v.Spec, path)
+}
+
+const onlyAtCreation = "aggrun does not alter topics"
+
+// ignoredStart reports the start of a pipeline that has offsets, unless startup does.
+func (v *version) ignoredStart(severity finding.Severity) []finding.Finding {
+	if slices.ContainsFunc(v.findings, func(f finding.Finding) bool { return f.Code == finding.StartIgnored }) {
+		return nil
+	}
+	const why = "start has no effect: %s has offsets, and continues from them. To compute from there anew, add a pipeline with a sink of its own"
+	return []finding.Finding{as(severity, finding.New(finding.StartIgnored, why, v.Spec.Name).At(v.Spec, "start"))}
+}
+
+// ignoredAtSinks finds settings for the creation of a topic that differ from those of sinks that exist.
+func (v *version) ignoredAtSinks() (found []finding.Finding) {
+	sink := v.Spec.Sink
+	differs := func(path, wanted string, has func(sinkState) string) {
+		others := slices.DeleteFunc(slices.Sorted(maps.Keys(v.existing)), func(name string) bool { return has(v.existing[name]) == wanted })
+		if sink.Create && len(others) > 0 && v.hasSetting(path) {
+			found = append(found, v.ignored(path, "it is %s, but %s exists with %s, and %s. Alter it with Kafka's tools", wanted, others[0], shown(has(v.existing[others[0]])), onlyAtCreation).On(others[0]))
+		}
+	}
+	differs("sink.partitions", fmt.Sprint(sink.Partitions), func(s sinkState) string { return fmt.Sprint(s.partitions) })
+	if sink.Replication > 0 {
+		differs("sink.replication", fmt.Sprint(sink.Replication), func(s sinkState) string { return fmt.Sprint(s.replication) })
+	}
+	for key, value := range sink.Config {
+		differs("sink.config."+key, value, func(s sinkState) string { return s.config[key] })
+	}
+	return found
+}
+
+// checkIgnoredChanges finds changed settings that count only when a pipeline or a sink is new.
+// Online, ignoredAtSinks compares with the sinks themselves.
+func (c *change) checkIgnoredChanges() {
+	old, next := c.base, c.next
+	if startText(old.Spec.Start) != startText(next.Spec.Start) && next.hasSetting("start") && old.id() == next.id() && (c.Offline || next.deployed != nil) {
+		c.findings = append(c.findings, next.ignoredStart(finding.Warning)...)
+	}
+	sinks := next.keptSinks(old)
+	if !c.Offline || len(sinks) == 0 || !next.Spec.Sink.Create {
+		return
+	}
+	was := valuesOf(sinkSettings(old.Spec.Sink))
+	atCreation := mapping("sink.config", next.Spec.Sink.Config)
+	atCreation = append(atCreation, setting{"sink.partitions", fmt.Sprint(next.Spec.Sink.Partitions)}, setting{"sink.replication", fmt.Sprint(next.Spec.Sink.Replication)})
+	for _, s := range atCreation {
+		if s.value != was[s.path] && next.hasSetting(s.path) {
+			c.findings = append(c.findings, next.ignored(s.path, "%s exists if the base is deployed, and %s. Alter it with Kafka's tools", sinks[0], onlyAtCreation))
+		}
+	}
+}

@@ -1,0 +1,58 @@
+package review
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+)
+
+// This file finds sinks that the brokers would refuse to create. Startup simply tries. Brokers can
+// validate a creation without making it, but that needs the permission to create, which plan lacks.
+
+// checkNewSinks checks versions that have sinks to create.
+func (w *online) checkNewSinks(ctx context.Context, versions []*version) {
+	brokers := sync.OnceValues(func() (int, error) { return w.Cluster().CountBrokers(ctx) })
+	var known []string
+	for _, v := range versions {
+		sink := v.Spec.Sink
+		if sink.Replication > 1 {
+			if n, err := brokers(); err == nil && n < sink.Replication {
+				f := finding.New(finding.SinkInvalid, "sink.replication is %d, but the cluster has %s. Lower it, or leave it out", sink.Replication, plural(n, "broker"))
+				v.findings = append(v.findings, f.At(v.Spec, "sink.replication"))
+			}
+		}
+		if len(sink.Config) > 0 && len(known) == 0 {
+			known = w.settingNames(ctx, v)
+		}
+		if len(known) > 0 {
+			v.findings = append(v.findings, v.unknownSettings(known)...)
+		}
+	}
+}
+
+// settingNames returns the settings that topics can have. Brokers list them all for any topic.
+func (w *online) settingNames(ctx context.Context, v *version) []string {
+	i := slices.IndexFunc(v.topics, func(t *topic) bool { return t.partitions > 0 && !t.refused })
+	if i < 0 {
+		return nil
+	}
+	name := v.topics[i].name
+	return sortedKeys(w.Cluster().NamedSettings(ctx, []string{name}, nil)[name].Value)
+}
+
+// unknownSettings finds the names in sink.config that are not known. Some services accept settings
+// that they do not list, so only what looks misspelled is an error.
+func (v *version) unknownSettings(known []string) (found []finding.Finding) {
+	for _, name := range without(sortedKeys(v.Spec.Sink.Config), known) {
+		hint := planner.DidYouMean(name, known)
+		f := finding.New(finding.SinkInvalid, "the brokers list no topic setting %s%s. Kafka does not create a topic with an unknown setting", name, hint)
+		if hint == "" {
+			f.Severity = finding.Warning
+		}
+		found = append(found, f.At(v.Spec, "sink.config."+name))
+	}
+	return found
+}

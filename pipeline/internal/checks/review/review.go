@@ -1,0 +1,106 @@
+// Package review finds out what a deploy of some specs would do. It is aggrun plan without its output.
+//
+//	plans, plans of the base -> Offline | Online -> preview.Report
+//
+// A world says what is known about one version of a pipeline: online.go asks preflight.Check and
+// the cluster, offline.go reads a folder of schemas. The checks are the same for both, and each is
+// in the file that is named after its subject. They follow four rules. A report has
+//
+//  1. everything that startup would refuse or warn about,
+//  2. every change that alters which topics are read, or what consumers of a sink receive,
+//  3. every setting that would be ignored,
+//  4. every spec that makes nothing, or only dead letters, of recent records.
+//
+// A check that cries wolf gets turned off. So a warning that the running version has too becomes
+// a note (standing.go).
+package review
+
+import (
+	"cmp"
+	"context"
+	"regexp"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+)
+
+// world knows topics.
+type world interface {
+	// inspect fills in the topics of versions, and what startup would say of them.
+	inspect(ctx context.Context, versions []*version) error
+	// try runs about n recent records of each topic through versions, the same ones through all.
+	try(ctx context.Context, versions []*version, n int64) error
+}
+
+// How many records of each topic are tried. More are read only for a changed pipeline that makes
+// nothing of the first ones: it may be meant for rare records.
+const (
+	fewRecords  = 200
+	manyRecords = 10_000
+)
+
+// review is one run of the checks.
+type review struct {
+	preview.Options
+	changes []*change
+}
+
+// run reviews plans. base may be empty.
+func run(ctx context.Context, w world, plans, base []*planner.Plan, o preview.Options) (*preview.Report, error) {
+	r := &review{Options: o}
+	r.pairByID(versionsOf(plans), versionsOf(base))
+	versions := r.versions(func(*change) bool { return true })
+	if err := w.inspect(ctx, versions); err != nil {
+		return nil, err
+	}
+	r.pairRenamed()
+	if err := w.try(ctx, r.versions(func(c *change) bool { return c.next != nil }), fewRecords); err != nil {
+		return nil, err
+	}
+	if err := w.try(ctx, r.versions((*change).wantsMoreRecords), manyRecords); err != nil {
+		return nil, err
+	}
+	for _, c := range r.changes {
+		c.compare()
+	}
+	r.checkStages()
+	return r.report(), nil
+}
+
+// versions returns the versions of some changes. The base of an unchanged pipeline is left out: it
+// has nothing else to say.
+func (r *review) versions(wanted func(*change) bool) (all []*version) {
+	for _, c := range r.changes {
+		if !wanted(c) {
+			continue
+		}
+		if c.next != nil {
+			all = append(all, c.next)
+		}
+		if c.base != nil && !c.same {
+			all = append(all, c.base)
+		}
+	}
+	return all
+}
+
+func (r *review) report() *preview.Report {
+	out := &preview.Report{}
+	for _, c := range r.changes {
+		out.Pipelines = append(out.Pipelines, c.entry)
+		out.Findings = slices.Concat(out.Findings, c.findings, c.state)
+	}
+	slices.SortStableFunc(out.Pipelines, func(a, b preview.Pipeline) int { return cmp.Compare(a.Name, b.Name) })
+	for i, f := range out.Findings {
+		if f.Code == finding.NumbersNotAggregated {
+			out.Findings[i].Message = loggedAdvice.ReplaceAllString(f.Message, " ($1). To aggregate them, write this in the source: $2")
+		}
+	}
+	out.Findings = finding.Sort(out.Findings)
+	return out
+}
+
+// loggedAdvice matches the end of a line of the log with its attributes, which read badly as a sentence.
+var loggedAdvice = regexp.MustCompile(`; to aggregate them, write this in the source \(fields: (.*?); write: (.*)\)$`)

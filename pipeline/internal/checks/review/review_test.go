@@ -1,0 +1,202 @@
+package review
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
+	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Whole pull requests are tried in cmd/aggrun: plan_test.go, and the script plan.txtar.
+
+// TestEverySettingIsCompared changes each value of a pipeline. A pipeline with a change that
+// changedSettings misses would count as unchanged.
+func TestEverySettingIsCompared(t *testing.T) {
+	full := func() spec.Pipeline {
+		return testkit.Sample(func(p *spec.Pipeline) {
+			p.Window.Size, p.Window.Advance = 4e9, 2e9
+			p.Sources[0].Time = &spec.TimeField{Field: "t", Unit: spec.Seconds}
+			p.Sources[0].Schema = &spec.SchemaFile{}
+		})
+	}
+	for i := range len(valuesIn("", reflect.ValueOf(new(full())))) {
+		changed := full()
+		v := valuesIn("", reflect.ValueOf(&changed))[i]
+		alter(v.Value)
+		if len(changedSettings(full(), changed)) == 0 && !slices.Contains([]string{".Sources.Path", ".Start.Ago"}, v.path) {
+			t.Errorf("a change of %s is not found", v.path)
+		}
+	}
+}
+
+type pathValue struct {
+	path string
+	reflect.Value
+}
+
+func valuesIn(path string, v reflect.Value) (all []pathValue) {
+	switch {
+	case path == ".Window.Timezone" || path == ".Window.Spans":
+		return []pathValue{{path, v}}
+	case v.Kind() == reflect.Pointer:
+		return valuesIn(path, v.Elem())
+	case path == ".Sources" && v.Kind() == reflect.Slice:
+		return valuesIn(path, v.Index(0))
+	case v.Kind() != reflect.Struct:
+		return []pathValue{{path, v}}
+	}
+	for f, inner := range v.Fields() {
+		if f.IsExported() {
+			all = append(all, valuesIn(path+"."+f.Name, inner)...)
+		}
+	}
+	return all
+}
+
+func alter(v reflect.Value) {
+	switch v.Interface().(type) {
+	case []string:
+		v.Set(reflect.ValueOf([]string{"x"}))
+	case []spec.Rollup:
+		v.Set(reflect.ValueOf([]spec.Rollup{{Name: "1h"}}))
+	case []spec.Named:
+		v.Set(reflect.ValueOf([]spec.Named{{Name: "x", Text: "y"}}))
+	case map[string]string:
+		v.Set(reflect.ValueOf(map[string]string{"x": "y"}))
+	case []byte:
+		v.SetBytes([]byte("x"))
+	case map[string][]byte:
+		v.Set(reflect.ValueOf(map[string][]byte{"x": nil}))
+	case *time.Location:
+		v.Set(reflect.ValueOf(time.FixedZone("x", 0)))
+	case *spec.Spans:
+		v.Set(reflect.ValueOf(&spec.Spans{From: spec.Source{Topics: []string{"x"}}}))
+	case bool:
+		v.SetBool(!v.Bool())
+	default:
+		if v.CanInt() {
+			v.SetInt(v.Int() + 1)
+		} else {
+			v.SetString("x")
+		}
+	}
+}
+
+func TestAspectsExist(t *testing.T) {
+	known := checkpoint.FingerprintOf(testkit.Sample(nil)).Changed(checkpoint.Fingerprint{})
+	used := []string{aspectWhere, aspectDerive, aspectMap, aspectFields, aspectTime, aspectGroupBy, aspectWindow, aspectGrace, aspectOperations, aspectAggregates, aspectSmallSample}
+	if unknown := without(used, known); len(unknown) > 0 {
+		t.Errorf("fingerprints have no aspects %q", unknown)
+	}
+}
+
+func TestMeaning(t *testing.T) {
+	f := func(want bool, a, b string) {
+		t.Helper()
+		definition := func(text string) string {
+			v := &version{Plan: testkit.Parsed(t, "pipelines: {p: {window: 1s, "+text+"}}")}
+			_, definition := v.definition(column{name: "x"})
+			return definition
+		}
+		if x, y := definition(a), definition(b); (x == y) != want {
+			t.Errorf("%s and %s", x, y)
+		}
+	}
+	const plain = "source: t, aggregates: {x: max(a)}"
+	f(true, plain, "source: t, aggregates: {x: ' ( max( a ) )'}")
+	f(true, plain, "source: {topics: t, map: {a: b}}, aggregates: {x: max(b)}")
+	f(false, plain, "source: {topics: t, map: {b: a}}, aggregates: {x: max(a)}")
+	const derived = "source: {topics: t, derive: {d: a + 1, e: d * 2}}, aggregates: {x: max(e)}"
+	f(true, derived, "source: {topics: t, derive: {f: a+1, g: f*2}}, aggregates: {x: max(g)}")
+	f(false, derived, "source: {topics: t, derive: {d: a + 2, e: d * 2}}, aggregates: {x: max(e)}")
+}
+
+func TestMisspelled(t *testing.T) {
+	known := []string{"mount-a", "mount-001", "weather"}
+	for name, want := range map[string]string{
+		"wether": "weather", "weahter": "weather", "weatherr": "weather", "Mount_A": "mount-a", "mont-*": "mount-a",
+		"mount-b": "", "mount-002": "", "mount-0011": "", "lift": "", "weather2": "",
+	} {
+		if got := misspelled(name, known); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
+
+func TestSchemaFilesKeepTypesAndReferences(t *testing.T) {
+	const point = `{"type": "record", "name": "a.Point", "fields": [{"name": "x", "type": "double"}]}`
+	parse := func(name, typ string, references ...string) *codec.Schema {
+		s, err := codec.ParseSchema(fmt.Sprintf(`{"type": "record", "name": %q, "fields": [{"name": "v", "type": %q}]}`, name, typ), references...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s
+	}
+	text, err := avroText([]*codec.Schema{parse("Plain", "int"), parse("Moved", "a.Point", point), parse("Stopped", "a.Point", point)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	types, err := schemasIn(text)
+	var names []string
+	for _, s := range types {
+		names = append(names, s.Names()...)
+	}
+	if got := fmt.Sprint(names, err); got != "[Plain Moved Stopped] <nil>" {
+		t.Error(got)
+	}
+}
+
+func TestSchemaFilesOfOtherFormats(t *testing.T) {
+	f := func(schemaType, text, want string, references ...format.Reference) {
+		t.Helper()
+		of, _ := formats.Registered(schemaType)
+		schema, err := of.Parse(text, references)
+		if err != nil {
+			t.Fatal(err)
+		}
+		file, err := withText(preview.SchemaFile{Topic: "a"}, []*codec.Schema{schema}, nil)
+		if got := file.Name + ": " + string(file.Text) + file.Problem; err != nil || !strings.HasPrefix(got, want) {
+			t.Errorf("got %s, %v; want %s", got, err, want)
+		}
+	}
+	const proto = `syntax = "proto3"; `
+	f("JSON", `{"properties": {}}`, `a.schema.json: {"properties": {}}`)
+	f("PROTOBUF", proto+`message A {}`, "a.proto: "+proto)
+	f("PROTOBUF", proto+`message A {} message B {}`, "a.proto: its records are A,")
+	f("PROTOBUF", proto+`import "b.proto"; message A {}`, "a.proto: its schema (Protobuf) refers to other files", format.Reference{Name: "b.proto", Text: proto})
+}
+
+func TestExamplesHaveNoValues(t *testing.T) {
+	got := examplesOf([][]byte{
+		[]byte(`{"who": "Ada", "n": "1.5", "at": "2020-02-03T04:05:06Z", "in": {"x": [7, null]}, "on": true}`),
+		[]byte(`[{"x": 1}, {"x": 2}]`), []byte("\x00\x00\x00\x00\x01\x02"),
+	})
+	if want := `{"at":"2026-01-01T00:00:00Z","in":{"x":[0,null]},"n":"0","on":false,"who":"text"}` + "\n" + `{"x":0}` + "\n"; string(got) != want {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestShapes(t *testing.T) {
+	tail := &cluster.Tail{}
+	for _, value := range []string{
+		`{"v0" : 1, "s": "a"}`, `{"v0" : -2.5, "s": "b\":"}`, `{"v1" : 1, "s": "a"}`, `{"v0" : null, "s": "a"}`, `{"v0" : "1", "s": "a"}`, `{"v0\`, "",
+	} {
+		tail.Records = append(tail.Records, &kgo.Record{Value: []byte(value)})
+	}
+	values := oneOfEachShape("json", tail)
+	if got := fmt.Sprint(len(values), numbersIn(values, "")); got != "5 [v0 v1]" {
+		t.Error(got)
+	}
+}

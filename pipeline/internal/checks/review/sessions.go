@@ -1,0 +1,33 @@
+package review
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file has the findings that only sessions have.
+
+// lateRecords warns of recent records that are late however fast they are read.
+func (v *version) lateRecords() []finding.Finding {
+	s := v.sample
+	if s.Late == 0 {
+		return nil
+	}
+	f := finding.New(finding.LateRecords, "%d of the last %s are late: they are more than window.grace (%s) behind a record before them in their partition",
+		s.Late, plural(s.Records(), "record"), duration(v.Spec.Window.Grace))
+	if 100*s.Late < s.Records() {
+		f.Severity = finding.Note
+	}
+	return []finding.Finding{f.At(v.Spec, "window.grace")}
+}
+
+// checkOpenSessions says what a change does to the sessions that are open during the deploy.
+func (c *change) checkOpenSessions() {
+	changed := c.next.Fingerprint.Changed(c.base.Fingerprint)
+	if c.base.Spec.Window.Kind() == spec.KindSessions && slices.ContainsFunc(changed, checkpoint.MovesSessions) {
+		c.report(finding.New(finding.SessionsChanged, "sessions that are open during the deploy can end elsewhere: the parts that end before it are not written"), "window")
+	}
+}

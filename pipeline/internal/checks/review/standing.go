@@ -1,0 +1,75 @@
+package review
+
+import (
+	"regexp"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file collects what is to be said of a version whatever came before it. A warning of that kind
+// would fail every later pull request, so it is a note unless this change brings it. What startup
+// refuses stays an error.
+
+func (c *change) checkState() {
+	observed := slices.Concat(c.next.findings, c.next.sampleFindings())
+	written := slices.Concat(c.next.ignoredSettings(), c.next.ignoredAtSinks(), c.atFirstStart(c.next))
+	c.state = observed
+	c.checkBadRecords()
+	if c.base == nil && c.next.deployed != nil {
+		c.demote(c.deployedHas)
+	}
+	if c.base == nil && c.next.deployed != nil && c.next.Spec.Start.Kind != spec.StartEarliest {
+		written = append(written, c.next.ignoredStart(finding.Note)...) // it may have had its effect
+	}
+	c.state = append(c.state, written...)
+	switch {
+	case c.same:
+		c.demote(func(finding.Finding) bool { return true })
+	case c.base != nil:
+		before := slices.Concat(c.base.findings, c.base.sampleFindings(), c.base.ignoredSettings(), c.base.ignoredAtSinks(), c.atFirstStart(c.base))
+		c.demote(func(f finding.Finding) bool {
+			return slices.ContainsFunc(before, func(old finding.Finding) bool { return isSame(old, f) })
+		})
+	}
+}
+
+// ofTopics are the codes that say more about topics than about what a spec computes of them.
+var ofTopics = []finding.Code{finding.NumbersNotAggregated, finding.DecimalsUnread, finding.SinkTimestamps, finding.SinkShared, finding.SourceMirrored}
+
+// deployedHas guesses, without a base, whether the deployed version has a finding too.
+func (c *change) deployedHas(f finding.Finding) bool {
+	d := c.next.deployed
+	switch {
+	case f.Code == finding.PatternUnused:
+		return d.namesSameTopics(c.next)
+	case c.entry.Action == preview.Keep:
+		return true
+	case len(c.findings) > 0:
+		return false
+	}
+	harmless := []string{aspectOperations, aspectGrace, checkpoint.SettingErrors, checkpoint.SettingLimits}
+	return slices.Contains(ofTopics, f.Code) || len(without(slices.Concat(d.differsIn(c.next), d.otherSettings(c.next)), harmless)) == 0
+}
+
+// demote makes standing warnings notes. Bad records alone refuse nothing, so they become a warning.
+func (c *change) demote(stands func(finding.Finding) bool) {
+	for i, f := range c.state {
+		if (f.Severity == finding.Warning || f.Code == finding.OnlyBadRecords) && stands(f) {
+			c.state[i].Severity--
+		}
+	}
+}
+
+// varying matches the parts of a message that differ between two versions of a file, or two moments.
+var varying = regexp.MustCompile(`\S+:\d+:\d+|\d{4}-\d\d-\d\dT\S+`)
+
+func isSame(a, b finding.Finding) bool {
+	if a.Code == finding.NumbersNotAggregated { // it lists fewer when a field is added
+		return a.Code == b.Code
+	}
+	return a.Code == b.Code && a.Topic == b.Topic && varying.ReplaceAllString(a.Message, "") == varying.ReplaceAllString(b.Message, "")
+}

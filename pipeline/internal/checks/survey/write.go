@@ -1,0 +1,214 @@
+package survey
+
+// This file writes a proposal as a commented spec.
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/draft"
+	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// rate is the aggregate of a topic without numbers.
+const rate = "per_second"
+
+func (p *proposal) write() string {
+	var s draft.Spec
+	s.Comment("Proposed by aggrun init from the last %s of %s. Check its guesses, then try aggrun plan -f FILE and aggrun run -f FILE.",
+		plural(float64(p.records), "record"), p.topic)
+	if p.unreadable > 0 {
+		s.Comment("%d of them have another format, or are damaged. Such records become dead letters.", p.unreadable)
+	}
+	s.In("pipelines", func() {
+		s.In(p.name(), func() {
+			s.In("source", func() { p.writeSource(&s) })
+			p.writeGroups(&s)
+			p.writeWindow(&s)
+			p.writeResults(&s)
+			p.writeSink(&s)
+		})
+	})
+	return s.String()
+}
+
+func (p *proposal) name() string {
+	if p.has(otherSink) {
+		return draft.PipelineName(p.topic) + "-" + draft.Duration(p.size)
+	}
+	return draft.PipelineName(p.topic)
+}
+
+func (p *proposal) writeSource(s *draft.Spec) {
+	s.Set("topics", draft.Scalar(p.topic))
+	switch {
+	case p.format != "":
+		s.Set("format", string(p.format))
+	case p.registry == spec.SinkRegistry:
+		s.Comment("The records are results of a pipeline, so their schemas are in the registry of sinks.")
+		s.Set("registry", p.registry)
+	default:
+		s.Comment("The registry has the schemas, so no format is needed.")
+	}
+	if len(p.within) > 0 {
+		if p.envelope != "" {
+			s.Comment("The records have the envelope of %s.", p.envelope)
+		}
+		if p.within.name() != p.within.String() {
+			s.Comment("Each element of %s is a row.", strings.TrimSuffix(p.within.name(), "[]"))
+		}
+		s.Comment("Names begin here, except those with $record.")
+		s.Set("within", draft.Scalar(p.within.String()))
+	}
+	if len(p.within) < len(p.readings) {
+		s.Comment("Some records have no %s, so fields have their whole paths, and count includes these records.", p.readings)
+	}
+	p.writeTime(s)
+	p.writeFields(s)
+}
+
+func (p *proposal) writeTime(s *draft.Spec) {
+	switch {
+	case p.timeField == "" && len(p.otherTimes) > 0:
+		s.Comment("Event time is the record's Kafka timestamp. Not taken, since they are missing, constant, ahead or out of order: %s.", few(p.otherTimes))
+		return
+	case p.timeField == "":
+		s.Comment("Event time is the record's Kafka timestamp: no field looks like a time.")
+		return
+	case p.timeField == spec.OwnTime && p.timeUnit == "ns":
+		s.Comment("Event time is that of each point.")
+		return
+	case len(p.otherTimes) > 0:
+		s.Comment("The event time. Other times: %s.", few(p.otherTimes))
+	default:
+		s.Comment("The event time. Without this line, it is the record's Kafka timestamp.")
+	}
+	if p.timeUnit == "" {
+		s.Set("time", draft.Scalar(p.timeField))
+	} else {
+		s.Set("time", fmt.Sprintf("{field: %s, unit: %s}", draft.Scalar(p.timeField), p.timeUnit))
+	}
+}
+
+func (p *proposal) writeFields(s *draft.Spec) {
+	if p.hasSeries() {
+		s.Comment("Every number is aggregated. To choose some, list them in fields.")
+		if ids := p.omitted[identifies]; len(ids) > 0 {
+			s.Comment("These look like ids or codes.")
+			s.SetList("exclude_fields", ids)
+		}
+		return
+	}
+	for why, names := range p.omitted {
+		if len(names) > 0 {
+			s.Comment("Numbers that are left out, because %s: %s.", omissionTexts[why], few(names))
+		}
+	}
+	if len(p.fields) > 0 {
+		s.Comment("The numbers to aggregate.")
+		s.SetList("fields", p.fields)
+	}
+	writePairs(s, "derive", p.derive, "These fields have strings. number() is missing for one that holds no number.")
+	writePairs(s, "map", p.renames, "The results of these fields would have the same names as others.")
+}
+
+func writePairs(s *draft.Spec, key string, pairs [][2]string, comment string) {
+	if len(pairs) > 0 {
+		s.Comment("%s", comment)
+		s.SetMap(key, pairs)
+	}
+}
+
+func (p *proposal) writeGroups(s *draft.Spec) {
+	var described []string
+	for _, c := range p.candidates {
+		described = append(described, fmt.Sprintf("%s (%d values)", c.name, c.values))
+	}
+	switch {
+	case p.hasSeries():
+		s.Comment("Each series gets its own results, as usual for %s. group_by chooses other groups.", formats.Of(p.format).Title)
+	case len(p.groupBy) > 0:
+		s.Comment("The records hold different quantities, so each gets its own results.")
+		if len(described) > 0 && p.envelope == "" {
+			s.Comment("Further candidates: %s.", few(described))
+		}
+		s.SetList("group_by", p.groupBy)
+	case len(described) > 0:
+		s.Comment("All records are pooled. For a result per value of a field, remove the # below. Candidates: %s.", few(described))
+		s.Offer("group_by", draft.Scalar(p.candidates[0].name))
+	default:
+		s.Comment("All records are pooled: no field looks like a candidate for group_by.")
+	}
+}
+
+func (p *proposal) writeWindow(s *draft.Spec) {
+	switch rows := p.perSecond * p.size.Seconds(); {
+	case rows >= 1:
+		s.Comment("At the rate of the sample, a window has about %s.", plural(rows, "row"))
+	case rows > 0:
+		s.Comment("At the rate of the sample, some windows have no row, and so no result.")
+	default:
+		s.Comment("The sample does not show a rate, so this size is only a start.")
+	}
+	if p.shortened {
+		s.Comment("The retention of the topic allows no longer one.")
+	}
+	if p.grace == graces[0] {
+		s.Set("window", draft.Duration(p.size))
+		return
+	}
+	s.Comment("Records come out of order, so results wait for grace.")
+	s.Set("window", fmt.Sprintf("{size: %s, grace: %s}", draft.Duration(p.size), draft.Duration(p.grace)))
+}
+
+func (p *proposal) writeResults(s *draft.Spec) {
+	if len(p.fields) > 0 || p.hasSeries() {
+		s.Comment("Computed of each field. aggrun functions lists the others.")
+		s.SetList("operations", operations)
+		s.Comment("A window with a single value follows the formulas too.")
+		s.Set("min_sample_size", "1")
+	} else if len(p.aggregate) == 0 {
+		writePairs(s, "aggregates", [][2]string{{rate, "count() / window_size()"}}, "No number looks like a measurement, so records are only counted.")
+	}
+	writePairs(s, "aggregates", p.aggregate, "Of all elements of an array together.")
+}
+
+// maxTopic is the longest name of a topic.
+const maxTopic = 249
+
+func (p *proposal) writeSink(s *draft.Spec) {
+	topic := "{topic}-aggregated"
+	if p.has(otherSink) || len(p.topic+"-aggregated") > maxTopic {
+		s.Comment("The usual sink, the topic's name with -aggregated, is in use or cannot be created.")
+		topic = p.name() + "-results"
+	}
+	s.In("sink", func() {
+		s.Set("topic", draft.Scalar(topic))
+		if p.has(jsonResults) {
+			s.Comment("For results in Avro, remove this line and give --sink-registry.")
+			s.Set("format", "json")
+		}
+		if p.has(keepResults) {
+			s.Comment("The first records are old, so Kafka would remove their results at once.")
+			s.Set("config", "{retention.ms: -1}")
+		}
+	})
+}
+
+// few lists names for a comment.
+func few(names []string) string {
+	const most = 12
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
+
+func plural(n float64, noun string) string {
+	if text := strconv.FormatFloat(n, 'f', 0, 64); text != "1" {
+		return text + " " + noun + "s"
+	}
+	return "1 " + noun
+}

@@ -1,0 +1,142 @@
+package checkpoint
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file begins a rollup that is added to a pipeline with commits. It gets the commits that it would have
+// made, had it been there. It never writes a window that its sink has or one that lacks records, and a lack
+// of records never stops the other sizes. It begins at the first of these for which the source has all
+// records, no more than max_replay:
+//
+//  1. after the last result in its sink, if that is a few windows ago: it was removed, or a pipeline of its own
+//  2. with the window that is open in the first size
+//  3. with the next whole window, which needs no record again
+
+// mostMissed is how many windows a rollup catches up on. They are all open until the replay ends.
+const mostMissed = 48
+
+// add gives own a commit of this size for each of lacking.
+func (p Rules) add(asked []stream.Partition, own, lacking map[stream.Partition]Committed, o Origin, log Log) error {
+	if len(lacking) == 0 {
+		return nil
+	}
+	begun, err := p.closedThrough(own, o.AcceptOffsets) // a shard may be committed in parts
+	if err != nil {
+		return err
+	}
+	bounds, err := log.Bounds(asked)
+	if err != nil {
+		return err
+	}
+	shards := map[string]map[stream.Partition]Checkpoint{}
+	for id, c := range lacking {
+		if shards[p.Shard(id)] == nil {
+			shards[p.Shard(id)] = map[stream.Partition]Checkpoint{}
+		}
+		shards[p.Shard(id)][id], _ = DecodeCheckpoint(c.Metadata, c.Offset) // it was read to find that it lacks the size
+	}
+	for _, shard := range slices.Sorted(maps.Keys(shards)) {
+		a := addition{Rules: p, first: shards[shard], commits: lacking, bounds: bounds}
+		tries := a.tries(o)
+		if closed, ok := begun[shard]; ok {
+			tries = []int64{closed}
+		}
+		if err := a.begin(tries, o, log, own); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addition is a rollup that begins in one shard.
+type addition struct {
+	Rules
+	first   map[stream.Partition]Checkpoint // of the first size
+	commits map[stream.Partition]Committed
+	bounds  map[stream.Partition]Bounds // of the partitions that are asked for
+}
+
+// tries returns each C after which the rollup may begin, the earliest first.
+func (a addition) tries(o Origin) []int64 {
+	closed, written := int64(stream.None), int64(stream.None)
+	for id, k := range a.first {
+		closed = max(closed, k.Closed)
+		if end, ok := o.Written[a.Sink(id.Topic)]; ok {
+			written = max(end, a.Pane(end+int64(1e6)-1)) // it is rounded down to a millisecond
+		}
+	}
+	if closed != stream.None {
+		closed = a.Pane(closed)
+	}
+	if written != stream.None && written < closed && (closed-written)/a.MaxSpan() <= mostMissed {
+		return []int64{written, closed}
+	}
+	return []int64{max(written, closed)}
+}
+
+// begin adds the commits of the first try that is possible, or else those of the next whole window.
+func (a addition) begin(tries []int64, o Origin, log Log, into map[stream.Partition]Committed) error {
+	for _, closed := range tries {
+		from, possible, err := a.needed(closed, log)
+		if err != nil {
+			return err
+		}
+		if possible {
+			a.commit(closed, from, into)
+			return nil
+		}
+	}
+	closed, window := tries[len(tries)-1], aspectOf(windowName)
+	for id, k := range a.first {
+		k.Fingerprint[window] = a.Fingerprint[window]
+		if a.Fingerprint.effect(k.Fingerprint) >= onRecords { // other records may count than those that it has seen
+			k.Largest = max(k.Largest, o.latestClock(a.bounds[id]))
+		}
+		if k.Largest != stream.None {
+			closed = max(closed, a.LastEnd(a.Pane(k.Largest)))
+		}
+	}
+	a.commit(closed, nil, into)
+	return nil
+}
+
+// needed returns the first offsets of the windows that end after closed, and whether they can be read again.
+func (a addition) needed(closed int64, log Log) (from map[stream.Partition]int64, possible bool, err error) {
+	ids := slices.DeleteFunc(slices.SortedFunc(maps.Keys(a.first), stream.Partition.Compare), func(id stream.Partition) bool {
+		_, asked := a.bounds[id]
+		return !asked || a.commits[id].ofEarlierTopic()
+	})
+	since := int64(0)
+	if closed != stream.None {
+		since = a.Undecided(closed)
+	}
+	h, err := a.History(ids, since, a.first, a.bounds, log)
+	again := int64(0)
+	for _, id := range ids {
+		again += max(0, a.commits[id].Offset-h.First[id])
+	}
+	return h.First, h.Lacking <= closed && again <= a.MaxReplay, err
+}
+
+// commit adds the commits of a rollup that has skipped the windows up to closed, and needs the records from
+// some offsets on. What the first size knows about the log holds for it too.
+func (a addition) commit(closed int64, from map[stream.Partition]int64, into map[stream.Partition]Committed) {
+	for id, k := range a.first {
+		c := a.commits[id]
+		if a.Fingerprint.effect(k.Fingerprint) >= onTimes {
+			k.Largest, k.Delay, k.HistoryAge, k.Leads = stream.None, 0, 0, nil
+		}
+		k.Fingerprint, k.Settings, k.Sections, k.Closed, k.Skipped = a.Fingerprint, a.Settings, Sections{}, closed, closed
+		if first, ok := from[id]; ok && first < c.Offset {
+			k.from(first, a.bounds[id].End.Asked)
+		} else {
+			k.Replay = c.Offset
+		}
+		c.Metadata = k.Encode(c.Offset)
+		into[id] = c
+	}
+}

@@ -1,0 +1,28 @@
+package checkpoint
+
+import (
+	"encoding/binary"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// Workers can differ in their time zone data, and then in where a local day begins. So a commit of calendar
+// windows says where the first undecided window begins. A worker that has it begin elsewhere takes over as
+// after a change of the window: it reads that window again from its own start.
+
+// zoneData is what Takeover.Changed names then.
+const zoneData = "time zone data"
+
+// CalendarMark is the SectionCalendar of a commit with this C.
+func CalendarMark(w stream.Windows, closed int64) string {
+	if w.Calendar == nil || closed == stream.None {
+		return ""
+	}
+	return string(binary.AppendVarint(nil, w.Undecided(closed)))
+}
+
+// otherZoneData reports whether the worker that made c had other boundaries for the same spec.
+func (p Rules) otherZoneData(c *Checkpoint) bool {
+	mark := c.Sections[SectionCalendar]
+	return c.Fingerprint == p.Fingerprint && mark != "" && mark != CalendarMark(p.Windows, c.Closed)
+}

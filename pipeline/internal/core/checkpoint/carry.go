@@ -1,0 +1,180 @@
+package checkpoint
+
+import (
+	"cmp"
+	"encoding/binary"
+	"hash/fnv"
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file finds the carry of a shard. Each checkpoint points to the carry at its own C. The commits of
+// a shard can be split, so the one with the largest C counts.
+
+// CarryMark identifies all in a spec that decides what a series is, and which sample is its last one
+// before a window. Arguments are not part of it: each has its own column.
+type CarryMark uint32
+
+// carriedAspects are the aspects of a CarryMark.
+var carriedAspects = []string{"where", "derive", "map", "fields or format", "time", "group_by", "window"}
+
+// MarkOfCarry returns the CarryMark of a spec.
+func MarkOfCarry(p spec.Pipeline) CarryMark {
+	p.Window.Empty, p.MaxGap = false, 0
+	h := fnv.New32a()
+	for _, a := range aspects {
+		if slices.Contains(carriedAspects, a.name) {
+			h.Write(append([]byte(a.text(p)), 0))
+		}
+	}
+	return CarryMark(max(h.Sum32(), 1))
+}
+
+// CarrySection returns the content of SectionCarry.
+func CarrySection(mark CarryMark, p state.Pointer) string {
+	return string(p.Append(binary.BigEndian.AppendUint32(nil, uint32(mark))))
+}
+
+// Carried returns what a checkpoint says about its carry. The mark is 0 if its spec has none.
+func (c *Checkpoint) Carried() (CarryMark, state.Pointer) {
+	b := []byte(c.Sections[SectionCarry])
+	if len(b) < wordSize {
+		return 0, state.Pointer{}
+	}
+	return CarryMark(binary.BigEndian.Uint32(b)), state.PointerOf(b[wordSize:])
+}
+
+// CarryRules are what Locate has to know about the carry of a plan. They are zero if it has none.
+type CarryRules struct {
+	Mark  CarryMark
+	Wants func(carry.Name) bool
+}
+
+// Carry is where the series of a shard continue. Its positions share it.
+type Carry struct {
+	Closed    int64 // the C at which the table is right
+	Table     *carry.Table
+	Chain     state.Chain
+	Rewrite   bool   // the next commit needs a new base
+	Baselines string // why series begin with baselines although the shard has written windows; else ""
+}
+
+// Why series begin with baselines.
+const (
+	otherSeries = "the spec has changed"
+	skipped     = "windows are skipped"
+	noCommits   = "the group has no offsets"
+	lostCarry   = "the state topic has lost their last samples"
+)
+
+// locateCarry gives positions the carry of their shards.
+func (p Rules) locateCarry(positions []Position, committed map[stream.Partition]Committed, o Origin, log Log) error {
+	if p.Carry.Mark == 0 {
+		return nil
+	}
+	loader, loads := log.(state.Loader)
+	if !loads {
+		return p.checkCarry(committed, o)
+	}
+	last, byShard := p.lastCheckpoints(committed), map[string]*Carry{}
+	for i := range positions {
+		pos, shard := &positions[i], p.Shard(positions[i].Partition)
+		if byShard[shard] == nil {
+			byShard[shard] = p.carryOf(last[shard], pos)
+		}
+		if pos.Carry = byShard[shard]; last[shard] != nil && pos.Checkpoint.Closed > pos.Carry.Closed {
+			*pos.Carry = Carry{Closed: pos.Checkpoint.Closed, Table: carry.New(), Baselines: skipped}
+		}
+	}
+	return p.load(byShard, o.AcceptOffsets, loader)
+}
+
+// checkCarry finds, without loading it, a carry that lies beyond the end of the state topic.
+func (p Rules) checkCarry(committed map[stream.Partition]Committed, o Origin) error {
+	if o.State == nil || o.AcceptOffsets {
+		return nil
+	}
+	last := p.lastCheckpoints(committed)
+	for _, shard := range slices.Sorted(maps.Keys(last)) {
+		if mark, pointer := last[shard].Carried(); mark == p.Carry.Mark && !pointer.IsZero() && pointer.First >= o.State.End {
+			return carryGone(shard)
+		}
+	}
+	return nil
+}
+
+func carryGone(shard string) error {
+	return stream.Stopf("shard %s: the last samples of its series are gone from the state topic, damaged, or written by a later release; "+
+		"use --accept-offsets once to continue without them: the next sample of each series is then a baseline, "+
+		"and the growth before it is in no window", shard)
+}
+
+// lastCheckpoints returns the checkpoint with the latest carry of each shard that has commits.
+func (p Rules) lastCheckpoints(committed map[stream.Partition]Committed) map[string]*Checkpoint {
+	last := map[string]*Checkpoint{}
+	for _, id := range slices.SortedFunc(maps.Keys(committed), stream.Partition.Compare) {
+		k, err := DecodeCheckpoint(committed[id].Metadata, committed[id].Offset)
+		if have := last[p.Shard(id)]; err == nil && committed[id].Offset >= 0 && (have == nil || laterCarry(&k, have)) {
+			last[p.Shard(id)] = &k
+		}
+	}
+	return last
+}
+
+// laterCarry reports whether a has a later carry than b. At the same C, one may have been written again.
+func laterCarry(a, b *Checkpoint) bool {
+	_, of := a.Carried()
+	_, other := b.Carried()
+	return cmp.Or(cmp.Compare(a.Closed, b.Closed), cmp.Compare(of.Written, other.Written)) > 0
+}
+
+// carryOf returns the carry that a shard's last checkpoint points to, without its samples.
+func (p Rules) carryOf(last *Checkpoint, pos *Position) *Carry {
+	c := &Carry{Closed: stream.None, Table: carry.New()}
+	if last == nil {
+		if pos.Takeover != nil {
+			c.Baselines = noCommits
+		}
+		return c
+	}
+	mark, pointer := last.Carried()
+	if c.Closed = last.Closed; mark == p.Carry.Mark {
+		c.Chain.Pointer = pointer
+	} else if c.Closed != stream.None {
+		c.Baselines = otherSeries
+	}
+	return c
+}
+
+// load reads the samples of all shards at once. No replay could replace them.
+func (p Rules) load(byShard map[string]*Carry, accept bool, from state.Loader) error {
+	maps.DeleteFunc(byShard, func(_ string, c *Carry) bool { return c.Chain.IsZero() })
+	if len(byShard) == 0 {
+		return nil
+	}
+	shards, wanted := slices.Sorted(maps.Keys(byShard)), []state.Pointer(nil)
+	for _, shard := range shards {
+		wanted = append(wanted, byShard[shard].Chain.Pointer)
+	}
+	found, err := from.Load(wanted)
+	if err != nil {
+		return err
+	}
+	for i, shard := range shards {
+		c, links := byShard[shard], found[wanted[i]]
+		switch table, whole, err := carry.Load(links, p.Carry.Wants); {
+		case links != nil && err == nil:
+			c.Table, c.Chain, c.Rewrite = table, state.Resume(wanted[i], links), !whole
+		case accept:
+			c.Rewrite, c.Baselines = true, lostCarry
+		default:
+			return carryGone(shard)
+		}
+	}
+	return nil
+}

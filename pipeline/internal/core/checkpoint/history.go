@@ -1,0 +1,44 @@
+package checkpoint
+
+import (
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file finds where the records of old windows begin, for a backfill.
+
+// History is what the logs of a shard have from an event time on.
+type History struct {
+	First   map[stream.Partition]int64 // no record before these offsets has such a time
+	Lacking int64                      // windows that end at or before it may lack records that retention removed, ns; None if there is none
+}
+
+// History finds the records with an event time at or after from. live has the checkpoints of the running
+// pipeline. If a field holds event time, only they can say which records lead their timestamps.
+// Without them, the whole log has to be read.
+func (p Rules) History(ids []stream.Partition, from int64, live map[stream.Partition]Checkpoint, bounds map[stream.Partition]Bounds, log Log) (h History, err error) {
+	if h.First, err = p.earliest(ids, from, bounds, log); err != nil {
+		return h, err
+	}
+	h.Lacking = stream.None
+	for _, id := range ids {
+		k, known := live[id]
+		known = known && p.Fingerprint.effect(k.Fingerprint) < onTimes
+		b := bounds[id]
+		switch {
+		case !p.timed(id):
+		case known && !k.Strict && k.Skipped <= from:
+			h.First[id] = max(min(h.First[id], k.Leads.first(from), k.Replay), b.Start)
+		default:
+			h.First[id] = b.Start
+		}
+		if known && k.Largest != stream.None && b.Start > 0 && b.Start >= b.End.High { // no record is left to tell
+			h.Lacking = max(h.Lacking, p.LastEnd(p.Pane(k.Largest)))
+		}
+	}
+	if p.sampled, err = p.sample(nil, map[string][]stream.Partition{"": ids}, bounds, Origin{}, log); err != nil {
+		return h, err
+	}
+	trimmed, err := p.trimmed(ids, h.First, bounds, Origin{}, log)
+	h.Lacking = max(h.Lacking, trimmed)
+	return h, err
+}

@@ -1,0 +1,180 @@
+package checkpoint
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// Position is where a worker continues a partition.
+type Position struct {
+	stream.Partition
+	Offset     int64 // committed, or where a new partition begins
+	Committed  bool  // the group has a commit for it
+	Metadata   string
+	Epoch      int32
+	Checkpoint Checkpoint     // Replay is where reading starts
+	End        stream.End     // as it was found; under --until-end, at the start
+	Stop       int64          // under --until-end: the end at the start; else None
+	Takeover   *Takeover      // set if the partition continues what another version of the pipeline committed, or what its sink has; else nil
+	Carry      *Carry         // of the shard; nil if the plan has none
+	Fields     []stream.Field // of the source, if stored state needs them before a batch brings them
+	Anew       bool           // the group's commit is of an earlier topic of this name
+	Unread     int64          // records before Offset that are not read: a partition that joins has too many of them
+	cut        bool           // records before Checkpoint.Replay that open windows need are not read
+	Incomplete int64          // windows that end at or before it are skipped, since retention or another program's offset leaves records of them unread; None if there is none
+	Snapshot   *Snapshot      // of the records before Checkpoint.Replay; nil: open windows need none of them
+	NoSnapshot string         // why the commit's snapshot is not used; "" if it is, or if there is none
+	Retention  int64          // as in the Origin
+
+	Rollups []Position // of the further window sizes, at the same Offset (rollups.go)
+	Added   bool       // it is of a rollup that the commit does not have
+}
+
+// Committed is what the group has committed for a partition. Offset is -1 if there is nothing.
+type Committed struct {
+	Offset   int64
+	Epoch    int32
+	Metadata string
+	Topic    TopicMark // of the topic that has the name today
+}
+
+// ofEarlierTopic reports whether the topic was deleted and made anew since the commit. Then the
+// offset says nothing about the records that are there.
+func (c Committed) ofEarlierTopic() bool {
+	k, err := DecodeCheckpoint(c.Metadata, c.Offset)
+	return err == nil && k.Topic != 0 && c.Topic != 0 && k.Topic != c.Topic
+}
+
+// foreign reports whether another program made the commit.
+func (c Committed) foreign() bool {
+	_, err := DecodeCheckpoint(c.Metadata, c.Offset)
+	return err != nil
+}
+
+// Bounds are the ends of a partition's log.
+type Bounds struct {
+	Start int64 // the oldest offset kept
+	End   stream.End
+}
+
+// Log says where the records of source partitions are.
+type Log interface {
+	Bounds(ps []stream.Partition) (map[stream.Partition]Bounds, error)
+	// AtTime gives the first offset whose record has a time at or after t (ns), and that time. If
+	// there is none, it gives the end and None.
+	AtTime(ps []stream.Partition, t int64) (map[stream.Partition]TimedOffset, error)
+	// Newest gives the largest time of each partition's records, or None if it has no records.
+	Newest(ps []stream.Partition) (map[stream.Partition]int64, error)
+}
+
+// TimedOffset is an offset and the time of its record, ns.
+type TimedOffset struct{ Offset, Time int64 }
+
+// Origin is what a process knows when it starts reading, and where partitions without a commit begin.
+type Origin struct {
+	Start         spec.Start
+	Now           int64                     // when reading was prepared, ns
+	Present       map[stream.Partition]bool // nil: the group has commits, so a partition without one is new
+	AcceptOffsets bool                      // accept commits that aggrun did not make
+	Written       map[string]int64          // the end of the last window in each sink, ns: C of a shard without commits, which continues after it
+	Stops         map[stream.Partition]int64
+	UntilEnd      bool
+
+	Retention func(topic string) int64 // how long a topic keeps its records if that is too short for replay, ns, else 0; may be nil
+	State     *state.Extent            // of the state topic; nil: not known
+}
+
+// Rules are what this package has to know about a compiled pipeline.
+type Rules struct {
+	Fingerprint Fingerprint
+	Settings    Settings
+	stream.Windows
+	Label     int64 // tells its checkpoints from those of other window sizes (nested.go)
+	Grace     int64 // ns
+	MaxFuture int64 // ns
+	MaxReplay int64 // records
+	Kind      spec.WindowKind
+
+	Shard func(stream.Partition) string // the shard of a partition, which moves between workers as a whole
+	Sink  func(topic string) string     // where the results of a source topic go
+	Timed func(topic string) bool       // whether a field holds the event time of a topic's records
+
+	Carry CarryRules
+
+	SnapshotLabel func(topic string) uint64 // of the snapshots that can be used; nil: none can
+	AnyReplay     bool                      // more than MaxReplay records may be read again
+
+	sampled   samples   // by Locate
+	snapshots snapshots // by Locate
+}
+
+// Locate gives the positions of the asked partitions, from what the group has committed for all
+// partitions of their shards. The error is a Stop if an operator has to act.
+func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log) ([]Position, error) {
+	closed, err := p.closedThrough(committed, origin.AcceptOffsets)
+	if err != nil {
+		return nil, err
+	}
+	bounds, err := log.Bounds(asked)
+	if err != nil {
+		return nil, err
+	}
+	if p.snapshots, err = p.loadSnapshots(asked, committed, bounds, origin, log); err != nil {
+		return nil, err
+	}
+	positions, fresh, err := p.resumed(asked, committed, bounds, origin.AcceptOffsets)
+	if err != nil {
+		return nil, err
+	}
+	if p.sampled, err = p.sample(positions, fresh, bounds, origin, log); err != nil {
+		return nil, err
+	}
+	if err := p.takeOver(positions, closed, bounds, origin, log); err != nil {
+		return nil, err
+	}
+	if err := p.skipIncomplete(positions, bounds, origin, log); err != nil {
+		return nil, err
+	}
+	if err := p.checkReplay(positions); err != nil {
+		return nil, err
+	}
+	for _, shard := range slices.Sorted(maps.Keys(fresh)) {
+		ps, err := p.uncommitted(shard, fresh[shard], closed, bounds, origin, log)
+		if err != nil {
+			return nil, err
+		}
+		positions = append(positions, ps...)
+	}
+	for i := range positions {
+		pos := &positions[i]
+		pos.End, pos.Stop = bounds[pos.Partition].End, origin.stop(pos)
+		if pos.Stop != stream.None {
+			pos.End = stream.End{Stable: pos.Stop, High: pos.Stop, Asked: origin.Now} // later records are for the next run
+		}
+		pos.Retention = p.retention(origin, pos.Topic)
+		c := committed[pos.Partition]
+		pos.Checkpoint.Topic = cmp.Or(c.Topic, pos.Checkpoint.Topic)
+		if pos.Anew = !pos.Committed && c.Offset >= 0 && c.Topic != 0; pos.Anew {
+			k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // it was read to find that out
+			pos.Checkpoint.Skipped = k.Skipped
+		}
+	}
+	return positions, p.locateCarry(positions, committed, origin, log)
+}
+
+// stop is where a partition ends under --until-end. A partition that was not there at the start
+// has nothing to be read.
+func (o Origin) stop(pos *Position) int64 {
+	if !o.UntilEnd {
+		return stream.None
+	}
+	if at, ok := o.Stops[pos.Partition]; ok {
+		return max(at, pos.Offset)
+	}
+	return pos.Offset
+}

@@ -1,0 +1,104 @@
+package checkpoint
+
+import (
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file gives the positions of partitions that the group has committed.
+
+// resumed gives the positions of the partitions that the group has committed, and lists the
+// others by shard.
+func (p Rules) resumed(asked []stream.Partition, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds, accept bool) (positions []Position, fresh map[string][]stream.Partition, err error) {
+	fresh = map[string][]stream.Partition{}
+	for _, id := range asked {
+		shard := p.Shard(id)
+		c, ok := committed[id]
+		if !ok || c.Offset < 0 || c.ofEarlierTopic() {
+			fresh[shard] = append(fresh[shard], id)
+			continue
+		}
+		pos, err := p.resume(id, c, bounds[id], accept)
+		if err != nil {
+			return nil, nil, err
+		}
+		positions = append(positions, pos)
+	}
+	return positions, fresh, nil
+}
+
+// checkReplay refuses a shard if too many records would have to be read again.
+func (p Rules) checkReplay(positions []Position) error {
+	again := map[string]int64{}
+	for _, pos := range positions {
+		shard := p.Shard(pos.Partition)
+		if again[shard] += pos.Offset - pos.Checkpoint.Replay; again[shard] > p.MaxReplay && !p.AnyReplay {
+			return stream.Stopf("shard %s: %d records would have to be read again, more than max_replay (%d); raise max_replay, or use a smaller %s",
+				shard, again[shard], p.MaxReplay, p.kind().bound())
+		}
+	}
+	return nil
+}
+
+// closedThrough is C of each shard: the largest C in the commits of its partitions.
+func (p Rules) closedThrough(committed map[stream.Partition]Committed, accept bool) (map[string]int64, error) {
+	closed := map[string]int64{}
+	for id, c := range committed {
+		if c.Offset < 0 {
+			continue
+		}
+		k, err := p.checkpoint(id, c, accept)
+		if err != nil {
+			return nil, err
+		}
+		shard := p.Shard(id)
+		if at, ok := closed[shard]; !ok || k.Closed > at {
+			closed[shard] = k.Closed
+		}
+	}
+	return closed, nil
+}
+
+// checkpoint reads a commit's metadata. It refuses metadata that is not this pipeline's.
+func (p Rules) checkpoint(id stream.Partition, c Committed, accept bool) (Checkpoint, error) {
+	k, err := DecodeCheckpoint(c.Metadata, c.Offset)
+	if err != nil {
+		if !accept {
+			return k, stream.Stopf("topic %s, partition %d: the group's offset %d was not committed by aggrun (metadata %.40q); "+
+				"use --accept-offsets to continue from it with the next whole window, or another --group", id.Topic, id.ID, c.Offset, c.Metadata)
+		}
+		return Checkpoint{Fingerprint: p.Fingerprint, Replay: c.Offset, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}, nil
+	}
+	return k, p.mayTakeOver(k.Fingerprint)
+}
+
+// resume gives the position where a commit left a partition.
+func (p Rules) resume(id stream.Partition, c Committed, b Bounds, accept bool) (Position, error) {
+	k, err := p.checkpoint(id, c, accept)
+	if err != nil {
+		return Position{}, err
+	}
+	snapshot, why := p.snapshots.usable[id], p.snapshots.unusable[id]
+	if snapshot != nil {
+		k.Replay = snapshot.Offset
+	}
+	switch {
+	case c.Offset > b.End.High:
+		return Position{}, stream.Stopf("topic %s, partition %d: the log ends at %d, before the committed offset %d: the topic was truncated or created again; "+
+			"use another --group to start with the records that are there", id.Topic, id.ID, b.End.High, c.Offset)
+	case k.Replay < b.Start && !accept && why != "":
+		return Position{}, lostWith(id, k.Replay, b.Start, p.outdated(id, &k), why)
+	case k.Replay < b.Start && !accept:
+		return Position{}, lost(id, k.Replay, b.Start)
+	}
+	pos := Position{Partition: id, Offset: max(c.Offset, b.Start), Committed: true, Metadata: c.Metadata, Epoch: c.Epoch, Checkpoint: k, Incomplete: stream.None}
+	pos.Snapshot, pos.NoSnapshot = snapshot, why
+	pos.cut = c.foreign() || k.Replay < b.Start
+	pos.Checkpoint.Replay = max(k.Replay, b.Start)
+	return pos, nil
+}
+
+// lost is the Stop for a partition whose next record has been removed by retention.
+func lost(id stream.Partition, needed, start int64) error {
+	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d, which open windows need, to %d; "+
+		"use --accept-offsets once to continue without them, with the next whole window; raise the topic's retention", id.Topic, id.ID, needed, start)
+}

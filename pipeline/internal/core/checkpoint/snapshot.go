@@ -1,0 +1,194 @@
+package checkpoint
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/fnv"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file continues a partition from the snapshot of its open windows. A snapshot is a cache: Replay
+// still says where to read without it, so a release without snapshots can take over while the records are there.
+//
+// A snapshot is a chain of two links: the layout of the fields, and then a header and the panes.
+
+// SnapshotRef is the section of a checkpoint that points to a snapshot.
+type SnapshotRef struct {
+	state.Pointer
+	Label  uint64 // of the format, and of all in the spec on which open panes depend
+	Offset int64  // the snapshot holds the records before it
+	Size   int64  // bytes
+}
+
+// Section returns the encoding of r.
+func (r SnapshotRef) Section() string {
+	w := state.Writer{Bytes: binary.BigEndian.AppendUint64(r.Append(nil), r.Label)}
+	w.Int(r.Offset)
+	w.Int(r.Size)
+	return string(w.Bytes)
+}
+
+// Snapshot returns the snapshot that c points to. It is zero if there is none that saves reading.
+func (c *Checkpoint) Snapshot() SnapshotRef {
+	const fixed = state.PointerSize + 8
+	b := []byte(c.Sections[SectionSnapshot])
+	if len(b) < fixed {
+		return SnapshotRef{}
+	}
+	r := state.NewReader(b[fixed:])
+	ref := SnapshotRef{state.PointerOf(b), binary.BigEndian.Uint64(b[state.PointerSize:]), r.Int(), r.Int()}
+	if r.Err() != nil || ref.Offset <= c.Replay {
+		return SnapshotRef{}
+	}
+	return ref
+}
+
+// snapshotVersion is in every label. It changes with the encoding of panes, accumulators or layouts.
+const snapshotVersion = 1
+
+// SnapshotLabel hashes the aspects of a spec that decide what is in open windows, and whatever else shape has.
+func (f Fingerprint) SnapshotLabel(shape string) uint64 {
+	h := fnv.New64a()
+	fmt.Fprintln(h, snapshotVersion, shape)
+	for i, a := range aspects {
+		if a.effect >= onRecords {
+			fmt.Fprintln(h, f[i])
+		}
+	}
+	return h.Sum64()
+}
+
+// AppendSnapshotHeader begins a snapshot. refused is the least event time that the last tick has refused. The
+// bounds of the panes are stored because workers can differ in their data of time zones.
+func AppendSnapshotHeader(w *state.Writer, refused int64, starts []int64, windows stream.Windows) {
+	w.Int(refused)
+	w.Count(len(starts))
+	for _, start := range starts {
+		w.Int(start)
+		w.Int(windows.FirstEnd(start))
+	}
+}
+
+// Snapshot is a snapshot that was loaded.
+type Snapshot struct {
+	SnapshotRef
+	Refused       int64 // as in the header
+	Layout, Panes []byte
+
+	// The client sets these, from Layout.
+	Inputs []int // its number for each input of Panes
+	Fields []stream.Field
+}
+
+// open reads the header. It returns nil if the panes do not lie where this process has them.
+func (p Rules) open(ref SnapshotRef, links [][]byte) *Snapshot {
+	r := state.NewReader(links[1])
+	s := &Snapshot{SnapshotRef: ref, Refused: r.Int(), Layout: links[0]}
+	for range r.Count() {
+		if start, end := r.Int(), r.Int(); p.Pane(start) != start || p.FirstEnd(start) != end {
+			return nil
+		}
+	}
+	s.Panes = links[1][len(links[1])-r.Left():]
+	return s
+}
+
+// otherRules is why a snapshot is not used by a worker whose windows lie elsewhere.
+const otherRules = "was made with other rules of the time zone"
+
+// snapshots are what the commits of some partitions point to.
+type snapshots struct {
+	usable   map[stream.Partition]*Snapshot
+	unusable map[stream.Partition]string // why
+}
+
+// loadSnapshots loads the snapshots of the asked partitions. If the log cannot load, as in the checks of a
+// start, it goes by their references. An error is returned only if replay is no way out.
+func (p Rules) loadSnapshots(asked []stream.Partition, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds, o Origin, log Log) (snapshots, error) {
+	s := snapshots{map[stream.Partition]*Snapshot{}, map[stream.Partition]string{}}
+	var pointers []state.Pointer
+	needed := false
+	for _, id := range asked {
+		c := committed[id]
+		k, _ := DecodeCheckpoint(c.Metadata, c.Offset)
+		switch ref := k.Snapshot(); {
+		case ref.IsZero() || ref.Offset > c.Offset || c.ofEarlierTopic():
+		case p.SnapshotLabel == nil || ref.Label != p.SnapshotLabel(id.Topic):
+			s.unusable[id] = "is of another version of the spec, or of aggrun"
+		case p.otherZoneData(&k): // the takeover reads its records again
+			s.unusable[id] = otherRules
+		case ref.Offset < bounds[id].Start:
+			s.unusable[id] = fmt.Sprintf("ends at offset %d", ref.Offset)
+		case o.State != nil && (ref.First < o.State.Start || ref.First >= o.State.End):
+			s.unusable[id] = "is no longer in the state topic"
+		default:
+			s.usable[id], pointers, needed = &Snapshot{SnapshotRef: ref}, append(pointers, ref.Pointer), needed || k.Replay < bounds[id].Start
+		}
+	}
+	loader, ok := log.(state.Loader)
+	if !ok || len(pointers) == 0 {
+		return s, nil
+	}
+	found, err := loader.Load(pointers)
+	if err != nil && needed {
+		return s, err
+	}
+	for id, of := range s.usable {
+		s.usable[id], s.unusable[id] = p.loaded(of.SnapshotRef, found[of.Pointer], err)
+	}
+	return s, nil
+}
+
+// loaded returns a snapshot, or why it cannot be used.
+func (p Rules) loaded(ref SnapshotRef, links [][]byte, err error) (*Snapshot, string) {
+	switch {
+	case err != nil:
+		return nil, "cannot be read: " + err.Error()
+	case len(links) != 2:
+		return nil, "is damaged, or no longer in the state topic"
+	}
+	if s := p.open(ref, links); s != nil {
+		return s, ""
+	}
+	return nil, otherRules
+}
+
+// outdated names the changes of the spec, if they are why the snapshot of a checkpoint cannot be used.
+func (p Rules) outdated(id stream.Partition, k *Checkpoint) []string {
+	if p.SnapshotLabel != nil && k.Snapshot().Label == p.SnapshotLabel(id.Topic) {
+		return nil
+	}
+	return p.Fingerprint.Changed(k.Fingerprint)
+}
+
+// lostWith is the Stop for a partition whose records are gone, and whose snapshot cannot replace them.
+func lostWith(id stream.Partition, needed, start int64, changed []string, why string) error {
+	if len(changed) > 0 {
+		return stream.Stopf("topic %s, partition %d: the open windows are in a snapshot of another version of this pipeline, which differs in %s, and retention has removed their records from offset %d to %d; "+
+			"keep the old version, or use --accept-offsets once to skip the open windows", id.Topic, id.ID, strings.Join(changed, ", "), needed, start)
+	}
+	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d, which open windows need, to %d, and their snapshot %s; "+
+		"use --accept-offsets once to continue without them, with the next whole window", id.Topic, id.ID, needed, start, why)
+}
+
+// retention returns how long a topic keeps its records if that is too short for replay, else 0.
+func (p Rules) retention(o Origin, topic string) int64 {
+	if o.Retention == nil || o.Retention(topic) >= 4*(p.MaxSpan()+p.Grace) { // it may be too short for another window size
+		return 0
+	}
+	return o.Retention(topic)
+}
+
+// skipLacking handles a changed spec whose open windows begin before the records that are left. If snapshots
+// stand in for retention, most of such a window may be gone, so it is not written with what is left.
+func skipLacking(pos *Position, lacking int64, accept bool) error {
+	if !accept {
+		return stream.Stopf("topic %s: this version of the pipeline differs in %s, and retention has removed records that its open windows need; "+
+			"keep the old version, or use --accept-offsets once to skip these windows", pos.Topic, strings.Join(pos.Takeover.Changed, ", "))
+	}
+	pos.Incomplete, pos.Checkpoint.Closed, pos.Checkpoint.Skipped = lacking, lacking, lacking
+	return nil
+}

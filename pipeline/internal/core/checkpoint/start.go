@@ -1,0 +1,149 @@
+package checkpoint
+
+import (
+	"maps"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file gives the positions of partitions without a commit.
+
+// uncommitted gives the positions of those partitions of a shard that have no commit. What the
+// other partitions have committed counts first, then what the sink has, then the start that the
+// spec asks for.
+func (p Rules) uncommitted(shard string, ids []stream.Partition, closed map[string]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
+	c, joins := closed[shard]
+	if joins {
+		return p.join(ids, c, bounds, log)
+	}
+	if end, written := o.Written[p.Sink(ids[0].Topic)]; written {
+		return p.resumeFromSink(ids, end, bounds, o, log)
+	}
+	return p.startNewShard(ids, bounds, o, log)
+}
+
+// join gives the positions of partitions without a commit in a shard that has commits. They begin
+// with their oldest record, so that each record is counted, as late if its windows are written. If
+// a topic with a long history joins, with more than max_replay records of such windows, they begin
+// with the first record that an open window needs. No window is skipped because retention has
+// removed records of these partitions: records of the others have been counted in it already.
+func (p Rules) join(ids []stream.Partition, closed int64, bounds map[stream.Partition]Bounds, log Log) ([]Position, error) {
+	first := oldest(ids, bounds)
+	if closed == stream.None {
+		return p.newPositions(ids, first, closed, stream.None), nil
+	}
+	open, err := p.earliest(ids, p.Undecided(closed), bounds, log)
+	if err != nil {
+		return nil, err
+	}
+	late := int64(0)
+	for _, id := range ids {
+		if p.timed(id) { // its timestamps may say nothing, so as much is read as max_replay allows
+			open[id] = max(first[id], min(open[id], bounds[id].End.High-p.MaxReplay/int64(len(ids))))
+		}
+		late += open[id] - first[id]
+	}
+	if late <= p.MaxReplay {
+		return p.newPositions(ids, first, closed, stream.None), nil
+	}
+	ps := p.newPositions(ids, open, closed, stream.None)
+	for i, id := range ids {
+		ps[i].Unread = open[id] - first[id]
+	}
+	return ps, nil
+}
+
+// startNewShard gives the positions of a shard without a commit. Partitions that were there at
+// the start begin where the spec says, and later ones with their first record. C is the end of
+// the last window that may lack records because of that.
+func (p Rules) startNewShard(ids []stream.Partition, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
+	var present, since []stream.Partition
+	for _, id := range ids {
+		if o.Present[id] {
+			present = append(present, id)
+		} else {
+			since = append(since, id)
+		}
+	}
+	at, skipped, err := p.offsetsAtStart(present, o.Start, bounds, o, log)
+	if err != nil {
+		return nil, err
+	}
+	first, cut, err := p.offsetsAtStart(since, spec.Start{Kind: spec.StartEarliest}, bounds, o, log)
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(at, first)
+	skipped = max(skipped, cut)
+	ps := p.newPositions(ids, at, skipped, skipped)
+	t, ok := startTime(o.Start, o.Now)
+	if !ok || len(present) == 0 {
+		t = stream.None
+	}
+	return ps, p.kind().start(ps, t, func() (int64, error) { return p.trimmed(ids, at, bounds, o, log) })
+}
+
+// startTime is the time at which a start lies, if it has one.
+func startTime(start spec.Start, now int64) (t int64, ok bool) {
+	if start.Kind == spec.StartAgo {
+		return now - int64(start.Ago), true
+	}
+	return start.Time.UnixNano(), start.Kind == spec.StartTime
+}
+
+// newPositions makes the positions of partitions without a commit.
+func (p Rules) newPositions(ids []stream.Partition, at map[stream.Partition]int64, closed, skipped int64) []Position {
+	ps := make([]Position, len(ids))
+	for i, id := range ids {
+		ps[i] = Position{Partition: id, Offset: at[id], Epoch: -1, Checkpoint: Checkpoint{
+			Fingerprint: p.Fingerprint, Replay: at[id],
+			Largest: stream.None, Closed: closed, Skipped: skipped, Forgotten: stream.None,
+		}, Incomplete: stream.None}
+	}
+	return ps
+}
+
+// offsetsAtStart gives the offsets where partitions begin for a start, and the end of the last
+// window that may lack records because of it.
+func (p Rules) offsetsAtStart(ids []stream.Partition, start spec.Start, bounds map[stream.Partition]Bounds, o Origin, log Log) (at map[stream.Partition]int64, skipped int64, err error) {
+	at, skipped = map[stream.Partition]int64{}, stream.None
+	if len(ids) == 0 {
+		return at, stream.None, nil
+	}
+	switch start.Kind {
+	case spec.StartLatest:
+		return p.latest(ids, bounds, o, log)
+	case spec.StartTime, spec.StartAgo:
+		t, _ := startTime(start, o.Now)
+		if at, err = p.from(ids, p.kind().firstNeeded(t), bounds, log); err != nil {
+			return nil, stream.None, err
+		}
+		skipped = p.Lacking(t)
+	default:
+		at = oldest(ids, bounds)
+	}
+	trimmed, err := p.trimmed(ids, at, bounds, o, log)
+	if err != nil {
+		return nil, stream.None, err
+	}
+	return at, max(skipped, trimmed), nil
+}
+
+// latest begins at the ends of the logs. It skips the windows that can hold a record which is
+// there already. Records ahead of the clock do not count for that: their windows may lack what
+// producers with fast clocks have written, but no other records.
+func (p Rules) latest(ids []stream.Partition, bounds map[stream.Partition]Bounds, o Origin, log Log) (map[stream.Partition]int64, int64, error) {
+	newest, err := log.Newest(ids)
+	if err != nil {
+		return nil, stream.None, err
+	}
+	at, skipped := map[stream.Partition]int64{}, int64(stream.None)
+	for _, id := range ids {
+		at[id] = bounds[id].End.High
+		if t := p.unreadThrough(id, newest[id], o.latestClock(bounds[id])); t != stream.None {
+			skipped = max(skipped, p.LastEnd(p.Pane(t)))
+		}
+	}
+	return at, skipped, nil
+}

@@ -1,0 +1,215 @@
+package checkpoint
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file continues from what another version of the pipeline has committed, or from what is
+// left of it in its sinks. What the other version decided stays: C, and what happened to each
+// record below the committed offset. This version computes every window that ends after C from
+// all of its records. These are read again, as after any restart, and have no other effect.
+
+// Takeover is what to report about a position that continues the work of another version, or the
+// results in a sink.
+type Takeover struct {
+	Changed      []string // the aspects in which the version that committed it differs; empty if the shard resumes from its sink
+	Closed       int64    // C: windows that end after it are this version's, ns; None if there is none
+	Lacking      int64    // windows of the shard that end at or before it may lack records that retention removed, ns; None if there is none
+	Removed      int64    // if the shard resumes from its sink: retention has removed records of windows that end by then; None
+	ByTimestamps bool     // time has changed, and the log is too long to be read again: records that lead their timestamps may be missed
+
+	OtherSessions bool // sessions were open, which this version may end elsewhere
+}
+
+// resumeFromSink gives the positions of a shard without a commit whose sink has results. end is the end of
+// the last written window, rounded down to a millisecond. One commit writes all results of a window, so
+// that window is complete in the sink, and no later window has results. Records of earlier
+// windows are read again, and skipped. So are those of windows that retention has cut.
+func (p Rules) resumeFromSink(ids []stream.Partition, end int64, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
+	closed := max(end, p.Pane(end+int64(1e6)-1))
+	at, err := p.earliest(ids, p.Undecided(closed), bounds, log)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range ids {
+		if p.timed(id) { // nothing says where records lead their timestamps
+			at[id] = bounds[id].Start
+		}
+	}
+	lacking, err := p.trimmed(ids, at, bounds, o, log)
+	if err != nil {
+		return nil, err
+	}
+	skipped := max(closed, lacking)
+	ps := p.newPositions(ids, at, skipped, skipped)
+	p.kind().catchUp(ps, closed)
+	for i := range ps {
+		ps[i].Takeover = &Takeover{Closed: closed, Lacking: stream.None, Removed: lacking}
+		if lacking > closed {
+			ps[i].Incomplete = lacking
+		}
+	}
+	return ps, nil
+}
+
+// mayTakeOver refuses a change after which nobody can tell which windows of a shard are decided.
+func (p Rules) mayTakeOver(other Fingerprint) error {
+	if p.Fingerprint.effect(other) < onShards {
+		return nil
+	}
+	return stream.Stopf("the group's commits were made by another version of this pipeline, which differs in %s; "+
+		"partitions would form other shards, and windows would be written twice or not at all: "+
+		"run the new version under another name or --group, with --start, or restore the old one",
+		strings.Join(p.Fingerprint.Changed(other), ", "))
+}
+
+// MayTakeOver returns the error with which a version would refuse the commits of an older one, or nil.
+func MayTakeOver(old, next Fingerprint) error { return Rules{Fingerprint: next}.mayTakeOver(old) }
+
+// CheckTakeover checks that this spec can continue from another version's commits. It runs before
+// this version joins the group. Otherwise the newest version would get all shards from members
+// that work well, and then stop. The error is a Stop if an operator has to act.
+func (p Rules) CheckTakeover(ids []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log) error {
+	var others []stream.Partition
+	known := map[stream.Partition]Committed{}
+	for _, id := range ids {
+		c, ok := committed[id]
+		if !ok || c.Offset < 0 {
+			continue
+		}
+		known[id] = c
+		if k, err := DecodeCheckpoint(c.Metadata, c.Offset); err == nil && k.Fingerprint != p.Fingerprint {
+			others = append(others, id)
+		}
+	}
+	if len(others) == 0 {
+		return nil
+	}
+	_, err := p.Locate(others, known, origin, log)
+	return err
+}
+
+// takeOver turns positions that another version committed into positions of this one. If the
+// windows may have other records now, the offset from which the other version would read again
+// is of no use, and the log is asked.
+func (p Rules) takeOver(positions []Position, closed map[string]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
+	again := map[string][]*Position{} // by shard
+	otherTimes := map[stream.Partition]bool{}
+	for i := range positions {
+		pos := &positions[i]
+		before, changed := pos.Checkpoint.Fingerprint, pos.Checkpoint.changed(p.Fingerprint, p.Settings)
+		effect := p.Fingerprint.effect(before)
+		if p.otherZoneData(&pos.Checkpoint) {
+			changed, effect = append(changed, zoneData), onRecords
+		}
+		if len(changed) == 0 {
+			continue
+		}
+		shard := p.Shard(pos.Partition)
+		pos.Takeover = &Takeover{Changed: changed, Closed: closed[shard], Lacking: stream.None}
+		pos.Checkpoint.Fingerprint = p.Fingerprint
+		switch effect {
+		case onTimes:
+			pos.Checkpoint.Largest, pos.Checkpoint.Delay = stream.None, 0 // they are of other event times
+			pos.Checkpoint.HistoryAge, pos.Checkpoint.Leads, otherTimes[pos.Partition] = 0, nil, true
+			fallthrough
+		case onRecords:
+			again[shard] = append(again[shard], pos)
+		}
+	}
+	if !p.kind().followsFromC() { // LookBack knows where they begin
+		return nil
+	}
+	for _, shard := range slices.Sorted(maps.Keys(again)) {
+		if err := p.lookBack(again[shard], closed[shard], otherTimes, bounds, o, log); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lookBack makes the positions of one shard start at the first record that may be in a window
+// which ends after C.
+func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stream.Partition]bool, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
+	ids := make([]stream.Partition, len(positions))
+	for i, pos := range positions {
+		ids[i] = pos.Partition
+	}
+	at := oldest(ids, bounds)
+	if closed != stream.None {
+		var err error
+		if at, err = p.earliest(ids, p.Undecided(closed), bounds, log); err != nil {
+			return err
+		}
+		p.includeLeads(positions, at, p.Undecided(closed), otherTimes, bounds)
+	}
+	lacking, err := p.trimmed(ids, at, bounds, o, log)
+	if err != nil {
+		return err
+	}
+	for _, pos := range positions {
+		pos.Takeover.OtherSessions = movesOpenSessions(pos)
+		p.kind().lookBack(&pos.Checkpoint, closed, otherTimes[pos.Partition])
+		pos.Checkpoint.from(min(at[pos.Partition], pos.Offset), bounds[pos.Partition].End.Asked)
+		switch {
+		case lacking <= closed:
+		case p.retention(o, pos.Topic) == 0:
+			pos.Takeover.Lacking = lacking
+		default:
+			if err := skipLacking(pos, lacking, o.AcceptOffsets); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// shortLog is how many records of a shard are read again for the sake of those that a Strict
+// release refused.
+const shortLog = 100_000
+
+// includeLeads lowers the offsets that earliest gave for t to the records that lead their timestamps.
+// If the checkpoints do not say where these are, whole logs are read, unless they are too long. After a
+// Strict release that is a courtesy: the search finds all that it accepted, and the rest was counted as bad.
+func (p Rules) includeLeads(positions []*Position, at map[stream.Partition]int64, t int64, otherTimes map[stream.Partition]bool, bounds map[stream.Partition]Bounds) {
+	var unknown []*Position
+	records, most := int64(0), min(shortLog, p.MaxReplay)
+	for _, pos := range positions {
+		id := pos.Partition
+		at[id] = max(min(at[id], pos.Checkpoint.Leads.first(t), pos.Offset), bounds[id].Start)
+		records += pos.Offset - at[id]
+		if p.timed(id) && (otherTimes[id] || pos.Checkpoint.Strict) {
+			unknown, records = append(unknown, pos), records+at[id]-bounds[id].Start
+		}
+		if otherTimes[id] {
+			most = p.MaxReplay
+		}
+	}
+	for _, pos := range unknown {
+		if id := pos.Partition; records <= most {
+			at[id] = bounds[id].Start
+		} else if otherTimes[id] && at[id] > bounds[id].Start {
+			pos.Takeover.ByTimestamps = true
+		}
+	}
+}
+
+// from makes r the first offset that is read again. How records before the old position were
+// decided is not known any more. Their times are compared with the oldest tick that is kept, or
+// with the clock if there is none. A schema id that the registry does not know now is assumed to
+// have been unknown when its records were first read.
+func (c *Checkpoint) from(r, now int64) {
+	if r < c.Replay {
+		c.Forgotten = max(c.Forgotten, c.Replay-1)
+	}
+	c.Replay = r
+	if len(c.Ticks) == 0 {
+		c.Ticks = []Tick{{From: r, Minute: stream.Windows{Size: Minute, Advance: Minute}.Ceil(now) / Minute}}
+		return
+	}
+	c.Ticks[0].From = min(c.Ticks[0].From, r)
+}

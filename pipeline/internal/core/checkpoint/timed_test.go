@@ -1,0 +1,102 @@
+package checkpoint_test
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"hash/crc32"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/spec"
+)
+
+func byField(p *spec.Pipeline) {
+	p.Window.Size, p.MaxFuture = 10*time.Second, 8*time.Second
+	p.Sources[0].Time = &spec.TimeField{Field: "at", Unit: spec.Seconds}
+}
+
+// asStrict gives the metadata of a checkpoint without leads as the release wrote it that kept none.
+func asStrict(k checkpoint.Checkpoint, done int64) string {
+	b, _ := base64.StdEncoding.DecodeString(k.Encode(done))
+	end := 2 + 4*int(b[1])
+	const later = 3 + len(k.Settings) // words
+	b[1] -= byte(later)
+	b = slices.Delete(b[:len(b)-4], end-4*later, end)
+	return base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
+}
+
+// Where a field holds event time, a changed spec also finds the records that lead their timestamps.
+// It reads a whole log only if nothing says where they are, and is never refused for that.
+func TestTakeoverByField(t *testing.T) {
+	log := FakeLog{Start: map[stream.Partition]int64{}, Times: map[stream.Partition][]int64{testkit.P0: {1, 2, 3, 4, 5, 23, 31, 32}}}
+	for name, c := range map[string]struct {
+		leads             checkpoint.Leads
+		strict, otherTime bool
+		maxReplay, want   int64
+		warns             bool
+	}{
+		"no leads":                {maxReplay: 100, want: 5},
+		"leads of closed windows": {leads: checkpoint.Leads{{From: 1, Largest: 19e9}}, maxReplay: 100, want: 5},
+		"leads of open windows":   {leads: checkpoint.Leads{{From: 1, Largest: 19e9}, {From: 3, Largest: 20e9}}, maxReplay: 100, want: 3},
+		"upgrade":                 {strict: true, maxReplay: 100, want: 0},
+		"upgrade, long log":       {strict: true, maxReplay: 3, want: 5},
+		"another field":           {otherTime: true, maxReplay: 100, want: 0},
+		"another field, long log": {otherTime: true, maxReplay: 3, want: 5, warns: true},
+	} {
+		plan := testkit.Compiled(t, func(p *spec.Pipeline) {
+			byField(p)
+			p.Sources[0].Where, p.MaxReplay = "a > 1", c.maxReplay
+			if c.otherTime {
+				p.Sources[0].Time.Field = "sent"
+			}
+		})
+		k := checkpoint.Checkpoint{Fingerprint: testkit.Compiled(t, byField).Fingerprint, Replay: 6, Closed: 20e9, Skipped: stream.None, Leads: c.leads}
+		metadata := k.Encode(7)
+		if c.strict {
+			metadata = asStrict(k, 7)
+		}
+		ps, err := plan.Locate([]stream.Partition{testkit.P0}, map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 7, Metadata: metadata}}, checkpoint.Origin{Now: 100e9}, log)
+		if err != nil || ps[0].Checkpoint.Replay != c.want || ps[0].Takeover.ByTimestamps != c.warns {
+			t.Errorf("%s: %+v, %v; want to read from %d", name, ps, err, c.want)
+		}
+	}
+}
+
+// sampledLog is a log in which the event time of a record is 100 s after its timestamp.
+type sampledLog struct{ FakeLog }
+
+func (l sampledLog) EventTimes(ranges map[stream.Partition]checkpoint.Range) (map[stream.Partition][]int64, error) {
+	times := map[stream.Partition][]int64{}
+	for id, r := range ranges {
+		for _, stamp := range l.Times[id][r.From-l.Start[id] : r.To-l.Start[id]] {
+			times[id] = append(times[id], (stamp+100)*1e9)
+		}
+	}
+	return times, nil
+}
+
+// Windows that lack records which are not read are skipped, also if timestamps are far behind.
+func TestGapsBeforeLeadingRecords(t *testing.T) {
+	plan := testkit.Compiled(t, byField)
+	for name, c := range map[string]struct {
+		start     spec.StartKind
+		first     int64
+		committed map[stream.Partition]checkpoint.Committed
+		want      int64 // C, s
+	}{
+		"retention":      {spec.StartEarliest, 7, nil, 110},
+		"latest":         {spec.StartLatest, 0, nil, 510},
+		"foreign offset": {spec.StartEarliest, 0, map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 2}}, 510},
+	} {
+		log := sampledLog{FakeLog{Start: map[stream.Partition]int64{testkit.P0: c.first}, Times: map[stream.Partition][]int64{testkit.P0: {1, 12, 23}}}}
+		origin := checkpoint.Origin{Now: 500e9, Start: spec.Start{Kind: c.start}, Present: map[stream.Partition]bool{testkit.P0: true}, AcceptOffsets: true}
+		ps, err := plan.Locate([]stream.Partition{testkit.P0}, c.committed, origin, log)
+		if err != nil || ps[0].Checkpoint.Closed != c.want*1e9 {
+			t.Errorf("%s: %+v, %v; want C at %d s", name, ps, err, c.want)
+		}
+	}
+}

@@ -1,0 +1,239 @@
+package engine
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// logs is a client that reads partitions from first to last, as kgo does: a poll brings share
+// records of each partition that is not paused. Commits always succeed.
+type logs struct {
+	t       *testing.T
+	plan    *planner.Plan
+	times   [][]int64 // event times by partition and offset
+	share   int       // records of a partition in a poll
+	alone   bool      // a poll brings records of one partition only, in turn
+	turn    int
+	next    []int64
+	reads   []bool
+	now     int64
+	results []stream.Result
+	pauses  int
+	lost    int // records that pauses cost, where a poll's share is buffered
+}
+
+func (l *logs) id(p int) stream.Partition { return stream.Partition{Topic: "mount-az", ID: int32(p)} }
+
+func (l *logs) Poll(r Request) (Fetch, error) {
+	l.now += 20e6
+	f := Fetch{Now: l.now}
+	if l.next == nil {
+		l.next, l.reads = make([]int64, len(l.times)), make([]bool, len(l.times))
+		f.Events = l.assign()
+	}
+	for _, id := range r.Resume {
+		l.reads[id.ID] = true
+	}
+	for _, id := range r.Pause {
+		l.reads[id.ID] = false
+		l.pauses++
+		l.lost += min(l.share, len(l.times[id.ID])-int(l.next[id.ID]))
+	}
+	for i := range l.reads {
+		p := (l.turn + i) % len(l.reads)
+		reads, from := l.reads[p], l.next[p]
+		end := min(from+int64(l.share), int64(len(l.times[p])))
+		if !reads || from == end {
+			continue
+		}
+		b := stream.Batch{Partition: l.id(p), Next: end}
+		testkit.Lay(l.plan, &b, 1)
+		for o := from; o < end; o++ {
+			b.Offsets, b.Times, b.Schemas = append(b.Offsets, o), append(b.Times, l.times[p][o]), append(b.Schemas, 1)
+			b.Numbers[0] = append(b.Numbers[0], float64(o%97))
+		}
+		l.next[p] = end
+		f.Batches = append(f.Batches, b)
+		if l.alone {
+			l.turn = p + 1
+			break
+		}
+	}
+	return f, nil
+}
+
+// assign assigns all partitions, to be read to the ends that they have.
+func (l *logs) assign() []Event {
+	owned, positions := []stream.Partition{}, []checkpoint.Position{}
+	for p, times := range l.times {
+		n := int64(len(times))
+		owned = append(owned, l.id(p))
+		positions = append(positions, checkpoint.Position{Partition: l.id(p), Stop: n, End: stream.End{Stable: n, High: n, Asked: l.now},
+			Checkpoint: checkpoint.Checkpoint{Fingerprint: l.plan.Fingerprint, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}})
+	}
+	counts := map[string]int32{"mount-az": int32(len(l.times))}
+	return []Event{Synced{Owned: owned, Counts: counts}, Assigned{Positions: positions}}
+}
+
+func (l *logs) Commit(c *Commit) (bool, error) {
+	for _, r := range c.Results {
+		l.results = append(l.results, r.Clone())
+	}
+	return true, nil
+}
+
+// read reads everything, and gives the most group states that were held.
+func (l *logs) read() (most int) {
+	w := NewWorker(l.plan, l, true)
+	for steps := 0; !w.Finished(); steps++ {
+		if err := w.Step(); err != nil {
+			l.t.Fatal(err)
+		}
+		most = max(most, w.Held())
+		if steps > 1e6 {
+			l.t.Fatal("not done")
+		}
+	}
+	return most
+}
+
+// One of four partitions has a hundred times the records in the same span of event time, so the
+// others are read far ahead of it. What they hold is bounded, the results are the same as
+// without alignment, and little is read twice.
+func TestSkewedPartitions(t *testing.T) {
+	const windows, bound, share = 1000, 100, 50
+	var times [4][]int64
+	for i := range int64(windows) {
+		for p := 1; p < 4; p++ {
+			times[p] = append(times[p], i*1e9+int64(p))
+		}
+		for k := range int64(100) {
+			times[0] = append(times[0], i*1e9+k*10e6)
+		}
+	}
+	read := func(states int) (*logs, int) {
+		l := &logs{t: t, times: times[:], share: share, now: 1e18}
+		l.plan = testkit.CompiledFor(t, planner.Options{Cells: states})
+		return l, l.read()
+	}
+	free, all := read(math.MaxInt)
+	aligned, most := read(bound)
+	if testkit.Bits(aligned.results) != testkit.Bits(free.results) || len(free.results) != windows {
+		t.Errorf("%d results, not the %d there are without alignment", len(aligned.results), len(free.results))
+	}
+	records := windows * 103
+	t.Logf("%d states at most (%d without alignment), %d pauses, %d of %d records read twice", most, all, aligned.pauses, aligned.lost, records)
+	if most > 2*bound+4*share || all < windows {
+		t.Errorf("held %d states, want %d at most; %d without alignment", most, 2*bound+4*share, all)
+	}
+	if aligned.pauses == 0 || aligned.lost*20 > records {
+		t.Errorf("%d pauses, %d of %d records read twice", aligned.pauses, aligned.lost, records)
+	}
+}
+
+// Which partitions are paused, and which go on.
+func TestAlign(t *testing.T) {
+	const now = int64(1e18)
+	asked := stream.End{Stable: 10, High: 10, Asked: now}
+	behind := partition{resumed: true, activeSince: now, stopAt: stream.None, progress: progress{ends: stream.End{Stable: 99, High: 99, Asked: stream.None}}}
+	far := behind
+	far.watermark = 100e9
+	with := func(p partition, change func(*partition)) partition { change(&p); return p }
+	paused := with(far, func(p *partition) { p.paused, p.activeSince = true, now-5e9 })
+	for name, c := range map[string]struct {
+		held  int
+		parts []partition
+		want  string
+	}{
+		"far ahead":                      {20, []partition{behind, far}, "[] [1]"},
+		"not crowded":                    {19, []partition{behind, far}, "[] []"},
+		"no more than twice the bound":   {99, []partition{behind, with(far, func(p *partition) { p.watermark = 2e9 + 1 })}, "[] []"},
+		"a little more":                  {99, []partition{behind, with(far, func(p *partition) { p.watermark = 2e9 + 2 })}, "[] [1]"},
+		"never had a record":             {99, []partition{with(behind, func(p *partition) { p.watermark = stream.None }), far}, "[] [1]"},
+		"nobody had one":                 {99, []partition{with(behind, func(p *partition) { p.watermark = stream.None })}, "[] []"},
+		"the furthest times there are":   {99, []partition{with(behind, func(p *partition) { p.watermark = -1 << 62 }), with(far, func(p *partition) { p.watermark = 1 << 62 })}, "[] [1]"},
+		"not read yet":                   {99, []partition{behind, with(far, func(p *partition) { p.resumed = false })}, "[] []"},
+		"replays":                        {99, []partition{behind, with(far, func(p *partition) { p.committed = 5 })}, "[] []"},
+		"ahead of one that replays":      {99, []partition{with(behind, func(p *partition) { p.committed = 5 }), far}, "[] [1]"},
+		"read to its end":                {99, []partition{behind, with(far, func(p *partition) { p.stopAt = 0 })}, "[] []"},
+		"paused, crowded":                {99, []partition{behind, paused}, "[] []"},
+		"paused, neither":                {10, []partition{behind, paused}, "[] []"},
+		"paused, room":                   {5, []partition{behind, paused}, "[1] []"},
+		"the slowest is near":            {99, []partition{with(behind, func(p *partition) { p.watermark = 99.5e9 }), paused}, "[1] []"},
+		"the slowest is paused":          {99, []partition{far, with(paused, func(p *partition) { p.watermark = 1 })}, "[1] [0]"},
+		"both are paused":                {99, []partition{with(paused, func(p *partition) { p.watermark = 1 }), paused}, "[0] []"},
+		"the other was read to its stop": {99, []partition{with(behind, func(p *partition) { p.stopAt = 0 }), paused}, "[1] []"},
+		"the other is idle":              {99, []partition{with(behind, func(p *partition) { p.ends, p.applied, p.activeSince = asked, 10, now-10e9 }), paused}, "[1] []"},
+		"the other has nothing, so far":  {99, []partition{with(behind, func(p *partition) { p.ends, p.applied, p.activeSince = asked, 10, now-10e9+1 }), paused}, "[] []"},
+		"the other is only waited for":   {99, []partition{with(behind, func(p *partition) { p.applied, p.activeSince = 99, now-10e9 }), paused}, "[1] []"},
+		"the other is slow":              {99, []partition{with(behind, func(p *partition) { p.applied, p.activeSince = 98, now-3600e9 }), paused}, "[] []"},
+		"alone":                          {99, []partition{paused}, "[0] []"},
+	} {
+		sh := newShard(planner.Open(testkit.CompiledFor(t, planner.Options{Cells: 10})), "s", "s", nil)
+		sh.store, sh.anyPaused = windows.NewStore(sh.plan), true
+		sh.store.Held = c.held
+		for i := range c.parts {
+			c.parts[i].ID = stream.Partition{Topic: "t", ID: int32(i)}
+			sh.partitions = append(sh.partitions, &c.parts[i])
+		}
+		var r Request
+		sh.align(now, &r)
+		if got := fmt.Sprint(numbers(r.Resume), " ", numbers(r.Pause)); got != c.want {
+			t.Errorf("%s: resumed and paused %s, want %s", name, got, c.want)
+		}
+		for _, id := range r.Resume {
+			if p := sh.partitions[id.ID]; p.paused || p.activeSince != now {
+				t.Errorf("%s: goes on as %+v", name, p)
+			}
+		}
+	}
+}
+
+func numbers(ids []stream.Partition) []int32 {
+	out := []int32{}
+	for _, id := range ids {
+		out = append(out, id.ID)
+	}
+	slices.Sort(out)
+	return out
+}
+
+// A paused partition is not idle, though its end was asked for.
+func TestPausedIsNotSilent(t *testing.T) {
+	sh := emptyShard(testkit.CompiledFor(t, planner.Options{}), 1)
+	p := sh.partitions[0]
+	p.largest, p.applied, p.ends = 1, 10, stream.End{Stable: 10, High: 10, Asked: 100e9}
+	if !sh.isIdle(p, 100e9) {
+		t.Fatal("is not idle")
+	}
+	p.paused = true
+	if sh.isIdle(p, 100e9) {
+		t.Error("left while it was paused")
+	}
+}
+
+// A partition that brings nothing is dry after idle, or after ten seconds if idle is longer or
+// off.
+func TestDry(t *testing.T) {
+	const now = int64(1e18)
+	for _, c := range []struct{ idle, after time.Duration }{{0, 10 * time.Second}, {4 * time.Second, 4 * time.Second}, {time.Minute, 10 * time.Second}} {
+		sh := emptyShard(testkit.Compiled(t, func(p *spec.Pipeline) { p.Idle = c.idle }), 1)
+		p := sh.partitions[0]
+		for _, early := range []int64{0, 1} {
+			p.activeSince = now - int64(c.after) + early
+			if sh.isDry(p, now) != (early == 0) {
+				t.Errorf("idle %v: dry is %v %v after the last record", c.idle, early != 0, time.Duration(now-p.activeSince))
+			}
+		}
+	}
+}

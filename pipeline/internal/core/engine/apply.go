@@ -1,0 +1,219 @@
+package engine
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file applies batches to a shard.
+
+// scratch is the memory that applying a batch needs. The shards of a worker share it.
+type scratch struct {
+	ignored  []int32      // rows that say nothing about event time, ascending
+	view     stream.Batch // the other rows
+	record   record
+	accepted accepted
+	rows     []int32
+	now      int64 // when the batch came
+	declared declared
+}
+
+// apply applies a batch of p's records, in offset order, each once. Records that were applied
+// before are skipped. Records that were committed before only rebuild windows.
+func (s *shard) apply(p *partition, b *stream.Batch, now int64) error {
+	if len(b.Fields) > len(s.fields[p.Source]) {
+		s.fields[p.Source] = b.Fields
+	}
+	if b.Next <= p.applied {
+		return nil
+	}
+	if p.wasIdle {
+		p.wasIdle = false
+		s.discardUncommitted() // the uncommitted C did not wait for this partition
+	}
+	s.noteSilence(p, b, now)
+	before := p.progress
+	s.scratch.now = now
+	s.scratch.ignored, s.scratch.accepted.rows = s.scratch.ignored[:0], s.scratch.accepted.rows[:0]
+	from, _ := slices.BinarySearch(b.Offsets, p.applied)
+	if from < len(b.Offsets) {
+		s.store.Evaluate(p.Source, b)
+		if err := s.applyRows(p, b, from, now); err != nil {
+			return err
+		}
+	}
+	// Bad records come after the rows: the list of unknown schema ids is bounded, so an id that is
+	// added now could displace one that the replayed rows still need.
+	if err := s.applyBad(p, b); err != nil {
+		return err
+	}
+	if start := max(p.applied, p.committed); b.Next > start {
+		values, rows, tombstones := b.Count(start)
+		p.uncommitted.Further += rows - values
+		p.uncommitted.count(Fates{Tombstones: tombstones, Other: b.Next - start - values - tombstones})
+	}
+	timed, from := s.timed(b, from)
+	p.read(timed, from, p.end(b, now), s.plan.LastRecords())
+	if b.Floor != nil {
+		p.watermark = *b.Floor
+	}
+	s.noteLeads(p, b)
+	s.progressed(p, &before, b, now)
+	p.applied, p.epoch = b.Next, b.Epoch
+	return nil
+}
+
+// progressed notes how far a batch has moved the event time of its partition.
+func (s *shard) progressed(p *partition, before *progress, b *stream.Batch, now int64) {
+	if p.largest > before.largest {
+		p.raisedAt = now
+		p.learnAge(b, now)
+	}
+	if p.largest > before.largest || p.watermark > before.watermark {
+		s.moved(p, now)
+	}
+}
+
+// applyRows applies the rows in runs. The rows of a run are all live or all replayed, and have
+// the same limit of event time.
+func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) error {
+	apply := s.applyRun
+	if b.Several {
+		apply = s.kind.applyRecords
+	}
+	for i := from; i < len(b.Offsets); {
+		live := b.Offsets[i] >= p.committed
+		if live {
+			p.tick(b.Offsets[i], now, s.plan.MaxFuture, s.plan.Snapshots.Enabled)
+		}
+		limit, until := p.limit(b.Offsets[i], s.plan.MaxFuture)
+		if !live {
+			until = min(until, p.committed)
+		}
+		end, _ := slices.BinarySearch(b.Offsets, until)
+		if s.plan.Snapshots.Enabled {
+			p.noteRefused(b.Offsets[i], b.Times[i:end], limit)
+		}
+		if err := apply(p, b, i, end, limit, live); err != nil {
+			return err
+		}
+		i = end
+	}
+	return nil
+}
+
+// applyRun applies rows [i, end), each of which is a record. They are all live or all replayed, under
+// one limit of event time. Only the committed C makes a record late. A closed window that waits for its
+// commit still takes records, since a replay would take them too.
+func (s *shard) applyRun(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error {
+	until := i // the rows of [i, until) are not refused
+	for i < end {
+		j := i + 1
+		switch {
+		case b.Times[i] > limit:
+			if err := s.applyFuture(p, b, i, live); err != nil {
+				return err
+			}
+		case !live && p.unresolved.Refused(b.Schemas[i], b.Offsets[i]):
+			s.ignore(i, j)
+		default:
+			if i >= until {
+				until = end
+				if !live {
+					until = p.unresolved.Next(b, i, end)
+				}
+			}
+			known := len(s.scratch.ignored)
+			next, largest, err := s.kind.applyRun(p, b, i, until, limit, live)
+			if j = next; err != nil {
+				return err
+			}
+			if ignored := s.scratch.ignored[known:]; len(ignored) > 0 {
+				largest = largestWithout(b.Times, i, j, ignored)
+			}
+			p.largest = max(p.largest, largest)
+		}
+		i = j
+	}
+	return nil
+}
+
+// sameSpan gives the end of the run of times from i on that lie in [first, last],
+// and the largest of them.
+func sameSpan(times []int64, i, end int, first, last int64) (j int, largest int64) {
+	largest = times[i]
+	span := uint64(last - first)
+	for j, at := range times[i:end] {
+		if uint64(at-first) > span {
+			return i + j, largest
+		}
+		largest = max(largest, at)
+	}
+	return end, largest
+}
+
+// largestWithout is the largest of the times [from, to) that are not ignored, or None.
+func largestWithout(times []int64, from, to int, ignored []int32) int64 {
+	largest := int64(stream.None)
+	for i := from; i < to; i++ {
+		if len(ignored) > 0 && int(ignored[0]) == i {
+			ignored = ignored[1:]
+		} else {
+			largest = max(largest, times[i])
+		}
+	}
+	return largest
+}
+
+// applyPane applies rows [from, to), all of one pane.
+func (s *shard) applyPane(p *partition, b *stream.Batch, start int64, from, to int, live bool) error {
+	return s.applyPlaced(p, b, start, s.plan.LastEnd(start) <= s.committedThrough, from, to, live)
+}
+
+// applyPlaced applies rows of one pane, which have no open window if closed says so.
+func (s *shard) applyPlaced(p *partition, b *stream.Batch, start int64, closed bool, from, to int, live bool) error {
+	rows := s.store.Passing(p.Source, from, to)
+	n := rows.Length()
+	if live {
+		p.uncommitted.Filtered += int64(to - from - n)
+	}
+	switch {
+	case n == 0:
+		return nil
+	case closed && live:
+		s.countLate(p, b, rows, s.plan.LastEnd(start))
+		return nil
+	case closed: // max_groups may have refused them while the pane was open; if not, the checkpoint has their times
+		for k := range n {
+			s.ignore(rows.At(k), rows.At(k)+1)
+		}
+		return nil
+	}
+	refused := s.kind.accumulate(p, b, start, rows)
+	for _, r := range refused {
+		if s.ignore(r.Row, r.Row+1); !live {
+			continue
+		}
+		if err := s.rejectRow(p, b, r.Row, Grouping, r.Reason); err != nil {
+			return err
+		}
+	}
+	n -= len(refused)
+	if live {
+		p.uncommitted.Aggregated += int64(n)
+	}
+	if live && n > 0 && s.partlyLate(start) {
+		p.uncommitted.LatePartial += int64(n)
+		if s.idledFor(p, start) {
+			s.loseToIdle(p, b.Offsets[rows.At(0)], int64(n), int64(n), start)
+		}
+	}
+	return nil
+}
+
+// partlyLate reports whether a window that the pane belongs to was written already. A window that
+// begins before the first record that the group read is incomplete, and is never written.
+func (s *shard) partlyLate(pane int64) bool {
+	return s.plan.FirstEnd(pane) <= s.committedThrough && min(s.plan.Pane(s.committedThrough), s.plan.LastEnd(pane)) > s.skippedThrough()
+}

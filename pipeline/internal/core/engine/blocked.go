@@ -1,0 +1,235 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file blocks single shards whose sink refuses their results, while the others go on. A
+// blocked shard adds nothing to commits and is not read. What it holds waits. It is tried again
+// in a commit of its own, after a longer wait each time. If a sink refuses whatever is written
+// to it, one shard is tried for all.
+
+// The wait before a blocked shard is tried again, ns. It doubles with each refusal.
+const (
+	minBackoff = int64(1e9)
+	maxBackoff = int64(60e9)
+)
+
+// Refused is the error of a commit that was aborted because sinks refuse results, and will do so
+// until somebody fixes the cause. It gives the reason by sink. Unlike other errors, it does not
+// end the session.
+type Refused struct{ Sinks map[string]Refusal }
+
+// Refusal is the reason why a sink refuses results, as the client reports it.
+type Refusal struct {
+	Reason string
+	All    bool // the sink refuses whatever is written to it; else it may refuse only what one shard writes
+}
+
+func (r *Refused) Error() string {
+	var all []string
+	for _, sink := range slices.Sorted(maps.Keys(r.Sinks)) {
+		all = append(all, r.Sinks[sink].Reason)
+	}
+	return strings.Join(all, "; ")
+}
+
+// Stopped is a shard that is blocked until its sink accepts results.
+type Stopped struct {
+	Shard  string
+	Sink   string // the topic
+	Reason string // why the sink refuses them, as the client reported it
+	Since  int64  // ns, as Fetch.Now
+	Next   int64  // when it is tried again, ns
+}
+
+// sinkBackoff is the state of a blocked shard.
+type sinkBackoff struct {
+	refused   *shard // whose results were refused; the shards of the other window sizes wait with it
+	reason    string
+	since     int64
+	wait      int64
+	next      int64
+	triedLast bool // it was tried when nothing else was left to do
+}
+
+// Stopped lists the blocked shards, in their order.
+func (w *Worker) Stopped() []Stopped {
+	if w.pending.blocked == 0 {
+		return nil
+	}
+	var all []Stopped
+	for _, t := range w.sorted {
+		if s := t.blocked; s != nil {
+			all = append(all, s.stopped())
+		}
+	}
+	return all
+}
+
+func (s *sinkBackoff) stopped() Stopped {
+	return Stopped{s.refused.name, s.refused.sink, s.reason, s.since, s.next}
+}
+
+// blockRefused blocks the shards whose results were refused, or blocks them for longer. A shard
+// that had no results for the sink goes on, and loses nothing by that. left reports whether more
+// was left to do than these shards had.
+func (w *Worker) blockRefused(r *Refused, left bool) error {
+	found := false
+	for _, t := range w.sorted {
+		if why, ok := r.Sinks[t.sink]; ok && t.committing && t.hasResults {
+			t.block(why.Reason, w.now, left)
+			found = true
+		}
+	}
+	for sink, why := range r.Sinks {
+		if why.All {
+			w.shareBackoff(sink)
+		}
+	}
+	if !found {
+		return errors.New("sinks refuse results that the commit did not contain: " + r.Error())
+	}
+	for _, size := range w.sizes {
+		size.sumPending()
+	}
+	return nil
+}
+
+// shareBackoff gives all blocked shards of a sink the longest backoff among them: they share the
+// cause.
+func (w *Worker) shareBackoff(sink string) {
+	wait, final := int64(0), false
+	for _, t := range w.sorted {
+		if s := t.blocked; s != nil && s.refused.sink == sink {
+			wait, final = max(wait, s.wait), final || s.triedLast
+		}
+	}
+	for _, t := range w.sorted {
+		if s := t.blocked; s != nil && s.refused.sink == sink {
+			s.wait, s.next, s.triedLast = wait, w.now+wait, final
+		}
+	}
+}
+
+func (s *shard) block(reason string, now int64, left bool) {
+	if s.blocked == nil {
+		s.blocked = &sinkBackoff{refused: s, since: now, wait: minBackoff / 2}
+	}
+	b := s.blocked
+	b.reason, b.wait, b.triedLast = reason, min(2*b.wait, maxBackoff), !left
+	b.next = now + b.wait
+	s.pending = s.pendingWork()
+	for _, o := range s.others {
+		o.blocked = b
+		o.pending = o.pendingWork()
+	}
+}
+
+// unblock lets a blocked shard go on. align then resumes its partitions.
+func (s *shard) unblock() {
+	if s.blocked != nil {
+		s.blocked, s.anyPaused, s.changed = nil, true, true
+		for _, o := range s.others {
+			o.unblock()
+		}
+	}
+}
+
+// pauseAll asks to pause every partition of a blocked shard.
+func (s *shard) pauseAll(r *Request) {
+	for _, p := range s.partitions {
+		if p.resumed && !p.paused {
+			p.paused = true
+			r.Pause = append(r.Pause, p.ID)
+		}
+	}
+}
+
+// retryBlocked tries the shard whose retry has been due for longest. If the sink accepts its
+// results again, the other blocked shards of the sink are due at once.
+func (w *Worker) retryBlocked() error {
+	if w.pending.blocked == 0 {
+		return nil
+	}
+	left := !w.onlyBlockedLeft()
+	t := w.nextRetry(left)
+	if t == nil {
+		return nil
+	}
+	c, err := w.build(t)
+	if err != nil {
+		return err
+	}
+	if c != nil { // else nothing is left that could be refused
+		if how, err := w.send(c, left); how != committed || err != nil {
+			return err
+		}
+	}
+	if w.left && !t.hasResults { // the results follow in another commit
+		w.applyCommitted()
+		return nil
+	}
+	t.unblock()
+	w.applyCommitted()
+	for _, o := range w.sorted {
+		if s := o.blocked; s != nil && s.refused.sink == t.sink && t.hasResults {
+			s.next = w.now
+		}
+	}
+	return nil
+}
+
+// nextRetry is the blocked shard that is to be tried now, or nil. While a commit would have to
+// wait for the one before it, a retry is put off, at most for as long as its own wait. When
+// nothing else is left to do, each shard is tried once more at once.
+func (w *Worker) nextRetry(left bool) *shard {
+	var first *shard
+	for _, t := range w.sorted {
+		s := t.blocked
+		if s == nil || s.refused != t || !t.readyToCommit() {
+			continue
+		}
+		s.triedLast = s.triedLast && !left
+		late := w.now - s.next
+		if tried := late >= 0 && (!w.busy || late >= s.wait); !tried && (left || s.triedLast) {
+			continue
+		}
+		if first == nil || s.next < first.blocked.next {
+			first = t
+		}
+	}
+	return first
+}
+
+// onlyBlockedLeft reports whether, under --until-end, nothing is left to do but the work of
+// blocked shards.
+func (w *Worker) onlyBlockedLeft() bool {
+	return w.Read() && !w.anyShard(func(t *shard) bool { return t.blocked == nil && !t.finished() })
+}
+
+// checkStopped ends the pipeline under --until-end when everything else is done and sinks still
+// refuse results: nobody is there to wait for. It runs after a poll and before the commits.
+// While a commit waits, other members may give up shards that this worker then has to process.
+func (w *Worker) checkStopped() error {
+	if w.pending.blocked == 0 || !w.onlyBlockedLeft() {
+		return nil
+	}
+	var all []string
+	for _, s := range w.sorted {
+		switch {
+		case s.blocked == nil:
+		case !s.blocked.triedLast:
+			return nil
+		default:
+			all = append(all, fmt.Sprintf("shard %s: %s", s.blocked.refused.name, s.blocked.reason))
+		}
+	}
+	return stream.Stopf("%s; everything else is committed, and no record is lost: solve the problem and start again", strings.Join(all, "; "))
+}

@@ -1,0 +1,129 @@
+package engine
+
+import (
+	"testing"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+)
+
+// When a commit is due depends on what waits, for how long, and whether the commit before it is
+// complete.
+func TestShouldCommit(t *testing.T) {
+	const now, live, past = int64(1e18), int64(1e18 - 1e9), int64(1e17)
+	for name, c := range map[string]struct {
+		due    pending
+		busy   bool
+		waited int64 // ns; None
+		since  int64 // since the last commit, ns
+		want   bool
+	}{
+		"nothing waits":                     {pending{}, false, stream.None, 0.9e9, false},
+		"offsets":                           {pending{}, false, stream.None, 1e9, true},
+		"offsets, busy":                     {pending{}, true, stream.None, 9e9, false},
+		"of a backlog":                      {pending{results: 9, shards: 15, closedThrough: past}, false, 1e9, 1e9, true},
+		"of a backlog, busy":                {pending{results: 9, shards: 15, closedThrough: past}, true, 9e9, 9e9, false},
+		"of a backlog, of 100 sinks":        {pending{results: 900, shards: 100, closedThrough: past}, false, 7e9, 7e9, false},
+		"of a backlog, of 100 sinks, later": {pending{results: 900, shards: 100, closedThrough: past}, false, 7e9, 8e9, true},
+		"live":                              {pending{results: 9, closedThrough: live}, false, 0.2e9, 0.2e9, true},
+		"live, of 100 sinks":                {pending{results: 900, shards: 100, closedThrough: live}, false, 0.2e9, 0.2e9, true},
+		"live, busy":                        {pending{results: 9, closedThrough: live}, true, 9e9, 9e9, false},
+		"letters, busy":                     {pending{deadLetters: 9, closedThrough: live}, true, 0.9e9, 0.9e9, false},
+		"many":                              {pending{results: 2500, shards: 1, closedThrough: past}, false, 0, 0, true},
+		"many, busy":                        {pending{results: 4999, shards: 1, closedThrough: past}, true, 0, 0, false},
+		"most, busy":                        {pending{results: 5000, shards: 1, closedThrough: past}, true, 0, 0, true},
+		"much room":                         {pending{results: 1, states: 2048, shards: 1, closedThrough: past}, false, 0, 0, true},
+		"much room, busy":                   {pending{results: 1, states: 4095, shards: 1, closedThrough: past}, true, 0, 0, false},
+		"all room, busy":                    {pending{results: 1, states: 4096, shards: 1, closedThrough: past}, true, 0, 0, true},
+		"all room, of 100 sinks":            {pending{results: 1, states: 8192, shards: 100, closedThrough: past}, false, 0, 0, true},
+		"a beginning, busy":                 {pending{newPartition: true}, true, stream.None, 0, true},
+		"all is read, busy":                 {pending{allRead: true}, true, stream.None, 0, true},
+	} {
+		w := NewWorker(testkit.Compiled(t, nil), nil, false)
+		w.now, w.lastCommit, w.pending, w.busy, w.synced = now, now-c.since, c.due, c.busy, true
+		w.store.Held = c.due.states
+		if c.waited != stream.None {
+			w.pendingSince = now - c.waited
+		}
+		if got := w.shouldCommit(); got != c.want {
+			t.Errorf("%s: due %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+// A commit is due if it frees enough values of exact quantiles. All group states count with the
+// same share of them.
+func TestSamplesTrigger(t *testing.T) {
+	const most = int64(2400)
+	for name, c := range map[string]struct {
+		samples      int64
+		held, states int // all group states, and those that the commit frees
+		busy, want   bool
+	}{
+		"few":             {99, 10, 10, false, false},
+		"enough":          {100, 10, 10, false, true},
+		"enough, held on": {198, 10, 5, false, false},
+		"a share":         {200, 10, 5, false, true},
+		"few, busy":       {199, 10, 10, true, false},
+		"enough, busy":    {200, 10, 10, true, true},
+		"overfull, busy":  {1300, 10, 1, true, true},
+		"nothing waits":   {1300, 10, 0, false, false},
+	} {
+		w := NewWorker(testkit.Compiled(t, nil), nil, false)
+		w.plan.MaxSamples, w.store.Samples, w.store.Held, w.busy = most, c.samples, c.held, c.busy
+		w.pending = pending{results: c.states, states: c.states, shards: 1}
+		if got := w.samplesTrigger(); got != c.want {
+			t.Errorf("%s: heavy %v, want %v", name, got, c.want)
+		}
+		if got := w.shouldCommit(); c.want && !got {
+			t.Errorf("%s: not due", name)
+		}
+	}
+}
+
+// While transactions are completed in the background, the worker reads on. Commits of a backlog
+// come once the last one is complete, and so do those of live results.
+func TestReadingGoesOnWhileBusy(t *testing.T) {
+	for name, c := range map[string]struct {
+		live        bool
+		lags, every int64 // ns
+	}{
+		"backlog":          {false, 3e9, 3e9},
+		"live":             {true, 0.7e9, 1e9},
+		"live, for long":   {true, 3e9, 3e9},
+		"backlog, at once": {false, 0, 1e9},
+	} {
+		client := &slow{plan: testkit.Compiled(t, nil), lags: c.lags, now: 1e18}
+		w := NewWorker(client.plan, client, false)
+		for client.now < 1e18+60e9 {
+			if c.live {
+				client.next = client.now / 1e9
+			}
+			if err := w.Step(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		want := 60e9 / c.every
+		if n := int64(len(client.commits)); n < want-3 || n > want+3 || client.polls < 5900 {
+			t.Errorf("%s: %d commits and %d polls in a minute, want about %d and 6,000", name, n, client.polls, want)
+		}
+	}
+}
+
+// A client is busy from its commit on, whatever the last poll said. What is left waits until it
+// is no longer busy.
+func TestCommitMakesBusy(t *testing.T) {
+	client := &slow{plan: testkit.Compiled(t, nil), now: 1e18}
+	w := NewWorker(client.plan, client, false)
+	for len(client.commits) == 0 {
+		if w.busy {
+			t.Fatal("busy before a commit")
+		}
+		if err := w.Step(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if !w.busy {
+		t.Error("not busy after a commit")
+	}
+}

@@ -1,0 +1,192 @@
+package engine
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// meter is a broker with one partition of counters and a state topic, and a clock that each poll moves on
+// by a second. Its times count from meterEpoch.
+type meter struct {
+	state.Memory
+	plan      *planner.Plan
+	log       []testkit.Event
+	committed map[stream.Partition]checkpoint.Committed
+	results   []string
+	now, next int64
+	events    []Event
+	resumed   bool
+	worker    *Worker
+}
+
+const meterEpoch = int64(1_700_000_000e9)
+
+var meterPartition = stream.Partition{Topic: "mount-az"}
+
+// start starts a worker whose spec has windows of 10 s, an idle of 2 s, and the increase of x.
+func (m *meter) start(t *testing.T, accept bool, change func(*spec.Pipeline)) error {
+	t.Helper()
+	m.plan = testkit.Compiled(t, func(p *spec.Pipeline) {
+		p.Operations, p.Aggregates = nil, []spec.Named{{Name: "n", Text: "increase(x)"}}
+		p.Window, p.Idle = spec.Window{Size: 10 * time.Second}, 2*time.Second
+		if change != nil {
+			change(p)
+		}
+	})
+	ids := []stream.Partition{meterPartition}
+	positions, err := m.plan.Locate(ids, m.committed, checkpoint.Origin{Now: meterEpoch + m.now, AcceptOffsets: accept}, m)
+	if err == nil {
+		m.events = []Event{Synced{Owned: ids, Counts: map[string]int32{meterPartition.Topic: 1}}, Assigned{Positions: positions}}
+		m.next, m.resumed, m.worker = positions[0].Checkpoint.Replay, false, NewWorker(m.plan, m, false)
+	}
+	return err
+}
+
+// run writes a value of x for each port, and runs the worker for some seconds.
+func (m *meter) run(seconds int, values ...float64) error {
+	for port, x := range values {
+		m.log = append(m.log, testkit.Event{At: meterEpoch + m.now, Numbers: map[string]float64{"x": x, "y": 2 * x, "port": float64(port)}})
+	}
+	for range seconds {
+		if err := m.worker.Step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *meter) end() stream.End {
+	return stream.End{Stable: int64(len(m.log)), High: int64(len(m.log)), Asked: meterEpoch + m.now}
+}
+
+func (m *meter) Poll(r Request) (Fetch, error) {
+	f := Fetch{Now: meterEpoch + m.now, State: m.Extent(), Events: m.events, Ends: map[stream.Partition]stream.End{meterPartition: m.end()}}
+	if m.resumed = m.resumed || len(r.Resume) > 0; m.resumed && m.next < int64(len(m.log)) {
+		f.Batches = []stream.Batch{*testkit.BatchOf(m.plan, meterPartition, m.next, m.log[m.next:])}
+		m.next = int64(len(m.log))
+	}
+	m.now, m.events = m.now+1e9, nil
+	return f, nil
+}
+
+func (m *meter) Commit(c *Commit) (bool, error) {
+	m.Append(c.State...)
+	m.committed = map[stream.Partition]checkpoint.Committed{meterPartition: {Offset: c.Offsets[0].At, Metadata: c.Offsets[0].Metadata}}
+	for _, r := range c.Results {
+		m.results = append(m.results, fmt.Sprint((r.Start-meterEpoch)/1e9, ":", r.Count, r.Aggregates))
+	}
+	return true, nil
+}
+
+func (m *meter) Bounds([]stream.Partition) (map[stream.Partition]checkpoint.Bounds, error) {
+	return map[stream.Partition]checkpoint.Bounds{meterPartition: {End: m.end()}}, nil
+}
+
+func (m *meter) AtTime([]stream.Partition, int64) (map[stream.Partition]checkpoint.TimedOffset, error) {
+	return map[stream.Partition]checkpoint.TimedOffset{meterPartition: {Time: meterEpoch}}, nil
+}
+
+func (m *meter) Newest([]stream.Partition) (map[stream.Partition]int64, error) {
+	return map[stream.Partition]int64{meterPartition: meterEpoch + m.now}, nil
+}
+
+// wants fails unless all steps have succeeded, and these are the results since the last call.
+func (m *meter) wants(t *testing.T, results string, steps ...error) {
+	t.Helper()
+	for i, err := range steps {
+		if err != nil {
+			t.Fatalf("step %d: %v", i, err)
+		}
+	}
+	if got := strings.Join(m.results, ", "); got != results {
+		t.Fatalf("got %s, want %s", got, results)
+	}
+	m.results = nil
+}
+
+func refuses(t *testing.T, err error, says string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), says) {
+		t.Fatalf("got %v, want an error with %q", err, says)
+	}
+}
+
+func TestLostCarryStopsUntilItIsAccepted(t *testing.T) {
+	for name, harm := range map[string]func(*meter){
+		"trimmed": func(m *meter) { m.Trim(m.Extent().End) },
+		"damaged": func(m *meter) { m.Damage(0) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := &meter{}
+			m.wants(t, "0:1 [0]", m.start(t, false, nil), m.run(20, 100))
+			harm(m)
+			refuses(t, m.start(t, false, nil), "use --accept-offsets once")
+			m.wants(t, "", m.start(t, true, nil), m.run(10))
+			m.wants(t, "30:1 [0], 50:1 [5]", m.start(t, false, nil), m.run(20, 110), m.run(20, 115))
+		})
+	}
+}
+
+func TestCarryIsWrittenAgainBeforeRetentionRemovesIt(t *testing.T) {
+	m, week := &meter{}, func(p *spec.Pipeline) { p.MaxGap = 7 * 24 * time.Hour }
+	m.wants(t, "0:1 [0]", m.start(t, false, week), m.run(20, 100))
+	old := m.Extent().End
+	m.now += state.Refresh
+	m.wants(t, "", m.run(20))
+	m.Trim(old)
+	m.wants(t, "86440:1 [7]", m.start(t, false, week), m.run(20, 107))
+}
+
+// An argument keeps its samples through other changes of aggregates, but not through a time without it.
+func TestChangedAggregatesKeepTheirCarry(t *testing.T) {
+	of := func(fields ...string) func(*spec.Pipeline) {
+		return func(p *spec.Pipeline) {
+			p.Series, p.Aggregates = []string{"port"}, nil
+			for _, f := range fields {
+				p.Aggregates = append(p.Aggregates, spec.Named{Name: "n" + f, Text: "increase(" + f + ")"})
+			}
+		}
+	}
+	m := &meter{}
+	ports := append([]float64{100}, make([]float64, 29)...) // so many that no delta outweighs the base
+	m.wants(t, "0:30 [0]", m.start(t, false, of("x")), m.run(20, ports...))
+	m.wants(t, "20:1 [0 1]", m.start(t, false, of("y", "x")), m.run(20, 101))
+	m.wants(t, "40:1 [4]", m.start(t, false, of("y")), m.run(20, 103))
+	m.wants(t, "60:1 [0 8]", m.start(t, false, of("x", "y")), m.run(20, 107))
+}
+
+func TestTooManySeriesStopThePipeline(t *testing.T) {
+	limited := func(samples int64, gap time.Duration) func(*spec.Pipeline) {
+		return func(p *spec.Pipeline) { p.Series, p.MaxSamples, p.MaxGap = []string{"port"}, samples, gap }
+	}
+	m := &meter{}
+	m.wants(t, "", m.start(t, false, limited(100, 0)))
+	refuses(t, m.run(20, make([]float64, 20)...), "the last samples of 20 series")
+	m.wants(t, "0:20 [0]", m.start(t, false, limited(1000, 0)), m.run(5))
+	m.wants(t, "", m.start(t, false, limited(100, time.Second)), m.run(5))
+}
+
+func TestSilentTopicHasEmptyWindowsByTheClock(t *testing.T) {
+	m, empty := &meter{}, func(p *spec.Pipeline) { p.Window.Empty, p.MaxGap = true, 35*time.Second }
+	m.wants(t, "0:1 [0]", m.start(t, false, empty), m.run(21, 100))
+	m.wants(t, "10:0 [0]", m.run(10))
+	m.wants(t, "20:0 [0], 30:0 [0]", m.start(t, false, empty), m.run(100))
+	if closed := CommittedThrough(m.worker, meterPartition) - meterEpoch; closed != 40e9 {
+		t.Errorf("C is at %d ns, want the end of the last window with a known group", closed)
+	}
+}
+
+func TestHeldSamplesCountAgainstMaxSamples(t *testing.T) {
+	m := &meter{}
+	m.wants(t, "", m.start(t, false, func(p *spec.Pipeline) { p.Aggregates[0].Text, p.MaxSamples = "integral(x)", 150 }), m.run(3))
+	refuses(t, m.run(1, make([]float64, 100)...), "integral take 200 values")
+}

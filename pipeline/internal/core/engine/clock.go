@@ -1,0 +1,107 @@
+package engine
+
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
+)
+
+// clock is the kind of windows that lie where stream.Windows says, whatever the records are. Other
+// kinds embed it, and replace what differs.
+type clock struct{ s *shard }
+
+func (k clock) take(p *partition, b *stream.Batch, now int64) error { return k.s.apply(p, b, now) }
+
+func (clock) holding(*partition) bool { return false }
+
+func (clock) request(r Request) Request { return r }
+
+func (k clock) applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (int, int64, error) {
+	start := k.s.plan.Pane(b.Times[i])
+	j, largest := sameSpan(b.Times, i, until, start, min(k.s.plan.FirstEnd(start)-1, limit))
+	return j, largest, k.s.applyPane(p, b, start, i, j, live)
+}
+
+func (k clock) applyRecords(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error {
+	return k.s.applyRecords(p, b, i, end, limit, live)
+}
+
+func (k clock) placeRecord(_ *partition, b *stream.Batch, r *record, rows windows.Selection, _ int64, _ bool) {
+	s := k.s
+	for n := range rows.Length() {
+		at := paneRow{s.plan.Pane(b.Times[rows.At(n)]), int32(rows.At(n))}
+		if r.passing = append(r.passing, at); s.plan.LastEnd(at.pane) <= s.committedThrough {
+			r.closed++
+		}
+	}
+}
+
+func (clock) groups(p *partition, pane int64) int { return p.Groups(pane) }
+
+func (k clock) overflow(p *partition, pane int64, rows []int32) (int32, string) {
+	return k.s.store.Overflow(&p.Panes, pane, rows)
+}
+
+func (k clock) accumulate(p *partition, b *stream.Batch, pane int64, rows windows.Selection) []windows.Refusal {
+	return k.s.store.Accumulate(&p.Panes, b, pane, rows)
+}
+
+func (k clock) lateThrough(*partition) int64 { return max(k.s.closedThrough, k.s.committedThrough) }
+
+func (clock) closable() int64 { return math.MaxInt64 }
+
+// committable is the end of the last closed window, whether it had a record or not. No window ends
+// between that and closedThrough. A changed spec that takes over may have windows that end there. It has
+// to compute them, since no decided window holds their records.
+func (k clock) committable() int64 { return k.s.plan.Pane(k.s.closedThrough) }
+
+// waiting assumes that every group is in every partition. If each group is in one partition only, there
+// are as many times more results as there are partitions; then the number of groups triggers the commit.
+func (k clock) waiting() (results, states int) {
+	s := k.s
+	for _, p := range s.partitions {
+		r, c := p.Waits(s.committedThrough, s.closedThrough, s.plan.Windows)
+		results, states = max(results, r), states+c
+	}
+	return results, states
+}
+
+func (k clock) emit(e windows.Emission, most int) ([]stream.Result, int64, bool) {
+	s := k.s
+	return s.store.Emit(s.panes, e, s.committedThrough, s.closedThrough, most)
+}
+
+func (k clock) forget() {
+	for _, p := range k.s.partitions {
+		k.s.store.Forget(&p.Panes, k.s.committedThrough)
+	}
+}
+
+func (k clock) nextEnd(p *partition) int64 { return p.NextEnd(k.s.committedThrough, k.s.plan.Windows) }
+
+func (k clock) lastEnd(p *partition) int64 { return p.End(k.s.plan.Windows) }
+
+func (k clock) span() int64 { return k.s.plan.MaxSpan() }
+
+func (k clock) samples(low int64) (int64, int) {
+	return k.s.store.CountSamples(k.s.panes, low, k.s.committedThrough)
+}
+
+func (clock) restore(*partition, checkpoint.Position) {}
+
+func (k clock) drop(p *partition) { k.s.store.Drop(&p.Panes) }
+
+func (k clock) replayFrom(p *partition, closed int64) int64 {
+	return p.FirstNeeded(closed, p.applied, k.s.plan.Windows)
+}
+
+func (clock) section(*partition, int64) (checkpoint.Section, string) { return 0, "" }
+
+func (clock) store(*Commit, state.Extent, int64) {}
+
+func (clock) renew(state.Extent, int64) {}
+
+func (clock) carried(bool) (int64, int) { return 0, 0 }

@@ -1,0 +1,127 @@
+package engine
+
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file finds out which setting would have saved late records. C passes a partition's own event
+// time only while the partition is idle. Records that are late for that need a longer idle, and no
+// grace helps them.
+
+// Silences for which no idle is long enough.
+const (
+	UnknownSilence = math.MaxInt64     // its length is not known: an earlier run closed the windows
+	EmptySilence   = math.MaxInt64 - 1 // the partition had no record yet, and so was idle at once
+)
+
+// silence is the last time that windows were closed without a partition.
+type silence struct {
+	length  int64 // ns; 0: there was none
+	from    int64 // the C that records had brought before the present batch
+	through int64 // C at its end
+}
+
+// noteSilence is called before a batch of a partition is applied.
+func (s *shard) noteSilence(p *partition, b *stream.Batch, now int64) {
+	if p.silence.from = max(p.silence.from, s.passed(p)); s.passed(p) >= s.closedThrough {
+		return
+	}
+	newest := p
+	for _, q := range s.partitions {
+		if q.largest > newest.largest {
+			newest = q
+		}
+	}
+	of := p
+	if p.largest == stream.None { // it was never waited for, so only the silence of the others counts
+		of = newest
+	}
+	switch {
+	case s.plan.Idle > 0 && s.beginsBehind(p, b):
+		p.silence = silence{EmptySilence, p.silence.from, s.closedThrough}
+	case of.largest == stream.None || s.passed(of) >= s.closedThrough:
+	case of.raisedAt != stream.None && s.plan.Idle > 0 && now-of.raisedAt >= s.plan.Idle && !s.hasUnsetClock(p):
+		p.silence = silence{now - of.raisedAt, s.passed(of), s.closedThrough}
+	case p.silence.length > 0 && p.silence.through >= s.closedThrough: // it catches up
+	case s.passed(newest) < s.closedThrough:
+		p.silence = silence{UnknownSilence, s.passed(newest), s.closedThrough}
+	case p.raisedAt == stream.None && p.stopAt == stream.None && newest.largest-p.largest < longestDelay:
+		// The silence began before this worker had the partition. The others show how long it was.
+		p.silence = silence{newest.largest - p.largest, s.passed(p), s.closedThrough}
+	}
+}
+
+// beginsBehind reports whether these are the first records of a partition that was empty when it was
+// assigned, and are behind by more than disorder explains.
+func (s *shard) beginsBehind(p *partition, b *stream.Batch) bool {
+	if p.largest != stream.None || p.backlogEnd > 0 || p.stopAt != stream.None || len(b.Offsets) == 0 {
+		return false
+	}
+	return b.Times[0] <= s.closedThrough-s.plan.Idle && b.Times[0] > s.closedThrough-longestDelay
+}
+
+// passed is the largest C that a partition's own records allow.
+func (s *shard) passed(p *partition) int64 {
+	if p.largest == stream.None {
+		return stream.None
+	}
+	return p.largest - s.plan.Grace
+}
+
+// idledFor reports whether a window of a pane was written only because p was idle. That need not be its
+// last one: a pause that is shorter than hopping windows makes no record late for all of them.
+func (s *shard) idledFor(p *partition, pane int64) bool {
+	if p.silence.length == 0 {
+		return false
+	}
+	end := s.plan.LastEnd(pane)
+	if end > s.committedThrough {
+		end = s.lastWrittenWithout(p)
+	}
+	return end >= s.plan.FirstEnd(pane) && end > p.silence.from && end <= p.silence.through
+}
+
+// loseToDisorder notes late rows of a pane that more grace would have saved. One of them is at offset.
+func (s *shard) loseToDisorder(p *partition, offset, records, rows, pane int64) {
+	l := p.lose(Late, records, rows, stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: lateReason})
+	end, closed := s.plan.LastEnd(pane), s.kind.lateThrough(p)
+	if p.silence.length > 0 && end <= p.silence.through {
+		l.silence, closed = max(l.silence, p.silence.length), p.silence.from
+	}
+	l.miss(rows, closed-end+1)
+}
+
+// lastWrittenWithout is the end of the last window that was written during a partition's silence.
+func (s *shard) lastWrittenWithout(p *partition) int64 {
+	return s.plan.Pane(min(p.silence.through, s.committedThrough))
+}
+
+// loseToIdle notes rows of a pane that windows lack because p was idle. The gap reaches to the end of
+// the silence, so that the first warning covers the records that are still on their way.
+func (s *shard) loseToIdle(p *partition, offset, records, rows, pane int64) {
+	l := p.lose(Idle, records, rows, stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: lateReason})
+	l.silence = max(l.silence, p.silence.length)
+	l.gap = l.gap.With(Gap{s.plan.StartOf(s.plan.NextEnd(pane, s.skippedThrough())), s.lastWrittenWithout(p)})
+}
+
+// Gap is a span of event time with windows that lack records, ns. The zero Gap is empty.
+type Gap struct{ From, To int64 }
+
+// With returns the least gap that covers both.
+func (g Gap) With(other Gap) Gap {
+	switch {
+	case g == Gap{}:
+		return other
+	case other == Gap{}:
+		return g
+	}
+	return Gap{min(g.From, other.From), max(g.To, other.To)}
+}
+
+// TakeGap returns the windows that lack the records which were lost to Idle since the last call.
+func TakeGap(w *Worker) (g Gap) {
+	g, w.losses[Idle].gap = w.losses[Idle].gap, Gap{}
+	return g
+}

@@ -1,0 +1,97 @@
+package engine
+
+import (
+	"math/bits"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file counts the records that are in no result, by reason, so that somebody can be warned.
+
+// Reason is why records are in no result.
+type Reason int
+
+// The reasons.
+const (
+	Late     Reason = iota // their windows were written before they came
+	Future                 // their event time is too far ahead of the clock
+	Grouping               // their group is refused
+	Unusable               // they cannot be decoded, or have no usable event time
+	Idle                   // they are late, for all of their windows or for some, because their partition was idle
+	reasons
+)
+
+// Losses are the records that are in no result, by Reason.
+type Losses [reasons]Loss
+
+// Loss is what was lost for one reason.
+type Loss struct {
+	Records int64 // of which at least one row is lost
+	Rows    int64
+	Example stream.DeadLetter // one of them, without its record
+	missed  [missedSpans]int64
+	silence int64 // the longest silence of a partition in which the windows of late records were closed, ns
+	gap     Gap   // of Idle
+}
+
+// Silence is how long partitions were silent, at most, while windows of the late records were closed
+// without them, ns. It is 0 if that never happened, and can be UnknownSilence or EmptySilence.
+// alone reports whether the records have no other cause, which is so under Idle.
+func (l *Loss) Silence() (length int64, alone bool) {
+	return l.silence, l.silence > 0 && l.missed == [missedSpans]int64{}
+}
+
+// missed counts late records by how much more grace they would have needed: i counts those that
+// needed up to 2^i times missedLeast.
+const (
+	missedLeast = int64(125e6) // ns
+	missedSpans = 24
+)
+
+// Grace is how much more grace would have let nine of ten late records be in time, ns. It is 0 if
+// they are too old for that.
+func (l *Loss) Grace() int64 {
+	n := int64(0)
+	for i, more := range l.missed[:missedSpans-1] {
+		if n += more; n > 0 && 10*n >= 9*l.Rows {
+			return missedLeast << i
+		}
+	}
+	return 0
+}
+
+// lose counts rows that are in no result, and their records. example is one of them.
+func (p *partition) lose(why Reason, records, rows int64, example stream.DeadLetter) *Loss {
+	if p.lost == nil {
+		p.lost = &Losses{}
+	}
+	l := &p.lost[why]
+	if l.Records == 0 {
+		example.Record = nil
+		l.Example = example
+	}
+	l.Records, l.Rows = l.Records+records, l.Rows+rows
+	return l
+}
+
+// miss notes that n late rows would have needed more grace.
+func (l *Loss) miss(n, grace int64) {
+	l.missed[min(bits.Len64(uint64(max(grace-1, 0)/missedLeast)), missedSpans-1)] += n
+}
+
+// Add adds other to l.
+func (l *Losses) Add(other *Losses) {
+	for i := range l {
+		if other[i].Records == 0 {
+			continue
+		}
+		l[i].Records, l[i].Rows, l[i].Example = l[i].Records+other[i].Records, l[i].Rows+other[i].Rows, other[i].Example
+		l[i].silence, l[i].gap = max(l[i].silence, other[i].silence), l[i].gap.With(other[i].gap)
+		for k, n := range other[i].missed {
+			l[i].missed[k] += n
+		}
+	}
+}
+
+// Losses are the records that this worker committed and that are in no result.
+func (w *Worker) Losses() *Losses { return &w.losses }

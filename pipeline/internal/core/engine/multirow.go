@@ -1,0 +1,233 @@
+package engine
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
+)
+
+// This file applies batches in which records have several rows. It decides on each record before any
+// of its rows is accumulated, so that a dead letter never holds a row that counts.
+//
+// If one row is refused, the whole record is, with one exception. Say a record has rows in the panes A
+// and B, and A has no room for a group. When A is written and B is still open, a replay cannot know that
+// A was full, and takes the row in B. So max_groups refuses the rows of the full pane and of earlier
+// ones, which close no later. Rows of later panes count.
+
+// record is one record of a batch, while it is applied.
+type record struct {
+	stream.MultiRow
+	from, to int       // its rows
+	passing  []paneRow // those that where passes, in the order of their panes
+	closed   int       // how many of passing, from the first on, have no open window
+	refused  int       // how many of passing, from the first on, are refused
+	why      Reason
+	reason   string
+	lost     [reasons]bool // for what it has late rows
+}
+
+// paneRow is a row with the start of its pane.
+type paneRow struct {
+	pane int64
+	row  int32
+}
+
+// accepted are rows of one pane that wait to be accumulated together, which is faster than one by one.
+type accepted struct {
+	pane int64
+	rows []int32
+}
+
+// applyRecords applies the records in rows [i, end), all live or all replayed, under one limit of event
+// time.
+func (s *shard) applyRecords(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error {
+	for r := &s.scratch.record; i < end; i = r.to {
+		s.readRecord(b, r, i)
+		if !live && p.unresolved.Refused(b.Schemas[i], r.Offset) {
+			s.ignore(r.from, r.to)
+			continue
+		}
+		s.placeRecord(p, b, r, limit, live)
+		s.admit(p, b, r, limit)
+		s.moveTime(p, b, r, limit, live)
+		for _, at := range r.passing[max(r.closed, r.refused):] {
+			s.accept(p, b, at)
+		}
+		if !live {
+			continue
+		}
+		if err := s.account(p, b, r); err != nil {
+			return err
+		}
+	}
+	s.flush(p, b)
+	return nil
+}
+
+// readRecord makes r the record that begins at a row.
+func (s *shard) readRecord(b *stream.Batch, r *record, from int) {
+	*r = record{from: from, passing: r.passing[:0]}
+	r.MultiRow, r.to = b.RecordAt(from)
+}
+
+// placeRecord finds the panes of a record's passing rows.
+func (s *shard) placeRecord(p *partition, b *stream.Batch, r *record, limit int64, live bool) {
+	s.kind.placeRecord(p, b, r, s.store.Passing(p.Source, r.from, r.to), limit, live)
+	slices.SortStableFunc(r.passing, func(a, b paneRow) int { return cmp.Compare(a.pane, b.pane) })
+}
+
+// admit finds the rows of a record that are refused.
+func (s *shard) admit(p *partition, b *stream.Batch, r *record, limit int64) {
+	for _, at := range r.passing {
+		if b.Times[at.row] > limit {
+			r.refuse(len(r.passing), at.row, Future, s.futureReason())
+			return
+		}
+	}
+	if s.plan.Keys == 0 || r.closed == len(r.passing) {
+		return
+	}
+	for _, at := range r.passing {
+		if reason := s.store.TooLong(p.Source, int(at.row)); reason != "" {
+			r.refuse(len(r.passing), at.row, Grouping, reason)
+			return
+		}
+	}
+	for end := len(r.passing); end > r.closed && r.refused == 0; {
+		pane, begin := r.passing[end-1].pane, end-1
+		for begin > 0 && r.passing[begin-1].pane == pane {
+			begin--
+		}
+		if row, reason := s.overflow(p, b, r.passing[begin:end]); reason != "" {
+			r.refuse(end, row, Grouping, reason)
+		}
+		end = begin
+	}
+}
+
+// overflow returns the first of the rows of one pane whose group is one too many, and the reason.
+func (s *shard) overflow(p *partition, b *stream.Batch, rows []paneRow) (row int32, reason string) {
+	pane := rows[0].pane
+	if s.kind.groups(p, pane)+len(s.scratch.accepted.rows)+len(rows) <= s.plan.Spec.MaxGroups {
+		return 0, ""
+	}
+	s.flush(p, b)
+	list := s.scratch.rows[:0]
+	for _, at := range rows {
+		list = append(list, at.row)
+	}
+	s.scratch.rows = list
+	return s.kind.overflow(p, pane, list)
+}
+
+// refuse refuses the first n passing rows, because of one of them.
+func (r *record) refuse(n int, row int32, why Reason, reason string) {
+	r.refused, r.why, r.reason = n, why, reason
+	if r.Numbers != nil {
+		r.reason = stream.OfObject(int(r.Numbers[int(row)-r.from]), reason)
+	}
+}
+
+// wholly reports whether the record is refused as a whole.
+func (r *record) wholly() bool { return r.refused > 0 && r.refused == len(r.passing) }
+
+// moveTime moves event time on by the rows of a record that are not refused.
+func (s *shard) moveTime(p *partition, b *stream.Batch, r *record, limit int64, live bool) {
+	perhapsRefused := !live && r.closed > 0 && r.closed == len(r.passing) // see applyPane
+	if r.wholly() || perhapsRefused {
+		s.ignore(r.from, r.to)
+		return
+	}
+	for i := r.from; i < r.to; i++ {
+		if b.Times[i] > limit || r.refused > 0 && s.plan.Pane(b.Times[i]) <= r.passing[r.refused-1].pane {
+			s.ignore(i, i+1)
+		} else {
+			p.largest = max(p.largest, b.Times[i])
+		}
+	}
+}
+
+func (s *shard) accept(p *partition, b *stream.Batch, at paneRow) {
+	a := &s.scratch.accepted
+	if at.pane != a.pane {
+		s.flush(p, b)
+	}
+	a.pane, a.rows = at.pane, append(a.rows, at.row)
+}
+
+// flush accumulates the rows that wait. admit has seen to it that none is refused.
+func (s *shard) flush(p *partition, b *stream.Batch) {
+	if a := &s.scratch.accepted; len(a.rows) > 0 {
+		s.kind.accumulate(p, b, a.pane, windows.Listed(a.rows))
+		a.rows = a.rows[:0]
+	}
+}
+
+// account counts a live record and its rows, and makes its dead letter.
+func (s *shard) account(p *partition, b *stream.Batch, r *record) error {
+	d := stream.DeadLetter{Partition: p.ID, Offset: r.Offset, Reason: r.reason}
+	if r.wholly() {
+		d.Record = original(b, r.from)
+		return s.reject(p, r.why, d, Fates{}, r.to-r.from+r.Filtered+r.Deleted)
+	}
+	rows := Fates{Filtered: int64(r.to - r.from - len(r.passing) + r.Filtered), Deleted: int64(r.Deleted)}
+	for k := r.refused; k < len(r.passing); k++ {
+		s.countRow(p, r, k, &rows)
+	}
+	if r.refused > 0 {
+		d.Record = s.part(b, r, r.passing[:r.refused])
+		return s.reject(p, r.why, d, rows, r.refused)
+	}
+	p.uncommitted.countRecord(rows, Fates{})
+	if rows.Late > 0 && s.lettersLate() {
+		d.Reason, d.Record = lateReason, s.part(b, r, r.passing[:r.closed])
+		p.deadLetters = append(p.deadLetters, d)
+	}
+	return nil
+}
+
+// countRow adds the k-th passing row of a record to rows. It is not refused.
+func (s *shard) countRow(p *partition, r *record, k int, rows *Fates) {
+	pane := r.passing[k].pane
+	switch end := s.plan.LastEnd(pane); {
+	case k >= r.closed:
+		if rows.Aggregated++; s.partlyLate(pane) {
+			if rows.LatePartial++; s.idledFor(p, pane) {
+				s.loseToIdle(p, r.Offset, r.once(Idle), 1, pane)
+			}
+		}
+	case end <= s.skippedThrough():
+		rows.Skipped++
+	case s.idledFor(p, pane):
+		s.loseToIdle(p, r.Offset, r.once(Idle), 1, pane)
+		rows.Late++
+	default:
+		s.loseToDisorder(p, r.Offset, r.once(Late), 1, pane)
+		rows.Late++
+	}
+}
+
+// once is 1 for the first row that the record loses for a reason, and 0 for the others.
+func (r *record) once(why Reason) int64 {
+	if r.lost[why] {
+		return 0
+	}
+	r.lost[why] = true
+	return 1
+}
+
+// part returns what the dead letter of some rows holds: the original if no other row counts, else a
+// record of these rows alone.
+func (s *shard) part(b *stream.Batch, r *record, lost []paneRow) any {
+	if len(lost) == len(r.passing) || b.Part == nil {
+		return original(b, r.from)
+	}
+	rows := make([]int, len(lost))
+	for k, at := range lost {
+		rows[k] = int(at.row)
+	}
+	slices.Sort(rows)
+	return b.Part(rows)
+}

@@ -1,0 +1,144 @@
+package engine
+
+import (
+	"fmt"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file handles the records that are in no window: bad, refused and late ones.
+
+// applyBad sets the records of a batch aside that have no rows.
+func (s *shard) applyBad(p *partition, b *stream.Batch) error {
+	for i := range b.Bad {
+		var err error
+		switch r := &b.Bad[i]; {
+		case r.Offset < p.applied:
+		case r.Offset < p.committed:
+			err = p.replayBad(r)
+		case r.LeftOut:
+			p.uncommitted.countRecord(Fates{Filtered: int64(r.Rows() - r.Deleted), Deleted: int64(r.Deleted)}, Fates{})
+		default:
+			if r.Unknown {
+				p.unresolved.Add(r.Schema, r.Offset)
+			}
+			err = s.reject(p, Unusable, stream.DeadLetter{Partition: p.ID, Offset: r.Offset, Reason: r.Reason, Record: r.Record}, Fates{}, r.Rows())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replayBad checks that a record whose schema is unknown was refused before, too.
+func (p *partition) replayBad(r *stream.BadRecord) error {
+	if !r.Unknown {
+		return nil
+	}
+	if !p.unresolved.Explains(r.Schema, r.Offset) {
+		return stream.Stopf("topic %s, partition %d, offset %d: the registry no longer knows schema id %d, with which this record was read before; "+
+			"restore the schema and start again", p.ID.Topic, p.ID.ID, r.Offset, r.Schema)
+	}
+	p.unresolved.Again(r.Schema, r.Offset)
+	return nil
+}
+
+// reject handles a record of which n rows are refused, as on_error says. others are its other rows.
+func (s *shard) reject(p *partition, why Reason, d stream.DeadLetter, others Fates, n int) error {
+	p.lose(why, 1, int64(n), d)
+	switch s.plan.Spec.OnError {
+	case spec.OnErrorFail:
+		return stream.Stopf("topic %s, partition %d, offset %d: %s (on_error: fail)", d.Partition.Topic, d.Partition.ID, d.Offset, d.Reason)
+	case spec.OnErrorSkip:
+		p.uncommitted.countRecord(others, Fates{Skipped: int64(n)})
+	default:
+		p.uncommitted.countRecord(others, Fates{Bad: int64(n)})
+		p.deadLetters = append(p.deadLetters, d)
+	}
+	return nil
+}
+
+// rejectRow refuses a record that is one row.
+func (s *shard) rejectRow(p *partition, b *stream.Batch, i int, why Reason, reason string) error {
+	return s.reject(p, why, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[i], Reason: reason, Record: original(b, i)}, Fates{}, 1)
+}
+
+// applyFuture handles a row that is too far ahead of the clock. where comes first.
+func (s *shard) applyFuture(p *partition, b *stream.Batch, i int, live bool) error {
+	s.ignore(i, i+1)
+	switch {
+	case !live:
+	case s.store.Passing(p.Source, i, i+1).Length() == 0:
+		p.uncommitted.Filtered++
+	default:
+		return s.rejectRow(p, b, i, Future, s.futureReason())
+	}
+	return nil
+}
+
+func (s *shard) futureReason() string {
+	return fmt.Sprintf("event time is more than max_future (%v) ahead of the clock", s.plan.Spec.MaxFuture)
+}
+
+// countLate counts records whose windows are all decided. The last of these windows ended at
+// end. If that window is incomplete, since it begins before the first record that the group read,
+// it is never written, and the records count as skipped.
+func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection, end int64) {
+	n := int64(rows.Length())
+	if end <= s.skippedThrough() {
+		p.uncommitted.Skipped += n
+		return
+	}
+	p.uncommitted.Late += n
+	if pane := s.plan.StartOf(end); s.idledFor(p, pane) {
+		s.loseToIdle(p, b.Offsets[rows.At(0)], n, n, pane)
+	} else {
+		s.loseToDisorder(p, b.Offsets[rows.At(0)], n, n, pane)
+	}
+	if !s.lettersLate() {
+		return
+	}
+	for k := range rows.Length() {
+		i := rows.At(k)
+		p.deadLetters = append(p.deadLetters, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[i], Reason: lateReason, Record: original(b, i)})
+	}
+}
+
+const lateReason = "late: its window was closed"
+
+func (s *shard) lettersLate() bool { return s.plan.Spec.Late == spec.LateDeadLetter }
+
+func original(b *stream.Batch, i int) any {
+	if b.Record == nil {
+		return nil
+	}
+	return b.Record(i)
+}
+
+// ignore notes that the rows [from, to) say nothing about event time. Rows are noted in ascending order.
+func (s *shard) ignore(from, to int) {
+	for i := from; i < to; i++ {
+		s.scratch.ignored = append(s.scratch.ignored, int32(i))
+	}
+}
+
+// timed returns the offsets and times of a batch, from a row on, without the rows that are ignored. The
+// watermark of a backlog and the usual delay follow from these.
+func (s *shard) timed(b *stream.Batch, from int) (*stream.Batch, int) {
+	ignored, view := s.scratch.ignored, &s.scratch.view
+	if len(ignored) == 0 {
+		return b, from
+	}
+	view.Offsets, view.Times, view.Next = view.Offsets[:0], view.Times[:0], b.Next
+	for i := from; i < len(b.Offsets); i++ {
+		if len(ignored) > 0 && int(ignored[0]) == i {
+			ignored = ignored[1:]
+		} else {
+			view.Offsets, view.Times = append(view.Offsets, b.Offsets[i]), append(view.Times, b.Times[i])
+		}
+	}
+	return view, 0
+}

@@ -1,0 +1,145 @@
+package engine
+
+import (
+	"math"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
+)
+
+// shard is a sink topic with all partitions that feed it, or with one of them under shard:
+// partition. One worker owns it.
+type shard struct {
+	plan              planner.Opened
+	name              string
+	sink              string
+	partitions        []*partition     // those that are here, in Partition order
+	panes             []*windows.Panes // the open panes of these partitions
+	kind              kind
+	store             *windows.Store
+	scratch           *scratch
+	committedThrough  int64            // C: every window that ends at or before it is decided, and this is committed
+	closedThrough     int64            // the C of the next commit: windows up to it wait to be written
+	committingThrough int64            // the C of the commit that is being made: less than closedThrough if the results do not fit into one commit
+	wasComplete       bool             // all its partitions have been here at once, so closedThrough holds for the whole shard
+	allIdle           bool             // every partition was idle, and no record has moved event time on since
+	fields            [][]stream.Field // by source: the fields that batches have had so far; in results, the encoder fills in the others of the sink's schema
+
+	size       int     // partitions of the shard
+	assigned   int     // how many of them the leader has assigned to this worker
+	splitSince int64   // when these began to differ; None
+	allResumed bool    // the client was told to read every partition
+	anyPaused  bool    // a partition may be paused
+	changed    bool    // records, an answer about an end, or another assignment came since the last step
+	pending    pending // what waits for a commit
+	committing bool    // it is part of the commit that is being made
+	hasResults bool    // that commit has results of it
+
+	blocked *sinkBackoff // set while the sink refuses results, or that of another size does
+	others  []*shard     // of the same partitions in the workers of the other window sizes
+}
+
+func newShard(plan planner.Opened, name, sink string, cs *windows.Store) *shard {
+	s := &shard{plan: plan, name: name, sink: sink, store: cs, scratch: &scratch{}, closedThrough: stream.None, committedThrough: stream.None, splitSince: stream.None, fields: make([][]stream.Field, len(plan.Sources))}
+	s.kind = newKind(s)
+	return s
+}
+
+func (s *shard) partition(id stream.Partition) *partition {
+	if i, ok := s.search(id); ok {
+		return s.partitions[i]
+	}
+	return nil
+}
+
+func (s *shard) search(id stream.Partition) (int, bool) {
+	return slices.BinarySearchFunc(s.partitions, id, func(p *partition, id stream.Partition) int { return p.ID.Compare(id) })
+}
+
+// restore sets a partition to the state of its last commit. If the shard has the partition
+// already, that state is stale: the partition was lost and assigned again.
+func (s *shard) restore(pos checkpoint.Position, now int64) {
+	s.drop(pos.Partition)
+	source, _ := s.plan.SourceOf(pos.Topic)
+	p := &partition{
+		Panes: windows.Panes{ID: pos.Partition, Source: source}, committed: pos.Offset, applied: pos.Checkpoint.Replay, epoch: pos.Epoch, topic: pos.Checkpoint.Topic,
+		skippedThrough: pos.Checkpoint.Skipped, stopAt: pos.Stop, ticks: pos.Checkpoint.Ticks,
+		unresolved: checkpoint.Recall(pos.Checkpoint.Unknown, pos.Checkpoint.Forgotten),
+		leads:      pos.Checkpoint.Leads, replay: pos.Checkpoint.Replay, historyAge: pos.Checkpoint.HistoryAge, backlogEnd: pos.End.High, raisedAt: stream.None, refused: math.MaxInt64,
+		activeSince: now,
+		silence:     silence{from: max(s.committedThrough, pos.Checkpoint.Closed)},
+		progress:    progress{largest: pos.Checkpoint.Largest, watermark: stream.None, seen: stream.None, mark: pos.End, delay: pos.Checkpoint.Delay, known: pos.Checkpoint.Delay},
+	}
+	p.hear(pos.End, p.applied)
+	if pos.Committed {
+		p.lastCommit = knownCommit{offset: pos.Offset, metadata: pos.Metadata}
+	} else {
+		p.lastCommit.offset = stream.None
+	}
+	s.committedThrough = max(s.committedThrough, pos.Checkpoint.Closed)
+	s.discardUncommitted()
+	i, _ := s.search(p.ID)
+	s.partitions, s.panes = slices.Insert(s.partitions, i, p), slices.Insert(s.panes, i, &p.Panes)
+	s.kind.restore(p, pos)
+	s.allResumed = false
+	s.unblock()
+	s.markActive(now)
+}
+
+// drop forgets a partition.
+func (s *shard) drop(id stream.Partition) {
+	i, ok := s.search(id)
+	if !ok {
+		return
+	}
+	s.kind.drop(s.partitions[i])
+	s.partitions, s.panes = slices.Delete(s.partitions, i, i+1), slices.Delete(s.panes, i, i+1)
+	s.unblock()
+	s.discardUncommitted()
+}
+
+// discardUncommitted takes back a C that is not committed. It was computed with a partition that
+// has left, or without one that has joined.
+func (s *shard) discardUncommitted() { s.closedThrough = s.committedThrough }
+
+// closeCommitted stores the C that was committed, and drops the panes that it decides. If no
+// closed window waits for a commit, there is no uncommitted C that a partition which was idle
+// would have to discard.
+func (s *shard) closeCommitted() {
+	s.committedThrough = s.committingThrough
+	s.kind.forget()
+	if s.committedThrough == s.committableThrough() {
+		for _, p := range s.partitions {
+			p.wasIdle = false
+		}
+	}
+}
+
+// markActive restarts the idle timeout of every partition. So the first record after a silence does
+// not make the records of other partitions late.
+func (s *shard) markActive(now int64) {
+	s.allIdle = false
+	for _, p := range s.partitions {
+		p.activeSince = now
+	}
+}
+
+// moved notes that event time has moved on in a partition. Records that do not move it on leave
+// the partition silent: they are bad, or their producer's clock is wrong.
+func (s *shard) moved(p *partition, now int64) {
+	if s.allIdle {
+		s.markActive(now)
+	}
+	p.activeSince = now
+}
+
+func (s *shard) skippedThrough() int64 {
+	last := int64(stream.None)
+	for _, p := range s.partitions {
+		last = max(last, p.skippedThrough)
+	}
+	return last
+}

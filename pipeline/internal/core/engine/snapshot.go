@@ -1,0 +1,138 @@
+package engine
+
+import (
+	"errors"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file saves the open windows of partitions, one at a time, and restores them. The panes of a partition
+// follow from its own records, so no barrier is needed. The client writes a snapshot in the background. Once
+// that is done, the next commit of the partition points to it. That commit is at or after the snapshot's
+// offset, so what the snapshot holds is committed with it or before. snapshotdue.go decides when.
+
+// Upload is a snapshot that is to be written to the state topic.
+type Upload struct {
+	Partition stream.Partition
+	Data      []byte
+}
+
+// Links returns what is written for a snapshot, given the stored layout of its source.
+func (u *Upload) Links(layout []byte, log state.Extent, now int64) (state.Pointer, []state.Link) {
+	chain, base := state.Begin(layout, log, now)
+	chain, panes := chain.Extend(u.Data)
+	return chain.Pointer, []state.Link{base, panes}
+}
+
+// Saved is the outcome of an Upload. Each has one.
+type Saved struct {
+	Upload  *Upload
+	Pointer state.Pointer
+	Err     error // a Stop if trying again does not help
+}
+
+// snapshots is what a worker knows about its uploads.
+type snapshots struct {
+	possible bool       // the client writes them
+	upload   *Upload    // under way; nil: none
+	of       *partition // that upload is of; it may have been dropped since
+	ref      checkpoint.SnapshotRef
+	next     int64 // when to look for one that is due
+	failures int   // in a row
+}
+
+// snapshot is the last one of a partition.
+type snapshot struct {
+	checkpoint.SnapshotRef
+	uncommitted bool
+	retention   int64 // of the topic, if that is too short for replay, ns; else 0
+}
+
+// requestSnapshot adds a snapshot to a request, if one is due.
+func (w *Worker) requestSnapshot(r *Request) {
+	s := &w.snapshots
+	if !s.possible || s.upload != nil || w.now < s.next && (s.failures > 0 || !w.Read()) {
+		return
+	}
+	t, p := w.dueSnapshot()
+	if p == nil {
+		s.next = w.now + w.plan.Snapshots.Gap/10
+		return
+	}
+	to := state.Writer{Bytes: make([]byte, 0, p.snapshot.Size+p.snapshot.Size/8)}
+	checkpoint.AppendSnapshotHeader(&to, p.refused, p.Starts(), w.plan.Windows)
+	t.store.Encode(&to, &p.Panes, t.fields[p.Source])
+	s.upload, s.of = &Upload{p.ID, to.Bytes}, p
+	s.ref = checkpoint.SnapshotRef{Label: w.plan.SnapshotLabel(p.ID.Topic), Offset: p.applied, Size: int64(len(to.Bytes))}
+	r.Save = append(r.Save, s.upload)
+}
+
+// takeSaved takes the outcome of the upload that is under way. A failure matters only if there is no other
+// way to restart.
+func (w *Worker) takeSaved(f *Fetch) error {
+	s := &w.snapshots
+	s.possible = f.Saves && w.plan.Snapshots.Enabled
+	for _, saved := range f.Saved {
+		if saved.Upload != s.upload {
+			continue
+		}
+		last := &s.of.snapshot
+		s.upload, s.of = nil, nil
+		switch {
+		case saved.Err == nil:
+			last.SnapshotRef, last.uncommitted = s.ref, true
+			last.Pointer, s.failures = saved.Pointer, 0
+		case last.retention == 0:
+			s.fail(w.now, w.plan.Snapshots.Gap, 8)
+		case errors.As(saved.Err, new(*stream.Stop)):
+			return saved.Err
+		default:
+			s.fail(w.now, w.plan.Snapshots.Gap, 2)
+		}
+	}
+	return nil
+}
+
+// fail postpones the next upload by a wait, which doubles some times.
+func (s *snapshots) fail(now, wait int64, doublings int) {
+	s.next = now + wait<<min(s.failures, doublings)
+	s.failures++
+}
+
+// awaitsSnapshot reports whether a worker under --until-end has a snapshot to write before it ends.
+func (w *Worker) awaitsSnapshot() bool {
+	if !w.snapshots.possible {
+		return false
+	}
+	_, p := w.dueSnapshot()
+	return w.snapshots.upload != nil || p != nil && (w.snapshots.failures == 0 || p.snapshot.retention > 0)
+}
+
+// restoreSnapshot gives a partition that has just been assigned the panes of its snapshot.
+func (s *shard) restoreSnapshot(p *partition, pos checkpoint.Position) error {
+	p.snapshot.retention = pos.Retention
+	from := pos.Snapshot
+	if from == nil {
+		return nil
+	}
+	r := state.NewReader(from.Panes)
+	if s.store.Decode(r, &p.Panes, from.Inputs); r.Err() != nil || r.Left() > 0 {
+		return stream.Stopf("topic %s, partition %d: its snapshot is intact, but this release cannot read it: run the release that wrote it", p.ID.Topic, p.ID.ID)
+	}
+	if len(from.Fields) > len(s.fields[p.Source]) {
+		s.fields[p.Source] = from.Fields
+	}
+	p.snapshot.SnapshotRef, p.refused = from.SnapshotRef, from.Refused
+	s.store.Forget(&p.Panes, s.committedThrough)
+	return nil
+}
+
+// section returns what a checkpoint says about the snapshot: nothing, if replay begins no earlier.
+func (s *snapshot) section(replay int64) string {
+	if s.Offset <= replay {
+		return ""
+	}
+	return s.Section()
+}

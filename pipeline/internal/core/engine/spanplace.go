@@ -1,0 +1,216 @@
+package engine
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
+)
+
+// This file puts rows in the spans that hold their times. A row counts once, in however many spans it is.
+
+// stretch is a stretch of event time in which all rows have the same fate.
+type stretch struct {
+	first, last int64
+	open        []*stream.Span // that hold it, and are to be written
+	skipped     bool           // a span holds it that lacks records from before the start
+	closed      bool           // it is before the committed C
+}
+
+func (k *spanKind) stretchAt(t int64) (at stretch) {
+	s, d := k.s, k.known()
+	d.over, at.first, at.last = d.Over(d.over[:0], t)
+	for _, edge := range []int64{s.committedThrough, s.skippedThrough()} {
+		if t < edge {
+			at.last = min(at.last, edge-1)
+		} else {
+			at.first = max(at.first, edge)
+		}
+	}
+	whole := k.whole()
+	at.open, at.closed = d.over[:0], t < s.committedThrough
+	for _, span := range d.over {
+		switch {
+		case span.End <= s.committedThrough:
+		case span.Start < whole:
+			at.skipped = true
+		default:
+			at.open = append(at.open, span)
+		}
+	}
+	return at
+}
+
+// late reports whether rows are in no open span, and before the end of one that is decided.
+func (at *stretch) late() bool { return len(at.open) == 0 && !at.skipped && at.closed }
+
+// count adds rows that are neither late nor refused.
+func (at *stretch) count(rows *Fates, n int) {
+	switch {
+	case len(at.open) > 0:
+		rows.Aggregated += int64(n)
+	case at.skipped:
+		rows.Skipped += int64(n)
+	default:
+		rows.Outside += int64(n)
+	}
+}
+
+// fold adds rows to their spans, and returns those that all of them refuse, ascending. Each span decides for
+// itself, since a replay has only those that are still open.
+func (k *spanKind) fold(p *partition, b *stream.Batch, at *stretch, rows windows.Selection, live bool) (refused []windows.Refusal) {
+	for _, span := range at.open {
+		refused = append(refused, k.s.store.AccumulateIn(&p.Panes, b, span, rows)...)
+	}
+	slices.SortStableFunc(refused, func(a, b windows.Refusal) int { return cmp.Compare(a.Row, b.Row) })
+	byAll := refused[:0]
+	for rest := refused; len(rest) > 0; {
+		r, n := rest[0], 1
+		for n < len(rest) && rest[n].Row == r.Row {
+			n++
+		}
+		if rest = rest[n:]; n == len(at.open) {
+			byAll = append(byAll, r)
+		} else if live {
+			p.lose(Grouping, 1, 1, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[r.Row], Reason: r.Reason})
+		}
+	}
+	return byAll
+}
+
+func (k *spanKind) applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (j int, largest int64, err error) {
+	s, h := k.s, k.holds[p]
+	offset, t := b.Offsets[i], b.Times[i]
+	seen := offset < p.front // its time has moved the watermark already
+	if seen {
+		front, _ := slices.BinarySearch(b.Offsets, p.front)
+		until = min(until, front)
+	}
+	if h.Early.Has(offset, stream.None) { // some of the following rows are early
+		until, live = i+1, live && !h.Early.Has(offset, t)
+	}
+	at := k.stretchAt(t)
+	j, largest = sameSpan(b.Times, i, until, at.first, min(at.last, limit))
+	known := len(s.scratch.ignored)
+	if h.Settled = max(h.Settled, largest+1); !h.folded.Has(offset, t) {
+		err = k.applyStretch(p, b, &at, i, j, live)
+	}
+	if seen {
+		s.scratch.ignored = s.scratch.ignored[:known]
+		s.ignore(i, j)
+	}
+	return j, largest, err
+}
+
+// applyStretch applies rows [from, to), each of which is a record.
+func (k *spanKind) applyStretch(p *partition, b *stream.Batch, at *stretch, from, to int, live bool) error {
+	s := k.s
+	rows := s.store.Passing(p.Source, from, to)
+	fates := Fates{Filtered: int64(to - from - rows.Length())}
+	switch {
+	case rows.Length() == 0:
+	case at.late() && live:
+		s.countLate(p, b, rows, b.Times[rows.At(0)]+1)
+	case at.late(): // as in applyPane
+		s.ignore(from, to)
+	default:
+		refused := k.fold(p, b, at, rows, live)
+		for _, r := range refused {
+			if s.ignore(r.Row, r.Row+1); !live {
+				continue
+			}
+			if err := s.rejectRow(p, b, r.Row, Grouping, r.Reason); err != nil {
+				return err
+			}
+		}
+		k.count(at, &fates, rows.Length()-len(refused))
+	}
+	if live {
+		p.uncommitted.count(fates)
+	}
+	return nil
+}
+
+// count also notes rows that are in an open span, and may have missed one that is written.
+func (k *spanKind) count(at *stretch, rows *Fates, n int) {
+	if at.count(rows, n); at.closed && len(at.open) > 0 && k.s.committedThrough > k.s.skippedThrough() {
+		rows.LatePartial += int64(n)
+	}
+}
+
+func (k *spanKind) applyRecords(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error {
+	s, h := k.s, k.holds[p]
+	for r := &s.scratch.record; i < end; i = r.to {
+		s.readRecord(b, r, i)
+		s.placeRecord(p, b, r, limit, live)
+		last, unknown := slices.Max(b.Times[r.from:r.to]), !live && p.unresolved.Refused(b.Schemas[i], r.Offset)
+		if n := len(r.passing); n > 0 && b.Times[r.passing[n-1].row] > limit {
+			r.refuse(n, r.passing[n-1].row, Future, s.futureReason())
+		}
+		if unknown || r.wholly() || r.Offset < p.front {
+			s.ignore(r.from, r.to)
+		} else {
+			s.moveTime(p, b, r, limit, live)
+		}
+		var err error
+		switch {
+		case unknown || h.folded.Has(r.Offset, last) || r.wholly() && !live:
+		case r.wholly():
+			err = s.account(p, b, r)
+		default:
+			err = k.applyRecord(p, b, r, live && !h.Early.Has(r.Offset, last))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// applyRecord applies the rows of a record in their order, which must not depend on where stretches end.
+func (k *spanKind) applyRecord(p *partition, b *stream.Batch, r *record, live bool) error {
+	s, h := k.s, k.holds[p]
+	rows := Fates{Filtered: int64(r.to - r.from - len(r.passing) + r.Filtered), Deleted: int64(r.Deleted)}
+	var late, refused []paneRow
+	slices.SortFunc(r.passing, func(a, b paneRow) int { return cmp.Compare(a.row, b.row) })
+	r.closed = len(r.passing) // countRow gets only late ones
+	var j int
+	for i := 0; i < len(r.passing); i = j {
+		at, list := k.stretchAt(r.passing[i].pane), s.scratch.rows[:0]
+		for j = i; j < len(r.passing) && at.first <= r.passing[j].pane && r.passing[j].pane <= at.last; j++ {
+			list, h.Settled = append(list, r.passing[j].row), max(h.Settled, r.passing[j].pane+1)
+			if at.late() && live {
+				s.countRow(p, r, j, &rows)
+			}
+		}
+		if s.scratch.rows = list; at.late() {
+			late = append(late, r.passing[i:j]...)
+			continue
+		}
+		lost := k.fold(p, b, &at, windows.Listed(list), live)
+		for _, l := range lost {
+			refused, r.reason = append(refused, paneRow{row: int32(l.Row)}), l.Reason
+		}
+		k.count(&at, &rows, len(list)-len(lost))
+	}
+	if !live {
+		return nil
+	}
+	return k.account(p, b, r, rows, late, refused)
+}
+
+// account counts a live record by the fates of its rows, and makes its dead letter.
+func (k *spanKind) account(p *partition, b *stream.Batch, r *record, rows Fates, late, refused []paneRow) error {
+	s, d := k.s, stream.DeadLetter{Partition: p.ID, Offset: r.Offset, Reason: r.reason}
+	if len(refused) > 0 {
+		d.Record = s.part(b, r, refused)
+		return s.reject(p, Grouping, d, rows, len(refused))
+	}
+	p.uncommitted.countRecord(rows, Fates{})
+	if rows.Late > 0 && s.lettersLate() {
+		d.Reason, d.Record = lateReason, s.part(b, r, late)
+		p.deadLetters = append(p.deadLetters, d)
+	}
+	return nil
+}

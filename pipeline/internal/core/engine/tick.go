@@ -1,0 +1,65 @@
+package engine
+
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// A record's event time is compared with a tick, not with the clock, so that a replay can repeat
+// the comparison. The tick moves once a minute, and a commit holds the ticks that were in force.
+// Exact times would need an entry for each second that a restart reads again, which does not fit.
+
+// tick records the tick that is in force at now, for records from offset on. A tick is the end
+// of the current interval, so that max_future is never cut short. The more ticks are kept, the
+// longer the interval becomes: a partition that is replayed from days ago must still fit in a
+// commit's metadata.
+//
+// Ticks reach back to the first record of the open windows, whatever snapshot there is. So for long windows
+// the last tick is raised in place, if it then still refuses all that it has refused.
+func (p *partition) tick(offset, now, maxFuture int64, raises bool) {
+	interval := checkpoint.Minute << min(len(p.ticks)/16, 24)
+	m := stream.Windows{Size: interval, Advance: interval}.Ceil(now) / checkpoint.Minute
+	switch n := len(p.ticks); {
+	case n > 0 && p.ticks[n-1].Minute >= m:
+	case n > 0 && raises && saturate(m, maxFuture) < p.refused:
+		p.ticks[n-1].Minute = m
+	default:
+		p.ticks, p.refused = append(p.ticks, checkpoint.Tick{From: offset, Minute: m}), math.MaxInt64
+	}
+}
+
+// noteRefused notes the times beyond their limit. They are of records from an offset on, under one tick.
+func (p *partition) noteRefused(offset int64, times []int64, limit int64) {
+	if n := len(p.ticks); n == 0 || offset < p.ticks[n-1].From {
+		return
+	}
+	for _, at := range times {
+		if at > limit {
+			p.refused = min(p.refused, at)
+		}
+	}
+}
+
+// limit gives the largest event time accepted at offset, and the offset up to
+// which it holds.
+func (p *partition) limit(offset, maxFuture int64) (limit, until int64) {
+	limit, until = math.MaxInt64, math.MaxInt64
+	for i := len(p.ticks) - 1; i >= 0; i-- {
+		if t := p.ticks[i]; t.From <= offset {
+			limit = saturate(t.Minute, maxFuture)
+			break
+		}
+		until = p.ticks[i].From
+	}
+	return limit, until
+}
+
+// saturate is the time maxFuture after a minute, without overflow.
+func saturate(m, maxFuture int64) int64 {
+	if at := m * checkpoint.Minute; at < math.MaxInt64-maxFuture {
+		return at + maxFuture
+	}
+	return math.MaxInt64
+}

@@ -1,0 +1,137 @@
+package engine
+
+import (
+	"math"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file computes the watermark of a shard, the least of its partitions' watermarks, and
+// closes windows. C is the watermark less grace: every window that ends at or before C is
+// closed.
+
+// advance raises C, unless records that were committed before are still being read again.
+func (s *shard) advance(now int64, closeOpen bool) {
+	active, bounded := false, true
+	for _, p := range s.partitions {
+		if p.replaying() {
+			return
+		}
+		bounded = bounded && p.stopAt != stream.None
+		if s.isIdle(p, now) {
+			p.wasIdle = true
+		} else {
+			active = true
+		}
+	}
+	s.allIdle = s.allIdle || !active && !bounded // until a record comes, even if the ends are not known for a while
+	switch {
+	case active || bounded:
+		s.raiseClosed(s.watermark(now))
+		if !active && closeOpen && !s.ahead() {
+			s.closedThrough = max(s.closedThrough, min(s.openEnd(), s.kind.closable()))
+		}
+	default:
+		if clock := s.silentWatermark(); clock != stream.None {
+			s.raiseClosed(min(clock-s.plan.Idle, s.openEnd()+s.plan.Grace))
+		}
+	}
+}
+
+// watermark is the least watermark of the partitions that are waited for. When none is waited
+// for, it is the largest of all. progress.go computes the watermark of a partition.
+func (s *shard) watermark(now int64) int64 {
+	low, high, active := int64(math.MaxInt64), int64(stream.None), false
+	for _, p := range s.partitions {
+		high = max(high, p.watermark)
+		if !s.isIdle(p, now) {
+			low, active = min(low, p.watermark), true
+		}
+	}
+	if active {
+		return low
+	}
+	return high
+}
+
+// silentWatermark is the watermark when all partitions are silent, by the clock alone: the least
+// of the partitions that have open windows. Their usual delays, or history.go, say how late more
+// records of these windows can come. None means that no window is open.
+func (s *shard) silentWatermark() int64 {
+	clock, open := int64(math.MaxInt64), false
+	for _, p := range s.partitions {
+		if s.kind.lastEnd(p) != stream.None {
+			clock, open = min(clock, s.silentWatermarkOf(p)), true
+		}
+	}
+	if !open {
+		return stream.None
+	}
+	return clock
+}
+
+// ahead reports whether, under --until-end, a producer's clock is ahead. Then --close-open closes
+// nothing beyond C: other producers may still write into the open windows, and the next run would
+// find their records late.
+func (s *shard) ahead() bool {
+	return slices.ContainsFunc(s.partitions, func(p *partition) bool { return checkpoint.Ahead(p.largest, p.ends.Asked) })
+}
+
+// raiseClosed moves C to a watermark less grace.
+func (s *shard) raiseClosed(watermark int64) {
+	if watermark > stream.None+s.plan.Grace {
+		s.closedThrough = max(s.closedThrough, min(watermark-s.plan.Grace, s.kind.closable()))
+	}
+}
+
+// openEnd is the largest end of the open windows. C rises no further when all partitions are
+// silent, so that records which are held up upstream are still in time when they come.
+func (s *shard) openEnd() int64 {
+	end := int64(stream.None)
+	for _, p := range s.partitions {
+		end = max(end, s.kind.lastEnd(p))
+	}
+	return end
+}
+
+// isIdle reports whether a partition is idle, so that the watermark does not wait for it. A
+// partition is idle if it is read to its end, has no open transaction, and its event time had not
+// advanced for the spec's idle when the broker was last asked for its end offset. That request has to
+// be recent. A partition that never had a record is idle at once, as is one whose producers' clocks
+// were never set. A paused partition is not idle. Under --until-end a partition is idle as soon as it
+// is read to the end that it had at the start.
+func (s *shard) isIdle(p *partition, now int64) bool {
+	if p.stopAt != stream.None {
+		return p.reached() >= p.stopAt
+	}
+	if p.paused || s.plan.Idle == 0 || p.ends.Asked == stream.None || now-p.ends.Asked > 3*s.plan.AskEvery() {
+		return false
+	}
+	if p.reached() < p.ends.Stable || p.ends.Stable != p.ends.High || p.reached() > p.ends.High {
+		return false // there is more to read, or more has come since the answer
+	}
+	if p.ends.High == 0 {
+		return p.ends.Asked >= p.activeSince // an older answer may miss a record that came when the shard became active
+	}
+	return p.ends.Asked-p.activeSince >= s.plan.Idle || p.largest != stream.None && s.hasUnsetClock(p)
+}
+
+// hasUnsetClock reports whether the clocks of a partition's producers were never set: its live records
+// are older than any usual delay, and those of another partition are not.
+func (s *shard) hasUnsetClock(p *partition) bool {
+	return p.live() && p.age() > longestDelay && slices.ContainsFunc(s.partitions, func(q *partition) bool { return q.live() && q.age() <= longestDelay })
+}
+
+// needsEnd reports whether the end of a partition has to be asked for: the partition may be
+// idle, or its watermark waits for the clock.
+func (s *shard) needsEnd(p *partition, now int64) bool {
+	switch {
+	case p.stopAt != stream.None:
+		return false
+	case p.watermark < p.largest && p.reached() >= p.ends.High:
+		return true
+	}
+	return s.plan.Idle > 0 && (p.largest == stream.None || now-p.activeSince >= s.plan.Idle)
+}

@@ -1,0 +1,118 @@
+package engine
+
+import (
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// reads applies records of these event times, s, which a partition had at a time, s. A second
+// later it reports the ends of all partitions.
+func (s *shard) reads(tb testing.TB, p *partition, at int64, times ...int64) {
+	tb.Helper()
+	b := &stream.Batch{Partition: p.ID, Next: p.applied + int64(len(times))}
+	testkit.Lay(s.plan.Plan, b, 2)
+	for i, second := range times {
+		b.Offsets, b.Times, b.Schemas = append(b.Offsets, p.applied+int64(i)), append(b.Times, second*1e9), append(b.Schemas, 1)
+		for c := range b.Numbers {
+			b.Numbers[c] = append(b.Numbers[c], 1)
+		}
+	}
+	b.End = stream.End{Stable: b.Next, High: b.Next, Asked: at * 1e9}
+	if err := s.apply(p, b, at*1e9); err != nil {
+		tb.Fatal(err)
+	}
+	s.passes(at)
+}
+
+// passes moves the time to a second at which nothing is left to read.
+func (s *shard) passes(at int64) {
+	for _, p := range s.partitions {
+		p.hear(stream.End{Stable: p.applied, High: p.applied, Asked: at * 1e9}, p.applied)
+	}
+	s.advance(at*1e9, false)
+}
+
+// If few records come, and always late, silence closes a window only after the usual delay. A
+// partition without records has no delay and does not count for that.
+func TestSilenceWaitsForTheUsualDelay(t *testing.T) {
+	for _, partitions := range []int{1, 3} {
+		plan := testkit.Compiled(t, func(p *spec.Pipeline) {
+			p.Window = spec.Window{Size: time.Minute, Advance: time.Minute, Grace: time.Second}
+		})
+		sh := emptyShard(plan, partitions)
+		sh.size, sh.assigned = partitions, partitions
+		const behind = 7200
+		now := int64(1_000_000 * 60)
+		sh.passes(now)
+		for range 100 { // a record every 20 s
+			if end := (now-behind)/60*60 + 60; sh.closedThrough >= end*1e9 {
+				t.Fatalf("%d partitions: the window to %d s is closed before its record comes, C is %d s", partitions, end, sh.closedThrough/1e9)
+			}
+			sh.reads(t, sh.partitions[0], now, now-behind)
+			for range 20 {
+				now++
+				sh.passes(now)
+			}
+		}
+		for range 120 {
+			now++
+			sh.passes(now)
+		}
+		if sh.closedThrough < (now-behind-120)*1e9 {
+			t.Errorf("%d partitions: silence has closed nothing: C is %d s at %d s", partitions, sh.closedThrough/1e9, now)
+		}
+	}
+}
+
+// A partition whose records do not move event time on holds up the others for idle at most,
+// however many records come.
+func TestPartitionsWithoutARightClock(t *testing.T) {
+	const year = 365 * 24 * 3600
+	for name, stamp := range map[string]func(now, began int64) int64{
+		"a day ahead":        func(now, _ int64) int64 { return now + 24*3600 },
+		"set back after 60s": func(now, began int64) int64 { return now - min(max(now-began-60, 0), 1)*year },
+		"never set":          func(now, began int64) int64 { return now - began },
+	} {
+		plan := testkit.Compiled(t, func(p *spec.Pipeline) {
+			p.Window = spec.Window{Size: time.Second, Advance: time.Second, Grace: time.Second}
+		})
+		sh := emptyShard(plan, 2)
+		sh.size, sh.assigned = 2, 2
+		const began = int64(1_700_000_000)
+		now := began
+		for sh.passes(now); now < began+120; now++ {
+			sh.reads(t, sh.partitions[0], now, now)
+			sh.reads(t, sh.partitions[1], now, stamp(now, began))
+		}
+		if behind := now - sh.closedThrough/1e9; behind > 5 {
+			t.Errorf("%s: C is %d s behind", name, behind)
+		}
+		if sh.slowestWatermark(now*1e9) < (now-5)*1e9 {
+			t.Errorf("%s: others are not read ahead of it", name)
+		}
+	}
+}
+
+// A record whose field holds event time is refused if it is ahead of the clock, even if its own
+// timestamp is as far ahead. Otherwise its window would stay open, and a restart would have to
+// read from that record on.
+func TestFieldAheadOfTheClock(t *testing.T) {
+	for _, field := range []string{"", "stamp"} {
+		plan := testkit.Compiled(t, func(p *spec.Pipeline) {
+			if field != "" {
+				p.Sources[0].Time = &spec.TimeField{Field: field, Unit: spec.Seconds}
+			}
+		})
+		sh := emptyShard(plan, 1)
+		sh.size, sh.assigned = 1, 1
+		const now = 1_700_000_000
+		sh.reads(t, sh.partitions[0], now, now, now+1e7, now+60)
+		if p := sh.partitions[0]; len(p.deadLetters) != 1 || p.largest != (now+60)*1e9 {
+			t.Errorf("time %q: %d records refused, the largest event time is %d s", field, len(p.deadLetters), p.largest/1e9)
+		}
+	}
+}

@@ -1,0 +1,186 @@
+package planner
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file says what to write in a source so that numbers are aggregated.
+
+// advice holds additions to a source.
+type advice struct {
+	source                  *Source
+	fields, derive, exclude []string
+	names                   map[string]bool // of the results that it adds
+}
+
+// Limits of one advice. Records of plain JSON may have only 1,000 fields with operations.
+const (
+	maxItems   = 20
+	maxAdvised = 500
+)
+
+// advise says what to write for some numbers, as far as the limits allow.
+func (c *Coverage) advise(places []*place) advice {
+	a := advice{source: c.source, names: map[string]bool{}}
+	globs, room := c.globs(places), maxAdvised
+	for _, at := range places {
+		l := at.leaf
+		switch glob := globOf(l); {
+		case globs[glob] > 0 && slices.Contains(a.fields, glob):
+		case len(a.fields)+len(a.derive) == maxItems || room <= 0 || l.Unreadable:
+		case globs[glob] > 0 && globs[glob] <= room:
+			a.fields, room = append(a.fields, glob), room-globs[glob]
+		case !nameable(l) || c.harms(at):
+		case c.listable(at) && (at.taken || !a.names[c.source.result(l.First())]):
+			item, n := within(l, room)
+			a.fields, room, a.names[c.source.result(l.First())] = append(a.fields, item), room-n, true
+		default:
+			a.addDerived(at, c.names)
+		}
+	}
+	return a
+}
+
+// harms reports whether each way to name a number would lose other records: if they have an object
+// there, or if some schemas have a string there and others a boolean, which number(x) does not take.
+func (c *Coverage) harms(at *place) bool {
+	if c.plain() {
+		return c.nests[at.leaf.Name()]
+	}
+	return at.has(stream.LeafString) && at.has(stream.LeafBoolean)
+}
+
+// listable reports whether fields can list a number without harm. It must not make records bad, and
+// its results need names of their own.
+func (c *Coverage) listable(at *place) bool {
+	return !at.has(stream.LeafWord, stream.LeafString, stream.LeafMixed) && (at.taken || !c.names[c.source.result(at.leaf.First())])
+}
+
+// globs returns the globs that can stand for plain numbers in objects, and how many each takes. In
+// plain JSON a glob is better than a path, since other values there do not make a record bad.
+func (c *Coverage) globs(places []*place) map[string]int {
+	globs, by := map[string]int{}, map[string]bool{}
+	for _, at := range places {
+		glob, name := globOf(at.leaf), c.source.result(at.leaf.First())
+		if itself, _ := c.reach(at.leaf); itself || c.names[name] || by[name] {
+			globs[glob] = -len(places) // it would take too much, or it is there already
+		}
+		globs[glob]++
+		by[name] = true
+	}
+	delete(globs, "")
+	return globs
+}
+
+// globOf returns the glob that takes a leaf and its neighbours, or "" if none does.
+func globOf(l stream.Leaf) string {
+	last := len(l.Steps) - 1
+	in := stream.Leaf{Steps: l.Steps[:last]}
+	_, key := mapOf(l)
+	if last == 0 || l.Kind != stream.LeafPlain || l.InArray() || key != "" || strings.Contains(l.Steps[last].Key, ".") || !nameable(in) {
+		return ""
+	}
+	return in.Name() + ".*"
+}
+
+// nameable reports whether a path can be written for a leaf, which is no glob.
+func nameable(l stream.Leaf) bool {
+	odd := func(s stream.Step) bool { return !s.Array && (s.Key == "" || strings.ContainsAny(s.Key, `*?[]\`)) }
+	return !slices.ContainsFunc(l.Steps, odd) && l.Steps[0].Key != metaKey
+}
+
+// within returns the range of at most so many of a leaf's elements, and their number.
+func within(l stream.Leaf, most int) (item string, n int) {
+	l.Steps, n = slices.Clone(l.Steps), 1
+	for i, s := range slices.Backward(l.Steps) {
+		if s.Array && s.To > 0 {
+			l.Steps[i].To = min(s.To, s.From+most/n)
+			n *= l.Steps[i].To - s.From
+		}
+	}
+	return l.Range(), n
+}
+
+// addDerived adds a derived field with a number's value. It replaces a field that is partial.
+func (a *advice) addDerived(at *place, taken map[string]bool) {
+	name := stream.AvroName(strings.ReplaceAll(at.leaf.First(), "]", "")) + "_number"
+	for a.names["_"+name] || taken["_"+name] {
+		name += "_"
+	}
+	text := a.source.reference(at.leaf)
+	if at.has(stream.LeafWord, stream.LeafQuoted, stream.LeafMixed, stream.LeafString) {
+		text = "number(" + text + ")"
+	}
+	a.derive, a.names["_"+name] = append(a.derive, name+": "+quoted(text)), true
+	if at.taken {
+		a.exclude = append(a.exclude, at.leaf.First())
+	}
+}
+
+var identifier = regexp.MustCompile(`^[\pL_$][\pL\pN_]*$`)
+
+// reference returns how an expression names the first element of a leaf.
+func (s *Source) reference(l stream.Leaf) (text string) {
+	for _, step := range l.Steps {
+		switch {
+		case step.Array:
+			text += fmt.Sprintf("[%d]", step.From)
+		case identifier.MatchString(step.Key):
+			text += "." + step.Key
+		default:
+			text += "[" + strconv.Quote(step.Key) + "]"
+		}
+	}
+	if tree, err := expression.Parse(text[1:]); err == nil {
+		if path, _ := tree.Field(); path == l.First() { // and no keyword
+			return text[1:]
+		}
+	}
+	return strings.TrimSuffix(stream.Outer+s.Spec.Within, ".") + text
+}
+
+// String returns the settings in YAML. Lists are complete: a source that gets fields no longer takes
+// the other numbers at the top.
+func (a advice) String() string {
+	var settings []string
+	list := func(name string, have, more []string) {
+		if len(more) == 0 {
+			return
+		}
+		items := slices.Concat(have, more)
+		for i := range items {
+			items[i] = quoted(items[i])
+		}
+		settings = append(settings, name+": ["+strings.Join(items, ", ")+"]")
+	}
+	if have := a.source.Spec.Fields; len(have) > 0 {
+		list("fields", have, a.fields)
+	} else {
+		list("fields", []string{"*"}, a.fields)
+	}
+	if len(a.derive) > 0 {
+		settings = append(settings, "derive: {"+strings.Join(a.derive, ", ")+"}")
+	}
+	list("exclude_fields", a.source.Spec.ExcludeFields, a.exclude)
+	return strings.Join(settings, ", ")
+}
+
+var (
+	bareScalar = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.()]*$`)
+	yamlWord   = regexp.MustCompile(`^(?i:true|false|null)$`)
+)
+
+// quoted returns a string as YAML needs it in a list.
+func quoted(text string) string {
+	if bareScalar.MatchString(text) && !yamlWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", "''") + "'"
+}

@@ -1,0 +1,182 @@
+package planner
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file compiles operations and aggregates: it finds the inputs of accumulators, each once,
+// and how results are read from them. Names are those outside the sources.
+
+// input is what accumulators are fed with, apart from the fields that join later: the argument
+// of an aggregate, or a derived field. Equal arguments are one input. Its kinds are those of the
+// operations, if they are computed of it, then those of its calls.
+type input struct {
+	inputID
+	Kinds    []functions.Kind
+	operated bool // operations are computed of it too, if it is a field
+	Text     bool // its values are counted as texts
+	Spread   bool // it has a value for each element of an array
+	Paired   bool // it is the x of functions of two arguments
+	Y        int  // if Paired: the input of y
+	ranks    bool // it is the y of min_by or max_by, which compare whole numbers exactly
+	rests    int  // the input of its rests; 0: it has none
+	isRest   bool // it holds the rests of another input, and has no accumulators
+}
+
+// inputID is what equal inputs agree in.
+type inputID struct {
+	of     string // the argument; of a pair, both
+	as     expression.Type
+	Mixed  bool // its values are strings, or numbers and strings, and it is not Text
+	beside int  // of a y that has the rows of the elements of its x: the input of that, plus 1
+}
+
+// kindSlot gives the index of k in kinds, adding it the first time.
+func kindSlot(kinds *[]functions.Kind, k functions.Kind) int {
+	if i := slices.Index(*kinds, k); i >= 0 {
+		return i
+	}
+	*kinds = append(*kinds, k)
+	return len(*kinds) - 1
+}
+
+func (p *Plan) compileOperations() (errs spec.Errors) {
+	for i, name := range p.Spec.Operations {
+		f, ok := functions.Lookup(name)
+		at := fmt.Sprintf("operations[%d]", i)
+		switch {
+		case !ok:
+			errs = append(errs, p.Spec.Errorf(at, "unknown operation %q%s", name, otherOperation(name)))
+		case !f.Operation:
+			errs = append(errs, p.Spec.Errorf(at, "%s needs more than a field: write %s under aggregates", name, f.Signature()))
+		default:
+			p.Operations = append(p.Operations, f)
+			p.parts.Slots = append(p.parts.Slots, kindSlot(&p.parts.Kinds, f.Kind))
+		}
+	}
+	return errs
+}
+
+// otherOperation says what to write instead of an unknown operation.
+func otherOperation(name string) string {
+	names := functions.Operations()
+	if call, argument, ok := strings.Cut(name, "("); ok {
+		if strings.EqualFold(call, "count") && strings.Trim(argument, "*1) ") == "" {
+			return ": each result has the number of its records as count; for the number of each field's values, write count"
+		}
+		return fmt.Sprintf(": an operation has no argument; write %s, or a call under aggregates", cmp.Or(expression.Suggest(call, names), call))
+	}
+	if q, ok := expression.Percentile(name); ok {
+		return fmt.Sprintf(": for each field that needs it, write under aggregates: %s_value0: quantile(value0, %g)", strings.NewReplacer(".", "_", "-", "_").Replace(name), q)
+	}
+	near := ""
+	if s := expression.Suggest(name, names); s != "" {
+		near = fmt.Sprintf(" (did you mean %s?)", s)
+	}
+	return fmt.Sprintf("%s; want %s%s", near, strings.Join(names, ", "), spec.AsList(name))
+}
+
+// compileAggregates splits each aggregate into calls, and an expression over their values.
+func (p *Plan) compileAggregates(compilers []*sourceCompiler, o expression.Options) (errs spec.Errors) {
+	for _, a := range p.Spec.Aggregates {
+		errs = append(errs, callCompiler{p, "aggregates." + a.Name, compilers}.aggregate(a.Text, o)...)
+	}
+	return errs
+}
+
+func (cc callCompiler) aggregate(text string, o expression.Options) (errs spec.Errors) {
+	tree, calls, err := expression.ParseAggregates(text)
+	if err != nil {
+		return cc.inExpression(cc.at, err)
+	}
+	types := map[string]expression.Type{}
+	for _, c := range calls {
+		typ, bad := cc.check(c)
+		if errs = append(errs, bad...); typ != expression.Value {
+			types[c.Key] = typ
+		}
+	}
+	checked, err := tree.Infer(func(call string) (expression.Type, bool) { typ, ok := types[call]; return typ, ok }, expression.Any)
+	if err != nil {
+		errs = append(errs, cc.inExpression(cc.at, err)...)
+	}
+	if errs != nil {
+		return errs
+	}
+	var a aggregate
+	a.Expression = checked.Compile(func(r expression.Read) int {
+		i, bad := cc.compile(calls[r.Call], r.Type)
+		if errs = append(errs, bad...); bad == nil && r.Type == expression.Value && checked.Type == expression.Value {
+			a.chooses = append(a.chooses, cc.parts.Calls[i].Input)
+		}
+		return i
+	}, o)
+	cc.parts.Aggregates = append(cc.parts.Aggregates, a)
+	return errs
+}
+
+// parseAggregates reports the mistakes that can be found without the sources.
+func (p *Plan) parseAggregates() (errs spec.Errors) {
+	for _, a := range p.Spec.Aggregates {
+		if _, _, err := expression.ParseAggregates(a.Text); err != nil {
+			errs = append(errs, p.inExpression("aggregates."+a.Name, err)...)
+		}
+	}
+	return errs
+}
+
+// addInput adds an input. If it is operated, operations are computed of it too, should it be a
+// field. Only one source may feed such an input, since operations take the records of one source
+// alone.
+func (p *Plan) addInput(id inputID, operated bool) int {
+	in := input{inputID: id}
+	if operated {
+		in.Kinds, in.operated = slices.Clone(p.parts.Kinds), true
+	}
+	p.parts.Inputs = append(p.parts.Inputs, in)
+	return len(p.parts.Inputs) - 1
+}
+
+// operateDerived computes the operations of derived fields too.
+func (p *Plan) operateDerived(compilers []*sourceCompiler) {
+	if len(p.Operations) == 0 {
+		return
+	}
+	for j, d := range compilers {
+		for _, f := range d.Derived {
+			operated, ok := d.operated(f)
+			if !ok {
+				continue
+			}
+			i, ok := d.bare[f.name]
+			if !ok {
+				d.instantiate(operated)
+				i = p.addInput(inputID{of: f.name, as: expression.Number}, true)
+				d.bare[f.name] = i
+				for k, other := range compilers {
+					a := Argument{Slot: Absent}
+					if k == j {
+						a.derived = operated
+					}
+					other.args = append(other.args, nil)
+					other.Inputs = append(other.Inputs, a)
+				}
+			}
+			d.fields = append(d.fields, stream.Field{Path: f.name, Name: f.name, Doc: d.text(f.name), Slot: Absent, Input: i})
+		}
+	}
+}
+
+// text is the expression of a derived field.
+func (s *Source) text(name string) string {
+	i := slices.IndexFunc(s.Spec.Derive, func(n spec.Named) bool { return n.Name == name })
+	return s.Spec.Derive[i].Text
+}

@@ -1,0 +1,132 @@
+package planner
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file compiles what reaches from one window into the next: series, max_gap, window.empty, and the
+// functions of counters and gauges.
+
+// maxGapOf is max_gap, ns. Its default lets a series that reports once per window miss a report.
+func maxGapOf(p spec.Pipeline, w stream.Windows) int64 {
+	const day = int64(24 * 3600e9)
+	return cmp.Or(int64(p.MaxGap), max(day, 2*min(w.MaxSpan(), math.MaxInt64/2)))
+}
+
+// compileSeries adds the names of series to the key of a group state, after those of group_by.
+func (p *Plan) compileSeries(compilers []*sourceCompiler) (errs spec.Errors) {
+	for i, written := range p.Spec.Series {
+		at := fmt.Sprintf("series[%d]", i)
+		if slices.Contains(p.Spec.GroupBy, written) {
+			errs = append(errs, p.Spec.Errorf(at, "%s is in group_by, which tells series apart already: remove it from one of them", written))
+			continue
+		}
+		name, entries := stream.ObjectOf(written)
+		for _, d := range compilers {
+			if wrong := d.addGroup(at, name, entries); wrong != "" {
+				errs = append(errs, p.Spec.Errorf(at, "%s", wrong))
+				break
+			}
+		}
+	}
+	p.parts.Keys = len(p.parts.Groups) + len(p.Spec.Series)
+	return errs
+}
+
+// compileCarry decides whether the plan carries anything, and refuses settings that have no use without.
+func (p *Plan) compileCarry(compilers []*sourceCompiler) (errs spec.Errors) {
+	const functions = "increase, rate, delta, integral or time_weighted_mean"
+	carried := Open(p).CarriedFunctions()
+	follows := len(carried) > 0
+	if kind := p.Spec.Window.Kind(); kind != spec.KindClock {
+		if follows {
+			errs = append(errs, p.Spec.Errorf("window."+string(kind), "does not go with %s, which needs windows that follow each other without a gap; "+
+				"within one window, last(x) - first(x) is the change of a value", strings.Join(carried, " and ")))
+		}
+		return errs
+	}
+	p.parts.Carries, p.parts.MaxGap = follows || p.Spec.Window.Empty, maxGapOf(p.Spec, p.parts.Windows)
+	if len(p.Spec.Series) > 0 && !follows {
+		errs = append(errs, p.Spec.Errorf("series", "applies only to %s: remove it; for a result of each series, write group_by", functions))
+	}
+	if p.Spec.MaxGap > 0 && !p.parts.Carries {
+		errs = append(errs, p.Spec.Errorf("max_gap", "applies only to window.empty and to %s: remove it", functions))
+	}
+	if p.parts.Carries {
+		p.parts.CarryMark = checkpoint.MarkOfCarry(p.Spec)
+	}
+	if p.Spec.Window.Empty {
+		p.trackRecords(compilers)
+	}
+	return errs
+}
+
+// trackRecords adds an input that has a value in every record. Its last sample says until when a group
+// is known.
+func (p *Plan) trackRecords(compilers []*sourceCompiler) {
+	_, calls, _ := expression.ParseAggregates("delta(0)")
+	calls[0].Function.Name = ""                                                            // it is no function of the spec
+	_, _ = callCompiler{p, "window.empty", compilers}.compile(calls[0], expression.Number) // a constant has no errors
+}
+
+// refuseElements refuses a function that follows a series, if its argument has several values at a time.
+func (cc callCompiler) refuseElements(c *expression.Call) spec.Errors {
+	if !c.Function.Kind.Carried() || !hasEvery(c) {
+		return nil
+	}
+	return spec.Errors{cc.Spec.ErrorAt(cc.at, c.Offset, "%s takes one value of each record, not all elements of an array: "+
+		"write within in the source, so that each element is a row, and series for what tells them apart", c.Function.Name)}
+}
+
+// CarriedFunctions names the functions of the spec that depend on earlier windows.
+func (p Opened) CarriedFunctions() []string { return p.functionsOf(functions.Kind.Carried) }
+
+// functionsOf names the functions of the spec that read some kinds of accumulator, sorted.
+func (p Opened) functionsOf(wanted func(functions.Kind) bool) (names []string) {
+	for _, fn := range p.Operations {
+		if wanted(fn.Kind) {
+			names = append(names, fn.Name)
+		}
+	}
+	for _, c := range p.Calls {
+		if c.Input >= 0 && c.name != "" && wanted(p.Inputs[c.Input].Kinds[c.Slot]) {
+			names = append(names, c.name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// ColumnOf names the column of the carry that a call reads. Only a call with OfTotal has one.
+func (p Opened) ColumnOf(call int) carry.Name {
+	return carry.Name{Source: carry.Argument, Text: p.Inputs[p.Calls[call].Input].of}
+}
+
+// wants reports whether the plan keeps a column of a stored carry up to date.
+func (p Opened) wants(name carry.Name) bool {
+	if name.Source != carry.Argument {
+		return slices.ContainsFunc(p.Kinds, functions.Kind.Carried)
+	}
+	for i, c := range p.Calls {
+		if c.OfTotal != nil && p.ColumnOf(i) == name {
+			return true
+		}
+	}
+	return false
+}
+
+// Lasts reports whether a sample still holds at the start of a window, and its group is still known.
+func (p Opened) Lasts(sample, start int64) bool {
+	return sample != stream.None && (sample >= start || uint64(start)-uint64(sample) < uint64(p.MaxGap))
+}

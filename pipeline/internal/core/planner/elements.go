@@ -1,0 +1,113 @@
+package planner
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file reads the lists of fields in a spec. A range of array elements stands for their
+// paths: wave[0:2] is wave[0] and wave[1]. A range needs an end, since schemas do not say how
+// many elements an array has, and the fields of results must not depend on the arrays that came
+// first.
+
+// maxElements limits the paths that one item of a list stands for.
+const maxElements = 1000
+
+// selector is a path of a field, or a glob of paths.
+type selector struct {
+	text string
+	item int // of the list in the spec
+	glob bool
+}
+
+// selectors reads a list of fields.
+func (p *Plan) selectors(at string, list []string) (all []selector, errs spec.Errors) {
+	for i, item := range list {
+		paths, err := writeOut(item)
+		if err == nil && !validGlob(item) {
+			err = fmt.Errorf("bad glob %q: want *, ? or [a-z]", item)
+		}
+		if err != nil {
+			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s[%d]", at, i), "%v", err))
+			continue
+		}
+		for _, path := range paths {
+			all = append(all, selector{path, i, isFieldGlob(path)})
+		}
+	}
+	return all, errs
+}
+
+// everyElement reads [*] in a list of fields to exclude: wave[*] is wave.
+func everyElement(list []string) (paths []string) {
+	for _, item := range list {
+		paths = append(paths, strings.ReplaceAll(item, "[*]", ""))
+	}
+	return paths
+}
+
+var (
+	brackets   = regexp.MustCompile(`\[[^\[\]]*\]`)
+	halfOpen   = regexp.MustCompile(`^\[([0-9]{0,9}):([0-9]{1,9})\]$`)
+	otherRange = regexp.MustCompile(`^\[([0-9]{1,9})\.\.+([0-9]{1,9})\]$`)
+)
+
+// writeOut returns the paths that an item stands for: itself, if it has no range.
+func writeOut(item string) (paths []string, err error) {
+	paths = []string{""}
+	at := 0
+	for _, b := range brackets.FindAllStringIndex(item, -1) {
+		from, to, ranged, err := elements(item, b)
+		if err != nil {
+			return nil, err
+		}
+		if !ranged {
+			continue
+		}
+		if len(paths)*(to-from) > maxElements {
+			return nil, fmt.Errorf("%s takes more than %d elements: want fewer", item, maxElements)
+		}
+		var next []string
+		for _, path := range paths {
+			for i := from; i < to; i++ {
+				next = append(next, fmt.Sprintf("%s%s[%d]", path, item[at:b[0]], i))
+			}
+		}
+		paths, at = next, b[1]
+	}
+	for i := range paths {
+		paths[i] += item[at:]
+	}
+	return paths, nil
+}
+
+// elements reads what stands between the brackets at a place of an item. It is not ranged if it
+// is an index or a class of characters.
+func elements(item string, at []int) (from, to int, ranged bool, err error) {
+	found := item[at[0]:at[1]]
+	instead := func(text string) string { return item[:at[0]] + text + item[at[1]:] }
+	if r := halfOpen.FindStringSubmatch(found); r != nil {
+		from, _ = strconv.Atoi(r[1]) // "" is 0
+		to, _ = strconv.Atoi(r[2])
+		if from >= to {
+			return 0, 0, false, fmt.Errorf("%s takes no element: %s takes element %d", item, instead(fmt.Sprintf("[%d:%d]", from, from+1)), from)
+		}
+		return from, to, true, nil
+	}
+	if r := otherRange.FindStringSubmatch(found); r != nil {
+		last, _ := strconv.Atoi(r[2])
+		return 0, 0, false, fmt.Errorf("found the range %s: want %s, which takes the elements %s to %d: the end is not included", found, instead(fmt.Sprintf("[%s:%d]", r[1], last+1)), r[1], last)
+	}
+	if found == stream.Every {
+		return 0, 0, false, fmt.Errorf("found [*]: for all elements as one, write mean(%s) under aggregates; for each by itself, want a range with an end, as in %s, which takes the first eight", item, instead("[0:8]"))
+	}
+	if found == "[]" || strings.Contains(found, ":") {
+		return 0, 0, false, fmt.Errorf("found %s: schemas do not say how many elements an array has: want a range with an end, as in %s, which takes the first eight", found, instead("[0:8]"))
+	}
+	return 0, 0, false, nil
+}

@@ -1,0 +1,201 @@
+package planner
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// reserved are the output record's own names. A source field with such a name is aggregated only
+// if the spec lists it, or takes it by a glob that is more than stars: time is mostly event time.
+var reserved = []string{"time", "window_size", "count"}
+
+// Numbers is what a writer schema says about the numbers in its records.
+type Numbers interface {
+	// Fields are the plain numbers at the top, in the schema's order.
+	Fields() []stream.Field
+	// Number finds the field at a path if it can be read as a number.
+	Number(path string) (stream.Field, bool)
+	// Expand finds the plain numbers whose paths match a glob.
+	Expand(glob string) ([]stream.Field, error)
+	// Offer says what to write in fields for numbers that a glob reaches, but does not take.
+	Offer(glob string) []string
+}
+
+// Select is Take for a schema with numbers at the top, and others that lookup finds.
+func (p *Plan) Select(source int, numeric []stream.Field, lookup func(path string) (stream.Field, bool)) []stream.Field {
+	picked, _ := p.Take(source, top{numeric, lookup}) // it has no globs to fail
+	return picked
+}
+
+// top are numbers without any in records or arrays, apart from those that lookup finds.
+type top struct {
+	numeric []stream.Field
+	lookup  func(path string) (stream.Field, bool)
+}
+
+func (t top) Fields() []stream.Field                  { return t.numeric }
+func (t top) Number(path string) (stream.Field, bool) { return t.lookup(path) }
+func (t top) Expand(string) ([]stream.Field, error)   { return nil, nil }
+func (t top) Offer(string) []string                   { return nil }
+
+// Take picks the fields of one writer schema of a source whose operations are computed, under
+// their names outside the source. These are the numbers at the top that the spec takes, in the
+// schema's order, and then others that it lists or takes by a glob, in the spec's order. A glob does
+// not take a field in a record whose results would have the names of another field's.
+func (p *Plan) Take(source int, schema Numbers) (picked []stream.Field, err error) {
+	s := p.parts.Sources[source]
+	if len(p.Operations) == 0 {
+		return nil, nil
+	}
+	met, results := map[string]bool{}, map[string]bool{}
+	for _, f := range s.fields {
+		results[stream.OutputName("", f.Name)] = true
+	}
+	take := func(f stream.Field, wanted bool) {
+		if wanted && !met[f.Path] {
+			picked = append(picked, s.rename(f))
+			results[s.result(f.Path)] = true
+		}
+		met[f.Path] = true
+	}
+	for _, f := range schema.Fields() {
+		take(f, p.takesTop(s, f.Path))
+	}
+	for _, sel := range s.take {
+		if !sel.glob {
+			if f, ok := schema.Number(sel.text); ok && !s.derives(sel) {
+				take(f, !s.excludes(sel.text))
+			}
+			continue
+		}
+		found, err := schema.Expand(sel.text)
+		if err != nil {
+			return nil, stream.StopAt(p.Spec.Errorf(s.Spec.Path+".fields", "%v", err))
+		}
+		for _, f := range found {
+			take(f, !s.excludesWithin(f.Path) && !s.used(f.Path) && !p.aggregated(s, f.Path) && !results[s.result(f.Path)])
+		}
+	}
+	return picked, nil
+}
+
+// takesTop reports whether operations are computed of a number at the top.
+func (p *Plan) takesTop(s *Source, path string) bool {
+	yields := slices.Contains(reserved, path) && !s.lists(path) && p.aggregated(s, path)
+	return s.selects(path) && !s.used(path) && !yields
+}
+
+// result is what all names of the field's results have in common.
+func (s *Source) result(path string) string {
+	return stream.OutputName("", s.rename(stream.Field{Path: path}).Name)
+}
+
+// aggregated reports whether an aggregate has the name of one of the field's results. Then a glob
+// takes neither a field in a record nor one with a name of the window: the first release did not
+// either, so the aggregate may be there in its place.
+func (p *Plan) aggregated(s *Source, path string) bool {
+	return slices.ContainsFunc(p.Operations, func(op functions.Function) bool {
+		name := op.Name + s.result(path)
+		return slices.ContainsFunc(p.Spec.Aggregates, func(a spec.Named) bool { return a.Name == name })
+	})
+}
+
+// rename gives f its name outside the source.
+func (s *Source) rename(f stream.Field) stream.Field {
+	f.Name = strings.TrimPrefix(f.Path, stream.Outer)
+	if to, ok := s.Spec.Map[f.Path]; ok {
+		f.Name = to
+	}
+	return f
+}
+
+// Listed gives the fields that a source names without a pattern. Each must exist, and be a
+// number.
+func (p *Plan) Listed(source int) (paths []string) {
+	for _, sel := range p.parts.Sources[source].take {
+		if !sel.glob {
+			paths = append(paths, sel.text)
+		}
+	}
+	return paths
+}
+
+// lists reports whether the spec names a field without a pattern.
+func (s *Source) lists(path string) bool {
+	return slices.ContainsFunc(s.take, func(sel selector) bool { return !sel.glob && sel.text == path })
+}
+
+// selects reports whether operations are computed of a field at the top.
+func (s *Source) selects(path string) bool {
+	switch {
+	case s.excludes(path):
+		return false
+	case s.lists(path):
+		return true
+	case slices.Contains(reserved, path):
+		return slices.ContainsFunc(s.take, func(sel selector) bool { return !sel.stars() && sel.matches(path) })
+	}
+	return len(s.take) == 0 || slices.ContainsFunc(s.take, func(sel selector) bool { return sel.matches(path) })
+}
+
+func (s *Source) excludes(path string) bool {
+	return slices.ContainsFunc(s.leave, func(sel selector) bool { return sel.text == path || sel.matches(path) })
+}
+
+// excludesWithin reports whether a field, or a record or array that it is in, is excluded. A path
+// without the index of an element stands for every element.
+func (s *Source) excludesWithin(path string) bool {
+	for end := len(path); end > 0; end = strings.LastIndexAny(path[:end], ".[") {
+		if s.excludes(path[:end]) || s.excludes(element.ReplaceAllString(path[:end], "")) {
+			return true
+		}
+	}
+	return false
+}
+
+// used reports whether time or group_by uses a field. Such a field is not aggregated unless the
+// user lists it.
+func (s *Source) used(path string) bool {
+	if s.lists(path) {
+		return false
+	}
+	return s.Spec.Time != nil && s.Spec.Time.Field == path || s.Spec.Format.HasOwn(path) ||
+		slices.ContainsFunc(s.Groups, func(g GroupColumn) bool {
+			return g.path == path || g.derived.name == path || g.entries && isInside(path, g.path)
+		})
+}
+
+// matches reports whether a glob matches a path, or the name of a field that has dots itself.
+func (sel selector) matches(name string) bool {
+	if !sel.glob {
+		return false
+	}
+	takes := matchesText(sel.text, name)
+	if !takes {
+		takes, _ = sel.reaches(name)
+	}
+	return takes
+}
+
+// matchesText is path.Match for names in which a slash is a character like any other.
+func matchesText(glob, name string) bool {
+	ok, _ := path.Match(strings.ReplaceAll(glob, "/", "\x00"), strings.ReplaceAll(name, "/", "\x00")) // Compile checked the pattern
+	return ok
+}
+
+// stars reports whether a glob takes every name.
+func (sel selector) stars() bool { return strings.Trim(sel.text, "*.") == "" }
+
+// element matches the index of an array element. wave[3] is a path, though it could be a glob
+// too.
+var element = regexp.MustCompile(`\[[0-9]+\]`)
+
+func isFieldGlob(name string) bool {
+	return strings.ContainsAny(element.ReplaceAllString(name, ""), `*?[\`)
+}

@@ -1,0 +1,32 @@
+package planner_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/spec"
+)
+
+func TestErrorsOfEntriesAndHeaders(t *testing.T) {
+	by := func(names ...string) func(*spec.Pipeline) { return func(p *spec.Pipeline) { p.GroupBy = names } }
+	where := func(text string) func(*spec.Pipeline) { return func(p *spec.Pipeline) { p.Sources[0].Where = text } }
+	for want, change := range map[string]func(*spec.Pipeline){
+		"tags.* and tags would both be written as tags":  by("tags.*", "tags"),
+		"unknown metadata $header.*":                     by("$header.*"),
+		`unknown metadata $header["a-b"]`:                by(`$header["a-b"]`),
+		`is written as in $header["device-id"]`:          where(`$header.device-id == "a"`),
+		"number(s) gives the number that a header holds": where(`$header.gain > 1`),
+		"want one header by its name":                    where(`$header != nil`),
+		"$header.n is no field of the value":             func(p *spec.Pipeline) { p.Sources[0].Fields = []string{"$header.n"} },
+		"write {tags: labels}, and labels.* in group_by": func(p *spec.Pipeline) { p.Sources[0].Map = map[string]string{"tags.*": "labels"} },
+		"device is one value, and has no entries; write d": func(p *spec.Pipeline) {
+			p.GroupBy, p.Sources[0].Map = []string{"device.*"}, map[string]string{"$header.d": "device"}
+		},
+	} {
+		if _, err := planner.Compile(testkit.Sample(change), planner.Options{}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}

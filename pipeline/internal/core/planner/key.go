@@ -1,0 +1,89 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file types $key, and checks how a spec uses keys and their fields.
+
+// keyType is the type of $key in expressions.
+func (s *Source) keyType() expression.Type {
+	if s.Spec.Key != "" {
+		return expression.Whole
+	}
+	return expression.Text
+}
+
+// keyAdvice completes the error of an expression that uses $key as a number.
+func keyAdvice(msg string) string {
+	if !strings.Contains(msg, metaKey+" is a string") || !strings.Contains(msg, "number") {
+		return ""
+	}
+	return "; for a numeric key, write $key.value, or key: int32 or key: int64 in the source if Kafka's integer serializers write the keys"
+}
+
+// keyColumn gives the slot from which an expression reads $key.
+func (s *Source) keyColumn(r expression.Read) int {
+	if s.Spec.Key != "" {
+		return s.column(metaKey, formOf(r.Type))
+	}
+	return s.column(metaKey, stream.Text)
+}
+
+// keyTypes are the types of $key as a group value.
+func (p *Plan) keyTypes() (types []stream.KeyType) {
+	for _, s := range p.Spec.Sources {
+		if s.Key != "" {
+			types = append(types, stream.KeyInteger)
+		} else {
+			types = append(types, stream.KeyText)
+		}
+	}
+	slices.Sort(types)
+	return slices.Compact(types)
+}
+
+// checkKeyUses finds the key and headers in fields, and the whole key as event time.
+func (p *Plan) checkKeyUses(s *Source) (errs spec.Errors) {
+	for i, name := range s.Spec.Fields {
+		if name == metaKey || stream.IsKeyField(name) {
+			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s.fields[%d]", s.Spec.Path, i),
+				"%s is no field of the value; want it in derive, as in {n: $key.n} or {n: number($key)}", name))
+		} else if stream.IsHeader(name) {
+			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s.fields[%d]", s.Spec.Path, i),
+				"%s is no field of the value; want it in derive, as in {n: number($header.n)}", name))
+		}
+	}
+	if s.Spec.Time != nil && s.Spec.Time.Field == metaKey {
+		errs = append(errs, p.Spec.Errorf(s.Spec.Path+".time.field", "$key is no field; want a derived field, such as {at: $key} or {at: number($key)}"))
+	}
+	return errs
+}
+
+// ReadsKey reports whether the spec names the source's keys, or a field of them.
+func (s *Source) ReadsKey() bool {
+	return slices.ContainsFunc(s.columns, func(c stream.Column) bool { return c.Path == metaKey || stream.IsKeyField(c.Path) })
+}
+
+// CheckKeys compares the fields of keys that the spec names with some keys of a source. The error is
+// spec.Errors.
+func (p Opened) CheckKeys(source int, keys []Schema) error {
+	var errs spec.Errors
+	for _, n := range p.Sources[source].needs {
+		path, ok := strings.CutPrefix(n.path, stream.InKey)
+		switch typ, fits, found := describe(keys, path, n.form); {
+		case !ok || fits || len(keys) == 0:
+		case found:
+			errs = append(errs, p.Spec.ErrorAt(n.at, n.offset, "field %s is %s, not %s", n.name, typ, want(n.form)))
+		default:
+			errs = append(errs, p.Spec.ErrorAt(n.at, n.offset, "the keys have no field %s%s", path, suggest(path, keys)))
+		}
+	}
+	return errs.Err()
+}

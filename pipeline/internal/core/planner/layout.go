@@ -1,0 +1,127 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// Layout is the columns that decoders fill, for one source of one shard. Columns are only ever
+// added, in the order in which writer schemas bring their fields. So a batch that was decoded
+// earlier has a prefix of the columns of a later one.
+type Layout struct {
+	Columns []stream.Column
+	Numbers int // columns in Batch.Numbers
+	Texts   int // columns in Batch.Texts
+	Fields  []stream.Field
+	Groups  []stream.GroupField // by part of group_by, with the types that schemas have shown so far
+
+	source *Source
+	fixed  int            // inputs of the plan
+	joined int            // inputs of the fields that have accumulators of their own
+	rests  bool           // operations look at rests
+	names  map[string]int // of Fields
+	types  []inputType    // that schemas have shown so far
+}
+
+// NewLayout makes the layout that a source has before any schema is known.
+func (p *Plan) NewLayout(source int) *Layout {
+	s := p.parts.Sources[source]
+	l := &Layout{
+		Columns: slices.Clone(s.columns), Numbers: s.Numbers, Texts: s.Texts, Fields: slices.Clone(s.fields),
+		source: s, fixed: len(p.parts.Inputs), names: map[string]int{}, rests: tellsApart(p.parts.Kinds),
+	}
+	for i, g := range s.Groups[:len(s.Groups)-len(p.Spec.Series)] {
+		field := p.parts.Groups[i]
+		field.Types = slices.Concat(field.Types, g.types)
+		l.Groups = append(l.Groups, field)
+	}
+	for i, f := range l.Fields {
+		l.names[f.Name] = i
+	}
+	return l
+}
+
+// Add gives f a column and accumulators, if it has none yet. It fails if another field of the
+// source has the name.
+func (l *Layout) Add(f stream.Field) error {
+	if i, ok := l.names[f.Name]; ok {
+		switch have := l.Fields[i].Path; {
+		case l.Fields[i].Slot == Absent:
+			return &stream.Stop{Msg: fmt.Sprintf("field %s of the source has the name of a derived field, %s: give the derived field another name, or exclude the field by exclude_fields", f.Path, f.Name)}
+		case have != f.Path:
+			return &stream.Stop{Msg: fmt.Sprintf("fields %s and %s of the source are both named %s: give one another name with map, or exclude it", have, f.Path, f.Name)}
+		}
+		return nil
+	}
+	listed := l.source.lists(f.Path)
+	shared := listed || !l.source.Spec.Format.Schemaless()
+	f.Slot = l.column(f.Path, stream.Number, shared, !listed)
+	if i, ok := l.source.bare[f.Path]; ok && shared {
+		f.Input = i
+	} else {
+		f.Input = l.fixed + l.joined
+		l.joined++
+		if l.rests {
+			f.Rests = l.column(f.Path, stream.Rest, shared, !listed)
+			l.joined++
+		}
+	}
+	l.names[f.Name] = len(l.Fields)
+	l.Fields = append(l.Fields, f)
+	return nil
+}
+
+// Remember adds the fields of stored state that the layout lacks.
+func (l *Layout) Remember(fields []stream.Field) error {
+	for _, f := range fields {
+		if i, ok := l.names[f.Name]; ok && l.Fields[i].Path == f.Path {
+			continue
+		}
+		if err := l.Add(stream.Field{Path: f.Path, Name: f.Name, Doc: f.Doc, Units: f.Units, Description: f.Description}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// column is the slot of a field's numbers, or of their rests. Whether a record can be used must not depend on the
+// schemas that this process has met, or a replay would decide otherwise. So a field that the
+// spec does not list by name is missing where it is not a number.
+//
+// It is shared with the expressions that name the field, except for plain JSON, where each
+// value has a type of its own: expressions take true for 1, and the operations of a field
+// that is not listed do not.
+func (l *Layout) column(path string, form stream.Form, shared, optional bool) int {
+	for _, c := range l.Columns {
+		if shared && c.Path == path && c.Form == form {
+			return c.Slot
+		}
+	}
+	l.Columns = append(l.Columns, stream.Column{Path: path, Form: form, Slot: l.Numbers, Optional: optional})
+	l.Numbers++
+	return l.Numbers - 1
+}
+
+// Group notes the types of values that a field which group_by or an aggregate reads can have. It reports whether
+// one of them is new.
+func (l *Layout) Group(f stream.Field, types []stream.KeyType) (grew bool) {
+	grew = l.noteTypes(f.Path, types)
+	for i, g := range l.source.Groups[:len(l.Groups)] {
+		if g.Kind != GroupKey || g.path != f.Path && !slices.Contains(g.from, f.Path) {
+			continue
+		}
+		to := &l.Groups[i]
+		if g.path == f.Path && to.Doc == "" && to.Units == "" && to.Description == "" {
+			to.Doc, to.Units, to.Description = f.Doc, f.Units, f.Description
+		}
+		for _, t := range types {
+			if !slices.Contains(to.Types, t) {
+				to.Types = append(to.Types, t)
+				grew = true
+			}
+		}
+	}
+	return grew
+}

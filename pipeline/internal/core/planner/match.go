@@ -1,0 +1,238 @@
+package planner
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"regexp"
+	"regexp/syntax"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// Sink is the topic that results of a source topic go to.
+func (p *Plan) Sink(topic string) string {
+	name := strings.ReplaceAll(p.Spec.Sink.Topic, stream.Placeholder, topic)
+	if !stream.Captures.MatchString(name) {
+		return name
+	}
+	var found []string
+	if i, ok := p.SourceOf(topic); ok && p.parts.Sources[i].regex != nil {
+		found = p.parts.Sources[i].regex.FindStringSubmatch(topic)
+	}
+	return stream.Captures.ReplaceAllStringFunc(name, func(c string) string {
+		if n, err := strconv.Atoi(c[1 : len(c)-1]); err == nil && n < len(found) {
+			return found[n]
+		}
+		return ""
+	})
+}
+
+// Shard names what a partition moves between workers with: all partitions that feed its sink
+// topic, or under shard: partition itself alone.
+func (p *Plan) Shard(id stream.Partition) string {
+	if p.Spec.Shard == spec.ShardPartition {
+		return fmt.Sprintf("topic %s, partition %d", id.Topic, id.ID)
+	}
+	return p.Sink(id.Topic)
+}
+
+// DeadLetter is the topic for records that cannot be used.
+func (p *Plan) DeadLetter() string {
+	return cmp.Or(p.Spec.DeadLetters, p.Spec.Identity()+"-dead-letter")
+}
+
+// SourceOf gives the source that a topic belongs to: the one that names it exactly, else the
+// first whose patterns match it.
+func (p *Plan) SourceOf(topic string) (int, bool) {
+	for i, s := range p.parts.Sources {
+		if !matchesAny(s.Spec.Exclude, topic) && slices.Contains(s.Spec.Topics, topic) {
+			return i, true
+		}
+	}
+	for i, s := range p.parts.Sources {
+		if !matchesAny(s.Spec.Exclude, topic) && s.named(topic) {
+			return i, true
+		}
+	}
+	return 0, false
+}
+
+// CheckTopic refuses a topic that patterns of two sources match.
+func (p *Plan) CheckTopic(topic string) error {
+	var by []string
+	for _, s := range p.parts.Sources {
+		if matchesAny(s.Spec.Exclude, topic) {
+			continue
+		}
+		if slices.Contains(s.Spec.Topics, topic) {
+			return nil
+		}
+		if s.named(topic) {
+			by = append(by, s.Spec.Path)
+		}
+	}
+	if len(by) > 1 {
+		return stream.StopAt(p.Spec.Errorf(by[1], "topic %s also belongs to %s: exclude it from one of them", topic, by[0]))
+	}
+	return nil
+}
+
+// Matches reports whether a source names the topic. A glob or a regex never matches a topic that
+// one of the writers writes; an exact name may.
+func (p *Plan) Matches(topic string, writers []*Plan) bool {
+	i, ok := p.SourceOf(topic)
+	if !ok {
+		return false
+	}
+	if slices.Contains(p.parts.Sources[i].Spec.Topics, topic) {
+		return true
+	}
+	if strings.HasPrefix(topic, "__") || strings.HasPrefix(topic, statePrefix) {
+		return false
+	}
+	return !slices.ContainsFunc(writers, func(w *Plan) bool { return w.Writes(topic) })
+}
+
+// Exact are the topics that the sources name without a pattern.
+func (p *Plan) Exact() []string {
+	var names []string
+	for _, s := range p.parts.Sources {
+		names = append(names, s.exact()...)
+	}
+	return names
+}
+
+// Writes reports whether the topic is a sink of p or has its dead letters. It is a sink if a
+// topic that a source names leads to it, whether that topic still exists or not.
+func (p *Plan) Writes(topic string) bool {
+	if topic == p.DeadLetter() || slices.ContainsFunc(p.parts.Rollups, func(r *Plan) bool { return r.Writes(topic) }) {
+		return true
+	}
+	if stream.Captures.MatchString(p.Spec.Sink.Topic) {
+		return slices.ContainsFunc(p.parts.Sources, func(s *Source) bool {
+			sinks, err := s.sinks(p.Spec.Sink.Topic)
+			return err == nil && sinks.MatchString(topic) // Compile checked it
+		})
+	}
+	before, after, found := strings.Cut(p.Spec.Sink.Topic, stream.Placeholder)
+	if !found {
+		return topic == p.Spec.Sink.Topic
+	}
+	if len(topic) < len(before)+len(after) || !strings.HasPrefix(topic, before) {
+		return false
+	}
+	rest := topic[len(before):]
+	for end := range len(rest) + 1 {
+		source := rest[:end]
+		if _, ok := p.SourceOf(source); ok && p.Sink(source) == topic {
+			return true
+		}
+	}
+	return false
+}
+
+// sinks gives an expression that matches every sink of the source under a template with
+// captures. Each capture stands for whatever its group can match.
+func (s *Source) sinks(template string) (*regexp.Regexp, error) {
+	groups := map[int]string{}
+	if s.regex != nil {
+		parsed, _ := syntax.Parse(s.Spec.Regex, syntax.Perl)
+		capturing(parsed, groups)
+	}
+	text := regexp.QuoteMeta(strings.ReplaceAll(template, stream.Placeholder, "{0}"))
+	text = regexp.MustCompile(`\\\{[0-9]+\\\}`).ReplaceAllStringFunc(text, func(c string) string {
+		n, _ := strconv.Atoi(c[2 : len(c)-2])
+		if n == 0 {
+			return ".*"
+		}
+		return "(?:" + groups[n] + ")?"
+	})
+	return regexp.Compile(`^(?:` + text + `)$`)
+}
+
+// capturing notes the expression of each group in re, by the number of the group.
+func capturing(re *syntax.Regexp, groups map[int]string) {
+	if re.Op == syntax.OpCapture {
+		groups[re.Cap] = re.Sub[0].String()
+	}
+	for _, sub := range re.Sub {
+		capturing(sub, groups)
+	}
+}
+
+// checkTopics finds sinks that are also sources, and placeholders that stand for nothing.
+func (p *Plan) checkTopics() (errs spec.Errors) {
+	template := p.Spec.Sink.Topic
+	for _, name := range append(p.Exact(), stream.Placeholder) {
+		if p.Sink(name) == name {
+			errs = append(errs, p.Spec.Errorf("sink.topic", "%q would be read and written by this pipeline: results would be aggregated for ever; give the sink another name", name))
+		}
+	}
+	literal := stream.Captures.ReplaceAllString(strings.ReplaceAll(template, stream.Placeholder, ""), "")
+	if strings.ContainsAny(literal, "{}") {
+		errs = append(errs, p.Spec.Errorf("sink.topic", "unknown placeholder in %q; want {topic}, the source topic, or {1}, the first capture of its source's regex", template))
+	}
+	for _, c := range stream.Captures.FindAllString(template, -1) {
+		n, _ := strconv.Atoi(c[1 : len(c)-1])
+		for _, s := range p.parts.Sources {
+			if s.regex == nil || s.regex.NumSubexp() < n {
+				errs = append(errs, p.Spec.Errorf("sink.topic", "%s has no capture %s: want a regex with as many groups, such as regex: \"(.*)-raw\"", s.Spec.Path, c))
+			}
+		}
+	}
+	if stream.Captures.MatchString(template) && literal == "" {
+		errs = append(errs, p.Spec.Errorf("sink.topic", "%q could be the name of a source: want some text beside the captures, such as %s-aggregated", template, template))
+	}
+	for _, name := range p.Exact() {
+		if letters := p.DeadLetter(); letters == name || letters == p.Sink(name) {
+			errs = append(errs, p.Spec.Errorf("dead_letter_topic", "%q is a source or the sink of this pipeline: want a topic of its own for dead letters", letters))
+		}
+	}
+	return append(append(errs, p.checkCaptures()...), p.checkExact()...)
+}
+
+// checkCaptures finds a template whose captures make the expression of its sinks too large.
+func (p *Plan) checkCaptures() (errs spec.Errors) {
+	for _, s := range p.parts.Sources {
+		var wrong *syntax.Error
+		if _, err := s.sinks(p.Spec.Sink.Topic); errors.As(err, &wrong) {
+			errs = append(errs, p.Spec.Errorf("sink.topic", "no regular expression can match its names: %s; want fewer or shorter captures", wrong.Code))
+		}
+	}
+	return errs
+}
+
+// checkExact finds a topic that two sources name.
+func (p *Plan) checkExact() (errs spec.Errors) {
+	by := map[string]string{}
+	for _, s := range p.parts.Sources {
+		for i, name := range s.Spec.Topics {
+			if isGlob(name) {
+				continue
+			}
+			if other, ok := by[name]; ok && other != s.Spec.Path {
+				errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s.topics[%d]", s.Spec.Path, i), "topic %s belongs to %s already: a topic is part of one source", name, other))
+			}
+			by[name] = s.Spec.Path
+		}
+	}
+	return errs
+}
+
+func matchesAny(globs []string, name string) bool {
+	return slices.ContainsFunc(globs, func(g string) bool {
+		ok, _ := path.Match(g, name) // Compile checked the pattern
+		return ok
+	})
+}
+
+func isGlob(name string) bool { return strings.ContainsAny(name, `*?[\`) }
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,104 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file says what to write where a field has another type than its use needs.
+
+// misfit describes such a field. typ is its type, or its value in a sample.
+func (s *Source) misfit(n fieldReference, typ string, known []Schema) string {
+	wrong := typ // a path that leads into a type without members
+	if !strings.HasPrefix(typ, "field ") {
+		wrong = fmt.Sprintf("field %s is %s, not %s", n.name, typ, want(n.form))
+	}
+	switch _, scalar, _ := describe(known, n.path, stream.Key); {
+	case scalar && n.form == stream.Entries:
+		return fmt.Sprintf("%s; write %s without .*", wrong, n.name)
+	case scalar:
+		return wrong + s.conversion(n, typ, known)
+	}
+	if _, object, _ := describe(known, n.path, stream.Entries); object && strings.HasPrefix(n.at, "group_by") {
+		return fmt.Sprintf("%s; write %s.* for all its entries, or a path into it for one", wrong, n.name)
+	}
+	if n.listed {
+		return wrong + offers(n.path, known) + spec.AsList(n.name)
+	}
+	if _, fits, _ := describe(known, n.path+stream.Every, n.form); fits && strings.HasPrefix(n.at, "aggregates.") {
+		return fmt.Sprintf("%s; write %s[*] for all its elements, or %[2]s[0] for the first", wrong, n.name)
+	}
+	for _, schema := range known {
+		for _, path := range schema.Known() {
+			if isInside(path, n.path) && takes(schema, path, n.form) {
+				return wrong + "; write a path into it, such as " + path
+			}
+		}
+	}
+	return wrong
+}
+
+// underAggregates says how to get an operation of a listed field that has strings.
+func (p *Plan) underAggregates(n fieldReference, known []Schema) string {
+	op := slices.IndexFunc(p.Operations, func(f functions.Function) bool { return f.Takes != functions.Numbers })
+	_, isText, _ := describe(known, n.path, stream.Text)
+	if op < 0 || !n.listed || !isText {
+		return ""
+	}
+	name := p.Operations[op].Name
+	return fmt.Sprintf("; operations take numbers: for %s of strings, remove it from fields and write aggregates: {%s: %s}",
+		name, stream.OutputName(name, n.name), quoted(name+"("+p.parts.Sources[0].reference(leafAt(n.name))+")"))
+}
+
+func takes(s Schema, path string, form stream.Form) bool {
+	_, fits, ok := s.Describe(path, form)
+	return fits && ok
+}
+
+func isInside(path, outer string) bool {
+	return strings.HasPrefix(path, outer+".") || strings.HasPrefix(path, outer+"[")
+}
+
+// conversion says how to get the form that is needed from a scalar.
+func (s *Source) conversion(n fieldReference, typ string, known []Schema) string {
+	is := func(form stream.Form) bool { _, fits, _ := describe(known, n.path, form); return fits }
+	x := s.reference(leafAt(strings.ReplaceAll(n.name, stream.Every, "[0]")))
+	switch {
+	case n.form == stream.Boolean && is(stream.Number) && !strings.HasPrefix(typ, `"`):
+		return fmt.Sprintf("; write %s != 0", x)
+	case n.form == stream.Boolean && strings.HasPrefix(typ, `"`):
+		return fmt.Sprintf("; write %s == %s", x, typ)
+	case n.form == stream.Boolean:
+		return fmt.Sprintf(`; compare it with a string, as in %s == "true"`, x)
+	case n.form == stream.Text && is(stream.Boolean):
+		return fmt.Sprintf("; compare it with true or false, as in %s == true", x)
+	case n.form == stream.Text && is(stream.Number):
+		return fmt.Sprintf("; compare it with a number, as in %s == 1", x)
+	case n.form != stream.Number && n.form != stream.Seconds:
+		return ""
+	case strings.Contains(typ, "enum "):
+		return fmt.Sprintf(`; for a number, compare it with a symbol, as in %s == "A" ? 1 : 0`, x)
+	case n.listed:
+		name := stream.AvroName(strings.ReplaceAll(n.name, "]", "")) + "_number"
+		return fmt.Sprintf("; write %s in its place, with derive: {%[1]s: %s}, or %s if it holds times", name, quoted("number("+x+")"), quoted("epoch("+x+")"))
+	}
+	return fmt.Sprintf("; write number(%s), or epoch(%[1]s) if it holds times", x)
+}
+
+// leafAt returns the leaf at a path of the spec.
+func leafAt(path string) (l stream.Leaf) {
+	for part := range strings.SplitSeq(path, ".") {
+		l.Steps = append(l.Steps, stream.Step{Key: element.ReplaceAllString(part, "")})
+		for _, index := range element.FindAllString(part, -1) {
+			i, _ := strconv.Atoi(strings.Trim(index, "[]")) // they are digits
+			l.Steps = append(l.Steps, stream.Step{Array: true, From: i, To: i + 1})
+		}
+	}
+	return l
+}

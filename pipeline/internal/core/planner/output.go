@@ -1,0 +1,83 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// Output is the output record of a shard whose sources have these layouts. A layout is nil if
+// the source has none yet. Output fails if two columns would have the same name.
+func (p *Plan) Output(layouts []*Layout) (stream.Output, error) {
+	out := stream.Output{Operations: p.Operations, Sources: make([][]stream.Field, len(p.parts.Sources))}
+	out.Group = slices.Clone(p.kept())
+	for i, g := range p.parts.Groups {
+		out.Group = append(out.Group, joined(g, i, layouts))
+	}
+	for s, l := range layouts {
+		if l != nil {
+			out.Sources[s] = slices.Clone(l.Fields)
+		}
+	}
+	for i := range p.parts.Aggregates {
+		out.Aggregates = append(out.Aggregates, p.aggregateOf(i, layouts))
+	}
+	return out, p.checkNames(out)
+}
+
+// joined is part i of group_by, with what the layouts say about it.
+func joined(g stream.GroupField, i int, layouts []*Layout) stream.GroupField {
+	g.Types = slices.Clone(g.Types)
+	for _, l := range layouts {
+		if l == nil {
+			continue
+		}
+		of := l.Groups[i]
+		if g.Doc == "" && g.Units == "" && g.Description == "" {
+			g.Doc, g.Units, g.Description = of.Doc, of.Units, of.Description
+		}
+		g.Types = append(g.Types, of.Types...)
+	}
+	slices.Sort(g.Types)
+	g.Types = slices.Compact(g.Types)
+	return g
+}
+
+// taken gives the names of the output record that no field can have, and what has them.
+func (p *Plan) taken() map[string]string {
+	by := map[string]string{}
+	for _, name := range reserved {
+		by[name] = "the window's " + name
+	}
+	for i, g := range p.parts.Groups {
+		by[g.Name] = "group_by's " + p.Spec.GroupBy[i]
+	}
+	for i, g := range p.kept() {
+		by[g.Name] = "window.keep's " + p.Spec.Window.Spans.Keep[i]
+	}
+	return by
+}
+
+// checkNames finds two columns that would have the same name.
+func (p *Plan) checkNames(out stream.Output) error {
+	from := p.taken()
+	for _, a := range out.Aggregates {
+		from[a.Name] = "aggregates." + a.Name
+	}
+	for s, fields := range out.Sources {
+		for _, f := range fields {
+			for _, op := range out.Operations {
+				name, origin := stream.OutputName(op.Name, f.Name), fmt.Sprintf("%s of %s", op.Name, f.Path)
+				if len(out.Sources) > 1 {
+					origin += " in " + p.parts.Sources[s].Spec.Path
+				}
+				if other, ok := from[name]; ok {
+					return stream.StopAt(p.Spec.Errorf(p.parts.Sources[s].Spec.Path, "%s and %s would both be written as %s: rename one with map, or exclude it", other, origin, name))
+				}
+				from[name] = origin
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,167 @@
+// Package planner compiles a spec to a Plan: which topics belong to a pipeline, which fields are
+// read, what is computed of them, and what results look like.
+//
+//	spec.Pipeline -> Compile -> Plan -> Open -> Opened
+//
+// A Plan is immutable and shared. Callers see its spec and ask it questions; the rooms that
+// run it open it, and read its parts as plain data.
+package planner
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"path"
+	"slices"
+
+	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// Plan is a compiled pipeline: immutable, and shared by all that run it.
+type Plan struct {
+	Spec        spec.Pipeline
+	Operations  []functions.Function
+	Fingerprint checkpoint.Fingerprint
+
+	parts parts
+}
+
+// parts are what a plan is made of: plain data, for the rooms that run it.
+type parts struct {
+	stream.Windows
+	Settings               checkpoint.Settings
+	Start                  checkpoint.StartMark
+	Grace, Idle, MaxFuture int64 // ns
+	MaxResults             int   // results
+	MaxOffsets             int   // the size of a commit's offsets, bytes
+	Cells                  int   // the bound of group states for alignment
+	MaxSamples             int64 // values
+
+	Carries   bool                 // results depend on earlier windows, which the state topic keeps
+	CarryMark checkpoint.CarryMark // 0 unless it Carries
+	Snapshots Snapshots
+
+	Spans      *Spans // nil unless another topic declares the windows
+	Sources    []*Source
+	Kinds      []functions.Kind // the accumulators that Operations read, each once
+	Slots      []int            // the index of each operation's kind in Kinds
+	Inputs     []input
+	Calls      []call // each once
+	Aggregates []aggregate
+	Groups     []stream.GroupField
+	Rollups    []*Plan // the further window sizes (rollups.go)
+	Keys       int     // values that identify a group state: those of Groups, then those of series
+	MaxGap     int64   // ns
+}
+
+// Opened is a plan with its parts open. A Plan alone does not show them.
+type Opened struct {
+	*Plan
+	*parts
+}
+
+// Open gives the rooms that run a plan its parts.
+func Open(p *Plan) Opened { return Opened{p, &p.parts} }
+
+// Options say how a plan is run.
+type Options struct {
+	// VM runs every expression on expr's virtual machine. It gives the same results as columns, but
+	// is slower.
+	VM bool
+	// Results is about how many results one commit takes; 0 means 10,000. If two windows have that
+	// many groups each, the second waits for the next commit.
+	Results int
+	// Offsets is about how many bytes the offsets of one commit have; 0 means 700,000.
+	Offsets int
+	// Cells is the bound of alignment (align.go): about how many group states a worker holds open
+	// for the partitions that are ahead, one for each group, pane and partition. 0 means 8,192.
+	Cells int
+}
+
+// Compile checks what a spec means. The error is spec.Errors and has all mistakes.
+func Compile(p spec.Pipeline, o Options) (*Plan, error) {
+	plan := &Plan{
+		Spec:        p,
+		Fingerprint: checkpoint.FingerprintOf(p),
+		parts: parts{
+			Windows:    windowsOf(p.Window),
+			Settings:   checkpoint.SettingsOf(p),
+			Start:      checkpoint.MarkOfStart(p.Start),
+			Grace:      int64(p.Window.Grace),
+			Idle:       int64(p.Idle),
+			MaxFuture:  int64(p.MaxFuture),
+			MaxResults: cmp.Or(o.Results, gatherResults),
+			MaxOffsets: cmp.Or(o.Offsets, maxOffsets),
+			Cells:      cmp.Or(o.Cells, alignCells),
+			MaxSamples: cmp.Or(p.MaxSamples, math.MaxInt64),
+		},
+	}
+	var compilers []*sourceCompiler
+	errs := append(plan.compileOperations(), plan.refuseEvery()...)
+	spanErrs := plan.compileSpans(o)
+	for _, s := range p.Sources {
+		d, bad := plan.compileSource(s)
+		errs = append(errs, bad...)
+		compilers = append(compilers, d)
+		plan.parts.Sources = append(plan.parts.Sources, d.Source)
+	}
+	vm := expression.Options{VM: o.VM}
+	if errs == nil {
+		errs = plan.compileAggregates(compilers, vm)
+		errs = append(errs, plan.compileGroups(compilers)...)
+		errs = append(errs, plan.compileSeries(compilers)...)
+		if errs == nil {
+			errs = plan.compileCarry(compilers)
+		}
+		plan.operateDerived(compilers)
+		plan.addRests(compilers)
+		for _, d := range compilers {
+			d.instantiateUnused()
+			errs = append(errs, d.errs...)
+		}
+		errs = append(errs, plan.checkAggregateNames()...)
+	} else {
+		errs = append(errs, plan.parseAggregates()...)
+	}
+	if errs == nil {
+		for _, d := range compilers {
+			d.finish(vm)
+		}
+	}
+	plan.compileSnapshots()
+	errs = slices.Concat(errs, spanErrs, plan.checkKept(), plan.checkTopics())
+	if errs == nil {
+		return plan, plan.compileRollups(o)
+	}
+	return plan, errs.Err()
+}
+
+// checkAggregateNames finds aggregates whose names belong to groups or the window. Names that
+// belong to fields are found once the fields are known.
+func (p *Plan) checkAggregateNames() (errs spec.Errors) {
+	taken := p.taken()
+	for _, a := range p.Spec.Aggregates {
+		if other, ok := taken[a.Name]; ok {
+			errs = append(errs, p.Spec.Errorf("aggregates."+a.Name, "the name is taken by %s", other))
+		}
+	}
+	return errs
+}
+
+func validGlob(g string) bool {
+	_, err := path.Match(g, "")
+	return err == nil
+}
+
+// DidYouMean suggests a known word near to one that is not known: " (did you
+// mean x?)", or "".
+func DidYouMean(word string, known []string) string {
+	if s := spec.Suggest(word, known); s != "" {
+		return fmt.Sprintf(" (did you mean %s?)", s)
+	}
+	return ""
+}

@@ -1,0 +1,179 @@
+package planner
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file compiles what is computed of each record: derived fields and the
+// condition it must meet. Names are the source's own.
+
+// sourceCompiler is a source while it is compiled.
+type sourceCompiler struct {
+	*Source
+	plan  *Plan
+	where *parsed
+	args  []*parsed   // by parts.Inputs; nil for a column
+	errs  spec.Errors // of derived fields that cannot be read as their uses need
+}
+
+// parsed is an expression that is being compiled, and the place in the spec that holds it.
+type parsed struct {
+	at      string
+	tree    *expression.Tree
+	checked *expression.Checked
+}
+
+// compileRecord checks derive and where, and gives a column to each field that they read.
+func (d *sourceCompiler) compileRecord() (errs spec.Errors) {
+	named, errs := d.parseDerived()
+	if errs == nil {
+		errs = d.checkDerived(named)
+	}
+	if d.Spec.Where == "" {
+		return errs
+	}
+	where := parsed{at: d.Spec.Path + ".where"}
+	var err error
+	if where.tree, err = expression.Parse(d.Spec.Where); err == nil && errs == nil {
+		where.checked, err = where.tree.Infer(d.scope, expression.Boolean)
+	}
+	if err != nil {
+		return append(errs, d.plan.inExpression(where.at, err)...)
+	}
+	if errs == nil {
+		d.where = &where
+		d.reads(where, false)
+	}
+	return errs
+}
+
+// reads gives columns to the fields that an expression reads.
+func (d *sourceCompiler) reads(e parsed, shared bool) {
+	for _, r := range e.checked.Reads {
+		path := r.Name
+		if shared {
+			path = d.path(r.Name)
+		}
+		_, isDerived := d.find(r.Name)
+		switch _, known := d.scope(r.Name); {
+		case d.neverFloat(r):
+		case d.lacks(r.Name) != "":
+			d.errs = append(d.errs, d.plan.Spec.ErrorAt(e.at, r.Offset, "%s", d.lacks(r.Name)))
+		case r.Name == metaKey:
+			d.keyColumn(r)
+		case stream.IsHeader(path) && !isDerived:
+			d.column(path, stream.Text)
+		case isDerived && !d.instantiate(use{r.Name, r.Type}):
+			d.errs = append(d.errs, d.plan.Spec.ErrorAt(e.at, r.Offset, "%s is wanted, and derived field %s, which is %s, can be a number", r.Type, r.Name, d.text(r.Name)))
+		case !known:
+			d.columnIf(path, formOf(r.Type))
+			if r.Type != expression.Rest && r.Type != expression.Float { // the field's value is read too
+				d.needs = append(d.needs, fieldReference{path: path, form: formOf(r.Type), name: r.Name, at: e.at, offset: r.Offset, shared: shared, read: r})
+			}
+		}
+	}
+}
+
+// neverFloat reports whether a read asks if a number of JSON, or the key, is a float. It needs no column.
+// Keys beside JSON can be Avro.
+func (d *sourceCompiler) neverFloat(r expression.Read) bool {
+	return r.Type == expression.Float && (d.Spec.Format.Schemaless() && !stream.IsKeyField(r.Name) || r.Name == metaKey || stream.IsHeader(r.Name))
+}
+
+// finish compiles the expressions, now that every column has its place. The columns of the
+// decoder come first, then derived fields, then the topic and the partition.
+func (d *sourceCompiler) finish(o expression.Options) {
+	numbers, texts := d.Numbers, d.Texts
+	for i := range d.instances {
+		next := &numbers
+		if d.instances[i].inTexts() {
+			next = &texts
+		}
+		d.instances[i].slot = *next
+		*next++
+	}
+	slot := func(r expression.Read) int {
+		switch r.Name {
+		case metaKey:
+			if d.neverFloat(r) {
+				return Absent
+			}
+			return d.keyColumn(r)
+		case metaTopic:
+			d.Meta = true
+			return texts
+		case metaPartition:
+			d.Meta = true
+			return numbers
+		}
+		if _, isDerived := d.find(r.Name); isDerived || d.neverFloat(r) {
+			return d.slotOf(use{r.Name, r.Type})
+		}
+		return d.columnIf(r.Name, formOf(r.Type))
+	}
+	for i, in := range d.instances {
+		d.instances[i].expr = in.checked.Compile(slot, o)
+	}
+	if d.where != nil {
+		d.Source.Where = d.where.checked.Compile(slot, o)
+		d.Tests = d.columnsOf(d.where.checked)
+	}
+	outside := func(r expression.Read) int {
+		if _, known := d.scope(r.Name); !known {
+			r.Name = d.path(r.Name)
+		}
+		return slot(r)
+	}
+	for i, e := range d.args {
+		in := &d.Inputs[i]
+		if in.Spread != nil {
+			in.Expr = e.checked.Compile(in.Spread.slot(outside), o)
+		} else if e != nil {
+			in.Expr = e.checked.Compile(outside, o)
+		}
+		if in.derived.name != "" {
+			in.Slot = d.slotOf(in.derived)
+		}
+	}
+	for i := range d.Groups {
+		if g := &d.Groups[i]; g.derived.name != "" {
+			g.Slot, g.Rest = d.slotOf(g.derived), d.slotOf(use{g.derived.name, expression.Rest})
+		}
+	}
+}
+
+// columnsOf gives the columns that an expression reads, itself or by derived fields.
+func (d *sourceCompiler) columnsOf(e *expression.Checked) (columns []stream.Column) {
+	d.eachRead(e, func(r expression.Read) {
+		c, ok := d.findColumn(r.Name, formOf(r.Type))
+		if _, isDerived := d.find(r.Name); ok && !isDerived && !slices.Contains(columns, c) {
+			columns = append(columns, c)
+		}
+	})
+	return columns
+}
+
+// forms are the forms in which fields are read for each type of an expression.
+var forms = map[expression.Type]stream.Form{
+	expression.Number: stream.Number, expression.Boolean: stream.Boolean, expression.Text: stream.Text, expression.Value: stream.Key,
+	expression.Presence: stream.Presence, expression.Seconds: stream.Seconds, expression.Rest: stream.Rest, expression.Float: stream.Float,
+}
+
+func formOf(t expression.Type) stream.Form { return forms[t] }
+
+// inExpression gives the mistakes of an expression their places in the spec.
+func (p *Plan) inExpression(at string, err error) (errs spec.Errors) {
+	var all expression.Errors
+	if !errors.As(err, &all) {
+		return spec.Errors{p.Spec.Errorf(at, "%v", err)}
+	}
+	for _, e := range all {
+		errs = append(errs, p.Spec.ErrorAt(at, e.Offset, "%s%s", e.Msg, keyAdvice(e.Msg)+headerAdvice(e.Msg)))
+	}
+	return errs
+}

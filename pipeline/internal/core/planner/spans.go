@@ -1,0 +1,86 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// Spans is the compiled window.from. Its topic is read by two plans, whose event times are the start and the
+// end of a span. So it can have every format, and every form of time, that a source can have.
+type Spans struct {
+	spans.Rules
+	Topic      string
+	Start, End *Plan // their groups are the fields that are kept
+	TAI        bool
+}
+
+// compileSpans compiles window.from, if there is one.
+func (p *Plan) compileSpans(o Options) (errs spec.Errors) {
+	s := p.Spec.Window.Spans
+	if s == nil {
+		return nil
+	}
+	compile := func(reader spec.Pipeline) *Plan {
+		plan, err := Compile(reader, o)
+		wrong, _ := err.(spec.Errors) //nolint:errorlint // Compile returns no other
+		errs = append(errs, wrong...)
+		return plan
+	}
+	start, end := p.Spec.SpanReaders()
+	p.parts.Spans = &Spans{spans.Rules{Wait: int64(s.Wait), Overlap: s.Overlap}, s.Topic(), compile(start), compile(end), s.Scale == spec.ScaleTAI}
+	if s.Start.Field == s.End.Field {
+		errs = append(errs, p.Spec.Errorf("window.end", "%s is the start too: want another field; for a duration, write from: {topic: %s, derive: {end: %[1]s + seconds}} and end: end", s.End.Field, s.Topic()))
+	}
+	for i, name := range s.Keep {
+		if _, entries := stream.ObjectOf(name); entries {
+			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("window.keep[%d]", i), "found %s, want fields by their names", name))
+		}
+	}
+	return errs
+}
+
+// checkKept finds names that window.keep shares with group_by, and a topic of spans that the plan writes.
+func (p *Plan) checkKept() (errs spec.Errors) {
+	for i, kept := range p.kept() {
+		if slices.ContainsFunc(p.parts.Groups, func(g stream.GroupField) bool { return g.Name == kept.Name }) {
+			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("window.keep[%d]", i),
+				"group_by has %s too. A span holds the records of all groups: to have both, rename one with map", kept.Name))
+		}
+	}
+	if s := p.parts.Spans; s != nil && p.Writes(s.Topic) {
+		errs = append(errs, p.Spec.Errorf("window.from", "%s is written by this pipeline: want the topic whose records say when spans start and end", s.Topic))
+	}
+	return errs
+}
+
+// kept are the values that results have of their spans, before those of group_by.
+func (p *Plan) kept() []stream.GroupField {
+	if p.parts.Spans == nil {
+		return nil
+	}
+	return p.parts.Spans.End.parts.Groups
+}
+
+// ResultGroups are the values that tell the results of one window apart.
+func (p Opened) ResultGroups() []stream.GroupField { return slices.Concat(p.kept(), p.Groups) }
+
+// Declares reports whether a topic declares the plan's windows.
+func (p Opened) Declares(topic string) bool { return p.Spans != nil && p.Spans.Topic == topic }
+
+// LookBack completes the positions that Locate gave, once the topic of spans is read to its end.
+func (p Opened) LookBack(positions []checkpoint.Position, ledger *spans.Ledger, o checkpoint.Origin, log checkpoint.Log) error {
+	return p.rules().LookBack(positions, ledger, o, log)
+}
+
+// Named are the topics that the plan names without a pattern: those of Exact, and that of window.from.
+func (p Opened) Named() []string {
+	if p.Spans == nil {
+		return p.Exact()
+	}
+	return append(p.Exact(), p.Spans.Topic)
+}

@@ -1,0 +1,93 @@
+package planner
+
+import (
+	"fmt"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/spec"
+	"hash/crc32"
+	"regexp"
+	"slices"
+)
+
+// This file says which plans have state, and where it is kept.
+
+// statePrefix begins the name of every state topic. Patterns of sources do not match such topics.
+const statePrefix = "aggrun-state."
+
+var notInTopics = regexp.MustCompile(`[^a-zA-Z0-9._-]`)
+
+// StateTopic returns the name of a consumer group's state topic. The name of a group can be longer than
+// that of a topic, and have other characters.
+func StateTopic(group string) string {
+	const longest = 200
+	name := notInTopics.ReplaceAllString(group, "_")
+	if name != group || len(name) > longest {
+		name = fmt.Sprintf("%.*s-%08x", longest, name, crc32.ChecksumIEEE([]byte(group)))
+	}
+	return statePrefix + name
+}
+
+// UsesState reports whether the plan may write to its state topic.
+func (p Opened) UsesState() bool {
+	return slices.ContainsFunc(p.Sizes(), func(size *Plan) bool { return size.parts.Carries || size.parts.Snapshots.Enabled })
+}
+
+// Retention returns how long sources have to keep their records: for replay alone, and with snapshots, ns.
+func (p Opened) Retention() (replay, least int64) {
+	for _, size := range p.Sizes() {
+		need := 4 * int64(size.Spec.Window.Longest()+size.Spec.Window.Grace)
+		if size.Spec.Window.Kind() == spec.KindSessions { // they are the longest only at worst
+			need /= 2
+		}
+		if replay = max(replay, need); size.parts.Snapshots.Enabled {
+			need = checkpoint.Minute
+		}
+		least = max(least, need)
+	}
+	return replay, least
+}
+
+// Snapshots says when the open windows of a partition are saved.
+type Snapshots struct {
+	Enabled     bool
+	First, Next int64 // the records that a shard may have to read again without a snapshot, and with one
+	Gap         int64 // the least time between snapshots that retention asks for, ns
+
+	label uint64
+}
+
+// defaultReplay is the max_replay of a spec that sets none.
+const defaultReplay = 50_000_000
+
+// longWindow is the size from which windows have snapshots. Shorter ones never use the state topic.
+const longWindow = 10 * checkpoint.Minute
+
+// compileSnapshots needs the inputs.
+func (p *Plan) compileSnapshots() {
+	p.parts.Snapshots = Snapshots{
+		Enabled: p.Spec.Window.Kind() == spec.KindClock && int64(p.Spec.Window.Size) >= longWindow,
+		First:   5_000_000, Next: 500_000, Gap: 10e9,
+		label: p.Fingerprint.SnapshotLabel(p.shape()),
+	}
+}
+
+// shape describes what group states hold. min_sample_size decides whether they keep their first values.
+func (p *Plan) shape() string {
+	shape := fmt.Sprintf("%d %d", p.Spec.MinSample, p.parts.Kinds)
+	for _, in := range p.parts.Inputs {
+		shape += fmt.Sprintf("\n%q %d %t %t %d", in.of, in.Kinds, in.Text, in.Mixed, in.rests)
+	}
+	return shape
+}
+
+// SnapshotLabel identifies the snapshots of a topic that this plan can continue from.
+func (p Opened) SnapshotLabel(topic string) uint64 {
+	source, _ := p.SourceOf(topic)
+	return p.Snapshots.label + uint64(source)
+}
+
+// LimitsReplay reports whether a restart is refused beyond max_replay. With snapshots, a long replay is the way
+// out when one is lost, so only a limit that the spec sets counts.
+func (p Opened) LimitsReplay() bool {
+	return !p.Snapshots.Enabled || p.Spec.MaxReplay != defaultReplay
+}

@@ -1,0 +1,172 @@
+package planner
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file compares the list of a source's fields with the schemas of its records. A name that no
+// schema has is a mistake. So is a glob that takes nothing, if nothing else in the list does.
+
+// checkTaken checks the fields that a source lists, and its globs. It reports one mistake for
+// each item of the list. idle are globs without effect, beside items that take something or derived
+// fields that have operations.
+func (p *Plan) checkTaken(source int, schemas func(source int) []Schema) (errs, idle spec.Errors) {
+	s := p.parts.Sources[source]
+	last, some := -1, len(s.fields) > 0
+	for _, sel := range s.take {
+		if s.derives(sel) {
+			some = true
+		}
+		if sel.item == last || s.derives(sel) {
+			continue
+		}
+		at := fmt.Sprintf("%s.fields[%d]", s.Spec.Path, sel.item)
+		check := func() (spec.Error, bool) { return p.checkGlob(at, sel.text, schemas(source)) }
+		if !sel.glob {
+			n := fieldReference{path: sel.text, form: stream.Number, name: sel.text, at: at, listed: true}
+			check = func() (spec.Error, bool) { return p.checkNeed(source, n, schemas) }
+		}
+		e, wrong := check()
+		switch {
+		case !wrong:
+			some = true
+			continue
+		case sel.glob:
+			idle = append(idle, e)
+		default:
+			errs = append(errs, e)
+		}
+		last = sel.item
+	}
+	if !some {
+		return append(errs, idle...), nil
+	}
+	return errs, idle
+}
+
+// derives reports whether an item of fields takes a derived field.
+func (s *Source) derives(sel selector) bool {
+	return slices.ContainsFunc(s.Derived, func(d derived) bool { return sel.text == d.name || sel.matches(d.name) })
+}
+
+// checkGlob finds a glob that takes no number of any schema. One of stars alone is what a source
+// without fields has, and is no mistake.
+func (p *Plan) checkGlob(at, glob string, known []Schema) (e spec.Error, wrong bool) {
+	if len(p.Operations) == 0 || strings.Trim(glob, "*") == "" {
+		return e, false
+	}
+	var schemas []Numbers
+	for _, s := range known {
+		if n, ok := s.(Numbers); ok {
+			schemas = append(schemas, n)
+		}
+	}
+	if some, err := takesOne(glob, schemas); err != nil {
+		return p.Spec.Errorf(at, "%v", err), true
+	} else if some || len(schemas) < len(known) || len(known) == 0 {
+		return e, false
+	}
+	return p.Spec.Errorf(at, "%s", noNumber(glob, known, schemas)), true
+}
+
+// takesOne reports whether a glob takes a number of a schema.
+func takesOne(glob string, schemas []Numbers) (some bool, err error) {
+	sel := selector{text: glob, glob: true}
+	for _, s := range schemas {
+		found, err := s.Expand(glob)
+		if err != nil || len(found) > 0 || slices.ContainsFunc(s.Fields(), func(f stream.Field) bool { return sel.matches(f.Path) }) {
+			return true, err
+		}
+	}
+	return false, nil
+}
+
+// noNumber says why a glob takes no number, and what to write instead.
+func noNumber(glob string, known []Schema, schemas []Numbers) string {
+	var others []string
+	for _, s := range schemas {
+		others = append(others, s.Offer(glob)...)
+	}
+	if len(others) > 0 {
+		return glob + " takes no field, since globs take plain numbers alone" + instead(others)
+	}
+	elements, first := asRange(glob)
+	if slices.ContainsFunc(schemas, func(s Numbers) bool { _, ok := s.Number(first); return ok }) {
+		return glob + " takes no field, since [a-z] stands for one character" + instead([]string{elements})
+	}
+	return "no source topic has a number at " + glob + cmp.Or(offers(glob, known), suggest(strings.Trim(glob, "*?"), known))
+}
+
+// instead says what to write in fields.
+func instead(offers []string) string {
+	offers = slices.Compact(slices.Sorted(slices.Values(offers)))
+	text := "; write " + strings.Join(offers, ", ")
+	if strings.Contains(text, "[0:N]") {
+		text += " (N: how many elements)"
+	}
+	if strings.Contains(text+",", "."+stream.AnyKey+",") || strings.Contains(text, "."+stream.AnyKey+".") {
+		text += " (KEY: a key of the map)"
+	}
+	return text
+}
+
+// suggest suggests a name near to one that no schema has, or else where records have a number of
+// that name.
+func suggest(name string, known []Schema) string {
+	var near, inner []string
+	for _, s := range known {
+		for _, path := range s.Known() {
+			near = append(near, path, path[:strings.IndexAny(path+".", ".[")])
+		}
+		if n, ok := s.(Numbers); ok && len(inner) == 0 {
+			found, _ := n.Expand("**." + name) // only a suggestion
+			for _, f := range found {
+				inner = append(inner, f.Path)
+			}
+		}
+	}
+	slices.Sort(near)
+	if text := DidYouMean(name, slices.Compact(near)); text != "" || len(inner) == 0 {
+		return text
+	}
+	return fmt.Sprintf(" (did you mean %s?)", inner[0])
+}
+
+// offers says what to list instead of a record or an array, or of a path that leads wrongly into one.
+func offers(at string, known []Schema) string {
+	for end := len(at); end > 0; end = strings.LastIndexAny(at[:end], ".[") {
+		for _, s := range known {
+			if isFieldGlob(at[:end]) {
+				break
+			}
+			if schema, ok := s.(Numbers); ok {
+				if offers := schema.Offer(at[:end]); len(offers) > 0 {
+					return instead(offers)
+				}
+			}
+		}
+	}
+	return ""
+}
+
+var digits = regexp.MustCompile(`\[([0-9]{1,9})-([0-9]{1,9})\]$`)
+
+// asRange reads a glob that ends with a class of digits, such as wave[0-3], as a range of elements.
+// It returns the range and its first element.
+func asRange(glob string) (elements, first string) {
+	r := digits.FindStringSubmatch(glob)
+	if r == nil {
+		return "", ""
+	}
+	last, _ := strconv.Atoi(r[2])
+	name := strings.TrimSuffix(glob, r[0])
+	return fmt.Sprintf("%s[%s:%d]", name, r[1], last+1), fmt.Sprintf("%s[%s]", name, r[1])
+}

@@ -1,0 +1,47 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file finds where a spec reads a field and does not provide for records without it.
+
+// CheckDefaults finds the fields of a source that expressions and group_by read, and for which Avro's
+// own readers have a fallback in older records. Operations are left alone: a default is no measurement.
+// The error is spec.Errors.
+func (p Opened) CheckDefaults(source int, fallback func(path string) (expression string, ok bool)) error {
+	var errs spec.Errors
+	s := p.Sources[source]
+	for _, n := range s.unguarded() {
+		value, ok := fallback(n.path)
+		if !ok {
+			continue
+		}
+		advice := fmt.Sprintf("write (%s ?? %s) in its place, and quote the expression in YAML", n.name, value)
+		if strings.HasPrefix(n.at, "group_by") {
+			name := stream.AvroName(strings.TrimPrefix(n.name, "$")) + "_or_default"
+			advice = fmt.Sprintf("write derive: {%s: '%s ?? %s'} in the source, and group by %[1]s", name, n.path, strings.ReplaceAll(value, "'", "''"))
+		}
+		if e := p.Spec.ErrorAt(n.at, n.offset, "%s is missing in older records: %s", n.name, advice); !slices.Contains(errs, e) {
+			errs = append(errs, e)
+		}
+	}
+	return errs.Err()
+}
+
+// unguarded returns the uses of fields without ?? or a comparison with nil. A field that where requires
+// is guarded everywhere.
+func (s *Source) unguarded() []fieldReference {
+	where := strings.Join(strings.Fields(s.Spec.Where), "")
+	return slices.DeleteFunc(slices.Clone(s.needs), func(n fieldReference) bool {
+		required := slices.ContainsFunc(s.needs, func(w fieldReference) bool {
+			return w.path == n.path && w.at == s.Spec.Path+".where" && strings.Contains(where, w.name+"!=nil")
+		})
+		return n.listed || n.form == stream.Time || n.form == stream.Entries || n.path == "" || n.read.Guarded || required
+	})
+}

@@ -1,0 +1,100 @@
+package windows
+
+import (
+	"encoding/binary"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
+)
+
+// This file lists the results of plans that have a carry. A group state is then one series, and the series
+// of a group lie side by side, in the panes as in the carry. Each window reads the carry and moves it on to
+// the start of the next one, so the functions of series are computed at once, and the others later.
+
+// carriedEnd corrects the end of the next window with a result: it is the very next one, if windows
+// without records have results and a group is still known.
+func (cs *Store) carriedEnd(e Emission, from, end int64, found bool) (int64, bool) {
+	if e.Carry == nil || !cs.plan.Spec.Window.Empty || from == stream.None || !cs.plan.Lasts(e.Carry.Latest(), cs.plan.Undecided(from)) {
+		return end, found
+	}
+	return cs.plan.FirstEnd(cs.plan.Pane(from)), true
+}
+
+// carriedResults adds the results of a window. Its shares are in the order of their series.
+func (cs *Store) carriedResults(e Emission, start, end int64, shares []paneState) {
+	f, empty := &cs.emitter.follower, cs.plan.Spec.Window.Empty
+	f.beginWindow(start, end)
+	for known := e.Carry.Series(); len(shares) > 0 || empty && len(known) > 0; {
+		var id string // of the next group
+		if len(shares) > 0 && (!empty || len(known) == 0 || keyOf(shares[0]) < known[0].Key) {
+			id = cs.groupPart(keyOf(shares[0]))
+		} else {
+			id = cs.groupPart(known[0].Key)
+		}
+		known = carry.From(known, id)
+		n := leading(shares, func(s paneState) bool { return strings.HasPrefix(keyOf(s), id) })
+		k := leading(known, func(s *carry.Series) bool { return strings.HasPrefix(s.Key, id) })
+		if n > 0 || slices.ContainsFunc(known[:k], func(s *carry.Series) bool { return cs.plan.Lasts(s.Newest(), start) }) {
+			cs.carriedResult(e, start, end, groupID(id), shares[:n], known[:k])
+		}
+		shares, known = shares[n:], known[k:]
+	}
+	e.Carry.Sort()
+}
+
+// carriedResult adds the result of one group, which may have no shares.
+func (cs *Store) carriedResult(e Emission, start, end int64, id groupID, shares []paneState, known []*carry.Series) {
+	c := &cs.emitter
+	r := stream.Result{Sink: e.Sink, Key: e.Key, Start: start, End: end}
+	switch {
+	case len(cs.plan.Groups) == 0:
+	case len(shares) > 0 && len(cs.plan.Groups) == cs.plan.Keys:
+		r.Group, r.Key = shares[0].state.group.name()
+	default:
+		r.Group, r.Key = (&group{id: id}).name()
+	}
+	carried := c.room(len(c.follower.reads))
+	c.follower.group(carried, shares, known)
+	c.add(&r, e.Fields, shares, carried)
+}
+
+// keyOf is the key of a share's series.
+func keyOf(s paneState) string {
+	if s.state.group == nil {
+		return ""
+	}
+	return string(s.state.group.id)
+}
+
+// groupPart is the start of a series' key that identifies its group.
+func (cs *Store) groupPart(key string) string {
+	end := 0
+	for range cs.plan.Groups {
+		end += lengthBytes + int(binary.BigEndian.Uint32([]byte(key[end:end+lengthBytes])))
+	}
+	return key[:end]
+}
+
+// leading is how many items from the first one on have a property.
+func leading[T any](items []T, has func(T) bool) (n int) {
+	for n < len(items) && has(items[n]) {
+		n++
+	}
+	return n
+}
+
+// fillCarried puts the carried values of a result's fields among their other operations, and returns
+// those of the calls. The order is that of follower.reads.
+func (c *emitter) fillCarried(r *stream.Result, carried []float64) (ofCalls []float64) {
+	ofCalls, carried = carried[:len(c.plan.Calls)], carried[len(c.plan.Calls):]
+	for _, values := range r.Fields {
+		for i := range values {
+			if c.plan.Operations[i%len(c.plan.Operations)].OfTotal != nil {
+				values[i], carried = carried[0], carried[1:]
+			}
+		}
+	}
+	return ofCalls
+}

@@ -1,0 +1,64 @@
+package windows
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+)
+
+// gathering holds the few records of several group states together.
+type gathering struct {
+	records
+	rests bool // some inputs have rests
+
+	times               []int64    // empty until they are needed
+	column, columnRests []float64  // room for the values of one input
+	second              []float64  // and for those of its second argument
+	folder              foldBuffer // room for those that are not missing
+}
+
+// of takes the records of shares, in their order. width is the number of inputs.
+func (g *gathering) of(width int, shares []paneState) {
+	g.empty()
+	g.width, g.times = width, g.times[:0]
+	for i := range shares {
+		g.append(&shares[i].state.few)
+	}
+	g.rows = slices.Grow(g.rows, 3) // QEMU reads a whole vector of four, even lanes that are masked
+}
+
+// fold folds the values of an input. Rests are folded with the values that they belong to.
+func (g *gathering) fold(into *fieldState, input int, plan planner.Opened) {
+	if len(into.accumulators) == 0 {
+		return
+	}
+	if len(g.times) == 0 {
+		g.times = g.appendTimes(g.times)
+	}
+	g.column = g.appendColumn(g.column[:0], input)
+	if input < len(plan.Inputs) && plan.Inputs[input].Paired {
+		g.foldPair(into, input, plan)
+		return
+	}
+	times, values, rests := g.times, g.column, []float64(nil)
+	if g.rests {
+		rests = g.restsAt(plan.Rests(input))
+	}
+	if slices.ContainsFunc(values, missing) {
+		times, values, rests = g.folder.present(times, values, rests)
+	}
+	if len(values) > 0 {
+		into.add(times, values, rests, int64(plan.Spec.MinSample))
+	}
+}
+
+// restsAt gives the rests that an input holds, or nil if they are all 0.
+func (g *gathering) restsAt(input int) []float64 {
+	if input <= 0 {
+		return nil
+	}
+	if g.columnRests = g.appendColumn(g.columnRests[:0], input); !slices.ContainsFunc(g.columnRests, lost) {
+		return nil
+	}
+	return g.columnRests
+}

@@ -1,0 +1,113 @@
+package windows
+
+import (
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file has group states that are in no pane, for windows that each group has for itself. The caller keeps
+// them, and says which of them make a result.
+
+// Loose is the state of some records of one group and partition. The zero Loose has none.
+type Loose struct {
+	First, Last int64 // the least and the largest of their times
+	paneState
+}
+
+// Held reports whether it has records, and is not released.
+func (l *Loose) Held() bool { return l.state != nil }
+
+// Samples is how many values exact quantiles keep in it.
+func (l *Loose) Samples() int64 { return l.state.samples() }
+
+// AccumulateLoose is like Accumulate. stateOf is asked once for each group, with its id and the time of its first
+// row. It returns nil if max_groups refuses the group. Without group_by the id is "".
+func (cs *Store) AccumulateLoose(p *Panes, b *stream.Batch, rows Selection, stateOf func(id string, at int64) *Loose) []Refusal {
+	r, d := cs.programs[p.Source], &cs.grouper
+	if len(r.groups) == 0 {
+		at := b.Times[rows.At(0)]
+		l := cs.hold(p, stateOf("", at), nil, at)
+		for k := range rows.Length() {
+			l.cover(b.Times[rows.At(k)])
+		}
+		cs.add(l.state, r, b, rows)
+		return nil
+	}
+	d.begin(rows.Length(), cs.Held)
+	for k := range d.byRow {
+		i := rows.At(k)
+		at, reason := cs.looseOf(p, r.key(&d.key, i), b.Times[i], stateOf)
+		if d.byRow[k] = at; at == noGroup {
+			d.refused = append(d.refused, Refusal{i, reason})
+			continue
+		}
+		d.counts[at]++
+		cs.loose[at].cover(b.Times[i])
+	}
+	if len(d.groups) > 0 {
+		cs.fold(d.groups, r, b, d.sort(rows))
+	}
+	clear(cs.loose)
+	cs.loose = cs.loose[:0]
+	return d.refused
+}
+
+// looseOf is like groupOf.
+func (cs *Store) looseOf(p *Panes, key []byte, at int64, stateOf func(string, int64) *Loose) (int32, string) {
+	d := &cs.grouper
+	if len(key) > d.longest {
+		return noGroup, d.tooLong
+	}
+	g := d.index.of(key)
+	if !d.hasMet(g) {
+		l := stateOf(string(g.id), at)
+		if l == nil {
+			return noGroup, d.tooMany
+		}
+		d.meet(g)
+		cs.loose = append(cs.loose, cs.hold(p, l, g, at))
+		d.groups, d.counts = append(d.groups, groupRows{state: l.state}), append(d.counts, 0)
+	}
+	return g.at, ""
+}
+
+// hold gives l a group state, unless it has one. at is the time of its first record.
+func (cs *Store) hold(p *Panes, l *Loose, g *group, at int64) *Loose {
+	if !l.Held() {
+		*l = Loose{at, at, paneState{p.Source, cs.get(cs.programs[p.Source].width)}}
+		l.state.group = g
+		p.Held++
+	}
+	return l
+}
+
+func (l *Loose) cover(at int64) { l.First, l.Last = min(l.First, at), max(l.Last, at) }
+
+// Release takes the group state back, if there is one. The times stay.
+func (cs *Store) Release(p *Panes, l *Loose) {
+	if l.Held() {
+		cs.put(l.source, l.state)
+		l.state = nil
+		p.Held--
+	}
+}
+
+// OverflowLoose is like Overflow, for a pane that has so many groups. has reports whether a group is among them.
+func (cs *Store) OverflowLoose(p *Panes, groups int, rows []int32, has func(id string) bool) (row int32, reason string) {
+	return cs.overflow(p, groups, rows, func(g *group) bool { return has(string(g.id)) })
+}
+
+// EmitLoose adds the result of some states of one group, as Emit does, and returns it.
+func (cs *Store) EmitLoose(e Emission, start, end int64, states []*Loose) *stream.Result {
+	c := &cs.emitter
+	c.sorter.begin()
+	for _, l := range states {
+		c.sorter.shares = append(c.sorter.shares, l.paneState)
+	}
+	if cs.result(e, start, end, c.sorter.shares); c.untyped && !cs.onlyNumbers() {
+		cs.Compute(len(c.results))
+	}
+	return &c.results[len(c.results)-1]
+}
+
+// Passes has 1 for each row of the batch evaluated last that passes. It is nil if all do.
+func (cs *Store) Passes(source int) []float64 { return cs.programs[source].pass }

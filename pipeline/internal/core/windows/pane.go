@@ -1,0 +1,139 @@
+package windows
+
+import (
+	"cmp"
+	"hash/maphash"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// pane is one pane of one partition.
+type pane struct {
+	start  int64          // ns
+	needed int64          // the first offset that it or a later pane needs
+	states []*groupState  // one, or none yet, if there is no group_by
+	room   [1]*groupState // the memory of states, until there are more
+	groups *paneGroups    // nil if there is no group_by
+	span   *stream.Span   // that it belongs to, if another topic declares windows
+}
+
+// paneGroups finds the states of a pane by their groups. The states stay in the order in which they
+// came, so those that were made together are released together.
+type paneGroups struct {
+	table
+	seed   maphash.Seed
+	sorted []*groupState // by group; out of date if they are fewer than the states
+}
+
+func (t *paneGroups) hash(g *group) uint32 { return uint32(maphash.String(t.seed, string(g.id))) }
+
+// maxGroupsKept bounds the panes whose table of groups is kept for later. Clearing a table costs
+// as much as the largest number of groups that it has held.
+const maxGroupsKept = 1000
+
+// pane gives an empty pane.
+func (cs *Store) pane(start, needed int64) *pane {
+	if len(cs.panes) == 0 {
+		cs.makePanes()
+	}
+	n := len(cs.panes)
+	p := cs.panes[n-1]
+	cs.panes = cs.panes[:n-1]
+	p.start, p.needed = start, needed
+	return p
+}
+
+// makePanes makes panes side by side, each with room for the state of all records.
+func (cs *Store) makePanes() {
+	cs.paneSlab = min(max(2*cs.paneSlab, smallestSlab), largestSlab)
+	all := make([]pane, cs.paneSlab)
+	for i := range all {
+		if all[i].states = all[i].room[:0]; cs.plan.Keys > 0 {
+			all[i].groups = &paneGroups{seed: cs.grouper.index.seed}
+		}
+		cs.panes = append(cs.panes, &all[i])
+	}
+}
+
+// release takes a pane and its group states back.
+func (cs *Store) release(source int, p *pane) {
+	for _, c := range p.states {
+		cs.put(source, c)
+	}
+	if len(p.states) > maxGroupsKept || len(cs.panes) >= p.mostFree() {
+		*p = pane{} // it lies beside others, which keep it in memory
+		return
+	}
+	if t := p.groups; t != nil {
+		clear(t.slots)
+		clear(t.sorted)
+		t.sorted = t.sorted[:0]
+	}
+	clear(p.states)
+	p.states = p.states[:0]
+	cs.panes = append(cs.panes, p)
+}
+
+// mostFree is how many panes like p are kept for later. Without groups a pane is small, and as many
+// are needed as group states.
+func (p *pane) mostFree() int {
+	if p.groups == nil {
+		return maxFreeStates
+	}
+	return maxFree
+}
+
+// ungrouped is the state of a pane without groups.
+func (p *pane) ungrouped() *groupState {
+	if len(p.states) == 0 {
+		return nil
+	}
+	return p.states[0]
+}
+
+// add adds a state to a pane, of a group or of all records.
+func (p *pane) add(c *groupState, g *group) {
+	p.states = append(p.states, c)
+	if g != nil {
+		c.group = g
+		p.groups.add(p.groups.hash(g), len(p.states))
+	}
+}
+
+// stateOf gives the state of a group; nil if the pane has none.
+func (p *pane) stateOf(g *group) *groupState {
+	if len(p.states) == 0 {
+		return nil
+	}
+	for hash, steps := p.groups.hash(g), uint32(0); ; steps++ {
+		s := p.groups.at(hash, steps)
+		if s.item == 0 {
+			return nil
+		}
+		if s.hash == hash && p.states[s.item-1].group.is(g) {
+			return p.states[s.item-1]
+		}
+	}
+}
+
+// byGroup gives the states in the order of their groups.
+func (p *pane) byGroup() []*groupState {
+	if len(p.states) <= 1 {
+		return p.states
+	}
+	t := p.groups
+	if len(t.sorted) < len(p.states) {
+		t.sorted = append(t.sorted, p.states[len(t.sorted):]...)
+		slices.SortFunc(t.sorted, (*groupState).compare)
+	}
+	return t.sorted
+}
+
+// compare orders states by their groups.
+func (c *groupState) compare(o *groupState) int {
+	if c.group == o.group {
+		return 0
+	}
+	return cmp.Compare(c.group.id, o.group.id)
+}

@@ -1,0 +1,221 @@
+package windows
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// program evaluates the expressions of one source over batches. It has one owner, and its values
+// are valid until it runs again.
+type program struct {
+	*planner.Deriver
+	plan      planner.Opened
+	source    *planner.Source
+	index     int // of the source
+	args      []*expression.Evaluator
+	spreaders []*spreader // by input; nil if it has one value for each record
+
+	pass      []float64   // the values of where; nil: every record passes
+	picked    []int32     // memory for the rows that pass
+	numbers   [][]float64 // by input; nil for texts, and for what the source does not have
+	texts     [][][]byte
+	strings   [][][]byte // by input: the strings among mixed values; nil if the batch has none
+	anyString bool
+	mixed     []mixedColumns
+	columns   [][]float64 // by input: numbers, then the fields that joined
+	groups    []groupValues
+	width     int // inputs that a group state needs room for: the batch has values of no others
+	widest    int // the largest width so far
+}
+
+// groupValues are the values of one part of group_by.
+type groupValues struct {
+	kind    planner.GroupKind
+	keys    [][]byte  // of GroupKey, as they are, and of GroupText
+	numbers []float64 // of GroupNumber and GroupBoolean
+	rests   []float64 // of numbers; nil: all are 0
+	same    []byte    // of GroupTopic and GroupPartition
+}
+
+func newProgram(s *planner.Source) *program {
+	r := &program{Deriver: s.NewDeriver(), source: s, groups: make([]groupValues, len(s.Groups))}
+	for _, a := range s.Inputs {
+		var e *expression.Evaluator
+		if a.Expr != nil {
+			e = a.Expr.NewEvaluator()
+		}
+		r.args, r.spreaders = append(r.args, e), append(r.spreaders, r.spreaderOf(a.Spread))
+	}
+	r.numbers, r.texts = make([][]float64, len(s.Inputs)), make([][][]byte, len(s.Inputs))
+	r.strings, r.mixed = make([][][]byte, len(s.Inputs)), make([]mixedColumns, len(s.Inputs))
+	return r
+}
+
+// run evaluates everything for the rows of b.
+func (r *program) run(b *stream.Batch) {
+	r.Derive(b)
+	r.width = len(r.source.Inputs)
+	for i := range b.Fields {
+		r.width = max(r.width, b.Fields[i].Input+1)
+		if b.Fields[i].Rests > 0 {
+			r.width = max(r.width, b.Fields[i].Input+2)
+		}
+	}
+	r.pass = r.Pass()
+	for i, a := range r.source.Inputs {
+		r.argument(i, a)
+	}
+	r.anyString = false
+	for i := range r.source.Inputs {
+		if r.plan.Inputs[i].Mixed {
+			r.split(i, r.source.Inputs[i].Tagged)
+		}
+	}
+	r.columns = append(resize(r.columns, 0), r.numbers...)
+	r.columns = append(r.columns, make([][]float64, r.width-len(r.columns))...)
+	for i := range b.Fields {
+		if f := &b.Fields[i]; f.Input >= len(r.numbers) {
+			r.columns[f.Input] = b.Numbers[f.Slot]
+			if f.Rests > 0 {
+				r.columns[f.Input+1] = b.Numbers[f.Rests]
+			}
+		}
+	}
+	for i, g := range r.source.Groups {
+		r.group(i, g, b.Partition)
+	}
+}
+
+// row copies what each input has in row i. Inlined, its loop would be short of registers.
+//
+//go:noinline
+func (r *program) row(i int, to []float64) {
+	known := to[:len(r.columns)]
+	for input, column := range r.columns {
+		if uint(i) < uint(len(column)) {
+			known[input] = column[i]
+		} else {
+			known[input] = nan
+		}
+	}
+	for input := len(r.columns); input < len(to); input++ {
+		to[input] = nan
+	}
+}
+
+// Evaluate evaluates everything for the rows of a source's batch.
+func (cs *Store) Evaluate(source int, b *stream.Batch) {
+	cs.programs[source].run(b)
+	cs.weigh(cs.programs[source])
+}
+
+func (r *program) argument(i int, a planner.Argument) {
+	in := &r.In
+	if s := r.spreaders[i]; s != nil {
+		if slices.Index(r.spreaders, s) == i { // a y has the rows of its x
+			s.spread(in, r.pass)
+		}
+		in = &s.in
+	}
+	switch {
+	case a.Expr != nil && a.Text:
+		r.texts[i] = r.args[i].Texts(in)
+	case a.Expr != nil:
+		r.numbers[i] = r.args[i].Numbers(in)
+	case a.Slot == planner.Absent:
+	case a.Text:
+		r.texts[i] = r.In.Texts[a.Slot]
+	default:
+		r.numbers[i] = r.In.Numbers[a.Slot]
+	}
+}
+
+func (r *program) group(i int, g planner.GroupColumn, id stream.Partition) {
+	to := &r.groups[i]
+	to.kind = g.Kind
+	switch g.Kind {
+	case planner.GroupKey, planner.GroupText:
+		to.keys = r.In.Texts[g.Slot]
+	case planner.GroupNumber, planner.GroupBoolean:
+		to.numbers = r.In.Numbers[g.Slot]
+		if g.Rest != planner.Absent {
+			to.rests = r.In.Numbers[g.Rest]
+		}
+	case planner.GroupTopic:
+		to.same = stream.AppendKeyText(to.same[:0], id.Topic)
+	case planner.GroupPartition:
+		to.same = stream.AppendKeyInteger(to.same[:0], int64(id.ID))
+	}
+}
+
+// appendValue appends the group value of row i, or nothing for null.
+func (g *groupValues) appendValue(dst []byte, i int) []byte {
+	switch g.kind {
+	case planner.GroupKey:
+		return append(dst, g.keys[i]...)
+	case planner.GroupTopic, planner.GroupPartition:
+		return append(dst, g.same...)
+	case planner.GroupText:
+		if g.keys[i] == nil {
+			return dst
+		}
+		return stream.AppendKeyText(dst, g.keys[i])
+	}
+	switch v := g.numbers[i]; {
+	case v != v:
+		return dst
+	case g.kind == planner.GroupBoolean:
+		return stream.AppendKeyBoolean(dst, v == 1)
+	case g.rests != nil && g.rests[i] != 0:
+		return stream.AppendKeySum(dst, v, g.rests[i])
+	default:
+		return stream.AppendKeyNumber(dst, v)
+	}
+}
+
+// key identifies the group of row i. It is the value itself if group_by has one part, else the
+// values as in a groupID. Its memory is the batch's or that of *room.
+func (r *program) key(room *[]byte, i int) []byte {
+	if v := &r.groups[0]; len(r.groups) == 1 {
+		if v.kind == planner.GroupKey {
+			return v.keys[i] // as it is
+		}
+		*room = v.appendValue((*room)[:0], i)
+		return *room
+	}
+	key := (*room)[:0]
+	for g := range r.groups {
+		at := len(key) + lengthBytes
+		key = r.groups[g].appendValue(append(key, 0, 0, 0, 0), i)
+		binary.BigEndian.PutUint32(key[at-lengthBytes:], uint32(len(key)-at))
+	}
+	*room = key
+	return key
+}
+
+// groupID identifies a group: its values, each after its length. It is "" if there is no
+// group_by, for all records.
+type groupID string
+
+// lengthBytes is the size of the length of a group value.
+const lengthBytes = 4
+
+// values gives the group values that k holds.
+func (k groupID) values() []stream.GroupValue { return appendValues(nil, []byte(k)) }
+
+// appendValues appends the group values in b, the bytes of a groupID. They share its memory.
+func appendValues(vs []stream.GroupValue, b []byte) []stream.GroupValue {
+	for len(b) > 0 {
+		end := lengthBytes + int(binary.BigEndian.Uint32(b))
+		var v stream.GroupValue
+		if end > lengthBytes {
+			v = stream.GroupValue(b[lengthBytes:end])
+		}
+		vs, b = append(vs, v), b[end:]
+	}
+	return vs
+}

@@ -1,0 +1,56 @@
+package windows
+
+import (
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// The cost of bringing a record to its group state, without the work of accumulators:
+// BenchmarkRows/STAGE, ns a row. program evaluates a condition and a derived field; where
+// selects the rows that pass; deal sorts rows by group.
+func BenchmarkRows(b *testing.B) {
+	plan := testkit.Compiled(b, testkit.OfTopics(func(p *spec.Pipeline) {
+		p.Sources[0].Where = "v0 > -0.5"
+		p.Sources[0].Derive = []spec.Named{{Name: "norm", Text: "hypot(v0, v1)"}}
+		p.GroupBy, p.Window.Size = []string{"key"}, time.Second
+	}))
+	cs := NewStore(planner.Open(plan))
+	r, d, batch := cs.programs[0], &cs.grouper, &testkit.SteadyBatches(plan, "t0", 1, 2000, 100, 1000)[0]
+	r.run(batch)
+	all := Selection{to: int32(len(batch.Offsets))}
+	for _, stage := range []struct {
+		name string
+		run  func()
+	}{
+		{"program", func() { r.run(batch) }},
+		{"where", func() { r.passing(0, all.Length()) }},
+		{"deal", func() {
+			d.begin(all.Length(), 0)
+			for i := range all.Length() {
+				g := d.index.of(r.key(&d.key, i))
+				if g.at == 0 {
+					g.at = int32(len(d.index.groups))
+				}
+				n := int(g.at) - 1
+				for n >= len(d.groups) {
+					d.groups, d.counts = append(d.groups, groupRows{}), append(d.counts, 0)
+				}
+				d.byRow[i] = int32(n)
+				d.counts[n]++
+			}
+			d.sort(all)
+		}},
+	} {
+		b.Run(stage.name, func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				stage.run()
+			}
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*all.Length()), "ns/row")
+		})
+	}
+}

@@ -1,0 +1,85 @@
+package windows
+
+import (
+	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+)
+
+// This file folds inputs that are more than a column of numbers: those with a second argument, and
+// those that have strings among their values.
+
+// rowsOf gives the columns of an input for all rows of the batch, without times.
+func (r *program) rowsOf(input int) functions.Rows {
+	all := functions.Rows{X: r.numbers[input], Strings: r.strings[input], XRests: r.restsOf(input)}
+	if in := &r.plan.Inputs[input]; in.Paired {
+		all.Y, all.YRests = r.numbers[in.Y], r.restsOf(in.Y)
+		if all.Y == nil {
+			all.X = nil // the source has no y
+		}
+	}
+	return all
+}
+
+func (r *program) restsOf(input int) []float64 {
+	if rests := r.plan.Rests(input); rests > 0 {
+		return r.numbers[rests]
+	}
+	return nil
+}
+
+// foldRows folds selected rows of the columns in all. times are those of the selection.
+func (f *foldBuffer) foldRows(groups []groupRows, input int, all functions.Rows, times []int64, rows Selection) {
+	from := 0
+	for _, l := range groups {
+		if l.state.sums != nil && all.X != nil {
+			l.state.inputs[input].addRows(f.presentRows(&all, times, rows, from, l.end))
+		}
+		from = l.end
+	}
+}
+
+// foldPair folds the gathered records of an input that has a second argument.
+func (g *gathering) foldPair(into *fieldState, input int, plan planner.Opened) {
+	y := plan.Inputs[input].Y
+	g.second = g.appendColumn(g.second[:0], y)
+	all, n := functions.Rows{X: g.column, Y: g.second, YRests: g.restsAt(plan.Rests(y))}, len(g.column)
+	into.addRows(g.folder.presentRows(&all, g.times, Selection{to: int32(n)}, 0, n))
+}
+
+// presentRows gives the rows of a selection, from the from-th up to the to-th, in which no argument
+// is missing. They are valid until the next call.
+func (f *foldBuffer) presentRows(all *functions.Rows, times []int64, rows Selection, from, to int) *functions.Rows {
+	f.picked, f.rowRoom.Times = f.picked[:0], f.rowRoom.Times[:0]
+	for k := from; k < to; k++ {
+		i := rows.At(k)
+		if missing(all.X[i]) && (all.Strings == nil || all.Strings[i] == nil) || all.Y != nil && missing(all.Y[i]) {
+			continue
+		}
+		f.picked, f.rowRoom.Times = append(f.picked, i), append(f.rowRoom.Times, times[k])
+	}
+	room := &f.rowRoom
+	f.presentOnes = functions.Rows{
+		Times: room.Times, X: pick(&room.X, all.X, f.picked), Strings: pick(&room.Strings, all.Strings, f.picked), Y: pick(&room.Y, all.Y, f.picked),
+		XRests: pick(&room.XRests, all.XRests, f.picked), YRests: pick(&room.YRests, all.YRests, f.picked),
+	}
+	return &f.presentOnes
+}
+
+// pick gives some rows of a column, in the memory of room. It gives nil if there is no column.
+func pick[T any](room *[]T, column []T, rows []int) []T {
+	if column == nil {
+		return nil
+	}
+	*room = resize(*room, len(rows))
+	for k, i := range rows {
+		(*room)[k] = column[i]
+	}
+	return *room
+}
+
+func (s *fieldState) addRows(rows *functions.Rows) {
+	s.n += int64(len(rows.Times))
+	for _, a := range s.accumulators {
+		a.(functions.RowAccumulator).AddRows(rows)
+	}
+}

@@ -1,0 +1,184 @@
+package eval
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/offline/rig"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file says which lines are in no result, and why.
+
+// mostNamed is how many lines of one kind are named.
+const mostNamed = 10
+
+// lines counts records, and keeps the line numbers of the first ones.
+type lines struct {
+	n     int64
+	first []string
+}
+
+func (l *lines) add(line int) {
+	if l.n++; len(l.first) < mostNamed {
+		if text := strconv.Itoa(line); len(l.first) == 0 || l.first[len(l.first)-1] != text {
+			l.first = append(l.first, text)
+		}
+	}
+}
+
+func (l *lines) String() string {
+	switch text := strings.Join(l.first, ", "); len(l.first) {
+	case 1:
+		return "line " + text
+	case mostNamed:
+		return "lines " + strings.Join(l.first[:mostNamed-1], ", ") + " and others"
+	default:
+		return "lines " + text
+	}
+}
+
+// account is what one pipeline has made of the lines, or of the results of another.
+type account struct {
+	where                                   *planner.Deriver // nil: it has none, or does not read the lines
+	bad, late, partial, filtered, tombstone lines
+	latest                                  int64  // event time
+	behind                                  int64  // the most by which a late line was before latest, ns
+	lostResults                             int64  // of other pipelines
+	lostReason                              string // of the first of them
+}
+
+func newAccount(s *rig.Stage, topic string) *account {
+	a := &account{latest: stream.None}
+	if i, _ := s.Plan.SourceOf(topic); s.Topics[topic] > 0 && planner.Open(s.Plan).Sources[i].Where != nil {
+		a.where = planner.Open(s.Plan).Sources[i].NewDeriver()
+	}
+	return a
+}
+
+// lineOf returns the line of a record in the batch.
+func (r *run) lineOf(offset int64) int { return r.lines[offset-r.batch[0].Offset] }
+
+// onBatch finds the lines that the engine only counts.
+func (r *run) onBatch(s *rig.Stage, b *stream.Batch) {
+	if b.Partition.Topic != r.Topic {
+		return
+	}
+	a, windows, closed := r.accounts[s], planner.Open(s.Plan).Windows, s.CommittedThrough(b.Partition)
+	var passes []float64
+	if a.where != nil && len(b.Offsets) > 0 {
+		a.where.Derive(b)
+		passes = a.where.Pass()
+	}
+	limit := r.now + int64(s.Plan.Spec.MaxFuture) + int64(time.Hour)
+	for i, at := range b.Times {
+		switch {
+		case passes != nil && passes[i] != 1:
+			a.filtered.add(r.lineOf(b.Offsets[i]))
+		case s.Plan.Spec.Window.Kind() == spec.KindSessions: // their own partition makes records late
+			if at < a.latest {
+				a.behind = max(a.behind, a.latest-at)
+			}
+		case at < closed:
+			if a.behind = max(a.behind, a.latest-at); windows.LastEnd(windows.Pane(at)) > closed {
+				a.partial.add(r.lineOf(b.Offsets[i]))
+			}
+		}
+		if at <= limit {
+			a.latest = max(a.latest, at)
+		}
+	}
+	for _, bad := range b.Bad {
+		if bad.LeftOut {
+			a.filtered.add(r.lineOf(bad.Offset))
+		}
+	}
+	for _, offset := range b.Tombstones {
+		a.tombstone.add(r.lineOf(offset))
+	}
+}
+
+func (r *run) onLoss(s *rig.Stage, d stream.DeadLetter) error {
+	a := r.accounts[s]
+	switch {
+	case d.Partition.Topic != r.Topic && !engine.IsLate(d) && s.Plan.Spec.OnError == spec.OnErrorFail:
+		return fmt.Errorf("pipeline %s stops at a result in %s: %s (on_error: fail)", s.Plan.Spec.Name, d.Partition.Topic, d.Reason)
+	case d.Partition.Topic != r.Topic:
+		if a.lostResults++; a.lostResults == 1 {
+			a.lostReason = d.Reason
+		}
+	case engine.IsLate(d):
+		a.late.add(r.lineOf(d.Offset))
+	default:
+		return r.bad(s, &a.bad, r.lineOf(d.Offset), d.Reason)
+	}
+	return nil
+}
+
+// bad names a bad line at once, since the input may never end.
+func (r *run) bad(s *rig.Stage, of *lines, line int, reason string) error {
+	if s.Plan.Spec.OnError == spec.OnErrorFail {
+		return r.errorAt(line, "%s; pipeline %s stops here (on_error: fail)", reason, s.Plan.Spec.Name)
+	}
+	if of.add(line); of.n <= mostNamed {
+		r.Note(r.at(line, "bad for pipeline %s: %s", s.Plan.Spec.Name, reason))
+	}
+	return nil
+}
+
+// conclude says what has become of the lines, unless all of them are in results.
+func (r *run) conclude() error {
+	if r.read+r.unfit.n == 0 {
+		return errNoRecords
+	}
+	useless := true
+	for _, s := range r.rig.Stages {
+		a, fates := r.accounts[s], s.Fates(r.Topic)
+		if s.Topics[r.Topic] > 0 {
+			r.explain(s, a, fates)
+			useless = useless && fates.Aggregated == 0 && a.bad.n+r.unfit.n > 0
+		}
+		if reason := s.TooManyResets(); reason != "" {
+			r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: %s", s.Plan.Spec.Name, reason)})
+		}
+		if a.lostResults > 0 {
+			r.Note(spec.Error{Msg: fmt.Sprintf("%s: results of other pipelines that are in none of its own: %d, such as: %s", s.Plan.Spec.Name, a.lostResults, a.lostReason)})
+		}
+	}
+	if useless {
+		return fmt.Errorf("no line of %s could be used", r.Name)
+	}
+	return nil
+}
+
+func (r *run) explain(s *rig.Stage, a *account, fates engine.Fates) {
+	grace := (time.Duration(a.behind) + time.Second).Truncate(time.Second)
+	advice := fmt.Sprintf("; sort the input by time, or write grace: %v in the window", grace)
+	var text []string
+	for _, kind := range []struct {
+		*lines
+		what, advice string
+	}{
+		{&r.unfit, "bad", ""},
+		{&a.bad, "bad", ""},
+		{&a.late, "late", advice},
+		{&a.partial, "late for some of their windows", advice},
+		{&a.filtered, "filtered by where or within", ""},
+		{&a.tombstone, "null", ""},
+	} {
+		if kind.n > 0 {
+			text = append(text, fmt.Sprintf("\n  %d %s: %v%s", kind.n, kind.what, kind.lines, kind.advice))
+		}
+	}
+	if fates.Outside > 0 {
+		text = append(text, fmt.Sprintf("\n  %d outside every span", fates.Outside))
+	}
+	if len(text) > 0 {
+		r.Note(spec.Error{Msg: fmt.Sprintf("%s: %d of %d records used%s", s.Plan.Spec.Name, fates.Aggregated, r.read+r.unfit.n, strings.Join(text, ""))})
+	}
+}

@@ -1,0 +1,166 @@
+// Package eval runs pipelines over the lines of a file or a pipe, for aggrun eval.
+//
+//	input.go: lines -> batches of records -> rig.Rig -> results; account.go: lines that are in none
+//
+// The lines are one partition that a worker reads as a backlog. Batches have a fixed number of
+// records and the clock stands still, so the results of a file do not depend on timing. Memory is
+// that of a batch and of the open windows.
+package eval
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/jsonlines"
+	"github.com/aggrun/aggrun/internal/offline"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/offline/producer"
+	"github.com/aggrun/aggrun/pipeline/internal/offline/rig"
+	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// run is one evaluation.
+type run struct {
+	offline.EvalOptions
+	ctx      context.Context
+	rig      *rig.Rig
+	writer   *producer.Topic
+	decode   func(context.Context, *kgo.Record) (results.Record, error)
+	now      int64
+	accounts map[*rig.Stage]*account
+
+	records []kgo.Record  // memory for a batch
+	batch   []*kgo.Record // the records that are not applied yet
+	lines   []int         // of each
+	values  []byte
+	read    int64  // records, with those of batch
+	flushed int64  // what read was when the input last paused
+	unfit   lines  // that cannot be written as a record
+	first   []byte // the first line
+	started bool
+}
+
+// Run evaluates plans. Lines that are in no result are no error, unless the spec says on_error: fail,
+// or all are bad.
+func Run(ctx context.Context, plans []*planner.Plan, o offline.EvalOptions) error {
+	r := &run{EvalOptions: o, ctx: ctx, now: time.Now().UnixNano(), accounts: map[*rig.Stage]*account{}, records: make([]kgo.Record, rig.BatchRecords)}
+	r.values = []byte{} // a value may be empty, and nil would make it a tombstone
+	if err := r.prepare(plans); err != nil {
+		return err
+	}
+	err := r.readAll()
+	if err == nil {
+		err = r.rig.Finish()
+	}
+	if err = cmp.Or(err, r.Flush()); err != nil {
+		return err
+	}
+	return r.conclude()
+}
+
+func (r *run) readAll() error {
+	in := r.Input
+	if r.Waits {
+		in = &pipe{ctx: r.ctx, from: in, pause: r.pause}
+	}
+	for values := jsonlines.NewReader(in); ; {
+		value, line, err := values.Next()
+		if failed, ok := errors.AsType[pauseError](err); ok {
+			return failed.error
+		}
+		switch {
+		case errors.Is(err, io.EOF):
+			return r.apply(rig.Behind)
+		case err != nil:
+			return cmp.Or(r.apply(rig.Behind), r.errorAt(line, "%v", err))
+		}
+		if err := r.add(value, line); err != nil {
+			return err
+		}
+	}
+}
+
+// maxBatch bounds the values of a batch, in bytes.
+const maxBatch = 16 << 20
+
+// noTimestamp is the timestamp of a record that has none.
+var noTimestamp = time.UnixMilli(-1)
+
+// add makes a record of a line.
+func (r *run) add(value []byte, line int) error {
+	record, from := &r.records[len(r.batch)], len(r.values)
+	record.Topic, record.Timestamp, record.Offset, record.Value = r.Topic, noTimestamp, r.read, nil
+	if r.first == nil {
+		r.first = bytes.Clone(value)
+	}
+	if string(value) != "null" {
+		values, err := r.writer.Value(r.values, value)
+		if err != nil {
+			return r.bad(r.rig.Stages[0], &r.unfit, line, err.Error())
+		}
+		r.values, record.Value = values, values[from:len(values):len(values)]
+	}
+	r.batch, r.lines, r.read = append(r.batch, record), append(r.lines, line), r.read+1
+	if len(r.batch) == len(r.records) || len(r.values) > maxBatch {
+		return r.apply(rig.Behind)
+	}
+	return nil
+}
+
+// apply gives the batch to the pipelines.
+func (r *run) apply(pace rig.Pace) error {
+	if r.ctx.Err() != nil {
+		return errInterrupted
+	}
+	if !r.started && len(r.batch) > 0 {
+		if err := r.start(); err != nil {
+			return err
+		}
+	}
+	err := r.rig.Feed(r.now, r.batch, pace)
+	r.batch, r.lines, r.values = r.batch[:0], r.lines[:0], r.values[:0]
+	return cmp.Or(err, r.Flush())
+}
+
+var errInterrupted = errors.New("interrupted: the windows that were open are not printed")
+
+// pause writes what is closed, since the input keeps us waiting. If it is slow, it is live: a window
+// closes as soon as a later line has come.
+func (r *run) pause() error {
+	pace := rig.Flushing
+	switch n := r.read - r.flushed; {
+	case n == 0:
+		return nil
+	case n < rig.BatchRecords:
+		pace = rig.Live
+	}
+	r.now, r.flushed = max(r.now, time.Now().UnixNano()), r.read
+	return r.apply(pace)
+}
+
+func (r *run) onResult(s *rig.Stage, _ *stream.Result, record *kgo.Record) error {
+	if r.Only != "" && s.Plan.Spec.Name != r.Only {
+		return nil
+	}
+	decoded, err := r.decode(r.ctx, record)
+	if err != nil {
+		return err
+	}
+	return r.Result(&decoded)
+}
+
+func (r *run) at(line int, format string, args ...any) spec.Error {
+	return spec.Error{Pos: spec.Position{File: fmt.Sprintf("%s:%d", r.Name, line)}, Msg: fmt.Sprintf(format, args...)}
+}
+
+func (r *run) errorAt(line int, format string, args ...any) error {
+	return spec.Errors{r.at(line, format, args...)}
+}

@@ -1,0 +1,178 @@
+// Package producer writes records as their producer would, from plain data: for the tests of a spec,
+// and for aggrun eval.
+//
+//	source, a schema file or the values themselves -> Topic; JSON -> Topic.Value -> the record's bytes
+package producer
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/format"
+	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
+	"github.com/aggrun/aggrun/pipeline/internal/offline/rig"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// Topic writes the records of one topic.
+type Topic struct {
+	Schemas []*format.Schema // one for each type of record; none if the format has no schemas
+	File    string           // that has them; "" if they are inferred
+
+	writers []format.Writer
+	headers [][]byte // for each writer: the id of its schema, or nothing
+}
+
+// Value appends the value that has the data, as the first type of record that it fits.
+func (t *Topic) Value(dst, data []byte) ([]byte, error) {
+	var reasons []string
+	for i := range t.writers {
+		out, err := t.writers[i].Append(append(dst, t.headers[i]...), data)
+		if err == nil {
+			return out, nil
+		}
+		reasons = append(reasons, err.Error())
+	}
+	return nil, errors.New(strings.Join(slices.Compact(reasons), "; "))
+}
+
+// Key returns the key that has the data, which is JSON. A string is written without its quotes.
+func Key(source spec.Source, data []byte) ([]byte, error) {
+	var text *string
+	if json.Unmarshal(data, &text) == nil {
+		if text == nil {
+			return nil, nil
+		}
+		return []byte(*text), nil
+	}
+	bits := map[spec.KeyType]int{spec.KeyInt32: 32, spec.KeyInt64: 64}[source.Key]
+	if bits == 0 {
+		return data, nil
+	}
+	n, err := strconv.ParseInt(string(data), 10, bits)
+	if err != nil {
+		return nil, fmt.Errorf("found %s, want a whole number of %d bits, as %s.key says", data, bits, source.Path)
+	}
+	return binary.BigEndian.AppendUint64(nil, uint64(n))[8-bits/8:], nil
+}
+
+// Producer finds and registers the schemas of topics. It reads each of them once.
+type Producer struct {
+	registry *rig.Registry
+	dir      string
+	files    map[string]*Topic           // by path; nil: there is no such file
+	named    map[*spec.SchemaFile]*Topic // by the file that a source names
+	inferred map[string]*Topic           // by the text of the schema
+}
+
+// New returns a producer that looks for schemas in dir first, if that is not "".
+func New(registry *rig.Registry, dir string) (*Producer, error) {
+	if _, err := os.ReadDir(dir); dir != "" && err != nil {
+		return nil, fmt.Errorf("--schemas: %w; to make the folder, run: aggrun schema --topics -f PATH --into %s", err, dir)
+	}
+	return &Producer{registry, dir, map[string]*Topic{}, map[*spec.SchemaFile]*Topic{}, map[string]*Topic{}}, nil
+}
+
+// Topic returns the writer of a topic. If its schema would be in a registry, it looks for a file in the
+// producer's folder and then in others. It returns nil if there is none.
+func (p *Producer) Topic(name string, source spec.Source, folders ...string) (t *Topic, err error) {
+	switch {
+	case source.Schema != nil:
+		return p.ofSource(formats.Of(source.Format), source.Schema)
+	case !source.NeedsRegistry():
+		return p.topic(formats.Of(source.Format), format.Writing{}, "")
+	}
+	for _, dir := range append([]string{p.dir}, folders...) {
+		if dir != "" && t == nil && err == nil {
+			t, err = p.inFolder(dir, name)
+		}
+	}
+	return t, err
+}
+
+func (p *Producer) ofSource(f format.Format, file *spec.SchemaFile) (_ *Topic, err error) {
+	if p.named[file] == nil {
+		p.named[file], err = p.topic(f, format.Writing{Schema: file.Content, Message: file.Message, Import: format.Imports(file)}, file.Path)
+	}
+	return p.named[file], err
+}
+
+func (p *Producer) inFolder(dir, topic string) (found *Topic, _ error) {
+	for _, f := range formats.All {
+		if f.Extension == "" {
+			continue
+		}
+		switch t, err := p.file(f, filepath.Join(dir, topic+f.Extension)); {
+		case err != nil:
+			return nil, err
+		case t != nil && found != nil:
+			return nil, fmt.Errorf("both %s and %s are the schema of %s: remove the one that is out of date", found.File, t.File, topic)
+		case t != nil:
+			found = t
+		}
+	}
+	return found, nil
+}
+
+func (p *Producer) file(f format.Format, path string) (*Topic, error) {
+	if t, ok := p.files[path]; ok {
+		return t, nil
+	}
+	w, err := ReadSchema(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		p.files[path] = nil
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	t, err := p.topic(f, w, path)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	p.files[path] = t
+	return t, nil
+}
+
+// topic makes the writers of a format, and registers their schemas if w says so.
+func (p *Producer) topic(f format.Format, w format.Writing, file string) (*Topic, error) {
+	writers, err := f.Writers(w)
+	if err != nil {
+		return nil, err
+	}
+	t := &Topic{File: file, writers: writers, headers: make([][]byte, len(writers))}
+	for i, writer := range writers {
+		if writer.Schema != nil {
+			t.Schemas = append(t.Schemas, writer.Schema)
+		}
+		if w.Registered {
+			id, err := p.registry.Register(f.SchemaType, writer.Schema.Text(), writer.References)
+			if err != nil {
+				return nil, err
+			}
+			t.headers[i] = format.AppendHeader(nil, id)
+		}
+	}
+	return t, nil
+}
+
+// Infer returns a writer whose Avro schema fits all the values.
+func (p *Producer) Infer(values [][]byte) (t *Topic, err error) {
+	text, err := inferSchema(values)
+	if err != nil {
+		return nil, err
+	}
+	if t = p.inferred[string(text)]; t == nil {
+		t, err = p.topic(formats.Of(spec.FormatAvro), format.Writing{Schema: text, Registered: true}, "")
+		p.inferred[string(text)] = t
+	}
+	return t, err
+}

@@ -1,0 +1,111 @@
+package rig
+
+import (
+	"math"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
+)
+
+// This file plays the broker for one worker.
+
+// driver gives a worker its partitions and batches. Every commit succeeds. It ignores requests to
+// pause, which a worker allows.
+type driver struct {
+	*engine.Worker
+	take  func(*engine.Commit) error
+	fetch engine.Fetch // for the next poll
+	next  map[stream.Partition]int64
+	ends  map[stream.Partition]stream.End
+	again func([]engine.Offset) ([]stream.Batch, error) // reads records that have waited for their spans
+}
+
+// newDriver starts a worker. A shard must be whole, so it gets all partitions of the topics, which
+// counts has. If it is not live, it begins in a backlog.
+func newDriver(plan *planner.Plan, counts map[string]int32, ledger *spans.Ledger, now int64, live bool, take func(*engine.Commit) error) (*driver, error) {
+	d := &driver{take: take, next: map[stream.Partition]int64{}, ends: map[stream.Partition]stream.End{}}
+	d.Worker = engine.NewWorker(plan, d, true)
+	synced, assigned := engine.Synced{Counts: counts}, engine.Assigned{}
+	for topic, n := range counts {
+		for i := range n {
+			id := stream.Partition{Topic: topic, ID: i}
+			d.next[id], synced.Owned = 0, append(synced.Owned, id)
+			assigned.Positions = append(assigned.Positions, checkpoint.Position{
+				Partition: id, Stop: stream.None, End: endAt(0, now, live), Incomplete: stream.None,
+				Checkpoint: checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None},
+			})
+		}
+	}
+	d.fetch = engine.Fetch{Now: now, Events: []engine.Event{synced, assigned}, Spans: spans.News{Ledger: ledger}}
+	return d, d.Step()
+}
+
+// endAt returns where a partition ends that is read up to next: there if it is live, else far ahead.
+func endAt(next, now int64, live bool) stream.End {
+	if !live {
+		next = math.MaxInt64 / 2
+	}
+	return stream.End{Stable: next, High: next, Asked: now}
+}
+
+// feed lets the worker poll once. It commits if that is due.
+func (d *driver) feed(now int64, live bool, batches []stream.Batch, news spans.News) error {
+	for id, next := range d.next {
+		d.ends[id] = endAt(next, now, live)
+	}
+	for i := range batches {
+		b := &batches[i]
+		b.End, d.next[b.Partition] = endAt(b.Next, now, live), b.Next
+	}
+	d.fetch = engine.Fetch{Now: now, Ends: d.ends, Batches: batches, Spans: news}
+	return d.Step()
+}
+
+// finish closes the windows that are open, and commits everything.
+func (d *driver) finish() error {
+	d.fetch = engine.Fetch{Now: d.fetch.Now, Events: []engine.Event{engine.Ended{}}}
+	if err := d.Step(); err != nil {
+		return err
+	}
+	return engine.Flush(d.Worker)
+}
+
+// Poll implements engine.Client.
+func (d *driver) Poll(r engine.Request) (engine.Fetch, error) {
+	if len(r.Again) == 0 {
+		return d.fetch, nil
+	}
+	f := d.fetch
+	again, err := d.again(r.Again)
+	f.Batches = append(slices.DeleteFunc(slices.Clone(f.Batches), func(b stream.Batch) bool {
+		return slices.ContainsFunc(r.Again, func(o engine.Offset) bool { return o.Partition == b.Partition })
+	}), again...)
+	return f, err
+}
+
+// Commit implements engine.Client.
+func (d *driver) Commit(c *engine.Commit) (bool, error) {
+	err := d.take(c)
+	return err == nil, err
+}
+
+// Drive runs a worker over batches that all arrive at once, and then closes every window. It
+// returns what happened to the records of each partition.
+func Drive(plan *planner.Plan, now int64, batches []stream.Batch, take func(*engine.Commit)) (map[stream.Partition]engine.Counts, error) {
+	counts := map[string]int32{}
+	for _, b := range batches {
+		counts[b.Partition.Topic] = max(counts[b.Partition.Topic], b.Partition.ID+1)
+	}
+	d, err := newDriver(plan, counts, oneSpan(plan, batches), now, false, func(c *engine.Commit) error { take(c); return nil })
+	if err == nil {
+		err = d.feed(now, false, batches, spans.News{})
+	}
+	if err == nil {
+		err = d.finish()
+	}
+	return d.Totals(), err
+}

@@ -1,0 +1,236 @@
+package spectest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/offline"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
+	"github.com/aggrun/aggrun/pipeline/internal/offline/producer"
+	"github.com/aggrun/aggrun/pipeline/internal/offline/rig"
+	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/status"
+	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file runs one test.
+
+// run is a test that runs, and what has come of it.
+type run struct {
+	*suite
+	*test
+	ctx     context.Context
+	rig     *rig.Rig
+	sent    map[offset]*record // those that have arrived
+	current *record            // the one that is arriving
+	results []result
+	losses  map[bool][]loss // by whether they are late; a record is there once, in however many pipelines
+	lost    map[lossKey]bool
+}
+
+type offset struct {
+	stream.Partition
+	at int64
+}
+
+type lossKey struct {
+	offset
+	late bool
+}
+
+// loss is a late or bad record.
+type loss struct {
+	at     place
+	reason string
+}
+
+// result is a record of a sink.
+type result struct {
+	results.Record
+	stage      int
+	start, end int64 // ns
+}
+
+func (s *suite) run(ctx context.Context, t *test) (out offline.TestResult) {
+	out.Name = t.name
+	r := &run{suite: s, test: t, ctx: ctx, sent: map[offset]*record{}, losses: map[bool][]loss{}, lost: map[lossKey]bool{}}
+	defer func() { t.records, t.expected = nil, nil }()
+	if err := r.play(); err != nil {
+		out.Failures = t.failures(err)
+		return out
+	}
+	slices.SortStableFunc(r.results, func(a, b result) int {
+		return cmp.Or(cmp.Compare(a.stage, b.stage), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.start, b.start), cmp.Compare(a.Key, b.Key))
+	})
+	out.Failures = append(r.tally("late", t.late, r.losses[true]), r.tally("bad", t.bad, r.losses[false])...)
+	if !s.Update || t.resultsFile == "" {
+		out.Failures = append(out.Failures, t.compare(r.results)...)
+	} else if changed, err := s.update(t, r.results); err != nil {
+		out.Failures = append(out.Failures, t.failures(err)...)
+	} else if changed {
+		out.Updated = t.resultsFile
+	}
+	return out
+}
+
+func (r *run) play() error {
+	if err := r.load(r.test); err != nil {
+		return err
+	}
+	if err := r.start(); err != nil {
+		return err
+	}
+	if err := r.schedule(); err != nil {
+		return err
+	}
+	for _, r.current = range r.records {
+		if err := cmp.Or(r.ctx.Err(), r.rig.Arrive(r.current.arrives, &r.current.Record)); err != nil {
+			return err
+		}
+		r.sent[r.current.offset()] = r.current
+	}
+	return r.rig.Finish()
+}
+
+func (r *record) offset() offset {
+	return offset{stream.Partition{Topic: r.Topic, ID: r.Partition}, r.Offset}
+}
+
+func (r *run) start() (err error) {
+	setup := rig.Setup{Plans: r.plans, Writers: r.plans, Registry: r.registry, OnResult: r.onResult, OnLoss: r.onLoss, OnSpan: r.onSpan}
+	if setup.Topics, err = r.address(r.test); err != nil {
+		return err
+	}
+	if r.only != nil {
+		setup.Plans = producer.Upstream(r.only, r.plans)
+	}
+	if r.rig, err = rig.NewRig(r.ctx, setup); err != nil {
+		return err
+	}
+	if r.only != nil && !slices.ContainsFunc(r.rig.Stages, r.counts) && !excludes(r.only, r.records[0].Topic) {
+		return r.records[0].errorf("pipeline %s does not read the topic %s, nor results that come from it", r.only.Spec.Name, r.records[0].Topic)
+	}
+	writers, err := r.produce(r.test, r.rig.Stages)
+	for _, s := range r.rig.Stages {
+		if err == nil {
+			_, err = producer.Start(r.ctx, s, writers, nil)
+		}
+	}
+	return err
+}
+
+// schedule gives each record its timestamp and its time of arrival, and sorts by the latter.
+func (r *run) schedule() error {
+	stamp, last, lastIn := origin.UnixNano(), int64(stream.None), map[stream.Partition]int64{}
+	for _, rec := range r.records {
+		id, earliest := rec.offset().Partition, last
+		if rec.copied {
+			if _, ok := lastIn[id]; ok {
+				earliest = lastIn[id]
+			} else {
+				earliest = stream.None
+			}
+		}
+		if rec.arrives != stream.None && rec.arrives < earliest {
+			return rec.arrivesAt.errorf("is before %s, when the record before it arrives: want records in order of arrival", clock(earliest))
+		}
+		if err := r.stamp(rec, stamp); err != nil {
+			return err
+		}
+		if rec.arrives == stream.None {
+			rec.arrives = max(rec.time, earliest)
+		}
+		stamp, last, lastIn[id] = rec.time, max(last, rec.arrives), rec.arrives
+	}
+	slices.SortStableFunc(r.records, func(a, b *record) int { return cmp.Compare(a.arrives, b.arrives) })
+	return nil
+}
+
+// stamp sets the timestamp of a record. Without a time, that is the event time in its value, or else
+// the timestamp of the record before it.
+func (r *run) stamp(rec *record, before int64) (err error) {
+	rec.Timestamp = time.Unix(0, before).Truncate(time.Millisecond)
+	if rec.time == stream.None {
+		if rec.time, err = r.rig.EventTime(&rec.Record); rec.time == stream.None {
+			rec.time = before
+		}
+	}
+	rec.Timestamp = time.Unix(0, rec.time).Truncate(time.Millisecond)
+	return err
+}
+
+// counts reports whether the test is about a stage. Others only feed it.
+func (r *run) counts(s *rig.Stage) bool { return r.only == nil || s.Plan == r.only }
+
+func (r *run) onResult(s *rig.Stage, of *stream.Result, record *kgo.Record) error {
+	if !r.counts(s) {
+		return nil
+	}
+	decoded, err := r.decode(r.ctx, record)
+	r.results = append(r.results, result{decoded, slices.Index(r.rig.Stages, s), of.Start, of.End})
+	return err
+}
+
+func (r *run) onLoss(s *rig.Stage, d stream.DeadLetter) error {
+	return r.lose(s, d, s.Plan.Spec.OnError == spec.OnErrorFail)
+}
+
+// lose notes a late or bad record. If fails is set, a bad one stops the pipeline.
+func (r *run) lose(s *rig.Stage, d stream.DeadLetter, fails bool) error {
+	key, name := lossKey{offset{d.Partition, d.Offset}, engine.IsLate(d)}, s.Plan.Spec.Name
+	l := loss{r.test.place, fmt.Sprintf("result %d of %s is ", d.Offset+1, d.Partition.Topic)}
+	rec := r.sent[key.offset]
+	if rec == nil && r.current.offset() == key.offset {
+		rec = r.current
+	}
+	if rec != nil {
+		l = loss{rec.place, "is "}
+	}
+	switch {
+	case !key.late:
+		l.reason += fmt.Sprintf("bad in pipeline %s: %s", name, d.Reason)
+	case rec != nil:
+		l.reason += fmt.Sprintf("late in pipeline %s: it arrives at %s, when the windows up to %s are written", name, clock(rec.arrives), clock(s.CommittedThrough(d.Partition)))
+	default:
+		l.reason += fmt.Sprintf("late in pipeline %s, which needs more grace", name)
+	}
+	if !key.late && fails {
+		return l.at.errorf("%s; the pipeline stops here (on_error: fail)", l.reason)
+	}
+	if !r.lost[key] {
+		r.lost[key], r.losses[key.late] = true, append(r.losses[key.late], l)
+	}
+	return nil
+}
+
+// onSpan counts the record of a span that does not count as a bad one.
+func (r *run) onSpan(s *rig.Stage, e spans.Entry) error {
+	id := stream.Partition{Topic: s.Plan.Spec.Window.Spans.Topic(), ID: e.Partition}
+	return r.lose(s, stream.DeadLetter{Partition: id, Offset: e.Offset, Reason: status.ExplainSpan(e).String()}, false)
+}
+
+// tally compares the number of late or bad records with the one that the test states.
+func (r *run) tally(kind string, want tally, got []loss) (failures []spec.Error) {
+	if len(got) == want.n {
+		return nil
+	}
+	advice := ""
+	if want.n > 0 {
+		failures = append(failures, want.errorf("expected %s, got %d", plural(want.n, kind+" record"), len(got)))
+	} else {
+		advice = fmt.Sprintf("; if that is intended, write %s: %d in the test", kind, len(got))
+	}
+	for _, l := range got {
+		failures = append(failures, l.at.errorf("%s%s", l.reason, advice))
+	}
+	return failures
+}
+
+// clock writes a time for messages.
+func clock(ns int64) string { return time.Unix(0, ns).UTC().Format(time.RFC3339Nano) }

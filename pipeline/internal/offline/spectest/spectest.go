@@ -1,0 +1,68 @@
+// Package spectest runs the tests of a spec, for aggrun test.
+//
+//	spec.Data -> parse.go: test, records -> run.go: a rig.Rig -> compare.go: failures
+//
+// files.go reads the files of records and results, and writes the latter. topics.go decides where
+// records go. Tests share nothing that could change a result.
+package spectest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/offline"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/offline/producer"
+	"github.com/aggrun/aggrun/pipeline/internal/offline/rig"
+	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Vet returns the errors in the form of tests. It reads no file.
+func Vet(plans []*planner.Plan, tests []spec.Data) spec.Errors {
+	_, errs := parseAll(plans, tests)
+	return errs
+}
+
+// suite has what the tests of a run share.
+type suite struct {
+	offline.TestOptions
+	plans    []*planner.Plan
+	registry *rig.Registry
+	producer *producer.Producer
+	decode   func(context.Context, *kgo.Record) (results.Record, error)
+	defaults map[scope]defaultTopic
+	updated  map[string]update // by the path of the file
+}
+
+// Run runs tests in their order, and reports each. The error is spec.Errors if one is malformed.
+// It is also an error if there is none to run.
+func Run(ctx context.Context, plans []*planner.Plan, all []spec.Data, o offline.TestOptions, report func(offline.TestResult)) error {
+	tests, errs := parseAll(plans, all)
+	if len(errs) > 0 {
+		return errs.Err()
+	}
+	if len(tests) == 0 {
+		return errors.New("no tests: the specs have no top-level tests; aggrun help test shows one")
+	}
+	if tests = slices.DeleteFunc(tests, func(t *test) bool { return o.Run != nil && !o.Run.MatchString(t.name) }); len(tests) == 0 {
+		return fmt.Errorf("no tests: --run %s matches none of the %d names, such as %q", o.Run, len(all), all[0].Name)
+	}
+	s := &suite{TestOptions: o, plans: plans, registry: rig.NewRegistry(), defaults: map[scope]defaultTopic{}, updated: map[string]update{}}
+	s.decode = results.Cluster{Registry: s.registry.Client}.Decoder()
+	var err error
+	if s.producer, err = producer.New(s.registry, o.Schemas); err != nil {
+		return err
+	}
+	for _, t := range tests {
+		result := s.run(ctx, t)
+		if ctx.Err() != nil {
+			return errors.New("interrupted")
+		}
+		report(result)
+	}
+	return nil
+}

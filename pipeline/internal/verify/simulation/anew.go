@@ -1,0 +1,91 @@
+package simulation
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file deletes a topic and makes another one of the same name, while the group keeps the
+// offsets that it has of the old one.
+
+// drawAnew decides whether and when a topic is made anew.
+func (s *script) drawAnew(d dice) {
+	if s.loss == 0 && d.chance(8) {
+		s.anew = s.t0 + d.between(5*sec, 25*sec)
+	}
+}
+
+// makeAnew replaces a topic by one that has what is written from now on. It kills all processes,
+// because a living one notices that, and joins the group again.
+func (w *world) makeAnew() {
+	topic := w.replaceable()
+	if w.pending() || w.judge.results == 0 || topic == "" {
+		if w.now < w.script.quiet {
+			w.after(300*ms, w.makeAnew)
+		}
+		return
+	}
+	w.logf("%s is deleted and made anew", topic)
+	w.reached[madeAnew]++
+	w.anew[topic]++
+	for _, src := range w.script.sources {
+		if src.id.Topic == topic {
+			src.entries = slices.Clone(src.entries[src.high(w.now):])
+		}
+	}
+	w.judge.makeAnew(topic)
+	for _, p := range w.processes {
+		if p.alive {
+			p.kill()
+		}
+	}
+}
+
+// replaceable returns a topic of which the group has offsets, or "". Topics with transactions or
+// with a retention are left as they are.
+func (w *world) replaceable() string {
+	for _, src := range w.script.sources {
+		simple := !slices.ContainsFunc(w.script.sources, func(o *source) bool {
+			return o.id.Topic == src.id.Topic && (len(o.holds) > 0 || len(o.trims) > 0 || o.born > w.now)
+		})
+		if w.group.offsets[src.id].Offset > 0 && simple {
+			return src.id.Topic
+		}
+	}
+	return ""
+}
+
+// committed returns the group's commits, with the topics that have the names now.
+func (w *world) committed() map[stream.Partition]checkpoint.Committed {
+	all := map[stream.Partition]checkpoint.Committed{}
+	for _, src := range w.script.sources {
+		c, ok := w.group.offsets[src.id]
+		if !ok {
+			c.Offset = -1
+		}
+		c.Topic = checkpoint.TopicMark(1 + w.anew[src.id.Topic])
+		all[src.id] = c
+	}
+	return all
+}
+
+// makeAnew forgets what was read of a topic. What C has decided stays. Open windows lose the
+// records of the old topic.
+func (j *judge) makeAnew(topic string) {
+	for _, l := range j.ledgers {
+		for _, b := range l.books {
+			if b.id.Topic != topic {
+				continue
+			}
+			b.begun, b.done, b.largest, b.delay, b.raised, b.refused = false, 0, none, 0, nil, nil
+			clear(b.groups)
+			for _, w := range l.windows {
+				delete(w.first, b.index)
+				w.samples = slices.DeleteFunc(w.samples, func(s sample) bool { return s.from == b.index })
+			}
+		}
+		l.windows = slices.DeleteFunc(l.windows, func(w *window) bool { return len(w.samples) == 0 })
+	}
+}

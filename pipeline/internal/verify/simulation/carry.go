@@ -1,0 +1,324 @@
+package simulation
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/big"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file judges counters, held values and windows without records. It remembers the records of
+// decided windows, and computes in fractions. A spec has such functions after all others.
+
+// followedAggregate is an aggregate that follows series.
+type followedAggregate struct {
+	function, argument string
+	of                 func(sample) float64
+}
+
+var followedAggregates = []followedAggregate{
+	{"increase", "a", fieldA},
+	{"delta", "b", fieldB},
+	{"rate", "a ?? c", func(s sample) float64 { return s.e.a }},
+	{"integral", "x > 50", func(s sample) float64 { return truth(s.e) }},
+	{"time_weighted_mean", "a", fieldA},
+}
+
+func (f followedAggregate) text() string { return f.function + "(" + f.argument + ")" }
+
+func follows(operation string) bool {
+	return slices.ContainsFunc(followedAggregates, func(f followedAggregate) bool { return f.function == operation })
+}
+
+// point is a sample of one series in one column.
+type point struct {
+	at    int64
+	value float64
+}
+
+// history has the last point before the first undecided window: by column, group and series.
+type history map[string]map[string]map[string]point
+
+// everyRecord is the column in which each record has a value.
+const everyRecord = "records"
+
+// withoutCarry returns the spec without the functions that follow series.
+func (s *script) withoutCarry() *script {
+	plain := *s
+	plain.spec.Operations = slices.DeleteFunc(slices.Clone(s.spec.Operations), follows)
+	plain.spec.Aggregates = slices.DeleteFunc(slices.Clone(s.spec.Aggregates), func(n spec.Named) bool { return follows(n.Name) })
+	return &plain
+}
+
+// columns returns what the spec follows.
+func (s *script) columns() map[string]func(sample) float64 {
+	all := map[string]func(sample) float64{}
+	if s.spec.Window.Empty {
+		all[everyRecord] = func(sample) float64 { return 0 }
+	}
+	for _, f := range followedAggregates {
+		if slices.Contains(s.spec.Aggregates, spec.Named{Name: f.function, Text: f.text()}) {
+			all[f.argument] = f.of
+		}
+	}
+	for source := range s.spec.Sources {
+		for i, field := range s.fieldsOf(source) {
+			if slices.ContainsFunc(s.spec.Operations, follows) {
+				all[fmt.Sprint(source, i)] = func(x sample) float64 {
+					if x.source != source {
+						return nan
+					}
+					return field(x.e)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// series returns what tells a record's series from others of its group.
+func (j *judge) series(id stream.Partition, e *entry) (key string) {
+	for _, part := range j.s.spec.Series {
+		v := j.value(part, id, e)
+		key += fmt.Sprintf("%04d%s", len(v), v)
+	}
+	return key
+}
+
+func (s *script) maxGap() int64 { return cmp.Or(int64(s.spec.MaxGap), 24*3600*sec) }
+
+// knownUntil is the end of the last window that begins within max_gap of a record, or none.
+func (j *judge) knownUntil(at int64) int64 {
+	if !j.s.spec.Window.Empty || at == none {
+		return none
+	}
+	return j.s.pane(at+j.s.maxGap()-1) + j.size()
+}
+
+// emptyEnd is the end of the last window that has a result though it has no records, or none.
+func (j *judge) emptyEnd(l *shardModel) int64 {
+	end := none
+	for _, groups := range l.history {
+		for _, series := range groups {
+			for _, p := range series {
+				end = max(end, j.knownUntil(p.at))
+			}
+		}
+	}
+	return end
+}
+
+// forgetHistory drops what a spec cannot take over from the one before it.
+func (j *judge) forgetHistory(l *shardModel, before *script) {
+	meaning := func(p spec.Pipeline) (text string) {
+		for _, s := range p.Sources {
+			text += fmt.Sprint(s.Where, s.Derive, s.Time == nil, ";")
+		}
+		return fmt.Sprint(text, p.GroupBy, p.Series, p.Window.Size, cmp.Or(p.Window.Advance, p.Window.Size), p.Window.Offset)
+	}
+	columns := j.s.columns()
+	maps.DeleteFunc(l.history, func(name string, _ map[string]map[string]point) bool {
+		return columns[name] == nil || meaning(j.s.spec) != meaning(before.spec)
+	})
+}
+
+// decideCarried judges the windows that end in (before, closed]. It returns the results that are left.
+func (j *judge) decideCarried(l *shardModel, results []stream.Result, before, closed int64) []stream.Result {
+	columns := j.s.columns()
+	for end := before; len(columns) > 0; {
+		w := &window{}
+		switch next := j.s.pane(end) + j.s.advance(); {
+		case end != none && next <= j.emptyEnd(l):
+			w.start = next - j.size()
+		case len(l.windows) > 0:
+			w.start = l.windows[0].start
+		default:
+			return results
+		}
+		if end = w.start + j.size(); end > closed {
+			break
+		}
+		if len(l.windows) > 0 && l.windows[0].start == w.start {
+			w, l.windows = l.windows[0], l.windows[1:]
+		}
+		results = j.decideGroups(l, w, columns, results)
+	}
+	return results
+}
+
+func (j *judge) decideGroups(l *shardModel, w *window, columns map[string]func(sample) float64, results []stream.Result) []stream.Result {
+	groups := map[string][]sample{}
+	for _, s := range w.samples {
+		groups[s.group] = append(groups[s.group], s)
+	}
+	for _, known := range l.history {
+		for group, series := range known {
+			for _, p := range series {
+				if _, ok := groups[group]; !ok && w.start+j.size() <= j.knownUntil(p.at) {
+					groups[group] = nil
+				}
+			}
+		}
+	}
+	for _, group := range slices.Sorted(maps.Keys(groups)) {
+		if len(results) == 0 || results[0].Start != w.start || joined(results[0].Group) != group {
+			j.violate("V1: %s: window %s, group %q with %d records was not emitted, or not in its order", l.sink, j.w.clockTime(w.start), split(group), len(groups[group]))
+			return nil
+		}
+		g := followedGroup{j, l, w.start, group, groups[group], columns}
+		g.compare(w, results[0])
+		g.remember()
+		results = results[1:]
+	}
+	return results
+}
+
+// followedGroup is one group of one window.
+type followedGroup struct {
+	*judge
+	l       *shardModel
+	start   int64
+	id      string
+	samples []sample
+	columns map[string]func(sample) float64
+}
+
+func (g followedGroup) seriesOf(s sample) string { return g.series(g.l.books[s.from].id, s.e) }
+
+// compare judges the functions of series, and leaves the others to the usual judge.
+func (g followedGroup) compare(w *window, r stream.Result) {
+	slices.SortFunc(g.samples, func(a, b sample) int {
+		return cmp.Or(cmp.Compare(a.at, b.at), strings.Compare(g.seriesOf(a), g.seriesOf(b)), a.compare(b))
+	})
+	all, plain := g.s, g.s.withoutCarry()
+	others := r.Clone()
+	others.Aggregates = others.Aggregates[:len(plain.spec.Aggregates)]
+	for i, n := range all.spec.Aggregates[len(plain.spec.Aggregates):] {
+		f := named(followedAggregates, func(f followedAggregate) bool { return f.function == n.Name })
+		g.check(f.function, f.argument, r.Aggregates[len(others.Aggregates)+i])
+	}
+	for source := range r.Fields {
+		others.Fields[source] = g.checkFields(source, r.Fields[source])
+	}
+	if len(g.samples) == 0 {
+		if r.Count != 0 || r.Key != all.key(g.l, g.id) {
+			g.violate("V2: %s: window %s without records has count %d and key %s", g.l.sink, g.w.clockTime(g.start), r.Count, r.Key)
+		}
+		return
+	}
+	g.s = plain
+	g.judge.compare(g.l, w, g.samples, []stream.Result{others})
+	g.s = all
+}
+
+// checkFields judges the operations that follow series, and returns the values of the others. A field
+// that the result leaves out must have no value.
+func (g followedGroup) checkFields(source int, values []float64) (others []float64) {
+	operations := g.s.spec.Operations
+	for i := range len(g.s.fieldsOf(source)) * len(operations) {
+		op, v := operations[i%len(operations)], nan
+		if i < len(values) {
+			v = values[i]
+		}
+		if follows(op) {
+			g.check(op, fmt.Sprint(source, i/len(operations)), v)
+		} else if i < len(values) {
+			others = append(others, v)
+		}
+	}
+	return others
+}
+
+// points returns the points of each series in a column: the last one before the window, and those in it.
+func (g followedGroup) points(column string) map[string][]point {
+	all := map[string][]point{}
+	for series, p := range g.l.history[column][g.id] {
+		all[series] = []point{p}
+	}
+	for _, s := range g.samples {
+		if v := g.columns[column](s); v == v {
+			all[g.seriesOf(s)] = append(all[g.seriesOf(s)], point{s.at, v})
+		}
+	}
+	return all
+}
+
+// manyPoints is the number of samples from which on a counter may drop some, and so miss a reset.
+const manyPoints = 64
+
+func (g followedGroup) check(function, column string, got float64) {
+	var t exactTotal
+	many := false
+	for _, points := range g.points(column) {
+		t.add(function, points, g.start, g.start+g.size(), g.s.maxGap())
+		many = many || len(points) >= manyPoints && (function == "increase" || function == "rate")
+	}
+	if want := t.value(function, g.size()); !equal([]float64{got}, []float64{want}) && !(many && got < want) {
+		g.violate("V2: %s: window %s, group %q has %s(%s) = %v, should be %v", g.l.sink, g.w.clockTime(g.start), split(g.id), function, column, got, want)
+	}
+}
+
+// remember keeps the last points before the next window.
+func (g followedGroup) remember() {
+	for column := range g.columns {
+		last := map[string]point{}
+		for series, points := range g.points(column) {
+			for _, p := range points {
+				if p.at < g.start+g.s.advance() {
+					last[series] = p
+				}
+			}
+		}
+		if g.l.history[column] == nil {
+			g.l.history[column] = map[string]map[string]point{}
+		}
+		g.l.history[column][g.id] = last
+	}
+}
+
+// exactTotal adds up series. Values are whole numbers, so all sums are exact.
+type exactTotal struct {
+	any       bool
+	sum, held int64 // held is in ns, as is the sum of values that are held
+}
+
+func (t *exactTotal) add(function string, points []point, start, end, maxGap int64) {
+	for i, p := range points {
+		t.any = t.any || p.at+maxGap > start
+		until := min(end, p.at+maxGap)
+		if i+1 < len(points) {
+			until = min(until, points[i+1].at)
+		}
+		switch held := max(until-max(p.at, start), 0); {
+		case function == "integral" || function == "time_weighted_mean":
+			t.sum, t.held = t.sum+int64(p.value)*held, t.held+held
+		case i == 0 || p.at-points[i-1].at > maxGap:
+		case function != "delta" && p.value < points[i-1].value:
+			t.sum += int64(p.value)
+		default:
+			t.sum += int64(p.value - points[i-1].value)
+		}
+	}
+}
+
+func (t *exactTotal) value(function string, size int64) float64 {
+	if !t.any {
+		return nan
+	}
+	r := big.NewRat(t.sum, 1)
+	switch function {
+	case "rate":
+		r.Mul(r, big.NewRat(sec, size))
+	case "integral":
+		r.Mul(r, big.NewRat(1, sec))
+	case "time_weighted_mean":
+		r.Mul(r, big.NewRat(1, t.held))
+	}
+	v, _ := r.Float64()
+	return v
+}

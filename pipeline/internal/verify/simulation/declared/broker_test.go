@@ -1,0 +1,268 @@
+package declared
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sort"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
+)
+
+// broker has the logs as far as they are appended, and what transactions have committed.
+type broker struct {
+	*world
+	dice
+	now       int64
+	ranToEnd  bool // a run under --until-end has closed windows without waiting for any partition
+	faulty    bool
+	plan      *planner.Plan
+	committed map[stream.Partition]checkpoint.Committed
+	results   []written
+	letters   []stream.DeadLetter
+	totals    map[stream.Partition]engine.Counts
+}
+
+// written is a result, and the offsets that were committed with it.
+type written struct {
+	stream.Result
+	offsets map[stream.Partition]checkpoint.Committed
+}
+
+func (b *broker) end(id stream.Partition) stream.End {
+	log := b.logs[id]
+	n := int64(sort.Search(len(log), func(i int) bool { return log[i].appended > b.now }))
+	return stream.End{Stable: n, High: n, Asked: b.now}
+}
+
+func (b *broker) Bounds(ids []stream.Partition) (map[stream.Partition]checkpoint.Bounds, error) {
+	all := map[stream.Partition]checkpoint.Bounds{}
+	for _, id := range ids {
+		all[id] = checkpoint.Bounds{End: b.end(id)}
+	}
+	return all, nil
+}
+
+// AtTime takes the latest time of a record's rows for its timestamp.
+func (b *broker) AtTime(ids []stream.Partition, t int64) (map[stream.Partition]checkpoint.TimedOffset, error) {
+	all := map[stream.Partition]checkpoint.TimedOffset{}
+	for _, id := range ids {
+		log := b.logs[id][:b.end(id).High]
+		all[id] = checkpoint.TimedOffset{Offset: int64(len(log)), Time: stream.None}
+		if i := slices.IndexFunc(log, func(r record) bool { return slices.ContainsFunc(r.rows, func(r row) bool { return r.at >= t }) }); i >= 0 {
+			all[id] = checkpoint.TimedOffset{Offset: int64(i), Time: t}
+		}
+	}
+	return all, nil
+}
+
+func (b *broker) Newest([]stream.Partition) (map[stream.Partition]int64, error) {
+	return nil, errors.ErrUnsupported
+}
+
+// batch decodes the records in [from, to).
+func (b *broker) batch(id stream.Partition, from, to int64) stream.Batch {
+	l := b.plan.NewLayout(0)
+	out := stream.Batch{Partition: id, Next: to, End: b.end(id), Several: b.several, Numbers: make([][]float64, l.Numbers), Texts: make([][][]byte, l.Texts)}
+	for offset := from; offset < to; offset++ {
+		rows := b.logs[id][offset].rows
+		if rows == nil {
+			out.Bad = append(out.Bad, stream.BadRecord{Offset: offset, Reason: "bad"})
+		}
+		for _, r := range rows {
+			out.Offsets, out.Times, out.Schemas = append(out.Offsets, offset), append(out.Times, r.at), append(out.Schemas, 1)
+			for _, c := range l.Columns {
+				switch {
+				case c.Form == stream.Key:
+					out.Texts[c.Slot] = append(out.Texts[c.Slot], stream.AppendKeyNumber(nil, b.field(id, r, c.Path)))
+				case c.Form == stream.Number:
+					out.Numbers[c.Slot] = append(out.Numbers[c.Slot], b.field(id, r, c.Path))
+				default:
+					out.Numbers[c.Slot] = append(out.Numbers[c.Slot], 0)
+				}
+			}
+		}
+	}
+	return out
+}
+
+func (b *broker) field(id stream.Partition, r row, name string) float64 {
+	switch name {
+	case "p":
+		return float64(slices.Index(b.ids, id))
+	case "g":
+		return float64(r.group)
+	}
+	return r.x
+}
+
+// spanReader reads the partitions of spans, one at a time and in small portions.
+type spanReader struct {
+	*broker
+	next []int
+}
+
+func (b *broker) readSpans(since int64) *spanReader {
+	r := &spanReader{b, make([]int, len(b.spans))}
+	for i, log := range b.spans {
+		for r.next[i] < len(log) && log[r.next[i]].appended <= b.now && log[r.next[i]].stamp < since {
+			r.next[i]++
+		}
+	}
+	return r
+}
+
+func (r *spanReader) more(i int) bool {
+	return r.next[i] < len(r.spans[i]) && r.spans[i][r.next[i]].appended <= r.now
+}
+
+func (r *spanReader) read() (news spans.News, now int64, _ error) {
+	i := r.IntN(len(r.spans))
+	for n := r.IntN(4); n > 0 && r.more(i); n-- {
+		d := r.spans[i][r.next[i]]
+		kept := []stream.GroupValue{stream.AppendKeyInteger(nil, d.name)}
+		span := &stream.Span{Start: d.start, End: d.end, Kept: kept, Key: string(stream.GroupKey(kept))}
+		news.Declared = append(news.Declared, spans.Declared{Partition: int32(i), Offset: int64(r.next[i]), Stamp: d.stamp, Span: span})
+		r.next[i]++
+	}
+	if !r.more(0) && !r.more(len(r.spans)-1) && r.oneIn(2) {
+		news.Mark = r.now
+	}
+	return news, r.now, nil
+}
+
+// session is the client of one worker.
+type session struct {
+	*broker
+	worker     *engine.Worker
+	origin     checkpoint.Origin
+	owned      []stream.Partition
+	events     []engine.Event
+	generation int64
+	reader     *spanReader
+	ledger     *spans.Ledger // for the next poll
+	after      int64
+	next       map[stream.Partition]int64
+	reading    map[stream.Partition]bool
+	stalled    map[stream.Partition]int64 // until when fetches bring nothing
+}
+
+var errKilled = errors.New("killed")
+
+func (b *broker) newSession(untilEnd bool) *session {
+	s := &session{
+		broker: b, origin: checkpoint.Origin{Now: b.now, UntilEnd: untilEnd, Stops: map[stream.Partition]int64{}}, after: 1 << 62,
+		next: map[stream.Partition]int64{}, reading: map[stream.Partition]bool{}, stalled: map[stream.Partition]int64{},
+	}
+	for _, id := range b.ids {
+		s.origin.Stops[id] = b.end(id).Stable
+	}
+	s.worker = engine.NewWorker(b.plan, s, false)
+	return s
+}
+
+// assign gives the session these partitions, and takes its others away.
+func (s *session) assign(owned []stream.Partition) error {
+	added, counts := slices.DeleteFunc(slices.Clone(owned), func(id stream.Partition) bool { return slices.Contains(s.owned, id) }), map[string]int32{}
+	for _, id := range s.ids {
+		counts[id.Topic]++
+		s.reading[id] = s.reading[id] && slices.Contains(owned, id)
+	}
+	s.owned, s.events, s.generation = owned, append(s.events, engine.Synced{Owned: owned, Counts: counts}), s.generation+1
+	if len(added) == 0 {
+		return nil
+	}
+	positions, err := s.plan.Locate(added, s.committed, s.origin, s.broker)
+	if err != nil {
+		return err
+	}
+	plan := planner.Open(s.plan)
+	s.after = min(s.after, checkpoint.SpansAfter(positions))
+	s.reader = s.readSpans(plan.Spans.Since(s.after))
+	s.ledger, _ = spans.ReadAll(plan.Spans.Rules, len(s.spans), s.after, s.reader.read)
+	err = plan.LookBack(positions, s.ledger, s.origin, s.broker)
+	for _, pos := range positions {
+		s.next[pos.Partition] = pos.Checkpoint.Replay
+	}
+	s.events = append(s.events, engine.Assigned{Positions: positions})
+	return err
+}
+
+func (s *session) Poll(r engine.Request) (engine.Fetch, error) {
+	f := engine.Fetch{Now: s.now, Generation: s.generation, Events: s.events, Ends: map[stream.Partition]stream.End{}}
+	if s.ledger == nil && s.reader != nil {
+		s.after = r.Decided
+	}
+	if s.reader != nil && !s.origin.UntilEnd && s.oneIn(2) {
+		f.Spans, _, _ = s.reader.read()
+	}
+	s.follow(r)
+	f.Spans.Ledger, s.ledger, s.events = s.ledger, nil, nil
+	for _, id := range r.Ends {
+		f.Ends[id] = s.end(id)
+	}
+	for _, id := range s.owned {
+		if s.faulty && s.oneIn(200) {
+			s.stalled[id] = s.now + s.upTo(20*second)
+		}
+		if to := min(s.next[id]+1+s.Int64N(12), s.end(id).High); s.reading[id] && to > s.next[id] && s.now >= s.stalled[id] && !s.oneIn(3) {
+			f.Batches, s.next[id] = append(f.Batches, s.batch(id, s.next[id], to)), to
+		}
+	}
+	return f, nil
+}
+
+// follow does what a request asks. One from before an assignment is not about the partitions that this brings.
+func (s *session) follow(r engine.Request) {
+	current := func(id stream.Partition) bool {
+		return slices.Contains(s.owned, id) && !slices.ContainsFunc(s.events, func(e engine.Event) bool {
+			a, _ := e.(engine.Assigned)
+			return slices.ContainsFunc(a.Positions, func(pos checkpoint.Position) bool { return pos.Partition == id })
+		})
+	}
+	for _, id := range r.Resume {
+		s.reading[id] = current(id)
+	}
+	for _, o := range r.Again {
+		if current(o.Partition) {
+			s.reading[o.Partition], s.next[o.Partition] = true, o.At
+		}
+	}
+	for _, id := range r.Pause {
+		s.reading[id] = false
+	}
+}
+
+func (s *session) Commit(c *engine.Commit) (bool, error) {
+	switch {
+	case c.Generation != s.generation, s.faulty && s.oneIn(12):
+		return false, nil
+	case s.faulty && s.oneIn(20):
+		return false, errKilled
+	}
+	for _, o := range c.Offsets {
+		if o.At < s.committed[o.Partition].Offset {
+			return false, fmt.Errorf("the offset of %v goes back to %d", o.Partition, o.At)
+		}
+		s.committed[o.Partition] = checkpoint.Committed{Offset: o.At, Metadata: o.Metadata}
+	}
+	for _, r := range c.Results {
+		s.results = append(s.results, written{r.Clone(), maps.Clone(s.committed)})
+	}
+	s.letters = append(s.letters, c.DeadLetters...)
+	return true, nil
+}
+
+// close adds up what the worker has counted.
+func (s *session) close() {
+	for id, c := range s.worker.Totals() {
+		sum := s.totals[id]
+		sum.Add(c)
+		s.totals[id] = sum
+	}
+}

@@ -1,0 +1,167 @@
+package declared
+
+import (
+	"errors"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+func TestSchedules(t *testing.T) {
+	first, _ := strconv.Atoi(os.Getenv("AGGRUN_FIRST_SEED"))
+	seen, n := map[string]int{}, testsize.Seeds(80, 2000)
+	seeds := []int{1955} // a fast clock raises the watermark before early records are read again
+	for seed := range n {
+		seeds = append(seeds, first+seed)
+	}
+	for _, seed := range seeds {
+		d := dice{rand.New(rand.NewPCG(uint64(seed), 19))}
+		s := &schedule{seen: seen, broker: &broker{
+			world: newWorld(d), dice: d, now: epoch, committed: map[stream.Partition]checkpoint.Committed{}, totals: map[stream.Partition]engine.Counts{},
+		}}
+		err := s.play()
+		if err == nil {
+			err = judge(s.broker, seen)
+		}
+		if err != nil {
+			t.Fatalf("seed %d: %v (%+v)", seed, err, s.settings)
+		}
+	}
+	t.Log(len(seeds), "schedules:", seen)
+}
+
+// schedule runs two workers.
+type schedule struct {
+	*broker
+	seen     map[string]int
+	options  planner.Options
+	sessions [2]*session
+	quiet    int64          // when a record was last found uncommitted, or was read again
+	owner    map[string]int // by shard
+}
+
+func (s *schedule) play() error {
+	if s.oneIn(2) {
+		s.now += s.upTo(s.world.end - epoch) // a backlog
+	}
+	if s.oneIn(3) {
+		s.options = planner.Options{Results: 1 + s.IntN(3), Cells: 1 + s.IntN(8)}
+	}
+	s.owner = map[string]int{}
+	if err := s.deploy(); err != nil {
+		return err
+	}
+	pace, faults := tick+s.upTo(second), !s.oneIn(4)
+	for calm := s.world.end + 3*s.wait; s.now < calm || !s.settled(calm); s.now += s.upTo(pace) {
+		if s.faulty = faults && s.now < calm; s.now > calm+1000*second {
+			return errors.New("the records are never all committed")
+		}
+		if err := errors.Join(s.disturb(), s.step(0), s.step(1)); err != nil {
+			return err
+		}
+		if s.now > calm {
+			pace = 3 * second
+		}
+	}
+	s.sessions[0].close()
+	s.sessions[1].close()
+	return nil
+}
+
+// settled reports whether all records are committed, and silence has had the time to close their spans.
+func (s *schedule) settled(calm int64) bool {
+	for id, log := range s.logs {
+		if s.committed[id].Offset < int64(len(log)) {
+			s.quiet = s.now
+		}
+	}
+	for _, run := range s.sessions {
+		if slices.ContainsFunc(run.worker.Status().Shards, func(shard engine.ShardStatus) bool { return shard.Replaying }) {
+			s.quiet = s.now
+		}
+	}
+	return s.now > max(calm, s.quiet)+60*second
+}
+
+func (s *schedule) step(i int) error {
+	err := s.sessions[i].worker.Step()
+	if !errors.Is(err, errKilled) && !errors.Is(err, engine.ErrLookBack) {
+		return err
+	}
+	if errors.Is(err, errKilled) {
+		s.seen["kills"]++
+	} else if s.seen["look-backs"]++; !s.dirty {
+		return errors.New("a span that kept its promises was declared after its records had been read")
+	}
+	return s.restart(i)
+}
+
+func (s *schedule) disturb() error {
+	switch {
+	case !s.faulty:
+	case s.oneIn(30):
+		s.seen["kills"]++
+		return s.restart(s.IntN(2))
+	case s.oneIn(40):
+		s.seen["moves"]++
+		s.owner[s.plan.Shard(s.ids[s.IntN(len(s.ids))])] ^= 1
+		return errors.Join(s.sessions[0].assign(s.share(0)), s.sessions[1].assign(s.share(1)))
+	case s.oneIn(200):
+		s.seen["deploys"]++
+		return s.deploy()
+	case s.oneIn(200):
+		s.seen["runs to the end"]++
+		return errors.Join(s.runToEnd(), s.restart(0), s.restart(1))
+	}
+	return nil
+}
+
+func (s *schedule) share(i int) (ids []stream.Partition) {
+	for _, id := range s.ids {
+		if s.owner[s.plan.Shard(id)] == i {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+func (s *schedule) restart(i int) error {
+	if s.sessions[i] != nil {
+		s.sessions[i].close()
+	}
+	s.sessions[i] = s.newSession(false)
+	return s.sessions[i].assign(s.share(i))
+}
+
+// deploy starts both workers with one of two versions of the spec.
+func (s *schedule) deploy() (err error) {
+	if s.plan, err = s.world.plan(s.IntN(2), s.options); err != nil {
+		return err
+	}
+	return errors.Join(s.restart(0), s.restart(1))
+}
+
+// runToEnd is one run of aggrun run --until-end.
+func (s *schedule) runToEnd() error {
+	run := s.newSession(true)
+	defer run.close()
+	s.faulty, s.ranToEnd = false, true
+	err := run.assign(s.ids)
+	for steps := 0; err == nil && !run.worker.Finished(); steps++ {
+		if err = run.worker.Step(); steps > 1000 {
+			return errors.New("a run under --until-end does not end")
+		}
+	}
+	if err == nil && !s.plan.Reached(run.origin, s.committed, false) {
+		return errors.New("a run under --until-end has finished, and its commits do not say so")
+	}
+	return err
+}

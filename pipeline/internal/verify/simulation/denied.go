@@ -1,0 +1,185 @@
+package simulation
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+)
+
+// This file has sinks that refuse results. The shards of such a sink stop, and the others
+// go on.
+
+// denial is a sink that refuses results for some time, or for ever.
+type denial struct {
+	sink      string
+	at, until int64 // until is never, or a time
+}
+
+// all reports whether the refusal applies to any result of the sink. This is so for half
+// of the denials.
+func (n *denial) all() bool { return n.at%2 == 0 }
+
+// stop is the state of a shard whose results were refused.
+type stop struct {
+	vague bool // the worker has had news of its assignment since, so the shard may have begun anew
+}
+
+// drawDenials makes one or two sinks refuse results.
+func (s *script) drawDenials(d dice) {
+	if s.halt != noHalt || !d.chance(20) {
+		return
+	}
+	for range pick(d, 1, 1, 2) {
+		n := denial{sink: s.sink(pick(d, s.sources...).id.Topic), at: s.t0 + d.between(0, 20*sec)}
+		n.until = n.at + pick(d, d.between(sec, 10*sec), d.between(sec, 10*sec), d.between(10*sec, 60*sec))
+		if d.chance(15) {
+			n.until = never
+		}
+		s.denials = append(s.denials, n)
+	}
+}
+
+// firstSink returns the sink of the first window size for that of any size.
+func firstSink(sink string) string {
+	before, _, _ := strings.Cut(sink, "-aggregated")
+	return before + "-aggregated"
+}
+
+// denies reports whether a sink, or that of another window size, refuses results at some time in [from, to].
+func (s *script) denies(sink string, from, to int64) bool {
+	for _, n := range s.denials {
+		if firstSink(n.sink) == firstSink(sink) && n.at <= to && from < n.until {
+			return true
+		}
+	}
+	return false
+}
+
+// refusal returns why a sink refuses results at a time, and whether it does.
+func (s *script) refusal(sink string, at int64) (engine.Refusal, bool) {
+	r := engine.Refusal{Reason: fmt.Sprintf("sink %s refuses results", sink)}
+	denied := false
+	for i := range s.denials {
+		if n := &s.denials[i]; n.sink == sink && n.at <= at && at < n.until {
+			denied, r.All = true, r.All || n.all()
+		}
+	}
+	return r, denied
+}
+
+// forEver reports whether some sink never accepts results again.
+func (s *script) forEver() bool {
+	for _, n := range s.denials {
+		if n.until == never {
+			return true
+		}
+	}
+	return false
+}
+
+// refused returns the sinks that refuse results of a commit, or nil if none does. It
+// marks the shards of these results as stopped.
+func (s *session) refused(c *engine.Commit) *engine.Refused {
+	r, lost := engine.Refused{Sinks: map[string]engine.Refusal{}}, &engine.Commit{}
+	for _, one := range c.Results {
+		if why, is := s.w.script.refusal(one.Sink, s.w.now); is {
+			r.Sinks[one.Sink] = why
+			one.Sink = firstSink(one.Sink)
+			lost.Results = append(lost.Results, one)
+		}
+	}
+	if len(r.Sinks) == 0 {
+		return nil
+	}
+	s.w.logf("%s: %v", s, &r)
+	s.w.reached[sinkRefused]++
+	for _, l := range s.w.judge.ledgers {
+		if len(s.w.judge.shareOf(l, lost).results) > 0 {
+			if at := s.stopped[l]; at != nil {
+				s.w.reached[sinkRefusedAgain]++
+				at.vague = false
+			} else {
+				s.stopped[l] = &stop{}
+			}
+		}
+	}
+	return &r
+}
+
+// halted reports whether a shard is certainly stopped.
+func (s *session) halted(l *shardModel) bool {
+	at := s.stopped[l]
+	return at != nil && !at.vague
+}
+
+// toldOf marks all stopped shards as vague when the worker gets news of its assignment. A
+// shard that gains or loses a partition begins anew.
+func (s *session) toldOf(events []engine.Event) {
+	for _, at := range s.stopped {
+		at.vague = at.vague || len(events) > 0
+	}
+}
+
+// checkAlone checks that a stopped shard is tried by itself. Its sink would hold up other
+// shards in the same commit.
+func (s *session) checkAlone(c *engine.Commit) {
+	stopped, all := 0, map[*shardModel]bool{}
+	for _, o := range c.Offsets {
+		l := s.w.judge.ledger(o.Partition)
+		if !all[l] && s.halted(l) {
+			stopped++
+		}
+		all[l] = true
+	}
+	if stopped > 0 && len(all) > 1 {
+		s.w.judge.violate("%s: a commit of %d shards holds a stopped one", s, len(all))
+	}
+}
+
+// checkPaused checks that no partition of a stopped shard is read.
+func (s *session) checkPaused() {
+	for _, c := range s.cursors {
+		if _, paused := s.paused[c.id]; c.resumed && !paused && s.halted(s.w.judge.ledger(c.id)) {
+			s.w.judge.violate("%s: %v is read, of a stopped shard", s, c.id)
+		}
+	}
+}
+
+// settled removes the marks of shards in a committed transaction: they are no longer
+// stopped.
+func (s *session) settled(c *engine.Commit) {
+	for _, o := range c.Offsets {
+		if l := s.w.judge.ledger(o.Partition); s.stopped[l] != nil {
+			s.w.reached[sinkHealed]++
+			delete(s.stopped, l)
+		}
+	}
+	if len(s.stopped) > 0 {
+		s.w.reached[othersCommitted]++
+	}
+}
+
+// gaveUp reports whether a worker ended as it should under --until-end when a sink still
+// refuses results. Its error has to name the sink, and everything else has to be read.
+func (s *session) gaveUp(err error) bool {
+	if !s.w.script.untilEnd || !strings.Contains(err.Error(), "everything else is committed") {
+		return false
+	}
+	if s.unpolled { // another member may have released a shard while the commit waited
+		s.w.judge.violate("%s gave up after a commit, without a poll", s)
+	}
+	named := false
+	for _, l := range s.w.judge.ledgers {
+		if strings.Contains(err.Error(), l.sink) && s.w.script.denies(l.sink, s.w.now-20*sec, s.w.now) {
+			named = true
+			continue
+		}
+		for _, b := range l.books {
+			if c := s.cursor(b.id); c != nil && b.done < c.position.Stop {
+				s.w.judge.violate("%s gave up with %v at %d, before %d", s, b.id, b.done, c.position.Stop)
+			}
+		}
+	}
+	return named
+}

@@ -1,0 +1,305 @@
+package simulation
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// judge checks what becomes visible. It goes through each transaction when it is
+// committed, and computes from the logs alone what the transaction had to contain. The
+// fate of an offset depends on the transaction that passes it: a record is late if the
+// shard's C covered it before that transaction.
+type judge struct {
+	w          *world
+	s          *script    // the spec by which it judges
+	scripts    [2]*script // before and after a rollout
+	prints     [2]string
+	ledgers    []*shardModel
+	results    int
+	violations []string
+}
+
+// shardModel is the judge's model of one shard.
+type shardModel struct {
+	script  *script // with the spec that made the last commit
+	sink    string
+	only    *stream.Partition // its only partition, if each partition is a shard
+	books   []*partitionModel
+	closed  int64 // C
+	covered int64 // each record with an earlier event time is in at least one decided window, if it is in any
+	skipped int64 // windows that end by then lack records from before the start
+	at      int64 // time of the last commit
+	left    int64 // how long before at the worker may have decided what the last commit left over: at the earliest, at the commit before it; 0: it left nothing
+	idled   bool  // C last rose because of silence alone
+	silent  int64 // the largest C that rose because of silence alone
+	windows []*window
+	history history
+	visible map[kept]bool             // windows and groups that were emitted
+	tried   *script                   // with the spec that is to take over
+	seen    map[stream.Partition]bool // partitions that were taken up for tried
+	follows bool                      // the group has lost the shard's offsets, so its sink tells how far it had come
+}
+
+// partitionModel is the judge's model of one partition.
+type partitionModel struct {
+	*source
+	index   int
+	begun   bool
+	done    int64
+	largest int64
+	claimed int64                     // the largest event time that the commit which is judged states
+	delay   int64                     // the usual delay of records, as commits state it
+	raised  []int64                   // offsets of the records that raised largest
+	refused []int64                   // refused for their time, schema or group, and possibly read again
+	groups  map[int64]map[string]bool // groups that max_groups admitted, by the start of their pane
+}
+
+func newJudge(w *world) *judge { return judgeOf(w, w.scripts) }
+
+func judgeOf(w *world, scripts [2]*script) *judge {
+	j := &judge{w: w, s: scripts[0], scripts: scripts}
+	for _, src := range inOrder(w.script.sources) {
+		l := j.ledger(src.id)
+		l.books = append(l.books, &partitionModel{source: src, index: len(l.books), largest: none, groups: map[int64]map[string]bool{}})
+	}
+	return j
+}
+
+// inOrder sorts sources by topic and number. The functions first and last depend on this
+// order.
+func inOrder(sources []*source) []*source {
+	return slices.SortedFunc(slices.Values(sources), func(a, b *source) int {
+		return cmp.Or(strings.Compare(a.id.Topic, b.id.Topic), cmp.Compare(a.id.ID, b.id.ID))
+	})
+}
+
+// ledger returns the model of the shard that a partition belongs to.
+func (j *judge) ledger(id stream.Partition) *shardModel {
+	sink := j.s.sink(id.Topic)
+	apart := j.s.spec.Shard == spec.ShardPartition
+	for _, l := range j.ledgers {
+		if l.sink == sink && (!apart || *l.only == id) {
+			return l
+		}
+	}
+	l := &shardModel{script: j.s, sink: sink, closed: none, covered: none, skipped: none, silent: none, visible: map[kept]bool{}, history: history{}}
+	if apart {
+		l.only = &id
+	}
+	j.ledgers = append(j.ledgers, l)
+	return l
+}
+
+func (l *shardModel) book(id stream.Partition) *partitionModel {
+	for _, b := range l.books {
+		if b.id == id {
+			return b
+		}
+	}
+	return nil
+}
+
+func (j *judge) violate(format string, args ...any) {
+	if j.w.forgets != 0 {
+		return // later decisions depend on which process had read the schema
+	}
+	if j = j.w.judge; len(j.violations) < 5 {
+		j.violations = append(j.violations, fmt.Sprintf("%s: ", j.w.clockTime(j.w.now))+fmt.Sprintf(format, args...))
+		j.w.logf("VIOLATION %s", j.violations[len(j.violations)-1])
+	}
+}
+
+// commit judges a committed transaction. It returns the fates of the offsets that the
+// transaction passed.
+func (j *judge) commit(s *session, c *engine.Commit) map[stream.Partition]engine.Counts {
+	counts := map[stream.Partition]engine.Counts{}
+	letters := letterBox{letters: slices.Clone(c.DeadLetters), shared: len(s.plan.Spec.Rollups) > 0}
+	if len(c.Offsets) == 0 {
+		j.violate("a commit without offsets")
+	}
+	results := 0
+	for _, l := range j.ledgers {
+		e := j.shareOf(l, c)
+		results += len(e.results)
+		if len(e.offsets) == 0 {
+			if len(e.results) > 0 {
+				j.violate("%s: results without offsets", l.sink)
+			}
+			continue
+		}
+		j.enter(s, l, e, &letters, counts)
+		full := j.s.language.results > 0 && len(c.Results) >= j.s.language.results
+		inPart := j.s.offsets > 0 && len(e.offsets) < len(l.books)
+		if l.at, l.left = j.w.now, l.left+j.s.lag+j.w.now-l.at; !full && !inPart {
+			l.left = 0
+		}
+	}
+	if n := len(letters.letters); n > 0 {
+		j.violate("%d dead letters that should not be: %v", n, letters.letters)
+	}
+	if results != len(c.Results) {
+		j.violate("%d results of no shard, or of several", len(c.Results)-results)
+	}
+	j.results += len(c.Results)
+	return counts
+}
+
+// share is the part of a transaction that belongs to one shard.
+type share struct {
+	offsets []engine.Offset
+	results []stream.Result
+}
+
+func (j *judge) shareOf(l *shardModel, c *engine.Commit) (p share) {
+	for _, o := range c.Offsets {
+		if l.book(o.Partition) != nil {
+			p.offsets = append(p.offsets, o)
+		}
+	}
+	for _, r := range c.Results {
+		if r.Sink == l.sink && (l.only == nil || j.within(*l.only, r.Group)) {
+			p.results = append(p.results, r)
+		}
+	}
+	return p
+}
+
+// enter judges a transaction's share of one shard.
+func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, counts map[stream.Partition]engine.Counts) {
+	j.s = s.script
+	before, begun := l.script, l.begun()
+	closed := j.heads(s, l, e.offsets)
+	l.script = s.script
+	if begun && before != s.script {
+		j.takeOver(s, l, before, e.offsets)
+	}
+	for _, o := range e.offsets {
+		b := l.book(o.Partition)
+		if o.At < b.done {
+			j.violate("V5: %v: the committed offset went back from %d to %d", o.Partition, b.done, o.At)
+			return
+		}
+		m, _ := readMetadata(o.Metadata, o.At)
+		b.claimed = m.largest
+		counts[o.Partition] = j.read(l, b, o.At, letters)
+	}
+	for _, o := range e.offsets {
+		m, _ := readMetadata(o.Metadata, o.At)
+		b := l.book(o.Partition)
+		if pos := s.taken[o.Partition]; pos.Committed && pos.Takeover == nil && o.At == pos.Offset && b.delay != m.delay {
+			j.violate("%v: usual delay %d s, should be %d s", o.Partition, m.delay/sec, b.delay/sec)
+		}
+		if b.delay = m.delay; m.largest != b.largest {
+			j.violate("%v: largest event time %s, should be %s", o.Partition, j.w.clockTime(m.largest), j.w.clockTime(b.largest))
+		}
+	}
+	j.checkClosed(s, l, closed)
+	j.emit(l, e.results, closed)
+	for _, o := range e.offsets {
+		j.checkReplay(l, o)
+	}
+}
+
+// heads reads a shard's C from the metadata of a transaction. If the shard begins, its C
+// is first set to that of its start.
+func (j *judge) heads(s *session, l *shardModel, offsets []engine.Offset) int64 {
+	closed := none
+	for i, o := range offsets {
+		m, err := readMetadata(o.Metadata, o.At)
+		if err != nil {
+			j.violate("%v: metadata %q: %v", o.Partition, o.Metadata, err)
+		}
+		if i > 0 && m.closed != closed {
+			j.violate("%v: C %s, of another partition of the shard %s", o.Partition, j.w.clockTime(m.closed), j.w.clockTime(closed))
+		}
+		closed = m.closed
+		j.checkPrint(s, o.Partition, m.print)
+		b := l.book(o.Partition)
+		if !b.begun {
+			pos := s.taken[o.Partition]
+			b.begun, b.done = true, pos.Offset
+			j.w.noteBirth(b.source)
+			l.skipped = max(l.skipped, pos.Checkpoint.Skipped)
+			l.closed = max(l.closed, pos.Checkpoint.Skipped)
+			l.covered = max(l.covered, pos.Checkpoint.Skipped)
+			// If the offsets are split over commits, the first C can be the start of a partition that follows.
+			if slices.ContainsFunc(l.books, func(o *partitionModel) bool {
+				start, taken := s.taken[o.id]
+				return taken && !o.begun && start.Checkpoint.Skipped == closed
+			}) {
+				l.closed, l.covered = max(l.closed, closed), max(l.covered, closed)
+			}
+		}
+	}
+	if closed < l.closed {
+		j.violate("V5: %s: C went back from %s to %s", l.sink, j.w.clockTime(l.closed), j.w.clockTime(closed))
+	}
+	return closed
+}
+
+// read judges the offsets that a commit passes.
+func (j *judge) read(l *shardModel, b *partitionModel, to int64, letters *letterBox) (n engine.Counts) {
+	if to > int64(len(b.entries)) {
+		j.violate("%v: committed offset %d is beyond the log", b.id, to)
+		return n
+	}
+	for ; b.done < to; b.done++ {
+		j.offset(l, b, &b.entries[b.done], letters, &n)
+	}
+	return n
+}
+
+// offset judges one offset.
+func (j *judge) offset(l *shardModel, b *partitionModel, e *entry, letters *letterBox, n *engine.Counts) {
+	o := b.done
+	switch {
+	case e.what == control || e.what == aborted:
+		j.w.reached[controlRecord]++
+		n.Other++
+		return
+	case e.what != garbage && j.filteredAhead(b, e):
+		j.w.reached[filteredFuture]++
+		n.Filtered++
+		return
+	case e.what == garbage || j.refused(b, e, letters.refuses(b.id, o)):
+		if e.what != garbage {
+			b.refused = append(b.refused, o)
+		}
+		j.bad(b, o, letters, n)
+		return
+	}
+	at := j.s.when(b.id.Topic, e)
+	raised := at > b.largest
+	end := j.s.pane(at) + j.size()
+	switch {
+	case !j.passes(b.id.Topic, e):
+		j.noteFiltered(raised)
+		n.Filtered++
+	case end <= l.skipped:
+		j.w.reached[skippedRecord]++
+		n.Skipped++
+	case end <= l.closed:
+		if end > l.silent {
+			j.w.tardy++
+		}
+		j.checkLate(b, o)
+		j.late(b, o, letters, n)
+	case !j.admit(b, j.s.pane(at), j.group(b.id, e)+j.series(b.id, e)):
+		b.refused = append(b.refused, o)
+		j.overflow(b, o, letters, n)
+		return
+	default:
+		j.aggregate(l, b, e, n)
+	}
+	if raised {
+		b.largest, b.raised = at, append(b.raised, o)
+	}
+}
+
+func (j *judge) size() int64 { return int64(j.s.spec.Window.Size) }

@@ -1,0 +1,307 @@
+package simulation
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// rollupJudge has, for each window size, the judge of a pipeline with that window alone. It shows each of them its
+// part of every commit.
+type rollupJudge struct {
+	w     *world
+	sizes []*sizeJudge // the first size, and then the rollups of both specs
+	seen  map[string]int
+	found map[string]int64 // by sink, the latest result that a worker has found there
+}
+
+type sizeJudge struct {
+	*judge
+	size   time.Duration        // of a rollup; 0 for the first
+	absent map[*shardModel]bool // the last commit of the shard was of a spec without this rollup
+	totals map[*session]map[stream.Partition]engine.Counts
+}
+
+const (
+	rollupResults  = "results of rollups"
+	rollupLetter   = "letters of some sizes only"
+	rollupAdded    = "rollups added"
+	rollupRemoved  = "rollups removed"
+	rollupRestored = "snapshots restored"
+	rollupFollows  = "rollups that continue after their sink"
+)
+
+var rollupEvents = []string{rollupResults, rollupLetter, rollupAdded, rollupRemoved, rollupFollows, rollupRestored}
+
+func newRollupJudge(w *world, seen map[string]int) *rollupJudge {
+	r := &rollupJudge{w: w, seen: seen, found: map[string]int64{}, sizes: []*sizeJudge{{judge: w.judge}}}
+	for _, rollup := range slices.Concat(w.scripts[0].spec.Rollups, w.scripts[1].spec.Rollups) {
+		if !slices.ContainsFunc(r.sizes, func(j *sizeJudge) bool { return j.size == rollup.Size }) {
+			j := judgeOf(w, [2]*script{w.scripts[0].alone(rollup), w.scripts[1].alone(rollup)})
+			r.sizes = append(r.sizes, &sizeJudge{judge: j, size: rollup.Size})
+		}
+	}
+	for _, j := range r.sizes {
+		j.absent, j.totals = map[*shardModel]bool{}, map[*session]map[stream.Partition]engine.Counts{}
+		if w.script.changesOnlyRollups() || reflect.DeepEqual(j.scripts[0].spec, j.scripts[1].spec) {
+			j.scripts[1] = j.scripts[0] // no size may notice
+		}
+	}
+	return r
+}
+
+// place returns which of a session's sizes this is, or -1.
+func (j *sizeJudge) place(s *session) int {
+	if j.size == 0 {
+		return 0
+	}
+	if i := slices.IndexFunc(s.script.spec.Rollups, func(r spec.Rollup) bool { return r.Size == j.size }); i >= 0 {
+		return i + 1
+	}
+	return -1
+}
+
+// view returns a session as if it ran this size alone.
+func (j *sizeJudge) view(s *session) *session {
+	view := *s
+	view.script, view.taken = j.scripts[slices.Index(j.w.scripts[:], s.script)], map[stream.Partition]checkpoint.Position{}
+	for id, pos := range s.taken {
+		view.taken[id] = *pos.Sizes()[j.place(s)]
+	}
+	return &view
+}
+
+// origin adds the last results in the sinks of rollups that have no commits, as a worker finds them.
+func (r *rollupJudge) origin(s *session) checkpoint.Origin {
+	o := s.origin
+	o.Written = map[string]int64{}
+	maps.Copy(o.Written, s.origin.Written)
+	for _, j := range r.sizes[1:] {
+		for _, l := range j.ledgers {
+			if end, known := l.last(), o.Written[l.sink]; end != none && (j.absent[l] || l.follows) {
+				o.Written[l.sink] = max(end, known)
+			}
+		}
+	}
+	for sink, end := range o.Written {
+		r.found[sink] = max(r.found[sink], end)
+	}
+	return o
+}
+
+func (r *rollupJudge) located(s *session, positions []checkpoint.Position) {
+	for _, j := range r.sizes {
+		if j.place(s) < 0 {
+			continue
+		}
+		view := j.view(s)
+		var own []checkpoint.Position
+		for _, all := range positions {
+			pos := *all.Sizes()[j.place(s)]
+			l := j.ledger(pos.Partition)
+			if pos.Offset != all.Offset {
+				j.violate("%v: %s begins at %d, and the first size at %d", pos.Partition, l.sink, pos.Offset, all.Offset)
+			}
+			if r.w.script.loss != 0 && !pos.Committed && !l.follows { // another size may need earlier records
+				pos.Offset = max(pos.Offset, j.beginning(view, l.book(pos.Partition)))
+			}
+			if !j.absent[l] {
+				own = append(own, pos)
+			}
+		}
+		j.judge.located(view, own)
+	}
+}
+
+func (r *rollupJudge) commit(s *session, c *engine.Commit) (first map[stream.Partition]engine.Counts) {
+	results := 0
+	for _, j := range r.sizes {
+		if j.place(s) < 0 {
+			r.remove(j, c)
+			continue
+		}
+		view, part := j.view(s), j.partOf(c)
+		results += len(part.Results)
+		r.add(j, view, part)
+		counts := j.commitAlone(view, part)
+		if j.size == 0 {
+			first = counts
+			continue
+		}
+		j.checkTotals(s, counts)
+		r.note(rollupResults, len(part.Results))
+		r.note(rollupLetter, len(c.DeadLetters)-len(part.DeadLetters))
+	}
+	if results != len(c.Results) {
+		r.w.judge.violate("%d results of no size", len(c.Results)-results)
+	}
+	return first
+}
+
+func (r *rollupJudge) note(event string, n int) {
+	if n > 0 {
+		r.seen[event] += n
+	}
+}
+
+// commitAlone judges a size's part of a commit. If its C stays, it may have been decided before.
+func (j *sizeJudge) commitAlone(view *session, part *engine.Commit) map[stream.Partition]engine.Counts {
+	var before []shardModel
+	for _, l := range j.ledgers {
+		before = append(before, *l)
+	}
+	counts := j.judge.commit(view, part)
+	for i, l := range j.ledgers {
+		if was := &before[i]; l.at != was.at && l.closed == was.closed {
+			l.left = was.left + j.s.lag + l.at - was.at
+		}
+	}
+	return counts
+}
+
+// checkTotals compares a rollup's counts before a commit, and then adds those of the commit.
+func (j *sizeJudge) checkTotals(s *session, counts map[stream.Partition]engine.Counts) {
+	if j.totals[s] == nil {
+		j.totals[s] = map[stream.Partition]engine.Counts{}
+	}
+	for id, n := range counts {
+		want := j.totals[s][id]
+		if got := engine.Sizes(s.worker)[j.place(s)].Totals()[id]; got != want {
+			j.violate("V3: %s: %v: counts of %v are %+v, should be %+v", s, id, j.size, got, want)
+		}
+		want.Add(n)
+		j.totals[s][id] = want
+	}
+}
+
+// partOf returns a size's results, its metadata, and the dead letters that do not name other sizes only.
+func (j *sizeJudge) partOf(c *engine.Commit) *engine.Commit {
+	part := &engine.Commit{Offsets: slices.Clone(c.Offsets)}
+	for _, r := range c.Results {
+		if slices.ContainsFunc(j.ledgers, func(l *shardModel) bool { return l.sink == r.Sink }) {
+			part.Results = append(part.Results, r)
+		}
+	}
+	for i, o := range part.Offsets {
+		if j.size > 0 {
+			part.Offsets[i].Metadata = nestedMetadata(o.Metadata, j.size)
+		}
+	}
+	for _, d := range c.DeadLetters {
+		_, named, some := strings.Cut(strings.TrimSuffix(d.Reason, ")"), "(only in windows of ")
+		if !some || slices.ContainsFunc(strings.Split(named, ", "), j.isNamed) {
+			part.DeadLetters = append(part.DeadLetters, d)
+		}
+	}
+	return part
+}
+
+func (j *sizeJudge) isNamed(size string) bool {
+	d, _ := time.ParseDuration(size)
+	return d == j.size || j.size == 0 && (d == j.scripts[0].spec.Window.Size || d == j.scripts[1].spec.Window.Size)
+}
+
+// nestedMetadata reads the metadata of a rollup out of a commit's, by the layout alone.
+func nestedMetadata(text string, size time.Duration) string {
+	b, _ := base64.StdEncoding.DecodeString(text)
+	words, n := binary.Uvarint(b[1:])
+	b = b[1+n:][:4*words]
+	b = b[4*(len(checkpoint.Fingerprint{})+3):]
+	b = b[4*(1+4*int(binary.BigEndian.Uint32(b))+1+len(checkpoint.Settings{})):] // leads, start, settings
+	for len(b) > 0 {
+		length := int(binary.BigEndian.Uint32(b) & 0xffffff)
+		for entries := b[5 : 4+length]; b[0] == 2 && len(entries) > 0; {
+			label, n := binary.Varint(entries)
+			length, m := binary.Uvarint(entries[n:])
+			if entries = entries[n+m:]; label == int64(size) {
+				return base64.StdEncoding.EncodeToString(entries[:length])
+			}
+			entries = entries[length:]
+		}
+		b = b[4+(length+3)/4*4:]
+	}
+	return ""
+}
+
+// remove notes that a spec without the rollup has committed.
+func (r *rollupJudge) remove(j *sizeJudge, c *engine.Commit) {
+	for _, o := range c.Offsets {
+		l := j.ledger(o.Partition)
+		if !j.absent[l] && l.begun() {
+			r.seen[rollupRemoved]++
+		}
+		j.absent[l], l.windows = true, nil
+	}
+}
+
+// add begins a rollup in the shards that have run without it. It must not skip a window whose records are all there,
+// that is open in the first size, and that ends after all results in its sink, also those of other shards.
+func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
+	for _, o := range part.Offsets {
+		l, first := j.ledger(o.Partition), r.w.judge.ledger(o.Partition)
+		if !j.absent[l] {
+			continue
+		}
+		r.seen[rollupAdded]++
+		j.absent[l], l.closed = false, none
+		trimmed := false
+		for i, b := range l.books {
+			pos, like := view.taken[b.id], first.books[i]
+			*b = partitionModel{source: b.source, index: i, largest: none, groups: map[int64]map[string]bool{}}
+			if trimmed = trimmed || len(b.trims) > 0; pos.Committed {
+				b.begun, b.done, b.largest, b.delay = true, pos.Offset, pos.Checkpoint.Largest, pos.Checkpoint.Delay
+				b.raised, b.refused, l.closed = slices.Clone(like.raised), slices.Clone(like.refused), max(l.closed, pos.Checkpoint.Closed)
+			}
+		}
+		if most := max(first.closed, r.found[l.sink], l.last()); !trimmed && l.closed > most {
+			j.violate("%s begins at C %s, should at %s at most", l.sink, j.w.clockTime(l.closed), j.w.clockTime(most))
+		}
+		l.skipped, l.covered, l.at, l.left = l.closed, l.closed, first.at, r.w.now-r.w.script.t0
+		for _, b := range l.books {
+			for o := b.begin(j.w.now); o < b.done; o++ {
+				j.again(l, b, o, view.taken[b.id].Checkpoint.Replay)
+			}
+		}
+	}
+}
+
+func (r *rollupJudge) lose() {
+	for _, j := range r.sizes {
+		j.judge.lose()
+		if j.size > 0 && j.ledgers[0].follows {
+			r.seen[rollupFollows]++
+		}
+	}
+}
+
+func (r *rollupJudge) drained() (left string) {
+	for _, j := range r.sizes {
+		all := j.ledgers
+		j.ledgers = slices.DeleteFunc(slices.Clone(all), func(l *shardModel) bool { return j.absent[l] })
+		left, j.ledgers = left+j.judge.drained(), all
+	}
+	return left
+}
+
+func (r *rollupJudge) openEnd() int64 {
+	end := none
+	for _, j := range r.sizes {
+		end = max(end, j.judge.openEnd())
+	}
+	return end
+}
+
+func (r *rollupJudge) finished(p *process) {
+	for _, j := range r.sizes {
+		j.judge.finished(p)
+	}
+}

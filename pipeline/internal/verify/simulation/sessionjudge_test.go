@@ -1,0 +1,293 @@
+package simulation
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// sessionJudge finds sessions the plain way: at each commit it sorts all records that have ever counted, and
+// divides them at pauses and cuts.
+type sessionJudge struct {
+	*judge
+	exact  bool // as of drawSessions
+	shards map[*shardModel]*sessionShard
+	seen   map[string]int
+}
+
+// sessionEvents are what many schedules have to reach.
+var sessionEvents = []string{"sessions", "cut", "over partitions", "late by own log", "late by C alone", "too many groups", "replays", "caught up", "takeovers"}
+
+// sessionShard is what the judge knows of a shard beside its shardModel.
+type sessionShard struct {
+	samples  []sample
+	filtered int64         // the largest time of a record that where has left out
+	catchUp  int64         // records before this C are not late while it is committed
+	unread   map[int]int64 // by partition: records before this time are not needed to catch up
+}
+
+// wanted is one session.
+type wanted struct {
+	samples []sample
+	closes  int64
+	cut     bool
+}
+
+func (j *sessionJudge) shard(l *shardModel) *sessionShard {
+	if j.shards[l] == nil {
+		j.shards[l] = &sessionShard{catchUp: none, unread: map[int]int64{}}
+	}
+	return j.shards[l]
+}
+
+func (j *sessionJudge) window() (gap, most, grace int64) {
+	w := j.s.spec.Window
+	return int64(w.Session), int64(w.Max), int64(w.Grace)
+}
+
+func (j *sessionJudge) located(_ *session, positions []checkpoint.Position) {
+	for _, pos := range positions {
+		if pos.Checkpoint.Replay < pos.Offset {
+			j.seen["replays"]++
+		}
+		if pos.Committed && pos.Takeover != nil {
+			j.seen["takeovers"]++
+		}
+	}
+}
+
+func (j *sessionJudge) lose() {
+	j.judge.lose()
+	clear(j.shards)
+}
+
+func (j *sessionJudge) commit(s *session, c *engine.Commit) map[stream.Partition]engine.Counts {
+	j.s = s.script
+	counts, letters, results := map[stream.Partition]engine.Counts{}, letterBox{letters: slices.Clone(c.DeadLetters)}, 0
+	for _, l := range j.ledgers {
+		share := j.shareOf(l, c)
+		if len(share.offsets) == 0 {
+			continue
+		}
+		for _, o := range share.offsets {
+			j.begin(l, l.book(o.Partition), s.taken[o.Partition])
+		}
+		for _, o := range share.offsets {
+			counts[o.Partition] = j.readTo(l, l.book(o.Partition), o.At, &letters)
+		}
+		m, _ := readMetadata(share.offsets[0].Metadata, share.offsets[0].At)
+		j.checkC(s, l, m.closed)
+		j.checkResults(l, share.results, m.closed)
+		l.closed, results = m.closed, results+len(share.results)
+		for _, o := range share.offsets {
+			j.checkBound(l, o)
+		}
+	}
+	if len(letters.letters) > 0 || results != len(c.Results) {
+		j.violate("%d results of no shard, and dead letters that should not be: %v", len(c.Results)-results, letters.letters)
+	}
+	j.results += results
+	return counts
+}
+
+// begin notes where a partition begins. If its shard continues after its sink or starts at a time, the sessions
+// have to be those of the whole log, wherever reading begins.
+func (j *sessionJudge) begin(l *shardModel, b *partitionModel, pos checkpoint.Position) {
+	if b.begun {
+		return
+	}
+	k, start := &pos.Checkpoint, j.s.spec.Start.Kind
+	if l.follows && !l.begun() && k.Closed != l.closed {
+		j.violate("%v continues at C %s, and its sink has sessions to %s", b.id, j.w.clockTime(k.Closed), j.w.clockTime(l.closed))
+	}
+	b.begun, l.closed, l.skipped = true, max(l.closed, k.Skipped), max(l.skipped, k.Skipped)
+	if k.Skipped != none && (pos.Takeover != nil || start == spec.StartTime || start == spec.StartAgo) {
+		j.seen["caught up"]++
+		j.shard(l).catchUp = k.Skipped
+		j.shard(l).unread[b.index] = checkpoint.SessionsOf(k).Horizon // only for the counts
+		j.readTo(l, b, pos.Offset, nil)
+	}
+	b.done = pos.Offset
+}
+
+// readTo judges the offsets that a commit passes. Without letters, they are not read by any worker.
+func (j *sessionJudge) readTo(l *shardModel, b *partitionModel, to int64, letters *letterBox) (n engine.Counts) {
+	if to < b.done {
+		j.violate("%v: the committed offset went back from %d to %d", b.id, b.done, to)
+	}
+	for ; b.done < to; b.done++ {
+		switch e := &b.entries[b.done]; {
+		case e.what == control || e.what == aborted:
+			n.Other++
+		case letters == nil && (e.what == garbage || e.schema >= firstUnknown):
+		case letters != nil && letters.take(b.id, b.done, unusable):
+			if n.Bad++; e.what != garbage && e.schema < firstUnknown && e.time < e.at+int64(j.s.spec.MaxFuture) {
+				j.violate("%v: offset %d is refused", b.id, b.done)
+			}
+		default:
+			j.record(l, b, e, letters, &n)
+		}
+	}
+	return n
+}
+
+// record judges a record that can be used.
+func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letters *letterBox, n *engine.Counts) {
+	if !j.passes(b.id.Topic, e) {
+		n.Filtered++
+		j.shard(l).filtered = max(j.shard(l).filtered, e.time)
+		return
+	}
+	gap, most, grace := j.window()
+	sh, at, o := j.shard(l), e.time, b.done
+	own := b.largest != none && at < b.largest-grace
+	byC := at < l.closed && l.closed > sh.catchUp
+	b.largest = max(b.largest, at)
+	told := letters != nil && letters.take(b.id, o, tooLate)
+	if !j.exact {
+		own = told && b.largest > at
+	}
+	group := j.group(b.id, e)
+	switch late := own || byC; {
+	case at < sh.unread[b.index] && !late:
+		n.Skipped++
+		sh.samples = append(sh.samples, sample{e, at, b.index, j.s.of(b.id.Topic), o, group})
+	case late && at < l.skipped:
+		n.Skipped++
+	case late != told:
+		j.violate("%v: offset %d at %s: late by its own log %t, by C %t, dead letter %t", b.id, o, j.w.clockTime(at), own, byC, told)
+	case own:
+		n.Late++
+		j.seen["late by own log"]++
+	case byC:
+		n.Late++
+		j.seen["late by C alone"]++
+	case !j.admit(b, at-at%most%gap, group):
+		if n.Bad++; letters != nil && !letters.take(b.id, o, tooManyGroups) {
+			j.violate("%v: offset %d has a group too many, and no dead letter", b.id, o)
+		}
+		j.seen["too many groups"]++
+	default:
+		n.Aggregated++
+		sh.samples = append(sh.samples, sample{e, at, b.index, j.s.of(b.id.Topic), o, group})
+	}
+}
+
+// sessions returns those that close after a C, in the order in which they are written.
+func (j *sessionJudge) sessions(l *shardModel, after int64) (all []wanted) {
+	gap, most, _ := j.window()
+	samples := j.shard(l).samples
+	slices.SortFunc(samples, sample.compare)
+	from, began := 0, 0
+	for i, s := range samples {
+		pause := i+1 == len(samples) || samples[i+1].group != s.group || samples[i+1].at-s.at >= gap
+		cut := !pause && samples[i+1].at/most > s.at/most && samples[began].at < s.at/most*most+gap
+		if !pause && !cut {
+			continue
+		}
+		if closes := (s.at + gap + ms - 1) / ms * ms; closes > after {
+			all = append(all, wanted{samples[from : i+1], closes, cut})
+		}
+		if from = i + 1; pause {
+			began = from
+		}
+	}
+	slices.SortStableFunc(all, func(a, b wanted) int { return cmp.Compare(a.closes, b.closes) })
+	return all
+}
+
+// checkC checks that C neither goes back, nor ahead of both the records and the clock: silence is not yet a pause.
+func (j *sessionJudge) checkC(s *session, l *shardModel, closed int64) {
+	newest := max(j.w.now+s.life.skew, j.shard(l).filtered)
+	for _, b := range l.books {
+		newest = max(newest, b.largest)
+	}
+	if closed < l.closed || closed > max(newest, l.closed) && !j.s.closeOpen {
+		j.violate("%s: C went from %s to %s", l.sink, j.w.clockTime(l.closed), j.w.clockTime(closed))
+	}
+}
+
+func (j *sessionJudge) checkResults(l *shardModel, results []stream.Result, closed int64) {
+	for _, want := range j.sessions(l, l.closed) {
+		if want.closes > closed {
+			break
+		}
+		first, last := want.samples[0], want.samples[len(want.samples)-1]
+		name := fmt.Sprintf("%s: session of %q from %s to %s", l.sink, split(first.group), j.w.clockTime(first.at), j.w.clockTime(last.at))
+		if len(results) == 0 {
+			j.violate("%s is not written", name)
+			return
+		}
+		r := &results[0]
+		if r.Start != first.at || r.End != last.at || r.Closes() != want.closes || r.Key != j.s.key(l, first.group) || r.Count != int64(len(want.samples)) ||
+			!j.s.answerOf(want.samples).same(r.Fields, r.Aggregates, len(j.s.spec.Operations)) {
+			j.violate("%s with %d records: got %s from %s to %s with %d, %v", name, len(want.samples), r.Key, j.w.clockTime(r.Start), j.w.clockTime(r.End), r.Count, r.Fields)
+		}
+		results, l.visible[kept{end: want.closes}] = results[1:], true
+		j.note(want)
+	}
+	for _, r := range results {
+		j.violate("%s: %s from %s to %s is written, and is no session", l.sink, r.Key, j.w.clockTime(r.Start), j.w.clockTime(r.End))
+	}
+}
+
+func (j *sessionJudge) note(w wanted) {
+	if j.seen["sessions"]++; w.cut {
+		j.seen["cut"]++
+	}
+	if slices.ContainsFunc(w.samples, func(s sample) bool { return s.from != w.samples[0].from }) {
+		j.seen["over partitions"]++
+	}
+}
+
+// checkBound checks that a replay goes back no further than twice max, and not at all without open sessions.
+func (j *sessionJudge) checkBound(l *shardModel, o engine.Offset) {
+	gap, most, _ := j.window()
+	m, _ := readMetadata(o.Metadata, o.At)
+	if m.replay == o.At || l.closed <= j.shard(l).catchUp {
+		return
+	}
+	if e := &l.book(o.Partition).entries[m.replay]; e.time < l.closed-2*most-2*gap || len(j.sessions(l, l.closed)) == 0 {
+		j.violate("%v: at C %s, a replay begins at offset %d, of %s", o.Partition, j.w.clockTime(l.closed), m.replay, j.w.clockTime(e.time))
+	}
+}
+
+func (j *sessionJudge) openEnd() (at int64) {
+	for _, l := range j.ledgers {
+		for _, s := range j.sessions(l, l.closed) {
+			at = max(at, s.closes)
+		}
+	}
+	return at
+}
+
+func (j *sessionJudge) drained() string {
+	var left []string
+	for _, l := range j.ledgers {
+		for _, b := range l.books {
+			if !b.begun || b.done < int64(len(b.entries)) {
+				left = append(left, fmt.Sprintf("%v at %d of %d", b.id, b.done, len(b.entries)))
+			}
+		}
+		if open := j.sessions(l, l.closed); len(open) > 0 && j.s.spec.Idle > 0 {
+			left = append(left, fmt.Sprintf("%s: %d sessions", l.sink, len(open)))
+		}
+	}
+	return strings.Join(left, ", ")
+}
+
+func (j *sessionJudge) finished(p *process) {
+	for _, l := range j.ledgers {
+		for _, b := range l.books {
+			if stop, ok := p.origin.Stops[b.id]; p.finished && ok && b.done < stop {
+				j.violate("%s ended with %v at %d, before %d", p, b.id, b.done, stop)
+			}
+		}
+	}
+}

@@ -1,0 +1,139 @@
+package simulation
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// TestSessions plays AGGRUN_SEEDS schedules of session windows. AGGRUN_SEED plays one, and prints all that happens.
+func TestSessions(t *testing.T) {
+	first, _ := strconv.ParseUint(os.Getenv("AGGRUN_FIRST_SEED"), 10, 64)
+	n, trace := testsize.Seeds(40, 300), io.Writer(nil)
+	if seed, err := strconv.ParseUint(os.Getenv("AGGRUN_SEED"), 10, 64); err == nil {
+		first, n, trace = seed, 1, os.Stdout
+	}
+	seen := map[string]int{}
+	for seed := first; seed < first+uint64(n); seed++ {
+		s, exact := drawSessions(seed)
+		w := newWorld(s, seed, trace)
+		w.referee = &sessionJudge{judge: w.judge, exact: exact, shards: map[*shardModel]*sessionShard{}, seen: seen}
+		if w.play(); len(w.judge.violations) > 0 {
+			t.Fatalf("seed %d: %v\nagain: AGGRUN_SEED=%[1]d go test -count=1 -v -run TestSessions ./pipeline/internal/verify/simulation/", seed, w.judge.violations)
+		}
+	}
+	fmt.Printf("%d schedules: %v\n", n, seen)
+	if n >= 300 && len(seen) < len(sessionEvents) {
+		t.Errorf("not all of %q were reached", sessionEvents)
+	}
+}
+
+// drawSessions makes a schedule like draw. exact says that the logs alone tell which records are late by their
+// own partition: no record is ahead of a worker's clock, and grace stays the same.
+func drawSessions(seed uint64) (s *script, exact bool) {
+	d := newDice(seed, 1)
+	s = &script{
+		t0: 1_700_000_000*sec + d.between(0, 3600*sec), polls: pick(d, 3, 8, 30, 200),
+		doze: pick(d, 200*ms, 600*ms), tidy: d.chance(85), untilEnd: d.chance(12),
+	}
+	s.closeOpen = s.untilEnd && d.chance(50)
+	s.drawSpec(d)
+	s.drawLanguage(newDice(seed, 5))
+	gap := pick[time.Duration](d, 300, 700, 1000, 2000, 5000) * time.Millisecond
+	p := &s.spec
+	p.Window = spec.Window{Size: gap, Grace: pick(d, 0, gap/4, gap, 3*gap)} // producers aim at the edges of panes
+	p.Late, p.OnError, p.MaxFuture = spec.LateDeadLetter, spec.OnErrorDeadLetter, 30*time.Second
+	exact = d.chance(65)
+	rollout := !s.untilEnd && d.chance(30)
+	if rollout {
+		s.next = p // for drawSources
+	}
+	if !exact || rollout {
+		p.Start = spec.Start{Kind: spec.StartEarliest}
+	}
+	s.drawSources(d)
+	s.drawLives(d)
+	p.Window = spec.Window{Session: gap, Max: gap*pick[time.Duration](d, 1, 2, 3, 5, 100) + pick(d, 0, 0, gap/3), Grace: p.Window.Grace}
+	s.adaptToSessions(d, exact)
+	switch {
+	case rollout:
+		s.drawSessionRollout(d, exact)
+	case exact && !s.untilEnd && p.Shard != spec.ShardPartition && d.chance(25):
+		s.loss = s.t0 + d.between(5*sec, 30*sec)
+	}
+	s.drawFaults(d)
+	for range d.IntN(4) {
+		at := s.t0 + d.between(3*sec, 35*sec)
+		s.blackOut(d, fault{at: at, until: at})
+	}
+	s.settleQuiet()
+	s.drawAlignment(newDice(seed, 6))
+	if d.chance(20) {
+		s.offsets = 1 + d.IntN(2000)
+	}
+	return s, exact
+}
+
+// adaptToSessions puts many event times exactly a gap apart. Unless exact is set, some are ahead of the clock.
+func (s *script) adaptToSessions(d dice, exact bool) {
+	grain, ahead := pick(d, 1, ms, 100*ms), pick(d, 0, 5)
+	for _, src := range s.sources {
+		src.trims = nil
+		s.retime(src, func(e *entry) int64 {
+			t := s.when(src.id.Topic, e)
+			switch {
+			case exact:
+				t = min(t, e.at)
+			case d.chance(ahead):
+				t = e.at + d.between(0, 10*sec)
+			}
+			return t - t%grain
+		})
+	}
+	for i := range s.lives {
+		if l := &s.lives[i]; exact {
+			l.skew = max(l.skew, 0)
+		}
+	}
+}
+
+// retime gives the records of a partition other event times.
+func (s *script) retime(src *source, when func(*entry) int64) {
+	for i := range src.entries {
+		if e := &src.entries[i]; e.what == record {
+			e.time = when(e)
+			e.stamp = e.time
+		}
+	}
+}
+
+// drawSessionRollout changes grace, or else the operations. After the latter, a replay does not know which
+// records were late, so none is.
+func (s *script) drawSessionRollout(d dice, exact bool) {
+	if exact {
+		s.spec.Idle, s.spec.MaxGroups = 0, 10_000
+		for _, src := range s.sources {
+			newest := int64(0)
+			src.born = 0
+			s.retime(src, func(e *entry) int64 {
+				newest = max(newest, e.time)
+				return max(e.time, newest-int64(s.spec.Window.Grace))
+			})
+		}
+	}
+	next := s.spec
+	if exact {
+		next.Operations = slices.Concat(next.Operations[:1], next.Operations[2:])
+	} else {
+		next.Window.Grace = pick(d, next.Window.Grace/3, 2*next.Window.Grace) + time.Millisecond
+	}
+	s.next = &next
+	s.drawTurns(d)
+}

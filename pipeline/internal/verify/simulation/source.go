@@ -1,0 +1,148 @@
+package simulation
+
+import (
+	"errors"
+	"math"
+	"sort"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// source is the log of one source partition. Everything that will ever be in it is
+// written before the schedule begins. As time goes on, more of it becomes visible.
+type source struct {
+	id      stream.Partition
+	born    int64 // when the partition is made
+	slow    bool  // a poll brings one or two records only
+	entries []entry
+	holds   []hold
+	trims   []trim
+}
+
+// entry is one offset.
+type entry struct {
+	at     int64 // when it is appended
+	time   int64 // event time
+	stamp  int64 // the record's timestamp, by which offsets are looked up
+	a, b   float64
+	x      float64 // the value that conditions use
+	key    string  // the record key; "" for none
+	schema int32
+	what   content
+	g, h   uint8 // values to group by, as indexes into keys
+}
+
+// content is what a reader of committed records finds at an offset.
+type content uint8
+
+const (
+	record  content = iota
+	garbage         // cannot be decoded
+	control         // a transaction's marker
+	aborted         // data of an aborted transaction, which the reader filters out
+)
+
+// hold is a producer's transaction. While it is open, readers of committed records see
+// nothing from its first offset on.
+type hold struct{ offset, from, until int64 }
+
+// trim is a step of retention: from a time on, the log begins at a later offset.
+type trim struct{ at, offset int64 }
+
+// high returns the end of the log.
+func (s *source) high(now int64) int64 {
+	return int64(sort.Search(len(s.entries), func(i int) bool { return s.entries[i].at > now }))
+}
+
+// stable returns the last stable offset.
+func (s *source) stable(now int64) int64 {
+	end := s.high(now)
+	for _, h := range s.holds {
+		if h.from <= now && now < h.until {
+			end = min(end, h.offset)
+		}
+	}
+	return end
+}
+
+// begin returns the oldest offset that is kept.
+func (s *source) begin(now int64) int64 {
+	begin := int64(0)
+	for _, t := range s.trims {
+		if t.at <= now {
+			begin = max(begin, t.offset)
+		}
+	}
+	return begin
+}
+
+// look answers the look-ups of pipeline.Locate for one session, which has its own clock.
+type look struct {
+	w    *world
+	skew int64
+	fail bool // the broker does not answer
+}
+
+var errLook = errors.New("list offsets: no answer")
+
+func (l look) Bounds(ids []stream.Partition) (map[stream.Partition]checkpoint.Bounds, error) {
+	if l.fail {
+		return nil, errLook
+	}
+	m := make(map[stream.Partition]checkpoint.Bounds, len(ids))
+	for _, id := range ids {
+		s := l.w.source(id)
+		m[id] = checkpoint.Bounds{Start: s.begin(l.w.now), End: l.end(s)}
+	}
+	return m, nil
+}
+
+// Load implements state.Loader.
+func (l look) Load(wanted []state.Pointer) (map[state.Pointer][][]byte, error) {
+	if l.fail {
+		return nil, errLook
+	}
+	return l.w.state.Load(wanted)
+}
+
+func (l look) end(s *source) stream.End {
+	return stream.End{Stable: s.stable(l.w.now), High: s.high(l.w.now), Asked: l.w.now + l.skew}
+}
+
+// AtTime looks at every offset, including markers, as the broker does.
+func (l look) AtTime(ids []stream.Partition, t int64) (map[stream.Partition]checkpoint.TimedOffset, error) {
+	m := make(map[stream.Partition]checkpoint.TimedOffset, len(ids))
+	for _, id := range ids {
+		s := l.w.source(id)
+		high := s.high(l.w.now)
+		found := checkpoint.TimedOffset{Offset: high, Time: stream.None}
+		for o := s.begin(l.w.now); o < high; o++ {
+			if e := &s.entries[o]; e.stamp >= t {
+				found = checkpoint.TimedOffset{Offset: o, Time: e.stamp}
+				break
+			}
+		}
+		m[id] = found
+	}
+	return m, nil
+}
+
+func (l look) Newest(ids []stream.Partition) (map[stream.Partition]int64, error) {
+	m := make(map[stream.Partition]int64, len(ids))
+	for _, id := range ids {
+		s := l.w.source(id)
+		newest := int64(stream.None)
+		for _, e := range s.entries[s.begin(l.w.now):s.high(l.w.now)] {
+			if e.what != control {
+				newest = max(newest, e.stamp)
+			}
+		}
+		m[id] = newest
+	}
+	return m, nil
+}
+
+// never is a time that does not come.
+const never = math.MaxInt64

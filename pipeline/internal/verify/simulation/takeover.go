@@ -1,0 +1,206 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/assign"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file judges a spec that takes over from another one. Windows that end at or before
+// C belong to the old spec. All windows that end later belong to the new one. They
+// contain every record that was read, whatever its fate under the old spec.
+
+// takeOver rebuilds the open windows of a shard by the new spec, at its first commit.
+// That commit has to include all partitions of the shard, if their offsets fit in it.
+func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []engine.Offset) {
+	j.noteChange(l, before)
+	j.forgetHistory(l, before)
+	l.windows = nil
+	for _, b := range l.books {
+		if !b.begun {
+			continue
+		}
+		if j.w.script.offsets == 0 && !slices.ContainsFunc(offsets, func(o engine.Offset) bool { return o.Partition == b.id }) {
+			j.violate("%v: the first commit of another spec leaves it out", b.id)
+		}
+		if !j.sameTimes(before) {
+			b.largest = none
+		}
+		clear(b.groups)
+		for o := b.begin(j.w.now); o < b.done; o++ {
+			j.again(l, b, o, rebuiltFrom(s.taken[b.id]))
+			j.between(l, b, o, before)
+		}
+	}
+	if len(l.windows) == 0 {
+		j.w.reached[tookOverIdle]++
+	}
+}
+
+// sameTimes reports whether records have the same event times under both specs.
+func (j *judge) sameTimes(before *script) bool {
+	for i, src := range j.s.spec.Sources {
+		if (src.Time == nil) != (before.spec.Sources[i].Time == nil) {
+			return false
+		}
+	}
+	return true
+}
+
+// again puts a record that was read before into the windows of the new spec. The new spec
+// reads again from the offset from.
+func (j *judge) again(l *shardModel, b *partitionModel, o, from int64) {
+	e := &b.entries[o]
+	at := j.s.when(b.id.Topic, e)
+	if e.what != record || j.refusedAgain(b, e) {
+		return
+	}
+	pane, group := j.s.pane(at), j.group(b.id, e)
+	passes := j.passes(b.id.Topic, e)
+	if passes && (pane+j.size() <= l.closed || !j.admit(b, pane, group+j.series(b.id, e))) {
+		return
+	}
+	if o >= from {
+		b.largest = max(b.largest, at)
+	}
+	if !passes {
+		return
+	}
+	if o < from {
+		j.violate("%v: read again from %d, though window %s of the new spec needs %d", b.id, from, j.w.clockTime(pane), o)
+	}
+	if slices.Contains(b.refused, o) {
+		j.w.reached[toldAgain]++
+	}
+	if first := pane + j.s.advance() - j.size(); first < l.closed {
+		j.w.reached[straddled]++
+	}
+	j.fill(l, b, o, pane, group)
+}
+
+// between checks that no record falls between the specs. This would happen if the new
+// spec's window ended at or before C, and so counted as decided, while the old spec's
+// window was still open.
+func (j *judge) between(l *shardModel, b *partitionModel, o int64, before *script) {
+	e := &b.entries[o]
+	if e.what != record || !j.sameTimes(before) {
+		return
+	}
+	if at := j.s.when(b.id.Topic, e); j.s.pane(at)+j.size() <= l.closed && at >= l.covered {
+		j.violate("%v: offset %d, of %s, is in no window of either spec: C is %s", b.id, o, j.w.clockTime(at), j.w.clockTime(l.closed))
+	}
+}
+
+// refusedAgain reports whether a record is refused under the new spec. In schedules with
+// two specs, nobody ever knows an unknown schema id, and event times are either good or a
+// day ahead.
+func (j *judge) refusedAgain(b *partitionModel, e *entry) bool {
+	ahead := j.s.when(b.id.Topic, e) - int64(j.s.spec.MaxFuture)
+	return e.schema >= firstUnknown || ahead > e.at+3600*sec
+}
+
+// checkPrint checks that the metadata of commits distinguishes the two specs.
+func (j *judge) checkPrint(s *session, id stream.Partition, text string) {
+	v := slices.Index(j.scripts[:], s.script)
+	if j.prints[v] == "" {
+		j.prints[v] = text
+	}
+	if j.prints[v] != text || j.prints[0] == j.prints[1] {
+		j.violate("%v: a commit of spec %d tells of another one", id, v)
+	}
+}
+
+// noteTakeover counts from where a new spec reads again.
+func (j *judge) noteTakeover(b *partitionModel, pos checkpoint.Position) {
+	l := j.ledger(b.id)
+	if l.script == j.s {
+		return
+	}
+	if l.tried == j.s && l.seen[b.id] {
+		j.w.reached[tookOverTwice]++
+		clear(l.seen)
+	}
+	if l.tried != j.s || l.seen == nil {
+		l.tried, l.seen = j.s, map[stream.Partition]bool{}
+	}
+	l.seen[b.id] = true
+	m, err := readMetadata(pos.Metadata, pos.Offset)
+	switch {
+	case err != nil:
+		panic(fmt.Sprintf("metadata of %v: %v", b.id, err))
+	case pos.Checkpoint.Replay < m.replay:
+		j.w.reached[lookedBack]++
+	case m.replay < pos.Offset && pos.Checkpoint.Replay == m.replay:
+		j.w.reached[keptReplay]++
+	}
+}
+
+// noteChange counts which spec takes over, and what has changed.
+func (j *judge) noteChange(l *shardModel, before *script) {
+	clear(l.seen)
+	if j.s == j.w.scripts[0] {
+		j.w.reached[rolledBack]++
+	} else {
+		j.w.reached[rolledOut]++
+	}
+	p, q := j.s.spec, before.spec
+	groups := func(s *script) string { return fmt.Sprintf("%q %d", s.spec.GroupBy, s.spec.MaxGroups) }
+	records := func(s *script) (text string) {
+		for _, src := range s.spec.Sources {
+			text += fmt.Sprintf("%q %q;", src.Where, src.Derive)
+		}
+		return text
+	}
+	results := func(s *script) string {
+		return fmt.Sprintf("%q %q %d %s", s.spec.Operations, s.spec.Aggregates, s.spec.MinSample, s.spec.SmallSample)
+	}
+	for mark, changed := range map[mark]bool{
+		changedWindow:     p.Window.Size != q.Window.Size || j.s.advance() != before.advance() || p.Window.Offset != q.Window.Offset,
+		changedGrace:      p.Window.Grace != q.Window.Grace,
+		changedWhere:      records(j.s) != records(before),
+		changedTime:       !j.sameTimes(before),
+		changedGroups:     groups(j.s) != groups(before),
+		changedOperations: results(j.s) != results(before),
+		changedFuture:     p.MaxFuture != q.MaxFuture,
+	} {
+		if changed {
+			j.w.reached[mark]++
+		}
+	}
+}
+
+// noteStandby counts members that get nothing because another member has a newer spec,
+// and shards that such members hand over.
+func (g *group) noteStandby(plan assign.Assignment, said []assign.Member) {
+	for _, m := range said {
+		if m.Version == plan.Version {
+			continue
+		}
+		g.w.reached[stoodBy]++
+		if len(m.Owned) > 0 {
+			g.w.reached[handedOver]++
+		}
+		if len(plan.Members[m.ID]) > 0 {
+			g.w.judge.violate("%s stands by, and is given %v", m.ID, plan.Members[m.ID])
+		}
+	}
+}
+
+// noteUnmet counts rounds in which only part of a shard is assigned. This happens when
+// the group has committed a topic of the shard that no member with the new spec has seen
+// yet.
+func (g *group) noteUnmet(plan assign.Assignment) {
+	shard := g.w.plan.Shard
+	for id := range g.offsets {
+		for _, ids := range plan.Members {
+			if plan.Counts[id.Topic] == 0 && slices.ContainsFunc(ids, func(other stream.Partition) bool { return shard(other) == shard(id) }) {
+				g.w.reached[unmet]++
+				return
+			}
+		}
+	}
+}
