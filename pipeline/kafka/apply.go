@@ -11,7 +11,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
-// This file does what a report of preflight says. Nothing else writes before a session does.
+// This file does what a report of preflight says. Nothing else writes before a membership does.
 
 // apply creates the sinks and registers their schemas. If a sink cannot be prepared, its
 // topics get the error.

@@ -140,7 +140,7 @@ func backfillPlan(ctx context.Context, cfg Config, live *planner.Plan, request B
 	defer r.close()
 	b := &backfiller{run: r, request: request, report: BackfillReport{Pipeline: plan.Spec.Name}}
 	r.group = cfg.backfillGroup(&plan)
-	r.membership, r.work.Group, r.work.Owner = b.session, r.group, b
+	r.membership, r.work.Group, r.work.Owner = b.join, r.group, b
 	if err = r.attempts(ctx, func(error) {}); err == nil || errors.Is(err, errNothing) {
 		err = r.unread()
 	}
@@ -150,8 +150,8 @@ func backfillPlan(ctx context.Context, cfg Config, live *planner.Plan, request B
 // Discover implements member.Owner. A backfill keeps the topics that it has scanned.
 func (b *backfiller) Discover(context.Context) ([]string, error) { return nil, nil }
 
-// session scans the source unless that is done, and runs one membership of the group.
-func (b *backfiller) session(ctx context.Context) (done bool, err error) {
+// join scans the source unless that is done, and runs one membership of the group.
+func (b *backfiller) join(ctx context.Context) (done bool, err error) {
 	if err = b.scan(ctx); err == nil {
 		err = b.awaitOthers(ctx)
 	}

@@ -17,8 +17,8 @@ import (
 type losses struct {
 	plan   *planner.Plan
 	rollup string                             // its size; "" for the first
-	counts map[stream.Partition]engine.Counts // of earlier sessions
-	before engine.Losses                      // of earlier sessions
+	counts map[stream.Partition]engine.Counts // of earlier memberships
+	before engine.Losses                      // of earlier memberships
 	outage outage
 	warned [len(engine.Losses{})]struct {
 		at   time.Time
@@ -67,15 +67,15 @@ func (r *run) warnOfResets(w *engine.Worker) {
 }
 
 func (r *run) warnOfSize(l *losses, w *engine.Worker, last bool) {
-	session := w.Losses()
+	current := w.Losses()
 	for why := range l.warned {
 		warned := &l.warned[why]
-		lost := l.before[why].Records + session[why].Records
+		lost := l.before[why].Records + current[why].Records
 		if lost == warned.lost || !l.tells(engine.Reason(why)) || !last && time.Since(warned.at) < cluster.WarnEvery {
 			continue
 		}
 		all, read := l.before, sumOf(l.counts, w.Totals())
-		all.Add(session)
+		all.Add(current)
 		what, advice := l.explain(engine.Reason(why), &all[why])
 		example := all[why].Example
 		counts := []any{"records", lost - warned.lost, "of", withValue(read) - withValue(warned.read)}

@@ -50,7 +50,7 @@ func (r *run) check(ctx context.Context, running *preflight.Running) (preflight.
 	known := r.cfg.known(r.plan)
 	known.Memory, known.Running, known.Began = r.memory, running, r.began
 	known.Joined, known.ReadDenied = r.work.Joined.Load(), r.work.ReadDenied.Load()
-	if running == nil { // otherwise a session is at work, and only a start needs these
+	if running == nil { // otherwise a membership is at work, and only a start needs these
 		known.Present, known.Committed = r.work.Origin.Present, !r.work.LastCommit.IsZero()
 	}
 	return preflight.Check(ctx, r.plan, r.cluster, r.work.Schemas, known)
@@ -91,7 +91,7 @@ func (r *run) admit(ctx context.Context, report *preflight.Report) error {
 	return awaits() // brokers or the registry may have refused a sink
 }
 
-// begin hands what a start has decided to its sessions.
+// begin hands what a start has decided to its memberships.
 func (r *run) begin(report *preflight.Report) {
 	if r.work.Origin = report.Origin; r.cfg.backfill {
 		r.usable = report.Topics.Usable()
@@ -150,7 +150,7 @@ func (r *run) awaitTopics(ctx context.Context, follows bool) error {
 // errUsable ends an attempt when a topic comes back that only a start can add.
 var errUsable = errors.New("a topic can be used again: restarting the pipeline to take it up")
 
-// Discover implements session.Owner. It checks the topics that match the source and are not read yet,
+// Discover implements member.Owner. It checks the topics that match the source and are not read yet,
 // and adds those that can be used. The next call checks the others again.
 func (r *run) Discover(ctx context.Context) (added []string, err error) {
 	report, err := r.check(ctx, &preflight.Running{Topics: r.work.Topics.Names(), Excluded: r.excluded, Origin: r.work.Origin})
@@ -161,7 +161,7 @@ func (r *run) Discover(ctx context.Context) (added []string, err error) {
 	usable := report.Topics.Usable()
 	switch {
 	case ctx.Err() != nil:
-		return nil, nil //nolint:nilerr // the session ends anyway, and that is no failure
+		return nil, nil //nolint:nilerr // the membership ends anyway, and that is no failure
 	case err != nil:
 		if r.looking.Due(err.Error()) {
 			r.log.Warn("the look for new topics failed; trying again", "error", err)
@@ -176,7 +176,7 @@ func (r *run) Discover(ctx context.Context) (added []string, err error) {
 	return usable.Names(), nil
 }
 
-// Excludes implements session.Owner.
+// Excludes implements member.Owner.
 func (r *run) Excludes(topic string) bool { return r.excluded.Has(topic) }
 
 // exclude reports which topics are not read.

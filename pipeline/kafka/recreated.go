@@ -44,7 +44,7 @@ func (r *run) replaced(ctx context.Context, age time.Duration) (map[string]*kadm
 	return found, nil
 }
 
-// CheckDeleted implements session.Owner.
+// CheckDeleted implements member.Owner.
 func (r *run) CheckDeleted(ctx context.Context, age time.Duration) error {
 	found, _ := r.replaced(ctx, age) // after an error, the next look finds out
 	if len(found) == 0 {
@@ -53,7 +53,7 @@ func (r *run) CheckDeleted(ctx context.Context, age time.Duration) error {
 	return fmt.Errorf("source topics were deleted: %s", strings.Join(stream.Few(slices.Sorted(maps.Keys(found))), ", "))
 }
 
-// followReplaced prepares the next session for topics that were deleted, whatever has ended the last one.
+// followReplaced prepares the next membership for topics that were deleted, whatever has ended the last one.
 func (r *run) followReplaced(ctx context.Context) error {
 	for wait := (connect.Backoff{Least: r.cfg.Timing.MetadataMin, Most: r.cfg.Timing.Discover / 2}); ; wait.Sleep(ctx) {
 		found, err := r.replaced(ctx, 0)

@@ -11,13 +11,13 @@ import (
 )
 
 // This file restarts a pipeline after an error. An attempt prepares the pipeline as a new process
-// would, and then runs its sessions. So a restart needs no rules of delivery of its own.
+// would, and then runs its memberships. So a restart needs no rules of delivery of its own.
 
 // attempts runs one attempt after another until the work is done, ctx ends, or another attempt
 // cannot help. It calls stops with the error when the pipeline stops, and with nil when it continues.
 func (r *run) attempts(ctx context.Context, stops func(error)) error {
 	wait := connect.Backoff{Least: r.cfg.Timing.MetadataMin}
-	var final, stopped error // of the last attempt: a Stop in its sessions, and one before them
+	var final, stopped error // of the last attempt: a Stop in its memberships, and one before them
 	for ; ; wait.Sleep(ctx) {
 		err := r.prepareAfter(ctx, final)
 		if final != nil && (errors.Is(err, final) || ctx.Err() != nil) {
@@ -27,7 +27,7 @@ func (r *run) attempts(ctx context.Context, stops func(error)) error {
 		if final = nil; err == nil {
 			stopped = nil
 			stops(nil)
-			err = r.sessions(ctx)
+			err = r.memberships(ctx)
 		}
 		if ctx.Err() != nil && stopped != nil {
 			return stopped
@@ -63,7 +63,7 @@ func (r *run) attempts(ctx context.Context, stops func(error)) error {
 // that waits.
 const stoppedLooks = 6
 
-// prepareAfter prepares an attempt. final is the Stop that ended the sessions of the attempt before,
+// prepareAfter prepares an attempt. final is the Stop that ended the memberships of the attempt before,
 // or nil. It is returned unless one of the topics that were read is excluded now: then that topic
 // may have been its cause, and the others can continue.
 func (r *run) prepareAfter(ctx context.Context, final error) error {

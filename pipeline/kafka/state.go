@@ -15,7 +15,7 @@ import (
 // stateSettings keep state for 14 days, twice as long as brokers keep the offsets of a group without members.
 var stateSettings = map[string]string{cluster.CleanupPolicy: "delete", cluster.RetentionMS: "1209600000", "retention.bytes": "-1"}
 
-// CreateStateTopic implements session.Owner.
+// CreateStateTopic implements member.Owner.
 func (r *run) CreateStateTopic(ctx context.Context) error {
 	names := []string{planner.StateTopic(r.group)}
 	missing, errs := r.cluster.Missing(ctx, names)

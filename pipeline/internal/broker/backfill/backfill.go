@@ -1,16 +1,16 @@
-// Package backfill computes old windows beside a live pipeline, with the same engine and session.
+// Package backfill computes old windows beside a live pipeline, with the same engine and membership.
 //
 //	Request -> windows of each shard -> scan of the source -> Job
-//	Job, session -> results in the sink -> Client -> engine.Worker
+//	Job, membership -> results in the sink -> Client -> engine.Worker
 //
 // Two things differ from a live run. First, no record is late. A scan reads the source once, and notes
 // for each offset the earliest event time that is still to come (scan.go). The engine takes that as its
 // watermark, so windows close as early as they can, and never too early.
 //
-// Second, the sink is the only state. Each session reads which results the sink has (sink.go), and its
+// Second, the sink is the only state. Each membership reads which results the sink has (sink.go), and its
 // Client leaves these out of the commits (client.go). So it needs no checkpoint that could be stale after
 // a kill, a change of the spec, or the deletion of the sink. All backfills of a pipeline share one
-// transactional id, and a session takes it over before it reads the sink. So nobody adds to what it has found.
+// transactional id, and a membership takes it over before it reads the sink. So nobody adds to what it has found.
 package backfill
 
 import (
@@ -117,7 +117,7 @@ func Scan(ctx context.Context, src Source, request Request) (*Job, error) {
 	return j, err
 }
 
-// offsets is the number of offsets that a session reads.
+// offsets is the number of offsets that a membership reads.
 func (j *Job) offsets() (n int64) {
 	for _, l := range j.logs {
 		n += l.To - l.From

@@ -11,10 +11,10 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// Client is between a session and its worker. It implements engine.Client.
+// Client is between a membership and its worker. It implements engine.Client.
 type Client struct {
 	job     *Job
-	session engine.Client
+	member  engine.Client
 	report  *Report
 	present map[resultID]mark // in the sinks, and not computed yet
 	next    map[stream.Partition]int64
@@ -30,20 +30,20 @@ type Client struct {
 	reason             string // why the first bad record is bad
 }
 
-// Client reads the sinks, and returns the client of a session that has taken over the transactional id.
+// Client reads the sinks, and returns the client of a membership that has taken over the transactional id.
 // It adds to report what it commits.
-func (j *Job) Client(ctx context.Context, session engine.Client, report *Report) (*Client, error) {
+func (j *Job) Client(ctx context.Context, member engine.Client, report *Report) (*Client, error) {
 	present, err := j.readSinks(ctx)
-	return &Client{job: j, session: session, report: report, present: present, next: map[stream.Partition]int64{}, total: j.offsets(), reason: j.badReason}, err
+	return &Client{job: j, member: member, report: report, present: present, next: map[stream.Partition]int64{}, total: j.offsets(), reason: j.badReason}, err
 }
 
-// errShared ends a session that does not have all partitions from its beginning to its end. One that
+// errShared ends a membership that does not have all partitions from its beginning to its end. One that
 // got a partition a second time would write its windows again.
 var errShared = errors.New("another backfill of this pipeline has joined, or the partitions of the source have changed")
 
 // Poll implements engine.Client.
 func (c *Client) Poll(r engine.Request) (engine.Fetch, error) {
-	f, err := c.session.Poll(r)
+	f, err := c.member.Poll(r)
 	if err != nil {
 		return f, err
 	}
@@ -101,7 +101,7 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 			c.kept = append(c.kept, *r)
 		}
 	}
-	committed, err := c.session.Commit(&engine.Commit{Generation: commit.Generation, Results: c.kept, Offsets: commit.Offsets})
+	committed, err := c.member.Commit(&engine.Commit{Generation: commit.Generation, Results: c.kept, Offsets: commit.Offsets})
 	if committed {
 		c.report.Written += int64(len(c.kept))
 		for i := range commit.Results {

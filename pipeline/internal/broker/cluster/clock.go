@@ -7,7 +7,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// Clock is the time of a session. It never goes back, and goes on steadily. When the machine's
+// Clock is the time of a membership. It never goes back, and goes on steadily. When the machine's
 // Clock is set forward, it follows: a machine may start with a wrong clock, or sleep. When the
 // machine's clock is set back, it does not follow.
 type Clock struct {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A session follows the machine's clock when that is set forward, and goes on steadily when it
+// A membership follows the machine's clock when that is set forward, and goes on steadily when it
 // is set back.
 func TestClockIsSet(t *testing.T) {
 	for _, wrong := range []time.Duration{-time.Hour, 0, time.Hour} {

@@ -10,7 +10,7 @@ import (
 )
 
 // Denied says what was tried when brokers answered with an error. It returns a Stop if they refuse
-// the request, since a new session does not change that.
+// the request, since a new membership does not change that.
 func Denied(err error, what string) error {
 	switch retry.Of(err) {
 	case retry.Denied:
@@ -31,7 +31,7 @@ func IsUserError(err error) bool {
 	return (IsStop(err) || errors.As(err, new(*registry.SchemaError))) && retry.Of(err) == retry.Passing
 }
 
-// IsStop reports whether a new session does not help.
+// IsStop reports whether a new membership does not help.
 func IsStop(err error) bool { return errors.As(err, new(*stream.Stop)) }
 
 // errNoAnswer is the error of a topic or partition that a broker's answer leaves out.

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file reads the last records of topics, outside of a session.
+// This file reads the last records of topics, outside of a membership.
 
 // tailLimit limits the wait for the last records: compaction may have removed them.
 const tailLimit = 10 * time.Second

@@ -22,16 +22,16 @@ import (
 
 // offsetsFetched keeps the group's commits for assign, which kgo calls next, in the
 // same goroutine.
-func (s *Session) offsetsFetched(_ context.Context, client *kgo.Client, resp *kmsg.OffsetFetchResponse) error {
-	s.fetched = resp
-	s.consumer.Store(client)
+func (m *Membership) offsetsFetched(_ context.Context, client *kgo.Client, resp *kmsg.OffsetFetchResponse) error {
+	m.fetched = resp
+	m.consumer.Store(client)
 	return nil
 }
 
 // assign sets the offsets from which the partitions of this member are read, and queues
 // their positions for the worker. The partitions stay paused until the worker has taken
 // them up, so no record of this assignment can come earlier.
-func (s *Session) assign(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
+func (m *Membership) assign(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
 	asked := make(map[string][]int32, len(offsets))
 	for topic, ps := range offsets {
 		for p := range ps {
@@ -41,16 +41,16 @@ func (s *Session) assign(ctx context.Context, offsets map[string]map[int32]kgo.O
 	if len(asked) == 0 {
 		return offsets, nil
 	}
-	s.consumer.Load().PauseFetchPartitions(asked) // s.tx may not be set yet
-	positions, counts, err := s.locate(ctx, cluster.Sorted(asked))
+	m.consumer.Load().PauseFetchPartitions(asked) // m.tx may not be set yet
+	positions, counts, err := m.locate(ctx, cluster.Sorted(asked))
 	if err == nil {
-		err = s.readSpans(ctx, positions)
+		err = m.readSpans(ctx, positions)
 	}
 	if err != nil {
 		// kgo would only join again, so the worker's next poll returns the error. If a
 		// rebalance cut the look-up short, kgo asks again by itself.
 		if ctx.Err() == nil {
-			s.queue.fail(err)
+			m.queue.fail(err)
 		}
 		return nil, err
 	}
@@ -61,47 +61,47 @@ func (s *Session) assign(ctx context.Context, offsets map[string]map[int32]kgo.O
 	for _, pos := range positions {
 		again += pos.Offset - pos.First()
 	}
-	if again > s.Plan.Spec.MaxReplay && !planner.Open(s.Plan).LimitsReplay() {
-		s.Log.Warn("no snapshot has most records of the open windows: no result is written until they are read again", "records", again)
+	if again > m.Plan.Spec.MaxReplay && !planner.Open(m.Plan).LimitsReplay() {
+		m.Log.Warn("no snapshot has most records of the open windows: no result is written until they are read again", "records", again)
 	}
-	s.tellPositions(positions)
-	s.Log.Info("took up partitions", "partitions", len(positions), "records_to_read_again", again)
-	s.queue.add(engine.Assigned{Positions: positions, Counts: counts})
+	m.tellPositions(positions)
+	m.Log.Info("took up partitions", "partitions", len(positions), "records_to_read_again", again)
+	m.queue.add(engine.Assigned{Positions: positions, Counts: counts})
 	return offsets, nil
 }
 
 // locate finds the positions from which to read partitions. It needs the group's
 // commits of these partitions and of the rest of their shards.
-func (s *Session) locate(ctx context.Context, asked []stream.Partition) ([]checkpoint.Position, map[string]int32, error) {
-	if s.Backfill != nil {
-		s.keepTopicIDs(s.fetched)
-		return s.Backfill.Positions(asked), nil, nil
+func (m *Membership) locate(ctx context.Context, asked []stream.Partition) ([]checkpoint.Position, map[string]int32, error) {
+	if m.Backfill != nil {
+		m.keepTopicIDs(m.fetched)
+		return m.Backfill.Positions(asked), nil, nil
 	}
-	ids, err := s.siblings(ctx, asked)
+	ids, err := m.siblings(ctx, asked)
 	if err != nil {
 		return nil, nil, err
 	}
-	committed, err := s.Cluster.StableCommits(ctx, s.Group, ids)
+	committed, err := m.Cluster.StableCommits(ctx, m.Group, ids)
 	if err != nil {
 		return nil, nil, err
 	}
-	_ = committed.Add(s.fetched) // kgo has dealt with its errors
-	s.keepTopicIDs(s.fetched)
-	origin, err := s.originFor(ctx, committed)
+	_ = committed.Add(m.fetched) // kgo has dealt with its errors
+	m.keepTopicIDs(m.fetched)
+	origin, err := m.originFor(ctx, committed)
 	if err != nil {
 		return nil, nil, err
 	}
-	positions, err := s.Plan.Locate(asked, committed, s.withRetention(origin), s.logs(ctx))
+	positions, err := m.Plan.Locate(asked, committed, m.withRetention(origin), m.logs(ctx))
 	if err = cmp.Or(err, ctx.Err()); err != nil { // a snapshot may be left out because the look-up was cut short
 		return nil, nil, err
 	}
 	if len(positions) != len(asked) {
 		return nil, nil, fmt.Errorf("located %d of %d partitions", len(positions), len(asked))
 	}
-	if err := cmp.Or(s.recall(positions), s.restoreLayouts(positions)); err != nil {
+	if err := cmp.Or(m.recall(positions), m.restoreLayouts(positions)); err != nil {
 		return nil, nil, err
 	}
-	counts, err := s.Kept(ctx)
+	counts, err := m.Kept(ctx)
 	return positions, counts, err
 }
 
@@ -132,30 +132,30 @@ func (p *Pipeline) Kept(ctx context.Context) (map[string]int32, error) {
 }
 
 // siblings returns all partitions of the shards that the asked ones belong to.
-func (s *Session) siblings(ctx context.Context, asked []stream.Partition) ([]stream.Partition, error) {
-	if s.Plan.Spec.Shard == spec.ShardPartition {
+func (m *Membership) siblings(ctx context.Context, asked []stream.Partition) ([]stream.Partition, error) {
+	if m.Plan.Spec.Shard == spec.ShardPartition {
 		return asked, nil
 	}
 	sinks, names := map[string]bool{}, cluster.TopicsOf(asked)
 	for _, name := range names {
-		sinks[s.Plan.Sink(name)] = true
+		sinks[m.Plan.Sink(name)] = true
 	}
-	for _, name := range s.Topics.Names() {
-		if sinks[s.Plan.Sink(name)] && !slices.Contains(names, name) {
+	for _, name := range m.Topics.Names() {
+		if sinks[m.Plan.Sink(name)] && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
-	return s.Cluster.Partitions(ctx, names)
+	return m.Cluster.Partitions(ctx, names)
 }
 
 // keepTopicIDs remembers the ids of the topics in an answer, for commits.
-func (s *Session) keepTopicIDs(resp *kmsg.OffsetFetchResponse) {
-	s.queue.mu.Lock()
-	defer s.queue.mu.Unlock()
+func (m *Membership) keepTopicIDs(resp *kmsg.OffsetFetchResponse) {
+	m.queue.mu.Lock()
+	defer m.queue.mu.Unlock()
 	for _, g := range resp.Groups {
 		for _, t := range g.Topics {
 			if t.TopicID != [16]byte{} {
-				s.topicIDs[t.Topic] = t.TopicID
+				m.topicIDs[t.Topic] = t.TopicID
 			}
 		}
 	}

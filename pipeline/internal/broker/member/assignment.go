@@ -26,21 +26,21 @@ const backlog = 50_000
 
 // resume lets partitions be read: paused ones continue where they were, others begin at
 // their start offset.
-func (s *Session) resume(ids []stream.Partition) {
+func (m *Membership) resume(ids []stream.Partition) {
 	most, changes := 1, map[*reader][]change{}
-	if len(ids) > 0 && s.behind() >= backlog && !hasLittleMemory() {
+	if len(ids) > 0 && m.behind() >= backlog && !hasLittleMemory() {
 		most = maxReaders
 	}
 	for _, id := range ids {
-		if l, ok := s.assignments[id]; ok {
+		if l, ok := m.assignments[id]; ok {
 			changes[l.reader] = append(changes[l.reader], change{kind: resumeReading, id: id})
 			continue
 		}
-		r := s.idlest(most)
-		s.number++
-		s.assignments[id] = assignment{r, s.number}
+		r := m.idlest(most)
+		m.number++
+		m.assignments[id] = assignment{r, m.number}
 		r.count++
-		changes[r] = append(changes[r], change{beginReading, id, s.number, s.startOffsets[id].offset})
+		changes[r] = append(changes[r], change{beginReading, id, m.number, m.startOffsets[id].offset})
 	}
 	for r, c := range changes {
 		r.tell(c...)
@@ -49,24 +49,24 @@ func (s *Session) resume(ids []stream.Partition) {
 
 // idlest returns the reader that has the fewest partitions. If each has some and there
 // are fewer readers than most, it makes a new one. A second reader is for a backlog,
-// not for a session that keeps up: a client costs connections and memory, hundreds of
+// not for a membership that keeps up: a client costs connections and memory, hundreds of
 // pipelines are mostly idle, and one reader is fast.
-func (s *Session) idlest(most int) *reader {
+func (m *Membership) idlest(most int) *reader {
 	var least *reader
-	for _, r := range s.readers {
+	for _, r := range m.readers {
 		if least == nil || r.count < least.count {
 			least = r
 		}
 	}
-	if least != nil && (least.count == 0 || len(s.readers) >= most) {
+	if least != nil && (least.count == 0 || len(m.readers) >= most) {
 		return least
 	}
-	return s.newReader()
+	return m.newReader()
 }
 
 // behind returns how many records there were to read in the assigned partitions.
-func (s *Session) behind() (all int64) {
-	for _, at := range s.startOffsets {
+func (m *Membership) behind() (all int64) {
+	for _, at := range m.startOffsets {
 		all += at.ahead
 	}
 	return all
@@ -74,40 +74,40 @@ func (s *Session) behind() (all int64) {
 
 // follow ends the reading of partitions that are lost, and notes where those that are
 // assigned begin.
-func (s *Session) follow(e engine.Event) {
+func (m *Membership) follow(e engine.Event) {
 	switch e := e.(type) {
 	case engine.Joining:
-		s.keep(e.Owned)
+		m.keep(e.Owned)
 	case engine.Synced:
-		s.keep(e.Owned)
+		m.keep(e.Owned)
 	case engine.Lost:
 		for _, id := range e.Partitions {
-			s.lose(id)
+			m.lose(id)
 		}
 	case engine.Assigned:
 		for _, pos := range e.Positions {
-			s.lose(pos.Partition)
-			s.startOffsets[pos.Partition] = startOffset{pos.First(), pos.End.Stable - pos.First()}
+			m.lose(pos.Partition)
+			m.startOffsets[pos.Partition] = startOffset{pos.First(), pos.End.Stable - pos.First()}
 		}
 	}
 }
 
-func (s *Session) keep(owned []stream.Partition) {
+func (m *Membership) keep(owned []stream.Partition) {
 	kept := make(map[stream.Partition]bool, len(owned))
 	for _, id := range owned {
 		kept[id] = true
 	}
-	for id := range s.startOffsets {
+	for id := range m.startOffsets {
 		if !kept[id] {
-			s.lose(id)
+			m.lose(id)
 		}
 	}
 }
 
-func (s *Session) lose(id stream.Partition) {
-	delete(s.startOffsets, id)
-	if l, ok := s.assignments[id]; ok {
-		delete(s.assignments, id)
+func (m *Membership) lose(id stream.Partition) {
+	delete(m.startOffsets, id)
+	if l, ok := m.assignments[id]; ok {
+		delete(m.assignments, id)
 		l.reader.count--
 		l.reader.tell(change{kind: endReading, id: id})
 	}
@@ -116,8 +116,8 @@ func (s *Session) lose(id stream.Partition) {
 // stillAssigned returns the batches of a chunk whose partitions still have the assignment
 // under which they were read. The other partitions were lost after they were polled,
 // and the worker has forgotten what it applied of them.
-func (s *Session) stillAssigned(p *chunk) []stream.Batch {
-	current := func(i int) bool { return s.assignments[p.Batches[i].Partition].number == p.numbers[i] }
+func (m *Membership) stillAssigned(p *chunk) []stream.Batch {
+	current := func(i int) bool { return m.assignments[p.Batches[i].Partition].number == p.numbers[i] }
 	for i := range p.Batches {
 		if !current(i) {
 			var rest []stream.Batch // a new slice: the chunk's own keeps the memory of its batches

@@ -19,7 +19,7 @@ import (
 
 // balancer speaks the group's protocol for assign.Balance. Members and the leader
 // exchange user data of the consumer protocol (KIP-429's cooperative form). The
-// balancer reports each change to the session.
+// balancer reports each change to the membership.
 type balancer struct {
 	shard   func(stream.Partition) string
 	joining func(owned []stream.Partition)

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// chunks is the number of chunks of a session. Each reader decodes one, and the worker
+// chunks is the number of chunks of a membership. Each reader decodes one, and the worker
 // applies one. The rest is read ahead while the worker commits.
 const (
 	chunks    = 8

@@ -23,172 +23,172 @@ var errChanged = errors.New("the assignment changed")
 const endLimit = 5 * time.Minute
 
 // Commit implements engine.Client.
-func (s *Session) Commit(c *engine.Commit) (bool, error) {
-	return s.CommitGradually(c, func(int) {})
+func (m *Membership) Commit(c *engine.Commit) (bool, error) {
+	return m.CommitGradually(c, func(int) {})
 }
 
 // CommitGradually implements engine.Gradual.
-func (s *Session) CommitGradually(c *engine.Commit, compute func(n int)) (bool, error) {
-	if s.queue.generation() != c.Generation {
+func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (bool, error) {
+	if m.queue.generation() != c.Generation {
 		return false, nil // it would be refused at the end; the next poll returns what changed
 	}
-	s.Watch.Works(status.Committing)
-	if blocked, err := s.blocked(c); blocked || err != nil {
+	m.Watch.Works(status.Committing)
+	if blocked, err := m.blocked(c); blocked || err != nil {
 		return false, err
 	}
 	if len(c.DeadLetters) > 0 {
-		if ready, err := s.readyDeadLetter(); !ready || err != nil {
+		if ready, err := m.readyDeadLetter(); !ready || err != nil {
 			return false, err
 		}
 	}
-	if saved, err := s.saveState(c); !saved {
+	if saved, err := m.saveState(c); !saved {
 		return false, err
 	}
-	s.warnOfOldResults(c.Results)
-	records := s.outboxOf(c, compute)
+	m.warnOfOldResults(c.Results)
+	records := m.outboxOf(c, compute)
 	began := time.Now()
-	if err := s.Serde.Prepare(s.ctx, c.Results, &s.out); err != nil {
+	if err := m.Serde.Prepare(m.ctx, c.Results, &m.out); err != nil {
 		return false, err
 	}
-	committed, err := s.transact(c, records)
-	if s.overrun.ended(committed, time.Now()) && err == nil {
+	committed, err := m.transact(c, records)
+	if m.overrun.ended(committed, time.Now()) && err == nil {
 		err = errOverrun
 	}
-	s.Watch.Committed(c, began, committed)
+	m.Watch.Committed(c, began, committed)
 	if committed {
-		s.retry.Reset()
-		s.refused = 0
-		s.Results += int64(len(c.Results) + c.Unlisted)
-		s.LastCommit = time.Now()
+		m.retry.Reset()
+		m.refused = 0
+		m.Results += int64(len(c.Results) + c.Unlisted)
+		m.LastCommit = time.Now()
 	}
 	return committed, err
 }
 
-func (s *Session) transact(c *engine.Commit, records *outbox) (bool, error) {
-	records.makeWhile(s.lastTransaction.busy)
-	s.lastTransaction.await()
-	s.throttle.await(s.ctx)
-	s.overrun.began = time.Now()
-	if err := s.tx.Begin(); err != nil {
+func (m *Membership) transact(c *engine.Commit, records *outbox) (bool, error) {
+	records.makeWhile(m.lastTransaction.busy)
+	m.lastTransaction.await()
+	m.throttle.await(m.ctx)
+	m.overrun.began = time.Now()
+	if err := m.tx.Begin(); err != nil {
 		return false, cluster.Denied(err, "begin a transaction")
 	}
-	if failed := s.produce(records); failed != nil {
-		return false, s.abort(failed)
+	if failed := m.produce(records); failed != nil {
+		return false, m.abort(failed)
 	}
-	return s.end(c)
+	return m.end(c)
 }
 
 // produce writes the records and waits for all of them. It returns nil if none failed.
 // kgo would commit the records that succeeded, so each failure has to be known before
 // the transaction ends.
-func (s *Session) produce(records *outbox) *promises {
+func (m *Membership) produce(records *outbox) *promises {
 	var all promises
 	kept := all.keep // one function for all records: each use of the method makes a new one
 	next, n := 0, records.count()
-	for few := s.throttle.begin(n); next < n; few = min(2*few, n) {
+	for few := m.throttle.begin(n); next < n; few = min(2*few, n) {
 		some := min(few, records.ready(next))
 		all.wait.Add(some)
 		for range some {
 			r := records.at(next)
-			s.tx.Produce(s.ctx, r, kept)
-			s.compressor.unsent.add(r)
+			m.tx.Produce(m.ctx, r, kept)
+			m.compressor.unsent.add(r)
 			next++
 		}
-		if err := s.tx.Client().Flush(s.ctx); err != nil {
+		if err := m.tx.Client().Flush(m.ctx); err != nil {
 			return &promises{err: err} // the callbacks of all may still run
 		}
 		all.wait.Wait() // Flush does not wait for a record that kgo never buffered
-		more := s.throttle.wrote(some)
+		more := m.throttle.wrote(some)
 		if all.err != nil {
 			return &all
 		}
 		if !more && next < n {
-			if s.throttle.worthAborting(n) {
+			if m.throttle.worthAborting(n) {
 				return &promises{err: errTooFast}
 			}
-			s.throttle.await(s.ctx)
-			few = (s.throttle.limit() + 1) / 2
+			m.throttle.await(m.ctx)
+			few = (m.throttle.limit() + 1) / 2
 		}
 	}
-	s.throttle.wroteAll()
+	m.throttle.wroteAll()
 	return nil
 }
 
 // abort ends a transaction in which records could not be written. It returns nil after
 // a wait if the same content may be tried again. Otherwise the error says what follows:
-// shards stop, a new session begins, or the pipeline stops.
-func (s *Session) abort(failed *promises) error {
-	if _, err := s.finish(s.ctx, kgo.TryAbort); err != nil {
+// shards stop, a new membership begins, or the pipeline stops.
+func (m *Membership) abort(failed *promises) error {
+	if _, err := m.finish(m.ctx, kgo.TryAbort); err != nil {
 		return fmt.Errorf("abort after %w: %w", failed.err, err)
 	}
 	switch {
-	case s.ctx.Err() != nil:
-		return s.ctx.Err()
+	case m.ctx.Err() != nil:
+		return m.ctx.Err()
 	case errors.Is(failed.err, errTooFast):
 		return nil
 	case retry.Fenced.Has(failed.err):
 		return failed.err
-	case !s.uncompressed && isCompression(failed.err):
-		s.uncompressed = true
+	case !m.uncompressed && isCompression(failed.err):
+		m.uncompressed = true
 		return errCompressed
 	case isPermanent(failed.err):
 		return cluster.StopFor(failed.err, "results cannot be written: %v", failed.err)
 	}
 	// Before transaction.version=2, one denied topic makes the producer itself fail, with that topic's error.
-	if _, _, err := s.tx.Client().ProducerID(s.ctx); errors.Is(err, kerr.TopicAuthorizationFailed) {
-		return s.handleFailedProducer(failed.byTopic)
+	if _, _, err := m.tx.Client().ProducerID(m.ctx); errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return m.handleFailedProducer(failed.byTopic)
 	}
-	return s.handleProduceErrors(failed.byTopic)
+	return m.handleProduceErrors(failed.byTopic)
 }
 
 // end commits with the worker's own offsets. If it returns false without an error, the
 // transaction was aborted, and the same content may be tried again.
-func (s *Session) end(c *engine.Commit) (bool, error) {
+func (m *Membership) end(c *engine.Commit) (bool, error) {
 	sent := false
-	offsets := kgo.PreTxnCommitFnContext(s.ctx, func(req *kmsg.TxnOffsetCommitRequest) error {
-		if s.queue.generation() != c.Generation {
+	offsets := kgo.PreTxnCommitFnContext(m.ctx, func(req *kmsg.TxnOffsetCommitRequest) error {
+		if m.queue.generation() != c.Generation {
 			return errChanged
 		}
-		req.Topics = s.offsets(c.Offsets) // never what kgo filled in: the ends of what it polled
+		req.Topics = m.offsets(c.Offsets) // never what kgo filled in: the ends of what it polled
 		sent = true
 		return nil
 	})
-	committed, err := s.finish(offsets, kgo.TryCommit)
+	committed, err := m.finish(offsets, kgo.TryCommit)
 	switch {
 	case errors.Is(err, errChanged):
 		return false, nil
 	case errors.Is(err, kerr.OffsetMetadataTooLarge):
 		return false, cluster.StopFor(err, "the broker refuses the metadata of our commits (up to %d bytes): raise its offset.metadata.max.bytes to 4096 or more", longest(c.Offsets))
 	case err != nil:
-		s.Watch.Doubts()
+		m.Watch.Doubts()
 		return false, cluster.Denied(err, "end a transaction that reads the source and writes the sinks")
 	case committed:
 		return true, nil
 	case !sent:
-		s.retry.Sleep(s.ctx) // without our offsets nothing was committed
+		m.retry.Sleep(m.ctx) // without our offsets nothing was committed
 		return false, nil
 	}
-	return false, s.aborted(c)
+	return false, m.aborted(c)
 }
 
-// ErrInDoubt ends a session that did not learn the outcome of its transaction. kgo refuses
-// every later one. The next session reads the outcome from the group's offsets.
+// ErrInDoubt ends a membership that did not learn the outcome of its transaction. kgo refuses
+// every later one. The next membership reads the outcome from the group's offsets.
 var ErrInDoubt = errors.New("the outcome of a transaction is unknown")
 
-// finish ends the transaction. The end of the session does not cancel it: a transaction that is
+// finish ends the transaction. The end of the membership does not cancel it: a transaction that is
 // half ended is worse than a wait. But kgo asks until the coordinator answers, so the wait is
 // limited to the time after which the broker aborts.
-func (s *Session) finish(ctx context.Context, how kgo.TransactionEndTry) (committed bool, err error) {
-	s.Watch.Works(status.Ending)
-	defer s.Watch.Works(status.Committing) // the requests after it have no time limit
+func (m *Membership) finish(ctx context.Context, how kgo.TransactionEndTry) (committed bool, err error) {
+	m.Watch.Works(status.Ending)
+	defer m.Watch.Works(status.Committing) // the requests after it have no time limit
 	watchdog := time.AfterFunc(endLimit, func() {
-		s.Fatal(fmt.Errorf("pipeline %s: a transaction has not ended for %v", s.Plan.Spec.Name, endLimit))
+		m.Fatal(fmt.Errorf("pipeline %s: a transaction has not ended for %v", m.Plan.Spec.Name, endLimit))
 	})
 	defer watchdog.Stop()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.Timing.Transaction)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), m.Timing.Transaction)
 	defer cancel()
-	defer s.lastTransaction.ended(s)
-	committed, err = s.tx.End(ctx, how)
+	defer m.lastTransaction.ended(m)
+	committed, err = m.tx.End(ctx, how)
 	if err != nil && (ctx.Err() != nil || errors.Is(err, kerr.UnknownServerError)) {
 		return false, fmt.Errorf("%w: %w", ErrInDoubt, err)
 	}
@@ -197,16 +197,16 @@ func (s *Session) finish(ctx context.Context, how kgo.TransactionEndTry) (commit
 
 // aborted waits after kgo has aborted a transaction with offsets. kgo does not say why: the
 // group is rebalancing, or the broker has refused the offsets.
-func (s *Session) aborted(c *engine.Commit) error {
-	s.retry.Sleep(s.ctx)
-	if s.queue.generation() != c.Generation {
+func (m *Membership) aborted(c *engine.Commit) error {
+	m.retry.Sleep(m.ctx)
+	if m.queue.generation() != c.Generation {
 		return nil
 	}
-	if s.refused++; s.refused == 1 {
-		s.Log.Info("the broker aborted a transaction; trying again")
+	if m.refused++; m.refused == 1 {
+		m.Log.Info("the broker aborted a transaction; trying again")
 		return nil
 	}
-	s.Log.Warn("the broker aborts transactions without a reason: committing fewer partitions at once; "+
+	m.Log.Warn("the broker aborts transactions without a reason: committing fewer partitions at once; "+
 		"if it has max.message.bytes of the topic __consumer_offsets below the default, raise that", "partitions", len(c.Offsets))
 	return engine.ErrOffsetsRefused
 }
@@ -220,9 +220,9 @@ func longest(offsets []engine.Offset) int {
 }
 
 // offsets encodes the commit's offsets for the request.
-func (s *Session) offsets(offsets []engine.Offset) []kmsg.TxnOffsetCommitRequestTopic {
-	s.queue.mu.Lock()
-	defer s.queue.mu.Unlock()
+func (m *Membership) offsets(offsets []engine.Offset) []kmsg.TxnOffsetCommitRequestTopic {
+	m.queue.mu.Lock()
+	defer m.queue.mu.Unlock()
 	var topics []kmsg.TxnOffsetCommitRequestTopic
 	at := map[string]int{}
 	for _, o := range offsets {
@@ -231,7 +231,7 @@ func (s *Session) offsets(offsets []engine.Offset) []kmsg.TxnOffsetCommitRequest
 			i = len(topics)
 			at[o.Partition.Topic] = i
 			t := kmsg.NewTxnOffsetCommitRequestTopic()
-			t.Topic, t.TopicID = o.Partition.Topic, s.topicIDs[o.Partition.Topic]
+			t.Topic, t.TopicID = o.Partition.Topic, m.topicIDs[o.Partition.Topic]
 			topics = append(topics, t)
 		}
 		p := kmsg.NewTxnOffsetCommitRequestTopicPartition()

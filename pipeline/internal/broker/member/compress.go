@@ -26,7 +26,7 @@ type compressor struct {
 func (c *compressor) follow(client *kgo.Client) (err error) {
 	codecs := client.OptValue(kgo.ProducerBatchCompression).([]kgo.CompressionCodec)
 	c.snappy = len(codecs) > 0 && codecs[0] == kgo.SnappyCompression()
-	c.usual, err = kgo.DefaultCompressor(slices.Clone(codecs)...) // it writes to the list, which sessions may share
+	c.usual, err = kgo.DefaultCompressor(slices.Clone(codecs)...) // it writes to the list, which memberships may share
 	return err
 }
 

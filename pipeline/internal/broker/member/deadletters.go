@@ -8,25 +8,25 @@ import (
 // readyDeadLetter prepares the topic of dead letters when the first one is to be written: it creates
 // it, and learns its size limit. If the topic cannot be created, the pipeline waits, as it does if the
 // topic cannot be written to. ready is false then.
-func (s *Session) readyDeadLetter() (ready bool, err error) {
-	if s.lettersReady {
+func (m *Membership) readyDeadLetter() (ready bool, err error) {
+	if m.lettersReady {
 		return true, nil
 	}
-	name := s.Plan.DeadLetter()
-	if s.Plan.Spec.Sink.Create {
-		err = s.Owner.CreateDeadLetter(s.ctx)
+	name := m.Plan.DeadLetter()
+	if m.Plan.Spec.Sink.Create {
+		err = m.Owner.CreateDeadLetter(m.ctx)
 	}
 	if cluster.IsStop(err) {
-		s.Log.Warn("the topic of dead letters cannot be created; the pipeline waits", "topic", name, "error", err, "do", "create it, or set dead_letter_topic")
-		s.retry.Sleep(s.ctx)
+		m.Log.Warn("the topic of dead letters cannot be created; the pipeline waits", "topic", name, "error", err, "do", "create it, or set dead_letter_topic")
+		m.retry.Sleep(m.ctx)
 		return false, nil
 	}
 	if err != nil {
 		return false, err
 	}
-	settings := s.Cluster.Settings(s.ctx, []string{name})[name] // after an error, the attempt to write says more
-	s.Learn(name, settings)
-	s.Serde.LetterLimit = int(s.sizes.of(name))
-	s.lettersReady = settings.Err == nil || retry.Denied.Has(settings.Err)
+	settings := m.Cluster.Settings(m.ctx, []string{name})[name] // after an error, the attempt to write says more
+	m.Learn(name, settings)
+	m.Serde.LetterLimit = int(m.sizes.of(name))
+	m.lettersReady = settings.Err == nil || retry.Denied.Has(settings.Err)
 	return true, nil
 }

@@ -1,13 +1,13 @@
 // Package member is one membership of a pipeline's consumer group, with one stream of transactions.
 //
-//	brokers -> readers -> chunks -> Session.Poll -> engine.Worker -> Session.Commit -> one transaction
+//	brokers -> readers -> chunks -> Membership.Poll -> engine.Worker -> Membership.Commit -> one transaction
 //
-// A Session is the engine.Client of its worker. It polls and decodes records into columns ahead of
+// A Membership is the engine.Client of its worker. It polls and decodes records into columns ahead of
 // the worker (read.go, pipeline/records). What the worker decides to commit becomes one transaction
 // (commit.go). Assignments reach the worker as events, in the order in which Kafka made them
 // (balancer.go, assign.go). So the worker's state has one owner and needs no lock. After any error
-// whose outcome is unknown, the session is thrown away, and the next one starts from what the broker
-// has. A Pipeline holds what lasts from one session to the next.
+// whose outcome is unknown, the membership is thrown away, and the next one starts from what the broker
+// has. A Pipeline holds what lasts from one membership to the next.
 //
 // # What Kafka and kgo do
 //
@@ -35,7 +35,7 @@
 //     stops only if the group has another member of its name (duplicate.go).
 //   - A quota makes kgo hold back everything for a broker, heartbeats too. So records are written in
 //     portions. The results of one window cannot be divided, and their transaction waits between
-//     portions (throttle.go). If that outlasts the transaction, the next session asks for a longer one (overrun.go).
+//     portions (throttle.go). If that outlasts the transaction, the next membership asks for a longer one (overrun.go).
 //   - Before transaction.version=2, a broker refuses a whole transaction if one of its topics may not be
 //     written to, and does not say which. So each topic is asked for (refused.go).
 //   - The sizes of records follow the topic's max.message.bytes (sizes.go). If a broker takes no

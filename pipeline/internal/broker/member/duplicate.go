@@ -18,7 +18,7 @@ import (
 // Two live processes fence each other's transactions. But brokers also fence a producer whose
 // transaction has timed out, or whose id has expired.
 
-// FindPredecessors notes the members that the first session will remove. It is called as early as
+// FindPredecessors notes the members that the first membership will remove. It is called as early as
 // possible, since they cannot be found once a worker that was restarted at the same time has begun a
 // rebalance.
 func (p *Pipeline) FindPredecessors(ctx context.Context) {
@@ -27,27 +27,27 @@ func (p *Pipeline) FindPredecessors(ctx context.Context) {
 	p.predecessors, _ = p.duplicates(ctx)
 }
 
-// memberPoll is how often a session looks whether the coordinator has given it a member id.
+// memberPoll is how often a membership looks whether the coordinator has given it a member id.
 const memberPoll = 5 * time.Millisecond
 
 // removePredecessors waits until the coordinator knows this member. A group that became empty would
 // wait for group.initial.rebalance.delay.ms.
-func (s *Session) removePredecessors() {
-	if len(s.predecessors) == 0 {
+func (m *Membership) removePredecessors() {
+	if len(m.predecessors) == 0 {
 		return
 	}
-	for member := ""; member == ""; member, _ = s.tx.Client().GroupMetadata() {
-		if cluster.Pause(s.ctx, memberPoll) != nil {
+	for member := ""; member == ""; member, _ = m.tx.Client().GroupMetadata() {
+		if cluster.Pause(m.ctx, memberPoll) != nil {
 			return
 		}
 	}
-	removed, err := s.Cluster.RemoveMembers(s.ctx, s.Group, s.predecessors)
-	s.predecessors = nil
+	removed, err := m.Cluster.RemoveMembers(m.ctx, m.Group, m.predecessors)
+	m.predecessors = nil
 	switch {
 	case removed > 0:
-		s.Log.Info("removed an earlier process of this instance from the group", "instance", s.Instance)
-	case err != nil && s.ctx.Err() == nil:
-		s.Log.Warn("cannot remove an earlier process of this instance from the group: waiting until its session times out", "instance", s.Instance, "error", err)
+		m.Log.Info("removed an earlier process of this instance from the group", "instance", m.Instance)
+	case err != nil && m.ctx.Err() == nil:
+		m.Log.Warn("cannot remove an earlier process of this instance from the group: waiting until its session times out", "instance", m.Instance, "error", err)
 	}
 }
 

@@ -26,17 +26,17 @@ type lastTransaction struct {
 
 // ended begins to ask whether the transaction is complete, for at most half of the
 // time of a request.
-func (p *lastTransaction) ended(s *Session) {
+func (p *lastTransaction) ended(m *Membership) {
 	if p.mute {
 		return
 	}
 	complete := make(chan struct{})
 	p.complete = complete
-	s.wg.Go(func() {
+	m.wg.Go(func() {
 		defer close(complete)
-		ctx, cancel := context.WithTimeout(s.ctx, s.Timing.Request()/2)
+		ctx, cancel := context.WithTimeout(m.ctx, m.Timing.Request()/2)
 		defer cancel()
-		p.mute = s.completed(ctx)
+		p.mute = m.completed(ctx)
 	})
 }
 
@@ -60,13 +60,13 @@ func (p *lastTransaction) await() {
 	}
 }
 
-// completed asks until the session's last transaction is complete or ctx ends. mute
+// completed asks until the membership's last transaction is complete or ctx ends. mute
 // reports that the broker does not tell.
-func (s *Session) completed(ctx context.Context) (mute bool) {
+func (m *Membership) completed(ctx context.Context) (mute bool) {
 	wait := connect.Backoff{Least: 5 * time.Millisecond, Most: 20 * time.Millisecond}
 	for !mute && ctx.Err() == nil {
 		wait.Sleep(ctx)
-		state, err := s.transaction(ctx)
+		state, err := m.transaction(ctx)
 		mute = err != nil && ctx.Err() == nil && !kerr.IsRetriable(err) && !kgo.IsRetryableBrokerErr(err)
 		if state != "PrepareCommit" && state != "PrepareAbort" {
 			break
@@ -75,11 +75,11 @@ func (s *Session) completed(ctx context.Context) (mute bool) {
 	return mute
 }
 
-// transaction returns the state of the session's last transaction, as Kafka names it.
-func (s *Session) transaction(ctx context.Context) (state string, err error) {
+// transaction returns the state of the membership's last transaction, as Kafka names it.
+func (m *Membership) transaction(ctx context.Context) (state string, err error) {
 	req := kmsg.NewPtrDescribeTransactionsRequest()
-	req.TransactionalIDs = []string{s.transactionalID()}
-	resp, err := req.RequestWith(ctx, s.tx.Client())
+	req.TransactionalIDs = []string{m.transactionalID()}
+	resp, err := req.RequestWith(ctx, m.tx.Client())
 	if err != nil {
 		return "", err
 	}

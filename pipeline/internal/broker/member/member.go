@@ -19,11 +19,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Session is one membership of the group, and the engine.Client of one worker. The
+// Membership lasts from joining the group to leaving it. It is the engine.Client of one worker. The
 // worker's goroutine calls its methods. Readers have goroutines of their own (read.go),
 // and kgo calls back from others. What these report goes through the queue. poll.go has
 // Poll, and commit.go Commit.
-type Session struct {
+type Membership struct {
 	*Pipeline
 	ctx       context.Context
 	cancel    context.CancelFunc
@@ -106,9 +106,9 @@ func (q *queue) generation() int64 {
 	return q.changes
 }
 
-// Join opens a session.
-func (p *Pipeline) Join(ctx context.Context) (*Session, error) {
-	s := &Session{
+// Join opens a membership.
+func (p *Pipeline) Join(ctx context.Context) (*Membership, error) {
+	m := &Membership{
 		Pipeline: p, clock: cluster.NewClock(), pacer: newPacer(), compressor: compressor{unsent: newUnsent()},
 		ends: make(chan map[stream.Partition]stream.End, 1),
 		news: make(chan struct{}, 1), decoded: make(chan *chunk, chunks), chunkPool: newChunkPool(),
@@ -116,15 +116,15 @@ func (p *Pipeline) Join(ctx context.Context) (*Session, error) {
 		assignments: map[stream.Partition]assignment{}, startOffsets: map[stream.Partition]startOffset{}, timer: time.NewTimer(pollWait),
 		retry: connect.Backoff{Least: 50 * time.Millisecond, Most: 5 * time.Second},
 	}
-	s.queue.told, s.state = s.tell, s.newStateTopic()
-	s.ctx, s.cancel = context.WithCancel(ctx)
-	if err := s.refreshState(); err != nil {
-		s.cancel()
+	m.queue.told, m.state = m.tell, m.newStateTopic()
+	m.ctx, m.cancel = context.WithCancel(ctx)
+	if err := m.refreshState(); err != nil {
+		m.cancel()
 		return nil, err
 	}
-	s.balancer = &balancer{
+	m.balancer = &balancer{
 		shard:   p.Plan.Shard,
-		joining: s.joining,
+		joining: m.joining,
 		version: p.version(),
 		loaded:  p.Loaded.UnixNano(),
 		atWork:  p.atWork,
@@ -132,32 +132,32 @@ func (p *Pipeline) Join(ctx context.Context) (*Session, error) {
 		worker:  p.Instance, pipeline: p.Plan.Spec.Identity(), pipelines: p.Pipelines,
 		synced: func(owned []stream.Partition, counts map[string]int32) {
 			p.Joined.Store(true)
-			s.queue.add(engine.Synced{Owned: owned, Counts: counts})
+			m.queue.add(engine.Synced{Owned: owned, Counts: counts})
 		},
 	}
-	tx, err := kgo.NewGroupTransactSession(append(s.options(), p.Options...)...)
+	tx, err := kgo.NewGroupTransactSession(append(m.options(), p.Options...)...)
 	if err != nil {
-		s.cancel()
-		return nil, fmt.Errorf("kafka session: %w", err)
+		m.cancel()
+		return nil, fmt.Errorf("kafka client: %w", err)
 	}
-	s.tx = tx
-	if err = s.compressor.follow(tx.Client()); err == nil {
-		err = s.fence()
+	m.tx = tx
+	if err = m.compressor.follow(tx.Client()); err == nil {
+		err = m.fence()
 	}
 	if err != nil {
-		s.Close()
+		m.Close()
 		return nil, err
 	}
-	s.wg.Go(s.removePredecessors) // after fence, so that their offsets are no longer pending
-	s.wg.Go(s.discovering)
-	s.wg.Go(s.watching)
-	return s, nil
+	m.wg.Go(m.removePredecessors) // after fence, so that their offsets are no longer pending
+	m.wg.Go(m.discovering)
+	m.wg.Go(m.watching)
+	return m, nil
 }
 
 // tell wakes the worker.
-func (s *Session) tell() {
+func (m *Membership) tell() {
 	select {
-	case s.news <- struct{}{}:
+	case m.news <- struct{}{}:
 	default:
 	}
 }
@@ -165,94 +165,94 @@ func (s *Session) tell() {
 // fence takes over the transactional id before anything is read. kgo would do so only
 // with the first transaction. But if a dead worker of this instance left a transaction
 // open, the broker withholds the group's offsets until it ends, and this ends it.
-func (s *Session) fence() error {
-	_, _, err := s.tx.Client().ProducerID(s.ctx)
-	if s.overrun.asked(err); err != nil {
-		return cluster.Denied(err, "take over transactional id "+s.transactionalID())
+func (m *Membership) fence() error {
+	_, _, err := m.tx.Client().ProducerID(m.ctx)
+	if m.overrun.asked(err); err != nil {
+		return cluster.Denied(err, "take over transactional id "+m.transactionalID())
 	}
 	return nil
 }
 
 // joining tells the worker which partitions it still owns. If the group has removed this
 // member, kgo joins again with the partitions that it had, and does not fetch their
-// offsets again, though another worker may have committed meanwhile. So the session ends.
-func (s *Session) joining(owned []stream.Partition) {
-	if client := s.consumer.Load(); client != nil && len(owned) > 0 {
+// offsets again, though another worker may have committed meanwhile. So the membership ends.
+func (m *Membership) joining(owned []stream.Partition) {
+	if client := m.consumer.Load(); client != nil && len(owned) > 0 {
 		if member, _ := client.GroupMetadata(); member == "" {
-			s.queue.fail(ErrForgotten)
+			m.queue.fail(ErrForgotten)
 		}
 	}
-	s.queue.add(engine.Joining{Owned: owned})
+	m.queue.add(engine.Joining{Owned: owned})
 }
 
-// ErrForgotten ends the session of a member that the group has removed.
+// ErrForgotten says that the group has removed this member.
 var ErrForgotten = errors.New("the group has removed this member: joining again")
 
-func (s *Session) options() []kgo.Opt {
-	t := s.Timing
-	lost := func(_ context.Context, _ *kgo.Client, m map[string][]int32) {
-		s.queue.add(engine.Lost{Partitions: cluster.Sorted(m)})
+func (m *Membership) options() []kgo.Opt {
+	t := m.Timing
+	lost := func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+		m.queue.add(engine.Lost{Partitions: cluster.Sorted(partitions)})
 	}
 	compression := []kgo.CompressionCodec{kgo.SnappyCompression(), kgo.NoCompression()}
-	if s.uncompressed {
+	if m.uncompressed {
 		compression = compression[1:]
 	}
 	return []kgo.Opt{
-		kgo.SeedBrokers(s.Brokers...),
+		kgo.SeedBrokers(m.Brokers...),
 		kgo.ProducerBatchCompression(compression...),
-		kgo.WithCompressor(&s.compressor),
-		kgo.ProducerBatchMaxBytesFn(s.sizes.of),
+		kgo.WithCompressor(&m.compressor),
+		kgo.ProducerBatchMaxBytesFn(m.sizes.of),
 		kgo.ProducerLinger(linger),
-		kgo.TransactionalID(s.transactionalID()),
-		kgo.ConsumerGroup(s.Group),
-		kgo.ConsumeTopics(s.Topics.Names()...),
-		kgo.Balancers(s.balancer),
+		kgo.TransactionalID(m.transactionalID()),
+		kgo.ConsumerGroup(m.Group),
+		kgo.ConsumeTopics(m.Topics.Names()...),
+		kgo.Balancers(m.balancer),
 		kgo.ConsumeStartOffset(kgo.NewOffset().AtCommitted()),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.SessionTimeout(t.Session),
 		kgo.HeartbeatInterval(t.Heartbeat),
 		kgo.RebalanceTimeout(t.Rebalance),
-		kgo.TransactionTimeout(s.overrun.timeout),
+		kgo.TransactionTimeout(m.overrun.timeout),
 		kgo.MetadataMaxAge(t.Discover),
 		kgo.MetadataMinAge(min(t.MetadataMin, t.Discover)),
-		kgo.OnOffsetsFetched(s.offsetsFetched),
-		kgo.AdjustFetchOffsetsFn(s.assign),
-		kgo.WithHooks(s.throttle, &s.overrun),
+		kgo.OnOffsetsFetched(m.offsetsFetched),
+		kgo.AdjustFetchOffsetsFn(m.assign),
+		kgo.WithHooks(m.throttle, &m.overrun),
 		kgo.OnPartitionsRevoked(lost),
 		kgo.OnPartitionsLost(lost),
 	}
 }
 
 // Close leaves the group. kgo waits for its callbacks, which never wait for us.
-func (s *Session) Close() {
-	s.cancel()
-	s.wg.Wait()
-	for _, r := range s.readers {
+func (m *Membership) Close() {
+	m.cancel()
+	m.wg.Wait()
+	for _, r := range m.readers {
 		if r.client != nil {
 			r.client.Close()
 		}
 	}
-	s.tx.Close()
-	s.state.Close()
+	m.tx.Close()
+	m.state.Close()
 }
 
 // discovering adds new topics to the subscription.
-func (s *Session) discovering() {
-	for cluster.Pause(s.ctx, s.Timing.Discover) == nil {
-		_ = s.refreshState() // the next write reports what is wrong
-		added, err := s.Owner.Discover(s.ctx)
-		if s.ctx.Err() != nil {
+func (m *Membership) discovering() {
+	for cluster.Pause(m.ctx, m.Timing.Discover) == nil {
+		_ = m.refreshState() // the next write reports what is wrong
+		added, err := m.Owner.Discover(m.ctx)
+		if m.ctx.Err() != nil {
 			return
 		}
 		if len(added) > 0 {
-			s.Log.Info("new topics", "topics", added)
-			s.tx.Client().AddConsumeTopics(added...)
+			m.Log.Info("new topics", "topics", added)
+			m.tx.Client().AddConsumeTopics(added...)
 		}
 		if err == nil {
-			err = s.Owner.CheckDeleted(s.ctx, s.Timing.Discover/2)
+			err = m.Owner.CheckDeleted(m.ctx, m.Timing.Discover/2)
 		}
 		if err != nil {
-			s.queue.fail(err)
+			m.queue.fail(err)
 			return
 		}
 	}

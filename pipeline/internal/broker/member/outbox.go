@@ -30,19 +30,19 @@ const madeAtOnce = 64
 const linger = 500 * time.Microsecond
 
 // TakesPages implements engine.Paged.
-func (*Session) TakesPages() bool { return true }
+func (*Membership) TakesPages() bool { return true }
 
 // outboxOf returns the outbox of a commit, and notes whether its results are small. Others are
 // computed at once: quantiles of long windows can take more time than a transaction may.
-func (s *Session) outboxOf(c *engine.Commit, compute func(n int)) *outbox {
+func (m *Membership) outboxOf(c *engine.Commit, compute func(n int)) *outbox {
 	small := areSmall(c.Results)
 	if !small {
 		compute(len(c.Results))
 	}
 	if len(c.Results) > 0 {
-		s.small.Store(small)
+		m.small.Store(small)
 	}
-	return &outbox{commit: c, compute: compute, serde: s.Serde, made: &s.out, marker: s.Backfill, page: c.Results}
+	return &outbox{commit: c, compute: compute, serde: m.Serde, made: &m.out, marker: m.Backfill, page: c.Results}
 }
 
 func (o *outbox) results() int { return len(o.commit.Results) + o.commit.Unlisted }

@@ -17,7 +17,7 @@ func TestSmallResults(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	s, size := &Session{Pipeline: &Pipeline{}}, fetchSizeOf(client)
+	s, size := &Membership{Pipeline: &Pipeline{}}, fetchSizeOf(client)
 	for range smallPolls {
 		if all, _ := size.next(false); all != smallFetch {
 			t.Errorf("one of the first fetches has %d bytes, want %d", all, smallFetch)

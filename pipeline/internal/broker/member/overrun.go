@@ -11,19 +11,19 @@ import (
 )
 
 // This file asks for longer transactions if a commit cannot be written in time. The results of one window
-// cannot be divided, so each new session would fail in the same way. Transactions are short at first,
+// cannot be divided, so each new membership would fail in the same way. Transactions are short at first,
 // since one that a dead worker leaves open holds up its successor and the consumers of the sink.
 
 // longestTransaction is what brokers allow by default.
 const longestTransaction = 15 * time.Minute
 
-// errOverrun ends a session, since a client keeps the timeout that it began with.
+// errOverrun ends a membership, since a client keeps the timeout that it began with.
 var errOverrun = errors.New("a transaction has timed out")
 
 // overrun has the timeout of a pipeline's transactions. Only the worker's goroutine uses it, except for wrote.
 type overrun struct {
 	log      *slog.Logger
-	timeout  time.Duration // of the next session
+	timeout  time.Duration // of the next membership
 	accepted time.Duration // the last one that brokers took; 0: none yet
 	times    int           // transactions that were too slow since the last commit
 
@@ -60,7 +60,7 @@ func (o *overrun) ended(committed bool, now time.Time) bool {
 
 const fewerResults = "give the worker more CPU or a larger quota, or the window fewer groups"
 
-// asked notes how brokers have answered a session's request for the timeout.
+// asked notes how brokers have answered a membership's request for the timeout.
 func (o *overrun) asked(err error) {
 	switch {
 	case err == nil:

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// This file spaces the fetches of a session that keeps up. kgo asks again as soon as it is polled, and a
+// This file spaces the fetches of a membership that keeps up. kgo asks again as soon as it is polled, and a
 // broker answers with the first record that comes. So each live record would cost a request, which is a
 // hundred times the work of the record itself.
 //
@@ -34,7 +34,7 @@ type pacer struct {
 	from  atomic.Int64 // the time after began from which fetches are paced, ns
 }
 
-// newPacer returns a pacer that hurries at first, since a session may begin with a backlog.
+// newPacer returns a pacer that hurries at first, since a membership may begin with a backlog.
 func newPacer() *pacer {
 	p := &pacer{began: time.Now()}
 	p.hurry()

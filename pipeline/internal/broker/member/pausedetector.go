@@ -23,7 +23,7 @@ type PauseDetector struct {
 	stop   chan struct{}
 }
 
-// NewPauseDetector starts one, for all sessions of a process.
+// NewPauseDetector starts one, for all memberships of a process.
 func NewPauseDetector() *PauseDetector {
 	p := &PauseDetector{last: time.Now(), stop: make(chan struct{})}
 	go func() {

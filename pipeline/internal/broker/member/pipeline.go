@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Config is what all sessions of a pipeline are given.
+// Config is what all memberships of a pipeline are given.
 type Config struct {
 	Plan      *planner.Plan
 	Writers   []*planner.Plan // all plans that are loaded
@@ -51,7 +51,7 @@ func (t Timing) Request() time.Duration { return min(t.Session, 10*time.Second) 
 
 // Owner decides which topics a pipeline has.
 type Owner interface {
-	// Discover returns the topics that it has added. An error ends the session.
+	// Discover returns the topics that it has added. An error ends the membership.
 	Discover(ctx context.Context) (added []string, err error)
 	// CheckDeleted returns an error if a source topic was deleted, as of no longer than age ago.
 	CheckDeleted(ctx context.Context, age time.Duration) error
@@ -63,7 +63,7 @@ type Owner interface {
 	CreateStateTopic(ctx context.Context) error
 }
 
-// Backfill is what differs in the sessions of a backfill.
+// Backfill is what differs in the memberships of a backfill.
 type Backfill interface {
 	// Positions returns where partitions are read from, whatever the group has committed.
 	Positions(asked []stream.Partition) []checkpoint.Position
@@ -71,7 +71,7 @@ type Backfill interface {
 	Mark(r *stream.Result) kgo.RecordHeader
 }
 
-// Watcher learns what a session does, to report it.
+// Watcher learns what a membership does, to report it.
 type Watcher interface {
 	Works(at status.Work)
 	Follow(e engine.Event)
@@ -81,17 +81,17 @@ type Watcher interface {
 	Supersedes(is bool)
 }
 
-// Pipeline is a plan over all its sessions in this process.
+// Pipeline is a plan over all its memberships in this process.
 type Pipeline struct {
 	Config
 
-	// Each start sets these, before its first session.
+	// Each start sets these, before its first membership.
 	Serde   *records.Serde
 	Topics  *Topics
 	Origin  checkpoint.Origin
 	Expired map[string]bool // sinks whose results have expired
 
-	// Sessions set these.
+	// Memberships set these.
 	Results    int64       // that were committed
 	LastCommit time.Time   // when it was answered
 	Joined     atomic.Bool // it has been a member of its group
@@ -105,7 +105,7 @@ type Pipeline struct {
 	snapshots    snapshots
 	stands       atomic.Bool      // this process stands by for a newer version of the pipeline
 	forbidden    map[string]error // topics that must be in no transaction (refused.go)
-	predecessors []string         // members that the next session removes (duplicate.go)
+	predecessors []string         // members that the next membership removes (duplicate.go)
 }
 
 // NewPipeline returns a pipeline that has no topics yet.
@@ -124,5 +124,5 @@ func (p *Pipeline) Learn(topic string, s cluster.Settings) {
 	}
 }
 
-// transactionalID is the same for each session of a named instance.
+// transactionalID is the same for each membership of a named instance.
 func (p *Pipeline) transactionalID() string { return p.Group + "." + p.Instance }

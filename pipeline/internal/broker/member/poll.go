@@ -25,89 +25,89 @@ const (
 )
 
 // Poll implements engine.Client. It returns what was polled and decoded ahead.
-func (s *Session) Poll(req engine.Request) (engine.Fetch, error) {
-	s.resume(req.Resume)
-	s.readAgain(req.Again)
+func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
+	m.resume(req.Resume)
+	m.readAgain(req.Again)
 	for _, id := range req.Pause {
-		if l, ok := s.assignments[id]; ok {
+		if l, ok := m.assignments[id]; ok {
 			l.reader.tell(change{kind: pauseReading, id: id})
 		}
 	}
-	s.ask(req.Ends)
-	s.upload(req.Save)
-	if s.applied != nil {
-		s.chunkPool.put(s.applied)
-		s.applied = nil
+	m.ask(req.Ends)
+	m.upload(req.Save)
+	if m.applied != nil {
+		m.chunkPool.put(m.applied)
+		m.applied = nil
 	}
-	f := engine.Fetch{Ends: s.await()}
+	f := engine.Fetch{Ends: m.await()}
 	var err error
-	f.Events, f.Generation, err = s.queue.take()
+	f.Events, f.Generation, err = m.queue.take()
 	for _, e := range f.Events {
-		s.Watch.Follow(e)
-		s.follow(e)
+		m.Watch.Follow(e)
+		m.follow(e)
 	}
-	f.Spans = s.spans.take(f.Events, req.Decided)
-	if s.applied != nil {
-		f.Batches = s.stillAssigned(s.applied)
-		if wrong := s.applied.failure; wrong != nil && s.assignments[wrong.id].number == wrong.number {
+	f.Spans = m.spans.take(f.Events, req.Decided)
+	if m.applied != nil {
+		f.Batches = m.stillAssigned(m.applied)
+		if wrong := m.applied.failure; wrong != nil && m.assignments[wrong.id].number == wrong.number {
 			err = cmp.Or(err, wrong.err)
 		}
 	}
-	f.State, f.Saves, f.Saved = s.followState(), s.Backfill == nil, s.uploads.take()
-	f.Now, f.Busy, f.Most = s.clock.Now(), s.lastTransaction.busy() || s.throttle.paused(), s.throttle.limit()
-	return f, cmp.Or(s.ctx.Err(), err)
+	f.State, f.Saves, f.Saved = m.followState(), m.Backfill == nil, m.uploads.take()
+	f.Now, f.Busy, f.Most = m.clock.Now(), m.lastTransaction.busy() || m.throttle.paused(), m.throttle.limit()
+	return f, cmp.Or(m.ctx.Err(), err)
 }
 
 // await waits for a chunk, which it takes, for the ends of partitions, or for events.
-func (s *Session) await() map[stream.Partition]stream.End {
+func (m *Membership) await() map[stream.Partition]stream.End {
 	wait := pollWait
 	switch {
-	case s.empty > emptyPolls:
+	case m.empty > emptyPolls:
 		wait = pollMost
-	case s.empty == 0 && !s.UntilEnd && s.pacer.paces():
+	case m.empty == 0 && !m.UntilEnd && m.pacer.paces():
 		wait = pollPaced
 	}
-	if s.empty++; s.empty == emptyPolls {
-		s.caughtUp()
+	if m.empty++; m.empty == emptyPolls {
+		m.caughtUp()
 	}
-	s.timer.Reset(wait)
+	m.timer.Reset(wait)
 	select {
-	case s.applied = <-s.decoded:
-		s.empty = 0
-	case ends := <-s.ends:
-		s.asking.Store(false)
+	case m.applied = <-m.decoded:
+		m.empty = 0
+	case ends := <-m.ends:
+		m.asking.Store(false)
 		return ends
-	case <-s.news:
-	case <-s.timer.C:
-	case <-s.ctx.Done():
+	case <-m.news:
+	case <-m.timer.C:
+	case <-m.ctx.Done():
 	}
 	return nil
 }
 
 // caughtUp frees what only a backlog needs. Chunks would otherwise keep the polls that
 // they came from until they are used again.
-func (s *Session) caughtUp() {
-	s.chunkPool.each(s.release)
-	for id, at := range s.startOffsets {
-		s.startOffsets[id] = startOffset{offset: at.offset}
+func (m *Membership) caughtUp() {
+	m.chunkPool.each(m.release)
+	for id, at := range m.startOffsets {
+		m.startOffsets[id] = startOffset{offset: at.offset}
 	}
 }
 
 // fetchError returns nil for an error that a later poll resolves by itself. Any other
-// error ends the session, since kgo reports only once that it drops a partition.
-func (s *Session) fetchError(fe kgo.FetchError) error {
+// error ends the membership, since kgo reports only once that it drops a partition.
+func (m *Membership) fetchError(fe kgo.FetchError) error {
 	switch {
-	case fe.Topic == "" && (fe.Err == context.DeadlineExceeded || fe.Err == context.Canceled) && s.ctx.Err() == nil: //nolint:errorlint // kgo's own word for a poll that was cut short, and no error that wraps it
+	case fe.Topic == "" && (fe.Err == context.DeadlineExceeded || fe.Err == context.Canceled) && m.ctx.Err() == nil: //nolint:errorlint // kgo's own word for a poll that was cut short, and no error that wraps it
 		return nil
-	case s.ctx.Err() != nil:
-		return s.ctx.Err()
+	case m.ctx.Err() != nil:
+		return m.ctx.Err()
 	case errors.Is(fe.Err, cluster.ErrEnough):
 		return nil
 	case retry.Session.Has(fe.Err):
 		return cluster.StopFor(fe.Err, "the brokers refuse a session timeout of %v: set --session-timeout between their group.min.session.timeout.ms "+
-			"and group.max.session.timeout.ms, which are 6s and 30m by default", s.Timing.Session)
+			"and group.max.session.timeout.ms, which are 6s and 30m by default", m.Timing.Session)
 	case retry.Gone.Has(fe.Err):
-		if err := s.Owner.CheckDeleted(s.ctx, 0); err != nil {
+		if err := m.Owner.CheckDeleted(m.ctx, 0); err != nil {
 			return err
 		}
 		return cluster.StopFor(fe.Err, "topic %s, partition %d: the records to be read next are gone from the broker (%v): retention removed them, or the log was truncated; "+
@@ -117,29 +117,29 @@ func (s *Session) fetchError(fe kgo.FetchError) error {
 		return stream.Stopf("topic %s, partition %d, offset %d: a batch of records is larger than %d MiB once it is decompressed, and is not read; "+
 			"set the offset of the group to %d, and start once with --accept-offsets, to continue behind it", fe.Topic, fe.Partition, large.Offset, cluster.MaxBatch>>20, large.NextOffset)
 	}
-	what := "work in group " + s.Group
+	what := "work in group " + m.Group
 	if fe.Topic != "" {
 		what = fmt.Sprintf("fetch topic %s, partition %d", fe.Topic, fe.Partition)
 	}
 	if retry.Denied.Has(fe.Err) {
-		s.ReadDenied.Store(true)
+		m.ReadDenied.Store(true)
 	}
 	return cluster.Denied(fe.Err, what)
 }
 
 // ask looks up the ends of partitions in the background, one request at a time.
-func (s *Session) ask(ids []stream.Partition) {
-	if len(ids) == 0 || !s.asking.CompareAndSwap(false, true) {
+func (m *Membership) ask(ids []stream.Partition) {
+	if len(ids) == 0 || !m.asking.CompareAndSwap(false, true) {
 		return
 	}
-	s.wg.Go(func() {
-		ctx, cancel := context.WithTimeout(s.ctx, s.Timing.Request())
+	m.wg.Go(func() {
+		ctx, cancel := context.WithTimeout(m.ctx, m.Timing.Request())
 		defer cancel()
-		ends, err := s.Cluster.Ends(ctx, ids, cluster.EndsAge(s.Plan.Spec.Idle), s.clock)
-		if err != nil && s.ctx.Err() == nil && time.Since(s.warned) > cluster.WarnEvery {
-			s.warned = time.Now()
-			s.Log.Warn("brokers do not say where partitions end; asking again", "error", err)
+		ends, err := m.Cluster.Ends(ctx, ids, cluster.EndsAge(m.Plan.Spec.Idle), m.clock)
+		if err != nil && m.ctx.Err() == nil && time.Since(m.warned) > cluster.WarnEvery {
+			m.warned = time.Now()
+			m.Log.Warn("brokers do not say where partitions end; asking again", "error", err)
 		}
-		s.ends <- ends
+		m.ends <- ends
 	})
 }

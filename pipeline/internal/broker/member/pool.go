@@ -9,7 +9,7 @@ import (
 )
 
 // recordPool lets kgo reuse the memory of records that were applied. They are most of
-// what a session would leave to the garbage collector. It implements kgo.PoolRecords,
+// what a membership would leave to the garbage collector. It implements kgo.PoolRecords,
 // for several clients at once. kgo would take memory back record by record
 // (kgo.Record.Recycle), at half of what decoding costs. Here the memory of a poll comes
 // back as a whole.
@@ -42,7 +42,7 @@ type period struct {
 
 const (
 	slabMost   = 4096 // records of a slab, unless one batch has more
-	slabLeast  = 64   // for a session that reads little
+	slabLeast  = 64   // for a membership that reads little
 	slabFit    = 4    // a slab this many times larger than needed is too large
 	slabSpare  = 32   // a new slab is 1/32 larger than needed: full batches differ a little in size
 	pollsLeast = 8    // the fewest polls of a period
@@ -176,7 +176,7 @@ func (p *recordPool) clear(whole []*slab) {
 
 // pass counts a poll. At the end of a period it gives up all slabs to which nothing
 // happened in this period and the one before. In the first of the two, everything that
-// was out had time to come back, and a session that reads as much as before would have
+// was out had time to come back, and a membership that reads as much as before would have
 // used the free slabs. The end of a period depends on what came back, and not on polls
 // alone, since one of two clients may poll a lot more often than the other.
 func (p *recordPool) pass() {

@@ -221,7 +221,7 @@ func TestRecordPoolAtOnce(t *testing.T) {
 }
 
 // After a while, what a burst left belongs to the garbage collector, whatever was
-// dropped of it. A session that reads little afterwards holds little.
+// dropped of it. A membership that reads little afterwards holds little.
 func TestRecordPoolShrinks(t *testing.T) {
 	for _, drop := range []int{0, 3, -3} { // at the beginning, at the end
 		var p recordPool

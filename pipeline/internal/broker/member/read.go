@@ -33,9 +33,9 @@ const (
 	endWait   = 100 * time.Millisecond
 )
 
-// reader fetches and decodes some of a session's partitions.
+// reader fetches and decodes some of a membership's partitions.
 type reader struct {
-	*Session
+	*Membership
 	client  *kgo.Client
 	size    fetchSize
 	batch   *cluster.Decompressor
@@ -77,10 +77,10 @@ const (
 )
 
 // newReader starts a reader that has nothing to read yet.
-func (s *Session) newReader() *reader {
-	r := &reader{Session: s, decoder: s.Serde.NewDecoder(), cursors: map[stream.Partition]*cursor{}, told: make(chan struct{}, 1)}
-	s.readers = append(s.readers, r)
-	s.wg.Go(r.reading)
+func (m *Membership) newReader() *reader {
+	r := &reader{Membership: m, decoder: m.Serde.NewDecoder(), cursors: map[stream.Partition]*cursor{}, told: make(chan struct{}, 1)}
+	m.readers = append(m.readers, r)
+	m.wg.Go(r.reading)
 	return r
 }
 
@@ -117,7 +117,7 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) (err error) {
 	return nil
 }
 
-// reading polls until the session ends.
+// reading polls until the membership ends.
 func (r *reader) reading() {
 	select {
 	case <-r.told: // the first partitions to read
@@ -255,7 +255,7 @@ func (r *reader) knows(id stream.Partition) bool {
 	return leader >= 0 || err != nil
 }
 
-// dispatch decodes what was polled and hands it over in chunks. An error ends the session.
+// dispatch decodes what was polled and hands it over in chunks. An error ends the membership.
 func (r *reader) dispatch(of *fetched) error {
 	err := r.report(of.fetches)
 	var p *chunk
@@ -366,17 +366,17 @@ func (r *reader) takeChunk(of *fetched, rows int) (*chunk, error) {
 }
 
 // release frees what a chunk holds of a poll.
-func (s *Session) release(p *chunk) {
+func (m *Membership) release(p *chunk) {
 	if p.of != nil {
-		s.pool.done(p.of)
+		m.pool.done(p.of)
 	}
 	p.empty()
 }
 
-// failed returns the first error of a poll that ends the session.
-func (s *Session) failed(fetches kgo.Fetches) error {
+// failed returns the first error of a poll that ends the membership.
+func (m *Membership) failed(fetches kgo.Fetches) error {
 	for _, fe := range fetches.Errors() {
-		if err := s.fetchError(fe); err != nil {
+		if err := m.fetchError(fe); err != nil {
 			return err
 		}
 	}
@@ -385,10 +385,10 @@ func (s *Session) failed(fetches kgo.Fetches) error {
 
 // watching polls the group's client. That client reads nothing, so it returns only
 // errors.
-func (s *Session) watching() {
-	for s.ctx.Err() == nil {
-		if err := s.failed(s.tx.PollFetches(s.ctx)); err != nil {
-			s.queue.fail(err)
+func (m *Membership) watching() {
+	for m.ctx.Err() == nil {
+		if err := m.failed(m.tx.PollFetches(m.ctx)); err != nil {
+			m.queue.fail(err)
 			return
 		}
 	}

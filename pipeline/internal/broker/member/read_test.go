@@ -24,7 +24,7 @@ import (
 // are applied.
 func TestAssignments(t *testing.T) {
 	id := func(n int32) stream.Partition { return stream.Partition{Topic: "t", ID: n} }
-	s := &Session{
+	s := &Membership{
 		state:    &statetopic.Topic{},
 		Pipeline: NewPipeline(Config{Watch: unwatched{}}), ctx: t.Context(), clock: cluster.NewClock(), timer: time.NewTimer(0), pacer: newPacer(),
 		decoded: make(chan *chunk, 1), chunkPool: &chunkPool{count: make(chan struct{}, 20)},
@@ -142,7 +142,7 @@ type unwatched struct{ Watcher }
 
 func (unwatched) Follow(engine.Event) {}
 
-// A session that keeps up has one reader. A backlog has two, with about as many
+// A membership that keeps up has one reader. A backlog has two, with about as many
 // partitions each.
 func TestReaders(t *testing.T) {
 	fake, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(5, "a"))

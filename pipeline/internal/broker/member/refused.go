@@ -74,7 +74,7 @@ func isCompression(err error) bool {
 	return errors.Is(err, kerr.UnsupportedForMessageFormat) || errors.Is(err, kerr.UnsupportedCompressionType)
 }
 
-// errCompressed ends a session whose records have to be written without compression.
+// errCompressed ends a membership whose records have to be written without compression.
 var errCompressed = errors.New("the brokers refuse compressed records: writing them uncompressed")
 
 // isPermanent reports whether no topic will accept a record.
@@ -84,16 +84,16 @@ func isPermanent(err error) bool {
 
 // handleProduceErrors returns what follows when topics refused records. It returns Refused if sinks
 // did. It returns nil, after a wait, if the same may be tried again. If a sink was
-// deleted and created again, it returns another error, since only a new session knows
+// deleted and created again, it returns another error, since only a new membership knows
 // the new sink.
-func (s *Session) handleProduceErrors(failed map[string]error) error {
+func (m *Membership) handleProduceErrors(failed map[string]error) error {
 	sinks := map[string]engine.Refusal{}
 	for _, topic := range slices.Sorted(maps.Keys(failed)) {
 		why := whyRefused(topic, failed[topic])
 		switch {
 		case errors.Is(failed[topic], kerr.UnknownTopicID):
 			return fmt.Errorf("topic %s: %w", topic, failed[topic])
-		case topic != s.Plan.DeadLetter() && why.Reason != "":
+		case topic != m.Plan.DeadLetter() && why.Reason != "":
 			sinks[topic] = why
 		case why.Reason != "" && !isAbsent(failed[topic]):
 			return cluster.StopFor(failed[topic], "dead letters cannot be written: %s", why.Reason)
@@ -103,9 +103,9 @@ func (s *Session) handleProduceErrors(failed map[string]error) error {
 		return &engine.Refused{Sinks: sinks}
 	}
 	for topic, err := range failed {
-		s.Log.Warn("cannot be written to; the pipeline waits", "topic", topic, "error", err, "do", whyRefused(topic, err).Reason)
+		m.Log.Warn("cannot be written to; the pipeline waits", "topic", topic, "error", err, "do", whyRefused(topic, err).Reason)
 	}
-	s.retry.Sleep(s.ctx)
+	m.retry.Sleep(m.ctx)
 	return nil
 }
 
@@ -114,10 +114,10 @@ func isAbsent(err error) bool {
 	return errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.UnknownTopicOrPartition)
 }
 
-// errBlocked ends a session whose producer can no longer be used.
+// errBlocked ends a membership whose producer can no longer be used.
 var errBlocked = errors.New("a new producer is needed, because this one may not write to a topic")
 
-// errUnnamed ends a session as errBlocked does. The next session finds out more.
+// errUnnamed ends a membership as errBlocked does. The next membership finds out more.
 var errUnnamed = errors.New("results cannot be written, and the broker does not say to which topic: grant our user Write on the sinks and on the dead-letter topic")
 
 // handleFailedProducer does the same as handleProduceErrors for brokers before transaction.version 2. If one
@@ -126,45 +126,45 @@ var errUnnamed = errors.New("results cannot be written, and the broker does not 
 // handleFailedProducer asks for the topics, and remembers them, since they must not be in a
 // transaction again. The broker that answers may learn of a changed permission later
 // than the broker that refused.
-func (s *Session) handleFailedProducer(failed map[string]error) error {
-	denied, err := s.Cluster.Unpermitted(s.ctx, slices.Collect(maps.Keys(failed)), kmsg.ACLOperationWrite)
+func (m *Membership) handleFailedProducer(failed map[string]error) error {
+	denied, err := m.Cluster.Unpermitted(m.ctx, slices.Collect(maps.Keys(failed)), kmsg.ACLOperationWrite)
 	switch {
 	case err != nil:
 		return err
 	case len(denied) == 0:
 		return errUnnamed
-	case s.forbidden == nil:
-		s.forbidden = map[string]error{}
+	case m.forbidden == nil:
+		m.forbidden = map[string]error{}
 	}
-	maps.Copy(s.forbidden, denied)
+	maps.Copy(m.forbidden, denied)
 	return fmt.Errorf("%w: %v", errBlocked, slices.Sorted(maps.Keys(denied)))
 }
 
 // blocked reports whether topics that were denied still are, and what follows (handleProduceErrors).
-func (s *Session) blocked(c *engine.Commit) (bool, error) {
-	if len(s.forbidden) == 0 {
+func (m *Membership) blocked(c *engine.Commit) (bool, error) {
+	if len(m.forbidden) == 0 {
 		return false, nil
 	}
 	var topics []string
 	for _, r := range c.Results {
-		if s.forbidden[r.Sink] != nil && !slices.Contains(topics, r.Sink) {
+		if m.forbidden[r.Sink] != nil && !slices.Contains(topics, r.Sink) {
 			topics = append(topics, r.Sink)
 		}
 	}
-	if name := s.Plan.DeadLetter(); len(c.DeadLetters) > 0 && s.forbidden[name] != nil {
+	if name := m.Plan.DeadLetter(); len(c.DeadLetters) > 0 && m.forbidden[name] != nil {
 		topics = append(topics, name)
 	}
-	still, err := s.Cluster.Unpermitted(s.ctx, topics, kmsg.ACLOperationWrite)
+	still, err := m.Cluster.Unpermitted(m.ctx, topics, kmsg.ACLOperationWrite)
 	if err != nil {
 		return true, err
 	}
 	for _, topic := range topics {
 		if still[topic] == nil {
-			delete(s.forbidden, topic)
+			delete(m.forbidden, topic)
 		}
 	}
 	if len(still) == 0 {
 		return false, nil
 	}
-	return true, s.handleProduceErrors(still)
+	return true, m.handleProduceErrors(still)
 }

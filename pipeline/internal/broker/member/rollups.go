@@ -13,31 +13,31 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// This file has what a session does for rollups when it is assigned partitions.
+// This file has what a membership does for rollups when it is assigned partitions.
 
 // originFor returns the origin with the last windows in the sinks of rollups that commits lack. The start has
 // looked for these, but since then a worker may have written more, and one without the rollup taken over.
-func (s *Session) originFor(ctx context.Context, committed cluster.Commits) (checkpoint.Origin, error) {
-	o, sinks := s.Origin, planner.Open(s.Plan).Added(committed)
+func (m *Membership) originFor(ctx context.Context, committed cluster.Commits) (checkpoint.Origin, error) {
+	o, sinks := m.Origin, planner.Open(m.Plan).Added(committed)
 	if len(sinks) == 0 {
 		return o, nil
 	}
-	missing, _ := s.Cluster.Missing(ctx, sinks)
+	missing, _ := m.Cluster.Missing(ctx, sinks)
 	sinks = slices.DeleteFunc(sinks, func(sink string) bool { return errors.Is(missing[sink], kerr.UnknownTopicOrPartition) })
-	ends, _, err := s.Cluster.LastWindows(ctx, s.Plan.Spec.Identity(), sinks, cluster.OrderOf(s.Plan), cluster.SinkLimit, s.Log)
+	ends, _, err := m.Cluster.LastWindows(ctx, m.Plan.Spec.Identity(), sinks, cluster.OrderOf(m.Plan), cluster.SinkLimit, m.Log)
 	if err != nil {
 		return o, err
 	}
 	o.Written = map[string]int64{}
-	maps.Copy(o.Written, s.Origin.Written)
+	maps.Copy(o.Written, m.Origin.Written)
 	for sink, end := range ends {
 		if known, ok := o.Written[sink]; !ok || end > known {
 			o.Written[sink] = end
 		}
 	}
 	for _, sink := range sinks {
-		if end, ok := o.Written[sink]; ok && cluster.OrderOf(s.Plan) == cluster.AnyOrder { // results do not say which shard wrote them
-			s.Log.Warn("a new rollup begins no earlier than the latest result in its sink: if partitions wrote there under shard: partition, "+
+		if end, ok := o.Written[sink]; ok && cluster.OrderOf(m.Plan) == cluster.AnyOrder { // results do not say which shard wrote them
+			m.Log.Warn("a new rollup begins no earlier than the latest result in its sink: if partitions wrote there under shard: partition, "+
 				"those that were behind skip windows; aggrun backfill --only-missing computes them", "sink", sink, "latest_result", cluster.Moment(end))
 		}
 	}

@@ -58,41 +58,41 @@ func (o *outcomes) take() (all []engine.Saved) {
 }
 
 // upload writes snapshots in the background.
-func (s *Session) upload(all []*engine.Upload) {
+func (m *Membership) upload(all []*engine.Upload) {
 	for _, u := range all {
-		s.wg.Go(func() {
-			pointer, links := u.Links(records.StoredLayout(s.Serde, u.Partition.Topic), s.state.Extent(), s.clock.Now())
+		m.wg.Go(func() {
+			pointer, links := u.Links(records.StoredLayout(m.Serde, u.Partition.Topic), m.state.Extent(), m.clock.Now())
 			var err error
-			pointer.First, err = s.state.Write(s.ctx, links)
-			s.tellUpload(u, err)
-			s.uploads.add(engine.Saved{Upload: u, Pointer: pointer, Err: err})
-			s.tell()
+			pointer.First, err = m.state.Write(m.ctx, links)
+			m.tellUpload(u, err)
+			m.uploads.add(engine.Saved{Upload: u, Pointer: pointer, Err: err})
+			m.tell()
 		})
 	}
 }
 
 // tellUpload logs when uploads begin to fail, and when they work again.
-func (s *Session) tellUpload(u *engine.Upload, err error) {
-	if s.ctx.Err() != nil {
+func (m *Membership) tellUpload(u *engine.Upload, err error) {
+	if m.ctx.Err() != nil {
 		return
 	}
 	if err == nil {
-		s.Log.Debug("saved a snapshot", "topic", u.Partition.Topic, "partition", u.Partition.ID, "bytes", len(u.Data))
+		m.Log.Debug("saved a snapshot", "topic", u.Partition.Topic, "partition", u.Partition.ID, "bytes", len(u.Data))
 	}
-	switch failed := s.snapshots.failing.Swap(err != nil); {
+	switch failed := m.snapshots.failing.Swap(err != nil); {
 	case err == nil && failed:
-		s.Log.Info("snapshots are saved again", "topic", s.state.Name)
+		m.Log.Info("snapshots are saved again", "topic", m.state.Name)
 	case err == nil:
-	case s.snapshots.required.Load():
-		s.Log.Warn("a snapshot cannot be saved, and the source does not keep the records of open windows; trying again", "topic", s.state.Name, "error", err)
+	case m.snapshots.required.Load():
+		m.Log.Warn("a snapshot cannot be saved, and the source does not keep the records of open windows; trying again", "topic", m.state.Name, "error", err)
 	case !failed:
-		s.Log.Warn("snapshots cannot be saved, so a restart reads all records of the open windows again; results are not affected", "topic", s.state.Name, "error", err,
+		m.Log.Warn("snapshots cannot be saved, so a restart reads all records of the open windows again; results are not affected", "topic", m.state.Name, "error", err,
 			"advice", "create the topic, or grant the permissions that aggrun acls prints")
 	}
 }
 
 // restoreLayouts adds the fields that snapshots have to those of the serde, and logs what is restored.
-func (s *Session) restoreLayouts(positions []checkpoint.Position) error {
+func (m *Membership) restoreLayouts(positions []checkpoint.Position) error {
 	restored, bytes := 0, int64(0)
 	var all []*checkpoint.Position
 	for i := range positions {
@@ -100,18 +100,18 @@ func (s *Session) restoreLayouts(positions []checkpoint.Position) error {
 	}
 	for _, pos := range all {
 		if pos.NoSnapshot != "" && pos.Incomplete == stream.None {
-			s.Log.Warn("a snapshot "+pos.NoSnapshot+": the records of the open windows are read again", "topic", pos.Topic, "partition", pos.ID)
+			m.Log.Warn("a snapshot "+pos.NoSnapshot+": the records of the open windows are read again", "topic", pos.Topic, "partition", pos.ID)
 		}
 		if from := pos.Snapshot; from != nil {
 			var err error
-			if from.Inputs, from.Fields, err = records.RestoreLayout(s.Serde, pos.Topic, from.Layout); err != nil {
+			if from.Inputs, from.Fields, err = records.RestoreLayout(m.Serde, pos.Topic, from.Layout); err != nil {
 				return err
 			}
 			restored, bytes = restored+1, bytes+from.Size
 		}
 	}
 	if restored > 0 {
-		s.Log.Info("restored open windows from snapshots", "snapshots", restored, "bytes", bytes)
+		m.Log.Info("restored open windows from snapshots", "snapshots", restored, "bytes", bytes)
 	}
 	return nil
 }

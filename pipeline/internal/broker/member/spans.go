@@ -35,32 +35,32 @@ type following struct {
 }
 
 // readSpans reads the spans of positions that are being assigned, and completes the positions.
-func (s *Session) readSpans(ctx context.Context, positions []checkpoint.Position) error {
-	plan := planner.Open(s.Plan)
+func (m *Membership) readSpans(ctx context.Context, positions []checkpoint.Position) error {
+	plan := planner.Open(m.Plan)
 	if plan.Spans == nil {
 		return nil
 	}
-	after := s.spans.needed(checkpoint.SpansAfter(positions))
-	reader, ledger, err := s.Cluster.ReadSpans(ctx, plan.Spans, s.Serde, after, s.clock)
+	after := m.spans.needed(checkpoint.SpansAfter(positions))
+	reader, ledger, err := m.Cluster.ReadSpans(ctx, plan.Spans, m.Serde, after, m.clock)
 	if err != nil {
 		return err
 	}
 	if reader.Trimmed && checkpoint.LostSpans(positions, ledger, after) {
-		s.Log.Warn("retention has removed the last written span from its topic: later spans that it has removed get no result, and their records count as outside every span",
+		m.Log.Warn("retention has removed the last written span from its topic: later spans that it has removed get no result, and their records count as outside every span",
 			"topic", plan.Spans.Topic, "closed_through", cluster.Moment(after))
 	}
-	if s.Backfill != nil {
+	if m.Backfill != nil {
 		ledger.Complete()
-	} else if err := plan.LookBack(positions, ledger, s.Origin, s.Cluster.Logs(ctx, s.clock).Decoding(s.Schemas.Trial)); err != nil {
+	} else if err := plan.LookBack(positions, ledger, m.Origin, m.Cluster.Logs(ctx, m.clock).Decoding(m.Schemas.Trial)); err != nil {
 		reader.Close()
 		return err
 	}
 	f := &following{after: after, ledger: ledger}
-	ctx, f.stop = context.WithCancel(s.ctx)
-	s.spans.mu.Lock()
-	s.spans.waiting = append(s.spans.waiting, f)
-	s.spans.mu.Unlock()
-	go s.followSpans(ctx, reader, f) // not in wg, since Close may be waiting already
+	ctx, f.stop = context.WithCancel(m.ctx)
+	m.spans.mu.Lock()
+	m.spans.waiting = append(m.spans.waiting, f)
+	m.spans.mu.Unlock()
+	go m.followSpans(ctx, reader, f) // not in wg, since Close may be waiting already
 	return nil
 }
 
@@ -78,23 +78,23 @@ func (d *spanFeed) needed(closed int64) int64 {
 }
 
 // followSpans reads on. Under --until-end, later spans are for the next run.
-func (s *Session) followSpans(ctx context.Context, reader *cluster.SpanReader, f *following) {
+func (m *Membership) followSpans(ctx context.Context, reader *cluster.SpanReader, f *following) {
 	defer reader.Close()
-	for !s.UntilEnd {
+	for !m.UntilEnd {
 		news, err := reader.Next(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 		if err != nil {
-			s.queue.fail(err)
+			m.queue.fail(err)
 			return
 		}
-		s.spans.mu.Lock()
+		m.spans.mu.Lock()
 		if f.news.Declared = append(f.news.Declared, news.Declared...); f.news.Mark == 0 {
 			f.news.Mark = news.Mark // a second one was not asked for after all records before the first
 		}
-		s.spans.mu.Unlock()
-		s.tell()
+		m.spans.mu.Unlock()
+		m.tell()
 	}
 }
 
@@ -122,13 +122,13 @@ func (d *spanFeed) take(events []engine.Event, decided int64) (news spans.News) 
 }
 
 // readAgain has partitions read from other offsets. What is on its way has an older number, and is dropped.
-func (s *Session) readAgain(offsets []engine.Offset) {
+func (m *Membership) readAgain(offsets []engine.Offset) {
 	changes := map[*reader][]change{}
 	for _, o := range offsets {
-		if l, ok := s.assignments[o.Partition]; ok {
-			s.number++
-			s.assignments[o.Partition] = assignment{l.reader, s.number}
-			changes[l.reader] = append(changes[l.reader], change{kind: readingAgain, id: o.Partition, number: s.number, at: o.At})
+		if l, ok := m.assignments[o.Partition]; ok {
+			m.number++
+			m.assignments[o.Partition] = assignment{l.reader, m.number}
+			changes[l.reader] = append(changes[l.reader], change{kind: readingAgain, id: o.Partition, number: m.number, at: o.At})
 		}
 	}
 	for r, c := range changes {

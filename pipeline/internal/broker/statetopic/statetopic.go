@@ -28,7 +28,7 @@ type Config struct {
 	Create  func(context.Context) error // creates the topic, unless it exists
 }
 
-// Topic is a state topic as one session uses it. Several goroutines can use it at once.
+// Topic is a state topic as one membership uses it. Several goroutines can use it at once.
 type Topic struct {
 	Config
 

@@ -17,7 +17,7 @@ const (
 	overhead     = 256       // of a batch with one record, beside its value, bytes
 
 	// portion is about how many bytes are written before their answer is awaited. Under a quota, a larger
-	// debt would hold up the session's transactions and heartbeats too.
+	// debt would hold up the membership's transactions and heartbeats too.
 	portion = 1 << 20
 
 	portionLimit = time.Minute
