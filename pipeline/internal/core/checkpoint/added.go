@@ -60,7 +60,7 @@ type addition struct {
 	bounds  map[stream.Partition]Bounds // of the partitions that are asked for
 }
 
-// tries returns each C after which the rollup may begin, the earliest first.
+// tries returns each committed-through time after which the rollup may begin, the earliest first.
 func (a addition) tries(o Origin) []int64 {
 	closed, written := int64(stream.None), int64(stream.None)
 	for id, k := range a.first {

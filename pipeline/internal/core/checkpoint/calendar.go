@@ -13,7 +13,7 @@ import (
 // zoneData is what Takeover.Changed names then.
 const zoneData = "time zone data"
 
-// CalendarMark is the SectionCalendar of a commit with this C.
+// CalendarMark is the SectionCalendar of a commit whose committed-through time is closed.
 func CalendarMark(w stream.Windows, closed int64) string {
 	if w.Calendar == nil || closed == stream.None {
 		return ""

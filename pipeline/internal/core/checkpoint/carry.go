@@ -13,8 +13,8 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file finds the carry of a shard. Each checkpoint points to the carry at its own C. The commits of
-// a shard can be split, so the one with the largest C counts.
+// This file finds the carry of a shard. Each checkpoint points to the carry at its own committed-through
+// time. The commits of a shard can be split, so the one with the latest of these times counts.
 
 // CarryMark identifies all in a spec that decides what a series is, and which sample is its last one
 // before a window. Arguments are not part of it: each has its own column.
@@ -57,7 +57,7 @@ type CarryRules struct {
 
 // Carry is where the series of a shard continue. Its positions share it.
 type Carry struct {
-	Closed    int64 // the C at which the table is right
+	Closed    int64 // the committed-through time at which the table is right
 	Table     *carry.Table
 	Chain     state.Chain
 	Rewrite   bool   // the next commit needs a new base
@@ -126,7 +126,8 @@ func (p Rules) lastCheckpoints(committed map[stream.Partition]Committed) map[str
 	return last
 }
 
-// laterCarry reports whether a has a later carry than b. At the same C, one may have been written again.
+// laterCarry reports whether a has a later carry than b. At the same committed-through time, one may
+// have been written again.
 func laterCarry(a, b *Checkpoint) bool {
 	_, of := a.Carried()
 	_, other := b.Carried()

@@ -12,6 +12,8 @@ import (
 	"errors"
 	"hash/crc32"
 	"math"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 )
 
 // MaxMetadata bounds the text of a Checkpoint, bytes. The broker's own bound
@@ -22,6 +24,11 @@ const MaxMetadata = 3500
 // other. What later releases add are 32-bit values after the fingerprint's hashes, such as the delay: the
 // first release skips them.
 const checkpointVersion = 1
+
+// strictBit is set in the number of Leads of a Strict checkpoint. A commit of a Strict release shows that by
+// having no such number. But a new rollup begins with a copy of it, which is encoded again to be located.
+// Workers commit only checkpoints that they have built themselves, so no other release meets this bit.
+const strictBit = 1 << 31
 
 // maxUnknown bounds Checkpoint.Unknown, so that bad records cannot fill the metadata.
 const maxUnknown = 32
@@ -34,7 +41,7 @@ type Checkpoint struct {
 	Largest     int64     // largest event time read, ns; None before the first
 	Delay       int64     // the usual delay of records, ns, in whole seconds
 	Topic       TopicMark // of the topic whose offsets these are
-	Closed      int64     // the committed C of the shard, ns; None if there is none
+	Closed      int64     // the committed-through time of the shard, ns; None if there is none
 	Skipped     int64     // windows with end <= Skipped lack records from before the start, ns; None if there is none
 	Ticks       []Tick    // the ticks in force over [Replay, committed), ascending
 	Unknown     []Unknown // schema ids refused since Replay, the latest of them
@@ -96,7 +103,11 @@ func (c *Checkpoint) appendBytes(b []byte, done int64) []byte {
 	b = binary.BigEndian.AppendUint32(b, uint32(min(c.Delay/1e9, math.MaxUint32)))
 	b = binary.BigEndian.AppendUint32(b, uint32(c.Topic))
 	b = binary.BigEndian.AppendUint32(b, uint32(min(c.HistoryAge/1e9, math.MaxUint32)))
-	b = c.Leads.appendWords(binary.BigEndian.AppendUint32(b, uint32(len(c.Leads))))
+	leads := uint32(len(c.Leads))
+	if c.Strict {
+		leads |= strictBit
+	}
+	b = c.Leads.appendWords(binary.BigEndian.AppendUint32(b, leads))
 	b = binary.BigEndian.AppendUint32(b, uint32(c.Start))
 	for _, h := range c.Settings {
 		b = binary.BigEndian.AppendUint32(b, h)
@@ -130,24 +141,21 @@ func DecodeCheckpoint(metadata string, done int64) (Checkpoint, error) {
 	if crc32.ChecksumIEEE(body) != sum || body[0] != checkpointVersion {
 		return Checkpoint{}, errForeign
 	}
-	r := reader{b: body[1:]}
+	r := reader{state.NewReader(body[1:])}
 	c := r.checkpoint(done)
-	if r.bad || len(r.b) > 0 {
+	if r.Err() != nil || r.Left() > 0 {
 		return Checkpoint{}, errForeign
 	}
 	return c, nil
 }
 
-// reader decodes a checkpoint. bad is set once the bytes are not those of a checkpoint.
-type reader struct {
-	b   []byte
-	bad bool
-}
+// reader decodes the parts of a checkpoint.
+type reader struct{ *state.Reader }
 
-func (r *reader) checkpoint(done int64) (c Checkpoint) {
+func (r reader) checkpoint(done int64) (c Checkpoint) {
 	c.Strict = true
 	settings := c.Settings[:] // those that are still to be read
-	for i, words := 0, r.count(4); i < words; i++ {
+	for i, words := 0, r.Count(); i < words; i++ {
 		switch w := r.word(); {
 		case i < len(c.Fingerprint):
 			c.Fingerprint[i] = w
@@ -158,8 +166,8 @@ func (r *reader) checkpoint(done int64) (c Checkpoint) {
 		case i == len(c.Fingerprint)+2:
 			c.HistoryAge = int64(w) * 1e9
 		case i == len(c.Fingerprint)+3:
-			n := int(min(w, uint32((words-i-1)/leadWords)))
-			c.Leads, c.Strict = r.leads(n), false
+			n := int(min(w&^strictBit, uint32((words-i-1)/leadWords)))
+			c.Leads, c.Strict = r.leads(n), w&strictBit != 0
 			i += leadWords * n
 		case i == len(c.Fingerprint)+4+leadWords*len(c.Leads):
 			c.Start = StartMark(w)
@@ -169,56 +177,27 @@ func (r *reader) checkpoint(done int64) (c Checkpoint) {
 			i += r.section(&c.Sections, w, words-i-1)
 		}
 	}
-	back := r.uvarint()
-	r.bad = r.bad || back > uint64(done) // done is at least 0, as offsets are
-	c.Replay = done - int64(back)
-	c.Largest, c.Closed, c.Skipped, c.Forgotten = r.varint(), r.varint(), r.varint(), r.varint()
-	for range r.count(2) {
-		c.Ticks = append(c.Ticks, Tick{From: done - r.varint(), Minute: r.varint()})
+	back := r.Uint()
+	if back > uint64(done) { // done is at least 0, as offsets are
+		r.Fail()
 	}
-	for range r.count(2) {
-		c.Unknown = append(c.Unknown, Unknown{Schema: int32(r.varint()), Last: done - r.varint()})
+	c.Replay = done - int64(back)
+	c.Largest, c.Closed, c.Skipped, c.Forgotten = r.Int(), r.Int(), r.Int(), r.Int()
+	for range r.Count() {
+		c.Ticks = append(c.Ticks, Tick{From: done - r.Int(), Minute: r.Int()})
+	}
+	for range r.Count() {
+		c.Unknown = append(c.Unknown, Unknown{Schema: int32(r.Int()), Last: done - r.Int()})
 	}
 	return c
 }
 
-// count is a number of items of at least width bytes each.
-func (r *reader) count(width int) int {
-	n := r.uvarint()
-	if n > uint64(len(r.b)/width) {
-		r.bad = true
-		return 0
+// word reads a 32-bit value.
+func (r reader) word() uint32 {
+	if b := r.Bytes(wordSize); b != nil {
+		return binary.BigEndian.Uint32(b)
 	}
-	return int(n)
-}
-
-func (r *reader) word() uint32 {
-	if len(r.b) < 4 {
-		r.bad = true
-		return 0
-	}
-	h := binary.BigEndian.Uint32(r.b)
-	r.b = r.b[4:]
-	return h
-}
-
-func (r *reader) uvarint() uint64 {
-	v, n := binary.Uvarint(r.b)
-	return take(r, v, n)
-}
-
-func (r *reader) varint() int64 {
-	v, n := binary.Varint(r.b)
-	return take(r, v, n)
-}
-
-func take[T int64 | uint64](r *reader, v T, n int) T {
-	if n <= 0 {
-		r.bad = true
-		return 0
-	}
-	r.b = r.b[n:]
-	return v
+	return 0
 }
 
 // Minute is how long a tick is in force, ns.

@@ -26,7 +26,7 @@ func randomCheckpoint(r *rand.Rand, done int64) Checkpoint {
 		}
 	}
 	c.Delay = r.Int64N(1<<32) * 1e9
-	c.Start = StartMark(r.Uint32())
+	c.Start, c.Strict = StartMark(r.Uint32()), r.IntN(4) == 0
 	for i := range c.Settings {
 		c.Settings[i] = r.Uint32()
 	}

@@ -9,14 +9,14 @@ import (
 type kind interface {
 	// bound is the setting that limits how long a window is open.
 	bound() string
-	// followsFromC reports whether C alone says where the open windows begin.
-	followsFromC() bool
+	// followsFromCommittedThrough reports whether committed-through alone says where the open windows begin.
+	followsFromCommittedThrough() bool
 	// firstNeeded is the time from which on a start at t reads.
 	firstNeeded(t int64) int64
 	// start completes the positions of a new shard, which starts at t, or elsewhere if that is None.
 	// trimmed returns the end of the last window that may lack records which retention has removed.
 	start(positions []Position, t int64, trimmed func() (int64, error)) error
-	// catchUp completes positions without a commit that begin early enough for all windows after a C.
+	// catchUp completes positions without a commit that begin early enough for all windows after a committed-through time.
 	catchUp(positions []Position, closed int64)
 	// lookBack prepares a checkpoint for a replay that another version of the spec begins earlier.
 	lookBack(c *Checkpoint, closed int64, otherTimes bool)
@@ -40,7 +40,7 @@ type clockKind struct{ stream.Windows }
 
 func (clockKind) bound() string { return "window" }
 
-func (clockKind) followsFromC() bool { return true }
+func (clockKind) followsFromCommittedThrough() bool { return true }
 
 func (clockKind) firstNeeded(t int64) int64 { return t }
 

@@ -82,7 +82,7 @@ func (l Leads) appendWords(b []byte) []byte {
 }
 
 // leads reads n parts.
-func (r *reader) leads(n int) (l Leads) {
+func (r reader) leads(n int) (l Leads) {
 	long := func() int64 { return int64(r.word())<<32 | int64(r.word()) }
 	for range n {
 		l = append(l, Lead{From: long(), Largest: long()})

@@ -81,7 +81,7 @@ type Origin struct {
 	Now           int64                     // when reading was prepared, ns
 	Present       map[stream.Partition]bool // nil: the group has commits, so a partition without one is new
 	AcceptOffsets bool                      // accept commits that aggrun did not make
-	Written       map[string]int64          // the end of the last window in each sink, ns: C of a shard without commits, which continues after it
+	Written       map[string]int64          // the end of the last window in each sink, ns: a shard without commits takes it for its committed-through time
 	Stops         map[stream.Partition]int64
 	UntilEnd      bool
 

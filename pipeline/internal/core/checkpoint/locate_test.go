@@ -96,8 +96,8 @@ func TestLocateFresh(t *testing.T) {
 	}
 }
 
-// A partition that joins a shard with a C begins with its oldest record, so that each record is
-// counted. If too many of them are late, it begins with the first window that ends after C, and
+// A partition that joins a shard with a committed-through time begins with its oldest record, so that each record is
+// counted. If too many of them are late, it begins with the first window that ends after committed-through, and
 // says how many records are not read.
 func TestLocateJoinsFromTheOldestRecord(t *testing.T) {
 	log := FakeLog{Start: map[stream.Partition]int64{}, Times: map[stream.Partition][]int64{testkit.P0: {10, 20}, testkit.P1: {12, 20, 21, 24, 33}}}
@@ -162,7 +162,7 @@ func TestLocateAcceptsWithWholeWindows(t *testing.T) {
 	}
 }
 
-// A partition that joins a shard which has commits but no C yet begins with its first record,
+// A partition that joins a shard which has commits but no committed-through yet begins with its first record,
 // whatever start the spec asks for. No window is skipped for it, since what the other partitions
 // read has been counted.
 func TestLocateJoinsBeforeC(t *testing.T) {
@@ -173,7 +173,7 @@ func TestLocateJoinsBeforeC(t *testing.T) {
 		ps, err := plan.Locate([]stream.Partition{testkit.P1}, map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 2, Metadata: k.Encode(2)}},
 			checkpoint.Origin{Start: start, Now: 100e9, Present: map[stream.Partition]bool{testkit.P0: true, testkit.P1: true}}, log)
 		if err != nil || ps[0].Offset != 100 || ps[0].Checkpoint.Closed != stream.None || ps[0].Checkpoint.Skipped != stream.None {
-			t.Errorf("start %v: got %+v, %v; want offset 100, and no C", start.Kind, ps, err)
+			t.Errorf("start %v: got %+v, %v; want offset 100, and no committed-through", start.Kind, ps, err)
 		}
 	}
 }

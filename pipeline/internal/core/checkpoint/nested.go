@@ -6,6 +6,8 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"io"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 )
 
 // This file stores the checkpoints of several window sizes in one commit. The metadata is that of the first
@@ -57,17 +59,18 @@ func (c *Checkpoint) Rollups() (all []Nested) {
 	if len(section) == 0 || section[0] > deflated {
 		return nil
 	}
-	r := reader{b: section[1:]}
+	entries := section[1:]
 	if section[0] == deflated {
 		var err error
-		r.b, err = io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(r.b)), maxEntries))
-		r.bad = err != nil
+		if entries, err = io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(entries)), maxEntries)); err != nil {
+			return nil
+		}
 	}
-	for len(r.b) > 0 && !r.bad {
-		label, n := r.varint(), r.count(1)
-		all, r.b = append(all, Nested{label, base64.StdEncoding.EncodeToString(r.b[:n])}), r.b[n:]
+	r := state.NewReader(entries)
+	for r.Left() > 0 {
+		all = append(all, Nested{r.Int(), base64.StdEncoding.EncodeToString(r.Bytes(r.Count()))})
 	}
-	if r.bad {
+	if r.Err() != nil {
 		return nil
 	}
 	return all

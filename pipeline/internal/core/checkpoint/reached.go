@@ -21,7 +21,7 @@ func (p Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		if !ok || c.Offset < stop && k.Spans().Front < stop {
 			return false
 		}
-		if !p.kind().followsFromC() { // offsets cannot show which windows there are
+		if !p.kind().followsFromCommittedThrough() { // offsets cannot show which windows there are
 			continue
 		}
 		if err != nil || k.Fingerprint != p.Fingerprint {

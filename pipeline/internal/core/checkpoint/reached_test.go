@@ -10,7 +10,7 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// A member without --until-end reads on, and one of its partitions is always behind: C is far
+// A member without --until-end reads on, and one of its partitions is always behind: committed-through is far
 // from the largest event time, and windows are always open. Even so, a member that only had to
 // read what was there at its start has finished.
 func TestReachedBesideOneThatReadsOn(t *testing.T) {
@@ -50,7 +50,7 @@ func TestReached(t *testing.T) {
 		"windows are left":     {at(10, 35, 20), at(40, 12, 20), false, false},
 		"open windows":         {at(30, 35, 33), at(40, 12, 33), true, false},
 		"nothing is open":      {at(40, 35, 40), at(40, 12, 40), true, true},
-		"no C":                 {checkpoint.Committed{Offset: 40, Metadata: checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 10, Largest: 35e9, Closed: stream.None}.Encode(40)}, at(40, 12, 33), false, true},
+		"no committed-through": {checkpoint.Committed{Offset: 40, Metadata: checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 10, Largest: 35e9, Closed: stream.None}.Encode(40)}, at(40, 12, 33), false, true},
 		"another one's offset": {checkpoint.Committed{Offset: 40, Metadata: "theirs"}, checkpoint.Committed{Offset: 40}, true, true},
 		"a later offset":       {checkpoint.Committed{Offset: 90, Metadata: checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 80, Largest: 35e9, Closed: 33e9}.Encode(90)}, at(40, 12, 33), false, true},
 	} {

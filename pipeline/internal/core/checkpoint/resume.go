@@ -39,7 +39,7 @@ func (p Rules) checkReplay(positions []Position) error {
 	return nil
 }
 
-// closedThrough is C of each shard: the largest C in the commits of its partitions.
+// closedThrough is the committed-through time of each shard: the latest in the commits of its partitions.
 func (p Rules) closedThrough(committed map[stream.Partition]Committed, accept bool) (map[string]int64, error) {
 	closed := map[string]int64{}
 	for id, c := range committed {

@@ -152,7 +152,7 @@ func (all Sizes) locate(size int, asked []stream.Partition, committed map[stream
 }
 
 // shareOffset makes all sizes of a partition without a commit begin where the earliest of them does. The
-// others skip the records before their own beginning, since their C is past them.
+// others skip the records before their own beginning, since their committed-through time is past them.
 func (pos *Position) shareOffset() {
 	sizes := pos.Sizes()
 	first := *slices.MinFunc(sizes, func(a, b *Position) int { return int(a.Offset - b.Offset) })

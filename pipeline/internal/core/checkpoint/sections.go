@@ -50,14 +50,13 @@ func (s *Sections) appendWords(b []byte) []byte {
 
 // section reads the section that begins with the word head, and returns how many words it took of
 // the most that are left.
-func (r *reader) section(into *Sections, head uint32, most int) (words int) {
+func (r reader) section(into *Sections, head uint32, most int) (words int) {
 	number, length := Section(head>>lengthBits), int(head&(1<<lengthBits-1))
-	if words = wordsOf(length); words > most || wordSize*words > len(r.b) {
+	if words = wordsOf(length); words > most || wordSize*words > r.Left() {
 		return 0 // a word of another kind
 	}
-	if number < sectionCount {
-		into[number] = string(r.b[:length])
+	if content := r.Bytes(wordSize * words); number < sectionCount {
+		into[number] = string(content[:length])
 	}
-	r.b = r.b[wordSize*words:]
 	return words
 }

@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 )
 
 func TestSectionsOfAnyLengthComeBack(t *testing.T) {
@@ -20,9 +22,10 @@ func TestSectionsOfAnyLengthComeBack(t *testing.T) {
 }
 
 func TestUnknownSectionIsSkipped(t *testing.T) {
-	r := reader{b: []byte("later\x00\x00\x00rest")}
+	r := reader{state.NewReader([]byte("later\x00\x00\x00rest"))}
 	var s Sections
-	if words := r.section(&s, 200<<lengthBits|5, 2); words != 2 || s != (Sections{}) || string(r.b) != "rest" {
-		t.Errorf("took %d words, kept %q, left %q", words, s, r.b)
+	words := r.section(&s, 200<<lengthBits|5, 2)
+	if left := r.Bytes(r.Left()); words != 2 || s != (Sections{}) || string(left) != "rest" {
+		t.Errorf("took %d words, kept %q, left %q", words, s, left)
 	}
 }

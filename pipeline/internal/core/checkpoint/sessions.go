@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -12,7 +13,7 @@ import (
 type Sessions struct {
 	Horizon int64    // no open session needs a record before it
 	Bar     int64    // at Checkpoint.Replay, records before it were late
-	CatchUp int64    // while C is at most this, the records before C are read for the first time, and are not late
+	CatchUp int64    // while committed-through is at most this, the records before it are read for the first time, and are not late
 	Changes []Change // those in force over [Replay, committed), ascending
 }
 
@@ -26,7 +27,7 @@ type Change struct {
 // NoneLate is the leeway of a backfill.
 const NoneLate = math.MaxInt64
 
-// CatchingUp is the beginning of sessions that close after a C, without a commit to tell where their records begin.
+// CatchingUp is the beginning of sessions that close after a committed-through time, without a commit to tell where their records begin.
 func CatchingUp(w stream.Windows, closed int64) Sessions {
 	return Sessions{Horizon: w.Undecided(closed), Bar: stream.None, CatchUp: closed}
 }
@@ -49,12 +50,12 @@ func (s Sessions) Encode() string {
 
 // SessionsOf reads the section of a checkpoint. Without one, nothing is late yet.
 func SessionsOf(c *Checkpoint) Sessions {
-	r := reader{b: []byte(c.Sections[SectionSessions])}
-	s := Sessions{Horizon: r.varint(), Bar: r.varint(), CatchUp: r.varint()}
-	for last := (Change{}); len(r.b) > 0 && !r.bad; s.Changes = append(s.Changes, last) {
-		last = Change{last.From + r.varint(), last.Floor + r.varint(), last.Leeway + r.varint()}
+	r := state.NewReader([]byte(c.Sections[SectionSessions]))
+	s := Sessions{Horizon: r.Int(), Bar: r.Int(), CatchUp: r.Int()}
+	for last := (Change{}); r.Left() > 0; s.Changes = append(s.Changes, last) {
+		last = Change{last.From + r.Int(), last.Floor + r.Int(), last.Leeway + r.Int()}
 	}
-	if r.bad {
+	if r.Err() != nil {
 		return Sessions{Horizon: stream.None, Bar: stream.None, CatchUp: stream.None}
 	}
 	return s

@@ -11,7 +11,7 @@ import (
 
 // Settings identify the parts of a spec that a deploy applies at once, though they change no result of a
 // shard: what is read, and where and how it is written. Like a Fingerprint, they have one hash for each
-// part, and a version with other Settings takes over at C.
+// part, and a version with other Settings takes over at the committed-through time.
 //
 // They are apart from the Fingerprint because the first releases compare that, and store no Settings.
 // Theirs are zero, and differ from none.

@@ -15,7 +15,7 @@ import (
 // spanKind is the kind of windows that another topic declares.
 type spanKind struct{ clockKind }
 
-func (spanKind) followsFromC() bool { return false }
+func (spanKind) followsFromCommittedThrough() bool { return false }
 
 // Spans is what the checkpoint remembers about spans.
 func (c *Checkpoint) Spans() spans.State { return spans.StateOf(c.Sections[SectionSpans], c.Skipped) }

@@ -55,8 +55,8 @@ func (p Rules) join(ids []stream.Partition, closed int64, bounds map[stream.Part
 }
 
 // startNewShard gives the positions of a shard without a commit. Partitions that were there at
-// the start begin where the spec says, and later ones with their first record. C is the end of
-// the last window that may lack records because of that.
+// the start begin where the spec says, and later ones with their first record. Committed-through is
+// the end of the last window that may lack records because of that.
 func (p Rules) startNewShard(ids []stream.Partition, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
 	var present, since []stream.Partition
 	for _, id := range ids {

@@ -9,15 +9,16 @@ import (
 )
 
 // This file continues from what another version of the pipeline has committed, or from what is
-// left of it in its sinks. What the other version decided stays: C, and what happened to each
-// record below the committed offset. This version computes every window that ends after C from
-// all of its records. These are read again, as after any restart, and have no other effect.
+// left of it in its sinks. What the other version decided stays: the committed-through time, and what
+// happened to each record below the committed offset. This version computes every window that ends
+// after that time from all of its records. These are read again, as after any restart, and have no
+// other effect.
 
 // Takeover is what to report about a position that continues the work of another version, or the
 // results in a sink.
 type Takeover struct {
 	Changed      []string // the aspects in which the version that committed it differs; empty if the shard resumes from its sink
-	Closed       int64    // C: windows that end after it are this version's, ns; None if there is none
+	Closed       int64    // committed-through: windows that end after it are this version's, ns; None if there is none
 	Lacking      int64    // windows of the shard that end at or before it may lack records that retention removed, ns; None if there is none
 	Removed      int64    // if the shard resumes from its sink: retention has removed records of windows that end by then; None
 	ByTimestamps bool     // time has changed, and the log is too long to be read again: records that lead their timestamps may be missed
@@ -121,7 +122,7 @@ func (p Rules) takeOver(positions []Position, closed map[string]int64, bounds ma
 			again[shard] = append(again[shard], pos)
 		}
 	}
-	if !p.kind().followsFromC() { // LookBack knows where they begin
+	if !p.kind().followsFromCommittedThrough() { // LookBack knows where they begin
 		return nil
 	}
 	for _, shard := range slices.Sorted(maps.Keys(again)) {
@@ -133,7 +134,7 @@ func (p Rules) takeOver(positions []Position, closed map[string]int64, bounds ma
 }
 
 // lookBack makes the positions of one shard start at the first record that may be in a window
-// which ends after C.
+// which ends after closed, the committed-through time.
 func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stream.Partition]bool, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
 	ids := make([]stream.Partition, len(positions))
 	for i, pos := range positions {

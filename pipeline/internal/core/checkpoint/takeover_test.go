@@ -16,7 +16,7 @@ import (
 
 // What has changed decides where a spec that takes over reads again. If the same records are in
 // the same windows, it is the old position. Else it is the first record that may be in a window
-// which ends after C.
+// which ends after committed-through.
 func TestLocateTakesOver(t *testing.T) {
 	base := func(p *spec.Pipeline) { p.Window.Size, p.MaxFuture = 10*time.Second, 8*time.Second }
 	old := testkit.Compiled(t, base)
@@ -31,18 +31,18 @@ func TestLocateTakesOver(t *testing.T) {
 		Ticks   []checkpoint.Tick
 		Lacking int64 // s; 0: none
 	}{
-		"min_sample_size":  {func(p *spec.Pipeline) { p.MinSample = 7 }, 20, 0, 6, 31, kept, 0},
-		"operations":       {func(p *spec.Pipeline) { p.Operations = []string{"max"} }, 20, 0, 3, 31, []checkpoint.Tick{{From: 3, Minute: 1}}, 0},
-		"grace":            {func(p *spec.Pipeline) { p.Window.Grace = time.Hour }, 20, 0, 6, 31, kept, 0},
-		"where":            {func(p *spec.Pipeline) { p.Sources[0].Where = "a > 1" }, 20, 0, 3, 31, []checkpoint.Tick{{From: 3, Minute: 1}}, 0},
-		"max_future":       {func(p *spec.Pipeline) { p.MaxFuture = time.Minute }, 20, 0, 3, 31, []checkpoint.Tick{{From: 3, Minute: 1}}, 0},
-		"smaller windows":  {func(p *spec.Pipeline) { p.Window.Size = time.Second }, 20, 0, 3, 31, []checkpoint.Tick{{From: 3, Minute: 1}}, 0},
-		"larger windows":   {func(p *spec.Pipeline) { p.Window.Size = 16 * time.Second }, 20, 0, 2, 31, []checkpoint.Tick{{From: 2, Minute: 1}}, 0},
-		"far from C":       {func(p *spec.Pipeline) { p.Window.Size = time.Second }, 31, 0, 6, 31, kept, 0},
-		"beyond done":      {func(p *spec.Pipeline) { p.Window.Size = time.Second }, 32, 0, 7, 31, []checkpoint.Tick{{From: 6, Minute: 1}}, 0},
-		"no C":             {func(p *spec.Pipeline) { p.Sources[0].Where = "a > 1" }, 0, 0, 0, 31, []checkpoint.Tick{{From: 0, Minute: 1}}, 0},
-		"time":             {func(p *spec.Pipeline) { p.Sources[0].Time = &spec.TimeField{Field: "at", Unit: spec.Milliseconds} }, 20, 0, 0, 0, []checkpoint.Tick{{From: 0, Minute: 1}}, 0},
-		"before retention": {func(p *spec.Pipeline) { p.Window.Size = 40 * time.Second }, 20, 3, 3, 31, []checkpoint.Tick{{From: 3, Minute: 1}}, 40},
+		"min_sample_size":            {func(p *spec.Pipeline) { p.MinSample = 7 }, 20, 0, 6, 31, kept, 0},
+		"operations":                 {func(p *spec.Pipeline) { p.Operations = []string{"max"} }, 20, 0, 3, 31, []checkpoint.Tick{{From: 3, Minute: 1}}, 0},
+		"grace":                      {func(p *spec.Pipeline) { p.Window.Grace = time.Hour }, 20, 0, 6, 31, kept, 0},
+		"where":                      {func(p *spec.Pipeline) { p.Sources[0].Where = "a > 1" }, 20, 0, 3, 31, []checkpoint.Tick{{From: 3, Minute: 1}}, 0},
+		"max_future":                 {func(p *spec.Pipeline) { p.MaxFuture = time.Minute }, 20, 0, 3, 31, []checkpoint.Tick{{From: 3, Minute: 1}}, 0},
+		"smaller windows":            {func(p *spec.Pipeline) { p.Window.Size = time.Second }, 20, 0, 3, 31, []checkpoint.Tick{{From: 3, Minute: 1}}, 0},
+		"larger windows":             {func(p *spec.Pipeline) { p.Window.Size = 16 * time.Second }, 20, 0, 2, 31, []checkpoint.Tick{{From: 2, Minute: 1}}, 0},
+		"far from committed-through": {func(p *spec.Pipeline) { p.Window.Size = time.Second }, 31, 0, 6, 31, kept, 0},
+		"beyond done":                {func(p *spec.Pipeline) { p.Window.Size = time.Second }, 32, 0, 7, 31, []checkpoint.Tick{{From: 6, Minute: 1}}, 0},
+		"no committed-through":       {func(p *spec.Pipeline) { p.Sources[0].Where = "a > 1" }, 0, 0, 0, 31, []checkpoint.Tick{{From: 0, Minute: 1}}, 0},
+		"time":                       {func(p *spec.Pipeline) { p.Sources[0].Time = &spec.TimeField{Field: "at", Unit: spec.Milliseconds} }, 20, 0, 0, 0, []checkpoint.Tick{{From: 0, Minute: 1}}, 0},
+		"before retention":           {func(p *spec.Pipeline) { p.Window.Size = 40 * time.Second }, 20, 3, 3, 31, []checkpoint.Tick{{From: 3, Minute: 1}}, 40},
 	} {
 		t.Run(name, func(t *testing.T) {
 			plan := testkit.Compiled(t, func(p *spec.Pipeline) { base(p); c.Change(p) })

@@ -86,7 +86,7 @@ func TestGapsBeforeLeadingRecords(t *testing.T) {
 		start     spec.StartKind
 		first     int64
 		committed map[stream.Partition]checkpoint.Committed
-		want      int64 // C, s
+		want      int64 // committed-through, s
 	}{
 		"retention":      {spec.StartEarliest, 7, nil, 110},
 		"latest":         {spec.StartLatest, 0, nil, 510},
@@ -96,7 +96,7 @@ func TestGapsBeforeLeadingRecords(t *testing.T) {
 		origin := checkpoint.Origin{Now: 500e9, Start: spec.Start{Kind: c.start}, Present: map[stream.Partition]bool{testkit.P0: true}, AcceptOffsets: true}
 		ps, err := plan.Locate([]stream.Partition{testkit.P0}, c.committed, origin, log)
 		if err != nil || ps[0].Checkpoint.Closed != c.want*1e9 {
-			t.Errorf("%s: %+v, %v; want C at %d s", name, ps, err, c.want)
+			t.Errorf("%s: %+v, %v; want committed-through at %d s", name, ps, err, c.want)
 		}
 	}
 }

@@ -75,6 +75,14 @@ func (r *Reader) take(n int) []byte {
 	return b
 }
 
+// Bytes reads n bytes, whose number is not stored with them. It returns nil if there are fewer.
+func (r *Reader) Bytes(n int) []byte {
+	if n == 0 {
+		return nil
+	}
+	return r.take(n)
+}
+
 // Uint reads an unsigned integer.
 func (r *Reader) Uint() uint64 {
 	v, n := binary.Uvarint(r.rest)
@@ -112,9 +120,4 @@ func (r *Reader) Count() int {
 }
 
 // String reads a string.
-func (r *Reader) String() string {
-	if n := r.Count(); n > 0 {
-		return string(r.take(n))
-	}
-	return ""
-}
+func (r *Reader) String() string { return string(r.Bytes(r.Count())) }
