@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 const (
@@ -79,11 +81,11 @@ func blank(text string) string {
 	return b.String()
 }
 
-// printable returns text with ? in place of characters that could control a
-// terminal.
+// printable returns text with ? in place of hidden characters. Unlike words.Line it keeps
+// tabs, so that the caret is indented like the line above it.
 func printable(text string) string {
 	return strings.Map(func(c rune) rune {
-		if c == '\t' || unicode.IsGraphic(c) {
+		if c == '\t' || !words.Hidden(c) {
 			return c
 		}
 		return '?'

@@ -6,11 +6,12 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
-	"strings"
 	"time"
 
 	"cuelang.org/go/cue"
 	"cuelang.org/go/cue/cuecontext"
+
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // Options are the options of Load. The zero value is useful.
@@ -144,15 +145,11 @@ func redact(text string) string {
 
 // names lists the files for a message. It shortens a long list.
 func names(sources []source) string {
-	const most = 3
 	var list []string
-	for _, s := range sources[:min(most, len(sources))] {
+	for _, s := range sources {
 		list = append(list, s.name)
 	}
-	if more := len(sources) - most; more > 0 {
-		list = append(list, fmt.Sprintf("%d more", more))
-	}
-	return strings.Join(list, ", ")
+	return words.List(list, 3)
 }
 
 // lookup returns the value at a path of plain field names under v.

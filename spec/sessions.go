@@ -1,5 +1,7 @@
 package spec
 
+import "github.com/aggrun/aggrun/internal/words"
+
 // This file has the fields of session windows.
 
 const (
@@ -18,8 +20,8 @@ func (d decoder) sessions(w *Window) {
 func refuseSessions(w Window, refuse func(path, format string, args ...any)) {
 	switch {
 	case w.Session > w.Max:
-		refuse("window.session", "found %s, want at most window.max, which is %s: raise that, since it bounds the length of sessions", short(w.Session), short(w.Max))
+		refuse("window.session", "found %s, want at most window.max, which is %s: raise that, since it bounds the length of sessions", words.Duration(w.Session), words.Duration(w.Max))
 	case w.Max > longestSessionMax:
-		refuse("window.max", "found %s, want at most %s", short(w.Max), short(longestSessionMax))
+		refuse("window.max", "found %s, want at most %s", words.Duration(w.Max), words.Duration(longestSessionMax))
 	}
 }

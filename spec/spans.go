@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // Spans says which topic declares the windows of a pipeline, and how.
@@ -71,7 +73,7 @@ func (d decoder) spanTime(name string, f Format) TimeField {
 func parseWait(s string) (time.Duration, error) {
 	d, err := parseSpan(s)
 	if err == nil && d > longestWait {
-		return 0, fmt.Errorf("found %q, want at most %s", s, short(longestWait))
+		return 0, fmt.Errorf("found %q, want at most %s", s, words.Duration(longestWait))
 	}
 	return d, err
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 	_ "time/tzdata" // for machines without time zones: Windows, and most containers
+
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // CalendarUnit is what the size of a calendar window is counted in.
@@ -43,10 +45,7 @@ func (w Window) Length() string {
 	if w.Unit != "" {
 		return strconv.FormatInt(w.Units(), 10) + string(w.Unit)
 	}
-	if w.Size > 0 && w.Size%fullDay == 0 {
-		return strconv.FormatInt(int64(w.Size/fullDay), 10) + "d"
-	}
-	return short(w.Size)
+	return words.Duration(w.Size)
 }
 
 // Clock gives, in order, each time at which the clock of the time zone is set, and how far ahead of UTC it
@@ -142,17 +141,17 @@ func refuseWindow(w Window, refuse func(path, format string, args ...any)) {
 	case advance != size && w.Timezone != nil:
 		refuse("window.advance", "windows in a time zone do not overlap: leave out advance or timezone")
 	case w.Timezone != nil && size%fullDay != 0 && fullDay%size != 0:
-		refuse("window.size", "found %s, want whole days, or a size that divides a day: with timezone, windows begin at midnight", short(size))
+		refuse("window.size", "found %s, want whole days, or a size that divides a day: with timezone, windows begin at midnight", words.Duration(size))
 	case w.Unit == UnitMonth && w.Offset >= calendarUnits[w.Unit].shortest*time.Duration(w.Units()):
-		refuse("window.offset", "found %s, want less than 28d for each month of window.size", short(w.Offset))
+		refuse("window.offset", "found %s, want less than 28d for each month of window.size", words.Duration(w.Offset))
 	case size%advance != 0:
-		refuse("window.advance", "found %s, want a duration that divides window.size, %s, without a remainder", short(advance), short(size))
+		refuse("window.advance", "found %s, want a duration that divides window.size, %s, without a remainder", words.Duration(advance), words.Duration(size))
 	case size/advance > maxPanes:
 		refuse("window.advance", "found %s, want at least %s: window.size, %s, is at most %d times it",
-			short(advance), short((size+maxPanes-1)/maxPanes), short(size), maxPanes)
+			words.Duration(advance), words.Duration((size+maxPanes-1)/maxPanes), words.Duration(size), maxPanes)
 	case w.Offset >= advance && advance < size:
-		refuse("window.offset", "found %s, want less than window.advance, %s", short(w.Offset), short(advance))
+		refuse("window.offset", "found %s, want less than window.advance, %s", words.Duration(w.Offset), words.Duration(advance))
 	case w.Offset >= advance:
-		refuse("window.offset", "found %s, want less than window.size, %s", short(w.Offset), short(size))
+		refuse("window.offset", "found %s, want less than window.size, %s", words.Duration(w.Offset), words.Duration(size))
 	}
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/aggrun/aggrun/internal/draft"
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -53,7 +53,7 @@ func propose(ctx context.Context, o *inspection, s streams, topic string) error 
 	}
 	_, err = fmt.Fprint(s.out, text)
 	for _, f := range left {
-		fmt.Fprintf(s.err, "%s[%s]: %s\n", f.Severity, f.Code, draft.Printable(f.Message))
+		fmt.Fprintf(s.err, "%s[%s]: %s\n", f.Severity, f.Code, words.Escaped(f.Message))
 		if f.Severity == finding.Error {
 			err = errPrinted
 		}

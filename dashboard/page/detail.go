@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
@@ -117,10 +118,7 @@ func sourcesOf(p *pipeline.Plan) string {
 		}
 		all = append(all, source.Topics...)
 	}
-	if more := len(all) - 3; more > 0 {
-		all = append(all[:3], fmt.Sprintf("%d more", more))
-	}
-	return strings.Join(all, ", ")
+	return words.List(all, 3)
 }
 
 func (d *Detail) figures(s *standing) {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // This file has what lists share: pages, a search, and links that keep what is chosen.
@@ -74,9 +75,5 @@ func link(q url.Values, change ...string) string {
 
 // many writes a number with its noun.
 func many(n int, noun string) string {
-	text := dashboard.Digits(int64(n)) + " " + noun
-	if n != 1 {
-		text += "s"
-	}
-	return text
+	return dashboard.Digits(int64(n)) + " " + words.Noun(n, noun)
 }

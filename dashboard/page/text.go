@@ -6,7 +6,8 @@ import (
 	"io"
 	"strings"
 	"text/tabwriter"
-	"unicode"
+
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // This file writes the pages as text, for terminals.
@@ -15,7 +16,7 @@ import (
 const routes = "aggrun: /metrics /livez /readyz\n"
 
 func (v *Overview) text(b *bytes.Buffer) {
-	fmt.Fprintf(b, "%s. %s\n", plain(v.Title), v.Lead)
+	fmt.Fprintf(b, "%s. %s\n", words.Line(v.Title), v.Lead)
 	if len(v.Rows) > 0 {
 		b.WriteByte('\n')
 		v.verdicts(b)
@@ -35,7 +36,7 @@ func (v *Overview) text(b *bytes.Buffer) {
 				if figures == nil { // columns need their cells
 					figures = make([]string, len(v.Columns))
 				}
-				fmt.Fprintf(t, "%s\t%s\t\n", plain(r.Name), strings.Join(figures, "\t"))
+				fmt.Fprintf(t, "%s\t%s\t\n", words.Line(r.Name), strings.Join(figures, "\t"))
 			}
 		})
 		if v.Pager.Text != "" {
@@ -49,16 +50,16 @@ func (v *Overview) text(b *bytes.Buffer) {
 func (v *Overview) verdicts(b *bytes.Buffer) {
 	aligned(b, func(t io.Writer) {
 		for _, r := range v.Rows {
-			fmt.Fprintf(t, "%s\t%s\n", plain(r.Name), plain(r.Text))
+			fmt.Fprintf(t, "%s\t%s\n", words.Line(r.Name), words.Line(r.Text))
 			if r.Grade.Alarm() && r.More != "" {
-				fmt.Fprintf(t, "\t%s\n", plain(r.More))
+				fmt.Fprintf(t, "\t%s\n", words.Line(r.More))
 			}
 		}
 	})
 }
 
 func (d *Detail) text(b *bytes.Buffer) {
-	fmt.Fprintf(b, "%s: %s\n%s\n", plain(d.Name), plain(d.About), plain(d.Verdict.String()))
+	fmt.Fprintf(b, "%s: %s\n%s\n", words.Line(d.Name), words.Line(d.About), words.Line(d.Verdict.String()))
 	if len(d.Figures) > 0 {
 		section(b, "")
 		aligned(b, func(t io.Writer) {
@@ -110,9 +111,9 @@ func (d *Detail) accountText(b *bytes.Buffer) {
 		section(b, "What was lost, and why")
 	}
 	for _, l := range d.Lost {
-		fmt.Fprintf(b, "%s  %s\n    %s\n    %s\n", l.Count, plain(l.Text), plain(l.More), plain(l.Example))
+		fmt.Fprintf(b, "%s  %s\n    %s\n    %s\n", l.Count, words.Line(l.Text), words.Line(l.More), words.Line(l.Example))
 		if l.Repair != "" {
-			fmt.Fprintf(b, "    To repair the windows, run: %s\n", plain(l.Repair))
+			fmt.Fprintf(b, "    To repair the windows, run: %s\n", words.Line(l.Repair))
 		}
 	}
 }
@@ -122,7 +123,7 @@ func (d *Detail) eventsText(b *bytes.Buffer) {
 		section(b, "What happened")
 	}
 	for _, e := range d.Events {
-		fmt.Fprintf(b, "%s  %s\n", e.Clock, plain(e.Text))
+		fmt.Fprintf(b, "%s  %s\n", e.Clock, words.Line(e.Text))
 	}
 }
 
@@ -142,18 +143,4 @@ func aligned(b *bytes.Buffer, write func(t io.Writer)) {
 	for line := range strings.Lines(text.String()) {
 		fmt.Fprintln(b, strings.TrimRight(line, " \n"))
 	}
-}
-
-// plain replaces what would move the cursor of a terminal, or change its colours: topics and errors
-// have the text of others.
-func plain(text string) string {
-	return strings.Map(func(c rune) rune {
-		if c == '\n' || c == '\t' {
-			return ' '
-		}
-		if unicode.IsControl(c) || unicode.Is(unicode.Bidi_Control, c) {
-			return '\ufffd'
-		}
-		return c
-	}, text)
 }

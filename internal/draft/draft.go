@@ -9,8 +9,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"time"
-	"unicode"
+
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // width is where comments and lists are wrapped.
@@ -29,7 +29,7 @@ func (s *Spec) String() string { return s.text.String() }
 // Comment writes a paragraph of comment.
 func (s *Spec) Comment(format string, args ...any) {
 	line := s.indent + "#"
-	for i, word := range strings.Split(Printable(fmt.Sprintf(format, args...)), " ") {
+	for i, word := range strings.Split(words.Escaped(fmt.Sprintf(format, args...)), " ") {
 		if i > 0 && len(line)+1+len(word) > width {
 			s.text.WriteString(line + "\n")
 			line = s.indent + "#"
@@ -111,32 +111,6 @@ func Scalar(s string) string {
 		return s
 	}
 	return strconv.Quote(strings.ToValidUTF8(s, "\ufffd"))
-}
-
-// Printable escapes what would end a line or steer a terminal.
-func Printable(s string) string {
-	var b strings.Builder
-	for _, r := range strings.ToValidUTF8(s, "\ufffd") {
-		if unicode.IsPrint(r) {
-			b.WriteRune(r)
-		} else {
-			b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
-		}
-	}
-	return b.String()
-}
-
-// Duration returns d in the largest unit that divides it.
-func Duration(d time.Duration) string {
-	for _, unit := range []struct {
-		name string
-		size time.Duration
-	}{{"d", 24 * time.Hour}, {"h", time.Hour}, {"m", time.Minute}, {"s", time.Second}, {"ms", time.Millisecond}} {
-		if d != 0 && d%unit.size == 0 {
-			return strconv.FormatInt(int64(d/unit.size), 10) + unit.name
-		}
-	}
-	return d.String()
 }
 
 var notInName = regexp.MustCompile(`[^a-z0-9]+`)

@@ -27,7 +27,7 @@ func TestNamesStayNames(t *testing.T) {
 					s.SetList("exclude_fields", names)
 				})
 			})
-			s.Set("window", Duration(90*time.Second))
+			s.Set("window", "90s")
 			s.Set("operations", "mean")
 		})
 	})

@@ -9,11 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/connect"
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/aggrun/aggrun/connect"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file follows source topics that are deleted while they are read, and perhaps recreated. The
@@ -50,7 +52,7 @@ func (r *run) CheckDeleted(ctx context.Context, age time.Duration) error {
 	if len(found) == 0 {
 		return nil
 	}
-	return fmt.Errorf("source topics were deleted: %s", strings.Join(stream.Few(slices.Sorted(maps.Keys(found))), ", "))
+	return fmt.Errorf("source topics were deleted: %s", strings.Join(words.Few(slices.Sorted(maps.Keys(found))), ", "))
 }
 
 // followReplaced prepares the next membership for topics that were deleted, whatever has ended the last one.

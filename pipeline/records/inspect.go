@@ -9,12 +9,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/registry"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file logs numbers that are not aggregated. It looks at each schema, at the last records before
@@ -100,7 +102,7 @@ func (s *Serde) logNumbers() {
 	for source, c := range s.numbers.sources {
 		for _, o := range c.News() {
 			line := omissionLines[o.Concern]
-			attrs := []any{"source", s.plan.Spec.Sources[source].Path, "fields", stream.Few(o.Paths)}
+			attrs := []any{"source", s.plan.Spec.Sources[source].Path, "fields", words.Few(o.Paths)}
 			if o.Write == "" {
 				line.text += "; no setting takes them from all records"
 			} else {

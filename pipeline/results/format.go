@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // Formatter writes records for people or programs.
@@ -85,7 +87,7 @@ func (t *table) layOut(r *Record) (heading, line string) {
 		if r.Groups() > 0 || of == "" || of == r.Topic {
 			of, name = r.Topic, "SINK"
 		}
-		add(name, visible(of), -16)
+		add(name, words.Line(of), -16)
 		add("TIME", stamp(r.Middle()), -24)
 		add("COUNT", fmt.Sprintf("%.0f", r.Number(Count)), 5)
 	} else {
@@ -102,7 +104,7 @@ func (t *table) layOut(r *Record) (heading, line string) {
 	for n := 0; n < min(room, len(all)); n++ {
 		text, most := t.cellOf(r, all[n])
 		before := utf8.RuneCountInString(heading)
-		add(cutTo(visible(strings.ToUpper(r.Names[all[n]])), 14, t.width), cutTo(text, most, t.width), 14)
+		add(cutTo(words.Line(strings.ToUpper(r.Names[all[n]])), 14, t.width), cutTo(text, most, t.width), 14)
 		if t.width > 0 { // a wide column takes the room of several
 			room = max(n+1, room-(utf8.RuneCountInString(heading)-before-1)/columnWide)
 		}
@@ -117,7 +119,7 @@ func (t *table) layOut(r *Record) (heading, line string) {
 // object gets a third of it, since any of its entries may be what tells groups apart.
 func (t *table) cellOf(r *Record, i int) (text string, most int) {
 	if _, nested := r.Values[i].(json.RawMessage); nested && r.IsResult() && 3 <= i && i < 3+r.Groups() {
-		return visible(label(GroupOf(r.Key)[i-3])), max(14, t.width/3)
+		return words.Line(label(GroupOf(r.Key)[i-3])), max(14, t.width/3)
 	}
 	return cell(r.Values[i]), 14
 }
@@ -168,21 +170,11 @@ func cell(v any) string {
 		}
 		return strconv.FormatFloat(v, 'g', 6, 64)
 	case string:
-		return visible(v)
+		return words.Line(v)
 	case json.RawMessage:
-		return visible(string(v))
+		return words.Line(string(v))
 	}
-	return visible(fmt.Sprint(v))
-}
-
-// visible replaces what would move the cursor of a terminal, or change its colours.
-func visible(text string) string {
-	return strings.Map(func(c rune) rune {
-		if c < ' ' || c >= 0x7f && c < 0xa0 || c == '\u202e' {
-			return '\ufffd'
-		}
-		return c
-	}, text)
+	return words.Line(fmt.Sprint(v))
 }
 
 // jsonLines writes a JSON object for each record: where it came from, and then what it holds.

@@ -2,9 +2,9 @@ package status
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -48,11 +48,6 @@ func idleCause(l *engine.Loss) (cause, setting string) {
 	case engine.EmptySilence:
 		return "their partition had no record yet, and so was idle at once", `idle: "off"`
 	default:
-		return fmt.Sprintf("their partition counted as idle in a pause of %v", time.Duration(silence).Round(time.Second/10)), "idle: " + brief(IdleFor(l))
+		return fmt.Sprintf("their partition counted as idle in a pause of %v", time.Duration(silence).Round(time.Second/10)), "idle: " + words.Duration(IdleFor(l))
 	}
-}
-
-// brief writes 2m, not 2m0s.
-func brief(d time.Duration) string {
-	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
 }

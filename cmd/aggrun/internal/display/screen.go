@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/results"
 )
@@ -182,7 +183,7 @@ func (v *screen) draw(width, height int) (lines []string) {
 		lines = append(lines, line)
 	}
 	if more := len(v.lines) - height; more > 0 {
-		lines = append(lines, cutTo(fmt.Sprintf("and %d more", more), width))
+		lines = append(lines, cutTo(words.More(more), width))
 	}
 	return lines
 }

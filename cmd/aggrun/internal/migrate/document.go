@@ -13,7 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/aggrun/aggrun/internal/draft"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -68,7 +68,7 @@ func (d *document) parse(r io.Reader) (value, error) {
 
 func yamlProblem(err error) string {
 	text := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "yaml: "), "unmarshal errors:")
-	return draft.Printable(strings.Join(strings.Fields(text), " "))
+	return words.Escaped(strings.Join(strings.Fields(text), " "))
 }
 
 // yamlAdvice names the causes that the parser's messages do not.
@@ -104,7 +104,7 @@ func (v value) position() spec.Position {
 
 func (v value) fail(format string, args ...any) {
 	if v.doc.values <= maxValues {
-		v.doc.errs = append(v.doc.errs, spec.Error{Pos: v.position(), Path: draft.Printable(v.path), Msg: draft.Printable(fmt.Sprintf(format, args...))})
+		v.doc.errs = append(v.doc.errs, spec.Error{Pos: v.position(), Path: words.Escaped(v.path), Msg: words.Escaped(fmt.Sprintf(format, args...))})
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/draft"
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // FromFile converts a file with aggregated_topics. Brokers, registries and partitions come from env.
@@ -88,7 +89,7 @@ func (a *aggregation) readWindow(window value) {
 	all := window.settings("window_size_seconds", "window_expiration_seconds", "min_sample_size", "operations")
 	if v := all["window_size_seconds"]; v.node != nil {
 		if a.size = parsed(v, parseSize); a.size%time.Second != 0 {
-			v.note("the window is %s, as written. kafka-aggregator cuts it to whole seconds", draft.Duration(a.size))
+			v.note("the window is %s, as written. kafka-aggregator cuts it to whole seconds", words.Duration(a.size))
 		}
 	}
 	if v := all["window_expiration_seconds"]; v.node != nil {

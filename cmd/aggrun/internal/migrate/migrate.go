@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/draft"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline"
 )
 
@@ -54,7 +55,7 @@ type source struct {
 }
 
 func (c *conversion) note(format string, args ...any) {
-	c.notes = append(c.notes, draft.Printable(fmt.Sprintf(format, args...)))
+	c.notes = append(c.notes, words.Escaped(fmt.Sprintf(format, args...)))
 }
 
 func (c *conversion) result() Result {
@@ -88,9 +89,9 @@ func (a aggregation) write(s *draft.Spec, partitions int) {
 			}
 		})
 	}
-	window := draft.Duration(a.size)
+	window := words.Duration(a.size)
 	if a.grace > 0 {
-		window = fmt.Sprintf("{size: %s, grace: %s}", window, draft.Duration(a.grace))
+		window = fmt.Sprintf("{size: %s, grace: %s}", window, words.Duration(a.grace))
 	}
 	s.Set("window", window)
 	s.SetList("operations", a.operations)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // The escapes of GitHub's workflow commands, for the message and for properties.
@@ -35,10 +36,10 @@ func Annotation(f finding.Finding) string {
 	level := map[finding.Severity]string{finding.Error: "error", finding.Warning: "warning", finding.Note: "notice"}[f.Severity]
 	place := ""
 	if f.Pos.File != "" {
-		place = "file=" + inProperty.Replace(printable(filepath.ToSlash(filepath.Clean(f.Pos.File)))) + ","
+		place = "file=" + inProperty.Replace(words.Lines(filepath.ToSlash(filepath.Clean(f.Pos.File)))) + ","
 	}
 	if f.Pos.Line > 0 {
 		place += fmt.Sprintf("line=%d,col=%d,", f.Pos.Line, f.Pos.Column)
 	}
-	return fmt.Sprintf("::%s %stitle=%s::%s\n", level, place, f.Code, inMessage.Replace(printable(message(f))))
+	return fmt.Sprintf("::%s %stitle=%s::%s\n", level, place, f.Code, inMessage.Replace(words.Lines(message(f))))
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // GitHub refuses a comment of more than 65,536 characters. The findings and the pipelines each get
@@ -34,7 +35,7 @@ func markdown(p *Plan) string {
 		pipelines = fenced("diff", fitting(diffMarks(blocks), pipelineBytes, "  and %d more: see the log\n"))
 	}
 	if len(p.Unchecked) > 0 {
-		unchecked = "Not checked:\n\n" + fenced("text", wrap(clip(oneLine(strings.Join(p.Unchecked, "; "))))+"\n")
+		unchecked = "Not checked:\n\n" + fenced("text", wrap(clip(words.Line(strings.Join(p.Unchecked, "; "))))+"\n")
 	}
 	return paragraphs("### "+verdict+"\n", p.summary()+"\n", pipelines, findings, unchecked)
 }
@@ -43,9 +44,9 @@ func markdown(p *Plan) string {
 func (p *Plan) item(f finding.Finding) string {
 	head := fmt.Sprintf("- %s **%s** `%s`", icons[p.label(f)], p.label(f), f.Code)
 	if f.Pos.File != "" {
-		head += " at " + span(oneLine(f.Pos.String()))
+		head += " at " + span(words.Line(f.Pos.String()))
 	}
-	body := fenced("text", wrap(clip(printable(message(f))))+"\n")
+	body := fenced("text", wrap(clip(words.Lines(message(f))))+"\n")
 	return head + "\n  " + strings.ReplaceAll(strings.TrimSuffix(body, "\n"), "\n", "\n  ") + "\n"
 }
 

@@ -10,10 +10,10 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // Plan is a report, and the rules by which it passes.
@@ -82,7 +82,7 @@ func (p *Plan) summary() string {
 	if p.Count(preview.Unknown) == len(p.Pipelines) {
 		changes = ""
 	}
-	findings := plural(p.count(finding.Error), "error") + ", " + plural(p.count(finding.Warning), "warning")
+	findings := words.Count(p.count(finding.Error), "error") + ", " + words.Count(p.count(finding.Warning), "warning")
 	if n := p.countAllowed(); n > 0 {
 		findings += fmt.Sprintf(", %d allowed", n)
 	}
@@ -106,26 +106,3 @@ func message(f finding.Finding) string {
 }
 
 func endsName(r rune) bool { return strings.ContainsRune(" ,:;'", r) }
-
-// printable replaces what a terminal or a log viewer would take for a command, and what reorders text.
-// Line breaks stay.
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case r == '\t':
-			return ' '
-		case r != '\n' && unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp):
-			return unicode.ReplacementChar
-		}
-		return r
-	}, text)
-}
-
-func oneLine(text string) string { return strings.ReplaceAll(printable(text), "\n", " ") }
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/offline"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -40,16 +41,16 @@ func (t *Tests) Add(r offline.TestResult) {
 		fmt.Fprint(t.To, Annotation(finding.Finding{Code: "test", Severity: finding.Error, Pos: e.Pos, Message: r.Name + ": " + message}))
 	}
 	if more := len(r.Failures) - mostFailures; more > 0 {
-		t.line(fmt.Sprintf("      and %s", plural(more, "more failure")))
+		t.line(fmt.Sprintf("      and %s", words.Count(more, "more failure")))
 	}
 }
 
 // End prints the sum.
 func (t *Tests) End() {
-	fmt.Fprintf(t.To, "\n%s: %d passed, %d failed\n", plural(t.Passed+t.Failed, "test"), t.Passed, t.Failed)
+	fmt.Fprintf(t.To, "\n%s: %d passed, %d failed\n", words.Count(t.Passed+t.Failed, "test"), t.Passed, t.Failed)
 }
 
-func (t *Tests) line(text string) { fmt.Fprintln(t.To, inert(oneLine(text))) }
+func (t *Tests) line(text string) { fmt.Fprintln(t.To, inert(words.Line(text))) }
 
 // Note returns a message that may quote a user's data, for a terminal.
-func Note(e spec.Error) string { return printable(e.Error()) }
+func Note(e spec.Error) string { return words.Lines(e.Error()) }

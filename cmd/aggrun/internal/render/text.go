@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 var marks = map[preview.Action]string{preview.Add: "+", preview.Change: "~", preview.Remove: "-"}
@@ -26,15 +27,15 @@ func paragraphs(all ...string) string {
 }
 
 func (p *Plan) lastLines() string {
-	return strings.TrimSpace(p.summary()+"\n"+oneLine(p.unchecked())) + "\n"
+	return strings.TrimSpace(p.summary()+"\n"+words.Line(p.unchecked())) + "\n"
 }
 
 func (p *Plan) findingLine(f finding.Finding) string {
-	line := fmt.Sprintf("%s[%s]: %s", p.label(f), f.Code, strings.ReplaceAll(printable(message(f)), "\n", "\n    "))
+	line := fmt.Sprintf("%s[%s]: %s", p.label(f), f.Code, strings.ReplaceAll(words.Lines(message(f)), "\n", "\n    "))
 	if f.Pos.File == "" {
 		return line
 	}
-	return oneLine(f.Pos.String()) + ": " + line
+	return words.Line(f.Pos.String()) + ": " + line
 }
 
 // blocks returns the lines of each pipeline that changes, and then a line for the others.
@@ -49,23 +50,23 @@ func (p *Plan) blocks() (blocks []string) {
 		if slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.PipelineRenamed && f.Path == "kafka.group" }) {
 			state = " with the same settings, but another consumer group\n"
 		}
-		blocks = append(blocks, "  "+plural(n, "pipeline")+state)
+		blocks = append(blocks, "  "+words.Count(n, "pipeline")+state)
 	}
 	if n := p.Count(preview.Unknown); n > 0 {
-		blocks = append(blocks, "  "+plural(n, "pipeline")+" checked, with nothing to compare\n")
+		blocks = append(blocks, "  "+words.Count(n, "pipeline")+" checked, with nothing to compare\n")
 	}
 	return blocks
 }
 
 func block(mark string, entry preview.Pipeline) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s   %s\n", mark, entry.Name, oneLine(entry.Summary))
+	fmt.Fprintf(&b, "%s %s   %s\n", mark, entry.Name, words.Line(entry.Summary))
 	width := 0
 	for _, d := range entry.Details {
 		width = max(width, len(d.Name))
 	}
 	for _, d := range entry.Details {
-		fmt.Fprintf(&b, "    %-*s  %s\n", width, oneLine(d.Name), oneLine(d.Text))
+		fmt.Fprintf(&b, "    %-*s  %s\n", width, words.Line(d.Name), words.Line(d.Text))
 	}
 	return b.String()
 }

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
-	"unicode"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // Answer is what a worker says about its pipelines.
@@ -186,7 +186,7 @@ func table(w io.Writer, rows [][]string) {
 	t := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
 		for _, cell := range row {
-			fmt.Fprint(t, strings.Map(printable, cell), "\t")
+			fmt.Fprint(t, words.Line(cell), "\t")
 		}
 		fmt.Fprintln(t)
 	}
@@ -195,15 +195,4 @@ func table(w io.Writer, rows [][]string) {
 	for line := range strings.Lines(text.String()) {
 		fmt.Fprintln(w, strings.TrimRight(line, " \n"))
 	}
-}
-
-// printable keeps names of topics and errors from moving the cursor.
-func printable(c rune) rune {
-	switch {
-	case unicode.IsSpace(c):
-		return ' '
-	case unicode.IsControl(c) || unicode.Is(unicode.Bidi_Control, c):
-		return unicode.ReplacementChar
-	}
-	return c
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -33,7 +34,7 @@ func (all Topics) Err() error {
 		}
 	}
 	if len(errs) > mostNamed {
-		more := retry.Because(errors.Join(errs[mostNamed:]...), fmt.Errorf("and %d more topics", len(errs)-mostNamed))
+		more := retry.Because(errors.Join(errs[mostNamed:]...), errors.New(words.More(len(errs)-mostNamed)+" topics"))
 		errs = append(errs[:mostNamed], more)
 	}
 	if len(unknown.topics) > 0 {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -22,7 +23,7 @@ func checkHeaders(ctx context.Context, c *check, all Topics) {
 		for _, name := range named {
 			if some && !slices.Contains(seen, name) {
 				c.warn(finding.FieldNotSeen, s.Spec.Path, "the last records of the topics do not have a header that the spec names; check the spelling",
-					"missing", stream.InHeader+name+planner.DidYouMean(name, seen), "headers", stream.Few(seen))
+					"missing", stream.InHeader+name+planner.DidYouMean(name, seen), "headers", words.Few(seen))
 			}
 		}
 	}

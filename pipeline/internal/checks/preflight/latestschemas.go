@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -135,11 +135,6 @@ type wrongRegistry struct {
 }
 
 func (e *wrongRegistry) Error() string {
-	const most = 5
-	shown, more := strings.Join(e.topics[:min(len(e.topics), most)], ", "), ""
-	if n := len(e.topics) - most; n > 0 {
-		more = fmt.Sprintf(" and %d more", n)
-	}
-	return fmt.Sprintf("the %s registry does not know the schema ids in the last records of %d topics (%s%s): is it the right registry? "+
-		"If the records are results of another pipeline, say registry: sink in the source. If nobody can read them, exclude the topics", e.registry, len(e.topics), shown, more)
+	return fmt.Sprintf("the %s registry does not know the schema ids in the last records of %d topics (%s): is it the right registry? "+
+		"If the records are results of another pipeline, say registry: sink in the source. If nobody can read them, exclude the topics", e.registry, len(e.topics), words.List(e.topics, 5))
 }

@@ -5,15 +5,16 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/spec"
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file keeps patterns from taking the results and dead letters of other specs. A pattern that
@@ -142,6 +143,6 @@ func skip(c *check, all Topics, with content, message string) {
 		}
 	}
 	if len(news) > 0 {
-		c.warn(finding.OutputsSkipped, c.topicsPath(news[0].Source), message, "topics", stream.Few(news.Names()))
+		c.warn(finding.OutputsSkipped, c.topicsPath(news[0].Source), message, "topics", words.Few(news.Names()))
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -52,7 +53,7 @@ func repeated(c *check, sinks map[string]*written) error {
 	}
 	w, more := sinks[names[0]], ""
 	if len(names) > 1 {
-		more = fmt.Sprintf(" (so do %s)", strings.Join(stream.Few(names[1:]), ", "))
+		more = fmt.Sprintf(" (so do %s)", strings.Join(words.Few(names[1:]), ", "))
 	}
 	after := planner.Open(c.plan).Undecided(last + int64(time.Millisecond) - 1)
 	flags := fmt.Sprintf("--start with a time after its last result, such as --start %s", time.Unix(0, after).UTC().Format(time.RFC3339Nano))

@@ -6,13 +6,15 @@ import (
 	"errors"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // leastStateRetention is what a state topic needs: state in use is written again after one day.
@@ -40,7 +42,7 @@ func (c *check) checkState(ctx context.Context) error {
 	}
 	if c.report.State = name; len(expiring) > 0 {
 		c.warn(finding.SnapshotsRequired, "window", "the source does not keep its records long enough to read open windows again, so they are saved in snapshots; workers must not be down for longer than the retention",
-			"topics", stream.Few(expiring.Names()), "retention", expiring[0].Expires, "state_topic", name)
+			"topics", words.Few(expiring.Names()), "retention", expiring[0].Expires, "state_topic", name)
 	}
 	if wrong, ok := errors.AsType[*coded](err); ok {
 		return c.refuse(wrong.code, wrong.path, err)

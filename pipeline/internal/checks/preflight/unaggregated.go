@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -57,10 +58,10 @@ func logTaken(c *check, all Topics) {
 	}
 	for source, known := range schemas {
 		if taken := plan.Taken(source, known...); len(known) > 0 && len(taken) > 0 {
-			c.log(slog.LevelInfo, "operations are computed of these fields", "fields", stream.Few(taken))
+			c.log(slog.LevelInfo, "operations are computed of these fields", "fields", words.Few(taken))
 		}
 	}
 	if len(bare) > 0 {
-		c.warn(finding.NothingAggregated, "operations", "no field of these topics is aggregated", "topics", stream.Few(bare))
+		c.warn(finding.NothingAggregated, "operations", "no field of these topics is aggregated", "topics", words.Few(bare))
 	}
 }

@@ -7,13 +7,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file finds how far the windows of the plan are written in sinks, whoever wrote them: this pipeline,
@@ -156,6 +158,6 @@ func warnOfShared(c *check, sink string, w *written) {
 	}
 	if len(names) > 0 {
 		c.warn(finding.SinkShared, "sink.topic", "the sink has other results too, so its consumers get several kinds; to keep them apart, write to another sink.topic",
-			"sink", sink, "written_by", stream.Few(names))
+			"sink", sink, "written_by", words.Few(names))
 	}
 }

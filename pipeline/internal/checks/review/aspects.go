@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -142,5 +143,5 @@ func (d *deployed) windowText(p spec.Pipeline, length time.Duration) string {
 	if length == next.Size || length >= day-time.Hour {
 		return ""
 	}
-	return duration(length)
+	return words.Duration(length)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -104,7 +105,7 @@ func (v *version) topicText(t *topic) string {
 	if len(t.types) > 0 {
 		format = formats.OfSchema(t.types[0]).Title
 	}
-	text := format + ", " + plural(t.partitions, "partition")
+	text := format + ", " + words.Count(t.partitions, "partition")
 	switch {
 	case t.rate >= 10:
 		text += fmt.Sprintf(", %.0f records/s", t.rate)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -43,6 +44,6 @@ func (c *change) checkLimits() {
 
 func (c *change) checkGrace(old time.Duration) {
 	if next := c.next.Spec.Window.Grace; next < old {
-		c.report(finding.New(finding.LimitTightened, "grace %s: records that come more than %s after their window can be late", arrow(duration(old), duration(next)), duration(next)), "window.grace")
+		c.report(finding.New(finding.LimitTightened, "grace %s: records that come more than %s after their window can be late", arrow(words.Duration(old), words.Duration(next)), words.Duration(next)), "window.grace")
 	}
 }

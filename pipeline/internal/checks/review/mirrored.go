@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 )
 
 // This file finds sources that a replicator copies from another cluster. Their partitions pause for
@@ -111,17 +113,17 @@ func (v *version) mirroredSources() []finding.Finding {
 	if len(copies) == 0 || v.hasSetting("idle") {
 		return nil
 	}
-	verb, otherwise := "may be", ". If not, write idle: "+duration(v.Spec.Idle)
+	verb, otherwise := "may be", ". If not, write idle: "+words.Duration(v.Spec.Idle)
 	if certain := slices.DeleteFunc(slices.Clone(copies), func(t *topic) bool { return !t.mirrored.certain }); len(certain) > 0 {
 		copies, verb, otherwise = certain, "is", ""
 	}
 	subject := copies[0].name
 	if len(copies) > 1 {
-		subject += ", like " + plural(len(copies)-1, "more topic") + ","
+		subject += ", like " + words.Count(len(copies)-1, "more topic") + ","
 	}
 	f := finding.New(finding.SourceMirrored, "%s %s mirrored from another cluster: %s. When a worker of the replicator dies, partitions pause for minutes, "+
 		"and after the default idle of %s windows are written without their records. For a mirrored source, write idle: 15m%s",
-		subject, verb, copies[0].mirrored.evidence, duration(v.Spec.Idle), otherwise)
+		subject, verb, copies[0].mirrored.evidence, words.Duration(v.Spec.Idle), otherwise)
 	return []finding.Finding{f.At(v.Spec, topicsPath(v.Spec.Sources[copies[0].source]))}
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
@@ -20,7 +21,7 @@ func (w *online) checkNewSinks(ctx context.Context, versions []*version) {
 		sink := v.Spec.Sink
 		if sink.Replication > 1 {
 			if n, err := brokers(); err == nil && n < sink.Replication {
-				f := finding.New(finding.SinkInvalid, "sink.replication is %d, but the cluster has %s. Lower it, or leave it out", sink.Replication, plural(n, "broker"))
+				f := finding.New(finding.SinkInvalid, "sink.replication is %d, but the cluster has %s. Lower it, or leave it out", sink.Replication, words.Count(n, "broker"))
 				v.findings = append(v.findings, f.At(v.Spec, "sink.replication"))
 			}
 		}

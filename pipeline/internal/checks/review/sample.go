@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -38,7 +39,7 @@ func (v *version) sampleFindings() (found []finding.Finding) {
 	case s.Used == 0 && s.Bad > s.Filtered:
 		found = append(found, finding.New(finding.OnlyBadRecords, "%s can use no recent record: %s", v.Spec.Name, v.badText()).On(s.FirstBad.Partition.Topic).At(v.Spec, v.badPath()))
 	case s.Used == 0:
-		found = append(found, finding.New(finding.NoResults, "%s would write nothing: it leaves out all of the last %s", v.Spec.Name, plural(s.Records(), "record")).At(v.Spec, source.Path+".where"))
+		found = append(found, finding.New(finding.NoResults, "%s would write nothing: it leaves out all of the last %s", v.Spec.Name, words.Count(s.Records(), "record")).At(v.Spec, source.Path+".where"))
 	default:
 		found = slices.Concat(found, v.silentSources(), v.lateRecords())
 	}
@@ -70,7 +71,7 @@ func (v *version) silentSources() (found []finding.Finding) {
 	}
 	for i, s := range v.Spec.Sources {
 		if used[i] == 0 && filtered[i] > 0 {
-			found = append(found, finding.New(finding.NoResults, "%s adds nothing to the results: it leaves out all of its last %s", s.Path, plural(filtered[i], "record")).At(v.Spec, s.Path+".where"))
+			found = append(found, finding.New(finding.NoResults, "%s adds nothing to the results: it leaves out all of its last %s", s.Path, words.Count(filtered[i], "record")).At(v.Spec, s.Path+".where"))
 		}
 	}
 	return found
@@ -79,7 +80,7 @@ func (v *version) silentSources() (found []finding.Finding) {
 func (v *version) badText() string {
 	s := v.sample
 	return fmt.Sprintf("%d of the last %s are bad, such as offset %d of %s, partition %d: %s",
-		s.Bad, plural(s.Records(), "record"), s.FirstBad.Offset, s.FirstBad.Partition.Topic, s.FirstBad.Partition.ID, s.FirstBad.Reason)
+		s.Bad, words.Count(s.Records(), "record"), s.FirstBad.Offset, s.FirstBad.Partition.Topic, s.FirstBad.Partition.ID, s.FirstBad.Reason)
 }
 
 // badPath returns the setting that probably makes records bad.
@@ -167,7 +168,7 @@ func (c *change) describeSample() {
 		c.detail("sample", "no records to try")
 		return
 	}
-	text := fmt.Sprintf("last %s: %d used", plural(s.Records(), "record"), s.Used)
+	text := fmt.Sprintf("last %s: %d used", words.Count(s.Records(), "record"), s.Used)
 	if s.Filtered > 0 {
 		text += fmt.Sprintf(", %d filtered", s.Filtered)
 	}
@@ -177,9 +178,9 @@ func (c *change) describeSample() {
 	if s.Bad > 0 {
 		text += fmt.Sprintf(", %d bad", s.Bad)
 	}
-	text += ", " + plural(s.Results(), "result")
+	text += ", " + words.Count(s.Results(), "result")
 	if c.base != nil && c.base.sample != nil && (c.base.sample.Used != s.Used || c.base.sample.Results() != s.Results()) {
-		text += fmt.Sprintf(" (before: %d used, %s)", c.base.sample.Used, plural(c.base.sample.Results(), "result"))
+		text += fmt.Sprintf(" (before: %d used, %s)", c.base.sample.Used, words.Count(c.base.sample.Results(), "result"))
 	}
 	c.detail("sample", "%s", text)
 }

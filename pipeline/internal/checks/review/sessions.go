@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -17,7 +18,7 @@ func (v *version) lateRecords() []finding.Finding {
 		return nil
 	}
 	f := finding.New(finding.LateRecords, "%d of the last %s are late: they are more than window.grace (%s) behind a record before them in their partition",
-		s.Late, plural(s.Records(), "record"), duration(v.Spec.Window.Grace))
+		s.Late, words.Count(s.Records(), "record"), words.Duration(v.Spec.Window.Grace))
 	if 100*s.Late < s.Records() {
 		f.Severity = finding.Note
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -31,7 +32,7 @@ func settingsOf(p spec.Pipeline) []setting {
 		{"max_gap", gapText(p.MaxGap)},
 		{"window.empty", fmt.Sprint(p.Window.Empty)},
 		{"window", windowText(p.Window)},
-		{"window.grace", duration(p.Window.Grace)},
+		{"window.grace", words.Duration(p.Window.Grace)},
 		{"rollups", sequence(rollupNames(p))},
 		{"operations", sequence(p.Operations)},
 	}...)
@@ -40,7 +41,7 @@ func settingsOf(p spec.Pipeline) []setting {
 		{"min_sample_size", fmt.Sprint(p.MinSample)},
 		{"small_sample", string(p.SmallSample)},
 		{"idle", idleText(p.Idle)},
-		{"max_future", duration(p.MaxFuture)},
+		{"max_future", words.Duration(p.MaxFuture)},
 		{"max_replay", fmt.Sprint(p.MaxReplay)},
 		{"max_groups", fmt.Sprint(p.MaxGroups)},
 		{"max_samples", fmt.Sprint(p.MaxSamples)},
@@ -151,14 +152,14 @@ func idleText(d time.Duration) string {
 	if d == 0 {
 		return "off"
 	}
-	return duration(d)
+	return words.Duration(d)
 }
 
 func gapText(d time.Duration) string {
 	if d == 0 {
 		return ""
 	}
-	return duration(d)
+	return words.Duration(d)
 }
 
 func startText(s spec.Start) string {
@@ -166,7 +167,7 @@ func startText(s spec.Start) string {
 	case spec.StartTime:
 		return s.Time.UTC().Format(time.RFC3339Nano)
 	case spec.StartAgo:
-		return "-" + duration(s.Ago)
+		return "-" + words.Duration(s.Ago)
 	}
 	return string(s.Kind)
 }
@@ -174,9 +175,9 @@ func startText(s spec.Start) string {
 // windowText describes where windows lie. It leaves grace out.
 func windowText(w spec.Window) string {
 	if w.Session+w.Max > 0 {
-		return "session " + duration(w.Session) + " max " + duration(w.Max)
+		return "session " + words.Duration(w.Session) + " max " + words.Duration(w.Max)
 	}
-	text := duration(w.Size)
+	text := words.Duration(w.Size)
 	if w.Spans != nil {
 		return spansText(w.Spans)
 	}
@@ -184,10 +185,10 @@ func windowText(w spec.Window) string {
 		text = w.Length()
 	}
 	if w.Advance > 0 && w.Advance < w.Size {
-		text += " every " + duration(w.Advance)
+		text += " every " + words.Duration(w.Advance)
 	}
 	if w.Offset > 0 {
-		text += " offset " + duration(w.Offset)
+		text += " offset " + words.Duration(w.Offset)
 	}
 	if w.Timezone != nil {
 		text += " in " + w.Timezone.String()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -15,7 +16,7 @@ func spansText(s *spec.Spans) string {
 		}
 		return fmt.Sprintf("%s (%s)", t.Field, t.Unit)
 	}
-	text := fmt.Sprintf("from %s start %s end %s scale %s wait %s", s.Topic(), bound(s.Start), bound(s.End), s.Scale, duration(s.Wait))
+	text := fmt.Sprintf("from %s start %s end %s scale %s wait %s", s.Topic(), bound(s.Start), bound(s.End), s.Scale, words.Duration(s.Wait))
 	add := func(given bool, name string, value any) {
 		if given {
 			text += fmt.Sprintf(" %s %v", name, value)

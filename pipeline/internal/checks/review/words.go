@@ -5,20 +5,14 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
-	"time"
+
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // This file writes lists and numbers for messages.
 
 // list joins names, and shortens a long list.
-func list(names []string) string {
-	const most = 8
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most-1], ", "), len(names)-most+1)
-	}
-	return strings.Join(names, ", ")
-}
+func list(names []string) string { return words.List(names, 8) }
 
 // without returns the names that are not among others, each once.
 func without(names, others []string) (left []string) {
@@ -38,13 +32,6 @@ func sorted(names []string) []string { return slices.Compact(slices.Sorted(slice
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-func plural[N int | int64](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
 // about rounds a large number.
 func about(n int64) string {
 	switch {
@@ -61,16 +48,4 @@ func number(v float64) string {
 		return "null"
 	}
 	return fmt.Sprintf("%.10g", v)
-}
-
-// duration writes 1h, not 1h0m0s.
-func duration(d time.Duration) string {
-	text := d.String()
-	if strings.HasSuffix(text, "m0s") {
-		text = strings.TrimSuffix(text, "0s")
-	}
-	if strings.HasSuffix(text, "h0m") {
-		text = strings.TrimSuffix(text, "0m")
-	}
-	return text
 }

@@ -4,10 +4,11 @@ package survey
 
 import (
 	"fmt"
-	"strconv"
+	"math"
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/draft"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -18,7 +19,7 @@ const rate = "per_second"
 func (p *proposal) write() string {
 	var s draft.Spec
 	s.Comment("Proposed by aggrun init from the last %s of %s. Check its guesses, then try aggrun plan -f FILE and aggrun run -f FILE.",
-		plural(float64(p.records), "record"), p.topic)
+		words.Count(p.records, "record"), p.topic)
 	if p.unreadable > 0 {
 		s.Comment("%d of them have another format, or are damaged. Such records become dead letters.", p.unreadable)
 	}
@@ -36,7 +37,7 @@ func (p *proposal) write() string {
 
 func (p *proposal) name() string {
 	if p.has(otherSink) {
-		return draft.PipelineName(p.topic) + "-" + draft.Duration(p.size)
+		return draft.PipelineName(p.topic) + "-" + words.Duration(p.size)
 	}
 	return draft.PipelineName(p.topic)
 }
@@ -146,7 +147,7 @@ func (p *proposal) writeGroups(s *draft.Spec) {
 func (p *proposal) writeWindow(s *draft.Spec) {
 	switch rows := p.perSecond * p.size.Seconds(); {
 	case rows >= 1:
-		s.Comment("At the rate of the sample, a window has about %s.", plural(rows, "row"))
+		s.Comment("At the rate of the sample, a window has about %s.", words.Count(int64(math.RoundToEven(rows)), "row"))
 	case rows > 0:
 		s.Comment("At the rate of the sample, some windows have no row, and so no result.")
 	default:
@@ -156,11 +157,11 @@ func (p *proposal) writeWindow(s *draft.Spec) {
 		s.Comment("The retention of the topic allows no longer one.")
 	}
 	if p.grace == graces[0] {
-		s.Set("window", draft.Duration(p.size))
+		s.Set("window", words.Duration(p.size))
 		return
 	}
 	s.Comment("Records come out of order, so results wait for grace.")
-	s.Set("window", fmt.Sprintf("{size: %s, grace: %s}", draft.Duration(p.size), draft.Duration(p.grace)))
+	s.Set("window", fmt.Sprintf("{size: %s, grace: %s}", words.Duration(p.size), words.Duration(p.grace)))
 }
 
 func (p *proposal) writeResults(s *draft.Spec) {
@@ -198,17 +199,4 @@ func (p *proposal) writeSink(s *draft.Spec) {
 }
 
 // few lists names for a comment.
-func few(names []string) string {
-	const most = 12
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
-}
-
-func plural(n float64, noun string) string {
-	if text := strconv.FormatFloat(n, 'f', 0, 64); text != "1" {
-		return text + " " + noun + "s"
-	}
-	return "1 " + noun
-}
+func few(names []string) string { return words.List(names, 12) }

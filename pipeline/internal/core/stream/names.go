@@ -47,12 +47,3 @@ func plain(text string) string {
 	}
 	return b.String()
 }
-
-// Few shortens a list for a line of the log.
-func Few(names []string) []string {
-	const most = 20
-	if len(names) <= most {
-		return names
-	}
-	return append(names[:most:most], fmt.Sprintf("and %d more", len(names)-most))
-}

@@ -7,7 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/internal/offline"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
@@ -16,7 +19,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/results"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file runs one test.
@@ -222,7 +224,7 @@ func (r *run) tally(kind string, want tally, got []loss) (failures []spec.Error)
 	}
 	advice := ""
 	if want.n > 0 {
-		failures = append(failures, want.errorf("expected %s, got %d", plural(want.n, kind+" record"), len(got)))
+		failures = append(failures, want.errorf("expected %s, got %d", words.Count(want.n, kind+" record"), len(got)))
 	} else {
 		advice = fmt.Sprintf("; if that is intended, write %s: %d in the test", kind, len(got))
 	}

@@ -2,7 +2,6 @@ package spectest
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"path"
 	"path/filepath"
@@ -177,11 +176,4 @@ func (t *test) failures(err error) []spec.Error {
 		return []spec.Error{e}
 	}
 	return []spec.Error{t.errorf("%v", err)}
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

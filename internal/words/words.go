@@ -1,0 +1,62 @@
+// Package words writes the small parts of messages, so that all commands, logs and pages write them
+// alike: a count with its noun, a long list, a duration, and text of others that goes to a terminal.
+//
+// Every package may import it, the core too. So it is pure, and uses only the type Duration of package
+// time.
+package words
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Count writes a number with its noun: 1 record, 2 records.
+func Count[N int | int64](n N, noun string) string {
+	return strconv.FormatInt(int64(n), 10) + " " + Noun(n, noun)
+}
+
+// Noun returns the form of a regular noun that follows the number n.
+func Noun[N int | int64](n N, noun string) string {
+	if n == 1 {
+		return noun
+	}
+	return noun + "s"
+}
+
+// More stands for n items that a list leaves out.
+func More(n int) string { return fmt.Sprintf("and %d more", n) }
+
+// List joins the first most names, and counts the others: a, b and 3 more.
+func List(names []string, most int) string {
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return strings.Join(names[:most], ", ") + " " + More(len(names)-most)
+}
+
+// Few shortens a list for an attribute of the log. It does not change names.
+func Few(names []string) []string {
+	const most = 20
+	if len(names) <= most {
+		return names
+	}
+	return append(names[:most:most], More(len(names)-most))
+}
+
+// Duration writes d as a spec does: 1h, not 1h0m0s. It uses the largest of days, hours and minutes that
+// divides d, and otherwise Go's form, such as 1m30s.
+//
+// The names of sink topics contain this text (see spec.Window.Length), so it must never change.
+func Duration(d time.Duration) string {
+	for _, unit := range []struct {
+		name string
+		size time.Duration
+	}{{"d", 24 * time.Hour}, {"h", time.Hour}, {"m", time.Minute}} {
+		if d > 0 && d%unit.size == 0 {
+			return strconv.FormatInt(int64(d/unit.size), 10) + unit.name
+		}
+	}
+	return d.String()
+}
