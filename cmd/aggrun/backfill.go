@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/collector"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/kafka"
@@ -47,7 +48,7 @@ interruption, run the same command again: it writes only what is still missing.`
 // backfillOptions are the flags of backfill.
 type backfillOptions struct {
 	specs
-	connection
+	connection.Flags
 	logging
 	only                   []string
 	group                  groupFlag
@@ -69,8 +70,8 @@ func (o *backfillOptions) bind(fs *pflag.FlagSet) {
 	o.group.bind(fs, "the --group `NAME` of aggrun run")
 	o.bindLog(fs, "warn")
 	o.bindVM(fs)
-	o.bindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
-	o.bindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
+	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
+	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
 }
 
 func (o *backfillOptions) run(ctx context.Context, s streams) error {
@@ -93,11 +94,11 @@ func (o *backfillOptions) run(ctx context.Context, s streams) error {
 	meter.Log = (&logging{level: choice{word: "info"}, format: o.format}).logger(meter)
 	request.Progress = func(p kafka.BackfillProgress) { meter.Show(p.Pipeline, p.Step, p.Done, p.Total) }
 	cfg := kafka.Config{Group: o.group.over(loaded), Writers: all, Log: o.logger(meter), Fatal: fatal(s), Timing: timing}
-	if err := o.over(&cfg, loaded, s); err != nil {
+	if err := o.Over(&cfg, loaded, s.env); err != nil {
 		return err
 	}
 	if len(cfg.Brokers) == 0 {
-		return errNoBrokers
+		return connection.ErrNoBrokers
 	}
 	if err := withFailpoints(&cfg, s.env); err != nil {
 		return err

@@ -15,6 +15,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/bench"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/embedded"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -65,7 +67,7 @@ func completeWork(*cobra.Command, []string, string) ([]cobra.Completion, cobra.S
 // benchOptions are the flags of bench.
 type benchOptions struct {
 	specs
-	connection
+	connection.Flags
 	logging
 	work       string
 	only       string
@@ -99,13 +101,13 @@ func (o *benchOptions) bind(fs *pflag.FlagSet) {
 	o.specs.bind(fs)
 	fs.StringVar(&o.only, "only", "", "if the spec has several pipelines, measure `NAME`")
 	fs.IntVar(&o.idle, "idle", 0, "measure also with `N` idle pipelines in the same process")
-	under("Load", fs, o.bindLoad)
-	under(troubleshooting, fs, func(fs *pflag.FlagSet) {
+	flags.Under("Load", fs, o.bindLoad)
+	flags.Under(troubleshooting, fs, func(fs *pflag.FlagSet) {
 		fs.StringVar(&o.profile, "profile", "", "write a CPU profile of every process to the folder `DIR`")
 	})
 	o.bindVM(fs)
 	o.bindLog(fs, "warn")
-	o.bindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
+	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
 	fs.StringVar(&o.job, benchJob, "", "the job that the bench gave to this process")
 	_ = fs.MarkHidden(benchJob) // the flag exists
 }
@@ -252,7 +254,7 @@ func (o *benchOptions) change(l *bench.Load) {
 // cluster sets c to the cluster that was named, or to an embedded one. stop ends
 // the embedded one.
 func (o *benchOptions) cluster(c *bench.Cluster) (where string, stop func(), err error) {
-	if len(o.brokers) == 0 {
+	if len(o.Brokers) == 0 {
 		e, err := embedded.Start(embedded.Options{})
 		if err != nil {
 			return "", nil, err
@@ -262,13 +264,13 @@ func (o *benchOptions) cluster(c *bench.Cluster) (where string, stop func(), err
 	}
 	switch {
 	case o.written.word == string(spec.FormatJSON): // no registry is needed
-	case o.source == "":
+	case o.SourceURL == "":
 		return "", nil, errors.New("no source registry: give --source-registry or AGGRUN_SOURCE_REGISTRY; --format json needs none")
-	case o.sink == "":
+	case o.SinkURL == "":
 		return "", nil, errors.New("no sink registry: give --sink-registry or AGGRUN_SINK_REGISTRY; it may be the source registry")
 	}
-	*c = bench.Cluster{Brokers: o.brokers, Source: o.source, Sink: o.sink}
-	return o.brokers.String(), func() {}, nil
+	*c = bench.Cluster{Brokers: o.Brokers, Source: o.SourceURL, Sink: o.SinkURL}
+	return o.Brokers.String(), func() {}, nil
 }
 
 // report writes the table and the JSON. Only one of them can go to stdout.

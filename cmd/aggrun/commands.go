@@ -4,12 +4,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/pipeline"
 )
+
+// patience bounds how long a cluster may take to answer a request of a command.
+const patience = 30 * time.Second
 
 // streams is where a command writes its output, and its environment.
 type streams struct {
@@ -58,7 +63,7 @@ percentile of every 10 seconds, say. A few lines of YAML describe them.`,
 			}
 			return unknownCommand(root, args[0])
 		},
-		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return fromEnvironment(c.Flags(), s.env) },
+		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return flags.FromEnvironment(c.Flags(), s.env) },
 	}
 	root.SetOut(s.out)
 	root.SetErr(s.err)

@@ -1,31 +1,11 @@
 package main
 
 import (
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
 )
-
-func TestAddresses(t *testing.T) {
-	for text, want := range map[string][]string{
-		"a:9092":                        {"a:9092"},
-		"a:9092, b:9092":                {"a:9092", "b:9092"},
-		"kafka://a:9092;kafka://b:9092": {"a:9092", "b:9092"},
-		"kafka://a/,":                   {"a"},
-	} {
-		var a addresses
-		if err := a.Set(text); err != nil || !slices.Equal(a, want) {
-			t.Errorf("%s: %q, %v; want %q", text, a, err, want)
-		}
-	}
-	for _, text := range []string{"", " , ", "kafka://"} {
-		if err := new(addresses).Set(text); err == nil {
-			t.Errorf("%q is taken", text)
-		}
-	}
-}
 
 func TestSilences(t *testing.T) {
 	for text, want := range map[string]example.Silence{

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -13,7 +14,7 @@ type groupFlag struct{ flag *pflag.Flag }
 
 func (g *groupFlag) bind(fs *pflag.FlagSet, usage string) {
 	fs.String("group", "aggrun", usage)
-	orEnvironment(fs, "group", "AGGRUN_GROUP")
+	flags.OrEnvironment(fs, "group", "AGGRUN_GROUP")
 	g.flag = fs.Lookup("group")
 }
 

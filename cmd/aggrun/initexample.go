@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -33,7 +34,7 @@ that exist stay as they are.`,
 
 // exampleTopics says which example topics a command works on.
 type exampleTopics struct {
-	connection
+	connection.Flags
 	name    string
 	topics  int
 	records choice
@@ -45,8 +46,8 @@ func (o *exampleTopics) bind(fs *pflag.FlagSet) {
 	fs.IntVar(&o.topics, "topics", 10, "`N` topics")
 	o.records = recordFormat()
 	fs.Var(&o.records, formatFlag, "format of the records: Avro, with a schema in the source registry, or plain JSON")
-	o.bindAddresses(fs, spec.SourceRegistry)
-	o.bindSecurity(fs, spec.SourceRegistry)
+	o.BindAddresses(fs, spec.SourceRegistry)
+	o.BindSecurity(fs, spec.SourceRegistry)
 }
 
 // plain reports whether the records are plain JSON, which needs no registry.
@@ -55,20 +56,20 @@ func (o *exampleTopics) plain() bool { return o.records.word == string(spec.Form
 // check reports missing flags, and returns the source and its topics.
 func (o *exampleTopics) check(s streams) (example.Source, []example.Topic, error) {
 	switch {
-	case len(o.brokers) == 0:
+	case len(o.Brokers) == 0:
 		return example.Source{}, nil, errors.New("no brokers: give --brokers or AGGRUN_BROKERS")
-	case o.source == "" && !o.plain():
+	case o.SourceURL == "" && !o.plain():
 		return example.Source{}, nil, errors.New("no source registry: give --source-registry or AGGRUN_SOURCE_REGISTRY; --format json needs none")
 	case o.topics < 1 || o.topics > 1000:
 		return example.Source{}, nil, fmt.Errorf("--topics %d: want 1 to 1000", o.topics)
 	case o.fields < 1 || o.fields > 1000:
 		return example.Source{}, nil, fmt.Errorf("--fields %d: want 1 to 1000", o.fields)
 	}
-	cluster, err := o.cluster(nil, s, nil)
+	cluster, err := o.Cluster(nil, s.env, nil)
 	if err != nil {
 		return example.Source{}, nil, err
 	}
-	registry, err := o.registry(spec.SourceRegistry, nil, s, nil)
+	registry, err := o.Registry(spec.SourceRegistry, nil, s.env, nil)
 	if err != nil {
 		return example.Source{}, nil, err
 	}

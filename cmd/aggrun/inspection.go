@@ -3,6 +3,7 @@ package main
 import (
 	"github.com/spf13/pflag"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -10,7 +11,7 @@ import (
 // inspection has the flags of commands that look at the cluster of some specs as a worker would.
 type inspection struct {
 	specs
-	connection
+	connection.Flags
 	logging
 	group groupFlag
 }
@@ -18,14 +19,14 @@ type inspection struct {
 func (o *inspection) bindCluster(fs *pflag.FlagSet) {
 	o.group.bind(fs, "the --group `NAME` of aggrun run")
 	o.bindLog(fs, "error")
-	o.bindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
-	o.bindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
+	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
+	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
 }
 
 func (o *inspection) config(loaded *spec.Spec, s streams) (kafka.Config, error) {
 	cfg := kafka.Config{Group: o.group.over(loaded), Log: o.logger(s.err), Timing: timing}
-	if err := o.over(&cfg, loaded, s); err != nil || len(cfg.Brokers) > 0 {
+	if err := o.Over(&cfg, loaded, s.env); err != nil || len(cfg.Brokers) > 0 {
 		return cfg, err
 	}
-	return cfg, errNoBrokers
+	return cfg, connection.ErrNoBrokers
 }

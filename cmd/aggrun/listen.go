@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/dashboard/page"
@@ -36,11 +37,11 @@ func (l *listening) bindListen(fs *pflag.FlagSet) {
 	if l.always {
 		usage += "; by default 8080, or a free port if that is taken"
 	}
-	under(troubleshooting, fs, func(fs *pflag.FlagSet) {
+	flags.Under(troubleshooting, fs, func(fs *pflag.FlagSet) {
 		fs.StringVar(&l.address, "listen", "", usage)
-		orEnvironment(fs, "listen", "AGGRUN_LISTEN")
+		flags.OrEnvironment(fs, "listen", "AGGRUN_LISTEN")
 		fs.BoolVar(&l.partitions, "partition-metrics", false, "metrics of each partition and sink, instead of one value for a pipeline")
-		orEnvironment(fs, "partition-metrics", "AGGRUN_PARTITION_METRICS")
+		flags.OrEnvironment(fs, "partition-metrics", "AGGRUN_PARTITION_METRICS")
 	})
 }
 

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 )
 
 // logging says how much is logged to stderr while the command works, and in which
@@ -18,11 +20,11 @@ type logging struct {
 func (l *logging) bindLog(fs *pflag.FlagSet, level string) {
 	l.level = choice{level, []string{"debug", "info", "warn", "error"}}
 	l.format = choice{"text", []string{"text", "json"}}
-	under(troubleshooting, fs, func(fs *pflag.FlagSet) {
+	flags.Under(troubleshooting, fs, func(fs *pflag.FlagSet) {
 		fs.Var(&l.level, "log-level", "log messages of this level and above")
 		fs.Var(&l.format, "log-format", "format of log messages")
-		orEnvironment(fs, "log-level", "AGGRUN_LOG_LEVEL")
-		orEnvironment(fs, "log-format", "AGGRUN_LOG_FORMAT")
+		flags.OrEnvironment(fs, "log-level", "AGGRUN_LOG_LEVEL")
+		flags.OrEnvironment(fs, "log-format", "AGGRUN_LOG_FORMAT")
 	})
 }
 

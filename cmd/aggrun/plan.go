@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/render"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
@@ -118,7 +119,7 @@ func (o *planOptions) report(ctx context.Context, s streams) (*preview.Report, e
 		cfg.Registries[name] = r.URL
 	}
 	if !o.offline {
-		if cfg, err = o.config(loaded, s); errors.Is(err, errNoBrokers) {
+		if cfg, err = o.config(loaded, s); errors.Is(err, connection.ErrNoBrokers) {
 			err = fmt.Errorf("%w; or say --offline", err)
 		}
 		if err != nil {

@@ -6,12 +6,14 @@ import (
 	"net/http/pprof"
 
 	"github.com/spf13/pflag"
+
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 )
 
 func (l *listening) bindProfiles(fs *pflag.FlagSet) {
-	under(troubleshooting, fs, func(fs *pflag.FlagSet) {
+	flags.Under(troubleshooting, fs, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&l.profiles, "pprof", false, "with --listen: also serve Go's profiles of CPU, memory and goroutines at /debug/pprof/, without a login")
-		orEnvironment(fs, "pprof", "AGGRUN_PPROF")
+		flags.OrEnvironment(fs, "pprof", "AGGRUN_PPROF")
 	})
 }
 

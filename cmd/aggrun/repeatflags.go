@@ -5,6 +5,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -17,10 +19,10 @@ func repeatFlags(given *pflag.FlagSet) (args []string) {
 	wanted := pflag.NewFlagSet("", pflag.ContinueOnError)
 	new(specs).bind(wanted)
 	new(groupFlag).bind(wanted, "")
-	new(connection).bindAddresses(wanted, spec.SourceRegistry, spec.SinkRegistry)
-	new(connection).bindSecurity(wanted, spec.SourceRegistry, spec.SinkRegistry)
+	new(connection.Flags).BindAddresses(wanted, spec.SourceRegistry, spec.SinkRegistry)
+	new(connection.Flags).BindSecurity(wanted, spec.SourceRegistry, spec.SinkRegistry)
 	given.VisitAll(func(f *pflag.Flag) {
-		if f.Changed && wanted.Lookup(f.Name) != nil && f.Annotations[setByEnvironment] == nil {
+		if flags.OnCommandLine(f) && wanted.Lookup(f.Name) != nil {
 			args = append(args, argumentsOf(f)...)
 		}
 	})

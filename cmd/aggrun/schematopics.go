@@ -22,12 +22,12 @@ type topicSchemas struct {
 	into   string
 }
 
-func (o *topicSchemas) bind(flags *pflag.FlagSet) {
-	flags.BoolVar(&o.topics, "topics", false, "download the schemas of the topics that the specs of -f read")
-	flags.StringVar(&o.into, "into", "", "with --topics: the folder `DIR` for the files")
-	_ = cobra.MarkFlagDirname(flags, "into") // the flag exists
-	o.specs.bind(flags)
-	o.bindCluster(flags)
+func (o *topicSchemas) bind(fs *pflag.FlagSet) {
+	fs.BoolVar(&o.topics, "topics", false, "download the schemas of the topics that the specs of -f read")
+	fs.StringVar(&o.into, "into", "", "with --topics: the folder `DIR` for the files")
+	_ = cobra.MarkFlagDirname(fs, "into") // the flag exists
+	o.specs.bind(fs)
+	o.bindCluster(fs)
 }
 
 func (o *topicSchemas) wanted() bool { return o.topics || o.into != "" || len(o.paths) > 0 }

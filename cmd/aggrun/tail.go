@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline"
@@ -53,7 +54,7 @@ the time of a window as a date, and can be opened in a spreadsheet.`,
 // tailOptions are the flags of tail.
 type tailOptions struct {
 	specs
-	connection
+	connection.Flags
 	since  start
 	last   int
 	follow bool
@@ -67,8 +68,8 @@ func (o *tailOptions) bind(fs *pflag.FlagSet) {
 	fs.BoolVar(&o.follow, "follow", false, "then print new records as they come, until Ctrl-C")
 	o.format = choice{results.Formats[0], results.Formats}
 	fs.Var(&o.format, "format", "print a table, a JSON object a line, or CSV")
-	o.bindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
-	o.bindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
+	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
+	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
 }
 
 // ago is a start whose age may lack the minus sign.
@@ -96,12 +97,12 @@ func (o *tailOptions) run(ctx context.Context, s streams, name string) error {
 			return err
 		}
 	}
-	cluster, err := o.cluster(loaded, s, nil)
+	cluster, err := o.Cluster(loaded, s.env, nil)
 	if err != nil {
 		return err
 	}
 	if len(cluster.Brokers) == 0 {
-		return errNoBrokers
+		return connection.ErrNoBrokers
 	}
 	topics, err := clusterTopics(ctx, cluster)
 	if err != nil {
@@ -159,7 +160,7 @@ func (o *tailOptions) schemas(ctx context.Context, topic string, loaded *spec.Sp
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	for _, name := range []string{spec.SinkRegistry, spec.SourceRegistry} {
-		access, err := o.registry(name, loaded, s, nil)
+		access, err := o.Registry(name, loaded, s.env, nil)
 		if err != nil {
 			return nil, err
 		}

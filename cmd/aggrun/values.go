@@ -16,31 +16,6 @@ import (
 // This file defines the types of flags that are not plain texts, numbers or
 // durations.
 
-// addresses is a list of brokers. They may have a scheme, and semicolons between
-// them, as in the seed's KAFKA_BROKER_URL.
-type addresses []string
-
-func (a *addresses) String() string { return strings.Join(*a, ",") }
-func (a *addresses) Type() string   { return "HOST:PORT,..." }
-
-func (a *addresses) Set(text string) error {
-	var found []string
-	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ';' }) {
-		part = strings.TrimSpace(part)
-		if _, address, ok := strings.Cut(part, "://"); ok {
-			part = address
-		}
-		if part = strings.TrimSuffix(part, "/"); part != "" {
-			found = append(found, part)
-		}
-	}
-	if len(found) == 0 {
-		return errors.New("want HOST:PORT, several separated by commas")
-	}
-	*a = found
-	return nil
-}
-
 // start is a place to start reading. It is nil if the flag was not given.
 type start struct {
 	*spec.Start

@@ -1,4 +1,4 @@
-package main
+package connection
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -51,7 +52,7 @@ func (s *settings) bind(fs *pflag.FlagSet, path string, x *setting, usage string
 		usage += "; or put it into $" + strings.TrimSuffix(x.variable, "_FILE")
 	}
 	fs.StringVar(&x.text, x.flag, "", usage)
-	orEnvironment(fs, x.flag, x.variable)
+	flags.OrEnvironment(fs, x.flag, x.variable)
 }
 
 // over replaces a spec's value by that of a flag, if it was given.

@@ -1,4 +1,4 @@
-package main
+package connection
 
 import (
 	"errors"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -26,7 +27,7 @@ type kafkaSettings struct {
 func (k *kafkaSettings) bind(fs *pflag.FlagSet) {
 	k.settings, k.fs = settings{variables: "AGGRUN_", path: "kafka"}, fs
 	fs.BoolVar(&k.tls, "tls", false, "connect with TLS; the other --tls flags imply it")
-	orEnvironment(fs, "tls", "AGGRUN_TLS")
+	flags.OrEnvironment(fs, "tls", "AGGRUN_TLS")
 	k.tlsSettings(fs, "tls-")
 	k.text(fs, "sasl.mechanism", "sasl-mechanism", "log in with `MECHANISM`: "+mechanisms)
 	k.text(fs, "sasl.username", "sasl-username", "user `NAME` of the login, or the Kerberos principal")

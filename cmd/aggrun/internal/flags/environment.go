@@ -1,4 +1,4 @@
-package main
+package flags
 
 import (
 	"fmt"
@@ -13,16 +13,16 @@ const environment = "environment"
 // setByEnvironment annotates a flag that one of its variables has set.
 const setByEnvironment = "set by the environment"
 
-// orEnvironment lists the variables that can replace a flag. The first one that is
+// OrEnvironment lists the variables that can replace a flag. The first one that is
 // set and not empty counts. Flags override the environment, which overrides specs.
-func orEnvironment(fs *pflag.FlagSet, flag string, variables ...string) {
+func OrEnvironment(fs *pflag.FlagSet, flag string, variables ...string) {
 	if err := fs.SetAnnotation(flag, environment, variables); err != nil {
 		panic(err) // no such flag
 	}
 }
 
-// fromEnvironment sets the flags that are missing on the command line.
-func fromEnvironment(fs *pflag.FlagSet, env func(string) (string, bool)) error {
+// FromEnvironment sets the flags that are missing on the command line.
+func FromEnvironment(fs *pflag.FlagSet, env func(string) (string, bool)) error {
 	var failed error
 	fs.VisitAll(func(f *pflag.Flag) {
 		if f.Changed || failed != nil {
@@ -42,3 +42,9 @@ func fromEnvironment(fs *pflag.FlagSet, env func(string) (string, bool)) error {
 	})
 	return failed
 }
+
+// Variables returns the variables that can replace a flag.
+func Variables(f *pflag.Flag) []string { return f.Annotations[environment] }
+
+// OnCommandLine reports whether a flag was typed, rather than left out or set by a variable.
+func OnCommandLine(f *pflag.Flag) bool { return f.Changed && f.Annotations[setByEnvironment] == nil }

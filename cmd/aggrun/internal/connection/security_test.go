@@ -1,4 +1,4 @@
-package main
+package connection
 
 import (
 	"bytes"
@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
@@ -30,14 +31,14 @@ func variables(pairs ...string) func(string) (string, bool) {
 }
 
 // parsed fills settings from flags and an environment.
-func parsed(t *testing.T, bind func(*pflag.FlagSet), env func(string) (string, bool), flags ...string) {
+func parsed(t *testing.T, bind func(*pflag.FlagSet), env func(string) (string, bool), args ...string) {
 	t.Helper()
 	fs := pflag.NewFlagSet("x", pflag.ContinueOnError)
 	bind(fs)
-	if err := fs.Parse(flags); err != nil {
+	if err := fs.Parse(args); err != nil {
 		t.Fatal(err)
 	}
-	if err := fromEnvironment(fs, env); err != nil {
+	if err := flags.FromEnvironment(fs, env); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -170,20 +171,20 @@ func TestLoginFlagsOverTheSpec(t *testing.T) {
 func TestAnotherTokenServerOfARegistry(t *testing.T) {
 	oauth := spec.OAuth{TokenURL: "https://login/token", ClientID: spec.Name{Text: "a"}, ClientSecret: spec.Secret{Env: "S"}}
 	loaded := &spec.Spec{Registries: map[string]spec.Registry{spec.SourceRegistry: {URL: "https://registry", OAuth: oauth}}}
-	var c connection
+	var c Flags
 	env := variables("AGGRUN_SOURCE_REGISTRY_OAUTH_TOKEN_URL", "https://elsewhere/token")
-	parsed(t, func(fs *pflag.FlagSet) { c.bindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry) }, env)
-	err := c.over(new(kafka.Config), loaded, streams{env: env})
+	parsed(t, func(fs *pflag.FlagSet) { c.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry) }, env)
+	err := c.Over(new(kafka.Config), loaded, env)
 	if strings.Count(fmt.Sprint(err), "give its secret by --source-registry-oauth-client-secret-file") != 1 {
 		t.Errorf("want the advice once: %v", err)
 	}
 }
 
 func TestClientIDAndRack(t *testing.T) {
-	f := func(inSpec spec.Kafka, id, rack string, flags ...string) {
+	f := func(inSpec spec.Kafka, id, rack string, args ...string) {
 		t.Helper()
 		var k kafkaSettings
-		parsed(t, k.bind, variables(), flags...)
+		parsed(t, k.bind, variables(), args...)
 		made, err := k.cluster([]string{"127.0.0.1:1"}, &spec.Spec{Kafka: inSpec}, connect.Surroundings{Env: variables()})
 		if err != nil {
 			t.Fatal(err)

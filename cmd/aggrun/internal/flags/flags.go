@@ -1,0 +1,26 @@
+// Package flags adds to pflag what the flags of all commands have in common: headings in help,
+// variables of the environment, numbers with a range, and durations as a spec writes them.
+package flags
+
+import "github.com/spf13/pflag"
+
+// heading is the annotation with the heading of a flag in help.
+const heading = "heading"
+
+// Under declares flags that help shows together under a title. Flags with the same
+// title may be declared in several places.
+func Under(title string, fs *pflag.FlagSet, bind func(*pflag.FlagSet)) {
+	group := pflag.NewFlagSet(title, pflag.ContinueOnError)
+	group.SortFlags = false
+	bind(group)
+	group.VisitAll(func(f *pflag.Flag) { _ = group.SetAnnotation(f.Name, heading, []string{title}) }) // the flag exists
+	fs.AddFlagSet(group)
+}
+
+// Heading returns the title under which help shows a flag.
+func Heading(f *pflag.Flag) string {
+	if titles := f.Annotations[heading]; len(titles) > 0 {
+		return titles[0]
+	}
+	return "Flags"
+}
