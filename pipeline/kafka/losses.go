@@ -66,15 +66,15 @@ func (r *run) warnOfResets(w *engine.Worker) {
 	}
 }
 
-func (r *run) warnOfSize(l *losses, w *engine.Worker, last bool) {
-	current := w.Losses()
+func (r *run) warnOfSize(l *losses, size *engine.Size, last bool) {
+	current := size.Losses()
 	for why := range l.warned {
 		warned := &l.warned[why]
 		lost := l.before[why].Records + current[why].Records
 		if lost == warned.lost || !l.tells(engine.Reason(why)) || !last && time.Since(warned.at) < cluster.WarnEvery {
 			continue
 		}
-		all, read := l.before, sumOf(l.counts, w.Totals())
+		all, read := l.before, sumOf(l.counts, size.Totals())
 		all.Add(current)
 		what, advice := l.explain(engine.Reason(why), &all[why])
 		example := all[why].Example
@@ -85,7 +85,7 @@ func (r *run) warnOfSize(l *losses, w *engine.Worker, last bool) {
 		attrs := append(counts, "topic", example.Partition.Topic, "partition", example.Partition.ID,
 			"offset", example.Offset, "reason", example.Reason, "advice", advice)
 		if engine.Reason(why) == engine.Idle {
-			attrs = append(attrs, "repair", r.repair(&l.outage, w, &all[why]).Command)
+			attrs = append(attrs, "repair", r.repair(&l.outage, size, &all[why]).Command)
 		}
 		r.log.Warn(what, attrs...)
 		warned.at, warned.lost, warned.rows, warned.read = time.Now(), lost, all[why].Rows, read

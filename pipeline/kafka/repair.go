@@ -33,8 +33,8 @@ func (o *outage) add(g engine.Gap, now time.Time) {
 }
 
 // repair returns what to do about a loss to engine.Idle.
-func (r *run) repair(o *outage, w *engine.Worker, l *engine.Loss) *status.Repair {
-	o.add(engine.TakeGap(w), time.Now())
+func (r *run) repair(o *outage, size *engine.Size, l *engine.Loss) *status.Repair {
+	o.add(engine.TakeGap(size), time.Now())
 	from, to := time.Unix(0, o.From).UTC(), time.Unix(0, o.To).UTC()
 	flags := r.cfg.Flags
 	if flags == nil {

@@ -2,7 +2,7 @@ package engine
 
 import "math"
 
-// This file aligns the reading of a shard's partitions. C follows the slowest partition, and the
+// This file aligns the reading of a shard's partitions. Closed-through follows the slowest partition, and the
 // records of the others wait in open windows. When much waits, partitions that are far ahead are
 // paused until the slowest one comes near.
 //
@@ -25,20 +25,20 @@ const dryAfter = int64(10e9)
 
 // allowedLead gives how far ahead of the slowest partition, ns, the others may be while open
 // windows are crowded. A partition further ahead than far is paused, and it is read again at
-// near or less. far is twice the span of a window and its grace, since group states within that
-// distance have to be held anyway. near is half the span. If the values of exact quantiles crowd
-// the windows, far is the span itself. If these are more than max_samples, only the slowest
+// near or less. far is twice the length of a window and its grace, since group states within that
+// distance have to be held anyway. near is half that length. If the values of exact quantiles crowd
+// the windows, far is the length itself. If these are more than max_samples, only the slowest
 // partition is read, so that the values that are read ahead are never more than max_samples and
 // one fetch of each partition.
 func (s *shard) allowedLead() (far, near uint64) {
-	span := uint64(s.kind.span()) + uint64(s.plan.Grace)
+	length := uint64(s.kind.reach()) + uint64(s.plan.Grace)
 	switch {
 	case s.store.Full():
 		return 0, 0
 	case s.store.Overfull():
-		return span, span / 2
+		return length, length / 2
 	}
-	return 2*min(span, math.MaxUint64/4) + 1, span / 2
+	return 2*min(length, math.MaxUint64/4) + 1, length / 2
 }
 
 // align asks to pause the partitions that are far ahead of their shard's slowest while open
@@ -58,7 +58,7 @@ func (s *shard) align(now int64, r *Request) {
 		case p.paused && (roomy || lead <= near):
 			p.paused, p.activeSince, s.changed = false, now, true // if it is silent, its silence begins now
 			r.Resume = append(r.Resume, p.ID)
-		case crowded && lead > far && p.resumed && !p.paused && !s.replays(p) && !s.kind.holding(p) && !s.isIdle(p, now):
+		case crowded && lead > far && p.resumed && !p.paused && !s.replays(p) && !s.holding(p) && !s.isIdle(p, now):
 			p.paused, s.changed = true, true
 			r.Pause = append(r.Pause, p.ID)
 		}
@@ -79,7 +79,7 @@ func (s *shard) slowestWatermark(now int64) int64 {
 }
 
 // isDry reports whether a partition was read to its end, as far as that is known, and has
-// brought nothing for idle, or for ten seconds if idle is longer or off. C may have to wait for
+// brought nothing for idle, or for ten seconds if idle is longer or off. Windows may have to wait for
 // it longer than that, but pausing the others would not bring its records sooner.
 func (s *shard) isDry(p *partition, now int64) bool {
 	silence := dryAfter

@@ -145,7 +145,7 @@ func TestSkewedPartitions(t *testing.T) {
 func TestAlign(t *testing.T) {
 	const now = int64(1e18)
 	asked := stream.End{Stable: 10, High: 10, Asked: now}
-	behind := partition{resumed: true, activeSince: now, stopAt: stream.None, progress: progress{ends: stream.End{Stable: 99, High: 99, Asked: stream.None}}}
+	behind := partition{resumed: true, activeSince: now, bound: stream.None, progress: progress{ends: stream.End{Stable: 99, High: 99, Asked: stream.None}}}
 	far := behind
 	far.watermark = 100e9
 	with := func(p partition, change func(*partition)) partition { change(&p); return p }
@@ -165,21 +165,21 @@ func TestAlign(t *testing.T) {
 		"not read yet":                   {99, []partition{behind, with(far, func(p *partition) { p.resumed = false })}, "[] []"},
 		"replays":                        {99, []partition{behind, with(far, func(p *partition) { p.committed = 5 })}, "[] []"},
 		"ahead of one that replays":      {99, []partition{with(behind, func(p *partition) { p.committed = 5 }), far}, "[] [1]"},
-		"read to its end":                {99, []partition{behind, with(far, func(p *partition) { p.stopAt = 0 })}, "[] []"},
+		"read to its end":                {99, []partition{behind, with(far, func(p *partition) { p.bound = 0 })}, "[] []"},
 		"paused, crowded":                {99, []partition{behind, paused}, "[] []"},
 		"paused, neither":                {10, []partition{behind, paused}, "[] []"},
 		"paused, room":                   {5, []partition{behind, paused}, "[1] []"},
 		"the slowest is near":            {99, []partition{with(behind, func(p *partition) { p.watermark = 99.5e9 }), paused}, "[1] []"},
 		"the slowest is paused":          {99, []partition{far, with(paused, func(p *partition) { p.watermark = 1 })}, "[1] [0]"},
 		"both are paused":                {99, []partition{with(paused, func(p *partition) { p.watermark = 1 }), paused}, "[0] []"},
-		"the other was read to its stop": {99, []partition{with(behind, func(p *partition) { p.stopAt = 0 }), paused}, "[1] []"},
+		"the other was read to its stop": {99, []partition{with(behind, func(p *partition) { p.bound = 0 }), paused}, "[1] []"},
 		"the other is idle":              {99, []partition{with(behind, func(p *partition) { p.ends, p.applied, p.activeSince = asked, 10, now-10e9 }), paused}, "[1] []"},
 		"the other has nothing, so far":  {99, []partition{with(behind, func(p *partition) { p.ends, p.applied, p.activeSince = asked, 10, now-10e9+1 }), paused}, "[] []"},
 		"the other is only waited for":   {99, []partition{with(behind, func(p *partition) { p.applied, p.activeSince = 99, now-10e9 }), paused}, "[1] []"},
 		"the other is slow":              {99, []partition{with(behind, func(p *partition) { p.applied, p.activeSince = 98, now-3600e9 }), paused}, "[] []"},
 		"alone":                          {99, []partition{paused}, "[0] []"},
 	} {
-		sh := newShard(planner.Open(testkit.CompiledFor(t, planner.Options{Cells: 10})), "s", "s", nil)
+		sh := newShard(newCommon(planner.Open(testkit.CompiledFor(t, planner.Options{Cells: 10})), nil), "s", "s")
 		sh.store, sh.anyPaused = windows.NewStore(sh.plan), true
 		sh.store.Held = c.held
 		for i := range c.parts {

@@ -8,7 +8,7 @@ import (
 
 // This file applies batches to a shard.
 
-// scratch is the memory that applying a batch needs. The shards of a worker share it.
+// scratch is the memory that applying a batch needs. The shards of a size share it.
 type scratch struct {
 	ignored  []int32      // rows that say nothing about event time, ascending
 	view     stream.Batch // the other rows
@@ -16,21 +16,26 @@ type scratch struct {
 	accepted accepted
 	rows     []int32
 	now      int64 // when the batch came
-	declared declared
+}
+
+// take applies the records of a batch, as far as the gate lets them pass.
+func (s *shard) take(p *partition, b *stream.Batch, now int64) error {
+	if s.gate != nil {
+		return s.gate.take(p, b, now)
+	}
+	return s.apply(p, b, now)
 }
 
 // apply applies a batch of p's records, in offset order, each once. Records that were applied
 // before are skipped. Records that were committed before only rebuild windows.
 func (s *shard) apply(p *partition, b *stream.Batch, now int64) error {
-	if len(b.Fields) > len(s.fields[p.Source]) {
-		s.fields[p.Source] = b.Fields
-	}
+	s.noteFields(p, b.Fields)
 	if b.Next <= p.applied {
 		return nil
 	}
 	if p.wasIdle {
 		p.wasIdle = false
-		s.discardUncommitted() // the uncommitted C did not wait for this partition
+		s.discardUncommitted() // closed-through did not wait for this partition
 	}
 	s.noteSilence(p, b, now)
 	before := p.progress
@@ -80,7 +85,7 @@ func (s *shard) progressed(p *partition, before *progress, b *stream.Batch, now 
 func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) error {
 	apply := s.applyRun
 	if b.Several {
-		apply = s.kind.applyRecords
+		apply = s.applyRecords
 	}
 	for i := from; i < len(b.Offsets); {
 		live := b.Offsets[i] >= p.committed
@@ -104,7 +109,7 @@ func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) er
 }
 
 // applyRun applies rows [i, end), each of which is a record. They are all live or all replayed, under
-// one limit of event time. Only the committed C makes a record late. A closed window that waits for its
+// one limit of event time. Only committed-through makes a record late. A closed window that waits for its
 // commit still takes records, since a replay would take them too.
 func (s *shard) applyRun(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error {
 	until := i // the rows of [i, until) are not refused
@@ -139,13 +144,13 @@ func (s *shard) applyRun(p *partition, b *stream.Batch, i, end int, limit int64,
 	return nil
 }
 
-// sameSpan gives the end of the run of times from i on that lie in [first, last],
+// sameRange gives the end of the run of times from i on that lie in [first, last],
 // and the largest of them.
-func sameSpan(times []int64, i, end int, first, last int64) (j int, largest int64) {
+func sameRange(times []int64, i, end int, first, last int64) (j int, largest int64) {
 	largest = times[i]
-	span := uint64(last - first)
+	width := uint64(last - first)
 	for j, at := range times[i:end] {
-		if uint64(at-first) > span {
+		if uint64(at-first) > width {
 			return i + j, largest
 		}
 		largest = max(largest, at)
@@ -173,33 +178,19 @@ func (s *shard) applyPane(p *partition, b *stream.Batch, start int64, from, to i
 
 // applyPlaced applies rows of one pane, which have no open window if closed says so.
 func (s *shard) applyPlaced(p *partition, b *stream.Batch, start int64, closed bool, from, to int, live bool) error {
-	rows := s.store.Passing(p.Source, from, to)
-	n := rows.Length()
-	if live {
-		p.uncommitted.Filtered += int64(to - from - n)
-	}
+	rows := s.filter(p, from, to, live)
 	switch {
-	case n == 0:
+	case rows.Length() == 0:
 		return nil
-	case closed && live:
-		s.countLate(p, b, rows, s.plan.LastEnd(start))
-		return nil
-	case closed: // max_groups may have refused them while the pane was open; if not, the checkpoint has their times
-		for k := range n {
-			s.ignore(rows.At(k), rows.At(k)+1)
-		}
+	case closed:
+		s.applyLate(p, b, rows, s.plan.LastEnd(start), live)
 		return nil
 	}
 	refused := s.kind.accumulate(p, b, start, rows)
-	for _, r := range refused {
-		if s.ignore(r.Row, r.Row+1); !live {
-			continue
-		}
-		if err := s.rejectRow(p, b, r.Row, Grouping, r.Reason); err != nil {
-			return err
-		}
+	if err := s.refuseRows(p, b, refused, live); err != nil {
+		return err
 	}
-	n -= len(refused)
+	n := rows.Length() - len(refused)
 	if live {
 		p.uncommitted.Aggregated += int64(n)
 	}

@@ -5,93 +5,176 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-func (e Joining) apply(w *Worker) { w.retain(e.Owned) }
+// This file follows the assignment: which partitions are here, and whether they make whole shards.
 
-func (e Synced) apply(w *Worker) {
-	w.retain(e.Owned)
-	w.synced = true
-	w.assigned = map[string]int{}
-	for _, id := range e.Owned {
-		w.assigned[w.shardName(id)]++
+// Event is a change of what the worker owns.
+type Event interface{ apply(z *Size) }
+
+// Joining says what the member still owns when it joins again. It has lost the rest.
+type Joining struct{ Owned []stream.Partition }
+
+// Synced says what the leader assigned, and how many partitions each topic of the group has.
+type Synced struct {
+	Owned  []stream.Partition
+	Counts map[string]int32
+}
+
+// Lost says which partitions were taken away.
+type Lost struct{ Partitions []stream.Partition }
+
+// Assigned brings partitions with the positions from which they are read, and the number of
+// partitions of each topic that the group has committed (Plan.Counts).
+type Assigned struct {
+	Positions []checkpoint.Position
+	Counts    map[string]int32
+}
+
+// ownership is the shards of a size that are here, and what the group has said about all shards.
+type ownership struct {
+	shards     []*shard // sorted by name
+	byName     map[string]*shard
+	shardNames map[stream.Partition]string // of the partitions seen so far
+
+	topicSizes     map[string]int32 // partitions of each topic, as the leader knows them
+	committedSizes map[string]int32 // partitions of each topic that the group has committed
+	shardSizes     map[string]int   // partitions of each shard
+	assigned       map[string]int   // how many of them the leader has assigned to this worker
+	synced         bool             // the leader has answered
+	awaitsShard    bool             // an assigned shard is not here yet
+}
+
+func newOwnership() ownership {
+	return ownership{byName: map[string]*shard{}, shardNames: map[stream.Partition]string{}}
+}
+
+// joined reports whether the leader has assigned partitions, and each of their shards is here.
+func (o *ownership) joined() bool { return o.synced && !o.awaitsShard }
+
+// shardName names the shard of a partition.
+func (z *Size) shardName(id stream.Partition) string {
+	shard, ok := z.shardNames[id]
+	if !ok {
+		shard = z.plan.Shard(id)
+		z.shardNames[id] = shard
 	}
-	w.topicSizes = e.Counts
-	w.countShardSizes()
+	return shard
+}
+
+// find gives a partition and its shard, or nil if the worker does not have it.
+func (z *Size) find(id stream.Partition) (*shard, *partition) {
+	if t := z.byName[z.shardName(id)]; t != nil {
+		return t, t.partition(id)
+	}
+	return nil, nil
+}
+
+func (e Joining) apply(z *Size) { z.retain(e.Owned) }
+
+func (e Synced) apply(z *Size) {
+	z.retain(e.Owned)
+	z.synced = true
+	z.assigned = map[string]int{}
+	for _, id := range e.Owned {
+		z.assigned[z.shardName(id)]++
+	}
+	z.topicSizes = e.Counts
+	z.countShardSizes()
 }
 
 // countShardSizes counts the partitions of each shard. A partition that the group has committed
 // belongs to its shard even if the leader does not know it, since the leader's metadata may be
 // old. Windows must not close without the records of that partition.
-func (w *Worker) countShardSizes() {
+func (z *Size) countShardSizes() {
 	all := map[string]int32{}
-	maps.Copy(all, w.topicSizes)
-	for topic, n := range w.committedSizes {
+	maps.Copy(all, z.topicSizes)
+	for topic, n := range z.committedSizes {
 		all[topic] = max(all[topic], n)
 	}
-	w.shardSizes = map[string]int{}
+	z.shardSizes = map[string]int{}
 	for topic, n := range all {
 		for id := range n {
-			w.shardSizes[w.shardName(stream.Partition{Topic: topic, ID: id})]++
+			z.shardSizes[z.shardName(stream.Partition{Topic: topic, ID: id})]++
 		}
 	}
 }
 
-func (e Lost) apply(w *Worker) {
+func (e Lost) apply(z *Size) {
 	for _, id := range e.Partitions {
-		w.drop(id)
+		z.drop(id)
 	}
 }
 
-func (e Assigned) apply(w *Worker) {
-	w.committedSizes = e.Counts
-	w.countShardSizes()
+func (e Assigned) apply(z *Size) {
+	z.committedSizes = e.Counts
+	z.countShardSizes()
 	for _, pos := range e.Positions {
-		shard := w.shardName(pos.Partition)
-		t := w.shards[shard]
+		shard := z.shardName(pos.Partition)
+		t := z.byName[shard]
 		if t == nil {
-			t = newShard(w.plan, shard, w.plan.Sink(pos.Topic), w.store)
-			t.scratch = &w.scratch
-			w.takeUp(t)
+			t = newShard(z.common, shard, z.plan.Sink(pos.Topic))
+			z.takeUp(t)
 		}
-		t.restore(pos, w.now)
-		w.failure = cmp.Or(w.failure, t.restoreSnapshot(t.partition(pos.Partition), pos))
+		t.restore(pos, z.now)
+		z.failure = cmp.Or(z.failure, t.restoreSnapshot(t.partition(pos.Partition), pos))
 	}
 }
 
 // takeUp adds a shard, in the order of names.
-func (w *Worker) takeUp(t *shard) {
-	w.shards[t.name] = t
-	i, _ := slices.BinarySearchFunc(w.sorted, t.name, func(o *shard, shard string) int { return cmp.Compare(o.name, shard) })
-	w.sorted = slices.Insert(w.sorted, i, t)
+func (z *Size) takeUp(t *shard) {
+	z.byName[t.name] = t
+	i, _ := slices.BinarySearchFunc(z.shards, t.name, func(o *shard, shard string) int { return cmp.Compare(o.name, shard) })
+	z.shards = slices.Insert(z.shards, i, t)
 }
 
 // retain forgets every partition that is not among owned.
-func (w *Worker) retain(owned []stream.Partition) {
+func (z *Size) retain(owned []stream.Partition) {
 	kept := make(map[stream.Partition]bool, len(owned))
 	for _, id := range owned {
 		kept[id] = true
 	}
-	for _, t := range slices.Clone(w.sorted) {
+	for _, t := range slices.Clone(z.shards) {
 		for _, p := range slices.Clone(t.partitions) {
 			if !kept[p.ID] {
-				w.drop(p.ID)
+				z.drop(p.ID)
 			}
 		}
 	}
 }
 
 // drop forgets a partition, and a shard with its last one.
-func (w *Worker) drop(id stream.Partition) {
-	name := w.shardName(id)
-	t := w.shards[name]
+func (z *Size) drop(id stream.Partition) {
+	name := z.shardName(id)
+	t := z.byName[name]
 	if t == nil {
 		return
 	}
 	t.drop(id)
 	if len(t.partitions) == 0 {
-		delete(w.shards, name)
-		w.sorted = slices.DeleteFunc(w.sorted, func(o *shard) bool { return o == t })
+		delete(z.byName, name)
+		z.shards = slices.DeleteFunc(z.shards, func(o *shard) bool { return o == t })
 	}
+}
+
+// reassigned passes a changed assignment on to the shards.
+func (z *Size) reassigned() {
+	for _, t := range z.shards {
+		t.size, t.assigned, t.changed = z.shardSizes[t.name], z.assigned[t.name], true
+	}
+	z.awaitsShard = false
+	for shard := range z.shardSizes {
+		z.awaitsShard = z.awaitsShard || z.byName[shard] == nil && z.assigned[shard] > 0
+	}
+}
+
+// isSplit reports whether part of the shard belongs to another member, or to nobody.
+func (s *shard) isSplit() bool { return s.assigned != s.size }
+
+// isComplete reports whether the worker owns every partition of the shard, and has the state of
+// each.
+func (s *shard) isComplete() bool {
+	return s.size > 0 && len(s.partitions) == s.size && !s.isSplit()
 }

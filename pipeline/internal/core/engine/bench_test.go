@@ -2,7 +2,6 @@ package engine
 
 import (
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -50,7 +49,7 @@ func benchmarkApply(b *testing.B, plan *planner.Plan, rate int64, keys int) {
 	events, fields := noise(rows, 1e9/rate, keys, 0)
 	id := stream.Partition{Topic: "mount-az", ID: 0}
 	batch := testkit.BatchOf(plan, id, 0, events, fields...)
-	sh := newShard(planner.Open(plan), "s", "s", windows.NewStore(planner.Open(plan)))
+	sh := newShard(newCommon(planner.Open(plan), windows.NewStore(planner.Open(plan))), "s", "s")
 	sh.restore(checkpoint.Position{Partition: id, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
 	b.ReportAllocs()
 	rounds := rounds{}
@@ -59,12 +58,10 @@ func benchmarkApply(b *testing.B, plan *planner.Plan, rate int64, keys int) {
 		if err := sh.apply(sh.partitions[0], batch, 1e18); err != nil {
 			b.Fatal(err)
 		}
-		sh.advance(0, false)
+		sh.advance(0)
 		sh.raiseClosed(sh.partitions[0].largest)
 		sh.store.ResetResults()
-		sh.computed(math.MaxInt)
-		sh.committedThrough = sh.committingThrough
-		sh.kind.forget()
+		sh.commitAll()
 		for i := range batch.Offsets {
 			batch.Offsets[i] += rows
 			batch.Times[i] += rows * 1e9 / rate
@@ -137,8 +134,7 @@ func BenchmarkGroups(b *testing.B) {
 				}
 				sh.raiseClosed(sh.partitions[0].largest)
 				sh.store.ResetResults()
-				sh.computed(math.MaxInt)
-				sh.closeCommitted()
+				sh.commitAll()
 				for i := range batch.Offsets {
 					batch.Offsets[i] += rows
 					batch.Times[i] += rows * step
@@ -168,8 +164,7 @@ func BenchmarkSmall(b *testing.B) {
 		}
 		sh.raiseClosed(sh.partitions[0].largest)
 		sh.store.ResetResults()
-		sh.computed(math.MaxInt)
-		sh.closeCommitted()
+		sh.commitAll()
 		for i := range batch.Offsets {
 			batch.Offsets[i] += rows
 			batch.Times[i] += rows * step

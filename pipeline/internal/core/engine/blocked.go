@@ -2,12 +2,9 @@ package engine
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
-
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file blocks single shards whose sink refuses their results, while the others go on. A
@@ -23,7 +20,7 @@ const (
 
 // Refused is the error of a commit that was aborted because sinks refuse results, and will do so
 // until somebody fixes the cause. It gives the reason by sink. Unlike other errors, it does not
-// end the session.
+// end the membership.
 type Refused struct{ Sinks map[string]Refusal }
 
 // Refusal is the reason why a sink refuses results, as the client reports it.
@@ -61,11 +58,12 @@ type sinkBackoff struct {
 
 // Stopped lists the blocked shards, in their order.
 func (w *Worker) Stopped() []Stopped {
-	if w.pending.blocked == 0 {
+	z := w.first()
+	if z.pending.blocked == 0 {
 		return nil
 	}
 	var all []Stopped
-	for _, t := range w.sorted {
+	for _, t := range z.shards {
 		if s := t.blocked; s != nil {
 			all = append(all, s.stopped())
 		}
@@ -78,19 +76,18 @@ func (s *sinkBackoff) stopped() Stopped {
 }
 
 // blockRefused blocks the shards whose results were refused, or blocks them for longer. A shard
-// that had no results for the sink goes on, and loses nothing by that. left reports whether more
-// was left to do than these shards had.
-func (w *Worker) blockRefused(r *Refused, left bool) error {
+// that had no results for the sink goes on, and loses nothing by that. otherWork is as in send.
+func (w *Worker) blockRefused(z *Size, r *Refused, otherWork bool) error {
 	found := false
-	for _, t := range w.sorted {
-		if why, ok := r.Sinks[t.sink]; ok && t.committing && t.hasResults {
-			t.block(why.Reason, w.now, left)
+	for _, part := range z.builder.parts {
+		if why, ok := r.Sinks[part.shard.sink]; ok && part.hasResults {
+			part.shard.block(why.Reason, w.now, otherWork)
 			found = true
 		}
 	}
 	for sink, why := range r.Sinks {
 		if why.All {
-			w.shareBackoff(sink)
+			z.shareBackoff(sink)
 		}
 	}
 	if !found {
@@ -104,26 +101,26 @@ func (w *Worker) blockRefused(r *Refused, left bool) error {
 
 // shareBackoff gives all blocked shards of a sink the longest backoff among them: they share the
 // cause.
-func (w *Worker) shareBackoff(sink string) {
+func (z *Size) shareBackoff(sink string) {
 	wait, final := int64(0), false
-	for _, t := range w.sorted {
+	for _, t := range z.shards {
 		if s := t.blocked; s != nil && s.refused.sink == sink {
 			wait, final = max(wait, s.wait), final || s.triedLast
 		}
 	}
-	for _, t := range w.sorted {
+	for _, t := range z.shards {
 		if s := t.blocked; s != nil && s.refused.sink == sink {
-			s.wait, s.next, s.triedLast = wait, w.now+wait, final
+			s.wait, s.next, s.triedLast = wait, z.now+wait, final
 		}
 	}
 }
 
-func (s *shard) block(reason string, now int64, left bool) {
+func (s *shard) block(reason string, now int64, otherWork bool) {
 	if s.blocked == nil {
 		s.blocked = &sinkBackoff{refused: s, since: now, wait: minBackoff / 2}
 	}
 	b := s.blocked
-	b.reason, b.wait, b.triedLast = reason, min(2*b.wait, maxBackoff), !left
+	b.reason, b.wait, b.triedLast = reason, min(2*b.wait, maxBackoff), !otherWork
 	b.next = now + b.wait
 	s.pending = s.pendingWork()
 	for _, o := range s.others {
@@ -154,32 +151,33 @@ func (s *shard) pauseAll(r *Request) {
 
 // retryBlocked tries the shard whose retry has been due for longest. If the sink accepts its
 // results again, the other blocked shards of the sink are due at once.
-func (w *Worker) retryBlocked() error {
-	if w.pending.blocked == 0 {
+func (w *Worker) retryBlocked(z *Size) error {
+	if z.pending.blocked == 0 {
 		return nil
 	}
-	left := !w.onlyBlockedLeft()
-	t := w.nextRetry(left)
+	otherWork := !w.onlyBlockedLeft(z)
+	t := z.nextRetry(otherWork)
 	if t == nil {
 		return nil
 	}
-	c, err := w.build(t)
+	c, err := z.build(t)
 	if err != nil {
 		return err
 	}
 	if c != nil { // else nothing is left that could be refused
-		if how, err := w.send(c, left); how != committed || err != nil {
+		if how, err := w.send(z, c, otherWork); how != committed || err != nil {
 			return err
 		}
 	}
-	if w.left && !t.hasResults { // the results follow in another commit
-		w.applyCommitted()
+	hadResults := z.builder.parts[0].hasResults
+	if z.builder.incomplete && !hadResults { // the results follow in another commit
+		z.applyCommitted()
 		return nil
 	}
 	t.unblock()
-	w.applyCommitted()
-	for _, o := range w.sorted {
-		if s := o.blocked; s != nil && s.refused.sink == t.sink && t.hasResults {
+	z.applyCommitted()
+	for _, o := range z.shards {
+		if s := o.blocked; s != nil && s.refused.sink == t.sink && hadResults {
 			s.next = w.now
 		}
 	}
@@ -189,16 +187,16 @@ func (w *Worker) retryBlocked() error {
 // nextRetry is the blocked shard that is to be tried now, or nil. While a commit would have to
 // wait for the one before it, a retry is put off, at most for as long as its own wait. When
 // nothing else is left to do, each shard is tried once more at once.
-func (w *Worker) nextRetry(left bool) *shard {
+func (z *Size) nextRetry(otherWork bool) *shard {
 	var first *shard
-	for _, t := range w.sorted {
+	for _, t := range z.shards {
 		s := t.blocked
 		if s == nil || s.refused != t || !t.readyToCommit() {
 			continue
 		}
-		s.triedLast = s.triedLast && !left
-		late := w.now - s.next
-		if tried := late >= 0 && (!w.busy || late >= s.wait); !tried && (left || s.triedLast) {
+		s.triedLast = s.triedLast && !otherWork
+		late := z.now - s.next
+		if tried := late >= 0 && (!z.busy || late >= s.wait); !tried && (otherWork || s.triedLast) {
 			continue
 		}
 		if first == nil || s.next < first.blocked.next {
@@ -206,30 +204,4 @@ func (w *Worker) nextRetry(left bool) *shard {
 		}
 	}
 	return first
-}
-
-// onlyBlockedLeft reports whether, under --until-end, nothing is left to do but the work of
-// blocked shards.
-func (w *Worker) onlyBlockedLeft() bool {
-	return w.Read() && !w.anyShard(func(t *shard) bool { return t.blocked == nil && !t.finished() })
-}
-
-// checkStopped ends the pipeline under --until-end when everything else is done and sinks still
-// refuse results: nobody is there to wait for. It runs after a poll and before the commits.
-// While a commit waits, other members may give up shards that this worker then has to process.
-func (w *Worker) checkStopped() error {
-	if w.pending.blocked == 0 || !w.onlyBlockedLeft() {
-		return nil
-	}
-	var all []string
-	for _, s := range w.sorted {
-		switch {
-		case s.blocked == nil:
-		case !s.blocked.triedLast:
-			return nil
-		default:
-			all = append(all, fmt.Sprintf("shard %s: %s", s.blocked.refused.name, s.blocked.reason))
-		}
-	}
-	return stream.Stopf("%s; everything else is committed, and no record is lost: solve the problem and start again", strings.Join(all, "; "))
 }

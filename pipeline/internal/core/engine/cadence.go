@@ -8,7 +8,7 @@ import (
 
 const (
 	liveDelay     = int64(200e6) // ns; live results wait this long for others, so that they share a commit
-	backlogLag    = int64(30e9)  // ns; results belong to a backlog when C is further behind the clock than grace, idle and this
+	backlogLag    = int64(30e9)  // ns; results belong to a backlog when closed-through is further behind the clock than grace, idle and this
 	maxCostFactor = 8            // the largest costFactor
 )
 
@@ -18,93 +18,117 @@ const (
 // long Kafka goes on with the transaction in the background, so the minimum is longer when there
 // are many sinks.
 const (
-	minInterval    = int64(1e9) // for up to fifteen sinks (Worker.costFactor)
+	minInterval    = int64(1e9) // for up to fifteen sinks (Size.costFactor)
 	maxInterval    = int64(10e9)
 	intervalFactor = 10
 )
 
+// cadence is the timing of a size's commits. Times are ns, or None.
+type cadence struct {
+	pendingSince int64 // when something began to wait for a commit
+	lastCommit   int64 // when the last commit ended, or turned out to be empty
+	commitBegan  int64 // when it was built, until the time of its end is known
+	commitWrote  bool  // it had results or dead letters
+	interval     int64
+	samplesLeft  int64 // values that exact quantiles kept after it
+}
+
+func newCadence() cadence {
+	return cadence{pendingSince: stream.None, lastCommit: stream.None, commitBegan: stream.None, interval: minInterval}
+}
+
+// committed notes a commit that was built at began. Results that come from now on start a new wait.
+func (c *cadence) committed(began int64, wrote bool) {
+	c.pendingSince, c.lastCommit, c.commitBegan, c.commitWrote = stream.None, began, began, wrote
+}
+
 // startInterval starts the interval up to the next commit. It is called with the first time that
 // is known after the last commit.
-func (w *Worker) startInterval() {
-	if w.commitBegan == stream.None {
+func (c *cadence) startInterval(now int64) {
+	if c.commitBegan == stream.None {
 		return
 	}
-	if w.commitWrote {
-		w.interval = min(max(intervalFactor*(w.now-w.commitBegan), minInterval), maxInterval)
+	if c.commitWrote {
+		c.interval = min(max(intervalFactor*(now-c.commitBegan), minInterval), maxInterval)
 	}
-	w.lastCommit, w.commitBegan = w.now, stream.None
+	c.lastCommit, c.commitBegan = now, stream.None
 }
 
 // shouldCommit reports whether it is time for a transaction. While the broker completes the last
 // one, only urgent commits are made: the first commit of a partition, a full buffer, and the end
-// under --until-end. Others wait, and reading goes on.
-func (w *Worker) shouldCommit() bool {
-	waiting := w.pending.results + w.pending.deadLetters
+// of a bounded run. Others wait, and reading goes on.
+func (z *Size) shouldCommit() bool {
+	waiting := z.pending.results + z.pending.deadLetters
 	switch {
 	case waiting == 0:
-		w.pendingSince = stream.None
-	case w.pendingSince == stream.None:
-		w.pendingSince = w.now
+		z.cadence.pendingSince = stream.None
+	case z.cadence.pendingSince == stream.None:
+		z.cadence.pendingSince = z.now
 	}
-	if w.pending.newPartition || w.enoughPending() || w.samplesTrigger() || w.Read() {
+	if z.pending.newPartition || z.enoughPending() || z.samplesTrigger() || z.allRead() {
 		return true
 	}
-	return !w.busy && (w.lastCommit == stream.None || w.now-w.lastCommit >= w.commitInterval() || w.pendingSince != stream.None && w.now-w.pendingSince >= w.maxDelay())
+	return !z.busy && (z.cadence.lastCommit == stream.None || z.now-z.cadence.lastCommit >= z.commitInterval() || z.cadence.pendingSince != stream.None && z.now-z.cadence.pendingSince >= z.maxDelay())
+}
+
+// shouldCommitAgain reports whether the results that the last commit has left are worth another, before a poll.
+func (z *Size) shouldCommitAgain() bool {
+	return (z.enoughPending() || z.allRead()) && z.pending.results > 0 && z.shouldCommit()
 }
 
 // enoughPending reports whether enough results wait, or a commit would free enough groups: a
 // quarter of the bound or more, but less than the limit at which partitions are paused.
-func (w *Worker) enoughPending() bool {
-	d, more := &w.pending, int(w.costFactor())
-	return d.results+d.deadLetters >= min(max(w.plan.Urgent()*more/w.store.Weight(), 1), w.mostResults()) || d.states > 0 && w.store.Share(d.states) >= min(w.plan.Cells/4*more, w.plan.Cells)
+func (z *Size) enoughPending() bool {
+	d, more := &z.pending, int(z.costFactor())
+	return d.results+d.deadLetters >= min(max(z.plan.Urgent()*more/z.store.Weight(), 1), z.mostResults()) || d.states > 0 && z.store.Share(d.states) >= min(z.plan.Cells/4*more, z.plan.Cells)
 }
 
 // mostResults is about how many results one commit takes.
-func (w *Worker) mostResults() int {
-	if w.most > 0 {
-		return min(w.most, w.store.MostResults())
+func (z *Size) mostResults() int {
+	if z.resultLimit > 0 {
+		return min(z.resultLimit, z.store.MostResults())
 	}
-	return w.store.MostResults()
+	return z.store.MostResults()
 }
 
 // costFactor is how many times more results, or time, a commit is worth. A commit costs more
 // when it writes to many sinks. The factor doubles while the last commit is not complete.
-func (w *Worker) costFactor() int64 {
-	more := max(int64(w.pending.shards/8), 1)
-	if w.busy {
+func (z *Size) costFactor() int64 {
+	more := max(int64(z.pending.shards/8), 1)
+	if z.busy {
 		more *= 2
 	}
 	return min(more, maxCostFactor)
 }
 
 // commitInterval is the interval between commits, which is longer for many sinks.
-func (w *Worker) commitInterval() int64 {
-	return max(w.interval, minInterval*w.costFactor())
+func (z *Size) commitInterval() int64 {
+	return max(z.cadence.interval, minInterval*z.costFactor())
 }
 
 // samplesTrigger reports whether a commit now would free enough values of exact quantiles: 1/24
 // of max_samples, or 1/12 while the last transaction is being completed. It assumes that all
 // groups hold the same number of values. When windows hold too many, it counts those that came
 // since the last commit instead.
-func (w *Worker) samplesTrigger() bool {
-	cs, share := w.store, w.plan.MaxSamples/24
-	if w.busy {
+func (z *Size) samplesTrigger() bool {
+	cs, share := z.store, z.plan.MaxSamples/24
+	if z.busy {
 		share *= 2
 	}
 	switch {
-	case cs.Samples == 0 || w.pending.results == 0:
+	case cs.Samples == 0 || z.pending.results == 0:
 		return false
-	case float64(cs.Samples)*float64(w.pending.states) >= float64(cs.Held)*float64(share):
+	case float64(cs.Samples)*float64(z.pending.states) >= float64(cs.Held)*float64(share):
 		return true
 	}
-	return cs.Overfull() && (cs.Samples-w.samplesLeft >= share || cs.Full())
+	return cs.Overfull() && (cs.Samples-z.cadence.samplesLeft >= share || cs.Full())
 }
 
 // maxDelay is how long results wait for others. Live results wait a moment, results of a backlog
 // a whole interval. Dead letters wait as long as results of their shard would.
-func (w *Worker) maxDelay() int64 {
-	if float64(w.now)-float64(w.pending.closedThrough) < float64(backlogLag)+float64(w.plan.Grace)+float64(w.plan.Idle) {
+func (z *Size) maxDelay() int64 {
+	if float64(z.now)-float64(z.pending.closedThrough) < float64(backlogLag)+float64(z.plan.Grace)+float64(z.plan.Idle) {
 		return liveDelay
 	}
-	return w.commitInterval()
+	return z.commitInterval()
 }

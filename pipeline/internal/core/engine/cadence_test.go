@@ -39,11 +39,11 @@ func TestShouldCommit(t *testing.T) {
 		"a beginning, busy":                 {pending{newPartition: true}, true, stream.None, 0, true},
 		"all is read, busy":                 {pending{allRead: true}, true, stream.None, 0, true},
 	} {
-		w := NewWorker(testkit.Compiled(t, nil), nil, false)
-		w.now, w.lastCommit, w.pending, w.busy, w.synced = now, now-c.since, c.due, c.busy, true
+		w := NewWorker(testkit.Compiled(t, nil), nil, false).first()
+		w.now, w.cadence.lastCommit, w.pending, w.busy, w.synced = now, now-c.since, c.due, c.busy, true
 		w.store.Held = c.due.states
 		if c.waited != stream.None {
-			w.pendingSince = now - c.waited
+			w.cadence.pendingSince = now - c.waited
 		}
 		if got := w.shouldCommit(); got != c.want {
 			t.Errorf("%s: due %v, want %v", name, got, c.want)
@@ -69,7 +69,7 @@ func TestSamplesTrigger(t *testing.T) {
 		"overfull, busy":  {1300, 10, 1, true, true},
 		"nothing waits":   {1300, 10, 0, false, false},
 	} {
-		w := NewWorker(testkit.Compiled(t, nil), nil, false)
+		w := NewWorker(testkit.Compiled(t, nil), nil, false).first()
 		w.plan.MaxSamples, w.store.Samples, w.store.Held, w.busy = most, c.samples, c.held, c.busy
 		w.pending = pending{results: c.states, states: c.states, shards: 1}
 		if got := w.samplesTrigger(); got != c.want {

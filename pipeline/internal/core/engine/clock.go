@@ -1,10 +1,7 @@
 package engine
 
 import (
-	"math"
-
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
@@ -13,20 +10,10 @@ import (
 // kinds embed it, and replace what differs.
 type clock struct{ s *shard }
 
-func (k clock) take(p *partition, b *stream.Batch, now int64) error { return k.s.apply(p, b, now) }
-
-func (clock) holding(*partition) bool { return false }
-
-func (clock) request(r Request) Request { return r }
-
 func (k clock) applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (int, int64, error) {
 	start := k.s.plan.Pane(b.Times[i])
-	j, largest := sameSpan(b.Times, i, until, start, min(k.s.plan.FirstEnd(start)-1, limit))
+	j, largest := sameRange(b.Times, i, until, start, min(k.s.plan.FirstEnd(start)-1, limit))
 	return j, largest, k.s.applyPane(p, b, start, i, j, live)
-}
-
-func (k clock) applyRecords(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error {
-	return k.s.applyRecords(p, b, i, end, limit, live)
 }
 
 func (k clock) placeRecord(_ *partition, b *stream.Batch, r *record, rows windows.Selection, _ int64, _ bool) {
@@ -35,6 +22,16 @@ func (k clock) placeRecord(_ *partition, b *stream.Batch, r *record, rows window
 		at := paneRow{s.plan.Pane(b.Times[rows.At(n)]), int32(rows.At(n))}
 		if r.passing = append(r.passing, at); s.plan.LastEnd(at.pane) <= s.committedThrough {
 			r.closed++
+		}
+	}
+}
+
+func (k clock) applyRecord(p *partition, b *stream.Batch, r *record, live bool) {
+	s := k.s
+	s.admit(p, b, r)
+	for _, at := range r.passing[max(r.closed, r.refused):] {
+		if s.accept(p, b, at); live {
+			s.countOpenRow(p, r, at.pane)
 		}
 	}
 }
@@ -50,8 +47,6 @@ func (k clock) accumulate(p *partition, b *stream.Batch, pane int64, rows window
 }
 
 func (k clock) lateThrough(*partition) int64 { return max(k.s.closedThrough, k.s.committedThrough) }
-
-func (clock) closable() int64 { return math.MaxInt64 }
 
 // committable is the end of the last closed window, whether it had a record or not. No window ends
 // between that and closedThrough. A changed spec that takes over may have windows that end there. It has
@@ -84,7 +79,7 @@ func (k clock) nextEnd(p *partition) int64 { return p.NextEnd(k.s.committedThrou
 
 func (k clock) lastEnd(p *partition) int64 { return p.End(k.s.plan.Windows) }
 
-func (k clock) span() int64 { return k.s.plan.MaxSpan() }
+func (k clock) reach() int64 { return k.s.plan.MaxSpan() }
 
 func (k clock) samples(low int64) (int64, int) {
 	return k.s.store.CountSamples(k.s.panes, low, k.s.committedThrough)
@@ -99,9 +94,3 @@ func (k clock) replayFrom(p *partition, closed int64) int64 {
 }
 
 func (clock) section(*partition, int64) (checkpoint.Section, string) { return 0, "" }
-
-func (clock) store(*Commit, state.Extent, int64) {}
-
-func (clock) renew(state.Extent, int64) {}
-
-func (clock) carried(bool) (int64, int) { return 0, 0 }

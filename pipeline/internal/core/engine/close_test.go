@@ -82,11 +82,11 @@ func TestClosedThroughWholeWindows(t *testing.T) {
 			for _, saved := range []int64{stream.None, ends - w.Advance, ends, closed} {
 				sh := emptyShard(plan, 1)
 				sh.committedThrough, sh.closedThrough = saved, closed
-				sh.computed(1)
-				if want := max(saved, ends); sh.committingThrough != want {
-					t.Fatalf("%+v: commits %d after %d, closed through %d: want %d", w, sh.committingThrough, saved, closed, want)
+				_, through := sh.emit(1)
+				if want := max(saved, ends); through != want {
+					t.Fatalf("%+v: commits %d after %d, closed through %d: want %d", w, through, saved, closed, want)
 				}
-				if sh.closeCommitted(); sh.committedThrough != sh.committableThrough() {
+				if sh.closeCommitted(through); sh.committedThrough != sh.committableThrough() {
 					t.Fatalf("%+v: more is closed than %d, which was all", w, sh.committedThrough)
 				}
 			}

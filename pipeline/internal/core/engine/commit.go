@@ -3,12 +3,11 @@ package engine
 import (
 	"errors"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file builds commits, and updates the worker's state once the broker has them.
+// This file runs transactions, and updates the state of a size once the broker has one.
 
 // Commit is the content of one transaction.
 type Commit struct {
@@ -41,199 +40,103 @@ const (
 	committed
 )
 
-// commit runs transactions as long as the waiting results make one due, since they must not pile
+// commit runs transactions with the results of a size as long as one is due, since results must not pile
 // up from poll to poll. If sinks refuse results, the other shards commit at once.
-func (w *Worker) commit() error {
-	for again := w.shouldCommit(); again; {
-		how, err := w.transact()
+func (w *Worker) commit(z *Size) error {
+	for again := z.shouldCommit(); again; {
+		how, err := w.transact(z)
 		if err != nil || how == aborted {
 			return err
 		}
-		again = how == rejected || how == committed && (w.left || (w.enoughPending() || w.Read()) && w.pending.results > 0 && w.shouldCommit())
+		again = how == rejected || how == committed && (z.builder.incomplete || z.shouldCommitAgain())
 	}
-	return w.retryBlocked()
+	return w.retryBlocked(z)
 }
 
-// transact runs a transaction with everything that is ready, and applies its outcome.
-func (w *Worker) transact() (outcome, error) {
-	c, err := w.build(nil)
+// transact runs a transaction with everything that is ready in a size, and applies its outcome.
+func (w *Worker) transact(z *Size) (outcome, error) {
+	c, err := z.build(nil)
 	if err != nil {
 		return nothing, err
 	}
-	w.lastCommit = w.now
+	z.cadence.lastCommit = w.now
 	if c == nil {
 		return nothing, nil
 	}
-	how, err := w.send(c, true)
+	how, err := w.send(z, c, true)
 	if how == committed && err == nil {
-		w.applyCommitted()
-		w.pendingSince = stream.None // results that come from now on start a new wait
-		w.commitBegan, w.commitWrote = w.now, len(c.Results)+len(c.DeadLetters) > 0
+		z.applyCommitted()
+		z.cadence.committed(w.now, len(c.Results)+len(c.DeadLetters) > 0)
 	}
 	return how, err
 }
 
-// send has the client run a transaction. otherWork reports whether there is more to do than the
-// shards of this transaction have.
-func (w *Worker) send(c *Commit, otherWork bool) (outcome, error) {
-	if err := w.addOthers(c); err != nil {
+// send completes a commit that a size has built, and has the client run it. otherWork reports whether there
+// is more to do than the shards of this transaction have.
+func (w *Worker) send(z *Size, c *Commit, otherWork bool) (outcome, error) {
+	if err := w.addOthers(z, c); err != nil {
 		return nothing, err
 	}
-	done, err := w.handOver(c)
+	w.addDeadLetters(z, c)
+	done, err := w.handOver(z, c)
 	var r *Refused
 	switch {
 	case errors.Is(err, ErrOffsetsRefused):
-		w.room, w.fitted = w.taken/2, 0
+		z.offsets.refused(z.builder.bytes)
 		return aborted, nil
 	case errors.As(err, &r):
-		return rejected, w.blockRefused(r, otherWork)
+		return rejected, w.blockRefused(z, r, otherWork)
 	case err != nil || !done:
 		return aborted, err
 	}
-	w.regainRoom()
+	z.offsets.accepted(z.builder.bytes, z.plan.MaxOffsets)
 	w.busy = true // until a poll says otherwise
-	w.othersCommitted()
+	w.othersCommitted(z)
 	return committed, nil
 }
 
-// regainAfter is the number of commits after which more offsets are tried: a refusal may have had another cause.
-const regainAfter = 1000
-
-func (w *Worker) regainRoom() {
-	if w.fitted++; w.fitted%regainAfter == 0 {
-		w.room = min(2*max(w.room, w.taken), w.plan.MaxOffsets)
+// addDeadLetters adds the dead letters of the partitions whose offsets are in a commit.
+func (w *Worker) addDeadLetters(z *Size, c *Commit) {
+	for _, part := range z.builder.parts {
+		for _, p := range part.partitions {
+			c.DeadLetters = append(c.DeadLetters, w.deadLetters(p)...)
+		}
 	}
 }
 
 // handOver gives a commit to the client, and computes its results when the client needs them.
-func (w *Worker) handOver(c *Commit) (committed bool, err error) {
+func (w *Worker) handOver(z *Size, c *Commit) (committed bool, err error) {
 	if client, ok := w.client.(Gradual); ok {
-		return client.CommitGradually(c, w.store.Compute)
+		return client.CommitGradually(c, z.store.Compute)
 	}
-	w.store.Compute(len(c.Results))
+	z.store.Compute(len(c.Results))
 	return w.client.Commit(c)
 }
 
-// build makes the content of a transaction, from one shard or from all that are ready, as far as their
-// offsets fit. It is nil if nothing changed.
-func (w *Worker) build(only *shard) (*Commit, error) {
-	c := &Commit{Generation: w.generation}
-	w.store.ResetResults()
-	w.metadata = w.metadata[:0]
-	w.taken, w.left, w.found = 0, false, false
-	for _, t := range w.sorted {
-		if t.committing = t == only || only == nil && t.pending.ready; !t.committing {
-			continue
-		}
-		size, results, complete := t.fit(w.room-w.taken, w.taken > 0)
-		w.left = w.left || !complete
-		if t.committing = complete || w.taken == 0; !t.committing {
-			continue
-		}
-		w.taken += size
-		if err := w.addShard(c, t, results); err != nil {
-			return nil, err
-		}
-	}
-	if len(c.Offsets) == 0 {
-		if w.left && w.found { // others may have something to commit
-			return w.build(only)
-		}
-		return nil, nil
-	}
-	w.cutMetadata(c)
-	c.Results = w.store.Results()
-	if c.Unlisted = w.store.Unlisted(); c.Unlisted > 0 {
-		c.NextPage = w.store.NextPage
-	}
-	return c, nil
-}
-
-// cutMetadata gives each offset of a commit its part of the metadata.
-func (w *Worker) cutMetadata(c *Commit) {
-	all := string(w.metadata)
-	for i := range c.Offsets {
-		n := w.lengths[i]
-		c.Offsets[i].Metadata, all = all[:n], all[n:]
-	}
-}
-
-// addShard adds the chosen partitions of a shard to a commit, and its results if they may be in it.
-func (w *Worker) addShard(c *Commit, t *shard, results bool) error {
-	t.committingThrough, t.hasResults = t.committedThrough, false
-	if results {
-		t.hasResults = len(t.emit(w.mostResults()-len(w.store.Results()))) > 0
-	}
-	t.kind.store(c, w.stateLog, w.now)
-	for _, p := range t.partitions {
-		if !p.inCommit {
-			continue
-		}
-		c.DeadLetters = append(c.DeadLetters, p.deadLetters...)
-		if err := w.addOffset(c, t, p); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// addOffset adds p's offset to a commit, unless the broker has the same one already. The
-// metadata of all offsets is built as one text, which build cuts up.
-func (w *Worker) addOffset(c *Commit, t *shard, p *partition) error {
-	if p.inCommit = w.rides || p.moved() || p.lastCommit.closedThrough != t.committingThrough; !p.inCommit {
-		return nil
-	}
-	k := p.checkpoint(t, t.committingThrough)
-	from := len(w.metadata)
-	w.metadata = checkpoint.AppendTo(w.metadata, &k, p.applied)
-	metadata := w.metadata[from:]
-	if len(metadata) > checkpoint.MaxMetadata {
-		return stream.Stopf("topic %s, partition %d: the commit's metadata would have %d bytes, more than %d: %d ticks of max_future; "+
-			"the windows of this partition have been open for too long: find out why its watermark does not advance, or use a smaller window",
-			p.ID.Topic, p.ID.ID, len(metadata), checkpoint.MaxMetadata, len(p.ticks))
-	}
-	if p.inCommit = w.rides || p.lastCommit.own || p.lastCommit.offset != p.applied || p.lastCommit.metadata != string(metadata); !p.inCommit {
-		w.metadata = w.metadata[:from]
-		p.lastCommit = knownCommit{offset: p.applied, own: true, closedThrough: t.committingThrough} // as good as an own one
-		w.found = true
-		return nil
-	}
-	if c.Offsets == nil {
-		c.Offsets, w.lengths = make([]Offset, 0, max(len(w.lengths), 1)), w.lengths[:0]
-	}
-	c.Offsets = append(c.Offsets, Offset{Partition: p.ID, At: p.applied, Epoch: p.epoch})
-	w.lengths = append(w.lengths, len(metadata))
-	return nil
-}
-
-// applyCommitted updates the state of the shards to what the broker now has.
-func (w *Worker) applyCommitted() {
-	for _, t := range w.sorted {
-		if !t.committing {
-			continue
-		}
-		t.closeCommitted()
-		for _, p := range t.partitions {
-			if p.inCommit {
-				w.applyCommittedOffset(t, p)
-			}
+// applyCommitted updates the shards in the size's builder to what the broker now has.
+func (z *Size) applyCommitted() {
+	for _, part := range z.builder.parts {
+		t := part.shard
+		t.closeCommitted(part.committingThrough)
+		for _, p := range part.partitions {
+			z.applyCommittedOffset(t, p)
 		}
 		t.pending = t.pendingWork()
 	}
-	w.samplesLeft = w.store.Samples
-	w.sumPending()
+	z.cadence.samplesLeft = z.store.Samples
+	z.sumPending()
 }
 
 // applyCommittedOffset updates the state of one partition to what the broker now has.
-func (w *Worker) applyCommittedOffset(t *shard, p *partition) {
+func (z *Size) applyCommittedOffset(t *shard, p *partition) {
 	p.lastCommit = knownCommit{offset: p.applied, own: true, closedThrough: t.committedThrough}
 	p.committed, p.deadLetters, p.snapshot.uncommitted = p.applied, nil, false
 	p.prune(t.kind.replayFrom(p, t.committedThrough))
-	total := w.totals[p.ID]
+	total := z.totals[p.ID]
 	total.Add(p.uncommitted)
-	w.totals[p.ID], p.uncommitted = total, Counts{}
+	z.totals[p.ID], p.uncommitted = total, Counts{}
 	if p.lost != nil {
-		w.losses.Add(p.lost)
+		z.losses.Add(p.lost)
 		p.lost = nil
 	}
 }

@@ -8,17 +8,17 @@ import (
 // This file gives the results of a shard's closed windows.
 
 // emit lists the results of the closed windows, in order. It adds no further window once there
-// are as many results as most says. The commit that holds them closes windows through
-// s.committingThrough. The rest waits for the next commit.
-func (s *shard) emit(most int) []stream.Result {
-	found, through, all := s.kind.emit(windows.Emission{Sink: s.sink, Key: s.resultKey(), Fields: s.fields}, most)
-	if s.committingThrough = s.committableThrough(); !all {
-		s.committingThrough = through
+// are as many results as most says. through is the committing-through of the commit that
+// holds them. The rest waits for the next commit.
+func (s *shard) emit(most int) (results []stream.Result, through int64) {
+	results, through, all := s.kind.emit(windows.Emission{Sink: s.sink, Key: s.resultKey(), Fields: s.fields}, most)
+	if all {
+		through = s.committableThrough()
 	}
-	return found
+	return results, through
 }
 
-// committableThrough is the C of a commit that holds all closed windows, and at least the committed C.
+// committableThrough is the committing-through of a commit that holds all closed windows.
 func (s *shard) committableThrough() int64 {
 	if s.closedThrough == stream.None {
 		return s.committedThrough

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"slices"
 )
 
 // This file bounds the offsets of a commit. A broker writes them as one batch of records, and refuses
@@ -9,16 +10,35 @@ import (
 //
 // A shard with very many partitions may not fit by itself. Then several commits follow each other:
 //
-//	offsets of some partitions     as often as needed
-//	results, a new C, the rest     only now is a window decided
-//	the new C for the others       so that fewer of their records are read again
+//	offsets of some partitions                    as often as needed
+//	results, a new committed-through, the rest    only now is a window decided
+//	the new committed-through for the others      so that fewer of their records are read again
 //
 // When the results are committed, so are the offsets of all records in them. A worker that takes over
-// in between finds the largest C of the partitions, as always.
+// in between finds the largest committed-through of the partitions, as always.
 
 // ErrOffsetsRefused is the error of a commit that the broker refused without a reason, also when it was tried
 // again. Its offsets may be too many, so the next commits have fewer.
 var ErrOffsetsRefused = errors.New("the broker refuses the offsets of a commit, and does not say why")
+
+// offsetLimit is how much a commit may have of offsets.
+type offsetLimit struct {
+	bytes   int
+	commits int // since offsets were last refused
+}
+
+// regainAfter is the number of commits after which more offsets are tried: a refusal may have had another cause.
+const regainAfter = 1000
+
+// refused notes that the broker has refused so many bytes of offsets.
+func (l *offsetLimit) refused(bytes int) { *l = offsetLimit{bytes: bytes / 2} }
+
+// accepted notes that the broker has taken so many bytes of offsets.
+func (l *offsetLimit) accepted(bytes, most int) {
+	if l.commits++; l.commits%regainAfter == 0 {
+		l.bytes = min(2*max(l.bytes, bytes), most)
+	}
+}
 
 // What the offset of a partition takes in a commit, about, bytes.
 const (
@@ -37,33 +57,36 @@ func (p *partition) moved() bool {
 	return !p.lastCommit.own || p.lastCommit.offset != p.applied || p.snapshot.uncommitted
 }
 
-// fit chooses the partitions of a shard that are in the next commit (inCommit). room is how many bytes
-// are left for offsets. Unless others are in the commit already, at least one partition is. complete
-// reports whether all that have to be committed are in it. Without all partitions that have moved, the
-// commit can have no results of the shard.
-func (s *shard) fit(room int, others bool) (size int, results, complete bool) {
-	results, complete = true, true
+// fitting is how much of a shard goes into a commit.
+type fitting struct {
+	partitions []*partition
+	bytes      int
+	results    bool // all partitions that have moved are in it, so the shard's results may be too
+	complete   bool // all partitions that have to be committed are in it
+}
+
+// fit chooses the partitions of a shard for a commit, and appends them to a list, in their order. free is how many
+// bytes are left for offsets. Unless other shards are in the commit already, at least one partition is chosen.
+func (s *shard) fit(free int, others bool, list []*partition) fitting {
+	f := fitting{partitions: list, results: true, complete: true}
+	choose := func(p *partition) bool {
+		fits := !others && f.bytes == 0 || f.bytes+p.offsetSize() <= free
+		if fits {
+			f.partitions, f.bytes = append(f.partitions, p), f.bytes+p.offsetSize()
+		}
+		return fits
+	}
 	for _, p := range s.partitions {
-		if p.inCommit = p.moved(); !p.inCommit {
-			continue
+		if p.moved() && !choose(p) {
+			f.results, f.complete = false, false
 		}
-		if (others || size > 0) && size+p.offsetSize() > room {
-			p.inCommit, results, complete = false, false, false
-			continue
-		}
-		size += p.offsetSize()
 	}
 	closed := s.committableThrough()
 	for _, p := range s.partitions {
-		if !results || p.moved() || p.lastCommit.closedThrough == closed {
-			continue
+		if f.results && !p.moved() && p.lastCommit.closedThrough != closed && !choose(p) {
+			f.complete = false
 		}
-		if (others || size > 0) && size+p.offsetSize() > room {
-			complete = false
-			continue
-		}
-		size += p.offsetSize()
-		p.inCommit = true
 	}
-	return size, results, complete
+	slices.SortFunc(f.partitions[len(list):], func(a, b *partition) int { return a.ID.Compare(b.ID) })
+	return f
 }

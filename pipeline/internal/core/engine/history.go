@@ -42,7 +42,7 @@ func (s *shard) historyDue() int64 {
 // HistoryDue returns a sink whose last window of history stays open although all its partitions are
 // idle, and when that window closes, ns. due is 0 if there is none.
 func (w *Worker) HistoryDue() (sink string, due int64) {
-	for _, s := range w.sorted {
+	for _, s := range w.first().shards {
 		if at := s.historyDue(); at > due {
 			sink, due = s.sink, at
 		}

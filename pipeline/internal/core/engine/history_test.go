@@ -28,8 +28,7 @@ func watching(t *testing.T, partitions int, size, idle time.Duration) *shard {
 func (s *shard) waits(from, to int64) {
 	for now := from + 1; now <= to; now++ {
 		s.passes(now)
-		s.committingThrough = s.committableThrough()
-		s.closeCommitted()
+		s.closeCommitted(s.committableThrough())
 	}
 }
 

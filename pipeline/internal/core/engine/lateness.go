@@ -6,7 +6,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file finds out which setting would have saved late records. C passes a partition's own event
+// This file finds out which setting would have saved late records. Closed-through passes a partition's own event
 // time only while the partition is idle. Records that are late for that need a longer idle, and no
 // grace helps them.
 
@@ -19,8 +19,8 @@ const (
 // silence is the last time that windows were closed without a partition.
 type silence struct {
 	length  int64 // ns; 0: there was none
-	from    int64 // the C that records had brought before the present batch
-	through int64 // C at its end
+	from    int64 // the closed-through that records had brought before the present batch
+	through int64 // closed-through at its end
 }
 
 // noteSilence is called before a batch of a partition is applied.
@@ -47,7 +47,7 @@ func (s *shard) noteSilence(p *partition, b *stream.Batch, now int64) {
 	case p.silence.length > 0 && p.silence.through >= s.closedThrough: // it catches up
 	case s.passed(newest) < s.closedThrough:
 		p.silence = silence{UnknownSilence, s.passed(newest), s.closedThrough}
-	case p.raisedAt == stream.None && p.stopAt == stream.None && newest.largest-p.largest < longestDelay:
+	case p.raisedAt == stream.None && !p.bounded() && newest.largest-p.largest < longestDelay:
 		// The silence began before this worker had the partition. The others show how long it was.
 		p.silence = silence{newest.largest - p.largest, s.passed(p), s.closedThrough}
 	}
@@ -56,13 +56,13 @@ func (s *shard) noteSilence(p *partition, b *stream.Batch, now int64) {
 // beginsBehind reports whether these are the first records of a partition that was empty when it was
 // assigned, and are behind by more than disorder explains.
 func (s *shard) beginsBehind(p *partition, b *stream.Batch) bool {
-	if p.largest != stream.None || p.backlogEnd > 0 || p.stopAt != stream.None || len(b.Offsets) == 0 {
+	if p.largest != stream.None || p.backlogEnd > 0 || p.bounded() || len(b.Offsets) == 0 {
 		return false
 	}
 	return b.Times[0] <= s.closedThrough-s.plan.Idle && b.Times[0] > s.closedThrough-longestDelay
 }
 
-// passed is the largest C that a partition's own records allow.
+// passed is the largest closed-through that a partition's own records allow.
 func (s *shard) passed(p *partition) int64 {
 	if p.largest == stream.None {
 		return stream.None
@@ -121,7 +121,7 @@ func (g Gap) With(other Gap) Gap {
 }
 
 // TakeGap returns the windows that lack the records which were lost to Idle since the last call.
-func TakeGap(w *Worker) (g Gap) {
-	g, w.losses[Idle].gap = w.losses[Idle].gap, Gap{}
+func TakeGap(z *Size) (g Gap) {
+	g, z.losses[Idle].gap = z.losses[Idle].gap, Gap{}
 	return g
 }

@@ -92,6 +92,3 @@ func (l *Losses) Add(other *Losses) {
 		}
 	}
 }
-
-// Losses are the records that this worker committed and that are in no result.
-func (w *Worker) Losses() *Losses { return &w.losses }

@@ -14,18 +14,23 @@ import (
 // If one row is refused, the whole record is, with one exception. Say a record has rows in the panes A
 // and B, and A has no room for a group. When A is written and B is still open, a replay cannot know that
 // A was full, and takes the row in B. So max_groups refuses the rows of the full pane and of earlier
-// ones, which close no later. Rows of later panes count.
+// ones, which close no later. Rows of later panes count. Declared spans have no such order, so there
+// max_groups decides on each row by itself (spanplace.go).
 
-// record is one record of a batch, while it is applied.
+// record is one record of a batch, while it is applied. Its kind of windows decides on the rows, and leaves
+// passing in this order: the refused ones, the other ones without an open window, and those that count.
 type record struct {
 	stream.MultiRow
 	from, to int       // its rows
-	passing  []paneRow // those that where passes, in the order of their panes
+	passing  []paneRow // those that where passes
 	closed   int       // how many of passing, from the first on, have no open window
 	refused  int       // how many of passing, from the first on, are refused
 	why      Reason
 	reason   string
+	open     Fates         // of the rows that are neither refused nor closed, if the record is live
 	lost     [reasons]bool // for what it has late rows
+	timed    bool          // a gate has looked at it before, so it has moved event time already
+	counted  bool          // a gate has let it pass early, so it is counted already
 }
 
 // paneRow is a row with the start of its pane.
@@ -33,6 +38,8 @@ type paneRow struct {
 	pane int64
 	row  int32
 }
+
+func byRow(a, b paneRow) int { return cmp.Compare(a.row, b.row) }
 
 // accepted are rows of one pane that wait to be accumulated together, which is faster than one by one.
 type accepted struct {
@@ -50,12 +57,10 @@ func (s *shard) applyRecords(p *partition, b *stream.Batch, i, end int, limit in
 			continue
 		}
 		s.placeRecord(p, b, r, limit, live)
-		s.admit(p, b, r, limit)
-		s.moveTime(p, b, r, limit, live)
-		for _, at := range r.passing[max(r.closed, r.refused):] {
-			s.accept(p, b, at)
+		if s.refuseFuture(b, r, limit); !r.wholly() {
+			s.kind.applyRecord(p, b, r, live)
 		}
-		if !live {
+		if s.moveTime(p, b, r, limit, live); !live || r.counted {
 			continue
 		}
 		if err := s.account(p, b, r); err != nil {
@@ -78,14 +83,18 @@ func (s *shard) placeRecord(p *partition, b *stream.Batch, r *record, limit int6
 	slices.SortStableFunc(r.passing, func(a, b paneRow) int { return cmp.Compare(a.pane, b.pane) })
 }
 
-// admit finds the rows of a record that are refused.
-func (s *shard) admit(p *partition, b *stream.Batch, r *record, limit int64) {
+// refuseFuture refuses a record that has a passing row too far ahead of the clock.
+func (s *shard) refuseFuture(b *stream.Batch, r *record, limit int64) {
 	for _, at := range r.passing {
 		if b.Times[at.row] > limit {
 			r.refuse(len(r.passing), at.row, Future, s.futureReason())
 			return
 		}
 	}
+}
+
+// admit finds the rows of a record that max_groups refuses in their panes.
+func (s *shard) admit(p *partition, b *stream.Batch, r *record) {
 	if s.plan.Keys == 0 || r.closed == len(r.passing) {
 		return
 	}
@@ -135,13 +144,19 @@ func (r *record) wholly() bool { return r.refused > 0 && r.refused == len(r.pass
 
 // moveTime moves event time on by the rows of a record that are not refused.
 func (s *shard) moveTime(p *partition, b *stream.Batch, r *record, limit int64, live bool) {
-	perhapsRefused := !live && r.closed > 0 && r.closed == len(r.passing) // see applyPane
-	if r.wholly() || perhapsRefused {
+	perhapsRefused := !live && r.closed > 0 && r.closed == len(r.passing) // see applyLate
+	if r.wholly() || perhapsRefused || r.timed {
 		s.ignore(r.from, r.to)
 		return
 	}
+	refused := r.passing[:r.refused]
+	slices.SortFunc(refused, byRow)
 	for i := r.from; i < r.to; i++ {
-		if b.Times[i] > limit || r.refused > 0 && s.plan.Pane(b.Times[i]) <= r.passing[r.refused-1].pane {
+		isRefused := len(refused) > 0 && int(refused[0].row) == i
+		if isRefused {
+			refused = refused[1:]
+		}
+		if isRefused || b.Times[i] > limit {
 			s.ignore(i, i+1)
 		} else {
 			p.largest = max(p.largest, b.Times[i])
@@ -172,9 +187,10 @@ func (s *shard) account(p *partition, b *stream.Batch, r *record) error {
 		d.Record = original(b, r.from)
 		return s.reject(p, r.why, d, Fates{}, r.to-r.from+r.Filtered+r.Deleted)
 	}
-	rows := Fates{Filtered: int64(r.to - r.from - len(r.passing) + r.Filtered), Deleted: int64(r.Deleted)}
-	for k := r.refused; k < len(r.passing); k++ {
-		s.countRow(p, r, k, &rows)
+	rows := r.open
+	rows.Filtered, rows.Deleted = int64(r.to-r.from-len(r.passing)+r.Filtered), int64(r.Deleted)
+	for k := r.refused; k < r.closed; k++ {
+		s.countClosedRow(p, r, r.passing[k].pane, &rows)
 	}
 	if r.refused > 0 {
 		d.Record = s.part(b, r, r.passing[:r.refused])
@@ -188,17 +204,19 @@ func (s *shard) account(p *partition, b *stream.Batch, r *record) error {
 	return nil
 }
 
-// countRow adds the k-th passing row of a record to rows. It is not refused.
-func (s *shard) countRow(p *partition, r *record, k int, rows *Fates) {
-	pane := r.passing[k].pane
-	switch end := s.plan.LastEnd(pane); {
-	case k >= r.closed:
-		if rows.Aggregated++; s.partlyLate(pane) {
-			if rows.LatePartial++; s.idledFor(p, pane) {
-				s.loseToIdle(p, r.Offset, r.once(Idle), 1, pane)
-			}
+// countOpenRow counts a row of a record that is accumulated in a pane.
+func (s *shard) countOpenRow(p *partition, r *record, pane int64) {
+	if r.open.Aggregated++; s.partlyLate(pane) {
+		if r.open.LatePartial++; s.idledFor(p, pane) {
+			s.loseToIdle(p, r.Offset, r.once(Idle), 1, pane)
 		}
-	case end <= s.skippedThrough():
+	}
+}
+
+// countClosedRow adds a row of a record to rows. Its pane has no open window.
+func (s *shard) countClosedRow(p *partition, r *record, pane int64, rows *Fates) {
+	switch {
+	case s.plan.LastEnd(pane) <= s.skippedThrough():
 		rows.Skipped++
 	case s.idledFor(p, pane):
 		s.loseToIdle(p, r.Offset, r.once(Idle), 1, pane)

@@ -87,11 +87,12 @@ func (l *ledger) commit(through int64) {
 	s, p := l.shard, l.partition()
 	s.closedThrough = max(s.closedThrough, through)
 	s.store.ResetResults()
-	s.store.Compute(len(s.emit(1 << 30)))
+	results, committing := s.emit(1 << 30)
+	s.store.Compute(len(results))
 	for _, r := range s.store.Results() {
 		l.results, l.written = append(l.results, testkit.Bits([]stream.Result{r})), l.written+r.Count
 	}
-	s.closeCommitted()
+	s.closeCommitted(committing)
 	l.counts.Add(p.uncommitted)
 	l.letters = append(l.letters, p.deadLetters...)
 	p.committed, p.uncommitted, p.deadLetters = p.applied, Counts{}, nil

@@ -9,13 +9,13 @@ import (
 // This file has what a client without a broker needs. It knows when its records end, and its
 // commits cost nothing.
 
-// Ended says that no partition has more records. The worker goes on as under --until-end.
+// Ended says that no partition has more records. The worker goes on as in a bounded run.
 type Ended struct{}
 
-func (Ended) apply(w *Worker) {
-	for _, t := range w.sorted {
+func (Ended) apply(z *Size) {
+	for _, t := range z.shards {
 		for _, p := range t.partitions {
-			p.stopAt = p.applied
+			p.bound = p.applied
 			p.ends.Asked = max(p.ends.Asked, p.largest) // no producer is left that could be behind
 		}
 	}
@@ -26,7 +26,7 @@ func Flush(w *Worker) error {
 	for _, size := range w.sizes {
 		for how := committed; how == committed; {
 			var err error
-			if how, err = size.transact(); err != nil {
+			if how, err = w.transact(size); err != nil {
 				return err
 			}
 		}
@@ -36,12 +36,13 @@ func Flush(w *Worker) error {
 
 // Waiting returns the dead letters of a partition that wait for a commit.
 func Waiting(w *Worker, id stream.Partition) []stream.DeadLetter {
-	return w.deadLetters(id)
+	_, p := w.first().find(id)
+	return w.deadLetters(p)
 }
 
 // CommittedThrough returns the end of the last decided window of a partition's shard, or None.
 func CommittedThrough(w *Worker, id stream.Partition) int64 {
-	t, _ := w.find(id)
+	t, _ := w.first().find(id)
 	return t.committedThrough
 }
 

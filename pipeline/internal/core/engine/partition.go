@@ -17,7 +17,7 @@ type partition struct {
 	epoch          int32 // leader epoch of the last record applied
 	topic          checkpoint.TopicMark
 	skippedThrough int64 // windows that end at or before it lack records from before the start
-	stopAt         int64 // under --until-end: where the partition ended at the start; else None
+	bound          int64 // in a bounded run: where the partition ended at the start; else None
 
 	ticks       []checkpoint.Tick
 	refused     int64 // the least event time that the last tick has refused
@@ -34,24 +34,23 @@ type partition struct {
 	silence    silence
 
 	activeSince int64       // when a record last moved event time on, or the partition became active again
-	wasIdle     bool        // the uncommitted C did not wait for it
+	wasIdle     bool        // closed-through did not wait for it
 	resumed     bool        // the client was told to read it
 	paused      bool        // it is too far ahead of the others, and is not read for a while
 	lastCommit  knownCommit // the commit that the broker has
-	inCommit    bool        // it is part of the commit that is being made
 
 	uncommitted Counts  // since the last commit
 	lost        *Losses // since the last commit; nil: nothing was lost
 }
 
 // knownCommit is the last commit of a partition. If this worker made it (own), nothing is to be
-// committed until the offset or C moves. If it was found at the broker, its metadata is kept to
+// committed until the offset or committed-through moves. If it was found at the broker, its metadata is kept to
 // compare with.
 type knownCommit struct {
 	offset        int64
 	metadata      string // of a commit that was found
 	own           bool
-	closedThrough int64 // C of an own commit
+	closedThrough int64 // committed-through of an own commit
 }
 
 // reached is the offset up to which the partition is read.

@@ -10,24 +10,24 @@ import (
 // This file counts what waits for a commit. A shard is counted again only when something came
 // for it, so that a step costs nothing for idle shards.
 
-// pending is what waits for a commit, in one shard or in all shards of the worker.
+// pending is what waits for a commit, in one shard or in all shards of a size.
 type pending struct {
 	ready         bool            // the shard can be part of a commit
 	newPartition  bool            // a partition has no commit yet
-	allRead       bool            // under --until-end: all records that were there at the start are applied, or belong to a blocked shard
+	allRead       bool            // in a bounded run: all records that were there at the start are applied, or belong to a blocked shard
 	results       int             // an estimate
 	shards        int             // with results
 	states        int             // groups that the commit frees, an estimate
 	deadLetters   int             // dead letters
 	blocked       int             // shards
 	heldBlocked   windows.Holding // by blocked shards
-	closedThrough int64           // the largest C of the shards in which something waits; None
+	closedThrough int64           // the largest closed-through of the shards in which something waits; None
 }
 
 // pendingWork counts what waits in a shard. A blocked shard has nothing for a commit.
 func (s *shard) pendingWork() pending {
 	if s.blocked != nil {
-		return pending{blocked: 1, heldBlocked: s.held(), allRead: !slices.ContainsFunc(s.partitions, func(p *partition) bool { return p.stopAt == stream.None }), closedThrough: stream.None}
+		return pending{blocked: 1, heldBlocked: s.held(), allRead: s.bounded(), closedThrough: stream.None}
 	}
 	d := pending{ready: s.readyToCommit(), closedThrough: stream.None}
 	results, states := s.kind.waiting()
@@ -41,7 +41,7 @@ func (s *shard) pendingWork() pending {
 	for _, p := range s.partitions {
 		d.deadLetters += len(p.deadLetters)
 		d.newPartition = d.newPartition || p.lastCommit.offset == stream.None
-		d.allRead = d.allRead && p.stopAt != stream.None && p.reached() >= p.stopAt
+		d.allRead = d.allRead && p.atBound()
 	}
 	if d.deadLetters > 0 {
 		d.closedThrough = s.closedThrough
@@ -57,21 +57,10 @@ func (s *shard) readyToCommit() bool {
 
 func (s *shard) replaying() bool { return slices.ContainsFunc(s.partitions, (*partition).replaying) }
 
-// finished reports whether all that was read is committed.
-func (s *shard) finished() bool {
-	results, _ := s.kind.waiting()
-	for _, p := range s.partitions {
-		if results > 0 || len(p.deadLetters) > 0 || p.committed != p.applied || p.snapshot.uncommitted || p.lastCommit.offset == stream.None {
-			return false
-		}
-	}
-	return s.blocked == nil
-}
-
 // sumPending adds up what waits in all shards.
-func (w *Worker) sumPending() {
+func (z *Size) sumPending() {
 	all := pending{allRead: true, closedThrough: stream.None}
-	for _, t := range w.sorted {
+	for _, t := range z.shards {
 		d := &t.pending
 		all.newPartition = all.newPartition || d.newPartition
 		all.allRead = all.allRead && (d.allRead || t.size == 0)
@@ -86,8 +75,8 @@ func (w *Worker) sumPending() {
 		all.heldBlocked.Values += d.heldBlocked.Values
 		all.closedThrough = max(all.closedThrough, d.closedThrough)
 	}
-	w.pending = all
-	w.store.SetBlocked(all.heldBlocked)
+	z.pending = all
+	z.store.SetBlocked(all.heldBlocked)
 }
 
 // held is what the shard's open windows hold.
@@ -98,24 +87,4 @@ func (s *shard) held() (h windows.Holding) {
 		h.Values += held.Values
 	}
 	return h
-}
-
-// reassigned passes a changed assignment on to the shards.
-func (w *Worker) reassigned() {
-	for _, t := range w.sorted {
-		t.size, t.assigned, t.changed = w.shardSizes[t.name], w.assigned[t.name], true
-	}
-	w.awaitsShard = false
-	for shard := range w.shardSizes {
-		w.awaitsShard = w.awaitsShard || w.shards[shard] == nil && w.assigned[shard] > 0
-	}
-}
-
-// isSplit reports whether part of the shard belongs to another member, or to nobody.
-func (s *shard) isSplit() bool { return s.assigned != s.size }
-
-// isComplete reports whether the worker owns every partition of the shard, and has the state of
-// each.
-func (s *shard) isComplete() bool {
-	return s.size > 0 && len(s.partitions) == s.size && !s.isSplit()
 }

@@ -42,11 +42,11 @@ type progress struct {
 	fresh     int        // how many of times came since the watermark was last computed from them
 }
 
-// end is where the partition ended when a batch was fetched. Under --until-end it is where the
+// end is where the partition ended when a batch was fetched. In a bounded run it is where the
 // partition ended at the start.
 func (p *partition) end(b *stream.Batch, now int64) stream.End {
 	switch {
-	case p.stopAt != stream.None:
+	case p.bounded():
 		return p.ends
 	case b.End == stream.End{}:
 		return stream.End{Stable: b.Next, High: b.Next, Asked: now}

@@ -66,6 +66,40 @@ func (s *shard) rejectRow(p *partition, b *stream.Batch, i int, why Reason, reas
 	return s.reject(p, why, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[i], Reason: reason, Record: original(b, i)}, Fates{}, 1)
 }
 
+// filter returns the rows in [from, to) that where passes, and counts the others. Each row is a record.
+func (s *shard) filter(p *partition, from, to int, live bool) windows.Selection {
+	rows := s.store.Passing(p.Source, from, to)
+	if live {
+		p.uncommitted.Filtered += int64(to - from - rows.Length())
+	}
+	return rows
+}
+
+// refuseRows handles rows that max_groups has refused, each of which is a record. They do not move event time.
+func (s *shard) refuseRows(p *partition, b *stream.Batch, refused []windows.Refusal, live bool) error {
+	for _, r := range refused {
+		if s.ignore(r.Row, r.Row+1); !live {
+			continue
+		}
+		if err := s.rejectRow(p, b, r.Row, Grouping, r.Reason); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// applyLate handles records whose windows are all decided. In a replay they do not move event time:
+// max_groups may have refused them while their windows were open, and if not, the checkpoint has their times.
+func (s *shard) applyLate(p *partition, b *stream.Batch, rows windows.Selection, end int64, live bool) {
+	if live {
+		s.countLate(p, b, rows, end)
+		return
+	}
+	for k := range rows.Length() {
+		s.ignore(rows.At(k), rows.At(k)+1)
+	}
+}
+
 // applyFuture handles a row that is too far ahead of the clock. where comes first.
 func (s *shard) applyFuture(p *partition, b *stream.Batch, i int, live bool) error {
 	s.ignore(i, i+1)

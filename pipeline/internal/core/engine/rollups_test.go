@@ -62,12 +62,12 @@ func (r *replayOfRollup) step(f Fetch) {
 
 // poll brings 40 windows of the second partition, unless it is paused.
 func (r *replayOfRollup) poll() {
-	if r.requestAll(); r.paused(testkit.P1) {
+	if r.request(); r.paused(testkit.P1) {
 		r.step(Fetch{})
 		return
 	}
 	b := stream.Batch{Partition: testkit.P1, Next: r.next + 40}
-	testkit.Lay(r.plan.Plan, &b, 1)
+	testkit.Lay(r.first().plan.Plan, &b, 1)
 	for ; r.next < b.Next; r.next++ {
 		b.Offsets, b.Times, b.Schemas = append(b.Offsets, r.next), append(b.Times, (41+r.next)*1e9), append(b.Schemas, 1)
 		b.Numbers[0] = append(b.Numbers[0], 1)
@@ -76,7 +76,7 @@ func (r *replayOfRollup) poll() {
 }
 
 func (r *replayOfRollup) paused(id stream.Partition) bool {
-	_, p := r.find(id)
+	_, p := r.first().find(id)
 	return p.paused
 }
 
@@ -97,7 +97,7 @@ func TestBacklogWaitsWhileARollupReplays(t *testing.T) {
 	for range 40 {
 		r.poll()
 	}
-	if r.store.Held != 40 {
-		t.Errorf("%d windows are open, want those of one poll", r.store.Held)
+	if r.first().store.Held != 40 {
+		t.Errorf("%d windows are open, want those of one poll", r.first().store.Held)
 	}
 }

@@ -14,31 +14,31 @@ import (
 // begin at or before the watermark of a shard's slowest partition. Values that are read ahead of
 // that do not count: how many there are depends on how records were fetched, and align bounds
 // them.
-func (w *Worker) checkSamples() error {
-	if !w.store.Full() || w.pending.results > 0 {
+func (z *Size) checkSamples() error {
+	if !z.store.Full() || z.pending.results > 0 {
 		return nil
 	}
 	values, windows := int64(0), 0
-	for _, t := range w.sorted {
+	for _, t := range z.shards {
 		switch {
 		case t.blocked != nil:
 			continue // it is not read
 		case !t.pending.ready:
 			return nil
 		}
-		v, n := t.kind.samples(t.slowestWatermark(w.now))
+		v, n := t.kind.samples(t.slowestWatermark(z.now))
 		values += v
 		windows += n
 	}
-	if values <= w.plan.MaxSamples {
+	if values <= z.plan.MaxSamples {
 		return nil
 	}
-	if carried := w.plan.CarriedFunctions(); len(carried) > 0 && w.plan.ExactQuantiles() == "" {
+	if carried := z.plan.CarriedFunctions(); len(carried) > 0 && z.plan.ExactQuantiles() == "" {
 		return stream.Stopf("the samples of %s take %d values in the open windows (%d), more than max_samples (%d, of 8 bytes each): raise max_samples, "+
 			"or make the window shorter. A sample takes two values; integral and time_weighted_mean keep every one, increase and rate those beside a drop",
-			strings.Join(carried, ", "), values, windows, w.plan.MaxSamples)
+			strings.Join(carried, ", "), values, windows, z.plan.MaxSamples)
 	}
 	return stream.Stopf("%s keep %d values in the open windows (%d), more than max_samples (%d, of 8 bytes each): raise max_samples, "+
 		"make the window shorter, or use approx_quantile(x, p) under aggregates, which needs only some KB for each window and group",
-		w.plan.ExactQuantiles(), values, windows, w.plan.MaxSamples)
+		z.plan.ExactQuantiles(), values, windows, z.plan.MaxSamples)
 }

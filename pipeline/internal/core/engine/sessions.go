@@ -16,13 +16,13 @@ type sessions struct {
 	states []*windows.Loose // of one result
 }
 
-func newSessions(s *shard) kind {
+func newSessions(s *shard) windowing {
 	w := s.plan.Spec.Window
 	rules := sessionwindows.Rules{Gap: int64(w.Session), Max: int64(w.Max), Grace: s.plan.Grace, MaxGroups: s.plan.Spec.MaxGroups}
-	return &sessions{clock: clock{s}, table: sessionwindows.NewTable(rules, s.store)}
+	return windowing{kind: &sessions{clock: clock{s}, table: sessionwindows.NewTable(rules, s.store)}}
 }
 
-// present returns the committed C and the clock for a live record. A replay knows neither.
+// present returns committed-through and the clock for a live record. A replay knows neither.
 func (k *sessions) present(live bool) (closed, now int64) {
 	if !live {
 		return stream.None, stream.None
@@ -91,7 +91,7 @@ func (k *sessions) lateThrough(p *partition) int64 {
 	return max(k.clock.lateThrough(p), p.sessions.Bar())
 }
 
-func (k *sessions) span() int64 { return k.table.Gap }
+func (k *sessions) reach() int64 { return k.table.Gap }
 
 func (k *sessions) samples(low int64) (int64, int) { return k.table.Samples(low, k.s.committedThrough) }
 
@@ -100,7 +100,7 @@ func (k *sessions) samples(low int64) (int64, int) { return k.table.Samples(low,
 func (k *sessions) committable() int64 {
 	s, step := k.s, sessionwindows.Grain
 	for _, p := range s.partitions {
-		if p.stopAt == stream.None {
+		if !p.bounded() {
 			step = max(step, p.sessions.Step())
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
@@ -13,20 +12,18 @@ import (
 // shard is a sink topic with all partitions that feed it, or with one of them under shard:
 // partition. One worker owns it.
 type shard struct {
-	plan              planner.Opened
-	name              string
-	sink              string
-	partitions        []*partition     // those that are here, in Partition order
-	panes             []*windows.Panes // the open panes of these partitions
-	kind              kind
-	store             *windows.Store
-	scratch           *scratch
-	committedThrough  int64            // C: every window that ends at or before it is decided, and this is committed
-	closedThrough     int64            // the C of the next commit: windows up to it wait to be written
-	committingThrough int64            // the C of the commit that is being made: less than closedThrough if the results do not fit into one commit
-	wasComplete       bool             // all its partitions have been here at once, so closedThrough holds for the whole shard
-	allIdle           bool             // every partition was idle, and no record has moved event time on since
-	fields            [][]stream.Field // by source: the fields that batches have had so far; in results, the encoder fills in the others of the sink's schema
+	*common
+	windowing
+	name       string
+	sink       string
+	partitions []*partition     // those that are here, in Partition order
+	panes      []*windows.Panes // the open panes of these partitions
+	fields     [][]stream.Field // by source: the fields that batches have had so far; in results, the encoder fills in the others of the sink's schema
+
+	committedThrough int64 // every window that ends at or before it is decided, and this is committed
+	closedThrough    int64 // windows that end at or before it wait to be written
+	wasComplete      bool  // all its partitions have been here at once, so closedThrough holds for the whole shard
+	allIdle          bool  // every partition was idle, and no record has moved event time on since
 
 	size       int     // partitions of the shard
 	assigned   int     // how many of them the leader has assigned to this worker
@@ -35,17 +32,25 @@ type shard struct {
 	anyPaused  bool    // a partition may be paused
 	changed    bool    // records, an answer about an end, or another assignment came since the last step
 	pending    pending // what waits for a commit
-	committing bool    // it is part of the commit that is being made
-	hasResults bool    // that commit has results of it
 
 	blocked *sinkBackoff // set while the sink refuses results, or that of another size does
-	others  []*shard     // of the same partitions in the workers of the other window sizes
+	others  []*shard     // of the same partitions in the other window sizes
 }
 
-func newShard(plan planner.Opened, name, sink string, cs *windows.Store) *shard {
-	s := &shard{plan: plan, name: name, sink: sink, store: cs, scratch: &scratch{}, closedThrough: stream.None, committedThrough: stream.None, splitSince: stream.None, fields: make([][]stream.Field, len(plan.Sources))}
-	s.kind = newKind(s)
+func newShard(of *common, name, sink string) *shard {
+	s := &shard{
+		common: of, name: name, sink: sink, fields: make([][]stream.Field, len(of.plan.Sources)),
+		closedThrough: stream.None, committedThrough: stream.None, splitSince: stream.None,
+	}
+	s.windowing = newWindowing(s)
 	return s
+}
+
+// noteFields notes the fields that a partition's source has, by a batch or by stored state. They only grow.
+func (s *shard) noteFields(p *partition, fields []stream.Field) {
+	if len(fields) > len(s.fields[p.Source]) {
+		s.fields[p.Source] = fields
+	}
 }
 
 func (s *shard) partition(id stream.Partition) *partition {
@@ -66,7 +71,7 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	source, _ := s.plan.SourceOf(pos.Topic)
 	p := &partition{
 		Panes: windows.Panes{ID: pos.Partition, Source: source}, committed: pos.Offset, applied: pos.Checkpoint.Replay, epoch: pos.Epoch, topic: pos.Checkpoint.Topic,
-		skippedThrough: pos.Checkpoint.Skipped, stopAt: pos.Stop, ticks: pos.Checkpoint.Ticks,
+		skippedThrough: pos.Checkpoint.Skipped, bound: pos.Stop, ticks: pos.Checkpoint.Ticks,
 		unresolved: checkpoint.Recall(pos.Checkpoint.Unknown, pos.Checkpoint.Forgotten),
 		leads:      pos.Checkpoint.Leads, replay: pos.Checkpoint.Replay, historyAge: pos.Checkpoint.HistoryAge, backlogEnd: pos.End.High, raisedAt: stream.None, refused: math.MaxInt64,
 		activeSince: now,
@@ -101,15 +106,14 @@ func (s *shard) drop(id stream.Partition) {
 	s.discardUncommitted()
 }
 
-// discardUncommitted takes back a C that is not committed. It was computed with a partition that
+// discardUncommitted takes back closed-through. It was computed with a partition that
 // has left, or without one that has joined.
 func (s *shard) discardUncommitted() { s.closedThrough = s.committedThrough }
 
-// closeCommitted stores the C that was committed, and drops the panes that it decides. If no
-// closed window waits for a commit, there is no uncommitted C that a partition which was idle
-// would have to discard.
-func (s *shard) closeCommitted() {
-	s.committedThrough = s.committingThrough
+// closeCommitted raises committed-through after a commit, and drops the panes that it decides. If no
+// closed window waits for a commit, there is nothing that a partition which was idle would have to take back.
+func (s *shard) closeCommitted(through int64) {
+	s.committedThrough = through
 	s.kind.forget()
 	if s.committedThrough == s.committableThrough() {
 		for _, p := range s.partitions {

@@ -105,7 +105,7 @@ func feed(r *rand.Rand, t *shard, parts [][]row) {
 }
 
 func emptyShard(plan *planner.Plan, parts int) *shard {
-	t := newShard(planner.Open(plan), "mount-az-aggregated", "mount-az-aggregated", windows.NewStore(planner.Open(plan)))
+	t := newShard(newCommon(planner.Open(plan), windows.NewStore(planner.Open(plan))), "mount-az-aggregated", "mount-az-aggregated")
 	for p := range parts {
 		t.restore(checkpoint.Position{Partition: stream.Partition{Topic: "mount-az", ID: int32(p)}, Stop: stream.None,
 			Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
@@ -213,7 +213,7 @@ func TestSmallSampleOfOtherOperations(t *testing.T) {
 func TestShardsOfUnlikeWidth(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Operations = []string{"count", "max"} })
 	cs := windows.NewStore(planner.Open(plan))
-	wide, narrow := newShard(planner.Open(plan), "w", "wide-aggregated", cs), newShard(planner.Open(plan), "n", "narrow-aggregated", cs)
+	wide, narrow := newShard(newCommon(planner.Open(plan), cs), "w", "wide-aggregated"), newShard(newCommon(planner.Open(plan), cs), "n", "narrow-aggregated")
 	for _, sh := range []*shard{wide, narrow} {
 		for id := range int32(2) {
 			sh.restore(checkpoint.Position{Partition: stream.Partition{Topic: sh.sink[:len(sh.sink)-11], ID: id}, Stop: stream.None,
@@ -284,7 +284,7 @@ func TestManyUnknownSchemas(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	replay := newShard(planner.Open(plan), "mount-az-aggregated", "mount-az-aggregated", windows.NewStore(planner.Open(plan)))
+	replay := newShard(newCommon(planner.Open(plan), windows.NewStore(planner.Open(plan))), "mount-az-aggregated", "mount-az-aggregated")
 	replay.restore(checkpoint.Position{Partition: stream.Partition{Topic: "mount-az", ID: 0}, Offset: 5000, Checkpoint: again, Stop: stream.None}, 0)
 	for _, b := range []*stream.Batch{early, bad(1, 5000)} {
 		if err := replay.apply(replay.partitions[0], b, 1e18); err != nil {
@@ -358,19 +358,18 @@ func TestWhoLeftComesBack(t *testing.T) {
 		now += planner.Open(plan).Idle
 		left.ends = stream.End{Stable: left.applied, High: left.applied, Asked: now}
 		read(goes, 500e9)
-		sh.advance(now, false)
+		sh.advance(now)
 		if sh.closedThrough != 500e9 {
 			t.Fatalf("C is %d while a partition has left", sh.closedThrough)
 		}
 		if c.commits {
-			sh.computed(math.MaxInt)
-			sh.closeCommitted()
+			sh.commitAll()
 		}
 		now += c.waits
 		read(goes, 500e9)
-		sh.advance(now, false)
+		sh.advance(now)
 		read(left, 2e9)
-		sh.advance(now, false)
+		sh.advance(now)
 		if sh.closedThrough != c.want {
 			t.Errorf("%+v: C is %d", c, sh.closedThrough)
 		}
@@ -386,17 +385,24 @@ func TestDecidedIsNotTakenBack(t *testing.T) {
 		through int64
 		left    bool
 	}{{4e9, true}, {5e9, false}} {
-		sh.closedThrough, sh.committingThrough, p.wasIdle = 5e9, c.through, true
-		sh.closeCommitted()
+		sh.closedThrough, p.wasIdle = 5e9, true
+		sh.closeCommitted(c.through)
 		if p.wasIdle != c.left || sh.committedThrough != c.through {
 			t.Errorf("through %d: left is %v", c.through, p.wasIdle)
 		}
 	}
 }
 
+// commitAll computes the results of all closed windows, and takes them for committed.
+func (s *shard) commitAll() {
+	_, through := s.emit(math.MaxInt)
+	s.store.Compute(len(s.store.Results()))
+	s.closeCommitted(through)
+}
+
 // computed gives the results that emit lists, with their values.
 func (s *shard) computed(most int) []stream.Result {
-	results := s.emit(most)
+	results, _ := s.emit(most)
 	s.store.Compute(len(s.store.Results()))
 	return results
 }

@@ -33,7 +33,7 @@ type Saved struct {
 	Err     error // a Stop if trying again does not help
 }
 
-// snapshots is what a worker knows about its uploads.
+// snapshots is what a size knows about its uploads.
 type snapshots struct {
 	possible bool       // the client writes them
 	upload   *Upload    // under way; nil: none
@@ -51,29 +51,29 @@ type snapshot struct {
 }
 
 // requestSnapshot adds a snapshot to a request, if one is due.
-func (w *Worker) requestSnapshot(r *Request) {
-	s := &w.snapshots
-	if !s.possible || s.upload != nil || w.now < s.next && (s.failures > 0 || !w.Read()) {
+func (z *Size) requestSnapshot(r *Request) {
+	s := &z.snapshots
+	if !s.possible || s.upload != nil || z.now < s.next && (s.failures > 0 || !z.allRead()) {
 		return
 	}
-	t, p := w.dueSnapshot()
+	t, p := z.dueSnapshot()
 	if p == nil {
-		s.next = w.now + w.plan.Snapshots.Gap/10
+		s.next = z.now + z.plan.Snapshots.Gap/10
 		return
 	}
 	to := state.Writer{Bytes: make([]byte, 0, p.snapshot.Size+p.snapshot.Size/8)}
-	checkpoint.AppendSnapshotHeader(&to, p.refused, p.Starts(), w.plan.Windows)
+	checkpoint.AppendSnapshotHeader(&to, p.refused, p.Starts(), z.plan.Windows)
 	t.store.Encode(&to, &p.Panes, t.fields[p.Source])
 	s.upload, s.of = &Upload{p.ID, to.Bytes}, p
-	s.ref = checkpoint.SnapshotRef{Label: w.plan.SnapshotLabel(p.ID.Topic), Offset: p.applied, Size: int64(len(to.Bytes))}
+	s.ref = checkpoint.SnapshotRef{Label: z.plan.SnapshotLabel(p.ID.Topic), Offset: p.applied, Size: int64(len(to.Bytes))}
 	r.Save = append(r.Save, s.upload)
 }
 
 // takeSaved takes the outcome of the upload that is under way. A failure matters only if there is no other
 // way to restart.
-func (w *Worker) takeSaved(f *Fetch) error {
-	s := &w.snapshots
-	s.possible = f.Saves && w.plan.Snapshots.Enabled
+func (z *Size) takeSaved(f *Fetch) error {
+	s := &z.snapshots
+	s.possible = f.Saves && z.plan.Snapshots.Enabled
 	for _, saved := range f.Saved {
 		if saved.Upload != s.upload {
 			continue
@@ -85,11 +85,11 @@ func (w *Worker) takeSaved(f *Fetch) error {
 			last.SnapshotRef, last.uncommitted = s.ref, true
 			last.Pointer, s.failures = saved.Pointer, 0
 		case last.retention == 0:
-			s.fail(w.now, w.plan.Snapshots.Gap, 8)
+			s.fail(z.now, z.plan.Snapshots.Gap, 8)
 		case errors.As(saved.Err, new(*stream.Stop)):
 			return saved.Err
 		default:
-			s.fail(w.now, w.plan.Snapshots.Gap, 2)
+			s.fail(z.now, z.plan.Snapshots.Gap, 2)
 		}
 	}
 	return nil
@@ -101,13 +101,13 @@ func (s *snapshots) fail(now, wait int64, doublings int) {
 	s.failures++
 }
 
-// awaitsSnapshot reports whether a worker under --until-end has a snapshot to write before it ends.
-func (w *Worker) awaitsSnapshot() bool {
-	if !w.snapshots.possible {
+// awaitsSnapshot reports whether a bounded run has a snapshot to write before it ends.
+func (z *Size) awaitsSnapshot() bool {
+	if !z.snapshots.possible {
 		return false
 	}
-	_, p := w.dueSnapshot()
-	return w.snapshots.upload != nil || p != nil && (w.snapshots.failures == 0 || p.snapshot.retention > 0)
+	_, p := z.dueSnapshot()
+	return z.snapshots.upload != nil || p != nil && (z.snapshots.failures == 0 || p.snapshot.retention > 0)
 }
 
 // restoreSnapshot gives a partition that has just been assigned the panes of its snapshot.
@@ -121,9 +121,7 @@ func (s *shard) restoreSnapshot(p *partition, pos checkpoint.Position) error {
 	if s.store.Decode(r, &p.Panes, from.Inputs); r.Err() != nil || r.Left() > 0 {
 		return stream.Stopf("topic %s, partition %d: its snapshot is intact, but this release cannot read it: run the release that wrote it", p.ID.Topic, p.ID.ID)
 	}
-	if len(from.Fields) > len(s.fields[p.Source]) {
-		s.fields[p.Source] = from.Fields
-	}
+	s.noteFields(p, from.Fields)
 	p.snapshot.SnapshotRef, p.refused = from.SnapshotRef, from.Refused
 	s.store.Forget(&p.Panes, s.committedThrough)
 	return nil

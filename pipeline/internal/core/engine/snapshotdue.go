@@ -11,18 +11,18 @@ const (
 )
 
 // dueSnapshot returns the partition whose snapshot is the oldest of those that are due, or nil.
-func (w *Worker) dueSnapshot() (of *shard, oldest *partition) {
+func (z *Size) dueSnapshot() (of *shard, oldest *partition) {
 	partitions := 0
-	for _, t := range w.sorted {
+	for _, t := range z.shards {
 		partitions += len(t.partitions)
 	}
-	for _, t := range w.sorted {
+	for _, t := range z.shards {
 		if t.blocked != nil || !t.readyToCommit() {
 			continue
 		}
 		longest := t.longestReplay()
 		for _, p := range t.partitions {
-			due := p == longest || t.expires(p, w.now, partitions) || t.hasSnapshot(p) && p.snapshot.Aged(w.stateLog, w.now)
+			due := p == longest || t.expires(p, z.now, partitions) || t.hasSnapshot(p) && p.snapshot.Aged(z.stateLog, z.now)
 			if due && (oldest == nil || p.snapshot.Written < oldest.snapshot.Written) {
 				of, oldest = t, p
 			}
@@ -69,7 +69,7 @@ func (s *shard) expires(p *partition, now int64, partitions int) bool {
 		return false
 	case last.IsZero() || last.Offset < p.backlogEnd && p.applied >= p.ends.Stable:
 		return true
-	case p.stopAt >= 0 && p.applied >= p.stopAt:
+	case p.bounded() && p.applied >= p.bound:
 		return true
 	}
 	seconds := min(last.Size*int64(partitions)/bytesPerSecond, last.retention/4e9)

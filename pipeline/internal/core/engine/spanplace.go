@@ -15,11 +15,11 @@ type stretch struct {
 	first, last int64
 	open        []*stream.Span // that hold it, and are to be written
 	skipped     bool           // a span holds it that lacks records from before the start
-	closed      bool           // it is before the committed C
+	closed      bool           // it is before committed-through
 }
 
 func (k *spanKind) stretchAt(t int64) (at stretch) {
-	s, d := k.s, k.known()
+	s, d := k.s, &k.s.declared
 	d.over, at.first, at.last = d.Over(d.over[:0], t)
 	for _, edge := range []int64{s.committedThrough, s.skippedThrough()} {
 		if t < edge {
@@ -28,7 +28,7 @@ func (k *spanKind) stretchAt(t int64) (at stretch) {
 			at.first = max(at.first, edge)
 		}
 	}
-	whole := k.whole()
+	whole := k.gate.whole()
 	at.open, at.closed = d.over[:0], t < s.committedThrough
 	for _, span := range d.over {
 		switch {
@@ -80,7 +80,7 @@ func (k *spanKind) fold(p *partition, b *stream.Batch, at *stretch, rows windows
 }
 
 func (k *spanKind) applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (j int, largest int64, err error) {
-	s, h := k.s, k.holds[p]
+	s, h := k.s, k.gate.holds[p]
 	offset, t := b.Offsets[i], b.Times[i]
 	seen := offset < p.front // its time has moved the watermark already
 	if seen {
@@ -91,7 +91,7 @@ func (k *spanKind) applyRun(p *partition, b *stream.Batch, i, until int, limit i
 		until, live = i+1, live && !h.Early.Has(offset, t)
 	}
 	at := k.stretchAt(t)
-	j, largest = sameSpan(b.Times, i, until, at.first, min(at.last, limit))
+	j, largest = sameRange(b.Times, i, until, at.first, min(at.last, limit))
 	known := len(s.scratch.ignored)
 	if h.Settled = max(h.Settled, largest+1); !h.folded.Has(offset, t) {
 		err = k.applyStretch(p, b, &at, i, j, live)
@@ -106,30 +106,21 @@ func (k *spanKind) applyRun(p *partition, b *stream.Batch, i, until int, limit i
 // applyStretch applies rows [from, to), each of which is a record.
 func (k *spanKind) applyStretch(p *partition, b *stream.Batch, at *stretch, from, to int, live bool) error {
 	s := k.s
-	rows := s.store.Passing(p.Source, from, to)
-	fates := Fates{Filtered: int64(to - from - rows.Length())}
+	rows := s.filter(p, from, to, live)
 	switch {
 	case rows.Length() == 0:
-	case at.late() && live:
-		s.countLate(p, b, rows, b.Times[rows.At(0)]+1)
-	case at.late(): // as in applyPane
-		s.ignore(from, to)
-	default:
-		refused := k.fold(p, b, at, rows, live)
-		for _, r := range refused {
-			if s.ignore(r.Row, r.Row+1); !live {
-				continue
-			}
-			if err := s.rejectRow(p, b, r.Row, Grouping, r.Reason); err != nil {
-				return err
-			}
-		}
-		k.count(at, &fates, rows.Length()-len(refused))
+		return nil
+	case at.late():
+		s.applyLate(p, b, rows, b.Times[rows.At(0)]+1, live)
+		return nil
 	}
+	refused := k.fold(p, b, at, rows, live)
 	if live {
+		var fates Fates
+		k.count(at, &fates, rows.Length()-len(refused))
 		p.uncommitted.count(fates)
 	}
-	return nil
+	return s.refuseRows(p, b, refused, live)
 }
 
 // count also notes rows that are in an open span, and may have missed one that is written.
@@ -139,78 +130,51 @@ func (k *spanKind) count(at *stretch, rows *Fates, n int) {
 	}
 }
 
-func (k *spanKind) applyRecords(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error {
-	s, h := k.s, k.holds[p]
-	for r := &s.scratch.record; i < end; i = r.to {
-		s.readRecord(b, r, i)
-		s.placeRecord(p, b, r, limit, live)
-		last, unknown := slices.Max(b.Times[r.from:r.to]), !live && p.unresolved.Refused(b.Schemas[i], r.Offset)
-		if n := len(r.passing); n > 0 && b.Times[r.passing[n-1].row] > limit {
-			r.refuse(n, r.passing[n-1].row, Future, s.futureReason())
-		}
-		if unknown || r.wholly() || r.Offset < p.front {
-			s.ignore(r.from, r.to)
-		} else {
-			s.moveTime(p, b, r, limit, live)
-		}
-		var err error
-		switch {
-		case unknown || h.folded.Has(r.Offset, last) || r.wholly() && !live:
-		case r.wholly():
-			err = s.account(p, b, r)
-		default:
-			err = k.applyRecord(p, b, r, live && !h.Early.Has(r.Offset, last))
-		}
-		if err != nil {
-			return err
-		}
+// applyRecord applies the rows of a record in their order, which must not depend on where stretches end. The
+// pane of a row is its time.
+func (k *spanKind) applyRecord(p *partition, b *stream.Batch, r *record, live bool) {
+	s, h := k.s, k.gate.holds[p]
+	last := slices.Max(b.Times[r.from:r.to])
+	r.timed, r.counted = r.Offset < p.front, h.Early.Has(r.Offset, last)
+	if h.folded.Has(r.Offset, last) {
+		r.counted = true
+		return
 	}
-	return nil
-}
-
-// applyRecord applies the rows of a record in their order, which must not depend on where stretches end.
-func (k *spanKind) applyRecord(p *partition, b *stream.Batch, r *record, live bool) error {
-	s, h := k.s, k.holds[p]
-	rows := Fates{Filtered: int64(r.to - r.from - len(r.passing) + r.Filtered), Deleted: int64(r.Deleted)}
-	var late, refused []paneRow
-	slices.SortFunc(r.passing, func(a, b paneRow) int { return cmp.Compare(a.row, b.row) })
-	r.closed = len(r.passing) // countRow gets only late ones
+	var late []paneRow
+	var refused []windows.Refusal
+	slices.SortFunc(r.passing, byRow)
 	var j int
 	for i := 0; i < len(r.passing); i = j {
 		at, list := k.stretchAt(r.passing[i].pane), s.scratch.rows[:0]
 		for j = i; j < len(r.passing) && at.first <= r.passing[j].pane && r.passing[j].pane <= at.last; j++ {
 			list, h.Settled = append(list, r.passing[j].row), max(h.Settled, r.passing[j].pane+1)
-			if at.late() && live {
-				s.countRow(p, r, j, &rows)
-			}
 		}
 		if s.scratch.rows = list; at.late() {
 			late = append(late, r.passing[i:j]...)
 			continue
 		}
-		lost := k.fold(p, b, &at, windows.Listed(list), live)
-		for _, l := range lost {
-			refused, r.reason = append(refused, paneRow{row: int32(l.Row)}), l.Reason
-		}
-		k.count(&at, &rows, len(list)-len(lost))
+		lost := k.fold(p, b, &at, windows.Listed(list), live && !r.counted)
+		k.count(&at, &r.open, len(list)-len(lost))
+		refused = append(refused, lost...)
 	}
-	if !live {
-		return nil
-	}
-	return k.account(p, b, r, rows, late, refused)
+	r.arrange(refused, late)
 }
 
-// account counts a live record by the fates of its rows, and makes its dead letter.
-func (k *spanKind) account(p *partition, b *stream.Batch, r *record, rows Fates, late, refused []paneRow) error {
-	s, d := k.s, stream.DeadLetter{Partition: p.ID, Offset: r.Offset, Reason: r.reason}
+// arrange moves the refused and the late rows to the front of passing. All three ascend by row.
+func (r *record) arrange(refused []windows.Refusal, late []paneRow) {
+	if r.closed = len(refused) + len(late); r.closed == 0 {
+		return
+	}
 	if len(refused) > 0 {
-		d.Record = s.part(b, r, refused)
-		return s.reject(p, Grouping, d, rows, len(refused))
+		r.refuse(len(refused), int32(refused[0].Row), Grouping, refused[0].Reason)
 	}
-	p.uncommitted.countRecord(rows, Fates{})
-	if rows.Late > 0 && s.lettersLate() {
-		d.Reason, d.Record = lateReason, s.part(b, r, late)
-		p.deadLetters = append(p.deadLetters, d)
+	var first, rest []paneRow
+	for _, at := range r.passing {
+		if len(first) < len(refused) && refused[len(first)].Row == int(at.row) {
+			first = append(first, at)
+		} else if _, isLate := slices.BinarySearchFunc(late, at, byRow); !isLate {
+			rest = append(rest, at)
+		}
 	}
-	return nil
+	copy(r.passing, slices.Concat(first, late, rest))
 }

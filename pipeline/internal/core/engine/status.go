@@ -23,8 +23,8 @@ type ShardStatus struct {
 	Shard, Sink string
 	Need, Owned int     // partitions of the shard, and how many of them the leader has assigned to this worker
 	Torn        int64   // when these began to differ; None
-	Closed      int64   // how far windows are closed; the C of the next commit is the end of the last closed window
-	Decided     int64   // the committed C
+	Closed      int64   // closed-through
+	Decided     int64   // committed-through
 	Watermark   int64   // the least of the partitions that are not idle; if all are idle, the largest of all
 	Due         int64   // the end of the oldest window that is not written, plus grace; None: no window is open
 	Replaying   bool    // committed records are being read again
@@ -61,16 +61,14 @@ type PartitionStatus struct {
 
 // Status gives the state of the worker.
 func (w *Worker) Status() Status {
-	s := Status{
-		Now: w.now, Joined: w.synced && !w.awaitsShard, Cells: w.store.Held, Samples: w.store.Samples,
-		Shards: make([]ShardStatus, 0, len(w.sorted)),
-	}
-	for _, t := range w.sorted {
+	first := w.first()
+	s := Status{Now: w.now, Joined: first.joined(), Cells: w.Held(), Shards: make([]ShardStatus, 0, len(first.shards))}
+	for _, t := range first.shards {
 		s.Joined = s.Joined && len(t.partitions) == t.assigned
 		s.Shards = append(s.Shards, t.statusOfSizes(w.now))
 	}
-	for _, o := range w.others {
-		s.Cells, s.Samples = s.Cells+o.store.Held, max(s.Samples, o.store.Samples) // max_samples is for each size
+	for _, size := range w.sizes {
+		s.Samples = max(s.Samples, size.store.Samples) // max_samples is for each size
 	}
 	return s
 }
@@ -138,7 +136,7 @@ func (s *shard) partitionStatus(p *partition, now int64) PartitionStatus {
 	return PartitionStatus{
 		SnapshotTime: saved.Written, SnapshotBytes: saved.Size,
 		Partition: p.ID, Committed: p.lastCommit.offset, Applied: p.applied, Replay: s.restartFrom(p),
-		Largest: p.largest, Watermark: p.watermark, Delay: p.delay, Active: p.activeSince, End: p.ends, Stop: p.stopAt,
+		Largest: p.largest, Watermark: p.watermark, Delay: p.delay, Active: p.activeSince, End: p.ends, Stop: p.bound,
 		Idle: s.isIdle(p, now), Paused: p.paused, Waits: p.front > p.applied, Asks: s.needsEnd(p, now),
 	}
 }

@@ -4,22 +4,19 @@ import (
 	"math"
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file computes the watermark of a shard, the least of its partitions' watermarks, and
-// closes windows. C is the watermark less grace: every window that ends at or before C is
-// closed.
+// closes windows. Closed-through is the watermark less grace.
 
-// advance raises C, unless records that were committed before are still being read again.
-func (s *shard) advance(now int64, closeOpen bool) {
-	active, bounded := false, true
+// advance raises closed-through, unless records that were committed before are still being read again.
+func (s *shard) advance(now int64) {
+	active, bounded := false, s.bounded()
 	for _, p := range s.partitions {
 		if p.replaying() {
 			return
 		}
-		bounded = bounded && p.stopAt != stream.None
 		if s.isIdle(p, now) {
 			p.wasIdle = true
 		} else {
@@ -30,8 +27,8 @@ func (s *shard) advance(now int64, closeOpen bool) {
 	switch {
 	case active || bounded:
 		s.raiseClosed(s.watermark(now))
-		if !active && closeOpen && !s.ahead() {
-			s.closedThrough = max(s.closedThrough, min(s.openEnd(), s.kind.closable()))
+		if !active {
+			s.closeOpenWindows()
 		}
 	default:
 		if clock := s.silentWatermark(); clock != stream.None {
@@ -72,21 +69,22 @@ func (s *shard) silentWatermark() int64 {
 	return clock
 }
 
-// ahead reports whether, under --until-end, a producer's clock is ahead. Then --close-open closes
-// nothing beyond C: other producers may still write into the open windows, and the next run would
-// find their records late.
-func (s *shard) ahead() bool {
-	return slices.ContainsFunc(s.partitions, func(p *partition) bool { return checkpoint.Ahead(p.largest, p.ends.Asked) })
-}
-
-// raiseClosed moves C to a watermark less grace.
+// raiseClosed moves closed-through to a watermark less grace.
 func (s *shard) raiseClosed(watermark int64) {
 	if watermark > stream.None+s.plan.Grace {
-		s.closedThrough = max(s.closedThrough, min(watermark-s.plan.Grace, s.kind.closable()))
+		s.closeThrough(watermark - s.plan.Grace)
 	}
 }
 
-// openEnd is the largest end of the open windows. C rises no further when all partitions are
+// closeThrough closes the windows that end at or before a time, as far as the gate allows.
+func (s *shard) closeThrough(end int64) {
+	if s.gate != nil {
+		end = min(end, s.gate.closable())
+	}
+	s.closedThrough = max(s.closedThrough, end)
+}
+
+// openEnd is the largest end of the open windows. Closed-through rises no further when all partitions are
 // silent, so that records which are held up upstream are still in time when they come.
 func (s *shard) openEnd() int64 {
 	end := int64(stream.None)
@@ -100,11 +98,10 @@ func (s *shard) openEnd() int64 {
 // partition is idle if it is read to its end, has no open transaction, and its event time had not
 // advanced for the spec's idle when the broker was last asked for its end offset. That request has to
 // be recent. A partition that never had a record is idle at once, as is one whose producers' clocks
-// were never set. A paused partition is not idle. Under --until-end a partition is idle as soon as it
-// is read to the end that it had at the start.
+// were never set. A paused partition is not idle. A bounded one is idle as soon as it is at its bound.
 func (s *shard) isIdle(p *partition, now int64) bool {
-	if p.stopAt != stream.None {
-		return p.reached() >= p.stopAt
+	if p.bounded() {
+		return p.atBound()
 	}
 	if p.paused || s.plan.Idle == 0 || p.ends.Asked == stream.None || now-p.ends.Asked > 3*s.plan.AskEvery() {
 		return false
@@ -128,7 +125,7 @@ func (s *shard) hasUnsetClock(p *partition) bool {
 // idle, or its watermark waits for the clock.
 func (s *shard) needsEnd(p *partition, now int64) bool {
 	switch {
-	case p.stopAt != stream.None:
+	case p.bounded():
 		return false
 	case p.watermark < p.largest && p.reached() >= p.ends.High:
 		return true

@@ -33,7 +33,7 @@ func (s *shard) passes(at int64) {
 	for _, p := range s.partitions {
 		p.hear(stream.End{Stable: p.applied, High: p.applied, Asked: at * 1e9}, p.applied)
 	}
-	s.advance(at*1e9, false)
+	s.advance(at * 1e9)
 }
 
 // If few records come, and always late, silence closes a window only after the usual delay. A

@@ -4,11 +4,12 @@ import (
 	"math"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
 )
 
-// This file holds records back until their spans are known. The first record at or after the horizon
+// gate holds the records of a shard back until their spans are known. The first record at or after the horizon
 // stays in Kafka: the partition's offset stops there, and it is read again when the horizon has moved.
 //
 // The records after it are looked at all the same, until the watermark shows that none before the horizon
@@ -17,13 +18,17 @@ import (
 //
 //	offset    7    8    9    10   11
 //	time      28   31   29   32   33      horizon 30, grace 2: 8 waits, 9 is early, 10 closes the span
+type gate struct {
+	s     *shard
+	holds map[*partition]*hold
+}
 
 // hold is the state of a partition whose records may have to wait.
 type hold struct {
 	spans.State
 	restored bool  // Digest is still to be compared with the ledger
-	closed   int64 // the C of Digest
-	began    int64 // under --until-end, the clock at the start; else MaxInt64
+	closed   int64 // the committed-through of Digest
+	began    int64 // in a bounded run, the clock at the start; else MaxInt64
 
 	next    int64       // the offset that comes next; if it is above the partition's applied, records wait
 	waiting int64       // the earliest time of those that wait; MaxInt64
@@ -35,21 +40,66 @@ type hold struct {
 	paused  bool
 }
 
+func (g *gate) restore(p *partition, pos checkpoint.Position) {
+	h := &hold{
+		State: pos.Checkpoint.Spans(), restored: true, closed: pos.Checkpoint.Closed,
+		next: p.applied, waiting: math.MaxInt64, wake: math.MaxInt64, again: math.MaxInt64, began: math.MaxInt64,
+	}
+	if pos.Stop != stream.None {
+		h.began = pos.End.Asked
+	}
+	for _, run := range h.Early {
+		h.owed = max(h.owed, run.Offset)
+	}
+	g.holds[p] = h
+}
+
+// horizon is the time before which the records of a partition can be applied. With --close-open, no more
+// spans are waited for.
+func (g *gate) horizon(p *partition) int64 {
+	if g.s.closeOpen && p.bounded() {
+		return math.MaxInt64
+	}
+	return g.s.declared.horizon
+}
+
+// whole is the time from which the shard has all records. A span that begins before it is skipped.
+func (g *gate) whole() int64 {
+	whole := int64(stream.None)
+	for _, h := range g.holds {
+		whole = max(whole, h.Whole)
+	}
+	return whole
+}
+
+// closable is the largest closed-through. It lies before spans that are not known, and before records
+// that wait or are counted and not read again.
+func (g *gate) closable() int64 {
+	limit := int64(math.MaxInt64)
+	for p, h := range g.holds {
+		if p.reached() < h.owed {
+			return stream.None
+		}
+		limit = min(limit, g.horizon(p), h.waiting, h.again)
+	}
+	return limit
+}
+
 // take applies the records before the first one that has to wait, and looks at the others.
-func (k *spanKind) take(p *partition, b *stream.Batch, now int64) (err error) {
-	h := k.holds[p]
+func (g *gate) take(p *partition, b *stream.Batch, now int64) (err error) {
+	h := g.holds[p]
 	if h.next == p.applied {
 		head := *b
-		if stop := k.firstHeld(p, b, now); stop < b.Next {
+		if stop := g.firstHeld(p, b, now); stop < b.Next {
 			cut(&head, stop)
 			head.End, head.Floor = p.end(b, now), nil
 		}
-		k.passEarly(p, &head)
-		err = k.s.apply(p, &head, now)
+		g.passEarly(p, &head)
+		err = g.s.apply(p, &head, now)
 		h.next, h.folded = p.applied, h.folded.From(p.applied)
 	}
 	if err == nil && h.next < b.Next {
-		err = k.lookAhead(p, b, now)
+		err = g.lookAhead(p, b, now)
 	}
 	if h.next >= p.front {
 		h.again = math.MaxInt64
@@ -59,18 +109,18 @@ func (k *spanKind) take(p *partition, b *stream.Batch, now int64) (err error) {
 
 // firstHeld returns the offset of the first record that has to wait. One that is refused for being
 // ahead of the clock does not.
-func (k *spanKind) firstHeld(p *partition, b *stream.Batch, now int64) int64 {
-	horizon := k.horizon(p)
+func (g *gate) firstHeld(p *partition, b *stream.Batch, now int64) int64 {
+	horizon := g.horizon(p)
 	from, _ := slices.BinarySearch(b.Offsets, max(p.applied, p.committed))
 	if from == len(b.Offsets) {
 		return b.Next
 	}
-	p.tick(b.Offsets[from], now, k.s.plan.MaxFuture, false)
+	p.tick(b.Offsets[from], now, g.s.plan.MaxFuture, false)
 	for i := from; i < len(b.Offsets); i++ {
 		if b.Times[i] < horizon {
 			continue
 		}
-		if limit, _ := p.limit(b.Offsets[i], k.s.plan.MaxFuture); b.Times[i] <= limit {
+		if limit, _ := p.limit(b.Offsets[i], g.s.plan.MaxFuture); b.Times[i] <= limit {
 			return b.Offsets[i]
 		}
 	}
@@ -78,8 +128,8 @@ func (k *spanKind) firstHeld(p *partition, b *stream.Batch, now int64) int64 {
 }
 
 // lookAhead takes the records of a batch that follow one which waits.
-func (k *spanKind) lookAhead(p *partition, b *stream.Batch, now int64) error {
-	s, h := k.s, k.holds[p]
+func (g *gate) lookAhead(p *partition, b *stream.Batch, now int64) error {
+	s, h := g.s, g.holds[p]
 	if p.wasIdle && b.Next > p.front {
 		p.wasIdle = false
 		s.discardUncommitted()
@@ -87,7 +137,7 @@ func (k *spanKind) lookAhead(p *partition, b *stream.Batch, now int64) error {
 	}
 	before, evaluated := p.progress, false
 	limit, _ := p.limit(b.Next-1, s.plan.MaxFuture)
-	horizon := k.horizon(p)
+	horizon := g.horizon(p)
 	h.blind = h.blind || slices.ContainsFunc(b.Bad, func(r stream.BadRecord) bool { return r.Unknown && r.Offset >= h.next })
 	from, _ := slices.BinarySearch(b.Offsets, h.next)
 	var to int
@@ -97,7 +147,7 @@ func (k *spanKind) lookAhead(p *partition, b *stream.Batch, now int64) error {
 		if h.folded.Has(b.Offsets[i], last) {
 			continue
 		}
-		run, early := k.earlyRun(h, b.Offsets[i], last, min(horizon, limit))
+		run, early := g.earlyRun(h, b.Offsets[i], last, min(horizon, limit))
 		if !early {
 			h.waiting, h.wake = min(h.waiting, first), min(h.wake, max(min(last, limit), horizon))
 			continue
@@ -106,16 +156,16 @@ func (k *spanKind) lookAhead(p *partition, b *stream.Batch, now int64) error {
 			s.store.Evaluate(p.Source, b)
 			evaluated = true
 		}
-		if err := k.applyEarly(p, b, i, to, run); err != nil {
+		if err := g.applyEarly(p, b, i, to, run); err != nil {
 			return err
 		}
 	}
 	if h.waiting < s.closedThrough {
 		s.discardUncommitted()
 	}
-	k.readAhead(p, b, max(h.next, p.front), limit, now)
+	g.readAhead(p, b, max(h.next, p.front), limit, now)
 	s.progressed(p, &before, b, now)
-	if h.next, p.front = b.Next, max(p.front, b.Next); p.stopAt != stream.None {
+	if h.next, p.front = b.Next, max(p.front, b.Next); p.bounded() {
 		p.lastCommit.own = false // the commit says how far the partition was looked at
 	}
 	return nil
@@ -123,35 +173,33 @@ func (k *spanKind) lookAhead(p *partition, b *stream.Batch, now int64) error {
 
 // earlyRun reports whether a record can be applied before those that wait. That is so if it shares no
 // span with them: each span gets its records in the order of their offsets.
-func (k *spanKind) earlyRun(h *hold, offset, last, horizon int64) (run spans.Run, ok bool) {
+func (g *gate) earlyRun(h *hold, offset, last, horizon int64) (run spans.Run, ok bool) {
 	if last >= min(horizon, h.waiting) || h.blind {
 		return run, false
 	}
-	run = spans.Run{Offset: offset + 1, Time: k.known().Gap(min(horizon, h.waiting), k.s.committedThrough)}
+	run = spans.Run{Offset: offset + 1, Time: g.s.declared.Gap(min(horizon, h.waiting), g.s.committedThrough)}
 	return run, last < run.Time && h.Early.Fits(run)
 }
 
 // applyEarly applies the record in rows [from, to).
-func (k *spanKind) applyEarly(p *partition, b *stream.Batch, from, to int, run spans.Run) (err error) {
-	s, h := k.s, k.holds[p]
-	if len(b.Fields) > len(s.fields[p.Source]) {
-		s.fields[p.Source] = b.Fields
-	}
+func (g *gate) applyEarly(p *partition, b *stream.Batch, from, to int, run spans.Run) (err error) {
+	s, h := g.s, g.holds[p]
+	s.noteFields(p, b.Fields)
 	if !h.Early.Has(b.Offsets[from], slices.Max(b.Times[from:to])) {
 		p.countEarly(b, from, 1)
 	}
 	if b.Several {
-		err = k.applyRecords(p, b, from, to, math.MaxInt64, true)
+		err = s.applyRecords(p, b, from, to, math.MaxInt64, true)
 	} else {
-		_, _, err = k.applyRun(p, b, from, to, math.MaxInt64, true)
+		_, _, err = s.kind.applyRun(p, b, from, to, math.MaxInt64, true)
 	}
 	h.Early, h.folded, p.lastCommit.own = h.Early.With(run), h.folded.With(run), false
 	return err
 }
 
 // passEarly notes the records of a batch that were counted early.
-func (k *spanKind) passEarly(p *partition, b *stream.Batch) {
-	early := k.holds[p].Early
+func (g *gate) passEarly(p *partition, b *stream.Batch) {
+	early := g.holds[p].Early
 	from, _ := slices.BinarySearch(b.Offsets, max(p.applied, p.committed))
 	var to int
 	for i := from; i < len(b.Offsets) && early.Has(b.Offsets[i], stream.None); i = to {
@@ -169,8 +217,8 @@ func (p *partition) countEarly(b *stream.Batch, from int, sign int64) {
 }
 
 // readAhead moves event time on by the records from an offset on, which are seen for the first time.
-func (k *spanKind) readAhead(p *partition, b *stream.Batch, offset, limit, now int64) {
-	s := k.s
+func (g *gate) readAhead(p *partition, b *stream.Batch, offset, limit, now int64) {
+	s := g.s
 	s.scratch.ignored = s.scratch.ignored[:0]
 	from, _ := slices.BinarySearch(b.Offsets, offset)
 	for i := from; i < len(b.Offsets); i++ {
@@ -185,14 +233,14 @@ func (k *spanKind) readAhead(p *partition, b *stream.Batch, offset, limit, now i
 }
 
 // request has partitions read again whose records can be applied now, and pauses those of which enough is known.
-func (k *spanKind) request(r Request) Request {
-	for _, p := range k.s.partitions {
-		h := k.holds[p]
+func (g *gate) request(r *Request) {
+	for _, p := range g.s.partitions {
+		h := g.holds[p]
 		if h.next == p.applied {
 			continue
 		}
-		horizon := k.horizon(p)
-		enough := h.next >= max(p.front, h.owed) && p.stopAt == stream.None && p.watermark > horizon && p.watermark-horizon >= k.s.plan.Grace
+		horizon := g.horizon(p)
+		enough := h.next >= max(p.front, h.owed) && !p.bounded() && p.watermark > horizon && p.watermark-horizon >= g.s.plan.Grace
 		switch {
 		case horizon > h.wake:
 			r.Again = append(r.Again, Offset{Partition: p.ID, At: p.applied})
@@ -204,7 +252,9 @@ func (k *spanKind) request(r Request) Request {
 			h.paused, r.Resume = false, append(r.Resume, p.ID)
 		}
 	}
-	return r
 }
 
-func (k *spanKind) holding(p *partition) bool { return max(p.front, k.holds[p].owed) > p.applied }
+// holding reports whether closed-through waits for records of p that were read before, and are not applied.
+func (s *shard) holding(p *partition) bool {
+	return s.gate != nil && max(p.front, s.gate.holds[p].owed) > p.applied
+}
