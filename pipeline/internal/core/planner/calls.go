@@ -23,6 +23,7 @@ type call struct {
 	Text      func(functions.Accumulator) []byte // nil: it gives no string
 	OfWindow  func(start, end int64) float64
 	OfTotal   func(*functions.Total) (float64, bool)
+	presence  bool // it is not in the spec: window.empty follows it, to know which groups exist
 }
 
 // callCompiler compiles the calls of one aggregate.

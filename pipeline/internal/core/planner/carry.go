@@ -67,17 +67,21 @@ func (p *Plan) compileCarry(compilers []*sourceCompiler) (errs spec.Errors) {
 		p.parts.CarryMark = checkpoint.MarkOfCarry(p.Spec)
 	}
 	if p.Spec.Window.Empty {
-		p.trackRecords(compilers)
+		p.trackPresence(compilers)
 	}
 	return errs
 }
 
-// trackRecords adds an input that has a value in every record. Its last sample says until when a group
-// is known.
-func (p *Plan) trackRecords(compilers []*sourceCompiler) {
-	_, calls, _ := expression.ParseAggregates("delta(0)")
-	calls[0].Function.Name = ""                                                            // it is no function of the spec
-	_, _ = callCompiler{p, "window.empty", compilers}.compile(calls[0], expression.Number) // a constant has no errors
+// presenceCall is what window.empty follows. Its argument has a value in every record, so its last sample says
+// until when a group is known. Stored snapshots and carries name it by that argument.
+const presenceCall = "delta(0)"
+
+// trackPresence adds the presenceCall, unless the spec has the same call.
+func (p *Plan) trackPresence(compilers []*sourceCompiler) {
+	_, calls, _ := expression.ParseAggregates(presenceCall)
+	written := len(p.parts.Calls)
+	i, _ := callCompiler{p, "window.empty", compilers}.compile(calls[0], expression.Number) // a constant has no errors
+	p.parts.Calls[i].presence = i >= written
 }
 
 // refuseElements refuses a function that follows a series, if its argument has several values at a time.
@@ -100,7 +104,7 @@ func (p Opened) functionsOf(wanted func(functions.Kind) bool) (names []string) {
 		}
 	}
 	for _, c := range p.Calls {
-		if c.Input >= 0 && c.name != "" && wanted(p.Inputs[c.Input].Kinds[c.Slot]) {
+		if c.Input >= 0 && !c.presence && wanted(p.Inputs[c.Input].Kinds[c.Slot]) {
 			names = append(names, c.name)
 		}
 	}

@@ -56,11 +56,11 @@ func (p *Plan) Accumulated() []Accumulated {
 			}
 		}
 		for _, c := range p.parts.Calls {
-			if c.Input == i {
+			if c.Input == i && !c.presence {
 				a.read(c.Slot, c.name)
 			}
 		}
-		if len(a.Readers) == 1 && slices.Equal(a.Readers[0], []string{""}) { // only window.empty reads it
+		if len(a.Readers) == 1 && a.Readers[0] == nil && slices.ContainsFunc(p.parts.Calls, func(c call) bool { return c.presence && c.Input == i }) { // only window.empty reads it
 			continue
 		}
 		for _, s := range p.parts.Sources {
