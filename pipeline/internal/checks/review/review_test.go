@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -16,7 +18,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // Whole pull requests are tried in cmd/aggrun: plan_test.go, and the script plan.txtar.
@@ -148,10 +149,10 @@ func TestSchemaFilesKeepTypesAndReferences(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	types, err := schemasIn(text)
+	writers, err := formats.Of(spec.FormatAvro).Writers(format.Writing{Schema: text, Registered: true})
 	var names []string
-	for _, s := range types {
-		names = append(names, s.Names()...)
+	for _, w := range writers {
+		names = append(names, w.Schema.Names()...)
 	}
 	if got := fmt.Sprint(names, err); got != "[Plain Moved Stopped] <nil>" {
 		t.Error(got)

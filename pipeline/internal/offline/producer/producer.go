@@ -9,13 +9,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/internal/checks/schemafiles"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/internal/offline/rig"
@@ -67,35 +65,42 @@ func Key(source spec.Source, data []byte) ([]byte, error) {
 // Producer finds and registers the schemas of topics. It reads each of them once.
 type Producer struct {
 	registry *rig.Registry
-	dir      string
-	files    map[string]*Topic           // by path; nil: there is no such file
+	schemas  *schemafiles.Folder            // of --schemas
+	folders  map[string]*schemafiles.Folder // the others, by path
+	files    map[*schemafiles.File]*Topic
 	named    map[*spec.SchemaFile]*Topic // by the file that a source names
 	inferred map[string]*Topic           // by the text of the schema
 }
 
 // New returns a producer that looks for schemas in dir first, if that is not "".
 func New(registry *rig.Registry, dir string) (*Producer, error) {
-	if _, err := os.ReadDir(dir); dir != "" && err != nil {
-		return nil, fmt.Errorf("--schemas: %w; to make the folder, run: aggrun schema --topics -f PATH --into %s", err, dir)
+	schemas, err := schemafiles.OpenFlag(dir)
+	if err != nil {
+		return nil, err
 	}
-	return &Producer{registry, dir, map[string]*Topic{}, map[*spec.SchemaFile]*Topic{}, map[string]*Topic{}}, nil
+	return &Producer{
+		registry: registry, schemas: schemas, folders: map[string]*schemafiles.Folder{},
+		files: map[*schemafiles.File]*Topic{}, named: map[*spec.SchemaFile]*Topic{}, inferred: map[string]*Topic{},
+	}, nil
 }
 
 // Topic returns the writer of a topic. If its schema would be in a registry, it looks for a file in the
 // producer's folder and then in others. It returns nil if there is none.
-func (p *Producer) Topic(name string, source spec.Source, folders ...string) (t *Topic, err error) {
+func (p *Producer) Topic(name string, source spec.Source, folders ...string) (*Topic, error) {
 	switch {
 	case source.Schema != nil:
 		return p.ofSource(formats.Of(source.Format), source.Schema)
 	case !source.NeedsRegistry():
 		return p.topic(formats.Of(source.Format), format.Writing{}, "")
 	}
-	for _, dir := range append([]string{p.dir}, folders...) {
-		if dir != "" && t == nil && err == nil {
-			t, err = p.inFolder(dir, name)
-		}
+	file, err := p.find(name, folders)
+	if file == nil || err != nil {
+		return nil, err
 	}
-	return t, err
+	if p.files[file] == nil {
+		p.files[file], err = p.topicOf(file.Format, file.Writers, true, file.Path)
+	}
+	return p.files[file], err
 }
 
 func (p *Producer) ofSource(f format.Format, file *spec.SchemaFile) (_ *Topic, err error) {
@@ -105,41 +110,21 @@ func (p *Producer) ofSource(f format.Format, file *spec.SchemaFile) (_ *Topic, e
 	return p.named[file], err
 }
 
-func (p *Producer) inFolder(dir, topic string) (found *Topic, _ error) {
-	for _, f := range formats.All {
-		if f.Extension == "" {
-			continue
+// find returns the schema file of a topic in the folder of --schemas, or else in the first of the others.
+func (p *Producer) find(topic string, others []string) (*schemafiles.File, error) {
+	file, err := p.schemas.Schema(topic)
+	for _, dir := range others {
+		if file != nil {
+			break
 		}
-		switch t, err := p.file(f, filepath.Join(dir, topic+f.Extension)); {
-		case err != nil:
-			return nil, err
-		case t != nil && found != nil:
-			return nil, fmt.Errorf("both %s and %s are the schema of %s: remove the one that is out of date", found.File, t.File, topic)
-		case t != nil:
-			found = t
+		if p.folders[dir] == nil {
+			if p.folders[dir], err = schemafiles.Open(dir); err != nil {
+				return nil, err
+			}
 		}
+		file, err = p.folders[dir].Schema(topic)
 	}
-	return found, nil
-}
-
-func (p *Producer) file(f format.Format, path string) (*Topic, error) {
-	if t, ok := p.files[path]; ok {
-		return t, nil
-	}
-	w, err := ReadSchema(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		p.files[path] = nil
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	t, err := p.topic(f, w, path)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	p.files[path] = t
-	return t, nil
+	return file, err
 }
 
 // topic makes the writers of a format, and registers their schemas if w says so.
@@ -148,12 +133,16 @@ func (p *Producer) topic(f format.Format, w format.Writing, file string) (*Topic
 	if err != nil {
 		return nil, err
 	}
+	return p.topicOf(f, writers, w.Registered, file)
+}
+
+func (p *Producer) topicOf(f format.Format, writers []format.Writer, registered bool, file string) (*Topic, error) {
 	t := &Topic{File: file, writers: writers, headers: make([][]byte, len(writers))}
 	for i, writer := range writers {
 		if writer.Schema != nil {
 			t.Schemas = append(t.Schemas, writer.Schema)
 		}
-		if w.Registered {
+		if registered {
 			id, err := p.registry.Register(f.SchemaType, writer.Schema.Text(), writer.References)
 			if err != nil {
 				return nil, err

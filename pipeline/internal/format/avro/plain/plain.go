@@ -10,48 +10,63 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"sync"
+
+	"github.com/twmb/avro"
 
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	ours "github.com/aggrun/aggrun/pipeline/internal/format/avro"
 	"github.com/aggrun/aggrun/spec"
-	"github.com/twmb/avro"
 )
 
-// Writers makes the writer of a schema. For a registry, it makes one for each record in a list of schemas.
+// Writers makes a writer for each type of record in a schema file: see typesIn.
 func Writers(w format.Writing) (writers []format.Writer, _ error) {
-	all, err := avro.Parse(string(bytes.TrimPrefix(w.Schema, format.ByteOrderMark)))
+	types, err := typesIn(bytes.TrimPrefix(w.Schema, format.ByteOrderMark), w.Registered)
 	if err != nil {
-		return nil, fmt.Errorf("not an Avro schema: %w", err)
+		return nil, err
 	}
-	roots := []avro.SchemaNode{*all.Root().ExpandReferences()}
-	if branches := roots[0].Branches; w.Registered && len(branches) > 0 && !slices.ContainsFunc(branches, func(b avro.SchemaNode) bool { return b.Name == "" }) {
-		roots = slices.DeleteFunc(branches, func(b avro.SchemaNode) bool { return b.Type != "record" })
-	}
-	for i := range roots {
-		schema, err := roots[i].Schema()
-		if err != nil {
-			return nil, err
+	for _, t := range types {
+		writer := format.Writer{Schema: t, Append: appender(t)}
+		for i, text := range t.References() {
+			writer.References = append(writer.References, format.Reference{Name: strconv.Itoa(i), Text: text})
 		}
-		parsed, err := ours.ParseSchema(schema.String())
-		if err != nil {
-			return nil, err
-		}
-		writers = append(writers, format.Writer{Schema: parsed, Append: appender(schema, &roots[i])})
-	}
-	if len(writers) == 0 {
-		return nil, errors.New("the list of schemas has no record")
+		writers = append(writers, writer)
 	}
 	return writers, nil
 }
 
-func appender(schema *avro.Schema, root *avro.SchemaNode) func(dst, data []byte) ([]byte, error) {
+// encoder is a schema as the library has it.
+type encoder struct {
+	schema *avro.Schema
+	root   *avro.SchemaNode
+}
+
+func newEncoder(t *format.Schema) (encoder, error) {
+	var cache avro.SchemaCache
+	for _, text := range t.References() {
+		_, _ = cache.Parse(text) // two may define the same type; if one that is needed fails, so does the schema
+	}
+	schema, err := cache.Parse(t.Text())
+	if err != nil {
+		return encoder{}, fmt.Errorf("records cannot be written with its schema: %w", err)
+	}
+	return encoder{schema, schema.Root().ExpandReferences()}, nil
+}
+
+// appender makes the encoder for the first record. The library refuses some schemas that a worker reads,
+// and aggrun plan, which writes no records, has to accept these.
+func appender(t *format.Schema) func(dst, data []byte) ([]byte, error) {
+	prepared := sync.OnceValues(func() (encoder, error) { return newEncoder(t) })
 	return func(dst, data []byte) ([]byte, error) {
+		e, err := prepared()
+		if err != nil {
+			return nil, err
+		}
 		value, err := parse(data)
 		if err != nil {
 			return nil, err
 		}
-		if value, err = fit(value, root, ""); err == nil {
-			dst, err = schema.AppendEncode(dst, value)
+		if value, err = fit(value, e.root, ""); err == nil {
+			dst, err = e.schema.AppendEncode(dst, value)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("does not fit its schema: %w", err)
