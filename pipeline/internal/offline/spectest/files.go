@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/aggrun/aggrun/internal/jsonlines"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -70,6 +71,48 @@ func (p *parser) file(named place, path, ifMissing string, each func(place)) {
 	}
 }
 
+// input is a file that the specs or their tests read, so that --update must not write it.
+type input struct {
+	file fs.FileInfo
+	has  string
+}
+
+func inputsOf(plans []*planner.Plan, tests []*test) (all []input) {
+	add := func(path, has string) {
+		if file, err := os.Stat(path); err == nil {
+			all = append(all, input{file, has})
+		}
+	}
+	for _, t := range tests {
+		add(t.Pos.File, "test "+t.name)
+		add(t.recordsFile, "the records of test "+t.name)
+	}
+	for _, p := range plans {
+		add(p.Spec.Pos("").File, "pipeline "+p.Spec.Name)
+		for _, source := range p.Spec.AllSources() {
+			if source.Schema != nil {
+				add(source.Schema.Path, "a schema of pipeline "+p.Spec.Name)
+			}
+		}
+	}
+	return all
+}
+
+// inputAt says what an input at path has; "": there is none. It compares files, since one can have
+// many paths.
+func (s *suite) inputAt(path string) string {
+	file, err := os.Stat(path)
+	if err != nil {
+		return ""
+	}
+	for _, in := range s.inputs {
+		if os.SameFile(in.file, file) {
+			return in.has
+		}
+	}
+	return ""
+}
+
 // update is a file of results as a test of this run has written it.
 type update struct {
 	by   string
@@ -86,10 +129,10 @@ func (s *suite) update(t *test, all []result) (changed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	switch other, ok := s.updated[path]; {
-	case t.resultsFile == t.recordsFile || t.resultsFile == filepath.Clean(t.Pos.File):
-		return false, t.resultsAt.errorf("%s has the test or its records: want a file of its own for results", t.resultsFile)
-	case ok && !bytes.Equal(other.text, text):
+	if has := s.inputAt(path); has != "" {
+		return false, t.resultsAt.errorf("%s has %s: want a file of its own for results", t.resultsFile, has)
+	}
+	if other, ok := s.updated[path]; ok && !bytes.Equal(other.text, text) {
 		return false, t.resultsAt.errorf("test %s has other results in %s: want a file for each", other.by, t.resultsFile)
 	}
 	s.updated[path] = update{t.name, text}

@@ -12,13 +12,14 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/aggrun/aggrun/internal/offline"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/offline/producer"
 	"github.com/aggrun/aggrun/pipeline/internal/offline/rig"
 	"github.com/aggrun/aggrun/pipeline/results"
 	"github.com/aggrun/aggrun/spec"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // Vet returns the errors in the form of tests. It reads no file.
@@ -36,6 +37,7 @@ type suite struct {
 	decode   func(context.Context, *kgo.Record) (results.Record, error)
 	defaults map[scope]defaultTopic
 	updated  map[string]update // by the path of the file
+	inputs   []input           // of all tests, also of those that --run leaves out
 }
 
 // Run runs tests in their order, and reports each. The error is spec.Errors if one is malformed.
@@ -48,10 +50,11 @@ func Run(ctx context.Context, plans []*planner.Plan, all []spec.Data, o offline.
 	if len(tests) == 0 {
 		return errors.New("no tests: the specs have no top-level tests; aggrun help test shows one")
 	}
+	inputs := inputsOf(plans, tests)
 	if tests = slices.DeleteFunc(tests, func(t *test) bool { return o.Run != nil && !o.Run.MatchString(t.name) }); len(tests) == 0 {
 		return fmt.Errorf("no tests: --run %s matches none of the %d names, such as %q", o.Run, len(all), all[0].Name)
 	}
-	s := &suite{TestOptions: o, plans: plans, registry: rig.NewRegistry(), defaults: map[scope]defaultTopic{}, updated: map[string]update{}}
+	s := &suite{TestOptions: o, plans: plans, registry: rig.NewRegistry(), defaults: map[scope]defaultTopic{}, updated: map[string]update{}, inputs: inputs}
 	s.decode = results.Cluster{Registry: s.registry.Client}.Decoder()
 	var err error
 	if s.producer, err = producer.New(s.registry, o.Schemas); err != nil {

@@ -6,8 +6,8 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/offline/producer"
 	"github.com/aggrun/aggrun/pipeline/internal/offline/rig"
@@ -40,11 +40,7 @@ func (s *suite) defaultTopic(t *test) defaultTopic {
 		near = s.nearest(t.Pos.File)
 	}
 	names, patterns := producer.Inputs(near)
-	if all := append(names, patterns...); len(all) > 8 {
-		d.choices = strings.Join(all[:8], ", ") + " and others"
-	} else {
-		d.choices = strings.Join(all, ", ")
-	}
+	d.choices = words.List(slices.Concat(names, patterns), 8)
 	if len(names) == 1 && len(patterns) == 0 {
 		d.name = names[0]
 	}
