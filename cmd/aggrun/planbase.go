@@ -35,8 +35,8 @@ func (o *planOptions) loadBase() (b base) {
 		return b
 	}
 	for _, p := range b.spec.Pipelines {
-		if plan, err := pipeline.Compile(p, pipeline.Options{}); err == nil {
-			b.plans = append(b.plans, plan)
+		if plans, err := compile([]spec.Pipeline{p}, pipeline.Options{}); err == nil {
+			b.plans = append(b.plans, plans...)
 		} else {
 			b.invalid = append(b.invalid, p.Identity())
 			b.note("the base of "+p.Name+" is not compared", err)

@@ -43,7 +43,7 @@ func (f *specs) vet() error {
 	if err != nil {
 		return err
 	}
-	return slices.Concat(patternSinks(plans), kafka.VetSchemaFiles(plans), kafka.VetTests(plans, s.Tests)).Err()
+	return slices.Concat(patternSinks(plans), kafka.VetTests(plans, s.Tests)).Err()
 }
 
 // patternSinks finds pipelines whose patterns lead to one sink.

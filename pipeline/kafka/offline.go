@@ -29,10 +29,10 @@ func Eval(ctx context.Context, plans []*planner.Plan, o offline.EvalOptions) err
 	return eval.Run(ctx, plans, o)
 }
 
-// VetSchemaFiles returns the errors that formats find in the schema files of sources.
+// VetSchemaFiles returns the errors that formats find in the schema files of sources and of window.from.
 func VetSchemaFiles(plans []*planner.Plan) (errs spec.Errors) {
 	for _, p := range plans {
-		for _, s := range p.Spec.Sources {
+		for _, s := range p.Spec.AllSources() {
 			if _, err := formats.Load(s); err != nil {
 				errs = append(errs, p.Spec.Errorf(s.Path+".format.schema", "%s: %v", s.Schema.Path, err))
 			}
