@@ -94,13 +94,13 @@ func (o *benchOptions) bind(fs *pflag.FlagSet) {
 	o.records = quantities{first.Load.Records}
 	fs.StringVar(&o.work, "work", first.Name, "what to measure: the `NAME` of a load and its pipeline, list to show them, or all")
 	fs.Var(&o.records, "records", "records in all topics together, such as 3000000 or 3e6; several numbers are measured one after another; with --work all, loads of costly records get fewer")
-	fs.IntVar(&o.runs, "runs", 5, "measure `N` times")
-	fs.IntVar(&o.warmUp, "warm-up", 1, "before that, run `N` times without measuring")
+	flags.Number(fs, &o.runs, "runs", 5, 1, 1e6, "measure `N` times")
+	flags.Number(fs, &o.warmUp, "warm-up", 1, 0, 1e6, "before that, run `N` times without measuring")
 	fs.StringVar(&o.json, "json", "", "write all numbers as JSON to `FILE`; without a FILE to stdout, instead of the table")
 	fs.Lookup("json").NoOptDefVal = toStdout
 	o.specs.bind(fs)
 	fs.StringVar(&o.only, "only", "", "if the spec has several pipelines, measure `NAME`")
-	fs.IntVar(&o.idle, "idle", 0, "measure also with `N` idle pipelines in the same process")
+	flags.Number(fs, &o.idle, "idle", 0, 0, 999, "measure also with `N` idle pipelines in the same process")
 	flags.Under("Load", fs, o.bindLoad)
 	flags.Under(troubleshooting, fs, func(fs *pflag.FlagSet) {
 		fs.StringVar(&o.profile, "profile", "", "write a CPU profile of every process to the folder `DIR`")
@@ -115,17 +115,17 @@ func (o *benchOptions) bind(fs *pflag.FlagSet) {
 // bindLoad declares the flags that change the records of a work.
 func (o *benchOptions) bindLoad(fs *pflag.FlagSet) {
 	standard := bench.Works()[0].Load
-	fs.IntVar(&o.load.Topics, "topics", standard.Topics, "`N` topics")
-	fs.IntVar(&o.load.Partitions, "partitions", standard.Partitions, "`N` partitions in each topic")
-	fs.IntVar(&o.load.Fields, "fields", standard.Fields, "`N` fields in each record, not counting time")
+	flags.Number(fs, &o.load.Topics, "topics", standard.Topics, 1, mostTopics, "`N` topics")
+	flags.Number(fs, &o.load.Partitions, "partitions", standard.Partitions, 1, mostPartitions, "`N` partitions in each topic")
+	flags.Number(fs, &o.load.Fields, "fields", standard.Fields, 1, mostFields, "`N` fields in each record, not counting time")
 	fs.BoolVar(&o.load.Mixed, "mixed", false, "fields of several types, instead of doubles only")
 	o.written = choice{allowed: recordFormat().allowed}
 	fs.Var(&o.written, formatFlag, "format of records and results; by default that of the pipeline of -f, or Avro")
-	fs.Float64Var(&o.load.Rate, "rate", standard.Rate, "`N` records per second of event time in each topic")
-	fs.IntVar(&o.load.Keys, "keys", 0, "give records one of `N` keys, which decides their partition and the field salIndex; 0 writes neither")
-	fs.Float64Var(&o.disorder, "disorder", 0, "give `PERCENT` of the records an earlier timestamp, so that they are out of order")
-	fs.DurationVar(&o.disorderBy, "disorder-by", 500*time.Millisecond, "how much earlier: at most `TIME`, such as 400ms")
-	fs.IntVar(&o.load.Batch, "batch", 0, "about `N` records in each batch; 0 fills the batches")
+	flags.Number(fs, &o.load.Rate, "rate", standard.Rate, leastRate, 1e9, "`N` records per second of event time in each topic")
+	flags.Number(fs, &o.load.Keys, "keys", 0, 0, flags.Unbounded, "give records one of `N` keys, which decides their partition and the field salIndex; 0 writes neither")
+	flags.Number(fs, &o.disorder, "disorder", 0, 0, 100, "give `PERCENT` of the records an earlier timestamp, so that they are out of order")
+	flags.Duration(fs, &o.disorderBy, "disorder-by", 500*time.Millisecond, "how much earlier: at most `TIME`, such as 400ms")
+	flags.Number(fs, &o.load.Batch, "batch", 0, 0, flags.Unbounded, "about `N` records in each batch; 0 fills the batches")
 	fs.StringVar(&o.load.Compression, "compression", "none", "compress batches with `CODEC`: gzip, snappy, lz4 or zstd")
 }
 
@@ -149,6 +149,9 @@ func (o *benchOptions) run(ctx context.Context, s streams) error {
 		Self: bench.Self{Args: []string{"bench", "--log-level", o.level.word, "--log-format", o.format.word, "--" + benchJob}, Stderr: s.err},
 	}
 	if len(o.paths) > 0 {
+		if _, _, err := o.specs.load(); err != nil { // the measured processes load the specs again
+			return err
+		}
 		b.Chosen = &bench.Chosen{Paths: o.paths, Tags: o.tags, Exclude: o.exclude, Only: o.only, VM: o.vm}
 	}
 	where, stop, err := o.cluster(&b.Cluster)
@@ -183,12 +186,7 @@ func (o *benchOptions) works() ([]bench.Work, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch {
-	case o.runs < 1:
-		return nil, fmt.Errorf("--runs %d: want 1 or more", o.runs)
-	case o.warmUp < 0 || o.idle < 0 || o.idle > 999:
-		return nil, fmt.Errorf("--warm-up %d, --idle %d: want 0 or more, and at most 999 for --idle", o.warmUp, o.idle)
-	case len(o.paths) > 0 && len(chosen) > 1:
+	if len(o.paths) > 0 && len(chosen) > 1 {
 		return nil, errors.New("-f replaces the pipeline of a single load: choose the load with --work NAME")
 	}
 	var all []bench.Work

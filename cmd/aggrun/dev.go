@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/embedded"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
@@ -36,9 +38,9 @@ SIGHUP reloads them.`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
 	}
 	fs := c.Flags()
-	fs.IntVar(&o.cluster.KafkaPort, "kafka-port", 9092, "`PORT` of the broker; 0 takes a free one")
-	fs.IntVar(&o.cluster.SourceRegistryPort, "source-registry-port", 8081, "`PORT` of the source registry; 0 takes a free one")
-	fs.IntVar(&o.cluster.SinkRegistryPort, "sink-registry-port", 28081, "`PORT` of the sink registry; 0 takes a free one")
+	flags.Number(fs, &o.cluster.KafkaPort, "kafka-port", 9092, 0, math.MaxUint16, "`PORT` of the broker; 0 takes a free one")
+	flags.Number(fs, &o.cluster.SourceRegistryPort, "source-registry-port", 8081, 0, math.MaxUint16, "`PORT` of the source registry; 0 takes a free one")
+	flags.Number(fs, &o.cluster.SinkRegistryPort, "sink-registry-port", 28081, 0, math.MaxUint16, "`PORT` of the sink registry; 0 takes a free one")
 	fs.StringVar(&o.cluster.Dir, "dir", "", "keep topics and schemas in the folder `DIR`")
 	o.specs.bind(fs)
 	o.bindListen(fs)

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -43,7 +45,7 @@ type exampleTopics struct {
 
 func (o *exampleTopics) bind(fs *pflag.FlagSet) {
 	fs.StringVar(&o.name, "name", "example", "first part of the topics' names: `NAME`-000, ...")
-	fs.IntVar(&o.topics, "topics", 10, "`N` topics")
+	flags.Number(fs, &o.topics, "topics", 10, 1, mostTopics, "`N` topics")
 	o.records = recordFormat()
 	fs.Var(&o.records, formatFlag, "format of the records: Avro, with a schema in the source registry, or plain JSON")
 	o.BindAddresses(fs, spec.SourceRegistry)
@@ -60,10 +62,6 @@ func (o *exampleTopics) check(s streams) (example.Source, []example.Topic, error
 		return example.Source{}, nil, errors.New("no brokers: give --brokers or AGGRUN_BROKERS")
 	case o.SourceURL == "" && !o.plain():
 		return example.Source{}, nil, errors.New("no source registry: give --source-registry or AGGRUN_SOURCE_REGISTRY; --format json needs none")
-	case o.topics < 1 || o.topics > 1000:
-		return example.Source{}, nil, fmt.Errorf("--topics %d: want 1 to 1000", o.topics)
-	case o.fields < 1 || o.fields > 1000:
-		return example.Source{}, nil, fmt.Errorf("--fields %d: want 1 to 1000", o.fields)
 	}
 	cluster, err := o.Cluster(nil, s.env, nil)
 	if err != nil {
@@ -88,18 +86,15 @@ type initOptions struct {
 
 func (o *initOptions) bind(fs *pflag.FlagSet) {
 	o.exampleTopics.bind(fs)
-	fs.IntVar(&o.partitions, "partitions", 4, "`N` partitions in each topic")
-	fs.IntVar(&o.replication, "replication", -1, "`N` replicas of each partition; -1 takes the broker's default")
-	fs.IntVar(&o.fields, "fields", 10, "`N` fields in each Avro record: value0, value1, ...; for plain JSON give --fields to aggrun produce")
+	flags.Number(fs, &o.partitions, "partitions", 4, 1, mostPartitions, "`N` partitions in each topic")
+	flags.Number(fs, &o.replication, "replication", -1, -1, math.MaxInt16, "`N` replicas of each partition; -1 takes the broker's default")
+	flags.Number(fs, &o.fields, "fields", 10, 1, mostFields, "`N` fields in each Avro record: value0, value1, ...; for plain JSON give --fields to aggrun produce")
 }
 
 func (o *initOptions) run(ctx context.Context, s streams) error {
 	source, topics, err := o.check(s)
 	if err != nil {
 		return err
-	}
-	if o.partitions < 1 {
-		return fmt.Errorf("--partitions %d: want 1 or more", o.partitions)
 	}
 	made, err := source.Init(ctx, topics, o.partitions, o.replication)
 	if err != nil {

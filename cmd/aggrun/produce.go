@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -58,16 +60,16 @@ type produceOptions struct {
 
 func (o *produceOptions) bind(fs *pflag.FlagSet) {
 	o.exampleTopics.bind(fs)
-	fs.Float64Var(&o.load.Frequency, "frequency", 10, "`N` records per second of event time in each topic")
-	fs.Int64Var(&o.load.Messages, "max-messages", 0, "stop after `N` records in each topic; 0 never stops")
+	flags.Number(fs, &o.load.Frequency, "frequency", 10, leastRate, mostFrequency, "`N` records per second of event time in each topic")
+	flags.Number(fs, &o.load.Messages, "max-messages", 0, 0, flags.Unbounded, "stop after `N` records in each topic; 0 never stops")
 	fs.Var(&o.rate, "rate", "write at most so many records per second, all topics together")
 	fs.Var(&o.start, "start", "timestamp of the first record: a time such as 2026-01-31T12:00:00Z or an age such as -1h; now by default")
-	fs.Float64Var(&o.disorder, "disorder", 0, "give `PERCENT` of the records an earlier timestamp, so that they are out of order")
-	fs.DurationVar(&o.load.DisorderBy, "disorder-by", 500*time.Millisecond, "how much earlier: at most `TIME`, such as 400ms")
+	flags.Number(fs, &o.disorder, "disorder", 0, 0, 100, "give `PERCENT` of the records an earlier timestamp, so that they are out of order")
+	flags.Duration(fs, &o.load.DisorderBy, "disorder-by", 500*time.Millisecond, "how much earlier: at most `TIME`, such as 400ms")
 	fs.Var(&o.silent, "silent", "pause a partition of each topic for SPAN of event time, beginning AFTER the start; without SPAN for ever; repeatable")
-	fs.IntSliceVar(&o.empty, "empty", nil, "write nothing to the partitions `N,...` of each topic")
-	fs.IntVar(&o.load.Keys, "keys", 0, "give records one of `N` keys, which decides their partition; 0 writes no keys")
-	fs.IntVar(&o.fields, "fields", 10, "`N` fields in each plain JSON record; for Avro the topic's schema decides")
+	flags.Numbers(fs, &o.empty, "empty", 0, math.MaxInt32, "write nothing to the partitions `N,...` of each topic")
+	flags.Number(fs, &o.load.Keys, "keys", 0, 0, flags.Unbounded, "give records one of `N` keys, which decides their partition; 0 writes no keys")
+	flags.Number(fs, &o.fields, "fields", 10, 1, mostFields, "`N` fields in each plain JSON record; for Avro the topic's schema decides")
 	fs.Uint64Var(&o.load.Seed, "seed", 1, "`N` decides the random values: the same seed gives the same records")
 }
 
@@ -127,7 +129,7 @@ func (r *rate) Set(text string) error {
 		return nil
 	}
 	n, err := strconv.ParseFloat(text, 64)
-	if err != nil || !(n > 0) {
+	if err != nil || !(n >= leastRate) {
 		return errors.New("want messages a second, or max")
 	}
 	r.most = n

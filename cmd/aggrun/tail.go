@@ -15,6 +15,7 @@ import (
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -63,7 +64,7 @@ type tailOptions struct {
 
 func (o *tailOptions) bind(fs *pflag.FlagSet) {
 	o.specs.bind(fs)
-	fs.IntVar(&o.last, "last", 10, "print the last `N` records")
+	flags.Number(fs, &o.last, "last", 10, 0, flags.Unbounded, "print the last `N` records")
 	fs.Var(ago{&o.since}, "since", "print all records since then: an age such as 10m, or a time such as 2026-01-31T12:00:00Z")
 	fs.BoolVar(&o.follow, "follow", false, "then print new records as they come, until Ctrl-C")
 	o.format = choice{results.Formats[0], results.Formats}
@@ -76,7 +77,7 @@ func (o *tailOptions) bind(fs *pflag.FlagSet) {
 type ago struct{ *start }
 
 func (a ago) Set(text string) error {
-	if _, err := time.ParseDuration(text); err == nil && !strings.HasPrefix(text, "-") {
+	if _, err := spec.ParseDuration(text); err == nil && !strings.HasPrefix(text, "-") {
 		text = "-" + text
 	}
 	if err := a.start.Set(text); err != nil {
@@ -187,7 +188,8 @@ func (o *tailOptions) schemas(ctx context.Context, topic string, loaded *spec.Sp
 
 // print prints what there is, and with --follow what comes after.
 func (o *tailOptions) print(ctx context.Context, from results.Cluster, topics []string, source spec.Source, to display.Display) error {
-	begin := results.From{Last: 2*int64(o.last) + 50} // transactions leave marks between the records
+	// Transactions leave marks between the records. The bound keeps the sum from overflowing.
+	begin := results.From{Last: 2*min(int64(o.last), 1<<60) + 50}
 	all := o.since.Start != nil
 	if all {
 		begin.Since = o.since.Time

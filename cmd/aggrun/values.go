@@ -16,6 +16,15 @@ import (
 // This file defines the types of flags that are not plain texts, numbers or
 // durations.
 
+// The ranges of the flags that describe invented records.
+const (
+	mostTopics     = 1000
+	mostFields     = 1000
+	mostPartitions = 100_000
+	mostFrequency  = 1e6
+	leastRate      = 1e-9 // records a second; at a lower rate, the time between two would overflow
+)
+
 // start is a place to start reading. It is nil if the flag was not given.
 type start struct {
 	*spec.Start

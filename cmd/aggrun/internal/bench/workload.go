@@ -11,8 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/spec"
 )
 
 // Load describes the records that are read in every turn.
@@ -54,24 +55,22 @@ func compressions() map[string]kgo.CompressionCodec {
 	}
 }
 
-// Check returns an error if the load is not possible.
+// longest bounds the event time of a load, since Kafka has no timestamps before 1970.
+const longest = 55 * 365 * 24 * time.Hour
+
+// seconds returns the event time that the records of a topic cover.
+func (l Load) seconds() float64 { return float64(l.Records/int64(l.Topics)) / l.Rate }
+
+// Check returns an error if the settings do not go together. The flags have checked the range of each.
 func (l Load) Check() error {
 	_, known := compressions()[l.Compression]
 	switch {
-	case l.Topics < 1 || l.Topics > 1000:
-		return fmt.Errorf("%d topics: want 1 to 1000", l.Topics)
 	case l.Records < int64(l.Topics):
 		return fmt.Errorf("%d records: want one for each topic at least", l.Records)
-	case l.Fields < 1 || l.Fields > 1000:
-		return fmt.Errorf("%d fields: want 1 to 1000", l.Fields)
-	case l.Partitions < 1:
-		return fmt.Errorf("%d partitions: want 1 or more", l.Partitions)
-	case !(l.Rate > 0 && l.Rate <= 1e9):
-		return fmt.Errorf("rate %v: want more than 0 and at most 1e9 records a second", l.Rate)
-	case l.Keys < 0 || l.Batch < 0:
-		return errors.New("keys and records a batch: want 0 or more")
-	case !(l.Disorder >= 0 && l.Disorder <= 1) || l.Disorder > 0 && l.DisorderBy <= 0:
-		return errors.New("disorder: want 0 to 100 percent, and a largest delay above 0")
+	case l.seconds() > longest.Seconds():
+		return fmt.Errorf("%d records at a rate of %v would begin before 1970: want a higher rate", l.Records, l.Rate)
+	case l.Disorder > 0 && l.DisorderBy <= 0:
+		return errors.New("disorder: want a largest delay above 0")
 	case !known:
 		return fmt.Errorf("compression %q: want none, gzip, snappy, lz4 or zstd", l.Compression)
 	}
@@ -111,7 +110,7 @@ type key struct {
 }
 
 func newFiller(load Load, topics []string, schemas []int32, now time.Time) *filler {
-	span := time.Duration(float64(load.Records/int64(load.Topics)) / load.Rate * 1e9)
+	span := time.Duration(load.seconds() * 1e9)
 	f := &filler{
 		load: load, topics: topics, random: rand.New(rand.NewPCG(1, 1)),
 		start: now.Add(-old - span).Truncate(time.Second).UnixMilli(),

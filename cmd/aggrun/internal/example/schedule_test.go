@@ -135,12 +135,7 @@ func TestScheduleKeys(t *testing.T) {
 func TestLoadCheck(t *testing.T) {
 	good := Load{Frequency: 10}
 	for name, spoil := range map[string]func(*Load){
-		"no frequency":         func(l *Load) { l.Frequency = 0 },
-		"frequency":            func(l *Load) { l.Frequency = 2e6 },
-		"messages":             func(l *Load) { l.Messages = -1 },
-		"disorder":             func(l *Load) { l.Disorder = 1.1 },
 		"disorder by nothing":  func(l *Load) { l.Disorder = 0.1 },
-		"keys":                 func(l *Load) { l.Keys = -1 },
 		"partition 4":          func(l *Load) { l.Silence = []Silence{{Partition: 4}} },
 		"every partition mute": func(l *Load) { l.Silence = []Silence{{Partition: 0}, {Partition: 1}, {Partition: 2}, {Partition: 3}} },
 	} {
