@@ -69,8 +69,9 @@ func (b *backfilled) run(ctx context.Context, records int64) error {
 		return err
 	}
 	elsewhere := []string{"--sink", "{topic}" + b.copied.suffix}
-	for _, point := range []string{"offsets:3", "ended:4"} { // with results in an open transaction, and in one just committed
-		if err := b.killAt(ctx, point, len(live.windows), elsewhere); err != nil {
+	written := 0
+	for _, point := range []string{"offsets", "ended"} { // with results in an open transaction, and in one just committed
+		if written, err = b.killAt(ctx, point, written, len(live.windows), elsewhere); err != nil {
 			return err
 		}
 	}
@@ -93,21 +94,28 @@ func (b *backfilled) run(ctx context.Context, records int64) error {
 	return b.overwrite(ctx, live)
 }
 
-// killAt runs a backfill that kills itself at a point, which has to be part of the way.
-func (b *backfilled) killAt(ctx context.Context, point string, windows int, how []string) error {
-	p, err := b.startWith([]string{failVariable + "=" + point}, "killed", b.failing, b.arguments(how)...)
-	if err != nil {
-		return err
+// killAt runs a backfill that kills itself at a point, when it has added some windows to those written before, but
+// not all. It returns how many there are then. How many commits come before the first new window depends on the
+// speed of the machine, so each attempt lets one more of them pass.
+func (b *backfilled) killAt(ctx context.Context, point string, before, all int, how []string) (int, error) {
+	for passing := 2; ; passing++ {
+		at := point + ":" + strconv.Itoa(passing)
+		p, err := b.startWith([]string{failVariable + "=" + at}, "killed", b.failing, b.arguments(how)...)
+		if err != nil {
+			return 0, err
+		}
+		if err := p.wait(ctx); ctx.Err() != nil {
+			return 0, err
+		}
+		some, err := b.inRange(ctx, b.copied)
+		if err != nil {
+			return 0, err
+		}
+		if n := len(some.windows); n > before || !p.killed() {
+			b.check(p.killed() && n < all, "killed at %s, with %d of %d windows written", at, n, all)
+			return n, nil
+		}
 	}
-	if err := p.wait(ctx); ctx.Err() != nil {
-		return err
-	}
-	some, err := b.inRange(ctx, b.copied)
-	if err == nil {
-		n := len(some.windows)
-		b.check(p.killed() && n > 0 && n < windows, "killed at %s, with %d of %d windows written", point, n, windows)
-	}
-	return err
 }
 
 func (b *backfilled) overwrite(ctx context.Context, live *set) error {
