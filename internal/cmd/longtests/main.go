@@ -1,0 +1,90 @@
+// Command longtests runs the tests that do more at full size than `go test ./...` has them do, and no others.
+// The two together are the whole suite at full size, in which no other test runs twice. Run it in the module's root.
+//
+// It finds these tests in the source: a test depends on its size if it reaches package testsize, through the
+// declarations of its package's test files, or if a string there is its name, as in a list of tests for the full
+// size only. Declarations are matched by name alone, so it may find a test too many, but none too few.
+// With -n, it only prints them.
+package main
+
+import (
+	"flag"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"log"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+func main() {
+	log.SetFlags(0)
+	log.SetPrefix("longtests: ")
+	dry := flag.Bool("n", false, "print the tests, and run none")
+	flag.Parse()
+	packages, tests, err := find()
+	if err != nil {
+		log.Fatal(err)
+	}
+	if *dry {
+		fmt.Println(strings.Join(tests, "\n"))
+		return
+	}
+	test := exec.Command("go", append([]string{"test", "-timeout", "30m", "-run", "^(" + strings.Join(tests, "|") + ")$"}, packages...)...)
+	test.Env, test.Stdout, test.Stderr = append(os.Environ(), variable+"=1"), os.Stdout, os.Stderr
+	if err := test.Run(); err != nil {
+		log.Fatal(err)
+	}
+}
+
+// find returns the tests of the module that depend on their size, and their packages.
+func find() (packages, tests []string, err error) {
+	list := exec.Command("go", "list", "-f", `{{.ImportPath}}{{"\t"}}{{.Dir}}{{"\t"}}{{join .Imports " "}}`, "./...")
+	list.Stderr = os.Stderr
+	out, err := list.Output()
+	if err != nil {
+		return nil, nil, err
+	}
+	for line := range strings.Lines(string(out)) {
+		columns := strings.Split(line, "\t")
+		name, dir, imports := columns[0], columns[1], columns[2]
+		if strings.Contains(imports, "/internal/testsize") {
+			return nil, nil, fmt.Errorf("%s imports testsize outside of its test files, which hides the tests that depend on it: pass the size as an argument", name)
+		}
+		files, err := parseTests(dir)
+		if err != nil {
+			return nil, nil, err
+		}
+		if sized, all := sizedTests(files); len(sized) > 0 {
+			fmt.Printf("%s: %d of %d tests\n", name, len(sized), all)
+			packages, tests = append(packages, name), append(tests, sized...)
+		}
+	}
+	if len(tests) == 0 {
+		return nil, nil, fmt.Errorf("no test depends on %s", variable)
+	}
+	slices.Sort(tests)
+	return packages, slices.Compact(tests), nil
+}
+
+func parseTests(dir string) (files []*ast.File, err error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		if !strings.HasSuffix(e.Name(), "_test.go") {
+			continue
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(dir, e.Name()), nil, parser.SkipObjectResolution)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, file)
+	}
+	return files, nil
+}
