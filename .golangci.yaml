@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  build-tags: [sqlite, secure]
+  build-tags: [sqlite, secure, failpoints]
 
 linters:
   default: none

@@ -17,14 +17,14 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 60 }}
     container: # as root on Debian, .ci/run installs what it needs
       image: golang:1.26
       options: --init # reaps the brokers and workers that tests kill
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0
+          fetch-depth: 0 # older releases are built from the history
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}

@@ -16,7 +16,7 @@ var Elsewhere = []struct{ Command, Where string }{
 	{"export PATH=$PWD/bin:", "testdata/real/documents"},
 	{"go build -o bin/ ./cmd/aggrun", "testdata/real/documents"},
 	{"go run ./cmd/aggrun demo", "cmd/aggrun/testdata/script/demo.txtar"},
-	{"go test ./...", ".ci/run"},
+	{"go test ./...", "internal/cmd/checks/table.go"},
 	{"kafka-configs.sh ", "testdata/real/secure"},
 	{"tar -xzf aggrun_", "testdata/deploy/check"},
 	{"sudo install ", "testdata/deploy/check"},

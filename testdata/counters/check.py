@@ -1,4 +1,4 @@
-"""Kills a worker 20 times while it follows 1,000 counters and gauges on 4 partitions.
+"""Kills a worker again and again while it follows counters and gauges on 4 partitions: 10 of each for a host.
 
 The samples of each series take turns on all partitions. Three things must hold: the increases of all windows add up
 to each counter's growth; each integral is what fractions give, to the bit; and a run that nobody disturbs writes the
@@ -7,19 +7,19 @@ same results. A second pipeline adds up series under operations, in hopping wind
 
 import json
 import random
-import subprocess
 import sys
 import time
 from collections import defaultdict
 from fractions import Fraction
 from pathlib import Path
 
-from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, NewTopic
+import harness
+from confluent_kafka import TopicPartition
+from harness import WORK
 
-BROKERS, AGGRUN, WORK = sys.argv[1], sys.argv[2], Path(sys.argv[3])
-NAME = f"counters-{int(time.time())}"
-HOSTS, PORTS, PARTITIONS, KILLS, ROUNDS = 100, 10, 4, 20, 8  # each series has ROUNDS samples between two kills
+OPTIONS = harness.options(hosts=100, kills=20)
+NAME = harness.unique("counters")
+HOSTS, PORTS, PARTITIONS, KILLS, ROUNDS = OPTIONS.hosts, 10, 4, OPTIONS.kills, 8  # each series has ROUNDS samples between two kills
 STEP, SIZE, MAX_GAP = 2000, 5000, 30_000  # ms
 SPEC = """pipelines:
   each:
@@ -47,7 +47,8 @@ Sample = tuple[int, int, float]  # time, counter, gauge
 def invent(dice: random.Random) -> tuple[dict[Series, list[Sample]], dict[Series, int]]:
     """Returns the samples of each series, and the growth of its counter. Series pause for up to 10 samples."""
     start = (int(time.time()) - 3600) * 1000
-    samples, growth = defaultdict(list), defaultdict(int)
+    samples: dict[Series, list[Sample]] = defaultdict(list)
+    growth: dict[Series, int] = defaultdict(int)
     for series in ((h, p) for h in range(HOSTS) for p in range(PORTS)):
         counter, pause = dice.randrange(10**12), 0
         for i in range((KILLS + 1) * ROUNDS):
@@ -62,39 +63,25 @@ def invent(dice: random.Random) -> tuple[dict[Series, list[Sample]], dict[Series
     return samples, growth
 
 
-def start(run: str, *flags: str) -> subprocess.Popen:
-    spec = WORK / f"{run}.yaml"
-    spec.write_text(SPEC.format(name=NAME, run=run))
-    command = [AGGRUN, "run", "-f", spec, "--brokers", BROKERS, "--group", f"{NAME}-{run}", "--instance", run, *flags]
-    return subprocess.Popen(command, stderr=(WORK / f"{run}.log").open("a"))
+def spec(run: str) -> Path:
+    path = WORK / f"{run}.yaml"
+    path.write_text(SPEC.format(name=NAME, run=run))
+    return path
 
 
-def finish(run: str) -> None:
-    if start(run, "--until-end", "--close-open").wait() != 0:
-        sys.exit((WORK / f"{run}.log").read_text()[-2000:])
-
-
-def consumer(isolation: str) -> Consumer:
-    return Consumer({"bootstrap.servers": BROKERS, "group.id": NAME, "isolation.level": isolation, "enable.partition.eof": True})
-
-
-def read(topic: str) -> list[dict]:
-    c, results = consumer("read_committed"), []
-    c.assign([TopicPartition(topic, 0, 0)])
-    while not (m := c.poll(60)).error():
-        results.append(json.loads(m.value()))
-    assert m.error().code() == KafkaError._PARTITION_EOF, m.error()
-    return results
+def flags(run: str) -> list[str]:
+    return ["--group", f"{NAME}-{run}", "--instance", run]
 
 
 def disturb(samples: dict[Series, list[Sample]], dice: random.Random) -> None:
     """Writes the samples in portions. After each, it kills the worker a moment after that has begun to write results."""
     rows = sorted((at, series, i, counter, watts) for series, own in samples.items() for i, (at, counter, watts) in enumerate(own))
-    producer, watcher = Producer({"bootstrap.servers": BROKERS}), consumer("read_uncommitted")
+    producer, watcher = harness.producer(), harness.consumer({"isolation.level": "read_uncommitted"})
     portion = -(-len(rows) // (KILLS + 1))
     for kill in range(KILLS + 1):
         sink = TopicPartition(f"{NAME}-killed-{dice.choice(['each', 'hosts'])}", 0)
-        before, worker = watcher.get_watermark_offsets(sink)[1], start("killed") if kill < KILLS else None
+        before = watcher.get_watermark_offsets(sink)[1]
+        worker = harness.start(spec("killed"), WORK / "killed.log", *flags("killed")) if kill < KILLS else None
         for at, (host, port), i, counter, watts in rows[kill * portion : (kill + 1) * portion]:
             value = json.dumps({"host": host, "port": port, "rx": counter, "watts": watts})
             producer.produce(NAME, value, partition=(i + port) % PARTITIONS, timestamp=at)
@@ -110,7 +97,7 @@ def disturb(samples: dict[Series, list[Sample]], dice: random.Random) -> None:
 
 def integrals(own: list[Sample], end: int) -> dict[int, Fraction]:
     """Returns the integral of a gauge by the start of each window before end."""
-    found = defaultdict(Fraction)
+    found: dict[int, Fraction] = defaultdict(Fraction)
     for (at, _, watts), (following, _, _) in zip(own, own[1:] + [(end, 0, 0)]):
         until = min(following, at + MAX_GAP)
         for window in range(at // SIZE * SIZE, until, SIZE):
@@ -119,8 +106,8 @@ def integrals(own: list[Sample], end: int) -> dict[int, Fraction]:
 
 
 def judge(samples: dict[Series, list[Sample]], growth: dict[Series, int]) -> list[str]:
-    wrong, results = [], {name: read(f"{NAME}-killed-{name}") for name in ("each", "hosts")}
-    wrong += [f"{name}: the undisturbed run differs" for name, got in results.items() if got != read(f"{NAME}-calm-{name}")]
+    wrong, results = [], {name: harness.results(f"{NAME}-killed-{name}") for name in ("each", "hosts")}
+    wrong += [f"{name}: the undisturbed run differs" for name, got in results.items() if got != harness.results(f"{NAME}-calm-{name}")]
     by_series = defaultdict(list)
     for r in results["each"]:
         by_series[r["host"], r["port"]].append(r)
@@ -138,19 +125,15 @@ def judge(samples: dict[Series, list[Sample]], growth: dict[Series, int]) -> lis
 
 
 def main() -> int:
-    admin, dice = AdminClient({"bootstrap.servers": BROKERS}), random.Random(1)
-    topics = [NewTopic(NAME, PARTITIONS, 1)] + [NewTopic(f"{NAME}-killed-{name}", 1, 1) for name in ("each", "hosts")]
-    for created in admin.create_topics(topics).values():
-        created.result()
-    try:
+    dice = random.Random(1)
+    with harness.cleaning_up(NAME):
+        harness.create_topics([NAME], PARTITIONS)
+        harness.create_topics([f"{NAME}-killed-{name}" for name in ("each", "hosts")], 1)
         samples, growth = invent(dice)
         disturb(samples, dice)
-        finish("killed")
-        finish("calm")
+        for run in ("killed", "calm"):
+            harness.run_to_end(spec(run), *flags(run))
         wrong = judge(samples, growth)
-    finally:
-        for deleted in admin.delete_topics([t for t in admin.list_topics().topics if NAME in t]).values():
-            deleted.result()
     print("\n".join(wrong[:10]), end="")
     return 1 if wrong else 0
 

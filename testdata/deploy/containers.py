@@ -185,7 +185,7 @@ def play_chart(machine, objects, log):
     process = machine.start(machine.config["Entrypoint"] + args, env, log)
     for probe in ("livenessProbe", "readinessProbe"):
         path = container[probe]["httpGet"]["path"]
-        until(process, log, f"a pod of the chart answers at {path}", lambda: machine.get(path)[0] == 200)
+        until(process, log, f"a pod of the chart answers at {path}", lambda path=path: machine.get(path)[0] == 200)
     until(process, log, "it writes results", writes_results(machine))
     end(process)
 

@@ -1,39 +1,30 @@
-"""Checks Protobuf and JSON Schema against Confluent's Python client. The script run starts it.
+"""Checks Protobuf and JSON Schema against Confluent's Python client.
 
 The client writes the same random records as Protobuf with a registry, as Protobuf without one, and as JSON with a schema.
 The schemas have references, and change halfway. aggrun's results must equal what Python computes from the records.
 """
 
 import json
-import math
 import random
-import statistics
 import subprocess
 import sys
 import time
-import uuid
 from collections import defaultdict
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from datetime import datetime, timezone
-from pathlib import Path
-from typing import Any
 
-from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, NewTopic
+import harness
 from confluent_kafka.schema_registry import Schema, SchemaReference, SchemaRegistryClient
 from confluent_kafka.schema_registry.json_schema import JSONSerializer
 from confluent_kafka.schema_registry.protobuf import ProtobufSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
+from harness import OPERATIONS, SOURCE_REGISTRY, WORK, Object
 
-Object = dict[str, Any]
 Row = tuple[Object, int, Object]  # group, time in ms, values
 
-BROKERS, REGISTRY, AGGRUN = sys.argv[1:4]
-WORK = Path(sys.argv[4])
-NAME = "schemas-" + uuid.uuid4().hex[:8]
-RECORDS = 4000
-OPERATIONS: dict[str, Callable[[list[float]], float]] = {"min": min, "max": max, "mean": statistics.fmean, "count": len}
+NAME = harness.unique("schemas")
+RECORDS = harness.options(records=4000).records
 
 IMPORTED = {
     "geo": "message Geo { float height = 1; }",
@@ -82,7 +73,7 @@ def json_schema(registry: SchemaRegistryClient, version: int) -> Schema:
         "state": {"enum": ["IDLE", "RUN", "FAULT"]}, "labels": {"type": "object"}, "extra": {"type": "object", "additionalProperties": number},
         "readings": {"type": "array", "items": {"$ref": "#/definitions/reading"}}, "wave": {"type": "array", "items": {"type": "integer"}},
     }
-    schema = dialect | {"title": "Press", "properties": properties, "definitions": {"reading": {"properties": {"bar": number}}}}
+    schema: Object = dialect | {"title": "Press", "properties": properties, "definitions": {"reading": {"properties": {"bar": number}}}}
     schema["additionalProperties"] = False  # or a new property would be incompatible
     return Schema(json.dumps(schema), "JSON", [SchemaReference("loc.json", f"{NAME}-loc.json", 1)])
 
@@ -92,7 +83,7 @@ def draw_record(draw: random.Random, ms: int, version: int) -> Object:
     def often_zero(value: float) -> float:
         return draw.choice([0, value])
 
-    always = {
+    always: Object = {
         "at": datetime.fromtimestamp(ms / 1000, timezone.utc).isoformat(timespec="milliseconds").replace("+00:00", "Z"),
         "watts": often_zero(draw.gauss(0, 1e3)), "cycles": often_zero(draw.randint(-2**40, 2**40)), "state": draw.choice(["IDLE", "RUN", "FAULT"]),
         "labels": dict(draw.sample([("line", ""), ("shift", 'a "b",\nc'), ("häll.e", "é")], draw.randint(0, 3))),
@@ -100,17 +91,17 @@ def draw_record(draw: random.Random, ms: int, version: int) -> Object:
         "readings": [{"bar": often_zero(draw.random())} for _ in range(draw.randint(0, 3))],
         "wave": [draw.randint(-200, 200) for _ in range(draw.randint(0, 3))], ("old", "added")[version]: often_zero(draw.getrandbits(32)),
     }
-    sometimes = {
+    sometimes: Object = {
         "loc": {"site": draw.choice(["", "north", "Zürich"])} | draw.choice([{}, {"geo": {"height": often_zero(draw.randint(-99, 99) / 4)}}]),
         "oil": often_zero(draw.random()), "took": often_zero(draw.randint(-999, 999) / 8), "rejects": often_zero(draw.randint(-9, 9)),
     }
-    drive = draw.choice([{}, {"rpm": often_zero(draw.getrandbits(32))}, {"stopped": ""}])
+    drive: Object = draw.choice([{}, {"rpm": often_zero(draw.getrandbits(32))}, {"stopped": ""}])
     return always | drive | {name: value for name, value in sometimes.items() if draw.random() < 0.7}
 
 
 def produce() -> list[tuple[Object, int, Object]]:
     """Writes all topics, and returns the key, time and value of each record."""
-    registry, producer = SchemaRegistryClient({"url": REGISTRY}), Producer({"bootstrap.servers": BROKERS})
+    registry, producer = SchemaRegistryClient({"url": SOURCE_REGISTRY}), harness.producer()
     draw, start, written = random.Random(1), (int(time.time()) - 200) * 1000, []
     for version in range(2):
         key_type, value_type = message_types(version)
@@ -133,23 +124,12 @@ def produce() -> list[tuple[Object, int, Object]]:
     return written
 
 
-def results(topic: str) -> list[Object]:
-    consumer = Consumer({"bootstrap.servers": BROKERS, "group.id": NAME, "enable.auto.commit": False, "enable.partition.eof": True})
-    consumer.assign([TopicPartition(topic, 0, 0)])
-    found = []
-    while (message := consumer.poll(60)) is not None and not message.error():
-        found.append(json.loads(message.value()))
-    consumer.close()
-    assert message is not None and message.error().code() == KafkaError._PARTITION_EOF
-    return found
-
-
 def computed(rows: Iterable[Row]) -> dict[str, Object]:
     """The results of rows, by group and window. They have no fields without values."""
     windows = defaultdict(list)
     for group, ms, values in rows:
         windows[json.dumps(group | {"time": ms // 10_000 * 10 + 5}, sort_keys=True)].append(values)
-    found = {}
+    found: dict[str, Object] = {}
     for key, all_values in windows.items():
         found[key] = {"count": len(all_values), "window_size": 10}
         for name in all_values[0]:
@@ -159,18 +139,12 @@ def computed(rows: Iterable[Row]) -> dict[str, Object]:
 
 
 def compare(name: str, rows: list[Row]) -> None:
-    """Only a mean may differ, by the order in which it is added up."""
-    want, got, found = computed(rows), {}, results(f"{NAME}-{name}-results")
+    got, found = {}, harness.results(f"{NAME}-{name}-results")
     for r in found:
         key = json.dumps({g: r.pop(g) for g in rows[0][0]} | {"time": round(r.pop("time"))}, sort_keys=True)
-        got[key] = {field: v for field, v in r.items() if v is not None and not (field.startswith("count_") and v == 0)}
-    assert got.keys() == want.keys() and len(found) == len(want), f"{name}: {sorted(got.keys() ^ want.keys())[:5]}"
-    for key, values in want.items():
-        assert got[key].keys() == values.keys(), f"{name}: {key}: {got[key].keys() ^ values.keys()}"
-        for field, v in values.items():
-            near = field.startswith("mean_") and math.isclose(got[key][field], v, rel_tol=1e-12, abs_tol=1e-12)
-            assert got[key][field] == v or near, f"{name}: {key}: {field} is {got[key][field]!r}, want {v!r}"
-    print(f"ok  {name}: {len(rows)} rows, {len(want)} results, {sum(map(len, want.values()))} values")
+        got[key] = harness.with_values(r)
+    harness.expect(len(found) == len(got), f"{name}: results are repeated")
+    harness.compare(f"{name}, {len(rows)} rows", got, computed(rows))
 
 
 def cases(written: list[tuple[Object, int, Object]]) -> Iterable[tuple[str, Object, list[str], list[Row]]]:
@@ -210,25 +184,12 @@ def check() -> None:
         }
         for name, source, group_by, _ in all_cases
     }
-    spec = WORK / "spec.json"
-    spec.write_text(json.dumps({"pipelines": pipelines}))
-    command = [AGGRUN, "run", "-f", str(spec), "--brokers", BROKERS, "--source-registry", REGISTRY, "--until-end", "--close-open"]
-    ran = subprocess.run(command, capture_output=True, text=True)
-    assert ran.returncode == 0, ran.stderr
+    harness.run_to_end(harness.write_spec("spec", pipelines), "--source-registry", SOURCE_REGISTRY)
     for name, _, _, rows in all_cases:
         compare(name, rows)
 
 
-def main() -> None:
-    admin = AdminClient({"bootstrap.servers": BROKERS})
-    for created in admin.create_topics([NewTopic(f"{NAME}-{name}", 2) for name in ("protobuf", "bare", "json")]).values():
-        created.result()
-    try:
-        check()
-    finally:
-        for deleted in admin.delete_topics([t for t in admin.list_topics(timeout=60).topics if t.startswith(NAME)]).values():
-            deleted.result()
-
-
 if __name__ == "__main__":
-    main()
+    with harness.cleaning_up(NAME):
+        harness.create_topics([f"{NAME}-{name}" for name in ("protobuf", "bare", "json")], 2)
+        check()

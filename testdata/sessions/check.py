@@ -1,31 +1,27 @@
-"""Compares the sessions of 10,000 keys on a real Kafka with Python's.
+"""Compares the sessions of many keys on a real Kafka with Python's.
 
-Two workers read 20 minutes of history and then a minute of live records, and are killed again and again. A tenth of
+Two workers read 20 minutes of history and then some seconds of live records, and are killed again and again. A tenth of
 the keys is spread over all partitions, some keys never pause, and some records are late. Then the topic falls silent,
 and the last sessions have to come. A second group continues after a sink, and a backfill adds the late records.
-
-Usage: check.py BROKERS AGGRUN FOLDER
 """
 
 import json
 import math
-import os
 import random
 import statistics
 import subprocess
 import sys
 import time
 from collections import defaultdict
-from pathlib import Path
 from typing import NamedTuple
 
-from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, NewTopic
+import harness
+from confluent_kafka import Producer
 
-BROKERS, AGGRUN, FOLDER = sys.argv[1], sys.argv[2], Path(sys.argv[3])
-NAME = f"sessions-{os.getpid()}"
-KEYS, PARTITIONS, KILLS = 10_000, 6, 12
-GAP, MAX, GRACE, HISTORY, LIVE = 10_000, 120_000, 2_000, 1_200_000, 60_000  # ms
+OPTIONS = harness.options(keys=10_000, kills=12, live=60)
+NAME = harness.unique("sessions")
+KEYS, PARTITIONS, KILLS = OPTIONS.keys, 6, OPTIONS.kills
+GAP, MAX, GRACE, HISTORY, LIVE = 10_000, 120_000, 2_000, 1_200_000, OPTIONS.live * 1000  # ms
 dice = random.Random(1)
 
 
@@ -87,27 +83,15 @@ def send(producer: Producer, records: list[Record]) -> None:
 
 
 def command(verb: str, sink: str, *flags: str) -> list[str]:
-    spec = FOLDER / f"{sink}.json"
-    spec.write_text(json.dumps({"pipelines": {f"{NAME}-{sink}": {
+    spec = harness.write_spec(sink, {f"{NAME}-{sink}": {
         "source": {"topics": NAME, "format": "json"}, "group_by": "vehicle", "operations": ["mean", "min", "max"],
         "window": {"session": f"{GAP}ms", "max": f"{MAX}ms", "grace": f"{GRACE}ms"}, "sink": f"{NAME}-{sink}",
-    }}}))
-    return [AGGRUN, verb, "-f", str(spec), "--brokers", BROKERS, *flags]
+    }})
+    return harness.command(verb, spec, *flags)
 
 
 def read(sink: str) -> list[dict]:
-    consumer = Consumer({"bootstrap.servers": BROKERS, "group.id": NAME, "isolation.level": "read_committed", "enable.partition.eof": True})
-    topic, results, ended = f"{NAME}-{sink}", [], set()
-    partitions = consumer.list_topics(topic).topics[topic].partitions
-    consumer.assign([TopicPartition(topic, p, 0) for p in partitions])
-    while len(ended) < len(partitions):
-        for m in consumer.consume(10_000, 0.2):
-            if m.error() is None:
-                results.append(json.loads(m.value()))
-            elif m.error().code() == KafkaError._PARTITION_EOF:
-                ended.add(m.partition())
-    consumer.close()
-    return results
+    return harness.results(f"{NAME}-{sink}")
 
 
 def compare(what: str, got: list[dict], want: Sessions) -> bool:
@@ -159,7 +143,7 @@ def run(*words: str) -> None:
 
 
 def check() -> bool:
-    producer = Producer({"bootstrap.servers": BROKERS, "enable.idempotence": True})
+    producer = harness.producer()
     start = now() + 10_000 - HISTORY
     records = draw(start)
     counted = in_time(records)
@@ -182,13 +166,9 @@ def check() -> bool:
 
 
 def main() -> int:
-    admin = AdminClient({"bootstrap.servers": BROKERS})
-    admin.create_topics([NewTopic(NAME, PARTITIONS)])[NAME].result()
-    try:
+    with harness.cleaning_up(NAME):
+        harness.create_topics([NAME], PARTITIONS)
         return 0 if check() else 1
-    finally:
-        for deleted in admin.delete_topics([t for t in admin.list_topics().topics if t == NAME or t.startswith(NAME + "-")]).values():
-            deleted.result()
 
 
 if __name__ == "__main__":

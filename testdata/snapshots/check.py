@@ -1,9 +1,9 @@
-"""Checks snapshots on a real Kafka. Usage: check.py BROKERS AGGRUN FOLDER [CHECK...]
+"""Checks snapshots on a real Kafka. It has these parts:
 
 month     a month over a source that keeps two days; workers are killed, and read records are deleted
 lost      state that is gone gives a replay while the records are there, else a stop; its advice works
 releases  workers of the program in $OLD and new ones take over from each other
-restart   how soon results resume with $RECORDS (50,000,000) in the open window; only if it is named
+restart   how soon results resume with many records in the open window; only if it is named
 """
 
 import datetime
@@ -11,42 +11,34 @@ import json
 import os
 import random
 import subprocess
-import sys
 import time
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
-from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, NewTopic
+import harness
+from confluent_kafka import TopicPartition
+from harness import ADMIN, AGGRUN, WORK, expect
 
-BROKERS, AGGRUN, FOLDER = sys.argv[1:4]
-CLIENT = {"bootstrap.servers": BROKERS}
-ADMIN = AdminClient(CLIENT)
-PRODUCER = Producer(CLIENT | {"linger.ms": 50, "queue.buffering.max.messages": 1_000_000})
+OPTIONS = harness.options(["month", "lost", "releases"], kills=5, records=int(os.environ.get("RECORDS", 50_000_000)))
+PRODUCER = harness.producer({"linger.ms": 50, "queue.buffering.max.messages": 1_000_000})
 DAY = 86_400
 MARCH = int(datetime.datetime(2024, 3, 1, tzinfo=datetime.UTC).timestamp())
-
-
-def expect(holds: bool, what: object) -> None:
-    if not holds:
-        sys.exit(f"FAIL {what}")
 
 
 class Pipeline:
     """A source of two partitions, a spec, and the workers that run it."""
 
     def __init__(self, name: str, settings: str, retention_days: int) -> None:
-        self.name = f"snapshots-{name}-{os.getpid()}"
+        self.name = harness.unique(f"snapshots-{name}")
         self.state = f"aggrun-state.aggrun.{self.name}"
-        self.spec = Path(FOLDER, f"{name}.yaml")
-        self.log = Path(FOLDER, f"{name}.log")
+        self.spec = WORK / f"{name}.yaml"
+        self.log = WORK / f"{name}.log"
         self.workers: list[subprocess.Popen[bytes]] = []
         self.spec.write_text(
             f"pipelines:\n  {self.name}: {{source: {{topics: [{self.name}], format: json, time: {{field: at, unit: s}}}},\n"
             f"    sink: {{topic: {self.name}-out, format: json, config: {{retention.ms: '-1'}}}}, min_sample_size: 1, idle: 'off', {settings}}}\n"
         )
-        ADMIN.create_topics([NewTopic(self.name, 2, config={"retention.ms": str(retention_days * DAY * 1000)})])[self.name].result()
+        harness.create_topics([self.name], 2, {"retention.ms": str(retention_days * DAY * 1000)})
 
     def __enter__(self) -> "Pipeline":
         return self
@@ -57,8 +49,7 @@ class Pipeline:
             worker.wait()
         if failed and self.log.exists():
             print(self.log.read_text()[-3000:])
-        for done in ADMIN.delete_topics([self.name, self.name + "-out", self.state]).values():
-            done.exception()
+        harness.delete_topics({topic for topic in harness.topics() if self.name in topic})
 
     def put(self, records: list[dict[str, Any]]) -> None:
         for i, record in enumerate(records):
@@ -66,9 +57,8 @@ class Pipeline:
         PRODUCER.flush()
 
     def start(self, *flags: str, program: str = AGGRUN) -> subprocess.Popen[bytes]:
-        with self.log.open("w") as log:
-            command = [program, "run", "-f", str(self.spec), "--brokers", BROKERS, "--instance", "a", *flags]
-            self.workers.append(subprocess.Popen(command, stdout=log, stderr=log))
+        self.log.write_text("")
+        self.workers.append(harness.start(self.spec, self.log, "--instance", "a", *flags, program=program))
         return self.workers[-1]
 
     def run(self, *flags: str, program: str = AGGRUN, code: int = 0) -> str:
@@ -76,13 +66,11 @@ class Pipeline:
         return self.log.read_text()
 
     def await_log(self, text: str) -> None:
-        deadline = time.monotonic() + 120
-        while text not in self.log.read_text():
-            expect(time.monotonic() < deadline and self.workers[-1].poll() is None, f"no {text!r} in the log")
-            time.sleep(0.1)
+        harness.until(f"{text!r} in the log", lambda: text in self.log.read_text() or self.workers[-1].poll() is not None)
+        expect(text in self.log.read_text(), f"the worker ended without {text!r} in the log")
 
     def ends(self) -> list[TopicPartition]:
-        consumer = Consumer(CLIENT | {"group.id": self.name})
+        consumer = harness.consumer()
         ends = [TopicPartition(self.name, p, consumer.get_watermark_offsets(TopicPartition(self.name, p))[1]) for p in range(2)]
         consumer.close()
         return ends
@@ -95,18 +83,7 @@ class Pipeline:
         self.delete([TopicPartition(self.state, 0, -1)])
 
     def results(self) -> list[dict[str, Any]]:
-        consumer = Consumer(CLIENT | {"group.id": self.name, "enable.partition.eof": True, "enable.auto.commit": False})
-        left = len(consumer.list_topics(self.name + "-out").topics[self.name + "-out"].partitions)
-        consumer.assign([TopicPartition(self.name + "-out", p, 0) for p in range(left)])
-        found = []
-        while left:
-            message = consumer.poll(60)
-            if message.error() and message.error().code() == KafkaError._PARTITION_EOF:
-                left -= 1
-            else:
-                found.append(json.loads(message.value()))
-        consumer.close()
-        return found
+        return harness.results(self.name + "-out")
 
 
 def days(first: int, last: int) -> list[dict[str, Any]]:
@@ -134,13 +111,14 @@ MONTHLY = "group_by: meter, operations: [sum, median], window: "
 def month() -> str:
     with Pipeline("month", MONTHLY + "1mo", 2) as p:
         records: list[dict[str, Any]] = []
-        for first, last in (0, 4), (4, 11), (11, 18), (18, 25), (25, 31):
+        dice, cuts = random.Random(1), [0, *(4 + 27 * i // (OPTIONS.kills - 1) for i in range(OPTIONS.kills))]
+        for first, last in zip(cuts, cuts[1:]):
             some = days(first, last)
             records += some
             p.put(some[: len(some) // 2])
             worker = p.start()
             p.await_log("took up partitions")
-            time.sleep(random.random() * 3)
+            time.sleep(dice.random() * 3)
             worker.kill()
             p.put(some[len(some) // 2 :])
             p.run()
@@ -148,7 +126,7 @@ def month() -> str:
         p.put(days(31, 32))
         expect("restored open windows from snapshots" in p.run(), "no restore")
         expect_month(p, records)
-        return f"{len(records)} records, 5 kills, all records deleted 5 times: the sums of 20 meters are exact"
+        return f"{len(records)} records, {OPTIONS.kills} kills, all records deleted as often: the sums of 20 meters are exact"
 
 
 def lost() -> str:
@@ -172,23 +150,24 @@ def lost() -> str:
 
 
 def releases() -> str:
-    old = os.environ.get("OLD")
-    if not old:
-        return "not checked: OLD names no program"
+    old = os.environ["OLD"]
     with Pipeline("releases", "group_by: meter, operations: [sum], max_replay: 20000, window: 8760h", 3650) as p:
-        records = []
+        records, old_has_snapshots = [], False
         for turn, program in enumerate([old, AGGRUN, AGGRUN, old, AGGRUN, AGGRUN, old]):
             some = days(0, 25) if turn == 0 else days(24 + turn, 25 + turn)
             records += some
             p.put(some)
             log = p.run(*(["--close-open"] if turn == 6 else []), program=program)
-            expect(("restored open windows" in log) == (turn in (2, 5)), f"restore in turn {turn}")
+            if turn == 0:
+                old_has_snapshots = p.state in harness.topics()
+            restores = turn > 0 if old_has_snapshots else turn in (2, 5)
+            expect(("restored open windows" in log) == restores, f"restore in turn {turn}")
         expect_month(p, records)
-        return "old, new, new, old, new, new, old in one window: the sums are exact"
+        return f"old, new, new, old, new, new, old in one window, old {'with' if old_has_snapshots else 'without'} snapshots: the sums are exact"
 
 
 def restart() -> str:
-    n = int(os.environ.get("RECORDS", "50000000"))
+    n = OPTIONS.records
     with Pipeline("restart", "group_by: meter, operations: [sum, min, max], window: 24h", 30) as p:
         values = [json.dumps({"at": MARCH + i, "meter": f"m{i}", "kwh": i}).encode() for i in range(1000)]
         for i in range(n // 1000):
@@ -214,5 +193,5 @@ def restart() -> str:
 
 CHECKS: dict[str, Callable[[], str]] = {"month": month, "lost": lost, "releases": releases, "restart": restart}
 
-for check in sys.argv[4:] or ["month", "lost", "releases"]:
+for check in OPTIONS.parts:
     print(f"{check}: {CHECKS[check]()}", flush=True)

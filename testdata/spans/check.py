@@ -1,66 +1,60 @@
-"""Checks window.from on a real Kafka against Python's statistics: check.py AGGRUN [history] [live]
+"""Checks window.from on a real Kafka against Python's statistics. It has two parts:
 
-history: 500 exposures of 1 to 30 s over 20 topics at 1 to 100 Hz, written quickly with past times, while the worker is
-killed 20 times. live: exposures as they happen, with records out of order; each result has to follow within 5 s.
+history: exposures of 1 to 30 s over 20 topics at 1 to 100 Hz, written quickly with past times. The worker is killed
+after every few of them.
+live: exposures as they happen, with records out of order; each result has to follow within 5 s.
 """
 
 import bisect
 import io
 import json
 import math
-import os
 import random
 import signal
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
-import urllib.request
-from collections.abc import Iterator
-from pathlib import Path
+from collections.abc import Callable, Iterator
 
 import fastavro
-from confluent_kafka import Consumer, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, NewTopic
+import harness
+from confluent_kafka import TopicPartition
+from confluent_kafka.schema_registry import Schema, SchemaRegistryClient
 
-BROKERS, REGISTRY = os.environ["AGGRUN_TEST_BROKERS"], os.environ["AGGRUN_TEST_SOURCE_REGISTRY"]
+OPTIONS = harness.options(["history", "live"], kills=20, exposures=25)
+NAME = harness.unique("spans")
 TAI = 37
 EXPOSURE = {"type": "record", "name": "Exposure", "fields": [
     {"name": "imageName", "type": "string"}, {"name": "dateObs", "type": "double"}, {"name": "dateEnd", "type": "double"},
 ]}
-STATISTICS = {"count": len, "mean": statistics.fmean, "stdev": statistics.stdev, "min": min, "max": max}
+STATISTICS: dict[str, Callable[[list[float]], float]] = {"count": len, "mean": statistics.fmean, "stdev": statistics.stdev, "min": min, "max": max}
 Span = tuple[str, int, int]  # name, start and end in ms
 
 
 class Site:
     """The topics of one check, and the samples that were written to them."""
 
-    def __init__(self, aggrun: str, name: str, rates: list[int], linger: int) -> None:
-        self.aggrun, self.name, self.rates = aggrun, f"spans-{name}-{int(time.time())}", rates
+    def __init__(self, name: str, rates: list[int], linger: int) -> None:
+        self.name, self.rates, self.log = f"{NAME}-{name}", rates, harness.WORK / f"{name}.log"
         self.topics = [f"{self.name}.t{i}" for i in range(len(rates))]
         self.camera, self.sink = f"{self.name}.camera", f"{self.name}.results"
-        self.admin = AdminClient({"bootstrap.servers": BROKERS})
-        self.producer = Producer({"bootstrap.servers": BROKERS, "enable.idempotence": True, "linger.ms": linger})
-        for done in self.admin.create_topics([NewTopic(t, 1) for t in [*self.topics, self.camera, self.sink]]).values():
-            done.result()
-        body = json.dumps({"schema": json.dumps(EXPOSURE)}).encode()
-        request = urllib.request.Request(f"{REGISTRY}/subjects/{self.camera}-value/versions", body, {"Content-Type": "application/json"})
-        self.header = b"\0" + json.load(urllib.request.urlopen(request))["id"].to_bytes(4, "big")
+        self.producer = harness.producer({"linger.ms": linger})
+        harness.create_topics([*self.topics, self.camera, self.sink], 1)
+        registry = SchemaRegistryClient({"url": harness.SOURCE_REGISTRY})
+        self.header = b"\0" + registry.register_schema(f"{self.camera}-value", Schema(json.dumps(EXPOSURE), "AVRO")).to_bytes(4, "big")
         self.samples: list[list[tuple[int, float]]] = [[] for _ in rates]
-        self.folder = Path(tempfile.mkdtemp())
-        (self.folder / "spec.json").write_text(json.dumps({"pipelines": {"exposures": {
+        self.spec = harness.write_spec(name, {"exposures": {
             "sources": [{"topics": [t], "format": "json", "fields": [f"x{i}"]} for i, t in enumerate(self.topics)],
             "window": {"from": {"topic": self.camera, "format": "avro"}, "start": "dateObs", "end": "dateEnd", "scale": "tai", "keep": "imageName", "wait": "6h"},
             "operations": list(STATISTICS), "small_sample": "null", "sink": self.sink,
-        }}}))
-        self.consumer = Consumer({"bootstrap.servers": BROKERS, "group.id": self.name, "isolation.level": "read_committed", "enable.auto.commit": False})
+        }})
+        self.consumer = harness.consumer()
         self.consumer.assign([TopicPartition(self.sink, 0, 0)])
         self.results: list[tuple[float, dict]] = []
 
     def start(self, *more: str) -> subprocess.Popen:
-        flags = ["--brokers", BROKERS, "--source-registry", REGISTRY, "--group", self.name, "--instance", "one", *more]
-        return subprocess.Popen([self.aggrun, "run", "-f", self.folder / "spec.json", *flags], stderr=(self.folder / "log").open("a"))
+        return harness.start(self.spec, self.log, "--source-registry", harness.SOURCE_REGISTRY, "--group", self.name, "--instance", "one", *more)
 
     def send(self, topic: str, value: bytes, at: int) -> None:
         while True:
@@ -83,7 +77,7 @@ class Site:
         until = time.time() + seconds
         while time.time() < until:
             if (m := self.consumer.poll(0.02)) is not None and not m.error():
-                self.results.append((time.time(), json.loads(m.value())))
+                self.results.append((time.time(), json.loads(m.value() or b"")))
 
     def await_results(self, n: int, limit: float) -> None:
         until = time.time() + limit
@@ -99,7 +93,7 @@ class Site:
                 values = [x for _, x in samples[bisect.bisect_left(samples, (start,)):bisect.bisect_left(samples, (end,))]]
                 for op, f in STATISTICS.items():
                     have, want = got[name][f"{op}_x{i}"], f(values) if len(values) > 1 or op == "count" else None
-                    if have != want and (None in (have, want) or not math.isclose(have, want, rel_tol=1e-12, abs_tol=1e-12)):
+                    if have != want and (have is None or want is None or not math.isclose(have, want, rel_tol=1e-12, abs_tol=1e-12)):
                         yield f"{name}: {op}_x{i} is {have}, want {want}"
 
     def finish(self, worker: subprocess.Popen, spans: list[Span]) -> list[str]:
@@ -108,22 +102,20 @@ class Site:
         worker.wait()
         self.producer.flush()
         wrong = list(self.differences(spans))
-        for done in self.admin.delete_topics([*self.topics, self.camera, self.sink]).values():
-            done.result()
-        print(f"{len(spans)} exposures, {sum(map(len, self.samples))} samples: {len(wrong)} differences; the log is {self.folder}/log")
+        print(f"{len(spans)} exposures, {sum(map(len, self.samples))} samples: {len(wrong)} differences; the log is {self.log}")
         return wrong
 
 
-def history(aggrun: str) -> list[str]:
-    site = Site(aggrun, "history", [100, 50, 20, 10, 10, 5, 5, 2, 2] + [1] * 11, 2000)
+def history() -> list[str]:
+    site = Site("history", [100, 50, 20, 10, 10, 5, 5, 2, 2] + [1] * 11, 2000)
     at = begin = (int(time.time()) - 4 * 3600) * 1000
     spans = []
-    for n in range(500):  # bounds are eighths of a second, which a double holds exactly
+    for n in range(OPTIONS.kills * OPTIONS.exposures):  # bounds are eighths of a second, which a double holds exactly
         start = at + 125 * random.randrange(16)
         spans.append((f"MC_{n:06}", start, at := start + 125 * random.randrange(8, 241)))
     worker, pending = site.start(), list(spans)
-    for kill in range(20):
-        until = spans[25 * kill + 24][2] + 5000
+    for kill in range(OPTIONS.kills):
+        until = spans[OPTIONS.exposures * (kill + 1) - 1][2] + 5000
         for second in range(begin, until, 1000):
             for i, rate in enumerate(site.rates):
                 for k in range(rate):
@@ -136,16 +128,20 @@ def history(aggrun: str) -> list[str]:
         site.read(random.random() / 2)
         worker.kill()
         worker.wait()
-        worker = site.start() if kill < 19 else site.start("--until-end", "--close-open")  # else the last results wait for the clock, as of any import
+        worker = site.start() if kill < OPTIONS.kills - 1 else site.start("--until-end", "--close-open")  # else the last results wait for the clock, as of any import
     worker.wait()
     site.await_results(len(spans), 30)
     return site.finish(worker, spans)
 
 
-def live(aggrun: str) -> list[str]:
-    site = Site(aggrun, "live", [50, 20, 10, 5, 1], 20)
-    worker, spans, declared = site.start(), [], {}
-    now = lambda: int(time.time() * 1000)
+def now() -> int:
+    return int(time.time() * 1000)
+
+
+def live() -> list[str]:
+    site = Site("live", [50, 20, 10, 5, 1], 20)
+    worker, declared = site.start(), {}
+    spans: list[Span] = []
     last, start = now(), now() // 1000 * 1000 + 20_000
     end, stop = start + 2000, start + 60_000
     while last < stop:
@@ -166,5 +162,6 @@ def live(aggrun: str) -> list[str]:
 
 if __name__ == "__main__":
     random.seed(19)
-    failures = [w for name in sys.argv[2:] or ["history", "live"] for w in {"history": history, "live": live}[name](sys.argv[1])]
+    with harness.cleaning_up(NAME):
+        failures = [w for name in OPTIONS.parts for w in {"history": history, "live": live}[name]()]
     sys.exit("\n".join(failures[:20]) or None)

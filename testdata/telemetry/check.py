@@ -1,36 +1,27 @@
-"""Checks line protocol and OTLP against the programs that write and read them. The script run starts it.
+"""Checks line protocol and OTLP against the programs that write and read them. It has two parts:
 
-1. Telegraf writes metrics to Kafka, and the same ones to a file as JSON. aggrun's results must equal what Python computes
-   from that file.
-2. Telegraf reads the same results as line protocol, with each of its two parsers.
-3. The collector's marshalers (otel/) write OTLP. The results must equal what Python computes from the data points.
+telegraf  Telegraf writes metrics to Kafka, and the same ones to a file as JSON. aggrun's results must equal what Python
+          computes from that file. Then Telegraf reads the same results as line protocol, with each of its two parsers.
+otlp      The collector's marshalers (otel/) write OTLP. The results must equal what Python computes from the data points.
 """
 
 import base64
 import json
-import math
+import os
 import random
 import re
-import statistics
 import subprocess
-import sys
 import time
-import uuid
 from collections import defaultdict
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
 
-from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, NewTopic
+import harness
+from harness import BROKERS, OPERATIONS, ROOT, WORK, Object, compare
 
-Object = dict[str, Any]
-
-BROKERS, AGGRUN, TELEGRAF = sys.argv[1:4]
-WORK = Path(sys.argv[4])
-NAME = "telemetry-" + uuid.uuid4().hex[:8]
+NAME = harness.unique("telemetry")
 WINDOW = 10 * 10**9
-OPERATIONS: dict[str, Callable[[list[float]], float]] = {"min": min, "max": max, "mean": statistics.fmean, "count": len}
 NOTES = ["plain", "a b, c=d", 'say "hi"', "two\nlines", "C:\\dir\\", "tab\tand é", ""]
 AGENT = '[agent]\nround_interval = false\nprecision = "1ns"\ninterval = "200ms"\nflush_interval = "200ms"\nmetric_buffer_limit = 100000\nhostname = "the host"\nquiet = true\n'
 
@@ -49,7 +40,8 @@ def telegraf(config: str, output: Path, done: Callable[[list[Object]], bool]) ->
     path = output.with_suffix(".conf")
     path.write_text(f'{AGENT}{config}\n[[outputs.file]]\nfiles = ["{output}"]\ndata_format = "json"\njson_timestamp_units = "1ns"\n')
     log = output.with_suffix(".log")
-    with log.open("w") as to, subprocess.Popen([TELEGRAF, "--config", str(path)], stderr=to) as process:
+    program = subprocess.check_output([ROOT / "testdata/real/telegraf"], text=True).strip()
+    with log.open("w") as to, subprocess.Popen([program, "--config", str(path)], stderr=to) as process:
         deadline = time.monotonic() + 90
         while process.poll() is None and time.monotonic() < deadline and not done(lines_of(output)):
             time.sleep(0.2)
@@ -62,22 +54,11 @@ def aggrun(name: str, pipeline: Object) -> str:
     """Runs a pipeline whose results go to a topic with its name, and returns what it prints."""
     pipeline = {"window": {"size": "10s", "grace": "5m"}, "operations": list(OPERATIONS), "on_error": "fail", **pipeline}
     pipeline["sink"] = {"topic": f"{NAME}-{name}", "partitions": 1, "config": {"retention.ms": -1}, **pipeline.get("sink", {})}
-    spec = WORK / f"{name}.json"
-    spec.write_text(json.dumps({"pipelines": {f"{NAME}-{name}": pipeline}}))
-    ran = subprocess.run([AGGRUN, "run", "-f", str(spec), "--brokers", BROKERS, "--until-end", "--close-open"], capture_output=True, text=True)
-    assert ran.returncode == 0, ran.stderr
-    return ran.stdout + ran.stderr
+    return harness.run_to_end(harness.write_spec(name, {f"{NAME}-{name}": pipeline}))
 
 
 def results(name: str) -> list[Object]:
-    consumer = Consumer({"bootstrap.servers": BROKERS, "group.id": NAME, "enable.auto.commit": False, "enable.partition.eof": True})
-    consumer.assign([TopicPartition(f"{NAME}-{name}", 0, 0)])
-    found = []
-    while (message := consumer.poll(60)) is not None and not message.error():
-        found.append(json.loads(message.value()))
-    consumer.close()
-    assert message is not None and message.error().code() == KafkaError._PARTITION_EOF
-    return found
+    return harness.results(f"{NAME}-{name}")
 
 
 def computed(rows: Iterable[tuple[tuple, int, Object]]) -> dict[str, Object]:
@@ -85,7 +66,7 @@ def computed(rows: Iterable[tuple[tuple, int, Object]]) -> dict[str, Object]:
     windows = defaultdict(list)
     for series, at, fields in rows:
         windows[key_of(*series, at // WINDOW * WINDOW + WINDOW // 2)].append(fields)
-    found = {}
+    found: dict[str, Object] = {}
     for key, all_fields in windows.items():
         found[key] = {"count": len(all_fields), "window_size": 10}
         for name in {name for fields in all_fields for name in fields}:
@@ -100,20 +81,9 @@ def by_series(found: list[Object], *groups: str) -> dict[str, Object]:
     """Results in JSON, without the fields that have no values."""
     return {
         key_of(*(r[g] for g in groups), round(r["time"]) * 10**9):
-        {name: v for name, v in r.items() if name not in (*groups, "time") and v is not None and not (name.startswith("count_") and v == 0)}
+        {name: v for name, v in harness.with_values(r).items() if name not in (*groups, "time")}
         for r in found
     }
-
-
-def compare(what: str, got: dict[str, Object], want: dict[str, Object], tolerance: float) -> None:
-    """Only a mean may differ, by the order in which it is added up."""
-    assert want and got.keys() == want.keys(), f"{what}: {sorted(got.keys() ^ want.keys())[:5]}"
-    for key, values in want.items():
-        assert got[key].keys() == values.keys(), f"{what}: {key}: {got[key].keys() ^ values.keys()}"
-        for name, v in values.items():
-            near = name.startswith("mean_") and math.isclose(got[key][name], v, rel_tol=tolerance, abs_tol=tolerance)
-            assert got[key][name] == v or near, f"{what}: {key}: {name} is {got[key][name]!r}, want {v!r}"
-    print(f"ok  {what}: {len(want)} results, {sum(map(len, want.values()))} values")
 
 
 def write_presses(path: Path) -> int:
@@ -149,7 +119,7 @@ influx_uint_support = true
     aggrun("json", pipeline)
     got = by_series(results("json"), "measurement", "tags")
     want = computed(((m["name"], m["tags"]), m["timestamp"], m["fields"]) for m in written)
-    compare(f"{len(written)} metrics of Telegraf's Kafka output", got, want, 1e-12)
+    compare(f"{len(written)} metrics of Telegraf's Kafka output", got, want)
 
     aggrun("influx", pipeline | {"sink": {"format": "influx"}})
     for parser in ("internal", "upstream"):
@@ -167,7 +137,8 @@ kafka_version = "2.5.0"
 
 
 def check_otlp() -> None:
-    records, producer = lines_of(WORK / "otlp.jsonl"), Producer({"bootstrap.servers": BROKERS})
+    written = subprocess.check_output([os.environ.get("GO", "go"), "run", "."], cwd=ROOT / "testdata/telemetry/otel")
+    records, producer = [json.loads(line) for line in written.splitlines()], harness.producer()
     for i, r in enumerate(records):
         producer.produce(f"{NAME}-points", base64.b64decode(r["value"]), partition=i % 2)
     assert producer.flush(60) == 0
@@ -177,26 +148,18 @@ def check_otlp() -> None:
     said = aggrun("series", {"source": source})
     assert re.search(rf"\(rows\) +{len(points)} .* {others}\n", said), said  # aggregated and filtered
     want = computed(((p["name"], p["attributes"], p["resource"]), p["time"], {"value": p["value"]}) for p in points)
-    compare(f"{len(points)} data points of the collector's marshalers", by_series(results("series"), "name", "attributes", "resource"), want, 1e-12)
+    compare(f"{len(points)} data points of the collector's marshalers", by_series(results("series"), "name", "attributes", "resource"), want)
 
     chosen = {"where": 'name == "requests" && attributes["state"] == "idle"', "derive": {"host": 'resource["host.name"]'}}
     aggrun("hosts", {"source": source | chosen, "group_by": "host"})
     idle = [p for p in points if p["name"] == "requests" and p["attributes"].get("state") == "idle"]
     want = computed(((p["resource"]["host.name"],), p["time"], {"value": p["value"]}) for p in idle)
-    compare("some of them, pooled by host", by_series(results("hosts"), "host"), want, 1e-12)
-
-
-def main() -> None:
-    admin = AdminClient({"bootstrap.servers": BROKERS})
-    for created in admin.create_topics([NewTopic(f"{NAME}-{name}", 2, config={"retention.ms": "-1"}) for name in ("lines", "points")]).values():
-        created.result()
-    try:
-        check_telegraf()
-        check_otlp()
-    finally:
-        for deleted in admin.delete_topics([t for t in admin.list_topics(timeout=60).topics if t.startswith(NAME)]).values():
-            deleted.result()
+    compare("some of them, pooled by host", by_series(results("hosts"), "host"), want)
 
 
 if __name__ == "__main__":
-    main()
+    parts = {"telegraf": check_telegraf, "otlp": check_otlp}
+    with harness.cleaning_up(NAME):
+        harness.create_topics([f"{NAME}-lines", f"{NAME}-points"], 2, harness.FOR_EVER)
+        for part in harness.options(parts).parts:
+            parts[part]()

@@ -281,8 +281,8 @@ def opentelemetry():
 
 def debezium():
     changes = [r | {"value": r["value"]["payload"]["after"]} for r in load("debezium", "input.jsonl") if r["value"]]
-    rows = [r for r in changes if r["value"]]
-    for start, rows in windows(rows, 60_000, time=lambda r: r["value"]["measured"] / 1000):
+    present = [r for r in changes if r["value"]]
+    for start, rows in windows(present, 60_000, time=lambda r: r["value"]["measured"] / 1000):
         for tank in {r["tank"] for r in rows}:
             mine = [r for r in rows if r["tank"] == tank]
             fields = operations(["mean", "max"], "level", column(mine, "level")) | operations(["mean", "max"], "flow", column(mine, "flow"))
@@ -298,7 +298,8 @@ def by_minute(folder: str, sink: str, group: str, defaults: dict[str, float | No
     """count, mean and max of each group; defaults has the fields, and what each is in a record that lacks it."""
     for start, rows in windows(load(folder, "input.jsonl"), 60_000, time=lambda r: int(datetime.fromisoformat(r["value"]["at"]).timestamp()) * 1000):
         for name in {r[group] for r in rows}:
-            mine, fields = [defaults | r for r in rows if r[group] == name], {}
+            mine = [defaults | r for r in rows if r[group] == name]
+            fields: dict[str, object] = {}
             for field in defaults:
                 fields |= operations(["count", "mean", "max"], field, column(mine, field))
             yield result(sink, json.dumps([name]), start, 60_000, mine, fields, {group: name})
@@ -317,7 +318,8 @@ def compact(*group: str) -> str:
 
 
 def bit_rate() -> Iterator[dict]:
-    last, steps = {}, []
+    last: dict = {}
+    steps = []
     for r in load("bit-rate", "input.jsonl"):
         v = r["value"]
         before = last.get((v["host"], v["port"]), v["rx_bytes"])
@@ -337,8 +339,8 @@ def totals() -> Iterator[dict]:
         month = day.replace(day=1)
         for size, start, end in (("1d", day, day + timedelta(days=1)), ("1mo", month, (month + timedelta(days=31)).replace(day=1))):
             windows[size, int(start.timestamp() * 1000), int(end.timestamp() * 1000), record["value"]["shop"]].append(record["value"]["amount"])
-    for (size, start, end, shop), amounts in sorted(windows.items()):
-        yield result(f"sales-{size}", compact(shop), start, end - start, amounts, {"revenue": sum(amounts), "largest": max(amounts)}, {"shop": shop})
+    for (size, start_ms, end_ms, shop), amounts in sorted(windows.items()):
+        yield result(f"sales-{size}", compact(shop), start_ms, end_ms - start_ms, amounts, {"revenue": sum(amounts), "largest": max(amounts)}, {"shop": shop})
 
 
 def energy() -> Iterator[dict]:

@@ -3,7 +3,7 @@
 One pipeline is examples/mirrored, and all its windows have to be whole. The other has the default idle. It
 has to lose records and say so, and the command in its log has to repair its windows.
 
-Usage: trial.py DIR PORT. testdata/mirror/run starts the clusters, and then this.
+Usage: check.py DIR PORT. testdata/mirror/run starts the clusters, and then this.
 """
 
 import json
@@ -26,7 +26,7 @@ EXAMPLE = ROOT / "examples/mirrored"
 DIR, PORT = Path(sys.argv[1]), int(sys.argv[2])
 SITE, CENTER = f"127.0.0.1:{PORT}", f"127.0.0.1:{PORT + 2}"
 WINDOW = 60  # seconds, as in the example
-ENV = {**os.environ, "PATH": f"{ROOT / 'bin'}{os.pathsep}{os.environ['PATH']}"}
+ENV = {**os.environ, "PATH": f"{Path(os.environ['AGGRUN']).parent}{os.pathsep}{os.environ['PATH']}"}
 
 # What differs from the example: one broker, and a pause of about 90 s in place of 5 minutes. A transaction
 # that the dead worker left open keeps its partition from being idle, so it has to time out well before that.
