@@ -93,7 +93,7 @@ func assemble(sources []source, opts Options) (*Spec, Errors) {
 	expand(flat)
 	user := ctx.BuildFile(flat)
 	at := &origins{at: declared}
-	sc := newSchema(ctx)
+	sc := schemas.Get().(*schema)
 	check(sc, user, at, r)
 	s := decode(user, at, r)
 	readSchemaFiles(s, r)
@@ -102,6 +102,7 @@ func assemble(sources []source, opts Options) (*Spec, Errors) {
 	}
 	at.excerpt(s, files)
 	requireTogether(sc, user, at, r)
+	sc.release() // not deferred: a panic may have left it half evaluated
 	if !r.torn && len(s.Pipelines) == 0 && len(r.errs) == 0 {
 		r.add(at.at["pipelines"], "pipelines", "there are none in %s: want a mapping of names to pipelines", names(sources))
 	}
