@@ -192,9 +192,8 @@ func (o *tailOptions) print(ctx context.Context, from results.Cluster, topics []
 	begin := results.From{Last: 2*min(int64(o.last), 1<<60) + 50}
 	all := o.since.Start != nil
 	if all {
-		begin.Since = o.since.Time
-		if o.since.Kind == spec.StartAgo {
-			begin.Since = time.Now().Add(-o.since.Ago)
+		if begin.Since = o.since.at(time.Now()); begin.Since.Unix() < 0 {
+			begin.Since = time.Unix(0, 0) // brokers take a negative timestamp for a special request
 		}
 	}
 	reader, err := from.Tail(ctx, topics, begin)
