@@ -65,7 +65,7 @@ var changes = []Kind{
 	{ValuesChanged, Warning, "Result fields keep their names but are computed differently, or of other records.", "Give the new values new names. Or allow it."},
 	{SeriesReset, Warning, "Counters and gauges begin again from baselines, since `where`, `derive`, `map`, `fields`, `time`, `group_by`, `series` or the window changes.", "Allow it. To get the growth between the last sample and the next one, backfill these windows."},
 	{HeldValuesLost, Note, "`integral` is used without `window.empty`, so a value that holds through a window without records is in no result.", "Add `empty: true` to `window`, unless every series reports in every window."},
-	{LimitTightened, Warning, "Less `grace`, `idle`, `max_future` or `max_groups`, or another handling of bad or late records, can cost records.", allow},
+	{LimitTightened, Warning, "Less `grace`, `idle`, `max_future` or `max_groups`, or another handling of bad or late records, can cost records. Less `max_samples` or `max_replay` can stop the pipeline.", allow},
 	{SettingIgnored, Warning, "A setting has no effect, such as `max_groups` without `group_by`, or `sink.partitions` for a topic that exists.", "Remove it, or do what the message says."},
 	{OnlyBadRecords, Error, "No recent record can be used, and some are bad.", "Fix the cause that the message names."},
 	{BadRecords, Warning, "Some recent records are bad: more than under the base, or without a base at least one in ten.", "Fix the cause that the message names, or allow it."},

@@ -38,16 +38,21 @@ type Finding struct {
 	Path     string        // of the value at Pos, such as pipelines.dome.window
 	Message  string        // what is wrong and what to do; complete without Attrs
 	Attrs    []any         // keys and values for the log, as slog takes them
+
+	// Key tells a finding from others with its code and topic. It is the same whenever the same thing is
+	// found, also at another time or in another version of the spec, while Message may then have other details.
+	Key string
 }
 
-// New returns a finding with the usual severity of its code.
+// New returns a finding with the usual severity of its code. Its key is its message.
 func New(code Code, format string, args ...any) Finding {
-	return Finding{Code: code, Severity: code.Severity(), Message: fmt.Sprintf(format, args...)}
+	message := fmt.Sprintf(format, args...)
+	return Finding{Code: code, Severity: code.Severity(), Message: message, Key: message}
 }
 
 // FromError returns a finding with the place and the message of an error in a spec.
 func FromError(code Code, e spec.Error) Finding {
-	return Finding{Code: code, Severity: code.Severity(), Pos: e.Pos, Path: e.Path, Message: e.Msg}
+	return Finding{Code: code, Severity: code.Severity(), Pos: e.Pos, Path: e.Path, Message: e.Msg, Key: e.Msg}
 }
 
 // At returns f as a finding of the pipeline p, at a path below it such as "sink.topic".
@@ -61,6 +66,18 @@ func (f Finding) At(p spec.Pipeline, path string) Finding {
 func (f Finding) On(topic string) Finding {
 	f.Topic = topic
 	return f
+}
+
+// Keyed returns f with a key that is made of some values, for a message with details that come and go.
+// Without any, there is one such finding for each code and topic.
+func (f Finding) Keyed(parts ...any) Finding {
+	f.Key = fmt.Sprintln(parts...)
+	return f
+}
+
+// Same reports whether f and other have found the same thing.
+func (f Finding) Same(other Finding) bool {
+	return f.Code == other.Code && f.Topic == other.Topic && f.Key == other.Key
 }
 
 // With returns f with more keys and values for the log.

@@ -1,15 +1,14 @@
 package kafka
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
@@ -64,12 +63,7 @@ func (f *fleet) compare(r Reload) (c changes, err error) {
 // runAlike reports whether two specs differ at most in where they are written, and in what only
 // people read.
 func runAlike(a, b spec.Pipeline) bool {
-	text := func(p spec.Pipeline) []byte {
-		p.Description, p.ID = "", p.Identity()
-		exported, _ := json.Marshal(p) // plain data
-		return exported
-	}
-	return bytes.Equal(text(a), text(b))
+	return specfields.Largest(specfields.Changes(a, b)) == specfields.Nothing
 }
 
 func (c changes) attrs(pipelines int) (all []any) {

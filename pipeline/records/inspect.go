@@ -9,14 +9,14 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file logs numbers that are not aggregated. It looks at each schema, at the last records before
@@ -106,8 +106,9 @@ func (s *Serde) logNumbers() {
 			if o.Write == "" {
 				line.text += "; no setting takes them from all records"
 			} else {
-				line.text += "; to aggregate them, write this in the source"
-				attrs = append(attrs, "write", o.Write)
+				const advice = "aggregate them, write this in the source"
+				attrs = append(attrs, "write", finding.Remedy{Problem: line.text, Advice: "To " + advice, Write: o.Write})
+				line.text += "; to " + advice
 			}
 			if o.Within != "" {
 				attrs = append(attrs, "if_each_element_is_a_reading", "within: "+o.Within)

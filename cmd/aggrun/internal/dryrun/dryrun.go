@@ -10,6 +10,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
@@ -94,8 +95,8 @@ func computing(p *pipeline.Plan) []line {
 	s := p.Spec
 	lines := []line{
 		{"window", window(s.Window)},
-		{"grace", s.Window.Grace.String()},
-		{"idle", off(s.Idle, "off: the watermark waits for silent partitions")},
+		{"grace", specfields.Text(s, "window.grace")},
+		{"idle", idle(s)},
 	}
 	if len(s.GroupBy) > 0 {
 		lines = append(lines,
@@ -106,7 +107,7 @@ func computing(p *pipeline.Plan) []line {
 		lines = append(lines, line{"series", strings.Join(s.Series, ", ")})
 	}
 	if s.MaxGap > 0 {
-		lines = append(lines, line{"max_gap", s.MaxGap.String()})
+		lines = append(lines, line{"max_gap", specfields.Text(s, "max_gap")})
 	}
 	if s.Window.Empty {
 		lines = append(lines, line{"empty windows", "have results"})
@@ -122,7 +123,7 @@ func computing(p *pipeline.Plan) []line {
 	return append(lines,
 		line{"late records", string(s.Late)},
 		line{"bad records", string(s.OnError)},
-		line{"max_future", s.MaxFuture.String()},
+		line{"max_future", specfields.Text(s, "max_future")},
 		line{"max_replay", fmt.Sprintf("%d records", s.MaxReplay)},
 		line{"shard", shard(s)},
 		line{"fingerprint", fingerprint(p.Fingerprint)})

@@ -6,8 +6,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -91,13 +92,10 @@ func startText(of spec.Start, flag *spec.Start) string {
 	if flag != nil {
 		of = *flag
 	}
-	switch of.Kind {
-	case spec.StartTime:
-		return of.Time.Format(time.RFC3339Nano)
-	case spec.StartAgo:
-		return fmt.Sprintf("%v before the worker starts", of.Ago)
+	if of.Kind == spec.StartAgo {
+		return words.Duration(of.Ago) + " before the worker starts"
 	}
-	return string(of.Kind)
+	return specfields.StartText(of)
 }
 
 func fields(p *pipeline.Plan, src spec.Source) string {
@@ -178,11 +176,12 @@ func fingerprint(f pipeline.Fingerprint) string {
 	return fmt.Sprintf("%016x", h.Sum64())
 }
 
-func off(d time.Duration, zero string) string {
-	if d == 0 {
-		return zero
+func idle(s spec.Pipeline) string {
+	text := specfields.Text(s, "idle")
+	if s.Idle == 0 {
+		text += ": the watermark waits for silent partitions"
 	}
-	return d.String()
+	return text
 }
 
 func orNone(text string) string {

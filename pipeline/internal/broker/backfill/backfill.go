@@ -101,7 +101,7 @@ type Job struct {
 // Scan finds the windows to be computed, and their records.
 func Scan(ctx context.Context, src Source, request Request) (*Job, error) {
 	j := &Job{
-		Source: src, request: request, version: versionOf(src.Plan), now: time.Now().UnixNano(), lacking: stream.None,
+		Source: src, request: request, version: checkpoint.ResultVersion(src.Plan.Fingerprint, src.Plan.Spec.Sink), now: time.Now().UnixNano(), lacking: stream.None,
 		logs: map[stream.Partition]*scanned{}, cut: cluster.Ranges{}, revised: map[string][]int64{}, firstAfter: map[string]int64{},
 	}
 	if err := j.checkElsewhere(ctx); err != nil {

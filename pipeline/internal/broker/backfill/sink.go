@@ -3,7 +3,6 @@ package backfill
 import (
 	"context"
 	"fmt"
-	"hash/fnv"
 	"hash/maphash"
 	"maps"
 	"slices"
@@ -44,13 +43,6 @@ func (j *Job) idOf(sink, key string, end int64) resultID {
 // mark says what a backfill has made a result of. Logs only grow, so results with the same mark are equal.
 // Those of workers have the zero mark.
 type mark struct{ version, count, revisions uint32 }
-
-// versionOf returns a hash, which is not 0, of all in a spec that changes the record of a result.
-func versionOf(plan *planner.Plan) uint32 {
-	h, sink := fnv.New32a(), plan.Spec.Sink
-	fmt.Fprintf(h, "%s %q %q %q %q", plan.Fingerprint, sink.Format, sink.Name, sink.Namespace, sink.Nulls)
-	return max(h.Sum32(), 1)
-}
 
 // markFor returns the mark that a result is written with.
 func (j *Job) markFor(r *stream.Result) mark {

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/retry"
@@ -81,7 +79,7 @@ func specErrors(err error) spec.Errors {
 }
 
 // findingsOf returns the findings of an error: one for each place in the spec that it names, or else
-// one at path.
+// one at path. That one has no key, since the text of an error may have anything.
 func (c *check) findingsOf(err error, path string) (all []finding.Finding) {
 	code, own := codeOf(err)
 	for _, e := range specErrors(err) {
@@ -90,7 +88,7 @@ func (c *check) findingsOf(err error, path string) (all []finding.Finding) {
 		all = append(all, f)
 	}
 	if len(all) == 0 {
-		all = append(all, finding.New(code, "%v", err).At(c.plan.Spec, cmp.Or(own, path)))
+		all = append(all, finding.New(code, "%v", err).Keyed().At(c.plan.Spec, cmp.Or(own, path)))
 	}
 	return all
 }
@@ -126,36 +124,23 @@ func (c *check) log(level slog.Level, message string, attrs ...any) {
 // adds one for each.
 func (c *check) find(code finding.Code, path, message string, attrs ...any) {
 	var places spec.Errors
-	var details []string
-	f := finding.New(code, "%s", message).At(c.plan.Spec, path)
+	var plain []any
 	for pair := range slices.Chunk(attrs, 2) {
 		if err, _ := pair[1].(error); len(specErrors(err)) > 0 {
 			places = specErrors(err)
-			continue
+		} else {
+			plain = append(plain, pair...)
 		}
-		if topic, ok := pair[1].(string); ok && (pair[0] == "topic" || pair[0] == "sink") {
-			f.Topic = topic
-		}
-		details = append(details, detail(pair[0], pair[1]))
 	}
-	if len(details) > 0 {
-		f.Message += " (" + strings.Join(details, "; ") + ")"
-	}
+	f := finding.FromLog(code, message, plain...).At(c.plan.Spec, path)
 	if len(places) == 0 {
 		c.report.Findings = append(c.report.Findings, f)
 	}
 	for _, e := range places {
-		at := f
+		at := f.Keyed(f.Key, e.Msg)
 		at.Pos, at.Path, at.Message = e.Pos, e.Path, f.Message+": "+e.Msg
 		c.report.Findings = append(c.report.Findings, at)
 	}
-}
-
-func detail(key, value any) string {
-	if list, ok := value.([]string); ok {
-		value = strings.Join(list, ", ")
-	}
-	return fmt.Sprintf("%s: %v", strings.ReplaceAll(fmt.Sprint(key), "_", " "), value)
 }
 
 // trial returns a serde whose warnings become findings with a code. They get no line of the log, since

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -109,7 +109,7 @@ func succeed(ctx context.Context, c *check, sinks map[string]*written) (ends map
 	for _, sink := range names {
 		if ends[sink] = max(sinks[sink].end, again[sink].end); !c.FromSink {
 			c.warn(finding.SinkContinued, "sink.topic", "a topic is new here, and its sink has its results already: continuing after the last one",
-				"sink", sink, "written_by", sinks[sink].by.String(), "through", cluster.Moment(ends[sink]))
+				"sink", sink, "written_by", sinks[sink].by.String(), "through", finding.Moment(cluster.Moment(ends[sink])))
 		}
 	}
 	return ends, err
@@ -117,7 +117,7 @@ func succeed(ctx context.Context, c *check, sinks map[string]*written) (ends map
 
 // isAtWork reports whether the writer of a sink is known to write it still.
 func isAtWork(ctx context.Context, c *check, w *written) bool {
-	if k := w.by.commit; k != nil && slices.Contains(k.Settings.Changed(planner.Open(c.plan).Settings), checkpoint.SettingSink) {
+	if k := w.by.commit; k != nil && slices.Contains(k.Settings.Changed(planner.Open(c.plan).Settings), specfields.HashSink) {
 		return false
 	}
 	return w.by.group != "" && c.cluster.Reading(ctx, w.by.group, w.topics.Names())

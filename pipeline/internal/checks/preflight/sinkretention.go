@@ -55,7 +55,7 @@ func findExpiring(c *check, sink *Sink, source *Topic) {
 	}
 	if kept, limited := settings.Expiry(); limited && time.Since(oldest) > kept+time.Minute {
 		c.find(finding.SinkRetention, "sink.config", "the sink's retention.ms is shorter than the history to be read: the broker will remove results as they are written; "+advice,
-			"sink", sink.Name, "retention", kept, "oldest_record", cluster.Moment(oldest.UnixNano()))
+			"sink", sink.Name, "retention", kept, "oldest_record", finding.Moment(cluster.Moment(oldest.UnixNano())))
 	}
 }
 

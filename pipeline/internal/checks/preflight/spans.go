@@ -144,7 +144,8 @@ func (c *check) warnOfSpans(ctx context.Context, plan *planner.Spans, topic *Top
 	}
 	for fate, entries := range byFate {
 		if n := len(entries); n > 0 && spans.Fate(fate).Lost() {
-			c.find(finding.SpansLost, "window.from", fmt.Sprintf("%d of the last %d %v", n, len(declared), status.ExplainSpan(entries[n-1])))
+			f := finding.New(finding.SpansLost, "%d of the last %d %v", n, len(declared), status.ExplainSpan(entries[n-1]))
+			c.report.Findings = append(c.report.Findings, f.Keyed(fate, n).At(c.plan.Spec, "window.from"))
 		}
 	}
 	if !plan.TAI && 2*inTAI > len(declared) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -49,7 +50,7 @@ func tryRecent(ctx context.Context, c *check, usable Topics) error {
 			spoiled = standBy(ctx, c, topics[0], o)
 		case bad:
 			useless = standBy(ctx, c, topics[0], o)
-		case o.Filtered > 0 && c.source(topics[0]).Where != "" && slices.Contains(c.plan.Fingerprint.Changed(deployed.Fingerprint), "where"):
+		case o.Filtered > 0 && c.source(topics[0]).Where != "" && slices.Contains(c.plan.Fingerprint.Changed(deployed.Fingerprint), specfields.HashWhere):
 			c.report.Filtering = true
 			c.warn(finding.NoResults, c.source(topics[0]).Path+".where", "where leaves out every recent record: this version takes over, and has no result of this source until a record passes",
 				"where", c.source(topics[0]).Where, "records", o.Records())

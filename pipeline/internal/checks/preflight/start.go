@@ -2,6 +2,7 @@ package preflight
 
 import (
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
@@ -32,7 +33,7 @@ func warnOfStart(c *check, usable Topics) {
 // hasNewStart reports whether the spec has a start, and all commits that know of one know another. A
 // partition without new records may keep an old commit, so one with this start is enough.
 func hasNewStart(c *check, usable Topics) (differs bool) {
-	if c.plan.Spec.Pos("start") == c.plan.Spec.Pos("") {
+	if !specfields.IsSet(c.plan.Spec, "start") {
 		return false // removing a start that has had its effect asks for nothing
 	}
 	for _, commit := range c.commitsOf(usable) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -15,27 +16,11 @@ import (
 // This file finds out about the deployed spec from its fingerprint. That has only a hash of each
 // aspect, but a guess can be checked against it.
 
-// The names of aspects, as Fingerprint.Changed gives them.
-const (
-	aspectWhere       = "where"
-	aspectDerive      = "derive"
-	aspectMap         = "map"
-	aspectFields      = "fields or format"
-	aspectTime        = "time"
-	aspectGroupBy     = "group_by"
-	aspectWindow      = "window"
-	aspectGrace       = "grace"
-	aspectOperations  = "operations"
-	aspectAggregates  = "aggregates"
-	aspectSmallSample = "min_sample_size or small_sample"
-	aspectRelease     = "the rules of another aggrun release" // no change of a spec
-)
-
 // differsIn names the aspects in which v differs from the deployed version.
 func (d *deployed) differsIn(v *version) []string { return d.differsFrom(v.Spec) }
 
 func (d *deployed) differsFrom(p spec.Pipeline) []string {
-	return without(checkpoint.FingerprintOf(p).Changed(d.fingerprint), []string{aspectRelease})
+	return without(checkpoint.FingerprintOf(p).Changed(d.fingerprint), []string{checkpoint.OtherRelease})
 }
 
 // otherSettings names what differs beside the aspects.
@@ -49,16 +34,16 @@ func (d *deployed) isOf(v *version) bool { return len(d.differsIn(v))+len(d.othe
 func (d *deployed) namesSameTopics(v *version) bool { return namesSameTopics(d.settings, v) }
 
 func namesSameTopics(s checkpoint.Settings, v *version) bool {
-	return s != checkpoint.Settings{} && !slices.Contains(checkpoint.SettingsOf(v.Spec).Changed(s), checkpoint.SettingTopics)
+	return s != checkpoint.Settings{} && !slices.Contains(checkpoint.SettingsOf(v.Spec).Changed(s), specfields.HashTopics)
 }
 
 // grace returns that of the deployed version, if it differs from p's and is a usual one.
 func (d *deployed) grace(p spec.Pipeline) (time.Duration, bool) {
-	if !slices.Contains(d.differsFrom(p), aspectGrace) {
+	if !slices.Contains(d.differsFrom(p), specfields.HashGrace) {
 		return 0, false
 	}
 	for _, p.Window.Grace = range graces() {
-		if !slices.Contains(d.differsFrom(p), aspectGrace) {
+		if !slices.Contains(d.differsFrom(p), specfields.HashGrace) {
 			return p.Window.Grace, true
 		}
 	}
@@ -135,7 +120,7 @@ func (d *deployed) windowText(p spec.Pipeline, length time.Duration) string {
 	for _, w := range []spec.Window{{Size: length}, {Size: days}, spec.NominalWindow(days), spec.NominalWindow(months * 31 * day)} {
 		for _, w.Timezone = range []*time.Location{nil, next.Timezone} {
 			w.Empty = next.Empty
-			if p.Window = w; w.Size > 0 && !slices.Contains(d.differsFrom(p), aspectWindow) {
+			if p.Window = w; w.Size > 0 && !slices.Contains(d.differsFrom(p), specfields.HashWindow) {
 				return windowText(w)
 			}
 		}

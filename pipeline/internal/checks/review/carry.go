@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
@@ -52,8 +53,8 @@ func (d *deployed) carryMark() checkpoint.CarryMark {
 func (d *deployed) withoutSeries(v *version, aspects []string) []string {
 	p := v.Spec
 	if d.carryMark() == checkpoint.MarkOfCarry(p) {
-		return without(aspects, []string{aspectWindow})
+		return without(aspects, []string{specfields.HashWindow})
 	}
 	p.Series, p.MaxGap, p.Window.Empty = nil, 0, false
-	return without(aspects, without([]string{aspectWindow, aspectGroupBy}, d.differsFrom(p)))
+	return without(aspects, without([]string{specfields.HashWindow, specfields.HashGroups}, d.differsFrom(p)))
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/specfields"
 )
 
 // change is what a deploy does to one pipeline.
@@ -15,6 +16,7 @@ type change struct {
 	base *version // nil: the base does not have it, or there is no base
 	same bool     // both have the same settings
 
+	fields   []specfields.Change // those that differ from the base
 	entry    preview.Pipeline
 	findings []finding.Finding   // about the change
 	state    []finding.Finding   // about next, whatever came before it
@@ -31,7 +33,7 @@ func (r *review) pairByID(versions, base []*version) {
 	for _, v := range base {
 		v.isBase = true
 		if c := byID[v.id()]; c != nil {
-			c.base, c.same = v, len(changedSettings(v.Spec, c.next.Spec)) == 0
+			c.base, c.same = v, len(specfields.Changes(v.Spec, c.next.Spec)) == 0
 		} else {
 			r.changes = append(r.changes, &change{review: r, base: v})
 		}
@@ -62,7 +64,8 @@ func (c *change) compare() {
 }
 
 func (c *change) compareWithBase() {
-	c.entry.Details = changedSettings(c.base.Spec, c.next.Spec)
+	c.fields = specfields.Changes(c.base.Spec, c.next.Spec)
+	c.entry.Details = detailsOf(c.fields)
 	c.checkIdentity()
 	c.checkTopics()
 	c.checkLimits()

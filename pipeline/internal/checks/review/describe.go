@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/spec"
@@ -45,10 +46,18 @@ func (c *change) changeText() string {
 		return "changed; waits for a topic, and does not take over before"
 	case c.changesOnlyRollups():
 		return "changed in its rollups; the other window sizes go on undisturbed"
-	case c.base != nil && c.base.Fingerprint == c.next.Fingerprint && !slices.ContainsFunc(c.findings, hasEffect):
+	case c.keepsResults():
 		return "changed; results stay the same"
 	}
 	return "changed; takes over at the next window"
+}
+
+// keepsResults reports whether the next version is known to write what the base does. A hash in the fingerprint
+// is more exact than the effect of a field: that of max_groups, for one, stays the same without group_by.
+func (c *change) keepsResults() bool {
+	unhashed := slices.DeleteFunc(slices.Clone(c.fields), func(f specfields.Change) bool { return f.Field.Hash != "" })
+	return c.base != nil && c.base.Fingerprint == c.next.Fingerprint &&
+		specfields.Largest(unhashed) < specfields.Results && !slices.ContainsFunc(c.findings, hasEffect)
 }
 
 func hasEffect(f finding.Finding) bool {
@@ -66,7 +75,7 @@ func (c *change) startText() string {
 	case start.Kind == spec.StartLatest:
 		return "starts with the next whole window"
 	case start.Kind != spec.StartEarliest:
-		return "starts at " + startText(start)
+		return "starts at " + specfields.StartText(start)
 	case c.Offline:
 		return "starts at the earliest record"
 	}
@@ -88,7 +97,7 @@ func (c *change) describeNew() {
 		out, _ := v.output(topics[sink], v)
 		fields = append(fields, columnNames(columnsOf(out))...)
 	}
-	for _, d := range []setting{{"reads", list(reads)}, {"window", windowText(v.Spec.Window)}, {"rollups", list(rollupNames(v.Spec))},
+	for _, d := range []struct{ path, value string }{{"reads", list(reads)}, {"window", windowText(v.Spec.Window)}, {"rollups", list(rollupNames(v.Spec))},
 		{"results", list(without(fields, nil))}, {"writes", list(v.allSinksOf(realOnes(v.topics)))}} {
 		if d.value != "" {
 			c.detail(d.path, "%s", d.value)

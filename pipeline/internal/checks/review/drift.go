@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/offline/rig"
@@ -53,7 +54,7 @@ func (c *change) checkNewSinks(d *deployed) {
 		sink := c.next.sinkOf(t)
 		k, committed := d.commits[t.name]
 		_, exists := c.next.existing[sink]
-		renamed := slices.Contains(checkpoint.SettingsOf(c.next.Spec).Changed(k.Settings), checkpoint.SettingSink)
+		renamed := slices.Contains(checkpoint.SettingsOf(c.next.Spec).Changed(k.Settings), specfields.HashSink)
 		return !committed || t.refused || exists && !renamed && !(d.empty[sink] && d.isOf(c.next) && c.next.hasResultsThrough(sink, k))
 	})
 	if len(moved) > 0 && !c.has(finding.SinkChanged) {
@@ -71,12 +72,12 @@ func (v *version) hasResultsThrough(sink string, k checkpoint.Checkpoint) bool {
 
 func (c *change) checkLastFormat(d *deployed, sinks []string) {
 	want := c.next.Spec.Sink
-	other := slices.DeleteFunc(slices.Clone(sinks), func(sink string) bool { return string(d.last[sink].format) == formatText(want.Format) })
+	other := slices.DeleteFunc(slices.Clone(sinks), func(sink string) bool { return string(d.last[sink].format) == specfields.FormatText(want.Format) })
 	last := d.last[sinks[0]]
 	switch {
 	case c.has(finding.FormatChanged) || c.has(finding.SchemaChanged):
 	case len(other) > 0:
-		c.detail("sink.format", "now %s", formatText(want.Format))
+		c.detail("sink.format", "now %s", specfields.FormatText(want.Format))
 		c.reportFormat(other, d.last[other[0]].format)
 	case last.schema == nil:
 	case last.hasOtherNulls(want.Nulls):
@@ -96,7 +97,7 @@ func (l *lastResult) hasOtherNulls(want spec.Nulls) bool {
 
 func (c *change) checkLastWindows(d *deployed, sinks, aspects []string) {
 	last := d.last[sinks[0]]
-	if slices.Contains(aspects, aspectWindow) && !c.has(finding.WindowChanged) {
+	if slices.Contains(aspects, specfields.HashWindow) && !c.has(finding.WindowChanged) {
 		old := "the windows that it has"
 		if was := d.windowText(c.next.Spec, last.size); was != "" {
 			old = "windows of " + was
@@ -104,7 +105,7 @@ func (c *change) checkLastWindows(d *deployed, sinks, aspects []string) {
 		}
 		c.reportWindow(sinks, old)
 	}
-	if slices.Contains(aspects, aspectGroupBy) && !c.has(finding.GroupsChanged) {
+	if slices.Contains(aspects, specfields.HashGroups) && !c.has(finding.GroupsChanged) {
 		old := groupsText(nil)
 		if strings.HasPrefix(string(last.key), "[") {
 			old = "results of other groups"
@@ -118,7 +119,7 @@ func (c *change) checkLastFields(d *deployed, sinks, aspects []string) {
 		return
 	}
 	// Unless one of these differs, an operation lacks a field only because recent records do.
-	selects := len(without(aspects, []string{aspectFields, aspectMap, aspectDerive, aspectGroupBy, aspectTime, aspectAggregates})) < len(aspects)
+	selects := len(without(aspects, []string{specfields.HashFields, specfields.HashMap, specfields.HashDerive, specfields.HashGroups, specfields.HashTime, specfields.HashAggregates})) < len(aspects)
 	var gained []string
 	topics := c.next.bySink()
 	for _, sink := range sinks {
@@ -146,7 +147,7 @@ func (v *version) columnLike(name string, aspects []string) column {
 			return column{name: name, op: op, field: stream.Field{Path: field}}
 		}
 	}
-	if op, _, ok := strings.Cut(name, "_"); ok && slices.Contains(aspects, aspectOperations) {
+	if op, _, ok := strings.Cut(name, "_"); ok && slices.Contains(aspects, specfields.HashOperations) {
 		return column{name: name, op: op}
 	}
 	return column{name: name}
@@ -163,12 +164,12 @@ func (c *change) checkLastValues(d *deployed, sinks []string) {
 	}
 	source := c.next.Spec.Sources[0].Path
 	paths := map[string]string{
-		aspectWhere: source + ".where", aspectTime: source + ".time", aspectDerive: source + ".derive", aspectMap: source + ".map",
-		aspectAggregates: "aggregates", aspectSmallSample: "min_sample_size",
+		specfields.HashWhere: source + ".where", specfields.HashTime: source + ".time", specfields.HashDerive: source + ".derive", specfields.HashMap: source + ".map",
+		specfields.HashAggregates: "aggregates", specfields.HashSmallSample: "min_sample_size",
 	}
 	for _, lost := range slices.Concat(slices.Collect(maps.Values(c.lost))...) { // these explain a difference, and are reported
 		if lost.op == "" || slices.Contains(c.next.Spec.Operations, lost.op) {
-			paths[aspectAggregates], paths[aspectDerive], paths[aspectMap] = "", "", ""
+			paths[specfields.HashAggregates], paths[specfields.HashDerive], paths[specfields.HashMap] = "", "", ""
 		}
 	}
 	for _, aspect := range d.differsBeyondAdditions(c.next.Spec, without(names, nil)) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
@@ -28,7 +29,7 @@ func (v *version) ignoredSettings() (found []finding.Finding) {
 		{"max_groups", plan.Keys == 0, "it needs group_by"},
 		{"min_sample_size", bare, noOperations},
 		{"small_sample", bare, noOperations},
-		{"max_samples", plan.ExactQuantiles() == "" && !plan.Carries, "it applies only to exact quantiles, counters and gauges"},
+		{"max_samples", !v.keepsSamples(), "it applies only to exact quantiles, counters and gauges"},
 		{"dead_letter_topic", !v.hasDeadLetters(), "neither on_error nor late is dead_letter"},
 		{"sink.partitions", !p.Sink.Create, noCreate},
 		{"sink.replication", !p.Sink.Create, noCreate},
@@ -47,6 +48,12 @@ func (v *version) ignoredSettings() (found []finding.Finding) {
 		}
 	}
 	return found
+}
+
+// keepsSamples reports whether max_samples limits anything.
+func (v *version) keepsSamples() bool {
+	plan := planner.Open(v.Plan)
+	return plan.ExactQuantiles() != "" || plan.Carries
 }
 
 func (v *version) ignored(path, format string, args ...any) finding.Finding {
@@ -87,19 +94,16 @@ func (v *version) ignoredAtSinks() (found []finding.Finding) {
 // Online, ignoredAtSinks compares with the sinks themselves.
 func (c *change) checkIgnoredChanges() {
 	old, next := c.base, c.next
-	if startText(old.Spec.Start) != startText(next.Spec.Start) && next.hasSetting("start") && old.id() == next.id() && (c.Offline || next.deployed != nil) {
+	if specfields.StartText(old.Spec.Start) != specfields.StartText(next.Spec.Start) && next.hasSetting("start") && old.id() == next.id() && (c.Offline || next.deployed != nil) {
 		c.findings = append(c.findings, next.ignoredStart(finding.Warning)...)
 	}
 	sinks := next.keptSinks(old)
 	if !c.Offline || len(sinks) == 0 || !next.Spec.Sink.Create {
 		return
 	}
-	was := valuesOf(sinkSettings(old.Spec.Sink))
-	atCreation := mapping("sink.config", next.Spec.Sink.Config)
-	atCreation = append(atCreation, setting{"sink.partitions", fmt.Sprint(next.Spec.Sink.Partitions)}, setting{"sink.replication", fmt.Sprint(next.Spec.Sink.Replication)})
-	for _, s := range atCreation {
-		if s.value != was[s.path] && next.hasSetting(s.path) {
-			c.findings = append(c.findings, next.ignored(s.path, "%s exists if the base is deployed, and %s. Alter it with Kafka's tools", sinks[0], onlyAtCreation))
+	for _, f := range c.fields {
+		if slices.Contains([]string{"sink.config", "sink.partitions", "sink.replication"}, f.Field.Path) && next.hasSetting(f.Path) {
+			c.findings = append(c.findings, next.ignored(f.Path, "%s exists if the base is deployed, and %s. Alter it with Kafka's tools", sinks[0], onlyAtCreation))
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -83,7 +84,7 @@ func timeMeaning(s spec.Source) string {
 	if s.Time == nil {
 		return "the record's timestamp"
 	}
-	return timeText(&spec.TimeField{Field: inside(s, s.Time.Field), Unit: s.Time.Unit})
+	return specfields.TimeText(&spec.TimeField{Field: inside(s, s.Time.Field), Unit: s.Time.Unit})
 }
 
 // definition returns what a column is computed of, and the setting that says so.

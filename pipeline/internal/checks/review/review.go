@@ -18,7 +18,6 @@ package review
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
@@ -93,14 +92,6 @@ func (r *review) report() *preview.Report {
 		out.Findings = slices.Concat(out.Findings, c.findings, c.state)
 	}
 	slices.SortStableFunc(out.Pipelines, func(a, b preview.Pipeline) int { return cmp.Compare(a.Name, b.Name) })
-	for i, f := range out.Findings {
-		if f.Code == finding.NumbersNotAggregated {
-			out.Findings[i].Message = loggedAdvice.ReplaceAllString(f.Message, " ($1). To aggregate them, write this in the source: $2")
-		}
-	}
 	out.Findings = finding.Sort(out.Findings)
 	return out
 }
-
-// loggedAdvice matches the end of a line of the log with its attributes, which read badly as a sentence.
-var loggedAdvice = regexp.MustCompile(`; to aggregate them, write this in the source \(fields: (.*?); write: (.*)\)$`)

@@ -2,18 +2,14 @@ package review
 
 import (
 	"fmt"
-	"reflect"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
@@ -21,87 +17,6 @@ import (
 )
 
 // Whole pull requests are tried in cmd/aggrun: plan_test.go, and the script plan.txtar.
-
-// TestEverySettingIsCompared changes each value of a pipeline. A pipeline with a change that
-// changedSettings misses would count as unchanged.
-func TestEverySettingIsCompared(t *testing.T) {
-	full := func() spec.Pipeline {
-		return testkit.Sample(func(p *spec.Pipeline) {
-			p.Window.Size, p.Window.Advance = 4e9, 2e9
-			p.Sources[0].Time = &spec.TimeField{Field: "t", Unit: spec.Seconds}
-			p.Sources[0].Schema = &spec.SchemaFile{}
-		})
-	}
-	for i := range len(valuesIn("", reflect.ValueOf(new(full())))) {
-		changed := full()
-		v := valuesIn("", reflect.ValueOf(&changed))[i]
-		alter(v.Value)
-		if len(changedSettings(full(), changed)) == 0 && !slices.Contains([]string{".Sources.Path", ".Start.Ago"}, v.path) {
-			t.Errorf("a change of %s is not found", v.path)
-		}
-	}
-}
-
-type pathValue struct {
-	path string
-	reflect.Value
-}
-
-func valuesIn(path string, v reflect.Value) (all []pathValue) {
-	switch {
-	case path == ".Window.Timezone" || path == ".Window.Spans":
-		return []pathValue{{path, v}}
-	case v.Kind() == reflect.Pointer:
-		return valuesIn(path, v.Elem())
-	case path == ".Sources" && v.Kind() == reflect.Slice:
-		return valuesIn(path, v.Index(0))
-	case v.Kind() != reflect.Struct:
-		return []pathValue{{path, v}}
-	}
-	for f, inner := range v.Fields() {
-		if f.IsExported() {
-			all = append(all, valuesIn(path+"."+f.Name, inner)...)
-		}
-	}
-	return all
-}
-
-func alter(v reflect.Value) {
-	switch v.Interface().(type) {
-	case []string:
-		v.Set(reflect.ValueOf([]string{"x"}))
-	case []spec.Rollup:
-		v.Set(reflect.ValueOf([]spec.Rollup{{Name: "1h"}}))
-	case []spec.Named:
-		v.Set(reflect.ValueOf([]spec.Named{{Name: "x", Text: "y"}}))
-	case map[string]string:
-		v.Set(reflect.ValueOf(map[string]string{"x": "y"}))
-	case []byte:
-		v.SetBytes([]byte("x"))
-	case map[string][]byte:
-		v.Set(reflect.ValueOf(map[string][]byte{"x": nil}))
-	case *time.Location:
-		v.Set(reflect.ValueOf(time.FixedZone("x", 0)))
-	case *spec.Spans:
-		v.Set(reflect.ValueOf(&spec.Spans{From: spec.Source{Topics: []string{"x"}}}))
-	case bool:
-		v.SetBool(!v.Bool())
-	default:
-		if v.CanInt() {
-			v.SetInt(v.Int() + 1)
-		} else {
-			v.SetString("x")
-		}
-	}
-}
-
-func TestAspectsExist(t *testing.T) {
-	known := checkpoint.FingerprintOf(testkit.Sample(nil)).Changed(checkpoint.Fingerprint{})
-	used := []string{aspectWhere, aspectDerive, aspectMap, aspectFields, aspectTime, aspectGroupBy, aspectWindow, aspectGrace, aspectOperations, aspectAggregates, aspectSmallSample}
-	if unknown := without(used, known); len(unknown) > 0 {
-		t.Errorf("fingerprints have no aspects %q", unknown)
-	}
-}
 
 func TestMeaning(t *testing.T) {
 	f := func(want bool, a, b string) {

@@ -102,7 +102,7 @@ func (c *change) checkDeployedRollups(d *deployed) {
 	}
 }
 
-// addedAfter returns the latest C with which a size begins, if it is a new rollup.
+// addedAfter returns the latest committed-through time with which a size begins, if it is a new rollup.
 func addedAfter(positions []checkpoint.Position, size int) (closed int64, added bool) {
 	closed = stream.None
 	for i := range positions {

@@ -83,14 +83,10 @@ func (v *version) badText() string {
 		s.Bad, words.Count(s.Records(), "record"), s.FirstBad.Offset, s.FirstBad.Partition.Topic, s.FirstBad.Partition.ID, s.FirstBad.Reason)
 }
 
-// badPath returns the setting that probably makes records bad.
+// badPath returns the source of the first bad record.
 func (v *version) badPath() string {
 	source, _ := v.SourceOf(v.sample.FirstBad.Partition.Topic)
-	s := v.Spec.Sources[source]
-	if (&stream.BadRecord{Reason: v.sample.FirstBad.Reason}).OtherUnit() != "" {
-		return s.Path + ".time"
-	}
-	return s.Path
+	return v.Spec.Sources[source].Path
 }
 
 // checkBadRecords warns of bad records that the change causes. A few are normal in many topics.

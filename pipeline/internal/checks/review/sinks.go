@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/spec"
@@ -62,7 +63,7 @@ func realOnes(topics []*topic) []*topic {
 func (c *change) checkFormat(sinks []string) {
 	old, next := c.base.Spec.Sink, c.next.Spec.Sink
 	switch {
-	case formatText(old.Format) != formatText(next.Format):
+	case specfields.FormatText(old.Format) != specfields.FormatText(next.Format):
 		c.reportFormat(sinks, old.Format)
 	case next.Format == spec.FormatInflux && old.Name != next.Name:
 		c.report(finding.New(finding.SchemaChanged, "the measurement of the results in %s changes from %s to %s. Queries depend on it",
@@ -128,5 +129,5 @@ func groupsText(groupBy []string) string {
 	if len(groupBy) == 0 {
 		return "one result for each window"
 	}
-	return "one result for each window and " + sequence(groupBy)
+	return "one result for each window and " + specfields.Sequence(groupBy)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -82,9 +83,9 @@ func (c *change) checkStage(source int, from []feed) {
 	var columns []column
 	certain := len(from) == len(s.Topics) && len(c.next.Spec.Sources) == 1 // no other topic can have a field
 	for _, f := range from {
-		if format := formatText(f.next.Spec.Sink.Format); format != formatText(s.Format) {
+		if format := specfields.FormatText(f.next.Spec.Sink.Format); format != specfields.FormatText(s.Format) {
 			c.report(finding.New(finding.SinkInUse, "%s reads %s as %s, but %s writes it as %s. Give both the same format",
-				c.name(), f.sink, formatText(s.Format), f.name(), format).On(f.sink), s.Path+".format")
+				c.name(), f.sink, specfields.FormatText(s.Format), f.name(), format).On(f.sink), s.Path+".format")
 		}
 		c.checkRegistry(s, f)
 		topics := f.next.bySink()[f.next.firstSink(f.sink)]

@@ -1,12 +1,11 @@
 package review
 
 import (
-	"regexp"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -51,7 +50,7 @@ func (c *change) deployedHas(f finding.Finding) bool {
 	case len(c.findings) > 0:
 		return false
 	}
-	harmless := []string{aspectOperations, aspectGrace, checkpoint.SettingErrors, checkpoint.SettingLimits}
+	harmless := []string{specfields.HashOperations, specfields.HashGrace, specfields.HashErrors, specfields.HashLimits}
 	return slices.Contains(ofTopics, f.Code) || len(without(slices.Concat(d.differsIn(c.next), d.otherSettings(c.next)), harmless)) == 0
 }
 
@@ -64,12 +63,6 @@ func (c *change) demote(stands func(finding.Finding) bool) {
 	}
 }
 
-// varying matches the parts of a message that differ between two versions of a file, or two moments.
-var varying = regexp.MustCompile(`\S+:\d+:\d+|\d{4}-\d\d-\d\dT\S+`)
-
 func isSame(a, b finding.Finding) bool {
-	if a.Code == finding.NumbersNotAggregated { // it lists fewer when a field is added
-		return a.Code == b.Code
-	}
-	return a.Code == b.Code && a.Topic == b.Topic && varying.ReplaceAllString(a.Message, "") == varying.ReplaceAllString(b.Message, "")
+	return a.Same(b) || a.Code == b.Code && a.Code == finding.NumbersNotAggregated // it lists fewer when a field is added
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/offline/rig"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -57,7 +58,10 @@ func (v valueChanges) checkSource(old, next spec.Source) {
 	v.check(next.Path+".time", timeMeaning(old), timeMeaning(next), nil)
 	v.check(next.Path+".within", old.Within, next.Within, nil)
 	v.check(next.Path+".key", string(old.Key), string(next.Key), nil)
-	v.check(next.Path+".format", formatText(old.Format), formatText(next.Format), nil)
+	v.check(next.Path+".format", specfields.FormatText(old.Format), specfields.FormatText(next.Format), nil)
+	if old.Schema != nil && next.Schema != nil {
+		v.check(next.Path+".format.message", old.Schema.Message, next.Schema.Message, nil)
+	}
 	v.check(next.Path+".registry", old.Registry, next.Registry, nil)
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -106,10 +107,7 @@ func (v *version) bySink() map[string][]*topic {
 
 func (v *version) sinks() []string { return slices.Sorted(maps.Keys(v.bySink())) }
 
-// hasSetting reports whether the spec has a value at a path, and does not leave it to its default.
-func (v *version) hasSetting(path string) bool {
-	return v.Spec.Pos(path) != v.Spec.Pos(path[:max(0, strings.LastIndexByte(path, '.'))])
-}
+func (v *version) hasSetting(path string) bool { return specfields.IsSet(v.Spec, path) }
 
 // patterns returns the globs of a source, or its regex between slashes.
 func patterns(s spec.Source) []string {

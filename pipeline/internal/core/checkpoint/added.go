@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -90,10 +91,10 @@ func (a addition) begin(tries []int64, o Origin, log Log, into map[stream.Partit
 			return nil
 		}
 	}
-	closed, window := tries[len(tries)-1], aspectOf(windowName)
+	closed, window := tries[len(tries)-1], aspectOf(specfields.HashWindow)
 	for id, k := range a.first {
 		k.Fingerprint[window] = a.Fingerprint[window]
-		if a.Fingerprint.effect(k.Fingerprint) >= onRecords { // other records may count than those that it has seen
+		if a.Fingerprint.effect(k.Fingerprint) >= specfields.Records { // other records may count than those that it has seen
 			k.Largest = max(k.Largest, o.latestClock(a.bounds[id]))
 		}
 		if k.Largest != stream.None {
@@ -127,7 +128,7 @@ func (a addition) needed(closed int64, log Log) (from map[stream.Partition]int64
 func (a addition) commit(closed int64, from map[stream.Partition]int64, into map[stream.Partition]Committed) {
 	for id, k := range a.first {
 		c := a.commits[id]
-		if a.Fingerprint.effect(k.Fingerprint) >= onTimes {
+		if a.Fingerprint.effect(k.Fingerprint) >= specfields.Times {
 			k.Largest, k.Delay, k.HistoryAge, k.Leads = stream.None, 0, 0, nil
 		}
 		k.Fingerprint, k.Settings, k.Sections, k.Closed, k.Skipped = a.Fingerprint, a.Settings, Sections{}, closed, closed

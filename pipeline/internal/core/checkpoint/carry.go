@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
@@ -21,7 +22,10 @@ import (
 type CarryMark uint32
 
 // carriedAspects are the aspects of a CarryMark.
-var carriedAspects = []string{"where", "derive", "map", "fields or format", "time", "group_by", "window"}
+var carriedAspects = []string{
+	specfields.HashWhere, specfields.HashDerive, specfields.HashMap, specfields.HashFields,
+	specfields.HashTime, specfields.HashGroups, specfields.HashWindow,
+}
 
 // MarkOfCarry returns the CarryMark of a spec.
 func MarkOfCarry(p spec.Pipeline) CarryMark {

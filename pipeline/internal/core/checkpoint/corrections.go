@@ -16,8 +16,10 @@ import (
 const (
 	correctedAspect = 3          // fields or format: windows may have other records
 	correctedMark   = 0x9e3779b1 // is XORed with the hash of that aspect
-	correctedName   = "the rules of another aggrun release"
 )
+
+// OtherRelease is what Fingerprint.Changed names if only that mark differs. It is no change of a spec.
+const OtherRelease = "the rules of another aggrun release"
 
 // unchangedOperations give the same numbers as in earlier releases, also of few values.
 var unchangedOperations = []string{"min", "q1", "mean", "median", "stdev", "q3", "max", "count", "count_distinct", "first_time", "last_time"}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -18,30 +19,19 @@ import (
 // Connections and descriptions are in neither.
 type Fingerprint [len(aspects)]uint32
 
-// effect is what a change of a spec does to what its older version has committed. A later effect
-// includes the earlier ones.
-type effect uint8
-
-const (
-	onNothing effect = iota
-	onResults        // the same records are in the same windows
-	onRecords        // windows may have other records
-	onTimes          // records may have other event times
-	onShards         // partitions may belong to other shards
-)
-
-// aspects are the parts of a spec that change results. Their order is stored in commits.
-// Operations change records: without any, fields are not decoded, while a field that cannot be
-// decoded makes its record bad.
+// aspects are the parts of a spec that change results. The table of package specfields says which fields
+// each of them covers, and so what its change does.
+//
+// Their order and the hashes of their texts are stored in commits. So a text must stay the same, byte for
+// byte, for every spec that a release has accepted: a new field adds to it only if it is set.
 var aspects = [...]struct {
-	name   string
-	effect effect
-	text   func(spec.Pipeline) string
+	name string
+	text func(spec.Pipeline) string
 }{
-	{"where", onRecords, bySource(func(s spec.Source) string { return s.Where })},
-	{"derive", onRecords, bySource(func(s spec.Source) string { return fmt.Sprintf("%q", s.Derive) })},
-	{"map", onRecords, bySource(func(s spec.Source) string { return sortedMap(s.Map) })},
-	{"fields or format", onRecords, bySource(func(s spec.Source) string {
+	{specfields.HashWhere, bySource(func(s spec.Source) string { return s.Where })},
+	{specfields.HashDerive, bySource(func(s spec.Source) string { return fmt.Sprintf("%q", s.Derive) })},
+	{specfields.HashMap, bySource(func(s spec.Source) string { return sortedMap(s.Map) })},
+	{specfields.HashFields, bySource(func(s spec.Source) string {
 		text := fmt.Sprintf("%q %q", s.Fields, s.ExcludeFields)
 		if !s.NeedsRegistry() {
 			text += " " + string(s.Format)
@@ -57,7 +47,7 @@ var aspects = [...]struct {
 		}
 		return text
 	})},
-	{"time", onTimes, bySource(func(s spec.Source) string {
+	{specfields.HashTime, bySource(func(s spec.Source) string {
 		if s.Time == nil {
 			return ""
 		}
@@ -70,7 +60,7 @@ var aspects = [...]struct {
 		}
 		return text
 	})},
-	{"group_by", onRecords, func(p spec.Pipeline) string {
+	{specfields.HashGroups, func(p spec.Pipeline) string {
 		text := fmt.Sprintf("%q", p.GroupBy)
 		if slices.ContainsFunc(p.GroupBy, func(name string) bool { _, ok := stream.ObjectOf(name); return ok }) {
 			text += " entries" // earlier releases take tags.* for the name of a field
@@ -80,7 +70,7 @@ var aspects = [...]struct {
 		}
 		return text
 	}},
-	{"window", onRecords, func(p spec.Pipeline) string {
+	{specfields.HashWindow, func(p spec.Pipeline) string {
 		if p.Window.Kind() == spec.KindSpans {
 			return spansText(p)
 		}
@@ -93,28 +83,28 @@ var aspects = [...]struct {
 		}
 		return text + gapText(p)
 	}},
-	{"grace", onResults, func(p spec.Pipeline) string { return p.Window.Grace.String() }},
-	{"operations", onRecords, func(p spec.Pipeline) string { return fmt.Sprintf("%q", p.Operations) }},
-	{"aggregates", onRecords, func(p spec.Pipeline) string { return fmt.Sprintf("%q", p.Aggregates) }},
-	{"min_sample_size or small_sample", onResults, func(p spec.Pipeline) string {
+	{specfields.HashGrace, func(p spec.Pipeline) string { return p.Window.Grace.String() }},
+	{specfields.HashOperations, func(p spec.Pipeline) string { return fmt.Sprintf("%q", p.Operations) }},
+	{specfields.HashAggregates, func(p spec.Pipeline) string { return fmt.Sprintf("%q", p.Aggregates) }},
+	{specfields.HashSmallSample, func(p spec.Pipeline) string {
 		return fmt.Sprint(p.MinSample, p.SmallSample)
 	}},
-	{"max_future", onRecords, func(p spec.Pipeline) string { return p.MaxFuture.String() }},
-	{"max_groups", onRecords, func(p spec.Pipeline) string {
+	{specfields.HashMaxFuture, func(p spec.Pipeline) string { return p.MaxFuture.String() }},
+	{specfields.HashMaxGroups, func(p spec.Pipeline) string {
 		if len(p.GroupBy)+len(p.Series) == 0 {
 			return ""
 		}
 		return fmt.Sprint(p.MaxGroups)
 	}},
-	{rollupsName, onRecords, alone},
-	{"sink.topic: one for all topics, or one each", onShards, func(p spec.Pipeline) string {
+	{specfields.HashRollups, alone},
+	{specfields.HashSharedSink, func(p spec.Pipeline) string {
 		text := fmt.Sprint(strings.Contains(p.Sink.Topic, stream.Placeholder))
 		if stream.Captures.MatchString(p.Sink.Topic) {
 			text += p.Sink.Topic + bySource(func(s spec.Source) string { return s.Regex })(p)
 		}
 		return text
 	}},
-	{"shard or partitioner", onShards, func(p spec.Pipeline) string { return fmt.Sprint(p.Shard, p.Partitioner) }},
+	{specfields.HashShard, func(p spec.Pipeline) string { return fmt.Sprint(p.Shard, p.Partitioner) }},
 }
 
 // gapText is what a spec says about the time without records. It is empty if it says nothing.
@@ -165,16 +155,16 @@ func (f Fingerprint) Changed(other Fingerprint) []string {
 		}
 	}
 	if names == nil && f != other {
-		return []string{correctedName}
+		return []string{OtherRelease}
 	}
 	return names
 }
 
 // effect is the largest of the changes from other to f.
-func (f Fingerprint) effect(other Fingerprint) (e effect) {
+func (f Fingerprint) effect(other Fingerprint) (e specfields.Effect) {
 	for i, a := range aspects {
 		if f[i] != other[i] {
-			e = max(e, a.effect)
+			e = max(e, specfields.EffectOf(a.name))
 		}
 	}
 	return e

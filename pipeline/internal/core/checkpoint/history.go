@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -22,7 +23,7 @@ func (p Rules) History(ids []stream.Partition, from int64, live map[stream.Parti
 	h.Lacking = stream.None
 	for _, id := range ids {
 		k, known := live[id]
-		known = known && p.Fingerprint.effect(k.Fingerprint) < onTimes
+		known = known && p.Fingerprint.effect(k.Fingerprint) < specfields.Times
 		b := bounds[id]
 		switch {
 		case !p.timed(id):

@@ -6,13 +6,14 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // nestedSizes returns what eight window sizes commit at an offset.
 func nestedSizes(k Checkpoint, done int64) (sizes []Nested) {
 	for i := range int64(8) {
-		k.Fingerprint[aspectOf(windowName)], k.Replay, k.Closed = uint32(i), done-1000*i, k.Largest-60e9*i
+		k.Fingerprint[aspectOf(specfields.HashWindow)], k.Replay, k.Closed = uint32(i), done-1000*i, k.Largest-60e9*i
 		sizes = append(sizes, Nested{(i + 1) * 60e9, k.Encode(done)})
 	}
 	return sizes

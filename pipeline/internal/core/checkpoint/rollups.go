@@ -6,17 +6,13 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // This file locates a pipeline with several window sizes. Each size finds its own commits in those of the
 // group (nested.go), and is located as if it ran alone. added.go begins a rollup that has none.
-
-const (
-	rollupsName = "rollups"
-	windowName  = "window"
-)
 
 func aspectOf(name string) (i int) {
 	for aspects[i].name != name {
@@ -32,7 +28,7 @@ func (f Fingerprint) WithRollups(p spec.Pipeline) Fingerprint {
 	for _, r := range p.Rollups {
 		fmt.Fprintf(h, "%#v\n", r)
 	}
-	f[aspectOf(rollupsName)] = h.Sum32()
+	f[aspectOf(specfields.HashRollups)] = h.Sum32()
 	return f
 }
 
@@ -83,7 +79,7 @@ func (all Sizes) metadataOf(size int, c Committed) (metadata string, ok bool) {
 			return nested.Metadata, true
 		}
 	}
-	if window := aspectOf(windowName); size > 0 && k.Fingerprint[window] != all[size].Fingerprint[window] {
+	if window := aspectOf(specfields.HashWindow); size > 0 && k.Fingerprint[window] != all[size].Fingerprint[window] {
 		return "", false
 	}
 	if k.Sections[SectionRollups] == "" {

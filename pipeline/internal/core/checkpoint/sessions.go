@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -63,7 +64,7 @@ func SessionsOf(c *Checkpoint) Sessions {
 
 // MovesSessions reports whether sessions can end elsewhere after a change of an aspect.
 func MovesSessions(aspect string) bool {
-	return slices.Contains([]string{"window", "group_by", "where", "derive", "time"}, aspect)
+	return slices.Contains([]string{specfields.HashWindow, specfields.HashGroups, specfields.HashWhere, specfields.HashDerive, specfields.HashTime}, aspect)
 }
 
 // movesOpenSessions reports whether the version that takes a position over may end its open sessions elsewhere.

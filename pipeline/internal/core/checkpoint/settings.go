@@ -6,6 +6,7 @@ import (
 	"hash/fnv"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -17,33 +18,23 @@ import (
 // Theirs are zero, and differ from none.
 type Settings [len(settings)]uint32
 
-// The names that Settings.Changed returns.
-const (
-	SettingSink   = "sink.topic"
-	SettingFormat = "sink.format"
-	SettingSchema = "sink.name, sink.namespace or sink.nulls"
-	SettingTopics = "topics, regex, exclude or registry"
-	SettingErrors = "late, on_error or dead_letter_topic"
-	SettingLimits = "idle or max_samples"
-)
-
 // settings are stored in commits, in this order; Sections follow, so their number is fixed. A value that is written out equals its default.
 var settings = [...]struct {
 	name string
 	text func(spec.Pipeline) string
 }{
-	{SettingSink, func(p spec.Pipeline) string { return p.Sink.Topic }},
-	{SettingFormat, func(p spec.Pipeline) string { return string(cmp.Or(p.Sink.Format, spec.FormatAvro)) }},
-	{SettingSchema, func(p spec.Pipeline) string {
+	{specfields.HashSink, func(p spec.Pipeline) string { return p.Sink.Topic }},
+	{specfields.HashSinkFormat, func(p spec.Pipeline) string { return string(cmp.Or(p.Sink.Format, spec.FormatAvro)) }},
+	{specfields.HashSinkSchema, func(p spec.Pipeline) string {
 		return fmt.Sprintf("%q %q %s", p.Sink.Name, p.Sink.Namespace, cmp.Or(p.Sink.Nulls, spec.NullsUnion))
 	}},
-	{SettingTopics, bySource(func(s spec.Source) string {
+	{specfields.HashTopics, bySource(func(s spec.Source) string {
 		return fmt.Sprintf("%q %q %q %q", slices.Sorted(slices.Values(s.Topics)), s.Regex, slices.Sorted(slices.Values(s.Exclude)), s.Registry)
 	})},
-	{SettingErrors, func(p spec.Pipeline) string {
+	{specfields.HashErrors, func(p spec.Pipeline) string {
 		return fmt.Sprintf("%s %s %q", p.Late, p.OnError, cmp.Or(p.DeadLetters, p.Identity()+"-dead-letter"))
 	}},
-	{SettingLimits, func(p spec.Pipeline) string { return fmt.Sprint(p.Idle, p.MaxSamples) }},
+	{specfields.HashLimits, func(p spec.Pipeline) string { return fmt.Sprint(p.Idle, p.MaxSamples) }},
 }
 
 // SettingsOf returns the Settings of a spec.
@@ -80,5 +71,13 @@ func (c *Checkpoint) changed(f Fingerprint, s Settings) []string {
 // c, because of a change of its spec. An upgrade of aggrun alone is none.
 func TakesOtherRecords(c *Checkpoint, f Fingerprint, s Settings) bool {
 	changed := c.changed(f, s)
-	return f.effect(c.Fingerprint) >= onRecords && !slices.Contains(changed, correctedName) || slices.Contains(changed, SettingTopics)
+	return f.effect(c.Fingerprint) >= specfields.Records && !slices.Contains(changed, OtherRelease) || slices.Contains(changed, specfields.HashTopics)
+}
+
+// ResultVersion returns a hash, which is not 0, of all in a spec that changes the record of a result: its
+// fingerprint, and the fields whose effect is specfields.Encoding. A backfill stores it in a header of each result.
+func ResultVersion(f Fingerprint, sink spec.Sink) uint32 {
+	h := fnv.New32a()
+	fmt.Fprintf(h, "%s %q %q %q %q", f, sink.Format, sink.Name, sink.Namespace, sink.Nulls)
+	return max(h.Sum32(), 1)
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -23,19 +24,19 @@ func TestSettings(t *testing.T) {
 			t.Errorf("a checkpoint without settings differs in %q", got)
 		}
 	}
-	f(SettingSink, func(p *spec.Pipeline) { p.Sink.Topic = "other" })
-	f(SettingFormat, func(p *spec.Pipeline) { p.Sink.Format = spec.FormatJSON })
-	f(SettingSchema, func(p *spec.Pipeline) { p.Sink.Name = "R" })
-	f(SettingSchema, func(p *spec.Pipeline) { p.Sink.Namespace = "n" })
-	f(SettingSchema, func(p *spec.Pipeline) { p.Sink.Nulls = spec.NullsNaN })
-	f(SettingTopics, func(p *spec.Pipeline) { p.Sources[0].Topics = []string{"a"} })
-	f(SettingTopics, func(p *spec.Pipeline) { p.Sources[0].Regex = "a|b" })
-	f(SettingTopics, func(p *spec.Pipeline) { p.Sources[0].Exclude = []string{"b"} })
-	f(SettingErrors, func(p *spec.Pipeline) { p.DeadLetters = "bad" })
-	f(SettingErrors, func(p *spec.Pipeline) { p.Late = spec.LateDeadLetter })
-	f(SettingErrors, func(p *spec.Pipeline) { p.OnError = spec.OnErrorSkip })
-	f(SettingLimits, func(p *spec.Pipeline) { p.Idle = time.Second })
-	f(SettingLimits, func(p *spec.Pipeline) { p.MaxSamples = 7 })
+	f(specfields.HashSink, func(p *spec.Pipeline) { p.Sink.Topic = "other" })
+	f(specfields.HashSinkFormat, func(p *spec.Pipeline) { p.Sink.Format = spec.FormatJSON })
+	f(specfields.HashSinkSchema, func(p *spec.Pipeline) { p.Sink.Name = "R" })
+	f(specfields.HashSinkSchema, func(p *spec.Pipeline) { p.Sink.Namespace = "n" })
+	f(specfields.HashSinkSchema, func(p *spec.Pipeline) { p.Sink.Nulls = spec.NullsNaN })
+	f(specfields.HashTopics, func(p *spec.Pipeline) { p.Sources[0].Topics = []string{"a"} })
+	f(specfields.HashTopics, func(p *spec.Pipeline) { p.Sources[0].Regex = "a|b" })
+	f(specfields.HashTopics, func(p *spec.Pipeline) { p.Sources[0].Exclude = []string{"b"} })
+	f(specfields.HashErrors, func(p *spec.Pipeline) { p.DeadLetters = "bad" })
+	f(specfields.HashErrors, func(p *spec.Pipeline) { p.Late = spec.LateDeadLetter })
+	f(specfields.HashErrors, func(p *spec.Pipeline) { p.OnError = spec.OnErrorSkip })
+	f(specfields.HashLimits, func(p *spec.Pipeline) { p.Idle = time.Second })
+	f(specfields.HashLimits, func(p *spec.Pipeline) { p.MaxSamples = 7 })
 	f("", func(p *spec.Pipeline) { p.Sources[0].Topics = []string{"b", "a"} })
 	f("", func(p *spec.Pipeline) { p.Sink.Format, p.DeadLetters = spec.FormatAvro, "p-dead-letter" })
 	f("", func(p *spec.Pipeline) { p.Name, p.ID, p.Description, p.Sink.Partitions = "renamed", "p", "new", 3 })

@@ -6,6 +6,7 @@ import (
 	"hash/fnv"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -54,7 +55,7 @@ func (f Fingerprint) SnapshotLabel(shape string) uint64 {
 	h := fnv.New64a()
 	fmt.Fprintln(h, snapshotVersion, shape)
 	for i, a := range aspects {
-		if a.effect >= onRecords {
+		if specfields.EffectOf(a.name) >= specfields.Records {
 			fmt.Fprintln(h, f[i])
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -59,7 +60,7 @@ func (p Rules) resumeFromSink(ids []stream.Partition, end int64, bounds map[stre
 
 // mayTakeOver refuses a change after which nobody can tell which windows of a shard are decided.
 func (p Rules) mayTakeOver(other Fingerprint) error {
-	if p.Fingerprint.effect(other) < onShards {
+	if p.Fingerprint.effect(other) < specfields.Shards {
 		return nil
 	}
 	return stream.Stopf("the group's commits were made by another version of this pipeline, which differs in %s; "+
@@ -105,7 +106,7 @@ func (p Rules) takeOver(positions []Position, closed map[string]int64, bounds ma
 		before, changed := pos.Checkpoint.Fingerprint, pos.Checkpoint.changed(p.Fingerprint, p.Settings)
 		effect := p.Fingerprint.effect(before)
 		if p.otherZoneData(&pos.Checkpoint) {
-			changed, effect = append(changed, zoneData), onRecords
+			changed, effect = append(changed, zoneData), specfields.Records
 		}
 		if len(changed) == 0 {
 			continue
@@ -114,11 +115,11 @@ func (p Rules) takeOver(positions []Position, closed map[string]int64, bounds ma
 		pos.Takeover = &Takeover{Changed: changed, Closed: closed[shard], Lacking: stream.None}
 		pos.Checkpoint.Fingerprint = p.Fingerprint
 		switch effect {
-		case onTimes:
+		case specfields.Times:
 			pos.Checkpoint.Largest, pos.Checkpoint.Delay = stream.None, 0 // they are of other event times
 			pos.Checkpoint.HistoryAge, pos.Checkpoint.Leads, otherTimes[pos.Partition] = 0, nil, true
 			fallthrough
-		case onRecords:
+		case specfields.Records:
 			again[shard] = append(again[shard], pos)
 		}
 	}

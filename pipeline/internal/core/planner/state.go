@@ -2,11 +2,13 @@ package planner
 
 import (
 	"fmt"
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
-	"github.com/aggrun/aggrun/spec"
 	"hash/crc32"
 	"regexp"
 	"slices"
+
+	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file says which plans have state, and where it is kept.
@@ -56,9 +58,6 @@ type Snapshots struct {
 	label uint64
 }
 
-// defaultReplay is the max_replay of a spec that sets none.
-const defaultReplay = 50_000_000
-
 // longWindow is the size from which windows have snapshots. Shorter ones never use the state topic.
 const longWindow = 10 * checkpoint.Minute
 
@@ -89,5 +88,5 @@ func (p Opened) SnapshotLabel(topic string) uint64 {
 // LimitsReplay reports whether a restart is refused beyond max_replay. With snapshots, a long replay is the way
 // out when one is lost, so only a limit that the spec sets counts.
 func (p Opened) LimitsReplay() bool {
-	return !p.Snapshots.Enabled || p.Spec.MaxReplay != defaultReplay
+	return !p.Snapshots.Enabled || specfields.SetsMaxReplay(p.Spec)
 }

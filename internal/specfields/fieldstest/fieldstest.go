@@ -1,0 +1,127 @@
+// Package fieldstest changes each field of a pipeline in turn, for tests of what has to notice that.
+package fieldstest
+
+import (
+	"reflect"
+	"time"
+
+	"github.com/aggrun/aggrun/spec"
+)
+
+// Edit is two pipelines that differ in one field.
+type Edit struct {
+	Field     string // as in specfields.Field.Holds
+	Old, Next spec.Pipeline
+}
+
+// Edits has an edit of each value that one of the samples sets.
+func Edits() (all []Edit) {
+	for sample := range samples() {
+		for i := range leaves("", reflect.ValueOf(&samples()[sample])) {
+			next := samples()[sample]
+			if l := leaves("", reflect.ValueOf(&next))[i]; !l.value.IsZero() {
+				alter(l.value)
+				all = append(all, Edit{l.field[1:], samples()[sample], next})
+			}
+		}
+	}
+	return all
+}
+
+// samples set every field between them, since some fields exclude others. They need not compile.
+func samples() []spec.Pipeline {
+	source := func() spec.Source {
+		return spec.Source{
+			Topics: []string{"a"}, Where: "v > 0", Map: map[string]string{"a": "b"}, Derive: []spec.Named{{Name: "d", Text: "v"}},
+			Within: "in", Registry: "r", Format: spec.FormatProtobuf, Key: spec.KeyInt32,
+			Schema: &spec.SchemaFile{Path: "a.proto", Message: "A", Content: []byte("a"), Imports: map[string][]byte{"b.proto": nil}},
+		}
+	}
+	timed := source()
+	timed.Regex, timed.Exclude, timed.Fields, timed.ExcludeFields = "(a)", []string{"b"}, []string{"v"}, []string{"w"}
+	timed.Time = &spec.TimeField{Field: "d", Unit: spec.Seconds}
+	const day = 24 * time.Hour
+	return []spec.Pipeline{
+		{
+			Name: "p", ID: "id", Description: "text", Sources: []spec.Source{source(), timed}, Start: spec.Start{Kind: spec.StartAgo, Ago: day},
+			GroupBy: []string{"g"}, Series: []string{"s"}, MaxGap: day,
+			Window:     spec.Window{Size: 8 * day, Advance: 2 * day, Grace: time.Second, Offset: time.Hour, Empty: true},
+			Rollups:    []spec.Rollup{{Name: "1mo", Size: 31 * day, Unit: spec.UnitMonth, Sink: "months"}},
+			Operations: []string{"mean"}, Aggregates: []spec.Named{{Name: "n", Text: "sum(v)"}}, MinSample: 2, SmallSample: spec.FirstValue,
+			Idle: time.Second, MaxFuture: time.Minute, MaxReplay: 5, MaxGroups: 6, MaxSamples: 7,
+			Late: spec.LateDrop, OnError: spec.OnErrorSkip, DeadLetters: "bad", Shard: spec.ShardPartition, Partitioner: spec.CRC32,
+			Sink: spec.Sink{
+				Topic: "{1}-out", Partitions: 2, Replication: 3, Config: map[string]string{"a": "b"}, Create: true,
+				Name: "R", Namespace: "n", Nulls: spec.NullsNaN, Format: spec.FormatJSON,
+			},
+		},
+		{Start: spec.Start{Kind: spec.StartTime, Time: time.Unix(1, 0)}, Window: spec.Window{Size: 7 * day, Unit: spec.UnitWeek, Timezone: time.FixedZone("a", 0)}},
+		{Window: spec.Window{Session: time.Minute, Max: time.Hour}},
+		{Window: spec.Window{Empty: true, Spans: &spec.Spans{
+			From: source(), Start: spec.TimeField{Field: "s", Unit: spec.Seconds}, End: spec.TimeField{Field: "e", Unit: spec.Seconds},
+			Keep: []string{"k"}, Scale: spec.ScaleTAI, Wait: time.Hour, Overlap: true,
+		}}},
+	}
+}
+
+type leaf struct {
+	field string
+	value reflect.Value
+}
+
+// leaves returns the plain values in v.
+func leaves(field string, v reflect.Value) (all []leaf) {
+	switch {
+	case !HasFields(v.Type()):
+		return []leaf{{field, v}}
+	case v.Kind() == reflect.Slice:
+		for i := range v.Len() {
+			all = append(all, leaves(field, v.Index(i))...)
+		}
+	case v.Kind() == reflect.Struct:
+		for f, inner := range v.Fields() {
+			if f.IsExported() {
+				all = append(all, leaves(field+"."+f.Name, inner)...)
+			}
+		}
+	case !v.IsNil():
+		return leaves(field, v.Elem())
+	}
+	return all
+}
+
+// HasFields reports whether t is a struct of package spec, or a pointer to one, or a list of them.
+func HasFields(t reflect.Type) bool {
+	if t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice {
+		return HasFields(t.Elem())
+	}
+	return t.Kind() == reflect.Struct && t.PkgPath() == reflect.TypeFor[spec.Pipeline]().PkgPath()
+}
+
+// alter changes a value that is not zero. It panics on a type that it does not know.
+func alter(v reflect.Value) {
+	switch value := v.Addr().Interface().(type) {
+	case *[]string:
+		(*value)[0] += "x"
+	case *[]byte:
+		(*value)[0]++
+	case *map[string]string:
+		(*value)["x"] = ""
+	case *map[string][]byte:
+		(*value)["x"] = nil
+	case **time.Location:
+		*value = time.FixedZone("x", 0)
+	case *time.Time:
+		*value = value.Add(time.Second)
+	case *spec.CalendarUnit:
+		*value = ""
+	case *bool:
+		*value = false
+	default:
+		if v.CanInt() {
+			v.SetInt(2 * v.Int())
+		} else {
+			v.SetString(v.String() + "x")
+		}
+	}
+}

@@ -1,0 +1,110 @@
+package specfields
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aggrun/aggrun/internal/specfields/fieldstest"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// rowsHolding returns the paths of the rows that have a field of spec.Pipeline.
+func rowsHolding(field string) (paths []string) {
+	for _, f := range All() {
+		if slices.Contains(strings.Fields(f.Holds), field) {
+			paths = append(paths, f.Path)
+		}
+	}
+	return paths
+}
+
+// fieldsOf returns the plain fields below a type, as Holds names them.
+func fieldsOf(path string, t reflect.Type) (all []string) {
+	if !fieldstest.HasFields(t) {
+		return []string{path[1:]}
+	}
+	if t.Kind() != reflect.Struct {
+		return fieldsOf(path, t.Elem())
+	}
+	for f := range t.Fields() {
+		if f.IsExported() {
+			all = append(all, fieldsOf(path+"."+f.Name, f.Type)...)
+		}
+	}
+	return all
+}
+
+func TestEveryFieldHasARow(t *testing.T) {
+	rowless := []string{
+		"Sources.Path", "Window.Spans.From.Path", // where a source is written
+		// A spec cannot set these in window.from.
+		"Window.Spans.From.Regex", "Window.Spans.From.Exclude", "Window.Spans.From.Fields", "Window.Spans.From.ExcludeFields",
+		"Window.Spans.From.Time.Field", "Window.Spans.From.Time.Unit",
+	}
+	fields := fieldsOf("", reflect.TypeFor[spec.Pipeline]())
+	for _, field := range fields {
+		if rows := rowsHolding(field); len(rows) != 1 && !slices.Contains(rowless, field) {
+			t.Errorf("spec.Pipeline.%s is in the rows %q: want it in one row of table.go", field, rows)
+		}
+	}
+	for _, f := range All() {
+		for _, field := range strings.Fields(f.Holds) {
+			if !slices.Contains(fields, field) {
+				t.Errorf("the row %s holds %s, which spec.Pipeline does not have", f.Path, field)
+			}
+		}
+	}
+}
+
+func TestEachFieldChangesTheTextOfItsRow(t *testing.T) {
+	edited := map[string]bool{}
+	for _, e := range fieldstest.Edits() {
+		edited[e.Field] = true
+		var rows []string
+		for _, c := range Changes(e.Old, e.Next) {
+			rows = append(rows, c.Field.Path)
+		}
+		if want := rowsHolding(e.Field); !slices.Equal(slices.Compact(rows), want) {
+			t.Errorf("a change of %s shows in the rows %q, want %q", e.Field, rows, want)
+		}
+		if changes := Changes(e.Next, e.Next); changes != nil {
+			t.Errorf("a pipeline differs from itself in %v", changes)
+		}
+	}
+	for _, f := range All() {
+		for _, field := range strings.Fields(f.Holds) {
+			if !edited[field] {
+				t.Errorf("no sample of package fieldstest sets %s", field)
+			}
+		}
+	}
+}
+
+func TestChanges(t *testing.T) {
+	f := func(old, next spec.Pipeline, want string) {
+		t.Helper()
+		var got []string
+		for _, c := range Changes(old, next) {
+			got = append(got, fmt.Sprintf("%s: %s -> %s", c.Path, c.Old, c.New))
+		}
+		if got := strings.Join(got, "; "); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+	derive := func(path string, names ...string) spec.Pipeline {
+		s := spec.Source{Path: path}
+		for _, name := range names {
+			s.Derive = append(s.Derive, spec.Named{Name: name, Text: "v"})
+		}
+		return spec.Pipeline{Sources: []spec.Source{s}}
+	}
+	f(derive("source", "a"), derive("sources[0]", "a"), "")
+	f(derive("source", "a", "c"), derive("source", "b", "c"), "source.derive.b:  -> v; source.derive.a: v -> ")
+	f(derive("source", "a", "b"), derive("source", "b", "c", "a"), "source.derive.c:  -> v; source.derive: [a, b] -> [b, a]")
+	f(spec.Pipeline{GroupBy: []string{"a", "b"}}, spec.Pipeline{GroupBy: []string{"a, b"}}, `group_by: [a, b] -> ["a, b"]`)
+	f(spec.Pipeline{Name: "p"}, spec.Pipeline{Name: "p", ID: "p", Sink: spec.Sink{Format: spec.FormatAvro}}, "")
+	f(spec.Pipeline{}, spec.Pipeline{Rollups: []spec.Rollup{{Name: "1s", Size: 1e9, Sink: "out"}}}, "rollups:  -> [1s]")
+}

@@ -1,0 +1,103 @@
+package specfields
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file is the table. Its order is that in which changes are listed.
+
+var table = slices.Concat(
+	[]row[spec.Pipeline]{
+		one("name", "Name", Restart, "", func(p spec.Pipeline) string { return p.Name }),
+		one("id", "ID", Identity, "", spec.Pipeline.Identity),
+		one("description", "Description", Nothing, "", func(p spec.Pipeline) string { return p.Description }),
+	},
+	ofSources(topicRows),
+	ofSources(recordRows),
+	windowRows,
+	ofWindowFrom(recordRows),
+	resultRows,
+	sinkRows,
+)
+
+// topicRows say which topics a source reads.
+var topicRows = []row[spec.Source]{
+	one("topics", "Topics", Records, HashTopics, func(s spec.Source) string { return Sequence(s.Topics) }),
+	one("regex", "Regex", Records, HashTopics, func(s spec.Source) string { return s.Regex }).
+		further(Shards, HashSharedSink), // if sink.topic has its captures
+	one("exclude", "Exclude", Records, HashTopics, func(s spec.Source) string { return Sequence(s.Exclude) }),
+}
+
+// recordRows say what a source, or window.from, makes of a record.
+var recordRows = []row[spec.Source]{
+	one("format", "Format", Records, HashFields, func(s spec.Source) string { return FormatText(s.Format) }),
+	one("format.schema", "Schema.Path", Restart, "", ofSchema(func(f *spec.SchemaFile) string { return f.Path })),
+	one("format.schema content", "Schema.Content Schema.Imports", Records, HashFields, ofSchema(contentText)),
+	one("format.message", "Schema.Message", Records, HashFields, ofSchema(func(f *spec.SchemaFile) string { return f.Message })),
+	one("registry", "Registry", Records, HashTopics, func(s spec.Source) string { return s.Registry }),
+	one("key", "Key", Records, HashFields, func(s spec.Source) string { return string(s.Key) }),
+	one("within", "Within", Records, HashFields, func(s spec.Source) string { return s.Within }).
+		further(Times, HashTime), // if a field holds event time
+	one("time", "Time.Field Time.Unit", Times, HashTime, func(s spec.Source) string { return TimeText(s.Time) }),
+	one("where", "Where", Records, HashWhere, func(s spec.Source) string { return s.Where }),
+	one("fields", "Fields", Records, HashFields, func(s spec.Source) string { return Sequence(s.Fields) }),
+	one("exclude_fields", "ExcludeFields", Records, HashFields, func(s spec.Source) string { return Sequence(s.ExcludeFields) }),
+	named("map", "Map", Records, HashMap, func(s spec.Source) []spec.Named { return sortedEntries(s.Map) }),
+	named("derive", "Derive.Name Derive.Text", Records, HashDerive, func(s spec.Source) []spec.Named { return s.Derive }).
+		further(Times, HashTime), // if a derived field holds event time
+}
+
+// windowRows say which records are aggregated together.
+var windowRows = []row[spec.Pipeline]{
+	one("start", "Start.Kind Start.Time Start.Ago", Restart, HashStart, func(p spec.Pipeline) string { return StartText(p.Start) }),
+	one("group_by", "GroupBy", Records, HashGroups, func(p spec.Pipeline) string { return Sequence(p.GroupBy) }),
+	one("series", "Series", Records, HashGroups, func(p spec.Pipeline) string { return Sequence(p.Series) }),
+	one("max_gap", "MaxGap", Records, HashWindow, func(p spec.Pipeline) string { return durationOr(p.MaxGap, "") }),
+	one("window.empty", "Window.Empty", Records, HashWindow, func(p spec.Pipeline) string { return fmt.Sprint(p.Window.Empty) }),
+	one("window", windowHolds, Records, HashWindow, func(p spec.Pipeline) string { return WindowText(p.Window) }),
+	one("window.grace", "Window.Grace", Results, HashGrace, func(p spec.Pipeline) string { return words.Duration(p.Window.Grace) }),
+	one("rollups", "Rollups.Name Rollups.Size Rollups.Unit", Records, HashRollups, rollupsText),
+}
+
+// windowHolds is all that says where windows lie, whatever their kind.
+const windowHolds = "Window.Size Window.Advance Window.Offset Window.Unit Window.Timezone Window.Session Window.Max " +
+	"Window.Spans.From.Topics Window.Spans.Start.Field Window.Spans.Start.Unit Window.Spans.End.Field Window.Spans.End.Unit " +
+	"Window.Spans.Keep Window.Spans.Scale Window.Spans.Wait Window.Spans.Overlap"
+
+// resultRows say what is computed, within which limits, and by which worker.
+var resultRows = []row[spec.Pipeline]{
+	// Without operations, fields are not decoded. With them, a field that cannot be decoded makes its record bad.
+	one("operations", "Operations", Records, HashOperations, func(p spec.Pipeline) string { return Sequence(p.Operations) }),
+	named("aggregates", "Aggregates.Name Aggregates.Text", Records, HashAggregates, func(p spec.Pipeline) []spec.Named { return p.Aggregates }),
+	one("min_sample_size", "MinSample", Results, HashSmallSample, func(p spec.Pipeline) string { return fmt.Sprint(p.MinSample) }),
+	one("small_sample", "SmallSample", Results, HashSmallSample, func(p spec.Pipeline) string { return string(p.SmallSample) }),
+	one("idle", "Idle", Results, HashLimits, func(p spec.Pipeline) string { return durationOr(p.Idle, "off") }),
+	one("max_future", "MaxFuture", Records, HashMaxFuture, func(p spec.Pipeline) string { return words.Duration(p.MaxFuture) }),
+	one("max_replay", "MaxReplay", Limit, "", maxReplayText),
+	one("max_groups", "MaxGroups", Records, HashMaxGroups, func(p spec.Pipeline) string { return fmt.Sprint(p.MaxGroups) }),
+	one("max_samples", "MaxSamples", Limit, HashLimits, func(p spec.Pipeline) string { return fmt.Sprint(p.MaxSamples) }),
+	one("late", "Late", Routing, HashErrors, func(p spec.Pipeline) string { return string(p.Late) }),
+	one("on_error", "OnError", Routing, HashErrors, func(p spec.Pipeline) string { return string(p.OnError) }),
+	one("dead_letter_topic", "DeadLetters", Routing, HashErrors, func(p spec.Pipeline) string { return p.DeadLetters }),
+	one("shard", "Shard", Shards, HashShard, func(p spec.Pipeline) string { return string(p.Shard) }),
+	one("partitioner", "Partitioner", Shards, HashShard, func(p spec.Pipeline) string { return string(p.Partitioner) }),
+}
+
+// sinkRows say where and how results are written.
+var sinkRows = []row[spec.Pipeline]{
+	one("sink.topic", "Sink.Topic", Routing, HashSink, func(p spec.Pipeline) string { return p.Sink.Topic }).
+		further(Shards, HashSharedSink), // if it gains or loses {topic}, or has captures
+	{Field{Path: "sink.topic of rollups", Holds: "Rollups.Sink", Impact: Impact{Routing, HashRollups}}, rollupSinks},
+	one("sink.format", "Sink.Format", Encoding, HashSinkFormat, func(p spec.Pipeline) string { return FormatText(p.Sink.Format) }),
+	one("sink.name", "Sink.Name", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return p.Sink.Name }),
+	one("sink.namespace", "Sink.Namespace", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return p.Sink.Namespace }),
+	one("sink.nulls", "Sink.Nulls", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return string(p.Sink.Nulls) }),
+	one("sink.create", "Sink.Create", Restart, "", func(p spec.Pipeline) string { return fmt.Sprint(p.Sink.Create) }),
+	one("sink.partitions", "Sink.Partitions", Restart, "", func(p spec.Pipeline) string { return fmt.Sprint(p.Sink.Partitions) }),
+	one("sink.replication", "Sink.Replication", Restart, "", func(p spec.Pipeline) string { return fmt.Sprint(p.Sink.Replication) }),
+	named("sink.config", "Sink.Config", Restart, "", func(p spec.Pipeline) []spec.Named { return sortedEntries(p.Sink.Config) }),
+}

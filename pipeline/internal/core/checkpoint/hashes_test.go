@@ -1,0 +1,66 @@
+package checkpoint_test
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/specfields/fieldstest"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// The release 6e330b6d has computed released.txt. With another hash, an upgrade would count as a change of the
+// spec, and could cost open windows. So never change a line.
+func TestStoredHashesAreThoseOfTheRelease(t *testing.T) {
+	released, err := os.ReadFile("testdata/hashes/released.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := spec.Load([]string{"testdata/hashes/pipelines.yaml"}, spec.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got strings.Builder
+	for _, p := range s.Pipelines {
+		plan, err := planner.Compile(p, planner.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, size := range plan.Sizes() {
+			o := planner.Open(size)
+			fmt.Fprintf(&got, "%s %s fingerprint %v settings %08x start %08x carry %08x snapshot %016x backfill %08x\n", p.Name, size.Spec.Window.Length(),
+				size.Fingerprint, o.Settings, o.Start, o.CarryMark, o.SnapshotLabel("a"), checkpoint.ResultVersion(size.Fingerprint, size.Spec.Sink))
+		}
+	}
+	if want := strings.ReplaceAll(string(released), "\r", ""); got.String() != want {
+		t.Errorf("got\n%swant\n%s", &got, want)
+	}
+}
+
+// What a worker does after a change follows from the table of fields, by the names of the hashes that differ.
+func TestEachFieldChangesTheHashOfItsRow(t *testing.T) {
+	for _, e := range fieldstest.Edits() {
+		changes := specfields.Changes(e.Old, e.Next)
+		if len(changes) == 0 {
+			t.Fatalf("%s has no row", e.Field)
+		}
+		row := changes[0].Field
+		old, next := checkpoint.FingerprintOf(e.Old), checkpoint.FingerprintOf(e.Next)
+		differ := slices.Concat(old.WithRollups(e.Old).Changed(next.WithRollups(e.Next)), checkpoint.SettingsOf(e.Old).Changed(checkpoint.SettingsOf(e.Next)))
+		if checkpoint.MarkOfStart(e.Old.Start) != checkpoint.MarkOfStart(e.Next.Start) {
+			differ = append(differ, specfields.HashStart)
+		}
+		if got := slices.DeleteFunc(differ, func(hash string) bool { return hash == row.Further.Hash }); strings.Join(got, "; ") != row.Hash {
+			t.Errorf("%s changes the hashes %q, but its row says %q", e.Field, got, row.Hash)
+		}
+		otherResults := checkpoint.ResultVersion(old, e.Old.Sink) != checkpoint.ResultVersion(next, e.Next.Sink)
+		if want := old != next || row.Effect == specfields.Encoding; otherResults != want {
+			t.Errorf("%s changes the version of results: %t, want %t", e.Field, otherResults, want)
+		}
+	}
+}
