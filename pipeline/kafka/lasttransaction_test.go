@@ -25,7 +25,7 @@ func TestAwaitLastTransaction(t *testing.T) {
 		"no permission":    {err: kerr.TransactionalIDAuthorizationFailed, times: math.MaxInt64, least: 1, most: 1},
 		"none of the name": {err: kerr.TransactionalIDNotFound, times: math.MaxInt64, least: 1, most: 1},
 	} {
-		t.Run(name, func(t *testing.T) {
+		t.Run(name, virtually(func(t *testing.T) {
 			w := newWorld(t, 24, twoTopics())
 			w.feedAll(100, sources...)
 			var asked atomic.Int64
@@ -51,6 +51,6 @@ func TestAwaitLastTransaction(t *testing.T) {
 			if n := asked.Load(); n < c.least || n > c.most {
 				t.Errorf("asked %d times, want %d to %d", n, c.least, c.most)
 			}
-		})
+		}))
 	}
 }

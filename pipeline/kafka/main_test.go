@@ -11,5 +11,6 @@ import (
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400)
 	testsize.Waiting()
+	reachServersInMemory()
 	os.Exit(m.Run())
 }

@@ -17,19 +17,21 @@ import (
 // A window whose results take longer than a transaction may is written in a longer one, and once.
 func TestWindowOutlastsItsTransaction(t *testing.T) {
 	for name, operation := range map[string]string{"in pages": "sum", "exact quantiles": "median", "carry": "increase"} {
-		t.Run(name, func(t *testing.T) {
+		t.Run(name, virtually(func(t *testing.T) {
 			if log := playOverrun(t, operation, "900000"); log.count("asking for longer transactions") == 0 || log.count("transaction.max.timeout.ms") > 0 {
 				t.Errorf("the log says\n%s", log)
 			}
-		})
+		}))
 	}
 }
 
 // If brokers refuse that, the log says so, and the worker goes on trying.
 func TestBrokersRefuseLongerTransactions(t *testing.T) {
-	if log := playOverrun(t, "sum", "600"); log.count("transaction.max.timeout.ms") == 0 {
-		t.Errorf("the log says\n%s", log)
-	}
+	inVirtualTime(t, func(t *testing.T) {
+		if log := playOverrun(t, "sum", "600"); log.count("transaction.max.timeout.ms") == 0 {
+			t.Errorf("the log says\n%s", log)
+		}
+	})
 }
 
 // playOverrun writes a window to brokers that are too slow for it until the worker has asked for more time.

@@ -17,7 +17,7 @@ import (
 // quota makes the brokers ask for pauses when the workers write more than so many bytes a second.
 func (w *world) quota(rate float64) {
 	w.t.Helper()
-	direct, err := kgo.NewClient(kgo.SeedBrokers(w.fake.ListenAddrs()...))
+	direct, err := kgo.NewClient(append(networkOf(w.t).clientOptions(), kgo.SeedBrokers(w.fake.ListenAddrs()...))...)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -56,11 +56,13 @@ func (w *world) quota(rate float64) {
 
 // If brokers ask for a pause, the worker writes fewer results at once. It does not lose its session,
 // and writes each result once.
-func TestQuota(t *testing.T) { playQuota(t, "window: 10ms") }
+func TestQuota(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) { playQuota(t, "window: 10ms") })
+}
 
 // The results of one window are in one commit, so the worker pauses within it.
 func TestQuotaWithManyGroups(t *testing.T) {
-	playQuota(t, "window: 24h, group_by: n, aggregates: {all: sum(n)}")
+	inVirtualTime(t, func(t *testing.T) { playQuota(t, "window: 24h, group_by: n, aggregates: {all: sum(n)}") })
 }
 
 func playQuota(t *testing.T, window string) {
@@ -71,12 +73,12 @@ func playQuota(t *testing.T, window string) {
 		texts[i] = fmt.Sprintf(`{"n":%d}`, i)
 	}
 	w.putTexts("wells", 0, epoch, texts...)
-	w.quota(40_000)
+	w.quota(15_000)
 	var log journal
 	cfg := w.config("w")
 	cfg.UntilEnd, cfg.CloseOpen, cfg.Registries, cfg.Log = true, true, nil, slog.New(slog.NewTextHandler(&log, nil))
 	cfg.Timing.Transaction = patient
-	cfg.Options = []kgo.Opt{kgo.ProducerBatchMaxBytes(20_000)} // a commit takes several requests
+	cfg.Options = append(cfg.Options, kgo.ProducerBatchMaxBytes(20_000)) // a commit takes several requests
 	ctx, cancel := context.WithTimeout(t.Context(), patient)
 	defer cancel()
 	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: [wells], format: json}, "+window+", operations: [sum], min_sample_size: 1, sink: {topic: out}}}")
