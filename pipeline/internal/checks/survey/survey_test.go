@@ -1,0 +1,94 @@
+package survey
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// sampleOf returns the sample of 60 records, a second apart, that have the values in turn. <i> is the
+// number of the record, <g> that modulo 3, <x> a fraction, and <ms> and <iso> are its time.
+func sampleOf(t *testing.T, values ...string) (*Sample, error) {
+	const n = 60
+	s := &Sample{topic: "wells", taken: time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC), order: map[string]int{}}
+	var all []*kgo.Record
+	for i := range n {
+		at := s.taken.Add(time.Duration(i-n) * time.Second)
+		value := strings.NewReplacer("<i>", fmt.Sprint(10+i), "<g>", fmt.Sprint(i%3), "<x>", fmt.Sprint(float64(i)+0.5),
+			"<ms>", fmt.Sprint(at.UnixMilli()), "<iso>", at.Format(time.RFC3339)).Replace(values[i%len(values)])
+		all = append(all, &kgo.Record{Topic: s.topic, Offset: int64(i), Timestamp: at, Value: []byte(value)})
+	}
+	noRegistry := func(string) (*registry.Client, error) { return nil, nil }
+	return s, s.decode(t.Context(), noRegistry, all, all)
+}
+
+// proposed returns the spec for some values, which has to be valid, and the findings that are left.
+func proposed(t *testing.T, check Check, values ...string) (string, []finding.Finding) {
+	t.Helper()
+	s, err := sampleOf(t, values...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, left, err := Propose(s, check)
+	if err == nil {
+		_, err = spec.LoadYAML("proposed", []byte(text))
+	}
+	if err != nil {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	return text, left
+}
+
+func TestFirstGuesses(t *testing.T) {
+	f := func(value string, want ...string) {
+		t.Helper()
+		text, _ := proposed(t, func(string) ([]finding.Finding, error) { return nil, nil }, value)
+		for _, part := range want {
+			if !strings.Contains(text, part) {
+				t.Errorf("want %s in:\n%s", part, text)
+			}
+		}
+	}
+	f(`{"sensorId":<g>,"seq":<i>,"ts":<ms>,"temp":"<x>","gps":{"speed":<x>},"zip":"01234"}`,
+		"format: json", "time: {field: ts, unit: ms}", "fields: [temp, gps.speed]", "# group_by: sensorId", "window: 1m")
+	f(`{"schema":{"type":"struct"},"payload":{"level":<x>,"at":"<iso>"}}`, "within: payload\n", "time: at", "fields: [level]")
+	f(`[{"name":"a","value":<x>},{"name":"b","value":2}]`, "  group_by: [name]")
+	f("<x>", "fields: [value]")
+	f(`{"message":"line <i>"}`, "count() / window_size()")
+}
+
+func TestRemedyIsKeptOnlyIfItHelps(t *testing.T) {
+	const value, guess = `{"ts":<ms>,"v":<x>}`, "time: {field: ts, unit: ms}"
+	wrongUnit := []finding.Finding{finding.New(finding.WrongTimeUnit, "the unit is wrong")}
+	text, left := proposed(t, func(text string) ([]finding.Finding, error) {
+		if strings.Contains(text, guess) {
+			return wrongUnit, nil
+		}
+		return nil, nil
+	}, value)
+	if strings.Contains(text, guess) || len(left) > 0 {
+		t.Errorf("want Kafka's timestamps and no finding, got %v for:\n%s", left, text)
+	}
+	text, left = proposed(t, func(string) ([]finding.Finding, error) { return wrongUnit, nil }, value)
+	if !strings.Contains(text, guess) || len(left) != 1 {
+		t.Errorf("want the first guess and its finding, got %v for:\n%s", left, text)
+	}
+}
+
+func TestRecordsThatTeachNothing(t *testing.T) {
+	for value, want := range map[string]string{
+		"":                        "they are tombstones",
+		"\x08\x1b[2J":             `one begins with "\b\x1b[2J"`,
+		"\x00\x00\x00\x01\x00abc": "give its registry by --source-registry",
+	} {
+		if _, err := sampleOf(t, value); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %s", value, err, want)
+		}
+	}
+}
