@@ -91,17 +91,19 @@ type rowTests struct {
 	tests format.Decoder // nil: they cannot be read
 	body  []byte
 	asked bool  // for the rows
+	rows  int   // its answer
 	err   error // of that
 }
 
-// of returns a decoder that reads the n-th row of the body, or nil.
+// of returns a decoder that reads the n-th row of the body, or nil. If there is no such row, as in an object
+// with an empty array at within, it reads the whole body.
 func (t *rowTests) of(n int) format.Decoder {
 	by, ok := t.tests.(format.Splitter)
 	if ok && !t.asked {
 		t.asked = true
-		_, t.err = by.Split(t.body)
+		t.rows, t.err = by.Split(t.body)
 	}
-	if !ok || t.err != nil {
+	if !ok || t.err != nil || n >= t.rows {
 		return t.tests
 	}
 	return oneRow{by, n}

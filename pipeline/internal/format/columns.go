@@ -78,14 +78,27 @@ func (s *Schema) steps(w stream.Column) ([]Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	if w.Form == stream.Time && Ticks[w.Unit] == 0 {
-		return nil, fmt.Errorf("field %s: %q is not a unit of time", w.Path, w.Unit)
+	if err := CheckTime(w); err != nil {
+		return nil, err
 	}
 	err = s.check(w, at)
 	if err != nil && (w.Optional || s.Aliased(w.Path)) {
 		return nowhere, nil
 	}
 	return s.written(at), err
+}
+
+// CheckTime refuses a column of event time that no record could fill. Every format calls it before it
+// makes a decoder.
+func CheckTime(c stream.Column) error {
+	switch {
+	case c.Form != stream.Time:
+	case Ticks[c.Unit] == 0:
+		return fmt.Errorf("field %s: %q is not a unit of time", c.Path, c.Unit)
+	case stream.HasEvery(c.Path): // a row has one time
+		return allElements(c.Path)
+	}
+	return nil
 }
 
 // tick returns the unit of a time that is a plain number, in ns. Many write a logical type beside the

@@ -74,12 +74,18 @@ func describe(path string, found []Member) FieldInfo {
 		info.KeyTypes = keyTypes(found)
 	} else if !slices.ContainsFunc(found, func(f Member) bool { return !f.Type.reads(stream.Column{Form: stream.Entries}) }) {
 		info.Forms, info.KeyTypes = entriesForm, entryTypes(found)
+	} else if isUnchecked(found) { // a record can have a value to group by, whatever the schema says
+		info.KeyTypes = keyTypes(found)
 	}
 	return info
 }
 
+func isUnchecked(found []Member) bool {
+	return slices.ContainsFunc(found, func(f Member) bool { return f.Type.Unchecked })
+}
+
 func keyTypes(found []Member) (types []stream.KeyType) {
-	if slices.ContainsFunc(found, func(f Member) bool { return f.Type.Unchecked }) {
+	if isUnchecked(found) {
 		return []stream.KeyType{stream.KeyInteger, stream.KeyNumber, stream.KeyBoolean, stream.KeyText}
 	}
 	for _, f := range found {

@@ -11,7 +11,6 @@ package influx
 
 import (
 	"bytes"
-	"fmt"
 	"strconv"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -37,8 +36,8 @@ func (Records) Body(value []byte) ([]byte, error) {
 // NewDecoder implements format.Schemaless.
 func (Records) NewDecoder(r format.Request) (format.Decoder, error) {
 	for _, c := range r.Columns {
-		if c.Form == stream.Time && format.Ticks[c.Unit] == 0 {
-			return nil, fmt.Errorf("field %s: %q is not a unit of time", c.Path, c.Unit)
+		if err := format.CheckTime(c); err != nil {
+			return nil, err
 		}
 	}
 	return newDecoder(r), nil

@@ -67,8 +67,8 @@ func newDecoder(r format.Request) (*Decoder, error) {
 		if !stream.InValue(w.Path) {
 			continue
 		}
-		if w.Form == stream.Time && format.Ticks[w.Unit] == 0 {
-			return nil, fmt.Errorf("field %s: %q is not a unit of time", w.Path, w.Unit)
+		if err := format.CheckTime(w); err != nil {
+			return nil, err
 		}
 		array, _, every := strings.Cut(w.Path, stream.Every)
 		name, outer := fromBase(within, array)
