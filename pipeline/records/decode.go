@@ -120,8 +120,9 @@ func (d *Decoder) gather(ctx context.Context, place int, at int64, r *kgo.Record
 	body = body[len(rs.decoder.message):]
 	if of := rs.failing; of != nil {
 		rs.decode()
-		bad := rs.refuse(r, body, of.reason)
-		bad.Schema, bad.Unknown, bad.Objects = rs.schema, !of.unknown.IsZero() && !bad.LeftOut, rs.objectsIn(r)
+		if bad := rs.refuse(place, at, body, of.reason); bad != nil {
+			bad.Schema, bad.Unknown, bad.Objects = rs.schema, !of.unknown.IsZero() && !bad.LeftOut, rs.objectsIn(r)
+		}
 		return nil
 	}
 	rs.add(place, at, body)

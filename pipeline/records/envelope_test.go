@@ -42,7 +42,8 @@ func TestFatesOfRecords(t *testing.T) {
 		"time derived from the key":   {`derive: {at: number($key)}, time: at`, "42", `{"x":1}`, "[42]"},
 		"the same of several objects": {`derive: {at: number($key) + x}, time: at`, "42", `[{"x":1},{"x":2}]`, "[43 44]"},
 		"a number in a string key":    {`where: $key.value > 150`, "200", `{"x":1}`, "[100]"},
-		"another type has no data":    {`within: data, where: '$record.type == "a"'`, "", `{"type":"b"}`, "left out"},
+		"another type has no data":    {`within: data, where: '$record.type == "a"'`, "", `{"type":"b"}`, "[100]"}, // a row that does not pass
+		"nor a time":                  {`within: data, time: at, where: '$record.type == "a"'`, "", `{"type":"b"}`, "left out"},
 		"the wanted type has no data": {`within: data, where: '$record.type == "a"'`, "", `{"type":"a"}`, "no object at data"},
 		"within is misspelt":          {`within: dta, where: x > 0`, "", `{"data":{"x":1}}`, "no object at dta"},
 		"tombstone of Kafka Connect":  {`within: payload.after`, "", `{"schema":null,"payload":null}`, "left out"},

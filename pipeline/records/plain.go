@@ -102,7 +102,13 @@ func (d *Decoder) compilePlain(t topicShard) (*decoder, error) {
 	}
 	of := &decoder{codec: columns}
 	if source := planner.Open(plan).Sources[t.source]; source.Where != nil {
-		if of.tests, err = t.schemaless.NewDecoder(format.Request{Within: source.Spec.Within, Around: testsAround(source), Columns: source.Tests}); err != nil {
+		some := func(columns []stream.Column) (format.Decoder, error) {
+			return t.schemaless.NewDecoder(format.Request{Within: source.Spec.Within, Around: liesAround(source, columns), Columns: columns})
+		}
+		if of.tests, err = some(source.Tests); err != nil {
+			return nil, err
+		}
+		if of.timed, err = some(timedColumns(source)); err != nil {
 			return nil, err
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 // This file computes what a record needs before it is a row: event time, if a derived field holds it,
 // and where, if something is wrong with the record. A record that where leaves out needs no time and
-// no numbers: it may be of another type, or say that something was deleted.
+// no numbers: it may be of another type, or say that something was deleted. leftout.go keeps its time.
 
 // deriver computes this for one source.
 type deriver struct {
@@ -94,30 +94,38 @@ func (d *deriver) cut(b *stream.Batch, from, to int) {
 	}
 }
 
-// testsAround reports whether where reads only the envelope. Then it also decides on records that have
-// nothing at within.
-func testsAround(s *planner.Source) bool {
-	return s.Spec.Within != "" && !slices.ContainsFunc(s.Tests, func(c stream.Column) bool {
+// liesAround reports whether some columns lie only in the envelope. Then they can also be read from records
+// that have nothing at within.
+func liesAround(s *planner.Source, columns []stream.Column) bool {
+	return s.Spec.Within != "" && !slices.ContainsFunc(columns, func(c stream.Column) bool {
 		return !strings.HasPrefix(c.Path, "$") || strings.HasPrefix(c.Path, stream.Outer+s.Spec.Within+".")
 	})
 }
 
-// compileTests returns a decoder of the columns that where needs. It returns nil if the source has no
-// where, or if they cannot be read from records of the schema.
-func (s *Serde) compileTests(t topicShard, schema *format.Schema) format.Decoder {
+// compileTests returns decoders of the columns that where needs, and of those and event time. Each is nil if
+// the source has no where, or if its columns cannot be read from records of the schema.
+func (s *Serde) compileTests(t topicShard, schema *format.Schema) (tests, timed format.Decoder) {
+	source := planner.Open(s.plan).Sources[t.source]
+	if source.Where == nil {
+		return nil, nil
+	}
+	return s.compileSome(t, schema, source.Tests), s.compileSome(t, schema, timedColumns(source))
+}
+
+func (s *Serde) compileSome(t topicShard, schema *format.Schema, columns []stream.Column) format.Decoder {
 	source := planner.Open(s.plan).Sources[t.source]
 	inner, err := schema.Within(source.Spec.Within)
-	if testsAround(source) && (err != nil || !inner.HasRows()) {
+	if liesAround(source, columns) && (err != nil || !inner.HasRows()) {
 		inner, err = schema, nil
 	}
-	if err != nil || source.Where == nil {
-		return nil
-	}
-	tests, err := inner.Called(s.plan.Names(t.source)).Compile(source.Tests)
 	if err != nil {
 		return nil
 	}
-	return tests
+	some, err := inner.Called(s.plan.Names(t.source)).Compile(columns)
+	if err != nil {
+		return nil
+	}
+	return some
 }
 
 // leavesOut reports whether where leaves out a record, whatever else is wrong with it. tests reads the
@@ -178,12 +186,24 @@ func (rs *rowDecoder) unframed(ctx context.Context, r *kgo.Record, err error) er
 	return nil
 }
 
-// refuse sets aside the record at a place of the batch, or leaves it out.
-func (rs *rowDecoder) refuse(r *kgo.Record, body []byte, reason string) *stream.BadRecord {
+// refuse sets aside the record at a place of the batch, or leaves it out. at is its timestamp as event time.
+// It returns nil if the record has become a row, which where leaves out.
+func (rs *rowDecoder) refuse(place int, at int64, body []byte, reason string) *stream.BadRecord {
+	r := rs.from[place]
 	bad := badRecord(r, reason)
 	if rs.leavesOut(rs.decoder.tests, r, body) {
+		if rs.addLeftOut(place, at, body) {
+			return nil
+		}
 		bad = stream.BadRecord{Offset: r.Offset, LeftOut: true}
 	}
 	rs.batch.Bad = append(rs.batch.Bad, bad)
 	return &rs.batch.Bad[len(rs.batch.Bad)-1]
+}
+
+// refuseGathered refuses the gathered record i because of an error.
+func (rs *rowDecoder) refuseGathered(i int, err error) {
+	if bad := rs.refuse(rs.places[i], rs.times[i], rs.bodies[i], err.Error()); bad != nil {
+		bad.Classify(err)
+	}
 }

@@ -121,7 +121,7 @@ func (rs *rowDecoder) decode() {
 			i++
 		case err != nil && !rs.joined(err, rs.decoder.tests, rs.from[rs.places[i]], rs.bodies[i]):
 			if !rs.several(i) {
-				rs.refuse(rs.from[rs.places[i]], rs.bodies[i], err.Error()).Classify(err)
+				rs.refuseGathered(i, err)
 			}
 			i++
 		}

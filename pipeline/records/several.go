@@ -23,7 +23,7 @@ func (rs *rowDecoder) several(i int) (ok bool) {
 	if errors.Is(err, format.ErrSingle) {
 		return false
 	} else if err != nil { // they were not counted to the end, so the record is one row
-		rs.refuse(r, rs.bodies[i], err.Error()).Classify(err)
+		rs.refuseGathered(i, err)
 		return true
 	}
 	switch m, wrong, err := rs.addRows(i, rows); {

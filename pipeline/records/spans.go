@@ -76,6 +76,7 @@ func (d *spanDecoder) decode(ctx context.Context, of []*kgo.Record, all []spans.
 		declared.Reason = cmp.Or(reasonOf(starts, r.Offset), reasonOf(ends, r.Offset))
 		switch {
 		case declared.Reason != "":
+		case passes != nil && !slices.ContainsFunc(row, func(i int) bool { return passes[i] == 1 }): // where comes first
 		case len(first) != len(row) && len(row) > 0:
 			declared.Reason = "some of its objects lack a start or an end"
 		case declared.Stamp == stream.None && len(row) > 0:

@@ -18,6 +18,7 @@ import (
 type decoder struct {
 	codec   format.Decoder
 	tests   format.Decoder // those that where needs; nil: none, or they cannot be read
+	timed   format.Decoder // those that where and event time need; nil likewise
 	reason  string         // why its records cannot be used; "" if they can
 	seconds bool           // a derived event time is one of its timestamps, so the unit in the spec does not count
 	unknown time.Time
@@ -26,7 +27,7 @@ type decoder struct {
 	message string         // the first bytes of its bodies, which choose their type in the registered schema
 	several *format.Schema // the registered schema, if bodies choose a type; the decoder then reads nothing
 	whole   *format.Schema // schema, as it is registered
-	taken   bool           // a goroutine uses codec and tests
+	taken   bool           // a goroutine uses codec, tests and timed
 }
 
 // reads reports whether a body with the decoder's schema id is of its type.
@@ -91,7 +92,7 @@ func (d *Decoder) copyOf(t topicShard, w writerSchema, shared *decoder) *decoder
 	if shared.taken {
 		own = new(*shared)
 		if own.tests != nil {
-			own.tests = d.serde.compileTests(t, own.whole)
+			own.tests, own.timed = d.serde.compileTests(t, own.whole)
 		}
 		if own.codec != nil {
 			own.codec, _ = own.schema.Compile(t.layouts[t.source].Columns) // it has been compiled before
@@ -174,7 +175,7 @@ func (t topicShard) keep(w writerSchema, d *decoder) *decoder {
 func (s *Serde) compile(t topicShard, w writerSchema, schema *format.Schema, err error) (*decoder, error) {
 	d, id := &decoder{message: w.message, whole: schema}, w.id
 	if schema != nil {
-		d.tests = s.compileTests(t, schema)
+		d.tests, d.timed = s.compileTests(t, schema)
 		if inner, wrong := schema.Within(s.plan.Spec.Sources[t.source].Within); wrong != nil {
 			d.reason = fmt.Sprintf("%s: %v (within)", t.nameOf(w), wrong)
 		} else {

@@ -123,6 +123,9 @@ func (d *sourceCompiler) finish(o expression.Options) {
 		d.Source.Where = d.where.checked.Compile(slot, o)
 		d.Tests = d.columnsOf(d.where.checked)
 	}
+	if i := d.TimeIndex(); i >= 0 {
+		d.Timing = d.columnsOf(d.Derived[i].checked)
+	}
 	outside := func(r expression.Read) int {
 		if _, known := d.scope(r.Name); !known {
 			r.Name = d.path(r.Name)

@@ -27,6 +27,7 @@ type Source struct {
 	Meta      bool       // an expression reads $topic or $partition
 	Where     *expression.Expression
 	Tests     []stream.Column // that Where needs
+	Timing    []stream.Column // that event time needs
 	Groups    []GroupColumn   // of group_by, then of series
 	Inputs    []Argument      // by parts.Inputs
 	bare      map[string]int  // inputs that are only a numeric field or a derived field, by path or name
@@ -221,7 +222,8 @@ func (p *Plan) compileSource(src spec.Source) (d *sourceCompiler, errs spec.Erro
 		s.outside[name] = path
 	}
 	if src.Time != nil && !derives(src, src.Time.Field) {
-		s.columns = append(s.columns, stream.Column{Path: src.Time.Field, Form: stream.Time, Unit: string(src.Time.Unit)})
+		s.Timing = []stream.Column{{Path: src.Time.Field, Form: stream.Time, Unit: string(src.Time.Unit)}}
+		s.columns = append(s.columns, s.Timing...)
 		s.needs = append(s.needs, fieldReference{path: src.Time.Field, form: stream.Time, name: src.Time.Field, at: src.Path + ".time.field"})
 	}
 	errs = append(errs, d.compileRecord()...)
