@@ -7,6 +7,7 @@ package main_test
 import (
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"fmt"
 	"github.com/aggrun/aggrun"
 	"github.com/aggrun/aggrun/connect"
@@ -31,6 +32,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/plugin/kprom"
 	"io"
+	"iter"
 	"log/slog"
 	"net"
 	"net/http"
@@ -45,6 +47,9 @@ var _ func(string) string = spec.AsList
 const _ spec.Partitioner = spec.CRC32
 
 var _ = map[bool]bool{false: true, spec.CRC32 == "crc32": true}
+var _ = spec.CalendarUnit(*new(string))
+var _ = *new(spec.CalendarUnit) == *new(spec.CalendarUnit)
+var _ = spec.Data{Name: *new(string), Pos: *new(spec.Position), JSON: *new(json.RawMessage), Parts: *new([]spec.Data)}
 
 const _ = spec.DefaultMemory
 
@@ -69,15 +74,59 @@ const _ spec.SmallSample = spec.FirstValue
 var _ = map[bool]bool{false: true, spec.FirstValue == "first_value": true}
 var _ = spec.Format(*new(string))
 var _ = *new(spec.Format) == *new(spec.Format)
+var _ func(*spec.Format, string) bool = (*spec.Format).HasOwn
+var _ func(spec.Format, string) bool = spec.Format.HasOwn
+var _ func(*spec.Format) bool = (*spec.Format).Schemaless
+var _ func(spec.Format) bool = spec.Format.Schemaless
+var _ func(*spec.Format) []string = (*spec.Format).Series
+var _ func(spec.Format) []string = spec.Format.Series
 
 const _ spec.Format = spec.FormatAvro
 
 var _ = map[bool]bool{false: true, spec.FormatAvro == "avro": true}
 
+const _ spec.Format = spec.FormatInflux
+
+var _ = map[bool]bool{false: true, spec.FormatInflux == "influx": true}
+
 const _ spec.Format = spec.FormatJSON
 
 var _ = map[bool]bool{false: true, spec.FormatJSON == "json": true}
-var _ = spec.Kafka{Brokers: *new([]string), TLS: *new(*spec.TLS), SASL: *new(*spec.SASL)}
+
+const _ spec.Format = spec.FormatOTLP
+
+var _ = map[bool]bool{false: true, spec.FormatOTLP == "otlp": true}
+
+const _ spec.Format = spec.FormatProtobuf
+
+var _ = map[bool]bool{false: true, spec.FormatProtobuf == "protobuf": true}
+
+const _ spec.Mechanism = spec.GSSAPI
+
+var _ = map[bool]bool{false: true, spec.GSSAPI == "GSSAPI": true}
+var _ = spec.Kafka{Brokers: *new([]string), Group: *new(string), TLS: *new(*spec.TLS), SASL: *new(*spec.SASL), ClientID: *new(string), Rack: *new(string)}
+
+const _ spec.KeyType = spec.KeyInt32
+
+var _ = map[bool]bool{false: true, spec.KeyInt32 == "int32": true}
+
+const _ spec.KeyType = spec.KeyInt64
+
+var _ = map[bool]bool{false: true, spec.KeyInt64 == "int64": true}
+var _ = spec.KeyType(*new(string))
+var _ = *new(spec.KeyType) == *new(spec.KeyType)
+
+const _ spec.WindowKind = spec.KindClock
+
+var _ = map[bool]bool{false: true, spec.KindClock == "size": true}
+
+const _ spec.WindowKind = spec.KindSessions
+
+var _ = map[bool]bool{false: true, spec.KindSessions == "session": true}
+
+const _ spec.WindowKind = spec.KindSpans
+
+var _ = map[bool]bool{false: true, spec.KindSpans == "from": true}
 var _ = spec.Late(*new(string))
 var _ = *new(spec.Late) == *new(spec.Late)
 
@@ -89,6 +138,15 @@ const _ spec.Late = spec.LateDrop
 
 var _ = map[bool]bool{false: true, spec.LateDrop == "drop": true}
 var _ func([]string, spec.Options) (*spec.Spec, error) = spec.Load
+var _ func(string, []byte) (*spec.Spec, error) = spec.LoadYAML
+
+const _ spec.Mechanism = spec.MSKIAM
+
+var _ = map[bool]bool{false: true, spec.MSKIAM == "AWS_MSK_IAM": true}
+
+const _ = spec.Measurement
+
+var _ = map[bool]bool{false: true, spec.Measurement == "$measurement": true}
 var _ = spec.Mechanism(*new(string))
 var _ = *new(spec.Mechanism) == *new(spec.Mechanism)
 var _ func() []spec.Mechanism = spec.Mechanisms
@@ -114,6 +172,7 @@ var _ = spec.Named{Name: *new(string), Text: *new(string)}
 const _ spec.TimeUnit = spec.Nanoseconds
 
 var _ = map[bool]bool{false: true, spec.Nanoseconds == "ns": true}
+var _ func(time.Duration) spec.Window = spec.NominalWindow
 
 const _ spec.SmallSample = spec.NullValue
 
@@ -128,6 +187,9 @@ var _ = map[bool]bool{false: true, spec.NullsNaN == "nan": true}
 const _ spec.Nulls = spec.NullsUnion
 
 var _ = map[bool]bool{false: true, spec.NullsUnion == "union": true}
+var _ = spec.OAuth{TokenURL: *new(string), ClientID: *new(spec.Name), ClientSecret: *new(spec.Secret), Scope: *new(string), Audience: *new(string), CA: *new(string)}
+var _ func(*spec.OAuth) bool = (*spec.OAuth).IsZero
+var _ func(spec.OAuth) bool = spec.OAuth.IsZero
 
 const _ spec.Mechanism = spec.OAuthBearer
 
@@ -146,18 +208,34 @@ var _ = map[bool]bool{false: true, spec.OnErrorFail == "fail": true}
 const _ spec.OnError = spec.OnErrorSkip
 
 var _ = map[bool]bool{false: true, spec.OnErrorSkip == "skip": true}
-var _ = spec.Options{Timeout: *new(time.Duration), Memory: *new(uint64), Tags: *new([]string)}
+var _ = spec.Options{Timeout: *new(time.Duration), Memory: *new(uint64), Tags: *new([]string), Exclude: *new([]string), Tests: *new(bool)}
+
+const _ = spec.OwnTime
+
+var _ = map[bool]bool{false: true, spec.OwnTime == "$time": true}
 var _ func(string) (time.Duration, error) = spec.ParseDuration
 var _ func(string) (spec.Start, error) = spec.ParseStart
 var _ = spec.Partitioner(*new(string))
 var _ = *new(spec.Partitioner) == *new(spec.Partitioner)
-var _ = spec.Pipeline{Name: *new(string), Description: *new(string), Sources: *new([]spec.Source), Start: *new(spec.Start), GroupBy: *new([]string), Window: *new(spec.Window), Operations: *new([]string), Aggregates: *new([]spec.Named), MinSample: *new(int), SmallSample: *new(spec.SmallSample), Idle: *new(time.Duration), MaxFuture: *new(time.Duration), MaxReplay: *new(int64), MaxGroups: *new(int), MaxSamples: *new(int64), Late: *new(spec.Late), OnError: *new(spec.OnError), DeadLetters: *new(string), Shard: *new(spec.Shard), Partitioner: *new(spec.Partitioner), Sink: *new(spec.Sink)}
+var _ = spec.Pipeline{Name: *new(string), ID: *new(string), Description: *new(string), Sources: *new([]spec.Source), Start: *new(spec.Start), GroupBy: *new([]string), Series: *new([]string), MaxGap: *new(time.Duration), Window: *new(spec.Window), Rollups: *new([]spec.Rollup), Operations: *new([]string), Aggregates: *new([]spec.Named), MinSample: *new(int), SmallSample: *new(spec.SmallSample), Idle: *new(time.Duration), MaxFuture: *new(time.Duration), MaxReplay: *new(int64), MaxGroups: *new(int), MaxSamples: *new(int64), Late: *new(spec.Late), OnError: *new(spec.OnError), DeadLetters: *new(string), Shard: *new(spec.Shard), Partitioner: *new(spec.Partitioner), Sink: *new(spec.Sink)}
+var _ func(*spec.Pipeline) []spec.Source = (*spec.Pipeline).AllSources
+var _ func(spec.Pipeline) []spec.Source = spec.Pipeline.AllSources
 var _ func(*spec.Pipeline, string, int, string, ...any) spec.Error = (*spec.Pipeline).ErrorAt
 var _ func(spec.Pipeline, string, int, string, ...any) spec.Error = spec.Pipeline.ErrorAt
 var _ func(*spec.Pipeline, string, string, ...any) spec.Error = (*spec.Pipeline).Errorf
 var _ func(spec.Pipeline, string, string, ...any) spec.Error = spec.Pipeline.Errorf
+var _ func(*spec.Pipeline) string = (*spec.Pipeline).Identity
+var _ func(spec.Pipeline) string = spec.Pipeline.Identity
+var _ func(*spec.Pipeline) []string = (*spec.Pipeline).Keys
+var _ func(spec.Pipeline) []string = spec.Pipeline.Keys
 var _ func(*spec.Pipeline, string) spec.Position = (*spec.Pipeline).Pos
 var _ func(spec.Pipeline, string) spec.Position = spec.Pipeline.Pos
+var _ func(*spec.Pipeline) []spec.Pipeline = (*spec.Pipeline).Sizes
+var _ func(spec.Pipeline) []spec.Pipeline = spec.Pipeline.Sizes
+var _ func(*spec.Pipeline) (spec.Pipeline, spec.Pipeline) = (*spec.Pipeline).SpanReaders
+var _ func(spec.Pipeline) (spec.Pipeline, spec.Pipeline) = spec.Pipeline.SpanReaders
+var _ func(*spec.Pipeline, string) spec.Pipeline = (*spec.Pipeline).WithSink
+var _ func(spec.Pipeline, string) spec.Pipeline = spec.Pipeline.WithSink
 var _ func(*spec.Pipeline) string = (*spec.Pipeline).Written
 var _ func(spec.Pipeline) string = spec.Pipeline.Written
 
@@ -167,8 +245,9 @@ var _ = map[bool]bool{false: true, spec.Plain == "PLAIN": true}
 var _ = spec.Position{File: *new(string), Line: *new(int), Column: *new(int)}
 var _ func(*spec.Position) string = (*spec.Position).String
 var _ func(spec.Position) string = spec.Position.String
-var _ = spec.Registry{URL: *new(string), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret), Tenant: *new(spec.Tenant), TLS: *new(*spec.TLS)}
-var _ = spec.SASL{Mechanism: *new(spec.Mechanism), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret), Tenant: *new(spec.Tenant)}
+var _ = spec.Registry{URL: *new(string), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret), Tenant: *new(spec.Tenant), TLS: *new(*spec.TLS), OAuth: *new(spec.OAuth)}
+var _ = spec.Rollup{Name: *new(string), Size: *new(time.Duration), Unit: *new(spec.CalendarUnit), Sink: *new(string)}
+var _ = spec.SASL{Mechanism: *new(spec.Mechanism), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret), Tenant: *new(spec.Tenant), OAuth: *new(spec.OAuth), Region: *new(string), Keytab: *new(string), ServiceName: *new(string), KRB5Conf: *new(string)}
 
 const _ spec.Mechanism = spec.SCRAM256
 
@@ -177,6 +256,15 @@ var _ = map[bool]bool{false: true, spec.SCRAM256 == "SCRAM-SHA-256": true}
 const _ spec.Mechanism = spec.SCRAM512
 
 var _ = map[bool]bool{false: true, spec.SCRAM512 == "SCRAM-SHA-512": true}
+
+const _ spec.TimeScale = spec.ScaleTAI
+
+var _ = map[bool]bool{false: true, spec.ScaleTAI == "tai": true}
+
+const _ spec.TimeScale = spec.ScaleUTC
+
+var _ = map[bool]bool{false: true, spec.ScaleUTC == "utc": true}
+var _ = spec.SchemaFile{Path: *new(string), Message: *new(string), Content: *new([]byte), Imports: *new(map[string][]byte)}
 
 const _ spec.TimeUnit = spec.Seconds
 
@@ -197,18 +285,24 @@ const _ spec.Shard = spec.ShardSink
 
 var _ = map[bool]bool{false: true, spec.ShardSink == "sink": true}
 var _ = spec.Sink{Topic: *new(string), Partitions: *new(int), Replication: *new(int), Config: *new(map[string]string), Create: *new(bool), Name: *new(string), Namespace: *new(string), Nulls: *new(spec.Nulls), Format: *new(spec.Format)}
+var _ func(*spec.Sink) bool = (*spec.Sink).NeedsRegistry
+var _ func(spec.Sink) bool = spec.Sink.NeedsRegistry
 
 const _ = spec.SinkRegistry
 
 var _ = map[bool]bool{false: true, spec.SinkRegistry == "sink": true}
 var _ = spec.SmallSample(*new(string))
 var _ = *new(spec.SmallSample) == *new(spec.SmallSample)
-var _ = spec.Source{Path: *new(string), Topics: *new([]string), Regex: *new(string), Exclude: *new([]string), Where: *new(string), Fields: *new([]string), ExcludeFields: *new([]string), Map: *new(map[string]string), Derive: *new([]spec.Named), Time: *new(*spec.TimeField), Within: *new(string), Registry: *new(string), Format: *new(spec.Format)}
+var _ = spec.Source{Path: *new(string), Topics: *new([]string), Regex: *new(string), Exclude: *new([]string), Where: *new(string), Fields: *new([]string), ExcludeFields: *new([]string), Map: *new(map[string]string), Derive: *new([]spec.Named), Time: *new(*spec.TimeField), Within: *new(string), Registry: *new(string), Format: *new(spec.Format), Schema: *new(*spec.SchemaFile), Key: *new(spec.KeyType)}
+var _ func(*spec.Source) bool = (*spec.Source).NeedsRegistry
+var _ func(spec.Source) bool = spec.Source.NeedsRegistry
 
 const _ = spec.SourceRegistry
 
 var _ = map[bool]bool{false: true, spec.SourceRegistry == "source": true}
-var _ = spec.Spec{Kafka: *new(spec.Kafka), Registries: *new(map[string]spec.Registry), Pipelines: *new([]spec.Pipeline)}
+var _ = spec.Spans{From: *new(spec.Source), Start: *new(spec.TimeField), End: *new(spec.TimeField), Keep: *new([]string), Scale: *new(spec.TimeScale), Wait: *new(time.Duration), Overlap: *new(bool)}
+var _ func(*spec.Spans) string = (*spec.Spans).Topic
+var _ = spec.Spec{Kafka: *new(spec.Kafka), Registries: *new(map[string]spec.Registry), Pipelines: *new([]spec.Pipeline), UnusedTags: *new([]string), Tests: *new([]spec.Data)}
 var _ func(*spec.Spec, string) spec.Position = (*spec.Spec).Pos
 var _ = spec.Start{Kind: *new(spec.StartKind), Time: *new(time.Time), Ago: *new(time.Duration)}
 
@@ -233,13 +327,35 @@ var _ func(string, []string) string = spec.Suggest
 var _ = spec.TLS{CA: *new(string), Cert: *new(string), Key: *new(string), Password: *new(spec.Secret), ServerName: *new(string)}
 var _ = spec.Tenant{LogicalCluster: *new(string), IdentityPool: *new(string)}
 var _ = spec.TimeField{Field: *new(string), Unit: *new(spec.TimeUnit)}
+var _ = spec.TimeScale(*new(string))
+var _ = *new(spec.TimeScale) == *new(spec.TimeScale)
 var _ = spec.TimeUnit(*new(string))
 var _ = *new(spec.TimeUnit) == *new(spec.TimeUnit)
-var _ = spec.Window{Size: *new(time.Duration), Advance: *new(time.Duration), Grace: *new(time.Duration), Offset: *new(time.Duration)}
+
+const _ spec.CalendarUnit = spec.UnitMonth
+
+var _ = map[bool]bool{false: true, spec.UnitMonth == "mo": true}
+
+const _ spec.CalendarUnit = spec.UnitWeek
+
+var _ = map[bool]bool{false: true, spec.UnitWeek == "w": true}
+var _ = spec.Window{Size: *new(time.Duration), Advance: *new(time.Duration), Grace: *new(time.Duration), Offset: *new(time.Duration), Empty: *new(bool), Spans: *new(*spec.Spans), Session: *new(time.Duration), Max: *new(time.Duration), Unit: *new(spec.CalendarUnit), Timezone: *new(*time.Location)}
+var _ func(*spec.Window) iter.Seq2[int64, int64] = (*spec.Window).Clock
+var _ func(spec.Window) iter.Seq2[int64, int64] = spec.Window.Clock
+var _ func(*spec.Window) spec.WindowKind = (*spec.Window).Kind
+var _ func(spec.Window) spec.WindowKind = spec.Window.Kind
+var _ func(*spec.Window) string = (*spec.Window).Length
+var _ func(spec.Window) string = spec.Window.Length
+var _ func(*spec.Window) time.Duration = (*spec.Window).Longest
+var _ func(spec.Window) time.Duration = spec.Window.Longest
+var _ func(*spec.Window) int64 = (*spec.Window).Units
+var _ func(spec.Window) int64 = spec.Window.Units
+var _ = spec.WindowKind(*new(string))
+var _ = *new(spec.WindowKind) == *new(spec.WindowKind)
 var _ = connect.Backoff{Least: *new(time.Duration), Most: *new(time.Duration)}
 var _ func(*connect.Backoff) = (*connect.Backoff).Reset
 var _ func(*connect.Backoff, context.Context) = (*connect.Backoff).Sleep
-var _ = connect.Cluster{Brokers: *new([]string), TLS: *new(*spec.TLS), SASL: *new(*spec.SASL), Surroundings: *new(connect.Surroundings)}
+var _ = connect.Cluster{Brokers: *new([]string), TLS: *new(*spec.TLS), SASL: *new(*spec.SASL), Surroundings: *new(connect.Surroundings), ClientID: *new(string), Rack: *new(string)}
 var _ func(*connect.Cluster) error = (*connect.Cluster).Check
 var _ func(*connect.Cluster, error) error = (*connect.Cluster).Explain
 var _ func(*connect.Cluster) []kgo.Opt = (*connect.Cluster).Options
@@ -297,10 +413,20 @@ const _ functions.Argument = functions.AnythingOrNothing
 var _ = map[bool]bool{false: true, functions.AnythingOrNothing == 3: true}
 var _ = functions.Argument(*new(int))
 var _ = *new(functions.Argument) == *new(functions.Argument)
+var _ func(*functions.Argument) int = (*functions.Argument).Count
+var _ func(functions.Argument) int = functions.Argument.Count
 var _ func(*functions.Argument) string = (*functions.Argument).Missing
 var _ func(functions.Argument) string = functions.Argument.Missing
 var _ func(*functions.Argument) string = (*functions.Argument).String
 var _ func(functions.Argument) string = functions.Argument.String
+
+const _ functions.Kind = functions.Cardinality
+
+var _ = map[bool]bool{false: true, functions.Cardinality == 10: true}
+
+const _ functions.Kind = functions.Comoments
+
+var _ = map[bool]bool{false: true, functions.Comoments == 9: true}
 
 const _ functions.Argument = functions.Condition
 
@@ -310,9 +436,41 @@ const _ functions.Kind = functions.Conditions
 
 var _ = map[bool]bool{false: true, functions.Conditions == 1: true}
 
+const _ functions.Kind = functions.Counter
+
+var _ = map[bool]bool{false: true, functions.Counter == 12: true}
+var _ func(functions.Accumulator, functions.Decoder) = functions.Decode
+
+type functions_Decoder struct{}
+
+func (functions_Decoder) Count() int     { panic(0) }
+func (functions_Decoder) Float() float64 { panic(0) }
+func (functions_Decoder) Int() int64     { panic(0) }
+func (functions_Decoder) String() string { panic(0) }
+
+var _ functions.Decoder = functions_Decoder{}
+var _ func(functions.Decoder) int = functions.Decoder.Count
+var _ func(functions.Decoder) float64 = functions.Decoder.Float
+var _ func(functions.Decoder) int64 = functions.Decoder.Int
+var _ func(functions.Decoder) string = functions.Decoder.String
+
 const _ functions.Kind = functions.Distinct
 
 var _ = map[bool]bool{false: true, functions.Distinct == 5: true}
+var _ func(functions.Accumulator, functions.Encoder) = functions.Encode
+
+type functions_Encoder struct{}
+
+func (functions_Encoder) Count(int)     { panic(0) }
+func (functions_Encoder) Float(float64) { panic(0) }
+func (functions_Encoder) Int(int64)     { panic(0) }
+func (functions_Encoder) String(string) { panic(0) }
+
+var _ functions.Encoder = functions_Encoder{}
+var _ func(functions.Encoder, int) = functions.Encoder.Count
+var _ func(functions.Encoder, float64) = functions.Encoder.Float
+var _ func(functions.Encoder, int64) = functions.Encoder.Int
+var _ func(functions.Encoder, string) = functions.Encoder.String
 
 const _ functions.Kind = functions.Ends
 
@@ -321,6 +479,10 @@ var _ = map[bool]bool{false: true, functions.Ends == 6: true}
 const _ functions.Kind = functions.Extent
 
 var _ = map[bool]bool{false: true, functions.Extent == 3: true}
+
+const _ functions.Kind = functions.ExtentBy
+
+var _ = map[bool]bool{false: true, functions.ExtentBy == 8: true}
 var _ func() []functions.Family = functions.Families
 var _ = functions.Family{Name: *new(string), Functions: *new([]functions.Function)}
 var _ = functions.Few{}
@@ -330,9 +492,17 @@ var _ func(*functions.Few, int) int = (*functions.Few).Count
 const _ = functions.FewColumns
 
 var _ = map[bool]bool{false: true, functions.FewColumns == 16: true}
-var _ = functions.Function{Name: *new(string), Doc: *new(string), Formula: *new(string), Empty: *new(string), Source: *new(string), Example: *new(string), Unit: *new(functions.Unit), Takes: *new(functions.Argument), Operation: *new(bool), Params: *new([]functions.Param), Kind: *new(functions.Kind), TextKind: *new(functions.Kind), Value: *new(func(functions.Accumulator) (float64, bool)), With: *new(func(params []functions.Literal) (func(functions.Accumulator) (float64, bool), error))}
+var _ = functions.Function{Name: *new(string), Doc: *new(string), Formula: *new(string), Empty: *new(string), Source: *new(string), Example: *new(string), Unit: *new(functions.Unit), Takes: *new(functions.Argument), Operation: *new(bool), FirstValue: *new(bool), Params: *new([]functions.Param), Kind: *new(functions.Kind), TextKind: *new(functions.Kind), Value: *new(func(functions.Accumulator) (float64, bool)), Text: *new(func(functions.Accumulator) []byte), OfWindow: *new(func(start int64, end int64) float64), OfTotal: *new(func(*functions.Total) (float64, bool)), With: *new(func(params []functions.Literal) (func(functions.Accumulator) (float64, bool), error))}
 var _ func(*functions.Function) string = (*functions.Function).Signature
 var _ func(functions.Function) string = functions.Function.Signature
+
+const _ functions.Kind = functions.Gauge
+
+var _ = map[bool]bool{false: true, functions.Gauge == 13: true}
+
+const _ functions.Kind = functions.Held
+
+var _ = map[bool]bool{false: true, functions.Held == 14: true}
 
 type functions_Keeper struct{}
 
@@ -344,6 +514,8 @@ var _ func(functions.Keeper) = functions.Keeper.Free
 var _ func(functions.Keeper) int = functions.Keeper.Room
 var _ = functions.Kind(*new(int))
 var _ = *new(functions.Kind) == *new(functions.Kind)
+var _ func(*functions.Kind) bool = (*functions.Kind).Carried
+var _ func(functions.Kind) bool = functions.Kind.Carried
 var _ = functions.Literal{Number: *new(float64), Text: *new(string), IsText: *new(bool)}
 var _ func(string) (functions.Function, bool) = functions.Lookup
 var _ func(functions.Kind, int) []functions.Accumulator = functions.Make
@@ -359,6 +531,10 @@ const _ functions.Unit = functions.NoUnit
 
 var _ = map[bool]bool{false: true, functions.NoUnit == 2: true}
 
+const _ functions.Argument = functions.Nothing
+
+var _ = map[bool]bool{false: true, functions.Nothing == 7: true}
+
 const _ functions.Argument = functions.Numbers
 
 var _ = map[bool]bool{false: true, functions.Numbers == 0: true}
@@ -366,6 +542,11 @@ var _ func() []string = functions.Operations
 var _ = functions.Param{Name: *new(string), Doc: *new(string), Want: *new(string), Optional: *new(bool)}
 var _ = functions.ParamError{Index: *new(int), Msg: *new(string)}
 var _ func(*functions.ParamError) string = (*functions.ParamError).Error
+
+const _ functions.Unit = functions.PerSecondUnit
+
+var _ = map[bool]bool{false: true, functions.PerSecondUnit == 4: true}
+var _ = functions.Point{Time: *new(int64), Value: *new(float64)}
 var _ func(int64) float64 = functions.Rest[int64]
 var _ func(uint64) float64 = functions.Rest[uint64]
 
@@ -382,6 +563,20 @@ var _ func(functions.RestAccumulator, []float64, []float64) = functions.RestAccu
 var _ func(functions.RestAccumulator, functions.Accumulator) = functions.RestAccumulator.Merge
 var _ func(functions.RestAccumulator) = functions.RestAccumulator.Reset
 
+type functions_RowAccumulator struct{}
+
+func (functions_RowAccumulator) Add([]int64, []float64)      { panic(0) }
+func (functions_RowAccumulator) AddRows(*functions.Rows)     { panic(0) }
+func (functions_RowAccumulator) Merge(functions.Accumulator) { panic(0) }
+func (functions_RowAccumulator) Reset()                      { panic(0) }
+
+var _ functions.RowAccumulator = functions_RowAccumulator{}
+var _ func(functions.RowAccumulator, []int64, []float64) = functions.RowAccumulator.Add
+var _ func(functions.RowAccumulator, *functions.Rows) = functions.RowAccumulator.AddRows
+var _ func(functions.RowAccumulator, functions.Accumulator) = functions.RowAccumulator.Merge
+var _ func(functions.RowAccumulator) = functions.RowAccumulator.Reset
+var _ = functions.Rows{Times: *new([]int64), X: *new([]float64), Strings: *new([][]byte), Y: *new([]float64), XRests: *new([]float64), YRests: *new([]float64)}
+
 const _ functions.Unit = functions.SameUnit
 
 var _ = map[bool]bool{false: true, functions.SameUnit == 0: true}
@@ -397,6 +592,7 @@ var _ = map[bool]bool{false: true, functions.SecondsUnit == 3: true}
 const _ functions.Kind = functions.Sketch
 
 var _ = map[bool]bool{false: true, functions.Sketch == 7: true}
+var _ func([]functions.Point) = functions.SortPoints
 
 const _ functions.Unit = functions.SquaredUnit
 
@@ -418,15 +614,63 @@ var _ func(functions.TextAccumulator, []int64, []float64) = functions.TextAccumu
 var _ func(functions.TextAccumulator, [][]byte) = functions.TextAccumulator.AddTexts
 var _ func(functions.TextAccumulator, functions.Accumulator) = functions.TextAccumulator.Merge
 var _ func(functions.TextAccumulator) = functions.TextAccumulator.Reset
+
+const _ functions.Kind = functions.TextEnds
+
+var _ = map[bool]bool{false: true, functions.TextEnds == 11: true}
+
+const _ functions.Unit = functions.TimesSecondsUnit
+
+var _ = map[bool]bool{false: true, functions.TimesSecondsUnit == 5: true}
+var _ = functions.Total{Kind: *new(functions.Kind), Start: *new(int64), End: *new(int64), MaxGap: *new(int64), Resets: *new(int64)}
+var _ func(*functions.Total, []functions.Point) = (*functions.Total).Add
+var _ func(*functions.Total) = (*functions.Total).Reset
+
+type functions_Track struct{}
+
+func (functions_Track) Add([]int64, []float64)      { panic(0) }
+func (functions_Track) Free()                       { panic(0) }
+func (functions_Track) Kept() int64                 { panic(0) }
+func (functions_Track) Merge(functions.Accumulator) { panic(0) }
+func (functions_Track) Points() []functions.Point   { panic(0) }
+func (functions_Track) Reset()                      { panic(0) }
+func (functions_Track) Room() int                   { panic(0) }
+func (functions_Track) SetMaxGap(int64)             { panic(0) }
+
+var _ functions.Track = functions_Track{}
+var _ func(functions.Track, []int64, []float64) = functions.Track.Add
+var _ func(functions.Track) = functions.Track.Free
+var _ func(functions.Track) int64 = functions.Track.Kept
+var _ func(functions.Track, functions.Accumulator) = functions.Track.Merge
+var _ func(functions.Track) []functions.Point = functions.Track.Points
+var _ func(functions.Track) = functions.Track.Reset
+var _ func(functions.Track) int = functions.Track.Room
+var _ func(functions.Track, int64) = functions.Track.SetMaxGap
+
+const _ functions.Argument = functions.TwoNumbers
+
+var _ = map[bool]bool{false: true, functions.TwoNumbers == 6: true}
 var _ = functions.Unit(*new(int))
 var _ = *new(functions.Unit) == *new(functions.Unit)
 var _ func(*functions.Unit) string = (*functions.Unit).String
 var _ func(functions.Unit) string = functions.Unit.String
+
+const _ functions.Argument = functions.ValueAndNumber
+
+var _ = map[bool]bool{false: true, functions.ValueAndNumber == 5: true}
+
+const _ functions.Argument = functions.Values
+
+var _ = map[bool]bool{false: true, functions.Values == 4: true}
 var _ func([]byte, int32, ...float64) []byte = codec.AppendDoubles
 var _ func([]byte, int32) []byte = codec.AppendHeader
 var _ func([]byte, int32) ([]byte, bool) = codec.BodyOf
 var _ func(*codec.Schema, *codec.Schema) error = codec.Compatible
 var _ func(*codec.Schema, []pipeline.Column) (*codec.Decoder, error) = codec.CompileDecoder
+
+const _ = codec.DecimalAdvice
+
+var _ = map[bool]bool{false: true, codec.DecimalAdvice == "Kafka Connect writes decimals in base64: set decimal.handling.mode=double in Debezium, or decimal.format=NUMERIC in the JsonConverter of another connector, or use Avro": true}
 var _ = codec.Decoder{}
 var _ func(*codec.Decoder, []byte, int, *pipeline.Batch) error = (*codec.Decoder).Decode
 var _ func(*codec.Decoder, [][]byte, int, *pipeline.Batch) (int, error) = (*codec.Decoder).DecodeRun
@@ -445,9 +689,13 @@ var _ func(*codec.Forms, pipeline.Form) bool = (*codec.Forms).Has
 var _ func(codec.Forms, pipeline.Form) bool = codec.Forms.Has
 var _ func([]byte) (int32, []byte, error) = codec.Header
 var _ = codec.JSONDecoder{}
+var _ func(*codec.JSONDecoder, int, int, *pipeline.Batch) error = (*codec.JSONDecoder).DecodeRow
 var _ func(*codec.JSONDecoder, [][]byte, int, *pipeline.Batch) (int, error) = (*codec.JSONDecoder).DecodeRun
+var _ func(*codec.JSONDecoder, []byte, []int) []byte = (*codec.JSONDecoder).Only
+var _ func(*codec.JSONDecoder, []byte) (int, error) = (*codec.JSONDecoder).Split
 var _ = codec.JSONEncoder{}
 var _ func(*codec.JSONEncoder, []byte, *pipeline.Result) []byte = (*codec.JSONEncoder).Append
+var _ = codec.JSONLeaves
 
 const _ = codec.MaxFields
 
@@ -481,19 +729,37 @@ var _ func([]byte) ([]byte, error) = codec.PlainBody
 var _ = codec.Schema{}
 var _ func(*codec.Schema, string) bool = (*codec.Schema).Aliased
 var _ func(*codec.Schema) []codec.FieldInfo = (*codec.Schema).All
+var _ func(*codec.Schema, []string) bool = (*codec.Schema).AreTimes
 var _ func(*codec.Schema) *codec.Schema = (*codec.Schema).AsRecord
+var _ func(*codec.Schema) string = (*codec.Schema).Base
 var _ func(*codec.Schema, map[string]string) *codec.Schema = (*codec.Schema).Called
+var _ = (*codec.Schema).Compile
+var _ = (*codec.Schema).Encoding
 var _ func(*codec.Schema, string) ([]pipeline.Field, error) = (*codec.Schema).Expand
+var _ func(*codec.Schema, *codec.Schema, string) (string, bool) = (*codec.Schema).Fallback
 var _ func(*codec.Schema, string) (codec.FieldInfo, bool, error) = (*codec.Schema).Field
 var _ func(*codec.Schema) []pipeline.Field = (*codec.Schema).Fields
+var _ func(*codec.Schema, string) bool = (*codec.Schema).HasDefault
+var _ func(*codec.Schema) bool = (*codec.Schema).HasMessages
+var _ func(*codec.Schema) bool = (*codec.Schema).HasRows
+var _ func(*codec.Schema) bool = (*codec.Schema).IsBytes
+var _ func(*codec.Schema, string) bool = (*codec.Schema).IsConnectTime
+var _ = (*codec.Schema).Leaves
+var _ func(*codec.Schema, []byte) (*codec.Schema, []byte, error) = (*codec.Schema).Message
 var _ func(*codec.Schema) []string = (*codec.Schema).Names
 var _ func(*codec.Schema, string) (pipeline.Field, bool) = (*codec.Schema).Number
 var _ func(*codec.Schema, string) []string = (*codec.Schema).Offer
+var _ func(*codec.Schema) []string = (*codec.Schema).References
+var _ = (*codec.Schema).Root
 var _ func(*codec.Schema) string = (*codec.Schema).Text
+var _ func(*codec.Schema, []byte) (any, error) = (*codec.Schema).Value
+var _ = (*codec.Schema).Want
 var _ func(*codec.Schema, string) (*codec.Schema, error) = (*codec.Schema).Within
 var _ func(string, spec.Sink, pipeline.Output) (*codec.Schema, error) = codec.SinkSchema
+var _ func([]byte) []byte = codec.StrictJSON
 var _ func(float64, string) (int64, error) = codec.TimeOfNumber
 var _ func([]byte) (int64, error) = codec.TimeOfText
+var _ func(pipeline.GroupValue, string) (int64, error) = codec.TimeOfValue
 
 const _ expression.Type = expression.Any
 
@@ -502,10 +768,13 @@ var _ = map[bool]bool{false: true, expression.Any == 0: true}
 const _ expression.Type = expression.Boolean
 
 var _ = map[bool]bool{false: true, expression.Boolean == 2: true}
-var _ = expression.Call{Function: *new(functions.Function), Arg: *new(*expression.Tree), Value: *new(func(functions.Accumulator) (float64, bool)), Key: *new(string), ArgKey: *new(string), Offset: *new(int)}
+var _ = expression.Call{Function: *new(functions.Function), Arg: *new(*expression.Tree), Y: *new(*expression.Call), Value: *new(func(functions.Accumulator) (float64, bool)), Key: *new(string), ArgKey: *new(string), Offset: *new(int)}
 var _ func(*expression.Call, expression.Scope) (*expression.Checked, error) = (*expression.Call).Check
+var _ func(*expression.Call, expression.Scope, expression.Type) (*expression.Checked, error) = (*expression.Call).Infer
 var _ = expression.Checked{Type: *new(expression.Type), Reads: *new([]expression.Read)}
 var _ func(*expression.Checked, func(expression.Read) int, expression.Options) *expression.Expression = (*expression.Checked).Compile
+var _ func(*expression.Checked) bool = (*expression.Checked).HasParts
+var _ func(*expression.Checked) *expression.Checked = (*expression.Checked).Lenient
 var _ = expression.Error{Offset: *new(int), Msg: *new(string)}
 var _ func(*expression.Error) string = (*expression.Error).Error
 var _ = expression.Errors(*new([]*expression.Error))
@@ -520,6 +789,10 @@ var _ = expression.Expression{}
 var _ func(*expression.Expression) string = (*expression.Expression).Backend
 var _ func(*expression.Expression) *expression.Evaluator = (*expression.Expression).NewEvaluator
 var _ func(*expression.Expression) expression.Type = (*expression.Expression).Type
+
+const _ expression.Type = expression.Float
+
+var _ = map[bool]bool{false: true, expression.Float == 9: true}
 var _ = expression.Input{Rows: *new(int), Numbers: *new([][]float64), Texts: *new([][][]byte)}
 
 const _ expression.Type = expression.Number
@@ -529,7 +802,11 @@ var _ = expression.Options{VM: *new(bool)}
 var _ func(string) (*expression.Tree, error) = expression.Parse
 var _ func(string) (*expression.Tree, []*expression.Call, error) = expression.ParseAggregates
 var _ func(string) (float64, bool) = expression.Percentile
-var _ = expression.Read{Name: *new(string), Call: *new(int), Type: *new(expression.Type), Open: *new(bool), Offset: *new(int)}
+
+const _ expression.Type = expression.Presence
+
+var _ = map[bool]bool{false: true, expression.Presence == 7: true}
+var _ = expression.Read{Name: *new(string), Call: *new(int), Type: *new(expression.Type), Open: *new(bool), Guarded: *new(bool), Offset: *new(int)}
 
 const _ expression.Type = expression.Rest
 
@@ -537,6 +814,10 @@ var _ = map[bool]bool{false: true, expression.Rest == 4: true}
 var _ = expression.Scalar{Signature: *new(string), Doc: *new(string)}
 var _ func() []expression.Scalar = expression.Scalars
 var _ = expression.Scope(*new(func(name string) (expression.Type, bool)))
+
+const _ expression.Type = expression.Seconds
+
+var _ = map[bool]bool{false: true, expression.Seconds == 8: true}
 var _ func(string, []string) string = expression.Suggest
 
 const _ expression.Type = expression.Text
@@ -545,7 +826,9 @@ var _ = map[bool]bool{false: true, expression.Text == 3: true}
 var _ = expression.Tree{}
 var _ func(*expression.Tree, expression.Scope, expression.Type) (*expression.Checked, error) = (*expression.Tree).Check
 var _ func(*expression.Tree, expression.Scope) *expression.Checked = (*expression.Tree).CheckRests
+var _ func(*expression.Tree, expression.Scope, expression.Type) (*expression.Checked, error) = (*expression.Tree).Derive
 var _ func(*expression.Tree) (string, bool) = (*expression.Tree).Field
+var _ func(*expression.Tree, expression.Scope, expression.Type) (*expression.Checked, error) = (*expression.Tree).Infer
 var _ func(*expression.Tree) []expression.Read = (*expression.Tree).Names
 var _ func(*expression.Tree) string = (*expression.Tree).String
 var _ = expression.Type(*new(uint8))
@@ -553,11 +836,15 @@ var _ = *new(expression.Type) == *new(expression.Type)
 var _ func(*expression.Type) string = (*expression.Type).String
 var _ func(expression.Type) string = expression.Type.String
 
+const _ expression.Type = expression.Value
+
+var _ = map[bool]bool{false: true, expression.Value == 6: true}
+
 const _ expression.Type = expression.Whole
 
 var _ = map[bool]bool{false: true, expression.Whole == 5: true}
 var _ = pipeline.Accumulated{Of: *new(string), Readers: *new([][]string), Backends: *new([]string)}
-var _ = pipeline.Aggregate{Name: *new(string), Text: *new(string), Units: *new(string)}
+var _ = pipeline.Aggregate{Name: *new(string), Text: *new(string), Units: *new(string), Strings: *new(bool), Numbers: *new(bool)}
 var _ func([]byte, bool) []byte = pipeline.AppendKeyBoolean
 var _ func([]byte, int64) []byte = pipeline.AppendKeyInteger
 var _ func([]byte, float64) []byte = pipeline.AppendKeyNumber
@@ -566,19 +853,27 @@ var _ func([]byte, []byte) []byte = pipeline.AppendKeyText[[]byte]
 var _ = pipeline.Assigned{Positions: *new([]pipeline.Position), Counts: *new(map[string]int32)}
 var _ = pipeline.Assignment{Members: *new(map[string][]pipeline.Partition), Counts: *new(map[string]int32), Version: *new(string)}
 var _ func(string) string = pipeline.AvroName
-var _ = pipeline.BadRecord{Offset: *new(int64), LeftOut: *new(bool), Reason: *new(string), Unknown: *new(bool), Schema: *new(int32), Record: *new(any)}
+var _ = pipeline.BadRecord{Offset: *new(int64), LeftOut: *new(bool), Kind: new(pipeline.BadRecord).Kind, Reason: *new(string), Unknown: *new(bool), Schema: *new(int32), Record: *new(any), Objects: *new(int), Deleted: *new(int)}
+var _ func(*pipeline.BadRecord, error) = (*pipeline.BadRecord).Classify
 var _ func(*pipeline.BadRecord) string = (*pipeline.BadRecord).OtherUnit
+var _ func(*pipeline.BadRecord) int = (*pipeline.BadRecord).Rows
 var _ func(func(pipeline.Partition) string, []pipeline.Member, map[string]int32) pipeline.Assignment = pipeline.Balance
-var _ = pipeline.Batch{Partition: *new(pipeline.Partition), Offsets: *new([]int64), Times: *new([]int64), Schemas: *new([]int32), Bad: *new([]pipeline.BadRecord), Next: *new(int64), Epoch: *new(int32), Several: *new(bool), End: *new(pipeline.End), Numbers: *new([][]float64), Texts: *new([][][]byte), Arena: *new([]byte), Fields: *new([]pipeline.Field), Record: *new(func(row int) any)}
+var _ = pipeline.Batch{Partition: *new(pipeline.Partition), Offsets: *new([]int64), Times: *new([]int64), Schemas: *new([]int32), Bad: *new([]pipeline.BadRecord), Next: *new(int64), Epoch: *new(int32), Several: *new(bool), End: *new(pipeline.End), Numbers: *new([][]float64), Texts: *new([][][]byte), Arena: *new([]byte), Fields: *new([]pipeline.Field), Record: *new(func(row int) any), Tombstones: *new([]int64), Multi: *new([]pipeline.MultiRow), Part: *new(func(rows []int) any), Leading: *new([]int), Floor: *new(*int64)}
+var _ func(*pipeline.Batch, int64) (int64, int64, int64) = (*pipeline.Batch).Count
 var _ func(*pipeline.Batch, int) int64 = (*pipeline.Batch).Further
+var _ func(*pipeline.Batch, int) (pipeline.MultiRow, int) = (*pipeline.Batch).RecordAt
 
 const _ pipeline.Form = pipeline.Boolean
 
 var _ = map[bool]bool{false: true, pipeline.Boolean == 1: true}
 var _ = pipeline.Bounds{Start: *new(int64), End: *new(pipeline.End)}
-var _ = pipeline.Checkpoint{Fingerprint: *new(pipeline.Fingerprint), Replay: *new(int64), Largest: *new(int64), Delay: *new(int64), Topic: *new(pipeline.TopicMark), Closed: *new(int64), Skipped: *new(int64), Ticks: *new([]pipeline.Tick), Unknown: *new([]pipeline.Unknown), Forgotten: *new(int64)}
+var _ = pipeline.Checkpoint{Fingerprint: *new(pipeline.Fingerprint), Replay: *new(int64), Largest: *new(int64), Delay: *new(int64), Topic: *new(pipeline.TopicMark), Closed: *new(int64), Skipped: *new(int64), Ticks: *new([]pipeline.Tick), Unknown: *new([]pipeline.Unknown), Forgotten: *new(int64), HistoryAge: *new(int64), Leads: new(pipeline.Checkpoint).Leads, Strict: *new(bool), Start: new(pipeline.Checkpoint).Start, Settings: new(pipeline.Checkpoint).Settings, Sections: new(pipeline.Checkpoint).Sections}
+var _ = (*pipeline.Checkpoint).Carried
 var _ func(*pipeline.Checkpoint, int64) string = (*pipeline.Checkpoint).Encode
 var _ func(pipeline.Checkpoint, int64) string = pipeline.Checkpoint.Encode
+var _ = (*pipeline.Checkpoint).Rollups
+var _ = (*pipeline.Checkpoint).Snapshot
+var _ = (*pipeline.Checkpoint).Spans
 
 type pipeline_Client struct{}
 
@@ -589,35 +884,58 @@ var _ pipeline.Client = pipeline_Client{}
 var _ func(pipeline.Client, *pipeline.Commit) (bool, error) = pipeline.Client.Commit
 var _ func(pipeline.Client, pipeline.Request) (pipeline.Fetch, error) = pipeline.Client.Poll
 var _ = pipeline.Column{Path: *new(string), Form: *new(pipeline.Form), Slot: *new(int), Unit: *new(string), Optional: *new(bool)}
-var _ = pipeline.Commit{Generation: *new(int64), Results: *new([]pipeline.Result), DeadLetters: *new([]pipeline.DeadLetter), Offsets: *new([]pipeline.Offset)}
+var _ = pipeline.Commit{Generation: *new(int64), Results: *new([]pipeline.Result), DeadLetters: *new([]pipeline.DeadLetter), Offsets: *new([]pipeline.Offset), State: new(pipeline.Commit).State, Unlisted: *new(int), NextPage: *new(func() []pipeline.Result)}
 var _ = pipeline.Committed{Offset: *new(int64), Epoch: *new(int32), Metadata: *new(string), Topic: *new(pipeline.TopicMark)}
 var _ func(spec.Pipeline, pipeline.Options) (*pipeline.Plan, error) = pipeline.Compile
-var _ = pipeline.Counts{Aggregated: *new(int64), Filtered: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Other: *new(int64), Further: *new(int64), LatePartial: *new(int64)}
+var _ = pipeline.Counts{Aggregated: *new(int64), Filtered: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Other: *new(int64), Further: *new(int64), LatePartial: *new(int64), Deleted: *new(int64), Outside: *new(int64), Tombstones: *new(int64), Early: *new(int64), Extra: *new(pipeline.Fates)}
 var _ func(*pipeline.Counts, pipeline.Counts) = (*pipeline.Counts).Add
 var _ func(*pipeline.Counts) int64 = (*pipeline.Counts).Offsets
 var _ func(pipeline.Counts) int64 = pipeline.Counts.Offsets
+var _ func(*pipeline.Counts) pipeline.Fates = (*pipeline.Counts).Records
+var _ func(pipeline.Counts) pipeline.Fates = pipeline.Counts.Records
+var _ func(*pipeline.Counts) pipeline.Fates = (*pipeline.Counts).Rows
+var _ func(pipeline.Counts) pipeline.Fates = pipeline.Counts.Rows
 var _ = pipeline.DeadLetter{Partition: *new(pipeline.Partition), Offset: *new(int64), Reason: *new(string), Record: *new(any)}
 var _ func(string, int64) (pipeline.Checkpoint, error) = pipeline.DecodeCheckpoint
 var _ func(string, []string) string = pipeline.DidYouMean
 var _ = pipeline.End{Stable: *new(int64), High: *new(int64), Asked: *new(int64)}
+
+const _ pipeline.Form = pipeline.Entries
+
+var _ = map[bool]bool{false: true, pipeline.Entries == 9: true}
 var _ *(error) = &pipeline.ErrEarly
 var _ *(error) = &pipeline.ErrTorn
-var _ = pipeline.Fetch{Now: *new(int64), Generation: *new(int64), Busy: *new(bool), Most: *new(int), Events: *new([]pipeline.Event), Ends: *new(map[pipeline.Partition]pipeline.End), Batches: *new([]pipeline.Batch)}
+var _ = pipeline.Fates{Aggregated: *new(int64), Filtered: *new(int64), Deleted: *new(int64), Outside: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Tombstones: *new(int64), Other: *new(int64), LatePartial: *new(int64)}
+var _ func(*pipeline.Fates) int64 = (*pipeline.Fates).Sum
+var _ func(pipeline.Fates) int64 = pipeline.Fates.Sum
+var _ = pipeline.Fetch{Now: *new(int64), Generation: *new(int64), Busy: *new(bool), Most: *new(int), Events: *new([]pipeline.Event), Ends: *new(map[pipeline.Partition]pipeline.End), Batches: *new([]pipeline.Batch), Saves: *new(bool), Saved: new(pipeline.Fetch).Saved, Spans: new(pipeline.Fetch).Spans, State: new(pipeline.Fetch).State}
 var _ = pipeline.Field{Path: *new(string), Name: *new(string), Doc: *new(string), Units: *new(string), Description: *new(string), Slot: *new(int), Rests: *new(int), Input: *new(int)}
 var _ uint32 = new(pipeline.Fingerprint)[0]
 var _ func(*pipeline.Fingerprint, pipeline.Fingerprint) []string = (*pipeline.Fingerprint).Changed
 var _ func(pipeline.Fingerprint, pipeline.Fingerprint) []string = pipeline.Fingerprint.Changed
+var _ func(*pipeline.Fingerprint, string) uint64 = (*pipeline.Fingerprint).SnapshotLabel
+var _ func(pipeline.Fingerprint, string) uint64 = pipeline.Fingerprint.SnapshotLabel
 var _ func(*pipeline.Fingerprint) string = (*pipeline.Fingerprint).String
 var _ func(pipeline.Fingerprint) string = pipeline.Fingerprint.String
+var _ func(*pipeline.Fingerprint, spec.Pipeline) pipeline.Fingerprint = (*pipeline.Fingerprint).WithRollups
+var _ func(pipeline.Fingerprint, spec.Pipeline) pipeline.Fingerprint = pipeline.Fingerprint.WithRollups
 var _ = pipeline.Form(*new(uint8))
 var _ = *new(pipeline.Form) == *new(pipeline.Form)
-var _ = pipeline.GroupField{Name: *new(string), Types: *new([]pipeline.KeyType), Doc: *new(string), Units: *new(string), Description: *new(string)}
+var _ func(*pipeline.Form) bool = (*pipeline.Form).InTexts
+var _ func(pipeline.Form) bool = pipeline.Form.InTexts
+var _ func(*pipeline.Form) bool = (*pipeline.Form).IsGroupValue
+var _ func(pipeline.Form) bool = pipeline.Form.IsGroupValue
+var _ = pipeline.GroupField{Name: *new(string), Types: *new([]pipeline.KeyType), Entries: *new(bool), Doc: *new(string), Units: *new(string), Description: *new(string)}
 var _ func([]pipeline.GroupValue) []byte = pipeline.GroupKey
 var _ = pipeline.GroupValue(*new([]byte))
 var _ func(*pipeline.GroupValue, []byte) []byte = (*pipeline.GroupValue).AppendJSON
 var _ func(pipeline.GroupValue, []byte) []byte = pipeline.GroupValue.AppendJSON
+var _ func(*pipeline.GroupValue, []byte) []byte = (*pipeline.GroupValue).AppendString
+var _ func(pipeline.GroupValue, []byte) []byte = pipeline.GroupValue.AppendString
 var _ func(*pipeline.GroupValue) bool = (*pipeline.GroupValue).Boolean
 var _ func(pipeline.GroupValue) bool = pipeline.GroupValue.Boolean
+var _ func(*pipeline.GroupValue) iter.Seq2[[]byte, pipeline.GroupValue] = (*pipeline.GroupValue).Entries
+var _ func(pipeline.GroupValue) iter.Seq2[[]byte, pipeline.GroupValue] = pipeline.GroupValue.Entries
 var _ func(*pipeline.GroupValue) int64 = (*pipeline.GroupValue).Integer
 var _ func(pipeline.GroupValue) int64 = pipeline.GroupValue.Integer
 var _ func(*pipeline.GroupValue) float64 = (*pipeline.GroupValue).Number
@@ -656,6 +974,9 @@ var _ = *new(pipeline.KeyType) == *new(pipeline.KeyType)
 var _ = pipeline.Layout{Columns: *new([]pipeline.Column), Numbers: *new(int), Texts: *new(int), Fields: *new([]pipeline.Field), Groups: *new([]pipeline.GroupField)}
 var _ func(*pipeline.Layout, pipeline.Field) error = (*pipeline.Layout).Add
 var _ func(*pipeline.Layout, pipeline.Field, []pipeline.KeyType) bool = (*pipeline.Layout).Group
+var _ func(*pipeline.Layout, []pipeline.Field) error = (*pipeline.Layout).Remember
+var _ func(*pipeline.Layout, []byte) ([]int, error) = (*pipeline.Layout).Restore
+var _ func(*pipeline.Layout) []byte = (*pipeline.Layout).Stored
 
 type pipeline_Log struct{}
 
@@ -671,12 +992,14 @@ var _ pipeline.Log = pipeline_Log{}
 var _ func(pipeline.Log, []pipeline.Partition, int64) (map[pipeline.Partition]pipeline.TimedOffset, error) = pipeline.Log.AtTime
 var _ func(pipeline.Log, []pipeline.Partition) (map[pipeline.Partition]pipeline.Bounds, error) = pipeline.Log.Bounds
 var _ func(pipeline.Log, []pipeline.Partition) (map[pipeline.Partition]int64, error) = pipeline.Log.Newest
-var _ = pipeline.Loss{Records: *new(int64), Example: *new(pipeline.DeadLetter)}
+var _ = pipeline.Loss{Records: *new(int64), Rows: *new(int64), Example: *new(pipeline.DeadLetter)}
 var _ func(*pipeline.Loss) int64 = (*pipeline.Loss).Grace
+var _ func(*pipeline.Loss) (int64, bool) = (*pipeline.Loss).Silence
 var _ pipeline.Loss = new(pipeline.Losses)[0]
 var _ func(*pipeline.Losses, *pipeline.Losses) = (*pipeline.Losses).Add
 var _ = pipeline.Lost{Partitions: *new([]pipeline.Partition)}
 var _ = pipeline.Member{ID: *new(string), Topics: *new([]string), Owned: *new([]pipeline.Partition), Generation: *new(int32), Counts: *new(map[string]int32), Version: *new(string), Loaded: *new(int64), Worker: *new(string), Rank: *new(int)}
+var _ = pipeline.MultiRow{Offset: *new(int64), Numbers: *new([]int32), Filtered: *new(int), Deleted: *new(int)}
 var _ = pipeline.NamedField{Path: *new(string), Form: *new(pipeline.Form), Shared: *new(bool)}
 var _ func(*pipeline.Plan, pipeline.Client, bool) *pipeline.Worker = pipeline.NewWorker
 
@@ -702,7 +1025,7 @@ var _ func(pipeline.Numbers, string) (pipeline.Field, bool) = pipeline.Numbers.N
 var _ func(pipeline.Numbers, string) []string = pipeline.Numbers.Offer
 var _ = pipeline.Offset{Partition: *new(pipeline.Partition), At: *new(int64), Epoch: *new(int32), Metadata: *new(string)}
 var _ = pipeline.Options{VM: *new(bool), Results: *new(int), Offsets: *new(int), Cells: *new(int)}
-var _ = pipeline.Origin{Start: *new(spec.Start), Now: *new(int64), Present: *new(map[pipeline.Partition]bool), AcceptOffsets: *new(bool), Written: *new(map[string]int64), Stops: *new(map[pipeline.Partition]int64), UntilEnd: *new(bool)}
+var _ = pipeline.Origin{Start: *new(spec.Start), Now: *new(int64), Present: *new(map[pipeline.Partition]bool), AcceptOffsets: *new(bool), Written: *new(map[string]int64), Stops: *new(map[pipeline.Partition]int64), UntilEnd: *new(bool), Retention: *new(func(topic string) int64), State: new(pipeline.Origin).State}
 
 const _ = pipeline.Outer
 
@@ -713,7 +1036,7 @@ var _ func(string) (pipeline.Fingerprint, error) = pipeline.ParseFingerprint
 var _ = pipeline.Partition{Topic: *new(string), ID: *new(int32)}
 var _ func(*pipeline.Partition, pipeline.Partition) int = (*pipeline.Partition).Compare
 var _ func(pipeline.Partition, pipeline.Partition) int = pipeline.Partition.Compare
-var _ = pipeline.PartitionStatus{Partition: *new(pipeline.Partition), Committed: *new(int64), Applied: *new(int64), Replay: *new(int64), Largest: *new(int64), Watermark: *new(int64), Delay: *new(int64), Active: *new(int64), End: *new(pipeline.End), Stop: *new(int64), Idle: *new(bool), Paused: *new(bool), Asks: *new(bool)}
+var _ = pipeline.PartitionStatus{Partition: *new(pipeline.Partition), Committed: *new(int64), Applied: *new(int64), Replay: *new(int64), Largest: *new(int64), Watermark: *new(int64), Delay: *new(int64), Active: *new(int64), End: *new(pipeline.End), Stop: *new(int64), Idle: *new(bool), Paused: *new(bool), SnapshotTime: *new(int64), SnapshotBytes: *new(int64), Waits: *new(bool), Asks: *new(bool)}
 var _ func(*pipeline.PartitionStatus, pipeline.Partition) int = (*pipeline.PartitionStatus).Compare
 var _ func(pipeline.PartitionStatus, pipeline.Partition) int = pipeline.PartitionStatus.Compare
 var _ = pipeline.Plan{Spec: *new(spec.Pipeline), Operations: *new([]functions.Function), Fingerprint: *new(pipeline.Fingerprint)}
@@ -741,26 +1064,33 @@ var _ func(*pipeline.Plan, int, ...pipeline.Numbers) pipeline.Selection = (*pipe
 var _ func(*pipeline.Plan, pipeline.Partition) string = (*pipeline.Plan).Shard
 var _ func(*pipeline.Plan, *pipeline.Plan, []*pipeline.Plan) (string, bool) = (*pipeline.Plan).SharedSink
 var _ func(*pipeline.Plan, string) string = (*pipeline.Plan).Sink
+var _ func(*pipeline.Plan, string) []string = (*pipeline.Plan).Sinks
+var _ func(*pipeline.Plan) []*pipeline.Plan = (*pipeline.Plan).Sizes
 var _ func(*pipeline.Plan, string) (int, bool) = (*pipeline.Plan).SourceOf
 var _ func(*pipeline.Plan, int, pipeline.Numbers) ([]pipeline.Field, error) = (*pipeline.Plan).Take
+var _ func(*pipeline.Plan, int64) (int64, int64) = (*pipeline.Plan).WindowAfter
 var _ func(*pipeline.Plan, string) bool = (*pipeline.Plan).Writes
 var _ = pipeline.PlannedExpression{Path: *new(string), Text: *new(string), Backend: *new(string)}
-var _ = pipeline.Position{Partition: *new(pipeline.Partition), Offset: *new(int64), Committed: *new(bool), Metadata: *new(string), Epoch: *new(int32), Checkpoint: *new(pipeline.Checkpoint), End: *new(pipeline.End), Stop: *new(int64), Takeover: *new(*pipeline.Takeover), Anew: *new(bool), Unread: *new(int64), Incomplete: *new(int64)}
+var _ = pipeline.Position{Partition: *new(pipeline.Partition), Offset: *new(int64), Committed: *new(bool), Metadata: *new(string), Epoch: *new(int32), Checkpoint: *new(pipeline.Checkpoint), End: *new(pipeline.End), Stop: *new(int64), Takeover: *new(*pipeline.Takeover), Carry: new(pipeline.Position).Carry, Fields: *new([]pipeline.Field), Anew: *new(bool), Unread: *new(int64), Incomplete: *new(int64), Snapshot: new(pipeline.Position).Snapshot, NoSnapshot: *new(string), Retention: *new(int64), Rollups: *new([]pipeline.Position), Added: *new(bool)}
 var _ func(*pipeline.Position, pipeline.Partition) int = (*pipeline.Position).Compare
 var _ func(pipeline.Position, pipeline.Partition) int = pipeline.Position.Compare
+var _ func(*pipeline.Position) int64 = (*pipeline.Position).First
+var _ func(*pipeline.Position) []*pipeline.Position = (*pipeline.Position).Sizes
 var _ = pipeline.Reason(*new(int))
 var _ = *new(pipeline.Reason) == *new(pipeline.Reason)
 var _ = pipeline.Refusal{Reason: *new(string), All: *new(bool)}
 var _ = pipeline.Refused{Sinks: *new(map[string]pipeline.Refusal)}
 var _ func(*pipeline.Refused) string = (*pipeline.Refused).Error
-var _ = pipeline.Request{Resume: *new([]pipeline.Partition), Pause: *new([]pipeline.Partition), Ends: *new([]pipeline.Partition)}
+var _ = pipeline.Request{Resume: *new([]pipeline.Partition), Pause: *new([]pipeline.Partition), Ends: *new([]pipeline.Partition), Save: new(pipeline.Request).Save, Again: *new([]pipeline.Offset), Decided: *new(int64)}
 
 const _ pipeline.Form = pipeline.Rest
 
 var _ = map[bool]bool{false: true, pipeline.Rest == 5: true}
-var _ = pipeline.Result{Sink: *new(string), Key: *new(string), Start: *new(int64), End: *new(int64), Count: *new(int64), Group: *new([]pipeline.GroupValue), Fields: *new([][]float64), Aggregates: *new([]float64)}
+var _ = pipeline.Result{Sink: *new(string), Key: *new(string), Start: *new(int64), End: *new(int64), After: *new(int64), Count: *new(int64), Group: *new([]pipeline.GroupValue), Fields: *new([][]float64), Aggregates: *new([]float64), Strings: *new([][]byte), Rounded: *new(bool)}
+var _ func(*pipeline.Result, int) (float64, []byte) = (*pipeline.Result).Aggregate
 var _ func(*pipeline.Result) pipeline.Result = (*pipeline.Result).Clone
 var _ func(pipeline.Result) pipeline.Result = pipeline.Result.Clone
+var _ func(*pipeline.Result) int64 = (*pipeline.Result).Closes
 
 type pipeline_Schema struct{}
 
@@ -771,13 +1101,13 @@ var _ pipeline.Schema = pipeline_Schema{}
 var _ func(pipeline.Schema, string, pipeline.Form) (string, bool, bool) = pipeline.Schema.Describe
 var _ func(pipeline.Schema) []string = pipeline.Schema.Known
 var _ = pipeline.Selection{Taken: *new([]string), Left: *new([]string)}
-var _ = pipeline.ShardStatus{Shard: *new(string), Sink: *new(string), Need: *new(int), Owned: *new(int), Torn: *new(int64), Closed: *new(int64), Decided: *new(int64), Watermark: *new(int64), Due: *new(int64), Replaying: *new(bool), Panes: *new(int), Cells: *new(int), Results: *new(int), Letters: *new(int), Stopped: *new(pipeline.Stopped), Partitions: *new([]pipeline.PartitionStatus)}
+var _ = pipeline.ShardStatus{Shard: *new(string), Sink: *new(string), Need: *new(int), Owned: *new(int), Torn: *new(int64), Closed: *new(int64), Decided: *new(int64), Watermark: *new(int64), Due: *new(int64), Replaying: *new(bool), Panes: *new(int), Cells: *new(int), Results: *new(int), Letters: *new(int), Stopped: *new(pipeline.Stopped), Partitions: *new([]pipeline.PartitionStatus), HistoryDue: *new(int64), Rollups: *new([]pipeline.ShardStatus)}
 var _ = pipeline.Status{Now: *new(int64), Joined: *new(bool), Cells: *new(int), Samples: *new(int64), Shards: *new([]pipeline.ShardStatus)}
 var _ = pipeline.Stop{Msg: *new(string)}
 var _ func(*pipeline.Stop) string = (*pipeline.Stop).Error
 var _ = pipeline.Stopped{Shard: *new(string), Sink: *new(string), Reason: *new(string), Since: *new(int64), Next: *new(int64)}
 var _ = pipeline.Synced{Owned: *new([]pipeline.Partition), Counts: *new(map[string]int32)}
-var _ = pipeline.Takeover{Changed: *new([]string), Closed: *new(int64), Lacking: *new(int64)}
+var _ = pipeline.Takeover{Changed: *new([]string), Closed: *new(int64), Lacking: *new(int64), Removed: *new(int64), ByTimestamps: *new(bool), OtherSessions: *new(bool)}
 
 const _ pipeline.Form = pipeline.Text
 
@@ -794,6 +1124,7 @@ var _ = pipeline.Unknown{Schema: *new(int32), Last: *new(int64)}
 var _ = pipeline.Worker{}
 var _ func(*pipeline.Worker) bool = (*pipeline.Worker).Finished
 var _ func(*pipeline.Worker) int = (*pipeline.Worker).Held
+var _ func(*pipeline.Worker) (string, int64) = (*pipeline.Worker).HistoryDue
 var _ func(*pipeline.Worker) *pipeline.Losses = (*pipeline.Worker).Losses
 var _ func(*pipeline.Worker) bool = (*pipeline.Worker).Read
 var _ func(*pipeline.Worker) pipeline.Status = (*pipeline.Worker).Status
@@ -838,6 +1169,7 @@ const _ status.Work = status.Ending
 
 var _ = map[bool]bool{false: true, status.Ending == 3: true}
 var _ func(pipeline.Reason, *pipeline.Loss, *spec.Pipeline) (string, string) = status.Explain
+var _ = status.ExplainSpan
 
 const _ status.Cause = status.Fenced
 
@@ -855,18 +1187,19 @@ var _ = map[bool]bool{false: true, status.Forgotten == 2: true}
 const _ status.Cause = status.Halted
 
 var _ = map[bool]bool{false: true, status.Halted == 5: true}
+var _ func(*pipeline.Loss) time.Duration = status.IdleFor
 
 const _ status.State = status.Joining
 
 var _ = map[bool]bool{false: true, status.Joining == 1: true}
 var _ func(*pipeline.PartitionStatus, map[pipeline.Partition]status.Log) int64 = status.Lag
 var _ = status.Log{Start: *new(int64), End: *new(int64)}
-var _ = status.Loss{Records: *new(int64), What: *new(string), Advice: *new(string), Example: *new(pipeline.DeadLetter), Last: *new(time.Time)}
+var _ = status.Loss{Records: *new(int64), Rows: *new(int64), What: *new(string), Advice: *new(string), Example: *new(pipeline.DeadLetter), Last: *new(time.Time), Repair: *new(*status.Repair)}
 
 const _ status.Cause = status.Other
 
 var _ = map[bool]bool{false: true, status.Other == 0: true}
-var _ = status.Pipeline{Name: *new(string), State: *new(status.State), Since: *new(time.Time), Work: *new(status.Work), Begun: *new(time.Time), Error: *new(string), Failed: *new(time.Time), Fatal: *new(bool), Unusable: *new(status.Unusable), Worker: *new(pipeline.Status), Told: *new(time.Time), Progress: *new(map[string]status.Progress), Logs: *new(map[pipeline.Partition]status.Log), Counts: *new(map[pipeline.Partition]pipeline.Counts), Offsets: *new(map[pipeline.Partition]int64), Losses: *new([]status.Loss), Windows: *new(int64), Delay: *new(time.Duration), Results: *new(int64), Letters: *new(int64), Commits: *new(status.Durations), Aborted: *new(int64), InDoubt: *new(int64), Ended: *new([7]int64), Synced: *new(int64), Replayed: *new(time.Duration), Unknown: *new(int64), Registries: *new([]status.Registry)}
+var _ = status.Pipeline{Name: *new(string), State: *new(status.State), Since: *new(time.Time), Work: *new(status.Work), Begun: *new(time.Time), Error: *new(string), Failed: *new(time.Time), Fatal: *new(bool), Unusable: *new(status.Unusable), FiltersAll: *new(bool), Worker: *new(pipeline.Status), Told: *new(time.Time), Progress: *new(map[string]status.Progress), Logs: *new(map[pipeline.Partition]status.Log), Counts: *new(map[pipeline.Partition]pipeline.Counts), Offsets: *new(map[pipeline.Partition]int64), Rollups: *new([]status.Rollup), Losses: *new([]status.Loss), Spans: *new([]status.Spans), Windows: *new(int64), Delay: *new(time.Duration), Results: *new(int64), Letters: *new(int64), Commits: *new(status.Durations), Aborted: *new(int64), InDoubt: *new(int64), Ended: *new([7]int64), Synced: *new(int64), Replayed: *new(time.Duration), Unknown: *new(int64), Registries: *new([]status.Registry)}
 var _ func(*status.Pipeline, time.Time) int64 = (*status.Pipeline).Clock
 
 const _ status.State = status.Preparing
@@ -878,6 +1211,11 @@ const _ status.State = status.Reading
 
 var _ = map[bool]bool{false: true, status.Reading == 2: true}
 var _ = status.Registry{Name: *new(string), Errors: *new(int64), Silent: *new(time.Time)}
+var _ = status.Repair{Idle: *new(time.Duration), From: *new(time.Time), To: *new(time.Time), Command: *new(string)}
+var _ = status.Rollup{Size: *new(string), Counts: *new(pipeline.Counts)}
+var _ = status.Spans{Fate: *new(string), Records: *new(int64), What: *new(string), Advice: *new(string), Example: *new(string), Last: *new(time.Time)}
+var _ func(*status.Spans) string = (*status.Spans).String
+var _ func(status.Spans) string = status.Spans.String
 
 const _ status.State = status.StandingBy
 
@@ -916,8 +1254,10 @@ var _ = map[bool]bool{false: true, registry.AtOnce == 8: true}
 var _ = registry.Client{Name: *new(string)}
 var _ func(*registry.Client, context.Context, string, registry.ID, time.Duration) (*codec.Schema, error) = (*registry.Client).AwaitID
 var _ func(*registry.Client, context.Context, string, int32) (*codec.Schema, error) = (*registry.Client).ByID
+var _ func(*registry.Client, context.Context, string, *codec.Schema) error = (*registry.Client).Compatible
 var _ func(*registry.Client, context.Context, string, registry.ID) (*codec.Schema, error) = (*registry.Client).Find
 var _ func(*registry.Client, context.Context, string) (*codec.Schema, error) = (*registry.Client).Latest
+var _ func(*registry.Client, context.Context) error = (*registry.Client).Reach
 var _ func(*registry.Client, context.Context, string, *codec.Schema) (int32, error) = (*registry.Client).Register
 var _ func(*registry.Client) status.Registry = (*registry.Client).Status
 var _ func(*registry.Client, context.Context, string) ([]*codec.Schema, error) = (*registry.Client).Versions
@@ -927,13 +1267,16 @@ var _ = registry.ID{Number: *new(int32)}
 var _ func(*registry.ID) string = (*registry.ID).String
 var _ func(registry.ID) string = registry.ID.String
 var _ func(*connect.Registry, *slog.Logger) (*registry.Client, error) = registry.New
+var _ func(http.RoundTripper) *registry.Client = registry.Over
 var _ = registry.SchemaError{}
 var _ func(*registry.SchemaError) string = (*registry.SchemaError).Error
 var _ func(*registry.SchemaError) error = (*registry.SchemaError).Unwrap
+var _ func(*kgo.Record) []byte = records.BackfillMark
 var _ = records.Buffer{Batches: *new([]pipeline.Batch)}
 var _ func(*records.Buffer, int) = (*records.Buffer).Reserve
 var _ func(*records.Buffer) = (*records.Buffer).Reset
 var _ func(*records.Buffer) int = (*records.Buffer).Room
+var _ func(*kgo.Record) *kgo.Record = records.Clone
 var _ = records.Decoder{}
 var _ func(*records.Decoder, context.Context, pipeline.Partition, []*kgo.Record, *records.Buffer) error = (*records.Decoder).Decode
 var _ = records.FrameError(*new(string))
@@ -944,6 +1287,10 @@ var _ = records.Framing{}
 var _ func(*records.Framing, []kgo.RecordHeader) bool = (*records.Framing).InHeaders
 var _ func(*records.Framing, context.Context, []byte, []kgo.RecordHeader) (registry.ID, []byte, error) = (*records.Framing).Split
 
+const _ = records.HeaderBackfill
+
+var _ = map[bool]bool{false: true, records.HeaderBackfill == "aggrun-backfill": true}
+
 const _ = records.HeaderPipeline
 
 var _ = map[bool]bool{false: true, records.HeaderPipeline == "aggrun-pipeline": true}
@@ -951,11 +1298,18 @@ var _ = map[bool]bool{false: true, records.HeaderPipeline == "aggrun-pipeline": 
 const _ = records.HeaderWindowEnd
 
 var _ = map[bool]bool{false: true, records.HeaderWindowEnd == "aggrun-window-end": true}
+var _ = records.Keys{}
+var _ func(*records.Keys, context.Context, *kgo.Record) ([]byte, error) = (*records.Keys).Text
+var _ = records.Known{Topic: *new(string), Schemas: *new([]*codec.Schema), Last: *new([]*kgo.Record)}
 var _ func(*pipeline.Plan, []*registry.Client, *registry.Client, *slog.Logger) *records.Serde = records.New
 var _ func(*registry.Client, string) *records.Framing = records.NewFraming
+var _ func(*registry.Client, string) *records.Keys = records.NewKeys
 var _ func([]byte) []string = records.ObjectsOf
 var _ func(*kgo.Record) (string, pipeline.Partition, int64, bool) = records.Origin
 var _ = records.Outgoing{All: *new([]*kgo.Record)}
+var _ func(*records.Outgoing, []pipeline.Result) = (*records.Outgoing).Continue
+var _ func(*kgo.Record) ([]byte, spec.Format) = records.PlainResult
+var _ func(*records.Serde, string, []byte) ([]int, []pipeline.Field, error) = records.RestoreLayout
 var _ = records.Sample{}
 var _ func(*records.Sample, string, pipeline.Form) (string, bool, bool) = (*records.Sample).Describe
 var _ func(records.Sample, string, pipeline.Form) (string, bool, bool) = records.Sample.Describe
@@ -970,23 +1324,129 @@ var _ func(records.Sample, string) (pipeline.Field, bool) = records.Sample.Numbe
 var _ func(*records.Sample, string) []string = (*records.Sample).Offer
 var _ func(records.Sample, string) []string = records.Sample.Offer
 var _ func([]byte, string) (records.Sample, bool, error) = records.SampleOf
-var _ = records.Serde{Unknown: *new(func()), Patience: *new(time.Duration), Count: *new(func(topic string) int)}
+var _ func([]byte, string) ([]records.Sample, error) = records.SamplesOf
+var _ = records.Serde{Unknown: *new(func()), Patience: *new(time.Duration), Count: *new(func(topic string) int), PlainKeys: *new(*registry.Client), LetterLimit: *new(int)}
 var _ func(*records.Serde, pipeline.DeadLetter) *kgo.Record = (*records.Serde).DeadLetter
 var _ func(*records.Serde, context.Context, pipeline.Partition, []*kgo.Record, *records.Buffer) error = (*records.Serde).Decode
+var _ = (*records.Serde).DecodeSpans
 var _ func(*records.Serde, context.Context, string, int, *codec.Schema) error = (*records.Serde).Describe
 var _ func(*records.Serde, string, *codec.Schema) = (*records.Serde).DescribeKey
 var _ func(*records.Serde, context.Context, []pipeline.Result, *records.Outgoing) error = (*records.Serde).Encode
 var _ func(*records.Serde, []pipeline.Result, *records.Outgoing) = (*records.Serde).EncodeThrough
+var _ func(*records.Serde, string) []pipeline.GroupField = (*records.Serde).Groups
 var _ func(*records.Serde, int, []pipeline.Schema) []string = (*records.Serde).InnerNumbers
+var _ func(*records.Serde, []pipeline.GroupField) = (*records.Serde).Keep
+var _ func(*records.Serde, string, int, *codec.Schema) error = (*records.Serde).Learn
+var _ func(*records.Serde, context.Context, []records.Known) = (*records.Serde).LogNumbers
 var _ func(*records.Serde) *records.Decoder = (*records.Serde).NewDecoder
 var _ func(*records.Serde, int, []pipeline.Schema) []string = (*records.Serde).NumbersAsTexts
+var _ func(*records.Serde, string) (*pipeline.Output, error) = (*records.Serde).Output
 var _ func(*records.Serde, context.Context, []pipeline.Result, *records.Outgoing) error = (*records.Serde).Prepare
+var _ func(*records.Serde, string, []pipeline.Field) ([]pipeline.Field, error) = (*records.Serde).Remember
+var _ func(*records.Serde, context.Context, string, []*kgo.Record) []records.Sample = (*records.Serde).SampleKeys
+var _ func(*records.Serde, string, pipeline.Output, *codec.Schema) (*codec.Schema, error) = (*records.Serde).SinkSchema
+var _ func(*records.Serde, string, []*kgo.Record) = (*records.Serde).WarnOfDecimals
+var _ func(*records.Serde) = (*records.Serde).WatchNumbers
+var _ func(*records.Serde, string) []byte = records.StoredLayout
 var _ func(*kgo.Record, string) (int64, bool) = records.WindowEnd
+var _ = results.CSV{}
+var _ func(*results.CSV, *results.Record) error = (*results.CSV).Write
+var _ = results.Cluster{Options: *new([]kgo.Opt), Registry: *new(*registry.Client)}
+var _ func(*results.Cluster) func(context.Context, *kgo.Record) (results.Record, error) = (*results.Cluster).Decoder
+var _ func(results.Cluster) func(context.Context, *kgo.Record) (results.Record, error) = results.Cluster.Decoder
+var _ func(*results.Cluster, []string) (*results.Reader, error) = (*results.Cluster).Follow
+var _ func(results.Cluster, []string) (*results.Reader, error) = results.Cluster.Follow
+var _ func(*results.Cluster, context.Context, []string, results.From) (*results.Reader, error) = (*results.Cluster).Tail
+var _ func(results.Cluster, context.Context, []string, results.From) (*results.Reader, error) = results.Cluster.Tail
+var _ func(*results.Cluster, context.Context) ([]string, error) = (*results.Cluster).Topics
+var _ func(results.Cluster, context.Context) ([]string, error) = results.Cluster.Topics
+
+const _ = results.Count
+
+var _ = map[bool]bool{false: true, results.Count == "count": true}
+var _ *([]string) = &results.Formats
+
+type results_Formatter struct{}
+
+func (results_Formatter) Write(*results.Record) error { panic(0) }
+
+var _ results.Formatter = results_Formatter{}
+var _ func(results.Formatter, *results.Record) error = results.Formatter.Write
+var _ = results.From{Last: *new(int64), Since: *new(time.Time)}
+var _ func(string) []any = results.GroupOf
+var _ = results.Measure{Name: *new(string), Unit: *new(string), Mid: *new(string), Low: *new(string), High: *new(string), Operation: *new(string), Half: *new(bool), Others: *new([]string)}
+var _ func(io.Writer, []string) *results.CSV = results.NewCSV
+var _ func(string, io.Writer, []string, int) results.Formatter = results.NewFormatter
+var _ = results.Reader{}
+var _ func(*results.Reader) bool = (*results.Reader).AtEnd
+var _ func(*results.Reader) = (*results.Reader).Close
+var _ func(*results.Reader, context.Context, *kgo.Record) (results.Record, error) = (*results.Reader).Decode
+var _ func(*results.Reader, context.Context, *kgo.Record) ([]results.Record, error) = (*results.Reader).DecodeRows
+var _ func(*results.Reader, context.Context) ([]*kgo.Record, error) = (*results.Reader).Poll
+var _ func(*results.Reader, spec.Source) error = (*results.Reader).ReadAs
+var _ = results.Record{Topic: *new(string), Partition: *new(int32), Offset: *new(int64), Timestamp: *new(time.Time), Key: *new(string), Names: *new([]string), Units: *new([]string), Values: *new([]any)}
+var _ func(*results.Record) int = (*results.Record).Groups
+var _ func(*results.Record) bool = (*results.Record).IsResult
+var _ func(*results.Record, *spec.Pipeline) []results.Measure = (*results.Record).Measures
+var _ func(*results.Record) time.Time = (*results.Record).Middle
+var _ func(*results.Record, string) float64 = (*results.Record).Number
+var _ func(*results.Record) time.Duration = (*results.Record).Size
+var _ func(*results.Record, string) (string, bool) = (*results.Record).Text
+var _ = results.Series{Sink: *new(string), Key: *new(string)}
+var _ func(*results.Series, results.Series) int = (*results.Series).Compare
+var _ func(results.Series, results.Series) int = results.Series.Compare
+var _ func(*results.Series) string = (*results.Series).Name
+var _ func(results.Series) string = results.Series.Name
+
+const _ = results.Time
+
+var _ = map[bool]bool{false: true, results.Time == "time": true}
+var _ = results.Views{Cluster: *new(results.Cluster)}
+var _ func(*results.Views) = (*results.Views).Close
+var _ func(*results.Views) func(context.Context, *kgo.Record) (results.Record, error) = (*results.Views).Decoder
+var _ func(results.Views) func(context.Context, *kgo.Record) (results.Record, error) = results.Views.Decoder
+var _ func(*results.Views, []string) (*results.Reader, error) = (*results.Views).Follow
+var _ func(results.Views, []string) (*results.Reader, error) = results.Views.Follow
+var _ func(*results.Views, context.Context, []string, func(all []results.Series) []results.Series) ([]results.Record, error) = (*results.Views).Last
+var _ func(*results.Views, context.Context, []string, results.From) (*results.Reader, error) = (*results.Views).Tail
+var _ func(results.Views, context.Context, []string, results.From) (*results.Reader, error) = results.Views.Tail
+var _ func(*results.Views, context.Context) ([]string, error) = (*results.Views).Topics
+var _ func(results.Views, context.Context) ([]string, error) = results.Views.Topics
+
+const _ = results.WindowSize
+
+var _ = map[bool]bool{false: true, results.WindowSize == "window_size": true}
 var _ = kafka.ACL{Resource: *new(string), Name: *new(string), Prefixed: *new(bool), Operation: *new(string), Why: *new(string)}
 var _ func(kafka.Config, []*pipeline.Plan) []kafka.ACL = kafka.ACLs
-var _ = kafka.Config{Brokers: *new([]string), Registries: *new(map[string]string), Group: *new(string), Instance: *new(string), Start: *new(*spec.Start), UntilEnd: *new(bool), CloseOpen: *new(bool), Accept: *new(bool), FromSink: *new(bool), Loaded: *new(time.Time), Log: *new(*slog.Logger), Timing: *new(kafka.Timing), Options: *new([]kgo.Opt), Cluster: *new(*connect.Cluster), Access: *new(map[string]*connect.Registry), Between: *new(func(pipeline.Client) pipeline.Client), Writers: *new([]*pipeline.Plan), Fatal: *new(func(error)), Monitor: *new(*kafka.Monitor), OnStop: *new(kafka.OnStop)}
+var _ func(context.Context, kafka.Config, []*pipeline.Plan, kafka.BackfillRequest) ([]kafka.BackfillReport, error) = kafka.Backfill
+var _ func(kafka.Config, []*pipeline.Plan) []kafka.ACL = kafka.BackfillACLs
+
+const _ = kafka.BackfillElsewhere
+
+var _ = map[bool]bool{false: true, kafka.BackfillElsewhere == 0: true}
+
+const _ = kafka.BackfillOnlyMissing
+
+var _ = map[bool]bool{false: true, kafka.BackfillOnlyMissing == 1: true}
+
+const _ = kafka.BackfillOverwrite
+
+var _ = map[bool]bool{false: true, kafka.BackfillOverwrite == 2: true}
+var _ = kafka.BackfillProgress{Pipeline: *new(string), Step: *new(string), Done: *new(int64), Total: *new(int64)}
+var _ = kafka.BackfillReport{Pipeline: *new(string), Sinks: *new([]string), From: *new(time.Time), To: *new(time.Time), Records: *new(int64), Bad: *new(int64), Written: *new(int64), Replaced: *new(int64), Present: *new(int64)}
+var _ = kafka.BackfillRequest{From: *new(time.Time), To: *new(time.Time), Mode: new(kafka.BackfillRequest).Mode, Lateness: *new(time.Duration), Progress: *new(func(kafka.BackfillProgress))}
+var _ = kafka.Config{Brokers: *new([]string), Registries: *new(map[string]string), Group: *new(string), Instance: *new(string), Start: *new(*spec.Start), UntilEnd: *new(bool), CloseOpen: *new(bool), Accept: *new(bool), FromSink: *new(bool), Loaded: *new(time.Time), Log: *new(*slog.Logger), Timing: *new(kafka.Timing), Options: *new([]kgo.Opt), Cluster: *new(*connect.Cluster), Access: *new(map[string]*connect.Registry), Between: *new(func(pipeline.Client) pipeline.Client), Writers: *new([]*pipeline.Plan), Fatal: *new(func(error)), Monitor: *new(*kafka.Monitor), OnStop: *new(kafka.OnStop), Reloads: *new(<-chan kafka.Reload), Flags: *new([]string)}
+var _ = kafka.Eval
+var _ func(context.Context, kafka.Config, []*pipeline.Plan) (*kafka.Inspector, error) = kafka.Inspect
+var _ = kafka.Inspector{}
+var _ = (*kafka.Inspector).Check
+var _ func(*kafka.Inspector) = (*kafka.Inspector).Close
+var _ = (*kafka.Inspector).Cluster
+var _ = (*kafka.Inspector).Schemas
+var _ func(*kafka.Inspector, context.Context, *pipeline.Plan) ([]string, error) = (*kafka.Inspector).Sources
 var _ = kafka.Monitor{}
 var _ func(*kafka.Monitor) []status.Pipeline = (*kafka.Monitor).Pipelines
+var _ func(*kafka.Monitor, string) *pipeline.Plan = (*kafka.Monitor).Plan
 var _ func() *kafka.Monitor = kafka.NewMonitor
 var _ = kafka.OnStop(*new(string))
 var _ = *new(kafka.OnStop) == *new(kafka.OnStop)
@@ -1002,9 +1462,25 @@ var _ = map[bool]bool{false: true, kafka.OnStopExit == "exit": true}
 const _ kafka.OnStop = kafka.OnStopLivez
 
 var _ = map[bool]bool{false: true, kafka.OnStopLivez == "livez": true}
+var _ func(kafka.Config, []*pipeline.Plan) []kafka.ACL = kafka.PlanACLs
+var _ = kafka.Preview
+var _ = kafka.PreviewSchemas
+var _ = kafka.Propose
+var _ = kafka.Reload{Plans: *new([]*pipeline.Plan), Writers: *new([]*pipeline.Plan), Done: *new(func(error))}
 var _ = kafka.Report{Pipeline: *new(string), Counts: *new(map[pipeline.Partition]pipeline.Counts), Results: *new(int64), Last: *new(time.Time)}
 var _ func(context.Context, kafka.Config, []*pipeline.Plan) ([]kafka.Report, error) = kafka.Run
+var _ = kafka.RunTests
 var _ = kafka.Timing{Session: *new(time.Duration), Heartbeat: *new(time.Duration), Rebalance: *new(time.Duration), Transaction: *new(time.Duration), Discover: *new(time.Duration), Schema: *new(time.Duration), Refusal: *new(time.Duration), MetadataMin: *new(time.Duration)}
+var _ func([]*pipeline.Plan) spec.Errors = kafka.VetSchemaFiles
+var _ func([]*pipeline.Plan, []spec.Data) spec.Errors = kafka.VetTests
+var _ = embedded.Cluster{}
+var _ func(*embedded.Cluster) []string = (*embedded.Cluster).Brokers
+var _ func(*embedded.Cluster) error = (*embedded.Cluster).Close
+var _ func(*embedded.Cluster) *kfake.Cluster = (*embedded.Cluster).Fake
+var _ func(*embedded.Cluster) string = (*embedded.Cluster).SinkRegistry
+var _ func(*embedded.Cluster) string = (*embedded.Cluster).SourceRegistry
+var _ = embedded.Options{Dir: *new(string), Brokers: *new(int), KafkaPort: *new(int), SourceRegistryPort: *new(int), SinkRegistryPort: *new(int), Version: *new(string), Broker: *new([]kfake.Opt)}
+var _ func(embedded.Options) (*embedded.Cluster, error) = embedded.Start
 
 const _ dashboard.Grade = dashboard.Away
 
@@ -1075,7 +1551,11 @@ const _ dashboard.Grade = dashboard.Loses
 
 var _ = map[bool]bool{false: true, dashboard.Loses == 2: true}
 var _ func() *dashboard.Clients = dashboard.NewClients
+var _ func(time.Time) *dashboard.Reloads = dashboard.NewReloads
 var _ func(*status.Pipeline) int64 = dashboard.Read
+var _ = dashboard.Reloads{}
+var _ func(*dashboard.Reloads, error, time.Time) = (*dashboard.Reloads).Note
+var _ func(*dashboard.Reloads, prometheus.Gatherer) prometheus.Gatherer = (*dashboard.Reloads).With
 var _ func(time.Duration) string = dashboard.Seconds
 var _ func(context.Context, net.Listener, http.Handler) error = dashboard.Serve
 var _ func(float64) string = dashboard.Short
@@ -1085,7 +1565,7 @@ var _ func(time.Duration) string = dashboard.Span
 var _ func(status.Progress, int64) (int64, bool) = dashboard.Stalled
 var _ func([]status.Pipeline, time.Time) []dashboard.Trouble = dashboard.Stuck
 var _ func(dashboard.Source, *dashboard.Clients, dashboard.Build, dashboard.Clock) prometheus.Gatherer = dashboard.Totals
-var _ = dashboard.Trend{Rate: *new(float64), Lag: *new(int64), Gain: *new(float64), Past: *new([]float64)}
+var _ = dashboard.Trend{Rate: *new(float64), Lag: *new(int64), Gain: *new(float64), Past: *new([]float64), Recent: *new(pipeline.Fates)}
 var _ = dashboard.Trouble{Pipeline: *new(string), Shard: *new(string), Why: *new(string), Since: *new(time.Time)}
 var _ func(*dashboard.Trouble) string = (*dashboard.Trouble).String
 var _ func(dashboard.Trouble) string = dashboard.Trouble.String
@@ -1102,69 +1582,9 @@ var _ = map[bool]bool{false: true, dashboard.Waits == 1: true}
 const _ dashboard.Grade = dashboard.Well
 
 var _ = map[bool]bool{false: true, dashboard.Well == 4: true}
-var _ = results.CSV{}
-var _ func(*results.CSV, *results.Record) error = (*results.CSV).Write
-var _ = results.Cluster{Options: *new([]kgo.Opt), Registry: *new(*registry.Client)}
-var _ func(*results.Cluster, []string) (*results.Reader, error) = (*results.Cluster).Follow
-var _ func(results.Cluster, []string) (*results.Reader, error) = results.Cluster.Follow
-var _ func(*results.Cluster, context.Context, []string, results.From) (*results.Reader, error) = (*results.Cluster).Tail
-var _ func(results.Cluster, context.Context, []string, results.From) (*results.Reader, error) = results.Cluster.Tail
-var _ func(*results.Cluster, context.Context) ([]string, error) = (*results.Cluster).Topics
-var _ func(results.Cluster, context.Context) ([]string, error) = results.Cluster.Topics
-
-const _ = results.Count
-
-var _ = map[bool]bool{false: true, results.Count == "count": true}
-var _ *([]string) = &results.Formats
-
-type results_Formatter struct{}
-
-func (results_Formatter) Write(*results.Record) error { panic(0) }
-
-var _ results.Formatter = results_Formatter{}
-var _ func(results.Formatter, *results.Record) error = results.Formatter.Write
-var _ = results.From{Last: *new(int64), Since: *new(time.Time)}
-var _ func(string) []any = results.GroupOf
-var _ = results.Measure{Name: *new(string), Unit: *new(string), Mid: *new(string), Low: *new(string), High: *new(string), Operation: *new(string), Half: *new(bool), Others: *new([]string)}
-var _ func(io.Writer, []string) *results.CSV = results.NewCSV
-var _ func(string, io.Writer, []string, int) results.Formatter = results.NewFormatter
-var _ = results.Reader{}
-var _ func(*results.Reader) bool = (*results.Reader).AtEnd
-var _ func(*results.Reader) = (*results.Reader).Close
-var _ func(*results.Reader, context.Context, *kgo.Record) (results.Record, error) = (*results.Reader).Decode
-var _ func(*results.Reader, context.Context) ([]*kgo.Record, error) = (*results.Reader).Poll
-var _ = results.Record{Topic: *new(string), Partition: *new(int32), Offset: *new(int64), Timestamp: *new(time.Time), Key: *new(string), Names: *new([]string), Units: *new([]string), Values: *new([]any)}
-var _ func(*results.Record) int = (*results.Record).Groups
-var _ func(*results.Record) bool = (*results.Record).IsResult
-var _ func(*results.Record, *spec.Pipeline) []results.Measure = (*results.Record).Measures
-var _ func(*results.Record) time.Time = (*results.Record).Middle
-var _ func(*results.Record, string) float64 = (*results.Record).Number
-var _ func(*results.Record) time.Duration = (*results.Record).Size
-var _ = results.Series{Sink: *new(string), Key: *new(string)}
-var _ func(*results.Series, results.Series) int = (*results.Series).Compare
-var _ func(results.Series, results.Series) int = results.Series.Compare
-var _ func(*results.Series) string = (*results.Series).Name
-var _ func(results.Series) string = results.Series.Name
-
-const _ = results.Time
-
-var _ = map[bool]bool{false: true, results.Time == "time": true}
-var _ = results.Views{Cluster: *new(results.Cluster)}
-var _ func(*results.Views) = (*results.Views).Close
-var _ func(*results.Views, []string) (*results.Reader, error) = (*results.Views).Follow
-var _ func(results.Views, []string) (*results.Reader, error) = results.Views.Follow
-var _ func(*results.Views, context.Context, []string, func(all []results.Series) []results.Series) ([]results.Record, error) = (*results.Views).Last
-var _ func(*results.Views, context.Context, []string, results.From) (*results.Reader, error) = (*results.Views).Tail
-var _ func(results.Views, context.Context, []string, results.From) (*results.Reader, error) = results.Views.Tail
-var _ func(*results.Views, context.Context) ([]string, error) = (*results.Views).Topics
-var _ func(results.Views, context.Context) ([]string, error) = results.Views.Topics
-
-const _ = results.WindowSize
-
-var _ = map[bool]bool{false: true, results.WindowSize == "window_size": true}
 var _ = page.Choice{Value: *new(string), Label: *new(string), Current: *new(bool)}
 var _ = page.Column{Name: *new(string), Unit: *new(string), Href: *new(string), Current: *new(bool)}
-var _ = page.Detail{Head: *new(page.Head), Name: *new(string), About: *new(string), Verdict: *new(dashboard.Verdict), Figures: *new([]page.Figure), Plots: *new(*page.Plots), Next: *new(*page.Next), Ledger: *new([]page.Entry), Sum: *new(page.Entry), Came: *new(string), Lost: *new([]page.Lost), Letters: *new(string), Events: *new([]page.Moment), Parts: *new(page.Parts), Spec: *new(string), Short: *new(bool), Sink: *new(string)}
+var _ = page.Detail{Head: *new(page.Head), Name: *new(string), About: *new(string), Verdict: *new(dashboard.Verdict), Figures: *new([]page.Figure), Plots: *new(*page.Plots), Next: *new(*page.Next), Restart: *new(string), Ledger: *new([]page.Entry), Sum: *new(page.Entry), Rows: *new([]page.Entry), RowSum: *new(page.Entry), Came: *new(string), Lost: *new([]page.Lost), Letters: *new(string), Events: *new([]page.Moment), Parts: *new(page.Parts), Spec: *new(string), Short: *new(bool), Sink: *new(string)}
 var _ func(*page.Detail) string = (*page.Detail).Clock
 var _ func(page.Detail) string = page.Detail.Clock
 var _ func(*page.Detail) string = (*page.Detail).String
@@ -1179,19 +1599,19 @@ var _ = page.Head{Title: *new(string), Alert: *new(bool), Time: *new(time.Time),
 var _ func(*page.Head) string = (*page.Head).Clock
 var _ func(page.Head) string = page.Head.Clock
 var _ = page.Line{Window: *new(string), Count: *new(string), Mid: *new(string), Min: *new(string), Max: *new(string)}
-var _ = page.Lost{Count: *new(string), Text: *new(string), More: *new(string), Example: *new(string)}
+var _ = page.Lost{Count: *new(string), Text: *new(string), More: *new(string), Example: *new(string), Repair: *new(string)}
 var _ = page.Moment{Time: *new(time.Time), Clock: *new(string), Ago: *new(string), Text: *new(string)}
 var _ = page.Next{Window: *new(string), Text: *new(string), Slow: *new([]page.Slow), Rest: *new(string), Silent: *new(string)}
 var _ = page.Overview{Head: *new(page.Head), Lead: *new(string), Search: *new(page.Search), Filters: *new([]page.Filter), Columns: *new([]page.Column), Rows: *new([]page.Row), Pager: *new(page.Pager)}
 var _ func(*page.Overview) string = (*page.Overview).Clock
 var _ func(page.Overview) string = page.Overview.Clock
 var _ = page.Pager{Text: *new(string), Back: *new(string), Next: *new(string)}
-var _ = page.Pages{Pipelines: *new(dashboard.Source), Specs: *new(map[string]page.Spec), History: *new(*dashboard.History), Events: *new(*dashboard.Events), Results: *new(page.Results), Build: *new(dashboard.Build), Worker: *new(string), Began: *new(time.Time), Now: *new(dashboard.Clock)}
+var _ = page.Pages{Pipelines: *new(dashboard.Source), Specs: *new(map[string]page.Spec), Plans: *new(func(pipeline string) *pipeline.Plan), History: *new(*dashboard.History), Events: *new(*dashboard.Events), Results: *new(page.Results), Build: *new(dashboard.Build), Worker: *new(string), Began: *new(time.Time), Now: *new(dashboard.Clock)}
 var _ func(*page.Pages) http.Handler = (*page.Pages).Handler
 var _ = page.Part{Topic: *new(string), Href: *new(string), ID: *new(int32), State: *new(string), Look: *new(bool), Behind: *new(string), Lag: *new(string), Offset: *new(string)}
 var _ = page.Parts{Search: *new(page.Search), Count: *new(string), Rows: *new([]page.Part), Pager: *new(page.Pager)}
 var _ = page.Plot{Wide: *new(string), Band: *new(string), Line: *new(string), Bars: *new(string), Y: *new([]page.Tick), X: *new([]page.Tick), From: *new(int64), Step: *new(int64), Values: *new(string), Newest: *new(int), Out: *new(string), Rest: *new(string), Narrow: *new(bool), Size: *new(int64), X0: *new(string), Y0: *new(string), Low: *new(float64), High: *new(float64), Mid: *new(string), Min: *new(string), Max: *new(string), Count: *new(string), Clock: *new(string), Says: *new(string)}
-var _ = page.Plots{Measure: *new(results.Measure), Measures: *new([]string), Series: *new(string), All: *new([]page.Choice), More: *new(string), Plot: *new(*page.Plot), Small: *new([]page.Small), Pager: *new(page.Pager), Last: *new([]page.Line), CSV: *new(string), Failed: *new(string), Columns: *new([]page.Documented)}
+var _ = page.Plots{Measure: *new(results.Measure), Measures: *new([]string), Series: *new(string), All: *new([]page.Choice), More: *new(string), Plot: *new(*page.Plot), Small: *new([]page.Small), Pager: *new(page.Pager), Last: *new([]page.Line), Strings: *new(bool), CSV: *new(string), Failed: *new(string), Columns: *new([]page.Documented)}
 
 type page_Results struct{}
 
@@ -1209,14 +1629,6 @@ var _ = page.Slow{Topic: *new(string), ID: *new(int32), Behind: *new(string), Ba
 var _ = page.Small{Label: *new(string), Href: *new(string), Plot: *new(*page.Plot), Current: *new(bool)}
 var _ = page.Spec{Written: *new(string), Plan: *new(*pipeline.Plan)}
 var _ = page.Tick{At: *new(string), Text: *new(string)}
-var _ = embedded.Cluster{}
-var _ func(*embedded.Cluster) []string = (*embedded.Cluster).Brokers
-var _ func(*embedded.Cluster) error = (*embedded.Cluster).Close
-var _ func(*embedded.Cluster) *kfake.Cluster = (*embedded.Cluster).Fake
-var _ func(*embedded.Cluster) string = (*embedded.Cluster).SinkRegistry
-var _ func(*embedded.Cluster) string = (*embedded.Cluster).SourceRegistry
-var _ = embedded.Options{Dir: *new(string), Brokers: *new(int), KafkaPort: *new(int), SourceRegistryPort: *new(int), SinkRegistryPort: *new(int), Version: *new(string), Broker: *new([]kfake.Opt)}
-var _ func(embedded.Options) (*embedded.Cluster, error) = embedded.Start
 var _ = testcluster.Authority{}
 var _ func(*testcluster.Authority, string, time.Duration, ...string) error = (*testcluster.Authority).Issue
 var _ func(*testcluster.Authority, string, tls.ClientAuthType) (*tls.Config, error) = (*testcluster.Authority).Server

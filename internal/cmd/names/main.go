@@ -20,7 +20,7 @@ import (
 	"maps"
 	"os"
 	"os/exec"
-	"path"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -34,7 +34,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	w := &writer{imports: map[string]bool{}, public: found}
+	w := &writer{imports: map[string]bool{}, aliases: aliasesIn(found)}
 	for _, p := range found {
 		for _, name := range p.Scope().Names() {
 			if o := p.Scope().Lookup(name); o.Exported() {
@@ -71,7 +71,7 @@ func load(pattern string) (found []*types.Package, err error) {
 			return nil, err
 		}
 		exports[p.ImportPath] = p.Export
-		if !p.DepOnly && p.Export != "" && p.Name != "main" && !strings.Contains(p.ImportPath+"/", "/internal/") {
+		if !p.DepOnly && p.Export != "" && p.Name != "main" && !isInternal(p.ImportPath) {
 			ours = append(ours, p.ImportPath)
 		}
 	}
@@ -88,12 +88,20 @@ func load(pattern string) (found []*types.Package, err error) {
 
 // writer collects declarations, each of which uses a name.
 type writer struct {
-	public  []*types.Package
+	aliases map[string]types.Object
 	imports map[string]bool
 	body    strings.Builder
 }
 
 func (w *writer) use(format string, args ...any) { fmt.Fprintf(&w.body, format+"\n", args...) }
+
+// typed uses a value with its type. If other modules cannot write that type, they can still use the value.
+func (w *writer) typed(typ, value string) {
+	if isInternal(typ) {
+		typ = ""
+	}
+	w.use("var _ %s = %s", typ, value)
+}
 
 func (w *writer) file() ([]byte, error) {
 	var b bytes.Buffer
@@ -106,21 +114,49 @@ func (w *writer) file() ([]byte, error) {
 	return format.Source(b.Bytes())
 }
 
-// short returns the name of a package in the test. A type of an internal package is named
-// by the public package that it was moved from, or else by the one that contains the internal one.
+// short returns the name of a package in the test.
 func (w *writer) short(p *types.Package) string {
-	front, rest, inside := strings.Cut(p.Path(), "/internal/")
-	if former := front + "/" + rest; slices.ContainsFunc(w.public, func(p *types.Package) bool { return p.Path() == former }) {
-		front = former
-	}
-	w.imports[front] = true
-	if inside {
-		return path.Base(front)
-	}
+	w.imports[p.Path()] = true
 	return p.Name()
 }
 
-func (w *writer) text(t types.Type) string { return types.TypeString(t, w.short) }
+// internalType matches a type of an internal package, as text first writes it.
+var internalType = regexp.MustCompile(`\w[\w./]+/internal/[\w/]+\.\w+`)
+
+// text returns a type as another module can write it: with public aliases for internal types. One that has
+// no alias keeps its import path.
+func (w *writer) text(t types.Type) string {
+	text := types.TypeString(t, func(p *types.Package) string {
+		if isInternal(p.Path()) {
+			return p.Path()
+		}
+		return w.short(p)
+	})
+	return internalType.ReplaceAllStringFunc(text, func(name string) string {
+		alias := w.aliases[name]
+		if alias == nil {
+			return name
+		}
+		return w.short(alias.Pkg()) + "." + alias.Name()
+	})
+}
+
+func isInternal(path string) bool { return strings.Contains(path+"/", "/internal/") }
+
+// aliasesIn returns the first alias that the packages have for each type, by the type's full name.
+func aliasesIn(public []*types.Package) map[string]types.Object {
+	aliases := map[string]types.Object{}
+	for _, p := range public {
+		for _, name := range p.Scope().Names() {
+			if o, ok := p.Scope().Lookup(name).(*types.TypeName); ok && o.Exported() && o.IsAlias() {
+				if of := types.Unalias(o.Type()).String(); aliases[of] == nil {
+					aliases[of] = o
+				}
+			}
+		}
+	}
+	return aliases
+}
 
 // signature returns the type of a function. A method has its receiver as the first
 // parameter.
@@ -146,7 +182,7 @@ func (w *writer) object(o types.Object) {
 	case *types.Const:
 		w.constant(name, o)
 	case *types.Var:
-		w.use("var _ *(%s) = &%s", w.text(o.Type()), name)
+		w.typed("*("+w.text(o.Type())+")", "&"+name)
 	case *types.Func:
 		w.function(name, o.Signature())
 	case *types.TypeName:
@@ -160,6 +196,9 @@ func (w *writer) constant(name string, o *types.Const) {
 	if basic, ok := o.Type().(*types.Basic); !ok || basic.Info()&types.IsUntyped == 0 {
 		typ = w.text(o.Type())
 	}
+	if isInternal(typ) {
+		typ = ""
+	}
 	w.use("const _ %s = %s", typ, name)
 	w.use("var _ = map[bool]bool{false: true, %s == %s: true}", name, o.Val().ExactString())
 }
@@ -167,7 +206,7 @@ func (w *writer) constant(name string, o *types.Const) {
 // function uses a generic function with each type that its parameter lists.
 func (w *writer) function(name string, s *types.Signature) {
 	if s.TypeParams().Len() == 0 {
-		w.use("var _ %s = %s", w.signature(s), name)
+		w.typed(w.signature(s), name)
 		return
 	}
 	union := s.TypeParams().At(0).Constraint().Underlying().(*types.Interface).EmbeddedType(0).(*types.Union)
@@ -201,9 +240,14 @@ func (w *writer) typ(name string, t types.Type) {
 func (w *writer) structure(name string, s *types.Struct) {
 	var fields []string
 	for f := range s.Fields() {
-		if f.Exported() {
-			fields = append(fields, fmt.Sprintf("%s: *new(%s)", f.Name(), w.text(f.Type())))
+		if !f.Exported() {
+			continue
 		}
+		value := "*new(" + w.text(f.Type()) + ")"
+		if isInternal(value) {
+			value = "new(" + name + ")." + f.Name()
+		}
+		fields = append(fields, f.Name()+": "+value)
 	}
 	w.use("var _ = %s{%s}", name, strings.Join(fields, ", "))
 }
@@ -214,7 +258,7 @@ func (w *writer) implement(name string, i *types.Interface) {
 	own := strings.ReplaceAll(name, ".", "_")
 	var methods strings.Builder
 	for m := range i.Methods() {
-		if !m.Exported() {
+		if !m.Exported() || isInternal(w.signature(m.Signature())) {
 			return
 		}
 		fmt.Fprintf(&methods, "func (%s) %s%s { panic(0) }\n", own, m.Name(), strings.TrimPrefix(w.signature(m.Signature()), "func"))
@@ -233,10 +277,10 @@ func (w *writer) methods(name string, t types.Type) {
 			continue
 		}
 		if !types.IsInterface(t) {
-			w.use("var _ %s = (*%s).%s", w.signature(o.Signature(), types.NewPointer(t)), name, o.Name())
+			w.typed(w.signature(o.Signature(), types.NewPointer(t)), "(*"+name+")."+o.Name())
 		}
 		if values.Lookup(o.Pkg(), o.Name()) != nil {
-			w.use("var _ %s = %s.%s", w.signature(o.Signature(), t), name, o.Name())
+			w.typed(w.signature(o.Signature(), t), name+"."+o.Name())
 		}
 	}
 }
