@@ -22,6 +22,7 @@ import (
 var releasedCommands = []string{
 	"help", "--help", "-h", "help run", "version", "--version", "functions", "functions mean",
 	"completion bash", "completion zsh", "completion fish", "completion powershell", "schema",
+	"import testdata/released/aggregator.yaml",
 	"-f testdata/released/spec.yaml --dry-run", // without a command this is run
 }
 
@@ -36,20 +37,39 @@ func TestReleasedCommands(t *testing.T) {
 // TestReleasedFlags checks that every command accepts its flags in each of their
 // forms, with the same defaults.
 func TestReleasedFlags(t *testing.T) {
+	byCommand := map[string][]releasedFlag{}
 	for _, f := range releasedFlags(t) {
 		for _, command := range f.commands {
-			for _, form := range f.forms {
-				// Flags are read in order, so the help is printed only if the form
-				// before it is valid.
-				if o := released(unset, command, form, "--help"); o.code != 0 || !strings.Contains(o.stdout, "aggrun "+command) {
-					t.Errorf("aggrun %s refuses %s: exit code %d\n%s", command, form, o.code, o.stderr)
-				}
-			}
-			if got := defaultOf(released(unset, command, "--help").stdout, f.name); got != f.standard {
+			byCommand[command] = append(byCommand[command], f)
+		}
+	}
+	for command, flags := range byCommand {
+		help := released(unset, command, "--help").stdout
+		for _, f := range flags {
+			if got := defaultOf(help, f.name); got != f.standard {
 				t.Errorf("aggrun %s: the default of %s is %q, and was %q", command, f.name, got, f.standard)
 			}
 		}
+		// Flags are read in order, so the help is printed only if all forms before it are valid.
+		for _, forms := range commandLines(flags) {
+			if o := released(unset, slices.Concat([]string{command}, forms, []string{"--help"})...); o.code != 0 || !strings.Contains(o.stdout, "aggrun "+command) {
+				t.Errorf("aggrun %s refuses one of %s: exit code %d\n%s", command, forms, o.code, o.stderr)
+			}
+		}
 	}
+}
+
+// commandLines returns the first forms of all flags, then the second ones, and so on.
+func commandLines(flags []releasedFlag) (lines [][]string) {
+	for _, f := range flags {
+		for i, form := range f.forms {
+			if i == len(lines) {
+				lines = append(lines, nil)
+			}
+			lines[i] = append(lines[i], form)
+		}
+	}
+	return lines
 }
 
 // TestReleasedVariables checks that every command reads the variables that can
@@ -59,7 +79,7 @@ func TestReleasedVariables(t *testing.T) {
 	cluster, asked := testcluster.New(t), map[string][]string{}
 	for _, f := range releasedFlags(t) {
 		for _, command := range f.commands {
-			if asked[command] == nil {
+			if asked[command] == nil && len(f.variables) > 0 {
 				asked[command] = variablesOf(t, cluster, command)
 			}
 			rest := asked[command]
@@ -75,11 +95,16 @@ func TestReleasedVariables(t *testing.T) {
 	}
 }
 
+// neededArguments are those without which a command does not get as far as its connections.
+var neededArguments = map[string][]string{
+	"init": {"topic"}, "backfill": {"--from", "-2h", "--to", "-1h", "--sink", "old"}, "schema": {"--topics", "--into", os.DevNull},
+}
+
 // variablesOf returns the variables that a command reads, in order: first with none
 // of them set, then with a cluster that can be reached.
 func variablesOf(t *testing.T, c *testcluster.Cluster, command string) (names []string) {
 	t.Helper()
-	args := []string{command}
+	args := append([]string{command}, neededArguments[command]...)
 	if strings.Contains(released(unset, command, "--help").stdout, "--spec ") {
 		args = append(args, "-f", "internal/demo/demo.yaml")
 	}

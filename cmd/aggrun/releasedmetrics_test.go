@@ -20,6 +20,9 @@ import (
 // allWritten matches committed offsets of more than 0. All other metrics exist by then.
 var allWritten = regexp.MustCompile(`(?m)^aggrun_offsets_committed_total\{.*\} [1-9]`)
 
+// spansRead matches a record of window.from that is read. Its span ends before it starts.
+var spansRead = regexp.MustCompile(`(?m)^aggrun_spans_total\{fate="backwards".*\} [1-9]`)
+
 // TestReleasedMetrics checks that a worker answers at every address of the release,
 // and has every metric and label. Without --partition-metrics it has every metric, with
 // fewer labels. Files that name metrics are checked against the same answers.
@@ -35,23 +38,34 @@ func TestReleasedMetrics(t *testing.T) {
 		checkMetric(t, apart[name], name, kind, labels)
 		checkMetric(t, plain[name], name, kind, slices.DeleteFunc(labels, func(l string) bool { return slices.Contains(ofPartitions, l) }))
 	}
-	apart["aggrun_spans_total"] = &dto.MetricFamily{} // only pipelines with window.from have it
 	t.Run("named in files", func(t *testing.T) { checkNames(t, vocabulary(plain), vocabulary(apart)) })
+}
+
+// metricPipelines have a rollup and spans, which have metrics of their own.
+const metricPipelines = `
+pipelines:
+  MY-NAME: {source: MY-NAME-000, window: 1s, rollups: 2s, idle: 200ms, operations: [count], sink: MY-NAME-out}
+  MY-NAME-spans: {source: MY-NAME-000, window: {from: {topic: MY-NAME-001, derive: {end: time - 1}}, start: time, end: end}, operations: [count], sink: MY-NAME-spans}
+`
+
+// releasedPaths are those that a worker answers with status 200. NAME stands for a pipeline.
+var releasedPaths = []string{
+	"/", "/metrics", "/livez", "/readyz", "/startedz", "/?pipeline=NAME", "/results.csv?pipeline=NAME", "/status.json", "/debug/pprof/", "/debug/pprof/goroutine",
 }
 
 // families runs a worker, and returns the metrics that it serves, by name.
 func (s *stage) families(name string) map[string]*dto.MetricFamily {
 	s.t.Helper()
-	s.history(name, 1, "1", "--max-messages", "300", "--frequency", "100", "--start", "-1m")
-	w := s.start("run", "-f", s.spec(strings.ReplaceAll("pipelines:\n  MY-NAME: {source: MY-NAME-000, window: 1s, rollups: 2s, idle: 200ms, operations: [count], sink: MY-NAME-out}\n", "NAME", name)))
+	s.history(name, 2, "1", "--max-messages", "300", "--frequency", "100", "--start", "-1m")
+	w := s.start("run", "--pprof", "-f", s.spec(strings.ReplaceAll(metricPipelines, "NAME", name)))
 	defer w.end()
 	at, text := w.at(s.t), ""
 	testcluster.Eventually(s.t, func() bool {
 		_, text, _ = get(at + "/metrics")
-		return allWritten.MatchString(text) && strings.Contains(text, "\naggrun_rollup_closed_through")
+		return allWritten.MatchString(text) && strings.Contains(text, "\naggrun_rollup_closed_through") && spansRead.MatchString(text)
 	})
-	for _, path := range []string{"/", "/metrics", "/livez", "/readyz", "/?pipeline=" + s.Prefix + name, "/results.csv"} {
-		if code, _, err := get(at + path); err != nil || code != http.StatusOK {
+	for _, path := range releasedPaths {
+		if code, _, err := get(at + strings.ReplaceAll(path, "NAME", s.Prefix+name)); err != nil || code != http.StatusOK {
 			s.t.Errorf("%s: status %d, %v", path, code, err)
 		}
 	}

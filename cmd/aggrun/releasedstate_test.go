@@ -1,27 +1,20 @@
 package main
 
 import (
-	"bytes"
-	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"flag"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 	"time"
 
 	"github.com/twmb/avro"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/aggrun/aggrun/embedded"
 	"github.com/aggrun/aggrun/embedded/testcluster"
 )
 
@@ -68,6 +61,9 @@ var stateChecks = []stateCheck{
 // either is the condition of the pipeline of that name.
 func either(fields map[string]any) bool { return fields["job"] == "api" || fields["app"] == "api" }
 
+// beforeEither are the states of releases that had the rule of bothAndEither.
+var beforeEither = []string{"first.jsonl", "second.jsonl"}
+
 // bothAndEither is that condition in releases where true or missing was missing.
 func bothAndEither(fields map[string]any) bool {
 	return fields["job"] != nil && fields["app"] != nil && either(fields)
@@ -98,131 +94,24 @@ func TestReleasedState(t *testing.T) {
 			}
 			s.must("run", "-f", s.spec(statePipelines), "--only", strings.Join(slices.Sorted(maps.Keys(begun)), ","), "--until-end", "--close-open")
 			for _, c := range checks {
+				if !slices.Contains(beforeEither, filepath.Base(file)) {
+					c.wasWhere = c.where
+				}
 				s.checkState(c, begun[c.name])
 			}
 		})
 	}
 }
 
-// stateStage returns a stage that is always embedded. Its names have no prefix,
-// because the stored state contains them.
+// stateStage returns a stage with the sources and sinks of statePipelines.
 func stateStage(t *testing.T) *stage {
 	t.Helper()
-	c, err := embedded.Start(embedded.Options{Dir: folderWithSources(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { c.Close() })
-	s := newStageOn(t, &testcluster.Cluster{Brokers: c.Brokers(), SourceRegistry: c.SourceRegistry(), SinkRegistry: c.SinkRegistry(), Embedded: c})
+	s := stageIn(t, folderWithSources(t, map[string]string{"dome": forEver, "door": forEver}))
 	for _, c := range stateChecks {
 		s.CreateTopic(t, c.name, 1)
 		s.CreateTopic(t, c.name+"-dead-letter", 1)
 	}
 	return s
-}
-
-// folderWithSources returns the folder of a broker that has the source topics, with
-// the same ids each time. Checkpoints are for a topic's id, which no request can set.
-func folderWithSources(t *testing.T) string {
-	t.Helper()
-	var topics []map[string]any
-	for _, name := range stateSources {
-		var id [16]byte
-		copy(id[:], name)
-		topics = append(topics, map[string]any{"name": name, "id": id[:], "partitions": 2, "replicas": 1, "configs": map[string]string{"retention.ms": "-1"}})
-	}
-	text, err := json.Marshal(map[string]any{"version": 1, "topics": topics})
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	files := fstest.MapFS{"kafka/meta.json": {Data: []byte(`{"version":1,"cluster_id":"state"}`)}, "kafka/topics.json": {Data: text}}
-	if err := os.CopyFS(dir, files); err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
-
-// stored is a line of a state. One of its fields is set.
-type stored struct {
-	Schema *storedSchema `json:",omitempty"`
-	Record *storedRecord `json:",omitempty"`
-	Offset *storedOffset `json:",omitempty"`
-}
-
-type storedSchema struct {
-	Sink          bool `json:",omitempty"` // it is in the sink registry
-	Subject, Text string
-	ID            int
-}
-
-type storedRecord struct {
-	Topic     string
-	Partition int32
-	Time      int64 // ms
-	Key       string
-	Value     []byte
-	Headers   []storedHeader `json:",omitempty"`
-}
-
-type storedHeader struct{ Key, Value string }
-
-type storedOffset struct {
-	Group, Topic string
-	Partition    int32
-	At           int64
-	Epoch        int32
-	Metadata     string
-}
-
-// load restores a state.
-func (s *stage) load(file string) {
-	s.t.Helper()
-	text, err := os.ReadFile(file)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	for d := json.NewDecoder(bytes.NewReader(text)); d.More(); {
-		var line stored
-		if err := d.Decode(&line); err != nil {
-			s.t.Fatal(err)
-		}
-		switch {
-		case line.Schema != nil:
-			s.loadSchema(line.Schema)
-		case line.Record != nil:
-			s.produce(line.Record.record())
-		case line.Offset != nil:
-			o, all := line.Offset, kadm.Offsets{}
-			all.Add(kadm.Offset{Topic: o.Topic, Partition: o.Partition, At: o.At, LeaderEpoch: o.Epoch, Metadata: o.Metadata})
-			if err := s.admin.CommitAllOffsets(s.context(), o.Group, all); err != nil {
-				s.t.Fatal(err)
-			}
-		}
-	}
-}
-
-func (s *stage) loadSchema(x *storedSchema) {
-	s.t.Helper()
-	found, err := s.registry(s.registryURL(x.Sink)).CreateSchema(s.context(), x.Subject, sr.Schema{Schema: x.Text})
-	if err != nil || found.ID != x.ID {
-		s.t.Fatalf("schema %s has id %d, and had %d: %v", x.Subject, found.ID, x.ID, err)
-	}
-}
-
-func (s *stage) registryURL(sink bool) string {
-	if sink {
-		return s.SinkRegistry
-	}
-	return s.SourceRegistry
-}
-
-func (r *storedRecord) record() *kgo.Record {
-	made := &kgo.Record{Topic: r.Topic, Partition: r.Partition, Timestamp: time.UnixMilli(r.Time), Key: []byte(r.Key), Value: r.Value}
-	for _, h := range r.Headers {
-		made.Headers = append(made.Headers, kgo.RecordHeader{Key: h.Key, Value: []byte(h.Value)})
-	}
-	return made
 }
 
 // checkState compares a sink with its source. Each window must be there once, with
@@ -324,15 +213,11 @@ func recordState(t *testing.T, file string) {
 	})
 	s.endsWell(w)
 	s.produce(s.stateSource(schema, id, 32, 50)...)
-	var text bytes.Buffer
-	for _, line := range s.state() {
-		if err := json.NewEncoder(&text).Encode(line); err != nil {
-			t.Fatal(err)
-		}
+	topics, groups := slices.Clone(stateSources), []string(nil)
+	for _, c := range stateChecks {
+		topics, groups = append(topics, c.name, c.name+"-dead-letter"), append(groups, "group."+c.name)
 	}
-	if err := os.WriteFile(file, text.Bytes(), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	s.save(file, topics, groups)
 }
 
 // stateSource returns records of the sources, five a second in each partition. One
@@ -358,46 +243,3 @@ func (s *stage) stateSource(schema *avro.Schema, id, from, to int) (all []*kgo.R
 
 // stateTags are further fields of the records in JSON.
 var stateTags = []string{`,"job":"api","app":"web"`, `,"job":"api"`, `,"job":"db","app":"api"`, `,"app":"api"`, `,"job":"db"`, `,"job":"db","app":"web"`}
-
-// state returns everything that is on the cluster.
-func (s *stage) state() (lines []stored) {
-	s.t.Helper()
-	for _, sink := range []bool{false, true} {
-		registry := s.registry(s.registryURL(sink))
-		subjects, err := registry.Subjects(s.context())
-		if err != nil {
-			s.t.Fatal(err)
-		}
-		for _, subject := range subjects {
-			x, err := registry.SchemaByVersion(s.context(), subject, -1)
-			if err != nil {
-				s.t.Fatal(err)
-			}
-			lines = append(lines, stored{Schema: &storedSchema{sink, subject, x.Schema.Schema, x.ID}})
-		}
-	}
-	slices.SortStableFunc(lines, func(a, b stored) int { return cmp.Compare(a.Schema.ID, b.Schema.ID) })
-	topics := slices.Clone(stateSources)
-	for _, c := range stateChecks {
-		topics = append(topics, c.name, c.name+"-dead-letter")
-	}
-	for _, topic := range topics {
-		for _, r := range s.records(topic) {
-			x := &storedRecord{Topic: topic, Partition: r.Partition, Time: r.Timestamp.UnixMilli(), Key: string(r.Key), Value: r.Value}
-			for _, h := range r.Headers {
-				x.Headers = append(x.Headers, storedHeader{h.Key, string(h.Value)})
-			}
-			lines = append(lines, stored{Record: x})
-		}
-	}
-	for _, c := range stateChecks {
-		offsets, err := s.admin.FetchOffsets(s.context(), "group."+c.name)
-		if err != nil {
-			s.t.Fatal(err)
-		}
-		for _, o := range offsets.Sorted() {
-			lines = append(lines, stored{Offset: &storedOffset{"group." + c.name, o.Topic, o.Partition, o.At, o.LeaderEpoch, o.Metadata}})
-		}
-	}
-	return lines
-}
