@@ -85,7 +85,7 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 		sink, topic, _ := strings.Cut(d.Plots.Series, " ")
 		shard := s.shardOf(sink, topic)
 		d.Next, d.Restart = s.next(withSink(shard, sink), now), s.restartText(shard, now)
-		d.Sink = s.planOf(sink).Spec.Sink.Topic
+		d.Sink = s.Plan.SizeOf(sink).Spec.Sink.Topic
 		d.Parts = s.parts(q, now)
 	}
 	if len(s.Counts) > 0 {

@@ -47,7 +47,7 @@ func (s *standing) next(shard *pipeline.ShardStatus, now time.Time) *Next {
 		n.list(s, waited, math.MaxInt64, now)
 		return n
 	}
-	start, end := s.planOf(shard.Sink).WindowAfter(shard.Closed)
+	start, end := s.Plan.SizeOf(shard.Sink).WindowAfter(shard.Closed)
 	closes := end + int64(window.Grace)
 	n.Window = span(start, end, now)
 	n.Text = s.why(shard, waited, end, closes, now)

@@ -11,19 +11,6 @@ import (
 
 // This file has what the page says of rollups. Each has its own series; the account is that of the first size.
 
-// planOf returns the plan of the window size that writes a sink.
-func (s *standing) planOf(sink string) *pipeline.Plan {
-	sizes := s.Plan.Sizes()
-	for i := range s.Worker.Shards {
-		for k, rollup := range s.Worker.Shards[i].Rollups {
-			if rollup.Sink == sink && k+1 < len(sizes) {
-				return sizes[k+1]
-			}
-		}
-	}
-	return s.Plan
-}
-
 // withSink returns the rollup of a shard that writes a sink; else the shard.
 func withSink(shard *pipeline.ShardStatus, sink string) *pipeline.ShardStatus {
 	if i := slices.IndexFunc(shard.Rollups, func(r pipeline.ShardStatus) bool { return r.Sink == sink }); i >= 0 {

@@ -129,7 +129,7 @@ func (c *chosen) pick(q url.Values, s *standing) {
 		}
 	}
 	if c.at < 0 { // rollups have their first results later
-		c.at = max(0, slices.IndexFunc(c.all, func(of results.Series) bool { return s.planOf(of.Sink) == s.Plan }))
+		c.at = max(0, slices.IndexFunc(c.all, func(of results.Series) bool { return s.Plan.SizeOf(of.Sink) == s.Plan }))
 	}
 	from := c.at / beside * beside
 	c.shown = c.all[min(from, len(c.all)):min(from+beside, len(c.all))]
@@ -154,8 +154,8 @@ func idOf(s results.Series) string { return strings.TrimSpace(s.Sink + " " + s.K
 // labelOf names a series for people: by its source topic or its group. Its window size comes first, since
 // long labels are cut at the end.
 func (c *chosen) labelOf(s *standing, of results.Series) string {
-	label, size := of.Name(), s.planOf(of.Sink)
-	if slices.ContainsFunc(c.all, func(o results.Series) bool { return o.Key == of.Key && o.Sink != of.Sink && s.planOf(o.Sink) == size }) {
+	label, size := of.Name(), s.Plan.SizeOf(of.Sink)
+	if slices.ContainsFunc(c.all, func(o results.Series) bool { return o.Key == of.Key && o.Sink != of.Sink && s.Plan.SizeOf(o.Sink) == size }) {
 		label = of.Sink + ": " + label
 	}
 	if len(s.Plan.Spec.Rollups) > 0 {
@@ -199,11 +199,11 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	for i := range v.Small {
 		few := points(s.recordsOf(c.shown[i], found), v.Measure, sketched)
 		if len(few) > 0 {
-			window := s.planOf(c.shown[i].Sink).Spec.Window
+			window := s.Plan.SizeOf(c.shown[i].Sink).Spec.Window
 			v.Small[i].Plot = draw(few, window.Size, stepOf(window, few), time.Unix(0, few[len(few)-1].end))
 		}
 	}
-	window := s.planOf(c.all[c.at].Sink).Spec.Window
+	window := s.Plan.SizeOf(c.all[c.at].Sink).Spec.Window
 	large := points(s.recordsOf(c.all[c.at], found), v.Measure, plotted)
 	if v.Plot = draw(large, window.Size, stepOf(window, large), now); v.Plot == nil {
 		return v

@@ -72,12 +72,13 @@ func (r *run) followReplaced(ctx context.Context) error {
 }
 
 // replace forgets where a deleted topic began. id is that of the next topic with its name, or nil.
+// Brokers forget the group's offsets of a deleted topic, so its shards continue after the results in their sinks.
 func (r *run) replace(ctx context.Context, topic string, id *kadm.TopicID) error {
-	for _, sink := range r.plan.Sinks(topic) {
-		if err := r.continueAfterResults(ctx, sink); err != nil {
-			return err
-		}
+	written, err := r.work.WrittenWith(ctx, r.plan.Sinks(topic))
+	if err != nil {
+		return fmt.Errorf("source topic %s was deleted, and where to continue depends on its results: %w", topic, err)
 	}
+	r.work.Origin.Written = written
 	maps.DeleteFunc(r.work.Origin.Present, func(p stream.Partition, _ bool) bool { return p.Topic == topic })
 	maps.DeleteFunc(r.work.Origin.Stops, func(p stream.Partition, _ int64) bool { return p.Topic == topic })
 	if id == nil {
@@ -87,24 +88,5 @@ func (r *run) replace(ctx context.Context, topic string, id *kadm.TopicID) error
 	}
 	r.work.Topics.Add(topic, *id)
 	r.log.Warn("a topic was deleted and made anew: the records of its open windows are lost, and all of the new topic is read", "topic", topic)
-	return nil
-}
-
-// continueAfterResults makes the shard of a sink continue after its last result if it has no commits.
-// Brokers forget the group's offsets of a deleted topic.
-func (r *run) continueAfterResults(ctx context.Context, sink string) error {
-	if missing, _ := r.cluster.Missing(ctx, []string{sink}); errors.Is(missing[sink], kerr.UnknownTopicOrPartition) {
-		return nil // it was deleted with its source
-	}
-	ends, _, err := r.cluster.LastWindows(ctx, r.plan.Spec.Identity(), []string{sink}, cluster.ByEnd, cluster.SinkLimit, r.log)
-	if err != nil {
-		return err
-	}
-	for other, end := range r.work.Origin.Written {
-		if found, ok := ends[other]; !ok || end > found {
-			ends[other] = end
-		}
-	}
-	r.work.Origin.Written = ends
 	return nil
 }

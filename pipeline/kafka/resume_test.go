@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -49,11 +48,11 @@ func TestWritten(t *testing.T) {
 	}
 	defer r.close()
 	sinks := []string{"shared", "strange", "empty"}
-	found, trimmed, err := r.cluster.LastWindows(context.Background(), "t", sinks, cluster.ByEnd, time.Minute, r.log)
+	found, trimmed, err := r.cluster.LastWindows(context.Background(), r.plan, sinks, time.Minute, r.log)
 	if err != nil || len(found) != 1 || len(trimmed) > 0 || found["shared"] != want*1e6 {
 		t.Errorf("%v, %v, want %d of shared alone", found, err, want*1e6)
 	}
-	_, _, err = r.cluster.LastWindows(context.Background(), "t", sinks, cluster.ByEnd, 0, r.log)
+	_, _, err = r.cluster.LastWindows(context.Background(), r.plan, sinks, 0, r.log)
 	if err == nil || !strings.Contains(err.Error(), `sinks ["shared" "strange"] cannot be looked through for results of this pipeline within 0s: `) ||
 		!strings.Contains(err.Error(), "if it has none there, say by --start where it begins") {
 		t.Error(err)

@@ -113,12 +113,10 @@ func (v *screen) curve(r *results.Record) *curve {
 
 // sizeName tells the lines of a pipeline with rollups apart.
 func sizeName(p *pipeline.Plan, sink string) string {
-	for _, size := range slices.Backward(p.Sizes()) {
-		if len(p.Spec.Rollups) > 0 && size.Writes(sink) {
-			return size.Spec.Window.Length() + ": "
-		}
+	if len(p.Spec.Rollups) == 0 {
+		return ""
 	}
-	return ""
+	return p.SizeOf(sink).Spec.Window.Length() + ": "
 }
 
 // Flush draws the lines over those that were drawn before.

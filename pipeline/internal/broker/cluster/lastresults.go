@@ -25,23 +25,10 @@ const (
 	SinkLimit = 2 * time.Minute
 )
 
-// Order says how the results of a pipeline follow each other in a partition of its sink.
-type Order int
-
-// The orders.
-const (
-	ByEnd    Order = iota // that of their windows' ends, so the last one is the latest
-	AnyOrder              // the whole sink has to be read to find the latest
-)
-
-// OrderOf returns the order of results like those of a plan, whichever pipeline wrote them. Shards that share
-// a sink do not wait for each other.
-func OrderOf(p *planner.Plan) Order {
-	if planner.Open(p).MayShardByPartition() {
-		return AnyOrder
-	}
-	return ByEnd
-}
+// MayBeUnordered reports whether the last result in a sink of the plan need not be the latest. Under
+// shard: partition, shards share a sink and do not wait for each other. The plan's own shard does not
+// tell: an earlier version, or another pipeline with the same groups, may have written the results.
+func MayBeUnordered(plan *planner.Plan) bool { return planner.Open(plan).MayShardByPartition() }
 
 // WriterOf returns the id of the pipeline that wrote a record, or "" if another program did.
 func WriterOf(r *kgo.Record) (id string) {
@@ -53,32 +40,50 @@ func WriterOf(r *kgo.Record) (id string) {
 	return id
 }
 
-// LastWindows returns the end of the last window of which a sink has a result of a pipeline, ns. Sinks
-// without one are left out. trimmed lists those of them that have lost records.
-func (c *Client) LastWindows(ctx context.Context, pipeline string, sinks []string, order Order, limit time.Duration, log *slog.Logger) (last map[string]int64, trimmed []string, err error) {
+// LastWindows returns the end of the latest window of which a sink has a result of the plan's pipeline,
+// ns. Sinks without one are left out. trimmed lists those of them that have lost records.
+func (c *Client) LastWindows(ctx context.Context, plan *planner.Plan, sinks []string, limit time.Duration, log *slog.Logger) (last map[string]int64, trimmed []string, err error) {
 	last = map[string]int64{}
-	trimmed, err = c.LastResults(ctx, sinks, order, limit, log, func(r *kgo.Record) (bool, error) {
-		end, ours := records.WindowEnd(r, pipeline)
-		if known, ok := last[r.Topic]; ours && (!ok || end > known) {
-			last[r.Topic] = end
+	trimmed, err = c.LastResults(ctx, plan, sinks, limit, log, func(r *kgo.Record) (bool, error) {
+		end, ours := records.WindowEnd(r, plan.Spec.Identity())
+		if ours {
+			raise(last, r.Topic, end)
 		}
 		return ours, nil
 	})
 	return last, trimmed, err
 }
 
-// LastResults reads each partition of the sinks backwards, until wanted has accepted a record of it.
-// wanted gets only the last result of each pipeline there, since a pipeline writes them in the order of
-// their windows' ends, and the last few records of other programs. Results of a backfill are out of that
-// order, as are all under AnyOrder: wanted gets the one with the latest window of each read, and the search
-// continues. trimmed lists the sinks that have lost records, and have none that is wanted. That is known only after
-// a sink was read completely.
-func (c *Client) LastResults(ctx context.Context, sinks []string, order Order, limit time.Duration, log *slog.Logger, wanted func(*kgo.Record) (bool, error)) (trimmed []string, err error) {
+func raise(ends map[string]int64, sink string, end int64) {
+	if known, ok := ends[sink]; !ok || end > known {
+		ends[sink] = end
+	}
+}
+
+// LastResults is LastWritten for those who look for the latest of the plan's windows. If results may be out
+// of order, the search goes on after a wanted one, as far back as timestamps leave room for a later window.
+func (c *Client) LastResults(ctx context.Context, plan *planner.Plan, sinks []string, limit time.Duration, log *slog.Logger, wanted func(*kgo.Record) (bool, error)) (trimmed []string, err error) {
+	if !MayBeUnordered(plan) {
+		plan = nil
+	}
+	return c.search(ctx, plan, sinks, limit, log, wanted)
+}
+
+// LastWritten reads each partition of the sinks backwards, until wanted has accepted a record of it.
+// wanted gets only the last result of each pipeline there, and the last few records of other programs.
+// Results of a backfill are out of the order of windows: wanted gets the one with the latest window of each
+// read, and the search continues. trimmed lists the sinks that have lost records, and have none that is
+// wanted. That is known only after a sink was read completely.
+func (c *Client) LastWritten(ctx context.Context, sinks []string, limit time.Duration, log *slog.Logger, wanted func(*kgo.Record) (bool, error)) (trimmed []string, err error) {
+	return c.search(ctx, nil, sinks, limit, log, wanted)
+}
+
+func (c *Client) search(ctx context.Context, unordered *planner.Plan, sinks []string, limit time.Duration, log *slog.Logger, wanted func(*kgo.Record) (bool, error)) (trimmed []string, err error) {
 	left, err := c.StableBounds(ctx, sinks, limit, log)
 	if err != nil {
 		return nil, err
 	}
-	s := search{order: order, left: left, cut: map[string]bool{}, judged: map[writerAt]bool{}, last: map[writerAt][]*kgo.Record{}}
+	s := search{unordered: unordered, left: left, cut: map[string]bool{}, latest: map[string]int64{}, judged: map[writerAt]bool{}, last: map[writerAt][]*kgo.Record{}}
 	for id, b := range left {
 		s.cut[id.Topic] = s.cut[id.Topic] || b.Start > 0
 	}
@@ -93,10 +98,12 @@ func (c *Client) LastResults(ctx context.Context, sinks []string, order Order, l
 			return nil, err
 		}
 		if len(unread) > 0 {
-			return nil, stream.Stopf("sinks %q cannot be looked through for results of this pipeline within %v: their last %d records were looked at; "+
-				"if it has none there, say by --start where it begins; else use --start with a time after them, or other sinks", TopicsOf(slices.Collect(maps.Keys(unread))), limit, s.passed)
+			return nil, s.tooLong(unread, limit)
 		}
 		if err := s.judge(wanted); err != nil {
+			return nil, err
+		}
+		if err := s.narrow(c.Logs(ctx, NewClock())); err != nil {
 			return nil, err
 		}
 		s.moveBack(few)
@@ -104,14 +111,15 @@ func (c *Client) LastResults(ctx context.Context, sinks []string, order Order, l
 	return slices.DeleteFunc(slices.Clone(sinks), func(sink string) bool { return !s.cut[sink] }), nil
 }
 
-// search is the state of LastResults.
+// search is the state of a search for last results.
 type search struct {
-	order  Order
-	left   map[stream.Partition]checkpoint.Bounds // what is still to be read
-	cut    map[string]bool                        // sinks that have lost records, while nothing is found in them
-	last   map[writerAt][]*kgo.Record             // of the writers that this read has met first
-	judged map[writerAt]bool
-	passed int // records
+	unordered *planner.Plan                          // whose results are looked for, if they may be out of order; else nil
+	latest    map[string]int64                       // by sink: the end of the latest window that was wanted, ns
+	left      map[stream.Partition]checkpoint.Bounds // what is still to be read
+	cut       map[string]bool                        // sinks that have lost records, while nothing is found in them
+	last      map[writerAt][]*kgo.Record             // of the writers that this read has met first
+	judged    map[writerAt]bool
+	passed    int // records
 }
 
 // writerAt is a writer in one partition.
@@ -124,7 +132,7 @@ type writerAt struct {
 // note keeps a record while it is among the last of its writer.
 func (s *search) note(r *kgo.Record) {
 	s.passed++
-	at := writerAt{stream.Partition{Topic: r.Topic, ID: r.Partition}, WriterOf(r), s.order == AnyOrder || records.BackfillMark(r) != nil}
+	at := writerAt{stream.Partition{Topic: r.Topic, ID: r.Partition}, WriterOf(r), s.unordered != nil || records.BackfillMark(r) != nil}
 	last := s.last[at]
 	switch end, isResult := records.WindowEnd(r, at.writer); {
 	case s.judged[at] || len(r.Value) == 0:
@@ -148,16 +156,53 @@ func (s *search) judge(wanted func(*kgo.Record) (bool, error)) error {
 			if err != nil {
 				return err
 			}
-			if found {
-				delete(s.cut, at.Topic)
+			if !found {
+				continue
 			}
-			if found && !at.unordered {
+			delete(s.cut, at.Topic)
+			if end, isResult := records.WindowEnd(r, at.writer); isResult {
+				raise(s.latest, at.Topic, end)
+			}
+			if !at.unordered {
 				delete(s.left, at.Partition)
 			}
 		}
 	}
 	clear(s.last)
 	return nil
+}
+
+// narrow leaves out the offsets that cannot hold a later window than those that were found: no result has a
+// timestamp before its window. Without this, a sink that is out of order would have to be read whole.
+func (s *search) narrow(logs Logs) error {
+	since := map[stream.Partition]int64{}
+	for id := range s.left {
+		if end, found := s.latest[id.Topic]; found && s.unordered != nil {
+			windows := planner.Open(s.unordered.SizeOf(id.Topic)).Windows
+			since[id] = max(0, windows.Undecided(end)-int64(time.Millisecond)) // timestamps are rounded down
+		}
+	}
+	if len(since) == 0 {
+		return nil
+	}
+	first, err := logs.AtTimes(since)
+	for id, at := range first {
+		b := s.left[id]
+		b.Start = max(b.Start, at.Offset)
+		s.left[id] = b
+	}
+	return err
+}
+
+// tooLong returns the Stop of a search that has not read some partitions in time.
+func (s *search) tooLong(unread Ranges, limit time.Duration) error {
+	why := ""
+	if s.unordered != nil {
+		why = " (with $partition or $key in group_by, the last result need not be the latest)"
+	}
+	return stream.Stopf("sinks %q cannot be looked through for results of this pipeline within %v: their last %d records were looked at%s; "+
+		"if it has none there, say by --start where it begins; else use --start with a time after them, or other sinks",
+		TopicsOf(slices.Collect(maps.Keys(unread))), limit, s.passed, why)
 }
 
 func (s *search) moveBack(offsets int64) {

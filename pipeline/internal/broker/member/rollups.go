@@ -22,26 +22,31 @@ func (m *Membership) originFor(ctx context.Context, committed cluster.Commits) (
 	if len(sinks) == 0 {
 		return o, nil
 	}
-	missing, _ := m.Cluster.Missing(ctx, sinks)
-	sinks = slices.DeleteFunc(sinks, func(sink string) bool { return errors.Is(missing[sink], kerr.UnknownTopicOrPartition) })
-	ends, _, err := m.Cluster.LastWindows(ctx, m.Plan.Spec.Identity(), sinks, cluster.OrderOf(m.Plan), cluster.SinkLimit, m.Log)
-	if err != nil {
+	var err error
+	if o.Written, err = m.WrittenWith(ctx, sinks); err != nil {
 		return o, err
 	}
-	o.Written = map[string]int64{}
-	maps.Copy(o.Written, m.Origin.Written)
-	for sink, end := range ends {
-		if known, ok := o.Written[sink]; !ok || end > known {
-			o.Written[sink] = end
-		}
-	}
 	for _, sink := range sinks {
-		if end, ok := o.Written[sink]; ok && cluster.OrderOf(m.Plan) == cluster.AnyOrder { // results do not say which shard wrote them
+		if end, ok := o.Written[sink]; ok && cluster.MayBeUnordered(m.Plan) { // results do not say which shard wrote them
 			m.Log.Warn("a new rollup begins no earlier than the latest result in its sink: if partitions wrote there under shard: partition, "+
 				"those that were behind skip windows; aggrun backfill --only-missing computes them", "sink", sink, "latest_result", cluster.Moment(end))
 		}
 	}
 	return o, nil
+}
+
+// WrittenWith returns a copy of Origin.Written that has the latest windows which some sinks have by now.
+// A sink that does not exist has none.
+func (p *Pipeline) WrittenWith(ctx context.Context, sinks []string) (map[string]int64, error) {
+	missing, _ := p.Cluster.Missing(ctx, sinks)
+	sinks = slices.DeleteFunc(slices.Clone(sinks), func(sink string) bool { return errors.Is(missing[sink], kerr.UnknownTopicOrPartition) })
+	ends, _, err := p.Cluster.LastWindows(ctx, p.Plan, sinks, cluster.SinkLimit, p.Log)
+	for sink, known := range p.Origin.Written {
+		if end, ok := ends[sink]; !ok || known > end {
+			ends[sink] = known
+		}
+	}
+	return ends, err
 }
 
 // tellPositions logs what is special about where each window size continues.

@@ -104,7 +104,7 @@ func succeed(ctx context.Context, c *check, sinks map[string]*written) (ends map
 		}
 	}
 	names := slices.Sorted(maps.Keys(sinks))
-	again, _, err := findWritten(ctx, c, free, names, cluster.OrderOf(c.plan)) // a writer may have stopped only just now
+	again, _, err := findWritten(ctx, c, free, names) // a writer may have stopped only just now
 	ends = map[string]int64{}
 	for _, sink := range names {
 		if ends[sink] = max(sinks[sink].end, again[sink].end); !c.FromSink {

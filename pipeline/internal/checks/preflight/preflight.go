@@ -36,7 +36,7 @@ type Cluster interface {
 	Logs(ctx context.Context, clock cluster.Clock) cluster.Logs
 	Bounds(ctx context.Context, topics []string) (map[stream.Partition]checkpoint.Bounds, error)
 	Tails(ctx context.Context, topics []string, n int64) map[string]*cluster.Tail
-	LastResults(ctx context.Context, sinks []string, order cluster.Order, limit time.Duration, log *slog.Logger, wanted func(*kgo.Record) (bool, error)) (trimmed []string, err error)
+	LastResults(ctx context.Context, plan *planner.Plan, sinks []string, limit time.Duration, log *slog.Logger, wanted func(*kgo.Record) (bool, error)) (trimmed []string, err error)
 
 	Commits(ctx context.Context, group string) (cluster.Commits, error)
 	StableCommits(ctx context.Context, group string, ids []stream.Partition) (cluster.Commits, error)

@@ -87,7 +87,7 @@ func (c *check) uncommitted(ids []stream.Partition, commits cluster.Commits) []s
 func (c *check) checkWritten(ctx context.Context, usable Topics, others bool) (another bool, err error) {
 	ids := usable.partitions()
 	sinks := c.existing(c.uncommitted(ids, c.report.Commits))
-	found, trimmed, err := findWritten(ctx, c, usable, sinks, cluster.ByEnd)
+	found, trimmed, err := findWritten(ctx, c, usable, sinks)
 	written := slices.DeleteFunc(slices.Clone(sinks), func(sink string) bool { return found[sink].end == stream.None })
 	if err == nil && len(written) > 0 {
 		another, err = hasBegun(ctx, c, ids, written)

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -73,7 +72,7 @@ func (c *check) checkAdded(ctx context.Context, all Topics) error {
 		if len(sinks) == 0 {
 			return nil
 		}
-		found, _, err := findWritten(ctx, c, usable, sinks, cluster.OrderOf(c.plan))
+		found, _, err := findWritten(ctx, c, usable, sinks)
 		for _, sink := range sinks {
 			w := found[sink]
 			if warnOfShared(c, sink, w); err != nil || w.end == stream.None {

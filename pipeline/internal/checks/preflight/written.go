@@ -47,9 +47,9 @@ const kafkaAggregatorGroup = "kafkaaggregator"
 
 // findWritten looks through some sinks of the usable topics. trimmed lists those that have lost records,
 // and have none of the plan's windows.
-func findWritten(ctx context.Context, c *check, usable Topics, sinks []string, order cluster.Order) (found map[string]*written, trimmed []string, err error) {
+func findWritten(ctx context.Context, c *check, usable Topics, sinks []string) (found map[string]*written, trimmed []string, err error) {
 	found = nothingWritten(usable)
-	trimmed, err = c.cluster.LastResults(ctx, sinks, order, cluster.SinkLimit, c.Log, func(r *kgo.Record) (bool, error) {
+	trimmed, err = c.cluster.LastResults(ctx, c.plan, sinks, cluster.SinkLimit, c.Log, func(r *kgo.Record) (bool, error) {
 		return judge(ctx, c, found[r.Topic], r)
 	})
 	return found, trimmed, err

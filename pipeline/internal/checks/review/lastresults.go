@@ -68,7 +68,7 @@ func (w *online) lookPastBackfills(ctx context.Context, tails map[string]*cluste
 			sinks, tail.Records = append(sinks, sink), slices.DeleteFunc(tail.Records, backfilled)
 		}
 	}
-	_, _ = w.Cluster().LastResults(ctx, sinks, cluster.ByEnd, pastBackfills, slog.New(slog.DiscardHandler), func(r *kgo.Record) (bool, error) {
+	_, _ = w.Cluster().LastWritten(ctx, sinks, pastBackfills, slog.New(slog.DiscardHandler), func(r *kgo.Record) (bool, error) {
 		if !backfilled(r) {
 			tails[r.Topic].Records = append(tails[r.Topic].Records, r)
 		}

@@ -29,6 +29,16 @@ func (p *Plan) compileRollups(o Options) error {
 // Sizes returns a plan for each window size: the plan itself, and then those of its rollups.
 func (p *Plan) Sizes() []*Plan { return append([]*Plan{p}, p.parts.Rollups...) }
 
+// SizeOf returns the one of Sizes that writes a sink. That is the plan itself unless a rollup does.
+func (p *Plan) SizeOf(sink string) *Plan {
+	for _, rollup := range slices.Backward(p.parts.Rollups) {
+		if rollup.Writes(sink) {
+			return rollup
+		}
+	}
+	return p
+}
+
 // Alone returns the plans that have one of the window sizes each, and no rollups.
 func (p Opened) Alone() []*Plan {
 	if len(p.Rollups) == 0 {
