@@ -11,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
@@ -206,13 +208,9 @@ func (w *view) keep(polled []*kgo.Record) {
 
 // upserted returns the last result of each series and window, the oldest window first, and their size.
 func upserted(all []*kgo.Record) (last []*kgo.Record, bytes int) {
-	type window struct {
-		Series
-		middle int64
-	}
-	seen := map[window]bool{}
+	seen := map[stream.ResultID]bool{}
 	for _, r := range slices.Backward(all) {
-		if id := (window{Series{r.Topic, string(r.Key)}, r.Timestamp.UnixMilli()}); !seen[id] {
+		if id := cluster.ResultIDOf(r); !seen[id] {
 			seen[id], last, bytes = true, append(last, r), bytes+len(r.Key)+len(r.Value)
 		}
 	}

@@ -113,7 +113,7 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 
 // writes reports whether the sink needs a result.
 func (c *Client) writes(r *stream.Result) bool {
-	m, present := c.present[c.job.idOf(r.Sink, r.Key, r.Closes())]
+	m, present := c.present[c.job.idOf(stream.IDOf(r))]
 	return !present || c.job.request.Mode == Overwrite && !m.covers(c.job.markFor(r))
 }
 
@@ -123,7 +123,7 @@ func (c *Client) count(r *stream.Result) {
 		c.leadIn += r.Count
 		return
 	}
-	id := c.job.idOf(r.Sink, r.Key, r.Closes())
+	id := c.job.idOf(stream.IDOf(r))
 	if !c.job.asked(r) {
 		c.partial = c.partial || c.job.mayLack(r)
 		delete(c.present, id)

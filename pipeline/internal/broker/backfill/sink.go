@@ -20,24 +20,22 @@ import (
 
 // This file finds which results of the windows the sinks have, and who wrote them.
 
-// resultID tells a result from those of other windows, groups and sinks.
+// resultID is a stream.ResultID in 16 bytes, since a backfill holds millions.
 type resultID struct {
-	end  int64  // ms, as in the header
-	hash uint64 // only results of one window can collide
+	closes int64
+	hash   uint64 // only results that close together can collide
 }
 
 var seed = maphash.MakeSeed()
 
-func newResultID(topic, key string, end int64) resultID {
-	return resultID{end / 1e6, maphash.Comparable(seed, [2]string{topic, key})}
-}
+func hashed(id stream.ResultID) resultID { return resultID{id.Closes, maphash.Comparable(seed, id)} }
 
 // idOf ignores the key of a result without a group: a former name of the pipeline has another one.
-func (j *Job) idOf(sink, key string, end int64) resultID {
+func (j *Job) idOf(id stream.ResultID) resultID {
 	if len(j.Plan.Spec.Keys()) == 0 {
-		key = ""
+		id.Key = ""
 	}
-	return newResultID(sink, key, end)
+	return hashed(id)
 }
 
 // mark says what a backfill has made a result of. Logs only grow, so results with the same mark are equal.
@@ -138,7 +136,7 @@ func (j *Job) readSinks(ctx context.Context) (map[resultID]mark, error) {
 			return stream.Stopf("%s has results of these windows already, from a worker or from another version of the spec: give another --sink, or delete the topic. "+
 				"To repair the sink of the spec, give --only-missing or --overwrite instead", r.Topic)
 		}
-		present[j.idOf(r.Topic, string(r.Key), end)] = m
+		present[j.idOf(cluster.ResultIDOf(r))] = m
 		return nil
 	})
 }

@@ -24,12 +24,13 @@ func (s *scanner) noteResults(l *scanned, b *stream.Batch) {
 		if writer == "" {
 			continue
 		}
-		end, isResult := records.WindowEnd(r, writer)
-		if !isResult {
+		if _, isResult := records.WindowEnd(r, writer); !isResult {
 			continue
 		}
 		s.staged[r.Topic] = true
-		id := newResultID(r.Topic+" "+writer, string(r.Key), end)
+		result := cluster.ResultIDOf(r)
+		result.Sink += " " + writer // a pipeline replaces only its own results
+		id := hashed(result)
 		if old, ok := s.results[id]; ok && records.BackfillMark(r) != nil {
 			s.replace(old, s.Plan.Sink(r.Topic))
 			delete(s.results, id)

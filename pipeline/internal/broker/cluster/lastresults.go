@@ -30,16 +30,6 @@ const (
 // tell: an earlier version, or another pipeline with the same groups, may have written the results.
 func MayBeUnordered(plan *planner.Plan) bool { return planner.Open(plan).MayShardByPartition() }
 
-// WriterOf returns the id of the pipeline that wrote a record, or "" if another program did.
-func WriterOf(r *kgo.Record) (id string) {
-	for _, h := range r.Headers {
-		if h.Key == records.HeaderPipeline {
-			id = string(h.Value)
-		}
-	}
-	return id
-}
-
 // LastWindows returns the end of the latest window of which a sink has a result of the plan's pipeline,
 // ns. Sinks without one are left out. trimmed lists those of them that have lost records.
 func (c *Client) LastWindows(ctx context.Context, plan *planner.Plan, sinks []string, limit time.Duration, log *slog.Logger) (last map[string]int64, trimmed []string, err error) {

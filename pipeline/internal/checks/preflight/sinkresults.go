@@ -2,7 +2,6 @@ package preflight
 
 import (
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"log/slog"
@@ -51,11 +50,11 @@ func decodeResult(ctx context.Context, c *check, r *kgo.Record) (sinkResult, err
 	if fields, _ := value.(map[string]any); fields["window_size"] != nil && fields["time"] != nil {
 		return sinkResult{number(fields["time"]), number(fields["window_size"]), fields}, nil
 	}
-	if len(body) < 16 {
+	if framing != nil {
 		return sinkResult{}, nil
 	}
-	// Without a schema: both programs begin a result with these two doubles.
-	return sinkResult{middle: math.Float64frombits(binary.LittleEndian.Uint64(body)), size: math.Float64frombits(binary.LittleEndian.Uint64(body[8:]))}, nil
+	middle, size := cluster.WindowOf(r) // its schema is not known
+	return sinkResult{middle: middle, size: size}, nil
 }
 
 func number(v any) (f float64) {
@@ -71,10 +70,7 @@ func number(v any) (f float64) {
 func sameWindow(c *check, r *kgo.Record, result sinkResult) (end int64, ok bool) {
 	const ms = int64(time.Millisecond)
 	windows := planner.Open(c.plan).Windows
-	end, told := records.WindowEnd(r, cluster.WriterOf(r))
-	if !told {
-		end = int64(math.Round((result.middle+result.size/2)*1e3)) * ms
-	}
+	end = cluster.Closes(r, result.middle, result.size)
 	if c.plan.Spec.Window.Spans != nil { // a span may have any length
 		return end, true
 	}

@@ -28,6 +28,11 @@ type Result struct {
 	Values     []float64 // by Sink.Names; NaN is null, or a string
 }
 
+// id leaves out the sink and the pause that ends a session, so that versions which differ in these can be compared.
+func (r Result) id() stream.ResultID {
+	return stream.IDOf(&stream.Result{Key: r.Key, Start: r.Start, End: r.End})
+}
+
 // newSinks returns the sinks of the batches, without results.
 func newSinks(plan *planner.Plan, batches []stream.Batch) map[string]*Sink {
 	sinks, of := map[string]*Sink{}, map[string][]*stream.Batch{}
@@ -146,16 +151,12 @@ func (s *Sink) Differences(old *Sink) (all []Difference) {
 type pair struct{ old, new []float64 }
 
 func (s *Sink) pairs(old *Sink) (all []pair) {
-	type identity struct {
-		key        string
-		start, end int64
-	}
-	before := map[identity][]float64{}
+	before := map[stream.ResultID][]float64{}
 	for _, r := range old.Results {
-		before[identity{r.Key, r.Start, r.End}] = r.Values
+		before[r.id()] = r.Values
 	}
 	for _, r := range s.Results {
-		if values, ok := before[identity{r.Key, r.Start, r.End}]; ok {
+		if values, ok := before[r.id()]; ok {
 			all = append(all, pair{values, r.Values})
 		}
 	}

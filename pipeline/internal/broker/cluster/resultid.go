@@ -1,0 +1,63 @@
+package cluster
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"strconv"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file reads which result a record in a sink is. It needs no registry.
+
+// WriterOf returns the id of the pipeline that wrote a record, or "" if another program did.
+func WriterOf(r *kgo.Record) (id string) {
+	for _, h := range r.Headers {
+		if h.Key == records.HeaderPipeline {
+			id = string(h.Value)
+		}
+	}
+	return id
+}
+
+// ResultIDOf returns the id of the result in a record. The timestamp does not enter it, since brokers may
+// replace that.
+func ResultIDOf(r *kgo.Record) stream.ResultID {
+	middle, size := WindowOf(r)
+	return stream.NewResultID(r.Topic, string(r.Key), Closes(r, middle, size), size)
+}
+
+// Closes returns when the window of a result closes, ns, to a millisecond. Only aggrun has a header for that.
+// In the results of other programs it follows from the window's middle and size, s.
+func Closes(r *kgo.Record, middle, size float64) int64 {
+	if end, told := records.WindowEnd(r, WriterOf(r)); told {
+		return end
+	}
+	return int64(math.Round((middle+size/2)*1e3)) * int64(time.Millisecond)
+}
+
+// WindowOf returns the fields time and window_size of a result, s, or zeros. Results of aggrun and of
+// kafka-aggregator begin with these two, so the rest is not decoded.
+func WindowOf(r *kgo.Record) (middle, size float64) {
+	_, body, err := codec.Header(r.Value)
+	if err != nil {
+		text, _ := records.PlainResult(r)
+		return numberAfter(text, `"time"`), numberAfter(text, `"window_size"`)
+	}
+	if len(body) < 16 {
+		return 0, 0
+	}
+	return math.Float64frombits(binary.LittleEndian.Uint64(body)), math.Float64frombits(binary.LittleEndian.Uint64(body[8:]))
+}
+
+// numberAfter returns the number after the first occurrence of a key in JSON, or 0.
+func numberAfter(text []byte, key string) float64 {
+	_, rest, _ := bytes.Cut(text, []byte(key))
+	n, _ := strconv.ParseFloat(string(bytes.Trim(rest[:max(0, bytes.IndexAny(rest, ",}"))], ": \t\r\n")), 64)
+	return n
+}

@@ -1,0 +1,34 @@
+package results
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/pipeline/records"
+)
+
+// A backfill replaces the result of its own span, and not those that share the middle or the end with it.
+func TestViewReplacesOnlyTheSameResult(t *testing.T) {
+	result := func(start, end, count int, more ...kgo.RecordHeader) *kgo.Record {
+		return &kgo.Record{
+			Topic: "out", Timestamp: time.Unix(int64(start+end)/2, 0),
+			Value:   fmt.Appendf(nil, `{"time":%d,"window_size":%d,"count":%d}`, (start+end)/2, end-start, count),
+			Headers: append(more, kgo.RecordHeader{Key: records.HeaderWindowEnd, Value: fmt.Append(nil, end*1000)}),
+		}
+	}
+	w := &view{decoder: newDecoder(nil)}
+	w.keep([]*kgo.Record{result(290, 310, 1), result(0, 600, 2), result(570, 600, 3)})
+	w.keep([]*kgo.Record{result(0, 600, 4, kgo.RecordHeader{Key: records.HeaderBackfill, Value: []byte("1/4")})})
+	found, err := w.last(t.Context(), func(all []Series) []Series { return all })
+	var counts []float64
+	for _, r := range found {
+		counts = append(counts, r.Number(Count))
+	}
+	if want := []float64{1, 4, 3}; err != nil || !slices.Equal(counts, want) {
+		t.Errorf("counts %v, %v; want %v", counts, err, want)
+	}
+}
