@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/registry"
 )
 
@@ -30,7 +31,7 @@ type From struct {
 // Reader reads the committed records of topics. Only one goroutine may use it.
 type Reader struct {
 	*decoder
-	client *kgo.Client
+	client *cluster.Consumer
 	ends   map[string]map[int32]int64 // of partitions that are not read to where they ended at the start
 }
 
@@ -61,8 +62,9 @@ func (c Cluster) Tail(ctx context.Context, topics []string, from From) (*Reader,
 }
 
 func (c Cluster) open(more ...kgo.Opt) (*Reader, error) {
-	client, err := kgo.NewClient(slices.Concat(c.Options, []kgo.Opt{
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.FetchMaxWait(500 * time.Millisecond),
+	client, err := cluster.NewConsumer(slices.Concat(c.Options, []kgo.Opt{
+		kgo.FetchMaxWait(500 * time.Millisecond),
+		kgo.ConsumeResetOffset(kgo.RewindOffset(time.Minute)), // whoever only looks reads on when an offset is gone
 	}, more)...)
 	if err != nil {
 		return nil, err
@@ -124,6 +126,9 @@ func (r *Reader) Poll(ctx context.Context) (records []*kgo.Record, err error) {
 		return nil, nil //nolint:nilerr // the caller has ended the reading
 	}
 	for _, e := range fetches.Errors() {
+		if _, err := cluster.TooLarge(e); err != nil {
+			return nil, err
+		}
 		if !errors.Is(e.Err, kerr.UnknownTopicOrPartition) {
 			return nil, fmt.Errorf("read topic %s: %w", e.Topic, e.Err)
 		}

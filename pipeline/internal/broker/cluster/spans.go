@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -28,8 +27,7 @@ type SpanReader struct {
 	topic   string
 	serde   *records.Serde
 	clock   Clock
-	client  *kgo.Client
-	batch   *Decompressor
+	client  *Consumer
 	ids     []stream.Partition
 	next    map[stream.Partition]int64
 	ends    map[stream.Partition]stream.End // of the next mark; nil: they are not asked for yet
@@ -74,15 +72,7 @@ func (r *SpanReader) connect(ctx context.Context, since int64) (err error) {
 		r.Trimmed = r.Trimmed || at.Offset > 0 && at.Offset == bounds[id].Start
 		r.next[id], from[id.ID] = at.Offset, kgo.NewOffset().At(at.Offset)
 	}
-	if r.batch, err = NewDecompressor(); err != nil {
-		return err
-	}
-	r.client, err = kgo.NewClient(append([]kgo.Opt{
-		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{r.topic: from}),
-		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
-		kgo.WithDecompressor(r.batch), kgo.FetchMaxBytes(FetchBytes), kgo.FetchMaxPartitionBytes(FetchBytes),
-	}, r.cluster.options...)...)
+	r.client, err = r.cluster.consume(map[string]map[int32]kgo.Offset{r.topic: from})
 	return err
 }
 
@@ -139,9 +129,8 @@ func (r *SpanReader) poll(ctx context.Context) ([]spans.Declared, error) {
 	limited, cancel := context.WithTimeout(ctx, markEvery)
 	defer cancel()
 	fetches := r.client.PollFetches(limited)
-	r.batch.Polled()
 	for _, fe := range fetches.Errors() {
-		if !errors.Is(fe.Err, ErrEnough) && (fe.Topic != "" || limited.Err() == nil) {
+		if fe.Topic != "" || limited.Err() == nil {
 			return nil, Denied(fe.Err, "read topic "+r.topic)
 		}
 	}

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -90,11 +89,6 @@ func (c *Client) Bounds(ctx context.Context, topics []string) (map[stream.Partit
 	return c.Logs(ctx, NewClock()).Bounds(ids)
 }
 
-// FetchBytes limits what one fetch brings, bytes, in all and of each partition. The
-// batch that no longer fits is sent in vain, so few partitions at a time are read
-// faster than many. A higher limit takes more memory and lets partitions run apart.
-const FetchBytes = 21 << 17
-
 // Ranges are offsets to be read, by partition.
 type Ranges map[stream.Partition]checkpoint.Range
 
@@ -110,6 +104,11 @@ func (all Ranges) starts() map[string]map[int32]kgo.Offset {
 	return from
 }
 
+// consume returns a consumer that reads from some offsets.
+func (c *Client) consume(from map[string]map[int32]kgo.Offset) (*Consumer, error) {
+	return NewConsumer(append([]kgo.Opt{kgo.ConsumePartitions(from)}, c.options...)...)
+}
+
 // Read calls use for the committed records in ranges that are not empty. It stops after limit. It
 // deletes from unread the partitions that were read to their end. failed holds the topics that
 // cannot be read; these are deleted from unread too.
@@ -117,19 +116,10 @@ func (c *Client) Read(ctx context.Context, limit time.Duration, unread Ranges, u
 	if len(unread) == 0 {
 		return nil, nil
 	}
-	batch, err := NewDecompressor()
+	from := unread.starts()
+	client, err := c.consume(from)
 	if err != nil {
 		return nil, err
-	}
-	from := unread.starts()
-	client, err := kgo.NewClient(append([]kgo.Opt{
-		kgo.ConsumePartitions(from),
-		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
-		kgo.WithDecompressor(batch), kgo.FetchMaxBytes(FetchBytes), kgo.FetchMaxPartitionBytes(FetchBytes),
-	}, c.options...)...)
-	if err != nil {
-		return nil, fmt.Errorf("kafka client: %w", err)
 	}
 	defer client.Close()
 	limited, cancel := context.WithTimeout(ctx, limit)
@@ -137,19 +127,15 @@ func (c *Client) Read(ctx context.Context, limit time.Duration, unread Ranges, u
 	failed = map[string]error{}
 	for len(unread) > 0 {
 		fetches := client.PollFetches(limited)
-		batch.Polled()
 		if limited.Err() != nil {
 			return failed, ctx.Err()
 		}
 		for _, fe := range fetches.Errors() {
-			switch {
-			case errors.Is(fe.Err, ErrEnough):
-			case from[fe.Topic] == nil:
+			if from[fe.Topic] == nil {
 				return failed, Denied(fe.Err, "read the last records")
-			default:
-				failed[fe.Topic] = Denied(fe.Err, "read topic "+fe.Topic)
-				maps.DeleteFunc(unread, func(id stream.Partition, _ checkpoint.Range) bool { return id.Topic == fe.Topic })
 			}
+			failed[fe.Topic] = Denied(fe.Err, "read topic "+fe.Topic)
+			maps.DeleteFunc(unread, func(id stream.Partition, _ checkpoint.Range) bool { return id.Topic == fe.Topic })
 		}
 		var done []stream.Partition
 		fetches.EachPartition(func(f kgo.FetchTopicPartition) {

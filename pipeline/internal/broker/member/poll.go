@@ -3,7 +3,6 @@ package member
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -101,8 +100,6 @@ func (m *Membership) fetchError(fe kgo.FetchError) error {
 		return nil
 	case m.ctx.Err() != nil:
 		return m.ctx.Err()
-	case errors.Is(fe.Err, cluster.ErrEnough):
-		return nil
 	case retry.Session.Has(fe.Err):
 		return cluster.StopFor(fe.Err, "the brokers refuse a session timeout of %v: set --session-timeout between their group.min.session.timeout.ms "+
 			"and group.max.session.timeout.ms, which are 6s and 30m by default", m.Timing.Session)
@@ -113,9 +110,8 @@ func (m *Membership) fetchError(fe kgo.FetchError) error {
 		return cluster.StopFor(fe.Err, "topic %s, partition %d: the records to be read next are gone from the broker (%v): retention removed them, or the log was truncated; "+
 			"start once with --accept-offsets to continue with the next whole window, and raise the topic's retention", fe.Topic, fe.Partition, fe.Err)
 	}
-	if large, ok := errors.AsType[*kgo.ErrDecompressTooLarge](fe.Err); ok {
-		return stream.Stopf("topic %s, partition %d, offset %d: a batch of records is larger than %d MiB once it is decompressed, and is not read; "+
-			"set the offset of the group to %d, and start once with --accept-offsets, to continue behind it", fe.Topic, fe.Partition, large.Offset, cluster.MaxBatch>>20, large.NextOffset)
+	if next, err := cluster.TooLarge(fe); err != nil {
+		return stream.Stopf("%v; set the offset of the group to %d, and start once with --accept-offsets, to continue behind it", err, next)
 	}
 	what := "work in group " + m.Group
 	if fe.Topic != "" {

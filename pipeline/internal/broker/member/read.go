@@ -2,7 +2,6 @@ package member
 
 import (
 	"context"
-	"fmt"
 	"sync"
 	"time"
 
@@ -36,9 +35,8 @@ const (
 // reader fetches and decodes some of a membership's partitions.
 type reader struct {
 	*Membership
-	client  *kgo.Client
+	client  *cluster.Consumer
 	size    fetchSize
-	batch   *cluster.Decompressor
 	decoder *records.Decoder
 	count   int // of assignments; used only by the worker's goroutine
 
@@ -86,9 +84,6 @@ func (m *Membership) newReader() *reader {
 
 // connect makes the client, which reads from offsets.
 func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) (err error) {
-	if r.batch, err = cluster.NewDecompressor(); err != nil {
-		return err
-	}
 	wait := fetchWait
 	if r.UntilEnd || r.Plan.Spec.Window.Spans != nil { // each span has partitions resumed
 		wait = endWait
@@ -96,24 +91,20 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) (err error) {
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(r.Brokers...),
 		kgo.ConsumePartitions(offsets),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.KeepControlRecords(),
-		kgo.WithDecompressor(r.batch),
 		kgo.WithPools(&r.pool),
 		kgo.FetchMaxWait(wait),
 		kgo.FetchMaxPartitionBytes(largestFetch()),
 		kgo.FetchMaxBytes(largestFetch()),
-		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.MetadataMinAge(r.Timing.MetadataMin),
 	}
 	if opts = append(opts, r.Options...); !r.UntilEnd {
 		opts = append(opts, r.pacer.options(r.tx.Client())...)
 	}
 	r.polled = r.clock.Now()
-	if r.client, err = kgo.NewClient(opts...); err != nil {
-		return fmt.Errorf("kafka reader: %w", err)
+	if r.client, err = cluster.NewConsumer(opts...); err != nil {
+		return err
 	}
-	r.size = fetchSizeOf(r.client)
+	r.size = fetchSizeOf(r.client.Client)
 	return nil
 }
 
@@ -128,7 +119,6 @@ func (r *reader) reading() {
 		ctx, cancel, err := r.turn()
 		if err == nil {
 			of := r.poll(ctx)
-			r.batch.Polled()
 			cancel()
 			err = r.dispatch(of)
 		}

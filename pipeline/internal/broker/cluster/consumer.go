@@ -1,0 +1,72 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file says how records are read, by workers, checks, backfills, aggrun tail and the page alike.
+
+// FetchBytes limits what one fetch brings, bytes, in all and of each partition. The
+// batch that no longer fits is sent in vain, so few partitions at a time are read
+// faster than many. A higher limit takes more memory and lets partitions run apart.
+const FetchBytes = 21 << 17
+
+// Consumer is a client that reads committed records outside of any group, and bounds what it decompresses.
+// It returns control records too: a log that ends in one would otherwise never seem read to its end.
+// An offset that is gone is an error.
+type Consumer struct {
+	*kgo.Client
+	batch *Decompressor
+}
+
+// NewConsumer returns a consumer. options name the brokers and the partitions, and win over the usual ones.
+func NewConsumer(options ...kgo.Opt) (*Consumer, error) {
+	batch, err := NewDecompressor()
+	if err != nil {
+		return nil, err
+	}
+	client, err := kgo.NewClient(append([]kgo.Opt{
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.KeepControlRecords(),
+		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+		kgo.WithDecompressor(batch),
+		kgo.FetchMaxBytes(FetchBytes),
+		kgo.FetchMaxPartitionBytes(FetchBytes),
+	}, options...)...)
+	if err != nil {
+		return nil, fmt.Errorf("kafka client: %w", err)
+	}
+	return &Consumer{client, batch}, nil
+}
+
+// PollFetches is that of kgo. It never has ErrEnough, since the next poll brings what was left. A batch
+// beyond MaxBatch has an error that TooLarge explains.
+func (c *Consumer) PollFetches(ctx context.Context) kgo.Fetches {
+	fetches := c.Client.PollFetches(ctx)
+	c.batch.Polled()
+	for _, fetch := range fetches {
+		for _, topic := range fetch.Topics {
+			for i := range topic.Partitions {
+				if p := &topic.Partitions[i]; errors.Is(p.Err, ErrEnough) {
+					p.Err = nil
+				}
+			}
+		}
+	}
+	return fetches
+}
+
+// TooLarge returns a Stop if a partition has a batch beyond MaxBatch, and the offset behind that batch.
+func TooLarge(fe kgo.FetchError) (next int64, err error) {
+	large, ok := errors.AsType[*kgo.ErrDecompressTooLarge](fe.Err)
+	if !ok {
+		return 0, nil
+	}
+	return large.NextOffset, stream.Stopf("topic %s, partition %d, offset %d: a batch of records is larger than %d MiB once it is decompressed, and is not read",
+		fe.Topic, fe.Partition, large.Offset, MaxBatch>>20)
+}
