@@ -81,12 +81,13 @@ func learnRunning(c *check, trial *records.Serde, sink string) {
 // learn adds a topic to its sink. It returns what results have by then, or nil if the topic's fields
 // are not known. Those of plain JSON join with its records, so only a sample shows them. A start
 // takes one if the registry may refuse the schema: it must not take over from a version that works.
+// That holds for a sink that is still to be created too, since a subject outlives its topic.
 func learn(ctx context.Context, c *check, trial *records.Serde, a *Topic) (*stream.Output, error) {
 	if err := a.Teach(trial); err != nil {
 		return nil, err
 	}
 	known := len(a.Schemas) > 0
-	if c.isPlain(a) && (c.Sample > 0 || c.plan.Spec.Sink.NeedsRegistry() && c.report.Sinks[a.Sink].Exists) {
+	if c.isPlain(a) && (c.Sample > 0 || c.plan.Spec.Sink.NeedsRegistry()) {
 		decoder := trial.NewDecoder()
 		for _, rec := range a.Last() {
 			b, _ := cluster.DecodeOne(ctx, decoder, rec)
