@@ -25,10 +25,13 @@ func WriterOf(r *kgo.Record) (id string) {
 	return id
 }
 
-// ResultIDOf returns the id of the result in a record. The timestamp does not enter it, since brokers may
-// replace that.
+// ResultIDOf returns the id of the result in a record. The timestamp stands in only for a window that
+// the record does not tell, since brokers may replace it.
 func ResultIDOf(r *kgo.Record) stream.ResultID {
 	middle, size := WindowOf(r)
+	if middle == 0 && size == 0 {
+		middle = float64(r.Timestamp.UnixMilli()) / 1e3
+	}
 	return stream.NewResultID(r.Topic, string(r.Key), Closes(r, middle, size), size)
 }
 
