@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
@@ -32,7 +32,7 @@ func (r *run) apply(ctx context.Context, report *preflight.Report) {
 			r.withoutState(report, err)
 		}
 	}
-	var led sync.WaitGroup
+	var led guard.Group
 	defer led.Wait()
 	led.Go(func() {
 		r.cluster.AwaitLeaders(ctx, slices.DeleteFunc(slices.Clone(report.Create), func(name string) bool { return errs[name] != nil }))

@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/backfill"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/member"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -127,7 +128,8 @@ type backfiller struct {
 	scanned *member.Topics // of the attempt whose source job has scanned
 }
 
-func backfillPlan(ctx context.Context, cfg Config, live *planner.Plan, request BackfillRequest) (BackfillReport, error) {
+func backfillPlan(ctx context.Context, cfg Config, live *planner.Plan, request BackfillRequest) (_ BackfillReport, err error) {
+	defer guard.Recover(cfg.logOf(live), &err)
 	plan := *live
 	if plan.Spec.Late = spec.LateDrop; plan.Spec.OnError == spec.OnErrorSkip {
 		plan.Spec.OnError = spec.OnErrorDeadLetter // these are counted as bad, and not written either

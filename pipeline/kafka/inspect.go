@@ -14,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -107,7 +108,8 @@ func (in *Inspector) Check(ctx context.Context, plans []*planner.Plan, sample in
 	return reports, errors.Join(errs...)
 }
 
-func (in *Inspector) check(ctx context.Context, plan *planner.Plan, from *snapshot) (preflight.Report, error) {
+func (in *Inspector) check(ctx context.Context, plan *planner.Plan, from *snapshot) (_ preflight.Report, err error) {
+	defer guard.Recover(in.cfg.logOf(plan), &err)
 	schemas, err := in.Schemas(plan)
 	if err != nil {
 		return preflight.Report{Refusal: err, Findings: []finding.Finding{finding.New(finding.RegistryMissing, "%v", err).At(plan.Spec, "")}}, nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"maps"
 	"slices"
 	"time"
@@ -59,10 +60,15 @@ func (r *run) check(ctx context.Context, running *preflight.Running) (preflight.
 // known returns what the settings of the process mean for the checks of a plan.
 func (cfg Config) known(plan *planner.Plan) preflight.Known {
 	return preflight.Known{
-		Group: cfg.groupOf(plan), Writers: cfg.writers(), Log: cfg.Log.With("pipeline", plan.Spec.Name),
+		Group: cfg.groupOf(plan), Writers: cfg.writers(), Log: cfg.logOf(plan),
 		Start: cfg.Start, Accept: cfg.Accept, FromSink: cfg.FromSink, UntilEnd: cfg.UntilEnd, Backfill: cfg.backfill,
 		Limits: preflight.Limits{ListAge: cfg.Timing.Discover / 4, Registry: cfg.Timing.Transaction, Schema: cfg.Timing.Schema},
 	}
+}
+
+// logOf returns the log of a plan's pipeline.
+func (cfg Config) logOf(plan *planner.Plan) *slog.Logger {
+	return cfg.Log.With("pipeline", plan.Spec.Name)
 }
 
 // groupOf returns the consumer group of a plan.

@@ -2,12 +2,11 @@ package kafka
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
-	"sync/atomic"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
@@ -23,96 +22,8 @@ type Reload struct {
 	Done    func(error)     // is told why the reload is rejected, or nil when it is applied
 }
 
-// fleet is the pipelines of a Run that can be reloaded. One goroutine uses it.
-type fleet struct {
-	cfg     Config
-	stopped *stoppages
-	members map[string]*running // by id
-	ended   chan struct{}       // a member has ended since it was last read
-}
-
-// running is one version of a pipeline.
-type running struct {
-	plan    *planner.Plan
-	cancel  context.CancelFunc
-	retired atomic.Bool   // a reload ends it, so its last error does not stop the pipeline
-	done    chan struct{} // closed at its end
-	report  Report
-	err     error
-}
-
-func (m *running) hasEnded() bool {
-	select {
-	case <-m.done:
-		return true
-	default:
-		return false
-	}
-}
-
-// runFleet runs the plans side by side, and applies reloads, until all have ended.
-func runFleet(ctx context.Context, cfg Config, plans []*planner.Plan) (reports []Report, err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	cfg.reloaded = &atomic.Pointer[[]*planner.Plan]{}
-	f := &fleet{cfg, &stoppages{cfg: cfg, end: cancel, why: map[string]string{}}, map[string]*running{}, make(chan struct{}, 1)}
-	for _, plan := range plans {
-		f.start(ctx, plan)
-	}
-	for reloads := cfg.Reloads; f.isAtWork(); {
-		select {
-		case <-f.ended:
-		case r, open := <-reloads:
-			if !open {
-				reloads = nil
-				continue
-			}
-			r.Done(f.reload(ctx, r))
-		}
-	}
-	var errs []error
-	for _, id := range f.cfg.pipelines {
-		m := f.members[id]
-		reports, errs = append(reports, m.report), append(errs, named(m.plan, m.err))
-	}
-	return reports, errors.Join(errs...)
-}
-
-func (f *fleet) isAtWork() bool {
-	for _, m := range f.members {
-		if !m.hasEnded() {
-			return true
-		}
-	}
-	return false
-}
-
-func (f *fleet) start(ctx context.Context, plan *planner.Plan) {
-	ctx, cancel := context.WithCancel(ctx)
-	m, cfg := &running{plan: plan, cancel: cancel, done: make(chan struct{})}, f.cfg
-	f.members[plan.Spec.Identity()] = m
-	stops := func(err error) {
-		if !m.retired.Load() {
-			f.stopped.note(plan.Spec.Name, err)
-		}
-	}
-	go func() {
-		defer cancel()
-		m.report, m.err = runPlan(ctx, cfg, plan, stops)
-		stops(m.err)
-		close(m.done)
-		select {
-		case f.ended <- struct{}{}:
-		default:
-		}
-	}()
-}
-
 func (f *fleet) reload(ctx context.Context, r Reload) error {
-	c, err := f.compare(r)
-	if err == nil {
-		err = f.check(ctx, c)
-	}
+	c, err := f.admit(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -123,10 +34,23 @@ func (f *fleet) reload(ctx context.Context, r Reload) error {
 	f.stopped.follow(c.ids, c.ending)
 	f.cfg.Monitor.follow(r.Plans, c.ending)
 	for _, plan := range c.starting {
-		f.start(ctx, plan)
+		f.members[plan.Spec.Identity()] = f.start(ctx, newRunning(plan), nil)
+	}
+	f.order = nil
+	for _, id := range c.ids {
+		f.order = append(f.order, f.members[id])
 	}
 	f.cfg.Log.Info("the specs are reloaded", c.attrs(len(r.Plans))...)
 	return nil
+}
+
+// admit returns what a reload would change, or why it is rejected.
+func (f *fleet) admit(ctx context.Context, r Reload) (c changes, err error) {
+	defer guard.Recover(f.cfg.Log, &err)
+	if c, err = f.compare(r); err != nil {
+		return c, err
+	}
+	return c, f.check(ctx, c)
 }
 
 // retire ends the members that run the plans, and waits until they have left their groups.

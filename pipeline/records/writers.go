@@ -127,9 +127,11 @@ func (s *Serde) learnWriter(ctx context.Context, t topicShard, w writerSchema) (
 	if t.decoders[t.source][w] != nil {
 		patience = 0 // it was waited for in vain
 	}
-	s.mu.Unlock()
-	schema, err := s.source[t.source].AwaitID(ctx, t.name+"-value", w.id, patience)
-	s.mu.Lock()
+	schema, err := func() (*format.Schema, error) {
+		s.mu.Unlock()
+		defer s.mu.Lock() // also after a panic: the caller's deferred Unlock would end the process
+		return s.source[t.source].AwaitID(ctx, t.name+"-value", w.id, patience)
+	}()
 	if of := t.known(w); of != nil && (schema == nil || of.unknown.IsZero()) {
 		return of, nil // another decoder has asked too, and has learnt no less
 	}

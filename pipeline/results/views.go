@@ -3,6 +3,7 @@ package results
 import (
 	"cmp"
 	"context"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
@@ -152,7 +154,8 @@ func (w *view) read(ctx context.Context, c Cluster, sinks []string) {
 	}
 }
 
-func (w *view) follow(ctx context.Context, c Cluster, sinks []string, loaded func()) error {
+func (w *view) follow(ctx context.Context, c Cluster, sinks []string, loaded func()) (err error) {
+	defer guard.Recover(slog.Default(), &err) // pipelines run in the same process
 	reader, err := c.Tail(ctx, sinks, From{Last: firstRead / int64(len(sinks))})
 	if err != nil {
 		return err

@@ -2,9 +2,9 @@ package cluster
 
 import (
 	"context"
-	"sync"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/registry"
 )
 
@@ -18,9 +18,10 @@ func Pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Each calls do for each piece of work, as many at a time as a registry is asked.
+// Each calls do for each piece of work, as many at a time as a registry is asked. If do panics,
+// so does Each.
 func Each[T any](work []T, do func(T)) {
-	var wg sync.WaitGroup
+	var wg guard.Group
 	slots := make(chan struct{}, registry.AtOnce)
 	for _, w := range work {
 		slots <- struct{}{}

@@ -31,7 +31,14 @@ func (m *Membership) offsetsFetched(_ context.Context, client *kgo.Client, resp 
 // assign sets the offsets from which the partitions of this member are read, and queues
 // their positions for the worker. The partitions stay paused until the worker has taken
 // them up, so no record of this assignment can come earlier.
-func (m *Membership) assign(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
+func (m *Membership) assign(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (from map[string]map[int32]kgo.Offset, err error) {
+	if panicked := m.guarded(func() { from, err = m.takeUp(ctx, offsets) }); panicked != nil {
+		return nil, panicked
+	}
+	return from, err
+}
+
+func (m *Membership) takeUp(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
 	asked := make(map[string][]int32, len(offsets))
 	for topic, ps := range offsets {
 		for p := range ps {

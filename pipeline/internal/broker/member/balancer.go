@@ -24,10 +24,11 @@ type balancer struct {
 	shard   func(stream.Partition) string
 	joining func(owned []stream.Partition)
 	synced  func(owned []stream.Partition, counts map[string]int32)
-	version version         // this member's version of the pipeline
-	loaded  int64           // when that version was loaded, ns
-	atWork  func(version)   // learns which version has the group's partitions
-	large   func(bytes int) // learns that the members tell each other too much
+	version version            // this member's version of the pipeline
+	loaded  int64              // when that version was loaded, ns
+	atWork  func(version)      // learns which version has the group's partitions
+	large   func(bytes int)    // learns that the members tell each other too much
+	guarded func(func()) error // keeps a panic from ending the process
 
 	worker    string   // this process
 	pipeline  string   // whose group it is
@@ -136,7 +137,14 @@ func (b *balancer) MemberBalancer(members []kmsg.JoinGroupResponseMember) (kgo.G
 }
 
 // Balance returns the leader's decision.
-func (b *balancer) Balance(c *kgo.ConsumerBalancer, counts map[string]int32) kgo.IntoSyncAssignment {
+func (b *balancer) Balance(c *kgo.ConsumerBalancer, counts map[string]int32) (decided kgo.IntoSyncAssignment) {
+	if err := b.guarded(func() { decided = b.decide(c, counts) }); err != nil {
+		c.SetError(err)
+	}
+	return decided
+}
+
+func (b *balancer) decide(c *kgo.ConsumerBalancer, counts map[string]int32) kgo.IntoSyncAssignment {
 	var members []assign.Member
 	var versions []version
 	var errs []error

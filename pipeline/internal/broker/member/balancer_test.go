@@ -19,6 +19,7 @@ func member(id string, interests []string, current map[string][]int32) (kmsg.Joi
 		joining: func(ids []stream.Partition) { *owned = ids },
 		synced:  func(ids []stream.Partition, _ map[string]int32) { *owned = ids },
 		atWork:  func(version) {},
+		guarded: func(work func()) error { work(); return nil },
 		large:   func(int) {},
 	}
 	m := kmsg.NewJoinGroupResponseMember()

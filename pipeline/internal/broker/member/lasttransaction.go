@@ -32,7 +32,7 @@ func (p *lastTransaction) ended(m *Membership) {
 	}
 	complete := make(chan struct{})
 	p.complete = complete
-	m.wg.Go(func() {
+	m.spawn(func() {
 		defer close(complete)
 		ctx, cancel := context.WithTimeout(m.ctx, m.Timing.Request()/2)
 		defer cancel()

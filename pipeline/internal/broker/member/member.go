@@ -10,6 +10,7 @@ import (
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/statetopic"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
@@ -125,6 +126,7 @@ func (p *Pipeline) Join(ctx context.Context) (*Membership, error) {
 	m.balancer = &balancer{
 		shard:   p.Plan.Shard,
 		joining: m.joining,
+		guarded: m.guarded,
 		version: p.version(),
 		loaded:  p.Loaded.UnixNano(),
 		atWork:  p.atWork,
@@ -148,10 +150,24 @@ func (p *Pipeline) Join(ctx context.Context) (*Membership, error) {
 		m.Close()
 		return nil, err
 	}
-	m.wg.Go(m.removePredecessors) // after fence, so that their offsets are no longer pending
-	m.wg.Go(m.discovering)
-	m.wg.Go(m.watching)
+	m.spawn(m.removePredecessors) // after fence, so that their offsets are no longer pending
+	m.spawn(m.discovering)
+	m.spawn(m.watching)
 	return m, nil
+}
+
+// spawn calls work in a goroutine that Close waits for.
+func (m *Membership) spawn(work func()) {
+	m.wg.Go(func() { _ = m.guarded(work) }) // the worker gets the error
+}
+
+// guarded calls work outside of the worker's goroutine. A panic becomes the error of the worker's next poll.
+func (m *Membership) guarded(work func()) error {
+	err := guard.Do(m.Log, work)
+	if err != nil {
+		m.queue.fail(err)
+	}
+	return err
 }
 
 // tell wakes the worker.

@@ -128,7 +128,7 @@ func (m *Membership) ask(ids []stream.Partition) {
 	if len(ids) == 0 || !m.asking.CompareAndSwap(false, true) {
 		return
 	}
-	m.wg.Go(func() {
+	m.spawn(func() {
 		ctx, cancel := context.WithTimeout(m.ctx, m.Timing.Request())
 		defer cancel()
 		ends, err := m.Cluster.Ends(ctx, ids, cluster.EndsAge(m.Plan.Spec.Idle), m.clock)

@@ -78,7 +78,7 @@ const (
 func (m *Membership) newReader() *reader {
 	r := &reader{Membership: m, decoder: m.Serde.NewDecoder(), cursors: map[stream.Partition]*cursor{}, told: make(chan struct{}, 1)}
 	m.readers = append(m.readers, r)
-	m.wg.Go(r.reading)
+	m.spawn(r.reading)
 	return r
 }
 

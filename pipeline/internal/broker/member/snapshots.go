@@ -60,7 +60,7 @@ func (o *outcomes) take() (all []engine.Saved) {
 // upload writes snapshots in the background.
 func (m *Membership) upload(all []*engine.Upload) {
 	for _, u := range all {
-		m.wg.Go(func() {
+		m.spawn(func() {
 			pointer, links := u.Links(records.StoredLayout(m.Serde, u.Partition.Topic), m.state.Extent(), m.clock.Now())
 			var err error
 			pointer.First, err = m.state.Write(m.ctx, links)

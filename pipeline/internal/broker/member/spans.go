@@ -60,7 +60,7 @@ func (m *Membership) readSpans(ctx context.Context, positions []checkpoint.Posit
 	m.spans.mu.Lock()
 	m.spans.waiting = append(m.spans.waiting, f)
 	m.spans.mu.Unlock()
-	go m.followSpans(ctx, reader, f) // not in wg, since Close may be waiting already
+	go func() { _ = m.guarded(func() { m.followSpans(ctx, reader, f) }) }() // not by spawn, since Close may be waiting already
 	return nil
 }
 

@@ -1,0 +1,119 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+)
+
+// This file runs the pipelines of a process side by side.
+
+// fleet is the pipelines of a Run. One goroutine uses it.
+type fleet struct {
+	cfg     Config
+	stopped *stoppages
+	members map[string]*running // by id
+	order   []*running          // the same, in the order of their plans
+	ended   chan struct{}       // a member has ended since it was last read
+}
+
+// running is one version of a pipeline.
+type running struct {
+	plan    *planner.Plan
+	cancel  context.CancelFunc
+	retired atomic.Bool   // a reload ends it, so its last error does not stop the pipeline
+	done    chan struct{} // closed at its end; then report and err are set
+	report  Report
+	err     error
+}
+
+func newRunning(plan *planner.Plan) *running {
+	return &running{plan: plan, done: make(chan struct{}), report: Report{Pipeline: plan.Spec.Name}}
+}
+
+func (m *running) hasEnded() bool {
+	select {
+	case <-m.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// runFleet runs the plans side by side, and applies reloads, until all have ended.
+func runFleet(ctx context.Context, cfg Config, plans []*planner.Plan) ([]Report, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	cfg.reloaded = &atomic.Pointer[[]*planner.Plan]{}
+	f := &fleet{cfg: cfg, stopped: &stoppages{cfg: cfg, end: cancel, why: map[string]string{}}, members: map[string]*running{}, ended: make(chan struct{}, 1)}
+	for _, plan := range plans {
+		f.order = append(f.order, newRunning(plan))
+	}
+	reloads, order := cfg.Reloads, stages(nil)
+	if cfg.UntilEnd {
+		reloads, order = nil, f.order
+	}
+	for _, m := range f.order {
+		f.members[m.plan.Spec.Identity()] = f.start(ctx, m, order)
+	}
+	f.serve(ctx, reloads)
+	reports, errs := make([]Report, len(f.order)), make([]error, len(f.order))
+	for i, m := range f.order {
+		reports[i], errs[i] = m.report, named(m.plan, m.err)
+	}
+	return reports, errors.Join(errs...)
+}
+
+// serve applies reloads until all members have ended.
+func (f *fleet) serve(ctx context.Context, reloads <-chan Reload) {
+	for f.isAtWork() {
+		select {
+		case <-f.ended:
+		case r, open := <-reloads:
+			if !open {
+				reloads = nil
+				continue
+			}
+			r.Done(f.reload(ctx, r))
+		}
+	}
+}
+
+func (f *fleet) isAtWork() bool {
+	for _, m := range f.order {
+		if !m.hasEnded() {
+			return true
+		}
+	}
+	return false
+}
+
+// start runs m in the background, after those of the stages whose results it reads. It returns m.
+func (f *fleet) start(ctx context.Context, m *running, order stages) *running {
+	ctx, m.cancel = context.WithCancel(ctx)
+	cfg := f.cfg
+	stops := func(err error) {
+		if !m.retired.Load() {
+			f.stopped.note(m.plan.Spec.Name, err)
+		}
+	}
+	go func() {
+		defer m.cancel()
+		if order != nil {
+			m.err = order.await(ctx, m)
+			cfg.common.cluster.Forget() // others have made their topics since
+		}
+		if m.err == nil {
+			m.report, m.err = runPlan(ctx, cfg, m.plan, stops)
+		}
+		stops(m.err)
+		close(m.done)
+		select {
+		case f.ended <- struct{}{}:
+		default:
+		}
+	}()
+	return m
+}

@@ -1,0 +1,85 @@
+package kafka
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/status"
+)
+
+// trap is a log that panics in the goroutine that writes a certain line for the pipeline bad.
+type trap struct {
+	slog.Handler
+	line string
+	bad  bool
+}
+
+func (h trap) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return trap{h.Handler.WithAttrs(attrs), h.line, h.bad || attrs[0].Equal(slog.String("pipeline", "bad"))}
+}
+
+func (h trap) Handle(ctx context.Context, r slog.Record) error {
+	if h.bad && strings.Contains(r.Message, h.line) {
+		panic("a bug")
+	}
+	return h.Handler.Handle(ctx, r)
+}
+
+func timedPlan(t *testing.T, name string) *planner.Plan {
+	return testkit.Parsed(t, "pipelines: {"+name+": {source: {topics: "+name+"*, format: json, time: at}, window: 1s, operations: max, idle: 50ms, sink: out-"+name+"}}")
+}
+
+func TestPanicStopsOnlyItsPipeline(t *testing.T) {
+	for goroutine, c := range map[string]struct{ line, frame string }{
+		"start":      {"no topic matches", "awaitTopics"},
+		"assignment": {"took up partitions", "assign"},
+		"reader":     {"decades in the past", "dispatch"},
+		"worker":     {"retention.ms is shorter", "Step"},
+		"discovery":  {"new topics", "discovering"},
+	} {
+		t.Run(goroutine, func(t *testing.T) {
+			w := newWorld(t, 1, map[string]int32{"good": 1})
+			if goroutine != "start" {
+				w.create("bad", nil)
+			}
+			p := w.launch(func(cfg *Config) {
+				cfg.Log, cfg.Timing.Discover = slog.New(trap{Handler: cfg.Log.Handler(), line: c.line}), 100*time.Millisecond
+			}, timedPlan(t, "bad"), timedPlan(t, "good"))
+			if goroutine != "start" {
+				w.await("the assignment", func() bool { return p.log.count("took up partitions") == 2 || p.log.count("stack=") > 0 })
+				w.putTexts("bad", 0, epoch, `{"at":1,"n":1}`, `{"at":100,"n":1}`)
+				w.create("badge", nil)
+			}
+			w.await("the stop", func() bool { return p.log.count("the pipeline has stopped") > 0 })
+			w.putTexts("good", 0, epoch, `{"at":1700000000,"n":1}`, `{"at":1700000100,"n":1}`)
+			w.await("a result of the other pipeline", func() bool { return p.state("good").Results > 0 })
+			if got := p.state("bad").State; got != status.Stopped || p.log.count("stack=") != 1 || p.log.count(")."+c.frame+"(") == 0 {
+				t.Errorf("the state is %v; want it stopped, with one stack through %s", got, c.frame)
+			}
+			if err := p.stop(); err == nil || !strings.HasPrefix(err.Error(), "pipeline bad: panic: a bug") {
+				t.Errorf("Run returns %v", err)
+			}
+		})
+	}
+}
+
+func TestPanicInCheckRejectsReload(t *testing.T) {
+	w, reloads, done := newWorld(t, 1, map[string]int32{"good": 1, "bad": 1}), make(chan Reload), make(chan error)
+	good, bad := timedPlan(t, "good"), timedPlan(t, "bad")
+	bad.Spec.Sources = nil // no longer what was compiled
+	p := w.launch(func(cfg *Config) { cfg.Reloads = reloads }, good)
+	reloads <- Reload{Plans: []*planner.Plan{good, bad}, Done: func(err error) { done <- err }}
+	if err := <-done; err == nil || !strings.Contains(err.Error(), "pipeline bad: panic: ") || p.log.count("stack=") != 1 {
+		t.Errorf("the reload gives %v; want the panic, with its stack in the log", err)
+	}
+	w.putTexts("good", 0, epoch, `{"at":1700000000,"n":1}`, `{"at":1700000100,"n":1}`)
+	w.await("a result", func() bool { return p.state("good").Results > 0 })
+	if err := p.stop(); err != nil {
+		t.Error(err)
+	}
+}
