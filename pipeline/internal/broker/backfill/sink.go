@@ -100,12 +100,7 @@ func (j *Job) checkElsewhere(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	last := cluster.Ranges{}
-	for id, b := range bounds {
-		if b.Start < b.End.Stable {
-			last[id] = checkpoint.Range{From: max(b.Start, b.End.Stable-lastFew), To: b.End.Stable}
-		}
-	}
+	last := cluster.LastOf(bounds, func(string) int64 { return lastFew })
 	return j.read(ctx, "", last, func(r *kgo.Record) error {
 		if writer := cluster.WriterOf(r); writer != "" && writer != j.Plan.Spec.Identity() && records.BackfillMark(r) == nil {
 			return stream.Stopf("%s is the sink of pipeline %q: give another --sink. To share it, make it the sink.topic of the spec, and give --only-missing instead", r.Topic, writer)

@@ -79,7 +79,7 @@ func (c *Client) search(ctx context.Context, unordered *planner.Plan, sinks []st
 	}
 	deadline := time.Now().Add(limit)
 	for few := int64(sinkFew); len(s.left) > 0; few *= sinkMore {
-		unread := lastOf(s.left, func(string) int64 { return few })
+		unread := LastOf(s.left, func(string) int64 { return few })
 		failed, err := c.Read(ctx, time.Until(deadline), unread, s.note)
 		if err != nil {
 			return nil, err

@@ -49,7 +49,7 @@ func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string
 	var failed map[string]error
 	if err == nil {
 		few := func(topic string) int64 { return max(TailLeast, ceilDiv(n, int64(len(tails[topic].Bounds)))) }
-		failed, err = c.Read(ctx, tailLimit, lastOf(bounds, few), func(rec *kgo.Record) {
+		failed, err = c.Read(ctx, tailLimit, LastOf(bounds, few), func(rec *kgo.Record) {
 			tails[rec.Topic].Records = append(tails[rec.Topic].Records, records.Clone(rec))
 		})
 	}
@@ -66,8 +66,8 @@ func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string
 	return tails
 }
 
-// lastOf returns the last few offsets of each partition. It leaves out empty partitions.
-func lastOf(bounds map[stream.Partition]checkpoint.Bounds, few func(topic string) int64) Ranges {
+// LastOf returns the last few offsets of each partition. It leaves out empty partitions.
+func LastOf(bounds map[stream.Partition]checkpoint.Bounds, few func(topic string) int64) Ranges {
 	last := Ranges{}
 	for id, b := range bounds {
 		if b.End.Stable > b.Start {
