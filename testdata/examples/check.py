@@ -132,7 +132,8 @@ def differences(folder: Path) -> list[str]:
     play(folder)
     client = registry(harness.SINK_REGISTRY)
     got = [decoded(m, client) for sink in sinks for m in harness.messages(sink)]
-    want.sort(key=lambda r: r["topic"])  # the order within a sink counts
+    for results in got, want:
+        results.sort(key=lambda r: (r["topic"], r["key"]))  # only the order of a group's windows is promised
     print(f"{'ok  ' if got == want else 'FAIL'} {folder.name}: {len(got)} results, want {len(want)}", flush=True)
     if got == want:
         return []

@@ -24,6 +24,7 @@ import (
 	"os/signal"
 	"path"
 	"slices"
+	"strings"
 	"syscall"
 )
 
@@ -83,8 +84,15 @@ func choose(all []check, size string, globs []string) ([]check, error) {
 func describe(out io.Writer, all []check) {
 	for _, c := range all {
 		fmt.Fprintf(out, "%-18s %s\n", c.name, c.doc)
+		var needs []string
 		if c.kafka != nil {
-			fmt.Fprintf(out, "%-18s   needs %s\n", "", c.kafka.name)
+			needs = append(needs, c.kafka.name)
+		}
+		for _, n := range c.needs {
+			needs = append(needs, n.name)
+		}
+		if needs != nil {
+			fmt.Fprintf(out, "%-18s   needs %s\n", "", strings.Join(needs, ", "))
 		}
 		if c.small == "" {
 			fmt.Fprintf(out, "%-18s   only in full size, since %s\n", "", c.onlyFull)

@@ -105,7 +105,7 @@ func (r *runner) check(ctx context.Context, c check) {
 	r.say("-- %s starts (%s)\n", c.name, clock(time.Since(r.began)))
 	if r.size == small && c.pace != computing { // how long the others take depends on what the machine has left for them
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, longestSmall)
+		ctx, cancel = context.WithTimeoutCause(ctx, longestSmall, fmt.Errorf("a small size may take %v", longestSmall))
 		defer cancel()
 	}
 	_, _ = r.step(ctx, c.name, c.command(r.size), c.pace, env) // the outcome is recorded
@@ -172,6 +172,9 @@ func (r *runner) stop(k *kafka) {
 func (r *runner) step(ctx context.Context, name, command string, p pace, env []string) (string, error) {
 	o, work := outcome{name: name, start: time.Since(r.began)}, filepath.Join(r.dir, name)
 	o.err = r.logged(shell(ctx, command, p, slices.Concat(env, []string{"WORK=" + work})), command, work)
+	if o.err != nil && ctx.Err() != nil {
+		o.err = context.Cause(ctx)
+	}
 	o.took = time.Since(r.began) - o.start
 	output, _ := os.ReadFile(work + ".log") // if there is none, the outcome says why
 	if r.live {

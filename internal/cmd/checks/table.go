@@ -133,7 +133,7 @@ var onKafka = []check{
 	},
 }
 
-// ofCode only compute.
+// ofCode are the linters, the simulator, mutants and builds.
 var ofCode = []check{
 	sameSizes(check{name: "vet", doc: "go vet with every build tag, and gofmt changes nothing", pace: computing},
 		`go vet ./...
@@ -154,7 +154,7 @@ var ofCode = []check{
 		full:  `mutants protocol spans`,
 	},
 	{
-		name: "client-mutants", doc: "seeded bugs of the client, which a named test or some of 40 seeds have to catch", pace: computing,
+		name: "client-mutants", doc: "seeded bugs of the client, which a named test or some of 40 seeds have to catch", pace: waiting,
 		small: `PART=${PART:-$(quarter)} mutants client`,
 		full:  `mutants client`,
 	},
@@ -168,7 +168,7 @@ var ofCode = []check{
 		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-5000}; ` + expressions,
 		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + expressions,
 	},
-	sameSizes(check{name: "failpoints", doc: "the tests of the build that fails on demand", pace: computing},
+	sameSizes(check{name: "failpoints", doc: "the tests of the build that fails on demand", pace: waiting},
 		`AGGRUN_TEST_LONG=1 go test -count=1 -tags failpoints -run 'TestParseFailure|TestFailingClient' ./cmd/aggrun`),
 	sameSizes(check{name: "workflows", doc: "actionlint on the workflows of GitHub", pace: computing},
 		`files '*.github/workflows/*.yaml' | xargs $ACTIONLINT`),
