@@ -70,7 +70,9 @@ func eachWindow(n int, check func(r *rand.Rand, label string, kind Kind, w windo
 	r := rand.New(rand.NewPCG(5, 6))
 	for kind := range kinds {
 		for label, w := range hardWindows() {
-			check(r, label, kind, w)
+			if testsize.Plays(fmt.Sprint(kind, " ", label), 3) {
+				check(r, label, kind, w)
+			}
 		}
 		for i := range n {
 			check(r, fmt.Sprint("window ", i), kind, randomWindow(r))
@@ -79,7 +81,7 @@ func eachWindow(n int, check func(r *rand.Rand, label string, kind Kind, w windo
 }
 
 func TestCutsChangeNoBit(t *testing.T) {
-	eachWindow(testsize.Rounds(50, 2000), func(r *rand.Rand, label string, kind Kind, w window) {
+	eachWindow(testsize.Rounds(15, 2000), func(r *rand.Rand, label string, kind Kind, w window) {
 		whole, cut := fold(nil, kind, w), fold(r, kind, w)
 		if snapshot(whole) != snapshot(cut) {
 			t.Errorf("kind %d, %s: %v\n%s\n%s", kind, label, w.values, snapshot(whole), snapshot(cut))
@@ -91,7 +93,7 @@ func TestCutsChangeNoBit(t *testing.T) {
 }
 
 func TestCutsOfPartitionsChangeNoBit(t *testing.T) {
-	eachWindow(testsize.Rounds(50, 2000), func(r *rand.Rand, label string, kind Kind, w window) {
+	eachWindow(testsize.Rounds(15, 2000), func(r *rand.Rand, label string, kind Kind, w window) {
 		ends := randomEnds(r, len(w.values))
 		whole, cut := foldParts(nil, kind, w, ends), foldParts(r, kind, w, ends)
 		if snapshot(whole) != snapshot(cut) {
@@ -104,7 +106,7 @@ func TestCutsOfPartitionsChangeNoBit(t *testing.T) {
 }
 
 func TestMergeLeavesTheOtherAlone(t *testing.T) {
-	eachWindow(testsize.Rounds(50, 500), func(r *rand.Rand, label string, kind Kind, w window) {
+	eachWindow(testsize.Rounds(15, 500), func(r *rand.Rand, label string, kind Kind, w window) {
 		middle := r.IntN(len(w.values) + 1)
 		a, b := fold(nil, kind, w.cut(0, middle)), fold(nil, kind, w.cut(middle, len(w.values)))
 		before := snapshot(b)
@@ -117,7 +119,7 @@ func TestMergeLeavesTheOtherAlone(t *testing.T) {
 }
 
 func TestMergeWithEmptyChangesNoBit(t *testing.T) {
-	eachWindow(testsize.Rounds(50, 500), func(_ *rand.Rand, label string, kind Kind, w window) {
+	eachWindow(testsize.Rounds(15, 500), func(_ *rand.Rand, label string, kind Kind, w window) {
 		want := allBits(kind, fold(nil, kind, w))
 		left, right := New(kind), fold(nil, kind, w)
 		left.Merge(fold(nil, kind, w))
@@ -133,7 +135,7 @@ func TestMergeWithEmptyChangesNoBit(t *testing.T) {
 // Reading a result between two records may reorder the state, and must not
 // change what is read later.
 func TestReadingChangesNoResult(t *testing.T) {
-	eachWindow(testsize.Rounds(50, 500), func(r *rand.Rand, label string, kind Kind, w window) {
+	eachWindow(testsize.Rounds(15, 500), func(r *rand.Rand, label string, kind Kind, w window) {
 		middle := r.IntN(len(w.values) + 1)
 		a := fold(nil, kind, w.cut(0, middle))
 		allBits(kind, a)
@@ -147,7 +149,7 @@ func TestReadingChangesNoResult(t *testing.T) {
 
 func TestResetMakesAsNew(t *testing.T) {
 	used := map[Kind]Accumulator{}
-	eachWindow(testsize.Rounds(50, 500), func(_ *rand.Rand, label string, kind Kind, w window) {
+	eachWindow(testsize.Rounds(15, 500), func(_ *rand.Rand, label string, kind Kind, w window) {
 		a, seen := used[kind]
 		if !seen {
 			a = New(kind)

@@ -216,7 +216,7 @@ func TestErrors(t *testing.T) {
 				hard++
 			}
 		}
-		for i := range testsize.Rounds(250, 10_000) {
+		for i := range testsize.Rounds(60, 10_000) {
 			w := randomWindow(r)
 			hold(fmt.Sprint("window ", i), w, inThree(r, w))
 		}

@@ -41,7 +41,7 @@ func TestBucketsOfAllMagnitudes(t *testing.T) {
 func TestSketchesOfPermutations(t *testing.T) {
 	r := rand.New(rand.NewPCG(33, 34))
 	used := New(Sketch).(*sketch)
-	for range testsize.Rounds(50, 500) {
+	for range testsize.Rounds(15, 500) {
 		values := mixture(r)
 		w := window{make([]int64, len(values)), values}
 		whole, p := fold(nil, Sketch, w).(*sketch), decimalOf(randomShare(r))

@@ -98,7 +98,7 @@ func TestDecodedAccumulatorsGoOnAlike(t *testing.T) {
 		if _, ok := New(kind).(storable); !ok {
 			t.Fatalf("%T cannot be in a snapshot: give it a method in stored.go", New(kind))
 		}
-		for seed := range uint64(testsize.Seeds(24, 600)) {
+		for seed := range uint64(testsize.Seeds(8, 600)) {
 			original, decoded := New(kind), New(kind)
 			feedMessy(decoded, rand.New(rand.NewPCG(seed, 3)), 5, true) // accumulators are used again
 			decoded.Reset()

@@ -43,7 +43,7 @@ func TestConfigRepo(t *testing.T) {
 		{name: "accepted earlier", review: github, before: "echo sink-changed >>allow.txt", change: moved, report: "sink-changed"},
 		{name: "first specs", review: github, before: "git rm -qr teams env", change: "git checkout -q HEAD^ -- teams env", passes: true, report: "nothing to compare"},
 	}
-	for _, c := range requests[:testsize.Rounds(2, len(requests))] {
+	for _, c := range requests[:testsize.Rounds(1, len(requests))] {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			r := copyConfigRepo(t)

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/embedded"
+	"github.com/aggrun/aggrun/internal/testsize"
 )
 
 // initCase is a topic of 60 records, and what aggrun init prints for it.
@@ -101,6 +102,9 @@ func TestInit(t *testing.T) {
 	defer client.Close()
 	flags := []string{"--brokers", strings.Join(c.Brokers(), ","), "--source-registry", c.SourceRegistry()}
 	for _, tc := range initCases {
+		if !testsize.Plays(tc.topic, 8) {
+			continue
+		}
 		t.Run(tc.topic, func(t *testing.T) {
 			tc.fill(t, client)
 			o := completed(t, append([]string{"init", tc.topic}, flags...)...)

@@ -54,26 +54,29 @@ func get(url string) (code int, text string, err error) {
 	return resp.StatusCode, string(body), err
 }
 
-// metricLine is one line of metrics.
-var metricLine = regexp.MustCompile(`(?m)^(\w+)\{(.*)\} (\S+)$`)
-
 var fateLabel = regexp.MustCompile(`fate="(\w+)",`)
 
 // balance checks that the fates of each partition add up to the offsets by which
 // its commits advanced. It returns the sums of the fates.
 func (s *stage) balance(text string) map[string]float64 {
 	fates, of, moved := map[string]float64{}, map[string]float64{}, map[string]float64{}
-	for _, m := range metricLine.FindAllStringSubmatch(text, -1) {
-		value, err := strconv.ParseFloat(m[3], 64)
+	for line := range strings.Lines(text) { // a regular expression would cost more than the worker does
+		name, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "{")
+		end := strings.LastIndex(rest, "} ")
+		if end < 0 || strings.HasPrefix(name, "#") {
+			continue
+		}
+		labels := rest[:end]
+		value, err := strconv.ParseFloat(rest[end+2:], 64)
 		switch {
 		case err != nil:
-			s.t.Errorf("%s: %v", m[0], err)
-		case m[1] == "aggrun_records_total":
-			fate := fateLabel.FindStringSubmatch(m[2])
+			s.t.Errorf("%s: %v", line, err)
+		case name == "aggrun_records_total":
+			fate := fateLabel.FindStringSubmatch(labels)
 			fates[fate[1]] += value
-			of[strings.Replace(m[2], fate[0], "", 1)] += value
-		case m[1] == "aggrun_offsets_committed_total":
-			moved[m[2]] = value
+			of[strings.Replace(labels, fate[0], "", 1)] += value
+		case name == "aggrun_offsets_committed_total":
+			moved[labels] = value
 		}
 	}
 	for labels, n := range moved {

@@ -143,8 +143,8 @@ var harmless = []pullRequest{
 	{name: "expressions respelled", edits: []string{`'state == "tracking"'`, `"(state=='tracking')"`, "max(temp) - min(temp)", "(max( temp ))-min(temp)"}, alone: "values-changed"},
 }
 
-// TestEndToEndPlan deploys a spec, and plans pull requests against it: each in one of three ways, or at
-// full size in all of them.
+// TestEndToEndPlan deploys a spec, and plans pull requests against it: every fourth in one of three ways,
+// or at full size each in all of them.
 func TestEndToEndPlan(t *testing.T) {
 	s := newStage(t)
 	s.fillPlannedTopics()
@@ -167,7 +167,7 @@ func TestEndToEndPlan(t *testing.T) {
 		plans.Go(func() {
 			defer func() { <-slots }()
 			for way, flags := range [][]string{{"--base", base}, nil, {"--base", base, "--offline", "--schemas", schemas}} {
-				if want := []string{pr.online, pr.alone, pr.offline}[way]; testsize.Long() || way == i%3 {
+				if want := []string{pr.online, pr.alone, pr.offline}[way]; testsize.Long() || i%4 == 0 && way == i%3 {
 					s.checkPlan(pr.name, strings.Replace(want, "=", pr.online, 1), append([]string{"-f", next}, flags...)...)
 				}
 			}

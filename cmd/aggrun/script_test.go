@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 	for name, tool := range kafkaTools {
 		programs[name] = asTool(tool)
 	}
-	testscript.Main(m, programs)
+	testscript.Main(testsize.Suite{M: m, LongOnly: longOnly}, programs)
 }
 
 // TestScript runs testdata/script. Each script is named after its command. In a
@@ -52,7 +52,7 @@ func TestScript(t *testing.T) {
 		t.Fatal(err)
 	}
 	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata/script",
+		Dir:                 scriptsToRun(t),
 		RequireExplicitExec: true,
 		UpdateScripts:       *update,
 		Setup: func(env *testscript.Env) error {
@@ -65,7 +65,7 @@ func TestScript(t *testing.T) {
 			}
 			return testsize.Long(), nil
 		},
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"cluster": startCluster, "interrupt": told(os.Interrupt), "terminate": told(syscall.SIGTERM), "clean": clean, "saveas": saveAs, "sequence": sequence},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"call": call, "cluster": startCluster, "interrupt": told(os.Interrupt), "terminate": told(syscall.SIGTERM), "clean": clean},
 	})
 }
 
@@ -140,7 +140,7 @@ func TestCommands(t *testing.T) {
 		if c.Short == "" || c.Long == "" || !strings.Contains(c.Example, "aggrun "+c.Name()) {
 			t.Errorf("%s: want a line, and help with an example", c.Name())
 		}
-		if _, err := os.Stat(filepath.Join("testdata/script", c.Name()+".txtar")); err != nil {
+		if _, err := os.Stat(filepath.Join(scriptFolder, c.Name()+".txtar")); err != nil {
 			t.Error(err)
 		}
 		c.Flags().VisitAll(func(f *pflag.Flag) {

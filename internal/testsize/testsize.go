@@ -2,7 +2,8 @@
 //
 // `go test ./...` is quick: a test of random cases plays some of them. Under
 // AGGRUN_TEST_LONG=1, which `make test-long` sets, it plays many. The seeds are
-// the same, and so is what is asserted.
+// the same, and so is what is asserted. A package with many tests on brokers also
+// leaves whole tests to the full size, and lists them in a Suite.
 package testsize
 
 import (

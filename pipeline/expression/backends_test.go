@@ -16,7 +16,7 @@ import (
 // expression in two is also compared with the oracle.
 func TestBackends(t *testing.T) {
 	used := map[string]bool{}
-	n := testsize.Seeds(2000, 25_000)
+	n := testsize.Seeds(600, 25_000)
 	for seed := range n {
 		g := &generator{Rand: rand.New(rand.NewPCG(uint64(seed), 1)), fields: recordFields, left: 60}
 		if seed%10 == 0 {

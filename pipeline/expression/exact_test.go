@@ -18,7 +18,7 @@ import (
 func TestLongsAreComparedExactly(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	agree := map[int]int{}
-	for range testsize.Rounds(2000, 10_000) {
+	for range testsize.Rounds(500, 10_000) {
 		base := pickOne[int64](r, 1661382530015060001, 1<<53, -1<<53, 5, math.MaxInt64-3, math.MinInt64+3)
 		near := func() int64 { return base + r.Int64N(7) - 3 }
 		a, b, c, d := near(), near(), near(), near()

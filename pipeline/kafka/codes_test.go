@@ -99,7 +99,7 @@ func oneIn(quick, long int) int {
 // The brokers' errors are played in virtual time, with the timing of production.
 func TestEveryBrokerError(t *testing.T) {
 	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: [in-a, 'in-*'], format: json}, window: 1s, idle: 1s, operations: [sum], sink: {partitions: 1}}}")
-	seen, n, step := newOutcomes(t), 0, oneIn(499, 31)
+	seen, n, step := newOutcomes(t), 0, oneIn(997, 31)
 	for _, key := range requestKeys {
 		for _, code := range errorsOf(key) {
 			for _, running := range []bool{false, true} {
@@ -261,7 +261,7 @@ var registryErrors = []int{
 
 func TestEveryRegistryError(t *testing.T) {
 	t.Parallel()
-	seen, n, step := newOutcomes(t), 0, oneIn(61, 5)
+	seen, n, step := newOutcomes(t), 0, oneIn(121, 5)
 	for _, request := range []string{"source GET /subjects/", "source GET /schemas/", "sink GET /subjects/", "sink POST /compatibility/", "sink POST /subjects/"} {
 		for _, code := range registryErrors {
 			for _, running := range []bool{false, true} {

@@ -12,5 +12,5 @@ func TestMain(m *testing.M) {
 	debug.SetGCPercent(400)
 	testsize.Waiting()
 	reachServersInMemory()
-	os.Exit(m.Run())
+	os.Exit(testsize.Suite{M: m, LongOnly: longOnly}.Run())
 }

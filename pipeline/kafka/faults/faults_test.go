@@ -36,7 +36,7 @@ const every = 250
 
 func TestFaults(t *testing.T) {
 	began, all, failed := time.Now(), newTally(), 0
-	seeds := append(regression, seedsFrom(number("AGGRUN_FIRST_SEED", 1), number("AGGRUN_SEEDS", uint64(testsize.Rounds(4, 10))))...)
+	seeds := append(regression, seedsFrom(number("AGGRUN_FIRST_SEED", 1), number("AGGRUN_SEEDS", uint64(testsize.Rounds(1, 10))))...)
 	for o := range played(seeds) {
 		all.add(o.count)
 		if all.numbers["seeds"]++; all.numbers["seeds"]%every == 0 {

@@ -355,7 +355,7 @@ func TestNumbersLeftOut(t *testing.T) {
 // A start compares the fields of all topics. Its work follows their number: it is not each field with
 // each other one.
 func TestSelectionOfManyTopics(t *testing.T) {
-	topics := testsize.Rounds(300, 1000)
+	topics := testsize.Rounds(150, 1000)
 	var schemas []planner.Numbers
 	for i := range topics {
 		var fields []string

@@ -101,7 +101,7 @@ func TestWaits(t *testing.T) {
 			}
 		})
 		tried := 0
-		for range 40 {
+		for range testsize.Rounds(10, 40) {
 			f, at := newFilled(plan, 3), int64(0)
 			for range 60 {
 				var events []testkit.Event

@@ -110,7 +110,7 @@ func TestRowsOfNestedArrays(t *testing.T) {
 	}
 	asJSON, _ := newJSON(within, gatewayColumns, nil)
 	r, writer := rand.New(rand.NewPCG(31, 32)), twmb.MustParse(gatewaySchema)
-	for range testsize.Rounds(300, 20_000) {
+	for range testsize.Rounds(100, 20_000) {
 		record, want := gateway(r)
 		body, err := writer.Encode(record)
 		if err != nil {

@@ -164,7 +164,7 @@ func check(record []byte, got Value, want any) error {
 func TestScan(t *testing.T) {
 	a := &author{Rand: rand.New(rand.NewPCG(1, 2))}
 	s := New(paths, nil)
-	for range testsize.Rounds(20_000, 500_000) {
+	for range testsize.Rounds(5000, 500_000) {
 		record := a.record()
 		values, err := s.Scan(record)
 		if err != nil {
@@ -193,7 +193,7 @@ func TestDamaged(t *testing.T) {
 	for i := range sound {
 		sound[i] = a.record()
 	}
-	valid, n := 0, testsize.Rounds(100_000, 2_000_000)
+	valid, n := 0, testsize.Rounds(25_000, 2_000_000)
 	for range n {
 		b := bytes.Clone(sound[a.IntN(len(sound))])
 		for range 1 + a.IntN(2) {

@@ -1,0 +1,25 @@
+package main
+
+// longOnly are the tests that make test-long runs and go test does not, unless -run names them. The
+// comments say which tests cover the same features in the quick size.
+var longOnly = []string{
+	// TestEndToEndBackfillElsewhere, TestEndToEndBackfillEmptyRange, TestEndToEndBackfillIntoSinkOfAnother
+	"TestEndToEndBackfillSecondStageAgain", "TestEndToEndBackfillSecondStage", "TestEndToEndBackfillOverwrite",
+	"TestEndToEndBackfillTimeField", "TestEndToEndBackfillWithoutLivePipeline", "TestEndToEndBackfillMaxLateness", "TestEndToEndBackfillOnlyMissing",
+	// TestEndToEndPlan, TestConfigRepo, plan.txtar
+	"TestEndToEndPlanAfterDeploy", "TestEndToEndPlanStandingWarnings", "TestConfigRepoComment", "TestPlanNamesCalendarWindows",
+	// TestDocumentedCommands, TestDocumentedSpecs
+	"TestDocuments",
+	// TestEndToEndResume, TestEndToEndReload, and the takeovers of pipeline/kafka
+	"TestEndToEndStartIgnored", "TestEndToEndTakeover", "TestEndToEndResumeFromSink", "TestEndToEndWorkers",
+	"TestEndToEndRename", "TestEndToEndSinkName", "TestEndToEndTopicMadeAnew",
+	// sessions.txtar, and the tests of core/engine
+	"TestEndToEndSessions",
+	// TestEndToEndDeadLetters, TestEndToEndOnError, TestEndToEndListen, TestEndToEndStatus
+	"TestEndToEndPoisonFails", "TestEndToEndStalledShard",
+	// TestEndToEndSecureRun, TestEndToEndSecureRefusals, TestSecretsAreNotTold
+	"TestEndToEndSecureACLs", "TestEndToEndSecureCounter", "TestEndToEndSecureMechanisms", "TestSecretsAreNotListened",
+	// TestRollupReplacesPipeline, TestRollupRefusesAlone
+	"TestRollupReplacesPipelineWhoseShardsShareItsSink", "TestRollupIsAddedToShardsThatShareItsSink",
+	"TestResumeFromSinkThatShardsShare", "TestRollupBeginsItsSeriesAnew", "TestRollupsAreAdded",
+}

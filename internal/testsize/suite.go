@@ -1,0 +1,62 @@
+package testsize
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// Suite is the tests of a package, some of which belong only to the full size. Those are
+// the costly variations of something that a test of the quick size covers too: each
+// feature keeps one.
+type Suite struct {
+	M        interface{ Run() int } // the argument of TestMain
+	LongOnly []string               // names of tests
+}
+
+// Run runs the tests of the current size, and returns the exit code. A test that is asked
+// for with -run runs at any size.
+func (s Suite) Run() int {
+	flag.Parse()
+	if !Long() && os.Getenv("GOGC") == "" {
+		// Or else each worker in this process would undo what TestMain has told the garbage collector.
+		_ = os.Setenv("GOGC", "400")
+	}
+	if flag.Lookup("test.run").Value.String() != "" || flag.Lookup("test.skip").Value.String() != "" {
+		return s.M.Run()
+	}
+	err := s.checkNames(".")
+	if err == nil && !Long() {
+		fmt.Printf("%d tests belong only to the full size: make test-long runs them\n", len(s.LongOnly))
+		err = flag.Set("test.skip", "^("+strings.Join(s.LongOnly, "|")+")$")
+	}
+	if err != nil {
+		fmt.Println(err)
+		return 1
+	}
+	return s.M.Run()
+}
+
+// checkNames finds a name that no test in a folder has, as after a test was renamed.
+func (s Suite) checkNames(folder string) error {
+	files, err := filepath.Glob(filepath.Join(folder, "*_test.go"))
+	if err != nil {
+		return err
+	}
+	var all strings.Builder
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return err
+		}
+		all.Write(text)
+	}
+	for _, name := range s.LongOnly {
+		if !strings.Contains(all.String(), "\nfunc "+name+"(") {
+			return fmt.Errorf("LongOnly has %s, and the package has no such test: correct the name, or remove it", name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,32 @@
+package kafka
+
+// longOnly are the tests that make test-long runs and go test does not, unless -run names them. The
+// comments say which tests cover the same features in the quick size.
+var longOnly = []string{
+	// TestAdviceForStringInAnotherSchema, TestSelectedFields, TestRenamedFieldOfAnotherType
+	"TestShownFields", "TestShownFieldsOfTwoWindows", "TestAdviceForNumbersLeftOut", "TestAdviceForNamesAndTypes",
+	"TestAdviceForStringsAndArrays", "TestRenamedField", "TestTooManyFields",
+	// TestNamedFieldOfAnotherType, TestMisspeltAmongRecordTypes, TestRoundedLongsAreLogged, TestGroupsAndAggregates
+	"TestTypesThatChange", "TestSeveralRecordTypes", "TestLongsAreToldApart", "TestExpressionsMeanWhatUsersMean",
+	"TestAggregatesInAllFormats", "TestTypesOfAggregatesGrow", "TestGroupTypesGrow",
+	// TestMixedFormats, TestFormatsOfOneRegistry, TestLineProtocolInAndOut, TestTimeField, TestRegistryWithOtherSchemas
+	"TestTwinTopics", "TestOtherFormatIsRecognized", "TestGroupByEntriesOfSchemas", "TestTimestampsOfDebezium",
+	"TestTimeOfDerivedField", "TestSchemaIDsOfOtherSubjects",
+	// TestRunBatchBombs, TestTopicsOfOneSink, and for skew and spread those of core/engine and core/assign
+	"TestPollBombs", "TestTailWithABatchThatIsTooLarge", "TestStartWithManyTopics", "TestSkewedTopic",
+	"TestSmallPipelinesSpread",
+	// TestEveryBrokerError, TestCommittedThoughItFailed, TestFencedWithoutATwin, TestSessionTimeoutIsRefused
+	"TestRunUnderFaults", "TestRestartWaitsForNoTimeout", "TestRemovedTwinJoinsAgain", "TestFencedByATwin",
+	"TestRegistryIsNotReadyAtTheStart",
+	// TestUntilEndWithASinkDenied, TestDeadLettersWait, TestUnusableTopicOfASharedSink, TestOneSourceIsDenied
+	"TestOneSinkIsDenied", "TestSinksAreDeniedOneAfterTheOtherByAnOldBroker", "TestOneSinkIsDeniedByAnOldBroker",
+	"TestUnusableTopicHoldsUpNoOther", "TestTopicIsHidden", "TestOneSubjectIsReadOnly", "TestPermissionIsMissing",
+	// TestMonthOutlastsItsRecords, TestOnlyTopicsThatNeedSnapshotsWaitForCreate
+	"TestStateTopicIsDenied", "TestStateTopicIsDeletedUnderAWorker", "TestSlowUploadHoldsUpNoCommit",
+	// TestRunTakesOverBeforeATopicIsMet, TestFormatAndTopicsTakeOver, TestSinkOfKafkaAggregator, TestFilteringVersionTakesOver
+	"TestRunTakesOver", "TestRenamedSinkTakesOver", "TestMovedTopic", "TestRenamedPipeline", "TestSharedSink",
+	"TestUselessVersionStandsBy", "TestStandingByEnds",
+	// TestCheckWithItsPermissionsAlone, TestTopicMadeAnew, TestRecordsWaitForTheirSpans, TestOutputsThatAreMeant
+	"TestCheckAgreesWithTheStart", "TestDeletedTopicComesBack", "TestSpanThatWasHeldUpIsWhole",
+	"TestGlobLeavesOutputsOfOtherSpecs",
+}
