@@ -101,7 +101,7 @@ func (s *stage) endsWell(w *work) (log string) {
 	return o.stderr
 }
 
-// checkTakeover finds the C at which the new spec took over in a sink. It compares
+// checkTakeover finds the committed-through at which the new spec took over in a sink. It compares
 // the results on each side with the expected ones.
 func (s *stage) checkTakeover(topic string) {
 	s.t.Helper()
@@ -138,7 +138,7 @@ func (s *stage) checkTakeover(topic string) {
 			}
 		}
 	}
-	// C is at or after the end of each window that the old spec wrote or the new
+	// Committed-through is at or after the end of each window that the old spec wrote or the new
 	// one did not write. It is before the end of each window that the new spec
 	// wrote or the old one did not write.
 	least, most := int64(math.MinInt64), int64(math.MaxInt64)
@@ -152,7 +152,7 @@ func (s *stage) checkTakeover(topic string) {
 		}
 	}
 	if least >= most || len(sides[0].seen) == 0 || len(sides[1].seen) == 0 {
-		s.t.Errorf("%s: %d windows of the old spec, %d of the new one; C would be at or after %s, and before %s", sink, len(sides[0].seen), len(sides[1].seen), at(least), at(most))
+		s.t.Errorf("%s: %d windows of the old spec, %d of the new one; committed-through would be at or after %s, and before %s", sink, len(sides[0].seen), len(sides[1].seen), at(least), at(most))
 	}
 }
 

@@ -155,7 +155,9 @@ func idOf(s results.Series) string { return strings.TrimSpace(s.Sink + " " + s.K
 // long labels are cut at the end.
 func (c *chosen) labelOf(s *standing, of results.Series) string {
 	label, size := of.Name(), s.Plan.SizeOf(of.Sink)
-	if slices.ContainsFunc(c.all, func(o results.Series) bool { return o.Key == of.Key && o.Sink != of.Sink && s.Plan.SizeOf(o.Sink) == size }) {
+	if slices.ContainsFunc(c.all, func(o results.Series) bool {
+		return o.Key == of.Key && o.Sink != of.Sink && s.Plan.SizeOf(o.Sink) == size
+	}) {
 		label = of.Sink + ": " + label
 	}
 	if len(s.Plan.Spec.Rollups) > 0 {

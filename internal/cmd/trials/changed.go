@@ -170,13 +170,13 @@ func (c *changed) conclude(ctx context.Context, d *disturbed) error {
 		lost, both = append(lost, missed...), both+double
 		d.say("       %s: %s", topic, t)
 	}
-	d.check(len(seams) == 0, "%d take-overs of each of %d topics: what ends to C is the old version's, what ends later the new one's, nothing is missing (%d windows are not as they must be)", c.changes, c.topics, len(seams))
+	d.check(len(seams) == 0, "%d take-overs of each of %d topics: what ends to committed-through is the old version's, what ends later the new one's, nothing is missing (%d windows are not as they must be)", c.changes, c.topics, len(seams))
 	d.list(seams)
 	n := 0
 	for _, of := range times {
 		n += len(of)
 	}
-	d.check(len(lost) == 0, "%d records, each in a window; %d of them, where C was inside of a new window, in one of each version (%d are in none)", n, both, len(lost))
+	d.check(len(lost) == 0, "%d records, each in a window; %d of them, where committed-through was inside of a new window, in one of each version (%d are in none)", n, both, len(lost))
 	d.list(lost)
 	d.check(len(bits) == 0, "values bit-equal to those of each version undisturbed (%d windows differ)", len(bits))
 	d.list(bits)

@@ -40,12 +40,12 @@ func newTimeline(topic string, all *set, times []int64) *timeline {
 // time has to be after 1970.
 func endOf(at, size int64) int64 { return at - at%size + size }
 
-// seam is a take-over: the version before, the version after, and the least C that fits
+// seam is a take-over: the version before, the version after, and the least committed-through that fits
 // what both wrote.
 type seam struct{ before, after, closed int64 }
 
-// seams finds the take-overs. The old version has written its windows up to C, and the
-// new one has written only later ones. So C is at least the last end of the old version's
+// seams finds the take-overs. The old version has written its windows up to committed-through, and the
+// new one has written only later ones. So committed-through is at least the last end of the old version's
 // windows. It is also at least the last end before the first window that the new version
 // wrote.
 func (t *timeline) seams() (all []seam) {

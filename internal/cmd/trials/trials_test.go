@@ -117,7 +117,7 @@ func TestTimeline(t *testing.T) {
 	for at := int64(1); at < 200; at += 2 {
 		times = append(times, at)
 	}
-	// C is 60 at the first take-over, and 125 at the second.
+	// Committed-through is 60 at the first take-over, and 125 at the second.
 	ends := map[int64][]int64{10: {10, 20, 30, 40, 50, 60, 130, 140, 150, 160, 170, 180, 190, 200}, 25: {75, 100, 125}}
 	line := func(leave, add [2]int64) *timeline {
 		all := &set{windows: map[window]result{}}
@@ -153,7 +153,7 @@ func TestTimeline(t *testing.T) {
 	for size, of := range ends {
 		for _, end := range of {
 			if size == 10 && end == 60 {
-				continue // as if C had been 50
+				continue // as if committed-through had been 50
 			}
 			tl := line([2]int64{size, end}, [2]int64{})
 			if lost, _ := tl.cover(times); tl.wrong([]int64{10, 25, 10}) == nil && lost == nil {

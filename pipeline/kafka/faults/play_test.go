@@ -103,7 +103,7 @@ func (w *world) settle() error {
 	targets := w.targets(w.entries(source))
 	for ticks := bound / tick; !w.reached(source, targets); ticks-- {
 		if ticks == 0 {
-			w.wrong("%v after the faults not all is written: committed %+v, the log ends at %v; C %v, has to be %v", bound, w.commits, source.next, w.closed(), targets)
+			w.wrong("%v after the faults not all is written: committed %+v, the log ends at %v; committed-through %v, has to be %v", bound, w.commits, source.next, w.closed(), targets)
 			break
 		}
 		time.Sleep(tick)

@@ -64,7 +64,7 @@ func (m *Membership) readSpans(ctx context.Context, positions []checkpoint.Posit
 	return nil
 }
 
-// needed returns the time after which the spans of all shards end, with new ones whose C is closed.
+// needed returns the time after which the spans of all shards end, with new ones that are committed through closed.
 func (d *spanFeed) needed(closed int64) int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -68,7 +68,7 @@ func openWindows(b *testing.B, size time.Duration, keys int) *shard {
 	return sh
 }
 
-// C of a commit is the end of a window. Otherwise a record before C could be in open windows
+// Committed-through of a commit is the end of a window. Otherwise a record before committed-through could be in open windows
 // only, and a version with smaller windows would take the record's windows for decided.
 func TestClosedThroughWholeWindows(t *testing.T) {
 	for _, w := range []stream.Windows{{Size: 10, Advance: 10, Offset: 0}, {Size: 10, Advance: 10, Offset: 3}, {Size: 12, Advance: 4, Offset: 1}} {
@@ -93,7 +93,7 @@ func TestClosedThroughWholeWindows(t *testing.T) {
 		}
 		sh := emptyShard(plan, 1)
 		if sh.committedThrough, sh.closedThrough = stream.None, stream.None; sh.committableThrough() != stream.None {
-			t.Error("nothing is closed, and yet there is a C")
+			t.Error("nothing is closed, and yet there is a committed-through")
 		}
 	}
 }

@@ -336,8 +336,8 @@ func TestReplayLeavesOutRefused(t *testing.T) {
 	}
 }
 
-// A C that is not committed is taken back when a partition that was idle for it comes back, even
-// if the answer about its end is too old by then. A committed C stays.
+// Closed-through is taken back when a partition that was idle for it comes back, even
+// if the answer about its end is too old by then. Committed-through stays.
 func TestWhoLeftComesBack(t *testing.T) {
 	for _, c := range []struct {
 		waits   int64 // ns, without an answer about ends
@@ -360,7 +360,7 @@ func TestWhoLeftComesBack(t *testing.T) {
 		read(goes, 500e9)
 		sh.advance(now)
 		if sh.closedThrough != 500e9 {
-			t.Fatalf("C is %d while a partition has left", sh.closedThrough)
+			t.Fatalf("closed-through is %d while a partition has left", sh.closedThrough)
 		}
 		if c.commits {
 			sh.commitAll()
@@ -371,7 +371,7 @@ func TestWhoLeftComesBack(t *testing.T) {
 		read(left, 2e9)
 		sh.advance(now)
 		if sh.closedThrough != c.want {
-			t.Errorf("%+v: C is %d", c, sh.closedThrough)
+			t.Errorf("%+v: closed-through is %d", c, sh.closedThrough)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (g *shelf) Commit(c *Commit) (bool, error) {
 	return true, nil
 }
 
-// Whatever the windows, the grace and the C of an earlier commit are, a worker that reads to the
+// Whatever the windows, the grace and the committed-through of an earlier commit are, a worker that reads to the
 // end finishes within a bounded number of steps, and not before all windows that it closes are
 // written.
 func TestUntilEndIsReached(t *testing.T) {
@@ -100,7 +100,7 @@ func TestUntilEndIsReached(t *testing.T) {
 		steps := 0
 		for ; ; steps++ {
 			if steps == 400 {
-				t.Fatalf("seed %d: %+v, grace %d, C %d, close-open %v: not through; committed %+v", seed, w, planner.Open(plan).Grace, closed, closeOpen, g.committed)
+				t.Fatalf("seed %d: %+v, grace %d, committed-through %d, close-open %v: not through; committed %+v", seed, w, planner.Open(plan).Grace, closed, closeOpen, g.committed)
 			}
 			if err := worker.Step(); err != nil {
 				t.Fatal(err)
@@ -114,11 +114,11 @@ func TestUntilEndIsReached(t *testing.T) {
 		}
 		for end := range want {
 			if g.ends[end] != 1 {
-				t.Fatalf("seed %d: %+v, grace %d, C %d, close-open %v: the window to %d was written %d times", seed, w, planner.Open(plan).Grace, closed, closeOpen, end, g.ends[end])
+				t.Fatalf("seed %d: %+v, grace %d, committed-through %d, close-open %v: the window to %d was written %d times", seed, w, planner.Open(plan).Grace, closed, closeOpen, end, g.ends[end])
 			}
 		}
 		if len(g.ends) != len(want) {
-			t.Fatalf("seed %d: %+v, grace %d, C %d, close-open %v: wrote %v, want %v", seed, w, planner.Open(plan).Grace, closed, closeOpen, g.ends, want)
+			t.Fatalf("seed %d: %+v, grace %d, committed-through %d, close-open %v: wrote %v, want %v", seed, w, planner.Open(plan).Grace, closed, closeOpen, g.ends, want)
 		}
 	}
 }

@@ -50,7 +50,7 @@ func TestSilenceWaitsForTheUsualDelay(t *testing.T) {
 		sh.passes(now)
 		for range 100 { // a record every 20 s
 			if end := (now-behind)/60*60 + 60; sh.closedThrough >= end*1e9 {
-				t.Fatalf("%d partitions: the window to %d s is closed before its record comes, C is %d s", partitions, end, sh.closedThrough/1e9)
+				t.Fatalf("%d partitions: the window to %d s is closed before its record comes, closed-through is %d s", partitions, end, sh.closedThrough/1e9)
 			}
 			sh.reads(t, sh.partitions[0], now, now-behind)
 			for range 20 {
@@ -63,7 +63,7 @@ func TestSilenceWaitsForTheUsualDelay(t *testing.T) {
 			sh.passes(now)
 		}
 		if sh.closedThrough < (now-behind-120)*1e9 {
-			t.Errorf("%d partitions: silence has closed nothing: C is %d s at %d s", partitions, sh.closedThrough/1e9, now)
+			t.Errorf("%d partitions: silence has closed nothing: closed-through is %d s at %d s", partitions, sh.closedThrough/1e9, now)
 		}
 	}
 }
@@ -89,7 +89,7 @@ func TestPartitionsWithoutARightClock(t *testing.T) {
 			sh.reads(t, sh.partitions[1], now, stamp(now, began))
 		}
 		if behind := now - sh.closedThrough/1e9; behind > 5 {
-			t.Errorf("%s: C is %d s behind", name, behind)
+			t.Errorf("%s: closed-through is %d s behind", name, behind)
 		}
 		if sh.slowestWatermark(now*1e9) < (now-5)*1e9 {
 			t.Errorf("%s: others are not read ahead of it", name)

@@ -37,7 +37,7 @@ func (c *told) Commit(commit *Commit) (bool, error) {
 }
 
 // A partition is read only once the offset where it begins is committed. A partition that joins
-// before that may bring a C that skips records of the first one.
+// before that may bring a committed-through that skips records of the first one.
 func TestNothingIsReadBeforeItBegins(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window.Size = 10 * time.Second })
 	begins := func(id stream.Partition, closed int64) Assigned {
@@ -156,7 +156,7 @@ func TestLiveCommitsDoNotRest(t *testing.T) {
 	}
 }
 
-// Live results wait equally long however large grace is, though C is behind by it.
+// Live results wait equally long however large grace is, though committed-through is behind by it.
 func TestLiveWithGrace(t *testing.T) {
 	for _, grace := range []time.Duration{0, 31 * time.Second, time.Minute} {
 		plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window.Grace = grace })

@@ -1,4 +1,4 @@
-// Package stream holds what flows between the rooms: a Batch of records comes in as columns, a
+// Package stream holds what flows between the packages of the core: a Batch of records comes in as columns, a
 // Result or a DeadLetter goes out. Partition, Field and Output describe where they come from and
 // what they hold. Windows says where windows lie on the axis of event time, which every room has
 // to agree on.

@@ -29,7 +29,7 @@ type Result struct {
 	Rounded bool
 }
 
-// Closes is the C from which on the result is written. Results are written in this order.
+// Closes is the closed-through from which on the result is written. Results are written in this order.
 func (r *Result) Closes() int64 { return r.End + r.After }
 
 // Aggregate gives an aggregate: a string, or else a number, which is NaN if there is no value.

@@ -71,7 +71,7 @@ func (w *world) committed() map[stream.Partition]checkpoint.Committed {
 	return all
 }
 
-// makeAnew forgets what was read of a topic. What C has decided stays. Open windows lose the
+// makeAnew forgets what was read of a topic. What committed-through has decided stays. Open windows lose the
 // records of the old topic.
 func (j *judge) makeAnew(topic string) {
 	for _, l := range j.ledgers {

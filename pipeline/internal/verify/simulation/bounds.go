@@ -4,9 +4,9 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 )
 
-// checkClosed checks a new C against what the shard had read. C may rise at most to the
+// checkClosed checks a new committed-through against what the shard had read. Committed-through may rise at most to the
 // least of the partitions' largest event times, less grace; partitions that may have been
-// idle do not count. If all were idle, C may rise to the end of the last open window. C
+// idle do not count. If all were idle, committed-through may rise to the end of the last open window. committed-through
 // is always at the end of a window.
 func (j *judge) checkClosed(s *session, l *shardModel, closed int64) {
 	if closed <= l.closed {
@@ -33,15 +33,15 @@ func (j *judge) checkClosed(s *session, l *shardModel, closed int64) {
 		}
 	}
 	if closed > bound {
-		j.violate("%s: C rose to %s, may be %s at most (active %v)", l.sink, j.w.clockTime(closed), j.w.clockTime(bound), active)
+		j.violate("%s: committed-through rose to %s, may be %s at most (active %v)", l.sink, j.w.clockTime(closed), j.w.clockTime(bound), active)
 	}
 	if j.s.pane(closed) != closed {
-		j.violate("%s: C rose to %s, where no window ends", l.sink, j.w.clockTime(closed))
+		j.violate("%s: committed-through rose to %s, where no window ends", l.sink, j.w.clockTime(closed))
 	}
 	j.noteClosed(l, closed, lowest, silent)
 }
 
-// less returns the C that belongs to a watermark.
+// less returns the committed-through that belongs to a watermark.
 func (j *judge) less(watermark int64) int64 {
 	if watermark == none {
 		return none

@@ -47,7 +47,7 @@ func drawCarry(seed uint64) *script {
 		}
 	}
 	if s.next != nil {
-		s.offsets = 0 // else the logs would not tell which spec made the last commit at a C
+		s.offsets = 0 // else the logs would not tell which spec made the last commit at a committed-through
 		if d.chance(85) {
 			s.next.Series, s.next.MaxGap = s.spec.Series, s.spec.MaxGap
 			addFollowed(d, s.next)

@@ -14,7 +14,7 @@ import (
 // judge checks what becomes visible. It goes through each transaction when it is
 // committed, and computes from the logs alone what the transaction had to contain. The
 // fate of an offset depends on the transaction that passes it: a record is late if the
-// shard's C covered it before that transaction.
+// shard's committed-through covered it before that transaction.
 type judge struct {
 	w          *world
 	s          *script    // the spec by which it judges
@@ -31,13 +31,13 @@ type shardModel struct {
 	sink    string
 	only    *stream.Partition // its only partition, if each partition is a shard
 	books   []*partitionModel
-	closed  int64 // C
+	closed  int64 // committed-through
 	covered int64 // each record with an earlier event time is in at least one decided window, if it is in any
 	skipped int64 // windows that end by then lack records from before the start
 	at      int64 // time of the last commit
 	left    int64 // how long before at the worker may have decided what the last commit left over: at the earliest, at the commit before it; 0: it left nothing
-	idled   bool  // C last rose because of silence alone
-	silent  int64 // the largest C that rose because of silence alone
+	idled   bool  // committed-through last rose because of silence alone
+	silent  int64 // the largest committed-through that rose because of silence alone
 	windows []*window
 	history history
 	visible map[kept]bool             // windows and groups that were emitted
@@ -206,7 +206,7 @@ func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, co
 	}
 }
 
-// heads reads a shard's C from the metadata of a transaction. If the shard begins, its C
+// heads reads a shard's committed-through from the metadata of a transaction. If the shard begins, its committed-through
 // is first set to that of its start.
 func (j *judge) heads(s *session, l *shardModel, offsets []engine.Offset) int64 {
 	closed := none
@@ -216,7 +216,7 @@ func (j *judge) heads(s *session, l *shardModel, offsets []engine.Offset) int64 
 			j.violate("%v: metadata %q: %v", o.Partition, o.Metadata, err)
 		}
 		if i > 0 && m.closed != closed {
-			j.violate("%v: C %s, of another partition of the shard %s", o.Partition, j.w.clockTime(m.closed), j.w.clockTime(closed))
+			j.violate("%v: committed-through %s, of another partition of the shard %s", o.Partition, j.w.clockTime(m.closed), j.w.clockTime(closed))
 		}
 		closed = m.closed
 		j.checkPrint(s, o.Partition, m.print)
@@ -228,7 +228,7 @@ func (j *judge) heads(s *session, l *shardModel, offsets []engine.Offset) int64 
 			l.skipped = max(l.skipped, pos.Checkpoint.Skipped)
 			l.closed = max(l.closed, pos.Checkpoint.Skipped)
 			l.covered = max(l.covered, pos.Checkpoint.Skipped)
-			// If the offsets are split over commits, the first C can be the start of a partition that follows.
+			// If the offsets are split over commits, the first committed-through can be the start of a partition that follows.
 			if slices.ContainsFunc(l.books, func(o *partitionModel) bool {
 				start, taken := s.taken[o.id]
 				return taken && !o.begun && start.Checkpoint.Skipped == closed
@@ -238,7 +238,7 @@ func (j *judge) heads(s *session, l *shardModel, offsets []engine.Offset) int64 
 		}
 	}
 	if closed < l.closed {
-		j.violate("V5: %s: C went back from %s to %s", l.sink, j.w.clockTime(l.closed), j.w.clockTime(closed))
+		j.violate("V5: %s: committed-through went back from %s to %s", l.sink, j.w.clockTime(l.closed), j.w.clockTime(closed))
 	}
 	return closed
 }

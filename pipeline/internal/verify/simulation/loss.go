@@ -87,7 +87,7 @@ func (j *judge) lose() {
 func (j *judge) checkFollows(l *shardModel, b *partitionModel, pos checkpoint.Position, most int64) {
 	closed := pos.Checkpoint.Closed
 	if closed < l.closed || closed > max(l.closed, most) {
-		j.violate("%v continues at C %s, its sink has windows to %s, and those to %s may lack records", b.id, j.w.clockTime(closed), j.w.clockTime(l.closed), j.w.clockTime(most))
+		j.violate("%v continues at committed-through %s, its sink has windows to %s, and those to %s may lack records", b.id, j.w.clockTime(closed), j.w.clockTime(l.closed), j.w.clockTime(most))
 	}
 	for o := b.begin(j.w.now); o < pos.Offset; o++ {
 		e := &b.entries[o]

@@ -58,7 +58,7 @@ func (w *world) noteBirth(s *source) {
 	}
 }
 
-// undecided reports whether some of a shard's windows that end by C are not decided yet.
+// undecided reports whether some of a shard's windows that end by committed-through are not decided yet.
 func (j *judge) undecided(l *shardModel, closed int64) bool {
 	return len(l.windows) > 0 && l.windows[0].start+j.size() <= closed
 }
@@ -69,7 +69,7 @@ type attempt struct {
 	results int
 }
 
-// noteAttempt counts commits in which C is lower than in the attempt before, or which try
+// noteAttempt counts commits in which committed-through is lower than in the attempt before, or which try
 // the same results again.
 func (w *world) noteAttempt(s *session, c *engine.Commit) {
 	if most := w.script.language.results; most > 0 && len(c.Results) >= most {
@@ -102,7 +102,7 @@ func (w *world) noteAttempt(s *session, c *engine.Commit) {
 	}
 }
 
-// noteClosed counts the rule by which C rose.
+// noteClosed counts the rule by which committed-through rose.
 func (j *judge) noteClosed(l *shardModel, closed, lowest int64, silent bool) {
 	if silent {
 		l.idled, l.silent = true, closed

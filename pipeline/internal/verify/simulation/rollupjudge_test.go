@@ -153,7 +153,7 @@ func (r *rollupJudge) note(event string, n int) {
 	}
 }
 
-// commitAlone judges a size's part of a commit. If its C stays, it may have been decided before.
+// commitAlone judges a size's part of a commit. If its committed-through stays, it may have been decided before.
 func (j *sizeJudge) commitAlone(view *session, part *engine.Commit) map[stream.Partition]engine.Counts {
 	var before []shardModel
 	for _, l := range j.ledgers {
@@ -263,7 +263,7 @@ func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 			}
 		}
 		if most := max(first.closed, r.found[l.sink], l.last()); !trimmed && l.closed > most {
-			j.violate("%s begins at C %s, should at %s at most", l.sink, j.w.clockTime(l.closed), j.w.clockTime(most))
+			j.violate("%s begins at committed-through %s, should at %s at most", l.sink, j.w.clockTime(l.closed), j.w.clockTime(most))
 		}
 		l.skipped, l.covered, l.at, l.left = l.closed, l.closed, first.at, r.w.now-r.w.script.t0
 		for _, b := range l.books {

@@ -153,7 +153,7 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 	s.restoreLayouts(positions)
 	s.w.referee.located(s, positions)
 	for _, pos := range positions {
-		s.w.logf("%s: assigned %v at %d, done %d, C %s", s, pos.Partition, pos.Checkpoint.Replay, pos.Offset, s.w.clockTime(pos.Checkpoint.Closed))
+		s.w.logf("%s: assigned %v at %d, done %d, committed-through %s", s, pos.Partition, pos.Checkpoint.Replay, pos.Offset, s.w.clockTime(pos.Checkpoint.Closed))
 		s.taken[pos.Partition] = pos
 		s.cursors = append(s.cursors, &cursor{
 			source: s.w.source(pos.Partition), position: pos,

@@ -22,13 +22,13 @@ type sessionJudge struct {
 }
 
 // sessionEvents are what many schedules have to reach.
-var sessionEvents = []string{"sessions", "cut", "over partitions", "late by own log", "late by C alone", "too many groups", "replays", "caught up", "takeovers"}
+var sessionEvents = []string{"sessions", "cut", "over partitions", "late by own log", "late by committed-through alone", "too many groups", "replays", "caught up", "takeovers"}
 
 // sessionShard is what the judge knows of a shard beside its shardModel.
 type sessionShard struct {
 	samples  []sample
 	filtered int64         // the largest time of a record that where has left out
-	catchUp  int64         // records before this C are not late while it is committed
+	catchUp  int64         // records before this committed-through are not late while it is committed
 	unread   map[int]int64 // by partition: records before this time are not needed to catch up
 }
 
@@ -104,7 +104,7 @@ func (j *sessionJudge) begin(l *shardModel, b *partitionModel, pos checkpoint.Po
 	}
 	k, start := &pos.Checkpoint, j.s.spec.Start.Kind
 	if l.follows && !l.begun() && k.Closed != l.closed {
-		j.violate("%v continues at C %s, and its sink has sessions to %s", b.id, j.w.clockTime(k.Closed), j.w.clockTime(l.closed))
+		j.violate("%v continues at committed-through %s, and its sink has sessions to %s", b.id, j.w.clockTime(k.Closed), j.w.clockTime(l.closed))
 	}
 	b.begun, l.closed, l.skipped = true, max(l.closed, k.Skipped), max(l.skipped, k.Skipped)
 	if k.Skipped != none && (pos.Takeover != nil || start == spec.StartTime || start == spec.StartAgo) {
@@ -161,13 +161,13 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 	case late && at < l.skipped:
 		n.Skipped++
 	case late != told:
-		j.violate("%v: offset %d at %s: late by its own log %t, by C %t, dead letter %t", b.id, o, j.w.clockTime(at), own, byC, told)
+		j.violate("%v: offset %d at %s: late by its own log %t, by committed-through %t, dead letter %t", b.id, o, j.w.clockTime(at), own, byC, told)
 	case own:
 		n.Late++
 		j.seen["late by own log"]++
 	case byC:
 		n.Late++
-		j.seen["late by C alone"]++
+		j.seen["late by committed-through alone"]++
 	case !j.admit(b, at-at%most%gap, group):
 		if n.Bad++; letters != nil && !letters.take(b.id, o, tooManyGroups) {
 			j.violate("%v: offset %d has a group too many, and no dead letter", b.id, o)
@@ -179,7 +179,7 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 	}
 }
 
-// sessions returns those that close after a C, in the order in which they are written.
+// sessions returns those that close after a committed-through, in the order in which they are written.
 func (j *sessionJudge) sessions(l *shardModel, after int64) (all []wanted) {
 	gap, most, _ := j.window()
 	samples := j.shard(l).samples
@@ -202,14 +202,14 @@ func (j *sessionJudge) sessions(l *shardModel, after int64) (all []wanted) {
 	return all
 }
 
-// checkC checks that C neither goes back, nor ahead of both the records and the clock: silence is not yet a pause.
+// checkC checks that committed-through neither goes back, nor ahead of both the records and the clock: silence is not yet a pause.
 func (j *sessionJudge) checkC(s *session, l *shardModel, closed int64) {
 	newest := max(j.w.now+s.life.skew, j.shard(l).filtered)
 	for _, b := range l.books {
 		newest = max(newest, b.largest)
 	}
 	if closed < l.closed || closed > max(newest, l.closed) && !j.s.closeOpen {
-		j.violate("%s: C went from %s to %s", l.sink, j.w.clockTime(l.closed), j.w.clockTime(closed))
+		j.violate("%s: committed-through went from %s to %s", l.sink, j.w.clockTime(l.closed), j.w.clockTime(closed))
 	}
 }
 
@@ -254,7 +254,7 @@ func (j *sessionJudge) checkBound(l *shardModel, o engine.Offset) {
 		return
 	}
 	if e := &l.book(o.Partition).entries[m.replay]; e.time < l.closed-2*most-2*gap || len(j.sessions(l, l.closed)) == 0 {
-		j.violate("%v: at C %s, a replay begins at offset %d, of %s", o.Partition, j.w.clockTime(l.closed), m.replay, j.w.clockTime(e.time))
+		j.violate("%v: at committed-through %s, a replay begins at offset %d, of %s", o.Partition, j.w.clockTime(l.closed), m.replay, j.w.clockTime(e.time))
 	}
 }
 

@@ -96,10 +96,10 @@ func (j *judge) checkSkipped(s *session, positions []checkpoint.Position) {
 			continue
 		}
 		if begun := j.startTime(s); j.begunByField(s, pos) && pos.Checkpoint.Closed < j.s.pane(begun-1)+j.size() {
-			j.violate("%v: C %s, and windows from before the start, %s, are not skipped", pos.Partition, j.w.clockTime(pos.Checkpoint.Closed), j.w.clockTime(begun))
+			j.violate("%v: committed-through %s, and windows from before the start, %s, are not skipped", pos.Partition, j.w.clockTime(pos.Checkpoint.Closed), j.w.clockTime(begun))
 		}
 		if most := j.mostSkipped(s, l, positions); pos.Checkpoint.Closed > most {
-			j.violate("%v begins at %d with C %s, should be %s at most", pos.Partition, pos.Offset, j.w.clockTime(pos.Checkpoint.Closed), j.w.clockTime(most))
+			j.violate("%v begins at %d with committed-through %s, should be %s at most", pos.Partition, pos.Offset, j.w.clockTime(pos.Checkpoint.Closed), j.w.clockTime(most))
 		}
 		b, covered := l.book(pos.Partition), pos.Checkpoint.Closed
 		first := b.begin(j.w.now)
@@ -111,7 +111,7 @@ func (j *judge) checkSkipped(s *session, positions []checkpoint.Position) {
 			e := b.entries[o]
 			end := j.s.pane(j.s.when(b.id.Topic, &e)) + j.size()
 			if e.what == record && !j.ahead(s, b.id, e) && end > covered {
-				j.violate("%v begins at %d, C %s, and window %s lacks offset %d", pos.Partition, pos.Offset, j.w.clockTime(covered), j.w.clockTime(end-j.size()), o)
+				j.violate("%v begins at %d, committed-through %s, and window %s lacks offset %d", pos.Partition, pos.Offset, j.w.clockTime(covered), j.w.clockTime(end-j.size()), o)
 				return
 			}
 		}

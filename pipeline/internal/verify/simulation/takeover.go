@@ -11,7 +11,7 @@ import (
 )
 
 // This file judges a spec that takes over from another one. Windows that end at or before
-// C belong to the old spec. All windows that end later belong to the new one. They
+// committed-through belong to the old spec. All windows that end later belong to the new one. They
 // contain every record that was read, whatever its fate under the old spec.
 
 // takeOver rebuilds the open windows of a shard by the new spec, at its first commit.
@@ -83,7 +83,7 @@ func (j *judge) again(l *shardModel, b *partitionModel, o, from int64) {
 }
 
 // between checks that no record falls between the specs. This would happen if the new
-// spec's window ended at or before C, and so counted as decided, while the old spec's
+// spec's window ended at or before committed-through, and so counted as decided, while the old spec's
 // window was still open.
 func (j *judge) between(l *shardModel, b *partitionModel, o int64, before *script) {
 	e := &b.entries[o]
@@ -91,7 +91,7 @@ func (j *judge) between(l *shardModel, b *partitionModel, o int64, before *scrip
 		return
 	}
 	if at := j.s.when(b.id.Topic, e); j.s.pane(at)+j.size() <= l.closed && at >= l.covered {
-		j.violate("%v: offset %d, of %s, is in no window of either spec: C is %s", b.id, o, j.w.clockTime(at), j.w.clockTime(l.closed))
+		j.violate("%v: offset %d, of %s, is in no window of either spec: committed-through is %s", b.id, o, j.w.clockTime(at), j.w.clockTime(l.closed))
 	}
 }
 

@@ -24,7 +24,7 @@ func (l *shardModel) window(start int64) *window {
 	return l.windows[i]
 }
 
-// emit compares the results with the windows that C has reached.
+// emit compares the results with the windows that committed-through has reached.
 func (j *judge) emit(l *shardModel, results []stream.Result, closed int64) {
 	before := l.closed
 	l.closed = closed
@@ -38,7 +38,7 @@ func (j *judge) emit(l *shardModel, results []stream.Result, closed int64) {
 		}
 		l.visible[at] = true
 		if r.End != r.Start+j.size() || r.End > closed || r.End <= before || j.s.pane(r.Start) != r.Start {
-			j.violate("%s: window [%s, %s) emitted at C %s, after %s", l.sink, j.w.clockTime(r.Start), j.w.clockTime(r.End), j.w.clockTime(closed), j.w.clockTime(before))
+			j.violate("%s: window [%s, %s) emitted at committed-through %s, after %s", l.sink, j.w.clockTime(r.Start), j.w.clockTime(r.End), j.w.clockTime(closed), j.w.clockTime(before))
 		}
 	}
 	results = j.decideCarried(l, results, before, closed)

@@ -45,7 +45,7 @@ type world struct {
 	partial   int            // records that were late for some of their windows only
 	began     int64          // when the first process started, by the processes' clocks
 	tardy     int            // records late, wholly or for some windows, although silence had not closed the window
-	idles     int            // how often C rose because partitions were silent
+	idles     int            // how often committed-through rose because partitions were silent
 	halted    bool           // the event that has to stop the pipeline has happened
 	forgets   int32          // a schema id that the registry has lost
 	anew      map[string]int // how often each topic was made anew
@@ -240,7 +240,7 @@ func (j *judge) finished(p *process) {
 			}
 		}
 		if end := j.less(high); all && end != none && l.closed < j.s.pane(end) {
-			j.violate("%s ended with %s at C %s, below %s", p, l.sink, j.w.clockTime(l.closed), j.w.clockTime(j.s.pane(end)))
+			j.violate("%s ended with %s at committed-through %s, below %s", p, l.sink, j.w.clockTime(l.closed), j.w.clockTime(j.s.pane(end)))
 		}
 	}
 }

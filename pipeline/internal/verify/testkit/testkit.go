@@ -1,4 +1,4 @@
-// Package testkit makes plans and batches for the tests of the rooms.
+// Package testkit makes plans and batches for the tests of the core.
 package testkit
 
 import (

@@ -133,7 +133,7 @@ func (l *Lateness) keep(last []checkpoint.Change) {
 	l.changes = last
 }
 
-// Step is the step in which C should move, ns. Each C can need a floor, and a commit has room for few. So the
+// Step is the step in which committed-through should move, ns. Each value of it can need a floor, and a commit has room for few. So the
 // step grows with their number: it is a second after 32 floors, and doubles with every 6 more.
 func (l *Lateness) Step() int64 {
 	if n := len(l.changes) - 2*fewChanges; n >= 0 {

@@ -53,7 +53,7 @@ func (p *Partition) Drop() {
 }
 
 // Place returns the times that share a pane with that of a record, and are in time like it. ok is false if the
-// record is late, or no session needs it any more. closed is the committed C if the record is read for the
+// record is late, or no session needs it any more. closed is committed-through if the record is read for the
 // first time and counts, else None.
 func (p *Partition) Place(offset, at, closed int64) (from, end int64, ok bool) {
 	if closed = p.table.decided(closed); p.isLate(offset, at, closed) || at < p.horizon {
@@ -180,7 +180,7 @@ func (p *piece) leave() {
 	all[last], p.begins.pieces = nil, all[:last]
 }
 
-// End is the C at which all sessions with records of the partition are closed, as far as these records tell; None
+// End is the closed-through at which all sessions with records of the partition are closed, as far as these records tell; None
 // if it holds none.
 func (p *Partition) End() int64 {
 	if p.panes.Held == 0 {
@@ -189,7 +189,7 @@ func (p *Partition) End() int64 {
 	return max(p.table.closes(p.last), p.table.catchUp+Grain)
 }
 
-// Replay returns the offset from which on the partition is read again if C is closed, and what else a commit
+// Replay returns the offset from which on the partition is read again if closed is committed, and what else a commit
 // has to remember. next is the offset up to which it is read. Panes are replayed whole, because of max_groups.
 func (p *Partition) Replay(closed, next int64) (offset int64, m checkpoint.Sessions) {
 	t, first := p.table, mark{next, p.bar}
@@ -208,7 +208,7 @@ func (p *Partition) Replay(closed, next int64) (offset int64, m checkpoint.Sessi
 	return first.offset, m
 }
 
-// Forget drops what a commit with this C has made needless. It follows Table.Forget.
+// Forget drops what a commit through closed has made needless. It follows Table.Forget.
 func (p *Partition) Forget(closed, next int64) {
 	_, m := p.Replay(closed, next)
 	p.horizon = m.Horizon

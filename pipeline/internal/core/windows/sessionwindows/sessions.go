@@ -7,10 +7,10 @@
 //  1. Time is divided into panes as wide as the gap, so the records of a group in one pane are in one session.
 //     A piece is a run of such panes in one partition, with one set of accumulators. It is never divided,
 //     and pieces are merged only for a result. So memory does not grow with the length of a session.
-//  2. A record is late if it is more than grace behind the newest one before it in its partition. C alone
-//     cannot decide that: a replay does not know what C was, and a late record could join a written
+//  2. A record is late if it is more than grace behind the newest one before it in its partition. The commits alone
+//     cannot decide that: a replay does not know what committed-through was, and a late record could join a written
 //     session to an open one.
-//  3. A record before the committed C is late too. Where rule 2 has not said so, the commit keeps a floor.
+//  3. A record before committed-through is late too. Where rule 2 has not said so, the commit keeps a floor.
 //
 // A session is cut at a multiple of max if it has lasted from the one before. So a replay goes back at
 // most twice max.
@@ -43,7 +43,7 @@ func (r Rules) pane(t int64) (start, end int64) {
 	return start, min(start+r.Gap, block+r.Max)
 }
 
-// closes is the C at which a session closes whose last record has this time.
+// closes is the closed-through at which a session closes whose last record has this time.
 func (r Rules) closes(last int64) int64 { return floorTo(last+r.Gap+Grain-1, Grain) }
 
 // piece is records of one group and partition without a pause, between two multiples of Max. It is released
@@ -70,7 +70,7 @@ type group struct {
 	due    int64 // no session that is still held closes before it
 	place  int   // in Table.queue, or ripe
 
-	needs, needsAt int64 // what Table.needs has found for a C; needsAt is unknown after a change
+	needs, needsAt int64 // what Table.needs has found for a committed-through; needsAt is unknown after a change
 }
 
 const (
@@ -81,7 +81,7 @@ const (
 // Session is one session of one group.
 type Session struct {
 	Start, End int64 // the times of its first and its last record
-	Closes     int64 // the C from which on no record can join it
+	Closes     int64 // the closed-through from which on no record can join it
 
 	group  *group
 	pieces []*piece

@@ -10,8 +10,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
-// This file finds the sessions that C closes. Groups wait in a queue, by the earliest time at which one of
-// their sessions can close. A record seldom changes the queue: a group is looked at when C has come to it.
+// This file finds the sessions that close. Groups wait in a queue, by the earliest time at which one of
+// their sessions can close. A record seldom changes the queue: a group is looked at when closed-through has come to it.
 
 // Table has the sessions of one shard.
 type Table struct {
@@ -23,8 +23,8 @@ type Table struct {
 	waits  int      // about how many closed sessions they have
 	latest int64    // when the last of them was due
 
-	// While C is at most catchUp, the records before it are read for the first time. They are not late, and
-	// a session that seems to be written may turn out to go on. None: reading began at C.
+	// While committed-through is at most catchUp, the records before it are read for the first time. They are not late, and
+	// a session that seems to be written may turn out to go on. None: reading began at committed-through.
 	catchUp int64
 
 	swept   []*piece
@@ -157,7 +157,7 @@ func (t *Table) Due(closed int64) int64 {
 	return max(due, closed+Grain)
 }
 
-// decided returns the C by which sessions are known to be written: closed, or None while the table catches up.
+// decided returns the time by which sessions are known to be written: closed, or None while the table catches up.
 func (t *Table) decided(closed int64) int64 {
 	if closed <= t.catchUp {
 		return stream.None
@@ -165,7 +165,7 @@ func (t *Table) decided(closed int64) int64 {
 	return closed
 }
 
-// needs returns the time from which on a replay needs the records of a group, if C is closed.
+// needs returns the time from which on a replay needs the records of a group, if closed is committed.
 func (t *Table) needs(g *group, closed int64) int64 {
 	if g.due > closed {
 		return stream.None // nothing has closed since its pieces were last dropped
@@ -182,7 +182,7 @@ func (t *Table) needs(g *group, closed int64) int64 {
 	return g.needs
 }
 
-// Forget drops the sessions that the committed C has closed. Partition.Forget follows.
+// Forget drops the sessions that committed-through has closed. Partition.Forget follows.
 func (t *Table) Forget(closed int64) {
 	if closed = t.decided(closed); closed == stream.None {
 		return
