@@ -29,7 +29,8 @@ const (
 // result, without its time and size, and one for each note.
 func evaluate(t *testing.T, settings, input string) (rows, notes string, err error) {
 	t.Helper()
-	plan := testkit.Parsed(t, "pipelines: {wind: {source: {topics: mast, time: t}, "+settings+"}}")
+	// Schemas are looked for beside the spec, whose folder goes with its test. So no two tests share one.
+	plan := testkit.Parsed(t, "pipelines: {wind: {source: {topics: mast, time: t}, "+settings+"}} # "+t.Name())
 	var out, said strings.Builder
 	err = Run(t.Context(), []*planner.Plan{plan}, offline.EvalOptions{
 		Name: "saved", Input: strings.NewReader(input),
