@@ -16,6 +16,10 @@ from results import MILLISECOND, Record, Result
 
 PATIENCE = 30  # seconds without a record before a topic counts as stuck
 
+# Minutes after a broker is back, Kafka hands it its partitions again. The admin client does not repeat a request that meets this.
+LEADER_MOVES = {KafkaError.UNKNOWN_LEADER_EPOCH, KafkaError.FENCED_LEADER_EPOCH, KafkaError.NOT_LEADER_FOR_PARTITION,
+                KafkaError.LEADER_NOT_AVAILABLE, KafkaError.OFFSET_NOT_AVAILABLE}
+
 # Errors are raised; librdkafka need not tell them too, twenty times a second.
 QUIET = {"log_level": 2}
 
@@ -117,6 +121,17 @@ def messages(brokers, topic):
 
 def end_offsets(brokers, topic):
     """(first, end) by partition, the end as the log has it, open transactions included."""
+    deadline = time.monotonic() + PATIENCE
+    while True:
+        try:
+            return list_offsets(brokers, topic)
+        except KafkaException as error:
+            if error.args[0].code() not in LEADER_MOVES or time.monotonic() > deadline:
+                raise
+            time.sleep(0.2)
+
+
+def list_offsets(brokers, topic):
     admin = admin_of(brokers)
     listed = admin.list_topics(topic, timeout=20).topics[topic]
     if listed.error is not None:
