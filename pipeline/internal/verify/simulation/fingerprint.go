@@ -123,8 +123,11 @@ func (f *fingerprint) session(s *session, id *producerID) {
 // the next commit may follow.
 func (f *fingerprint) worker(w reflect.Value) {
 	f.value(w)
-	if last := w.FieldByName("lastCommit").Int(); last != stream.None {
-		f.add(uint64(min(f.now-last, w.FieldByName("interval").Int())))
+	for _, size := range w.FieldByName("sizes").Seq2() {
+		cadence := size.Elem().FieldByName("cadence")
+		if last := cadence.FieldByName("lastCommit").Int(); last != stream.None {
+			f.add(uint64(min(f.now-last, cadence.FieldByName("interval").Int())))
+		}
 	}
 }
 

@@ -20,7 +20,9 @@ type field struct {
 // times lists the fields that hold a time. Those of timesOfSilence matter only if the
 // spec has idle.
 var times = map[string][]string{
-	"Worker":      {"now", "commitBegan", "pendingSince", "endsAsked"},
+	"Worker":      {"endsAsked"},
+	"lastPoll":    {"now"},
+	"cadence":     {"commitBegan", "pendingSince"},
 	"shard":       {"splitSince"},
 	"sinkBackoff": {"since", "next"},
 	"progress":    {"seen"},
@@ -34,12 +36,18 @@ var timesOfSilence = map[string][]string{
 // skippedFields lists the fields that decide nothing: shared values that never change,
 // memory that is written before it is read, mere counters, and what only chooses advice.
 var skippedFields = map[string][]string{
-	"Worker":         {"shards", "plan", "client", "generation", "lastCommit", "totals", "metadata", "lengths", "shardNames", "scratch", "snapshots", "sizes", "others"},
+	"Worker":         {"client"},
+	"lastPoll":       {"generation"},
+	"Size":           {"lastPoll", "totals", "snapshots"},
+	"common":         {"plan", "scratch"},
+	"ownership":      {"byName", "shardNames"},
+	"cadence":        {"lastCommit"},
+	"commitBuilder":  {"lastPoll", "commit", "chosen", "metadata", "lengths"},
+	"commitPart":     {"shard"},
 	"partition":      {"raisedAt", "silence"},
-	"shard":          {"others", "plan", "fields", "panes", "kind"},
+	"shard":          {"others", "common", "fields", "panes", "windowing"},
 	"Store":          {"plan", "states", "records", "free", "slab", "panes", "paneSlab", "programs", "folder", "gathering", "grouper", "emitter", "room"},
 	"sinkBackoff":    {"refused"},
-	"scratch":        {"now"},
 	"pane":           {"groups"},
 	"partitionModel": {"source"},
 	"sample":         {"e"},
