@@ -31,9 +31,16 @@ var seed = maphash.MakeSeed()
 func hashed(id stream.ResultID) resultID { return resultID{id.Closes, maphash.Comparable(seed, id)} }
 
 // idOf ignores the key of a result without a group: a former name of the pipeline has another one.
+//
+// It ignores the length too, unless results are to be replaced. Where the sink has a session that began later, or
+// a window of another size, there is no gap, and a second result would repeat its records. Only spans that
+// overlap may share their end.
 func (j *Job) idOf(id stream.ResultID) resultID {
 	if len(j.Plan.Spec.Keys()) == 0 {
 		id.Key = ""
+	}
+	if spans := j.Plan.Spec.Window.Spans; j.request.Mode != Overwrite && (spans == nil || !spans.Overlap) {
+		id.Length = 0
 	}
 	return hashed(id)
 }
@@ -131,7 +138,8 @@ func (j *Job) readSinks(ctx context.Context) (map[resultID]mark, error) {
 			return stream.Stopf("%s has results of these windows already, from a worker or from another version of the spec: give another --sink, or delete the topic. "+
 				"To repair the sink of the spec, give --only-missing or --overwrite instead", r.Topic)
 		}
-		present[j.idOf(cluster.ResultIDOf(r))] = m
+		_, size := cluster.WindowOf(r)
+		present[j.idOf(stream.NewResultID(r.Topic, string(r.Key), end, size))] = m
 		return nil
 	})
 }

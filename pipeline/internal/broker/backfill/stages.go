@@ -30,6 +30,9 @@ func (s *scanner) noteResults(l *scanned, b *stream.Batch) {
 		s.staged[r.Topic] = true
 		result := cluster.ResultIDOf(r)
 		result.Sink += " " + writer // a pipeline replaces only its own results
+		if cluster.IsSession(r) { // late records may have moved its start, and it has those of the old one
+			result.Length = 0
+		}
 		id := hashed(result)
 		if old, ok := s.results[id]; ok && records.BackfillMark(r) != nil {
 			s.replace(old, s.Plan.Sink(r.Topic))

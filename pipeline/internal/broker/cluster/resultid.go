@@ -44,6 +44,13 @@ func Closes(r *kgo.Record, middle, size float64) int64 {
 	return int64(math.Round((middle+size/2)*1e3)) * int64(time.Millisecond)
 }
 
+// IsSession reports whether a result closes after its window has ended, as only a session does.
+func IsSession(r *kgo.Record) bool {
+	const rounding = 1e-4 // s, of the doubles
+	middle, size := WindowOf(r)
+	return float64(Closes(r, middle, size))/1e9 > middle+size/2+rounding
+}
+
 // WindowOf returns the fields time and window_size of a result, s, or zeros. Results of aggrun and of
 // kafka-aggregator begin with these two, so the rest is not decoded.
 func WindowOf(r *kgo.Record) (middle, size float64) {
