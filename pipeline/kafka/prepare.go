@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
@@ -72,7 +73,9 @@ func (cfg Config) logOf(plan *planner.Plan) *slog.Logger {
 }
 
 // groupOf returns the consumer group of a plan.
-func (cfg Config) groupOf(plan *planner.Plan) string { return cfg.Group + "." + plan.Spec.Identity() }
+func (cfg Config) groupOf(plan *planner.Plan) string {
+	return groupname.Of(cfg.Group, plan.Spec.Identity())
+}
 
 func (r *run) logLines(ctx context.Context, lines []preflight.Line) {
 	for _, l := range lines {

@@ -10,6 +10,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/kafka"
@@ -55,7 +56,7 @@ func reading(p *pipeline.Plan, cfg kafka.Config) []line {
 	description, _, _ := strings.Cut(strings.TrimSpace(p.Spec.Description), "\n")
 	lines := []line{
 		{"description", description},
-		{"group", cfg.Group + "." + p.Spec.Identity()},
+		{"group", groupname.Of(cfg.Group, p.Spec.Identity())},
 		{"start", startText(p.Spec.Start, cfg.Start)},
 	}
 	for _, src := range p.Spec.Sources {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -76,7 +77,8 @@ func adviseID(c *check, by *writer) string {
 	case by.group == "" && !by.denied:
 		how += " and start once with --resume-from-sink, since its offsets are gone"
 	case by.group != "" && by.group != groupOf(c, by.id):
-		how += " and use --group " + strings.TrimSuffix(by.group, "."+by.id)
+		prefix, _ := groupname.Prefix(by.group, by.id)
+		how += " and use --group " + prefix
 	}
 	return fmt.Sprintf("if %s was renamed, add the line %s; otherwise ", by.id, how)
 }

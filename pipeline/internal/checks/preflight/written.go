@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -127,7 +128,10 @@ func findWriter(ctx context.Context, c *check, id string, topics Topics) (*write
 	}
 	by := &writer{id: id}
 	listed, _ := c.cluster.Groups(ctx) // then only the one beside ours is known
-	listed = slices.DeleteFunc(listed, func(group string) bool { return !strings.HasSuffix(group, "."+id) })
+	listed = slices.DeleteFunc(listed, func(group string) bool {
+		_, ok := groupname.Prefix(group, id)
+		return !ok
+	})
 	for _, group := range append([]string{groupOf(c, id)}, listed...) {
 		commits, err := c.cluster.Commits(ctx, group)
 		if err != nil && !cluster.IsStop(err) {

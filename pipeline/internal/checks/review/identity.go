@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -76,7 +77,7 @@ func (c *change) describeRemoved() {
 	name, sinks := c.base.Spec.Name, c.base.allSinksOf(c.base.topics)
 	c.entry = preview.Pipeline{Name: name, Action: preview.Remove, Summary: "removed; its topics and its offsets stay"}
 	f := finding.New(finding.PipelineRemoved, "%s is removed", name)
-	c.detail("leaves", "consumer group %s.%s, whose offsets expire after offsets.retention.minutes", c.Group, c.base.id())
+	c.detail("leaves", "consumer group %s, whose offsets expire after offsets.retention.minutes", groupname.Of(c.Group, c.base.id()))
 	if len(sinks) > 0 {
 		c.detail("wrote", "%s", list(sinks))
 		f.Message += ": " + list(sinks) + " will get no more results of it"
@@ -92,7 +93,7 @@ func (c *change) describeRemoved() {
 		c.detail("letters", "dead-letter topic %s, if it has had any", c.base.DeadLetter())
 	}
 	if planner.Open(c.base.Plan).UsesState() {
-		c.detail("state", "topic %s, if it has saved any; its records expire after 14 days", planner.StateTopic(c.Group+"."+c.base.id()))
+		c.detail("state", "topic %s, if it has saved any; its records expire after 14 days", planner.StateTopic(groupname.Of(c.Group, c.base.id())))
 	}
 	c.findings = append(c.findings, f.At(c.base.Spec, ""))
 }
