@@ -2,5 +2,5 @@
 // read the cluster, write nothing, and report findings (internal/finding).
 //
 // preflight has the checks of every start. review adds those of aggrun plan: what a change does, and how
-// recent records would fare. survey proposes a spec for aggrun init.
+// recent records would fare. survey proposes a spec for aggrun init, and schemafiles reads a folder of schemas.
 package checks

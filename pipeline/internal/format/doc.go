@@ -6,7 +6,7 @@
 //
 //  1. Write its package. It imports this one, and neither the table nor another format's internals.
 //  2. Add a row, a Format, to the table in package formats. Its Writers make aggrun test and
-//     aggrun eval work.
+//     aggrun eval work. A format that sinks can have also sets NewEncoder and ShowResult.
 //  3. Add its name to schema.cue, and a row to the table in spec/format.go. That row has what the core
 //     needs to know: whether there are schemas, the format's own event time, and its default groups.
 //
