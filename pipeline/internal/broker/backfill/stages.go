@@ -30,7 +30,7 @@ func (s *scanner) noteResults(l *scanned, b *stream.Batch) {
 		s.staged[r.Topic] = true
 		result := cluster.ResultIDOf(r)
 		result.Sink += " " + writer // a pipeline replaces only its own results
-		if cluster.IsSession(r) { // late records may have moved its start, and it has those of the old one
+		if cluster.IsSession(r) {   // late records may have moved its start, and it has those of the old one
 			result.Length = 0
 		}
 		id := hashed(result)
