@@ -4,6 +4,7 @@
 //
 // planner compiles a spec to a plan, and engine runs it: rows go into windows, and closed windows come
 // out as commits. checkpoint defines what a commit remembers, and where reading starts after it. state
-// defines the records of the state topic, and assign decides which member of the group gets which shards.
+// defines the records of the state topic, shape matches a snapshot with a changed spec, and assign
+// decides which member of the group gets which shards.
 // stream has the types that flow between them, and timestring parses times.
 package core

@@ -104,7 +104,7 @@ func (m *Membership) restoreLayouts(positions []checkpoint.Position) error {
 		}
 		if from := pos.Snapshot; from != nil {
 			var err error
-			if from.Inputs, from.Fields, err = records.RestoreLayout(m.Serde, pos.Topic, from.Layout); err != nil {
+			if _, from.Fields, err = records.RestoreLayout(m.Serde, pos.Topic, from.Layout); err != nil {
 				return err
 			}
 			restored, bytes = restored+1, bytes+from.Size

@@ -3,6 +3,7 @@ package checkpoint
 import (
 	"encoding/binary"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -21,8 +22,8 @@ func CalendarMark(w stream.Windows, closed int64) string {
 	return string(binary.AppendVarint(nil, w.Undecided(closed)))
 }
 
-// otherZoneData reports whether the worker that made c had other boundaries for the same spec.
+// otherZoneData reports whether the worker that made c had other boundaries for the same windows.
 func (p Rules) otherZoneData(c *Checkpoint) bool {
 	mark := c.Sections[SectionCalendar]
-	return c.Fingerprint == p.Fingerprint && mark != "" && mark != CalendarMark(p.Windows, c.Closed)
+	return mark != "" && c.Fingerprint[aspectOf(specfields.HashWindow)] == p.Fingerprint[aspectOf(specfields.HashWindow)] && mark != CalendarMark(p.Windows, c.Closed)
 }

@@ -18,7 +18,7 @@ import (
 // time. The commits of a shard can be split, so the one with the latest of these times counts.
 
 // CarryMark identifies all in a spec that decides what a series is, and which sample is its last one
-// before a window. Arguments are not part of it: each has its own column.
+// before a window. Arguments are not part of it: each has its own column. If it differs, the Identity decides.
 type CarryMark uint32
 
 // carriedAspects are the aspects of a CarryMark.
@@ -55,8 +55,9 @@ func (c *Checkpoint) Carried() (CarryMark, state.Pointer) {
 
 // CarryRules are what Locate has to know about the carry of a plan. They are zero if it has none.
 type CarryRules struct {
-	Mark  CarryMark
-	Wants func(carry.Name) bool
+	Mark CarryMark
+	// Continues gives the plan's columns that continue a stored one, whose version may have taken other fields.
+	Continues func(stored carry.Column, otherFields bool) []carry.Column
 }
 
 // Carry is where the series of a shard continue. Its positions share it.
@@ -66,6 +67,8 @@ type Carry struct {
 	Chain     state.Chain
 	Rewrite   bool   // the next commit needs a new base
 	Baselines string // why series begin with baselines although the shard has written windows; else ""
+
+	change Difference // from the version that stored it
 }
 
 // Why series begin with baselines.
@@ -86,10 +89,11 @@ func (p Rules) locateCarry(positions []Position, committed map[stream.Partition]
 		return p.checkCarry(committed, o)
 	}
 	last, byShard := p.lastCheckpoints(committed), map[string]*Carry{}
+	changes := p.carryChanges(committed, last)
 	for i := range positions {
 		pos, shard := &positions[i], p.Shard(positions[i].Partition)
 		if byShard[shard] == nil {
-			byShard[shard] = p.carryOf(last[shard], pos)
+			byShard[shard] = p.carryOf(last[shard], changes[shard], pos, o.KeepOpen)
 		}
 		if pos.Carry = byShard[shard]; last[shard] != nil && pos.Checkpoint.Closed > pos.Carry.Closed {
 			*pos.Carry = Carry{Closed: pos.Checkpoint.Closed, Table: carry.New(), Baselines: skipped}
@@ -104,8 +108,9 @@ func (p Rules) checkCarry(committed map[stream.Partition]Committed, o Origin) er
 		return nil
 	}
 	last := p.lastCheckpoints(committed)
+	changes := p.carryChanges(committed, last)
 	for _, shard := range slices.Sorted(maps.Keys(last)) {
-		if mark, pointer := last[shard].Carried(); mark == p.Carry.Mark && !pointer.IsZero() && pointer.First >= o.State.End {
+		if _, pointer := last[shard].Carried(); changes[shard].KeepsSeries(o.KeepOpen) && !pointer.IsZero() && pointer.First >= o.State.End {
 			return carryGone(shard)
 		}
 	}
@@ -130,6 +135,28 @@ func (p Rules) lastCheckpoints(committed map[stream.Partition]Committed) map[str
 	return last
 }
 
+// carryChanges returns, by shard, the change from the version that stored its last carry. The sources of a shard
+// share it, so the largest of their changes counts.
+func (p Rules) carryChanges(committed map[stream.Partition]Committed, last map[string]*Checkpoint) map[string]Difference {
+	changes := map[string]Difference{}
+	for id, c := range committed {
+		shard := p.Shard(id)
+		k, err := DecodeCheckpoint(c.Metadata, c.Offset)
+		if err != nil || last[shard] == nil {
+			continue
+		}
+		stored, _ := last[shard].Carried()
+		switch mark, _ := k.Carried(); {
+		case stored == p.Carry.Mark || mark != stored:
+		case stored == 0:
+			changes[shard] = OtherFrame
+		default:
+			changes[shard] = max(changes[shard], p.changeFrom(id, &k))
+		}
+	}
+	return changes
+}
+
 // laterCarry reports whether a has a later carry than b. At the same committed-through time, one may
 // have been written again.
 func laterCarry(a, b *Checkpoint) bool {
@@ -139,7 +166,7 @@ func laterCarry(a, b *Checkpoint) bool {
 }
 
 // carryOf returns the carry that a shard's last checkpoint points to, without its samples.
-func (p Rules) carryOf(last *Checkpoint, pos *Position) *Carry {
+func (p Rules) carryOf(last *Checkpoint, change Difference, pos *Position, keep bool) *Carry {
 	c := &Carry{Closed: stream.None, Table: carry.New()}
 	if last == nil {
 		if pos.Takeover != nil {
@@ -148,8 +175,8 @@ func (p Rules) carryOf(last *Checkpoint, pos *Position) *Carry {
 		return c
 	}
 	mark, pointer := last.Carried()
-	if c.Closed = last.Closed; mark == p.Carry.Mark {
-		c.Chain.Pointer = pointer
+	if c.Closed = last.Closed; change.KeepsSeries(keep) {
+		c.Chain.Pointer, c.change, c.Rewrite = pointer, change, mark != p.Carry.Mark && !pointer.IsZero()
 	} else if c.Closed != stream.None {
 		c.Baselines = otherSeries
 	}
@@ -172,9 +199,10 @@ func (p Rules) load(byShard map[string]*Carry, accept bool, from state.Loader) e
 	}
 	for i, shard := range shards {
 		c, links := byShard[shard], found[wanted[i]]
-		switch table, whole, err := carry.Load(links, p.Carry.Wants); {
+		continues := func(stored carry.Column) []carry.Column { return p.Carry.Continues(stored, c.change >= OtherFields) }
+		switch table, whole, err := carry.Load(links, continues); {
 		case links != nil && err == nil:
-			c.Table, c.Chain, c.Rewrite = table, state.Resume(wanted[i], links), !whole
+			c.Table, c.Chain, c.Rewrite = table, state.Resume(wanted[i], links), c.Rewrite || !whole
 		case accept:
 			c.Rewrite, c.Baselines = true, lostCarry
 		default:

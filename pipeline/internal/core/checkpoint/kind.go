@@ -11,6 +11,8 @@ type kind interface {
 	bound() string
 	// followsFromCommittedThrough reports whether committed-through alone says where the open windows begin.
 	followsFromCommittedThrough() bool
+	// continues reports whether another version of the spec can continue open windows without computing them again.
+	continues() bool
 	// firstNeeded is the time from which on a start at t reads.
 	firstNeeded(t int64) int64
 	// start completes the positions of a new shard, which starts at t, or elsewhere if that is None.
@@ -41,6 +43,12 @@ type clockKind struct{ stream.Windows }
 func (clockKind) bound() string { return "window" }
 
 func (clockKind) followsFromCommittedThrough() bool { return true }
+
+func (clockKind) continues() bool { return true }
+
+func (sessionKind) continues() bool { return false }
+
+func (spanKind) continues() bool { return false }
 
 func (clockKind) firstNeeded(t int64) int64 { return t }
 

@@ -30,6 +30,9 @@ type Position struct {
 	Snapshot   *Snapshot      // of the records before Checkpoint.Replay; nil: open windows need none of them
 	NoSnapshot string         // why the commit's snapshot is not used; "" if it is, or if there is none
 	Retention  int64          // as in the Origin
+	Lacks      Lacks          // of its snapshot; found only if the log can load that
+	change     Difference     // from the version that made the commit
+	replay     int64          // what Checkpoint.Replay would be without the snapshot
 
 	Rollups []Position // of the further window sizes, at the same Offset (rollups.go)
 	Added   bool       // it is of a rollup that the commit does not have
@@ -81,6 +84,7 @@ type Origin struct {
 	Now           int64                     // when reading was prepared, ns
 	Present       map[stream.Partition]bool // nil: the group has commits, so a partition without one is new
 	AcceptOffsets bool                      // accept commits that aggrun did not make
+	KeepOpen      bool                      // --keep-open-windows
 	Written       map[string]int64          // the end of the last window in each sink, ns: a shard without commits takes it for its committed-through time
 	Stops         map[stream.Partition]int64
 	UntilEnd      bool
@@ -106,8 +110,12 @@ type Rules struct {
 
 	Carry CarryRules
 
-	SnapshotLabel func(topic string) uint64 // of the snapshots that can be used; nil: none can
-	AnyReplay     bool                      // more than MaxReplay records may be read again
+	Identity      func(topic string) Identity                                      // may be nil
+	Snapshots     bool                                                             // the plan writes them
+	SnapshotLabel func(topic string) uint64                                        // of the snapshots that can be used without a description; nil: none can
+	LabelUnder    func(topic string, other Fingerprint) uint64                     // the same of a version with another fingerprint and the same accumulators
+	Lacks         func(topic string, layout []byte, starts []int64) (Lacks, error) // of the panes of a snapshot
+	AnyReplay     bool                                                             // more than MaxReplay records may be read again
 
 	sampled   samples   // by Locate
 	snapshots snapshots // by Locate
@@ -127,7 +135,7 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 	if p.snapshots, err = p.loadSnapshots(asked, committed, bounds, origin, log); err != nil {
 		return nil, err
 	}
-	positions, fresh, err := p.resumed(asked, committed, bounds, origin.AcceptOffsets)
+	positions, fresh, err := p.resumed(asked, committed, bounds, origin)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 
 // resumed gives the positions of the partitions that the group has committed, and lists the
 // others by shard.
-func (p Rules) resumed(asked []stream.Partition, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds, accept bool) (positions []Position, fresh map[string][]stream.Partition, err error) {
+func (p Rules) resumed(asked []stream.Partition, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds, o Origin) (positions []Position, fresh map[string][]stream.Partition, err error) {
 	fresh = map[string][]stream.Partition{}
 	for _, id := range asked {
 		shard := p.Shard(id)
@@ -17,7 +17,7 @@ func (p Rules) resumed(asked []stream.Partition, committed map[stream.Partition]
 			fresh[shard] = append(fresh[shard], id)
 			continue
 		}
-		pos, err := p.resume(id, c, bounds[id], accept)
+		pos, err := p.resume(id, c, bounds[id], o)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -72,12 +72,14 @@ func (p Rules) checkpoint(id stream.Partition, c Committed, accept bool) (Checkp
 }
 
 // resume gives the position where a commit left a partition.
-func (p Rules) resume(id stream.Partition, c Committed, b Bounds, accept bool) (Position, error) {
+func (p Rules) resume(id stream.Partition, c Committed, b Bounds, o Origin) (Position, error) {
+	accept := o.AcceptOffsets
 	k, err := p.checkpoint(id, c, accept)
 	if err != nil {
 		return Position{}, err
 	}
 	snapshot, why := p.snapshots.usable[id], p.snapshots.unusable[id]
+	change, replay := p.changeFrom(id, &k), k.Replay
 	if snapshot != nil {
 		k.Replay = snapshot.Offset
 	}
@@ -86,12 +88,15 @@ func (p Rules) resume(id stream.Partition, c Committed, b Bounds, accept bool) (
 		return Position{}, stream.Stopf("topic %s, partition %d: the log ends at %d, before the committed offset %d: the topic was truncated or created again; "+
 			"use another --group to start with the records that are there", id.Topic, id.ID, b.End.High, c.Offset)
 	case k.Replay < b.Start && !accept && why != "":
-		return Position{}, lostWith(id, k.Replay, b.Start, p.outdated(id, &k), why)
+		return Position{}, lostWith(id, k.Replay, b.Start, p.outdated(id, &k, o.KeepOpen), change, why)
 	case k.Replay < b.Start && !accept:
 		return Position{}, lost(id, k.Replay, b.Start)
 	}
 	pos := Position{Partition: id, Offset: max(c.Offset, b.Start), Committed: true, Metadata: c.Metadata, Epoch: c.Epoch, Checkpoint: k, Incomplete: stream.None}
-	pos.Snapshot, pos.NoSnapshot = snapshot, why
+	pos.Snapshot, pos.NoSnapshot, pos.change, pos.replay = snapshot, why, change, replay
+	if snapshot != nil {
+		pos.Lacks = snapshot.lacks
+	}
 	pos.cut = c.foreign() || k.Replay < b.Start
 	pos.Checkpoint.Replay = max(k.Replay, b.Start)
 	return pos, nil

@@ -13,6 +13,7 @@ const (
 	SectionSpans                   // which spans were known, and which records were applied early
 	SectionSessions                // which records were late for sessions
 	SectionCalendar                // where the first undecided window begins
+	SectionIdentity                // which rows are in the state of the partition
 	sectionCount
 )
 

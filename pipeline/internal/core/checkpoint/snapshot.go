@@ -14,7 +14,8 @@ import (
 // This file continues a partition from the snapshot of its open windows. A snapshot is a cache: Replay
 // still says where to read without it, so a release without snapshots can take over while the records are there.
 //
-// A snapshot is a chain of two links: the layout of the fields, and then a header and the panes.
+// A snapshot is a chain of two links: the layout of the fields with a description of the accumulators, and then
+// a header and the panes.
 
 // SnapshotRef is the section of a checkpoint that points to a snapshot.
 type SnapshotRef struct {
@@ -22,13 +23,19 @@ type SnapshotRef struct {
 	Label  uint64 // of the format, and of all in the spec on which open panes depend
 	Offset int64  // the snapshot holds the records before it
 	Size   int64  // bytes
+
+	// Described is set if the snapshot says what it holds (package shape). Then each version can read it that
+	// has the rows of the commit which points to it, whatever its label.
+	Described bool
 }
 
 // Section returns the encoding of r.
 func (r SnapshotRef) Section() string {
 	w := state.Writer{Bytes: binary.BigEndian.AppendUint64(r.Append(nil), r.Label)}
 	w.Int(r.Offset)
-	w.Int(r.Size)
+	if w.Int(r.Size); r.Described {
+		w.Bool(true)
+	}
 	return string(w.Bytes)
 }
 
@@ -40,7 +47,7 @@ func (c *Checkpoint) Snapshot() SnapshotRef {
 		return SnapshotRef{}
 	}
 	r := state.NewReader(b[fixed:])
-	ref := SnapshotRef{state.PointerOf(b), binary.BigEndian.Uint64(b[state.PointerSize:]), r.Int(), r.Int()}
+	ref := SnapshotRef{state.PointerOf(b), binary.BigEndian.Uint64(b[state.PointerSize:]), r.Int(), r.Int(), r.Left() > 0 && r.Bool()}
 	if r.Err() != nil || ref.Offset <= c.Replay {
 		return SnapshotRef{}
 	}
@@ -79,22 +86,46 @@ type Snapshot struct {
 	Refused       int64 // as in the header
 	Layout, Panes []byte
 
-	// The client sets these, from Layout.
-	Inputs []int // its number for each input of Panes
-	Fields []stream.Field
+	Fields []stream.Field // the client sets them, once it has restored Layout
+
+	lacks Lacks
 }
 
-// open reads the header. It returns nil if the panes do not lie where this process has them.
-func (p Rules) open(ref SnapshotRef, links [][]byte) *Snapshot {
+// open reads the header, and returns the starts of the panes that are still open. The snapshot is nil if the panes do not
+// lie where this process has them. Newer data of time zones may move the end of a pane: that does not matter as long
+// as all records lie before both ends.
+func (p Rules) open(ref SnapshotRef, links [][]byte, k *Checkpoint) (s *Snapshot, starts []int64) {
 	r := state.NewReader(links[1])
-	s := &Snapshot{SnapshotRef: ref, Refused: r.Int(), Layout: links[0]}
+	s = &Snapshot{SnapshotRef: ref, Refused: r.Int(), Layout: links[0]}
 	for range r.Count() {
-		if start, end := r.Int(), r.Int(); p.Pane(start) != start || p.FirstEnd(start) != end {
-			return nil
+		start, end := r.Int(), r.Int()
+		if own := p.FirstEnd(start); p.Pane(start) != start || own != end && k.Largest >= min(own, end) {
+			return nil, nil
+		}
+		if p.LastEnd(start) > k.Closed {
+			starts = append(starts, start)
 		}
 	}
 	s.Panes = links[1][len(links[1])-r.Left():]
-	return s
+	return s, starts
+}
+
+// readable returns the reference with which this version can go on, if the commit's snapshot has its rows and can
+// be read.
+func (p Rules) readable(id stream.Partition, k *Checkpoint, keep bool) (ref SnapshotRef, ok bool) {
+	switch ref = k.Snapshot(); {
+	case p.SnapshotLabel == nil:
+		return ref, false
+	case !ref.Described && ref.Label == p.SnapshotLabel(id.Topic):
+		return ref, true
+	case !p.Snapshots || !p.changeFrom(id, k).KeepsWindows(keep):
+		return ref, false
+	case ref.Described:
+		return ref, true
+	}
+	ok = ref.Label == p.LabelUnder(id.Topic, k.Fingerprint)
+	ref.Label = p.SnapshotLabel(id.Topic)
+	return ref, ok
 }
 
 // otherRules is why a snapshot is not used by a worker whose windows lie elsewhere.
@@ -115,12 +146,12 @@ func (p Rules) loadSnapshots(asked []stream.Partition, committed map[stream.Part
 	for _, id := range asked {
 		c := committed[id]
 		k, _ := DecodeCheckpoint(c.Metadata, c.Offset)
-		switch ref := k.Snapshot(); {
+		switch ref, readable := p.readable(id, &k, o.KeepOpen); {
 		case ref.IsZero() || ref.Offset > c.Offset || c.ofEarlierTopic():
-		case p.SnapshotLabel == nil || ref.Label != p.SnapshotLabel(id.Topic):
-			s.unusable[id] = "is of another version of the spec, or of aggrun"
 		case p.otherZoneData(&k): // the takeover reads its records again
 			s.unusable[id] = otherRules
+		case !readable:
+			s.unusable[id] = "is of another version of the spec, or of aggrun"
 		case ref.Offset < bounds[id].Start:
 			s.unusable[id] = fmt.Sprintf("ends at offset %d", ref.Offset)
 		case o.State != nil && (ref.First < o.State.Start || ref.First >= o.State.End):
@@ -138,38 +169,51 @@ func (p Rules) loadSnapshots(asked []stream.Partition, committed map[stream.Part
 		return s, err
 	}
 	for id, of := range s.usable {
-		s.usable[id], s.unusable[id] = p.loaded(of.SnapshotRef, found[of.Pointer], err)
+		if err != nil {
+			s.usable[id], s.unusable[id] = nil, "cannot be read: "+err.Error()
+			continue
+		}
+		s.usable[id], s.unusable[id] = p.loaded(id, of.SnapshotRef, found[of.Pointer], committed[id], bounds[id])
 	}
 	return s, nil
 }
 
-// loaded returns a snapshot, or why it cannot be used.
-func (p Rules) loaded(ref SnapshotRef, links [][]byte, err error) (*Snapshot, string) {
-	switch {
-	case err != nil:
-		return nil, "cannot be read: " + err.Error()
-	case len(links) != 2:
+// loaded returns a snapshot, or why it is not used.
+func (p Rules) loaded(id stream.Partition, ref SnapshotRef, links [][]byte, c Committed, b Bounds) (*Snapshot, string) {
+	if len(links) != 2 {
 		return nil, "is damaged, or no longer in the state topic"
 	}
-	if s := p.open(ref, links); s != nil {
+	k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // it points to the snapshot
+	s, starts := p.open(ref, links, &k)
+	if s == nil {
+		return nil, otherRules
+	}
+	if p.Lacks == nil || !ref.Described {
 		return s, ""
 	}
-	return nil, otherRules
+	var err error
+	if s.lacks, err = p.Lacks(id.Topic, s.Layout, starts); err != nil {
+		return nil, "cannot be used: " + err.Error()
+	}
+	if s.lacks.Results != nil && k.Replay >= b.Start && (p.AnyReplay || c.Offset-k.Replay <= p.MaxReplay) {
+		return nil, "lacks what this version has added"
+	}
+	return s, ""
 }
 
 // outdated names the changes of the spec, if they are why the snapshot of a checkpoint cannot be used.
-func (p Rules) outdated(id stream.Partition, k *Checkpoint) []string {
-	if p.SnapshotLabel != nil && k.Snapshot().Label == p.SnapshotLabel(id.Topic) {
+func (p Rules) outdated(id stream.Partition, k *Checkpoint, keep bool) []string {
+	if _, ok := p.readable(id, k, keep); ok {
 		return nil
 	}
 	return p.Fingerprint.Changed(k.Fingerprint)
 }
 
 // lostWith is the Stop for a partition whose records are gone, and whose snapshot cannot replace them.
-func lostWith(id stream.Partition, needed, start int64, changed []string, why string) error {
+func lostWith(id stream.Partition, needed, start int64, changed []string, change Difference, why string) error {
 	if len(changed) > 0 {
-		return stream.Stopf("topic %s, partition %d: the open windows are in a snapshot of another version of this pipeline, which differs in %s, and retention has removed their records from offset %d to %d; "+
-			"keep the old version, or use --accept-offsets once to skip the open windows", id.Topic, id.ID, strings.Join(changed, ", "), needed, start)
+		return stream.Stopf("topic %s, partition %d: the open windows are in a snapshot of another version of this pipeline, which differs in %s, and retention has removed their records from offset %d to %d; %s",
+			id.Topic, id.ID, strings.Join(changed, ", "), needed, start, change.waysOn())
 	}
 	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d, which open windows need, to %d, and their snapshot %s; "+
 		"use --accept-offsets once to continue without them, with the next whole window", id.Topic, id.ID, needed, start, why)
@@ -185,10 +229,10 @@ func (p Rules) retention(o Origin, topic string) int64 {
 
 // skipLacking handles a changed spec whose open windows begin before the records that are left. If snapshots
 // stand in for retention, most of such a window may be gone, so it is not written with what is left.
-func skipLacking(pos *Position, lacking int64, accept bool) error {
+func skipLacking(pos *Position, lacking int64, change Difference, accept bool) error {
 	if !accept {
-		return stream.Stopf("topic %s: this version of the pipeline differs in %s, and retention has removed records that its open windows need; "+
-			"keep the old version, or use --accept-offsets once to skip these windows", pos.Topic, strings.Join(pos.Takeover.Changed, ", "))
+		return stream.Stopf("topic %s: this version of the pipeline differs in %s, and retention has removed records that its open windows need; %s",
+			pos.Topic, strings.Join(pos.Takeover.Changed, ", "), change.waysOn())
 	}
 	pos.Incomplete, pos.Checkpoint.Closed, pos.Checkpoint.Skipped = lacking, lacking, lacking
 	return nil

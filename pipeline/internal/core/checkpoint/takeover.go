@@ -13,7 +13,7 @@ import (
 // left of it in its sinks. What the other version decided stays: the committed-through time, and what
 // happened to each record below the committed offset. This version computes every window that ends
 // after that time from all of its records. These are read again, as after any restart, and have no
-// other effect.
+// other effect. change.go says when open windows continue instead.
 
 // Takeover is what to report about a position that continues the work of another version, or the
 // results in a sink.
@@ -23,6 +23,9 @@ type Takeover struct {
 	Lacking      int64    // windows of the shard that end at or before it may lack records that retention removed, ns; None if there is none
 	Removed      int64    // if the shard resumes from its sink: retention has removed records of windows that end by then; None
 	ByTimestamps bool     // time has changed, and the log is too long to be read again: records that lead their timestamps may be missed
+
+	Fate        Fate  // of the open windows
+	OpenThrough int64 // the end of the last window that has records of the partition, ns; None if there is none
 
 	OtherSessions bool // sessions were open, which this version may end elsewhere
 }
@@ -50,7 +53,7 @@ func (p Rules) resumeFromSink(ids []stream.Partition, end int64, bounds map[stre
 	ps := p.newPositions(ids, at, skipped, skipped)
 	p.kind().catchUp(ps, closed)
 	for i := range ps {
-		ps[i].Takeover = &Takeover{Closed: closed, Lacking: stream.None, Removed: lacking}
+		ps[i].Takeover = &Takeover{Closed: closed, Lacking: stream.None, Removed: lacking, Fate: Recomputed, OpenThrough: stream.None}
 		if lacking > closed {
 			ps[i].Incomplete = lacking
 		}
@@ -112,7 +115,20 @@ func (p Rules) takeOver(positions []Position, closed map[string]int64, bounds ma
 			continue
 		}
 		shard := p.Shard(pos.Partition)
-		pos.Takeover = &Takeover{Changed: changed, Closed: closed[shard], Lacking: stream.None}
+		pos.Takeover = &Takeover{Changed: changed, Closed: closed[shard], Lacking: stream.None, OpenThrough: stream.None}
+		if largest := pos.Checkpoint.Largest; largest != stream.None && p.LastEnd(p.Pane(largest)) > closed[shard] {
+			pos.Takeover.OpenThrough = p.LastEnd(p.Pane(largest))
+		}
+		if pos.NoSnapshot != "" {
+			pos.Takeover.Fate = Recomputed
+		}
+		switch {
+		case !p.Snapshots: // short windows are computed again after any change of their text
+		case pos.change == SameRows:
+			effect = specfields.Results
+		default:
+			effect = max(effect, specfields.Records)
+		}
 		pos.Checkpoint.Fingerprint = p.Fingerprint
 		switch effect {
 		case specfields.Times:
@@ -135,7 +151,8 @@ func (p Rules) takeOver(positions []Position, closed map[string]int64, bounds ma
 }
 
 // lookBack makes the positions of one shard start at the first record that may be in a window
-// which ends after closed, the committed-through time.
+// which ends after closed, the committed-through time. If retention has removed that record, and the change
+// allows it, they continue from where they are.
 func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stream.Partition]bool, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
 	ids := make([]stream.Partition, len(positions))
 	for i, pos := range positions {
@@ -153,8 +170,21 @@ func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stre
 	if err != nil {
 		return err
 	}
+	change := SameRows
 	for _, pos := range positions {
-		pos.Takeover.OtherSessions = movesOpenSessions(pos)
+		if change = max(change, pos.change); pos.Snapshot != nil && pos.replay < bounds[pos.Partition].Start {
+			lacking = max(lacking, pos.Takeover.OpenThrough) // whatever the timestamps say
+		}
+	}
+	if lacking > closed && change.KeepsWindows(o.KeepOpen) && !slices.ContainsFunc(positions, func(pos *Position) bool { return pos.cut }) {
+		for _, pos := range positions {
+			pos.Takeover.Fate = pos.change.fateIfContinued()
+		}
+		return nil
+	}
+	for _, pos := range positions {
+		pos.Takeover.Fate, pos.Takeover.OtherSessions = Recomputed, movesOpenSessions(pos)
+		pos.dropSnapshot()
 		p.kind().lookBack(&pos.Checkpoint, closed, otherTimes[pos.Partition])
 		pos.Checkpoint.from(min(at[pos.Partition], pos.Offset), bounds[pos.Partition].End.Asked)
 		switch {
@@ -162,12 +192,19 @@ func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stre
 		case p.retention(o, pos.Topic) == 0:
 			pos.Takeover.Lacking = lacking
 		default:
-			if err := skipLacking(pos, lacking, o.AcceptOffsets); err != nil {
+			if err := skipLacking(pos, lacking, change, o.AcceptOffsets); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// dropSnapshot makes a position one that reads the records of its open windows again.
+func (pos *Position) dropSnapshot() {
+	if pos.Snapshot != nil {
+		pos.Snapshot, pos.Lacks, pos.Checkpoint.Replay = nil, Lacks{}, pos.replay
+	}
 }
 
 // shortLog is how many records of a shard are read again for the sake of those that a Strict

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/shape"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -17,11 +18,13 @@ import (
 type Upload struct {
 	Partition stream.Partition
 	Data      []byte
+
+	description shape.Description
 }
 
 // Links returns what is written for a snapshot, given the stored layout of its source.
 func (u *Upload) Links(layout []byte, log state.Extent, now int64) (state.Pointer, []state.Link) {
-	chain, base := state.Begin(layout, log, now)
+	chain, base := state.Begin(u.description.AppendTo(layout), log, now)
 	chain, panes := chain.Extend(u.Data)
 	return chain.Pointer, []state.Link{base, panes}
 }
@@ -47,6 +50,7 @@ type snapshots struct {
 type snapshot struct {
 	checkpoint.SnapshotRef
 	uncommitted bool
+	outdated    bool  // it is of another version of the spec, or has no description: a new one is due
 	retention   int64 // of the topic, if that is too short for replay, ns; else 0
 }
 
@@ -64,8 +68,11 @@ func (z *Size) requestSnapshot(r *Request) {
 	to := state.Writer{Bytes: make([]byte, 0, p.snapshot.Size+p.snapshot.Size/8)}
 	checkpoint.AppendSnapshotHeader(&to, p.refused, p.Starts(), z.plan.Windows)
 	t.store.Encode(&to, &p.Panes, t.fields[p.Source])
-	s.upload, s.of = &Upload{p.ID, to.Bytes}, p
-	s.ref = checkpoint.SnapshotRef{Label: z.plan.SnapshotLabel(p.ID.Topic), Offset: p.applied, Size: int64(len(to.Bytes))}
+	s.upload, s.of = &Upload{p.ID, to.Bytes, t.store.Describe(&p.Panes)}, p
+	s.ref = checkpoint.SnapshotRef{Label: z.plan.SnapshotLabel(p.ID.Topic), Offset: p.applied, Size: int64(len(to.Bytes)), Described: true}
+	if len(s.upload.description.Panes) > 0 {
+		s.ref.Label = ^s.ref.Label // a release that reads no descriptions would take these panes for whole ones
+	}
 	r.Save = append(r.Save, s.upload)
 }
 
@@ -83,7 +90,7 @@ func (z *Size) takeSaved(f *Fetch) error {
 		switch {
 		case saved.Err == nil:
 			last.SnapshotRef, last.uncommitted = s.ref, true
-			last.Pointer, s.failures = saved.Pointer, 0
+			last.Pointer, last.outdated, s.failures = saved.Pointer, false, 0
 		case last.retention == 0:
 			s.fail(z.now, z.plan.Snapshots.Gap, 8)
 		case errors.As(saved.Err, new(*stream.Stop)):
@@ -118,11 +125,16 @@ func (s *shard) restoreSnapshot(p *partition, pos checkpoint.Position) error {
 		return nil
 	}
 	r := state.NewReader(from.Panes)
-	if s.store.Decode(r, &p.Panes, from.Inputs); r.Err() != nil || r.Left() > 0 {
+	t, err := s.plan.Translate(p.Source, from.Layout, from.Fields)
+	if err == nil {
+		s.store.Decode(r, &p.Panes, t)
+	}
+	if err != nil || r.Err() != nil || r.Left() > 0 {
 		return stream.Stopf("topic %s, partition %d: its snapshot is intact, but this release cannot read it: run the release that wrote it", p.ID.Topic, p.ID.ID)
 	}
 	s.noteFields(p, from.Fields)
 	p.snapshot.SnapshotRef, p.refused = from.SnapshotRef, from.Refused
+	p.snapshot.outdated = !from.Described || pos.Takeover != nil
 	s.store.Forget(&p.Panes, s.committedThrough)
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/shape"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
@@ -42,8 +43,15 @@ const (
 	epoch  = 1_700_000_000e9 / (60 * minute) * (60 * minute)
 )
 
+// longPlan compiles fields of a pipeline. Those before a semicolon are of its source.
 func longPlan(t testing.TB, text string) *planner.Plan {
-	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: [t], format: json, time: {field: at, unit: ms}}, idle: 'off', max_future: 10m, sink: {format: json}, "+text+"}}")
+	source, rest, ok := strings.Cut(text, ";")
+	if text = rest; ok {
+		source += ", "
+	} else {
+		source, text = "", source
+	}
+	plan := testkit.Parsed(t, "pipelines: {p: {source: {"+source+"topics: [t], format: json, time: {field: at, unit: ms}}, idle: 'off', max_future: 10m, sink: {format: json}, "+text+"}}")
 	planner.Open(plan).Snapshots.Gap = 0
 	return plan
 }
@@ -58,7 +66,10 @@ type rig struct {
 	now     int64
 	results []map[string]any
 	counts  engine.Counts
-	unsaved bool // it takes no snapshots
+	unsaved bool                  // it takes no snapshots
+	keep    bool                  // --keep-open-windows
+	located []checkpoint.Position // at the last restart
+	raw     bool                  // results keep their zeros and nulls
 
 	worker *engine.Worker
 	serde  *records.Serde
@@ -110,7 +121,7 @@ func (r *rig) restart(accept bool) error {
 		r.must(r.serde.Decode(r.t.Context(), both[0], []*kgo.Record{{Topic: "t", Value: []byte(`{"at":1700000000000,"c":1,"b":1}`)}}, &sample))
 	}
 	r.worker = engine.NewWorker(r.plan, r, true)
-	positions, err := r.plan.Locate(both, r.commits, checkpoint.Origin{Now: r.now, AcceptOffsets: accept, Retention: func(string) int64 { return 1 }}, r)
+	positions, err := r.plan.Locate(both, r.commits, checkpoint.Origin{Now: r.now, AcceptOffsets: accept, KeepOpen: r.keep, Retention: func(string) int64 { return 1 }}, r)
 	for i := range positions {
 		pos := &positions[i]
 		pos.End.High = math.MaxInt64 / 2 // never live, so that only the floors of batches are watermarks
@@ -118,12 +129,13 @@ func (r *rig) restart(accept bool) error {
 			pos.Fields, err = r.serde.Remember("t", pos.Carry.Table.Fields(0))
 		}
 		if s := pos.Snapshot; s != nil {
-			s.Inputs, s.Fields, err = records.RestoreLayout(r.serde, "t", s.Layout)
+			_, s.Fields, err = records.RestoreLayout(r.serde, "t", s.Layout)
 		}
 	}
 	if err != nil {
 		return err
 	}
+	r.located = positions
 	r.fetch = engine.Fetch{Events: []engine.Event{engine.Synced{Owned: both, Counts: map[string]int32{"t": 2}}, engine.Assigned{Positions: positions}}}
 	return r.worker.Step()
 }
@@ -158,7 +170,7 @@ func (r *rig) Commit(c *engine.Commit) (bool, error) {
 	for _, result := range out.All {
 		var values map[string]any
 		r.must(json.Unmarshal(result.Value, &values))
-		maps.DeleteFunc(values, func(_ string, v any) bool { return v == nil || v == 0.0 }) // as of a field that was never met
+		maps.DeleteFunc(values, func(_ string, v any) bool { return !r.raw && (v == nil || v == 0.0) }) // as of a field that was never met
 		r.results = append(r.results, values)
 	}
 	return true, err
@@ -252,46 +264,60 @@ type stored struct {
 }
 
 // The files have what another process stored after five rounds. Later releases have to continue from them, so
-// they are never changed.
+// they are never changed. Version 2 adds the description; a release that reads version 1 passes over that.
 func TestStoredSnapshots(t *testing.T) {
 	for i, text := range longSpecs[:4] {
-		plan, file := longPlan(t, text), fmt.Sprintf("testdata/snapshot-v1-%d.json", i)
-		calm, next := newRig(t, plan), newRig(t, plan)
-		for round := range uint64(5) {
-			calm.round(rand.New(rand.NewPCG(1, round)))
+		for version := 1; version <= 2; version++ {
+			plan, file := longPlan(t, text), fmt.Sprintf("testdata/snapshot-v%d-%d.json", version, i)
+			calm := newRig(t, plan)
+			for round := range uint64(5) {
+				calm.round(rand.New(rand.NewPCG(1, round)))
+			}
+			if _, err := os.Stat(file); err != nil && *record {
+				text, _ := json.MarshalIndent(calm.stored(version), "", " ")
+				calm.must(os.WriteFile(file, append(text, '\n'), 0o644))
+			}
+			var old stored
+			text, err := os.ReadFile(file)
+			calm.must(err)
+			calm.must(json.Unmarshal(text, &old))
+			if !reflect.DeepEqual(calm.stored(version).Links, old.Links) {
+				t.Errorf("%s: this release writes other bytes", file)
+			}
+			next, respelled := calm.successor(plan, old), calm.successor(longPlan(t, strings.Replace(longSpecs[i], "(", "( ", 1)), old)
+			calm.results = nil
+			for _, r := range []*rig{calm, next, respelled} {
+				r.round(rand.New(rand.NewPCG(1, 9)))
+				r.finish()
+			}
+			next.compare(file, calm)
+			respelled.compare(file+", with a space in a formula", calm)
 		}
-		if _, err := os.Stat(file); err != nil && *record {
-			text, _ := json.MarshalIndent(calm.stored(), "", " ")
-			calm.must(os.WriteFile(file, append(text, '\n'), 0o644))
-		}
-		var old stored
-		text, err := os.ReadFile(file)
-		calm.must(err)
-		calm.must(json.Unmarshal(text, &old))
-		if !reflect.DeepEqual(calm.stored().Links, old.Links) {
-			t.Errorf("%s: this release writes other bytes", file)
-		}
-		next.state.Append(slices.Repeat([]state.Link{{}}, int(calm.state.Extent().End))...) // up to where the pointers begin
-		next.state.Append(old.Links...)
-		next.commits, next.ends, next.now = map[stream.Partition]checkpoint.Committed{both[0]: old.Commits[0], both[1]: old.Commits[1]}, maps.Clone(calm.ends), calm.now
-		next.must(next.restart(false))
-		calm.results = nil
-		for _, r := range []*rig{calm, next} {
-			r.round(rand.New(rand.NewPCG(1, 9)))
-			r.finish()
-		}
-		next.compare(file, calm)
 	}
 }
 
-func (r *rig) stored() (s stored) {
+// successor returns a worker that continues where r is, from what another process has stored there.
+func (r *rig) successor(plan *planner.Plan, old stored) *rig {
+	next := newRig(r.t, plan)
+	next.state.Append(slices.Repeat([]state.Link{{}}, int(r.state.Extent().End))...) // up to where the pointers begin
+	next.state.Append(old.Links...)
+	next.commits, next.ends, next.now = map[stream.Partition]checkpoint.Committed{both[0]: old.Commits[0], both[1]: old.Commits[1]}, maps.Clone(r.ends), r.now
+	next.must(next.restart(false))
+	return next
+}
+
+func (r *rig) stored(version int) (s stored) {
 	for _, id := range both {
 		c := r.commits[id]
 		k, _ := checkpoint.DecodeCheckpoint(c.Metadata, c.Offset)
 		found, _ := r.state.Load([]state.Pointer{k.Snapshot().Pointer})
 		parts := found[k.Snapshot().Pointer]
-		_, links := (&engine.Upload{Data: parts[1]}).Links(parts[0], state.Extent{}, 0)
-		s.Commits, s.Links = append(s.Commits, c), append(s.Links, links...)
+		if version == 1 {
+			parts[0], _, _ = shape.Split(parts[0])
+		}
+		chain, base := state.Begin(parts[0], state.Extent{}, 0)
+		_, panes := chain.Extend(parts[1])
+		s.Commits, s.Links = append(s.Commits, c), append(s.Links, base, panes)
 	}
 	return s
 }
@@ -305,7 +331,8 @@ func TestSnapshotsThatCannotBeUsed(t *testing.T) {
 		says string
 	}{
 		{"window: {size: 1h, grace: 1m}, min_sample_size: 2, small_sample: 'null'", nil, ""},
-		{"window: 1h, min_sample_size: 50", nil, "differs in min_sample_size"},
+		{"window: 1h, min_sample_size: 50", nil, ""},
+		{"window: 1h, min_sample_size: 2, series: s, aggregates: {d: delta(a)}", nil, "differs in group_by"},
 		{"window: 2h, min_sample_size: 2", nil, "differs in window"},
 		{"window: 1h, min_sample_size: 2", func(r *rig) { r.state.Damage(r.state.Extent().End - 1) }, "snapshot is damaged"},
 		{"window: 1h, min_sample_size: 2", func(r *rig) { r.state.Trim(math.MaxInt64) }, "no longer in the state topic"},

@@ -114,6 +114,7 @@ func (cc callCompiler) aggregate(text string, o expression.Options) (errs spec.E
 	var a aggregate
 	a.Expression = checked.Compile(func(r expression.Read) int {
 		i, bad := cc.compile(calls[r.Call], r.Type)
+		a.calls = append(a.calls, i)
 		if errs = append(errs, bad...); bad == nil && r.Type == expression.Value && checked.Type == expression.Value {
 			a.chooses = append(a.chooses, cc.parts.Calls[i].Input)
 		}
@@ -162,9 +163,9 @@ func (p *Plan) operateDerived(compilers []*sourceCompiler) {
 				i = p.addInput(inputID{of: f.name, as: expression.Number}, true)
 				d.bare[f.name] = i
 				for k, other := range compilers {
-					a := Argument{Slot: Absent}
+					a := Argument{meaning: noValues, Slot: Absent}
 					if k == j {
-						a.derived = operated
+						a.meaning, a.derived = meaningOfNumber(f.digest), operated
 					}
 					other.args = append(other.args, nil)
 					other.Inputs = append(other.Inputs, a)

@@ -110,7 +110,7 @@ func (cc callCompiler) input(a argument, id inputID, spreads []Spread) int {
 	i := cc.addInput(id, bare && a.as == expression.Number && a.Y == nil && spreads == nil && len(cc.sources) == 1)
 	cc.parts.Inputs[i].Text, cc.parts.Inputs[i].Spread = inTexts && !id.Mixed, spreads != nil
 	for j, d := range cc.sources {
-		to := Argument{Slot: Absent, Text: inTexts, Tagged: a.as == expression.Value}
+		to := Argument{meaning: d.meaningOf(a.Call, cc.parts.Inputs[i]), Slot: Absent, Text: inTexts, Tagged: a.as == expression.Value}
 		if spreads != nil {
 			to.Spread = &spreads[j]
 		}

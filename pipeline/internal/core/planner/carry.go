@@ -112,22 +112,61 @@ func (p Opened) functionsOf(wanted func(functions.Kind) bool) (names []string) {
 	return slices.Compact(names)
 }
 
-// ColumnOf names the column of the carry that a call reads. Only a call with OfTotal has one.
-func (p Opened) ColumnOf(call int) carry.Name {
-	return carry.Name{Source: carry.Argument, Text: p.Inputs[p.Calls[call].Input].of}
+// ColumnOf returns the column of the carry that a call reads. Only a call with OfTotal has one.
+func (p Opened) ColumnOf(call int) carry.Column {
+	input := p.Calls[call].Input
+	var meanings []uint64
+	for _, s := range p.Sources {
+		meanings = append(meanings, uint64(s.Inputs[input].meaning))
+	}
+	c := carry.Column{Name: carry.Name{Source: carry.Argument, Text: p.Inputs[input].of}, Meaning: meanings[0]}
+	if meanings = slices.Compact(meanings); len(meanings) > 1 {
+		c.Meaning = digest(meanings)
+	}
+	return c
 }
 
-// wants reports whether the plan keeps a column of a stored carry up to date.
-func (p Opened) wants(name carry.Name) bool {
-	if name.Source != carry.Argument {
-		return slices.ContainsFunc(p.Kinds, functions.Kind.Carried)
+// ColumnOfField returns the column of the carry that the operations of a field read.
+func (p Opened) ColumnOfField(source int, f stream.Field) carry.Column {
+	c := carry.Column{Name: carry.Name{Source: source, Text: f.Path}, Field: f}
+	if f.Slot == Absent { // it is derived
+		c.Meaning = uint64(p.Sources[source].Inputs[f.Input].meaning)
 	}
-	for i, c := range p.Calls {
-		if c.OfTotal != nil && p.ColumnOf(i) == name {
-			return true
+	return c
+}
+
+// continuations returns the columns of the plan that continue a column of a stored carry. otherFields reports whether
+// the version that stored it took other fields.
+func (p Opened) continuations(stored carry.Column, otherFields bool) (own []carry.Column) {
+	meaning, operated := stored.Meaning, slices.ContainsFunc(p.Kinds, functions.Kind.Carried)
+	if meaning == 0 && stored.Source >= 0 && stored.Source < len(p.Sources) && !derives(p.Sources[stored.Source].Spec, stored.Text) {
+		s := p.Sources[stored.Source]
+		if stored.Field = s.rename(stored.Field); operated && (!otherFields || s.mayTake(stored.Text)) {
+			own = append(own, stored)
+		}
+		if len(p.Sources) == 1 {
+			meaning = uint64(s.meaningOfField(stored.Text))
 		}
 	}
-	return false
+	add := func(c carry.Column) {
+		same := c.Meaning == meaning || stored.Meaning == 0 && c.Name == stored.Name // earlier releases stored no meanings
+		if same && !slices.ContainsFunc(own, func(o carry.Column) bool { return o.Name == c.Name }) {
+			own = append(own, c)
+		}
+	}
+	for i, c := range p.Calls {
+		if c.OfTotal != nil {
+			add(p.ColumnOf(i))
+		}
+	}
+	for source, s := range p.Sources {
+		for _, f := range s.fields {
+			if operated {
+				add(p.ColumnOfField(source, f))
+			}
+		}
+	}
+	return own
 }
 
 // Lasts reports whether a sample still holds at the start of a window, and its group is still known.

@@ -14,8 +14,9 @@ import (
 
 // derived is a derived field.
 type derived struct {
-	name string
-	Kind expression.Type // Value: it has no type of its own
+	name   string
+	Kind   expression.Type // Value: it has no type of its own
+	digest uint64          // of its expression, with other derived fields written out
 	parsed
 }
 
@@ -64,7 +65,7 @@ func (d *sourceCompiler) checkDerived(named []parsed) spec.Errors {
 			errs = append(errs, d.plan.inExpression(f.at, err)...)
 			continue
 		}
-		f.Kind = f.checked.Type
+		f.Kind, f.digest = f.checked.Type, f.tree.Digest(d.digestInside)
 		d.Derived = append(d.Derived, f)
 		if f.Kind != expression.Value || d.Spec.Time != nil && d.Spec.Time.Field == f.name {
 			d.instantiate(use{f.name, f.Kind})

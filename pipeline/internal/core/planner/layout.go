@@ -17,6 +17,8 @@ type Layout struct {
 	Fields  []stream.Field
 	Groups  []stream.GroupField // by part of group_by, with the types that schemas have shown so far
 
+	plan   *Plan
+	index  int // of its source
 	source *Source
 	fixed  int            // inputs of the plan
 	joined int            // inputs of the fields that have accumulators of their own
@@ -30,7 +32,7 @@ func (p *Plan) NewLayout(source int) *Layout {
 	s := p.parts.Sources[source]
 	l := &Layout{
 		Columns: slices.Clone(s.columns), Numbers: s.Numbers, Texts: s.Texts, Fields: slices.Clone(s.fields),
-		source: s, fixed: len(p.parts.Inputs), names: map[string]int{}, rests: tellsApart(p.parts.Kinds),
+		plan: p, index: source, source: s, fixed: len(p.parts.Inputs), names: map[string]int{}, rests: tellsApart(p.parts.Kinds),
 	}
 	for i, g := range s.Groups[:len(s.Groups)-len(p.Spec.Series)] {
 		field := p.parts.Groups[i]
@@ -55,8 +57,7 @@ func (l *Layout) Add(f stream.Field) error {
 		}
 		return nil
 	}
-	listed := l.source.lists(f.Path)
-	shared := listed || !l.source.Spec.Format.Schemaless()
+	listed, shared := l.source.lists(f.Path), l.source.sharesColumn(f.Path)
 	f.Slot = l.column(f.Path, stream.Number, shared, !listed)
 	if i, ok := l.source.bare[f.Path]; ok && shared {
 		f.Input = i
@@ -85,6 +86,9 @@ func (l *Layout) Remember(fields []stream.Field) error {
 	}
 	return nil
 }
+
+// sharesColumn reports whether the operations of a field have the same values as expressions that name it.
+func (s *Source) sharesColumn(path string) bool { return s.lists(path) || !s.Spec.Format.Schemaless() }
 
 // column is the slot of a field's numbers, or of their rests. Whether a record can be used must not depend on the
 // schemas that this process has met, or a replay would decide otherwise. So a field that the

@@ -3,7 +3,7 @@
 //
 //	spec.Pipeline -> Compile -> Plan -> Open -> Opened
 //
-// A Plan is immutable and shared. Callers see its spec and ask it questions; the rooms that
+// A Plan is immutable and shared. Callers see its spec and ask it questions; the packages that
 // run it open it, and read its parts as plain data.
 package planner
 
@@ -30,7 +30,7 @@ type Plan struct {
 	parts parts
 }
 
-// parts are what a plan is made of: plain data, for the rooms that run it.
+// parts are what a plan is made of: plain data, for the packages that run it.
 type parts struct {
 	stream.Windows
 	Settings               checkpoint.Settings
@@ -64,7 +64,7 @@ type Opened struct {
 	*parts
 }
 
-// Open gives the rooms that run a plan its parts.
+// Open gives the packages that run a plan its parts.
 func Open(p *Plan) Opened { return Opened{p, &p.parts} }
 
 // Options say how a plan is run.
@@ -135,6 +135,9 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 	plan.compileSnapshots()
 	errs = slices.Concat(errs, spanErrs, plan.checkKept(), plan.checkTopics())
 	if errs == nil {
+		for i, d := range compilers {
+			plan.identify(i, d)
+		}
 		return plan, plan.compileRollups(o)
 	}
 	return plan, errs.Err()

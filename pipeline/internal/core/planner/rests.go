@@ -27,7 +27,7 @@ func (p *Plan) addRests(compilers []*sourceCompiler) {
 		for _, d := range compilers {
 			d.args = append(d.args, nil)
 			of := d.Inputs[i]
-			d.Inputs = append(d.Inputs, Argument{Slot: d.columnIf(of.field, stream.Rest), derived: d.restsOf(of.derived)})
+			d.Inputs = append(d.Inputs, Argument{meaning: noValues, Slot: d.columnIf(of.field, stream.Rest), derived: d.restsOf(of.derived)})
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/shape"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -36,11 +38,15 @@ type Source struct {
 	take  []selector // fields
 	leave []selector // exclude_fields
 	needs []fieldReference
+
+	identity        checkpoint.Identity
+	IdentitySection string // the same as checkpoints have it; "" if the plan has no state
 }
 
 // Argument is where the values of an input come from: an expression, a derived
 // field, a column, or nowhere.
 type Argument struct {
+	meaning shape.Meaning
 	Expr    *expression.Expression
 	derived use
 	Slot    int    // of the column, or Absent

@@ -79,10 +79,16 @@ func (p *Plan) shape() string {
 	return shape
 }
 
-// SnapshotLabel identifies the snapshots of a topic that this plan can continue from.
+// SnapshotLabel identifies the snapshots of a topic that this plan can continue from without their description.
 func (p Opened) SnapshotLabel(topic string) uint64 {
 	source, _ := p.SourceOf(topic)
 	return p.Snapshots.label + uint64(source)
+}
+
+// labelUnder is the SnapshotLabel of a version that has another fingerprint, and the same accumulators.
+func (p Opened) labelUnder(topic string, other checkpoint.Fingerprint) uint64 {
+	source, _ := p.SourceOf(topic)
+	return other.SnapshotLabel(p.shape()) + uint64(source)
 }
 
 // LimitsReplay reports whether a restart is refused beyond max_replay. With snapshots, a long replay is the way

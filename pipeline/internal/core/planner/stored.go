@@ -3,6 +3,7 @@ package planner
 import (
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/shape"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -40,32 +41,109 @@ func writeStrings(w *state.Writer, all ...string) {
 	}
 }
 
-// Restore adds what another layout of the same source has stored. It returns this layout's number for
-// each input of that one.
-func (l *Layout) Restore(stored []byte) (inputs []int, err error) {
-	for i := range l.fixed {
-		inputs = append(inputs, i)
-	}
-	r := state.NewReader(stored)
-	for range r.Count() {
-		f := stream.Field{Path: r.String(), Name: r.String(), Doc: r.String(), Units: r.String(), Description: r.String()}
-		joined := r.Uint() >= uint64(l.fixed) // in the order of Fields
-		if i, known := l.names[f.Name]; !known || l.Fields[i].Path != f.Path {
-			if err := l.Add(f); err != nil {
-				return nil, err
-			}
-		}
-		if own := l.Fields[l.names[f.Name]].Input; joined && l.rests {
-			inputs = append(inputs, own, own+1)
-		} else if joined {
-			inputs = append(inputs, own)
-		}
-	}
-	l.restoreTypes(r)
-	return inputs, r.Err()
+// storedLayout is the first link of a snapshot.
+type storedLayout struct {
+	*shape.Description
+	fields []stream.Field // those that are not derived
+	taken  []stream.Field // those of them whose operations the reading plan computes too
+	inputs int
+	rest   *state.Reader // what follows the fields
 }
 
-func (l *Layout) restoreTypes(r *state.Reader) {
+// readLayout reads the first link of a source's snapshot. One without a description has the plan's own shape:
+// its label says so.
+func (p Opened) readLayout(source int, link []byte) (l storedLayout, err error) {
+	layout, d, err := shape.Split(link)
+	if err != nil {
+		return l, err
+	}
+	s := p.Sources[source]
+	if d == nil {
+		d = &shape.Description{Shape: p.Shape(source)}
+	}
+	l = storedLayout{Description: d, inputs: len(d.Inputs), rest: state.NewReader(layout)}
+	r := l.rest
+	for i := range r.Count() {
+		f := stream.Field{Path: r.String(), Name: r.String(), Doc: r.String(), Units: r.String(), Description: r.String()}
+		switch f.Input = int(r.Uint()); { // fields have joined in this order
+		case f.Input < 0 || f.Input > l.inputs:
+			r.Fail()
+		case f.Input == l.inputs && d.Rests:
+			l.inputs += 2
+		case f.Input == l.inputs:
+			l.inputs++
+		}
+		if i < d.Derived {
+			continue
+		}
+		if l.fields = append(l.fields, f); len(p.Operations) > 0 && (d.Selection == s.identity.Fields || s.mayTake(f.Path)) {
+			l.taken = append(l.taken, s.rename(f))
+		}
+	}
+	return l, l.rest.Err()
+}
+
+// Shape returns what the group states of a source hold.
+func (p Opened) Shape(source int) shape.Shape {
+	s := p.Sources[source]
+	own := shape.Shape{Kinds: p.Kinds, Rests: tellsApart(p.Kinds), Derived: len(s.fields), Selection: s.identity.Fields, MinSample: p.Spec.MinSample}
+	if p.Carries {
+		own.MaxGap = p.MaxGap
+	}
+	for i, in := range p.Inputs {
+		own.Inputs = append(own.Inputs, shape.Input{Meaning: s.Inputs[i].meaning, Kinds: in.Kinds, Rests: in.rests})
+	}
+	return own
+}
+
+// Translate matches the accumulators of a source's snapshot with those of this process. link is its first link,
+// and fields are those of the layout that has restored it.
+func (p Opened) Translate(source int, link []byte, fields []stream.Field) (*shape.Translation, error) {
+	stored, err := p.readLayout(source, link)
+	if err != nil {
+		return nil, err
+	}
+	return p.translate(source, stored, fields), nil
+}
+
+func (p Opened) translate(source int, stored storedLayout, fields []stream.Field) *shape.Translation {
+	inputs := make(map[string]int, len(fields))
+	for _, f := range fields[min(len(p.Sources[source].fields), len(fields)):] {
+		inputs[f.Path] = f.Input
+	}
+	var all []shape.Field
+	for _, f := range stored.fields {
+		own, ok := inputs[f.Path]
+		if !ok {
+			own = Absent
+		}
+		all = append(all, shape.Field{Meaning: p.Sources[source].meaningOfField(f.Path), Stored: f.Input, Own: own})
+	}
+	return shape.Translate(stored.Description, stored.inputs, p.Shape(source), all)
+}
+
+// Restore adds what another layout of the same source has stored, as far as this plan has a use for it. It returns
+// this layout's number for each input of that one, or -1.
+func (l *Layout) Restore(link []byte) (inputs []int, err error) {
+	plan := Open(l.plan)
+	stored, err := plan.readLayout(l.index, link)
+	if err != nil {
+		return nil, err
+	}
+	if err := l.Remember(stored.taken); err != nil {
+		return nil, err
+	}
+	t := plan.translate(l.index, stored, l.Fields)
+	for i, in := range t.Inputs {
+		if inputs = append(inputs, -1); len(in.To) > 0 {
+			inputs[i] = in.To[0].Input
+		}
+	}
+	l.restoreTypes(stored.rest, t)
+	return inputs, stored.rest.Err()
+}
+
+func (l *Layout) restoreTypes(r *state.Reader, t *shape.Translation) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
 		if doc, units, description := r.String(), r.String(), r.String(); g.Doc == "" && g.Units == "" && g.Description == "" {
@@ -76,7 +154,14 @@ func (l *Layout) restoreTypes(r *state.Reader) {
 		}
 	}
 	for range r.Count() {
-		l.types = appendNew(l.types, inputType{int(r.Uint()), r.Bool()})
+		input, isString := r.Uint(), r.Bool()
+		if input >= uint64(len(t.Inputs)) {
+			r.Fail()
+			return
+		}
+		for _, to := range t.Inputs[input].To {
+			l.types = appendNew(l.types, inputType{to.Input, isString})
+		}
 	}
 }
 

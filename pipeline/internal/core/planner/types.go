@@ -13,6 +13,7 @@ import (
 // aggregate is a compiled aggregate.
 type aggregate struct {
 	*expression.Expression       // over the values of calls
+	calls                  []int // that it reads
 	chooses                []int // if it has no type: the inputs whose values it may have
 }
 

@@ -25,7 +25,7 @@ func (cs *Store) carriedEnd(e Emission, from, end int64, found bool) (int64, boo
 // carriedResults adds the results of a window. Its shares are in the order of their series.
 func (cs *Store) carriedResults(e Emission, start, end int64, shares []paneState) {
 	f, empty := &cs.emitter.follower, cs.plan.Spec.Window.Empty
-	f.beginWindow(start, end)
+	f.beginWindow(start, end, cs.emitter.inheritance.maxGap())
 	for known := e.Carry.Series(); len(shares) > 0 || empty && len(known) > 0; {
 		var id string // of the next group
 		if len(shares) > 0 && (!empty || len(known) == 0 || keyOf(shares[0]) < known[0].Key) {

@@ -29,6 +29,8 @@ type emitter struct {
 	names    names
 	follower follower
 
+	inheritance inheritance // of the window that is being listed
+
 	results []stream.Result
 	origins []origin    // by result
 	shares  []paneState // of all results, one after the other
@@ -42,6 +44,7 @@ type origin struct {
 	from, to int              // of the emitter's shares
 	fields   [][]stream.Field // by source
 	carried  []float64        // the values of functions of series; nil without a carry
+	blanks   *planner.Blanks  // nil: nothing
 }
 
 // reading reads an operation from the accumulator that is at its slot.
@@ -146,12 +149,14 @@ func (c *emitter) following(of []*Panes, from int64) (end int64, found bool) {
 func (cs *Store) window(of []*Panes, e Emission, end int64) {
 	s, start := &cs.emitter.sorter, cs.plan.StartOf(end)
 	s.begin()
+	cs.emitter.inheritance = inheritance{}
 	for i, p := range of {
 		for _, pn := range p.open[cs.emitter.next[i]:] {
 			if pn.start >= end {
 				break
 			}
 			s.addRun(p.Source, pn.byGroup())
+			cs.emitter.inheritance.add(cs.plan, p.Source, pn)
 		}
 	}
 	if e.Carry != nil {
@@ -179,7 +184,7 @@ func (c *emitter) add(r *stream.Result, fields [][]stream.Field, shares []paneSt
 		r.Count += s.state.count
 	}
 	c.results = append(c.results, *r)
-	c.origins = append(c.origins, origin{len(c.shares), len(c.shares) + len(shares), fields, carried})
+	c.origins = append(c.origins, origin{len(c.shares), len(c.shares) + len(shares), fields, carried, c.inheritance.blanks})
 	c.shares = append(c.shares, shares...)
 }
 
@@ -202,6 +207,9 @@ func (c *emitter) compute(r *stream.Result, o *origin) {
 		c.computed.carried = c.fillCarried(r, o.carried)
 	}
 	c.computed.compute(r, c.merged.inputs)
+	if o.blanks != nil {
+		c.blank(r, o)
+	}
 }
 
 // operations gives the operations of a source's fields. A field that the window does not have is

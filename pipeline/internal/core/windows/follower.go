@@ -44,13 +44,13 @@ func (f *follower) beginShard(e Emission) {
 	for i, c := range f.plan.Calls {
 		r := readable{value: c.OfTotal}
 		if r.value != nil {
-			r.tracked = f.track(0, carry.Column{Name: f.plan.ColumnOf(i)}, c.Input, c.Slot)
+			r.tracked = f.track(0, f.plan.ColumnOf(i), c.Input, c.Slot)
 		}
 		f.reads = append(f.reads, r)
 	}
 	for source, fields := range e.Fields {
 		for _, field := range fields {
-			f.trackField(carry.Column{Name: carry.Name{Source: source, Text: field.Path}, Field: field})
+			f.trackField(f.plan.ColumnOfField(source, field))
 		}
 	}
 }
@@ -74,11 +74,15 @@ func (f *follower) track(from int, c carry.Column, input, slot int) int {
 	return len(f.tracked) - 1
 }
 
-func (f *follower) beginWindow(start, end int64) {
+// beginWindow begins a window whose panes have dropped samples with at most a gap of thinnedWith, or 0. With a
+// lower one, the stretches between the samples that are left would pass for gaps.
+func (f *follower) beginWindow(start, end, thinnedWith int64) {
 	f.next = f.plan.FirstEnd(start)
 	for i := range f.tracked {
 		t := &f.tracked[i].total
-		t.Start, t.End, t.MaxGap = start, end, f.plan.MaxGap
+		if t.Start, t.End, t.MaxGap = start, end, f.plan.MaxGap; t.Kind != functions.Held {
+			t.MaxGap = max(t.MaxGap, thinnedWith)
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/shape"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -16,6 +17,8 @@ type pane struct {
 	room   [1]*groupState // the memory of states, until there are more
 	groups *paneGroups    // nil if there is no group_by
 	span   *stream.Span   // that it belongs to, if another topic declares windows
+
+	inherited *shape.Inherited // nil, unless another version of the spec has begun it, and has left something
 }
 
 // paneGroups finds the states of a pane by their groups. The states stay in the order in which they
@@ -40,7 +43,7 @@ func (cs *Store) pane(start, needed int64) *pane {
 	n := len(cs.panes)
 	p := cs.panes[n-1]
 	cs.panes = cs.panes[:n-1]
-	p.start, p.needed = start, needed
+	p.start, p.needed, p.inherited = start, needed, nil
 	return p
 }
 

@@ -16,6 +16,7 @@ import (
 //
 // Few records stay records, since folding them earlier would change bits. Inputs have the numbers of the
 // process that wrote them. Its layout is stored too, and says which fields these are (planner.Layout.Stored).
+// restore.go reads this.
 
 // Starts returns the starts of the open panes.
 func (p *Panes) Starts() []int64 {
@@ -85,84 +86,4 @@ func (cs *Store) encodeInput(w *state.Writer, s *fieldState, input int) {
 // isEmpty reports whether an input is known to have no value. Those of the plan do not count strings.
 func (cs *Store) isEmpty(s *fieldState, input int) bool {
 	return s.n == 0 && input >= len(cs.plan.Inputs)
-}
-
-// Decode reads what Encode wrote into a partition without panes. inputs has this process's number for each
-// stored one. r reports errors.
-func (cs *Store) Decode(r *state.Reader, p *Panes, inputs []int) {
-	program := cs.programs[p.Source]
-	for i := range program.mixed {
-		m := &program.mixed[i]
-		m.hadNumber, m.hadString = r.Bool() || m.hadNumber, r.Bool() || m.hadString
-	}
-	for range r.Count() {
-		pn := cs.pane(r.Int(), r.Int())
-		p.open = append(p.open, pn)
-		for n := r.Count(); n > 0 && r.Err() == nil; n-- {
-			cs.decodeState(r, p, pn, inputs)
-		}
-	}
-}
-
-func (cs *Store) decodeState(r *state.Reader, p *Panes, pn *pane, inputs []int) {
-	id, count, stored, folded := r.String(), r.Int(), r.Uint(), r.Bool()
-	if stored > uint64(len(inputs)) || !folded && (count < 0 || count > int64(cs.few)) || (id == "") != (pn.groups == nil) {
-		r.Fail()
-		return
-	}
-	inputs = inputs[:stored]
-	width := len(cs.plan.Inputs)
-	for _, input := range inputs {
-		width = max(width, input+1)
-	}
-	c := cs.get(width)
-	pn.add(c, cs.grouper.index.withID(id))
-	p.Held++
-	if c.count = count; !folded {
-		c.few.decode(r, int(count), width, inputs)
-		cs.kept += int(count)
-		return
-	}
-	cs.useSums(c, cs.getSums(p.Source, width))
-	for _, input := range inputs {
-		cs.decodeInput(r, &c.inputs[input], input)
-	}
-	cs.Samples += c.samples()
-}
-
-// withID returns the group that has an id, or nil for that of all records.
-func (n *groupIndex) withID(id string) *group {
-	switch {
-	case id == "":
-		return nil
-	case n.single:
-		id = id[min(lengthBytes, len(id)):]
-	}
-	return n.of([]byte(id))
-}
-
-func (r *records) decode(from *state.Reader, count, width int, inputs []int) {
-	r.widen(width)
-	r.extend(count)
-	for row := range slices.Chunk(r.rows, r.stride()) {
-		for i := range row {
-			row[i] = nan
-		}
-		for _, input := range inputs {
-			row[input] = from.Float()
-		}
-		row[width] = math.Float64frombits(uint64(from.Int()))
-	}
-}
-
-func (cs *Store) decodeInput(r *state.Reader, s *fieldState, input int) {
-	if s.n = r.Int(); cs.isEmpty(s, input) {
-		return
-	}
-	if s.n > 0 && s.n < int64(cs.plan.Spec.MinSample) {
-		s.firstTime, s.firstValue = r.Int(), r.Float()
-	}
-	for _, a := range s.accumulators {
-		functions.Decode(a, r)
-	}
 }

@@ -93,11 +93,11 @@ func (s *session) restoreLayouts(positions []checkpoint.Position) {
 				continue
 			}
 			layout := s.layout(pos.Topic, false)
-			inputs, err := layout.Restore(from.Layout)
+			_, err := layout.Restore(from.Layout)
 			if err != nil {
 				panic(err)
 			}
-			from.Inputs, from.Fields = inputs, layout.Fields
+			from.Fields = layout.Fields
 			n.restored++
 			if m, _ := readMetadata(pos.Metadata, pos.Offset); m.replay < s.w.source(pos.Partition).begin(s.w.now) {
 				n.beyondLog++

@@ -8,7 +8,7 @@
 // not say that. So it is stored before each commit that changes it, and the checkpoint points to it.
 //
 // A Table belongs to one shard and window size. It has a column for each argument, which is known by its
-// name, since each process numbers fields as it meets them.
+// name, since each process numbers fields as it meets them. Another version of the spec knows it by its meaning.
 package carry
 
 import (
@@ -74,7 +74,8 @@ const Argument = -1
 // Column is a name and, for a field, how results describe it.
 type Column struct {
 	Name
-	Field stream.Field
+	Meaning uint64 // of an argument or a derived field: what it computes, whatever its name; else 0
+	Field   stream.Field
 }
 
 // change is what a sample was before Set.

@@ -1,6 +1,7 @@
 package carry
 
 import (
+	"encoding/binary"
 	"maps"
 	"slices"
 	"strings"
@@ -20,6 +21,10 @@ import (
 
 const version = 1
 
+// meaningPrefix begins the Meaning of a column. That stands in place of the description, which an argument or a
+// derived field does not have, so releases without meanings read the same format.
+const meaningPrefix = "\x00meaning"
+
 // Base encodes the whole table, with what is not committed yet.
 func (t *Table) Base() []byte { return t.encode(0, t.series) }
 
@@ -31,7 +36,9 @@ func (t *Table) encode(columns int, series []*Series) []byte {
 	w.Uint(version)
 	w.Count(len(t.columns) - columns)
 	for _, c := range t.columns[columns:] {
-		w.Int(int64(c.Source))
+		if w.Int(int64(c.Source)); c.Meaning != 0 {
+			c.Field.Description = string(binary.BigEndian.AppendUint64([]byte(meaningPrefix), c.Meaning))
+		}
 		for _, s := range []string{c.Text, c.Field.Name, c.Field.Doc, c.Field.Units, c.Field.Description} {
 			w.String(s)
 		}
@@ -56,10 +63,11 @@ func (s *Series) encode(w *state.Writer) {
 	w.Uint(0)
 }
 
-// Load decodes a base and its deltas. It leaves out the columns that are not wanted. If it does, whole is
-// false, and the chain must not be extended: their samples would be stale if a later spec wanted them again.
-func Load(links [][]byte, wanted func(Name) bool) (t *Table, whole bool, err error) {
-	l := loader{table: New(), wanted: wanted, byKey: map[string]*Series{}}
+// Load decodes a base and its deltas. continues gives the columns that continue a stored one: none, if the spec no
+// longer has it. Unless that is always the same column, whole is false, and the chain must not be extended: the
+// samples of a dropped column would be stale if a later spec wanted them again.
+func Load(links [][]byte, continues func(Column) []Column) (t *Table, whole bool, err error) {
+	l := loader{table: New(), continues: continues, byKey: map[string]*Series{}, whole: true}
 	for _, link := range links {
 		r := state.NewReader(link)
 		if l.link(r); r.Err() != nil {
@@ -69,15 +77,34 @@ func Load(links [][]byte, wanted func(Name) bool) (t *Table, whole bool, err err
 	t = l.table
 	t.series = slices.SortedFunc(maps.Values(l.byKey), func(a, b *Series) int { return strings.Compare(a.Key, b.Key) })
 	t.latest, t.stored, t.encoded = t.newest, len(t.columns), len(t.columns)
-	return t, len(l.numbers) == len(t.columns), nil
+	return t, l.whole, nil
 }
 
 // loader reads the links of a chain.
 type loader struct {
-	table   *Table
-	wanted  func(Name) bool
-	numbers []int // of the chain's columns in the table; -1: it is not wanted
-	byKey   map[string]*Series
+	table     *Table
+	continues func(Column) []Column
+	numbers   [][]int // in the table, for each column of the chain
+	whole     bool
+	byKey     map[string]*Series
+}
+
+func (l *loader) column(r *state.Reader) {
+	c := Column{Name: Name{Source: int(r.Int()), Text: r.String()}}
+	c.Field = stream.Field{Path: c.Text, Name: r.String(), Doc: r.String(), Units: r.String(), Description: r.String()}
+	if meaning, ok := strings.CutPrefix(c.Field.Description, meaningPrefix); ok && len(meaning) == 8 {
+		c.Meaning, c.Field.Description = binary.BigEndian.Uint64([]byte(meaning)), ""
+	}
+	if c.Source == Argument {
+		c.Field = stream.Field{}
+	}
+	var numbers []int
+	for _, own := range l.continues(c) {
+		numbers = append(numbers, l.table.Number(own))
+		l.whole = l.whole && own.Name == c.Name && own.Meaning == c.Meaning
+	}
+	l.whole = l.whole && slices.Equal(numbers, []int{len(l.numbers)})
+	l.numbers = append(l.numbers, numbers)
 }
 
 func (l *loader) link(r *state.Reader) {
@@ -85,14 +112,7 @@ func (l *loader) link(r *state.Reader) {
 		r.Fail()
 	}
 	for range r.Count() {
-		c := Column{Name: Name{Source: int(r.Int()), Text: r.String()}}
-		c.Field = stream.Field{Path: c.Text, Name: r.String(), Doc: r.String(), Units: r.String(), Description: r.String()}
-		if c.Source == Argument {
-			c.Field = stream.Field{}
-		}
-		if l.numbers = append(l.numbers, -1); l.wanted(c.Name) {
-			l.numbers[len(l.numbers)-1] = l.table.Number(c)
-		}
+		l.column(r)
 	}
 	for range r.Count() {
 		l.series(r)
@@ -110,15 +130,15 @@ func (l *loader) series(r *state.Reader) {
 			r.Fail()
 			return
 		}
-		column, s := l.numbers[n-1], l.byKey[key]
-		if column < 0 {
-			continue
+		for _, column := range l.numbers[n-1] {
+			s := l.byKey[key]
+			if s == nil {
+				s = &Series{Key: key}
+				l.byKey[key], t.size = s, t.size+s.size()
+			}
+			if t.widen(s, column); p.Time >= s.last[column].Time {
+				s.last[column], t.newest = p, max(t.newest, p.Time)
+			}
 		}
-		if s == nil {
-			s = &Series{Key: key}
-			l.byKey[key], t.size = s, t.size+s.size()
-		}
-		t.widen(s, column)
-		s.last[column], t.newest = p, max(t.newest, p.Time)
 	}
 }

@@ -21,7 +21,7 @@ func chain() (*Table, [][]byte) {
 	base := t.Base()
 	t.Keep()
 
-	field := t.Number(Column{Name{1, "a.w"}, stream.Field{Path: "a.w", Name: "watts", Doc: "power", Units: "W"}})
+	field := t.Number(Column{Name: Name{1, "a.w"}, Field: stream.Field{Path: "a.w", Name: "watts", Doc: "power", Units: "W"}})
 	t.Set(b, argument, functions.Point{Time: 9e9, Value: 9})
 	t.Delta()
 	t.Discard()
@@ -42,7 +42,7 @@ func text(t *Table) string {
 	return s
 }
 
-func all(Name) bool { return true }
+func all(c Column) []Column { return []Column{c} }
 
 // Every later release has to read testdata/v1.hex, which has a link in each line.
 func TestStoredFormat(t *testing.T) {

@@ -1,0 +1,172 @@
+package planner
+
+import (
+	"cmp"
+	"fmt"
+	"hash/fnv"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/shape"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file identifies state by what it is, and not by how the spec writes it: a name stands for the field that
+// it reads, or for the expression that derives it. All that is hashed here is stored, so it must stay as it is.
+
+// digest hashes strings, numbers and lists of them.
+func digest(parts ...any) uint64 {
+	h := fnv.New64a()
+	for _, part := range parts {
+		switch part.(type) {
+		case string, []string:
+			fmt.Fprintf(h, "%q\n", part)
+		default:
+			fmt.Fprintln(h, part)
+		}
+	}
+	return h.Sum64()
+}
+
+// digestInside identifies the values of a name inside the source, as where and derive have it.
+func (s *Source) digestInside(name string) uint64 {
+	if d, ok := s.find(name); ok {
+		return d.digest
+	}
+	return s.digestOfField(name)
+}
+
+// digestOutside identifies the values of a name outside the source, as aggregates and groups have it.
+func (s *Source) digestOutside(name string) uint64 {
+	if d, ok := s.find(name); ok {
+		return d.digest
+	}
+	return s.digestOfField(s.path(name))
+}
+
+func (s *Source) digestOfField(path string) uint64 {
+	if strings.HasPrefix(path, metaKey) {
+		return digest("field", path, string(s.Spec.Key))
+	}
+	return digest("field", path)
+}
+
+// typeNames are the types in which arguments are read, as they are hashed.
+var typeNames = map[expression.Type]string{
+	expression.Number: "number", expression.Boolean: "boolean", expression.Text: "string", expression.Value: "value",
+}
+
+// meaningOf identifies the input of a call's argument, or of its two arguments.
+func (s *Source) meaningOf(c *expression.Call, in input) shape.Meaning {
+	values := c.Arg.Digest(s.digestOutside)
+	if c.Y != nil {
+		values = digest("pair", values, c.Y.Arg.Digest(s.digestOutside))
+	}
+	if in.as == expression.Number && !in.Spread {
+		return meaningOfNumber(values)
+	}
+	return shape.Meaning(digest(values, typeNames[in.as], in.Text, in.Mixed, in.Spread, in.beside > 0))
+}
+
+// meaningOfNumber identifies an input that has one number of each row.
+func meaningOfNumber(values uint64) shape.Meaning { return shape.Meaning(digest(values, "number")) }
+
+// meaningOfField identifies the values of which a field's operations are computed. In plain JSON these are not
+// those of an expression, unless the field is listed (Layout.column).
+func (s *Source) meaningOfField(path string) shape.Meaning {
+	if !s.sharesColumn(path) {
+		return shape.Meaning(digest("only numbers", path))
+	}
+	return meaningOfNumber(s.digestOfField(path))
+}
+
+// noValues is the meaning of an input that another source feeds, or that holds rests.
+var noValues = shape.Meaning(digest("no values"))
+
+// identify gives a compiled source its identity. Only windows with state need one.
+func (p *Plan) identify(index int, d *sourceCompiler) {
+	if !p.parts.Snapshots.Enabled && !p.parts.Carries {
+		return
+	}
+	hash := func(parts ...any) uint32 { return max(uint32(digest(parts...)), 1) }
+	where, groups := uint64(0), 0
+	if d.where != nil {
+		where = d.where.tree.Digest(d.digestInside)
+	}
+	if p.parts.Keys > 0 {
+		groups = p.Spec.MaxGroups
+	}
+	d.identity = checkpoint.Identity{
+		Frame:  hash(index, d.Spec.Within, d.timeText(), d.groupDigests(p.Spec.GroupBy), d.groupDigests(p.Spec.Series), windowText(p.Spec.Window)),
+		Rows:   hash(where, string(cmp.Or(d.Spec.Format, spec.FormatAvro))),
+		Fields: hash(sortedSet(d.Spec.Fields), sortedSet(d.Spec.ExcludeFields), p.namesOfResults(d.Source), schemaText(d.Spec.Schema)),
+		Limits: hash(groups, p.parts.MaxFuture, int64(p.Spec.MaxGap), p.Spec.MinSample),
+	}
+	d.IdentitySection = d.identity.Section()
+}
+
+func (s *Source) timeText() string {
+	if t := s.Spec.Time; t != nil {
+		return fmt.Sprint(s.digestInside(t.Field), string(t.Unit))
+	}
+	if s.Spec.Format.HasOwn(spec.OwnTime) {
+		return string(s.Spec.Format)
+	}
+	return ""
+}
+
+func (s *Source) groupDigests(names []string) (all []uint64) {
+	for _, written := range names {
+		name, entries := stream.ObjectOf(written)
+		all = append(all, digest(s.digestOutside(name), entries))
+	}
+	return all
+}
+
+func windowText(w spec.Window) string {
+	zone := "UTC"
+	if w.Timezone != nil {
+		zone = w.Timezone.String()
+	}
+	return fmt.Sprintln(int64(w.Size), int64(cmp.Or(w.Advance, w.Size)), int64(w.Offset), string(w.Unit), zone)
+}
+
+func schemaText(f *spec.SchemaFile) string {
+	if f == nil {
+		return ""
+	}
+	return fmt.Sprintf("%q %q %q", f.Message, f.Content, f.Imports)
+}
+
+// namesOfResults returns the names of aggregates that may keep a glob from taking a field (Plan.aggregated).
+func (p *Plan) namesOfResults(s *Source) (names []string) {
+	if !slices.ContainsFunc(s.take, func(sel selector) bool { return sel.glob }) {
+		return nil
+	}
+	for _, a := range p.Spec.Aggregates {
+		for _, op := range p.Operations {
+			if strings.HasPrefix(a.Name, op.Name+"_") {
+				names = append(names, a.Name)
+			}
+		}
+	}
+	return sortedSet(names)
+}
+
+func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// Identity returns the identity of the state of a topic's partitions. It is zero if the plan has no state.
+func (p Opened) Identity(topic string) checkpoint.Identity {
+	if source, ok := p.SourceOf(topic); ok {
+		return p.Sources[source].identity
+	}
+	return checkpoint.Identity{}
+}
+
+// mayTake reports whether a field that a version with another selection has taken can be one of this source's.
+func (s *Source) mayTake(path string) bool {
+	return s.lists(path) && !s.excludes(path) || s.selects(path) && !s.excludesWithin(path)
+}

@@ -1,0 +1,97 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/shape"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file finds the results that have no value in a window, since one of its panes was begun by a version of
+// the spec that lacked their accumulators.
+
+// Blanks says which results of a window have no value.
+type Blanks struct {
+	plan     Opened
+	bySource [][]shape.Accumulator
+}
+
+// Blanks returns those of a window whose panes have inherited this, by source.
+func (p Opened) Blanks(bySource []shape.Inherited) *Blanks {
+	b := &Blanks{plan: p}
+	for _, inherited := range bySource {
+		b.bySource = append(b.bySource, inherited.Lacks)
+	}
+	return b
+}
+
+func (b *Blanks) lacks(source, input int, kind functions.Kind) bool {
+	of := shape.Fields
+	if input < len(b.plan.Inputs) {
+		of = b.plan.Sources[source].Inputs[input].meaning
+	}
+	return slices.Contains(b.bySource[source], shape.Accumulator{Of: of, Kind: kind})
+}
+
+// Operation reports whether an operation of a field has no value.
+func (b *Blanks) Operation(source int, f *stream.Field, op int) bool {
+	return b.lacks(source, f.Input, b.plan.Operations[op].Kind)
+}
+
+// Aggregate reports whether an aggregate has no value. One lacking call is enough, whatever the formula would make
+// of a missing value.
+func (b *Blanks) Aggregate(i int) bool {
+	for _, read := range b.plan.Aggregates[i].calls {
+		c := &b.plan.Calls[read]
+		for source := range b.bySource {
+			if c.Input >= 0 && b.lacks(source, c.Input, b.plan.Inputs[c.Input].Kinds[c.Slot]) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// names returns the results that have no value. An operation that no field has is named as min_*.
+func (b *Blanks) names(source int, fields []stream.Field) (names []string) {
+	for op, fn := range b.plan.Operations {
+		all := b.lacks(source, len(b.plan.Inputs), fn.Kind)
+		if all {
+			names = append(names, fn.Name+"_*")
+		}
+		for i := range fields {
+			if !all && b.Operation(source, &fields[i], op) {
+				names = append(names, stream.OutputName(fn.Name, fields[i].Name))
+			}
+		}
+	}
+	for i, a := range b.plan.Spec.Aggregates {
+		if b.Aggregate(i) {
+			names = append(names, a.Name)
+		}
+	}
+	return names
+}
+
+// lacksOf returns the results that lack a value in the windows of a snapshot's open panes.
+func (p Opened) lacksOf(topic string, link []byte, starts []int64) (lacks checkpoint.Lacks, err error) {
+	source, _ := p.SourceOf(topic)
+	layout := p.NewLayout(source)
+	if _, err := layout.Restore(link); err != nil {
+		return lacks, err
+	}
+	t, err := p.Translate(source, link, layout.Fields)
+	if err != nil {
+		return lacks, err
+	}
+	inherited := make([]shape.Inherited, len(p.Sources))
+	for _, start := range starts {
+		inherited[source] = t.Inherits(start)
+		if names := p.Blanks(inherited).names(source, layout.Fields); names != nil {
+			lacks = checkpoint.Lacks{Results: sortedSet(append(lacks.Results, names...)), Through: p.LastEnd(start)}
+		}
+	}
+	return lacks, nil
+}
