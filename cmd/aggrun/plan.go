@@ -55,6 +55,7 @@ type planOptions struct {
 	base, allow     []string
 	schemas         string
 	offline, strict bool
+	keepOpen        bool
 	format          choice
 }
 
@@ -66,6 +67,7 @@ func (o *planOptions) bind(fs *pflag.FlagSet) {
 	_ = cobra.MarkFlagDirname(fs, "schemas") // the flag exists
 	fs.BoolVar(&o.strict, "strict", false, "exit with 1 after a warning too")
 	fs.StringSliceVar(&o.allow, "allow", nil, "accept the findings of `CODE[:PIPELINE]`; repeatable")
+	fs.BoolVar(&o.keepOpen, keepOpenFlag, false, "show what aggrun run would do with this flag")
 	for _, f := range render.Formats {
 		o.format.allowed = append(o.format.allowed, f.Name)
 	}
@@ -126,6 +128,7 @@ func (o *planOptions) report(ctx context.Context, s streams) (*preview.Report, e
 			return nil, err
 		}
 	}
+	cfg.KeepOpen = o.keepOpen
 	base := o.loadBase()
 	report, err := kafka.Preview(ctx, cfg, plans, base.plans, preview.Options{
 		Offline: o.offline, Schemas: o.schemas, Based: base.spec != nil, Invalid: base.invalid, Group: o.group.over(cmp.Or(base.spec, loaded)), Registries: cfg.Registries,

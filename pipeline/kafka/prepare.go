@@ -62,7 +62,7 @@ func (r *run) check(ctx context.Context, running *preflight.Running) (preflight.
 func (cfg Config) known(plan *planner.Plan) preflight.Known {
 	return preflight.Known{
 		Group: cfg.groupOf(plan), Writers: cfg.writers(), Log: cfg.logOf(plan),
-		Start: cfg.Start, Accept: cfg.Accept, FromSink: cfg.FromSink, UntilEnd: cfg.UntilEnd, Backfill: cfg.backfill,
+		Start: cfg.Start, Accept: cfg.Accept, KeepOpen: cfg.KeepOpen, FromSink: cfg.FromSink, UntilEnd: cfg.UntilEnd, Backfill: cfg.backfill,
 		Limits: preflight.Limits{ListAge: cfg.Timing.Discover / 4, Registry: cfg.Timing.Transaction, Schema: cfg.Timing.Schema},
 	}
 }

@@ -23,6 +23,7 @@ type Reload struct {
 }
 
 func (f *fleet) reload(ctx context.Context, r Reload) error {
+	f.cfg.KeepOpen = false // it was given for the specs of the start, and must not mix windows after later changes
 	c, err := f.admit(ctx, r)
 	if err != nil {
 		return err

@@ -17,6 +17,7 @@ type Known struct {
 	Writers  []*planner.Plan // all plans that are loaded
 	Start    *spec.Start     // in place of the spec's
 	Accept   bool            // accept commits that are not aggrun's
+	KeepOpen bool            // --keep-open-windows
 	FromSink bool            // if the group has lost its offsets, begin after the results that sinks have
 	UntilEnd bool
 	Backfill bool // old windows are computed beside the group, so nothing continues from its commits
@@ -65,7 +66,8 @@ func (k Known) origin(plan *planner.Plan) checkpoint.Origin {
 		return k.Running.Origin
 	}
 	o := checkpoint.Origin{
-		Start: plan.Spec.Start, Now: time.Now().UnixNano(), AcceptOffsets: k.Accept && !k.Committed, UntilEnd: k.UntilEnd,
+		Start: plan.Spec.Start, Now: time.Now().UnixNano(), UntilEnd: k.UntilEnd,
+		AcceptOffsets: k.Accept && !k.Committed, KeepOpen: k.KeepOpen && !k.Committed,
 		Present: k.Present, // topics that an earlier start excluded begin where the spec says, too
 	}
 	if k.Start != nil {
