@@ -144,12 +144,11 @@ func (p Opened) continuations(stored carry.Column, otherFields bool) (own []carr
 		if stored.Field = s.rename(stored.Field); operated && (!otherFields || s.mayTake(stored.Text)) {
 			own = append(own, stored)
 		}
-		if len(p.Sources) == 1 {
-			meaning = uint64(s.meaningOfField(stored.Text))
-		}
+		meaning = uint64(s.meaningOfField(stored.Text))
 	}
 	add := func(c carry.Column) {
-		same := c.Meaning == meaning || stored.Meaning == 0 && c.Name == stored.Name // earlier releases stored no meanings
+		same := c.Meaning == meaning && (c.Source == stored.Source || len(p.Sources) == 1 && stored.Source <= 0) // the same records feed both
+		same = same || stored.Meaning == 0 && c.Name == stored.Name                                              // earlier releases stored no meanings
 		if same && !slices.ContainsFunc(own, func(o carry.Column) bool { return o.Name == c.Name }) {
 			own = append(own, c)
 		}

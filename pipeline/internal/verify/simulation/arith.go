@@ -74,12 +74,20 @@ func (s *script) answerOf(samples []sample) (a answer) {
 // fieldsOf returns the fields of a source that have operations: derived fields, a, b.
 func (s *script) fieldsOf(source int) []func(e *entry) float64 {
 	of := make([]func(e *entry) float64, 0, 8)
-	for _, n := range s.spec.Sources[source].Derive {
-		if d := named(derivations, func(d derivation) bool { return d.name == n.Name }); d.aggregated && !slices.Contains(s.spec.GroupBy, n.Name) {
-			of = append(of, d.number)
-		}
+	for _, d := range s.operatedDerivations(source) {
+		of = append(of, d.number)
 	}
 	return append(of, func(e *entry) float64 { return e.a }, func(e *entry) float64 { return e.b })
+}
+
+// operatedDerivations returns the derived fields of a source that have operations.
+func (s *script) operatedDerivations(source int) (all []derivation) {
+	for _, n := range s.spec.Sources[source].Derive {
+		if d := named(derivations, func(d derivation) bool { return d.name == n.Name }); d.aggregated && !slices.Contains(s.spec.GroupBy, n.Name) {
+			all = append(all, d)
+		}
+	}
+	return all
 }
 
 // operations computes the operations of each field of a source.

@@ -69,7 +69,7 @@ func (s *script) columns() map[string]func(sample) float64 {
 	for source := range s.spec.Sources {
 		for i, field := range s.fieldsOf(source) {
 			if slices.ContainsFunc(s.spec.Operations, follows) {
-				all[fmt.Sprint(source, i)] = func(x sample) float64 {
+				all[s.fieldColumn(source, i)] = func(x sample) float64 {
 					if x.source != source {
 						return nan
 					}
@@ -79,6 +79,15 @@ func (s *script) columns() map[string]func(sample) float64 {
 		}
 	}
 	return all
+}
+
+// fieldColumn names the column of a source's i-th field.
+func (s *script) fieldColumn(source, i int) string {
+	var names []string
+	for _, d := range s.operatedDerivations(source) {
+		names = append(names, d.name)
+	}
+	return fmt.Sprint(source, " ", append(names, "a", "b")[i])
 }
 
 // series returns what tells a record's series from others of its group.
@@ -113,15 +122,23 @@ func (j *judge) emptyEnd(l *shardModel) int64 {
 	return end
 }
 
-// forgetHistory drops what a spec cannot take over from the one before it.
+// forgetHistory drops what a spec cannot take over from the one before it. A derived field has one meaning in all
+// specs, so which of them a spec has does not matter.
 func (j *judge) forgetHistory(l *shardModel, before *script) {
 	meaning := func(p spec.Pipeline) (text string) {
-		for _, s := range p.Sources {
-			text += fmt.Sprint(s.Where, s.Derive, s.Time == nil, ";")
+		for i, s := range p.Sources {
+			if slices.ContainsFunc(l.books, func(b *partitionModel) bool { return b.begun && j.s.of(b.id.Topic) == i }) {
+				text += fmt.Sprint(s.Where, s.Time == nil, ";")
+			}
 		}
 		return fmt.Sprint(text, p.GroupBy, p.Series, p.Window.Size, cmp.Or(p.Window.Advance, p.Window.Size), p.Window.Offset)
 	}
 	columns := j.s.columns()
+	for _, same := range [][2]string{{"0 a", "a"}, {"0 b", "b"}, {"0 big", "x > 50"}, {"x > 50", "0 big"}} { // the second continues the first
+		if known := l.history[same[0]]; len(j.s.spec.Sources) == 1 && l.history[same[1]] == nil && known != nil {
+			l.history[same[1]] = maps.Clone(known)
+		}
+	}
 	maps.DeleteFunc(l.history, func(name string, _ map[string]map[string]point) bool {
 		return columns[name] == nil || meaning(j.s.spec) != meaning(before.spec)
 	})
@@ -226,7 +243,7 @@ func (g followedGroup) checkFields(source int, values []float64) (others []float
 			v = values[i]
 		}
 		if follows(op) {
-			g.check(op, fmt.Sprint(source, i/len(operations)), v)
+			g.check(op, g.s.fieldColumn(source, i/len(operations)), v)
 		} else if i < len(values) {
 			others = append(others, v)
 		}
