@@ -164,6 +164,11 @@ var ofCode = []check{
 		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + simulate,
 	},
 	{
+		name: "months", doc: "N simulated schedules of months with an operator, and seeded bugs that they have to catch", pace: computing,
+		small: `export AGGRUN_SEEDS=${N:-1000} PART=${PART:-$(quarter)}; ` + months,
+		full:  `export AGGRUN_SEEDS=${N:-20000}; ` + months,
+	},
+	{
 		name: "expressions", doc: "N random pipelines against SQLite, and seeded bugs that this has to catch", pace: computing,
 		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-5000}; ` + expressions,
 		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + expressions,
@@ -202,6 +207,9 @@ var ofCode = []check{
 
 const simulate = `go test -count=1 -run 'TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions' -timeout 180m ./pipeline/internal/verify/simulation
 			go test -count=1 -timeout 60m ./pipeline/internal/verify/simulation/declared`
+
+const months = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/months
+			mutants months`
 
 const expressions = `testdata/real/need python3:python3
 			go test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/verify/sqlcheck

@@ -20,6 +20,7 @@ type suite struct {
 var suites = []suite{
 	{"protocol", "testdata/mutants", huntProtocol},
 	{"spans", "testdata/mutants/spans", huntSpans},
+	{"months", "testdata/mutants/months", huntMonths},
 	{"client", "testdata/mutants/client", huntClient},
 	{"expressions", "testdata/mutants/expressions", huntExpressions},
 }
@@ -65,6 +66,12 @@ func huntProtocol(m mutant) (hunt, error) {
 // huntSpans plays schedules of windows that another topic declares.
 func huntSpans(mutant) (hunt, error) {
 	return hunt{pkg: "pipeline/internal/verify/simulation/declared", attempts: []attempt{{"TestSchedules", []string{"AGGRUN_SEEDS=3000"}, violation}}}, nil
+}
+
+// huntMonths plays schedules with an operator. Only a violation counts, and not an event that has failed to occur.
+func huntMonths(mutant) (hunt, error) {
+	env, evidence := []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=3000"}, regexp.MustCompile(`(?m)seed \d+: .*$`)
+	return hunt{pkg: "pipeline/internal/verify/simulation/months", attempts: []attempt{{"TestOperator", env, evidence}}}, nil
 }
 
 // A single seed might fail for another reason, such as a busy machine, so three have to.

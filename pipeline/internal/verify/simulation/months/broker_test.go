@@ -1,0 +1,243 @@
+package months
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file has the broker, and the process that runs a worker on it.
+
+// Kafka's default for offsets, and aggrun's for the state topic.
+const offsetRetention, stateRetention = 7 * day, 14 * day
+
+// broker has the source, the group's commits and the state topic. It hands results to the judge.
+type broker struct {
+	*source
+	dice
+	*diary
+	judge     *judge
+	retention int64 // of the source
+	faulty    bool
+	mark      checkpoint.TopicMark // of the source topics
+	commits   map[stream.Partition]checkpoint.Committed
+	used      map[string]int64 // when a worker last ran with each topic
+	state.Memory
+	stateEnds []stateEnd
+}
+
+// stateEnd is where the state topic ended at a time.
+type stateEnd struct{ at, offset int64 }
+
+// expire removes old state and offsets, and reports whether there were such offsets.
+func (b *broker) expire() (offsets bool) {
+	for len(b.stateEnds) > 0 && b.stateEnds[0].at < b.now-stateRetention {
+		b.Trim(b.stateEnds[0].offset)
+		b.stateEnds = b.stateEnds[1:]
+	}
+	for id := range b.commits {
+		if b.used[id.Topic] < b.now-offsetRetention {
+			delete(b.commits, id)
+			offsets = offsets || id.Topic == firstTopic
+		}
+	}
+	return offsets
+}
+
+// committed returns the group's commits of some partitions.
+func (b *broker) committed(ids []stream.Partition) map[stream.Partition]checkpoint.Committed {
+	all := map[stream.Partition]checkpoint.Committed{}
+	for _, id := range ids {
+		c, ok := b.commits[id]
+		if !ok {
+			c.Offset = -1
+		}
+		c.Topic = b.mark
+		all[id] = c
+	}
+	return all
+}
+
+// process is the client of one worker, which owns all partitions.
+type process struct {
+	*broker
+	*deployment
+	origin       checkpoint.Origin
+	worker       *engine.Worker
+	layout       *planner.Layout
+	described    bool // the layout has the fields of the schema
+	owned        []stream.Partition
+	events       []engine.Event
+	next         map[stream.Partition]int64
+	reading      map[stream.Partition]bool
+	active       bool // the last step has read or written something
+	hasCommitted bool
+}
+
+var errKilled = errors.New("killed")
+
+func (b *broker) newProcess(d *deployment, origin checkpoint.Origin) *process {
+	p := &process{broker: b, deployment: d, origin: origin, layout: d.plan.NewLayout(0), next: map[stream.Partition]int64{}, reading: map[stream.Partition]bool{}}
+	p.worker = engine.NewWorker(d.plan, p, false)
+	return p
+}
+
+// check asks what a start asks before it joins the group. It loads no state.
+func (p *process) check() error {
+	ids, origin := p.partitions(p.topics()...), p.origin
+	origin.State = new(p.Extent())
+	if err := p.plan.CheckTakeover(ids, p.committed(ids), origin, p.source); err != nil {
+		return err
+	}
+	ids = slices.DeleteFunc(ids, func(id stream.Partition) bool { _, ok := p.commits[id]; return !ok })
+	_, err := p.plan.Locate(ids, p.committed(ids), origin, p.source)
+	return err
+}
+
+// assign gives the worker the partitions that it does not have yet, and returns their positions.
+func (p *process) assign() ([]checkpoint.Position, error) {
+	all, counts := p.partitions(p.topics()...), map[string]int32{}
+	for _, id := range all {
+		counts[id.Topic]++
+	}
+	added := slices.DeleteFunc(slices.Clone(all), func(id stream.Partition) bool { return slices.Contains(p.owned, id) })
+	positions, err := p.plan.Locate(added, p.committed(all), p.origin, p.broker)
+	if err != nil {
+		return nil, err
+	}
+	for i := range positions {
+		p.next[positions[i].Partition] = positions[i].First()
+		for _, pos := range positions[i].Sizes() {
+			if err := p.restore(pos); err != nil {
+				return nil, err
+			}
+		}
+	}
+	p.owned, p.events = all, append(p.events, engine.Synced{Owned: all, Counts: counts}, engine.Assigned{Positions: positions})
+	return positions, nil
+}
+
+// restore tells the layout of the fields that stored state has.
+func (p *process) restore(pos *checkpoint.Position) error {
+	if err := p.layout.Remember(pos.Carry.Table.Fields(0)); err != nil {
+		return err
+	}
+	if pos.Fields = slices.Clip(p.layout.Fields); pos.Snapshot == nil {
+		return nil
+	}
+	_, err := p.layout.Restore(pos.Snapshot.Layout)
+	pos.Snapshot.Fields = slices.Clip(p.layout.Fields)
+	return err
+}
+
+func (p *process) Poll(r engine.Request) (engine.Fetch, error) {
+	if p.faulty && p.oneIn(20) {
+		return engine.Fetch{}, errKilled
+	}
+	f := engine.Fetch{Now: p.now, Events: p.events, Saves: true, Ends: map[stream.Partition]stream.End{}}
+	for _, u := range r.Save {
+		pointer, links := u.Links(p.layout.Stored(), p.Extent(), p.now)
+		p.Append(links...)
+		f.Saved = append(f.Saved, engine.Saved{Upload: u, Pointer: pointer})
+	}
+	for _, id := range r.Resume {
+		p.reading[id] = true
+	}
+	for _, id := range r.Pause {
+		p.reading[id] = false
+	}
+	for _, id := range r.Ends {
+		f.Ends[id] = p.end(id)
+	}
+	err := p.fetch(&f)
+	f.State, p.events, p.active = p.Extent(), nil, len(f.Batches)+len(f.Saved)+len(f.Events) > 0
+	return f, err
+}
+
+func (p *process) fetch(f *engine.Fetch) error {
+	for _, id := range p.owned {
+		from, to := p.next[id], p.end(id).High
+		if !p.reading[id] || from >= to {
+			continue
+		}
+		if from < p.logs[id].start {
+			return fmt.Errorf("%v is read from offset %d, and begins at %d", id, from, p.logs[id].start)
+		}
+		if p.faulty {
+			to -= p.Int64N(to - from)
+		}
+		if err := p.describe(); err != nil {
+			return err
+		}
+		f.Batches, p.next[id] = append(f.Batches, p.batch(id, from, to)), to
+	}
+	return nil
+}
+
+// describe adds the fields that have operations to the layout, as the first record's schema does.
+func (p *process) describe() (err error) {
+	if p.described {
+		return nil
+	}
+	p.described = true
+	for _, o := range p.outputs {
+		if o.ofField {
+			err = errors.Join(err, p.layout.Add(stream.Field{Path: o.field, Name: o.field}))
+		}
+	}
+	return err
+}
+
+// batch decodes the records in [from, to).
+func (p *process) batch(id stream.Partition, from, to int64) stream.Batch {
+	l, records := p.layout, p.logs[id].records[from:to]
+	b := stream.Batch{
+		Partition: id, Next: to, End: p.end(id), Fields: slices.Clip(l.Fields), Numbers: make([][]float64, l.Numbers), Texts: make([][][]byte, l.Texts),
+		Offsets: make([]int64, len(records)), Times: make([]int64, len(records)), Schemas: make([]int32, len(records)), Record: func(int) any { return nil },
+	}
+	for i, r := range records {
+		b.Offsets[i], b.Times[i] = from+int64(i), r.at
+	}
+	for _, c := range l.Columns {
+		if c.Form == stream.Key {
+			for _, r := range records {
+				b.Texts[c.Slot] = append(b.Texts[c.Slot], stream.AppendKeyNumber(nil, r.field(c.Path)))
+			}
+			continue
+		}
+		if b.Numbers[c.Slot] = make([]float64, len(records)); c.Form != stream.Rest && c.Form != stream.Float {
+			for i, r := range records {
+				b.Numbers[c.Slot][i] = r.field(c.Path)
+			}
+		}
+	}
+	return b
+}
+
+func (p *process) Commit(c *engine.Commit) (bool, error) {
+	p.Append(c.State...)
+	switch p.active = true; {
+	case p.faulty && p.oneIn(6):
+		p.count("an aborted commit")
+		return false, nil
+	case p.faulty && p.oneIn(12):
+		return false, errKilled
+	}
+	for _, o := range c.Offsets {
+		p.commits[o.Partition] = checkpoint.Committed{Offset: o.At, Metadata: o.Metadata}
+	}
+	p.hasCommitted = true
+	if err := p.judge.take(p.deployment, p.layout.Fields, c.Results); err != nil {
+		return false, err
+	}
+	if p.faulty && p.oneIn(12) {
+		return false, errKilled
+	}
+	return true, nil
+}

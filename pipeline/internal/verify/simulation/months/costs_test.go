@@ -1,0 +1,85 @@
+package months
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file checks that a change costs only what it changes.
+
+// causes are what has happened since a worker last had the time to save and commit everything.
+type causes uint8
+
+const (
+	otherLimits causes = 1 << iota
+	otherFields
+	otherRows
+	otherFrame
+	mishap // records, offsets or state are gone
+)
+
+func (v version) causes(next version) (c causes) {
+	for cause, differs := range map[causes]bool{
+		otherLimits: v.maxGap != next.maxGap || v.maxGroups != next.maxGroups || v.maxFuture != next.maxFuture,
+		otherFields: v.fields != next.fields,
+		otherRows:   v.without != next.without,
+		otherFrame:  v.byMeter != next.byMeter || v.zone != next.zone,
+	} {
+		if differs {
+			c |= cause
+		}
+	}
+	return c
+}
+
+// mayStop reports whether a start may be refused.
+func (c causes) mayStop() bool { return c&^otherLimits != 0 }
+
+// justify returns an error if a position names a cost that has no cause, or that the operator has not agreed to.
+func (o *operator) justify(size int, pos *checkpoint.Position) error {
+	fate, has := checkpoint.Continued, func(c causes) bool { return o.causes&c != 0 }
+	if pos.Takeover != nil {
+		fate = pos.Takeover.Fate
+		o.count(sinks[size] + [...]string{checkpoint.Continued: " continued", checkpoint.Recomputed: " computed again", checkpoint.OldLimits: " with old limits", checkpoint.Mixed: " mixed"}[fate])
+	}
+	skips := skipped(pos) != stream.None
+	if skips {
+		o.count(sinks[size] + " skipped")
+	}
+	switch _, open := o.wanted.window(size, o.now+hour); {
+	case skips && (!o.causes.mayStop() || !o.flags.maySkip()):
+		return fmt.Errorf("windows to %s are skipped", moment(skipped(pos)))
+	case skipped(pos) > open:
+		return fmt.Errorf("windows to %s are skipped, which have not begun", moment(skipped(pos)))
+	case fate == checkpoint.Mixed && (!has(otherFields|otherRows) || !o.flags.keep):
+		return errors.New("open windows are mixed")
+	case fate == checkpoint.OldLimits && !has(otherLimits):
+		return errors.New("open windows have old limits")
+	case pos.Takeover != nil && pos.Takeover.Lacking != stream.None && !o.causes.mayStop():
+		return errors.New("open windows may lack records")
+	case pos.Carry.Baselines != "" && !skips && !has(otherFrame|mishap) && (!has(otherRows) || o.flags.keep) && !(o.causes.mayStop() && o.flags.maySkip()):
+		return errors.New("series begin with baselines, because " + pos.Carry.Baselines)
+	}
+	return o.justifyLacks(size, pos.Lacks)
+}
+
+// justifyLacks returns an error if a result lacks a value although each version has computed it.
+func (o *operator) justifyLacks(size int, lacks checkpoint.Lacks) error {
+	if lacks.Results == nil {
+		return nil
+	}
+	start, _ := o.wanted.window(size, lacks.Through-1)
+	for _, out := range o.wanted.outputs {
+		lacking := func(d *deployment) bool {
+			return !slices.ContainsFunc(d.outputs, func(own output) bool { return own.meaning == out.meaning && own.ofField == out.ofField })
+		}
+		if slices.Contains(lacks.Results, out.name) && !slices.ContainsFunc(o.judge.since(min(start, o.settled)), lacking) {
+			return fmt.Errorf("%s (%v) has no value to %s", out.name, out.meaning, moment(lacks.Through))
+		}
+	}
+	return nil
+}

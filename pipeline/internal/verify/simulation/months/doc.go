@@ -1,0 +1,15 @@
+// Package months simulates an operator who runs daily and monthly totals on a source with a short retention. It
+// has only tests.
+//
+// One seed is two or three months in virtual time. Meters write records (source_test.go), which the real Locate
+// and the real engine read from a model broker, with kills and aborted commits (broker_test.go). The operator
+// changes the spec (version_test.go), has mishaps, and follows the advice of each Stop (operator_test.go).
+//
+// The judge (judge_test.go, expect_test.go) shares no logic with the engine. It has the records, the results,
+// and what the starts have named. A window has to be there once, and equal its records under the version that
+// wrote it, unless a start has said otherwise beforehand. So that naming everything does not pass, a start may
+// name only what the operator's deeds can have cost (costs_test.go).
+//
+// AGGRUN_SEEDS is the number of schedules, and AGGRUN_FIRST_SEED the first of them. AGGRUN_SEED plays one, and
+// prints all that happens.
+package months

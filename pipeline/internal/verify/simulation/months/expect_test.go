@@ -1,0 +1,171 @@
+package months
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file computes a window from its records. What was named beforehand does not excuse any value: it only makes
+// some records doubtful, and the value has to lie between that without them and that with them.
+
+// share is whether a record, or the growth of a counter, is in a value.
+type share int
+
+const (
+	out share = iota
+	doubtful
+	in
+)
+
+// bounds are the values that are right. Usually there is one.
+type bounds struct{ least, most float64 }
+
+func (b bounds) has(v float64) bool { return b.least <= v && v <= b.most }
+
+func (b bounds) String() string {
+	if b.least == b.most {
+		return fmt.Sprint(b.least)
+	}
+	return fmt.Sprint(b.least, " to ", b.most)
+}
+
+func (b *bounds) add(function string, v float64, s share) {
+	with := func(have float64) float64 {
+		if function == "max" {
+			return max(have, v)
+		}
+		return have + v
+	}
+	if s >= doubtful {
+		b.most = with(b.most)
+	}
+	if s == in {
+		b.least = with(b.least)
+	}
+}
+
+// expectation is what a window has to hold.
+type expectation struct {
+	*judge
+	written
+	named
+	versions []*deployment // that have run since it began
+	groups   [2 * meters]struct {
+		count  bounds
+		values [8]bounds // by output
+	}
+}
+
+func (j *judge) expect(size int, w written) *expectation {
+	e := &expectation{judge: j, written: w, named: j.named[size], versions: j.since(w.start)}
+	e.plain = true
+	present := map[stream.Partition][]int{}
+	for _, r := range j.between(w.start, w.end) {
+		s := min(e.ofTopic(r), e.ofWhere(r))
+		if s != out {
+			s = min(s, e.ofLimit(r, present))
+		}
+		if e.plain = e.plain && s != doubtful && (r.owed == 0 || r.owed == r.at); s != out {
+			e.add(r, s)
+		}
+	}
+	return e
+}
+
+func (e *expectation) add(r *record, s share) {
+	group := &e.groups[r.meter%2]
+	if e.by.byMeter {
+		group = &e.groups[r.meter]
+	}
+	group.count.add("sum", 1, s)
+	for i, o := range e.by.outputs {
+		v, s := r.field(o.field)*float64(o.factor), s
+		switch {
+		case o.function == "increase":
+			v, s = e.growth(r, o, s)
+			e.plain = e.plain && (s != doubtful || o.field != "c")
+		case o.function == "sum" && o.field == "w" || o.ofField:
+			if e.end <= e.mixed && e.any(func(d *deployment) bool { return d.fields != e.by.fields }) {
+				s = doubtful // an aggregate may continue the sum of a field that was taken in mid-window
+			}
+		}
+		group.values[i].add(o.function, v, s)
+	}
+}
+
+func (e *expectation) any(is func(*deployment) bool) bool { return slices.ContainsFunc(e.versions, is) }
+
+// ofTopic goes by when the spec had the record's topic, and by what was said about retention.
+func (e *expectation) ofTopic(r *record) share {
+	switch {
+	case r.owed == 0:
+		return out
+	case e.end <= e.partial, r.partition.Topic == secondTopic && e.end <= e.left:
+		return doubtful
+	}
+	return in
+}
+
+func (v version) passes(r *record) bool { return r.kind == 0 || r.kind != v.without }
+
+func (e *expectation) ofWhere(r *record) share {
+	switch passes := e.by.passes(r); {
+	case e.end <= e.mixed && e.any(func(d *deployment) bool { return d.passes(r) != passes }):
+		return doubtful
+	case passes:
+		return in
+	}
+	return out
+}
+
+// ofLimit goes by max_groups. present has the meters that each partition has had in the window.
+func (e *expectation) ofLimit(r *record, present map[stream.Partition][]int) share {
+	switch have := present[r.partition]; {
+	case r.meter >= meters && e.end <= max(e.oldLimits, e.mixed, e.partial) && e.any(func(d *deployment) bool { return d.maxGroups == meters }):
+		return doubtful
+	case slices.Contains(have, r.meter):
+	case len(have) >= e.by.maxGroups && r.meter >= meters:
+		e.count("a record that max_groups refuses")
+		e.plain = false
+		return out
+	default:
+		present[r.partition] = append(have, r.meter)
+	}
+	return in
+}
+
+// growth returns by how much a counter has grown since the reading before a record, and whether that counts.
+func (e *expectation) growth(r *record, o output, s share) (float64, share) {
+	before := r.previous
+	if math.IsNaN(r.reading) || before == nil {
+		return 0, out
+	}
+	versions := e.since(before.at)
+	some := func(is func(*deployment) bool) bool { return slices.ContainsFunc(versions, is) }
+	first := before.at < e.start
+	if r.partition.Topic == secondTopic && (first || s == doubtful || before.owed == 0) && some(func(d *deployment) bool { return !d.second }) {
+		return math.Inf(1), doubtful // any earlier reading may be the last one that was read
+	}
+	grown, gap := r.field(o.field), r.at-before.at
+	if r.reading >= before.reading {
+		grown -= before.field(o.field)
+	}
+	counts, oldLimits := gap <= e.by.maxGap, e.end <= max(e.oldLimits, e.mixed)
+	differs := func(d *deployment) bool { return gap <= d.maxGap != counts }
+	switch {
+	case s == doubtful:
+		return math.Inf(1), doubtful
+	case oldLimits && e.any(differs):
+		return grown, doubtful
+	case first && counts && some(differs):
+		return grown, doubtful // a series that was forgotten stays so
+	case !counts:
+		return 0, out
+	case first && (before.at < max(e.baselines, e.skipped, e.partial) || some(func(d *deployment) bool { return !d.computes(o.meaning) })):
+		return grown, doubtful // a counter that is added begins with a baseline, too
+	}
+	return grown, in
+}
