@@ -131,7 +131,8 @@ func (o *planOptions) report(ctx context.Context, s streams) (*preview.Report, e
 	cfg.KeepOpen = o.keepOpen
 	base := o.loadBase()
 	report, err := kafka.Preview(ctx, cfg, plans, base.plans, preview.Options{
-		Offline: o.offline, Schemas: o.schemas, Based: base.spec != nil, Invalid: base.invalid, Group: o.group.over(cmp.Or(base.spec, loaded)), Registries: cfg.Registries,
+		Offline: o.offline, Schemas: o.schemas, KeepOpen: o.keepOpen,
+		Based: base.spec != nil, Invalid: base.invalid, Group: o.group.over(cmp.Or(base.spec, loaded)), Registries: cfg.Registries,
 	})
 	if err != nil {
 		return nil, err

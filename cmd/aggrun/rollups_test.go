@@ -211,5 +211,5 @@ func TestRollupBeginsItsSeriesAnew(t *testing.T) {
 	m.write(0, 70)
 	m.must("run", "--until-end", "-f", m.pipeline("p", "window: 30m, sink: MY-out, rollups: 1h"))
 	o := m.must("run", "--until-end", "-f", m.pipeline("p", "window: 30m, sink: MY-out, rollups: 1h, series: id"))
-	m.says(o.stderr, "shard="+m.Prefix+"out because=", "shard="+m.Prefix+"out-1h because=")
+	m.says(o.stderr, "series start over with the 30m window from ", "series start over with the 1h window from ")
 }

@@ -9,9 +9,10 @@ type Options struct {
 	Offline bool   // do not connect
 	Schemas string // with Offline: the folder with a file for each source topic; "": none
 	// Based says that the base is known. Invalid has the ids of its pipelines that cannot be compiled.
-	Based   bool
-	Invalid []string
-	Group   string // the prefix of the base's consumer groups
+	Based    bool
+	Invalid  []string
+	KeepOpen bool   // the deploy has --keep-open-windows
+	Group    string // the prefix of the base's consumer groups
 
 	Registries map[string]string // their URLs by name, as far as they are known
 }

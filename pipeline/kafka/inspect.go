@@ -15,6 +15,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/statetopic"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -115,7 +116,8 @@ func (in *Inspector) check(ctx context.Context, plan *planner.Plan, from *snapsh
 		return preflight.Report{Refusal: err, Findings: []finding.Finding{finding.New(finding.RegistryMissing, "%v", err).At(plan.Spec, "")}}, nil
 	}
 	known := in.cfg.known(plan)
-	known.Sample = from.sample
+	stored := &statetopic.Topic{Config: statetopic.Config{Name: planner.StateTopic(known.Group), Cluster: in.Cluster(), Clock: cluster.NewClock()}}
+	known.Sample, known.State = from.sample, stored.Loader(ctx)
 	return preflight.Check(ctx, plan, from, schemas, known)
 }
 

@@ -3,4 +3,5 @@
 //
 // preflight has the checks of every start. review adds those of aggrun plan: what a change does, and how
 // recent records would fare. survey proposes a spec for aggrun init, and schemafiles reads a folder of schemas.
+// cost words what a start does to open windows, for both aggrun plan and the log.
 package checks

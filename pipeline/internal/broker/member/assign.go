@@ -10,7 +10,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -49,7 +49,8 @@ func (m *Membership) takeUp(ctx context.Context, offsets map[string]map[int32]kg
 		return offsets, nil
 	}
 	m.consumer.Load().PauseFetchPartitions(asked) // m.tx may not be set yet
-	positions, counts, err := m.locate(ctx, cluster.Sorted(asked))
+	start, counts, err := m.locate(ctx, cluster.Sorted(asked))
+	positions := start.Positions
 	if err == nil {
 		err = m.readSpans(ctx, positions)
 	}
@@ -72,6 +73,7 @@ func (m *Membership) takeUp(ctx context.Context, offsets map[string]map[int32]kg
 		m.Log.Warn("no snapshot has most records of the open windows: no result is written until they are read again", "records", again)
 	}
 	m.tellPositions(positions)
+	m.tellCosts(start)
 	m.Log.Info("took up partitions", "partitions", len(positions), "records_to_read_again", again)
 	m.queue.add(engine.Assigned{Positions: positions, Counts: counts})
 	return offsets, nil
@@ -79,37 +81,41 @@ func (m *Membership) takeUp(ctx context.Context, offsets map[string]map[int32]kg
 
 // locate finds the positions from which to read partitions. It needs the group's
 // commits of these partitions and of the rest of their shards.
-func (m *Membership) locate(ctx context.Context, asked []stream.Partition) ([]checkpoint.Position, map[string]int32, error) {
+func (m *Membership) locate(ctx context.Context, asked []stream.Partition) (start cost.Start, _ map[string]int32, _ error) {
 	if m.Backfill != nil {
 		m.keepTopicIDs(m.fetched)
-		return m.Backfill.Positions(asked), nil, nil
+		return cost.Start{Positions: m.Backfill.Positions(asked)}, nil, nil
 	}
 	ids, err := m.siblings(ctx, asked)
 	if err != nil {
-		return nil, nil, err
+		return start, nil, err
 	}
 	committed, err := m.Cluster.StableCommits(ctx, m.Group, ids)
 	if err != nil {
-		return nil, nil, err
+		return start, nil, err
 	}
 	_ = committed.Add(m.fetched) // kgo has dealt with its errors
 	m.keepTopicIDs(m.fetched)
 	origin, err := m.originFor(ctx, committed)
 	if err != nil {
-		return nil, nil, err
+		return start, nil, err
 	}
 	positions, err := m.Plan.Locate(asked, committed, m.withRetention(origin), m.logs(ctx))
 	if err = cmp.Or(err, ctx.Err()); err != nil { // a snapshot may be left out because the look-up was cut short
-		return nil, nil, err
+		return start, nil, err
 	}
 	if len(positions) != len(asked) {
-		return nil, nil, fmt.Errorf("located %d of %d partitions", len(positions), len(asked))
+		return start, nil, fmt.Errorf("located %d of %d partitions", len(positions), len(asked))
 	}
 	if err := cmp.Or(m.recall(positions), m.restoreLayouts(positions)); err != nil {
-		return nil, nil, err
+		return start, nil, err
 	}
-	counts, err := m.Kept(ctx)
-	return positions, counts, err
+	all, err := m.Cluster.Commits(ctx, m.Group)
+	if err != nil {
+		return start, nil, err
+	}
+	counts, err := m.keptOf(ctx, all)
+	return cost.Start{Positions: positions, Commits: all, Reads: func(topic string) bool { return counts[topic] > 0 }}, counts, err
 }
 
 // Kept returns how many partitions of each topic have commits of the group, whether
@@ -121,6 +127,10 @@ func (p *Pipeline) Kept(ctx context.Context) (map[string]int32, error) {
 	if err != nil {
 		return nil, err
 	}
+	return p.keptOf(ctx, commits)
+}
+
+func (p *Pipeline) keptOf(ctx context.Context, commits cluster.Commits) (map[string]int32, error) {
 	counts := p.Plan.Counts(commits, p.Writers)
 	unmet := slices.DeleteFunc(slices.Sorted(maps.Keys(counts)), p.Topics.Has)
 	missing, errs := p.Cluster.Missing(ctx, unmet)

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -100,7 +101,11 @@ func (m *Membership) restoreLayouts(positions []checkpoint.Position) error {
 	}
 	for _, pos := range all {
 		if pos.NoSnapshot != "" && pos.Incomplete == stream.None {
-			m.Log.Warn("a snapshot "+pos.NoSnapshot+": the records of the open windows are read again", "topic", pos.Topic, "partition", pos.ID)
+			level := slog.LevelWarn
+			if pos.Takeover != nil { // that is to be expected, and tellCosts names the windows
+				level = slog.LevelInfo
+			}
+			m.Log.Log(m.ctx, level, "a snapshot "+pos.NoSnapshot+": the records of the open windows are read again", "topic", pos.Topic, "partition", pos.ID)
 		}
 		if from := pos.Snapshot; from != nil {
 			var err error

@@ -1,9 +1,13 @@
 package member
 
 import (
+	"context"
+	"log/slog"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -48,7 +52,7 @@ func (p *Pipeline) tellTakeover(plan *planner.Plan, positions []checkpoint.Posit
 		switch {
 		case p.Expired[plan.Sink(pos.Topic)]: // it was logged
 		case len(t.Changed) > 0:
-			p.Log.Info("taking over from another version of this pipeline: windows that end later are this one's", "shard", shard,
+			p.Log.Info("taking over from another version of this pipeline: this one writes the windows that end after closed_through", "shard", shard,
 				"differs_in", t.Changed, "closed_through", cluster.Moment(t.Closed))
 		default:
 			p.Log.Info("beginning after the last result in the sink", "sink", shard, "closed_through", cluster.Moment(t.Closed))
@@ -64,7 +68,7 @@ func (p *Pipeline) tellTakeover(plan *planner.Plan, positions []checkpoint.Posit
 	}
 }
 
-// warnOfGaps logs records that are not read, and windows that are skipped because of that.
+// warnOfGaps logs records that are not read.
 func (p *Pipeline) warnOfGaps(plan *planner.Plan, positions []checkpoint.Position) {
 	incomplete, anew := map[string]int64{}, map[string]bool{}
 	for _, pos := range positions {
@@ -80,17 +84,24 @@ func (p *Pipeline) warnOfGaps(plan *planner.Plan, positions []checkpoint.Positio
 			anew[pos.Topic] = true
 			p.Log.Warn("a topic was deleted and made anew: it is read from its first record on; records of the old topic that were in open windows are lost", "topic", pos.Topic)
 		}
-		if pos.Incomplete != stream.None {
+		if pos.Incomplete != stream.None && plan.Spec.Window.Kind() == spec.KindSessions {
 			shard := plan.Shard(pos.Partition)
 			incomplete[shard] = max(incomplete[shard], pos.Incomplete)
 		}
 	}
 	for shard, end := range incomplete {
-		if plan.Spec.Window.Kind() == spec.KindSessions {
-			p.Log.Warn("earlier records are not read: a session that was going on is written from its first record that is read", "shard", shard, "not_read_through", cluster.Moment(end))
-			continue
+		p.Log.Warn("earlier records are not read: a session that was going on is written from its first record that is read", "shard", shard, "not_read_through", cluster.Moment(end))
+	}
+}
+
+// tellCosts logs what becomes of the open windows.
+func (p *Pipeline) tellCosts(start cost.Start) {
+	for _, c := range cost.Of(p.Plan, start) {
+		level, attrs := slog.LevelInfo, []any{"sinks", words.Few(c.Sinks)}
+		if c.Code != "" {
+			level, attrs = slog.LevelWarn, append(attrs, "code", string(c.Code))
 		}
-		p.Log.Warn("records are missing before the offsets at which reading continues: windows that would lack them are skipped", "shard", shard, "skipped_through", cluster.Moment(end))
+		p.Log.Log(context.Background(), level, c.Text, attrs...)
 	}
 }
 

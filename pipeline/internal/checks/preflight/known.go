@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -27,6 +28,7 @@ type Known struct {
 	// Sample is about how many of the last records of each topic the report is to have. If it is not
 	// 0, the report also has what a worker finds out only after it has joined its group.
 	Sample int64
+	State  state.Loader // with Sample: reads the state topic if the spec has changed; may be nil
 
 	Memory     *Memory                   // of earlier checks; nil: there were none
 	Running    *Running                  // nil: the pipeline starts

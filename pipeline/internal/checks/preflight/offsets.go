@@ -33,7 +33,7 @@ func (c *check) checkShards(ctx context.Context, all Topics) error {
 	}
 	l := c.cluster.Logs(ctx, cluster.NewClock())
 	if err := c.plan.CheckTakeover(all.partitions(), c.commitsOf(all), c.report.Origin, l); err != nil {
-		return c.refuse(finding.TakeoverRefused, "", err)
+		return c.refuse(finding.TakeoverRefused, "", c.withStakes(err, all, l))
 	}
 	if c.checkPositions(all, l) != nil {
 		c.checkEachSink(all, l)

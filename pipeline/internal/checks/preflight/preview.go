@@ -5,6 +5,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -25,8 +26,9 @@ func (c *check) preview(ctx context.Context) error {
 	}
 	usable = usable.Usable()
 	logs := c.cluster.Logs(ctx, cluster.NewClock()).Decoding(c.schemas.Trial)
-	positions, err := c.plan.Locate(usable.partitions(), c.commitsOf(usable), c.report.Origin, logs)
+	positions, unloaded, err := c.locate(usable, logs)
 	c.report.Positions = positions
+	c.findCosts(cost.Start{Positions: positions, Commits: c.report.Commits, Reads: c.report.Topics.Has, Unloaded: unloaded})
 	for _, pos := range positions {
 		for _, size := range pos.Sizes() {
 			findGaps(c, *size)
@@ -50,11 +52,7 @@ func findGaps(c *check, pos checkpoint.Position) {
 	if pos.Anew {
 		gap("a topic was deleted and recreated: it is read from its first record on; records of the old topic that were in open windows are lost")
 	}
-	switch {
-	case pos.Incomplete == stream.None || !pos.Committed && pos.Takeover == nil:
-	case c.plan.Spec.Window.Kind() == spec.KindSessions:
+	if pos.Incomplete != stream.None && (pos.Committed || pos.Takeover != nil) && c.plan.Spec.Window.Kind() == spec.KindSessions {
 		gap("records are missing before the offsets at which reading continues: a session that was going on is written from its first record that is read")
-	default:
-		gap("records are missing before the offsets at which reading continues: windows that would lack them are skipped")
 	}
 }

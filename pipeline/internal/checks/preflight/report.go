@@ -8,6 +8,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -34,6 +35,7 @@ type Report struct {
 
 	// Positions are where each partition would be read from. They are found only for Known.Sample.
 	Positions []checkpoint.Position
+	Harmless  []cost.Cost // what else than Findings is to be said of their open windows
 
 	// The effects, in this order. There are none if the pipeline is refused.
 	Create      []string    // sinks, with the settings in the spec

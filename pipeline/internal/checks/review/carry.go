@@ -11,13 +11,9 @@ import (
 
 // This file finds what a deploy does to counters, held values and empty windows.
 
-// checkCarry reports a change after which series begin anew, and held values that no result would have.
+// checkCarry reports a change of max_gap, and held values that no result would have.
 func (c *change) checkCarry() {
 	next := planner.Open(c.next.Plan)
-	if old := c.oldCarryMark(); old != 0 && next.Carries && old != next.CarryMark {
-		c.report(finding.New(finding.SeriesReset, "%s cannot continue from the last samples of its series. The next sample of each is a baseline: "+
-			"the growth before it is in no window, no value is held until then, and no group is known", c.name()), "window")
-	}
 	if b := c.base; b != nil && planner.Open(b.Plan).Carries && next.Carries && !c.has(finding.ValuesChanged) && planner.Open(b.Plan).MaxGap != next.MaxGap {
 		c.report(finding.New(finding.ValuesChanged, "max_gap changes, and so do the results of series that pause"), "max_gap")
 	}
@@ -25,17 +21,6 @@ func (c *change) checkCarry() {
 		c.state = append(c.state, finding.New(finding.HeldValuesLost, "a group has no result in a window without its records, so the sum of integral lacks such windows. "+
 			"If a series can be silent for a whole window, add empty: true to window").At(next.Spec, "window"))
 	}
-}
-
-// oldCarryMark returns the mark of the version that runs, or else that of the base. It is 0 if that has no carry.
-func (c *change) oldCarryMark() checkpoint.CarryMark {
-	switch {
-	case c.next.deployed != nil:
-		return c.next.deployed.carryMark()
-	case c.base != nil:
-		return planner.Open(c.base.Plan).CarryMark
-	}
-	return 0
 }
 
 func (d *deployed) carryMark() checkpoint.CarryMark {

@@ -58,9 +58,10 @@ func (c *change) compare() {
 		c.checkDeployedRollups(d)
 	}
 	c.entry.Action = c.action()
+	harmless := c.checkOpenWindows()
 	c.checkState()
 	c.checkCarry()
-	c.describe()
+	c.describe(harmless)
 }
 
 func (c *change) compareWithBase() {

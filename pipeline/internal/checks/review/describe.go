@@ -9,19 +9,23 @@ import (
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // This file says in words what a deploy does to a pipeline.
 
-func (c *change) describe() {
+func (c *change) describe(harmless []cost.Cost) {
 	switch c.entry.Action {
 	case preview.Add:
 		c.entry.Summary = "new; " + c.startText()
 		c.describeNew()
 	case preview.Change:
 		c.entry.Summary = c.changeText()
+		for _, k := range harmless {
+			c.detail("open windows", "%s", k.Text)
+		}
 	}
 	if len(c.next.creates) > 0 && c.entry.Action != preview.Keep {
 		c.detail("creates", "%s", list(c.next.creates))

@@ -82,6 +82,7 @@ func (w *online) check(ctx context.Context, versions []*version) (map[*version]p
 	byVersion := map[*version]preflight.Report{}
 	for i, v := range versions {
 		byVersion[v], v.findings, v.positions = reports[i], reports[i].Findings, reports[i].Positions
+		v.costs = reports[i].Harmless
 		for _, a := range reports[i].Topics {
 			v.topics = append(v.topics, w.topicOf(v, a))
 		}

@@ -39,15 +39,18 @@ func (c *change) checkState() {
 // ofTopics are the codes that say more about topics than about what a spec computes of them.
 var ofTopics = []finding.Code{finding.NumbersNotAggregated, finding.DecimalsUnread, finding.SinkTimestamps, finding.SinkShared, finding.SourceMirrored}
 
+// ofOpenWindows are the codes that only a takeover has.
+var ofOpenWindows = []finding.Code{finding.ValuesMissing, finding.WindowsMixed, finding.SeriesReset, finding.StateUnread}
+
 // deployedHas guesses, without a base, whether the deployed version has a finding too.
 func (c *change) deployedHas(f finding.Finding) bool {
 	d := c.next.deployed
 	switch {
-	case f.Code == finding.PatternUnused:
+	case f.Code == finding.PatternUnused, f.Code == finding.WindowsPartial:
 		return d.namesSameTopics(c.next)
 	case c.entry.Action == preview.Keep:
 		return true
-	case len(c.findings) > 0:
+	case len(c.findings) > 0 || slices.Contains(ofOpenWindows, f.Code):
 		return false
 	}
 	harmless := []string{specfields.HashOperations, specfields.HashGrace, specfields.HashErrors, specfields.HashLimits}

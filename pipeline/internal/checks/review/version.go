@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -30,6 +31,7 @@ type version struct {
 	existing  map[string]sinkState  // its sinks that exist
 	deployed  *deployed             // nil: its group has no commits
 	positions []checkpoint.Position // where it would continue
+	costs     []cost.Cost           // what it would do to open windows, beside its findings
 	sample    *rig.Outcome          // nil: no records were tried
 	stopped   error                 // why recent records would stop it
 }

@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -120,8 +121,8 @@ const (
 	Mixed                  // they continue under --keep-open-windows: with the old rule up to the snapshot, and the new one from there
 )
 
-// fateIfContinued is the fate of open windows that continue across the change.
-func (c Difference) fateIfContinued() Fate {
+// FateIfContinued is the fate of open windows that continue across the change.
+func (c Difference) FateIfContinued() Fate {
 	switch c {
 	case SameRows:
 		return Continued
@@ -148,4 +149,10 @@ func (c Difference) waysOn() string {
 type Lacks struct {
 	Results []string // sorted; an operation of all fields is named as min_*
 	Through int64    // the end of the last of these windows, ns
+	Added   bool     // the version that took the snapshot did not have all of these accumulators
+}
+
+// MayAddState reports whether a version that differs in an aspect can have accumulators or series that the other lacks.
+func MayAddState(aspect string) bool {
+	return aspect == specfields.HashOperations || aspect == specfields.HashAggregates || slices.Contains(carriedAspects, aspect)
 }

@@ -14,6 +14,7 @@ const (
 	SectionSessions                // which records were late for sessions
 	SectionCalendar                // where the first undecided window begins
 	SectionIdentity                // which rows are in the state of the partition
+	SectionTopics                  // how many topics share the sink
 	sectionCount
 )
 

@@ -76,6 +76,7 @@ func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
 	}
 	c.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(plan.Windows, closed)
 	c.Sections[checkpoint.SectionIdentity] = plan.Sources[p.Source].IdentitySection
+	c.Sections[checkpoint.SectionTopics] = s.topics
 	c.Sections[checkpoint.SectionSnapshot] = p.snapshot.section(c.Replay)
 	c.Ticks = checkpoint.TicksFrom(p.ticks, c.Replay)
 	c.Unknown, c.Forgotten = p.unresolved.Since(c.Replay)

@@ -19,6 +19,7 @@ type shard struct {
 	partitions []*partition     // those that are here, in Partition order
 	panes      []*windows.Panes // the open panes of these partitions
 	fields     [][]stream.Field // by source: the fields that batches have had so far; in results, the encoder fills in the others of the sink's schema
+	topics     string           // checkpoint.SectionTopics of these partitions
 
 	committedThrough int64 // every window that ends at or before it is decided, and this is committed
 	closedThrough    int64 // windows that end at or before it wait to be written
@@ -88,6 +89,7 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	s.discardUncommitted()
 	i, _ := s.search(p.ID)
 	s.partitions, s.panes = slices.Insert(s.partitions, i, p), slices.Insert(s.panes, i, &p.Panes)
+	s.countTopics()
 	s.kind.restore(p, pos)
 	s.allResumed = false
 	s.unblock()
@@ -102,8 +104,23 @@ func (s *shard) drop(id stream.Partition) {
 	}
 	s.kind.drop(s.partitions[i])
 	s.partitions, s.panes = slices.Delete(s.partitions, i, i+1), slices.Delete(s.panes, i, i+1)
+	s.countTopics()
 	s.unblock()
 	s.discardUncommitted()
+}
+
+// countTopics follows a change of the partitions.
+func (s *shard) countTopics() {
+	if !s.plan.Snapshots.Enabled {
+		return
+	}
+	n := 0
+	for i, p := range s.partitions {
+		if i == 0 || p.ID.Topic != s.partitions[i-1].ID.Topic {
+			n++
+		}
+	}
+	s.topics = checkpoint.TopicsSection(s.sink, n)
 }
 
 // discardUncommitted takes back closed-through. It was computed with a partition that

@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/shape"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 )
 
 // This file finds the results that have no value in a window, since one of its panes was begun by a version of
@@ -76,8 +77,39 @@ func (b *Blanks) names(source int, fields []stream.Field) (names []string) {
 }
 
 // lacksOf returns the results that lack a value in the windows of a snapshot's open panes.
-func (p Opened) lacksOf(topic string, link []byte, starts []int64) (lacks checkpoint.Lacks, err error) {
+func (p Opened) lacksOf(topic string, link []byte, starts []int64) (checkpoint.Lacks, error) {
 	source, _ := p.SourceOf(topic)
+	return p.lacksIn(source, link, starts)
+}
+
+// ChangeFrom compares a source with that of another version, which has the fields of a layout. It returns how their
+// rows differ, and the results that would have no value in a window which that version has begun.
+func (p Opened) ChangeFrom(source int, old *Layout) (checkpoint.Difference, []string) {
+	link := shape.Description{Shape: Open(old.plan).Shape(old.index)}.AppendTo(old.Stored())
+	lacks, _ := p.lacksIn(source, link, []int64{0}) // fields whose names clash are refused at the start
+	return p.Sources[source].identity.DifferenceFrom(old.source.identity), lacks.Results
+}
+
+// Baselines returns the results that follow series, and whose arguments have no samples in a carry.
+func (p Opened) Baselines(t *carry.Table) (names []string) {
+	hasFields := false
+	for source := range p.Sources {
+		hasFields = hasFields || len(t.Fields(source)) > 0
+	}
+	for _, fn := range p.Operations {
+		if fn.Kind.Carried() && !hasFields {
+			names = append(names, fn.Name+"_*")
+		}
+	}
+	for i, a := range p.Spec.Aggregates {
+		if slices.ContainsFunc(p.Aggregates[i].calls, func(c int) bool { return p.Calls[c].OfTotal != nil && !t.Has(p.ColumnOf(c).Name) }) {
+			names = append(names, a.Name)
+		}
+	}
+	return names
+}
+
+func (p Opened) lacksIn(source int, link []byte, starts []int64) (lacks checkpoint.Lacks, err error) {
 	layout := p.NewLayout(source)
 	if _, err := layout.Restore(link); err != nil {
 		return lacks, err
@@ -93,5 +125,6 @@ func (p Opened) lacksOf(topic string, link []byte, starts []int64) (lacks checkp
 			lacks = checkpoint.Lacks{Results: sortedSet(append(lacks.Results, names...)), Through: p.LastEnd(start)}
 		}
 	}
+	lacks.Added = lacks.Results != nil && len(t.Inherits(stream.None).Lacks) > 0 // no pane has inherited anything there
 	return lacks, nil
 }

@@ -100,6 +100,12 @@ func (t *Table) Number(c Column) int {
 	return n
 }
 
+// Has reports whether the table has a column.
+func (t *Table) Has(name Name) bool {
+	_, ok := t.numbers[name]
+	return ok
+}
+
 // Fields returns the fields of a source that have columns. Their slots and inputs are not valid.
 func (t *Table) Fields(source int) (fields []stream.Field) {
 	for _, c := range t.columns {

@@ -1,0 +1,237 @@
+// Package cost says what a start does to the open windows of a pipeline, with their dates. Package checkpoint has
+// decided that; this one only words it, once for the log of a worker and for aggrun plan.
+//
+//	positions of Locate, the group's commits -> Of -> a Cost for each window size and each thing that happens
+//	the plans before and after a change -> OfChange -> the same, as far as it can be told without a cluster
+package cost
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// Cost is one thing that happens to some windows of one size.
+type Cost struct {
+	Code     finding.Code // "" if their results do not suffer
+	Severity finding.Severity
+	Size     *planner.Plan
+	Text     string   // a sentence without its full stop
+	Sinks    []string // that get these windows, sorted
+}
+
+// Finding returns the finding of a cost that has a code.
+func (c Cost) Finding(of *planner.Plan) finding.Finding {
+	f := finding.New(c.Code, "%s: %s", list(c.Sinks), c.Text).At(of.Spec, "window")
+	f.Severity = c.Severity
+	return f
+}
+
+// Start is where a pipeline continues.
+type Start struct {
+	Positions []checkpoint.Position
+	Commits   map[stream.Partition]checkpoint.Committed // all of the group
+	Reads     func(topic string) bool                   // whether a topic with commits exists, and is still a source
+	Unloaded  bool                                      // the state topic could not be read, so positions do not say what it lacks
+}
+
+// Of returns the costs of a start, by window size.
+func Of(plan *planner.Plan, start Start) (all []Cost) {
+	for i, p := range plan.Sizes() {
+		z := sizeAt(p, i, start.Positions)
+		all = slices.Concat(all, z.fates(), z.skipped(), z.lacks(), z.series(), z.leavers(planner.Open(plan).Commits(i, start.Commits), start.Reads))
+		if start.Unloaded {
+			all = append(all, z.unknown()...)
+		}
+	}
+	return all
+}
+
+// Skipped names the windows of all sizes that some positions skip. It is "" if there are none.
+func Skipped(plan *planner.Plan, positions []checkpoint.Position) string {
+	var all []string
+	for i, p := range plan.Sizes() {
+		z := sizeAt(p, i, positions)
+		if w := z.incomplete(); w.exist() {
+			all = append(all, z.name(w))
+		}
+	}
+	return strings.Join(all, " and ")
+}
+
+// size is one window size with its positions.
+type size struct {
+	planner.Opened
+	positions []*checkpoint.Position
+	closed    map[string]int64 // by shard: the windows that end by then are written or skipped
+}
+
+func sizeAt(p *planner.Plan, index int, positions []checkpoint.Position) size {
+	z := size{Opened: planner.Open(p), closed: map[string]int64{}}
+	for i := range positions {
+		pos := positions[i].Sizes()[index]
+		z.positions = append(z.positions, pos)
+		if at, ok := z.closed[p.Shard(pos.Partition)]; !ok || pos.Checkpoint.Closed > at {
+			z.closed[p.Shard(pos.Partition)] = pos.Checkpoint.Closed
+		}
+	}
+	return z
+}
+
+func (z size) closedOf(pos *checkpoint.Position) int64 { return z.closed[z.Shard(pos.Partition)] }
+
+func (z size) cost(code finding.Code, w windows, format string, args ...any) Cost {
+	c := Cost{Code: code, Size: z.Plan, Text: fmt.Sprintf(format, args...), Sinks: sorted(w.sinks)}
+	if code != "" {
+		c.Severity = code.Severity()
+	}
+	return c
+}
+
+func note(c Cost) Cost {
+	c.Severity = finding.Note
+	return c
+}
+
+// changes reports whether a position continues the work of another version.
+func changes(pos *checkpoint.Position) bool {
+	return pos.Takeover != nil && len(pos.Takeover.Changed) > 0
+}
+
+// byWeight has the fates. If the partitions of a shard differ, its windows are said to have the last one.
+var byWeight = []checkpoint.Fate{checkpoint.Recomputed, checkpoint.Continued, checkpoint.OldLimits, checkpoint.Mixed}
+
+// fates says what becomes of the open windows that are not skipped.
+func (z size) fates() (all []Cost) {
+	if z.Spec.Window.Kind() != spec.KindClock {
+		return nil
+	}
+	weights, upgrade := map[string]int{}, true
+	for _, pos := range z.positions {
+		if shard := z.Shard(pos.Partition); changes(pos) && pos.Takeover.OpenThrough != stream.None {
+			weights[shard] = max(weights[shard], slices.Index(byWeight, fateOf(pos)))
+			upgrade = upgrade && pos.Takeover.Changed[0] == checkpoint.OtherRelease
+		}
+	}
+	open := make([]windows, len(byWeight))
+	for _, pos := range z.positions {
+		if changes(pos) {
+			open[weights[z.Shard(pos.Partition)]].add(z.Sink(pos.Topic), z.closedOf(pos), pos.Takeover.OpenThrough)
+		}
+	}
+	for i, w := range open {
+		if w.exist() {
+			code, text := fateText(byWeight[i], z.isOne(w))
+			if upgrade && code == finding.WindowsOldLimits {
+				text = verb(z.isOne(w), "continues", "continue") + ": the records so far stay as the earlier release counted them"
+			}
+			all = append(all, z.cost(code, w, "%s %s", z.name(w), text))
+		}
+	}
+	return all
+}
+
+func fateOf(pos *checkpoint.Position) checkpoint.Fate {
+	if pos.Takeover.Fate == checkpoint.Continued && pos.Snapshot == nil {
+		return checkpoint.Recomputed // as after any restart
+	}
+	return pos.Takeover.Fate
+}
+
+// fateText returns what follows the name of some windows, or of one.
+func fateText(fate checkpoint.Fate, one bool) (finding.Code, string) {
+	continues, is := verb(one, "continues", "continue"), verb(one, "is", "are")
+	switch fate {
+	case checkpoint.Recomputed:
+		return "", is + " computed again from the source"
+	case checkpoint.OldLimits:
+		return finding.WindowsOldLimits, continues + ": what the old limits have refused so far stays left out, and the new ones apply from now on"
+	case checkpoint.Mixed:
+		return finding.WindowsMixed, is + " mixed: the records so far stay as the old spec counted them, and later ones follow the new spec"
+	}
+	return "", continues
+}
+
+// incomplete returns the windows that are skipped.
+func (z size) incomplete() (w windows) {
+	for _, pos := range z.positions {
+		written := int64(stream.None)
+		if pos.Takeover != nil {
+			written = pos.Takeover.Closed
+		} else if k, err := checkpoint.DecodeCheckpoint(pos.Metadata, pos.Offset); err == nil {
+			written = k.Closed
+		}
+		w.add(z.Sink(pos.Topic), written, pos.Incomplete)
+	}
+	return w
+}
+
+func (z size) skipped() []Cost {
+	w := z.incomplete()
+	if !w.exist() || z.Spec.Window.Kind() == spec.KindSessions {
+		return nil
+	}
+	c := z.cost(finding.RecordsMissing, w, "records are missing before the offsets at which reading continues, so %s %s skipped, and never written",
+		z.name(w), verb(z.isOne(w), "is", "are"))
+	if !slices.ContainsFunc(z.positions, func(pos *checkpoint.Position) bool {
+		return pos.Incomplete != stream.None && (pos.Committed || pos.Takeover != nil)
+	}) {
+		c = note(c) // a first start always begins somewhere in a log
+	}
+	return []Cost{c}
+}
+
+// lacks names the results that have no value in the open windows.
+func (z size) lacks() []Cost {
+	var w windows
+	var results []string
+	added := false
+	for _, pos := range z.positions {
+		if pos.Lacks.Results != nil && pos.Lacks.Through > z.closedOf(pos) {
+			w.add(z.Sink(pos.Topic), z.closedOf(pos), pos.Lacks.Through)
+			results, added = append(results, pos.Lacks.Results...), added || pos.Lacks.Added
+		}
+	}
+	if results = sorted(results); len(results) == 0 {
+		return nil
+	}
+	c := z.cost(finding.ValuesMissing, w, "%s %s no value in %s, whose earlier records are not read again. The first window with a value is %s",
+		list(results), verb(len(results) == 1, "has", "have"), z.name(w), z.dates(z.after(w.through)))
+	if !added {
+		c = note(c) // an earlier change has brought that
+	}
+	return []Cost{c}
+}
+
+// unknown stands in for lacks and series if the state could not be loaded.
+func (z size) unknown() []Cost {
+	var w windows
+	for _, pos := range z.positions {
+		if changes(pos) && slices.ContainsFunc(pos.Takeover.Changed, checkpoint.MayAddState) && (pos.Snapshot != nil || z.Carries) {
+			w.add(z.Sink(pos.Topic), z.closedOf(pos), pos.Takeover.OpenThrough)
+		}
+	}
+	if !w.exist() {
+		return nil
+	}
+	return []Cost{z.cost(finding.StateUnread, w, "results that this version adds may have no value in %s, and counters may start over. "+
+		"To find out, give --base, or let plan read the state topic, as aggrun acls --for plan prints", z.name(w))}
+}
+
+func verb(one bool, singular, plural string) string {
+	if one {
+		return singular
+	}
+	return plural
+}
+
+func list(names []string) string { return words.List(names, 8) }
+
+func sorted(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }

@@ -1,0 +1,77 @@
+package review
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+)
+
+// This file finds what a deploy does to open windows and series. Online, the checks of startup have found that. Offline,
+// and if the state topic cannot be read, it follows from the two specs.
+
+// checkOpenWindows returns the costs that are no findings.
+func (c *change) checkOpenWindows() (harmless []cost.Cost) {
+	costs, unread := c.next.costs, c.next.has(finding.StateUnread)
+	if c.base == nil || c.same || c.base.id() != c.next.id() {
+		return costs
+	}
+	if unread && c.next.deployed != nil && c.next.deployed.isOf(c.base) {
+		c.next.findings = slices.DeleteFunc(c.next.findings, func(f finding.Finding) bool { return f.Code == finding.StateUnread })
+	}
+	for _, size := range c.stateChanges() {
+		var found []cost.Cost
+		switch {
+		case c.Offline:
+			found = slices.Concat(cost.OfChange(size), cost.OfSeries(size))
+		case unread:
+			lacking := slices.DeleteFunc(cost.OfChange(size), func(k cost.Cost) bool { return k.Code != finding.ValuesMissing })
+			found = slices.Concat(lacking, cost.OfSeries(size))
+		}
+		for _, k := range found {
+			if k.Code == "" {
+				costs = append(costs, k)
+			} else {
+				c.findings = append(c.findings, k.Finding(c.next.Plan))
+			}
+		}
+	}
+	return costs
+}
+
+// stateChanges compares each window size with the one of the base that it continues.
+func (c *change) stateChanges() (all []cost.Change) {
+	for i, next := range c.next.sizes() {
+		old := c.base.size(next.Spec.Window.Size)
+		if old == nil && i == 0 {
+			old = c.base
+		}
+		if old != nil {
+			all = append(all, c.stateChange(old, next))
+		}
+	}
+	return slices.DeleteFunc(all, func(size cost.Change) bool {
+		return len(size.Sinks) == 0 || size.Old.Fingerprint == size.Next.Fingerprint && len(size.Left) == 0
+	})
+}
+
+func (c *change) stateChange(old, next *version) cost.Change {
+	size := cost.Change{Old: old.Plan, Next: next.Plan, KeepOpen: c.KeepOpen}
+	var kept []*topic
+	for _, t := range realOnes(old.topics) {
+		source, ok := next.sourceOf(t)
+		if !ok {
+			continue
+		}
+		stored := old.NewLayout(t.source)
+		_ = old.addFields(stored, t, next) // startup reports fields that cannot be used
+		difference, lacks := planner.Open(next.Plan).ChangeFrom(source, stored)
+		size.Difference, size.Lacks, kept = max(size.Difference, difference), append(size.Lacks, lacks...), append(kept, t)
+	}
+	dropped, _ := onlyIn(c.base, c.next)
+	shared := old.sinksOf(kept)
+	size.Left = namesOf(slices.DeleteFunc(dropped, func(t *topic) bool { return !slices.Contains(shared, old.sinkOf(t)) }))
+	size.Sinks, size.Lacks = next.sinksOf(kept), sorted(size.Lacks)
+	return size
+}
