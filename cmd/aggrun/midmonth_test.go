@@ -9,7 +9,10 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // midMonth is a change of a pipeline on 15 April, when its source has lost the first days of that month.
@@ -58,21 +61,14 @@ func (c midMonth) pipeline(changed bool) string {
 
 func TestChangesInMidMonth(t *testing.T) {
 	t.Parallel()
-	twoDays := fmt.Sprint(2 * oneDay.Milliseconds())
-	s := stageIn(t, folderWithSources(t, map[string]string{"a": twoDays, "b": twoDays, "c1": twoDays}))
+	s := aprilStage(t)
 	m := meters{stage: s}
 	old, next := "pipelines:\n", "pipelines:\n"
 	for _, c := range midMonthChanges {
 		old, next = old+c.pipeline(false), next+c.pipeline(true)
 	}
 	base, path := s.spec(old), s.spec(next)
-	s.writeApril(0, 30, "a", "b", "c1")
-	s.must("run", "-f", base, "--until-end")
-	var first kadm.Offsets
-	first.AddOffset("a", 0, 24, -1)
-	if _, err := s.admin.DeleteRecords(s.context(), first); err != nil {
-		t.Fatal(err)
-	}
+	s.runUntilMidApril(base)
 	if _, err := s.admin.DeleteTopic(s.context(), "c1"); err != nil {
 		t.Fatal(err)
 	}
@@ -88,11 +84,17 @@ func TestChangesInMidMonth(t *testing.T) {
 	m.says(alone["where"].text, "use --keep-open-windows once", "Skipping loses "+april)
 	m.says(alone["added"].codes+alone["leaves"].codes, "values-missing", "windows-partial")
 
-	s.writeApril(30, 60, "a")
 	m.says(s.run("run", "-f", path, "--until-end", "--only", "groups", "--keep-open-windows").stderr, "Skipping loses "+april)
-	log := s.must("run", "-f", path, "--until-end", "--only", "groups", "--close-open", "--accept-offsets").stderr
+	log := s.must("run", "-f", path, "--until-end", "--only", "groups", "--accept-offsets").stderr
 	m.says(log, april+" is skipped, and never written", "series start over with the 1d window from 2024-04-15")
 	log += s.must("run", "-f", path, "--until-end", "--keep-open-windows").stderr
+	for name, deployed := range s.planned("-f", path) {
+		if deployed.codes != "" {
+			t.Errorf("%s: after the deploy, plan finds %s\n%s", name, deployed.codes, deployed.text)
+		}
+	}
+
+	s.writeApril(30, 60, "a")
 	if again := s.must("run", "-f", path, "--until-end", "--close-open").stderr; strings.Contains(again, "is mixed") || strings.Contains(again, "was deleted") {
 		t.Errorf("the next start has news:\n%s", again)
 	}
@@ -102,6 +104,50 @@ func TestChangesInMidMonth(t *testing.T) {
 		if got := s.valuesIn(c.name + "-1mo"); got != c.month {
 			t.Errorf("%s: April is %q, want %q", c.name, got, c.month)
 		}
+	}
+}
+
+// Read on the state topic is a permission that plan has not always needed.
+func TestPlanWithoutTheStateTopic(t *testing.T) {
+	t.Parallel()
+	s := aprilStage(t)
+	const spec = "pipelines: {p: {source: {topics: a, format: json}, window: 1mo, sink: {config: {retention.ms: -1}}, aggregates: {%s}}}"
+	base := s.spec(fmt.Sprintf(spec, "total: sum(v)"))
+	s.runUntilMidApril(base)
+	s.Embedded.Fake().Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: "aggrun-state.group.p", Err: kerr.TopicAuthorizationFailed, Count: -1})
+	added := s.spec(fmt.Sprintf(spec, "total: sum(v), most: max(v)"))
+	s.checkPlan("added", "state-unread", "-f", added)
+	s.checkPlan("added", "values-missing", "-f", added, "--base", base)
+	s.checkPlan("respelled", "", "-f", s.spec(fmt.Sprintf(spec, "total: sum( v )")), "--base", base)
+}
+
+func TestReloadDoesNotMixWindows(t *testing.T) {
+	t.Parallel()
+	s := aprilStage(t)
+	const spec = "pipelines: {p: {source: {topics: a, format: json, where: %s}, window: 1mo, idle: off, sink: {config: {retention.ms: -1}}, operations: [sum]}}"
+	s.runUntilMidApril(s.spec(fmt.Sprintf(spec, "n != 1")))
+	w := s.startReloading(fmt.Sprintf(spec, "n != 2"), "--keep-open-windows")
+	defer w.end()
+	w.await("takeover", func() bool { return strings.Contains(w.stderr.String(), april+" is mixed") })
+	w.reload(fmt.Sprintf(spec, "n != 3"), "use --keep-open-windows once")
+}
+
+// aprilStage has the topics a, b and c1, which keep their records for two days.
+func aprilStage(t *testing.T) *stage {
+	t.Helper()
+	twoDays := fmt.Sprint(2 * oneDay.Milliseconds())
+	return stageIn(t, folderWithSources(t, map[string]string{"a": twoDays, "b": twoDays, "c1": twoDays}))
+}
+
+// runUntilMidApril runs a spec over 15 days, and removes the first 12 from topic a.
+func (s *stage) runUntilMidApril(path string) {
+	s.t.Helper()
+	s.writeApril(0, 30, "a", "b", "c1")
+	s.must("run", "-f", path, "--until-end")
+	var first kadm.Offsets
+	first.AddOffset("a", 0, 24, -1)
+	if _, err := s.admin.DeleteRecords(s.context(), first); err != nil {
+		s.t.Fatal(err)
 	}
 }
 

@@ -16,11 +16,11 @@ type reloading struct {
 	hangups chan os.Signal
 }
 
-func (s *stage) startReloading(text string) reloading {
+func (s *stage) startReloading(text string, flags ...string) reloading {
 	s.hangups = make(chan os.Signal, 1)
 	path := s.spec(text)
 	defer func() { s.hangups = nil }()
-	return reloading{s.start("run", "-f", path), s, path, s.hangups}
+	return reloading{s.start(append([]string{"run", "-f", path}, flags...)...), s, path, s.hangups}
 }
 
 // reload replaces the spec, and waits until the log has one more line with want.

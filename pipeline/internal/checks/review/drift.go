@@ -173,7 +173,7 @@ func (c *change) checkLastValues(d *deployed, sinks []string) {
 		}
 	}
 	for _, aspect := range d.differsBeyondAdditions(c.next.Spec, without(names, nil)) {
-		if paths[aspect] != "" {
+		if paths[aspect] != "" && slices.Contains(d.differsIn(c.next), aspect) { // the last results may be older than the deployed version
 			c.report(finding.New(finding.ValuesChanged, "%s differs from the deployed version, and so may the values in %s. --base shows how", aspect, list(sinks)), paths[aspect])
 		}
 	}
