@@ -66,9 +66,7 @@ func (a addition) tries(o Origin) []int64 {
 	closed, written := int64(stream.None), int64(stream.None)
 	for id, k := range a.first {
 		closed = max(closed, k.Closed)
-		if end, ok := o.Written[a.Sink(id.Topic)]; ok {
-			written = max(end, a.Pane(end+int64(1e6)-1)) // it is rounded down to a millisecond
-		}
+		written = max(written, a.written(o, id.Topic))
 	}
 	if closed != stream.None {
 		closed = a.Pane(closed)
@@ -97,9 +95,7 @@ func (a addition) begin(tries []int64, o Origin, log Log, into map[stream.Partit
 		if a.Fingerprint.effect(k.Fingerprint) >= specfields.Records { // other records may count than those that it has seen
 			k.Largest = max(k.Largest, o.latestClock(a.bounds[id]))
 		}
-		if k.Largest != stream.None {
-			closed = max(closed, a.LastEnd(a.Pane(k.Largest)))
-		}
+		closed = max(closed, a.lastEndOf(k.Largest))
 	}
 	a.commit(closed, nil, into)
 	return nil

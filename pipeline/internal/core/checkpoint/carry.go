@@ -171,6 +171,8 @@ func (p Rules) carryOf(last *Checkpoint, change Difference, pos *Position, keep 
 	if last == nil {
 		if pos.Takeover != nil {
 			c.Baselines = noCommits
+		} else if pos.cut {
+			c.Baselines = skipped
 		}
 		return c
 	}

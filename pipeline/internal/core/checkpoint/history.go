@@ -20,8 +20,8 @@ func (p Rules) History(ids []stream.Partition, from int64, live map[stream.Parti
 	if h.First, err = p.earliest(ids, from, bounds, log); err != nil {
 		return h, err
 	}
-	h.Lacking = stream.None
-	for _, id := range ids {
+	gaps := make([]gap, len(ids))
+	for i, id := range ids {
 		k, known := live[id]
 		known = known && p.Fingerprint.effect(k.Fingerprint) < specfields.Times
 		b := bounds[id]
@@ -32,14 +32,13 @@ func (p Rules) History(ids []stream.Partition, from int64, live map[stream.Parti
 		default:
 			h.First[id] = b.Start
 		}
-		if known && k.Largest != stream.None && b.Start > 0 && b.Start >= b.End.High { // no record is left to tell
-			h.Lacking = max(h.Lacking, p.LastEnd(p.Pane(k.Largest)))
+		if gaps[i] = (gap{Partition: id, before: h.First[id]}); known {
+			gaps[i].commit = &reading{k, k.Replay} // it has read at least so far
 		}
 	}
 	if p.sampled, err = p.sample(nil, map[string][]stream.Partition{"": ids}, bounds, Origin{}, log); err != nil {
 		return h, err
 	}
-	trimmed, err := p.trimmed(ids, h.First, bounds, Origin{}, log)
-	h.Lacking = max(h.Lacking, trimmed)
+	h.Lacking, err = p.lacking(gaps, bounds, Origin{}, log)
 	return h, err
 }

@@ -16,8 +16,8 @@ type kind interface {
 	// firstNeeded is the time from which on a start at t reads.
 	firstNeeded(t int64) int64
 	// start completes the positions of a new shard, which starts at t, or elsewhere if that is None.
-	// trimmed returns the end of the last window that may lack records which retention has removed.
-	start(positions []Position, t int64, trimmed func() (int64, error)) error
+	// trimmed is the end of the last window that may lack records which retention has removed.
+	start(positions []Position, t, trimmed int64)
 	// catchUp completes positions without a commit that begin early enough for all windows after a committed-through time.
 	catchUp(positions []Position, closed int64)
 	// lookBack prepares a checkpoint for a replay that another version of the spec begins earlier.
@@ -52,7 +52,7 @@ func (spanKind) continues() bool { return false }
 
 func (clockKind) firstNeeded(t int64) int64 { return t }
 
-func (clockKind) start([]Position, int64, func() (int64, error)) error { return nil }
+func (clockKind) start([]Position, int64, int64) {}
 
 func (clockKind) catchUp([]Position, int64) {}
 

@@ -27,12 +27,14 @@ type Position struct {
 	Unread     int64          // records before Offset that are not read: a partition that joins has too many of them
 	cut        bool           // records before Checkpoint.Replay that open windows need are not read
 	Incomplete int64          // windows that end at or before it are skipped, since retention or another program's offset leaves records of them unread; None if there is none
+	Partial    int64          // it joins a shard whose windows up to this end lack its removed records, and are written; 0 if there is none
 	Snapshot   *Snapshot      // of the records before Checkpoint.Replay; nil: open windows need none of them
 	NoSnapshot string         // why the commit's snapshot is not used; "" if it is, or if there is none
 	Retention  int64          // as in the Origin
 	Lacks      Lacks          // of its snapshot; found only if the log can load that
 	change     Difference     // from the version that made the commit
 	replay     int64          // what Checkpoint.Replay would be without the snapshot
+	read       *reading       // its commit as it was found; nil if there is none of aggrun
 
 	Rollups []Position // of the further window sizes, at the same Offset (rollups.go)
 	Added   bool       // it is of a rollup that the commit does not have
@@ -51,12 +53,6 @@ type Committed struct {
 func (c Committed) ofEarlierTopic() bool {
 	k, err := DecodeCheckpoint(c.Metadata, c.Offset)
 	return err == nil && k.Topic != 0 && c.Topic != 0 && k.Topic != c.Topic
-}
-
-// foreign reports whether another program made the commit.
-func (c Committed) foreign() bool {
-	_, err := DecodeCheckpoint(c.Metadata, c.Offset)
-	return err != nil
 }
 
 // Bounds are the ends of a partition's log.
@@ -85,6 +81,8 @@ type Origin struct {
 	Present       map[stream.Partition]bool // nil: the group has commits, so a partition without one is new
 	AcceptOffsets bool                      // accept commits that aggrun did not make
 	KeepOpen      bool                      // --keep-open-windows
+	StartGiven    bool                      // --start or --resume-from-sink: the operator knows that the group has no offsets
+	Recreated     map[string]int64          // the topics that are known to have replaced others of their names, and by when, ns
 	Written       map[string]int64          // the end of the last window in each sink, ns: a shard without commits takes it for its committed-through time
 	Stops         map[stream.Partition]int64
 	UntilEnd      bool
@@ -103,6 +101,8 @@ type Rules struct {
 	MaxFuture int64 // ns
 	MaxReplay int64 // records
 	Kind      spec.WindowKind
+
+	ByPartition bool // each partition is a shard
 
 	Shard func(stream.Partition) string // the shard of a partition, which moves between workers as a whole
 	Sink  func(topic string) string     // where the results of a source topic go
@@ -124,6 +124,9 @@ type Rules struct {
 // Locate gives the positions of the asked partitions, from what the group has committed for all
 // partitions of their shards. The error is a Stop if an operator has to act.
 func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log) ([]Position, error) {
+	if err := CheckOffsetsLost(origin, !p.ByPartition); err != nil && !anyCommit(committed) {
+		return nil, err
+	}
 	closed, err := p.closedThrough(committed, origin.AcceptOffsets)
 	if err != nil {
 		return nil, err
@@ -153,6 +156,9 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 	}
 	for _, shard := range slices.Sorted(maps.Keys(fresh)) {
 		ps, err := p.uncommitted(shard, fresh[shard], closed, bounds, origin, log)
+		if err == nil {
+			err = p.checkReplaced(ps, committed, bounds, origin, log)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -169,7 +175,7 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 		pos.Checkpoint.Topic = cmp.Or(c.Topic, pos.Checkpoint.Topic)
 		if pos.Anew = !pos.Committed && c.Offset >= 0 && c.Topic != 0; pos.Anew {
 			k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // it was read to find that out
-			pos.Checkpoint.Skipped = k.Skipped
+			pos.Checkpoint.Skipped = max(pos.Checkpoint.Skipped, k.Skipped)
 		}
 	}
 	return positions, p.locateCarry(positions, committed, origin, log)

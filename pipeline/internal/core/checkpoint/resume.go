@@ -64,7 +64,8 @@ func (p Rules) checkpoint(id stream.Partition, c Committed, accept bool) (Checkp
 	if err != nil {
 		if !accept {
 			return k, stream.Stopf("topic %s, partition %d: the group's offset %d was not committed by aggrun (metadata %.40q); "+
-				"use --accept-offsets to continue from it with the next whole window, or another --group", id.Topic, id.ID, c.Offset, c.Metadata)
+				"use --accept-offsets to continue from it with the next whole window, or another --group; "+
+				"windows that the sink has are not written again: aggrun backfill --overwrite computes them again", id.Topic, id.ID, c.Offset, c.Metadata)
 		}
 		return Checkpoint{Fingerprint: p.Fingerprint, Replay: c.Offset, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}, nil
 	}
@@ -97,7 +98,11 @@ func (p Rules) resume(id stream.Partition, c Committed, b Bounds, o Origin) (Pos
 	if snapshot != nil {
 		pos.Lacks = snapshot.lacks
 	}
-	pos.cut = c.foreign() || k.Replay < b.Start
+	if !Foreign(c) {
+		pos.read = &reading{k, c.Offset}
+		pos.read.Replay = replay
+	}
+	pos.cut = pos.read == nil || k.Replay < b.Start
 	pos.Checkpoint.Replay = max(k.Replay, b.Start)
 	return pos, nil
 }

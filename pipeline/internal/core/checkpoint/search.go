@@ -4,7 +4,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file asks the log where records of a time begin, and what retention has removed.
+// This file asks the log where records of a time begin.
 
 // timed reports whether a field holds the event time of a partition's records.
 func (p Rules) timed(id stream.Partition) bool { return p.Timed(id.Topic) }
@@ -46,32 +46,6 @@ func (p Rules) from(ids []stream.Partition, t int64, bounds map[stream.Partition
 		}
 	}
 	return at, nil
-}
-
-// trimmed is the end of the last window that may lack records which retention has removed, or
-// None if nothing was removed. The clock bounds it: an oldest record with a time ahead of the
-// clock must not cause windows up to there to be skipped.
-func (p Rules) trimmed(ids []stream.Partition, at map[stream.Partition]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) (int64, error) {
-	var cut []stream.Partition
-	for _, id := range ids {
-		if b := bounds[id]; b.Start > 0 && at[id] == b.Start {
-			cut = append(cut, id)
-		}
-	}
-	if len(cut) == 0 {
-		return stream.None, nil
-	}
-	first, err := log.AtTime(cut, 0)
-	if err != nil {
-		return stream.None, err
-	}
-	end := int64(stream.None)
-	for id, f := range first {
-		if t := p.removedThrough(id, f.Time, o.latestClock(bounds[id])); t != stream.None {
-			end = max(end, p.LastEnd(p.Pane(t)))
-		}
-	}
-	return end, nil
 }
 
 // earliest gives an offset before which no record has an event time at or after t. If a field holds

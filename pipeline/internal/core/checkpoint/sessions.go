@@ -83,19 +83,15 @@ func (k sessionKind) firstNeeded(t int64) int64 { return max(k.Undecided(t), 0) 
 
 // start marks positions that begin after records. Other windows that lack records are skipped, but nothing
 // shows whether a session had any.
-func (k sessionKind) start(positions []Position, t int64, trimmed func() (int64, error)) error {
-	lacking := positions[0].Checkpoint.Skipped
+func (k sessionKind) start(positions []Position, t, trimmed int64) {
 	if t != stream.None {
-		k.catchUp(positions, t)
-		var err error
-		if lacking, err = trimmed(); err != nil || lacking <= k.firstNeeded(t) {
-			return err
+		if k.catchUp(positions, t); trimmed <= k.firstNeeded(t) {
+			return
 		}
 	}
 	for i := range positions {
-		positions[i].Incomplete = lacking
+		positions[i].Incomplete = trimmed
 	}
-	return nil
 }
 
 func (k sessionKind) catchUp(positions []Position, closed int64) {

@@ -227,13 +227,8 @@ func (p Rules) retention(o Origin, topic string) int64 {
 	return o.Retention(topic)
 }
 
-// skipLacking handles a changed spec whose open windows begin before the records that are left. If snapshots
-// stand in for retention, most of such a window may be gone, so it is not written with what is left.
-func skipLacking(pos *Position, lacking int64, change Difference, accept bool) error {
-	if !accept {
-		return stream.Stopf("topic %s: this version of the pipeline differs in %s, and retention has removed records that its open windows need; %s",
-			pos.Topic, strings.Join(pos.Takeover.Changed, ", "), change.waysOn())
-	}
-	pos.Incomplete, pos.Checkpoint.Closed, pos.Checkpoint.Skipped = lacking, lacking, lacking
-	return nil
+// lostByChange is the Stop for a changed spec whose open windows begin before the records that are left.
+func lostByChange(pos *Position, change Difference) error {
+	return stream.Stopf("topic %s: this version of the pipeline differs in %s, and retention has removed records that its open windows need; %s",
+		pos.Topic, strings.Join(pos.Takeover.Changed, ", "), change.waysOn())
 }

@@ -94,11 +94,12 @@ func (p Rules) readFrom(positions []*Position, t int64, o Origin, log Log) error
 		return err
 	}
 	p.includeLeads(positions, at, t, otherTimes, bounds)
-	lacking, err := p.trimmed(ids, at, bounds, o, log)
+	lacking, err := p.lacking(gapsOf(positions, at), bounds, o, log)
 	for _, pos := range positions {
 		pos.Checkpoint.from(min(at[pos.Partition], pos.Checkpoint.Replay), bounds[pos.Partition].End.Asked)
-		if pos.Takeover != nil && lacking > t {
-			pos.Takeover.Lacking = lacking
+		if state := pos.Checkpoint.Spans(); pos.Takeover != nil && lacking > max(t, state.Whole) {
+			state.Whole, pos.Incomplete = lacking, lacking
+			pos.Checkpoint.Sections[SectionSpans] = state.Encode()
 		}
 	}
 	return err

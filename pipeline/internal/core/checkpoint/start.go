@@ -15,20 +15,39 @@ import (
 func (p Rules) uncommitted(shard string, ids []stream.Partition, closed map[string]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
 	c, joins := closed[shard]
 	if joins {
-		return p.join(ids, c, bounds, log)
+		return p.join(ids, c, bounds, o, log)
 	}
-	if end, written := o.Written[p.Sink(ids[0].Topic)]; written {
+	if end := p.written(o, ids[0].Topic); end != stream.None {
 		return p.resumeFromSink(ids, end, bounds, o, log)
 	}
 	return p.startNewShard(ids, bounds, o, log)
 }
 
-// join gives the positions of partitions without a commit in a shard that has commits. They begin
-// with their oldest record, so that each record is counted, as late if its windows are written. If
-// a topic with a long history joins, with more than max_replay records of such windows, they begin
-// with the first record that an open window needs. No window is skipped because retention has
-// removed records of these partitions: records of the others have been counted in it already.
-func (p Rules) join(ids []stream.Partition, closed int64, bounds map[stream.Partition]Bounds, log Log) ([]Position, error) {
+// join gives the positions of partitions without a commit in a shard that has commits. No window is skipped
+// because retention has removed records of these partitions: records of the others have been counted in it
+// already. The positions say which windows that is.
+func (p Rules) join(ids []stream.Partition, closed int64, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
+	ps, err := p.joining(ids, closed, bounds, log)
+	if err != nil {
+		return nil, err
+	}
+	at := map[stream.Partition]int64{}
+	for _, pos := range ps {
+		at[pos.Partition] = pos.Offset
+	}
+	lacking, err := p.lacking(p.gapsBefore(ids, at, o), bounds, o, log)
+	for i := range ps {
+		if lacking > closed {
+			ps[i].Partial = lacking
+		}
+	}
+	return ps, err
+}
+
+// joining makes partitions that join begin with their oldest record, so that each record is counted, as late if
+// its windows are written. If a topic with a long history joins, with more than max_replay records of such
+// windows, they begin with the first record that an open window needs.
+func (p Rules) joining(ids []stream.Partition, closed int64, bounds map[stream.Partition]Bounds, log Log) ([]Position, error) {
 	first := oldest(ids, bounds)
 	if closed == stream.None {
 		return p.newPositions(ids, first, closed, stream.None), nil
@@ -70,18 +89,29 @@ func (p Rules) startNewShard(ids []stream.Partition, bounds map[stream.Partition
 	if err != nil {
 		return nil, err
 	}
-	first, cut, err := p.offsetsAtStart(since, spec.Start{Kind: spec.StartEarliest}, bounds, o, log)
+	maps.Copy(at, oldest(since, bounds))
+	gaps, latest := p.gapsBefore(ids, at, o), o.Start.Kind == spec.StartLatest && len(present) > 0
+	for i := range gaps {
+		gaps[i].passed = latest
+	}
+	cut, err := p.lacking(gaps, bounds, o, log)
 	if err != nil {
 		return nil, err
 	}
-	maps.Copy(at, first)
+	unasked := cut > skipped && !latest
 	skipped = max(skipped, cut)
 	ps := p.newPositions(ids, at, skipped, skipped)
+	for i := range ps {
+		if unasked {
+			ps[i].Incomplete = cut
+		}
+	}
 	t, ok := startTime(o.Start, o.Now)
 	if !ok || len(present) == 0 {
 		t = stream.None
 	}
-	return ps, p.kind().start(ps, t, func() (int64, error) { return p.trimmed(ids, at, bounds, o, log) })
+	p.kind().start(ps, t, cut)
+	return ps, nil
 }
 
 // startTime is the time at which a start lies, if it has one.
@@ -104,46 +134,17 @@ func (p Rules) newPositions(ids []stream.Partition, at map[stream.Partition]int6
 	return ps
 }
 
-// offsetsAtStart gives the offsets where partitions begin for a start, and the end of the last
-// window that may lack records because of it.
+// offsetsAtStart gives the offsets where partitions begin for a start. If that is a time, it also gives the end of
+// the last window that starts before it.
 func (p Rules) offsetsAtStart(ids []stream.Partition, start spec.Start, bounds map[stream.Partition]Bounds, o Origin, log Log) (at map[stream.Partition]int64, skipped int64, err error) {
-	at, skipped = map[stream.Partition]int64{}, stream.None
-	if len(ids) == 0 {
-		return at, stream.None, nil
+	if t, ok := startTime(start, o.Now); ok && len(ids) > 0 {
+		at, err = p.from(ids, p.kind().firstNeeded(t), bounds, log)
+		return at, p.Lacking(t), err
 	}
-	switch start.Kind {
-	case spec.StartLatest:
-		return p.latest(ids, bounds, o, log)
-	case spec.StartTime, spec.StartAgo:
-		t, _ := startTime(start, o.Now)
-		if at, err = p.from(ids, p.kind().firstNeeded(t), bounds, log); err != nil {
-			return nil, stream.None, err
-		}
-		skipped = p.Lacking(t)
-	default:
-		at = oldest(ids, bounds)
-	}
-	trimmed, err := p.trimmed(ids, at, bounds, o, log)
-	if err != nil {
-		return nil, stream.None, err
-	}
-	return at, max(skipped, trimmed), nil
-}
-
-// latest begins at the ends of the logs. It skips the windows that can hold a record which is
-// there already. Records ahead of the clock do not count for that: their windows may lack what
-// producers with fast clocks have written, but no other records.
-func (p Rules) latest(ids []stream.Partition, bounds map[stream.Partition]Bounds, o Origin, log Log) (map[stream.Partition]int64, int64, error) {
-	newest, err := log.Newest(ids)
-	if err != nil {
-		return nil, stream.None, err
-	}
-	at, skipped := map[stream.Partition]int64{}, int64(stream.None)
-	for _, id := range ids {
-		at[id] = bounds[id].End.High
-		if t := p.unreadThrough(id, newest[id], o.latestClock(bounds[id])); t != stream.None {
-			skipped = max(skipped, p.LastEnd(p.Pane(t)))
+	if at = oldest(ids, bounds); start.Kind == spec.StartLatest {
+		for _, id := range ids {
+			at[id] = bounds[id].End.High
 		}
 	}
-	return at, skipped, nil
+	return at, stream.None, nil
 }

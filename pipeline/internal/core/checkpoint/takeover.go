@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file continues from what another version of the pipeline has committed, or from what is
@@ -20,7 +21,7 @@ import (
 type Takeover struct {
 	Changed      []string // the aspects in which the version that committed it differs; empty if the shard resumes from its sink
 	Closed       int64    // committed-through: windows that end after it are this version's, ns; None if there is none
-	Lacking      int64    // windows of the shard that end at or before it may lack records that retention removed, ns; None if there is none
+	Lacking      int64    // sessions of the shard that end at or before it may lack records that retention removed, ns; None if there is none
 	Removed      int64    // if the shard resumes from its sink: retention has removed records of windows that end by then; None
 	ByTimestamps bool     // time has changed, and the log is too long to be read again: records that lead their timestamps may be missed
 
@@ -30,12 +31,11 @@ type Takeover struct {
 	OtherSessions bool // sessions were open, which this version may end elsewhere
 }
 
-// resumeFromSink gives the positions of a shard without a commit whose sink has results. end is the end of
-// the last written window, rounded down to a millisecond. One commit writes all results of a window, so
+// resumeFromSink gives the positions of a shard without a commit whose sink has results. closed is the end of
+// the last written window. One commit writes all results of a window, so
 // that window is complete in the sink, and no later window has results. Records of earlier
 // windows are read again, and skipped. So are those of windows that retention has cut.
-func (p Rules) resumeFromSink(ids []stream.Partition, end int64, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
-	closed := max(end, p.Pane(end+int64(1e6)-1))
+func (p Rules) resumeFromSink(ids []stream.Partition, closed int64, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
 	at, err := p.earliest(ids, p.Undecided(closed), bounds, log)
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func (p Rules) resumeFromSink(ids []stream.Partition, end int64, bounds map[stre
 			at[id] = bounds[id].Start
 		}
 	}
-	lacking, err := p.trimmed(ids, at, bounds, o, log)
+	lacking, err := p.lacking(p.gapsBefore(ids, at, o), bounds, o, log)
 	if err != nil {
 		return nil, err
 	}
@@ -166,15 +166,14 @@ func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stre
 		}
 		p.includeLeads(positions, at, p.Undecided(closed), otherTimes, bounds)
 	}
-	lacking, err := p.trimmed(ids, at, bounds, o, log)
+	lacking, err := p.lacking(gapsOf(positions, at), bounds, o, log)
 	if err != nil {
 		return err
 	}
-	change := SameRows
+	change, snapshotsOnly := SameRows, false
 	for _, pos := range positions {
-		if change = max(change, pos.change); pos.Snapshot != nil && pos.replay < bounds[pos.Partition].Start {
-			lacking = max(lacking, pos.Takeover.OpenThrough) // whatever the timestamps say
-		}
+		change = max(change, pos.change)
+		snapshotsOnly = snapshotsOnly || p.retention(o, pos.Topic) > 0 || pos.Snapshot != nil && pos.replay < bounds[pos.Partition].Start
 	}
 	if lacking > closed && change.KeepsWindows(o.KeepOpen) && !slices.ContainsFunc(positions, func(pos *Position) bool { return pos.cut }) {
 		for _, pos := range positions {
@@ -189,12 +188,12 @@ func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stre
 		pos.Checkpoint.from(min(at[pos.Partition], pos.Offset), bounds[pos.Partition].End.Asked)
 		switch {
 		case lacking <= closed:
-		case p.retention(o, pos.Topic) == 0:
+		case snapshotsOnly && !o.AcceptOffsets: // the old version can go on, and this one would lose a long window
+			return lostByChange(pos, change)
+		case p.Kind == spec.KindSessions: // nothing shows which of them had earlier records
 			pos.Takeover.Lacking = lacking
 		default:
-			if err := skipLacking(pos, lacking, change, o.AcceptOffsets); err != nil {
-				return err
-			}
+			pos.skipThrough(lacking)
 		}
 	}
 	return nil

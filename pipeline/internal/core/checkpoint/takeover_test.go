@@ -29,7 +29,7 @@ func TestLocateTakesOver(t *testing.T) {
 		Replay  int64
 		Largest int64 // s
 		Ticks   []checkpoint.Tick
-		Lacking int64 // s; 0: none
+		Lacking int64 // windows are skipped up to it, s; 0: none
 	}{
 		"min_sample_size":            {func(p *spec.Pipeline) { p.MinSample = 7 }, 20, 0, 6, 31, kept, 0},
 		"operations":                 {func(p *spec.Pipeline) { p.Operations = []string{"max"} }, 20, 0, 3, 31, []checkpoint.Tick{{From: 3, Minute: 1}}, 0},
@@ -53,11 +53,11 @@ func TestLocateTakesOver(t *testing.T) {
 				t.Fatal(err)
 			}
 			p, is := ps[0], ps[0].Checkpoint
-			if p.Offset != 7 || is.Fingerprint != plan.Fingerprint || is.Closed != k.Closed || p.Takeover == nil || len(p.Takeover.Changed) != 1 {
+			if p.Offset != 7 || is.Fingerprint != plan.Fingerprint || is.Closed != max(k.Closed, OrNever(c.Lacking)) || p.Takeover == nil || len(p.Takeover.Changed) != 1 {
 				t.Errorf("got %+v, takeover %+v", p, p.Takeover)
 			}
-			if is.Replay != c.Replay || is.Largest != OrNever(c.Largest) || !reflect.DeepEqual(is.Ticks, c.Ticks) || p.Takeover.Lacking != OrNever(c.Lacking) {
-				t.Errorf("reads again from %d with largest %d, ticks %v, lacking to %d", is.Replay, is.Largest, is.Ticks, p.Takeover.Lacking)
+			if is.Replay != c.Replay || is.Largest != OrNever(c.Largest) || !reflect.DeepEqual(is.Ticks, c.Ticks) || p.Incomplete != OrNever(c.Lacking) {
+				t.Errorf("reads again from %d with largest %d, ticks %v, lacking to %d", is.Replay, is.Largest, is.Ticks, p.Incomplete)
 			}
 			refused := checkpoint.Recall(is.Unknown, is.Forgotten)
 			if c.Replay < 6 && !refused.Explains(7, 5) || refused.Explains(7, 6) {

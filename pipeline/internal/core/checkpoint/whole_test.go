@@ -1,0 +1,171 @@
+package checkpoint_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// In these tests windows have a day unless they say otherwise, and it is noon of day 100.
+const (
+	day  = int64(86400) // s
+	noon = 100*day + day/2
+)
+
+// keepingLog has one topic, and knows its retention.
+type keepingLog struct {
+	FakeLog
+	days    int64 // of retention; 0: for ever
+	deleted int64 // the largest timestamp that the broker still knows of an empty log, s
+	mute    bool  // it finds no record by time
+}
+
+func (l keepingLog) Retention(string) int64 { return l.days * day * 1e9 }
+
+func (l keepingLog) Newest(ids []stream.Partition) (map[stream.Partition]int64, error) {
+	newest, err := l.FakeLog.Newest(ids)
+	newest[testkit.P0] = max(newest[testkit.P0], OrNever(l.deleted))
+	return newest, err
+}
+
+func (l keepingLog) AtTime(ids []stream.Partition, t int64) (map[stream.Partition]checkpoint.TimedOffset, error) {
+	if l.mute {
+		t = 1 << 62
+	}
+	return l.FakeLog.AtTime(ids, t)
+}
+
+func logFrom(start int64, times ...int64) FakeLog {
+	return FakeLog{Start: map[stream.Partition]int64{testkit.P0: start}, Times: map[stream.Partition][]int64{testkit.P0: times}}
+}
+
+func beside(l FakeLog, start int64, times ...int64) FakeLog {
+	l.Start[testkit.P1], l.Times[testkit.P1] = start, times
+	return l
+}
+
+func daily(p *spec.Pipeline) { p.Window.Size = 24 * time.Hour }
+
+// outcome says through which day windows are skipped, or why the start is refused.
+func outcome(ps []checkpoint.Position, err error) string {
+	switch {
+	case err != nil:
+		return err.Error()
+	case ps[0].Incomplete == stream.None && ps[0].Checkpoint.Skipped == stream.None:
+		return "whole"
+	case ps[0].Incomplete == stream.None:
+		return fmt.Sprint("begins at ", ps[0].Checkpoint.Closed/1e9/day)
+	case ps[0].Incomplete != ps[0].Checkpoint.Closed || ps[0].Incomplete != ps[0].Checkpoint.Skipped:
+		return "names other windows than it skips"
+	}
+	return fmt.Sprint("skips to ", ps[0].Incomplete/1e9/day)
+}
+
+func TestFirstStartOnTrimmedLogs(t *testing.T) {
+	plan := testkit.Compiled(t, daily)
+	both := []stream.Partition{testkit.P0, testkit.P1}
+	for name, c := range map[string]struct {
+		log   keepingLog
+		start spec.StartKind
+		want  string
+	}{
+		"never written":                   {log: keepingLog{FakeLog: logFrom(0), days: 7}, want: "whole"},
+		"emptied by retention":            {log: keepingLog{FakeLog: logFrom(9), days: 7}, want: "skips to 94"},
+		"emptied by hand":                 {log: keepingLog{FakeLog: logFrom(9)}, want: "skips to 101"},
+		"emptied by hand just now":        {log: keepingLog{FakeLog: logFrom(9), days: 7, deleted: 98 * day}, want: "skips to 99"},
+		"beside one that has records":     {log: keepingLog{FakeLog: beside(logFrom(9), 5, 50*day)}, want: "skips to 51"},
+		"no record is found by its time":  {log: keepingLog{FakeLog: logFrom(9, 99*day), days: 7, mute: true}, want: "skips to 101"},
+		"emptied, from the latest offset": {log: keepingLog{FakeLog: logFrom(9)}, start: spec.StartLatest, want: "begins at 101"},
+	} {
+		o := checkpoint.Origin{Now: noon * 1e9, Start: spec.Start{Kind: c.start}, Present: map[stream.Partition]bool{testkit.P0: true, testkit.P1: true}}
+		if got := outcome(plan.Locate(both, nil, o, c.log)); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+// commitOf returns a commit at offset 20 that has written the days before today.
+func commitOf(t *testing.T, replay, largest int64, topic checkpoint.TopicMark) map[stream.Partition]checkpoint.Committed {
+	k := checkpoint.Checkpoint{
+		Fingerprint: testkit.Compiled(t, daily).Fingerprint, Replay: replay, Largest: OrNever(largest),
+		Closed: 100 * day * 1e9, Skipped: stream.None, Forgotten: stream.None, Topic: 1,
+	}
+	return map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 20, Metadata: k.Encode(20), Topic: topic}}
+}
+
+func TestTakeoverOnTrimmedLogs(t *testing.T) {
+	where := func(p *spec.Pipeline) { p.Sources[0].Where = "a > 1" }
+	longer := func(p *spec.Pipeline) { p.Window.Size *= 8 } // from day 96 to 104
+	halves := func(p *spec.Pipeline) { p.Window.Size /= 2 }
+	today := logFrom(18, noon-2, noon-1)
+	for name, c := range map[string]struct {
+		change          func(*spec.Pipeline)
+		log             keepingLog
+		replay, largest int64
+		want            string
+	}{
+		"quiet for weeks":                       {where, keepingLog{FakeLog: logFrom(20)}, 20, 80 * day, "whole"},
+		"quiet since before the first start":    {where, keepingLog{FakeLog: logFrom(20)}, 20, 0, "whole"},
+		"quiet until today":                     {where, keepingLog{FakeLog: today, days: 7}, 18, noon - 1, "whole"},
+		"filtered records may be deleted":       {where, keepingLog{FakeLog: today}, 18, noon - 1, "skips to 101"},
+		"only written windows are deleted":      {halves, keepingLog{FakeLog: today}, 18, noon - 1, "whole"},
+		"a longer window has deleted records":   {longer, keepingLog{FakeLog: today, days: 90}, 18, noon - 1, "skips to 104"},
+		"a longer window, and nothing is left":  {longer, keepingLog{FakeLog: logFrom(20)}, 20, 97 * day, "skips to 104"},
+		"a longer window after the last record": {longer, keepingLog{FakeLog: logFrom(20)}, 20, 95 * day, "whole"},
+	} {
+		plan := testkit.Compiled(t, func(p *spec.Pipeline) { daily(p); c.change(p) })
+		if got := outcome(plan.Locate([]stream.Partition{testkit.P0}, commitOf(t, c.replay, c.largest, 1), checkpoint.Origin{Now: noon * 1e9}, c.log)); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestLostOffsetsAndTopics(t *testing.T) {
+	plan := testkit.Compiled(t, daily)
+	present, saved := map[stream.Partition]bool{testkit.P0: true}, &state.Extent{Start: 3, End: 8}
+	written := map[string]int64{plan.Sink(testkit.P0.Topic): 100 * day * 1e9}
+	setBack := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 1}}
+	for name, c := range map[string]struct {
+		committed map[stream.Partition]checkpoint.Committed
+		origin    checkpoint.Origin
+		log       FakeLog
+		want      string
+	}{
+		"offsets expired":                {nil, checkpoint.Origin{Present: present, State: saved}, logFrom(5, noon), "offsets.retention.minutes"},
+		"and a start is given":           {nil, checkpoint.Origin{Present: present, State: saved, StartGiven: true}, logFrom(5, noon), "skips to 101"},
+		"and the state too":              {nil, checkpoint.Origin{Present: present, State: &state.Extent{Start: 8, End: 8}}, logFrom(5, noon), "skips to 101"},
+		"a new topic beside others":      {nil, checkpoint.Origin{State: saved}, logFrom(0, noon), "whole"},
+		"failover":                       {commitOf(t, 10, noon, 2), checkpoint.Origin{}, logFrom(0, noon), "use --accept-offsets once"},
+		"failover, accepted":             {commitOf(t, 10, noon, 2), checkpoint.Origin{AcceptOffsets: true}, logFrom(0, noon), "skips to 101"},
+		"failover to a complete copy":    {commitOf(t, 10, noon, 2), checkpoint.Origin{}, logFrom(0, 99*day, noon), "whole"},
+		"failover without open windows":  {commitOf(t, 20, 99*day, 2), checkpoint.Origin{}, logFrom(0, noon), "whole"},
+		"recreated under a worker":       {nil, checkpoint.Origin{Written: written, Recreated: map[string]int64{testkit.P0.Topic: noon * 1e9}}, logFrom(0, noon), "skips to 101"},
+		"offsets set back":               {setBack, checkpoint.Origin{}, logFrom(0, 90*day, 91*day), "aggrun backfill"},
+		"offsets set back, accepted":     {setBack, checkpoint.Origin{AcceptOffsets: true, Written: written}, logFrom(0, 90*day, 91*day), "begins at 100"},
+		"offsets set forward, accepted":  {setBack, checkpoint.Origin{AcceptOffsets: true, Written: written}, logFrom(0, noon, noon), "skips to 101"},
+		"the first record left was late": {commitOf(t, 10, noon, 1), checkpoint.Origin{AcceptOffsets: true}, logFrom(18, 99*day, noon), "skips to 101"},
+	} {
+		c.origin.Now = noon * 1e9
+		if got := outcome(plan.Locate([]stream.Partition{testkit.P0}, c.committed, c.origin, c.log)); !strings.Contains(got, c.want) {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+// The open windows have records of other partitions, so they are written. What they lack is said.
+func TestTrimmedPartitionJoins(t *testing.T) {
+	plan := testkit.Compiled(t, daily)
+	for first, want := range map[int64]int64{99 * day: 0, noon: 101 * day * 1e9} {
+		ps, err := plan.Locate([]stream.Partition{testkit.P1}, commitOf(t, 10, noon, 1), checkpoint.Origin{Now: noon * 1e9}, beside(logFrom(0), 5, first))
+		if got := outcome(ps, err); got != "whole" || ps[0].Partial != want {
+			t.Errorf("from %d s: %s, %+v; want it to be missing in windows to %d", first, got, ps, want)
+		}
+	}
+}
