@@ -28,6 +28,7 @@ type snapshotting struct {
 func (s *script) drawSnapshots(d dice) {
 	undisturbed := s.next == nil && s.halt == noHalt && s.loss == 0 && s.anew == 0
 	s.snapshots = &snapshotting{dice: d, records: d.between(1, 12), expires: undisturbed && d.chance(50)}
+	s.anew = 0 // with snapshots, a pipeline stops rather than lose its open windows to that
 }
 
 // enable returns a plan whose windows have snapshots, however short they are.

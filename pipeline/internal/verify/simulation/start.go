@@ -136,9 +136,7 @@ func (j *judge) mostSkipped(s *session, l *shardModel, positions []checkpoint.Po
 			continue
 		}
 		first, high := b.begin(j.w.now), b.high(j.w.now)
-		if first > 0 && first < high {
-			note(j.furthest(s, b, b.entries[first].stamp))
-		}
+		most = max(most, j.mayLack(s, b))
 		switch begin := j.s.spec.Start.Kind; {
 		case !s.origin.Present[b.id]:
 		case begin == spec.StartLatest:
@@ -152,6 +150,19 @@ func (j *judge) mostSkipped(s *session, l *shardModel, positions []checkpoint.Po
 		}
 	}
 	return most
+}
+
+// mayLack returns the end of the last window that can lack records which were removed from a log, or none. If no
+// record is left, they can be as new as the clock.
+func (j *judge) mayLack(s *session, b *partitionModel) int64 {
+	first, stamp := b.begin(j.w.now), j.w.now+s.life.skew+5*sec
+	if first == 0 {
+		return none
+	}
+	if first < b.high(j.w.now) {
+		stamp = b.entries[first].stamp
+	}
+	return j.s.pane(j.furthest(s, b, stamp)) + j.size()
 }
 
 // furthest returns the largest event time that a record with this timestamp can have, but

@@ -19,6 +19,7 @@ import (
 func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []engine.Offset) {
 	j.noteChange(l, before)
 	j.forgetHistory(l, before)
+	j.skipLacking(s, l)
 	l.windows = nil
 	for _, b := range l.books {
 		if !b.begun {
@@ -38,6 +39,23 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 	}
 	if len(l.windows) == 0 {
 		j.w.reached[tookOverIdle]++
+	}
+}
+
+// skipLacking accepts that the new spec skips windows, as far as these may lack records that retention has removed.
+func (j *judge) skipLacking(s *session, l *shardModel) {
+	most, skipped := none, none
+	for _, b := range l.books {
+		if pos, ok := s.taken[b.id]; ok && pos.Takeover != nil {
+			most, skipped = max(most, j.mayLack(s, b)), max(skipped, pos.Incomplete)
+		}
+	}
+	if skipped > most {
+		j.violate("%s: the new spec skips windows to %s, and only those to %s may lack records", l.sink, j.w.clockTime(skipped), j.w.clockTime(most))
+	}
+	if skipped > l.closed {
+		l.skipped, l.closed, l.covered = skipped, skipped, max(l.covered, skipped)
+		clear(l.history)
 	}
 }
 
