@@ -70,7 +70,8 @@ func (k Known) origin(plan *planner.Plan) checkpoint.Origin {
 	o := checkpoint.Origin{
 		Start: plan.Spec.Start, Now: time.Now().UnixNano(), UntilEnd: k.UntilEnd,
 		AcceptOffsets: k.Accept && !k.Committed, KeepOpen: k.KeepOpen && !k.Committed,
-		Present: k.Present, // topics that an earlier start excluded begin where the spec says, too
+		StartGiven: k.Start != nil || k.FromSink || k.Joined || k.Committed,
+		Present:    k.Present, // topics that an earlier start excluded begin where the spec says, too
 	}
 	if k.Start != nil {
 		o.Start = *k.Start

@@ -29,7 +29,7 @@ func refuseToRepeat(ctx context.Context, c *check, sinks map[string]*written) er
 		ids = append(ids, w.topics.partitions()...)
 	}
 	origin := c.report.Origin
-	origin.UntilEnd = false // its stops are not known yet
+	origin.UntilEnd, origin.State = false, nil // its stops are not known yet, and its state is another check's
 	positions, err := c.plan.Locate(ids, nil, origin, c.cluster.Logs(ctx, cluster.NewClock()).Decoding(c.schemas.Trial))
 	if err != nil {
 		return err
