@@ -63,3 +63,14 @@ func FuzzSplit(f *testing.F) {
 		}
 	})
 }
+
+// An input that another source feeds has the same meaning as one with rests: neither has an argument here.
+func TestRestsAreNoValuesOfAnotherInput(t *testing.T) {
+	const none = 9
+	counted := Input{Meaning: 1, Kinds: []functions.Kind{functions.Distinct}, Rests: 1}
+	from := &Description{Shape: Shape{Inputs: []Input{counted, {Meaning: none}}}}
+	own := Shape{Inputs: []Input{{Meaning: none, Kinds: []functions.Kind{functions.Moments}}}}
+	if to := Translate(from, 2, own, nil).Inputs[1].To; len(to) > 0 {
+		t.Errorf("the rests go to %v", to)
+	}
+}

@@ -51,7 +51,9 @@ func Translate(from *Description, inputs int, own Shape, fields []Field) *Transl
 		switch {
 		case i < t.Fixed:
 			t.Inputs[i].Kinds = from.Inputs[i].Kinds
-			byMeaning[from.Inputs[i].Meaning] = append(byMeaning[from.Inputs[i].Meaning], i)
+			if !from.holdsRests(i) {
+				byMeaning[from.Inputs[i].Meaning] = append(byMeaning[from.Inputs[i].Meaning], i)
+			}
 		case !from.Rests || (i-t.Fixed)%2 == 0:
 			t.Inputs[i].Kinds = from.Kinds
 		}

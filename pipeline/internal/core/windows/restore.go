@@ -96,7 +96,9 @@ func (r *records) decode(from *state.Reader, count, width int, inputs []shape.St
 		for _, in := range inputs {
 			v := from.Float()
 			for _, to := range in.To {
-				row[to.Input] = v
+				if !missing(v) { // of two stored inputs with the same values, one may have been added after this record
+					row[to.Input] = v
+				}
 			}
 		}
 		row[width] = math.Float64frombits(uint64(from.Int()))
