@@ -23,7 +23,7 @@ func (z size) series() (all []Cost) {
 		}
 		first := z.after(max(z.closedOf(pos), 0))
 		switch old, _ := pos.Checkpoint.Carried(); {
-		case changes(pos) && (old == 0 || c.Baselines == "" && len(c.Table.Series()) > 0):
+		case changes(pos) && (old == 0 || c.Baselines == "" && (len(c.Table.Series()) > 0 || pos.Lacks.Columns != nil)):
 			added := z.Baselines(c.Table)
 			if slices.ContainsFunc(added, func(name string) bool { return slices.Contains(pos.Lacks.Results, name) }) {
 				first = z.after(pos.Lacks.Through)

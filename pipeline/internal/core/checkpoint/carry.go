@@ -68,7 +68,8 @@ type Carry struct {
 	Rewrite   bool   // the next commit needs a new base
 	Baselines string // why series begin with baselines although the shard has written windows; else ""
 
-	change Difference // from the version that stored it
+	change Difference   // from the version that stored it
+	stale  []carry.Name // columns that do not continue (Lacks.Columns)
 }
 
 // Why series begin with baselines.
@@ -97,6 +98,11 @@ func (p Rules) locateCarry(positions []Position, committed map[stream.Partition]
 		}
 		if pos.Carry = byShard[shard]; last[shard] != nil && pos.Checkpoint.Closed > pos.Carry.Closed {
 			*pos.Carry = Carry{Closed: pos.Checkpoint.Closed, Table: carry.New(), Baselines: skipped}
+		}
+		for _, name := range pos.Lacks.Columns {
+			if pos.Lacks.Through > pos.Carry.Closed && !slices.Contains(pos.Carry.stale, name) {
+				pos.Carry.stale = append(pos.Carry.stale, name)
+			}
 		}
 	}
 	return p.load(byShard, o.AcceptOffsets, loader)
@@ -201,7 +207,9 @@ func (p Rules) load(byShard map[string]*Carry, accept bool, from state.Loader) e
 	}
 	for i, shard := range shards {
 		c, links := byShard[shard], found[wanted[i]]
-		continues := func(stored carry.Column) []carry.Column { return p.Carry.Continues(stored, c.change >= OtherFields) }
+		continues := func(stored carry.Column) []carry.Column {
+			return slices.DeleteFunc(p.Carry.Continues(stored, c.change >= OtherFields), func(own carry.Column) bool { return slices.Contains(c.stale, own.Name) })
+		}
 		switch table, whole, err := carry.Load(links, continues); {
 		case links != nil && err == nil:
 			c.Table, c.Chain, c.Rewrite = table, state.Resume(wanted[i], links), c.Rewrite || !whole

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 )
 
 // This file decides what a change of the spec costs: which open windows and series continue.
@@ -80,19 +81,20 @@ var changeOfHash = map[string]Difference{
 }
 
 // changeFrom returns the change from the version that made a partition's commit to this one.
-func (p Rules) changeFrom(id stream.Partition, k *Checkpoint) (change Difference) {
-	switch {
-	case p.otherZoneData(k):
-		return OtherFrame
-	case k.Fingerprint == p.Fingerprint:
-		return SameRows
-	case !p.kind().continues():
+func (p Rules) changeFrom(id stream.Partition, k *Checkpoint) Difference {
+	changed := p.Fingerprint.Changed(k.Fingerprint)
+	if p.otherZoneData(k) || changed != nil && !p.kind().continues() {
 		return OtherFrame
 	}
-	changed := p.Fingerprint.Changed(k.Fingerprint)
-	if old := k.Identity(); old != (Identity{}) && p.Identity != nil && p.Identity(id.Topic) != (Identity{}) && changed[0] != OtherRelease {
+	// Identities can differ under the same fingerprint: the topic may be in another source now.
+	if old := k.Identity(); old != (Identity{}) && p.Identity != nil && p.Identity(id.Topic) != (Identity{}) && !slices.Contains(changed, OtherRelease) {
 		return p.Identity(id.Topic).DifferenceFrom(old)
 	}
+	return changeOfHashes(changed)
+}
+
+// changeOfHashes is the most that can have changed if these hashes of the fingerprint differ.
+func changeOfHashes(changed []string) (change Difference) {
 	for _, name := range changed {
 		of, ok := changeOfHash[name]
 		if !ok {
@@ -150,6 +152,10 @@ type Lacks struct {
 	Results []string // sorted; an operation of all fields is named as min_*
 	Through int64    // the end of the last of these windows, ns
 	Added   bool     // the version that took the snapshot did not have all of these accumulators
+
+	// Columns are those of the carry of which no accumulator has all samples of these windows. What the carry has
+	// in them may not be the last sample before the next window.
+	Columns []carry.Name
 }
 
 // MayAddState reports whether a version that differs in an aspect can have accumulators or series that the other lacks.

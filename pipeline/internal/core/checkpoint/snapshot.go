@@ -123,7 +123,8 @@ func (p Rules) readable(id stream.Partition, k *Checkpoint, keep bool) (ref Snap
 	case ref.Described:
 		return ref, true
 	}
-	ok = ref.Label == p.LabelUnder(id.Topic, k.Fingerprint)
+	// The label has only the names of arguments, so what a name stands for must not have changed.
+	ok = ref.Label == p.LabelUnder(id.Topic, k.Fingerprint) && changeOfHashes(p.Fingerprint.Changed(k.Fingerprint)).KeepsWindows(keep)
 	ref.Label = p.SnapshotLabel(id.Topic)
 	return ref, ok
 }

@@ -114,7 +114,7 @@ func (r *rig) Load(p []state.Pointer) (map[state.Pointer][][]byte, error) { retu
 // restart begins a new process.
 func (r *rig) restart(accept bool) error {
 	r.account()
-	r.serde = records.New(r.plan, make([]*registry.Client, 1), nil, slog.New(slog.DiscardHandler))
+	r.serde = records.New(r.plan, make([]*registry.Client, len(r.plan.Spec.Sources)), nil, slog.New(slog.DiscardHandler))
 	if len(r.commits) > 0 { // the checks of a start show it some records first, so it numbers fields in another order
 		var sample records.Buffer
 		sample.Reserve(1)

@@ -148,7 +148,9 @@ func (p Opened) continuations(stored carry.Column, otherFields bool) (own []carr
 	}
 	add := func(c carry.Column) {
 		same := c.Meaning == meaning && (c.Source == stored.Source || len(p.Sources) == 1 && stored.Source <= 0) // the same records feed both
-		same = same || stored.Meaning == 0 && c.Name == stored.Name                                              // earlier releases stored no meanings
+		// Earlier releases stored no meanings. The Doc of a derived field is its expression, which tells it from a
+		// field of the source that had its name.
+		same = same || stored.Meaning == 0 && c.Name == stored.Name && c.Field.Doc == stored.Field.Doc
 		if same && !slices.ContainsFunc(own, func(o carry.Column) bool { return o.Name == c.Name }) {
 			own = append(own, c)
 		}

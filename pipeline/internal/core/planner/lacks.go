@@ -76,6 +76,34 @@ func (b *Blanks) names(source int, fields []stream.Field) (names []string) {
 	return names
 }
 
+// columns returns those of the carry that only lacking accumulators feed.
+func (b *Blanks) columns(source int, fields []stream.Field) (columns []carry.Name) {
+	lacksAll := func(input int, kinds []functions.Kind) bool {
+		return slices.ContainsFunc(kinds, functions.Kind.Carried) &&
+			!slices.ContainsFunc(kinds, func(k functions.Kind) bool { return k.Carried() && !b.lacks(source, input, k) })
+	}
+	for i, c := range b.plan.Calls {
+		if c.OfTotal == nil || c.presence {
+			continue
+		}
+		var kinds []functions.Kind // not all of the input's: those of operations have another column
+		for _, other := range b.plan.Calls {
+			if other.Input == c.Input {
+				kinds = append(kinds, b.plan.Inputs[c.Input].Kinds[other.Slot])
+			}
+		}
+		if lacksAll(c.Input, kinds) {
+			columns = append(columns, b.plan.ColumnOf(i).Name)
+		}
+	}
+	for _, f := range fields {
+		if lacksAll(f.Input, b.plan.Kinds) {
+			columns = append(columns, b.plan.ColumnOfField(source, f).Name)
+		}
+	}
+	return columns
+}
+
 // lacksOf returns the results that lack a value in the windows of a snapshot's open panes.
 func (p Opened) lacksOf(topic string, link []byte, starts []int64) (checkpoint.Lacks, error) {
 	source, _ := p.SourceOf(topic)
@@ -121,8 +149,12 @@ func (p Opened) lacksIn(source int, link []byte, starts []int64) (lacks checkpoi
 	inherited := make([]shape.Inherited, len(p.Sources))
 	for _, start := range starts {
 		inherited[source] = t.Inherits(start)
-		if names := p.Blanks(inherited).names(source, layout.Fields); names != nil {
-			lacks = checkpoint.Lacks{Results: sortedSet(append(lacks.Results, names...)), Through: p.LastEnd(start)}
+		blanks := p.Blanks(inherited)
+		if names := blanks.names(source, layout.Fields); names != nil {
+			lacks.Results, lacks.Through = sortedSet(append(lacks.Results, names...)), p.LastEnd(start)
+			for _, column := range blanks.columns(source, layout.Fields) {
+				lacks.Columns = appendNew(lacks.Columns, column)
+			}
 		}
 	}
 	lacks.Added = lacks.Results != nil && len(t.Inherits(stream.None).Lacks) > 0 // no pane has inherited anything there

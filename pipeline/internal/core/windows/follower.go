@@ -121,7 +121,10 @@ func (f *follower) series(key string, s *carry.Series, shares []paneState) {
 			if s == nil {
 				s = f.table.Add(key)
 			}
-			f.table.Set(s, t.column, t.last)
+			// Of two accumulators with one column, one may have been added after the last sample was read.
+			if have, ok := s.Last(t.column); !ok || have.Time <= t.last.Time {
+				f.table.Set(s, t.column, t.last)
+			}
 		}
 	}
 }
