@@ -55,6 +55,18 @@ func (c Committed) ofEarlierTopic() bool {
 	return err == nil && k.Topic != 0 && c.Topic != 0 && k.Topic != c.Topic
 }
 
+// decodable returns a commit whose metadata can be read, also if it is of an earlier topic. Metadata counts back
+// from the offset. A mirror that translates offsets copies the metadata as it is, which may then reach back
+// before offset 0, and would pass for that of another program.
+func (c Committed) decodable() Committed {
+	const far = 1 << 60
+	moved := c
+	if moved.Offset += far; c.Offset >= 0 && moved.ofEarlierTopic() {
+		return moved
+	}
+	return c
+}
+
 // Bounds are the ends of a partition's log.
 type Bounds struct {
 	Start int64 // the oldest offset kept

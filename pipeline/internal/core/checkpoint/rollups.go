@@ -57,6 +57,7 @@ func (pos *Position) First() int64 {
 func (all Sizes) Commits(size int, committed map[stream.Partition]Committed) (own, lacking map[stream.Partition]Committed) {
 	own, lacking = make(map[stream.Partition]Committed, len(committed)), map[stream.Partition]Committed{}
 	for id, c := range committed {
+		c = c.decodable()
 		if metadata, ok := all.metadataOf(size, c); ok {
 			c.Metadata = metadata
 			own[id] = c

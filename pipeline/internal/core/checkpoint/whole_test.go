@@ -131,6 +131,8 @@ func TestLostOffsetsAndTopics(t *testing.T) {
 	plan := testkit.Compiled(t, daily)
 	present, saved := map[stream.Partition]bool{testkit.P0: true}, &state.Extent{Start: 3, End: 8}
 	written := map[string]int64{plan.Sink(testkit.P0.Topic): 100 * day * 1e9}
+	translated := commitOf(t, 10, noon, 2) // its metadata reaches back 10 offsets
+	translated[testkit.P0] = checkpoint.Committed{Offset: 1, Metadata: translated[testkit.P0].Metadata, Topic: 2}
 	setBack := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 1}}
 	for name, c := range map[string]struct {
 		committed map[stream.Partition]checkpoint.Committed
@@ -143,6 +145,7 @@ func TestLostOffsetsAndTopics(t *testing.T) {
 		"and the state too":              {nil, checkpoint.Origin{Present: present, State: &state.Extent{Start: 8, End: 8}}, logFrom(5, noon), "skips to 101"},
 		"a new topic beside others":      {nil, checkpoint.Origin{State: saved}, logFrom(0, noon), "whole"},
 		"failover":                       {commitOf(t, 10, noon, 2), checkpoint.Origin{}, logFrom(0, noon), "use --accept-offsets once"},
+		"failover with lower offsets":    {translated, checkpoint.Origin{}, logFrom(0, noon), "as after a failover"},
 		"failover, accepted":             {commitOf(t, 10, noon, 2), checkpoint.Origin{AcceptOffsets: true}, logFrom(0, noon), "skips to 101"},
 		"failover to a complete copy":    {commitOf(t, 10, noon, 2), checkpoint.Origin{}, logFrom(0, 99*day, noon), "whole"},
 		"failover without open windows":  {commitOf(t, 20, 99*day, 2), checkpoint.Origin{}, logFrom(0, noon), "whole"},
