@@ -231,6 +231,9 @@ func (p *process) Commit(c *engine.Commit) (bool, error) {
 	}
 	for _, o := range c.Offsets {
 		p.commits[o.Partition] = checkpoint.Committed{Offset: o.At, Metadata: o.Metadata}
+		for i, records := o.At-1, p.logs[o.Partition].records; i >= 0 && !records[i].read; i-- {
+			records[i].read = true
+		}
 	}
 	p.hasCommitted = true
 	if err := p.judge.take(p.deployment, p.layout.Fields, c.Results); err != nil {

@@ -46,21 +46,24 @@ func (o *operator) justify(size int, pos *checkpoint.Position) error {
 		fate = pos.Takeover.Fate
 		o.count(sinks[size] + [...]string{checkpoint.Continued: " continued", checkpoint.Recomputed: " computed again", checkpoint.OldLimits: " with old limits", checkpoint.Mixed: " mixed"}[fate])
 	}
-	skips := skipped(pos) != stream.None
+	if pos.Partial != 0 {
+		o.count(sinks[size] + " without the past of a partition")
+	}
+	skips := pos.Incomplete != stream.None
 	if skips {
 		o.count(sinks[size] + " skipped")
 	}
 	switch _, open := o.wanted.window(size, o.now+hour); {
-	case skips && (!o.causes.mayStop() || !o.flags.maySkip()):
-		return fmt.Errorf("windows to %s are skipped", moment(skipped(pos)))
-	case skipped(pos) > open:
-		return fmt.Errorf("windows to %s are skipped, which have not begun", moment(skipped(pos)))
+	case skips && (!o.causes.mayStop() || size == months && !o.flags.maySkip()):
+		return fmt.Errorf("windows to %s are skipped", moment(pos.Incomplete))
+	case pos.Incomplete > open:
+		return fmt.Errorf("windows to %s are skipped, which have not begun", moment(pos.Incomplete))
 	case fate == checkpoint.Mixed && (!has(otherFields|otherRows) || !o.flags.keep):
 		return errors.New("open windows are mixed")
 	case fate == checkpoint.OldLimits && !has(otherLimits):
 		return errors.New("open windows have old limits")
-	case pos.Takeover != nil && pos.Takeover.Lacking != stream.None && !o.causes.mayStop():
-		return errors.New("open windows may lack records")
+	case pos.Partial != 0 && o.logs[pos.Partition].start == 0:
+		return errors.New("open windows lack records of a log that has all")
 	case pos.Carry.Baselines != "" && !skips && !has(otherFrame|mishap) && (!has(otherRows) || o.flags.keep) && !(o.causes.mayStop() && o.flags.maySkip()):
 		return errors.New("series begin with baselines, because " + pos.Carry.Baselines)
 	}

@@ -52,6 +52,7 @@ type expectation struct {
 	*judge
 	written
 	named
+	size     int
 	versions []*deployment // that have run since it began
 	groups   [2 * meters]struct {
 		count  bounds
@@ -60,7 +61,7 @@ type expectation struct {
 }
 
 func (j *judge) expect(size int, w written) *expectation {
-	e := &expectation{judge: j, written: w, named: j.named[size], versions: j.since(w.start)}
+	e := &expectation{judge: j, size: size, written: w, named: j.named[size], versions: j.since(w.start)}
 	e.plain = true
 	present := map[stream.Partition][]int{}
 	for _, r := range j.between(w.start, w.end) {
@@ -103,7 +104,7 @@ func (e *expectation) ofTopic(r *record) share {
 	switch {
 	case r.owed == 0:
 		return out
-	case e.end <= e.partial, r.partition.Topic == secondTopic && e.end <= e.left:
+	case r.unread[e.size], r.partition.Topic == secondTopic && r.at < e.left:
 		return doubtful
 	}
 	return in
@@ -124,7 +125,7 @@ func (e *expectation) ofWhere(r *record) share {
 // ofLimit goes by max_groups. present has the meters that each partition has had in the window.
 func (e *expectation) ofLimit(r *record, present map[stream.Partition][]int) share {
 	switch have := present[r.partition]; {
-	case r.meter >= meters && e.end <= max(e.oldLimits, e.mixed, e.partial) && e.any(func(d *deployment) bool { return d.maxGroups == meters }):
+	case r.meter >= meters && e.end <= max(e.oldLimits, e.mixed) && e.any(func(d *deployment) bool { return d.maxGroups == meters }):
 		return doubtful
 	case slices.Contains(have, r.meter):
 	case len(have) >= e.by.maxGroups && r.meter >= meters:
@@ -156,7 +157,7 @@ func (e *expectation) growth(r *record, o output, s share) (float64, share) {
 	counts, oldLimits := gap <= e.by.maxGap, e.end <= max(e.oldLimits, e.mixed)
 	differs := func(d *deployment) bool { return gap <= d.maxGap != counts }
 	switch {
-	case s == doubtful:
+	case s == doubtful, before.unread[e.size]:
 		return math.Inf(1), doubtful
 	case oldLimits && e.any(differs):
 		return grown, doubtful
@@ -164,7 +165,7 @@ func (e *expectation) growth(r *record, o output, s share) (float64, share) {
 		return grown, doubtful // a series that was forgotten stays so
 	case !counts:
 		return 0, out
-	case first && (before.at < max(e.baselines, e.skipped, e.partial) || some(func(d *deployment) bool { return !d.computes(o.meaning) })):
+	case first && (before.at < max(e.baselines, e.skipped) || some(func(d *deployment) bool { return !d.computes(o.meaning) })):
 		return grown, doubtful // a counter that is added begins with a baseline, too
 	}
 	return grown, in

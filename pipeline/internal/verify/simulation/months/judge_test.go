@@ -31,7 +31,6 @@ type named struct {
 	skipped   int64
 	mixed     int64            // of two rules of which rows count
 	oldLimits int64            // they lack what these have refused
-	partial   int64            // they may lack records that retention has removed
 	left      int64            // they lack the part of a topic that has left
 	lacks     map[string]int64 // results without a value, as the running version calls them
 	baselines int64            // series have forgotten the readings before it
@@ -66,46 +65,68 @@ func (j *judge) between(start, end int64) []*record {
 	return j.records[search(start):search(end)]
 }
 
-// deployed notes that a version has started.
-func (j *judge) deployed(d *deployment) {
+// deployed notes that a version has started. A topic that it lacks is owed only as far as the group has read it.
+func (j *judge) deployed(d *deployment, newGroup bool) {
 	for size := range j.named {
 		j.named[size].lacks = map[string]int64{}
 	}
-	if len(j.history) > 0 && j.history[len(j.history)-1] == d {
-		return
+	if len(j.history) == 0 || j.history[len(j.history)-1] != d {
+		d.began, j.history = j.now, append(j.history, d)
 	}
-	d.began, j.history = j.now, append(j.history, d)
-	for _, id := range j.partitions(d.topics()...) {
-		for _, r := range j.logs[id].records[j.logs[id].start:] {
-			r.owed = cmp.Or(r.owed, j.now)
+	for _, id := range j.partitions(secondTopic) {
+		for _, r := range j.logs[id].records {
+			if d.second {
+				r.owed = cmp.Or(r.owed, j.now)
+			} else if !r.read || newGroup {
+				r.owed = 0
+			}
 		}
 	}
+}
+
+// startsAt notes that the operator has asked for the windows from a time on.
+func (j *judge) startsAt(t int64) {
+	for size := range j.named {
+		_, end := j.history[len(j.history)-1].window(size, t-1)
+		j.named[size].skipped = max(j.named[size].skipped, end)
+	}
+}
+
+// ends returns the end of the last window in each sink that has one.
+func (j *judge) ends() map[string]int64 {
+	ends := map[string]int64{}
+	for size, all := range j.written {
+		if len(all) > 0 {
+			ends[sinks[size]] = all[len(all)-1].end
+		}
+	}
+	return ends
 }
 
 // hear notes what a start has named.
 func (j *judge) hear(size int, pos *checkpoint.Position) {
 	n := &j.named[size]
-	n.skipped = max(n.skipped, skipped(pos))
+	n.skipped = max(n.skipped, pos.Incomplete)
 	for _, name := range pos.Lacks.Results {
 		n.lacks[name] = max(n.lacks[name], pos.Lacks.Through)
 	}
 	if pos.Carry.Baselines != "" {
 		n.baselines = max(n.baselines, pos.Carry.Closed, pos.Checkpoint.Closed)
 	}
+	for _, r := range j.between(0, pos.Partial) {
+		r.unread[size] = r.unread[size] || r.gone && r.partition == pos.Partition
+	}
 	t := pos.Takeover
 	if t == nil {
 		return
 	}
-	switch n.partial = max(n.partial, t.Lacking); t.Fate {
+	switch t.Fate {
 	case checkpoint.Mixed:
 		n.mixed = max(n.mixed, t.OpenThrough)
 	case checkpoint.OldLimits:
 		n.oldLimits = max(n.oldLimits, t.OpenThrough)
 	}
 }
-
-// skipped is the end of the last window that a position says it skips, or None.
-func skipped(pos *checkpoint.Position) int64 { return pos.Incomplete }
 
 // take judges the results of a commit.
 func (j *judge) take(by *deployment, fields []stream.Field, results []stream.Result) error {
@@ -210,7 +231,7 @@ func (j *judge) audit(through int64) error {
 
 func (j *judge) misses(size int, r *record) bool {
 	n := &j.named[size]
-	if r.owed != r.at || r.at < max(n.skipped, n.partial) || r.partition.Topic == secondTopic && r.at < n.left {
+	if r.owed != r.at || r.at < n.skipped || r.unread[size] || r.partition.Topic == secondTopic && r.at < n.left {
 		return false
 	}
 	for _, w := range slices.Backward(j.written[size]) {

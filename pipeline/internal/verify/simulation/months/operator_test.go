@@ -1,30 +1,34 @@
 package months
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
+	"strings"
+	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
 )
 
-// This file has the operator, who starts the worker and follows the advice that it gives.
-
-// flags are those of a start. They are given until the worker has committed.
-type flags struct{ accept, keep bool }
-
-func (f flags) maySkip() bool { return f.accept }
+// This file has the operator, who starts the worker and reads its log.
 
 type operator struct {
 	*broker
-	plans     plans
-	wanted    *deployment
-	committed *deployment // the last version that has committed
-	flags     flags
-	running   *process // nil: none
-	down      int64    // until when no worker is started
+	plans   plans
+	wanted  *deployment
+	last    *deployment // the last version that has committed
+	flags   flags
+	running *process // nil: none
+	down    int64    // until when no worker is started
+	keeps   int64    // until when the source removes nothing
+	home    *cluster // after a failover, until the first commit
 
 	settled int64 // when a worker last had saved and committed everything
 	unsaved int64 // records that came after it may be in no snapshot: all, while windows are computed again
@@ -32,20 +36,15 @@ type operator struct {
 	deeds   int // since then
 }
 
-// ways are the ways on that a Stop can name.
-var ways = map[string]func(*operator) error{
-	"--accept-offsets":     func(o *operator) error { o.flags.accept = true; return nil },
-	"--keep-open-windows":  func(o *operator) error { o.flags.keep = true; return nil },
-	"keep the old version": func(o *operator) error { return o.deploy(o.committed.version) },
-}
-
-var advice = regexp.MustCompile(`--[a-z-]+|keep the old version`)
-
 // deploy stops the worker, and makes a version the one that is started next.
 func (o *operator) deploy(v version) error {
 	plan, err := o.plans.of(v)
 	if o.wanted != nil {
 		o.causes |= o.wanted.causes(v)
+	}
+	if _, ok := o.commits[stream.Partition{Topic: secondTopic}]; ok && v.second && !o.wanted.second {
+		o.suffer("a topic returns to its offsets") // of any earlier version, and they may be behind its records
+		o.causes, o.deeds = o.causes|otherLimits|otherFields|otherRows, o.deeds+1
 	}
 	o.note("deploys %+v", v)
 	o.wanted, o.running = &deployment{version: v, plan: plan, outputs: v.outputs()}, nil
@@ -71,23 +70,9 @@ func (o *operator) start() error {
 	}
 }
 
-func (o *operator) follow(stop *stream.Stop) error {
-	named := advice.FindAllString(stop.Msg, -1)
-	if len(named) == 0 || slices.ContainsFunc(named, func(way string) bool { return ways[way] == nil }) {
-		return fmt.Errorf("the operator cannot follow this: %w", stop)
-	}
-	way := named[o.IntN(len(named))]
-	o.note("is refused: %s", stop.Msg)
-	o.count("advice: " + way)
-	return ways[way](o)
-}
-
 func (o *operator) launch() error {
-	p := o.newProcess(o.wanted, checkpoint.Origin{
-		Start: o.wanted.plan.Spec.Start, Now: o.now, AcceptOffsets: o.flags.accept, KeepOpen: o.flags.keep,
-		Retention: func(string) int64 { return o.retention },
-	})
-	if o.deeds > 0 && o.oneIn(4) {
+	p := o.newProcess(o.wanted, o.origin())
+	if p.origin.Present != nil || o.deeds > 0 && o.oneIn(4) {
 		if err := p.check(); err != nil {
 			return err
 		}
@@ -97,8 +82,64 @@ func (o *operator) launch() error {
 		return err
 	}
 	o.running = p
-	o.judge.deployed(o.wanted)
-	return o.read(positions)
+	o.judge.deployed(o.wanted, p.origin.Present != nil)
+	if start := p.origin.Start; start.Kind == spec.StartTime && p.origin.Present != nil {
+		o.judge.startsAt(start.Time.UnixNano())
+	}
+	return cmp.Or(o.read(positions), o.readLeavers(positions))
+}
+
+// origin is what the checks of a start find out. They look into the sinks if the commits do not say what these have.
+func (o *operator) origin() checkpoint.Origin {
+	origin := checkpoint.Origin{
+		Start: o.wanted.plan.Spec.Start, Now: o.now, AcceptOffsets: o.flags.accept, KeepOpen: o.flags.keep,
+		Retention: func(string) int64 { return o.retention },
+	}
+	ids := o.partitions(o.wanted.topics()...)
+	if slices.ContainsFunc(ids, func(id stream.Partition) bool { _, ok := o.commits[id]; return ok }) {
+		if o.causes&mishap != 0 && slices.ContainsFunc(slices.Collect(maps.Values(o.committed(ids))), checkpoint.Foreign) {
+			origin.Written = o.judge.ends()
+		}
+		return origin
+	}
+	origin.Present = map[stream.Partition]bool{}
+	for _, id := range ids {
+		origin.Present[id] = true
+	}
+	if state := o.Extent(); state.Start == state.End && len(o.judge.history) > 0 {
+		o.flags.resume = true // without state, it is the check of the sinks that asks for it
+	}
+	if origin.StartGiven = o.flags.resume || o.flags.start != nil; o.flags.start != nil {
+		origin.Start = *o.flags.start
+	} else {
+		origin.Written = o.judge.ends()
+	}
+	return origin
+}
+
+var untilDate = regexp.MustCompile(`to (\d{4}-\d\d-\d\d)`)
+
+// readLeavers reads the dates of the windows that lose a topic. Only the words of the log have them.
+func (o *operator) readLeavers(positions []checkpoint.Position) error {
+	if o.wanted.second {
+		return nil
+	}
+	reads := func(topic string) bool { return topic != secondTopic }
+	for _, c := range cost.Of(o.wanted.plan, cost.Start{Positions: positions, Commits: o.commits, Reads: reads}) {
+		date := untilDate.FindStringSubmatch(c.Text)
+		if c.Code != finding.WindowsPartial || date == nil || !strings.Contains(c.Text, "without the records of") {
+			continue
+		}
+		o.note("reads: %s", c.Text)
+		through, err := time.ParseInLocation(time.DateOnly, date[1], cmp.Or(o.wanted.zone, time.UTC))
+		if err != nil || !slices.ContainsFunc(o.judge.history, func(d *deployment) bool { return d.second }) {
+			return cmp.Or(err, errors.New("no topic has left: "+c.Text))
+		}
+		n := &o.judge.named[slices.Index(sinks[:], c.Sinks[0])]
+		n.left = max(n.left, through.UnixNano())
+		o.count(c.Sinks[0] + " without a topic that has left")
+	}
+	return nil
 }
 
 // read is what the operator learns from the log of a start.
@@ -122,7 +163,7 @@ func (o *operator) read(positions []checkpoint.Position) error {
 
 func describe(pos *checkpoint.Position, l *log) string {
 	s := fmt.Sprintf("log %d to %d, offset %d, replay from %d, snapshot %t %q, committed-through %s, skipped to %s, lacks %v, baselines %q",
-		l.start, len(l.records), pos.Offset, pos.Checkpoint.Replay, pos.Snapshot != nil, pos.NoSnapshot, moment(pos.Checkpoint.Closed), moment(skipped(pos)), pos.Lacks.Results, pos.Carry.Baselines)
+		l.start, len(l.records), pos.Offset, pos.Checkpoint.Replay, pos.Snapshot != nil, pos.NoSnapshot, moment(pos.Checkpoint.Closed), moment(pos.Incomplete), pos.Lacks.Results, pos.Carry.Baselines)
 	if t := pos.Takeover; t != nil {
 		s += fmt.Sprintf(", changed %v, fate %d to %s", t.Changed, t.Fate, moment(t.OpenThrough))
 	}
@@ -147,7 +188,7 @@ func (o *operator) work() error {
 			quiet = 0
 		}
 		if p.hasCommitted {
-			o.flags, o.committed = flags{}, p.deployment
+			o.flags, o.last = flags{}, p.deployment
 		}
 		for _, topic := range p.topics() {
 			o.used[topic] = o.now

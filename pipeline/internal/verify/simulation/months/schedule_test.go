@@ -1,7 +1,6 @@
 package months
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -63,49 +62,8 @@ func events(n int) []string {
 		all = append(all, "advice: "+way)
 	}
 	return append(all, "monthly computed again", "monthly with old limits", "monthly mixed", "daily computed again", "daily skipped",
-		"a value that was named as lacking", "a record that max_groups refuses", "unread records are removed")
-}
-
-// deed is something that an operator does between two turns.
-type deed struct {
-	name   string
-	weight int
-	do     func(*operator) error
-}
-
-var deeds = []deed{
-	{"a new version", 24, (*operator).edit},
-	{"a new partition", 2, (*operator).grow},
-	{"a short outage", 2, func(o *operator) error { return o.stop(o.Int64N(day)) }},
-	{"an outage of days", 1, func(o *operator) error { return o.stop(day + o.Int64N(3*day)) }},
-}
-
-// edit deploys a version with a change or a few. Some operators give flags before they are told to.
-func (o *operator) edit() error {
-	v := o.wanted.version
-	for more := true; more; more = o.oneIn(4) {
-		c := pick(o.dice, changes, func(c change) int { return c.weight })
-		o.count("a change of " + c.name)
-		c.edit(&v, o.dice)
-	}
-	o.flags = flags{accept: o.flags.accept || o.oneIn(12), keep: o.flags.keep || o.oneIn(5)}
-	return o.deploy(v)
-}
-
-// grow adds a partition, to which one of the meters moves.
-func (o *operator) grow() error {
-	m := &o.meters[o.IntN(meters)]
-	if m.partition = o.addPartition(m.partition.Topic); o.running == nil || !slices.Contains(o.running.topics(), m.partition.Topic) {
-		return nil
-	}
-	o.running.origin.Now, o.running.origin.AcceptOffsets = o.now, false
-	positions, err := o.running.assign()
-	return cmp.Or(err, o.read(positions))
-}
-
-func (o *operator) stop(span int64) error {
-	o.running, o.down = nil, max(o.down, o.now+span)
-	return nil
+		"a value that was named as lacking", "a record that max_groups refuses", "unread records are removed",
+		"the offsets expire", "a topic leaves no offsets", "a topic returns to its offsets", "monthly without a topic that has left", "monthly without the past of a partition")
 }
 
 // play plays a schedule. It begins late in a month, and ends when one or two more have been written.
@@ -150,33 +108,6 @@ func (o *operator) turn(pace int, eventful bool) error {
 		return nil
 	}
 	return o.work()
-}
-
-// pass lets time pass. Kafka removes whole segments, so records often stay for longer than the retention.
-func (o *operator) pass(span int64) {
-	o.stateEnds = append(o.stateEnds, stateEnd{o.now, o.Extent().End})
-	topics := o.judge.history[len(o.judge.history)-1].topics()
-	for _, r := range o.produce(o.dice, span) {
-		if slices.Contains(topics, r.partition.Topic) {
-			r.owed = r.at
-		}
-	}
-	if o.expire() {
-		o.suffer("the offsets expire")
-	}
-	if o.oneIn(4) {
-		return
-	}
-	if slices.ContainsFunc(o.trim(o.now-o.retention), func(r *record) bool { return r.owed > o.unsaved }) {
-		o.suffer("unread records are removed")
-	}
-}
-
-func (o *operator) suffer(what string) {
-	o.count(what)
-	if o.causes&mishap == 0 {
-		o.causes, o.deeds = o.causes|mishap, o.deeds+1
-	}
 }
 
 // diary counts what happens, and prints it if one seed is played.

@@ -31,7 +31,9 @@ type record struct {
 	reading     float64 // of the meter's counter, or NaN; only records of kind 0 have one
 	previous    *record // the reading before it
 
-	owed int64 // since when the pipeline has to count it: the spec had its topic, and the topic had it; 0: never
+	read, gone bool    // an offset after it was committed; it was removed
+	unread     [2]bool // by size: a start has said that its window lacks it
+	owed       int64   // since when the pipeline has to count it: the spec has had its topic; 0: never
 }
 
 func (r *record) field(name string) float64 {
@@ -148,7 +150,9 @@ func (s *source) write(d dice, of int, to stream.Partition, kind int) {
 func (s *source) trim(before int64) (last []*record) {
 	for _, id := range s.ids {
 		if l := s.logs[id]; l.search(before) > l.start {
-			l.start = l.search(before)
+			for ; l.start < l.search(before); l.start++ {
+				l.records[l.start].gone = true
+			}
 			last = append(last, l.records[l.start-1])
 		}
 	}
@@ -172,6 +176,7 @@ func (s *source) Bounds(ids []stream.Partition) (map[stream.Partition]checkpoint
 	return all, nil
 }
 
+// AtTime answers as cluster.Logs does, which corrects what Kafka says shortly after DeleteRecords.
 func (s *source) AtTime(ids []stream.Partition, t int64) (map[stream.Partition]checkpoint.TimedOffset, error) {
 	all := map[stream.Partition]checkpoint.TimedOffset{}
 	for _, id := range ids {

@@ -211,7 +211,7 @@ var changes = []change{
 	{"fields", 2, func(v *version, d dice) { v.fields = another(d, v.fields, 0, 1, 2) }},
 	{"groups", 1, func(v *version, _ dice) { v.byMeter = !v.byMeter }},
 	{"the time zone", 1, func(v *version, d dice) { v.zone = another(d, v.zone, zones...) }},
-	{"topics", 3, func(v *version, _ dice) { v.second = true }},
+	{"topics", 3, func(v *version, _ dice) { v.second = !v.second }},
 }
 
 // firstVersion has each change with even odds. There are few of them, so that schedules share their plans.
