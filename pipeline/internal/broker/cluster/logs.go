@@ -88,7 +88,12 @@ func (l Logs) AtTimes(at map[stream.Partition]int64) (map[stream.Partition]check
 	if err != nil {
 		return nil, err
 	}
+	corrected, err := l.behindDeleted(ms, ends)
+	if err != nil {
+		return nil, err
+	}
 	maps.Copy(found, ends)
+	maps.Copy(found, corrected)
 	out := make(map[stream.Partition]checkpoint.TimedOffset, len(found))
 	for id, o := range found {
 		out[id] = checkpoint.TimedOffset{Offset: o.offset, Time: nanoseconds(o.timestamp)}
@@ -116,10 +121,10 @@ func (l Logs) Newest(ids []stream.Partition) (map[stream.Partition]int64, error)
 // searchNewest finds the largest timestamps by looking up times, all partitions at once. If a record
 // is ahead of the clock, it gives the time of the clock.
 func (l Logs) searchNewest(ids []stream.Partition) (map[stream.Partition]int64, error) {
-	type span struct{ low, high int64 } // ms; the largest timestamp lies in [low, high). -1: there is no record
-	now, out, left := l.clock.Now()/1e6, map[stream.Partition]int64{}, map[stream.Partition]span{}
+	// The largest timestamp lies in [low, high). -1: there is no record.
+	now, out, left := l.clock.Now()/1e6, map[stream.Partition]int64{}, map[stream.Partition]interval{}
 	for _, id := range ids {
-		left[id] = span{-1, now + 1}
+		left[id] = interval{-1, now + 1}
 	}
 	for len(left) > 0 {
 		at := map[stream.Partition]int64{}
@@ -144,6 +149,12 @@ func (l Logs) searchNewest(ids []stream.Partition) (map[stream.Partition]int64, 
 		}
 	}
 	return out, nil
+}
+
+// Retention implements checkpoint.Retainer.
+func (l Logs) Retention(topic string) int64 {
+	kept, _ := l.client.Settings(l.ctx, []string{topic})[topic].Retention()
+	return int64(kept)
 }
 
 // list asks for the same time in all partitions.

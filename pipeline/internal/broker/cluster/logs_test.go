@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -65,5 +66,35 @@ func TestNewestOfOldBrokers(t *testing.T) {
 	}
 	if from, err := l.AtTime(ids[:1], epoch.UnixNano()); err != nil || from[ids[0]].Offset != 1 {
 		t.Errorf("got %v, %v; want offset 1", from, err)
+	}
+}
+
+// After DeleteRecords, Kafka still looks a time up in the segments that it is about to remove, and then says that
+// there is no such record.
+func TestLookUpAfterDeleteRecords(t *testing.T) {
+	w, id := newWorld(t, kfake.SeedTopics(1, "mount")), stream.Partition{Topic: "mount"}
+	at := func(record int) time.Time { return epoch.Add(time.Duration(record) * time.Hour) }
+	for record := range 9 {
+		w.put(id, at(record), 1)
+	}
+	if err := w.fake.DeleteRecords(id.Topic, 0, 5); err != nil {
+		t.Fatal(err)
+	}
+	w.fake.ControlKey(int16(kmsg.ListOffsets), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		w.fake.KeepControl()
+		if p := &req.(*kmsg.ListOffsetsRequest).Topics[0].Partitions[0]; p.Timestamp >= 0 && p.Timestamp <= at(3).UnixMilli() {
+			p.Timestamp = at(99).UnixMilli()
+		}
+		return nil, nil, false
+	})
+	for asked, want := range map[int64]checkpoint.TimedOffset{
+		0:                {Offset: 5, Time: at(5).UnixNano()},
+		at(3).UnixNano(): {Offset: 5, Time: at(5).UnixNano()},
+		at(7).UnixNano(): {Offset: 7, Time: at(7).UnixNano()},
+		at(9).UnixNano(): {Offset: 9, Time: stream.None},
+	} {
+		if got, err := w.client.Logs(t.Context(), NewClock()).AtTime([]stream.Partition{id}, asked); err != nil || got[id] != want {
+			t.Errorf("at %s: got %v, %v; want %v", Moment(asked), got[id], err, want)
+		}
 	}
 }
