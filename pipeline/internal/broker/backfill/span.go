@@ -165,7 +165,7 @@ func (l *limits) apply(w stream.Windows, lacking, closed int64) *span {
 // tell reports the windows of the request that are left out.
 func (j *Job) tell(l limits, shards int) error {
 	if l.gone == shards && planner.Open(j.Plan).Carries {
-		return stream.Stopf("retention has removed records of all windows between --from and --to, or of the max_gap before them, which has their baselines: "+
+		return noWindowf("retention has removed records of all windows between --from and --to, or of the max_gap before them, which has their baselines: "+
 			"windows can be computed from %s", cluster.Moment(l.removed))
 	}
 	if l.gone == shards {
