@@ -46,6 +46,8 @@ const (
 	NoResults            Code = "no-results"
 	OffsetsUnusable      Code = "offsets-unusable"
 	OffsetsGone          Code = "offsets-gone"
+	OffsetsExpired       Code = "offsets-expired"
+	OffsetsMoved         Code = "offsets-moved"
 	WindowsWrittenTwice  Code = "windows-written-twice"
 	StartIgnored         Code = "start-ignored"
 	ResultsExpired       Code = "results-expired"
@@ -70,7 +72,7 @@ var startup = []Kind{
 	{SourcesOverlap, Error, "Patterns of two sources of a pipeline match the same topic.", "Exclude it from one of them."},
 	{SourceCompacted, Error, "A source topic is compacted, so records of open windows could vanish.", "Aggregate from a topic with `cleanup.policy=delete`."},
 	{SourceRetention, Error, "A source topic keeps records for less than 4 × (size + grace), or with windows of 10 minutes or more for less than a minute.", "Raise its `retention.ms`, or use a smaller window."},
-	{StateTopic, Error, "The pipeline needs its state topic, which is missing or keeps records for less than two days.", "Create the topic, or raise its `retention.ms`, as the message says."},
+	{StateTopic, Error, "The pipeline needs its state topic, which is missing, is compacted, or keeps records for less than two days.", "Create the topic, or change its setting, as the message says."},
 	{SnapshotsRequired, Note, "A source keeps records for less than 4 × (size + grace), so restarts depend on snapshots in the state topic.", "Nothing. `aggrun plan` says what a change of the spec does to the open windows."},
 	{SourceTimestamps, Note, "The timestamps of a source topic are those of the broker, and they are the event time.", "If a field has the time of the measurement, name it in `time`."},
 	{WrongFormat, Error, "The last records have another format than the spec says.", "Set `format` in the source as the message says."},
@@ -104,13 +106,15 @@ var startup = []Kind{
 	{NoResults, Warning, "`where` leaves out every recent record.", "Check the condition. If it waits for rare records, allow it."},
 	{OffsetsUnusable, Error, "Reading cannot continue at the group's offsets: records are gone, another program has committed them, or a restart would exceed `max_replay`.", "Do what the message says."},
 	{OffsetsGone, Warning, "The group has no offsets of some topics whose sinks have results. Reading continues after these.", "Nothing, if the topics were recreated."},
+	{OffsetsExpired, Error, "The group has no offsets, but its state topic has state. The group was deleted, or no worker ran for the brokers' `offsets.retention.minutes`.", "Start once with `--resume-from-sink` or `--start`. Open windows whose first records are gone are skipped."},
+	{OffsetsMoved, Warning, "Another program has set the group's offsets, and `--accept-offsets` is given. Windows that the sink has are not written again.", "To compute them again, run `aggrun backfill --overwrite`."},
 	{WindowsWrittenTwice, Error, "The group has no offsets, and the sink has results of windows that would be written: of this pipeline, of a former name, or of kafka-aggregator.", "After a rename, add `id` with the former name. Otherwise start once with `--resume-from-sink` or `--start`, or write to another sink."},
 	{StartIgnored, Warning, "`--start`, or a changed `start`, has no effect, because the group has offsets.", "Give the pipeline a new `id` and a new sink. Or stop its workers, delete its consumer group, and start once with `--start`."},
 	{ResultsExpired, Warning, "The group has no offsets, and results in the sink have expired. Windows that the sink would not keep are skipped.", "Start once with `--start earliest` to write them."},
 	{RecordsMissing, Warning, "Windows would lack records that are gone, or would be skipped for it.", "Raise the retention of the source, so that it does not happen again."},
 	{WindowsOldLimits, Note, "Open windows continue across a change of `max_groups`, `max_future`, `max_gap` or `min_sample_size`, or across an upgrade. They lack what was refused before it.", "Nothing."},
 	{WindowsMixed, Warning, "Open windows continue under `--keep-open-windows`, so they have records that the old spec chose, and records that the new one did.", "If that is intended, allow it. Otherwise deploy the change while the source still has the first records of these windows."},
-	{WindowsPartial, Warning, "A topic is no longer read, and open windows have records of it. In a shared sink they are written without these, and otherwise not at all.", "Keep the topic in the source until the time that the message names, or allow it."},
+	{WindowsPartial, Warning, "A topic is no longer read, and open windows have records of it. In a shared sink they are written without these, and otherwise not at all. Or a topic joins a shared sink, and has lost records of its open windows.", "Keep the topic in the source until the time that the message names, or allow it."},
 	{ValuesMissing, Warning, "A result is new, and has no value in open windows whose first records are gone. It is a note if the result only begins with a baseline, or is from an earlier change.", "Allow it, if the result may begin with the window that the message names."},
 	{ReplayTooLong, Warning, "By their timestamps, the open windows hold more records than `max_replay`, so a restart may be refused.", "Use a smaller window, or raise `max_replay`."},
 	{SpansLost, Warning, "Some of the last records of `window.from` declare spans that do not count, and would have no result.", "Follow the advice in the message: it names the setting."},

@@ -78,7 +78,11 @@ func (r *run) replace(ctx context.Context, topic string, id *kadm.TopicID) error
 	if err != nil {
 		return fmt.Errorf("source topic %s was deleted, and where to continue depends on its results: %w", topic, err)
 	}
-	r.work.Origin.Written = written
+	recreated := map[string]int64{topic: time.Now().UnixNano()}
+	for name, at := range r.work.Origin.Recreated { // checks may be reading the old map
+		recreated[name] = max(recreated[name], at)
+	}
+	r.work.Origin.Written, r.work.Origin.Recreated = written, recreated
 	maps.DeleteFunc(r.work.Origin.Present, func(p stream.Partition, _ bool) bool { return p.Topic == topic })
 	maps.DeleteFunc(r.work.Origin.Stops, func(p stream.Partition, _ int64) bool { return p.Topic == topic })
 	if id == nil {

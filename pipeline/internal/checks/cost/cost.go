@@ -46,7 +46,7 @@ type Start struct {
 func Of(plan *planner.Plan, start Start) (all []Cost) {
 	for i, p := range plan.Sizes() {
 		z := sizeAt(p, i, start.Positions)
-		all = slices.Concat(all, z.fates(), z.skipped(), z.lacks(), z.series(), z.leavers(planner.Open(plan).Commits(i, start.Commits), start.Reads))
+		all = slices.Concat(all, z.fates(), z.skipped(), z.joiners(), z.lacks(), z.series(), z.leavers(planner.Open(plan).Commits(i, start.Commits), start.Reads))
 		if start.Unloaded {
 			all = append(all, z.unknown()...)
 		}
@@ -186,6 +186,23 @@ func (z size) skipped() []Cost {
 		c = note(c) // a first start always begins somewhere in a log
 	}
 	return []Cost{c}
+}
+
+// joiners names the windows that are written without the removed records of partitions which join their shards.
+func (z size) joiners() []Cost {
+	var w windows
+	var topics []string
+	for _, pos := range z.positions {
+		if pos.Partial != 0 && pos.Partial > z.closedOf(pos) {
+			w.add(z.Sink(pos.Topic), z.closedOf(pos), pos.Partial)
+			topics = append(topics, pos.Topic)
+		}
+	}
+	if !w.exist() || z.Spec.Window.Kind() != spec.KindClock {
+		return nil
+	}
+	return []Cost{z.cost(finding.WindowsPartial, w, "%s may lack records of %s that were removed before they could be read, and %s written without them",
+		z.name(w), list(sorted(topics)), verb(z.isOne(w), "is", "are"))}
 }
 
 // lacks names the results that have no value in the open windows.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -34,6 +35,7 @@ func (c *check) findOrigin(ctx context.Context, usable Topics) error {
 			return err
 		}
 	}
+	lost := checkpoint.CheckOffsetsLost(*o, c.plan.Spec.Shard != spec.ShardPartition)
 	if c.Start == nil || c.Committed || known && c.Joined {
 		another := false
 		err := c.eachSize(usable, func(usable Topics) (err error) {
@@ -43,17 +45,49 @@ func (c *check) findOrigin(ctx context.Context, usable Topics) error {
 			return err
 		})
 		if err != nil {
-			return c.refuse(finding.WindowsWrittenTwice, "sink.topic", err)
+			if err := c.refuse(finding.WindowsWrittenTwice, "sink.topic", err); err != nil || known {
+				return err
+			}
+			return c.refuse(finding.OffsetsExpired, "", lost)
 		}
 		if another {
 			o.Present = nil
 			return c.findOrigin(ctx, usable)
 		}
 	}
+	if lost != nil && !known {
+		return c.refuse(finding.OffsetsExpired, "", lost)
+	}
+	if err := c.eachSize(usable, func(usable Topics) error { return c.checkMoved(ctx, usable) }); err != nil {
+		return c.refuse(finding.WindowsWrittenTwice, "sink.topic", err)
+	}
 	if err := c.checkAdded(ctx, usable); err != nil {
 		return err
 	}
 	return c.findStops(usable, l)
+}
+
+// checkMoved finds the last results in the sinks of topics whose offsets another program has set, since it may have set
+// them back.
+func (c *check) checkMoved(ctx context.Context, usable Topics) error {
+	var sinks []string
+	for id, commit := range c.commitsOf(usable) {
+		if checkpoint.Foreign(commit) {
+			sinks = append(sinks, c.plan.Sink(id.Topic))
+		}
+	}
+	if sinks = c.existing(slices.Compact(slices.Sorted(slices.Values(sinks)))); len(sinks) == 0 {
+		return nil
+	}
+	found, _, err := findWritten(ctx, c, usable, sinks)
+	for _, sink := range sinks {
+		if end := found[sink].end; end != stream.None && err == nil {
+			c.notesWritten(map[string]int64{sink: end})
+			c.warn(finding.OffsetsMoved, "", "another program has set the group's offsets: windows that the sink has are not written again; aggrun backfill --overwrite computes them again",
+				"sink", sink, "written_through", finding.Moment(cluster.Moment(end)))
+		}
+	}
+	return err
 }
 
 // findStops finds where a run under --until-end ends.
@@ -131,6 +165,7 @@ func resume(ctx context.Context, c *check, found map[string]*written, others boo
 	}
 	if !c.FromSink && len(own) > 0 {
 		c.warn(finding.OffsetsGone, "", "the group has no offsets of the topics of some sinks, which were probably deleted and made anew: continuing after the last results there", "sinks", slices.Sorted(maps.Keys(own)))
+		c.notesRecreated(found, own)
 	}
 	switch c.notesWritten(own); {
 	case len(foreign) == 0:
@@ -141,6 +176,19 @@ func resume(ctx context.Context, c *check, found map[string]*written, others boo
 	ends, err := succeed(ctx, c, foreign)
 	maps.Copy(c.report.Origin.Written, ends)
 	return err
+}
+
+// notesRecreated notes that the topics of some sinks may lack what earlier topics of their names had.
+func (c *check) notesRecreated(found map[string]*written, sinks map[string]int64) {
+	o := &c.report.Origin
+	if o.Recreated == nil {
+		o.Recreated = map[string]int64{}
+	}
+	for sink := range sinks {
+		for _, a := range found[sink].topics {
+			o.Recreated[a.Name] = o.Now
+		}
+	}
 }
 
 // mayResume returns why a shard without commits must not continue after the last result in its sink.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -25,13 +26,17 @@ const leastStateRetention = 48 * time.Hour
 func (c *check) checkState(ctx context.Context) error {
 	usable, carries := c.report.Topics.Usable(), planner.Open(c.plan).Carries
 	expiring := usable.where(func(a *Topic) bool { return a.Expires > 0 })
-	if c.Backfill || !carries && len(expiring) == 0 {
+	if c.Backfill || !planner.Open(c.plan).UsesState() {
 		return nil
 	}
 	if _, err := c.commits(ctx); err != nil { // first, so that what they point to is within the offsets found below
 		return err
 	}
 	name := planner.StateTopic(c.Group)
+	if !carries && len(expiring) == 0 {
+		c.glanceAtState(ctx, name)
+		return nil
+	}
 	err := c.findStateTopic(ctx, name)
 	if cluster.IsStop(err) && !carries && (c.Running != nil || len(expiring) < len(usable)) {
 		for _, a := range expiring {
@@ -41,13 +46,24 @@ func (c *check) checkState(ctx context.Context) error {
 		return nil
 	}
 	if c.report.State = name; len(expiring) > 0 {
-		c.warn(finding.SnapshotsRequired, "window", "the source does not keep its records long enough to read open windows again, so they are saved in snapshots; workers must not be down for longer than the retention",
+		c.warn(finding.SnapshotsRequired, "window", "the source does not keep its records long enough to read open windows again, so they are saved in snapshots; workers must not be down for longer than the retention, nor for longer than the brokers' offsets.retention.minutes (7 days by default)",
 			"topics", words.Few(expiring.Names()), "retention", expiring[0].Expires, "state_topic", name)
 	}
 	if wrong, ok := errors.AsType[*coded](err); ok {
 		return c.refuse(wrong.code, wrong.path, err)
 	}
 	return err
+}
+
+// glanceAtState notes the offsets of a state topic that the pipeline can do without, if the group has no offsets.
+// Then they show whether it has run before.
+func (c *check) glanceAtState(ctx context.Context, name string) {
+	if c.Running != nil || len(c.commitsOf(c.report.Topics)) > 0 {
+		return
+	}
+	if missing, errs := c.cluster.Missing(ctx, []string{name}); missing[name] == nil && errs[name] == nil {
+		_ = c.findExtent(ctx, name) // it may be denied to us
+	}
 }
 
 // findStateTopic notes the offsets of the state topic, or that it is to be created.
@@ -76,8 +92,16 @@ func (c *check) checkStateTopic(ctx context.Context, name string) error {
 		return stopf(finding.StateTopic, "", "the pipeline keeps state in topic %s, whose retention.ms is %d, less than two days: state that is in use would be removed; run %s",
 			name, kept.Milliseconds(), cluster.AlterCommand(name, cluster.RetentionMS, "1209600000"))
 	}
+	if policy := s.Value[cluster.CleanupPolicy]; strings.Contains(policy, "compact") {
+		return stopf(finding.StateTopic, "", "the pipeline keeps state in topic %s, which is compacted (cleanup.policy=%s): parts of state that is in use would be removed; run %s",
+			name, policy, cluster.AlterCommand(name, cluster.CleanupPolicy, "delete"))
+	}
+	return cmp.Or(s.Err, c.findExtent(ctx, name))
+}
+
+func (c *check) findExtent(ctx context.Context, name string) error {
 	bounds, err := c.cluster.Bounds(ctx, []string{name})
 	b := bounds[stream.Partition{Topic: name}]
 	c.report.Origin.State = &state.Extent{Start: b.Start, End: b.End.High}
-	return cmp.Or(s.Err, err)
+	return err
 }
