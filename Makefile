@@ -44,6 +44,10 @@ secure-down: ## stop what secure-up started and delete its data
 sbom: build ## bin/aggrun.cdx.json: what bin/aggrun is made of, in CycloneDX
 	$(CYCLONEDX) bin -json -std -output bin/aggrun.cdx.json bin/aggrun
 
+.PHONY: zones
+zones: ## replace the built-in time zone data by this machine's, or by that in FROM=FOLDER
+	$(GO) run ./internal/cmd/zones "$(or $(FROM),/usr/share/zoneinfo)"
+
 .PHONY: release
 release: ## dist/: archives, images, the Helm chart and their checksums, for all platforms or for some (ONLY=linux/amd64)
 	rm -rf "$(DIST)"

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	_ "time/tzdata" // for machines without time zones: Windows, and most containers
 
 	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/internal/zones"
 )
 
 // CalendarUnit is what the size of a calendar window is counted in.
@@ -97,7 +97,7 @@ func parseWindowSize(s string) (windowSize, error) {
 
 // parseTimezone returns nil for UTC.
 func parseTimezone(name string) (*time.Location, error) {
-	zone, err := time.LoadLocation(name)
+	zone, err := zones.Load(name)
 	switch {
 	case name == "UTC":
 		zone = nil

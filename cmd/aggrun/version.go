@@ -6,16 +6,18 @@ import (
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
+
+	"github.com/aggrun/aggrun/internal/zones"
 )
 
 func versionCommand(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
 		Short:   "Print the version",
-		Long:    "Version prints the version of aggrun, and of the Go that built it.",
+		Long:    "Version prints the version of aggrun, of the Go that built it, and of the time zone\ndata in use. $ZONEINFO can name a folder or zip file with other data.",
 		Example: "  aggrun version",
 		RunE: func(*cobra.Command, []string) error {
-			_, err := fmt.Fprintf(s.out, "aggrun %s %s %s/%s\n", version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+			_, err := fmt.Fprintf(s.out, "aggrun %s %s %s/%s\ntime zone data %s\n", version(), runtime.Version(), runtime.GOOS, runtime.GOARCH, zones.InUse())
 			return err
 		},
 	}

@@ -21,6 +21,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/aggrun/aggrun/internal/zones"
 )
 
 func main() {
@@ -32,9 +34,18 @@ func main() {
 	flag.StringVar(&r.bill, "bill", "", "`COMMAND` that runs cyclonedx-gomod")
 	only := flag.String("only", "", "build only for `OS/ARCH,...`; by default for all")
 	flag.Parse()
+	warnOfOldZones()
 	chosen, err := choose(*only)
 	if err := cmp.Or(err, r.make(chosen)); err != nil {
 		log.Fatal(err)
+	}
+}
+
+// warnOfOldZones is no error, and the release does not take the newer data, since an old tag has to give the
+// same bytes on any machine.
+func warnOfOldZones() {
+	if own, machine := zones.BuiltIn(), zones.At(zones.MachineFolder); machine.Release > own.Release {
+		log.Printf("the time zone data is %s, but there is %s: before you tag a release, run make zones, and commit the result", own, machine)
 	}
 }
 

@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"github.com/aggrun/aggrun/internal/zones"
 )
 
 // licences returns aggrun's licence, and those of everything that the program contains,
@@ -28,6 +30,7 @@ func (r release) licences(p program) ([]file, error) {
 	if err := copyLicences(&others, "Go", strings.TrimSpace(string(goroot))); err != nil {
 		return nil, err
 	}
+	fmt.Fprintf(&others, "==== IANA Time Zone Database %s ====\n\nIt is in the public domain: https://www.iana.org/time-zones\n\n", zones.BuiltIn().Release)
 	var names []string
 	for _, m := range p.modules {
 		names = append(names, m.Path+"@"+m.Version)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/zones"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -14,7 +15,7 @@ const day = 24 * time.Hour
 
 func zoneNamed(t *testing.T, name string) *time.Location {
 	t.Helper()
-	zone, err := time.LoadLocation(name)
+	zone, err := zones.Load(name)
 	if err != nil {
 		t.Fatal(err)
 	}

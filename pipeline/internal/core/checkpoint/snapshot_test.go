@@ -1,0 +1,52 @@
+package checkpoint_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+)
+
+// logWithSnapshot has the same links behind every pointer.
+type logWithSnapshot struct {
+	FakeLog
+	links [][]byte
+}
+
+func (l logWithSnapshot) Load(pointers []state.Pointer) (map[state.Pointer][][]byte, error) {
+	return map[state.Pointer][][]byte{pointers[0]: l.links}, nil
+}
+
+// By time zone data of 2025, Vancouver has the rules of Los Angeles, and November 2026 ends there at 08:00 UTC.
+// By later data it ends at 07:00. The source no longer has the first records of that month.
+func TestOpenMonthWhoseEndMoves(t *testing.T) {
+	in := func(zone string) planner.Opened {
+		return planner.Open(testkit.Parsed(t, "pipelines: {p: {source: "+testkit.P0.Topic+", window: {size: 1mo, timezone: America/"+zone+"}, operations: sum}}"))
+	}
+	plan, former := in("Vancouver"), in("Los_Angeles").Windows
+	start, end := time.Date(2026, 11, 1, 7, 0, 0, 0, time.UTC).UnixNano(), time.Date(2026, 12, 1, 7, 0, 0, 0, time.UTC).UnixNano()
+	if plan.FirstEnd(start) != end || former.FirstEnd(start) != end+int64(time.Hour) {
+		t.Fatalf("November ends at %d, and formerly at %d; want %d, and an hour later", plan.FirstEnd(start), former.FirstEnd(start), end)
+	}
+	var header state.Writer
+	checkpoint.AppendSnapshotHeader(&header, stream.None, []int64{start}, former)
+	for largest, continues := range map[int64]bool{start + 1: true, end - 1: true, end: false} {
+		k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Largest: largest, Closed: start, Skipped: stream.None, Forgotten: stream.None}
+		k.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(former, start)
+		k.Sections[checkpoint.SectionSnapshot] = checkpoint.SnapshotRef{Pointer: state.Pointer{Base: 1, Head: 2}, Label: plan.SnapshotLabel(testkit.P0.Topic), Offset: 3}.Section()
+		log := FakeLog{Start: map[stream.Partition]int64{testkit.P0: 2}, Times: map[stream.Partition][]int64{testkit.P0: {start, start, largest}}}
+		ps, err := plan.Locate([]stream.Partition{testkit.P0}, map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 3, Metadata: k.Encode(3)}},
+			checkpoint.Origin{Now: largest}, logWithSnapshot{log, [][]byte{nil, header.Bytes}})
+		if continues && (err != nil || ps[0].Snapshot == nil || ps[0].Checkpoint.Skipped != stream.None) {
+			t.Errorf("the last record is %v before the new end: got %+v, %v; want the snapshot", time.Duration(end-largest), ps, err)
+		}
+		if !continues && (err == nil || !strings.Contains(err.Error(), "other rules of the time zone")) {
+			t.Errorf("a record of December is in the snapshot of November: got %v, want a stop", err)
+		}
+	}
+}
