@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -187,7 +188,7 @@ func (f *specs) withSink(plans []*pipeline.Plan, sink string) ([]*pipeline.Plan,
 
 func printBackfill(w io.Writer, r kafka.BackfillReport) {
 	if r.From.IsZero() {
-		fmt.Fprintf(w, "%s: no window to compute has records; 0 results written\n", r.Pipeline)
+		fmt.Fprintf(w, "%s: %s; 0 results written\n", r.Pipeline, cmp.Or(r.LeftOut, "no window to compute has records"))
 		return
 	}
 	sinks := r.Sinks[0]

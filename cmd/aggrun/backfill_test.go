@@ -279,3 +279,23 @@ func TestEndToEndBackfillIntoSinkOfAnother(t *testing.T) {
 	s.wantSaid(o, fmt.Sprintf("is the sink of pipeline %q", s.Prefix+"p"))
 	s.backfill(2, s.spec(fmt.Sprintf(other, "MY-out")), 0, 10, "--only-missing")
 }
+
+// A day of UTC holds no whole day of Berlin. The last line says so, and its advice works.
+func TestEndToEndBackfillOfALocalDay(t *testing.T) {
+	const day = 24 * 3600
+	s := newBackfillStage(t)
+	s.produce(s.reading(0, 3600, "a", 1), s.reading(0, 7200, "a", 3))
+	spec := s.pipeline("{size: 1h, timezone: Europe/Berlin}", "increase(x)", "    rollups: [1d]")
+	o := s.backfill(2, spec, 0, day, "--overwrite")
+	advice := "--from 2024-01-01T00:00:00+01:00 --to 2024-01-03T00:00:00+01:00"
+	if _, last, _ := strings.Cut(o.stdout, "rollup 1d: "); !strings.HasPrefix(last, "no window of 1d lies entirely between") || !strings.Contains(last, advice) {
+		t.Errorf("want the reason and %s in the last line of:\n%s", advice, o.stdout)
+	}
+	if s.wantSaid(o, "so that the windows add up"); strings.Contains(o.stderr, "--overwrite") {
+		t.Errorf("--overwrite is given, and advised:\n%s", o.stderr)
+	}
+	s.must(append([]string{"backfill", "-f", spec, "--overwrite"}, strings.Fields(advice)...)...)
+	if _, n := s.upserted("out-1d"); n != 1 {
+		t.Errorf("%d results of days, want 1", n)
+	}
+}

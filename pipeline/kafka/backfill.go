@@ -100,6 +100,7 @@ func backfillSize(ctx context.Context, cfg Config, plan *planner.Plan, isRollup 
 	switch {
 	case errors.As(err, new(backfill.NoWindow)):
 		cfg.Log.Warn("a rollup is left out", "pipeline", plan.Spec.Name, "reason", err)
+		report.LeftOut = err.Error()
 		return report, nil
 	case err != nil:
 		return report, fmt.Errorf("rollup %s: %w", size, err)

@@ -58,6 +58,6 @@ func digest(r *stream.Result) (sum uint32) {
 func (j *Job) warnOfCarry() {
 	if len(planner.Open(j.Plan).CarriedFunctions()) > 0 && j.request.Mode != Elsewhere {
 		j.Log.Warn("if the live pipeline has missed the last samples of a counter in these windows, its next result has their growth too: " +
-			"so that the windows add up, use --overwrite, with a --to after that result")
+			"so that the windows add up, backfill up to the end of that result" + j.withOverwrite())
 	}
 }

@@ -154,6 +154,9 @@ func (c *Client) Finish(w *engine.Worker) {
 	}
 	j, fates := c.job, all.Records()
 	c.report.Sinks, c.report.Records, c.report.Present = j.Sinks(), fates.Aggregated, max(c.computed-c.report.Written, 0)
+	if j.leftToLive() {
+		c.report.LeftOut = "the live pipeline has not closed the windows yet, and will write them"
+	}
 	if j.ofSessions() { // more were computed than asked for
 		c.report.Records = c.records
 	} else if w := j.Plan.Spec.Window; w.Advance == w.Size { // else a record is in several results
@@ -166,7 +169,7 @@ func (c *Client) Finish(w *engine.Worker) {
 		j.Log.Warn("retention may have removed the first records of some sessions: these are left out")
 	}
 	if late := fates.Late + fates.LatePartial; late > 0 {
-		j.Log.Warn("records that the scan could not decode are missing in their windows: run the backfill again with --overwrite", "records", late)
+		j.Log.Warn("records that the scan could not decode are missing in their windows: run the backfill again"+j.withOverwrite(), "records", late)
 	}
 	if len(j.cut) > 0 && c.report.Replaced > 0 {
 		j.Log.Warn("records that came after --max-lateness are missing in the new results, even if the old ones had them: to be sure, run the backfill again without that flag")
@@ -181,6 +184,24 @@ func (c *Client) Finish(w *engine.Worker) {
 		j.warnOfStages()
 		j.warnOfCarry()
 	}
+}
+
+// leftToLive reports whether no shard has a window. If retention is the cause for all, the backfill has stopped before.
+func (j *Job) leftToLive() bool {
+	for _, l := range j.logs {
+		if !l.empty() {
+			return false
+		}
+	}
+	return len(j.logs) > 0
+}
+
+// withOverwrite ends the advice to run a backfill again.
+func (j *Job) withOverwrite() string {
+	if j.request.Mode == Overwrite {
+		return ""
+	}
+	return " with --overwrite"
 }
 
 // warnOfStages names the pipelines that read the sinks.

@@ -45,8 +45,8 @@ func (j *Job) requested() (span, error) {
 		s = j.sessionsIn(from, to)
 	}
 	if s.empty() {
-		return s, noWindowf("no window of %v lies entirely between --from and --to: the nearest is from %s to %s",
-			j.Plan.Spec.Window.Length(), cluster.Moment(plan.Pane(from)), cluster.Moment(plan.LastEnd(plan.Pane(from))))
+		return s, noWindowf("no window of %v lies entirely between --from and --to: the nearest is from %s to %s%s",
+			j.Plan.Spec.Window.Length(), cluster.Moment(plan.Pane(from)), cluster.Moment(plan.LastEnd(plan.Pane(from))), j.localRange(from, to))
 	}
 	if s.end = min(s.end, plan.Pane(j.now-plan.Grace)); s.empty() {
 		return s, noWindowf("no window between --from and --to has ended yet: the first one ends at %s", cluster.Moment(plan.FirstEnd(s.after)))
