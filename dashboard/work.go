@@ -16,9 +16,9 @@ func commits() []metric {
 			one(func(p *status.Pipeline) float64 { return float64(p.Results) })},
 		{"aggrun_windows_total", "windows", counter, nil, nil, "Windows whose results were written and committed. A window has one result for each group.",
 			one(func(p *status.Pipeline) float64 { return float64(p.Windows) })},
-		{"aggrun_result_delay_seconds", "seconds", gauge, nil, nil, "How long after the end of the newest window of the last commit its results were committed. It includes grace.",
+		{"aggrun_result_delay_seconds", "seconds", gauge, nil, nil, "How long after the end of the newest window of the last commit its results were committed. It includes grace. Rollups do not count.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
-				if p.Windows > 0 {
+				if p.Windows > 0 && p.Delay != 0 {
 					out.add(p.Delay.Seconds())
 				}
 			}},

@@ -67,7 +67,7 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 	if d.About == "" {
 		d.About = "statistics of " + sourcesOf(s.Plan) + ", " + windowText(s.Plan.Spec.Window) + rollupsText(s.Plan)
 	}
-	if d.Grade == dashboard.Well && d.More == "" && s.Windows > 0 {
+	if d.Grade == dashboard.Well && d.More == "" && s.Windows > 0 && s.Delay != 0 {
 		d.More = fmt.Sprintf("The last results came %s after their window ended.", dashboard.Span(s.Delay))
 	}
 	for _, e := range p.Events.Of(s.Name) {

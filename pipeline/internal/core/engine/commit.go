@@ -16,6 +16,7 @@ type Commit struct {
 	DeadLetters []stream.DeadLetter
 	Offsets     []Offset     // at least one
 	State       []state.Link // that the offsets point to: it is written first, outside the transaction
+	Rollup      bool         // the results are not those of the shortest windows
 	// Unlisted is how many more results the window of the last result has. It is 0 unless the client
 	// asks for pages (Paged). NextPage lists some of them, and the results before lose their values.
 	Unlisted int
@@ -78,6 +79,7 @@ func (w *Worker) send(z *Size, c *Commit, otherWork bool) (outcome, error) {
 		return nothing, err
 	}
 	w.addDeadLetters(z, c)
+	c.Rollup = z != w.sizes[0]
 	done, err := w.handOver(z, c)
 	var r *Refused
 	switch {
