@@ -16,9 +16,11 @@ type Rollup struct {
 	Size time.Duration
 	Unit CalendarUnit `json:",omitempty"`
 	Sink string       // as Sink.Topic
+
+	SinkName string `json:",omitempty"` // as Sink.Name; "" if all sizes have the same
 }
 
-// sizePlaceholder stands for the window size in sink.topic.
+// sizePlaceholder stands for the window size in sink.topic and sink.name.
 const sizePlaceholder = "{size}"
 
 // maxRollups bounds the checkpoints that share the metadata of one offset.
@@ -32,6 +34,7 @@ func (p Pipeline) Sizes() []Pipeline {
 	all := []Pipeline{p}
 	for _, r := range rollups {
 		p.Window.Size, p.Window.Advance, p.Window.Unit, p.Sink.Topic = r.Size, r.Size, r.Unit, r.Sink
+		p.Sink.Name = cmp.Or(r.SinkName, all[0].Sink.Name)
 		all = append(all, p)
 	}
 	return all
@@ -77,14 +80,32 @@ func (d decoder) rollups(p Pipeline) Pipeline {
 		}
 		p.Rollups = append(p.Rollups, Rollup{Name: name, Size: size.size, Unit: size.unit})
 	}
-	return p.withSink(p.Sink.Topic, cmp.Or(first, sizePlaceholder))
+	return p.withSink(p.Sink.Topic, cmp.Or(first, sizePlaceholder)).withSinkNames(first)
+}
+
+// inNames replaces the characters of a size that an Avro name cannot have.
+var inNames = strings.NewReplacer(".", "_", "µ", "u", "μ", "u")
+
+// withSinkNames gives each size its own sink.name, if that has the placeholder.
+func (p Pipeline) withSinkNames(first string) Pipeline {
+	template := p.Sink.Name
+	if first == "" || !strings.Contains(template, sizePlaceholder) {
+		return p
+	}
+	p.Sink.Name = strings.ReplaceAll(template, sizePlaceholder, inNames.Replace(first))
+	for i, r := range p.Rollups {
+		p.Rollups[i].SinkName = strings.ReplaceAll(template, sizePlaceholder, inNames.Replace(r.Name))
+	}
+	return p
 }
 
 // refuseRollups reports rollups that do not fit the window, or each other.
 func refuseRollups(p Pipeline, refuse func(path, format string, args ...any)) {
 	if p.Window.Kind() != KindClock {
-		if strings.Contains(p.Sink.Topic, sizePlaceholder) {
-			refuse("sink.topic", "found {size}, but the windows of window.%s have no size: leave it out", p.Window.Kind())
+		for path, text := range map[string]string{"sink.topic": p.Sink.Topic, "sink.name": p.Sink.Name} {
+			if strings.Contains(text, sizePlaceholder) {
+				refuse(path, "found {size}, but the windows of window.%s have no size: leave it out", p.Window.Kind())
+			}
 		}
 		return
 	}

@@ -31,8 +31,11 @@ var notInName = regexp.MustCompile("[^A-Za-z0-9_]")
 func nearestName(text string) string {
 	parts := strings.FieldsFunc(text, func(c rune) bool { return c == '.' })
 	for i, part := range parts {
-		parts[i] = notInName.ReplaceAllString(part, "_")
-		if part[0] >= '0' && part[0] <= '9' {
+		pieces := strings.Split(part, sizePlaceholder)
+		for j, piece := range pieces {
+			pieces[j] = notInName.ReplaceAllString(piece, "_")
+		}
+		if parts[i] = strings.Join(pieces, sizePlaceholder); part[0] >= '0' && part[0] <= '9' || pieces[0] == "" {
 			parts[i] = "_" + parts[i]
 		}
 	}

@@ -40,6 +40,9 @@ const (
 	SinkInvalid          Code = "sink-invalid"
 	SinkIncompatible     Code = "sink-incompatible"
 	SinkRetention        Code = "sink-retention"
+	ResultsShortLived    Code = "results-short-lived"
+	SinkNameShared       Code = "sink-name-shared"
+	KeysMoved            Code = "keys-moved"
 	SinkTimestamps       Code = "sink-timestamps"
 	TakeoverRefused      Code = "takeover-refused"
 	StandingBy           Code = "standing-by"
@@ -100,6 +103,9 @@ var startup = []Kind{
 	{SinkInvalid, Error, "The brokers refuse the name of a new sink, its number of replicas, or the name of one of its settings.", "Change `sink.topic`, `sink.replication` or `sink.config`."},
 	{SinkIncompatible, Error, "The registry would refuse the schema of the results.", "Write to another `sink.topic`, or change the compatibility level of the subject."},
 	{SinkRetention, Warning, "A first start would write results that the sink removes at once.", "Raise `retention.ms` of the sink, or set a later `start`."},
+	{ResultsShortLived, Warning, "A sink removes results less than a day after they are written, since its retention counts from the middle of their long window.", "Raise `retention.ms` of the sink as the message says."},
+	{SinkNameShared, Warning, "All window sizes have the same `sink.name`, so a database that names measurements by it mixes them.", "Write `{size}` in `sink.name`, or allow it if consumers go by the topic."},
+	{KeysMoved, Error, "A source topic has got more partitions, so with `shard: partition` two shards would write windows of the same `$key`.", "Add `$partition` to `group_by`."},
 	{SinkTimestamps, Warning, "A sink replaces the timestamps of results by those of the broker.", "Set its `message.timestamp.type` to `CreateTime`."},
 	{TakeoverRefused, Error, "This version cannot continue from the commits of the deployed one.", "Do what the message says, or use a new pipeline name and sink."},
 	{StandingBy, Error, "A new version can use no recent record. It stands by, and does not replace the deployed one.", "Fix the cause that the message names."},

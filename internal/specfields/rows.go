@@ -95,3 +95,11 @@ func rollupSinks(p spec.Pipeline) (all []Value) {
 	}
 	return all
 }
+
+// rollupSinkNames has the sink.name of each rollup, if it has one of its own.
+func rollupSinkNames(p spec.Pipeline) (all []Value) {
+	for _, r := range p.Rollups {
+		all = append(all, Value{Path: "sink.name of " + r.Name, Text: r.SinkName, rollup: r.Name})
+	}
+	return all
+}

@@ -94,6 +94,7 @@ var sinkRows = []row[spec.Pipeline]{
 	{Field{Path: "sink.topic of rollups", Holds: "Rollups.Sink", Impact: Impact{Routing, HashRollups}}, rollupSinks},
 	one("sink.format", "Sink.Format", Encoding, HashSinkFormat, func(p spec.Pipeline) string { return FormatText(p.Sink.Format) }),
 	one("sink.name", "Sink.Name", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return p.Sink.Name }),
+	{Field{Path: "sink.name of rollups", Holds: "Rollups.SinkName", Impact: Impact{Encoding, HashRollups}}, rollupSinkNames},
 	one("sink.namespace", "Sink.Namespace", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return p.Sink.Namespace }),
 	one("sink.nulls", "Sink.Nulls", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return string(p.Sink.Nulls) }),
 	one("sink.create", "Sink.Create", Restart, "", func(p spec.Pipeline) string { return fmt.Sprint(p.Sink.Create) }),

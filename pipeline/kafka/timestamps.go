@@ -2,13 +2,11 @@ package kafka
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -20,9 +18,7 @@ import (
 // returns the error of each. A cluster may not let this be set; then it decides.
 func (s *shared) createKeepingTimes(ctx context.Context, topics []kmsg.CreateTopicsRequestTopic, validateOnly bool) map[string]error {
 	errs := s.create(ctx, keepingTimes(topics), validateOnly)
-	refused := slices.DeleteFunc(slices.Clone(topics), func(t kmsg.CreateTopicsRequestTopic) bool {
-		return !errors.Is(errs[t.Topic], kerr.InvalidConfig) && !errors.Is(errs[t.Topic], kerr.PolicyViolation)
-	})
+	refused := slices.DeleteFunc(slices.Clone(topics), func(t kmsg.CreateTopicsRequestTopic) bool { return !refusesSetting(errs[t.Topic]) })
 	if len(refused) > 0 {
 		maps.Copy(errs, s.create(ctx, refused, validateOnly))
 	}

@@ -93,7 +93,7 @@ func (s *Serde) encoding(ctx context.Context, sh *shard, sink string) (format.En
 // newEncoder makes an encoder for what out has. If the format has schemas, it registers
 // that one first.
 func (s *Serde) newEncoder(ctx context.Context, sink string, out stream.Output) (format.Encoder, error) {
-	f, results := formats.Of(s.plan.Spec.Sink.Format), format.Results{Topic: sink, Sink: s.plan.Spec.Sink, Output: out, Empty: s.empty}
+	f, results := formats.Of(s.plan.Spec.Sink.Format), format.Results{Topic: sink, Sink: s.plan.SizeOf(sink).Spec.Sink, Output: out, Empty: s.empty}
 	if f.SinkSchema == nil {
 		return f.NewEncoder(results), nil
 	}
@@ -139,7 +139,7 @@ func (s *Serde) SinkSchema(sink string, out stream.Output, registered *format.Sc
 	if registered != nil {
 		keepRegistered(&out, registered)
 	}
-	schema, err := formats.Of(s.plan.Spec.Sink.Format).SinkSchema(sink, s.plan.Spec.Sink, out)
+	schema, err := formats.Of(s.plan.Spec.Sink.Format).SinkSchema(sink, s.plan.SizeOf(sink).Spec.Sink, out)
 	if err != nil {
 		return nil, stream.Stopf("sink schema of %s: %v", sink, err)
 	}

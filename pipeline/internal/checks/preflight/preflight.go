@@ -165,6 +165,8 @@ func (c *check) checkStart(ctx context.Context, usable Topics) error {
 	}
 	c.warnOfSourceTimestamps(usable)
 	c.forSizes(usable, c.warnOfSinkTimestamps)
+	c.forSizes(usable, c.warnOfShortLived)
+	c.warnOfSharedName()
 	if err := c.findOrigin(ctx, usable); err != nil {
 		return err
 	}

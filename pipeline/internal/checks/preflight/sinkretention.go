@@ -1,7 +1,6 @@
 package preflight
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -39,10 +38,9 @@ func (c *check) checkSinkRetention(all Topics, l cluster.Logs) error {
 }
 
 func findExpiring(c *check, sink *Sink, source *Topic) {
-	settings, advice := sink.Settings, "run "+cluster.AlterCommand(sink.Name, cluster.RetentionMS, "-1")
+	settings, advice := c.settingsOf(sink, source), "run "+cluster.AlterCommand(sink.Name, cluster.RetentionMS, "-1")
 	if !sink.Exists {
-		settings.Value, advice = map[string]string{cluster.RetentionMS: source.Settings.Default[cluster.RetentionMS]}, "set sink.config.retention.ms: -1"
-		maps.Copy(settings.Value, c.plan.Spec.Sink.Config)
+		advice = "set sink.config.retention.ms: -1"
 	}
 	oldest := time.Unix(0, sink.Oldest)
 	switch start := c.report.Origin.Start; {

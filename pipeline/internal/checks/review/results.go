@@ -136,7 +136,7 @@ func (c *change) checkSchema(sink string, old, next stream.Output) {
 	if !c.base.Spec.Sink.NeedsRegistry() || !c.next.Spec.Sink.NeedsRegistry() || c.has(finding.SinkIncompatible) {
 		return
 	}
-	registered, err := codec.SinkSchema(sink, c.base.Spec.Sink, old)
+	registered, err := codec.SinkSchema(sink, c.base.SizeOf(sink).Spec.Sink, old)
 	if err != nil {
 		return
 	}

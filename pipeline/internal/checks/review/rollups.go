@@ -67,6 +67,8 @@ func (c *change) checkRollups() {
 		} else if next.Spec.Sink.Topic != old.Spec.Sink.Topic {
 			c.report(finding.New(finding.SinkChanged, "%s will write its windows of %s to %s instead of %s. Move its consumers; earlier results are not copied",
 				c.name(), old.Spec.Window.Length(), list(next.sinksOf(realOnes(next.topics))), list(was)), "sink.topic")
+		} else if from, to := old.Spec.Sink.Name, next.Spec.Sink.Name; from != to && len(was) > 0 && c.base.Spec.Sink.Name == c.next.Spec.Sink.Name {
+			c.report(finding.New(finding.SchemaChanged, "the name of the results in %s changes from %s to %s. Measurements and generated classes depend on it", list(was), from, to), "sink.name")
 		}
 	}
 	for _, next := range c.next.sizes()[1:] {

@@ -57,10 +57,11 @@ func (c *change) deployedHas(f finding.Finding) bool {
 	return slices.Contains(ofTopics, f.Code) || len(without(slices.Concat(d.differsIn(c.next), d.otherSettings(c.next)), harmless)) == 0
 }
 
-// demote makes standing warnings notes. Bad records alone refuse nothing, so they become a warning.
+// demote makes standing warnings notes. Bad records alone refuse nothing, so they become a warning. A sink that
+// removes its results stays one: nothing else shows that loss, and a command ends it.
 func (c *change) demote(stands func(finding.Finding) bool) {
 	for i, f := range c.state {
-		if (f.Severity == finding.Warning || f.Code == finding.OnlyBadRecords) && stands(f) {
+		if (f.Severity == finding.Warning || f.Code == finding.OnlyBadRecords) && f.Code != finding.ResultsShortLived && stands(f) {
 			c.state[i].Severity--
 		}
 	}

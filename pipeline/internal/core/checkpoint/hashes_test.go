@@ -2,6 +2,7 @@ package checkpoint_test
 
 import (
 	"fmt"
+	"hash/fnv"
 	"os"
 	"slices"
 	"strings"
@@ -58,9 +59,21 @@ func TestEachFieldChangesTheHashOfItsRow(t *testing.T) {
 		if got := slices.DeleteFunc(differ, func(hash string) bool { return hash == row.Further.Hash }); strings.Join(got, "; ") != row.Hash {
 			t.Errorf("%s changes the hashes %q, but its row says %q", e.Field, got, row.Hash)
 		}
-		otherResults := checkpoint.ResultVersion(old, e.Old.Sink) != checkpoint.ResultVersion(next, e.Next.Sink)
+		otherResults, was, is := false, e.Old.Sizes(), e.Next.Sizes()
+		for i := range min(len(was), len(is)) {
+			otherResults = otherResults || checkpoint.ResultVersion(old, was[i].Sink) != checkpoint.ResultVersion(next, is[i].Sink)
+		}
 		if want := old != next || row.Effect == specfields.Encoding; otherResults != want {
 			t.Errorf("%s changes the version of results: %t, want %t", e.Field, otherResults, want)
 		}
+	}
+}
+
+// Members of a group compare this hash. The release 6e330b6d made it of the Go syntax of a Rollup, which had no SinkName.
+func TestHashOfRollupsIsThatOfTheRelease(t *testing.T) {
+	p, h := spec.Pipeline{Rollups: []spec.Rollup{{Name: "1mo", Size: 2678400e9, Unit: spec.UnitMonth, Sink: "{topic}-1mo"}}}, fnv.New32a()
+	fmt.Fprintln(h, strings.Replace(fmt.Sprintf("%#v", p.Rollups[0]), `, SinkName:""`, "", 1))
+	if got := (checkpoint.Fingerprint{}).WithRollups(p); !slices.Contains(got[:], h.Sum32()) {
+		t.Errorf("got %v, want %08x in it", got, h.Sum32())
 	}
 }

@@ -26,7 +26,8 @@ func aspectOf(name string) (i int) {
 func (f Fingerprint) WithRollups(p spec.Pipeline) Fingerprint {
 	h := fnv.New32a()
 	for _, r := range p.Rollups {
-		fmt.Fprintf(h, "%#v\n", r)
+		// Workers of released versions hash this very text.
+		fmt.Fprintf(h, "spec.Rollup{Name:%q, Size:%d, Unit:%q, Sink:%q}%s\n", r.Name, r.Size, r.Unit, r.Sink, r.SinkName)
 	}
 	f[aspectOf(specfields.HashRollups)] = h.Sum32()
 	return f

@@ -1,0 +1,108 @@
+package preflight
+
+import (
+	"cmp"
+	"log/slog"
+	"maps"
+	"strconv"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file decides how long a sink has to keep results. Retention counts from a result's timestamp, which is
+// the middle of its window. So the result of a month is 15 days old when it is written.
+
+const (
+	day = 24 * time.Hour
+
+	// kafkaRetention is the retention.ms of a broker that does not tell its default.
+	kafkaRetention = "604800000"
+)
+
+// lengthOf is how long a window is at most. Of spans, only the wait for their end is known.
+func lengthOf(w spec.Window) time.Duration {
+	if w.Kind() == spec.KindSessions {
+		return w.Max
+	}
+	if w.Timezone != nil && w.Size >= day {
+		return w.Size + time.Hour // clocks are set back
+	}
+	return w.Longest()
+}
+
+// ageOfResults is how old a result is when it is written.
+func ageOfResults(w spec.Window) time.Duration { return lengthOf(w)/2 + w.Session + w.Grace }
+
+// WritesOldResults reports whether the age of results matters. Brokers apply retention only every few minutes.
+func WritesOldResults(w spec.Window) bool { return ageOfResults(w) > 2*time.Minute }
+
+// retentionFor returns the retention.ms, in whole hours, that keeps a result for a time after it is written, and
+// for at least two windows.
+func retentionFor(w spec.Window, after time.Duration) string {
+	const hour = 3_600_000
+	ms := ageOfResults(w).Milliseconds() + max(after.Milliseconds(), 2*lengthOf(w).Milliseconds())
+	return strconv.FormatInt((ms+hour-1)/hour*hour, 10)
+}
+
+// NewSinkConfig returns the settings with which the sinks of one window size are created. usual is the broker's
+// default of retention.ms, or "".
+func NewSinkConfig(p spec.Pipeline, usual string) map[string]string {
+	config := map[string]string{cluster.RetentionMS: cmp.Or(usual, kafkaRetention)}
+	maps.Copy(config, p.Sink.Config)
+	kept, limited := cluster.Settings{Value: config}.Expiry()
+	if _, own := p.Sink.Config[cluster.RetentionMS]; own || !limited || !WritesOldResults(p.Window) {
+		return p.Sink.Config
+	}
+	config[cluster.RetentionMS] = retentionFor(p.Window, kept)
+	return config
+}
+
+// ShortLived returns the warning of a sink that keeps results for less than a day because of their window. A
+// retention that is that short anyway is the user's choice, unless the window takes most of it.
+func ShortLived(w spec.Window, sink string, settings cluster.Settings, exists bool) (_ Line, found bool) {
+	kept, limited := settings.Expiry()
+	age := ageOfResults(w)
+	isCause := kept >= day && age > time.Hour || age > kept/2
+	if !limited || !WritesOldResults(w) || kept-age >= day || !isCause {
+		return Line{}, false
+	}
+	enough := retentionFor(w, max(kept, day))
+	advice := "set sink.config.retention.ms: " + enough + ", or leave it out"
+	if exists {
+		advice = "run " + cluster.AlterCommand(sink, cluster.RetentionMS, enough)
+	}
+	return Line{slog.LevelWarn, "the broker will remove results less than a day after they are written, since the sink's retention.ms counts from the middle of their window; " + advice,
+		[]any{"sink", sink, "retention", kept, "age_when_written", age}}, true
+}
+
+// warnOfShortLived checks the sinks of one window size.
+func (c *check) warnOfShortLived(all Topics) {
+	for _, shared := range all.BySink() {
+		sink := c.report.Sinks[shared[0].Sink]
+		path := "sink.config"
+		if sink.Exists {
+			path = "sink.topic"
+		}
+		if line, found := ShortLived(c.plan.Spec.Window, sink.Name, c.settingsOf(sink, shared[0]), sink.Exists); found {
+			c.warn(finding.ResultsShortLived, path, line.Message, line.Attrs...)
+		}
+	}
+}
+
+// settingsOf returns the settings that a sink has, or would be created with. The broker's default is known only
+// if the source has it.
+func (c *check) settingsOf(sink *Sink, source *Topic) cluster.Settings {
+	if sink.Exists {
+		return sink.Settings
+	}
+	usual := source.Settings.Default[cluster.RetentionMS]
+	values := map[string]string{cluster.RetentionMS: usual}
+	if usual != "" {
+		maps.Copy(values, NewSinkConfig(c.plan.Spec, usual))
+	}
+	maps.Copy(values, c.plan.Spec.Sink.Config)
+	return cluster.Settings{Value: values}
+}
