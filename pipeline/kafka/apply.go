@@ -51,6 +51,7 @@ func (r *run) add(ctx context.Context, report *preflight.Report) {
 	for _, a := range report.Topics.Usable() {
 		r.memory.Reads(a)
 		r.work.Expires(a.Name, a.Expires)
+		r.work.Checked(a.Name, len(a.Partitions))
 		r.work.Topics.Add(a.Name, a.ID)
 	}
 }

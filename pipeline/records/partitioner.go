@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -70,6 +71,9 @@ func (s *Serde) misplaced(t topicShard, r *kgo.Record) (reason string, err error
 		return "", nil
 	}
 	if n := s.Count(t.name); n > had {
+		if err := planner.Open(s.plan).CheckPartitions(t.name, int(t.partitions.count.Load()), n); err != nil {
+			return "", err
+		}
 		t.partitions.count.Store(int32(n))
 		return s.misplaced(t, r)
 	}

@@ -86,6 +86,9 @@ func (m *Membership) locate(ctx context.Context, asked []stream.Partition) (star
 		m.keepTopicIDs(m.fetched)
 		return cost.Start{Positions: m.Backfill.Positions(asked)}, nil, nil
 	}
+	if err := m.checkNewPartitions(asked); err != nil {
+		return start, nil, err
+	}
 	ids, err := m.siblings(ctx, asked)
 	if err != nil {
 		return start, nil, err

@@ -3,6 +3,7 @@ package member
 import (
 	"context"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -103,6 +104,7 @@ type Pipeline struct {
 	sizes        sizes
 	history      history
 	snapshots    snapshots
+	checked      sync.Map         // by topic: its number of partitions (movedkeys.go)
 	stands       atomic.Bool      // this process stands by for a newer version of the pipeline
 	forbidden    map[string]error // topics that must be in no transaction (refused.go)
 	predecessors []string         // members that the next membership removes (duplicate.go)

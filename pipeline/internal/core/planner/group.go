@@ -126,6 +126,8 @@ func (p *Plan) checkShard() (errs spec.Errors) {
 		errs = append(errs, p.Spec.Errorf("shard", "with shard: partition, all records of a group must be in one partition: want group_by with %s, or with %s and a partitioner, murmur2 or crc32", metaPartition, metaKey))
 	case len(p.Spec.Sources) > 1 || Open(p).OneSink() && !has(metaTopic) && !p.parts.Sources[0].oneTopic():
 		errs = append(errs, p.Spec.Errorf("shard", "with shard: partition, all records of a group must be in one topic: want one source, and %s in sink.topic or %s in group_by", stream.Placeholder, metaTopic))
+	case p.Spec.Window.Spans != nil && p.Spec.Window.Empty:
+		errs = append(errs, p.Spec.Errorf("shard", "with shard: partition, each partition without records in a span would write its empty result, all under the same key: leave out window.empty, or shard and partitioner"))
 	}
 	return errs
 }

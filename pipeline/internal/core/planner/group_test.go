@@ -30,3 +30,14 @@ func TestErrorsOfEntriesAndHeaders(t *testing.T) {
 		}
 	}
 }
+
+// The empty result of a span has null groups, so those of two partitions would have the same key.
+func TestEmptySpansNeedOneShard(t *testing.T) {
+	for _, empty := range []bool{false, true} {
+		p := testkit.Parsed(t, "pipelines: {p: {source: a, window: {from: b, start: s, end: e}, group_by: $partition, shard: partition, operations: sum}}").Spec
+		p.Window.Empty = empty
+		if _, err := planner.Compile(p, planner.Options{}); (err != nil) != empty || empty && !strings.Contains(err.Error(), "leave out window.empty") {
+			t.Errorf("with empty: %v, got %v", empty, err)
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package kafka
+
+import (
+	"fmt"
+	"hash/crc32"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+// A key that moves to another partition would get a result of each shard. The worker stops before it commits
+// anything of the new partitions, so that a restart is refused too.
+func TestKeysMoveBetweenShards(t *testing.T) {
+	const text = "pipelines: {p: {source: {topics: mount, fields: [value0]}, window: {size: 1m, empty: true}, operations: sum, group_by: [%s], shard: partition, partitioner: crc32}}"
+	w := newWorld(t, 1, map[string]int32{"mount": 2})
+	write := func(partitions uint32) {
+		for _, key := range []string{"a", "b", "c", "d", "e", "f"} {
+			w.put("mount", int32(crc32.ChecksumIEEE([]byte(key))%partitions), key, time.Now(), fields{"value0": 1.0})
+		}
+	}
+	run := func(groups string, untilEnd bool) error {
+		cfg := w.config("w")
+		cfg.UntilEnd = untilEnd
+		_, err := Run(t.Context(), cfg, []*planner.Plan{testkit.Parsed(t, fmt.Sprintf(text, groups))})
+		return err
+	}
+	stops := func(when string, err error) {
+		t.Helper()
+		if err == nil || !strings.Contains(err.Error(), "more than the 2 partitions") || !strings.Contains(err.Error(), "add $partition to group_by") {
+			t.Fatalf("%s: got %v, want a stop", when, err)
+		}
+	}
+	write(2)
+	ended := make(chan error, 1)
+	go func() { ended <- run("$key", false) }()
+	w.await("the first commit", func() bool {
+		info := w.fake.GroupInfo("g.p")
+		return info != nil && info.Commits["mount"][0].Offset+info.Commits["mount"][1].Offset == 6
+	})
+	if _, err := kadm.NewClient(w.client).UpdatePartitions(t.Context(), 3, "mount"); err != nil {
+		t.Fatal(err)
+	}
+	w.await("the worker stops", func() bool { return len(ended) > 0 })
+	stops("while it runs", <-ended)
+	stops("at a restart", run("$key", true))
+	w.await("the test knows the partitions", func() bool {
+		w.client.ForceMetadataRefresh()
+		leader, _, err := w.client.PartitionLeader("mount", 2)
+		return leader >= 0 && err == nil
+	})
+	write(3)
+	stops("with records of moved keys", run("$key", true))
+	if err := run("$key, $partition", true); err != nil {
+		t.Errorf("after the advice: %v", err)
+	}
+}
+
+// Who accepts two results for the keys that have moved can go on with the same groups.
+func TestMovedKeysAreAccepted(t *testing.T) {
+	w := newWorld(t, 1, map[string]int32{"mount": 1})
+	w.putRaw([]byte("a"), []byte(`{"x":1}`))
+	run := func(accept bool) error {
+		cfg := w.config("w")
+		cfg.UntilEnd, cfg.Accept = true, accept
+		plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: mount, format: json}, window: 1m, operations: sum, group_by: $key, shard: partition, partitioner: crc32}}")
+		_, err := Run(t.Context(), cfg, []*planner.Plan{plan})
+		return err
+	}
+	if err := run(false); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := kadm.NewClient(w.client).UpdatePartitions(t.Context(), 2, "mount"); err != nil {
+		t.Fatal(err)
+	}
+	if refused, accepted, later := run(false), run(true), run(false); refused == nil || accepted != nil || later != nil {
+		t.Errorf("without the flag: %v; with it: %v; after it: %v", refused, accepted, later)
+	}
+}
