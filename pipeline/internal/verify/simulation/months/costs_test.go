@@ -62,8 +62,8 @@ func (o *operator) justify(size int, pos *checkpoint.Position) error {
 		return errors.New("open windows are mixed")
 	case fate == checkpoint.OldLimits && !has(otherLimits):
 		return errors.New("open windows have old limits")
-	case pos.Partial != 0 && o.logs[pos.Partition].start == 0:
-		return errors.New("open windows lack records of a log that has all")
+	case pos.Partial != 0 && !slices.ContainsFunc(o.partitions(pos.Topic), func(id stream.Partition) bool { return o.logs[id].start > 0 }):
+		return errors.New("open windows lack records of a topic that has all")
 	case pos.Carry.Baselines != "" && !skips && !has(otherFrame|mishap) && (!has(otherRows) || o.flags.keep) && !(o.causes.mayStop() && o.flags.maySkip()):
 		return errors.New("series begin with baselines, because " + pos.Carry.Baselines)
 	}

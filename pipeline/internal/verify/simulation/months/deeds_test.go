@@ -64,6 +64,9 @@ func (o *operator) stop(span int64) error {
 
 // leave stops the worker until the offsets have expired. A careful operator has the source keep its records.
 func (o *operator) leave() error {
+	if o.needsCommits() {
+		return nil
+	}
 	span := offsetRetention + day + o.Int64N(8*day)
 	if o.oneIn(2) {
 		o.keeps = o.now + span + 2*day
@@ -80,10 +83,11 @@ type cluster struct {
 // failOver moves to a mirror of the source, which has the records that are left. Offsets are copied with their
 // metadata. Some mirrors keep the offsets of records, and others number them from 0.
 func (o *operator) failOver() error {
-	if o.causes&mishap != 0 { // the mirror would hide that unread records are gone
+	if o.causes&mishap != 0 || o.now < o.down { // the mirror would hide that unread records are gone
 		return nil
 	}
 	o.home, o.mark = &cluster{maps.Clone(o.commits), map[stream.Partition][]*record{}}, o.mark+1
+	o.mirrored = o.now
 	o.suffer("the source has another id")
 	if o.oneIn(2) {
 		return o.stop(0)
@@ -98,6 +102,10 @@ func (o *operator) failOver() error {
 	return o.stop(0)
 }
 
+// needsCommits reports whether only the commits tell that the source lacks the beginning of a month. A mirror that
+// begins at offset 0 looks like a complete log, so a start without them writes what it finds as the whole.
+func (o *operator) needsCommits() bool { return o.now < o.mirrored+32*day }
+
 func (o *operator) goBack() error {
 	for id, before := range o.home.before {
 		l := o.logs[id]
@@ -109,6 +117,9 @@ func (o *operator) goBack() error {
 
 // rewind sets the offsets back to a time, as kafka-consumer-groups does: without metadata.
 func (o *operator) rewind() error {
+	if o.needsCommits() {
+		return nil
+	}
 	to := o.now - o.Int64N(2*o.retention)
 	for _, id := range o.partitions(o.wanted.topics()...) {
 		o.commits[id] = checkpoint.Committed{Offset: max(o.logs[id].search(to), o.logs[id].start)}

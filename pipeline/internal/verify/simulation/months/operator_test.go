@@ -21,14 +21,15 @@ import (
 
 type operator struct {
 	*broker
-	plans   plans
-	wanted  *deployment
-	last    *deployment // the last version that has committed
-	flags   flags
-	running *process // nil: none
-	down    int64    // until when no worker is started
-	keeps   int64    // until when the source removes nothing
-	home    *cluster // after a failover, until the first commit
+	plans    plans
+	wanted   *deployment
+	last     *deployment // the last version that has committed
+	flags    flags
+	running  *process // nil: none
+	down     int64    // until when no worker is started
+	keeps    int64    // until when the source removes nothing
+	mirrored int64    // when the last failover was
+	home     *cluster // after a failover, until the first commit
 
 	settled int64 // when a worker last had saved and committed everything
 	unsaved int64 // records that came after it may be in no snapshot: all, while windows are computed again
