@@ -129,9 +129,16 @@ func (o *operator) rewind() error {
 	return o.stop(0)
 }
 
-// deleteRecords deletes records by hand, and deploys a new version at once.
+// deleteRecords deletes records by hand, and deploys a new version at once. It empties no log: a broker soon forgets
+// the times of an empty log's records, and these are then taken to have expired.
 func (o *operator) deleteRecords() error {
-	o.remove(o.now - day - o.Int64N(o.retention))
+	before := o.now - day - o.Int64N(o.retention)
+	for _, l := range o.logs {
+		if n := len(l.records); int64(n) > l.start {
+			before = min(before, l.records[n-1].at)
+		}
+	}
+	o.remove(before)
 	return o.edit()
 }
 
