@@ -176,7 +176,7 @@ func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, co
 	before, begun := l.script, l.begun()
 	closed := j.heads(s, l, e.offsets)
 	l.script = s.script
-	if begun && before != s.script {
+	if j.skipLacking(s, l); begun && before != s.script {
 		j.takeOver(s, l, before, e.offsets)
 	}
 	for _, o := range e.offsets {

@@ -19,7 +19,6 @@ import (
 func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []engine.Offset) {
 	j.noteChange(l, before)
 	j.forgetHistory(l, before)
-	j.skipLacking(s, l)
 	l.windows = nil
 	for _, b := range l.books {
 		if !b.begun {
@@ -50,13 +49,15 @@ func (j *judge) skipLacking(s *session, l *shardModel) {
 			most, skipped = max(most, j.mayLack(s, b)), max(skipped, pos.Incomplete)
 		}
 	}
+	if skipped <= l.closed {
+		return
+	}
 	if skipped > most {
 		j.violate("%s: the new spec skips windows to %s, and only those to %s may lack records", l.sink, j.w.clockTime(skipped), j.w.clockTime(most))
 	}
-	if skipped > l.closed {
-		l.skipped, l.closed, l.covered = skipped, skipped, max(l.covered, skipped)
-		clear(l.history)
-	}
+	l.skipped, l.closed, l.covered = skipped, skipped, max(l.covered, skipped)
+	l.windows = slices.DeleteFunc(l.windows, func(w *window) bool { return w.start+j.size() <= skipped })
+	clear(l.history)
 }
 
 // sameTimes reports whether records have the same event times under both specs.
