@@ -118,6 +118,12 @@ var onKafka = []check{
 		full: `python testdata/snapshots/check.py ${CHECKS:-}
 			[[ -n ${CHECKS:-} ]] || { OLD=$(testdata/real/release ` + beforeSnapshots + `); python testdata/snapshots/check.py releases; }`,
 	},
+	{
+		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill", pace: waiting, kafka: oneBroker,
+		needs: append([]*need{older}, forPython...),
+		small: `python testdata/month/check.py --meters 10`,
+		full:  `python testdata/month/check.py`,
+	},
 	script("schemas", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
 	script("telemetry", "OTLP as the collector's marshalers write it; full: also line protocol, for which Telegraf is built", "otlp", ""),
 
