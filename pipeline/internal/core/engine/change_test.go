@@ -141,6 +141,7 @@ func TestWhatAChangeCosts(t *testing.T) {
 		{"!= 4", "!= 6", true, "mixed"},
 		{"a * 2", "a * 3", true, "mixed [i]"},
 		{"where:", "fields: a, where:", true, "mixed"},
+		{"2}, where: twice != 4; window: 1d, group_by: g", "2, h: g}, where: twice != 4; window: 1d, group_by: h", true, "mixed"}, // g would get operations
 		{"group_by: g", "group_by: s", true, "keep the old version, or use --accept-offsets"},
 		{"1d", "12h", true, "keep the old version, or use --accept-offsets"},
 	} {

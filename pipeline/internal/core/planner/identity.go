@@ -102,7 +102,7 @@ func (p *Plan) identify(index int, d *sourceCompiler) {
 	d.identity = checkpoint.Identity{
 		Frame:  hash(index, d.Spec.Within, d.timeText(), d.groupDigests(p.Spec.GroupBy), d.groupDigests(p.Spec.Series), windowText(p.Spec.Window)),
 		Rows:   hash(where, string(cmp.Or(d.Spec.Format, spec.FormatAvro))),
-		Fields: hash(sortedSet(d.Spec.Fields), sortedSet(d.Spec.ExcludeFields), p.namesOfResults(d.Source), schemaText(d.Spec.Schema)),
+		Fields: hash(sortedSet(d.Spec.Fields), sortedSet(d.Spec.ExcludeFields), d.usedFields(), p.namesOfResults(d.Source), schemaText(d.Spec.Schema)),
 		Limits: hash(groups, p.parts.MaxFuture, int64(p.Spec.MaxGap), p.Spec.MinSample),
 	}
 	d.IdentitySection = d.identity.Section()
@@ -139,6 +139,19 @@ func schemaText(f *spec.SchemaFile) string {
 		return ""
 	}
 	return fmt.Sprintf("%q %q %q", f.Message, f.Content, f.Imports)
+}
+
+// usedFields returns the fields that have no operations since groups or event time use them (Source.used).
+func (s *Source) usedFields() (paths []string) {
+	for _, g := range s.Groups {
+		if g.path != "" {
+			paths = append(paths, g.path)
+		}
+	}
+	if s.Spec.Time != nil && s.TimeIndex() < 0 {
+		paths = append(paths, s.Spec.Time.Field)
+	}
+	return sortedSet(paths)
 }
 
 // namesOfResults returns the names of aggregates that may keep a glob from taking a field (Plan.aggregated).

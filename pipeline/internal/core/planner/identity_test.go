@@ -29,7 +29,7 @@ func TestStoredIdentities(t *testing.T) {
 	for _, in := range p.Shape(0).Inputs {
 		got += fmt.Sprintf(" %x", in.Meaning)
 	}
-	if want := "{9cdc39ef d1c82e3a a7c3df99 eeff708a} 7dd592457bec4f04 f56766f11b8fd91 2b30953adc1bf88 7b433592c9563c19 53d2fc23c199830d 9ff2cf6363af7a17 29cfe6bb6f2995da"; got != want {
+	if want := "{9cdc39ef d1c82e3a 75935da3 eeff708a} 7dd592457bec4f04 f56766f11b8fd91 2b30953adc1bf88 7b433592c9563c19 53d2fc23c199830d 9ff2cf6363af7a17 29cfe6bb6f2995da"; got != want {
 		t.Errorf("got %s", got)
 	}
 }
