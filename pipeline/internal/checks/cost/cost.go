@@ -106,7 +106,7 @@ func changes(pos *checkpoint.Position) bool {
 }
 
 // byWeight has the fates. If the partitions of a shard differ, its windows are said to have the last one.
-var byWeight = []checkpoint.Fate{checkpoint.Recomputed, checkpoint.Continued, checkpoint.OldLimits, checkpoint.Mixed}
+var byWeight = []checkpoint.Fate{checkpoint.Recomputed, checkpoint.Continued, checkpoint.OldLimits, checkpoint.OldStart, checkpoint.Mixed}
 
 // fates says what becomes of the open windows that are not skipped.
 func (z size) fates() (all []Cost) {
@@ -153,6 +153,8 @@ func fateText(fate checkpoint.Fate, one bool) (finding.Code, string) {
 		return "", is + " computed again from the source"
 	case checkpoint.OldLimits:
 		return finding.WindowsOldLimits, continues + ": what the old limits have refused so far stays left out, and the new ones apply from now on"
+	case checkpoint.OldStart:
+		return finding.WindowsOldLimits, continues + ": the start stays where the old time zone data had it, so that no record is in two windows or in none"
 	case checkpoint.Mixed:
 		return finding.WindowsMixed, is + " mixed: the records so far stay as the old spec counted them, and later ones follow the new spec"
 	}

@@ -96,7 +96,7 @@ func (p Rules) locateCarry(positions []Position, committed map[stream.Partition]
 		if byShard[shard] == nil {
 			byShard[shard] = p.carryOf(last[shard], changes[shard], pos, o.KeepOpen)
 		}
-		if pos.Carry = byShard[shard]; last[shard] != nil && pos.Checkpoint.Closed > pos.Carry.Closed {
+		if pos.Carry = byShard[shard]; last[shard] != nil && pos.Checkpoint.Closed > pos.Carry.Closed && !pos.keptStart {
 			*pos.Carry = Carry{Closed: pos.Checkpoint.Closed, Table: carry.New(), Baselines: skipped}
 		}
 		for _, name := range pos.Lacks.Columns {

@@ -83,14 +83,18 @@ var changeOfHash = map[string]Difference{
 // changeFrom returns the change from the version that made a partition's commit to this one.
 func (p Rules) changeFrom(id stream.Partition, k *Checkpoint) Difference {
 	changed := p.Fingerprint.Changed(k.Fingerprint)
-	if p.otherZoneData(k) || changed != nil && !p.kind().continues() {
+	if changed != nil && !p.kind().continues() {
 		return OtherFrame
+	}
+	least := SameRows
+	if p.otherZoneData(k) {
+		least = OtherLimits
 	}
 	// Identities can differ under the same fingerprint: the topic may be in another source now.
 	if old := k.Identity(); old != (Identity{}) && p.Identity != nil && p.Identity(id.Topic) != (Identity{}) && !slices.Contains(changed, OtherRelease) {
-		return p.Identity(id.Topic).DifferenceFrom(old)
+		return max(least, p.Identity(id.Topic).DifferenceFrom(old))
 	}
-	return changeOfHashes(changed)
+	return max(least, changeOfHashes(changed))
 }
 
 // changeOfHashes is the most that can have changed if these hashes of the fingerprint differ.
@@ -121,6 +125,7 @@ const (
 	Recomputed             // from the source
 	OldLimits              // they continue, and lack what the old limits have refused
 	Mixed                  // they continue under --keep-open-windows: with the old rule up to the snapshot, and the new one from there
+	OldStart               // they continue from the start that they had under other time zone data
 )
 
 // FateIfContinued is the fate of open windows that continue across the change.

@@ -35,6 +35,7 @@ type Position struct {
 	change     Difference     // from the version that made the commit
 	replay     int64          // what Checkpoint.Replay would be without the snapshot
 	read       *reading       // its commit as it was found; nil if there is none of aggrun
+	keptStart  bool           // its committed-through is moved to the same boundary by other time zone data
 
 	Rollups []Position // of the further window sizes, at the same Offset (rollups.go)
 	Added   bool       // it is of a rollup that the commit does not have

@@ -92,17 +92,19 @@ type Snapshot struct {
 }
 
 // open reads the header, and returns the starts of the panes that are still open. The snapshot is nil if the panes do not
-// lie where this process has them. Newer data of time zones may move the end of a pane: that does not matter as long
-// as all records lie before both ends.
+// lie where this process has them. Other data of time zones may move the bounds of a pane a little: that does not
+// matter as long as all its records lie before both ends.
 func (p Rules) open(ref SnapshotRef, links [][]byte, k *Checkpoint) (s *Snapshot, starts []int64) {
 	r := state.NewReader(links[1])
 	s = &Snapshot{SnapshotRef: ref, Refused: r.Int(), Layout: links[0]}
 	for range r.Count() {
 		start, end := r.Int(), r.Int()
-		if own := p.FirstEnd(start); p.Pane(start) != start || own != end && k.Largest >= min(own, end) {
+		ownStart := p.Nearest(start)
+		ownEnd := p.FirstEnd(ownStart)
+		if ownStart != start && p.Calendar == nil || ownEnd != end && end > k.Closed && k.Largest >= min(ownEnd, end) {
 			return nil, nil
 		}
-		if p.LastEnd(start) > k.Closed {
+		if p.LastEnd(ownStart) > k.Closed {
 			starts = append(starts, start)
 		}
 	}
@@ -149,8 +151,6 @@ func (p Rules) loadSnapshots(asked []stream.Partition, committed map[stream.Part
 		k, _ := DecodeCheckpoint(c.Metadata, c.Offset)
 		switch ref, readable := p.readable(id, &k, o.KeepOpen); {
 		case ref.IsZero() || ref.Offset > c.Offset || c.ofEarlierTopic():
-		case p.otherZoneData(&k): // the takeover reads its records again
-			s.unusable[id] = otherRules
 		case !readable:
 			s.unusable[id] = "is of another version of the spec, or of aggrun"
 		case ref.Offset < bounds[id].Start:

@@ -178,6 +178,7 @@ func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stre
 	if lacking > closed && change.KeepsWindows(o.KeepOpen) && !slices.ContainsFunc(positions, func(pos *Position) bool { return pos.cut }) {
 		for _, pos := range positions {
 			pos.Takeover.Fate = pos.change.FateIfContinued()
+			p.keepStart(pos, closed)
 		}
 		return nil
 	}

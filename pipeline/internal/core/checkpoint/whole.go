@@ -242,7 +242,7 @@ func (p Rules) compare(id stream.Partition, k *Checkpoint) (sameWindows, sameRow
 	alike := Checkpoint{Fingerprint: k.Fingerprint}
 	alike.Fingerprint[window] = p.Fingerprint[window]
 	change := p.changeFrom(id, k)
-	return change < OtherFrame || alike.Fingerprint == k.Fingerprint && !p.otherZoneData(k), min(change, p.changeFrom(id, &alike)) <= OtherLimits
+	return (change < OtherFrame || alike.Fingerprint == k.Fingerprint) && !p.otherZoneData(k), min(change, p.changeFrom(id, &alike)) <= OtherLimits
 }
 
 // ofPassed returns the end of the last window that may have records which the logs have, but which are not read.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
 // These tests change the spec in the middle of a window whose records are gone from the source.
@@ -215,4 +216,37 @@ func TestALowerMaxGapAppliesFromTheNextWindow(t *testing.T) {
 	calm.finish()
 	changed.finish()
 	changed.compare("max_gap: 30m", calm)
+}
+
+// An upgrade can bring time zone data by which the open month has begun an hour earlier or later.
+func TestOpenMonthWhoseStartMoves(t *testing.T) {
+	in := func(zone string) *planner.Plan {
+		return longPlan(t, "window: {size: 1mo, timezone: America/"+zone+"}, group_by: g, aggregates: {s: max(a), d: delta(b)}")
+	}
+	for _, zone := range []string{"Denver", "Anchorage"} {
+		calm, moved := newRig(t, in("Los_Angeles")), newRig(t, in("Los_Angeles"))
+		for round := range uint64(7) {
+			for _, r := range []*rig{calm, moved} {
+				if round == 2 {
+					r.now += 20 * 24 * 60 * minute // November is written, and December begins
+				}
+				r.round(rand.New(rand.NewPCG(1, round)))
+			}
+			if round >= 3 {
+				moved.plan = in("Los_Angeles")
+				planner.Open(moved.plan).Windows = planner.Open(in(zone)).Windows
+				moved.must(moved.restart(false))
+			}
+			if round == 3 && moved.located[0].Takeover.Fate != checkpoint.OldStart {
+				t.Errorf("%s: the takeover is %+v", zone, moved.located[0].Takeover)
+			}
+		}
+		for _, r := range []*rig{calm, moved} {
+			r.finish()
+			for _, result := range r.results {
+				delete(result, "time")
+			}
+		}
+		moved.compare(zone, calm)
+	}
 }

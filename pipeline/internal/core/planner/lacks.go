@@ -151,7 +151,7 @@ func (p Opened) lacksIn(source int, link []byte, starts []int64) (lacks checkpoi
 		inherited[source] = t.Inherits(start)
 		blanks := p.Blanks(inherited)
 		if names := blanks.names(source, layout.Fields); names != nil {
-			lacks.Results, lacks.Through = sortedSet(append(lacks.Results, names...)), p.LastEnd(start)
+			lacks.Results, lacks.Through = sortedSet(append(lacks.Results, names...)), p.LastEnd(p.Nearest(start))
 			for _, column := range blanks.columns(source, layout.Fields) {
 				lacks.Columns = appendNew(lacks.Columns, column)
 			}

@@ -26,6 +26,15 @@ func (w Windows) Pane(t int64) int64 {
 	return t - r
 }
 
+// Nearest is the boundary of panes that is nearest to t.
+func (w Windows) Nearest(t int64) int64 {
+	before, after := w.Pane(t), w.Ceil(t)
+	if after-t < t-before {
+		return after
+	}
+	return before
+}
+
 // Ceil is the first boundary of panes at or after t.
 func (w Windows) Ceil(t int64) int64 {
 	if start := w.Pane(t); start != t {

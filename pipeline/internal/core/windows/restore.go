@@ -34,8 +34,9 @@ func (cs *Store) Decode(r *state.Reader, p *Panes, t *shape.Translation) {
 	}
 	from := restorer{cs, t, r, p, map[functions.Kind]functions.Accumulator{}}
 	for range r.Count() {
-		pn := cs.pane(r.Int(), r.Int())
-		if inherited := t.Inherits(pn.start); !inherited.IsZero() {
+		start := r.Int()
+		pn := cs.pane(cs.plan.Nearest(start), r.Int()) // other time zone data may have moved it
+		if inherited := t.Inherits(start); !inherited.IsZero() {
 			pn.inherited = &inherited
 		}
 		p.open = append(p.open, pn)
