@@ -138,6 +138,10 @@ func (o *operator) deleteRecords() error {
 			before = min(before, l.records[n-1].at)
 		}
 	}
+	// On a source that promises to keep them, open days rely on their records, and have no snapshots.
+	if written := o.judge.ends()[sinks[0]]; o.retention > 4*day && before > written {
+		o.suffer("records of an open day are deleted")
+	}
 	o.remove(before)
 	return o.edit()
 }
