@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
@@ -78,5 +79,43 @@ func TestMovedKeysAreAccepted(t *testing.T) {
 	}
 	if refused, accepted, later := run(false), run(true), run(false); refused == nil || accepted != nil || later != nil {
 		t.Errorf("without the flag: %v; with it: %v; after it: %v", refused, accepted, later)
+	}
+}
+
+// A topic that has grown stays left out, and the others are not restarted at each look for new topics.
+func TestMovedKeysOfOneTopicHoldUpNoOther(t *testing.T) {
+	w := newWorld(t, 1, twoTopics())
+	w.put("src-a", int32(crc32.ChecksumIEEE([]byte("a"))%2), "a", time.Now(), fields{"value0": 1.0})
+	p := w.launch(nil, w.plan(func(p *spec.Pipeline) {
+		p.GroupBy, p.Shard, p.Partitioner = []string{"$key"}, spec.ShardPartition, "crc32"
+	}))
+	w.await("the record is committed", func() bool {
+		info := w.fake.GroupInfo("g.t")
+		return info != nil && info.Commits["src-a"][0].Offset+info.Commits["src-a"][1].Offset == 1
+	})
+	if _, err := kadm.NewClient(w.client).UpdatePartitions(t.Context(), 5, "src-a"); err != nil {
+		t.Fatal(err)
+	}
+	w.leavesOut(p, 1, "keys have moved")
+	w.create("src-x", map[string]string{"cleanup.policy": "compact"}) // the next look finds it
+	w.await("the next look", func() bool { return p.state("t").Unusable.Topics == 2 })
+	if log := p.log.String(); strings.Contains(log, "can be used again") {
+		t.Error("the pipeline is restarted for the topic that has grown")
+	}
+}
+
+// Workers make their first commits one after the other, so partitions without one need not be new.
+func TestFirstCommitsOfSomePartitionsAreNoMovedKeys(t *testing.T) {
+	w := newWorld(t, 1, map[string]int32{"mount": 1})
+	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: mount, format: json}, window: 1m, operations: sum, group_by: $key, shard: partition, partitioner: crc32}}")
+	for partitions := 2; partitions <= 3; partitions++ {
+		cfg := w.config("w")
+		cfg.UntilEnd = true
+		if _, err := Run(t.Context(), cfg, []*planner.Plan{plan}); err != nil {
+			t.Fatalf("no record is read yet: %v", err)
+		}
+		if _, err := kadm.NewClient(w.client).UpdatePartitions(t.Context(), partitions, "mount"); err != nil {
+			t.Fatal(err)
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -95,5 +96,33 @@ func TestOffsetsSetBackWriteNoWindowTwice(t *testing.T) {
 	log, err := w.runWith(text, func(c *Config) { c.Accept = true })
 	if short, long := w.texts("up-1m"), w.texts("up-2m"); err != nil || len(short) != 8 || len(long) != 4 || !strings.Contains(log, "aggrun backfill") {
 		t.Errorf("got %d and %d results, %v; want 8 and 4, and a log that points to backfill:\n%s", len(short), len(long), err, log)
+	}
+}
+
+// State beside topics without offsets is no sign that offsets have expired, if the group has others.
+func TestNewTopicsOfAPipelineWithState(t *testing.T) {
+	w := newWorld(t, 1, twoTopics())
+	w.feedAll(50, sources...)
+	counting := func(topics string) *planner.Plan {
+		return w.plan(func(p *spec.Pipeline) { p.Operations, p.Sources[0].Topics = []string{"increase"}, []string{topics} })
+	}
+	add := func(topic string) stream.Partition {
+		w.describe(topic)
+		w.create(topic, nil)
+		w.feed(stream.Partition{Topic: topic}, 50)
+		return stream.Partition{Topic: topic}
+	}
+	p := w.launch(nil, counting("src-*"))
+	w.caughtUp(sources...)
+	added := add("src-c")
+	w.await("the new topic is read or left out", func() bool { return !w.behind(added) || p.state("t").Unusable.Topics > 0 })
+	if why := p.state("t").Unusable.Why; p.stop() != nil || why != "" {
+		t.Errorf("a topic that appears while the first worker runs: %s", why)
+	}
+	add("other")
+	cfg := w.config("w")
+	cfg.UntilEnd = true
+	if _, err := Run(t.Context(), cfg, []*planner.Plan{counting("other")}); err != nil {
+		t.Errorf("a topic that replaces all others: %v", err)
 	}
 }

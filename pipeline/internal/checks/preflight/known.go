@@ -65,7 +65,9 @@ func (k Known) reads(topic string) bool {
 // origin decides where topics without a commit begin.
 func (k Known) origin(plan *planner.Plan) checkpoint.Origin {
 	if k.Running != nil {
-		return k.Running.Origin
+		o := k.Running.Origin
+		o.StartGiven = true // its state is its own, and no sign of lost offsets
+		return o
 	}
 	o := checkpoint.Origin{
 		Start: plan.Spec.Start, Now: time.Now().UnixNano(), UntilEnd: k.UntilEnd,

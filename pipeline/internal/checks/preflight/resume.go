@@ -35,6 +35,9 @@ func (c *check) findOrigin(ctx context.Context, usable Topics) error {
 			return err
 		}
 	}
+	for id := range commits { // those of topics that have left the spec show that they have not expired
+		o.StartGiven = o.StartGiven || commits.Has(id)
+	}
 	lost := checkpoint.CheckOffsetsLost(*o, c.plan.Spec.Shard != spec.ShardPartition)
 	if c.Start == nil || c.Committed || known && c.Joined {
 		another := false
@@ -165,8 +168,8 @@ func resume(ctx context.Context, c *check, found map[string]*written, others boo
 	}
 	if !c.FromSink && len(own) > 0 {
 		c.warn(finding.OffsetsGone, "", "the group has no offsets of the topics of some sinks, which were probably deleted and made anew: continuing after the last results there", "sinks", slices.Sorted(maps.Keys(own)))
-		c.notesRecreated(found, own)
 	}
+	c.notesRecreated(found, own)
 	switch c.notesWritten(own); {
 	case len(foreign) == 0:
 		return nil

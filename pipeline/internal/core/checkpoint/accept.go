@@ -56,6 +56,7 @@ func (p Rules) written(o Origin, topic string) int64 {
 
 // Foreign reports whether another program made a commit.
 func Foreign(c Committed) bool {
+	c = c.decodable()
 	_, err := DecodeCheckpoint(c.Metadata, c.Offset)
 	return c.Offset >= 0 && err != nil
 }

@@ -140,6 +140,11 @@ func (e *evidence) ofRemoved(g gap) int64 {
 	t := e.byLog(g)
 	if g.replaced != 0 && e.bounds[g.Partition].Start == 0 {
 		t = min(t, g.replaced)
+		for other := range e.first { // the old topic was gone before the first record of any partition
+			if other.Topic == g.Topic && e.origin.Recreated[g.Topic] != 0 {
+				t = min(t, e.byFirst(other))
+			}
+		}
 	}
 	if g.commit == nil {
 		return e.lastEndOf(t)

@@ -24,6 +24,6 @@ func (p Opened) CheckPartitions(topic string, had, has int) error {
 		twice += ", and with window.empty those of the next max_gap,"
 	}
 	return stream.Stopf("topic %s has more than the %s that this pipeline has read, so keys have moved: with shard: partition, two shards would write %s under the same key; "+
-		"add %s to group_by, which keeps their results apart, or use --accept-offsets once to go on with two results for each key that has moved",
+		"add %s to group_by, which keeps their results apart (aggrun plan says what that costs the open windows), or use --accept-offsets once to go on with two results for each key that has moved",
 		topic, words.Count(had, "partition"), twice, metaPartition)
 }
