@@ -250,3 +250,30 @@ func TestOpenMonthWhoseStartMoves(t *testing.T) {
 		moved.compare(zone, calm)
 	}
 }
+
+// Below min_sample_size a result is the first value. A state that had enough values under the old size has not kept it.
+func TestAHigherMinSampleSizeGivesNoWrongFirstValue(t *testing.T) {
+	const spec = "window: 1d, group_by: g, operations: [mean], min_sample_size: "
+	calm, changed := newRig(t, longPlan(t, spec+"500")), newRig(t, longPlan(t, spec+"2"))
+	for _, r := range []*rig{calm, changed} {
+		for round := range uint64(9) {
+			r.round(rand.New(rand.NewPCG(1, round)))
+		}
+		r.plan, r.raw = calm.plan, true
+		r.must(r.restart(false))
+		r.finish()
+	}
+	missing := 0
+	for i, result := range calm.results {
+		for name, want := range result {
+			if got := changed.results[i][name]; got == nil && want != nil {
+				missing++
+			} else if got != want {
+				t.Errorf("a wrong first value: %s is %v, want %v", name, got, want)
+			}
+		}
+	}
+	if missing == 0 {
+		t.Error("every state has kept its first value")
+	}
+}
