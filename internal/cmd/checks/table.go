@@ -188,14 +188,14 @@ var ofCode = []check{
 		onlyFull: "test-long runs a part of them",
 	},
 	{
-		name: "simulate", doc: "N simulated schedules of the protocol, and of each kind of window and of state", pace: computing,
+		name: "simulate", doc: "N simulated schedules of the protocol, and of each kind of window and of state; full: also 2,000 that follow the date", pace: computing,
 		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-900}; ` + simulate,
-		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + simulate,
+		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + simulate,
 	},
 	{
-		name: "months", doc: "N simulated schedules of months with an operator, and seeded bugs that they have to catch", pace: computing,
+		name: "months", doc: "N simulated schedules of months with an operator, and seeded bugs that they have to catch; full: also 2,000 that follow the date", pace: computing,
 		small: `export AGGRUN_SEEDS=${N:-1000} PART=${PART:-$(eighth)}; ` + months,
-		full:  `export AGGRUN_SEEDS=${N:-20000}; ` + months,
+		full:  `export AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + months,
 	},
 	{
 		name: "expressions", doc: "N random pipelines against SQLite, and seeded bugs that this has to catch", pace: computing,
@@ -234,11 +234,15 @@ var ofCode = []check{
 	},
 }
 
-const simulate = `go test -count=1 -run 'TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions|TestUnique|TestPartials|TestRevisions' -timeout 180m ./pipeline/internal/verify/simulation
-			go test -count=1 -timeout 60m ./pipeline/internal/verify/simulation/declared`
+// dailySeeds adds seeds that follow the date, so that each night plays some schedules that no night has played
+// before. The tests print their range.
+const dailySeeds = `AGGRUN_DAILY_SEEDS=${AGGRUN_DAILY_SEEDS:-2000}`
+
+const simulate = `go test -count=1 -v -run 'TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions|TestUnique|TestPartials|TestRevisions' -timeout 180m ./pipeline/internal/verify/simulation
+			go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/declared`
 
 const months = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/months
-			mutants months`
+			AGGRUN_DAILY_SEEDS=0 mutants months`
 
 const expressions = `testdata/real/need python3:python3
 			go test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/verify/sqlcheck

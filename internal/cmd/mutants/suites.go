@@ -66,7 +66,7 @@ func huntProtocol(m mutant) (hunt, error) {
 
 // huntSpans plays schedules of windows that another topic declares.
 func huntSpans(mutant) (hunt, error) {
-	return hunt{pkg: "pipeline/internal/verify/simulation/declared", attempts: []attempt{{"TestSchedules", []string{"AGGRUN_SEEDS=3000"}, violation}}}, nil
+	return hunt{pkg: "pipeline/internal/verify/simulation/declared", attempts: []attempt{{"TestSchedules", []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=3000"}, violation}}}, nil
 }
 
 // huntMonths plays schedules with an operator. Only a violation counts, and not an event that has failed to occur.
@@ -78,7 +78,7 @@ func huntMonths(mutant) (hunt, error) {
 // huntUnique plays schedules with repeated records, unless the hints In and Test name another package and its test.
 func huntUnique(m mutant) (hunt, error) {
 	pkg, test := cmp.Or(m.hints["In"], "pipeline/internal/verify/simulation"), cmp.Or(m.hints["Test"], "TestUnique")
-	return hunt{pkg: pkg, attempts: []attempt{{test, []string{"AGGRUN_SEEDS=3000"}, violation}}}, nil
+	return hunt{pkg: pkg, attempts: []attempt{{test, []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=3000"}, violation}}}, nil
 }
 
 // A single seed might fail for another reason, such as a busy machine, so three have to.

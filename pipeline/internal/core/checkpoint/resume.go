@@ -1,6 +1,9 @@
 package checkpoint
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -42,7 +45,9 @@ func (p Rules) checkReplay(positions []Position) error {
 // closedThrough is the committed-through time of each shard: the latest in the commits of its partitions.
 func (p Rules) closedThrough(committed map[stream.Partition]Committed, accept bool) (map[string]int64, error) {
 	closed := map[string]int64{}
-	for id, c := range committed {
+	// In order, so that an error names the same partition each time.
+	for _, id := range slices.SortedFunc(maps.Keys(committed), stream.Partition.Compare) {
+		c := committed[id]
 		if c.Offset < 0 {
 			continue
 		}

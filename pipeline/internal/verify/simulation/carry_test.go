@@ -1,39 +1,32 @@
 package simulation
 
 import (
-	"io"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// TestCarry plays AGGRUN_SEEDS schedules with counters, held values and empty windows. AGGRUN_SEED plays
-// one, and prints all that happens.
+// TestCarry plays schedules with counters, held values and empty windows.
 func TestCarry(t *testing.T) {
-	first, _ := strconv.ParseUint(os.Getenv("AGGRUN_FIRST_SEED"), 10, 64)
-	n, trace := testsize.Seeds(25, 300), io.Writer(nil)
-	if seed, err := strconv.ParseUint(os.Getenv("AGGRUN_SEED"), 10, 64); err == nil {
-		first, n, trace = seed, 1, os.Stdout
-	}
-	results, records, failed := 0, int64(0), 0
-	for seed := first; seed < first+uint64(n) && failed < 3; seed++ {
-		s := drawCarry(seed)
-		if seed%2 == 1 {
-			s.drawSnapshots(newDice(seed, 40))
-		}
-		w := newWorld(s, seed, trace)
-		if w.play(); len(w.judge.violations) > 0 {
-			failed++
-			t.Errorf("seed %d: %v\nagain: AGGRUN_SEED=%[1]d go test -count=1 -v -run TestCarry ./pipeline/internal/verify/simulation/", seed, w.judge.violations[0])
-		}
-		results, records = results+w.judge.results, records+w.state.Extent().End
-	}
-	t.Logf("%d schedules, %d results, %d records of state", n, results, records)
+	const results, stateRecords = "results", "records in the state topic"
+	seeds.Run(t, seeds.Kind{
+		Quick: 25, Long: 300,
+		Events: seeds.From(25, results, stateRecords),
+		Play: func(run *seeds.Schedule) error {
+			s := drawCarry(run.Seed)
+			if run.Seed%2 == 1 {
+				s.drawSnapshots(newDice(run.Seed, 40))
+			}
+			w := newWorld(s, run.Seed, run.Trace)
+			err := w.verdict()
+			run.Counts[results] += w.judge.results
+			run.Counts[stateRecords] += int(w.state.Extent().End)
+			return err
+		},
+	})
 }
 
 // drawCarry adds series and their functions to a schedule. A spec that is rolled out may have others, or none.

@@ -6,6 +6,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/trace"
 )
 
 var (
@@ -17,6 +18,8 @@ var (
 // Commit implements pipeline.Client.
 func (s *session) Commit(c *engine.Commit) (bool, error) {
 	s.unpolled = true
+	s.w.logf("%s: tries a commit", s)
+	trace.Commit(s.w.trace, c)
 	s.w.noteAttempt(s, c)
 	s.checkAlone(c)
 	s.awaitComplete()
@@ -163,6 +166,7 @@ func (s *session) settle(t *pendingCommit) map[stream.Partition]engine.Counts {
 	w := s.w
 	t.of.open = nil
 	w.reached[committed]++
+	w.logf("%s: has committed", s)
 	for _, o := range t.Offsets {
 		w.group.offsets[o.Partition] = checkpoint.Committed{Offset: o.At, Epoch: o.Epoch, Metadata: o.Metadata}
 	}

@@ -21,6 +21,9 @@
 //   - expressions.go has each expression as text, and beside it the same in Go;
 //   - tally.go lists what schedules have to reach.
 //
+// Package seeds is the harness that plays the seeds of every test here and in the folders below. Its comment
+// lists the variables, such as AGGRUN_SEED.
+//
 // Where it can, the model is harsher than the broker. Events reach the worker between any
 // two calls and in the middle of a commit. Batches of a past assignment are delivered.
 // Callbacks of loss are swallowed. A leader tears shards.

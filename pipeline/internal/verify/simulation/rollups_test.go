@@ -1,40 +1,29 @@
 package simulation
 
 import (
-	"fmt"
-	"io"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// TestRollups plays AGGRUN_SEEDS schedules with rollups. AGGRUN_SEED plays one, and prints all that happens.
+// TestRollups plays schedules with several window sizes.
 func TestRollups(t *testing.T) {
-	first, _ := strconv.ParseUint(os.Getenv("AGGRUN_FIRST_SEED"), 10, 64)
-	n, trace := testsize.Seeds(25, 300), io.Writer(nil)
-	if seed, err := strconv.ParseUint(os.Getenv("AGGRUN_SEED"), 10, 64); err == nil {
-		first, n, trace = seed, 1, os.Stdout
-	}
-	seen := map[string]int{}
-	for seed := first; seed < first+uint64(n); seed++ {
-		w := newWorld(drawRollups(seed), seed, trace)
-		w.referee = newRollupJudge(w, seen)
-		if w.play(); len(w.judge.violations) > 0 {
-			t.Fatalf("seed %d: %v\nagain: AGGRUN_SEED=%[1]d go test -count=1 -v -run TestRollups ./pipeline/internal/verify/simulation/", seed, w.judge.violations)
-		}
-		if n := w.script.snapshots; n != nil {
-			seen[rollupRestored] += n.restored
-		}
-	}
-	fmt.Printf("%d schedules: %v\n", n, seen)
-	if n >= 300 && len(seen) < len(rollupEvents) {
-		t.Errorf("not all of %q were reached", rollupEvents)
-	}
+	seeds.Run(t, seeds.Kind{
+		Quick: 25, Long: 300,
+		Events: seeds.From(300, rollupEvents...),
+		Play: func(run *seeds.Schedule) error {
+			w := newWorld(drawRollups(run.Seed), run.Seed, run.Trace)
+			w.referee = newRollupJudge(w, run.Counts)
+			err := w.verdict()
+			if n := w.script.snapshots; n != nil {
+				run.Counts[rollupRestored] += n.restored
+			}
+			return err
+		},
+	})
 }
 
 // drawRollups adds rollups to the schedule of a seed, which may have carry and snapshots too. Without carry, half of

@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/trace"
 )
 
 // session is one membership of the group with one stream of transactions, like kgo's
@@ -149,6 +150,7 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 		s.err = err
 		return
 	}
+	trace.Positions(s.w.trace, positions)
 	s.recall(positions)
 	s.restoreLayouts(positions)
 	s.w.noteFilters(positions)

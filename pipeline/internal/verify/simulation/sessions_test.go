@@ -1,38 +1,26 @@
 package simulation
 
 import (
-	"fmt"
-	"io"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// TestSessions plays AGGRUN_SEEDS schedules of session windows. AGGRUN_SEED plays one, and prints all that happens.
+// TestSessions plays schedules of session windows.
 func TestSessions(t *testing.T) {
-	first, _ := strconv.ParseUint(os.Getenv("AGGRUN_FIRST_SEED"), 10, 64)
-	n, trace := testsize.Seeds(40, 300), io.Writer(nil)
-	if seed, err := strconv.ParseUint(os.Getenv("AGGRUN_SEED"), 10, 64); err == nil {
-		first, n, trace = seed, 1, os.Stdout
-	}
-	seen := map[string]int{}
-	for seed := first; seed < first+uint64(n); seed++ {
-		s, exact := drawSessions(seed)
-		w := newWorld(s, seed, trace)
-		w.referee = &sessionJudge{judge: w.judge, exact: exact, shards: map[*shardModel]*sessionShard{}, seen: seen}
-		if w.play(); len(w.judge.violations) > 0 {
-			t.Fatalf("seed %d: %v\nagain: AGGRUN_SEED=%[1]d go test -count=1 -v -run TestSessions ./pipeline/internal/verify/simulation/", seed, w.judge.violations)
-		}
-	}
-	fmt.Printf("%d schedules: %v\n", n, seen)
-	if n >= 300 && len(seen) < len(sessionEvents) {
-		t.Errorf("not all of %q were reached", sessionEvents)
-	}
+	seeds.Run(t, seeds.Kind{
+		Quick: 40, Long: 300,
+		Events: seeds.From(300, sessionEvents...),
+		Play: func(run *seeds.Schedule) error {
+			s, exact := drawSessions(run.Seed)
+			w := newWorld(s, run.Seed, run.Trace)
+			w.referee = &sessionJudge{judge: w.judge, exact: exact, shards: map[*shardModel]*sessionShard{}, seen: run.Counts}
+			return w.verdict()
+		},
+	})
 }
 
 // drawSessions makes a schedule like draw. exact says that the logs alone tell which records are late by their

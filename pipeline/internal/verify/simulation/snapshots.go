@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/trace"
 )
 
 // This file adds snapshots to any schedule. Uploads take time and fail. Either the state topic loses and
@@ -63,6 +64,7 @@ func (s *session) upload(all []*engine.Upload) {
 			}
 			w.state.Append(links...)
 			w.logf("%s: snapshot of %v: %v", s, u.Partition, saved.Err)
+			trace.State(w.trace, links)
 			s.saved = append(s.saved, saved)
 			n.harm(&w.state, pointer, planner.Open(w.plan).Carries || planner.Open(s.plan).Carries)
 		})

@@ -1,34 +1,30 @@
 package simulation
 
 import (
-	"io"
-	"os"
-	"strconv"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 )
 
+const (
+	snapshotRestored  = "a snapshot is restored"
+	snapshotBeyondLog = "a snapshot is restored whose records are gone"
+	snapshotUnusable  = "a snapshot is unusable, so its records are replayed"
+)
+
+// TestSnapshots plays schedules in which open windows are saved to the state topic.
 func TestSnapshots(t *testing.T) {
-	first, _ := strconv.ParseUint(os.Getenv("AGGRUN_FIRST_SEED"), 10, 64)
-	n, trace := testsize.Seeds(30, 300), io.Writer(nil)
-	if seed, err := strconv.ParseUint(os.Getenv("AGGRUN_SEED"), 10, 64); err == nil {
-		first, n, trace = seed, 1, os.Stdout
-	}
-	var all snapshotting
-	for seed := first; seed < first+uint64(n); seed++ {
-		s := draw(seed)
-		s.drawSnapshots(newDice(seed, 40))
-		w := newWorld(s, seed, trace)
-		if w.play(); len(w.judge.violations) > 0 {
-			t.Fatalf("seed %d: %v", seed, w.judge.violations)
-		}
-		all.restored += s.snapshots.restored
-		all.unusable += s.snapshots.unusable
-		all.beyondLog += s.snapshots.beyondLog
-	}
-	t.Logf("%d schedules: %d restores, %d of them of records that were gone; %d fallbacks to replay", n, all.restored, all.beyondLog, all.unusable)
-	if n > 20 && min(all.restored, all.unusable, all.beyondLog) == 0 {
-		t.Error("the schedules miss one of these")
-	}
+	seeds.Run(t, seeds.Kind{
+		Quick: 30, Long: 300,
+		Events: seeds.From(21, snapshotRestored, snapshotBeyondLog, snapshotUnusable),
+		Play: func(run *seeds.Schedule) error {
+			s := draw(run.Seed)
+			s.drawSnapshots(newDice(run.Seed, 40))
+			err := newWorld(s, run.Seed, run.Trace).verdict()
+			run.Counts[snapshotRestored] += s.snapshots.restored
+			run.Counts[snapshotBeyondLog] += s.snapshots.beyondLog
+			run.Counts[snapshotUnusable] += s.snapshots.unusable
+			return err
+		},
+	})
 }

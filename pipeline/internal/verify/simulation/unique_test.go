@@ -2,37 +2,24 @@ package simulation
 
 import (
 	"io"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// TestUnique plays AGGRUN_SEEDS schedules in which records are sent again: with plain windows, snapshots, carry,
-// rollups or sessions. AGGRUN_SEED plays one, and prints all that happens.
+// TestUnique plays schedules in which records are sent again: with plain windows, snapshots, carry, rollups or
+// sessions.
 func TestUnique(t *testing.T) {
-	first, _ := strconv.ParseUint(os.Getenv("AGGRUN_FIRST_SEED"), 10, 64)
-	n, trace := testsize.Seeds(30, 300), io.Writer(nil)
-	if seed, err := strconv.ParseUint(os.Getenv("AGGRUN_SEED"), 10, 64); err == nil {
-		first, n, trace = seed, 1, os.Stdout
-	}
-	seen := map[string]int{}
-	for seed := first; seed < first+uint64(n); seed++ {
-		w := uniqueWorld(seed, seen, trace)
-		if w.play(); len(w.judge.violations) > 0 {
-			t.Fatalf("seed %d: %v\nagain: AGGRUN_SEED=%[1]d go test -count=1 -v -run TestUnique ./pipeline/internal/verify/simulation/", seed, w.judge.violations)
-		}
-	}
-	t.Logf("%d schedules: %v", n, seen)
-	for _, event := range []string{repeatFound, repeatChained, repeatForgotten, repeatRefused, filterRebuilt, filterRestored} {
-		if n >= 300 && seen[event] == 0 {
-			t.Errorf("never reached: %s", event)
-		}
-	}
+	seeds.Run(t, seeds.Kind{
+		Quick: 30, Long: 300,
+		Events: seeds.From(300, repeatFound, repeatChained, repeatForgotten, repeatRefused, filterRebuilt, filterRestored),
+		Play: func(run *seeds.Schedule) error {
+			return uniqueWorld(run.Seed, run.Counts, run.Trace).verdict()
+		},
+	})
 }
 
 func uniqueWorld(seed uint64, seen map[string]int, trace io.Writer) *world {

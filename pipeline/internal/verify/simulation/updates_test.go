@@ -1,46 +1,40 @@
 package simulation
 
 import (
-	"fmt"
-	"io"
-	"os"
-	"slices"
-	"strconv"
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// TestPartials plays AGGRUN_SEEDS schedules with updates.every. AGGRUN_SEED plays one, and prints all that happens.
+// TestPartials plays schedules with updates.every.
 func TestPartials(t *testing.T) {
-	playUpdates(t, partialEvents, drawPartials, func(u *updatesJudge) referee { return u })
+	seeds.Run(t, seeds.Kind{
+		Quick: 20, Long: 300,
+		Events: seeds.From(300, partialEvents...),
+		Play: func(run *seeds.Schedule) error {
+			s, mixed := drawPartials(run.Seed)
+			w := newWorld(s, run.Seed, run.Trace)
+			w.referee = newUpdatesJudge(w, mixed, run.Counts)
+			return w.verdict()
+		},
+	})
 }
 
-// TestRevisions does the same with updates.revise.
-func TestRevisions(t *testing.T) { playUpdates(t, revisionEvents, drawRevisions, newRevisionsJudge) }
-
-func playUpdates(t *testing.T, events []string, draw func(seed uint64) (s *script, mixed bool), judge func(*updatesJudge) referee) {
-	first, _ := strconv.ParseUint(os.Getenv("AGGRUN_FIRST_SEED"), 10, 64)
-	n, trace := testsize.Seeds(20, 300), io.Writer(nil)
-	if seed, err := strconv.ParseUint(os.Getenv("AGGRUN_SEED"), 10, 64); err == nil {
-		first, n, trace = seed, 1, os.Stdout
-	}
-	seen := map[string]int{}
-	for seed := first; seed < first+uint64(n); seed++ {
-		s, mixed := draw(seed)
-		w := newWorld(s, seed, trace)
-		w.referee = judge(newUpdatesJudge(w, mixed, seen))
-		if w.play(); len(w.judge.violations) > 0 {
-			t.Fatalf("seed %d: %v\nagain: AGGRUN_SEED=%[1]d go test -count=1 -v -run %[3]s ./pipeline/internal/verify/simulation/", seed, w.judge.violations, t.Name())
-		}
-	}
-	fmt.Printf("%d schedules: %v\n", n, seen)
-	if missed := slices.DeleteFunc(slices.Clone(events), func(e string) bool { return seen[e] > 0 }); n >= 300 && len(missed) > 0 {
-		t.Errorf("never reached: %q", missed)
-	}
+// TestRevisions plays schedules with updates.revise.
+func TestRevisions(t *testing.T) {
+	seeds.Run(t, seeds.Kind{
+		Quick: 20, Long: 300,
+		Events: seeds.From(300, revisionEvents...),
+		Play: func(run *seeds.Schedule) error {
+			s, mixed := drawRevisions(run.Seed)
+			w := newWorld(s, run.Seed, run.Trace)
+			w.referee = newRevisionsJudge(newUpdatesJudge(w, mixed, run.Counts))
+			return w.verdict()
+		},
+	})
 }
 
 // drawPartials adds updates.every to a schedule of any other kind. mixed says that some sessions run without it.

@@ -3,6 +3,7 @@ package declared
 import (
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"sort"
@@ -12,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/trace"
 )
 
 // broker has the logs as far as they are appended, and what transactions have committed.
@@ -26,6 +28,13 @@ type broker struct {
 	results   []written
 	letters   []stream.DeadLetter
 	totals    map[stream.Partition]engine.Counts
+	trace     io.Writer // nil if nobody reads it
+}
+
+func (b *broker) logf(format string, args ...any) {
+	if b.trace != nil {
+		fmt.Fprintf(b.trace, "%10.2f  %s\n", float64(b.now-epoch)/float64(second), fmt.Sprintf(format, args...))
+	}
 }
 
 // written is a result, and the offsets that were committed with it.
@@ -188,6 +197,8 @@ func (s *session) assign(owned []stream.Partition) error {
 	s.reader = s.readSpans(plan.Spans.Since(s.after))
 	s.ledger, _ = spans.ReadAll(plan.Spans.Rules, len(s.spans), s.after, s.reader.read)
 	err = plan.LookBack(positions, s.ledger, s.origin, s.broker)
+	s.logf("a worker is assigned %v", added)
+	trace.Positions(s.trace, positions)
 	for _, pos := range positions {
 		s.next[pos.Partition] = pos.First()
 	}
@@ -241,6 +252,8 @@ func (s *session) follow(r engine.Request) {
 }
 
 func (s *session) Commit(c *engine.Commit) (bool, error) {
+	s.logf("a worker tries a commit")
+	trace.Commit(s.trace, c)
 	switch {
 	case c.Generation != s.generation, s.faulty && s.oneIn(12):
 		return false, nil
@@ -257,6 +270,7 @@ func (s *session) Commit(c *engine.Commit) (bool, error) {
 		s.results = append(s.results, written{r.Clone(), maps.Clone(s.committed)})
 	}
 	s.letters = append(s.letters, c.DeadLetters...)
+	s.logf("it has committed")
 	return true, nil
 }
 

@@ -5,5 +5,5 @@
 // killed, moved, changed, and stopped at the end of the logs. The judge (judge_test.go) reads the logs and the
 // transactions, and shares no logic with the engine.
 //
-// AGGRUN_SEEDS is the number of schedules, and AGGRUN_FIRST_SEED the first of them.
+// Package seeds lists the variables that choose the seeds, such as AGGRUN_SEED.
 package declared

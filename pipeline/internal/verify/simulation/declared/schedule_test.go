@@ -2,43 +2,47 @@ package declared
 
 import (
 	"errors"
+	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 )
 
 func TestSchedules(t *testing.T) {
-	first, _ := strconv.Atoi(os.Getenv("AGGRUN_FIRST_SEED"))
-	seen, n := map[string]int{}, testsize.Seeds(80, 2000)
-	seeds := []int{1955} // a fast clock raises the watermark before early records are read again
-	for seed := range n {
-		seeds = append(seeds, first+seed)
+	seeds.Run(t, seeds.Kind{
+		Quick: 80, Long: 2000,
+		Failed: []uint64{
+			1955, // a fast clock raises the watermark before early records are read again
+		},
+		Events: seeds.From(2000, "kills", "moves", "deploys", "runs to the end", "look-backs", "results", "late records",
+			"duplicates", "records outside", "spans that may have come too late"),
+		Play: play,
+	})
+}
+
+func play(run *seeds.Schedule) error {
+	d := dice{rand.New(rand.NewPCG(run.Seed, 19))}
+	s := &schedule{seen: run.Counts, broker: &broker{
+		world: newWorld(d), dice: d, now: epoch, trace: run.Trace,
+		committed: map[stream.Partition]checkpoint.Committed{}, totals: map[stream.Partition]engine.Counts{},
+	}}
+	if run.Seed%4 == 0 {
+		s.repeat(dice{rand.New(rand.NewPCG(run.Seed, 20))})
 	}
-	for _, seed := range seeds {
-		d := dice{rand.New(rand.NewPCG(uint64(seed), 19))}
-		s := &schedule{seen: seen, broker: &broker{
-			world: newWorld(d), dice: d, now: epoch, committed: map[stream.Partition]checkpoint.Committed{}, totals: map[stream.Partition]engine.Counts{},
-		}}
-		if seed%4 == 0 {
-			s.repeat(dice{rand.New(rand.NewPCG(uint64(seed), 20))})
-		}
-		err := s.play()
-		if err == nil {
-			err = judge(s.broker, seen)
-		}
-		if err != nil {
-			t.Fatalf("seed %d: %v (%+v)", seed, err, s.settings)
-		}
+	err := s.play()
+	if err == nil {
+		err = judge(s.broker, run.Counts)
 	}
-	t.Log(len(seeds), "schedules:", seen)
+	if err != nil {
+		return fmt.Errorf("%w (%+v)", err, s.settings)
+	}
+	return nil
 }
 
 // schedule runs two workers.

@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/trace"
 )
 
 // This file has the broker, and the process that runs a worker on it.
@@ -144,6 +145,7 @@ func (p *process) Poll(r engine.Request) (engine.Fetch, error) {
 	for _, u := range r.Save {
 		pointer, links := u.Links(p.layout.Stored(), p.Extent(), p.now)
 		p.Append(links...)
+		trace.State(p.trace, links)
 		f.Saved = append(f.Saved, engine.Saved{Upload: u, Pointer: pointer})
 	}
 	for _, id := range r.Resume {
@@ -221,6 +223,8 @@ func (p *process) batch(id stream.Partition, from, to int64) stream.Batch {
 }
 
 func (p *process) Commit(c *engine.Commit) (bool, error) {
+	p.note("tries a commit")
+	trace.Commit(p.trace, c)
 	p.Append(c.State...)
 	switch p.active = true; {
 	case p.faulty && p.oneIn(6):

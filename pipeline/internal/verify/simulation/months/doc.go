@@ -11,6 +11,5 @@
 // wrote it, unless a start has said otherwise beforehand. So that naming everything does not pass, a start may
 // name only what the operator's deeds can have cost (costs_test.go).
 //
-// AGGRUN_SEEDS is the number of schedules, and AGGRUN_FIRST_SEED the first of them. AGGRUN_SEED plays one, and
-// prints all that happens.
+// Package seeds lists the variables that choose the seeds, such as AGGRUN_SEED.
 package months

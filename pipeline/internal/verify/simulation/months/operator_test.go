@@ -47,7 +47,9 @@ func (o *operator) deploy(v version) error {
 		o.suffer("a topic returns to its offsets") // of any earlier version, and they may be behind its records
 		o.causes, o.deeds = o.causes|otherLimits|otherFields|otherRows, o.deeds+1
 	}
-	o.note("deploys %+v", v)
+	shown := v
+	shown.zone = nil // its address differs from run to run, and a trace must not
+	o.note("deploys %+v in %v", shown, v.zone)
 	o.wanted, o.running = &deployment{version: v, plan: plan, outputs: v.outputs()}, nil
 	return err
 }

@@ -2,48 +2,31 @@ package months
 
 import (
 	"fmt"
-	"maps"
+	"io"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
+	"sync"
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 )
 
 func TestOperator(t *testing.T) {
-	seen, compiled := map[string]int{}, plans{}
-	if seed, err := strconv.Atoi(os.Getenv("AGGRUN_SEED")); err == nil {
-		if err := play(seed, compiled, &diary{seen: seen, verbose: true, logf: t.Logf}); err != nil {
-			t.Fatalf("seed %d: %v", seed, err)
-		}
-		return
-	}
-	first, _ := strconv.Atoi(os.Getenv("AGGRUN_FIRST_SEED"))
-	n, failed := testsize.Seeds(20, 1000), 0
-	for seed := first; seed < first+n; seed++ {
-		if err := play(seed, compiled, &diary{seen: seen}); err != nil {
-			t.Errorf("seed %d: %v", seed, err)
-			if failed++; failed == 20 || os.Getenv("AGGRUN_STOP") != "" {
-				break
-			}
-		}
-	}
-	if t.Failed() {
-		t.Fatal("again: AGGRUN_SEED=N go test -count=1 -v ./pipeline/internal/verify/simulation/months")
-	}
-	for _, event := range slices.Sorted(maps.Keys(seen)) {
-		t.Logf("%8d %s", seen[event], event)
-	}
-	for _, event := range events(n) {
-		if seen[event] == 0 {
-			t.Errorf("%d schedules never had this: %s", n, event)
-		}
-	}
+	// Schedules share their compiled plans, but each core needs a cache of its own.
+	caches := sync.Pool{New: func() any { return plans{} }}
+	seeds.Run(t, seeds.Kind{
+		Quick: 20, Long: 1000,
+		Failed: []uint64{7740, 12202},
+		Events: events,
+		Play: func(run *seeds.Schedule) error {
+			compiled := caches.Get().(plans)
+			defer caches.Put(compiled)
+			return play(int(run.Seed), compiled, &diary{seen: run.Counts, verbose: run.Trace != nil, trace: run.Trace})
+		},
+	})
 }
 
 // events returns what has to occur in n schedules.
@@ -110,11 +93,11 @@ func (o *operator) turn(pace int, eventful bool) error {
 	return o.work()
 }
 
-// diary counts what happens, and prints it if one seed is played.
+// diary counts what happens, and writes it to the trace.
 type diary struct {
 	seen    map[string]int
 	verbose bool
-	logf    func(string, ...any)
+	trace   io.Writer // nil unless verbose is set
 	clock   *int64
 }
 
@@ -126,7 +109,7 @@ func (d *diary) count(event string) {
 
 func (d *diary) note(format string, args ...any) {
 	if d.verbose {
-		d.logf("%s %s", moment(*d.clock), fmt.Sprintf(format, args...))
+		fmt.Fprintf(d.trace, "%s %s\n", moment(*d.clock), fmt.Sprintf(format, args...))
 	}
 }
 
