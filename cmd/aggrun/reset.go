@@ -29,9 +29,13 @@ updates topics, dead letters and subjects. It deletes these after a question, or
 with --yes. Without either it only lists. The next run then begins as the first
 one did, with the records that the sources still have.
 
-It refuses while a worker runs, or if another pipeline reads the results. It keeps
-every source, and every topic that has records of another writer or that another
-pipeline writes.`,
+It deletes only what it can show that this pipeline made on this cluster, and says
+why it keeps the rest: for example a source, a mirror's copy of a sink, a topic that
+others write too, or another program's consumer group. It refuses while a worker
+runs, or if another pipeline reads the results.
+
+Before it asks, it names the results that cannot be computed again because their
+source records are gone. Afterwards, restart the consumers of the deleted topics.`,
 		Example: `  # Start over, or clean up after a pipeline that is retired.
   aggrun reset -f examples/seed --brokers localhost:9092 --sink-registry http://localhost:28081`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
@@ -40,6 +44,7 @@ pipeline writes.`,
 	o.specs.bind(fs)
 	fs.StringSliceVar(&o.only, "pipeline", nil, "the pipelines `NAME,...`; needed if the specs have several")
 	fs.BoolVarP(&o.yes, "yes", "y", false, "delete without a question")
+	fs.BoolVar(&o.keepSubjects, "keep-subjects", false, "delete no subject, because another cluster shares the registry")
 	o.group.bind(fs, "the --group `NAME` of aggrun run")
 	o.bindLog(fs, "warn")
 	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
@@ -53,6 +58,8 @@ type resetOptions struct {
 	inspection
 	only []string
 	yes  bool
+
+	keepSubjects bool
 }
 
 func (o *resetOptions) run(ctx context.Context, s streams) error {
@@ -77,9 +84,18 @@ func (o *resetOptions) run(ctx context.Context, s streams) error {
 
 // apply prints a list, and deletes what it names if that is confirmed.
 func (o *resetOptions) apply(ctx context.Context, s streams, brokers string, list *kafka.ResetList) error {
+	if o.keepSubjects {
+		list.KeepSubjects()
+	}
 	doomed := list.Doomed()
 	if err := printItems(s.out, list.Items); err != nil {
 		return err
+	}
+	for _, warning := range list.Warnings() {
+		fmt.Fprintln(s.err, "warning:", words.Line(warning))
+	}
+	for _, note := range list.Notes() {
+		fmt.Fprintln(s.err, "note:", words.Line(note))
 	}
 	what := fmt.Sprintf("%s on %s", words.Count(len(doomed), "item"), brokers)
 	switch {

@@ -107,9 +107,11 @@ func TestEndToEndResetKeeps(t *testing.T) {
 	s.fillMeters()
 	// The stranger's record is the first of many.
 	s.produce(&kgo.Record{Topic: s.CreateTopic(t, "m-out", 1), Value: []byte(`{"note":"mine"}`)})
+	var results []*kgo.Record
 	for range 40 {
-		s.produce(&kgo.Record{Topic: s.Prefix + "m-out", Value: []byte("{}"), Headers: []kgo.RecordHeader{{Key: "aggrun-pipeline", Value: []byte(s.Prefix + "p")}}})
+		results = append(results, &kgo.Record{Topic: s.Prefix + "m-out", Value: []byte("{}"), Headers: []kgo.RecordHeader{{Key: "aggrun-pipeline", Value: []byte(s.Prefix + "p")}}})
 	}
+	s.produceInTransaction("group."+s.Prefix+"p.worker", results...)
 	s.CreateTopic(t, "mx-out", 1)
 	s.CreateTopic(t, "letters", 1)
 	s.produce(&kgo.Record{Topic: s.CreateTopic(t, "p-dead-letter", 1), Headers: []kgo.RecordHeader{{Key: "aggrun-pipeline", Value: []byte("other")}}})
@@ -126,10 +128,13 @@ func TestEndToEndResetKeeps(t *testing.T) {
 // A question can wait long for its answer.
 func TestEndToEndResetOfTopicThatChanges(t *testing.T) {
 	s := newStage(t)
-	out := s.CreateTopic(t, "out", 1)
-	_, plans, err := (&specs{paths: []string{s.meters("sink: MY-out")}}).load()
+	s.fillMeters()
+	spec := s.meters("sink: MY-out")
+	s.runAll(spec)
+	out := s.Prefix + "out"
+	_, plans, err := (&specs{paths: []string{spec}}).load()
 	if err == nil {
-		err = kafka.Reset(s.context(), kafka.Config{Brokers: s.Brokers, Group: s.Prefix}, plans, func(list *kafka.ResetList) error {
+		err = kafka.Reset(s.context(), kafka.Config{Brokers: s.Brokers, Group: s.Prefix + "group"}, plans, func(list *kafka.ResetList) error {
 			s.produce(&kgo.Record{Topic: out, Value: []byte("new")})
 			return list.Delete(s.context())
 		})
@@ -137,7 +142,7 @@ func TestEndToEndResetOfTopicThatChanges(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "nothing is deleted: topic "+out+" has got records") {
 		t.Error(err)
 	}
-	s.leftAre("out")
+	s.leftAre("group.p m out p-dead-letter")
 }
 
 func TestOnlyYesConfirms(t *testing.T) {

@@ -25,12 +25,13 @@ func Reset(ctx context.Context, cfg Config, plans []*planner.Plan, use func(*Res
 	if cfg.Writers == nil {
 		cfg.Writers = plans
 	}
-	in, err := Inspect(ctx, cfg, nil) // no registry of a source is needed
+	in, err := Inspect(ctx, cfg, nil) // a reset works without the registries of sources
 	if err != nil {
 		return err
 	}
 	defer in.Close()
 	r := reset.Request{Plans: plans, All: in.cfg.Writers, Prefix: cfg.Group, Cluster: in.Cluster(), Admin: kadm.NewClient(in.cfg.common.client), Log: in.cfg.Log}
+	r.Schemas = in.Schemas
 	for _, plan := range plans {
 		if r.Registry == nil {
 			if r.Registry, err = in.cfg.registry(plan.Spec.Sink.NeedsRegistry(), spec.SinkRegistry); err != nil {

@@ -176,7 +176,8 @@ func (r *Client) compatible(ctx context.Context, subject string, derived *codec.
 	}
 	if err == nil && !check.Is {
 		return stream.Stopf("sink registry, subject %s: the derived schema is incompatible with the registered one: %s; "+
-			"write to another sink.topic, or change the subject's compatibility level; to start over, delete the results with aggrun reset", subject, r.differences(ctx, subject, derived))
+			"write to another sink.topic, or change the subject's compatibility level; to start over, delete the results with aggrun reset, "+
+			"or delete the subject by hand if reset has kept it", subject, r.differences(ctx, subject, derived))
 	}
 	return nil
 }

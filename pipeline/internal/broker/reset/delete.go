@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -16,15 +17,20 @@ import (
 const patience = 30 * time.Second
 
 // Delete deletes the items that are not kept, and stops at the first error. The same reset then finds
-// the rest. Groups come first, since brokers refuse to delete one that a worker has joined by now.
-// Subjects come last, so that no topic is left without its schemas.
+// the rest, because evidence is deleted after what it proves: subjects come before the records that use
+// their schemas, and the groups with their checkpoints come last. The records of a topic can still be
+// decoded in between, since a subject is only soft-deleted.
 func (l *List) Delete(ctx context.Context) error {
 	if err := l.checkUnchanged(ctx); err != nil {
 		return fmt.Errorf("nothing is deleted: %w", err)
 	}
-	groups := l.where(func(i *Item) bool { return i.Kind == Group })
+	groups := l.where(func(i *Item) bool { return i.isGroup() && i.Kept == "" })
+	if err := l.checkPermitted(ctx, groups); err != nil {
+		return fmt.Errorf("nothing is deleted: %w", err)
+	}
 	subjects := l.where(func(i *Item) bool { return i.Kind == Subject && i.Kept == "" })
-	for _, item := range slices.Concat(groups, l.doomedTopics(), subjects) {
+	states := l.where(func(i *Item) bool { return i.Kind == State && i.Kept == "" })
+	for _, item := range slices.Concat(subjects, states, l.doomedOutputs(), groups) {
 		if err := l.delete(ctx, item); err != nil {
 			return fmt.Errorf("%w; run the command again for what is left", cluster.Denied(err, fmt.Sprintf("delete %s %s", item.Kind, item.Name)))
 		}
@@ -46,12 +52,30 @@ func (l *List) checkUnchanged(ctx context.Context) error {
 	return err
 }
 
+// checkPermitted fails if brokers say that we may not delete one of the groups. Otherwise the results would be gone
+// by the time that we find out, and the next run would continue from the old offsets.
+func (l *List) checkPermitted(ctx context.Context, groups []*Item) error {
+	for _, item := range groups {
+		described, err := l.request.Admin.DescribeGroups(ctx, item.Name)
+		if err != nil {
+			return cluster.Denied(err, "describe consumer group "+item.Name)
+		}
+		permitted := described[item.Name].AuthorizedOperations // empty if brokers do not tell
+		if len(permitted) > 0 && !slices.Contains(permitted, kadm.OpDelete) {
+			return cluster.Denied(kerr.GroupAuthorizationFailed, "delete consumer group "+item.Name)
+		}
+	}
+	return nil
+}
+
 func (l *List) delete(ctx context.Context, item *Item) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	switch item.Kind {
 	case Group:
 		_, err = l.request.Admin.DeleteGroup(ctx, item.Name)
+	case Offsets:
+		err = l.deleteOffsets(ctx, item)
 	case Subject:
 		err = l.request.Registry.Delete(ctx, item.Name)
 	default:
@@ -60,6 +84,22 @@ func (l *List) delete(ctx context.Context, item *Item) (err error) {
 	if errors.Is(err, kerr.GroupIDNotFound) || errors.Is(err, kerr.UnknownTopicOrPartition) {
 		return nil
 	}
+	return err
+}
+
+func (l *List) deleteOffsets(ctx context.Context, item *Item) error {
+	var partitions kadm.TopicsSet
+	for id := range l.commits[item.Name] {
+		if slices.Contains(item.sources, id.Topic) {
+			partitions.Add(id.Topic, id.ID)
+		}
+	}
+	answers, err := l.request.Admin.DeleteOffsets(ctx, item.Name, partitions)
+	answers.EachError(func(_ string, _ int32, failed error) {
+		if !errors.Is(failed, kerr.UnknownTopicOrPartition) { // the source was the sink of a pipeline that is reset too
+			err = failed
+		}
+	})
 	return err
 }
 

@@ -1,11 +1,19 @@
 // Package reset finds what belongs to pipelines on a cluster, and deletes it, for aggrun reset.
 //
-//	plans -> Find: groups.go, topics.go, records.go, subjects -> List -> Delete (delete.go)
+//	plans -> Find -> List -> Warnings and Notes, for the user to confirm -> Delete
 //
-// Find writes nothing. A name is not enough to make a topic a pipeline's own: it must be no source, no
-// other pipeline may write it, and all its records must name the pipeline. What cannot be shown to be its
-// own is kept, and the list says why. Where a reset would pull something from under a running worker or
-// a later stage, all of it is refused.
+// Find writes nothing. It first collects everything that has one of a pipeline's names, and then keeps
+// whatever it cannot show that this pipeline made on this cluster. A name proves nothing, and neither does
+// the header of a record, because mirrors copy headers. The evidence is:
+//
+//	a topic with records   aggrun wrote all of them in transactions, and wrote them to this topic (records.go, evidence.go)
+//	an empty topic         a checkpoint names it, and it has the setting that aggrun gives a new topic (evidence.go)
+//	the state topic        the pipeline has run here, or the topic has that setting (evidence.go)
+//	a consumer group       its offsets have checkpoints for the topics of this cluster (offsets.go)
+//	a subject              the deleted records use one of its schemas, or a checkpoint names its topic (subjects.go)
+//
+// The list says why an item is kept. Where a reset would pull something from under a running worker or a
+// later stage, all of it is refused.
 package reset
 
 import (
@@ -32,6 +40,9 @@ type Request struct {
 	Admin    *kadm.Client
 	Registry *registry.Client // of the sinks; nil if none of the plans needs it
 	Log      *slog.Logger
+
+	// Schemas returns the registries of a plan's sources. They are only needed to read event times, for the warnings.
+	Schemas func(*planner.Plan) (*cluster.Schemas, error)
 }
 
 // Kind is what an item is to its pipeline.
@@ -40,6 +51,7 @@ type Kind string
 // The kinds of items.
 const (
 	Group       Kind = "consumer group"
+	Offsets     Kind = "offsets" // those of the pipeline, in a group that is kept because it has other offsets too
 	State       Kind = "state topic"
 	Sink        Kind = "sink"
 	Updates     Kind = "updates topic"
@@ -55,9 +67,18 @@ type Item struct {
 	Kept    string   // why it is not deleted; "": it is
 	Records int64    // in a topic, if they were counted
 	Readers []string // the consumer groups of other programs that have offsets in a topic
+
+	seen    contents // of a sink, an updates topic or a dead-letter topic
+	empty   bool     // the topic has no committed record, and no spec or group shows another use of it
+	sources []string // for Offsets: the topics whose offsets are deleted
+	loss    loss     // of a sink or a dead-letter topic
 }
 
-func (i *Item) isTopic() bool { return i.Kind != Group && i.Kind != Subject }
+func (i *Item) isTopic() bool { return !i.isGroup() && i.Kind != Subject }
+
+func (i *Item) isGroup() bool { return i.Kind == Group || i.Kind == Offsets }
+
+func (i *Item) hasResults() bool { return i.Kind == Sink || i.Kind == Updates }
 
 // keep spares an item. The first reason counts.
 func (i *Item) keep(format string, args ...any) {
@@ -74,6 +95,8 @@ type List struct {
 	topics  kadm.TopicDetails                      // all that exist
 	commits map[string]cluster.Commits             // of all groups
 	checked map[stream.Partition]checkpoint.Bounds // of the topics whose records were read
+
+	transactionalIDs map[int64]string // by producer id, as far as brokers remember them and show them to us
 }
 
 // Find returns what belongs to the pipelines, or why they must not be reset now.
@@ -82,7 +105,10 @@ func Find(ctx context.Context, r Request) (_ *List, err error) {
 	if l.topics, err = r.Cluster.List(ctx, 0); err != nil {
 		return nil, cluster.Denied(err, "list topics")
 	}
-	for _, step := range []func(context.Context) error{l.readCommits, l.findGroups, l.findTopics, l.checkOtherGroups, l.checkRecords, l.findSubjects} {
+	steps := []func(context.Context) error{
+		l.readCommits, l.findGroups, l.findTopics, l.checkOtherGroups, l.checkRecords, l.checkEvidence, l.findSubjects, l.findLosses,
+	}
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
@@ -101,6 +127,9 @@ func (l *List) where(wanted func(*Item) bool) []*Item {
 func (l *List) doomedTopics() []*Item {
 	return l.where(func(i *Item) bool { return i.isTopic() && i.Kept == "" })
 }
+
+// has reports whether any item is as wanted.
+func (l *List) has(wanted func(*Item) bool) bool { return slices.ContainsFunc(l.Items, wanted) }
 
 func (l *List) add(p *planner.Plan, kind Kind, name string) *Item {
 	item := &Item{Plan: p, Kind: kind, Name: name}

@@ -7,10 +7,11 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file finds topics and subjects by their names, and keeps those that the specs give to others.
+// This file finds topics by their names, and keeps those that the specs give to others.
 
 func (l *List) findTopics(ctx context.Context) error {
 	for _, p := range l.request.Plans {
@@ -53,21 +54,38 @@ func (l *List) findDenied(ctx context.Context, p *planner.Plan) {
 }
 
 // resultTopics returns the sinks and updates topics of the sources that a pipeline names, matches or has read.
-func (l *List) resultTopics(p *planner.Plan) (names []string) {
+func (l *List) resultTopics(p *planner.Plan) []string {
+	return slices.Sorted(maps.Keys(l.sourcesByOutput(p)))
+}
+
+// sourcesByOutput returns the source topics of each of the resultTopics. They need not exist any more.
+func (l *List) sourcesByOutput(p *planner.Plan) map[string][]string {
 	sources := append(p.Exact(), l.topics.Names()...)
 	for id := range l.commits[l.groupsOf(p)[0]] {
 		sources = append(sources, id.Topic)
 	}
-	for _, source := range sources {
-		if p.Matches(source, l.request.All) {
-			names = append(names, p.Outputs(source)...)
+	slices.Sort(sources)
+
+	byOutput := map[string][]string{}
+	if hasFixedSink(p) {
+		for _, output := range p.Outputs("") {
+			byOutput[output] = nil
 		}
 	}
-	if planner.Open(p).OneSink() {
-		names = p.Outputs("")
+	for _, source := range slices.Compact(sources) {
+		if !p.Matches(source, l.request.All) {
+			continue
+		}
+		for _, output := range p.Outputs(source) {
+			byOutput[output] = append(byOutput[output], source)
+		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return byOutput
+}
+
+// hasFixedSink reports whether the names of a pipeline's sinks are the same for all source topics.
+func hasFixedSink(p *planner.Plan) bool {
+	return planner.Open(p).OneSink() && !stream.Captures.MatchString(p.Spec.Sink.Topic)
 }
 
 // checkSpecs keeps a topic that is not only a product of its pipeline.
@@ -100,40 +118,4 @@ func (l *List) hasRead(p *planner.Plan, topic string) bool {
 		}
 	}
 	return false
-}
-
-// findSubjects adds the subjects of the topics that are deleted, or that are gone already.
-func (l *List) findSubjects(ctx context.Context) error {
-	for _, p := range l.request.Plans {
-		if !p.Spec.Sink.NeedsRegistry() {
-			continue
-		}
-		listed := namesOf(l.Items)
-		gone := slices.DeleteFunc(l.resultTopics(p), func(name string) bool {
-			return slices.Contains(listed, name) || slices.ContainsFunc(l.request.All, func(other *planner.Plan) bool { return other != p && other.Writes(name) })
-		})
-		doomed := l.where(func(i *Item) bool { return i.Plan == p && i.Kept == "" && (i.Kind == Sink || i.Kind == Updates) })
-		for _, topic := range append(namesOf(doomed), gone...) {
-			if err := l.findSubject(ctx, p, topic+"-value"); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-func (l *List) findSubject(ctx context.Context, p *planner.Plan, subject string) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	schema, err := l.request.Registry.Latest(ctx, subject)
-	if err != nil {
-		return fmt.Errorf("subject %s: %w", subject, err)
-	}
-	if schema != nil {
-		item := l.add(p, Subject, subject)
-		if _, ofResults := schema.Number("window_size"); !ofResults {
-			item.keep("its schema is not one of results")
-		}
-	}
-	return nil
 }
