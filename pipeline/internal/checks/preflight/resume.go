@@ -160,7 +160,7 @@ func resume(ctx context.Context, c *check, found map[string]*written, others boo
 		if w := found[sink]; w.by != nil {
 			foreign[sink] = w
 		} else if w.end != stream.None {
-			if err := c.mayResume(sink, cluster.Moment(w.end), others); err != nil {
+			if err := c.mayResume(sink, w, others); err != nil {
 				return err
 			}
 			own[sink] = w.end
@@ -195,11 +195,12 @@ func (c *check) notesRecreated(found map[string]*written, sinks map[string]int64
 }
 
 // mayResume returns why a shard without commits must not continue after the last result in its sink.
-func (c *check) mayResume(sink, end string, others bool) error {
+func (c *check) mayResume(sink string, w *written, others bool) error {
+	end := cluster.Moment(w.end)
 	switch {
 	case !c.FromSink && !others:
 		return stream.Stopf("group %s has no offsets, and sink %s has results of this pipeline to %s: windows would be written twice; "+
-			"use --resume-from-sink to continue after them, --start to begin from a time of your own, or another sink; to start over, delete the results with aggrun reset", c.Group, sink, end)
+			"use --resume-from-sink to continue after them, --start to begin from a time of your own, or another sink; %s", c.Group, sink, end, c.howToStartOver(sink, w))
 	case c.plan.Spec.Shard == spec.ShardPartition && !c.FromSink:
 		return stream.Stopf("the group has no offsets of the topics of sink %s, which has results to %s: with shard: partition, these do not say where each partition continues; "+
 			"use --start earliest to read the topics from their first record, or another sink", sink, end)

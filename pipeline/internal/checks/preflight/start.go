@@ -1,6 +1,8 @@
 package preflight
 
 import (
+	"slices"
+
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -8,7 +10,7 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file warns of a start that has no effect, because the group has offsets.
+// This file warns of a start that has no effect because the group has offsets, and says how to start over.
 
 const insteadOfStart = " has no effect: the group has offsets, and the pipeline continues from them. " +
 	"To start over, stop its workers, and delete its results and offsets with aggrun reset. " +
@@ -28,6 +30,18 @@ func warnOfStart(c *check, usable Topics) {
 	default:
 		c.warn(finding.StartIgnored, "", "--start"+insteadOfStart, "group", c.Group)
 	}
+}
+
+// howToStartOver advises a pipeline without offsets whose sink has its results. aggrun reset keeps a sink that others
+// write too, so it would not help there. A start reads only the last records of a sink and may miss the other
+// writers, which is why the usual advice mentions that case as well.
+func (c *check) howToStartOver(sink string, w *written) string {
+	const again = "start once with --start earliest, which writes the windows again after the old results"
+	writesToo := func(p *planner.Plan) bool { return p.Spec.Identity() != c.plan.Spec.Identity() && p.Writes(sink) }
+	if len(w.others) > 0 || len(w.writers) > 0 || slices.ContainsFunc(c.Writers, writesToo) {
+		return "others write this sink too, so its old results cannot be deleted: to start over, " + again
+	}
+	return "to start over, delete the results with aggrun reset, or, if reset has kept the sink, " + again
 }
 
 // hasNewStart reports whether the spec has a start, and all commits that know of one know another. A
