@@ -43,22 +43,40 @@ import (
 var _ func() string = aggrun.JSONSchema
 var _ func() string = aggrun.Schema
 var _ func(string) string = spec.AsList
+var _ = spec.Baseline(*new(string))
+var _ = *new(spec.Baseline) == *new(spec.Baseline)
+
+const _ spec.Baseline = spec.BaselineFirst
+
+var _ = map[bool]bool{false: true, spec.BaselineFirst == "first": true}
+
+const _ spec.Baseline = spec.BaselineZero
+
+var _ = map[bool]bool{false: true, spec.BaselineZero == "zero": true}
 
 const _ spec.Partitioner = spec.CRC32
 
 var _ = map[bool]bool{false: true, spec.CRC32 == "crc32": true}
 var _ = spec.CalendarUnit(*new(string))
 var _ = *new(spec.CalendarUnit) == *new(spec.CalendarUnit)
+var _ func(string) (iter.Seq2[int64, int64], error) = spec.ClockOf
 var _ = spec.Data{Name: *new(string), Pos: *new(spec.Position), JSON: *new(json.RawMessage), Parts: *new([]spec.Data)}
 
 const _ = spec.DefaultMemory
 
 var _ = map[bool]bool{false: true, spec.DefaultMemory == 1073741824: true}
 
+const _ = spec.DefaultSinkFields
+
+var _ = map[bool]bool{false: true, spec.DefaultSinkFields == "{operation}_{field}": true}
+
 const _ time.Duration = spec.DefaultTimeout
 
 var _ = map[bool]bool{false: true, spec.DefaultTimeout == 20000000000: true}
+var _ func(string, string) (string, bool) = spec.EntryOf
 var _ = spec.Error{Pos: *new(spec.Position), Path: *new(string), Msg: *new(string), Source: *new(string), Text: *new(string), Offset: *new(int)}
+var _ = (*spec.Error).Advice
+var _ = spec.Error.Advice
 var _ func(*spec.Error) string = (*spec.Error).Error
 var _ func(spec.Error) string = spec.Error.Error
 var _ = spec.Errors(*new([]spec.Error))
@@ -74,12 +92,16 @@ const _ spec.SmallSample = spec.FirstValue
 var _ = map[bool]bool{false: true, spec.FirstValue == "first_value": true}
 var _ = spec.Format(*new(string))
 var _ = *new(spec.Format) == *new(spec.Format)
+var _ func(*spec.Format, string) bool = (*spec.Format).HasExtra
+var _ func(spec.Format, string) bool = spec.Format.HasExtra
 var _ func(*spec.Format, string) bool = (*spec.Format).HasOwn
 var _ func(spec.Format, string) bool = spec.Format.HasOwn
 var _ func(*spec.Format) bool = (*spec.Format).Schemaless
 var _ func(spec.Format) bool = spec.Format.Schemaless
 var _ func(*spec.Format) []string = (*spec.Format).Series
 var _ func(spec.Format) []string = spec.Format.Series
+var _ func(*spec.Format) []string = (*spec.Format).SeriesNames
+var _ func(spec.Format) []string = spec.Format.SeriesNames
 
 const _ spec.Format = spec.FormatAvro
 
@@ -159,6 +181,10 @@ const _ spec.TimeUnit = spec.Milliseconds
 
 var _ = map[bool]bool{false: true, spec.Milliseconds == "ms": true}
 
+const _ = spec.MonotonicField
+
+var _ = map[bool]bool{false: true, spec.MonotonicField == "monotonic": true}
+
 const _ spec.Partitioner = spec.Murmur2
 
 var _ = map[bool]bool{false: true, spec.Murmur2 == "murmur2": true}
@@ -217,7 +243,9 @@ var _ func(string) (time.Duration, error) = spec.ParseDuration
 var _ func(string) (spec.Start, error) = spec.ParseStart
 var _ = spec.Partitioner(*new(string))
 var _ = *new(spec.Partitioner) == *new(spec.Partitioner)
-var _ = spec.Pipeline{Name: *new(string), ID: *new(string), Description: *new(string), Sources: *new([]spec.Source), Start: *new(spec.Start), GroupBy: *new([]string), Series: *new([]string), MaxGap: *new(time.Duration), Window: *new(spec.Window), Rollups: *new([]spec.Rollup), Operations: *new([]string), Aggregates: *new([]spec.Named), MinSample: *new(int), SmallSample: *new(spec.SmallSample), Idle: *new(time.Duration), MaxFuture: *new(time.Duration), MaxReplay: *new(int64), MaxGroups: *new(int), MaxSamples: *new(int64), Late: *new(spec.Late), OnError: *new(spec.OnError), DeadLetters: *new(string), Shard: *new(spec.Shard), Partitioner: *new(spec.Partitioner), Sink: *new(spec.Sink)}
+var _ = spec.Pipeline{Name: *new(string), ID: *new(string), Description: *new(string), Sources: *new([]spec.Source), Start: *new(spec.Start), GroupBy: *new([]string), Without: *new([]string), Series: *new([]string), MaxGap: *new(time.Duration), Baseline: *new(spec.Baseline), Window: *new(spec.Window), Rollups: *new([]spec.Rollup), Operations: *new([]string), Aggregates: *new([]spec.Named), MinSample: *new(int), SmallSample: *new(spec.SmallSample), Idle: *new(time.Duration), MaxFuture: *new(time.Duration), MaxReplay: *new(int64), MaxGroups: *new(int), MaxSamples: *new(int64), Late: *new(spec.Late), OnError: *new(spec.OnError), DeadLetters: *new(string), Shard: *new(spec.Shard), Partitioner: *new(spec.Partitioner), Sink: *new(spec.Sink), Updates: *new(spec.Updates)}
+var _ = (*spec.Pipeline).Advise
+var _ = spec.Pipeline.Advise
 var _ func(*spec.Pipeline) []spec.Source = (*spec.Pipeline).AllSources
 var _ func(spec.Pipeline) []spec.Source = spec.Pipeline.AllSources
 var _ func(*spec.Pipeline, string, int, string, ...any) spec.Error = (*spec.Pipeline).ErrorAt
@@ -246,7 +274,7 @@ var _ = spec.Position{File: *new(string), Line: *new(int), Column: *new(int)}
 var _ func(*spec.Position) string = (*spec.Position).String
 var _ func(spec.Position) string = spec.Position.String
 var _ = spec.Registry{URL: *new(string), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret), Tenant: *new(spec.Tenant), TLS: *new(*spec.TLS), OAuth: *new(spec.OAuth)}
-var _ = spec.Rollup{Name: *new(string), Size: *new(time.Duration), Unit: *new(spec.CalendarUnit), Sink: *new(string)}
+var _ = spec.Rollup{Name: *new(string), Size: *new(time.Duration), Unit: *new(spec.CalendarUnit), Sink: *new(string), SinkName: *new(string)}
 var _ = spec.SASL{Mechanism: *new(spec.Mechanism), Username: *new(spec.Name), Password: *new(spec.Secret), Token: *new(spec.Secret), Tenant: *new(spec.Tenant), OAuth: *new(spec.OAuth), Region: *new(string), Keytab: *new(string), ServiceName: *new(string), KRB5Conf: *new(string)}
 
 const _ spec.Mechanism = spec.SCRAM256
@@ -284,7 +312,9 @@ var _ = map[bool]bool{false: true, spec.ShardPartition == "partition": true}
 const _ spec.Shard = spec.ShardSink
 
 var _ = map[bool]bool{false: true, spec.ShardSink == "sink": true}
-var _ = spec.Sink{Topic: *new(string), Partitions: *new(int), Replication: *new(int), Config: *new(map[string]string), Create: *new(bool), Name: *new(string), Namespace: *new(string), Nulls: *new(spec.Nulls), Format: *new(spec.Format)}
+var _ = spec.Sink{Topic: *new(string), Partitions: *new(int), Replication: *new(int), Config: *new(map[string]string), Create: *new(bool), Name: *new(string), Fields: *new(string), Namespace: *new(string), Nulls: *new(spec.Nulls), Format: *new(spec.Format)}
+var _ func(*spec.Sink) []string = (*spec.Sink).NamedBy
+var _ func(spec.Sink) []string = spec.Sink.NamedBy
 var _ func(*spec.Sink) bool = (*spec.Sink).NeedsRegistry
 var _ func(spec.Sink) bool = spec.Sink.NeedsRegistry
 
@@ -293,7 +323,7 @@ const _ = spec.SinkRegistry
 var _ = map[bool]bool{false: true, spec.SinkRegistry == "sink": true}
 var _ = spec.SmallSample(*new(string))
 var _ = *new(spec.SmallSample) == *new(spec.SmallSample)
-var _ = spec.Source{Path: *new(string), Topics: *new([]string), Regex: *new(string), Exclude: *new([]string), Where: *new(string), Fields: *new([]string), ExcludeFields: *new([]string), Map: *new(map[string]string), Derive: *new([]spec.Named), Time: *new(*spec.TimeField), Within: *new(string), Registry: *new(string), Format: *new(spec.Format), Schema: *new(*spec.SchemaFile), Key: *new(spec.KeyType)}
+var _ = spec.Source{Path: *new(string), Topics: *new([]string), Regex: *new(string), Exclude: *new([]string), Where: *new(string), Unique: *new(*spec.Unique), Fields: *new([]string), ExcludeFields: *new([]string), Map: *new(map[string]string), Derive: *new([]spec.Named), Time: *new(*spec.TimeField), Within: *new(string), Registry: *new(string), Format: *new(spec.Format), Schema: *new(*spec.SchemaFile), Histograms: *new(bool), Key: *new(spec.KeyType)}
 var _ func(*spec.Source) bool = (*spec.Source).NeedsRegistry
 var _ func(spec.Source) bool = spec.Source.NeedsRegistry
 
@@ -323,14 +353,21 @@ var _ = map[bool]bool{false: true, spec.StartLatest == "latest": true}
 const _ spec.StartKind = spec.StartTime
 
 var _ = map[bool]bool{false: true, spec.StartTime == "time": true}
+
+const _ = spec.StartTimeField
+
+var _ = map[bool]bool{false: true, spec.StartTimeField == "start_time": true}
 var _ func(string, []string) string = spec.Suggest
 var _ = spec.TLS{CA: *new(string), Cert: *new(string), Key: *new(string), Password: *new(spec.Secret), ServerName: *new(string)}
 var _ = spec.Tenant{LogicalCluster: *new(string), IdentityPool: *new(string)}
-var _ = spec.TimeField{Field: *new(string), Unit: *new(spec.TimeUnit)}
+var _ = spec.TimeField{Field: *new(string), Unit: *new(spec.TimeUnit), Timezone: *new(*time.Location)}
+var _ func(*spec.TimeField) iter.Seq2[int64, int64] = (*spec.TimeField).Clock
+var _ func(spec.TimeField) iter.Seq2[int64, int64] = spec.TimeField.Clock
 var _ = spec.TimeScale(*new(string))
 var _ = *new(spec.TimeScale) == *new(spec.TimeScale)
 var _ = spec.TimeUnit(*new(string))
 var _ = *new(spec.TimeUnit) == *new(spec.TimeUnit)
+var _ = spec.Unique{By: *new([]string), Within: *new(time.Duration)}
 
 const _ spec.CalendarUnit = spec.UnitMonth
 
@@ -339,6 +376,13 @@ var _ = map[bool]bool{false: true, spec.UnitMonth == "mo": true}
 const _ spec.CalendarUnit = spec.UnitWeek
 
 var _ = map[bool]bool{false: true, spec.UnitWeek == "w": true}
+var _ = spec.Updates{Every: *new(time.Duration), Revise: *new(time.Duration), Topic: *new(string)}
+var _ func(*spec.Updates) bool = (*spec.Updates).Enabled
+var _ func(spec.Updates) bool = spec.Updates.Enabled
+var _ func(*spec.Updates, string) (string, bool) = (*spec.Updates).SinkOf
+var _ func(spec.Updates, string) (string, bool) = spec.Updates.SinkOf
+var _ func(*spec.Updates, string) string = (*spec.Updates).TopicOf
+var _ func(spec.Updates, string) string = spec.Updates.TopicOf
 var _ = spec.Window{Size: *new(time.Duration), Advance: *new(time.Duration), Grace: *new(time.Duration), Offset: *new(time.Duration), Empty: *new(bool), Spans: *new(*spec.Spans), Session: *new(time.Duration), Max: *new(time.Duration), Unit: *new(spec.CalendarUnit), Timezone: *new(*time.Location)}
 var _ func(*spec.Window) iter.Seq2[int64, int64] = (*spec.Window).Clock
 var _ func(spec.Window) iter.Seq2[int64, int64] = spec.Window.Clock
@@ -402,6 +446,7 @@ var _ functions.Accumulator = functions_Accumulator{}
 var _ func(functions.Accumulator, []int64, []float64) = functions.Accumulator.Add
 var _ func(functions.Accumulator, functions.Accumulator) = functions.Accumulator.Merge
 var _ func(functions.Accumulator) = functions.Accumulator.Reset
+var _ func(functions.Accumulator, []int64, []float64, []float64) bool = functions.AddStarted
 var _ func() []functions.Function = functions.All
 
 const _ functions.Argument = functions.Anything
@@ -439,7 +484,12 @@ var _ = map[bool]bool{false: true, functions.Conditions == 1: true}
 const _ functions.Kind = functions.Counter
 
 var _ = map[bool]bool{false: true, functions.Counter == 12: true}
+var _ = functions.CounterState{}
+var _ func(*functions.CounterState, functions.Encoder) = (*functions.CounterState).Encode
+var _ func(functions.CounterState, functions.Encoder) = functions.CounterState.Encode
+var _ func(*functions.CounterState) bool = (*functions.CounterState).IsZero
 var _ func(functions.Accumulator, functions.Decoder) = functions.Decode
+var _ func(functions.Decoder) functions.CounterState = functions.DecodeCounterState
 
 type functions_Decoder struct{}
 
@@ -519,6 +569,8 @@ var _ func(functions.Kind) bool = functions.Kind.Carried
 var _ = functions.Literal{Number: *new(float64), Text: *new(string), IsText: *new(bool)}
 var _ func(string) (functions.Function, bool) = functions.Lookup
 var _ func(functions.Kind, int) []functions.Accumulator = functions.Make
+var _ = functions.Mark{Start: *new(float64), Off: *new(bool)}
+var _ func([]functions.Literal) float64 = functions.MaxRate
 
 const _ functions.Kind = functions.Moments
 
@@ -534,6 +586,10 @@ var _ = map[bool]bool{false: true, functions.NoUnit == 2: true}
 const _ functions.Argument = functions.Nothing
 
 var _ = map[bool]bool{false: true, functions.Nothing == 7: true}
+
+const _ functions.Argument = functions.NumberAndCondition
+
+var _ = map[bool]bool{false: true, functions.NumberAndCondition == 8: true}
 
 const _ functions.Argument = functions.Numbers
 
@@ -575,7 +631,8 @@ var _ func(functions.RowAccumulator, []int64, []float64) = functions.RowAccumula
 var _ func(functions.RowAccumulator, *functions.Rows) = functions.RowAccumulator.AddRows
 var _ func(functions.RowAccumulator, functions.Accumulator) = functions.RowAccumulator.Merge
 var _ func(functions.RowAccumulator) = functions.RowAccumulator.Reset
-var _ = functions.Rows{Times: *new([]int64), X: *new([]float64), Strings: *new([][]byte), Y: *new([]float64), XRests: *new([]float64), YRests: *new([]float64)}
+var _ = functions.Rows{Times: *new([]int64), X: *new([]float64), Strings: *new([][]byte), Y: *new([]float64), Starts: *new([]float64), XRests: *new([]float64), YRests: *new([]float64)}
+var _ func(*functions.Rows, int) functions.Mark = (*functions.Rows).Mark
 
 const _ functions.Unit = functions.SameUnit
 
@@ -588,6 +645,18 @@ var _ = map[bool]bool{false: true, functions.Samples == 4: true}
 const _ functions.Unit = functions.SecondsUnit
 
 var _ = map[bool]bool{false: true, functions.SecondsUnit == 3: true}
+var _ = functions.Sequence{Points: *new([]functions.Point), Marks: *new([]functions.Mark)}
+var _ func(*functions.Sequence, functions.Point, functions.Mark) = (*functions.Sequence).Append
+var _ func(*functions.Sequence, functions.Accumulator) = (*functions.Sequence).AppendTrack
+var _ func(*functions.Sequence) = (*functions.Sequence).Reset
+var _ func(*functions.Sequence, int) = (*functions.Sequence).Sort
+var _ = functions.Series{Sequence: *new(functions.Sequence), Continues: *new(bool), State: *new(functions.CounterState), Since: *new(*functions.Since)}
+var _ func(*functions.Series, functions.Point, functions.Mark) = (*functions.Series).Append
+var _ func(*functions.Series, functions.Accumulator) = (*functions.Series).AppendTrack
+var _ func(*functions.Series) = (*functions.Series).Reset
+var _ func(*functions.Series, int) = (*functions.Series).Sort
+var _ func(functions.Track, float64) = functions.SetMaxRate
+var _ = functions.Since{Starts: *new(int64), Zero: *new(int64)}
 
 const _ functions.Kind = functions.Sketch
 
@@ -622,8 +691,9 @@ var _ = map[bool]bool{false: true, functions.TextEnds == 11: true}
 const _ functions.Unit = functions.TimesSecondsUnit
 
 var _ = map[bool]bool{false: true, functions.TimesSecondsUnit == 5: true}
-var _ = functions.Total{Kind: *new(functions.Kind), Start: *new(int64), End: *new(int64), MaxGap: *new(int64), Resets: *new(int64)}
+var _ = functions.Total{Kind: *new(functions.Kind), Start: *new(int64), End: *new(int64), MaxGap: *new(int64), DifferenceGap: *new(int64), MaxRate: *new(float64), Resets: *new(int64)}
 var _ func(*functions.Total, []functions.Point) = (*functions.Total).Add
+var _ func(*functions.Total, *functions.Series, int) functions.CounterState = (*functions.Total).Follow
 var _ func(*functions.Total) = (*functions.Total).Reset
 
 type functions_Track struct{}
@@ -654,6 +724,7 @@ var _ = functions.Unit(*new(int))
 var _ = *new(functions.Unit) == *new(functions.Unit)
 var _ func(*functions.Unit) string = (*functions.Unit).String
 var _ func(functions.Unit) string = functions.Unit.String
+var _ func([]float64) (int, bool) = functions.Unsettled
 
 const _ functions.Argument = functions.ValueAndNumber
 
@@ -768,7 +839,7 @@ var _ = map[bool]bool{false: true, expression.Any == 0: true}
 const _ expression.Type = expression.Boolean
 
 var _ = map[bool]bool{false: true, expression.Boolean == 2: true}
-var _ = expression.Call{Function: *new(functions.Function), Arg: *new(*expression.Tree), Y: *new(*expression.Call), Value: *new(func(functions.Accumulator) (float64, bool)), Key: *new(string), ArgKey: *new(string), Offset: *new(int)}
+var _ = expression.Call{Function: *new(functions.Function), Arg: *new(*expression.Tree), Y: *new(*expression.Call), Value: *new(func(functions.Accumulator) (float64, bool)), Params: *new([]functions.Literal), Key: *new(string), ArgKey: *new(string), Offset: *new(int)}
 var _ func(*expression.Call, expression.Scope) (*expression.Checked, error) = (*expression.Call).Check
 var _ func(*expression.Call, expression.Scope, expression.Type) (*expression.Checked, error) = (*expression.Call).Infer
 var _ = expression.Checked{Type: *new(expression.Type), Reads: *new([]expression.Read)}
@@ -801,12 +872,17 @@ var _ = map[bool]bool{false: true, expression.Number == 1: true}
 var _ = expression.Options{VM: *new(bool)}
 var _ func(string) (*expression.Tree, error) = expression.Parse
 var _ func(string) (*expression.Tree, []*expression.Call, error) = expression.ParseAggregates
+var _ = expression.Parser{Zone: *new(string), ClockOf: *new(func(zone string) (iter.Seq2[int64, int64], error))}
+var _ func(*expression.Parser, string) (*expression.Tree, error) = (*expression.Parser).Parse
+var _ func(expression.Parser, string) (*expression.Tree, error) = expression.Parser.Parse
+var _ func(*expression.Parser, string) (*expression.Tree, []*expression.Call, error) = (*expression.Parser).ParseAggregates
+var _ func(expression.Parser, string) (*expression.Tree, []*expression.Call, error) = expression.Parser.ParseAggregates
 var _ func(string) (float64, bool) = expression.Percentile
 
 const _ expression.Type = expression.Presence
 
 var _ = map[bool]bool{false: true, expression.Presence == 7: true}
-var _ = expression.Read{Name: *new(string), Call: *new(int), Type: *new(expression.Type), Open: *new(bool), Guarded: *new(bool), Offset: *new(int)}
+var _ = expression.Read{Name: *new(string), Call: *new(int), Type: *new(expression.Type), Open: *new(bool), Guarded: *new(bool), Offset: *new(int), Clock: *new(bool)}
 
 const _ expression.Type = expression.Rest
 
@@ -826,7 +902,9 @@ var _ = map[bool]bool{false: true, expression.Text == 3: true}
 var _ = expression.Tree{}
 var _ func(*expression.Tree, expression.Scope, expression.Type) (*expression.Checked, error) = (*expression.Tree).Check
 var _ func(*expression.Tree, expression.Scope) *expression.Checked = (*expression.Tree).CheckRests
+var _ func(*expression.Tree) (string, string) = (*expression.Tree).Conditional
 var _ func(*expression.Tree, expression.Scope, expression.Type) (*expression.Checked, error) = (*expression.Tree).Derive
+var _ func(*expression.Tree, func(path string) uint64) uint64 = (*expression.Tree).Digest
 var _ func(*expression.Tree) (string, bool) = (*expression.Tree).Field
 var _ func(*expression.Tree, expression.Scope, expression.Type) (*expression.Checked, error) = (*expression.Tree).Infer
 var _ func(*expression.Tree) []expression.Read = (*expression.Tree).Names
@@ -858,22 +936,30 @@ var _ func(*pipeline.BadRecord, error) = (*pipeline.BadRecord).Classify
 var _ func(*pipeline.BadRecord) string = (*pipeline.BadRecord).OtherUnit
 var _ func(*pipeline.BadRecord) int = (*pipeline.BadRecord).Rows
 var _ func(func(pipeline.Partition) string, []pipeline.Member, map[string]int32) pipeline.Assignment = pipeline.Balance
-var _ = pipeline.Batch{Partition: *new(pipeline.Partition), Offsets: *new([]int64), Times: *new([]int64), Schemas: *new([]int32), Bad: *new([]pipeline.BadRecord), Next: *new(int64), Epoch: *new(int32), Several: *new(bool), End: *new(pipeline.End), Numbers: *new([][]float64), Texts: *new([][][]byte), Arena: *new([]byte), Fields: *new([]pipeline.Field), Record: *new(func(row int) any), Tombstones: *new([]int64), Multi: *new([]pipeline.MultiRow), Part: *new(func(rows []int) any), Leading: *new([]int), Floor: *new(*int64)}
+var _ = pipeline.Batch{Partition: *new(pipeline.Partition), Offsets: *new([]int64), Times: *new([]int64), Schemas: *new([]int32), Bad: *new([]pipeline.BadRecord), Next: *new(int64), Epoch: *new(int32), Several: *new(bool), End: *new(pipeline.End), Numbers: *new([][]float64), Texts: *new([][][]byte), Arena: *new([]byte), Fields: *new([]pipeline.Field), Record: *new(func(row int) any), Tombstones: *new([]int64), Multi: *new([]pipeline.MultiRow), Part: *new(func(rows []int) any), Leading: *new([]int), Floor: *new(*int64), OwnTimes: *new([]int64), Duplicates: *new([]int32)}
 var _ func(*pipeline.Batch, int64) (int64, int64, int64) = (*pipeline.Batch).Count
+var _ func(*pipeline.Batch, int, int) []int32 = (*pipeline.Batch).DuplicatesIn
 var _ func(*pipeline.Batch, int) int64 = (*pipeline.Batch).Further
 var _ func(*pipeline.Batch, int) (pipeline.MultiRow, int) = (*pipeline.Batch).RecordAt
 
 const _ pipeline.Form = pipeline.Boolean
 
 var _ = map[bool]bool{false: true, pipeline.Boolean == 1: true}
-var _ = pipeline.Bounds{Start: *new(int64), End: *new(pipeline.End)}
+var _ = pipeline.Bounds{Start: *new(int64), End: *new(pipeline.End), Margin: *new(int64), Since: *new(int64)}
+var _ func(*pipeline.Bounds) int64 = (*pipeline.Bounds).Oldest
+var _ func(pipeline.Bounds) int64 = pipeline.Bounds.Oldest
 var _ = pipeline.Checkpoint{Fingerprint: *new(pipeline.Fingerprint), Replay: *new(int64), Largest: *new(int64), Delay: *new(int64), Topic: *new(pipeline.TopicMark), Closed: *new(int64), Skipped: *new(int64), Ticks: *new([]pipeline.Tick), Unknown: *new([]pipeline.Unknown), Forgotten: *new(int64), HistoryAge: *new(int64), Leads: new(pipeline.Checkpoint).Leads, Strict: *new(bool), Start: new(pipeline.Checkpoint).Start, Settings: new(pipeline.Checkpoint).Settings, Sections: new(pipeline.Checkpoint).Sections}
 var _ = (*pipeline.Checkpoint).Carried
 var _ func(*pipeline.Checkpoint, int64) string = (*pipeline.Checkpoint).Encode
 var _ func(pipeline.Checkpoint, int64) string = pipeline.Checkpoint.Encode
+var _ func(*pipeline.Checkpoint) int64 = (*pipeline.Checkpoint).FirstSample
+var _ = (*pipeline.Checkpoint).Identity
 var _ = (*pipeline.Checkpoint).Rollups
+var _ = (*pipeline.Checkpoint).ShardTopics
 var _ = (*pipeline.Checkpoint).Snapshot
 var _ = (*pipeline.Checkpoint).Spans
+var _ = (*pipeline.Checkpoint).UniqueStart
+var _ func(*pipeline.Checkpoint) (int64, int64) = (*pipeline.Checkpoint).Unrevised
 
 type pipeline_Client struct{}
 
@@ -883,11 +969,11 @@ func (pipeline_Client) Poll(pipeline.Request) (pipeline.Fetch, error) { panic(0)
 var _ pipeline.Client = pipeline_Client{}
 var _ func(pipeline.Client, *pipeline.Commit) (bool, error) = pipeline.Client.Commit
 var _ func(pipeline.Client, pipeline.Request) (pipeline.Fetch, error) = pipeline.Client.Poll
-var _ = pipeline.Column{Path: *new(string), Form: *new(pipeline.Form), Slot: *new(int), Unit: *new(string), Optional: *new(bool)}
-var _ = pipeline.Commit{Generation: *new(int64), Results: *new([]pipeline.Result), DeadLetters: *new([]pipeline.DeadLetter), Offsets: *new([]pipeline.Offset), State: new(pipeline.Commit).State, Unlisted: *new(int), NextPage: *new(func() []pipeline.Result)}
+var _ = pipeline.Column{Path: *new(string), Form: *new(pipeline.Form), Slot: *new(int), Unit: *new(string), Zone: new(pipeline.Column).Zone, Optional: *new(bool), Undeclared: *new(bool)}
+var _ = pipeline.Commit{Generation: *new(int64), Results: *new([]pipeline.Result), Updates: *new([]pipeline.Result), DeadLetters: *new([]pipeline.DeadLetter), Offsets: *new([]pipeline.Offset), State: new(pipeline.Commit).State, Rollup: *new(bool), Unlisted: *new(int), NextPage: *new(func() []pipeline.Result)}
 var _ = pipeline.Committed{Offset: *new(int64), Epoch: *new(int32), Metadata: *new(string), Topic: *new(pipeline.TopicMark)}
 var _ func(spec.Pipeline, pipeline.Options) (*pipeline.Plan, error) = pipeline.Compile
-var _ = pipeline.Counts{Aggregated: *new(int64), Filtered: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Other: *new(int64), Further: *new(int64), LatePartial: *new(int64), Deleted: *new(int64), Outside: *new(int64), Tombstones: *new(int64), Early: *new(int64), Extra: *new(pipeline.Fates)}
+var _ = pipeline.Counts{Aggregated: *new(int64), Filtered: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Other: *new(int64), Further: *new(int64), LatePartial: *new(int64), Deleted: *new(int64), Outside: *new(int64), Duplicate: *new(int64), Tombstones: *new(int64), Early: *new(int64), Extra: *new(pipeline.Fates)}
 var _ func(*pipeline.Counts, pipeline.Counts) = (*pipeline.Counts).Add
 var _ func(*pipeline.Counts) int64 = (*pipeline.Counts).Offsets
 var _ func(pipeline.Counts) int64 = pipeline.Counts.Offsets
@@ -905,7 +991,7 @@ const _ pipeline.Form = pipeline.Entries
 var _ = map[bool]bool{false: true, pipeline.Entries == 9: true}
 var _ *(error) = &pipeline.ErrEarly
 var _ *(error) = &pipeline.ErrTorn
-var _ = pipeline.Fates{Aggregated: *new(int64), Filtered: *new(int64), Deleted: *new(int64), Outside: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Tombstones: *new(int64), Other: *new(int64), LatePartial: *new(int64)}
+var _ = pipeline.Fates{Aggregated: *new(int64), Filtered: *new(int64), Deleted: *new(int64), Outside: *new(int64), Duplicate: *new(int64), Late: *new(int64), Skipped: *new(int64), Bad: *new(int64), Tombstones: *new(int64), Other: *new(int64), LatePartial: *new(int64)}
 var _ func(*pipeline.Fates) int64 = (*pipeline.Fates).Sum
 var _ func(pipeline.Fates) int64 = pipeline.Fates.Sum
 var _ = pipeline.Fetch{Now: *new(int64), Generation: *new(int64), Busy: *new(bool), Most: *new(int), Events: *new([]pipeline.Event), Ends: *new(map[pipeline.Partition]pipeline.End), Batches: *new([]pipeline.Batch), Saves: *new(bool), Saved: new(pipeline.Fetch).Saved, Spans: new(pipeline.Fetch).Spans, State: new(pipeline.Fetch).State}
@@ -932,6 +1018,8 @@ var _ func(*pipeline.GroupValue, []byte) []byte = (*pipeline.GroupValue).AppendJ
 var _ func(pipeline.GroupValue, []byte) []byte = pipeline.GroupValue.AppendJSON
 var _ func(*pipeline.GroupValue, []byte) []byte = (*pipeline.GroupValue).AppendString
 var _ func(pipeline.GroupValue, []byte) []byte = pipeline.GroupValue.AppendString
+var _ func(*pipeline.GroupValue, []byte, []string) []byte = (*pipeline.GroupValue).AppendWithout
+var _ func(pipeline.GroupValue, []byte, []string) []byte = pipeline.GroupValue.AppendWithout
 var _ func(*pipeline.GroupValue) bool = (*pipeline.GroupValue).Boolean
 var _ func(pipeline.GroupValue) bool = pipeline.GroupValue.Boolean
 var _ func(*pipeline.GroupValue) iter.Seq2[[]byte, pipeline.GroupValue] = (*pipeline.GroupValue).Entries
@@ -1025,12 +1113,12 @@ var _ func(pipeline.Numbers, string) (pipeline.Field, bool) = pipeline.Numbers.N
 var _ func(pipeline.Numbers, string) []string = pipeline.Numbers.Offer
 var _ = pipeline.Offset{Partition: *new(pipeline.Partition), At: *new(int64), Epoch: *new(int32), Metadata: *new(string)}
 var _ = pipeline.Options{VM: *new(bool), Results: *new(int), Offsets: *new(int), Cells: *new(int)}
-var _ = pipeline.Origin{Start: *new(spec.Start), Now: *new(int64), Present: *new(map[pipeline.Partition]bool), AcceptOffsets: *new(bool), Written: *new(map[string]int64), Stops: *new(map[pipeline.Partition]int64), UntilEnd: *new(bool), Retention: *new(func(topic string) int64), State: new(pipeline.Origin).State}
+var _ = pipeline.Origin{Start: *new(spec.Start), Now: *new(int64), Present: *new(map[pipeline.Partition]bool), AcceptOffsets: *new(bool), KeepOpen: *new(bool), StartGiven: *new(bool), Recreated: *new(map[string]int64), Written: *new(map[string]int64), Stops: *new(map[pipeline.Partition]int64), UntilEnd: *new(bool), Retention: *new(func(topic string) int64), State: new(pipeline.Origin).State}
 
 const _ = pipeline.Outer
 
 var _ = map[bool]bool{false: true, pipeline.Outer == "$record.": true}
-var _ = pipeline.Output{Group: *new([]pipeline.GroupField), Sources: *new([][]pipeline.Field), Operations: *new([]functions.Function), Aggregates: *new([]pipeline.Aggregate), Formerly: *new([]string)}
+var _ = pipeline.Output{Group: *new([]pipeline.GroupField), Sources: *new([][]pipeline.Field), Operations: *new([]functions.Function), Naming: new(pipeline.Output).Naming, Aggregates: *new([]pipeline.Aggregate), Formerly: *new([]string), Twins: new(pipeline.Output).Twins}
 var _ func(string, string) string = pipeline.OutputName
 var _ func(string) (pipeline.Fingerprint, error) = pipeline.ParseFingerprint
 var _ = pipeline.Partition{Topic: *new(string), ID: *new(int32)}
@@ -1058,6 +1146,7 @@ var _ func(*pipeline.Plan, int) map[string]string = (*pipeline.Plan).Names
 var _ func(*pipeline.Plan, int) *pipeline.Layout = (*pipeline.Plan).NewLayout
 var _ func(*pipeline.Plan, int, string, bool) (bool, bool) = (*pipeline.Plan).Opens
 var _ func(*pipeline.Plan, []*pipeline.Layout) (pipeline.Output, error) = (*pipeline.Plan).Output
+var _ func(*pipeline.Plan, string) []string = (*pipeline.Plan).Outputs
 var _ func(*pipeline.Plan, pipeline.Origin, map[pipeline.Partition]pipeline.Committed, bool) bool = (*pipeline.Plan).Reached
 var _ func(*pipeline.Plan, int, []pipeline.Field, func(path string) (pipeline.Field, bool)) []pipeline.Field = (*pipeline.Plan).Select
 var _ func(*pipeline.Plan, int, ...pipeline.Numbers) pipeline.Selection = (*pipeline.Plan).Selection
@@ -1065,16 +1154,20 @@ var _ func(*pipeline.Plan, pipeline.Partition) string = (*pipeline.Plan).Shard
 var _ func(*pipeline.Plan, *pipeline.Plan, []*pipeline.Plan) (string, bool) = (*pipeline.Plan).SharedSink
 var _ func(*pipeline.Plan, string) string = (*pipeline.Plan).Sink
 var _ func(*pipeline.Plan, string) []string = (*pipeline.Plan).Sinks
+var _ func(*pipeline.Plan, string) *pipeline.Plan = (*pipeline.Plan).SizeOf
 var _ func(*pipeline.Plan) []*pipeline.Plan = (*pipeline.Plan).Sizes
 var _ func(*pipeline.Plan, string) (int, bool) = (*pipeline.Plan).SourceOf
 var _ func(*pipeline.Plan, int, pipeline.Numbers) ([]pipeline.Field, error) = (*pipeline.Plan).Take
 var _ func(*pipeline.Plan, int64) (int64, int64) = (*pipeline.Plan).WindowAfter
 var _ func(*pipeline.Plan, string) bool = (*pipeline.Plan).Writes
+var _ func(*pipeline.Plan, string) bool = (*pipeline.Plan).WritesUpdates
 var _ = pipeline.PlannedExpression{Path: *new(string), Text: *new(string), Backend: *new(string)}
-var _ = pipeline.Position{Partition: *new(pipeline.Partition), Offset: *new(int64), Committed: *new(bool), Metadata: *new(string), Epoch: *new(int32), Checkpoint: *new(pipeline.Checkpoint), End: *new(pipeline.End), Stop: *new(int64), Takeover: *new(*pipeline.Takeover), Carry: new(pipeline.Position).Carry, Fields: *new([]pipeline.Field), Anew: *new(bool), Unread: *new(int64), Incomplete: *new(int64), Snapshot: new(pipeline.Position).Snapshot, NoSnapshot: *new(string), Retention: *new(int64), Rollups: *new([]pipeline.Position), Added: *new(bool)}
+var _ = pipeline.Position{Partition: *new(pipeline.Partition), Offset: *new(int64), Committed: *new(bool), Metadata: *new(string), Epoch: *new(int32), Checkpoint: *new(pipeline.Checkpoint), End: *new(pipeline.End), Stop: *new(int64), Takeover: *new(*pipeline.Takeover), Carry: new(pipeline.Position).Carry, Fields: *new([]pipeline.Field), Anew: *new(bool), Unread: *new(int64), Incomplete: *new(int64), Partial: *new(int64), Snapshot: new(pipeline.Position).Snapshot, NoSnapshot: *new(string), Retention: *new(int64), Forgot: *new(bool), Lacks: new(pipeline.Position).Lacks, Rollups: *new([]pipeline.Position), Added: *new(bool)}
 var _ func(*pipeline.Position, pipeline.Partition) int = (*pipeline.Position).Compare
 var _ func(pipeline.Position, pipeline.Partition) int = pipeline.Position.Compare
+var _ func(*pipeline.Position) *pipeline.Position = (*pipeline.Position).Earliest
 var _ func(*pipeline.Position) int64 = (*pipeline.Position).First
+var _ func(*pipeline.Position) bool = (*pipeline.Position).HasFilter
 var _ func(*pipeline.Position) []*pipeline.Position = (*pipeline.Position).Sizes
 var _ = pipeline.Reason(*new(int))
 var _ = *new(pipeline.Reason) == *new(pipeline.Reason)
@@ -1086,7 +1179,7 @@ var _ = pipeline.Request{Resume: *new([]pipeline.Partition), Pause: *new([]pipel
 const _ pipeline.Form = pipeline.Rest
 
 var _ = map[bool]bool{false: true, pipeline.Rest == 5: true}
-var _ = pipeline.Result{Sink: *new(string), Key: *new(string), Start: *new(int64), End: *new(int64), After: *new(int64), Count: *new(int64), Group: *new([]pipeline.GroupValue), Fields: *new([][]float64), Aggregates: *new([]float64), Strings: *new([][]byte), Rounded: *new(bool)}
+var _ = pipeline.Result{Sink: *new(string), Key: *new(string), Start: *new(int64), End: *new(int64), After: *new(int64), Count: *new(int64), Group: *new([]pipeline.GroupValue), Fields: *new([][]float64), Aggregates: *new([]float64), Strings: *new([][]byte), Rounded: *new(bool), Status: new(pipeline.Result).Status, Digest: *new(uint64)}
 var _ func(*pipeline.Result, int) (float64, []byte) = (*pipeline.Result).Aggregate
 var _ func(*pipeline.Result) pipeline.Result = (*pipeline.Result).Clone
 var _ func(pipeline.Result) pipeline.Result = pipeline.Result.Clone
@@ -1101,13 +1194,13 @@ var _ pipeline.Schema = pipeline_Schema{}
 var _ func(pipeline.Schema, string, pipeline.Form) (string, bool, bool) = pipeline.Schema.Describe
 var _ func(pipeline.Schema) []string = pipeline.Schema.Known
 var _ = pipeline.Selection{Taken: *new([]string), Left: *new([]string)}
-var _ = pipeline.ShardStatus{Shard: *new(string), Sink: *new(string), Need: *new(int), Owned: *new(int), Torn: *new(int64), Closed: *new(int64), Decided: *new(int64), Watermark: *new(int64), Due: *new(int64), Replaying: *new(bool), Panes: *new(int), Cells: *new(int), Results: *new(int), Letters: *new(int), Stopped: *new(pipeline.Stopped), Partitions: *new([]pipeline.PartitionStatus), HistoryDue: *new(int64), Rollups: *new([]pipeline.ShardStatus)}
-var _ = pipeline.Status{Now: *new(int64), Joined: *new(bool), Cells: *new(int), Samples: *new(int64), Shards: *new([]pipeline.ShardStatus)}
+var _ = pipeline.ShardStatus{Shard: *new(string), Sink: *new(string), Need: *new(int), Owned: *new(int), Torn: *new(int64), Closed: *new(int64), Decided: *new(int64), Watermark: *new(int64), Due: *new(int64), Replaying: *new(bool), Panes: *new(int), Cells: *new(int), Results: *new(int), Letters: *new(int), Stopped: *new(pipeline.Stopped), Partitions: *new([]pipeline.PartitionStatus), HistoryDue: *new(int64), Unrevised: *new(int64), Rollups: *new([]pipeline.ShardStatus)}
+var _ = pipeline.Status{Now: *new(int64), Joined: *new(bool), Cells: *new(int), Samples: *new(int64), Shards: *new([]pipeline.ShardStatus), Identities: *new(int64)}
 var _ = pipeline.Stop{Msg: *new(string)}
 var _ func(*pipeline.Stop) string = (*pipeline.Stop).Error
 var _ = pipeline.Stopped{Shard: *new(string), Sink: *new(string), Reason: *new(string), Since: *new(int64), Next: *new(int64)}
 var _ = pipeline.Synced{Owned: *new([]pipeline.Partition), Counts: *new(map[string]int32)}
-var _ = pipeline.Takeover{Changed: *new([]string), Closed: *new(int64), Lacking: *new(int64), Removed: *new(int64), ByTimestamps: *new(bool), OtherSessions: *new(bool)}
+var _ = pipeline.Takeover{Changed: *new([]string), Closed: *new(int64), Lacking: *new(int64), Removed: *new(int64), ByTimestamps: *new(bool), Fate: new(pipeline.Takeover).Fate, OpenThrough: *new(int64), OtherSessions: *new(bool)}
 
 const _ pipeline.Form = pipeline.Text
 
@@ -1170,6 +1263,7 @@ const _ status.Work = status.Ending
 var _ = map[bool]bool{false: true, status.Ending == 3: true}
 var _ func(pipeline.Reason, *pipeline.Loss, *spec.Pipeline) (string, string) = status.Explain
 var _ = status.ExplainSpan
+var _ = status.ExplainUnchecked
 
 const _ status.Cause = status.Fenced
 
@@ -1194,13 +1288,14 @@ const _ status.State = status.Joining
 var _ = map[bool]bool{false: true, status.Joining == 1: true}
 var _ func(*pipeline.PartitionStatus, map[pipeline.Partition]status.Log) int64 = status.Lag
 var _ = status.Log{Start: *new(int64), End: *new(int64)}
-var _ = status.Loss{Records: *new(int64), Rows: *new(int64), What: *new(string), Advice: *new(string), Example: *new(pipeline.DeadLetter), Last: *new(time.Time), Repair: *new(*status.Repair)}
+var _ = status.Loss{Records: *new(int64), Rows: *new(int64), What: *new(string), Advice: *new(string), Example: *new(pipeline.DeadLetter), Last: *new(time.Time), Revised: *new(bool), Repair: *new(*status.Repair)}
 
 const _ status.Cause = status.Other
 
 var _ = map[bool]bool{false: true, status.Other == 0: true}
-var _ = status.Pipeline{Name: *new(string), State: *new(status.State), Since: *new(time.Time), Work: *new(status.Work), Begun: *new(time.Time), Error: *new(string), Failed: *new(time.Time), Fatal: *new(bool), Unusable: *new(status.Unusable), FiltersAll: *new(bool), Worker: *new(pipeline.Status), Told: *new(time.Time), Progress: *new(map[string]status.Progress), Logs: *new(map[pipeline.Partition]status.Log), Counts: *new(map[pipeline.Partition]pipeline.Counts), Offsets: *new(map[pipeline.Partition]int64), Rollups: *new([]status.Rollup), Losses: *new([]status.Loss), Spans: *new([]status.Spans), Windows: *new(int64), Delay: *new(time.Duration), Results: *new(int64), Letters: *new(int64), Commits: *new(status.Durations), Aborted: *new(int64), InDoubt: *new(int64), Ended: *new([7]int64), Synced: *new(int64), Replayed: *new(time.Duration), Unknown: *new(int64), Registries: *new([]status.Registry)}
+var _ = status.Pipeline{Name: *new(string), State: *new(status.State), Since: *new(time.Time), Work: *new(status.Work), Begun: *new(time.Time), Error: *new(string), Failed: *new(time.Time), Fatal: *new(bool), Unusable: *new(status.Unusable), FiltersAll: *new(bool), Worker: *new(pipeline.Status), Told: *new(time.Time), Progress: *new(map[string]status.Progress), Logs: *new(map[pipeline.Partition]status.Log), Counts: *new(map[pipeline.Partition]pipeline.Counts), Offsets: *new(map[pipeline.Partition]int64), Rollups: *new([]status.Rollup), Losses: *new([]status.Loss), Spans: *new([]status.Spans), Windows: *new(int64), Delay: *new(time.Duration), Results: *new(int64), Letters: *new(int64), Updates: *new(status.Updates), Commits: *new(status.Durations), Aborted: *new(int64), InDoubt: *new(int64), Ended: *new([7]int64), Synced: *new(int64), Replayed: *new(time.Duration), Unknown: *new(int64), Registries: *new([]status.Registry)}
 var _ func(*status.Pipeline, time.Time) int64 = (*status.Pipeline).Clock
+var _ func(*status.Pipeline, time.Time) time.Duration = (*status.Pipeline).RevisionLag
 
 const _ status.State = status.Preparing
 
@@ -1245,6 +1340,8 @@ const _ status.Cause = status.Torn
 
 var _ = map[bool]bool{false: true, status.Torn == 3: true}
 var _ = status.Unusable{Topics: *new(int), Why: *new(string), Since: *new(time.Time)}
+var _ = status.Updates{Enabled: *new(bool), Partial: *new(int64), Final: *new(int64), Revised: *new(int64)}
+var _ func(*status.Updates, []pipeline.Result) = (*status.Updates).Add
 var _ = status.Work(*new(int))
 var _ = *new(status.Work) == *new(status.Work)
 
@@ -1255,6 +1352,7 @@ var _ = registry.Client{Name: *new(string)}
 var _ func(*registry.Client, context.Context, string, registry.ID, time.Duration) (*codec.Schema, error) = (*registry.Client).AwaitID
 var _ func(*registry.Client, context.Context, string, int32) (*codec.Schema, error) = (*registry.Client).ByID
 var _ func(*registry.Client, context.Context, string, *codec.Schema) error = (*registry.Client).Compatible
+var _ func(*registry.Client, context.Context, string) error = (*registry.Client).Delete
 var _ func(*registry.Client, context.Context, string, registry.ID) (*codec.Schema, error) = (*registry.Client).Find
 var _ func(*registry.Client, context.Context, string) (*codec.Schema, error) = (*registry.Client).Latest
 var _ func(*registry.Client, context.Context) error = (*registry.Client).Reach
@@ -1264,8 +1362,12 @@ var _ func(*registry.Client, context.Context, string) ([]*codec.Schema, error) =
 var _ func([16]byte) registry.ID = registry.GUID
 var _ func(int32) registry.ID = registry.GlobalID
 var _ = registry.ID{Number: *new(int32)}
+var _ func(*registry.ID) string = (*registry.ID).Message
+var _ func(registry.ID) string = registry.ID.Message
 var _ func(*registry.ID) string = (*registry.ID).String
 var _ func(registry.ID) string = registry.ID.String
+var _ func(*registry.ID, string) registry.ID = (*registry.ID).WithMessage
+var _ func(registry.ID, string) registry.ID = registry.ID.WithMessage
 var _ func(*connect.Registry, *slog.Logger) (*registry.Client, error) = registry.New
 var _ func(http.RoundTripper) *registry.Client = registry.Over
 var _ = registry.SchemaError{}
@@ -1279,6 +1381,7 @@ var _ func(*records.Buffer) int = (*records.Buffer).Room
 var _ func(*kgo.Record) *kgo.Record = records.Clone
 var _ = records.Decoder{}
 var _ func(*records.Decoder, context.Context, pipeline.Partition, []*kgo.Record, *records.Buffer) error = (*records.Decoder).Decode
+var _ func(*kgo.Record) uint64 = records.Digest
 var _ = records.FrameError(*new(string))
 var _ = *new(records.FrameError) == *new(records.FrameError)
 var _ func(*records.FrameError) string = (*records.FrameError).Error
@@ -1290,6 +1393,10 @@ var _ func(*records.Framing, context.Context, []byte, []kgo.RecordHeader) (regis
 const _ = records.HeaderBackfill
 
 var _ = map[bool]bool{false: true, records.HeaderBackfill == "aggrun-backfill": true}
+
+const _ = records.HeaderDigest
+
+var _ = map[bool]bool{false: true, records.HeaderDigest == "aggrun-digest": true}
 
 const _ = records.HeaderPipeline
 
@@ -1308,6 +1415,7 @@ var _ func([]byte) []string = records.ObjectsOf
 var _ func(*kgo.Record) (string, pipeline.Partition, int64, bool) = records.Origin
 var _ = records.Outgoing{All: *new([]*kgo.Record)}
 var _ func(*records.Outgoing, []pipeline.Result) = (*records.Outgoing).Continue
+var _ func(*pipeline.Result, int64) int64 = records.PartialTimestamp
 var _ func(*kgo.Record) ([]byte, spec.Format) = records.PlainResult
 var _ func(*records.Serde, string, []byte) ([]int, []pipeline.Field, error) = records.RestoreLayout
 var _ = records.Sample{}
@@ -1364,6 +1472,10 @@ var _ func(results.Cluster, context.Context) ([]string, error) = results.Cluster
 const _ = results.Count
 
 var _ = map[bool]bool{false: true, results.Count == "count": true}
+
+const _ = results.Final
+
+var _ = map[bool]bool{false: true, results.Final == "final": true}
 var _ *([]string) = &results.Formats
 
 type results_Formatter struct{}
@@ -1377,6 +1489,10 @@ var _ func(string) []any = results.GroupOf
 var _ = results.Measure{Name: *new(string), Unit: *new(string), Mid: *new(string), Low: *new(string), High: *new(string), Operation: *new(string), Half: *new(bool), Others: *new([]string)}
 var _ func(io.Writer, []string) *results.CSV = results.NewCSV
 var _ func(string, io.Writer, []string, int) results.Formatter = results.NewFormatter
+
+const _ = results.Partial
+
+var _ = map[bool]bool{false: true, results.Partial == "partial": true}
 var _ = results.Reader{}
 var _ func(*results.Reader) bool = (*results.Reader).AtEnd
 var _ func(*results.Reader) = (*results.Reader).Close
@@ -1384,23 +1500,36 @@ var _ func(*results.Reader, context.Context, *kgo.Record) (results.Record, error
 var _ func(*results.Reader, context.Context, *kgo.Record) ([]results.Record, error) = (*results.Reader).DecodeRows
 var _ func(*results.Reader, context.Context) ([]*kgo.Record, error) = (*results.Reader).Poll
 var _ func(*results.Reader, spec.Source) error = (*results.Reader).ReadAs
-var _ = results.Record{Topic: *new(string), Partition: *new(int32), Offset: *new(int64), Timestamp: *new(time.Time), Key: *new(string), Names: *new([]string), Units: *new([]string), Values: *new([]any)}
+var _ = results.Record{Topic: *new(string), Partition: *new(int32), Offset: *new(int64), Timestamp: *new(time.Time), Key: *new(string), Names: *new([]string), Units: *new([]string), Values: *new([]any), Replaced: *new(bool)}
 var _ func(*results.Record) int = (*results.Record).Groups
 var _ func(*results.Record) bool = (*results.Record).IsResult
 var _ func(*results.Record, *spec.Pipeline) []results.Measure = (*results.Record).Measures
 var _ func(*results.Record) time.Time = (*results.Record).Middle
 var _ func(*results.Record, string) float64 = (*results.Record).Number
 var _ func(*results.Record) time.Duration = (*results.Record).Size
+var _ func(*results.Record) string = (*results.Record).Status
 var _ func(*results.Record, string) (string, bool) = (*results.Record).Text
+
+const _ = results.Revised
+
+var _ = map[bool]bool{false: true, results.Revised == "revised": true}
 var _ = results.Series{Sink: *new(string), Key: *new(string)}
 var _ func(*results.Series, results.Series) int = (*results.Series).Compare
 var _ func(results.Series, results.Series) int = results.Series.Compare
 var _ func(*results.Series) string = (*results.Series).Name
 var _ func(results.Series) string = results.Series.Name
+var _ = results.Table{First: *new([]string), Width: *new(int), OneTopic: *new(bool), Zone: *new(func(topic string) *time.Location)}
+var _ func(*results.Table, io.Writer) results.Formatter = (*results.Table).Formatter
+var _ func(results.Table, io.Writer) results.Formatter = results.Table.Formatter
 
 const _ = results.Time
 
 var _ = map[bool]bool{false: true, results.Time == "time": true}
+var _ = results.Versions{}
+var _ func(*results.Versions, []*kgo.Record) = (*results.Versions).Add
+var _ func(*results.Versions) bool = (*results.Versions).Empty
+var _ func(*results.Versions, *kgo.Record) bool = (*results.Versions).Replaced
+var _ func(*results.Versions, *kgo.Record) bool = (*results.Versions).Replaces
 var _ = results.Views{Cluster: *new(results.Cluster)}
 var _ func(*results.Views) = (*results.Views).Close
 var _ func(*results.Views) func(context.Context, *kgo.Record) (results.Record, error) = (*results.Views).Decoder
@@ -1433,9 +1562,9 @@ const _ = kafka.BackfillOverwrite
 
 var _ = map[bool]bool{false: true, kafka.BackfillOverwrite == 2: true}
 var _ = kafka.BackfillProgress{Pipeline: *new(string), Step: *new(string), Done: *new(int64), Total: *new(int64)}
-var _ = kafka.BackfillReport{Pipeline: *new(string), Sinks: *new([]string), From: *new(time.Time), To: *new(time.Time), Records: *new(int64), Bad: *new(int64), Written: *new(int64), Replaced: *new(int64), Present: *new(int64)}
+var _ = kafka.BackfillReport{Pipeline: *new(string), Sinks: *new([]string), From: *new(time.Time), To: *new(time.Time), Records: *new(int64), Bad: *new(int64), Written: *new(int64), Replaced: *new(int64), Present: *new(int64), Revised: *new(int64), LeftOut: *new(string)}
 var _ = kafka.BackfillRequest{From: *new(time.Time), To: *new(time.Time), Mode: new(kafka.BackfillRequest).Mode, Lateness: *new(time.Duration), Progress: *new(func(kafka.BackfillProgress))}
-var _ = kafka.Config{Brokers: *new([]string), Registries: *new(map[string]string), Group: *new(string), Instance: *new(string), Start: *new(*spec.Start), UntilEnd: *new(bool), CloseOpen: *new(bool), Accept: *new(bool), FromSink: *new(bool), Loaded: *new(time.Time), Log: *new(*slog.Logger), Timing: *new(kafka.Timing), Options: *new([]kgo.Opt), Cluster: *new(*connect.Cluster), Access: *new(map[string]*connect.Registry), Between: *new(func(pipeline.Client) pipeline.Client), Writers: *new([]*pipeline.Plan), Fatal: *new(func(error)), Monitor: *new(*kafka.Monitor), OnStop: *new(kafka.OnStop), Reloads: *new(<-chan kafka.Reload), Flags: *new([]string)}
+var _ = kafka.Config{Brokers: *new([]string), Registries: *new(map[string]string), Group: *new(string), Instance: *new(string), Start: *new(*spec.Start), UntilEnd: *new(bool), CloseOpen: *new(bool), Accept: *new(bool), KeepOpen: *new(bool), FromSink: *new(bool), Loaded: *new(time.Time), Log: *new(*slog.Logger), Timing: *new(kafka.Timing), Options: *new([]kgo.Opt), Cluster: *new(*connect.Cluster), Access: *new(map[string]*connect.Registry), Between: *new(func(pipeline.Client) pipeline.Client), Writers: *new([]*pipeline.Plan), Fatal: *new(func(error)), Monitor: *new(*kafka.Monitor), OnStop: *new(kafka.OnStop), Reloads: *new(<-chan kafka.Reload), Flags: *new([]string)}
 var _ = kafka.Eval
 var _ func(context.Context, kafka.Config, []*pipeline.Plan) (*kafka.Inspector, error) = kafka.Inspect
 var _ = kafka.Inspector{}
@@ -1468,6 +1597,11 @@ var _ = kafka.PreviewSchemas
 var _ = kafka.Propose
 var _ = kafka.Reload{Plans: *new([]*pipeline.Plan), Writers: *new([]*pipeline.Plan), Done: *new(func(error))}
 var _ = kafka.Report{Pipeline: *new(string), Counts: *new(map[pipeline.Partition]pipeline.Counts), Results: *new(int64), Last: *new(time.Time)}
+var _ func(context.Context, kafka.Config, []*pipeline.Plan, func(*kafka.ResetList) error) error = kafka.Reset
+var _ = kafka.ResetItem{Plan: *new(*pipeline.Plan), Kind: new(kafka.ResetItem).Kind, Name: *new(string), Kept: *new(string), Records: *new(int64), Readers: *new([]string)}
+var _ = kafka.ResetList{Items: *new([]*kafka.ResetItem)}
+var _ func(*kafka.ResetList, context.Context) error = (*kafka.ResetList).Delete
+var _ func(*kafka.ResetList) []*kafka.ResetItem = (*kafka.ResetList).Doomed
 var _ func(context.Context, kafka.Config, []*pipeline.Plan) ([]kafka.Report, error) = kafka.Run
 var _ = kafka.RunTests
 var _ = kafka.Timing{Session: *new(time.Duration), Heartbeat: *new(time.Duration), Rebalance: *new(time.Duration), Transaction: *new(time.Duration), Discover: *new(time.Duration), Schema: *new(time.Duration), Refusal: *new(time.Duration), MetadataMin: *new(time.Duration)}
@@ -1479,7 +1613,7 @@ var _ func(*embedded.Cluster) error = (*embedded.Cluster).Close
 var _ func(*embedded.Cluster) *kfake.Cluster = (*embedded.Cluster).Fake
 var _ func(*embedded.Cluster) string = (*embedded.Cluster).SinkRegistry
 var _ func(*embedded.Cluster) string = (*embedded.Cluster).SourceRegistry
-var _ = embedded.Options{Dir: *new(string), Brokers: *new(int), KafkaPort: *new(int), SourceRegistryPort: *new(int), SinkRegistryPort: *new(int), Version: *new(string), Broker: *new([]kfake.Opt)}
+var _ = embedded.Options{Dir: *new(string), Brokers: *new(int), KafkaPort: *new(int), SourceRegistryPort: *new(int), SinkRegistryPort: *new(int), Version: *new(string), AutoCreate: *new(bool), Broker: *new([]kfake.Opt)}
 var _ func(embedded.Options) (*embedded.Cluster, error) = embedded.Start
 
 const _ dashboard.Grade = dashboard.Away
@@ -1584,7 +1718,7 @@ const _ dashboard.Grade = dashboard.Well
 var _ = map[bool]bool{false: true, dashboard.Well == 4: true}
 var _ = page.Choice{Value: *new(string), Label: *new(string), Current: *new(bool)}
 var _ = page.Column{Name: *new(string), Unit: *new(string), Href: *new(string), Current: *new(bool)}
-var _ = page.Detail{Head: *new(page.Head), Name: *new(string), About: *new(string), Verdict: *new(dashboard.Verdict), Figures: *new([]page.Figure), Plots: *new(*page.Plots), Next: *new(*page.Next), Restart: *new(string), Ledger: *new([]page.Entry), Sum: *new(page.Entry), Rows: *new([]page.Entry), RowSum: *new(page.Entry), Came: *new(string), Lost: *new([]page.Lost), Letters: *new(string), Events: *new([]page.Moment), Parts: *new(page.Parts), Spec: *new(string), Short: *new(bool), Sink: *new(string)}
+var _ = page.Detail{Head: *new(page.Head), Name: *new(string), About: *new(string), Verdict: *new(dashboard.Verdict), Figures: *new([]page.Figure), Plots: *new(*page.Plots), Next: *new(*page.Next), Restart: *new(string), Revises: *new(string), Ledger: *new([]page.Entry), Sum: *new(page.Entry), Rows: *new([]page.Entry), RowSum: *new(page.Entry), Came: *new(string), Lost: *new([]page.Lost), Letters: *new(string), Events: *new([]page.Moment), Parts: *new(page.Parts), Spec: *new(string), Short: *new(bool), Sink: *new(string)}
 var _ func(*page.Detail) string = (*page.Detail).Clock
 var _ func(page.Detail) string = page.Detail.Clock
 var _ func(*page.Detail) string = (*page.Detail).String
@@ -1610,7 +1744,7 @@ var _ = page.Pages{Pipelines: *new(dashboard.Source), Specs: *new(map[string]pag
 var _ func(*page.Pages) http.Handler = (*page.Pages).Handler
 var _ = page.Part{Topic: *new(string), Href: *new(string), ID: *new(int32), State: *new(string), Look: *new(bool), Behind: *new(string), Lag: *new(string), Offset: *new(string)}
 var _ = page.Parts{Search: *new(page.Search), Count: *new(string), Rows: *new([]page.Part), Pager: *new(page.Pager)}
-var _ = page.Plot{Wide: *new(string), Band: *new(string), Line: *new(string), Bars: *new(string), Y: *new([]page.Tick), X: *new([]page.Tick), From: *new(int64), Step: *new(int64), Values: *new(string), Newest: *new(int), Out: *new(string), Rest: *new(string), Narrow: *new(bool), Size: *new(int64), X0: *new(string), Y0: *new(string), Low: *new(float64), High: *new(float64), Mid: *new(string), Min: *new(string), Max: *new(string), Count: *new(string), Clock: *new(string), Says: *new(string)}
+var _ = page.Plot{Wide: *new(string), Band: *new(string), Line: *new(string), Open: *new(string), FirstOpen: *new(int), Bars: *new(string), Y: *new([]page.Tick), X: *new([]page.Tick), From: *new(int64), Step: *new(int64), Values: *new(string), Newest: *new(int), Out: *new(string), Rest: *new(string), Narrow: *new(bool), Size: *new(int64), Zone: *new(string), X0: *new(string), Y0: *new(string), Low: *new(float64), High: *new(float64), Mid: *new(string), Min: *new(string), Max: *new(string), Count: *new(string), Clock: *new(string), Says: *new(string)}
 var _ = page.Plots{Measure: *new(results.Measure), Measures: *new([]string), Series: *new(string), All: *new([]page.Choice), More: *new(string), Plot: *new(*page.Plot), Small: *new([]page.Small), Pager: *new(page.Pager), Last: *new([]page.Line), Strings: *new(bool), CSV: *new(string), Failed: *new(string), Columns: *new([]page.Documented)}
 
 type page_Results struct{}
