@@ -10,17 +10,17 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/embedded/testcluster"
+	"github.com/aggrun/aggrun/internal/finding"
 )
 
 // These tests check a promise: later versions keep offering what a release offers.
 // The lists in testdata/released say what that is. The tests run commands like
-// users do, and use none of their code. CONTRIBUTING.md says what a release adds to
-// the lists.
+// users do. CONTRIBUTING.md says what a release adds to the lists.
 
 // releasedCommands are the commands without flags, and other ways to call a
 // command.
 var releasedCommands = []string{
-	"help", "--help", "-h", "help run", "version", "--version", "functions", "functions mean",
+	"help", "--help", "-h", "help run", "help connections", "version", "--version", "functions", "functions mean",
 	"completion bash", "completion zsh", "completion fish", "completion powershell", "schema",
 	"import testdata/released/aggregator.yaml",
 	"-f testdata/released/spec.yaml --dry-run", // without a command this is run
@@ -30,6 +30,43 @@ func TestReleasedCommands(t *testing.T) {
 	for _, line := range releasedCommands {
 		if o := released(unset, strings.Fields(line)...); o.code != 0 || o.stdout == "" {
 			t.Errorf("aggrun %s: exit code %d, %d bytes on stdout\n%s", line, o.code, len(o.stdout), o.stderr)
+		}
+	}
+}
+
+// TestReleasedFindings checks that every code still exists, and that plan --allow takes it.
+func TestReleasedFindings(t *testing.T) {
+	args := []string{"plan", "--offline", "-f", "testdata/released/plain.yaml"}
+	for _, code := range releasedLines(t, "findings.txt") {
+		_, exists := finding.Lookup(finding.Code(code))
+		if !exists {
+			t.Errorf("the code %s is gone", code)
+		}
+		if code != "invalid-spec" { // no release lets users allow it
+			args = append(args, "--allow", code)
+		}
+	}
+	var out buffer
+	code := execute(t.Context(), args, streams{&out, &out, unset})
+	if code != 0 {
+		t.Errorf("exit code %d\n%s", code, &out)
+	}
+}
+
+func TestReleasedFunctions(t *testing.T) {
+	for _, name := range releasedLines(t, "functions.txt") {
+		o := released(unset, "functions", name)
+		if o.code != 0 {
+			t.Errorf("aggrun functions %s: exit code %d\n%s", name, o.code, o.stderr)
+		}
+	}
+}
+
+func TestReleasedWorkloads(t *testing.T) {
+	list := released(unset, "bench", "--work", "list").stdout
+	for _, name := range releasedLines(t, "workloads.txt") {
+		if !strings.Contains(list, "\n"+name+" ") {
+			t.Errorf("aggrun bench has no workload %s", name)
 		}
 	}
 }
@@ -95,9 +132,28 @@ func TestReleasedVariables(t *testing.T) {
 	}
 }
 
+// TestReleasedVariablesWithoutFlags checks the variables that stand in for no flag: the settings of
+// kafka-aggregator, which import converts, and the address that status asks.
+func TestReleasedVariablesWithoutFlags(t *testing.T) {
+	for _, line := range releasedLines(t, "variables.txt") {
+		command, name, _ := strings.Cut(line, " ")
+		asked := false
+		released(func(variable string) (string, bool) {
+			asked = asked || variable == name
+			if variable == "AGGRUN_LISTEN" {
+				return "no address", true // so that status does not try its default ports
+			}
+			return "", false
+		}, command)
+		if !asked {
+			t.Errorf("aggrun %s does not ask for %s", command, name)
+		}
+	}
+}
+
 // neededArguments are those without which a command does not get as far as its connections.
 var neededArguments = map[string][]string{
-	"init": {"topic"}, "backfill": {"--from", "-2h", "--to", "-1h", "--sink", "old"}, "schema": {"--topics", "--into", os.DevNull},
+	"init": {"topic"}, "backfill": {"--from", "-2h", "--to", "-1h", "--sink", "old"}, "schema": {"topics", "--into", os.DevNull},
 }
 
 // variablesOf returns the variables that a command reads, in order: first with none

@@ -41,16 +41,18 @@ func TestReleasedMetrics(t *testing.T) {
 	t.Run("named in files", func(t *testing.T) { checkNames(t, vocabulary(plain), vocabulary(apart)) })
 }
 
-// metricPipelines have a rollup, unique, updates and spans, which have metrics of their own.
+// metricPipelines have a rollup, unique, updates and spans, which have metrics of their own. Only the first
+// record of each second is unique, so the fate duplicate appears.
 const metricPipelines = `
 pipelines:
-  MY-NAME: {source: {topics: MY-NAME-000, unique: $time}, window: 1s, rollups: 2s, updates: 1s, idle: 200ms, operations: [count], sink: MY-NAME-out}
+  MY-NAME: {source: {topics: MY-NAME-000, derive: {second: floor($time)}, unique: second}, window: 1s, rollups: 2s, updates: 1s, idle: 200ms, operations: [count], sink: MY-NAME-out}
   MY-NAME-spans: {source: MY-NAME-000, window: {from: {topic: MY-NAME-001, derive: {end: time - 1}}, start: time, end: end}, operations: [count], sink: MY-NAME-spans}
 `
 
 // releasedPaths are those that a worker answers with status 200. NAME stands for a pipeline.
 var releasedPaths = []string{
 	"/", "/metrics", "/livez", "/readyz", "/startedz", "/?pipeline=NAME", "/results.csv?pipeline=NAME", "/status.json", "/debug/pprof/", "/debug/pprof/goroutine",
+	"/debug/pprof/heap", "/debug/pprof/profile?seconds=1", "/debug/pprof/trace?seconds=0.01",
 }
 
 // families runs a worker, and returns the metrics that it serves, by name.
@@ -62,7 +64,9 @@ func (s *stage) families(name string) map[string]*dto.MetricFamily {
 	at, text := w.at(s.t), ""
 	testcluster.Eventually(s.t, func() bool {
 		_, text, _ = get(at + "/metrics")
-		return allWritten.MatchString(text) && strings.Contains(text, "\naggrun_rollup_closed_through") && spansRead.MatchString(text)
+		hasRollup := strings.Contains(text, "\naggrun_rollup_closed_through")
+		hasDuplicates := strings.Contains(text, `fate="duplicate"`)
+		return allWritten.MatchString(text) && hasRollup && hasDuplicates && spansRead.MatchString(text)
 	})
 	for _, path := range releasedPaths {
 		if code, _, err := get(at + strings.ReplaceAll(path, "NAME", s.Prefix+name)); err != nil || code != http.StatusOK {

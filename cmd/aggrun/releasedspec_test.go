@@ -18,16 +18,19 @@ import (
 // late with 0s. So spec.json leaves out the grace of windows for which spec.yaml
 // gives none.
 func TestReleasedSpec(t *testing.T) {
-	for _, name := range []string{"spec", "kinds", "token", "kerberos", "msk", "plain", "scram"} {
+	for _, name := range []string{"spec", "kinds", "updates", "token", "kerberos", "msk", "plain", "scram"} {
 		checkReleasedSpec(t, "testdata/released/"+name)
 	}
 }
 
 // TestReleasedTests checks that the fields of a spec's tests have the same meaning.
 func TestReleasedTests(t *testing.T) {
-	var out buffer
-	if code := execute(t.Context(), []string{"test", "-f", "testdata/released/kinds.yaml"}, streams{&out, &out, unset}); code != 0 {
-		t.Errorf("exit code %d\n%s", code, &out)
+	for _, name := range []string{"kinds.yaml", "updates.yaml"} {
+		var out buffer
+		code := execute(t.Context(), []string{"test", "-f", "testdata/released/" + name}, streams{&out, &out, unset})
+		if code != 0 {
+			t.Errorf("%s: exit code %d\n%s", name, code, &out)
+		}
 	}
 }
 
