@@ -11,7 +11,11 @@ type need struct {
 }
 
 // lastRelease is the commit whose workers have to run beside today's, and to take over from them.
-const lastRelease = "6e330b6d"
+const lastRelease = "6f69b2dc"
+
+// firstSnapshots is the release whose snapshots do not describe their accumulators, and whose carry has no state
+// of counters. The full sizes also upgrade from it.
+const firstSnapshots = "6e330b6d"
 
 // beforeSnapshots is the last release that takes no snapshots.
 const beforeSnapshots = "7ad1e4d9"
@@ -23,6 +27,11 @@ var (
 	// OLD=PATH names another program.
 	older = &need{"older-release", `path=${OLD:-$(testdata/real/release ` + lastRelease + `)}; echo "export OLD=$path"`}
 )
+
+// withRelease returns a command that runs another one with the program of an earlier release in $OLD.
+func withRelease(commit, command string) string {
+	return `OLD=$(testdata/real/release ` + commit + `); ` + command
+}
 
 // Most checks on a real Kafka are a trial, or a Python script.
 var (

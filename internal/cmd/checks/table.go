@@ -80,10 +80,11 @@ var onKafka = []check{
 	trial("brokers", "one of three brokers is killed and started again", "--kills 1", "--kills 3").on(threeBrokers),
 
 	{
-		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last release", pace: waiting, kafka: oneBroker,
+		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last two releases", pace: waiting, kafka: oneBroker,
 		needs: append([]*need{older}, forTrials...),
 		small: `trial kills --kills 20`,
-		full:  `trial kills --kills 20; trial kills --kills 20 --format json --seed 2; trial kills --kills 20 --old "$OLD"`,
+		full: `trial kills --kills 20; trial kills --kills 20 --format json --seed 2; trial kills --kills 20 --old "$OLD"
+			` + withRelease(firstSnapshots, `trial kills --kills 20 --old "$OLD"`),
 	},
 	trial("registry", "registries are down, slow or wrong while topics appear", "--rate 20", ""),
 	trial("rebalances", "workers come and go faster than their group settles", "--changes 10", "--restarts"),
@@ -95,10 +96,11 @@ var onKafka = []check{
 	},
 	trial("changed", "a spec is changed under traffic", "--changes 1 --topics 2 --rate 200", "--changes 5"),
 	{
-		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other", pace: waiting, kafka: oneBroker,
+		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the release before", pace: waiting, kafka: oneBroker,
 		needs: append([]*need{older}, forTrials...),
 		small: `trial releases --old "$OLD" --turns 3 --topics 2 --rate 400 --least 4s`,
-		full:  `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`,
+		full: `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''
+			` + withRelease(firstSnapshots, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`),
 	},
 	trial("arrays", "kills, on records that hold arrays of readings", "--kills 2 --topics 1", ""),
 	trial("lone", "a lone worker is killed and restarted", "--kills 2 --topics 2 --rate 400 --least 1s --most 3s --steer 2", ""),
@@ -122,13 +124,16 @@ var onKafka = []check{
 		needs: append([]*need{older}, forPython...),
 		small: `python testdata/snapshots/check.py --kills 2 ${CHECKS:-month lost releases}`,
 		full: `python testdata/snapshots/check.py ${CHECKS:-}
-			[[ -n ${CHECKS:-} ]] || { OLD=$(testdata/real/release ` + beforeSnapshots + `); python testdata/snapshots/check.py releases; }`,
+			[[ -z ${CHECKS:-} ]] || exit 0
+			` + withRelease(firstSnapshots, `python testdata/snapshots/check.py releases`) + `
+			` + withRelease(beforeSnapshots, `python testdata/snapshots/check.py releases`),
 	},
 	{
-		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill", pace: waiting, kafka: oneBroker,
+		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the release before", pace: waiting, kafka: oneBroker,
 		needs: append([]*need{older}, forPython...),
 		small: `python testdata/month/check.py --meters 10`,
-		full:  `python testdata/month/check.py`,
+		full: `python testdata/month/check.py
+			` + withRelease(firstSnapshots, `python testdata/month/check.py`),
 	},
 	script("schemas", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
 	script("serializers", "each format and way of carrying a schema id, by Confluent's Python client; full: also by Apicurio's Java serializers", "confluent", ""),
