@@ -82,8 +82,9 @@ func (c *Checkpoint) Carried() (CarryMark, state.Pointer) {
 // CarryRules are what Locate has to know about the carry of a plan. They are zero if it has none.
 type CarryRules struct {
 	Mark CarryMark
-	// Continues gives the plan's columns that continue a stored one, whose version may have taken other fields.
-	Continues func(stored carry.Column, otherFields bool) []carry.Continuation
+	// Continues gives the plan's columns that continue a stored one, whose version may have taken other fields, and may
+	// have had its sources at other positions.
+	Continues func(stored carry.Column, otherFields bool, moves Moves) []carry.Continuation
 	// Baselines gives the results whose arguments have no samples in a table.
 	Baselines func(*carry.Table) []string
 }
@@ -97,6 +98,7 @@ type Carry struct {
 	Baselines string // why series begin with baselines although the shard has written windows; else ""
 
 	change Difference   // from the version that stored it
+	moves  Moves        // of the sources since then
 	stale  []carry.Name // columns that do not continue (Lacks.Columns)
 	first  int64        // FirstSample of its checkpoint; if columns are stale, the time from which on they are not
 }
@@ -119,11 +121,12 @@ func (p Rules) locateCarry(positions []Position, committed map[stream.Partition]
 		return p.checkCarry(committed, o)
 	}
 	last, byShard := p.lastCheckpoints(committed), map[string]*Carry{}
-	changes := p.carryChanges(committed, last)
+	changes, moves := p.carryChanges(committed, last), p.carryMoves(committed, last)
 	for i := range positions {
 		pos, shard := &positions[i], p.Shard(positions[i].Partition)
 		if byShard[shard] == nil {
 			byShard[shard] = p.carryOf(last[shard], changes[shard], pos, o.KeepOpen)
+			byShard[shard].moves = moves[shard]
 		}
 		if pos.Carry = byShard[shard]; last[shard] != nil && pos.Checkpoint.Closed > pos.Carry.Closed && !pos.keptStart {
 			*pos.Carry = Carry{Closed: pos.Checkpoint.Closed, Table: carry.New(), Baselines: skipped}
@@ -184,8 +187,11 @@ func (p Rules) carryChanges(committed map[stream.Partition]Committed, last map[s
 			continue
 		}
 		stored, _ := last[shard].Carried()
+		// The mark does not cover topics. So under the same mark, a topic can be in a source with other settings now.
+		topics := k.Settings.topics()
+		mayHaveMoved := p.Sources.several() && k.Identity() != (Identity{}) && topics == last[shard].Settings.topics() && topics != p.Settings.topics()
 		switch mark, _ := k.Carried(); {
-		case stored == p.Carry.Mark || mark != stored:
+		case stored == p.Carry.Mark && !mayHaveMoved || mark != stored:
 		case stored == 0:
 			changes[shard] = OtherFrame
 		default:
@@ -241,7 +247,7 @@ func (p Rules) load(byShard map[string]*Carry, accept bool, from state.Loader) e
 	for i, shard := range shards {
 		c, links := byShard[shard], found[wanted[i]]
 		continues := func(stored carry.Column) []carry.Continuation {
-			return slices.DeleteFunc(p.Carry.Continues(stored, c.change >= OtherFields), func(own carry.Continuation) bool { return slices.Contains(c.stale, own.Name) })
+			return slices.DeleteFunc(p.Carry.Continues(stored, c.change >= OtherFields, c.moves), func(own carry.Continuation) bool { return slices.Contains(c.stale, own.Name) })
 		}
 		switch table, whole, err := carry.Load(links, continues); {
 		case links != nil && err == nil:

@@ -12,9 +12,9 @@ import (
 // This file decides what a change of the spec costs: which open windows and series continue.
 
 // Identity says which rows are in the state of a partition, whatever is computed of them. Unlike a Fingerprint, it
-// depends only on what the spec really uses, and not on names, order or spelling. It is zero if it is not known.
+// depends only on what the spec really uses, and not on names or spelling. It is zero if it is not known.
 type Identity struct {
-	Frame  uint32 // groups, series, event time and windows
+	Frame  uint32 // groups, series, event time, windows, and the position of the source, which is no difference (moves.go)
 	Rows   uint32 // where, unique, and the format
 	Fields uint32 // which fields are taken
 	Limits uint32 // max_groups, max_future, max_gap and min_sample_size
@@ -92,6 +92,9 @@ func (p Rules) changeFrom(id stream.Partition, k *Checkpoint) Difference {
 	}
 	// Identities can differ under the same fingerprint: the topic may be in another source now.
 	if old := k.Identity(); old != (Identity{}) && p.Identity != nil && p.Identity(id.Topic) != (Identity{}) && !slices.Contains(changed, OtherRelease) {
+		if _, sameFrame := p.moveOf(id.Topic, k); sameFrame {
+			old.Frame = p.Identity(id.Topic).Frame
+		}
 		return max(least, p.Identity(id.Topic).DifferenceFrom(old))
 	}
 	return max(least, changeOfHashes(changed))

@@ -126,6 +126,8 @@ type Rules struct {
 	Sink  func(topic string) string     // where the results of a source topic go
 	Timed func(topic string) bool       // whether a field holds the event time of a topic's records
 
+	Sources SourceRules
+
 	Carry  CarryRules
 	Unique func(topic string) unique.Rules // may be nil
 

@@ -94,7 +94,7 @@ func (p Rules) resume(id stream.Partition, c Committed, b Bounds, o Origin) (Pos
 		return Position{}, stream.Stopf("topic %s, partition %d: the log ends at %d, before the committed offset %d: the topic was truncated or created again; "+
 			"use another --group to start with the records that are there", id.Topic, id.ID, b.End.High, c.Offset)
 	case k.Replay < b.Start && !accept && why != "":
-		return Position{}, lostWith(id, k.Replay, b.Start, p.outdated(id, &k, o.KeepOpen), change, why)
+		return Position{}, lostWith(id, k.Replay, b.Start, p.outdated(id, &k, o.KeepOpen), p.reorderedKeys(k.Fingerprint)+change.waysOn(), why)
 	case k.Replay < b.Start && !accept && b.Since != 0:
 		return Position{}, Compacted(id, Range{k.Replay, b.Start})
 	case k.Replay < b.Start && !accept:

@@ -60,6 +60,8 @@ func (all Sizes) Commits(size int, committed map[stream.Partition]Committed) (ow
 			lacking[id] = c
 		}
 	}
+	all[size].alignSources(own)
+	all[size].alignSources(lacking)
 	return own, lacking
 }
 
@@ -137,6 +139,7 @@ func (all Sizes) locate(size int, asked []stream.Partition, committed map[stream
 		return nil, err
 	}
 	positions, err := all[size].Locate(asked, own, origin, log)
+	all[size].nameReordering(positions)
 	for i := range positions {
 		_, positions[i].Added = lacking[positions[i].Partition]
 	}

@@ -37,6 +37,9 @@ var settings = [...]struct {
 	{specfields.HashLimits, func(p spec.Pipeline) string { return fmt.Sprint(p.Idle, p.MaxSamples) }},
 }
 
+// topicsSetting is the index of specfields.HashTopics in settings.
+const topicsSetting = 3
+
 // fieldsText is empty unless sink.fields is set.
 func fieldsText(s spec.Sink) string {
 	if s.Fields == "" {

@@ -218,10 +218,10 @@ func (p Rules) outdated(id stream.Partition, k *Checkpoint, keep bool) []string 
 }
 
 // lostWith is the Stop for a partition whose records are gone, and whose snapshot cannot replace them.
-func lostWith(id stream.Partition, needed, start int64, changed []string, change Difference, why string) error {
+func lostWith(id stream.Partition, needed, start int64, changed []string, waysOn, why string) error {
 	if len(changed) > 0 {
 		return stream.Stopf("topic %s, partition %d: the open windows are in a snapshot of another version of this pipeline, which differs in %s, and retention has removed their records from offset %d to %d; %s",
-			id.Topic, id.ID, strings.Join(changed, ", "), needed, start, change.waysOn())
+			id.Topic, id.ID, strings.Join(changed, ", "), needed, start, waysOn)
 	}
 	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d, which open windows need, to %d, and their snapshot %s; "+
 		"use --accept-offsets once to continue without them, with the next whole window", id.Topic, id.ID, needed, start, why)
@@ -236,7 +236,11 @@ func (p Rules) retention(o Origin, topic string) int64 {
 }
 
 // lostByChange is the Stop for a changed spec whose open windows begin before the records that are left.
-func lostByChange(pos *Position, change Difference) error {
+func (p Rules) lostByChange(pos *Position, change Difference) error {
+	waysOn := change.waysOn()
+	if pos.read != nil {
+		waysOn = p.reorderedKeys(pos.read.Fingerprint) + waysOn
+	}
 	return stream.Stopf("topic %s: this version of the pipeline differs in %s, and retention has removed records that its open windows need; %s",
-		pos.Topic, strings.Join(pos.Takeover.Changed, ", "), change.waysOn())
+		pos.Topic, strings.Join(pos.Takeover.Changed, ", "), waysOn)
 }

@@ -187,7 +187,7 @@ func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stre
 		switch {
 		case lacking <= closed:
 		case snapshotsOnly && !o.AcceptOffsets: // the old version can go on, and this one would lose a long window
-			return lostByChange(pos, change)
+			return p.lostByChange(pos, change)
 		case p.Kind == spec.KindSessions: // nothing shows which of them had earlier records
 			pos.Takeover.Lacking = lacking
 		default:

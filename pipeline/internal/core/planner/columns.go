@@ -1,10 +1,10 @@
 package planner
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 )
@@ -18,18 +18,14 @@ func (p Opened) ColumnOf(call int) carry.Column {
 	for _, s := range p.Sources {
 		meanings, values = append(meanings, uint64(s.Inputs[input].meaning)), append(values, uint64(s.Inputs[input].values))
 	}
-	c := carry.Column{Name: carry.Name{Source: carry.Argument, Text: p.Inputs[input].of}, Meaning: inAllSources(meanings)}
+	meaning := poolOf(meanings)
+	c := carry.Column{Name: carry.Name{Source: carry.Argument, Text: p.Inputs[input].of}, Meaning: meaning.whole, MeaningBySource: meaning.bySource}
 	if p.Inputs[input].of != p.Inputs[input].argument {
-		c.Values = inAllSources(values)
+		plain := poolOf(values)
+		c.Values = plain.whole
+		c.ValuesBySource = plain.bySource
 	}
 	return c
-}
-
-func inAllSources(meanings []uint64) uint64 {
-	if meanings = slices.Compact(meanings); len(meanings) > 1 {
-		return digest(meanings)
-	}
-	return meanings[0]
 }
 
 // ColumnOfField returns the column of the carry that the operations of a field read.
@@ -42,23 +38,40 @@ func (p Opened) ColumnOfField(source int, f stream.Field) carry.Column {
 }
 
 // continuations returns the columns of the plan that continue a column of a stored carry. otherFields reports whether
-// the version that stored it took other fields.
-func (p Opened) continuations(stored carry.Column, otherFields bool) (own []carry.Continuation) {
-	meaning, operated := stored.Meaning, slices.ContainsFunc(p.Kinds, functions.Kind.Carried)
-	if meaning == 0 && stored.Source >= 0 && stored.Source < len(p.Sources) && !derives(p.Sources[stored.Source].Spec, stored.Text) {
+// the version that stored it took other fields, and moves say where its sources are now.
+func (p Opened) continuations(stored carry.Column, otherFields bool, moves checkpoint.Moves) (own []carry.Continuation) {
+	if stored.Source == carry.Argument {
+		return p.continuationsIn(stored, otherFields, moves)
+	}
+	for _, source := range moves.Destinations(stored.Source) {
+		stored.Source = source
+		own = append(own, p.continuationsIn(stored, otherFields, checkpoint.Moves{{From: source, To: source}})...)
+	}
+	return own
+}
+
+// continuationsIn is continuations for a column whose Source is that of this plan.
+func (p Opened) continuationsIn(stored carry.Column, otherFields bool, moves checkpoint.Moves) (own []carry.Continuation) {
+	meant, operated := stored, slices.ContainsFunc(p.Kinds, functions.Kind.Carried)
+	if stored.Meaning == 0 && stored.Source >= 0 && stored.Source < len(p.Sources) && !derives(p.Sources[stored.Source].Spec, stored.Text) {
 		s := p.Sources[stored.Source]
 		if stored.Field = s.rename(stored.Field); operated && (!otherFields || s.mayTake(stored.Text)) {
 			own = append(own, carry.Continuation{Column: stored})
 		}
-		meaning = uint64(s.meaningOfField(stored.Text))
+		meant.Meaning = uint64(s.meaningOfField(stored.Text))
 	}
 	add := func(c carry.Column, argument string) {
 		fedAlike := c.Source == stored.Source || len(p.Sources) == 1 && stored.Source <= 0
 		// Earlier releases stored no meanings. The Doc of a derived field is its expression, which tells it from a
 		// field of the source that had its name.
 		named := stored.Meaning == 0 && c.Source == stored.Source && argument == stored.Text && c.Field.Doc == stored.Field.Doc
-		same := fedAlike && c.Meaning == meaning || named && c.Values == 0
-		related := fedAlike && cmp.Or(c.Values, c.Meaning) == cmp.Or(stored.Values, meaning) || named
+		same := fedAlike && meaningOfColumn(c).continues(meaningOfColumn(meant), moves) || named && c.Values == 0
+		gone, mayReplace := retired(c, meant, moves)
+		sameValues := fedAlike && valuesOfColumn(c).continues(valuesOfColumn(meant), moves) && !mayReplace
+		if sameValues && c.Source == carry.Argument {
+			c.Retired = gone
+		}
+		related := sameValues || named
 		if related && !slices.ContainsFunc(own, func(o carry.Continuation) bool { return o.Name == c.Name }) {
 			own = append(own, carry.Continuation{Column: c, OtherRule: !same})
 		}

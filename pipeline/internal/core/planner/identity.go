@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
+	"io"
 	"slices"
 	"strings"
 
@@ -21,15 +22,19 @@ import (
 // digest hashes strings, numbers and lists of them.
 func digest(parts ...any) uint64 {
 	h := fnv.New64a()
+	writeParts(h, parts...)
+	return h.Sum64()
+}
+
+func writeParts(to io.Writer, parts ...any) {
 	for _, part := range parts {
 		switch part.(type) {
 		case string, []string:
-			fmt.Fprintf(h, "%q\n", part)
+			fmt.Fprintf(to, "%q\n", part)
 		default:
-			fmt.Fprintln(h, part)
+			fmt.Fprintln(to, part)
 		}
 	}
-	return h.Sum64()
 }
 
 // digestInside identifies the values of a name inside the source, as where and derive have it.
@@ -103,12 +108,15 @@ func (p *Plan) identify(index int, d *sourceCompiler) {
 	if p.parts.Keys > 0 {
 		groups = p.Spec.MaxGroups
 	}
-	frame := []any{index, d.Spec.Within, d.timeText(), d.groupDigests(p.Spec.GroupBy), d.groupDigests(p.Spec.Series), windowText(p.Spec.Window)}
+	frame := []any{d.Spec.Within, d.timeText(), d.groupDigests(p.Spec.GroupBy), d.groupDigests(p.Spec.Series), windowText(p.Spec.Window)}
 	if len(p.Spec.Without) > 0 {
 		frame = append(frame, d.groupDigests(p.Spec.Without), p.parts.Keys) // whether it adds series depends on the functions
 	}
+	var text strings.Builder
+	writeParts(&text, frame...)
+	d.frame = text.String()
 	d.identity = checkpoint.Identity{
-		Frame:  hash(frame...),
+		Frame:  d.frameAt(index),
 		Rows:   hash(where, d.formatText()),
 		Fields: hash(sortedSet(d.Spec.Fields), sortedSet(d.Spec.ExcludeFields), d.usedFields(), p.namesOfResults(d.Source), schemaText(d.Spec.Schema)),
 		Limits: hash(groups, p.parts.MaxFuture, int64(p.Spec.MaxGap), p.Spec.MinSample),
@@ -117,6 +125,31 @@ func (p *Plan) identify(index int, d *sourceCompiler) {
 		d.identity.Rows = hash(d.identity.Rows, u.Label)
 	}
 	d.IdentitySection = d.identity.Section()
+}
+
+// frameAt returns the Identity.Frame that the source has at a position in the spec. The position says nothing about
+// the rows, but released workers expect it in the hash, and the carry is read by it (checkpoint.Moves).
+func (s *Source) frameAt(position int) uint32 {
+	h := fnv.New64a()
+	fmt.Fprintf(h, "%d\n%s", position, s.frame)
+	return max(uint32(h.Sum64()), 1)
+}
+
+// mostRemoved is how many sources one change can remove while the others continue their windows.
+const mostRemoved = 64
+
+// positionOf returns the position at which the source of a topic has a frame, and false if it has it nowhere.
+func (p Opened) positionOf(topic string, frame uint32) (int, bool) {
+	source, ok := p.SourceOf(topic)
+	if !ok || p.Sources[source].frame == "" {
+		return 0, false
+	}
+	for position := range len(p.Sources) + mostRemoved {
+		if p.Sources[source].frameAt(position) == frame {
+			return position, true
+		}
+	}
+	return 0, false
 }
 
 func (s *Source) formatText() string {

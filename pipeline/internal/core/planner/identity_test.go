@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -40,8 +42,42 @@ func TestAColumnOfTheCarryStaysWithItsSource(t *testing.T) {
 	p := opened(t, `sources: [{topics: a, derive: {x: w * 2}}, {topics: b, derive: {y: w * 2}}], window: 1h, operations: [integral],
 		aggregates: {both: integral(w * 2)}, sink: {topic: all}`)
 	stored := p.ColumnOfField(0, p.Sources[0].fields[0])
-	if own := p.continuations(stored, false); len(own) != 1 || own[0].Name != stored.Name {
+	if own := p.continuations(stored, false, checkpoint.Moves{{From: 0, To: 0}, {From: 1, To: 1}}); len(own) != 1 || own[0].Name != stored.Name {
 		t.Errorf("%v is continued by %v", stored.Name, own)
+	}
+}
+
+// A source that is removed leaves its series in the column that all sources share. If it comes back with another
+// formula, the step from the old samples to the new ones must not count as growth.
+func TestAColumnRemembersRemovedSources(t *testing.T) {
+	const a, rest = "{topics: a}", "], window: 1h, aggregates: {used: increase(n)}, sink: {topic: all}"
+	both := opened(t, "sources: [{topics: b, derive: {n: k}}, "+a+rest).ColumnOf(0)
+	alone := opened(t, "sources: ["+a+rest).continuations(both, false, checkpoint.Moves{{From: 1, To: 0}})
+	if len(alone) != 1 || alone[0].OtherRule {
+		t.Fatalf("without b, the column is continued by %v", alone)
+	}
+	for formula, want := range map[string]int{"k": 1, "k * 1000": 0} {
+		next := opened(t, "sources: ["+a+", {topics: b, derive: {n: "+formula+"}}"+rest)
+		if own := next.continuations(alone[0].Column, false, checkpoint.Moves{{From: 0, To: 0}}); len(own) != want {
+			t.Errorf("b is back with %s, and the column is continued by %v", formula, own)
+		}
+		if own := next.continuations(both, false, checkpoint.Moves{{From: 1, To: 0}, {From: 0, To: 1}}); len(own) != want {
+			t.Errorf("b has moved and computes %s, and the column is continued by %v", formula, own)
+		}
+	}
+}
+
+// Both versions have the same two meanings, but each topic has the one that the other had.
+func TestAColumnDoesNotContinueIfSourcesExchangeTheirFormulas(t *testing.T) {
+	const rest = ", window: 1h, aggregates: {used: increase(n)}, sink: {topic: all}"
+	stored := opened(t, "sources: [{topics: a, derive: {n: j}}, {topics: b, derive: {n: k}}]"+rest).ColumnOf(0)
+	released := stored
+	released.MeaningBySource = nil
+	next := opened(t, "sources: [{topics: b, derive: {n: j}}, {topics: a, derive: {n: k}}]"+rest)
+	for _, c := range []carry.Column{stored, released} {
+		if own := next.continuations(c, false, checkpoint.Moves{{From: 0, To: 1}, {From: 1, To: 0}}); own != nil {
+			t.Errorf("%v is continued by %v", c, own)
+		}
 	}
 }
 

@@ -115,7 +115,11 @@ func (p Opened) lacksOf(topic string, link []byte, starts []int64) (checkpoint.L
 func (p Opened) ChangeFrom(source int, old *Layout) (checkpoint.Difference, []string) {
 	link := shape.Description{Shape: Open(old.plan).Shape(old.index)}.AppendTo(old.Stored())
 	lacks, _ := p.lacksIn(source, link, []int64{0}) // fields whose names clash are refused at the start
-	return p.Sources[source].identity.DifferenceFrom(old.source.identity), lacks.Results
+	own := p.Sources[source].identity
+	if own != (checkpoint.Identity{}) {
+		own.Frame = p.Sources[source].frameAt(old.index)
+	}
+	return own.DifferenceFrom(old.source.identity), lacks.Results
 }
 
 // Baselines returns the results that follow series, and whose arguments have no samples in a carry.

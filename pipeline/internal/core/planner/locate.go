@@ -16,6 +16,7 @@ func (p *Plan) rules() checkpoint.Rules {
 		Carry:    checkpoint.CarryRules{Mark: p.parts.CarryMark, Continues: Open(p).continuations, Baselines: Open(p).Baselines},
 		Identity: Open(p).Identity, Snapshots: p.parts.Snapshots.Enabled, LabelUnder: Open(p).labelUnder, Lacks: Open(p).lacksOf,
 		Unique:        Open(p).UniqueOf,
+		Sources:       checkpoint.SourceRules{Spec: &p.Spec, Of: p.SourceOf, PositionOf: Open(p).positionOf},
 		SnapshotLabel: Open(p).SnapshotLabel, AnyReplay: !Open(p).LimitsReplay(),
 	}
 }

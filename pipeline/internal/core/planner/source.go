@@ -47,6 +47,7 @@ type Source struct {
 	needs []fieldReference
 
 	identity        checkpoint.Identity
+	frame           string // what identity.Frame hashes after the position of the source
 	IdentitySection string // the same as checkpoints have it; "" if the plan has no state
 }
 

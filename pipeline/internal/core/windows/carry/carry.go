@@ -99,6 +99,12 @@ type Column struct {
 	Meaning uint64 // of an argument or a derived field: what it computes, whatever its name; else 0
 	Values  uint64 // of an argument with a condition or a max_rate: the Meaning without them; else 0
 	Field   stream.Field
+
+	// If an argument means different things in different sources, Meaning and Values are digests of these lists, which
+	// have an entry for each source of the spec. Otherwise they are nil, as they are in carries of earlier releases.
+	MeaningBySource, ValuesBySource []uint64
+	// Retired are the Values, or else the Meanings, of removed sources whose samples the column of an argument may still have.
+	Retired []uint64
 }
 
 // change is what a sample was before Set.

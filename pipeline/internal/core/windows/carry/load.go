@@ -57,11 +57,21 @@ func appendColumns(columns []Column, r *state.Reader) []Column {
 			c.Meaning, c.Values, c.Field.Description = binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:]), ""
 		}
 		if c.Source == Argument {
+			c.Retired = readWords(c.Field.Name)
+			c.MeaningBySource = readWords(c.Field.Doc)
+			c.ValuesBySource = readWords(c.Field.Units)
 			c.Field = stream.Field{}
 		}
 		columns = append(columns, c)
 	}
 	return columns
+}
+
+func readWords(text string) (all []uint64) {
+	for ; len(text) >= 8; text = text[8:] {
+		all = append(all, binary.BigEndian.Uint64([]byte(text[:8])))
+	}
+	return all
 }
 
 // loader reads the links of a chain.
@@ -95,6 +105,7 @@ func (l *loader) match(stored []Column, continues func(Column) []Continuation) (
 			if !own.OtherRule || !continued[own.Name] {
 				l.targets[i] = append(l.targets[i], target{l.table.Number(own.Column), own.OtherRule})
 				whole = whole && own.Name == c.Name && own.Meaning == c.Meaning
+				whole = whole && slices.Equal(own.MeaningBySource, c.MeaningBySource) && slices.Equal(own.Retired, c.Retired)
 			}
 		}
 		whole = whole && slices.Equal(l.targets[i], []target{{column: i}})

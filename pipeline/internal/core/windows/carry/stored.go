@@ -17,6 +17,10 @@ import (
 //
 // Version 2 adds extensions, and keeps the number 1. An extension has the form of a series without samples, which
 // readers of version 1 pass over. So workers of both can take shards from each other during an upgrade.
+//
+// Version 3 keeps the number 1 too. It stores what an argument has meant in removed sources, and what it means in each
+// source, in place of the name, the documentation and the units of a field. Earlier readers ignore these in the column
+// of an argument.
 
 const version = 1
 
@@ -48,6 +52,11 @@ func (t *Table) encode(columns int, series []*Series) []byte {
 		if c.Values != 0 {
 			c.Field.Description += word(c.Values)
 		}
+		if c.Source == Argument {
+			c.Field.Name = words(c.Retired)
+			c.Field.Doc = words(c.MeaningBySource)
+			c.Field.Units = words(c.ValuesBySource)
+		}
 		for _, s := range []string{c.Text, c.Field.Name, c.Field.Doc, c.Field.Units, c.Field.Description} {
 			w.String(s)
 		}
@@ -75,6 +84,13 @@ func (t *Table) encode(columns int, series []*Series) []byte {
 }
 
 func word(v uint64) string { return string(binary.BigEndian.AppendUint64(nil, v)) }
+
+func words(all []uint64) (text string) {
+	for _, v := range all {
+		text += word(v)
+	}
+	return text
+}
 
 func writeExtension(w, room *state.Writer, kind string, content func(*state.Writer)) {
 	room.Bytes = append(room.Bytes[:0], kind...)

@@ -67,6 +67,21 @@ func extendedChain() (*Table, [][]byte) {
 	return t, [][]byte{base, delta}
 }
 
+// pooledChain has arguments that mean different things in different sources.
+func pooledChain() (*Table, [][]byte) {
+	t := New()
+	plain := t.Number(Column{Name: Name{Argument, "x"}, Meaning: 1, MeaningBySource: []uint64{3, 4, 3}, Retired: []uint64{5}})
+	t.Set(t.Add("a"), plain, functions.Point{Time: 1e9, Value: 1}, functions.CounterState{})
+	t.Sort()
+	base := t.Base()
+	t.Keep()
+	bounded := t.Number(Column{Name: Name{Argument, "x with max_rate 2"}, Meaning: 2, Values: 1, MeaningBySource: []uint64{6, 7, 6}, ValuesBySource: []uint64{3, 4, 3}})
+	t.Set(t.Series()[0], bounded, functions.Point{Time: 2e9, Value: 2}, functions.CounterState{})
+	delta := t.Delta()
+	t.Keep()
+	return t, [][]byte{base, delta}
+}
+
 func TestAColumnWithAnotherRuleTakesOnlyLastSamples(t *testing.T) {
 	_, links := extendedChain()
 	added := Column{Name: Name{Argument, "x if on"}, Meaning: 3, Values: 1}
@@ -142,6 +157,7 @@ func all(c Column) []Continuation { return []Continuation{{Column: c}} }
 func TestStoredFormat(t *testing.T) {
 	t.Run("v1", func(t *testing.T) { checkStored(t, "testdata/v1.hex", chain) })
 	t.Run("v2", func(t *testing.T) { checkStored(t, "testdata/v2.hex", extendedChain) })
+	t.Run("v3", func(t *testing.T) { checkStored(t, "testdata/v3.hex", pooledChain) })
 }
 
 func checkStored(t *testing.T, file string, made func() (*Table, [][]byte)) {
