@@ -37,11 +37,21 @@ type Change struct {
 	Old, New string // canonical texts; "": there is none
 }
 
-// Changes returns all that differs, in the order of the table. Sources are matched by their position, so
-// source equals sources[0].
+// Changes returns all that differs, in the order of the table. Each source is compared with its counterpart
+// (Counterparts), and a new order of the sources is a change of its own.
 func Changes(old, next spec.Pipeline) (all []Change) {
+	counterparts := Counterparts(old.Sources, next.Sources)
 	for _, r := range table {
-		all = append(all, r.changes(r.values(old), r.values(next))...)
+		if r.Path == "source.topics" {
+			all = append(all, reorderedSources(r.Field, next.Sources, counterparts)...)
+		}
+		was := r.values(old)
+		if strings.HasPrefix(r.Path, "source.") {
+			for i := range was {
+				was[i].source = counterparts[was[i].source]
+			}
+		}
+		all = append(all, r.changes(was, r.values(next))...)
 	}
 	return all
 }

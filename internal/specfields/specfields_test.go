@@ -104,6 +104,16 @@ func TestChanges(t *testing.T) {
 	f(derive("source", "a"), derive("sources[0]", "a"), "")
 	f(derive("source", "a", "c"), derive("source", "b", "c"), "source.derive.b:  -> v; source.derive.a: v -> ")
 	f(derive("source", "a", "b"), derive("source", "b", "c", "a"), "source.derive.c:  -> v; source.derive: [a, b] -> [b, a]")
+	sources := func(topicAndWhere ...string) (p spec.Pipeline) {
+		for pair := range slices.Chunk(topicAndWhere, 2) {
+			p.Sources = append(p.Sources, spec.Source{Topics: strings.Fields(pair[0]), Where: pair[1]})
+		}
+		return p
+	}
+	f(sources("a", "x", "b", "y"), sources("b", "y", "a", "x"), "sources: [a; b] -> [b; a]")
+	f(sources("a", "x", "b", "y"), sources("b c", "y", "a", "z"), "sources: [a; b, c] -> [b, c; a]; sources[0].topics: [b] -> [b, c]; sources[1].where: x -> z")
+	f(sources("a", "x", "b", "y"), sources("b", "x", "a", "y"), "sources: [a; b] -> [b; a]; sources[0].where: y -> x; sources[1].where: x -> y")
+	f(sources("a", "x", "b", "y"), sources("c", "x", "b", "y"), "sources[0].topics: [a] -> [c]")
 	f(spec.Pipeline{GroupBy: []string{"a", "b"}}, spec.Pipeline{GroupBy: []string{"a, b"}}, `group_by: [a, b] -> ["a, b"]`)
 	f(spec.Pipeline{Name: "p"}, spec.Pipeline{Name: "p", ID: "p", Sink: spec.Sink{Format: spec.FormatAvro}}, "")
 	f(spec.Pipeline{}, spec.Pipeline{Rollups: []spec.Rollup{{Name: "1s", Size: 1e9, Sink: "out"}}}, "rollups:  -> [1s]")

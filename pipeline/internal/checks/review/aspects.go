@@ -17,15 +17,27 @@ import (
 // aspect, but a guess can be checked against it.
 
 // differsIn names the aspects in which v differs from the deployed version.
-func (d *deployed) differsIn(v *version) []string { return d.differsFrom(v.Spec) }
+func (d *deployed) differsIn(v *version) []string { return d.differsFrom(d.inItsOrder(v.Spec)) }
 
+// differsFrom needs p to have its sources in the deployed order, as inItsOrder returns it.
 func (d *deployed) differsFrom(p spec.Pipeline) []string {
 	return without(checkpoint.FingerprintOf(p).Changed(d.fingerprint), []string{checkpoint.OtherRelease})
 }
 
+// inItsOrder returns p with its sources in the order of the deployed version, on which that one's hashes depend.
+func (d *deployed) inItsOrder(p spec.Pipeline) spec.Pipeline {
+	p, _ = checkpoint.InOrderOf(p, d.settings)
+	return p
+}
+
 // otherSettings names what differs beside the aspects.
 func (d *deployed) otherSettings(v *version) []string {
-	return checkpoint.SettingsOf(v.Spec).Changed(d.settings)
+	p, reordered := checkpoint.InOrderOf(v.Spec, d.settings)
+	names := checkpoint.SettingsOf(p).Changed(d.settings)
+	if reordered {
+		names = append(names, checkpoint.OrderOfSources)
+	}
+	return names
 }
 
 func (d *deployed) isOf(v *version) bool { return len(d.differsIn(v))+len(d.otherSettings(v)) == 0 }
@@ -34,11 +46,13 @@ func (d *deployed) isOf(v *version) bool { return len(d.differsIn(v))+len(d.othe
 func (d *deployed) namesSameTopics(v *version) bool { return namesSameTopics(d.settings, v) }
 
 func namesSameTopics(s checkpoint.Settings, v *version) bool {
-	return s != checkpoint.Settings{} && !slices.Contains(checkpoint.SettingsOf(v.Spec).Changed(s), specfields.HashTopics)
+	p, _ := checkpoint.InOrderOf(v.Spec, s)
+	return s != checkpoint.Settings{} && !slices.Contains(checkpoint.SettingsOf(p).Changed(s), specfields.HashTopics)
 }
 
 // grace returns that of the deployed version, if it differs from p's and is a usual one.
 func (d *deployed) grace(p spec.Pipeline) (time.Duration, bool) {
+	p = d.inItsOrder(p)
 	if !slices.Contains(d.differsFrom(p), specfields.HashGrace) {
 		return 0, false
 	}
@@ -66,6 +80,7 @@ const mostGuessed = 10
 // differsBeyondAdditions returns the aspects that still differ when p is without what it has gained:
 // the aggregates that the last results do not have, and any such entries of derive and map.
 func (d *deployed) differsBeyondAdditions(p spec.Pipeline, results []string) []string {
+	p = d.inItsOrder(p)
 	p.Aggregates = slices.DeleteFunc(slices.Clone(p.Aggregates), func(a spec.Named) bool { return !slices.Contains(results, a.Name) })
 	slices.SortFunc(p.Aggregates, func(a, b spec.Named) int { return slices.Index(results, a.Name) - slices.Index(results, b.Name) })
 	var unseen []string
@@ -115,6 +130,7 @@ func withoutNames(p spec.Pipeline, names []string) spec.Pipeline {
 // months vary in length, so it tries which of them has the deployed fingerprint. It is "" if it cannot tell.
 func (d *deployed) windowText(p spec.Pipeline, length time.Duration) string {
 	const day = 24 * time.Hour
+	p = d.inItsOrder(p)
 	next := p.Window
 	if next.Kind() != spec.KindClock || length == 0 {
 		return ""

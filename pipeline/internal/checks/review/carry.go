@@ -42,7 +42,7 @@ func (d *deployed) carryMark() checkpoint.CarryMark {
 // withoutSeries leaves out the aspects that differ only in series, max_gap or window.empty, as far as that
 // can be told. These settings share their hashes with group_by and window.
 func (d *deployed) withoutSeries(v *version, aspects []string) []string {
-	p := v.Spec
+	p := d.inItsOrder(v.Spec)
 	if d.carryMark() == checkpoint.MarkOfCarry(p) {
 		return without(aspects, []string{specfields.HashWindow})
 	}

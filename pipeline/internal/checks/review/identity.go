@@ -61,9 +61,15 @@ func (c *change) reportRenamed() {
 	c.report(f.Advising(id), "id")
 }
 
+// nextFingerprint returns the fingerprint that the next version has with its sources in the order of the base.
+func (c *change) nextFingerprint() checkpoint.Fingerprint {
+	p, _ := checkpoint.InOrderOf(c.next.Spec, planner.Open(c.base.Plan).Settings)
+	return checkpoint.FingerprintOf(p)
+}
+
 // checkShards says offline what startup says of the commits online.
 func (c *change) checkShards() {
-	err := checkpoint.MayTakeOver(c.base.Fingerprint, c.next.Fingerprint)
+	err := checkpoint.MayTakeOver(c.base.Fingerprint, c.nextFingerprint())
 	if err == nil {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
@@ -52,7 +53,9 @@ func (c *change) stateChanges() (all []cost.Change) {
 		}
 	}
 	return slices.DeleteFunc(all, func(size cost.Change) bool {
-		return len(size.Sinks) == 0 || size.Old.Fingerprint == size.Next.Fingerprint && len(size.Left) == 0
+		// Under the same fingerprint, a topic can still have moved to a source with other settings.
+		same := size.Old.Fingerprint == size.Next.Fingerprint && size.Difference == checkpoint.SameRows && len(size.Lacks) == 0
+		return len(size.Sinks) == 0 || same && len(size.Left) == 0
 	})
 }
 
@@ -69,9 +72,31 @@ func (c *change) stateChange(old, next *version) cost.Change {
 		difference, lacks := planner.Open(next.Plan).ChangeFrom(source, stored)
 		size.Difference, size.Lacks, kept = max(size.Difference, difference), append(size.Lacks, lacks...), append(kept, t)
 	}
+	if splitsSource(kept, next) {
+		size.Difference = checkpoint.OtherFrame
+	}
 	dropped, _ := onlyIn(c.base, c.next)
 	shared := old.sinksOf(kept)
 	size.Left = namesOf(slices.DeleteFunc(dropped, func(t *topic) bool { return !slices.Contains(shared, old.sinkOf(t)) }))
 	size.Sinks, size.Lacks = next.sinksOf(kept), sorted(size.Lacks)
 	return size
+}
+
+// splitsSource reports whether some topics of one old source are in different sources of next, which share a sink and
+// have operations. A start cannot tell then which of the stored fields belong to which of them.
+func splitsSource(kept []*topic, next *version) bool {
+	type former struct {
+		source int
+		sink   string
+	}
+	destinations := map[former]int{}
+	for _, t := range kept {
+		key := former{t.source, next.sinkOf(t)}
+		source, _ := next.sourceOf(t)
+		if other, ok := destinations[key]; ok && other != source {
+			return len(next.Spec.Operations) > 0
+		}
+		destinations[key] = source
+	}
+	return false
 }

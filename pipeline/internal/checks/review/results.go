@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -106,8 +107,16 @@ func (c *change) mayBeWrittenOut(lost column) bool {
 	if c.base == nil || !lost.isPattern() || !slices.Contains(c.next.Spec.Operations, lost.op) {
 		return false
 	}
-	source := min(lost.source, len(c.next.Spec.Sources)-1)
-	return slices.ContainsFunc(without(c.next.Listed(source), c.base.Listed(lost.source)), func(name string) bool { return globMatches(lost.field.Path, name) })
+	return slices.ContainsFunc(without(c.next.Listed(c.nextSource(lost)), c.base.Listed(lost.source)), func(name string) bool { return globMatches(lost.field.Path, name) })
+}
+
+// nextSource returns the source of the next version that would have a lost column, or the last one if that is removed.
+func (c *change) nextSource(lost column) int {
+	source := lost.source
+	if c.base != nil {
+		source = specfields.Counterparts(c.base.Spec.Sources, c.next.Spec.Sources)[source]
+	}
+	return min(source, len(c.next.Spec.Sources)-1)
 }
 
 // causeOf returns the setting of the next version that lacks a column.
@@ -123,7 +132,7 @@ func (c *change) causeOf(lost column) string {
 	case c.base != nil && c.base.Spec.Sink.Fields != p.Sink.Fields, c.base == nil && p.Sink.Fields != "":
 		return "sink.fields"
 	}
-	s := p.Sources[min(lost.source, len(p.Sources)-1)]
+	s := p.Sources[c.nextSource(lost)]
 	switch {
 	case s.Map[lost.field.Path] != "":
 		return s.Path + ".map"

@@ -27,7 +27,7 @@ func (v *version) lateRecords() []finding.Finding {
 
 // checkOpenSessions says what a change does to the sessions that are open during the deploy.
 func (c *change) checkOpenSessions() {
-	changed := c.next.Fingerprint.Changed(c.base.Fingerprint)
+	changed := c.nextFingerprint().Changed(c.base.Fingerprint)
 	if c.base.Spec.Window.Kind() == spec.KindSessions && slices.ContainsFunc(changed, checkpoint.MovesSessions) {
 		c.report(finding.New(finding.SessionsChanged, "sessions that are open during the deploy can end elsewhere: the parts that end before it are not written"), "window")
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -55,7 +56,7 @@ func (c *change) deployedHas(f finding.Finding) bool {
 	case len(c.findings) > 0 || slices.Contains(ofOpenWindows, f.Code):
 		return false
 	}
-	harmless := []string{specfields.HashOperations, specfields.HashGrace, specfields.HashErrors, specfields.HashLimits}
+	harmless := []string{specfields.HashOperations, specfields.HashGrace, specfields.HashErrors, specfields.HashLimits, checkpoint.OrderOfSources}
 	return slices.Contains(ofTopics, f.Code) || len(without(slices.Concat(d.differsIn(c.next), d.otherSettings(c.next)), harmless)) == 0
 }
 
