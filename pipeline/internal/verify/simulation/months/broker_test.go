@@ -71,8 +71,8 @@ type process struct {
 	*deployment
 	origin       checkpoint.Origin
 	worker       *engine.Worker
-	layout       *planner.Layout
-	described    bool // the layout has the fields of the schema
+	layouts      []*planner.Layout // by source
+	described    bool              // the layout of the first topic has the fields of the schema
 	owned        []stream.Partition
 	events       []engine.Event
 	next         map[stream.Partition]int64
@@ -84,10 +84,20 @@ type process struct {
 var errKilled = errors.New("killed")
 
 func (b *broker) newProcess(d *deployment, origin checkpoint.Origin) *process {
-	p := &process{broker: b, deployment: d, origin: origin, layout: d.plan.NewLayout(0), next: map[stream.Partition]int64{}, reading: map[stream.Partition]bool{}}
+	p := &process{broker: b, deployment: d, origin: origin, next: map[stream.Partition]int64{}, reading: map[stream.Partition]bool{}}
+	for source := range d.plan.Spec.Sources {
+		p.layouts = append(p.layouts, d.plan.NewLayout(source))
+	}
 	p.worker = engine.NewWorker(d.plan, p, false)
 	return p
 }
+
+func (d *deployment) sourceOf(topic string) int {
+	source, _ := d.plan.SourceOf(topic)
+	return source
+}
+
+func (p *process) layout(topic string) *planner.Layout { return p.layouts[p.sourceOf(topic)] }
 
 // check asks what a start asks before it joins the group. It loads no state.
 func (p *process) check() error {
@@ -126,14 +136,15 @@ func (p *process) assign() ([]checkpoint.Position, error) {
 
 // restore tells the layout of the fields that stored state has.
 func (p *process) restore(pos *checkpoint.Position) error {
-	if err := p.layout.Remember(pos.Carry.Table.Fields(0)); err != nil {
+	layout := p.layout(pos.Topic)
+	if err := layout.Remember(pos.Carry.Table.Fields(p.sourceOf(pos.Topic))); err != nil {
 		return err
 	}
-	if pos.Fields = slices.Clip(p.layout.Fields); pos.Snapshot == nil {
+	if pos.Fields = slices.Clip(layout.Fields); pos.Snapshot == nil {
 		return nil
 	}
-	_, err := p.layout.Restore(pos.Snapshot.Layout)
-	pos.Snapshot.Fields = slices.Clip(p.layout.Fields)
+	_, err := layout.Restore(pos.Snapshot.Layout)
+	pos.Snapshot.Fields = slices.Clip(layout.Fields)
 	return err
 }
 
@@ -143,7 +154,7 @@ func (p *process) Poll(r engine.Request) (engine.Fetch, error) {
 	}
 	f := engine.Fetch{Now: p.now, Events: p.events, Saves: true, Ends: map[stream.Partition]stream.End{}}
 	for _, u := range r.Save {
-		pointer, links := u.Links(p.layout.Stored(), p.Extent(), p.now)
+		pointer, links := u.Links(p.layout(u.Partition.Topic).Stored(), p.Extent(), p.now)
 		p.Append(links...)
 		trace.State(p.trace, links)
 		f.Saved = append(f.Saved, engine.Saved{Upload: u, Pointer: pointer})
@@ -190,7 +201,7 @@ func (p *process) describe() (err error) {
 	p.described = true
 	for _, o := range p.outputs {
 		if o.ofField {
-			err = errors.Join(err, p.layout.Add(stream.Field{Path: o.field, Name: o.field}))
+			err = errors.Join(err, p.layout(firstTopic).Add(stream.Field{Path: o.field, Name: o.field}))
 		}
 	}
 	return err
@@ -198,7 +209,7 @@ func (p *process) describe() (err error) {
 
 // batch decodes the records in [from, to).
 func (p *process) batch(id stream.Partition, from, to int64) stream.Batch {
-	l, records := p.layout, p.logs[id].records[from:to]
+	l, records := p.layout(id.Topic), p.logs[id].records[from:to]
 	b := stream.Batch{
 		Partition: id, Next: to, End: p.end(id), Fields: slices.Clip(l.Fields), Numbers: make([][]float64, l.Numbers), Texts: make([][][]byte, l.Texts),
 		Offsets: make([]int64, len(records)), Times: make([]int64, len(records)), Schemas: make([]int32, len(records)), Record: func(int) any { return nil },
@@ -240,7 +251,7 @@ func (p *process) Commit(c *engine.Commit) (bool, error) {
 		}
 	}
 	p.hasCommitted = true
-	if err := p.judge.take(p.deployment, p.layout.Fields, c.Results); err != nil {
+	if err := p.judge.take(p.deployment, p.layout(firstTopic).Fields, c.Results); err != nil {
 		return false, err
 	}
 	if p.faulty && p.oneIn(12) {

@@ -85,6 +85,8 @@ func (e *expectation) add(r *record, s share) {
 	for i, o := range e.by.outputs {
 		v, s := r.field(o.field)*float64(o.factor), s
 		switch {
+		case o.ofField && e.by.apart && r.partition.Topic == secondTopic:
+			s = out
 		case o.function == "increase":
 			v, s = e.growth(r, o, s)
 			e.plain = e.plain && (s != doubtful || o.field != "c")

@@ -183,7 +183,7 @@ func (e *expectation) compare(r *stream.Result, fields []stream.Field, totals *[
 		return fmt.Errorf("count is %d, want %v", r.Count, want.count)
 	}
 	for i, o := range e.by.outputs {
-		got := valueOf(r, i, o, fields) / o.scale
+		got := valueOf(r, i, o, e.by.sourceOf(firstTopic), fields) / o.scale
 		switch {
 		case !math.IsNaN(got):
 			if !want.values[i].has(got) {
@@ -202,16 +202,16 @@ func (e *expectation) compare(r *stream.Result, fields []stream.Field, totals *[
 	return nil
 }
 
-// valueOf returns the i-th output of a result, or NaN.
-func valueOf(r *stream.Result, i int, o output, fields []stream.Field) float64 {
+// valueOf returns the i-th output of a result, or NaN. The fields with operations are those of one source.
+func valueOf(r *stream.Result, i int, o output, source int, fields []stream.Field) float64 {
 	if !o.ofField {
 		return r.Aggregates[i]
 	}
 	at := slices.IndexFunc(fields, func(f stream.Field) bool { return f.Name == o.field })
-	if at < 0 || len(r.Fields) == 0 || at >= len(r.Fields[0]) {
+	if at < 0 || len(r.Fields) == 0 || at >= len(r.Fields[source]) {
 		return math.NaN()
 	}
-	return r.Fields[0][at]
+	return r.Fields[source][at]
 }
 
 // audit checks that each record whose window has ended by a time is in a written window, or in one that was named as

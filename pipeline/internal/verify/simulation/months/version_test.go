@@ -31,6 +31,10 @@ type version struct {
 	byMeter bool // else by group, with the meters as series
 	zone    *time.Location
 	second  bool // it reads the second topic
+
+	// If apart is set, the second topic has a source of its own, and only the first topic has operations. No change
+	// edits it, so adding or removing that topic adds or removes a source.
+	apart, swapped bool // swapped: that source comes first
 }
 
 // output is a value of results.
@@ -100,8 +104,26 @@ func (v version) topics() []string {
 	return []string{firstTopic}
 }
 
-func (v version) source() spec.Source {
-	s := spec.Source{Path: "source", Registry: "source", Topics: v.topics(), Fields: []string{"v", "w"}[:v.fields]}
+func (v version) sources() []spec.Source {
+	if !v.apart || !v.second {
+		return []spec.Source{v.source(v.topics()...)}
+	}
+	// The second source computes the counter from another field, so one argument has a different meaning in each source.
+	other := v.source(secondTopic)
+	other.Fields = []string{"k"}[:min(v.fields, 1)]
+	other.Derive = append(other.Derive, spec.Named{Name: "c", Text: "d / 3"})
+	all := []spec.Source{v.source(firstTopic), other}
+	if v.swapped {
+		slices.Reverse(all)
+	}
+	for i := range all {
+		all[i].Path = fmt.Sprintf("sources[%d]", i)
+	}
+	return all
+}
+
+func (v version) source(topics ...string) spec.Source {
+	s := spec.Source{Path: "source", Registry: "source", Topics: topics, Fields: []string{"v", "w"}[:v.fields]}
 	derive := func(wanted bool, name, text string) {
 		if wanted {
 			s.Derive = append(s.Derive, spec.Named{Name: name, Text: text})
@@ -136,7 +158,7 @@ func (all plans) of(v version) (plan *planner.Plan, err error) {
 
 func (v version) compile() (*planner.Plan, error) {
 	return planner.Compile(testkit.Sample(func(p *spec.Pipeline) {
-		p.Sources, p.Operations = []spec.Source{v.source()}, []string{"sum"}[:min(v.fields, 1)]
+		p.Sources, p.Operations = v.sources(), []string{"sum"}[:min(v.fields, 1)]
 		for _, o := range v.outputs() {
 			if !o.ofField {
 				p.Aggregates = append(p.Aggregates, spec.Named{Name: o.name, Text: o.text})
@@ -212,12 +234,13 @@ var changes = []change{
 	{"groups", 1, func(v *version, _ dice) { v.byMeter = !v.byMeter }},
 	{"the time zone", 1, func(v *version, d dice) { v.zone = another(d, v.zone, zones...) }},
 	{"topics", 3, func(v *version, _ dice) { v.second = !v.second }},
+	{"the order of sources", 5, func(v *version, _ dice) { v.swapped = !v.swapped }},
 }
 
 // firstVersion has each change with even odds. There are few of them, so that schedules share their plans.
 func firstVersion(seed int) version {
 	d := dice{rand.New(rand.NewPCG(uint64(seed%16), 0))}
-	v := version{factor: 2, maxGap: 40 * day, maxFuture: hour / 12, maxGroups: 100}
+	v := version{factor: 2, maxGap: 40 * day, maxFuture: hour / 12, maxGroups: 100, apart: seed%2 == 1}
 	for _, c := range changes {
 		for range d.IntN(2) * (1 + c.weight/5) {
 			c.edit(&v, d)
