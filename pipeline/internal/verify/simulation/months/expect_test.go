@@ -156,6 +156,9 @@ func (e *expectation) growth(r *record, o output, s share) (float64, share) {
 	if r.reading >= before.reading {
 		grown -= before.field(o.field)
 	}
+	if r.endsGlitch() {
+		grown -= before.previous.field(o.field)
+	}
 	counts, oldLimits := gap <= e.by.maxGap, e.end <= max(e.oldLimits, e.mixed)
 	differs := func(d *deployment) bool { return gap <= d.maxGap != counts }
 	switch {
@@ -171,4 +174,18 @@ func (e *expectation) growth(r *record, o output, s share) (float64, share) {
 		return grown, doubtful // a counter that is added begins with a baseline, too
 	}
 	return grown, in
+}
+
+// endsGlitch reports whether a steady counter has dropped and returns with this reading, as in 66, 67, 28, 68. A meter
+// that restarts can write that by chance. The manual says that such a drop is no restart, and is taken back.
+func (r *record) endsGlitch() bool {
+	drop := r.previous
+	if drop.previous == nil || drop.previous.previous == nil {
+		return false
+	}
+	level := drop.previous.reading
+	rise := level - drop.previous.previous.reading
+	steady := rise > 0 && rise < 0.02*level
+	returns := r.reading >= 0.98*level && r.reading <= 1.1*level && math.Abs(r.reading-level) < r.reading-drop.reading
+	return steady && drop.reading < 0.98*level && returns
 }
