@@ -150,6 +150,21 @@ func TestTopicThatMovesToOtherSettingsIsAChange(t *testing.T) {
 	m.says(s.must("run", "-f", next, "--until-end", "--accept-offsets").stderr, "series start over")
 }
 
+// Both versions have the same fingerprint and the same mark of the carry, since these do not cover topics.
+func TestTopicThatMovesBetweenListsIsAChange(t *testing.T) {
+	t.Parallel()
+	s := aprilStage(t)
+	const spec = "pipelines: {p: {sources: [{topics: [%s], format: json}, {topics: [%s], format: json, where: id != 3}], group_by: meter, " +
+		"window: 1d, rollups: [1mo], aggregates: {used: increase(x)}, sink: {topic: p, config: {retention.ms: -1}}}}"
+	base, next := s.spec(fmt.Sprintf(spec, "a, c1", "b")), s.spec(fmt.Sprintf(spec, "c1", "a, b"))
+	s.beginApril(base)
+	s.removeFirstReadings()
+	m := meters{stage: s}
+	m.says(s.run("plan", "-f", next, "--base", base, "--offline").stdout, "the start is refused")
+	m.says(s.run("run", "-f", next, "--until-end").stderr, "the pipeline has stopped", "topic a, partition 0")
+	m.says(s.must("run", "-f", next, "--until-end", "--accept-offsets").stderr, april+" is skipped", "series start over with the 1d window")
+}
+
 // The carry does not say which topic of a source had which field. If both new sources took all fields, each would be
 // written twice, and the pipeline would stop.
 func TestSeriesStartOverIfASourceIsSplit(t *testing.T) {
