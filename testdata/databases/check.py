@@ -3,7 +3,8 @@
 downsampling  Telegraf writes this host's metrics, aggrun downsamples them, and Telegraf writes both into InfluxDB. The same
               queries must give the same answers. Then tail, a backfill and --resume-from-sink have to know the results.
 upserts       A window has a partial, a final and a revised result. PostgreSQL, through Telegraf, and ClickHouse must have one
-              row with each in turn. So must readers that get all versions at once, and readers of the sink.
+              row with each in turn, and a stale partial result must replace neither the final nor the revised one. The same
+              holds for readers that get all versions at once. Readers of the sink must have the final results.
 alert         Telegraf serves the results of examples/silent-sensor, and promtool finds that the rule fires for one sensor.
 """
 
@@ -174,6 +175,13 @@ def check_upserts() -> None:
             writer.produce(receipts, json.dumps(receipt), timestamp=int(at * 1000))
         writer.flush()
 
+    def repeat_first_partial() -> None:
+        """Writes the first version of north again. A worker's would be aborted, but this one has to reach ClickHouse too."""
+        first = next(m for m in harness.messages(updates) if m.key() == b'["north"]')
+        expect(json.loads(first.value() or b"")["window_status"] == "partial", first.value())
+        writer.produce(updates, first.value(), first.key(), first.partition())
+        writer.flush()
+
     with ExitStack() as stack:
         databases = stack.enter_context(servers.postgresql()), stack.enter_context(servers.clickhouse())
         live = stack.enter_context(loading(*databases, "live", updates))
@@ -192,11 +200,19 @@ def check_upserts() -> None:
         sell(start + WINDOW + 2, {"shop": "north", "amount": 7})
         following: list[Row] = [(start + WINDOW, "north", 1, 7, "partial")]
         await_rows("the final result replaces that", live, rows(2, 30, "final", "final") + following)
+        # The next window's new version follows the stale result in its partition, so it shows that both were read.
+        repeat_first_partial()
+        sell(start + WINDOW + 3, {"shop": "north", "amount": 1})
+        following = [(start + WINDOW, "north", 2, 8, "partial")]
+        await_rows("a stale partial result does not replace the final one", live, rows(2, 30, "final", "final") + following)
         sell(start + 2, {"shop": "north", "amount": 5.5})
-        revised = rows(3, 35.5, "revised", "final") + following
-        await_rows("the revised result replaces that", live, revised)
+        await_rows("the revised result replaces the final one", live, rows(3, 35.5, "revised", "final") + following)
+        repeat_first_partial()
+        sell(start + WINDOW + 4, {"shop": "north", "amount": 1})
+        revised = [*rows(3, 35.5, "revised", "final"), (start + WINDOW, "north", 3, 9, "partial")]
+        await_rows("a stale partial result does not replace the revised one", live, revised)
         with loading(*databases, "later", updates) as tables:
-            await_rows("all versions at once end as the last one", tables, revised)
+            await_rows("all versions at once end as the revised one", tables, revised)
         with loading(*databases, "sink", sink) as tables:
             await_rows("the sink gives the final results", tables, rows(2, 30, "", ""))
 

@@ -77,7 +77,12 @@ func (m *Membership) transact(c *engine.Commit, records *outbox) (bool, error) {
 	if err := m.tx.Begin(); err != nil {
 		return false, cluster.Denied(err, "begin a transaction")
 	}
-	if failed := m.produce(records); failed != nil {
+	if len(c.Updates) > 0 {
+		// A stale version does lasting harm in an updates topic, so this does not rely on the clock, which may have stood
+		// still with a suspended machine.
+		m.lease.expire()
+	}
+	if failed := m.produce(c, records); failed != nil {
 		return false, m.abort(failed)
 	}
 	return m.end(c)
@@ -86,12 +91,15 @@ func (m *Membership) transact(c *engine.Commit, records *outbox) (bool, error) {
 // produce writes the records and waits for all of them. It returns nil if none failed.
 // kgo would commit the records that succeeded, so each failure has to be known before
 // the transaction ends.
-func (m *Membership) produce(records *outbox) *promises {
+func (m *Membership) produce(c *engine.Commit, records *outbox) *promises {
 	var all promises
 	kept := all.keep // one function for all records: each use of the method makes a new one
 	next, n := 0, records.count()
 	for few := m.throttle.begin(n); next < n; few = min(2*few, n) {
 		some := min(few, records.ready(next))
+		if !m.mayProduce(c) {
+			return &promises{err: errUnconfirmed}
+		}
 		all.wait.Add(some)
 		for range some {
 			r := records.at(next)
@@ -130,6 +138,9 @@ func (m *Membership) abort(failed *promises) error {
 	case m.ctx.Err() != nil:
 		return m.ctx.Err()
 	case errors.Is(failed.err, errTooFast):
+		return nil
+	case errors.Is(failed.err, errUnconfirmed):
+		m.retry.Sleep(m.ctx) // kgo's own heartbeat finds out what has happened
 		return nil
 	case retry.Fenced.Has(failed.err):
 		return failed.err

@@ -25,6 +25,8 @@
 //     Callbacks only queue events, whose count is compared inside the commit. So nothing is held while a
 //     transaction ends, and BlockRebalanceOnPoll is not used. Brokers since 2.5 keep the next owner
 //     waiting while offsets are pending (KIP-447).
+//   - The group fences only a transaction's offsets, not its records. A member that the group has removed
+//     can still produce, and read_uncommitted consumers get those records. So it asks first (lease.go).
 //   - An open transaction of a killed instance keeps its successor waiting for the broker's timeout,
 //     unless that takes over the transactional id before it reads offsets (member.go).
 //   - Any client that may join a group may remove a member by its id. So a restarted instance removes its

@@ -62,6 +62,7 @@ type Membership struct {
 	out             records.Outgoing
 	compressor      compressor
 	lastTransaction lastTransaction
+	lease           lease
 	stateLog        state.Extent // as the worker knows it
 	lettersReady    bool         // the topic of dead letters was there
 }
@@ -118,6 +119,7 @@ func (p *Pipeline) Join(ctx context.Context) (*Membership, error) {
 		retry: connect.Backoff{Least: 50 * time.Millisecond, Most: 5 * time.Second},
 	}
 	m.queue.told, m.state = m.tell, m.newStateTopic()
+	m.lease = newLease(p.Timing, m.clock.Now)
 	m.ctx, m.cancel = context.WithCancel(ctx)
 	if err := m.refreshState(); err != nil {
 		m.cancel()
