@@ -46,6 +46,9 @@ const (
 	SinkIncompatible     Code = "sink-incompatible"
 	SinkRetention        Code = "sink-retention"
 	ResultsShortLived    Code = "results-short-lived"
+	ResultsCompacted     Code = "results-compacted"
+	ResultsRefused       Code = "results-refused"
+	TimestampLimitLifted Code = "timestamp-limit-lifted"
 	SinkNameShared       Code = "sink-name-shared"
 	KeysMoved            Code = "keys-moved"
 	SinkTimestamps       Code = "sink-timestamps"
@@ -118,6 +121,9 @@ var startup = []Kind{
 	{SinkIncompatible, Error, "The registry would refuse the schema of the results.", "Write to another `sink.topic`, or change the compatibility level of the subject."},
 	{SinkRetention, Warning, "A first start would write results that the sink removes at once.", "Raise `retention.ms` of the sink, or set a later `start`."},
 	{ResultsShortLived, Warning, "A sink removes results less than a day after they are written, since its retention counts from the middle of their long window.", "Raise `retention.ms` of the sink as the message says."},
+	{ResultsCompacted, Warning, "An existing sink or updates topic is compacted. The key of a result does not include its window, so Kafka keeps only the last result of each group.", "Check its `retention.ms`, and set its `cleanup.policy` to `delete`. If only the latest results matter, allow it."},
+	{ResultsRefused, Warning, "A sink or updates topic will refuse results, because their timestamps are older than its `message.timestamp.before.max.ms` or `message.timestamp.difference.max.ms` allows.", "Run the command in the message. For a new topic, raise the limit in `sink.config` or leave it out."},
+	{TimestampLimitLifted, Note, "The broker's default limit for the age of timestamps would refuse results, so aggrun creates the sink or updates topic without that limit.", "Nothing. If a policy of the cluster forbids the setting, the worker logs a warning when it creates the topic."},
 	{SinkNameShared, Warning, "All window sizes have the same `sink.name`, so a database that names measurements by it mixes them.", "Write `{size}` in `sink.name`, or allow it if consumers go by the topic."},
 	{KeysMoved, Error, "A source topic has got more partitions, so with `shard: partition` two shards would write windows of the same `$key`.", "Add `$partition` to `group_by`."},
 	{SinkTimestamps, Warning, "A sink replaces the timestamps of results by those of the broker.", "Set its `message.timestamp.type` to `CreateTime`."},

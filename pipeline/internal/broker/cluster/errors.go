@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/registry"
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // Denied says what was tried when brokers answered with an error. It returns a Stop if they refuse
@@ -17,6 +18,9 @@ func Denied(err error, what string) error {
 		return StopFor(err, "no permission to %s: %v", what, err)
 	case retry.Invalid:
 		return StopFor(err, "cannot %s: %v", what, err)
+	}
+	if errors.Is(err, kerr.InvalidTimestamp) {
+		return fmt.Errorf("%s: %w; %s", what, err, TimestampRemedy)
 	}
 	return fmt.Errorf("%s: %w", what, err)
 }

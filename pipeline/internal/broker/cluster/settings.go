@@ -37,7 +37,7 @@ type Settings struct {
 
 // Settings returns the settings of each topic.
 func (c *Client) Settings(ctx context.Context, topics []string) map[string]Settings {
-	all := c.NamedSettings(ctx, topics, []string{CleanupPolicy, RetentionMS, CompactionLag, TimestampType, MaxMessage})
+	all := c.NamedSettings(ctx, topics, []string{CleanupPolicy, RetentionMS, CompactionLag, TimestampType, TimestampBefore, TimestampDifference, MaxMessage})
 	for topic, s := range all {
 		if lag := s.Lag(); lag > 0 {
 			c.lags.Store(topic, lag)
@@ -114,5 +114,10 @@ func (s Settings) Expiry() (kept time.Duration, limited bool) {
 
 // AlterCommand returns the command that changes a setting of a topic.
 func AlterCommand(topic, name, value string) string {
-	return fmt.Sprintf("kafka-configs.sh --bootstrap-server BROKER --alter --entity-type topics --entity-name %s --add-config %s=%s", topic, name, value)
+	return alterCommand(topic, name+"="+value)
+}
+
+// alterCommand returns the command that applies settings of the form NAME=VALUE to a topic.
+func alterCommand(topic string, settings ...string) string {
+	return fmt.Sprintf("kafka-configs.sh --bootstrap-server BROKER --alter --entity-type topics --entity-name %s --add-config %s", topic, strings.Join(settings, ","))
 }

@@ -53,7 +53,7 @@ var refusals = []struct {
 	{kerr.MessageTooLarge, false, "raise the topic's max.message.bytes and start again, or have the spec compute less of a window"},
 	{kerr.RecordListTooLarge, false, "raise the topic's segment.bytes"},
 	{kerr.UnknownTopicOrPartition, true, "create the topic again"},
-	{kerr.InvalidTimestamp, false, "raise the topic's message.timestamp.before.max.ms and message.timestamp.after.max.ms (before Kafka 3.6: message.timestamp.difference.max.ms): a result has the time of its window's middle"},
+	{kerr.InvalidTimestamp, false, cluster.TimestampRemedy},
 	{kerr.InvalidRecord, false, "look at the topic's settings, and at what its brokers log"},
 	{kerr.UnsupportedForMessageFormat, true, "raise the topic's message.format.version"},
 }

@@ -169,6 +169,7 @@ func (c *check) checkStart(ctx context.Context, usable Topics) error {
 	c.checkUnique(ctx, usable)
 	c.forSizes(usable, c.warnOfSinkTimestamps)
 	c.forSizes(usable, c.warnOfShortLived)
+	c.forOutputs(usable, c.warnOfCompactedResults)
 	c.forSizes(usable, c.warnOfUnrevised)
 	c.warnOfSharedName()
 	c.warnOfHeldSamples(ctx, usable)
@@ -176,5 +177,6 @@ func (c *check) checkStart(ctx context.Context, usable Topics) error {
 		return err
 	}
 	warnOfStart(c, usable)
+	c.forSizes(usable, c.warnOfRefusedResults) // after findOrigin, which finds the history that a first start reads
 	return tryRecent(ctx, c, usable.Usable())
 }

@@ -45,20 +45,29 @@ func findExpiring(c *check, sink *Sink, source *Topic) {
 		forEver = c.set(advice.Join("sink.config", cluster.RetentionMS), -1)
 		cure = "write " + forEver.String()
 	}
-	oldest := time.Unix(0, sink.Oldest)
-	switch start := c.report.Origin.Start; {
-	case start.Kind == spec.StartLatest:
+	oldest, readsHistory := c.oldestRead(sink)
+	if !readsHistory {
 		return
-	case start.Kind == spec.StartTime && start.Time.After(oldest):
-		oldest = start.Time
-	case start.Kind == spec.StartAgo && start.Ago < time.Since(oldest):
-		oldest = time.Now().Add(-start.Ago)
 	}
 	if kept, limited := settings.Expiry(); limited && time.Since(oldest) > kept+time.Minute {
 		c.find(finding.SinkRetention, "sink.config", "the sink's retention.ms is shorter than the history to be read: the broker will remove results as they are written; "+cure,
 			"sink", sink.Name, "retention", kept, "oldest_record", finding.Moment(cluster.Moment(oldest.UnixNano())))
 		c.adviseLast(forEver)
 	}
+}
+
+// oldestRead returns the oldest event time that a first start reads for a sink whose Oldest is known.
+func (c *check) oldestRead(sink *Sink) (oldest time.Time, readsHistory bool) {
+	oldest = time.Unix(0, sink.Oldest)
+	switch start := c.report.Origin.Start; {
+	case start.Kind == spec.StartLatest:
+		return time.Time{}, false
+	case start.Kind == spec.StartTime && start.Time.After(oldest):
+		return start.Time, true
+	case start.Kind == spec.StartAgo && start.Ago < time.Since(oldest):
+		return time.Now().Add(-start.Ago), true
+	}
+	return oldest, true
 }
 
 // firstTimes returns the event time of the first record of each partition that has one.

@@ -60,11 +60,14 @@ func (c *change) deployedHas(f finding.Finding) bool {
 	return slices.Contains(ofTopics, f.Code) || len(without(slices.Concat(d.differsIn(c.next), d.otherSettings(c.next)), harmless)) == 0
 }
 
-// demote makes standing warnings notes. Bad records alone refuse nothing, so they become a warning. A sink that
-// removes its results stays one: nothing else shows that loss, and a command ends it.
+// ofLostResults are the codes of topics that remove or refuse results. They stay warnings even if they are not new,
+// because the loss shows late or not at all, and one command ends it.
+var ofLostResults = []finding.Code{finding.ResultsShortLived, finding.ResultsCompacted, finding.ResultsRefused}
+
+// demote makes standing warnings notes. Bad records alone refuse nothing, so they become a warning.
 func (c *change) demote(stands func(finding.Finding) bool) {
 	for i, f := range c.state {
-		if (f.Severity == finding.Warning || f.Code == finding.OnlyBadRecords) && f.Code != finding.ResultsShortLived && stands(f) {
+		if (f.Severity == finding.Warning || f.Code == finding.OnlyBadRecords) && !slices.Contains(ofLostResults, f.Code) && stands(f) {
 			c.state[i].Severity--
 		}
 	}
