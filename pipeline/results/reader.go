@@ -13,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/registry"
 )
 
@@ -50,7 +52,7 @@ func (c Cluster) Tail(ctx context.Context, topics []string, from From) (*Reader,
 		return nil, err
 	}
 	defer client.Close()
-	offsets, ends, err := from.locate(ctx, kadm.NewClient(client), topics)
+	offsets, ends, err := from.locate(ctx, client, c.Options, topics)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +75,8 @@ func (c Cluster) open(more ...kgo.Opt) (*Reader, error) {
 }
 
 // locate returns where reading begins, and where the partitions end that have something to read.
-func (f From) locate(ctx context.Context, admin *kadm.Client, topics []string) (from map[string]map[int32]kgo.Offset, ends map[string]map[int32]int64, err error) {
+func (f From) locate(ctx context.Context, client *kgo.Client, options []kgo.Opt, topics []string) (from map[string]map[int32]kgo.Offset, ends map[string]map[int32]int64, err error) {
+	admin := kadm.NewClient(client)
 	last, err := admin.ListCommittedOffsets(ctx, topics...)
 	if err == nil {
 		err = last.Error()
@@ -82,18 +85,22 @@ func (f From) locate(ctx context.Context, admin *kadm.Client, topics []string) (
 		return nil, nil, err
 	}
 	first, err := admin.ListStartOffsets(ctx, topics...)
-	if err == nil && !f.Since.IsZero() {
-		first, err = admin.ListOffsetsAfterMilli(ctx, f.Since.UnixMilli(), topics...)
-	}
 	if err == nil {
 		err = first.Error()
+	}
+	var since map[stream.Partition]checkpoint.TimedOffset
+	if err == nil && !f.Since.IsZero() {
+		var ids []stream.Partition
+		last.Each(func(end kadm.ListedOffset) { ids = append(ids, stream.Partition{Topic: end.Topic, ID: end.Partition}) })
+		logs := cluster.New(client, cluster.Config{Options: options}).Logs(ctx, cluster.NewClock())
+		since, err = logs.AtTime(ids, int64(f.Since.Truncate(time.Millisecond).Sub(time.Unix(0, 0)))) // Sub does not overflow
 	}
 	from, ends = map[string]map[int32]kgo.Offset{}, map[string]map[int32]int64{}
 	last.Each(func(end kadm.ListedOffset) {
 		start, _ := first.Lookup(end.Topic, end.Partition)
-		at := start.Offset
-		if f.Since.IsZero() {
-			at = max(at, end.Offset-f.Last)
+		at := max(start.Offset, end.Offset-f.Last)
+		if !f.Since.IsZero() {
+			at = since[stream.Partition{Topic: end.Topic, ID: end.Partition}].Offset
 		}
 		if from[end.Topic] == nil {
 			from[end.Topic], ends[end.Topic] = map[int32]kgo.Offset{}, map[int32]int64{}

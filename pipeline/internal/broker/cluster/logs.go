@@ -97,7 +97,7 @@ func (l Logs) AtTimes(at map[stream.Partition]int64) (map[stream.Partition]check
 	if err != nil {
 		return nil, err
 	}
-	corrected, err := l.behindDeleted(ms, ends)
+	corrected, err := l.findHidden(ms, ends)
 	if err != nil {
 		return nil, err
 	}
@@ -127,13 +127,27 @@ func (l Logs) Newest(ids []stream.Partition) (map[stream.Partition]int64, error)
 	return out, nil
 }
 
+// interval is a range of timestamps, ms.
+type interval struct{ low, high int64 }
+
 // searchNewest finds the largest timestamps by looking up times, all partitions at once. If a record
 // is ahead of the clock, it gives the time of the clock.
 func (l Logs) searchNewest(ids []stream.Partition) (map[stream.Partition]int64, error) {
+	ends, err := l.list(ids, readUncommitted, atEnd)
+	if err != nil {
+		return nil, err
+	}
+	hidden, err := l.newestOfTails(ends) // the lookups below may not find these records
+	if err != nil {
+		return nil, err
+	}
 	// The largest timestamp lies in [low, high). -1: there is no record.
 	now, out, left := l.clock.Now()/1e6, map[stream.Partition]int64{}, map[stream.Partition]interval{}
 	for _, id := range ids {
 		left[id] = interval{-1, now + 1}
+	}
+	for id, last := range hidden {
+		left[id] = interval{min(last, now), now + 1}
 	}
 	for len(left) > 0 {
 		at := map[stream.Partition]int64{}

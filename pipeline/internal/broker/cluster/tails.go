@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -59,7 +58,7 @@ func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string
 	}
 	for topic, t := range tails {
 		// To try a batch again that is too large would not help. The worker reports it.
-		if t.Err = failed[topic]; t.Err == nil || errors.As(t.Err, new(*kgo.ErrDecompressTooLarge)) {
+		if t.Err = failed[topic]; t.Err == nil || isTooLarge(t.Err) {
 			t.Err = err
 		}
 	}
@@ -119,7 +118,7 @@ func (c *Client) Read(ctx context.Context, limit time.Duration, unread Ranges, u
 	return c.read(ctx, limit, unread, use, false)
 }
 
-// ReadWhole is Read, and fails if compaction may have removed records of the ranges.
+// ReadWhole is Read, and fails if compaction has removed records of the ranges.
 func (c *Client) ReadWhole(ctx context.Context, limit time.Duration, unread Ranges, use func(*kgo.Record)) (failed map[string]error, err error) {
 	return c.read(ctx, limit, unread, use, true)
 }
