@@ -2,7 +2,10 @@ package kafka
 
 import (
 	"fmt"
+	"log/slog"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -22,9 +25,11 @@ type events struct {
 	now  time.Time // a boundary of windows
 }
 
+const eventsSpec = `pipelines: {p: {source: {topics: events, format: json}, window: 5m, operations: sum,
+	sink: {topic: out, format: avro, partitions: 1, config: {retention.ms: -1}}}}`
+
 func newEvents(t *testing.T, lagHours int) events {
-	e := events{newWorld(t, 1, map[string]int32{"other": 1}), testkit.Parsed(t, `pipelines: {p: {source: {topics: events, format: json}, window: 5m, operations: sum,
-		sink: {topic: out, format: avro, partitions: 1, config: {retention.ms: -1}}}}`), time.Now().Truncate(5 * time.Minute)}
+	e := events{newWorld(t, 1, map[string]int32{"other": 1}), testkit.Parsed(t, eventsSpec), time.Now().Truncate(5 * time.Minute)}
 	e.create("events", map[string]string{"cleanup.policy": "compact", "retention.ms": "-1"})
 	e.setLag(lagHours)
 	return e
@@ -129,4 +134,163 @@ func TestCompactionWhileReading(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	e.wantSums("")
+}
+
+// backfill computes the windows of the last hours, and returns its log.
+func (e events) backfill(hours, untilHours time.Duration) (string, error) {
+	cfg, log := e.config("w"), &journal{}
+	cfg.Log = slog.New(slog.NewTextHandler(log, nil))
+	request := BackfillRequest{From: e.now.Add(-hours * time.Hour), To: e.now.Add(-untilHours * time.Hour), Mode: BackfillOnlyMissing}
+	_, err := Backfill(e.t.Context(), cfg, []*planner.Plan{e.plan}, request)
+	return log.String(), err
+}
+
+// The fake cleaner ignores the lag, so it leaves the log of a topic that was cleaned before it got one.
+func TestOutlierInTheCleanedPart(t *testing.T) {
+	for name, hours := range map[string]int{"ahead of the clock": -5, "passed by the clock": 15} {
+		t.Run(name, func(t *testing.T) {
+			e := newEvents(t, 100)
+			e.put(hours, "z")
+			e.put(200, "aaab")
+			e.put(20, "cd")
+			e.put(10, "e")
+			e.fake.Compact()
+			if err := e.run(func(*Config) {}); err != nil {
+				t.Fatal(err)
+			}
+			e.wantSums("10 40")
+		})
+	}
+}
+
+// A worker has committed behind an outlier, and the cleaner takes records of the open window while it is down.
+func TestRestartBehindAnOutlier(t *testing.T) {
+	e := newEvents(t, 300)
+	e.put(-5, "z")
+	e.put(210, "y")
+	e.put(200, "ab")
+	if err := e.run(leaveOpen); err != nil {
+		t.Fatal(err)
+	}
+	e.put(200, "aaa")
+	e.put(10, "cd")
+	e.setLag(100)
+	e.fake.Compact()
+	if err := e.run(func(*Config) {}); err == nil || !strings.Contains(err.Error(), "compaction has removed records") {
+		t.Errorf("got %v", err)
+	}
+	if err := e.run(func(c *Config) { c.Accept = true }); err != nil {
+		t.Fatal(err)
+	}
+	e.wantSums("20 210")
+}
+
+// The stop for records that are older than the lag offers to raise it. That works only if nothing was removed.
+func TestRaisingTheLagAfterAStop(t *testing.T) {
+	for keys, want := range map[string]string{"cd": "10 200", "aa": ""} {
+		t.Run(keys, func(t *testing.T) {
+			e := newEvents(t, 100)
+			e.put(50, "ab")
+			if err := e.run(leaveOpen); err != nil {
+				t.Fatal(err)
+			}
+			e.put(50, keys)
+			e.put(10, "e")
+			e.setLag(40)
+			e.fake.Compact()
+			if err := e.run(func(*Config) {}); err == nil {
+				t.Fatal("the pipeline does not stop")
+			}
+			e.setLag(100)
+			if err := e.run(func(*Config) {}); (err == nil) != (want != "") {
+				t.Errorf("got %v", err)
+			}
+			e.wantSums(want)
+		})
+	}
+}
+
+// The lag was raised after the cleaner had run, and the hole is too far into the log for a start to see it.
+func TestHoleWithinTheLag(t *testing.T) {
+	prepare := func(t *testing.T) events {
+		e := newEvents(t, 100)
+		var all []*kgo.Record
+		for i := range 1000 {
+			all = append(all, &kgo.Record{Topic: "events", Key: fmt.Appendf(nil, "key %d", i), Value: []byte(`{"x":0}`), Timestamp: e.now.Add(-60 * time.Hour)})
+		}
+		if err := e.client.ProduceSync(t.Context(), all...).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		e.put(60, "aaa")
+		e.put(20, "bc")
+		e.put(10, "d")
+		e.fake.Compact()
+		return e
+	}
+	t.Run("a worker stops until it may skip", func(t *testing.T) {
+		e := prepare(t)
+		if err := e.run(func(*Config) {}); err == nil || !strings.Contains(err.Error(), "--accept-offsets") {
+			t.Fatalf("got %v", err)
+		}
+		if err := e.run(func(c *Config) { c.Accept = true }); err != nil {
+			t.Fatal(err)
+		}
+		e.wantSums("10 40")
+	})
+	t.Run("a backfill begins again behind it", func(t *testing.T) {
+		e := prepare(t)
+		log, err := e.backfill(70, 1)
+		if err != nil || !strings.Contains(log, "compaction has removed records") {
+			t.Errorf("got %v and the log %s", err, log)
+		}
+		e.wantSums("10 40")
+	})
+}
+
+// A topic has lost nothing. The messages name the lag that its history needs, and with that lag all is written.
+func TestMessagesNameTheLag(t *testing.T) {
+	e := newEvents(t, 100)
+	e.put(200, "ab")
+	e.put(150, "c")
+	e.put(10, "d")
+	planned := fmt.Sprint(e.inspect(eventsSpec).Findings)
+	ran := e.launch(func(c *Config) { c.UntilEnd, c.CloseOpen = true, true }, e.plan)
+	if err := <-ran.done; err != nil {
+		t.Fatal(err)
+	}
+	some, _ := e.backfill(160, 1)
+	_, none := e.backfill(300, 120)
+	advice := regexp.MustCompile(`min\.compaction\.lag\.ms to at least (\d+) .* cannot bring back`)
+	hours := 0
+	for _, c := range []struct {
+		what, said string
+		hours      int // of history that is asked for and that the topic has
+	}{{"a backfill", some, 160}, {"a backfill without windows", fmt.Sprint(none), 200}, {"the log", ran.log.String(), 200}, {"plan", planned, 200}} {
+		found := advice.FindStringSubmatch(c.said)
+		if found == nil || strings.Contains(c.said, "records are missing") || strings.Contains(c.said, "retention has removed") {
+			t.Errorf("%s does not name the lag: %s", c.what, c.said)
+			continue
+		}
+		ms, _ := strconv.Atoi(found[1])
+		hours = ms / 3_600_000
+		if least := c.hours * 10 / 9; hours <= least || hours > least+48 {
+			t.Errorf("%s asks for a lag of %d hours, for %d hours of history", c.what, hours, c.hours)
+		}
+	}
+	e.setLag(hours)
+	if _, err := e.backfill(300, 1); err != nil {
+		t.Fatal(err)
+	}
+	e.wantSums("10 150 400")
+}
+
+// The lag has to reach back to the start that the spec asks for, and no further.
+func TestLagForAStart(t *testing.T) {
+	e := newEvents(t, 10)
+	e.put(2000, "a")
+	e.put(1, "b")
+	found := fmt.Sprint(e.inspect(strings.Replace(eventsSpec, "window: 5m", "window: 1d, start: -72h", 1)).Findings)
+	if !strings.Contains(found, "min.compaction.lag.ms of 36000000 (10h)") || !regexp.MustCompile(`to at least \d+ \(8[12]h\)`).MatchString(found) {
+		t.Errorf("got %s", found)
+	}
 }

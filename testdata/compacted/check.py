@@ -2,15 +2,21 @@
 
 Four hours of exposures and of readings go to topics with a compaction lag of two hours. Keys repeat, so the cleaner thins
 out the older half. All that is within the lag has to come out, and no result may lack a record.
+
+Smaller topics have logs whose timestamps mislead: see MISLEADING, emptied_segment and advice.
 """
 
 import json
 import random
+import re
 import subprocess
 import time
 from datetime import datetime, timezone
+from pathlib import Path
 
 import harness
+from confluent_kafka import TopicPartition
+from confluent_kafka.admin import AlterConfigOpType, ConfigEntry, ConfigResource, OffsetSpec, ResourceType
 from harness import FOR_EVER, OPERATIONS, Object
 
 NAME = harness.unique("compacted")
@@ -72,29 +78,144 @@ def pipeline(source: str, window: Object | str, sink: str) -> Object:
     return {"source": {"topics": source, "format": "json"}, "window": window, "operations": list(OPERATIONS), "sink": {"topic": f"{NAME}-{sink}", "partitions": 1}}
 
 
-def backfill() -> None:
-    spec = harness.write_spec("backfill", {f"{NAME}-backfill": pipeline(THINNED, "1m", "backfill")})
+def aggrun(verb: str, spec: Path, *flags: str) -> str:
+    """Runs a command that has to succeed, and returns what it prints."""
+    ran = subprocess.run(harness.command(verb, spec, *flags), capture_output=True, text=True, timeout=harness.PATIENCE)
+    harness.expect(ran.returncode == 0, (ran.stdout + ran.stderr)[-3000:])
+    return ran.stdout + ran.stderr
+
+
+def backfill(source: str, sink: str) -> str:
+    spec = harness.write_spec(sink, {f"{NAME}-{sink}": pipeline(source, "1m", sink)})
     since, until = (datetime.fromtimestamp(ms / 1000, timezone.utc).isoformat() for ms in (BEGIN, END))
-    ran = subprocess.run(harness.command("backfill", spec, "--only-missing", "--from", since, "--to", until), capture_output=True, text=True, timeout=harness.PATIENCE)
-    harness.expect(ran.returncode == 0, ran.stderr[-3000:])
+    return aggrun("backfill", spec, "--only-missing", "--from", since, "--to", until)
 
 
-def check() -> None:
+def thinned_out() -> None:
+    harness.create_topics([CAMERA, THINNED], 1, COMPACTED)
+    harness.create_topics([WHOLE], 1, FOR_EVER)
     produce()
     for topic, written in {CAMERA: len(EXPOSURES), THINNED: len(READINGS)}.items():
         harness.until(f"the cleaner to thin out {topic}", lambda: len(harness.messages(topic)) < 0.7 * written, every=0.5)  # noqa: B023
     spans: Object = {"from": {"topic": CAMERA, "format": "json"}, "start": "began", "end": "ended", "wait": "10m"}
     pipelines = [pipeline(WHOLE, spans, "exposures"), pipeline(THINNED, spans, "both"), pipeline(THINNED, "1m", "minutes")]
     harness.run_to_end(harness.write_spec("spec", {p["sink"]["topic"]: p for p in pipelines}))
-    backfill()
+    backfill(THINNED, "backfill")
     later, inside = int(time.time() * 1000), LAG - LAG // 10
     compare("exposures", EXPOSURES, later - LAG, NOW - LAG - MINUTE)
     for sink, windows in {"both": EXPOSURES, "minutes": MINUTES, "backfill": MINUTES}.items():
         compare(sink, windows, later - inside + MINUTE, NOW - inside)
 
 
+# The small topics have 60 records in each minute. Their padding makes about 60 records fill a segment, whatever their
+# timestamps are, and keeps the cleaner from merging segments. They are compacted only once they are written.
+SMALL = FOR_EVER | {"segment.bytes": str(2**20), "min.cleanable.dirty.ratio": "0.01"}
+PADDED = json.dumps({"x": 1, "padding": " " * 16_000})
+OLD = [BEGIN + i * MINUTE for i in range(3)]
+RECENT = [END - 2 * MINUTE, END - MINUTE]
+
+# These topics are cleaned before they get a lag. Each has the timestamps of its first records, and that lag.
+MISLEADING = {
+    "ahead": ([NOW + 50 * MINUTE], LAG),
+    "passed": ([NOW - 50 * MINUTE + i for i in range(3)], LAG),
+    "raised": ([], 10 * LAG),
+}
+
+
+def write(topic: str, records: list[tuple[int, str]]) -> None:
+    """Writes records, given as timestamp and key, in batches of 10."""
+    producer = harness.producer({"batch.num.messages": 10, "linger.ms": 1000})
+    for ms, key in records:
+        producer.produce(topic, PADDED, key, timestamp=ms)
+    harness.expect(producer.flush(60) == 0, "records are not written")
+
+
+def minutes(starts: list[int], key: str | None = None) -> list[tuple[int, str]]:
+    """Returns the records of some minutes. Without a key, each has its own, so the cleaner removes none."""
+    return [(ms, key or str(ms)) for start in starts for ms in range(start, start + MINUTE, 1000)]
+
+
+def configure(topic: str, settings: dict[str, str]) -> None:
+    changes = [ConfigEntry(name, value, incremental_operation=AlterConfigOpType.SET) for name, value in settings.items()]
+    for changed in harness.ADMIN.incremental_alter_configs([ConfigResource(ResourceType.TOPIC, topic, incremental_configs=changes)]).values():
+        changed.result()
+
+    def applied() -> bool:
+        (described,) = harness.ADMIN.describe_configs([ConfigResource(ResourceType.TOPIC, topic)]).values()
+        return all(described.result()[name].value == value for name, value in settings.items())
+
+    harness.until(f"the settings of {topic}", applied)
+
+
+def compact(topic: str, lag: int) -> None:
+    configure(topic, {"cleanup.policy": "compact", "min.compaction.lag.ms": str(lag)})
+
+
+def spec_of(name: str) -> Path:
+    return harness.write_spec(name, {f"{NAME}-{name}": pipeline(f"{NAME}-{name}", "1m", f"{name}-run")})
+
+
+def expect_minutes(sink: str, starts: list[int]) -> None:
+    """A sink has to have these minutes, each with all its records, and no others."""
+    got = sorted((round(r["time"] * 1000 - MINUTE / 2), r["count"]) for r in harness.results(f"{NAME}-{sink}"))
+    harness.expect(got == [(start, 60) for start in starts], f"{sink}: (minutes ago, count) is {[((NOW - ms) // MINUTE, n) for ms, n in got]}")
+    print(f"ok  {sink}: {len(got)} results")
+
+
+def misleading(name: str) -> None:
+    """The old minutes have lost most of their records, although the log begins with timestamps within its lag."""
+    topic, (outliers, lag) = f"{NAME}-{name}", MISLEADING[name]
+    harness.create_topics([topic], 1, SMALL)
+    old = [(ms, str(ms) if ms % 30_000 == 0 else key) for ms, key in minutes(OLD, "same")]
+    write(topic, [(ms, f"outlier {ms}") for ms in outliers] + old + minutes(RECENT))
+    compact(topic, 0)
+    harness.until(f"the cleaner to thin out {topic}", lambda: len(harness.messages(topic)) < 135, every=0.5)
+    compact(topic, lag)
+    harness.run_to_end(spec_of(name))
+    expect_minutes(f"{name}-run", RECENT)
+    backfill(topic, f"{name}-backfill")
+    expect_minutes(f"{name}-backfill", RECENT)
+
+
+def emptied_segment() -> None:
+    """Kafka dates a segment without records by its file. If a lookup by time comes upon one, Kafka finds no record."""
+    topic = f"{NAME}-emptied"
+    harness.create_topics([topic], 1, SMALL)
+    write(topic, minutes(OLD, "same") + minutes(RECENT))
+    compact(topic, LAG)
+
+    def finds_no_record() -> bool:
+        (found,) = harness.ADMIN.list_offsets({TopicPartition(topic, 0): OffsetSpec.for_timestamp(RECENT[0])}).values()
+        return bool(found.result().offset < 0)
+
+    harness.until(f"the cleaner to empty a segment of {topic}", finds_no_record, every=0.5)
+    harness.run_to_end(spec_of("emptied"))
+    expect_minutes("emptied-run", RECENT)
+    backfill(topic, "emptied-backfill")
+    expect_minutes("emptied-backfill", RECENT)
+
+
+def advice() -> None:
+    """A topic has lost nothing. The messages name the lag that its history needs, and with that lag all is written."""
+    topic = f"{NAME}-intact"
+    harness.create_topics([topic], 1, SMALL)
+    write(topic, minutes(OLD + RECENT))
+    compact(topic, LAG)
+    spec, advised = spec_of("intact"), {}
+    for what, said in {"plan": aggrun("plan", spec), "run": harness.run_to_end(spec), "backfill": backfill(topic, "intact-cut")}.items():
+        words = " ".join(said.split())
+        found = re.findall(r"min\.compaction\.lag\.ms to at least (\d+)", words)
+        harness.expect(found and "cannot bring back" in words and "records are missing" not in words, f"{what} does not name the lag: {said[-3000:]}")
+        advised[what] = int(found[0])
+    compact(topic, min(advised.values()))
+    backfill(topic, "intact-backfill")
+    expect_minutes("intact-backfill", OLD + RECENT)
+
+
 if __name__ == "__main__":
     with harness.cleaning_up(NAME):
-        harness.create_topics([CAMERA, THINNED], 1, COMPACTED)
-        harness.create_topics([WHOLE], 1, FOR_EVER)
-        check()
+        thinned_out()
+        for case in MISLEADING:
+            misleading(case)
+        emptied_segment()
+        advice()

@@ -93,6 +93,11 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 			return nil, err
 		}
 		j.lacking = max(j.lacking, history.Lacking)
+		if lackingWithLeadIn(plan, history.Lacking) > asked.after {
+			for _, id := range ids {
+				cut.compacted = cut.compacted.Join(plan.CompactionCut(id, bounds[id], asked.start-reach(plan), history.Lacking))
+			}
+		}
 		s := cut.apply(plan.Windows, lackingWithLeadIn(plan, history.Lacking), j.closedThrough(ids, live))
 		if s.leadIn(plan, j.leadOf(ids[0])); plan.TakesDifferences() && !s.empty() {
 			if history, err = j.lookBackAt(ids, s, live, bounds, logs); err != nil {
@@ -163,6 +168,8 @@ type limits struct {
 	removed int64 // the latest start of a shard that retention has cut; None
 	gone    int   // shards of which it has left no window
 	closed  int64 // the earliest end of a shard
+
+	compacted *checkpoint.CompactionCut // nil unless compaction, rather than retention, has cut some shard
 }
 
 // apply returns the span of a shard.
@@ -181,6 +188,9 @@ func (l *limits) apply(w stream.Windows, lacking, closed int64) *span {
 
 // tell reports the windows of the request that are left out.
 func (j *Job) tell(l limits, shards int) error {
+	if c := l.compacted; c != nil && l.gone == shards {
+		return noWindowf("%s, so no window between --from and --to is known to be complete: windows can be computed from %s. %s", c.Cause(), cluster.Moment(l.removed), c.Cure())
+	}
 	if l.gone == shards && planner.Open(j.Plan).Carries {
 		return noWindowf("retention has removed records of all windows between --from and --to, or of the max_gap before them, which has their baselines: "+
 			"windows can be computed from %s", cluster.Moment(l.removed))
@@ -188,7 +198,9 @@ func (j *Job) tell(l limits, shards int) error {
 	if l.gone == shards {
 		return noWindowf("retention has removed records of all windows between --from and --to: the source is complete from %s", cluster.Moment(l.removed))
 	}
-	if l.removed != stream.None && !j.request.From.IsZero() {
+	if c := l.compacted; c != nil { // also without --from, since the records may still be there
+		j.Log.Warn(c.Cause()+", so the first windows are left out. "+c.Cure(), "complete_from", cluster.Moment(l.removed))
+	} else if l.removed != stream.None && !j.request.From.IsZero() {
 		j.Log.Warn("retention has removed records of the first windows: these are left out", "complete_from", cluster.Moment(l.removed))
 	}
 	if l.closed < l.asked.end {

@@ -23,6 +23,7 @@ type Client struct {
 	limit   time.Duration
 	ends    *ends
 	lags    sync.Map // of compacted topics, by name (compacted.go)
+	holes   sync.Map // the last known hole of compacted logs, by partition (holes.go)
 
 	listing chan struct{}     // held by the goroutine that asks for the topics or reads the fields below
 	topics  kadm.TopicDetails // must not be changed

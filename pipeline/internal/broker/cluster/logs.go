@@ -178,7 +178,7 @@ func (l Logs) searchNewest(ids []stream.Partition) (map[stream.Partition]int64, 
 func (l Logs) Retention(topic string) int64 {
 	kept, setting := l.client.Settings(l.ctx, []string{topic})[topic].Whole()
 	if setting == CompactionLag {
-		return withMargin(int64(kept))
+		return checkpoint.WithMargin(int64(kept))
 	}
 	return int64(kept)
 }

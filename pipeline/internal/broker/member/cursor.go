@@ -1,6 +1,9 @@
 package member
 
 import (
+	"fmt"
+
+	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -23,7 +26,13 @@ func (r *reader) advance(id stream.Partition, l *cursor, f kgo.FetchPartition) e
 	}
 	from := l.at
 	l.at, l.began = f.Records[len(f.Records)-1].Offset+1, true
-	return r.Cluster.CheckGaps(r.ctx, id, from, f.Records)
+	err := r.Cluster.CheckGaps(r.ctx, id, from, f.Records)
+	if retry.Gone.Has(err) {
+		// The next membership knows of the hole when it locates the partition. It stops, or skips the incomplete
+		// windows under --accept-offsets. To stop here would leave that flag no way past the hole.
+		return fmt.Errorf("topic %s, partition %d: compaction has removed records that were to be read next: joining again to find out which windows need them", id.Topic, id.ID)
+	}
+	return err
 }
 
 // moved reports, by the first records, that reading did not begin where it should. If

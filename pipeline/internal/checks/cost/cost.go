@@ -7,6 +7,7 @@ package cost
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -197,12 +198,30 @@ func (z size) skipped() []Cost {
 	}
 	c := z.cost(finding.RecordsMissing, w, "records are missing before the offsets at which reading continues, so %s %s skipped, and never written",
 		z.name(w), verb(z.isOne(w), "is", "are"))
+	switch cut, alone := z.compacted(); {
+	case alone:
+		c.Text = fmt.Sprintf("%s, so %s %s skipped. %s", cut.Cause(), z.name(w), verb(z.isOne(w), "is", "are"), cut.Cure())
+	case cut != nil:
+		c.Text += fmt.Sprintf(". For some of them, %s. %s", cut.Cause(), cut.Cure())
+	}
 	if !slices.ContainsFunc(z.positions, func(pos *checkpoint.Position) bool {
 		return pos.Incomplete != stream.None && (pos.Committed || pos.Takeover != nil)
 	}) {
 		c = note(c) // a first start always begins somewhere in a log
 	}
 	return []Cost{c}
+}
+
+// compacted returns the compacted topics for which windows are skipped, or nil, and whether no shard has another reason.
+func (z size) compacted() (cut *checkpoint.CompactionCut, alone bool) {
+	explained := map[string]bool{} // by shard that skips windows
+	for _, pos := range z.positions {
+		if shard := z.Shard(pos.Partition); pos.Incomplete != stream.None {
+			cut = cut.Join(pos.Compacted)
+			explained[shard] = explained[shard] || pos.Compacted != nil
+		}
+	}
+	return cut, cut != nil && !slices.Contains(slices.Collect(maps.Values(explained)), false)
 }
 
 // joiners names the windows that are written without the removed records of partitions which join their shards.

@@ -53,6 +53,11 @@ func findGaps(c *check, pos checkpoint.Position) {
 		gap("a topic was deleted and recreated: it is read from its first record on; records of the old topic that were in open windows are lost")
 	}
 	if pos.Incomplete != stream.None && (pos.Committed || pos.Takeover != nil) && c.plan.Spec.Window.Kind() == spec.KindSessions {
-		gap("records are missing before the offsets at which reading continues: a session that was going on is written from its first record that is read")
+		const effect = ": a session that was going on is written from its first record that is read"
+		if cut := pos.Compacted; cut != nil {
+			gap(cut.Cause() + effect + ". " + cut.Cure())
+		} else {
+			gap("records are missing before the offsets at which reading continues" + effect)
+		}
 	}
 }

@@ -28,6 +28,7 @@ type Position struct {
 	Unread     int64          // records before Offset that are not read: a partition that joins has too many of them
 	cut        bool           // records before Checkpoint.Replay that open windows need are not read
 	Incomplete int64          // windows that end at or before it are skipped, since retention or another program's offset leaves records of them unread; None if there is none
+	Compacted  *CompactionCut // why they are skipped, if a compacted topic is the reason; else nil
 	Partial    int64          // it joins a shard whose windows up to this end lack its removed records, and are written; 0 if there is none
 	Snapshot   *Snapshot      // of the records before Checkpoint.Replay; nil: open windows need none of them
 	NoSnapshot string         // why the commit's snapshot is not used; "" if it is, or if there is none
@@ -76,7 +77,9 @@ type Bounds struct {
 	End   stream.End
 
 	Margin int64 // offsets before Start that compaction has not reached yet
-	Since  int64 // if compaction has set Start, a time that no timestamp before it reaches, ns; else 0
+	Since  int64 // if compaction has set Start, a time that no timestamp before it reaches, outliers aside, ns; else 0
+
+	Compaction Compaction // for messages, if Since is not 0
 }
 
 // Log says where the records of source partitions are.
@@ -193,6 +196,7 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 			pos.End = stream.End{Stable: pos.Stop, High: pos.Stop, Asked: origin.Now} // later records are for the next run
 		}
 		pos.Retention = p.retention(origin, pos.Topic)
+		pos.Compacted = p.cutOf(pos, closed, bounds[pos.Partition], origin)
 		c := committed[pos.Partition]
 		pos.Checkpoint.Topic = cmp.Or(c.Topic, pos.Checkpoint.Topic)
 		if pos.Anew = !pos.Committed && c.Offset >= 0 && c.Topic != 0; pos.Anew {

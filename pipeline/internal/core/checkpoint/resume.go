@@ -95,6 +95,8 @@ func (p Rules) resume(id stream.Partition, c Committed, b Bounds, o Origin) (Pos
 			"use another --group to start with the records that are there", id.Topic, id.ID, b.End.High, c.Offset)
 	case k.Replay < b.Start && !accept && why != "":
 		return Position{}, lostWith(id, k.Replay, b.Start, p.outdated(id, &k, o.KeepOpen), p.reorderedKeys(k.Fingerprint)+change.waysOn(), why)
+	case k.Replay < b.Start && !accept && b.Compaction.Cleaned && k.Replay < b.Oldest():
+		return Position{}, Cleaned(id, Range{k.Replay, b.Oldest()})
 	case k.Replay < b.Start && !accept && b.Since != 0:
 		return Position{}, Compacted(id, Range{k.Replay, b.Start})
 	case k.Replay < b.Start && !accept:

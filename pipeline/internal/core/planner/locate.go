@@ -77,6 +77,11 @@ func (p *Plan) Reached(o checkpoint.Origin, committed map[stream.Partition]check
 	return p.sizeRules().Reached(o, committed, closeOpen)
 }
 
+// CompactionCut says whether compaction is the reason why a backfill leaves out the windows up to an end.
+func (p Opened) CompactionCut(id stream.Partition, b checkpoint.Bounds, wanted, skipped int64) *checkpoint.CompactionCut {
+	return p.rules().CompactionCut(id, b, wanted, skipped)
+}
+
 // History gives where the records of a shard's windows from a time on begin, for a backfill.
 func (p Opened) History(ids []stream.Partition, from int64, live map[stream.Partition]checkpoint.Checkpoint, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (checkpoint.History, error) {
 	return p.rules().History(ids, from, live, bounds, log)
