@@ -56,6 +56,7 @@ type backfillOptions struct {
 	only                   []string
 	group                  groupFlag
 	from, to               flags.When
+	completeFrom           completeFromFlag
 	sink                   string
 	onlyMissing, overwrite bool
 	lateness               string
@@ -70,6 +71,7 @@ func (o *backfillOptions) bind(fs *pflag.FlagSet) {
 	fs.BoolVar(&o.onlyMissing, "only-missing", false, "write the results that the live sink lacks")
 	fs.BoolVar(&o.overwrite, "overwrite", false, "write the results to the live sink again, with the same keys and timestamps")
 	fs.StringVar(&o.lateness, "max-lateness", "", "look for late records only until the timestamps are `DURATION` after --to; by default to the end of the source")
+	o.completeFrom.bind(fs, "the sources have all their records from this time on, even if aggrun suspects that retention has removed some: earliest, or a time as for --from")
 	o.group.bind(fs, "the --group `NAME` of aggrun run")
 	o.bindLog(fs, "warn")
 	o.bindVM(fs)
@@ -100,6 +102,9 @@ func (o *backfillOptions) run(ctx context.Context, s streams) error {
 	meter.Log = (&logging{level: choice{word: "info"}, format: o.format}).logger(meter)
 	request.Progress = func(p kafka.BackfillProgress) { meter.Show(p.Pipeline, p.Step, p.Done, p.Total) }
 	cfg := kafka.Config{Group: o.group.over(loaded), Writers: all, Log: o.logger(meter), Fatal: fatal(s), Timing: timing}
+	if cfg.CompleteFrom, err = o.completeFrom.over(plans); err != nil {
+		return err
+	}
 	if err := o.Over(&cfg, loaded, s.env); err != nil {
 		return err
 	}
@@ -206,6 +211,9 @@ func printBackfill(w io.Writer, r kafka.BackfillReport) {
 	}
 	fmt.Fprintf(w, "%s: %d records from %s to %s; %d results written to %s, %d were there already\n",
 		r.Pipeline, r.Records, r.From.Format(time.RFC3339Nano), r.To.Format(time.RFC3339Nano), r.Written, sinks, r.Present)
+	if r.Fewer > 0 {
+		fmt.Fprintf(w, "%s: %d of the new results have fewer records than before; unless the spec now leaves out more, the source has lost records\n", r.Pipeline, r.Fewer)
+	}
 	if r.Revised > 0 {
 		fmt.Fprintf(w, "%s: %s written to the updates topic\n", r.Pipeline, words.Count(r.Revised, "revised result"))
 	}

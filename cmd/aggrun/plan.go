@@ -56,6 +56,7 @@ type planOptions struct {
 	schemas         string
 	offline, strict bool
 	keepOpen        bool
+	completeFrom    completeFromFlag
 	format          choice
 }
 
@@ -68,6 +69,7 @@ func (o *planOptions) bind(fs *pflag.FlagSet) {
 	fs.BoolVar(&o.strict, "strict", false, "exit with 1 after a warning too")
 	fs.StringSliceVar(&o.allow, "allow", nil, "accept the findings of `CODE[:PIPELINE]`; repeatable")
 	fs.BoolVar(&o.keepOpen, keepOpenFlag, false, "show what aggrun run would do with this flag")
+	o.completeFrom.bind(fs, "show what aggrun run would do with this flag")
 	for _, f := range render.Formats {
 		o.format.allowed = append(o.format.allowed, f.Name)
 	}
@@ -129,6 +131,9 @@ func (o *planOptions) report(ctx context.Context, s streams) (*preview.Report, e
 		}
 	}
 	cfg.KeepOpen = o.keepOpen
+	if cfg.CompleteFrom, err = o.completeFrom.over(plans); err != nil {
+		return nil, err
+	}
 	base := o.loadBase()
 	report, err := kafka.Preview(ctx, cfg, plans, base.plans, preview.Options{
 		Offline: o.offline, Schemas: o.schemas, KeepOpen: o.keepOpen,

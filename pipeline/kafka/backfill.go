@@ -44,7 +44,7 @@ func (cfg Config) backfillGroup(plan *planner.Plan) string {
 
 // Backfill computes old windows of the plans, one plan after the other, and returns the reports of those
 // that have finished. It only reads the offsets of their groups. Of cfg, it takes Group, Writers, Log,
-// Timing and the connections.
+// Timing, CompleteFrom and the connections.
 func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request BackfillRequest) (reports []BackfillReport, err error) {
 	cfg = cfg.withDefaults(plans)
 	var rollups []*planner.Plan
@@ -162,6 +162,9 @@ func (b *backfiller) join(ctx context.Context) (done bool, err error) {
 		b.scanned = nil
 		return false, errors.New("records were removed while they were read, so the backfill begins again")
 	}
+	if errors.Is(err, backfill.ErrOvertaken) {
+		b.scanned = nil
+	}
 	return err == nil, err
 }
 
@@ -210,6 +213,9 @@ func (b *backfiller) compute(ctx context.Context) error {
 			return err
 		}
 		b.tellStopped(was, w.Stopped())
+	}
+	if err := client.CheckOvertaken(); err != nil {
+		return err
 	}
 	b.accountSpans(w, true)
 	client.Finish(w)

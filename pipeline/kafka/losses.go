@@ -134,7 +134,7 @@ func (r *run) rollupCounts(w *engine.Worker) (all []status.Rollup) {
 func (r *run) lostEverything() error {
 	lost, usable, reason := int64(0), int64(0), ""
 	for why, l := range r.losses[0].before {
-		if why := engine.Reason(why); why != engine.Late && why != engine.Idle && why != engine.Revisable && l.Records > 0 {
+		if !engine.IsLateness(engine.Reason(why)) && l.Records > 0 {
 			lost, reason = lost+l.Records, l.Example.Reason
 		}
 	}

@@ -63,8 +63,17 @@ func (cfg Config) known(plan *planner.Plan) preflight.Known {
 	return preflight.Known{
 		Group: cfg.groupOf(plan), Writers: cfg.writers(), Log: cfg.logOf(plan),
 		Start: cfg.Start, Accept: cfg.Accept, KeepOpen: cfg.KeepOpen, FromSink: cfg.FromSink, UntilEnd: cfg.UntilEnd, Backfill: cfg.backfill,
-		Limits: preflight.Limits{ListAge: cfg.Timing.Discover / 4, Registry: cfg.Timing.Transaction, Schema: cfg.Timing.Schema},
+		CompleteFrom: cfg.completeFrom(),
+		Limits:       preflight.Limits{ListAge: cfg.Timing.Discover / 4, Registry: cfg.Timing.Transaction, Schema: cfg.Timing.Schema},
 	}
+}
+
+// completeFrom returns CompleteFrom as checkpoint.Origin has it.
+func (cfg Config) completeFrom() *int64 {
+	if cfg.CompleteFrom == nil {
+		return nil
+	}
+	return new(int64(cfg.CompleteFrom.Sub(time.Unix(0, 0)))) // the difference saturates, so the zero time gives None
 }
 
 // logOf returns the log of a plan's pipeline.

@@ -23,7 +23,8 @@ type Reload struct {
 }
 
 func (f *fleet) reload(ctx context.Context, r Reload) error {
-	f.cfg.KeepOpen = false // it was given for the specs of the start, and must not mix windows after later changes
+	f.cfg.KeepOpen = false   // it was given for the specs of the start, and must not mix windows after later changes
+	f.cfg.CompleteFrom = nil // the user has said nothing about the topics of pipelines that come later
 	c, err := f.admit(ctx, r)
 	if err != nil {
 		return err

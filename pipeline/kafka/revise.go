@@ -127,14 +127,32 @@ func (v *reviser) rest(took time.Duration, now time.Time) {
 	v.next = now.Add(max(time.Duration(engine.RevisionInterval)-now.Sub(v.began), restFactor*v.worked))
 }
 
+// tellRevised logs what a pass has written, and each reason for which it has left windows out.
 func (r *run) tellRevised(p *pass) {
-	from, to := cluster.Moment(planner.Open(p.Plan).Undecided(p.After)), cluster.Moment(p.Through)
-	if p.revised.Cut {
-		r.log.Warn("retention has removed records of windows that late records belong to: these are not revised; raise retention.ms of the source above updates.revise plus the window",
-			"shard", p.Name, "from", from, "to", to)
-	} else if p.revised.Forgot {
-		r.log.Warn("retention may have removed records of the unique.within before these windows: their repeats count in revised results; "+
-			"raise retention.ms of the source above updates.revise plus the window and unique.within", "shard", p.Name, "from", from, "to", to)
+	plan := planner.Open(p.Plan)
+	log := r.log.With("shard", p.Name, "window", p.Plan.Spec.Window.Length())
+	warn := func(windows engine.Gap, why string, attrs ...any) {
+		if windows != (engine.Gap{}) {
+			log.Warn(why, append([]any{"from", cluster.Moment(windows.From), "to", cluster.Moment(windows.To)}, attrs...)...)
+		}
 	}
-	r.log.Info("revised windows after late records", "shard", p.Name, "window", p.Plan.Spec.Window.Length(), "from", from, "to", to, "results", p.revised.Results)
+	if p.Outdated != (engine.Gap{}) {
+		warn(engine.Gap{From: min(plan.Undecided(p.Outdated.From), p.Outdated.From), To: p.Outdated.To},
+			"windows with late records are not revised, because "+status.ExplainOutdated())
+	}
+	warn(p.revised.Cut, "retention or compaction has removed records of windows that late records belong to: these are not revised; "+
+		"raise retention.ms of the source, or min.compaction.lag.ms if it is compacted, above updates.revise plus the window")
+	warn(p.revised.Fewer, "windows are not revised, because they would have fewer records than their last results; "+
+		"the source has lost records of them, so they keep these results, and lack any late records")
+	warn(p.revised.Refused, "windows with late records are not revised, because the updates topic refuses their results; "+
+		"once it accepts them, write them with aggrun backfill --overwrite", "error", p.revised.Refusal)
+	if p.After >= p.Through {
+		return
+	}
+	marked := engine.Gap{From: plan.Undecided(p.After), To: p.Through}
+	if p.revised.Forgot && p.revised.Cut == (engine.Gap{}) {
+		warn(marked, "retention may have removed records of the unique.within before these windows: their repeats count in revised results; "+
+			"raise retention.ms of the source above updates.revise plus the window and unique.within")
+	}
+	log.Info("revised windows after late records", "from", cluster.Moment(marked.From), "to", cluster.Moment(marked.To), "results", p.revised.Results)
 }

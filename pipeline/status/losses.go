@@ -20,7 +20,9 @@ func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice 
 	case engine.Idle:
 		return "records are late: windows were written without them while their partition was idle", idleAdvice(l, s)
 	case engine.Revisable:
-		return "records are late: their windows will be revised in the updates topic", "the sink keeps its first results; nothing has to be done"
+		return "records are late: their windows will be revised in the updates topic", "the sink keeps its first results; if one of these windows cannot be revised, another warning will say why"
+	case engine.Unrevisable:
+		return "records are late, and their windows are not revised", "their windows, " + windowsOf(l) + ", stay as they are, because " + ExplainOutdated()
 	case engine.Future:
 		return "records are refused: their event time is ahead of the clock by more than max_future", futureAdvice(s)
 	case engine.Grouping:
@@ -29,11 +31,23 @@ func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice 
 	return "records cannot be read", "on_error says what becomes of such records"
 }
 
+// ExplainOutdated says why some recent windows must not be revised, and what to do instead.
+func ExplainOutdated() string {
+	return "they were written before the topics, the rows, the groups or the window size changed, or before the pipeline skipped windows or resumed from its sink; " +
+		"if the source still has all their records, aggrun backfill --overwrite computes them with the present spec"
+}
+
+// windowsOf names the span of the windows that lack the late records of a loss.
+func windowsOf(l *engine.Loss) string {
+	windows := engine.WindowsOf(l)
+	return "from " + moment(windows.From) + " to " + moment(windows.To)
+}
+
 // lateAdvice names the settings with which records would have been in time that are behind the others
 // of their partition.
 func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
 	if s.Updates.Revise > 0 {
-		return "their windows ended more than updates.revise ago: raise that, or run aggrun backfill --overwrite"
+		return "their windows, " + windowsOf(l) + ", are not revised, because they ended more than updates.revise ago: raise that, or run aggrun backfill --overwrite"
 	}
 	if l.Grace() == 0 {
 		return "they are days older than the windows that are open: read them by another pipeline with a sink of its own"

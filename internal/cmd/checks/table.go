@@ -32,6 +32,11 @@ var ofTests = []check{
 		full:  `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-100} go test -count=1 -v -run TestFaults -timeout 120m ./pipeline/kafka/faults`,
 	},
 	{
+		name: "repairs", doc: "N random schedules of revisions and backfills on an embedded broker, with changed specs and lost records", pace: alone,
+		small: `AGGRUN_SEEDS=${N:-100} go test -count=1 -run TestRandomRepairs ./pipeline/kafka`,
+		full:  `AGGRUN_SEEDS=${N:-2000} go test -count=1 -run TestRandomRepairs -timeout 120m ./pipeline/kafka`,
+	},
+	{
 		name: "error-codes", doc: "each error code of brokers and registries at each request; small: at the request that commits", pace: alone,
 		small: `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -run 'TestEveryBrokerError/^EndTxn$' ./pipeline/kafka`,
 		full:  `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -v -run 'TestEvery.*Error' -timeout 30m ./pipeline/kafka`,

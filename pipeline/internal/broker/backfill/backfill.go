@@ -71,6 +71,7 @@ type Report struct {
 	Bad      int64     // among the records that were scanned
 	Written  int64     // results
 	Replaced int64     // those of them that replace one in the sink
+	Fewer    int64     // those of them that have fewer records than the one that they replace
 	Present  int64     // results that were not written, since the sink has them
 	Revised  int64     // results that were written to updates topics
 	LeftOut  string    // why no window was computed, unless it is for a lack of records
@@ -101,6 +102,8 @@ type Job struct {
 	firstSamples map[string]int64 // by shard: the FirstSample of the live pipeline
 	firstAfter   map[string]int64 // by sink: windows that end by then are not written
 
+	firstTimes map[string][]int64 // by sink: an event time in the first complete window of each truncated log (counts.go)
+
 	leads      map[string]int64     // by shard: how long before its windows it is scanned, if that is longer than usual
 	looks      map[string]*lookBack // by shard, if the plan takes differences
 	beginnings *windows.Beginnings
@@ -117,7 +120,7 @@ type Job struct {
 func newJob(src Source, request Request, now int64, leads map[string]int64) *Job {
 	return &Job{
 		Source: src, request: request, version: checkpoint.ResultVersion(src.Plan.Fingerprint, src.Plan.Spec.Sink), now: now, lacking: stream.None,
-		logs: map[stream.Partition]*scanned{}, cut: cluster.Ranges{}, revised: map[string][]int64{}, firstAfter: map[string]int64{},
+		logs: map[stream.Partition]*scanned{}, cut: cluster.Ranges{}, revised: map[string][]int64{}, firstAfter: map[string]int64{}, firstTimes: map[string][]int64{},
 		leads: leads, looks: map[string]*lookBack{}, beginnings: windows.NewBeginnings(planner.Open(src.Plan)), doubts: map[group][]windows.Doubt{},
 	}
 }

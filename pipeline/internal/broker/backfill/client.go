@@ -14,6 +14,7 @@ import (
 
 // Client is between a membership and its worker. It implements engine.Client.
 type Client struct {
+	ctx     context.Context
 	job     *Job
 	member  engine.Client
 	report  *Report
@@ -30,19 +31,31 @@ type Client struct {
 	kept               []stream.Result
 	reason             string // why the first bad record is bad
 
-	versions map[resultID]version // in the updates topics
-	revised  []stream.Result
+	versions   *versions
+	revised    []stream.Result
+	hasRevised bool // a commit has written to an updates topic
+
+	spared        []bool     // by result of the commit: it has fewer records than its last version, which stays (counts.go)
+	sparedWindows engine.Gap // the span of the windows with such results
+	// In a revision run, how many groups each window has, by resultID.closes.
+	groupsInSink, groupsInUpdates map[int64]int
 }
 
 // Client reads the sinks, and returns the client of a membership that has taken over the transactional id.
 // It adds to report what it commits.
 func (j *Job) Client(ctx context.Context, member engine.Client, report *Report) (*Client, error) {
-	c := &Client{job: j, member: member, report: report, next: map[stream.Partition]int64{}, total: j.offsets(), reason: j.badReason}
+	c := &Client{ctx: ctx, job: j, member: member, report: report, next: map[stream.Partition]int64{}, total: j.offsets(), reason: j.badReason}
 	var err error
-	if c.present, err = j.readSinks(ctx); err == nil {
-		c.versions, err = j.readVersions(ctx)
+	if c.present, err = j.readSinks(ctx); err != nil {
+		return nil, err
 	}
-	return c, err
+	if c.versions, err = j.readVersions(ctx); err != nil {
+		return nil, err
+	}
+	if j.request.Mode == revising {
+		c.countGroups()
+	}
+	return c, nil
 }
 
 // errShared ends a membership that does not have all partitions from its beginning to its end. One that
@@ -104,21 +117,41 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 	if len(commit.DeadLetters) > 0 {
 		c.reason = cmp.Or(c.reason, commit.DeadLetters[0].Reason)
 	}
-	c.kept = c.kept[:0]
-	for i := range commit.Results {
-		if r := &commit.Results[i]; !c.job.isLeadIn(r) && c.job.asked(r) && c.writes(r) {
-			c.kept = append(c.kept, *r)
+	c.choose(commit)
+	if len(c.revised) > 0 { // others may have revised these results since the updates topics were read
+		if err := c.versions.catchUp(c.ctx, ""); err != nil {
+			return false, err
 		}
+		c.choose(commit)
 	}
-	committed, err := c.member.Commit(&engine.Commit{Generation: commit.Generation, Results: c.kept, Updates: c.revisions(commit), Offsets: commit.Offsets})
+	committed, err := c.member.Commit(&engine.Commit{Generation: commit.Generation, Results: c.kept, Updates: c.revised, Offsets: commit.Offsets})
 	if committed {
 		c.report.Written += int64(len(c.kept))
 		c.report.Revised += int64(len(c.revised))
+		c.hasRevised = c.hasRevised || len(c.revised) > 0
 		for i := range commit.Results {
-			c.count(&commit.Results[i])
+			c.count(&commit.Results[i], c.spared[i])
 		}
 	}
 	return committed, err
+}
+
+// choose finds the results of a commit that the sinks need, and those that the updates topics need.
+func (c *Client) choose(commit *engine.Commit) {
+	c.spare(commit)
+	c.kept = c.kept[:0]
+	for i := range commit.Results {
+		if r := &commit.Results[i]; c.mayWrite(commit, i) && c.writes(r) {
+			c.kept = append(c.kept, *r)
+		}
+	}
+	c.chooseRevisions(commit)
+}
+
+// mayWrite reports whether the i-th result of a commit was asked for, and is no worse than its last version.
+func (c *Client) mayWrite(commit *engine.Commit, i int) bool {
+	r := &commit.Results[i]
+	return !c.job.isLeadIn(r) && c.job.asked(r) && !c.spared[i]
 }
 
 // writes reports whether the sink needs a result.
@@ -133,7 +166,7 @@ func (c *Client) needs(r *stream.Result, m mark, present bool) bool {
 }
 
 // count notes a result that was committed, or left out.
-func (c *Client) count(r *stream.Result) {
+func (c *Client) count(r *stream.Result, spared bool) {
 	if c.job.isLeadIn(r) {
 		return
 	}
@@ -145,6 +178,8 @@ func (c *Client) count(r *stream.Result) {
 	}
 	c.computed, c.records = c.computed+1, c.records+r.Count
 	switch m, present := c.present[id]; {
+	case spared:
+		c.sparedWindows = c.sparedWindows.With(engine.Gap{From: r.Start, To: r.End})
 	case c.needs(r, m, present) && c.job.withholds(r, present):
 		if c.withheld.add(r); !present {
 			c.computed-- // it is neither written nor present
@@ -154,6 +189,9 @@ func (c *Client) count(r *stream.Result) {
 	case !present:
 	case c.writes(r):
 		c.report.Replaced++
+		if r.Count < m.count {
+			c.report.Fewer++
+		}
 	case c.job.request.Mode == Elsewhere && !m.covers(c.job.markFor(r)):
 		c.outdated++
 	}
@@ -185,6 +223,7 @@ func (c *Client) Finish(w *engine.Worker) {
 		j.Log.Warn("some records cannot be used, and are in no window (they may be from outside the range); a backfill writes no dead letters", "records", c.report.Bad, "example", c.reason)
 	}
 	c.warnOfDoubts()
+	c.warnOfFewer()
 	j.warnOfRepeats(w)
 	if c.partial {
 		j.Log.Warn("retention may have removed the first records of some sessions: these are left out")

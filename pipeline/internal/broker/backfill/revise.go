@@ -36,29 +36,43 @@ type Pass struct {
 // Revised says what a pass has done. That is valid after an error too.
 type Revised struct {
 	Results int64 // written
-	Cut     bool  // some windows were left out, since retention has removed records of them
 	Forgot  bool  // retention may have removed rows that records of the windows repeat
+
+	// The windows that were left out, each as the span from the start of the first to the end of the last.
+	Cut     engine.Gap // retention or compaction has removed records of them
+	Fewer   engine.Gap // they would have fewer records than their last versions
+	Refused engine.Gap // the updates topic refuses their results
+	Refusal error      // why it does
 }
 
 // Run computes the windows again, and writes the results that differ from their last versions.
 func (p *Pass) Run(ctx context.Context) (Revised, error) {
+	var done Revised
+	if p.After >= p.Through {
+		return done, nil
+	}
 	plan := planner.Open(PlanOf(p.Plan, revising))
 	src := Source{Plan: plan.Plan, Known: preflight.Known{Group: p.Group}, Cluster: p.Cluster, Schemas: p.Schemas, Log: slog.New(slog.DiscardHandler)}
 	for _, name := range p.Topics {
 		src.Topics = append(src.Topics, &preflight.Topic{Name: name, Sink: plan.Sink(name)})
 	}
-	request := Request{From: time.Unix(0, plan.Undecided(p.After)), To: time.Unix(0, p.Through), Mode: revising}
-	j, err := scanShard(ctx, src, request, p.Name)
-	var report Report
-	if err == nil {
-		err = p.compute(ctx, j, &report)
-	} else if errors.As(err, new(NoWindow)) {
-		err = nil
+	from := plan.Undecided(p.After)
+	j, err := scanShard(ctx, src, Request{From: time.Unix(0, from), To: time.Unix(0, p.Through), Mode: revising}, p.Name)
+	if j.lacking >= plan.FirstEnd(plan.Pane(p.After)) {
+		done.Cut = engine.Gap{From: from, To: min(j.lacking, p.Through)}
 	}
-	return Revised{report.Revised, j.lacking >= plan.FirstEnd(plan.Pane(p.After)), j.forgot}, err
+	done.Forgot = j.forgot
+	if errors.As(err, new(NoWindow)) {
+		return done, nil
+	}
+	if err != nil {
+		return done, err
+	}
+	err = p.compute(ctx, j, &done)
+	return done, err
 }
 
-func (p *Pass) compute(ctx context.Context, j *Job, report *Report) error {
+func (p *Pass) compute(ctx context.Context, j *Job, done *Revised) error {
 	producer, err := kgo.NewClient(p.Producer...)
 	if err != nil {
 		return fmt.Errorf("kafka client: %w", err)
@@ -67,16 +81,22 @@ func (p *Pass) compute(ctx context.Context, j *Job, report *Report) error {
 	if _, _, err := producer.ProducerID(ctx); err != nil {
 		return cluster.Denied(err, "take over the transactional id of revisions")
 	}
-	alone, err := j.newUngrouped(ctx, p.Serde, producer)
+	alone, err := j.newUngrouped(ctx, p.Serde, producer, done)
 	if err != nil {
 		return err
 	}
 	defer alone.consumer.Close()
-	client, err := j.Client(ctx, alone, report)
-	for w := engine.NewWorker(j.Plan, client, false); err == nil && !w.Finished(); {
-		err = w.Step()
+	client, err := j.Client(ctx, alone, &Report{})
+	if err != nil {
+		return err
 	}
-	return err
+	for w := engine.NewWorker(j.Plan, client, false); !w.Finished(); {
+		if err := w.Step(); err != nil {
+			return err
+		}
+	}
+	done.Fewer = client.sparedWindows
+	return client.CheckOvertaken()
 }
 
 // closeAfter closes a producer soon after ctx has ended, or when the result is called. Nothing else makes kgo give up

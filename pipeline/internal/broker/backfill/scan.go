@@ -23,6 +23,7 @@ type scanned struct {
 	*span
 	checkpoint.Range                // from the first of them to after the last
 	filter           string         // the checkpoint.SectionUnique with which its filter starts; "" if it has none
+	watchFrom        *int64         // the scan looks for the first record from this event time on (counts.go); nil if it does not
 	floors           []floor        // ascending in both fields
 	replaced         map[int64]bool // offsets of results of an earlier stage that a backfill has written again
 }
@@ -111,6 +112,7 @@ func (s *scanner) flush(ctx context.Context) error {
 	}
 	b := &s.buffer.Batches[0]
 	s.logs[id].note(b)
+	s.noteFirstWindow(s.logs[id], b)
 	s.noteBeginnings(b)
 	s.noteResults(s.logs[id], b)
 	for _, r := range b.Bad {

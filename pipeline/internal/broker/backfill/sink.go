@@ -46,12 +46,15 @@ func (j *Job) idOf(id stream.ResultID) resultID {
 }
 
 // mark says what a backfill has made a result of. Logs only grow, so results with the same mark are equal.
-// Those of workers have the zero mark.
-type mark struct{ version, count, revisions uint32 }
+// Those of workers have only a count.
+type mark struct {
+	version, revisions uint32
+	count              int64
+}
 
 // markFor returns the mark that a result is written with.
 func (j *Job) markFor(r *stream.Result) mark {
-	m := mark{j.version, uint32(r.Count), uint32(j.revisions(r))}
+	m := mark{version: j.version, revisions: uint32(j.revisions(r)), count: r.Count}
 	if planner.Open(j.Plan).Carries {
 		m.revisions += digest(r)
 	}
@@ -77,13 +80,13 @@ func (j *Job) Mark(r *stream.Result) kgo.RecordHeader {
 func markOf(r *kgo.Record) mark {
 	version, rest, found := strings.Cut(string(records.BackfillMark(r)), "/")
 	if !found {
-		return mark{}
+		return mark{count: cluster.CountOf(r)}
 	}
 	count, revisions, _ := strings.Cut(rest, "/")
 	v, _ := strconv.ParseUint(version, 16, 32) // then it is no mark of this version
-	n, _ := strconv.ParseUint(count, 10, 64)
+	n, _ := strconv.ParseInt(count, 10, 64)
 	k, _ := strconv.ParseUint(revisions, 10, 32) // 0 if there are none
-	return mark{uint32(v), uint32(n), uint32(k)}
+	return mark{version: uint32(v), revisions: uint32(k), count: n}
 }
 
 // Sinks returns the topics that results go to.
@@ -118,9 +121,6 @@ func (j *Job) checkElsewhere(ctx context.Context) error {
 
 // readSinks returns the marks of the last results that the sinks have of the windows.
 func (j *Job) readSinks(ctx context.Context) (map[resultID]mark, error) {
-	if j.request.Mode == revising {
-		return nil, nil
-	}
 	spans := j.sinkSpans()
 	unread, err := j.sinkRanges(ctx, spans)
 	if err != nil {
@@ -130,6 +130,9 @@ func (j *Job) readSinks(ctx context.Context) (map[resultID]mark, error) {
 	return present, j.read(ctx, stepSink, unread, func(r *kgo.Record) error {
 		s := spans[r.Topic]
 		if end, told := records.WindowEnd(r, cluster.WriterOf(r)); told && !s.has(end) || len(r.Value) == 0 {
+			return nil
+		}
+		if j.request.Mode == revising && cluster.WriterOf(r) != j.Plan.Spec.Identity() {
 			return nil
 		}
 		end, err := judge(ctx, r)

@@ -88,13 +88,16 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 	}
 	unread, cut := cluster.Ranges{}, limits{asked: asked, removed: stream.None, closed: asked.end}
 	for _, ids := range byShard {
-		history, err := plan.History(ids, asked.start-reach(plan), live, bounds, logs)
+		history, err := plan.History(ids, asked.start-reach(plan), j.Known.CompleteFrom, live, bounds, logs)
 		if err != nil {
 			return nil, err
 		}
 		j.lacking = max(j.lacking, history.Lacking)
 		if lackingWithLeadIn(plan, history.Lacking) > asked.after {
 			for _, id := range ids {
+				if bounds[id].Emptied() {
+					cut.emptied = append(cut.emptied, id.Topic)
+				}
 				cut.compacted = cut.compacted.Join(plan.CompactionCut(id, bounds[id], asked.start-reach(plan), history.Lacking))
 			}
 		}
@@ -114,6 +117,9 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 			if first < end && !s.empty() {
 				unread[id] = checkpoint.Range{From: first, To: end}
 			}
+		}
+		if err := j.watchFirstWindows(ids, history.First, live, bounds, logs); err != nil {
+			return nil, err
 		}
 		if err := j.locateFilters(ids, live, bounds, logs); err != nil {
 			return nil, err
@@ -170,6 +176,7 @@ type limits struct {
 	closed  int64 // the earliest end of a shard
 
 	compacted *checkpoint.CompactionCut // nil unless compaction, rather than retention, has cut some shard
+	emptied   []string                  // the topics of these shards that have a partition which has lost all its records
 }
 
 // apply returns the span of a shard.
@@ -193,15 +200,15 @@ func (j *Job) tell(l limits, shards int) error {
 	}
 	if l.gone == shards && planner.Open(j.Plan).Carries {
 		return noWindowf("retention has removed records of all windows between --from and --to, or of the max_gap before them, which has their baselines: "+
-			"windows can be computed from %s", cluster.Moment(l.removed))
+			"windows can be computed from %s%s", cluster.Moment(l.removed), checkpoint.ExplainEmptied(l.emptied))
 	}
 	if l.gone == shards {
-		return noWindowf("retention has removed records of all windows between --from and --to: the source is complete from %s", cluster.Moment(l.removed))
+		return noWindowf("retention has removed records of all windows between --from and --to: the source is complete from %s%s", cluster.Moment(l.removed), checkpoint.ExplainEmptied(l.emptied))
 	}
 	if c := l.compacted; c != nil { // also without --from, since the records may still be there
 		j.Log.Warn(c.Cause()+", so the first windows are left out. "+c.Cure(), "complete_from", cluster.Moment(l.removed))
-	} else if l.removed != stream.None && !j.request.From.IsZero() {
-		j.Log.Warn("retention has removed records of the first windows: these are left out", "complete_from", cluster.Moment(l.removed))
+	} else if l.removed != stream.None && (!j.request.From.IsZero() || l.emptied != nil) {
+		j.Log.Warn("retention has removed records of the first windows: these are left out"+checkpoint.ExplainEmptied(l.emptied), "complete_from", cluster.Moment(l.removed))
 	}
 	if l.closed < l.asked.end {
 		j.Log.Warn("the live pipeline has not closed the last windows yet: these are left to it", "after", cluster.Moment(max(l.closed, l.asked.start)))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
@@ -25,6 +26,7 @@ type ungrouped struct {
 	decoder  *records.Decoder
 	consumer *cluster.Consumer
 	producer *kgo.Client
+	done     *Revised // takes what is written and what is refused
 
 	positions []checkpoint.Position
 	assigned  bool
@@ -35,9 +37,9 @@ type ungrouped struct {
 	out       records.Outgoing
 }
 
-func (j *Job) newUngrouped(ctx context.Context, serde *records.Serde, producer *kgo.Client) (u *ungrouped, err error) {
+func (j *Job) newUngrouped(ctx context.Context, serde *records.Serde, producer *kgo.Client, done *Revised) (u *ungrouped, err error) {
 	u = &ungrouped{
-		job: j, ctx: ctx, clock: cluster.NewClock(), serde: serde, decoder: serde.NewDecoder(), producer: producer,
+		job: j, ctx: ctx, clock: cluster.NewClock(), serde: serde, decoder: serde.NewDecoder(), producer: producer, done: done,
 		unread: cluster.Ranges{}, resumed: map[stream.Partition]bool{},
 	}
 	u.positions = j.Positions(slices.SortedFunc(maps.Keys(j.logs), stream.Partition.Compare))
@@ -125,25 +127,51 @@ func (u *ungrouped) take(id stream.Partition, fetched []*kgo.Record) error {
 
 // Commit implements engine.Client. An error ends the pass. The next one takes over the transactional id, which aborts
 // what is left open.
+//
+// A limit of the topic may refuse some results for good, such as message.timestamp.before.max.ms those of old windows.
+// That must not hold up the others, so each window then gets a transaction of its own.
 func (u *ungrouped) Commit(c *engine.Commit) (bool, error) {
 	if len(c.Updates) == 0 {
 		return true, nil
 	}
-	if err := u.serde.Encode(u.ctx, c.Updates, &u.out); err != nil {
-		return false, err
+	err := u.write(c.Updates)
+	if !retry.Unfit.Has(err) {
+		return err == nil, err
+	}
+	for rest := c.Updates; len(rest) > 0; {
+		window := firstWindow(rest)
+		rest = rest[len(window):]
+		switch err := u.write(window); {
+		case retry.Unfit.Has(err):
+			u.done.Refused = u.done.Refused.With(engine.Gap{From: window[0].Start, To: window[0].End})
+			u.done.Refusal = err
+		case err != nil:
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// write commits revised results in one transaction.
+func (u *ungrouped) write(results []stream.Result) error {
+	if err := u.serde.Encode(u.ctx, results, &u.out); err != nil {
+		return err
 	}
 	for i, r := range u.out.All {
-		r.Headers = append(r.Headers, u.job.Mark(&c.Updates[i]))
+		r.Headers = append(r.Headers, u.job.Mark(&results[i]))
 	}
 	if err := u.producer.BeginTransaction(); err != nil {
-		return false, err
+		return err
 	}
 	if err := u.producer.ProduceSync(u.ctx, u.out.All...).FirstErr(); err != nil {
 		u.abort()
-		return false, cluster.Denied(err, "write to topic "+c.Updates[0].Sink)
+		return cluster.Denied(err, "write to topic "+results[0].Sink)
 	}
-	err := u.producer.EndTransaction(u.ctx, kgo.TryCommit)
-	return err == nil, err
+	if err := u.producer.EndTransaction(u.ctx, kgo.TryCommit); err != nil {
+		return err
+	}
+	u.done.Results += int64(len(results))
+	return nil
 }
 
 // abort tries to end the transaction at once. Until it has ended, consumers of the topic get no later record.

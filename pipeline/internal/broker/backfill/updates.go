@@ -2,8 +2,8 @@ package backfill
 
 import (
 	"context"
+	"errors"
 
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -33,44 +33,112 @@ type version struct {
 	mark
 }
 
-// versionID leaves out the length of the window, which the digest has.
-func (j *Job) versionID(topic, key string, end int64) resultID {
-	return j.idOf(stream.NewResultID(topic, key, end, 0))
+// isComplete reports whether there is a version, and it is final or revised.
+func (v version) isComplete() bool { return v.digest != 0 }
+
+// versions follows the updates topics of a job, and knows the last version of each of its results.
+//
+// Backfills and revision runs write to these topics under different transactional ids, so neither keeps the other out.
+// Say that a backfill scans an hour with 11 records, and is slow. A hundred late records arrive, and a revision run
+// writes 111. The backfill must not write its 11 after that, so it reads the topics up to their ends before each
+// commit. The 111 can still get in between that read and the commit. So it reads them once more at its end, and if it
+// finds that 11 has followed 111, it begins again.
+type versions struct {
+	job   *Job
+	spans map[string]*span // by updates topic
+	last  map[resultID]version
+	next  map[stream.Partition]int64 // the first offset that has not been read
+
+	overtaken bool // since the first read, a result has replaced a version with more records
 }
 
-// readVersions returns the last versions that the updates topics have of the windows.
-func (j *Job) readVersions(ctx context.Context) (map[resultID]version, error) {
-	updates, spans := j.Plan.Spec.Updates, map[string]*span{}
+// ErrOvertaken says that a run has to scan the source again, since it has written over a newer revision.
+var ErrOvertaken = errors.New("late records were revised while these windows were computed, so they are computed again")
+
+// readVersions reads the versions that the updates topics have of the job's windows.
+func (j *Job) readVersions(ctx context.Context) (*versions, error) {
+	v := &versions{job: j, spans: map[string]*span{}, last: map[resultID]version{}, next: map[stream.Partition]int64{}}
+	updates := j.Plan.Spec.Updates
 	if !updates.Enabled() {
-		return nil, nil
+		return v, nil
 	}
 	for sink, s := range j.sinkSpans() {
-		spans[updates.TopicOf(sink)] = s
+		v.spans[updates.TopicOf(sink)] = s
 	}
-	unread, err := j.sinkRanges(ctx, spans)
-	if err != nil {
-		return nil, err
-	}
-	last := map[resultID]version{}
-	return last, j.read(ctx, stepSink, unread, func(r *kgo.Record) error {
-		if end, told := records.WindowEnd(r, cluster.WriterOf(r)); told && spans[r.Topic].has(end) {
-			last[j.versionID(r.Topic, string(r.Key), end)] = version{records.Digest(r), markOf(r)}
-		}
-		return nil
-	})
+	err := v.catchUp(ctx, stepSink)
+	v.overtaken = false // what has happened before this run is repaired by it
+	return v, err
 }
 
-// revisions returns the results of a commit that the updates topics need.
-func (c *Client) revisions(commit *engine.Commit) []stream.Result {
+// catchUp reads the updates topics up to their ends. step names that in the progress, unless it is "".
+func (v *versions) catchUp(ctx context.Context, step string) error {
+	unread, err := v.job.sinkRanges(ctx, v.spans)
+	if err != nil {
+		return err
+	}
+	for id, r := range unread {
+		r.From = max(r.From, v.next[id])
+		v.next[id] = r.To
+		unread[id] = r
+		if r.From >= r.To {
+			delete(unread, id)
+		}
+	}
+	return v.job.read(ctx, step, unread, v.note)
+}
+
+func (v *versions) note(r *kgo.Record) error {
+	end, ours := records.WindowEnd(r, v.job.Plan.Spec.Identity())
+	if !ours || !v.spans[r.Topic].has(end) {
+		return nil
+	}
+	id := v.id(r.Topic, string(r.Key), end)
+	before, next := v.last[id], version{records.Digest(r), markOf(r)}
+	if next.version != 0 && before.covers(next.mark) && before.count > next.count {
+		v.overtaken = true
+	}
+	v.last[id] = next
+	return nil
+}
+
+// id leaves out the length of the window, which the digest has.
+func (v *versions) id(topic, key string, end int64) resultID {
+	return v.job.idOf(stream.NewResultID(topic, key, end, 0))
+}
+
+// of returns the last version of a result for a sink. It is zero if there is none.
+func (v *versions) of(r *stream.Result) version {
+	if len(v.last) == 0 {
+		return version{}
+	}
+	return v.last[v.id(v.job.Plan.Spec.Updates.TopicOf(r.Sink), r.Key, r.End)]
+}
+
+// CheckOvertaken returns ErrOvertaken if a revision that was committed has replaced a newer one. It is called when
+// the worker has finished.
+func (c *Client) CheckOvertaken() error {
+	if !c.hasRevised {
+		return nil
+	}
+	if err := c.versions.catchUp(c.ctx, ""); err != nil {
+		return err
+	}
+	if c.versions.overtaken {
+		return ErrOvertaken
+	}
+	return nil
+}
+
+// chooseRevisions finds the results of a commit that the updates topics need.
+func (c *Client) chooseRevisions(commit *engine.Commit) {
 	c.revised = c.revised[:0]
 	for i, u := range commit.Updates {
 		r := &commit.Results[i]
-		if !c.job.isLeadIn(r) && c.job.asked(r) && c.revises(r) && c.differs(r, &u) {
+		if c.mayWrite(commit, i) && c.revises(r) && c.differs(r, u.Digest) {
 			u.Status = stream.Revised
 			c.revised = append(c.revised, u)
 		}
 	}
-	return c.revised
 }
 
 // revises reports whether the request is about a result, and the backfill can be trusted with it.
@@ -82,9 +150,9 @@ func (c *Client) revises(r *stream.Result) bool {
 	return !c.job.withholds(r, present)
 }
 
-// differs reports whether u, the update of r, has other values than the last version. It must not replace a revision
-// that has more records: that one has scanned the source later than this backfill.
-func (c *Client) differs(r, u *stream.Result) bool {
-	last := c.versions[c.job.versionID(u.Sink, u.Key, u.End)]
-	return last.digest != u.Digest && !last.covers(c.job.markFor(r))
+// differs reports whether a result, whose values have a digest, differs from its last version. It must not replace a
+// revision that has more records: that one has scanned the source later than this backfill.
+func (c *Client) differs(r *stream.Result, digest uint64) bool {
+	last := c.versions.of(r)
+	return last.digest != digest && !last.covers(c.job.markFor(r))
 }

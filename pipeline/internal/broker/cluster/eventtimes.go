@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"sync"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -26,21 +27,60 @@ func (l Logs) Decoding(trial func(*slog.Logger) *records.Serde) Sampler {
 	}}
 }
 
-// EventTimes implements checkpoint.Sampler. A partition that cannot be read has no times: the worker
-// meets that again, and reports it.
+// Sample implements checkpoint.Sampler, but decodes nothing.
+func (l Logs) Sample(ranges map[stream.Partition]checkpoint.Range, _ func(stream.Partition) bool) (map[stream.Partition]checkpoint.Sample, error) {
+	return l.sample(ranges, func(stream.Partition, *kgo.Record) []int64 { return nil })
+}
+
+// Sample implements checkpoint.Sampler.
+func (s Sampler) Sample(ranges map[stream.Partition]checkpoint.Range, decodes func(stream.Partition) bool) (map[stream.Partition]checkpoint.Sample, error) {
+	decoder := sync.OnceValue(s.decoder)
+	return s.sample(ranges, func(id stream.Partition, rec *kgo.Record) []int64 {
+		if !decodes(id) {
+			return nil
+		}
+		b, _ := DecodeOne(s.ctx, decoder(), rec) // after an error it has no rows
+		return b.Times
+	})
+}
+
+// EventTimes returns the event times of the usable records in a range of each partition, in offset order.
 func (s Sampler) EventTimes(ranges map[stream.Partition]checkpoint.Range) (map[stream.Partition][]int64, error) {
+	samples, err := s.Sample(ranges, func(stream.Partition) bool { return true })
+	times := map[stream.Partition][]int64{}
+	for id, sample := range samples {
+		if len(sample.EventTimes) > 0 {
+			times[id] = sample.EventTimes
+		}
+	}
+	return times, err
+}
+
+// sample reads the ranges for as long as some of them get done. A partition that cannot be read has no times: the
+// worker meets that again, and reports it.
+func (l Logs) sample(ranges map[stream.Partition]checkpoint.Range, eventTimes func(stream.Partition, *kgo.Record) []int64) (map[stream.Partition]checkpoint.Sample, error) {
 	unread := maps.Clone(ranges)
 	maps.DeleteFunc(unread, func(_ stream.Partition, r checkpoint.Range) bool { return r.From >= r.To })
-	if len(unread) == 0 {
-		return nil, nil
-	}
-	times, decoder := map[stream.Partition][]int64{}, s.decoder()
-	_, err := s.client.Read(s.ctx, tailLimit, unread, func(rec *kgo.Record) {
-		if b, ok := DecodeOne(s.ctx, decoder, rec); ok {
-			times[b.Partition] = append(times[b.Partition], b.Times...)
+	samples := map[stream.Partition]checkpoint.Sample{}
+	for before := len(unread) + 1; len(unread) > 0 && len(unread) < before; {
+		before = len(unread)
+		for id := range unread {
+			delete(samples, id) // it is read from its beginning again
 		}
-	})
-	return times, err
+		_, err := l.client.Read(l.ctx, tailLimit, unread, func(rec *kgo.Record) {
+			id := stream.Partition{Topic: rec.Topic, ID: rec.Partition}
+			sample := samples[id]
+			if t := nanoseconds(rec.Timestamp.UnixMilli()); t != stream.None {
+				sample.Timestamps = append(sample.Timestamps, t)
+			}
+			sample.EventTimes = append(sample.EventTimes, eventTimes(id, rec)...)
+			samples[id] = sample
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return samples, nil
 }
 
 // DecodeOne returns the batch of one record. ok is false after an error.

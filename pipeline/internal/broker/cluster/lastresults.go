@@ -44,6 +44,29 @@ func (c *Client) LastWindows(ctx context.Context, plan *planner.Plan, sinks []st
 	return last, trimmed, err
 }
 
+// FirstWindows returns the end of the earliest window among the first results of the plan's pipeline that each sink
+// still has, ns. Sinks without one are left out.
+func (c *Client) FirstWindows(ctx context.Context, plan *planner.Plan, sinks []string) (map[string]int64, error) {
+	bounds, err := c.Bounds(ctx, sinks)
+	if err != nil {
+		return nil, err
+	}
+	heads := Ranges{}
+	for id, b := range bounds {
+		if b.Start < b.End.Stable {
+			heads[id] = checkpoint.Range{From: b.Start, To: min(b.Start+sinkFew*sinkMore, b.End.Stable)}
+		}
+	}
+	first := map[string]int64{}
+	_, err = c.Read(ctx, SinkLimit, heads, func(r *kgo.Record) {
+		end, ours := records.WindowEnd(r, plan.Spec.Identity())
+		if known, found := first[r.Topic]; ours && (!found || end < known) {
+			first[r.Topic] = end
+		}
+	})
+	return first, err
+}
+
 func raise(ends map[string]int64, sink string, end int64) {
 	if known, ok := ends[sink]; !ok || end > known {
 		ends[sink] = end

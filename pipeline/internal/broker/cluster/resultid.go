@@ -65,6 +65,20 @@ func WindowOf(r *kgo.Record) (middle, size float64) {
 	return math.Float64frombits(binary.LittleEndian.Uint64(body)), math.Float64frombits(binary.LittleEndian.Uint64(body[8:]))
 }
 
+// CountOf returns the field count of a result, or 0. It follows the two fields that WindowOf reads.
+func CountOf(r *kgo.Record) int64 {
+	_, body, err := codec.Header(r.Value)
+	if err != nil {
+		text, _ := records.PlainResult(r)
+		return int64(numberAfter(text, `"count"`))
+	}
+	if len(body) < 16 {
+		return 0
+	}
+	count, _ := binary.Varint(body[16:]) // Avro writes a long as Go writes a varint
+	return count
+}
+
 // numberAfter returns the number after the first occurrence of a key in JSON, or 0.
 func numberAfter(text []byte, key string) float64 {
 	_, rest, _ := bytes.Cut(text, []byte(key))

@@ -122,7 +122,7 @@ func (l *List) lossOfSink(ctx context.Context, item *Item, sources []string) (lo
 		}
 	}
 	// The next run has no checkpoints, so they do not count here either.
-	history, err := planner.Open(item.Plan.SizeOf(item.Name)).History(ids, 0, nil, bounds, log)
+	history, err := planner.Open(item.Plan.SizeOf(item.Name)).History(ids, 0, nil, nil, bounds, log)
 	return loss{why: "retention or compaction has removed source records that they may need", through: history.Lacking}, err
 }
 

@@ -204,12 +204,23 @@ func (z size) skipped() []Cost {
 	case cut != nil:
 		c.Text += fmt.Sprintf(". For some of them, %s. %s", cut.Cause(), cut.Cure())
 	}
+	c.Text += checkpoint.ExplainEmptied(z.emptied())
 	if !slices.ContainsFunc(z.positions, func(pos *checkpoint.Position) bool {
 		return pos.Incomplete != stream.None && (pos.Committed || pos.Takeover != nil)
 	}) {
 		c = note(c) // a first start always begins somewhere in a log
 	}
 	return []Cost{c}
+}
+
+// emptied returns the topics of the partitions that skip windows without a commit or a record to go by.
+func (z size) emptied() (topics []string) {
+	for _, pos := range z.positions {
+		if pos.Emptied && !pos.Committed && pos.Incomplete != stream.None {
+			topics = append(topics, pos.Topic)
+		}
+	}
+	return topics
 }
 
 // compacted returns the compacted topics for which windows are skipped, or nil, and whether no shard has another reason.

@@ -25,6 +25,8 @@ type Known struct {
 	Limits   Limits
 	Log      *slog.Logger // only for long waits; all else is in the report
 
+	CompleteFrom *int64 // as in checkpoint.Origin
+
 	// Sample is about how many of the last records of each topic the report is to have. If it is not
 	// 0, the report also has what a worker finds out only after it has joined its group.
 	Sample int64
@@ -72,8 +74,9 @@ func (k Known) origin(plan *planner.Plan) checkpoint.Origin {
 	o := checkpoint.Origin{
 		Start: plan.Spec.Start, Now: time.Now().UnixNano(), UntilEnd: k.UntilEnd,
 		AcceptOffsets: k.Accept && !k.Committed, KeepOpen: k.KeepOpen && !k.Committed,
-		StartGiven: k.Start != nil || k.FromSink || k.Joined || k.Committed,
-		Present:    k.Present, // topics that an earlier start excluded begin where the spec says, too
+		StartGiven:   k.Start != nil || k.FromSink || k.Joined || k.Committed,
+		CompleteFrom: k.CompleteFrom,
+		Present:      k.Present, // topics that an earlier start excluded begin where the spec says, too
 	}
 	if k.Start != nil {
 		o.Start = *k.Start

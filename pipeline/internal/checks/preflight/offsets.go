@@ -34,7 +34,7 @@ func (c *check) checkShards(ctx context.Context, all Topics) error {
 		return nil
 	}
 	l := c.cluster.Logs(ctx, cluster.NewClock())
-	if err := c.plan.CheckTakeover(all.partitions(), c.commitsOf(all), c.report.Origin, l); err != nil {
+	if err := c.plan.CheckTakeover(all.partitions(), c.commitsOf(all), c.report.Origin, l.Decoding(c.schemas.Trial)); err != nil {
 		return c.refuse(finding.TakeoverRefused, "", c.withStakes(err, all, l))
 	}
 	if c.checkPositions(all, l) != nil {

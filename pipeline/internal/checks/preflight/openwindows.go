@@ -68,7 +68,7 @@ func (c *check) withStakes(refusal error, all Topics, l cluster.Logs) error {
 	}
 	o, commits := c.report.Origin, c.commitsOf(all)
 	o.AcceptOffsets = true
-	positions, _ := c.plan.Locate(slices.SortedFunc(maps.Keys(commits), stream.Partition.Compare), commits, o, l) // after an error there are none
+	positions, _ := c.plan.Locate(slices.SortedFunc(maps.Keys(commits), stream.Partition.Compare), commits, o, l.Decoding(c.schemas.Trial)) // after an error there are none
 	if skipped := cost.Skipped(c.plan, positions); skipped != "" {
 		return fmt.Errorf("%w. Skipping loses %s", refusal, skipped)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -83,14 +84,19 @@ func (c *check) checkMoved(ctx context.Context, usable Topics) error {
 		return nil
 	}
 	found, _, err := findWritten(ctx, c, usable, sinks)
+	if err != nil {
+		return err
+	}
+	last := map[string]int64{}
 	for _, sink := range sinks {
-		if end := found[sink].end; end != stream.None && err == nil {
-			c.notesWritten(map[string]int64{sink: end})
+		if end := found[sink].end; end != stream.None {
+			last[sink] = end
 			c.warn(finding.OffsetsMoved, "", "another program has set the group's offsets: windows that the sink has are not written again; aggrun backfill --overwrite computes them again",
 				"sink", sink, "written_through", finding.Moment(cluster.Moment(end)))
 		}
 	}
-	return err
+	c.notesWritten(last)
+	return c.noteFirstResults(ctx, found, last)
 }
 
 // findStops finds where a run under --until-end ends.
@@ -169,7 +175,9 @@ func resume(ctx context.Context, c *check, found map[string]*written, others boo
 	if !c.FromSink && len(own) > 0 {
 		c.warn(finding.OffsetsGone, "", "the group has no offsets of the topics of some sinks, which were probably deleted and made anew: continuing after the last results there", "sinks", slices.Sorted(maps.Keys(own)))
 	}
-	c.notesRecreated(found, own)
+	if err := c.noteFirstResults(ctx, found, own); err != nil {
+		return err
+	}
 	switch c.notesWritten(own); {
 	case len(foreign) == 0:
 		return nil
@@ -181,17 +189,29 @@ func resume(ctx context.Context, c *check, found map[string]*written, others boo
 	return err
 }
 
-// notesRecreated notes that the topics of some sinks may lack what earlier topics of their names had.
-func (c *check) notesRecreated(found map[string]*written, sinks map[string]int64) {
-	o := &c.report.Origin
-	if o.Recreated == nil {
-		o.Recreated = map[string]int64{}
+// noteFirstResults notes since when the topics of some sinks have had records, as the first results there show. If
+// their logs begin later, they have replaced the logs from which these results were computed.
+func (c *check) noteFirstResults(ctx context.Context, found map[string]*written, last map[string]int64) error {
+	first, err := c.cluster.FirstWindows(ctx, c.plan, slices.Sorted(maps.Keys(last)))
+	if err != nil {
+		return err
 	}
-	for sink := range sinks {
-		for _, a := range found[sink].topics {
-			o.Recreated[a.Name] = o.Now
+	o := &c.report.Origin
+	o.FirstResults = maps.Clone(o.FirstResults) // a membership may be reading the old map
+	if o.FirstResults == nil {
+		o.FirstResults = map[string]checkpoint.ResultWindow{}
+	}
+	for sink, end := range last {
+		if earlier, ok := first[sink]; ok {
+			end = min(end, earlier)
+		}
+		for _, topic := range found[sink].topics {
+			if known, ok := o.FirstResults[topic.Name]; !ok || end < known.End { // another window size may have an earlier one
+				o.FirstResults[topic.Name] = checkpoint.ResultWindow{Start: planner.Open(c.plan).Undecided(end - 1), End: end}
+			}
 		}
 	}
+	return nil
 }
 
 // mayResume returns why a shard without commits must not continue after the last result in its sink.

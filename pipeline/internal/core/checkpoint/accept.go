@@ -16,10 +16,13 @@ func (p Rules) skipIncomplete(positions []Position, bounds map[stream.Partition]
 	gaps := map[string][]gap{} // by shard
 	for _, pos := range positions {
 		if shard := p.Shard(pos.Partition); pos.cut {
-			gaps[shard] = append(gaps[shard], gap{Partition: pos.Partition, before: pos.Checkpoint.Replay, passed: true, commit: pos.read})
+			gaps[shard] = append(gaps[shard], gap{Partition: pos.Partition, before: pos.Checkpoint.Replay, wanted: stream.None, passed: true, commit: pos.read})
 		}
 	}
 	for _, shard := range slices.Sorted(maps.Keys(gaps)) {
+		if err := p.noteReplaced(gaps[shard], bounds, o, log); err != nil {
+			return err
+		}
 		through, err := p.lacking(gaps[shard], bounds, o, log)
 		if err != nil {
 			return err

@@ -111,7 +111,7 @@ func (a addition) needed(closed int64, log Log) (from map[stream.Partition]int64
 	if closed != stream.None {
 		since = a.Undecided(closed)
 	}
-	h, err := a.History(ids, since, a.first, a.bounds, log)
+	h, err := a.History(ids, since, nil, a.first, a.bounds, log)
 	again := int64(0)
 	for _, id := range ids {
 		again += max(0, a.commits[id].Offset-h.First[id])

@@ -15,8 +15,8 @@ type History struct {
 
 // History finds the records with an event time at or after from. live has the checkpoints of the running
 // pipeline. If a field holds event time, only they can say which records lead their timestamps.
-// Without them, the whole log has to be read.
-func (p Rules) History(ids []stream.Partition, from int64, live map[stream.Partition]Checkpoint, bounds map[stream.Partition]Bounds, log Log) (h History, err error) {
+// Without them, the whole log has to be read. completeFrom is as in an Origin.
+func (p Rules) History(ids []stream.Partition, from int64, completeFrom *int64, live map[stream.Partition]Checkpoint, bounds map[stream.Partition]Bounds, log Log) (h History, err error) {
 	if h.First, err = p.earliest(ids, from, bounds, log); err != nil {
 		return h, err
 	}
@@ -32,12 +32,10 @@ func (p Rules) History(ids []stream.Partition, from int64, live map[stream.Parti
 		default:
 			h.First[id] = b.Start
 		}
-		if gaps[i] = (gap{Partition: id, before: h.First[id]}); known {
+		gaps[i] = gap{Partition: id, before: h.First[id], wanted: from, completeFrom: completeFrom}
+		if known {
 			gaps[i].commit = &reading{k, k.Replay} // it has read at least so far
 		}
-	}
-	if p.sampled, err = p.sample(nil, map[string][]stream.Partition{"": ids}, bounds, Origin{}, log); err != nil {
-		return h, err
 	}
 	h.Lacking, err = p.lacking(gaps, bounds, Origin{}, log)
 	return h, err

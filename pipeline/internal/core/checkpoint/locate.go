@@ -25,6 +25,7 @@ type Position struct {
 	Carry      *Carry         // of the shard; nil if the plan has none
 	Fields     []stream.Field // of the source, if stored state needs them before a batch brings them
 	Anew       bool           // the group's commit is of an earlier topic of this name
+	Emptied    bool           // its log has lost all records, so their times could only be guessed
 	Unread     int64          // records before Offset that are not read: a partition that joins has too many of them
 	cut        bool           // records before Checkpoint.Replay that open windows need are not read
 	Incomplete int64          // windows that end at or before it are skipped, since retention or another program's offset leaves records of them unread; None if there is none
@@ -82,6 +83,9 @@ type Bounds struct {
 	Compaction Compaction // for messages, if Since is not 0
 }
 
+// Emptied reports whether retention or a deletion has removed all records that a log has had.
+func (b Bounds) Emptied() bool { return b.Start > 0 && b.Start >= b.End.High && b.Since == 0 }
+
 // Log says where the records of source partitions are.
 type Log interface {
 	Bounds(ps []stream.Partition) (map[stream.Partition]Bounds, error)
@@ -107,6 +111,14 @@ type Origin struct {
 	Written       map[string]int64          // the end of the last window in each sink, ns: a shard without commits takes it for its committed-through time
 	Stops         map[stream.Partition]int64
 	UntilEnd      bool
+
+	// FirstResults has, by source topic, the earliest window that one of its sinks has. It is needed
+	// only where Written is, to notice logs that were replaced (replaced.go).
+	FirstResults map[string]ResultWindow
+	// CompleteFrom is --complete-from: no record with this event time or a later one was removed, ns. None stands for
+	// all records, and nil for no such flag. It counts only for partitions without a commit, so that a flag which
+	// stays in a deployment does no harm once retention has passed its time.
+	CompleteFrom *int64
 
 	Retention func(topic string) int64 // how long a topic keeps its records if that is too short for replay, ns, else 0; may be nil
 	State     *state.Extent            // of the state topic; nil: not known
@@ -134,6 +146,7 @@ type Rules struct {
 	Carry  CarryRules
 	Unique func(topic string) unique.Rules // may be nil
 
+	Basis         func(topic string) uint32                                        // Basis.Hash of a topic; may be nil
 	Identity      func(topic string) Identity                                      // may be nil
 	Snapshots     bool                                                             // the plan writes them
 	SnapshotLabel func(topic string) uint64                                        // of the snapshots that can be used without a description; nil: none can
@@ -141,8 +154,9 @@ type Rules struct {
 	Lacks         func(topic string, layout []byte, starts []int64) (Lacks, error) // of the panes of a snapshot
 	AnyReplay     bool                                                             // more than MaxReplay records may be read again
 
-	sampled   samples   // by Locate
-	snapshots snapshots // by Locate
+	sampled   samples                       // by Locate
+	snapshots snapshots                     // by Locate
+	shards    map[string][]stream.Partition // by Locate, if the origin has FirstResults
 }
 
 // Locate gives the positions of the asked partitions, from what the group has committed for all
@@ -167,7 +181,11 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 	if err != nil {
 		return nil, err
 	}
-	if p.sampled, err = p.sample(positions, fresh, bounds, origin, log); err != nil {
+	p = p.withHeads()
+	if origin.FirstResults != nil {
+		p.shards = p.partitionsByShard(asked, committed)
+	}
+	if p.sampled.unread, err = p.sampleAhead(positions, fresh, bounds, origin, log); err != nil {
 		return nil, err
 	}
 	if err := p.takeOver(positions, closed, bounds, origin, log); err != nil {
@@ -196,6 +214,7 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 			pos.End = stream.End{Stable: pos.Stop, High: pos.Stop, Asked: origin.Now} // later records are for the next run
 		}
 		pos.Retention = p.retention(origin, pos.Topic)
+		pos.Emptied = bounds[pos.Partition].Emptied()
 		pos.Compacted = p.cutOf(pos, closed, bounds[pos.Partition], origin)
 		c := committed[pos.Partition]
 		pos.Checkpoint.Topic = cmp.Or(c.Topic, pos.Checkpoint.Topic)
@@ -204,6 +223,8 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 			pos.Checkpoint.Skipped = max(pos.Checkpoint.Skipped, k.Skipped)
 		}
 	}
+	p.locateWritten(positions, committed, closed, origin)
+	p.locateBases(positions, committed, closed)
 	if err := p.locateFilters(positions, closed, bounds, log); err != nil {
 		return nil, err
 	}

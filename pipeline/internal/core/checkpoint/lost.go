@@ -40,7 +40,7 @@ func (p Rules) checkReplaced(positions []Position, committed map[stream.Partitio
 		c := committed[pos.Partition]
 		if k, _ := DecodeCheckpoint(c.Metadata, c.Offset); p.Snapshots && c.Offset >= 0 && c.ofEarlierTopic() && k.Replay < c.Offset {
 			b := bounds[pos.Partition]
-			gaps = append(gaps, gap{Partition: pos.Partition, before: b.Start, replaced: o.latestClock(b)})
+			gaps = append(gaps, gap{Partition: pos.Partition, before: b.Start, wanted: stream.None, replaced: o.latestClock(b)})
 		}
 	}
 	lacking, err := p.lacking(gaps, bounds, o, log)

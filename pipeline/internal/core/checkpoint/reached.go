@@ -27,6 +27,8 @@ func (p Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		if err != nil || k.Fingerprint != p.Fingerprint {
 			continue // of another version or another program: the owner of the shard takes it over
 		}
+		// A partition can begin beyond its stop, which is before any open transaction. Then it has read nothing.
+		readsOn := c.Offset > stop && k.Largest != stream.None
 		shard := p.Shard(id)
 		e, ok := shards[shard]
 		if !ok {
@@ -34,7 +36,7 @@ func (p Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		}
 		shards[shard] = end{
 			closed: max(e.closed, k.Closed), watermark: max(e.watermark, k.watermark(o.Now)),
-			open: e.open || k.Replay < c.Offset, ahead: e.ahead || Ahead(k.Largest, o.Now), beyond: e.beyond || c.Offset > stop,
+			open: e.open || k.Replay < c.Offset, ahead: e.ahead || Ahead(k.Largest, o.Now), beyond: e.beyond || readsOn,
 		}
 	}
 	for _, e := range shards {

@@ -48,6 +48,7 @@ func TestReached(t *testing.T) {
 		"an offset is behind":  {at(30, 35, 33), checkpoint.Committed{Offset: 39}, false, false},
 		"no commit":            {at(30, 35, 33), checkpoint.Committed{Offset: -1}, false, false},
 		"windows are left":     {at(10, 35, 20), at(40, 12, 20), false, false},
+		"beyond, but unread":   {at(10, 35, 20), checkpoint.Committed{Offset: 42, Metadata: empty.Encode(42)}, false, false},
 		"open windows":         {at(30, 35, 33), at(40, 12, 33), true, false},
 		"nothing is open":      {at(40, 35, 40), at(40, 12, 40), true, true},
 		"no committed-through": {checkpoint.Committed{Offset: 40, Metadata: checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 10, Largest: 35e9, Closed: stream.None}.Encode(40)}, at(40, 12, 33), false, true},

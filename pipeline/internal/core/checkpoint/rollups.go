@@ -107,6 +107,11 @@ func (all Sizes) Added(committed map[stream.Partition]Committed) []string {
 
 // Locate is Rules.Locate for all sizes.
 func (all Sizes) Locate(asked []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log) ([]Position, error) {
+	all = slices.Clone(all)
+	heads := map[stream.Partition]Sample{}
+	for size := range all {
+		all[size].sampled.heads = heads
+	}
 	positions, err := all.locate(0, asked, committed, origin, log)
 	if err != nil {
 		return nil, err

@@ -7,82 +7,125 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file estimates the event times of records that are not read: those that retention has removed,
-// and those before the offset where a partition begins. If a field holds event time, timestamps may
-// say nothing about it, so the records next to the gap are decoded.
+// This file reads a few records next to those that will not be read, in order to estimate the event times of these.
+// They are the records that retention has removed, and those before the offset where a partition begins. If a field
+// holds the event time, timestamps may say nothing about it, so the sample is decoded.
 
-// Sampler is a Log that can decode records.
+// Sampler is a Log that can read records.
 type Sampler interface {
-	// EventTimes returns the event times of the usable records in a range of each partition, in offset order.
-	EventTimes(ranges map[stream.Partition]Range) (map[stream.Partition][]int64, error)
+	// Sample reads a range of each partition. It decodes the records of those partitions for which decodes is true.
+	Sample(ranges map[stream.Partition]Range, decodes func(stream.Partition) bool) (map[stream.Partition]Sample, error)
+}
+
+// Sample has the times of the committed records in a range, in offset order, in nanoseconds.
+type Sample struct {
+	Timestamps []int64
+	EventTimes []int64 // of the rows that can be used; nil if the records were not decoded
 }
 
 // Range is the offsets [From, To).
 type Range struct{ From, To int64 }
 
-// SampleSize is the number of offsets in a sample.
+// SampleSize is the number of offsets in a sample from the middle of a log.
 const SampleSize = 16
 
-// samples are event times by partition.
+// samples are what has been read so far. The window sizes of a pipeline share heads.
 type samples struct {
-	oldest map[stream.Partition][]int64 // of the first records that retention has left
-	unread map[stream.Partition][]int64 // of the last records before the offset where reading begins
+	heads  map[stream.Partition]Sample // the first records that logs still have
+	unread map[stream.Partition]Sample // the last records before the offset where reading begins
 }
 
-// sample decodes the records next to the gaps of all partitions at once.
-func (p Rules) sample(positions []Position, fresh map[string][]stream.Partition, bounds map[stream.Partition]Bounds, o Origin, log Log) (s samples, err error) {
-	sampler, ok := log.(Sampler)
-	if !ok {
-		return s, nil
+// sampleHeads reads the heads of some logs, unless they were read before or the log cannot read records.
+func (p Rules) sampleHeads(ids []stream.Partition, bounds map[stream.Partition]Bounds, log Log) error {
+	ranges := map[stream.Partition]Range{}
+	for _, id := range ids {
+		b := bounds[id]
+		_, known := p.sampled.heads[id]
+		needsNone := b.Since != 0 && !p.timed(id) // Bounds.Since says what the head would
+		if !known && !needsNone && b.Start < b.End.Stable {
+			ranges[id] = Range{b.Start, min(b.Start+headSize, b.End.Stable)}
+		}
 	}
-	oldest, unread := map[stream.Partition]Range{}, map[stream.Partition]Range{}
-	begins := func(id stream.Partition, at int64) {
-		switch b := bounds[id]; {
-		case !p.timed(id):
-		case at > b.Start:
+	found, err := p.read(ranges, log)
+	for id := range ranges {
+		p.sampled.heads[id] = found[id]
+	}
+	return err
+}
+
+func (p Rules) read(ranges map[stream.Partition]Range, log Log) (map[stream.Partition]Sample, error) {
+	sampler, canRead := log.(Sampler)
+	if !canRead || len(ranges) == 0 {
+		return nil, nil
+	}
+	return sampler.Sample(ranges, p.timed)
+}
+
+// withHeads returns rules that have a place for the heads of logs.
+func (p Rules) withHeads() Rules {
+	if p.sampled.heads == nil {
+		p.sampled.heads = map[stream.Partition]Sample{}
+	}
+	return p
+}
+
+// sampleAhead reads the samples that locating some partitions is likely to need, with one fetch for all shards.
+// Heads that it misses are read later, shard by shard. It returns the samples of unread records.
+func (p Rules) sampleAhead(positions []Position, fresh map[string][]stream.Partition, bounds map[stream.Partition]Bounds, o Origin, log Log) (map[stream.Partition]Sample, error) {
+	var heads []stream.Partition
+	unread := map[stream.Partition]Range{}
+	beginsAt := func(id stream.Partition, at int64) {
+		b := bounds[id]
+		switch {
+		case at > b.Start && p.timed(id):
 			unread[id] = Range{max(at-SampleSize, b.Start), min(at, b.End.Stable)}
-		case b.Start > 0:
-			oldest[id] = Range{b.Start, min(b.Start+SampleSize, b.End.Stable)}
+		case at <= b.Start && (b.Start > 0 || p.mayBeReplaced(id, o)):
+			heads = append(heads, id)
 		}
 	}
 	for _, pos := range positions {
-		if pos.cut {
-			begins(pos.Partition, pos.Checkpoint.Replay)
+		changed := pos.Checkpoint.Fingerprint != p.Fingerprint
+		switch {
+		case pos.cut:
+			beginsAt(pos.Partition, pos.Checkpoint.Replay)
+		case changed && pos.replay <= bounds[pos.Partition].Start:
+			beginsAt(pos.Partition, pos.replay)
 		}
 	}
 	for _, ids := range fresh {
 		for _, id := range ids {
-			if begins(id, 0); o.Present[id] && o.Start.Kind == spec.StartLatest {
-				begins(id, bounds[id].End.High)
+			switch {
+			case o.Present[id] && o.Start.Kind == spec.StartLatest:
+				beginsAt(id, bounds[id].End.High)
+			case !o.Present[id] || o.Start.Kind == spec.StartEarliest || p.timed(id):
+				beginsAt(id, 0)
 			}
 		}
 	}
-	if s.oldest, err = sampler.EventTimes(oldest); err != nil {
-		return s, err
+	if err := p.sampleHeads(heads, bounds, log); err != nil {
+		return nil, err
 	}
-	s.unread, err = sampler.EventTimes(unread)
-	return s, err
+	return p.read(unread, log)
 }
 
-// removedThrough estimates the largest event time of the records that retention has removed. stamp is
-// the timestamp of the first record that is left, or None. One that is ahead of the clock says nothing.
-func (p Rules) removedThrough(id stream.Partition, stamp, clock int64) int64 {
-	times := p.sampled.oldest[id]
-	switch {
-	case len(times) == 0:
-	case stamp > clock:
-		stamp = times[0]
-	default:
-		stamp = max(stamp, times[0])
+// removedThrough estimates the largest event time of the records that a log has lost. firstTimestamp is what the
+// broker says of the first offset that is left, or None. It stands in for a head that could not be read. The result
+// is None if nothing is known.
+func (p Rules) removedThrough(id stream.Partition, b Bounds, firstTimestamp, clock int64) int64 {
+	head := p.sampled.heads[id]
+	timestamp := firstTimestamp
+	if b.Since == 0 && len(head.Timestamps) > 0 {
+		timestamp = latestRemoved(head.Timestamps, clock, p.Grace)
 	}
-	return p.maxEventTime(id, stamp, clock)
+	eventTime := latestRemoved(head.EventTimes, clock, p.Grace)
+	return p.maxEventTime(id, max(timestamp, eventTime), clock)
 }
 
 // unreadThrough estimates the largest event time of the records before the offset where reading begins.
 // stamp bounds their timestamps, or is None. If the sample exceeds that, only the clock is a bound.
 func (p Rules) unreadThrough(id stream.Partition, stamp, clock int64) int64 {
 	most := p.maxEventTime(id, stamp, clock)
-	if times := p.sampled.unread[id]; len(times) > 0 && slices.Max(times) > most {
+	if times := p.sampled.unread[id].EventTimes; len(times) > 0 && slices.Max(times) > most {
 		return clock
 	}
 	return most

@@ -16,8 +16,10 @@ const (
 	SectionIdentity                // which rows are in the state of the partition
 	SectionTopics                  // how many topics share the sink
 	_
-	SectionUnique // where the filter of duplicates starts
-	SectionRevise // which windows late records have marked
+	SectionUnique  // where the filter of duplicates starts
+	SectionRevise  // which windows late records have marked
+	SectionBasis   // with which settings windows are written, and since when
+	SectionWritten // which windows were written before others were skipped
 	sectionCount
 )
 

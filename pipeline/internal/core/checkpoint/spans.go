@@ -102,7 +102,7 @@ func (p Rules) readFrom(positions []*Position, t int64, o Origin, log Log) error
 		return err
 	}
 	p.includeLeads(positions, at, t, otherTimes, bounds)
-	lacking, err := p.lacking(gapsOf(positions, at), bounds, o, log)
+	lacking, err := p.lacking(gapsOf(positions, at, t), bounds, o, log)
 	for _, pos := range positions {
 		pos.Checkpoint.from(min(at[pos.Partition], pos.Checkpoint.Replay), bounds[pos.Partition].End.Asked)
 		pos.Checkpoint.Sections[SectionUnique] = ""

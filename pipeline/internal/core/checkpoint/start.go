@@ -35,7 +35,7 @@ func (p Rules) join(ids []stream.Partition, closed int64, bounds map[stream.Part
 	for _, pos := range ps {
 		at[pos.Partition] = pos.Offset
 	}
-	lacking, err := p.lacking(p.gapsBefore(ids, at, o), bounds, o, log)
+	lacking, err := p.lacking(p.gapsBefore(ids, at, stream.None, o), bounds, o, log)
 	for i := range ps {
 		if lacking > closed {
 			ps[i].Partial = lacking
@@ -90,9 +90,20 @@ func (p Rules) startNewShard(ids []stream.Partition, bounds map[stream.Partition
 		return nil, err
 	}
 	maps.Copy(at, oldest(since, bounds))
-	gaps, latest := p.gapsBefore(ids, at, o), o.Start.Kind == spec.StartLatest && len(present) > 0
+	t, hasTime := startTime(o.Start, o.Now)
+	wanted := int64(stream.None)
+	if hasTime && len(present) > 0 {
+		wanted = p.kind().firstNeeded(t)
+	} else {
+		t = stream.None
+	}
+	gaps := p.gapsBefore(ids, at, wanted, o)
+	latest := o.Start.Kind == spec.StartLatest && len(present) > 0
 	for i := range gaps {
 		gaps[i].passed = latest
+	}
+	if err := p.noteReplaced(gaps, bounds, o, log); err != nil {
+		return nil, err
 	}
 	cut, err := p.lacking(gaps, bounds, o, log)
 	if err != nil {
@@ -105,10 +116,6 @@ func (p Rules) startNewShard(ids []stream.Partition, bounds map[stream.Partition
 		if unasked {
 			ps[i].Incomplete = cut
 		}
-	}
-	t, ok := startTime(o.Start, o.Now)
-	if !ok || len(present) == 0 {
-		t = stream.None
 	}
 	p.kind().start(ps, t, cut)
 	return ps, nil

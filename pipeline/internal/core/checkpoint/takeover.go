@@ -45,7 +45,11 @@ func (p Rules) resumeFromSink(ids []stream.Partition, closed int64, bounds map[s
 			at[id] = bounds[id].Start
 		}
 	}
-	lacking, err := p.lacking(p.gapsBefore(ids, at, o), bounds, o, log)
+	gaps := p.gapsBefore(ids, at, p.Undecided(closed), o)
+	if err := p.noteReplaced(gaps, bounds, o, log); err != nil {
+		return nil, err
+	}
+	lacking, err := p.lacking(gaps, bounds, o, log)
 	if err != nil {
 		return nil, err
 	}
@@ -155,15 +159,16 @@ func (p Rules) takeOver(positions []Position, closed map[string]int64, bounds ma
 // allows it, they continue from where they are.
 func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stream.Partition]bool, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
 	ids := partitionsOf(positions)
-	at := oldest(ids, bounds)
+	at, wanted := oldest(ids, bounds), int64(stream.None)
 	if closed != stream.None {
 		var err error
-		if at, err = p.earliest(ids, p.Undecided(closed), bounds, log); err != nil {
+		wanted = p.Undecided(closed)
+		if at, err = p.earliest(ids, wanted, bounds, log); err != nil {
 			return err
 		}
-		p.includeLeads(positions, at, p.Undecided(closed), otherTimes, bounds)
+		p.includeLeads(positions, at, wanted, otherTimes, bounds)
 	}
-	lacking, err := p.lacking(gapsOf(positions, at), bounds, o, log)
+	lacking, err := p.lacking(gapsOf(positions, at, wanted), bounds, o, log)
 	if err != nil {
 		return err
 	}

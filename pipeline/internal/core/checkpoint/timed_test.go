@@ -69,14 +69,17 @@ func TestTakeoverByField(t *testing.T) {
 // sampledLog is a log in which the event time of a record is 100 s after its timestamp.
 type sampledLog struct{ FakeLog }
 
-func (l sampledLog) EventTimes(ranges map[stream.Partition]checkpoint.Range) (map[stream.Partition][]int64, error) {
-	times := map[stream.Partition][]int64{}
+func (l sampledLog) Sample(ranges map[stream.Partition]checkpoint.Range, _ func(stream.Partition) bool) (map[stream.Partition]checkpoint.Sample, error) {
+	samples := map[stream.Partition]checkpoint.Sample{}
 	for id, r := range ranges {
+		var sample checkpoint.Sample
 		for _, stamp := range l.Times[id][r.From-l.Start[id] : r.To-l.Start[id]] {
-			times[id] = append(times[id], (stamp+100)*1e9)
+			sample.Timestamps = append(sample.Timestamps, stamp*1e9)
+			sample.EventTimes = append(sample.EventTimes, (stamp+100)*1e9)
 		}
+		samples[id] = sample
 	}
-	return times, nil
+	return samples, nil
 }
 
 // Windows that lack records which are not read are skipped, also if timestamps are far behind.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -12,11 +13,12 @@ import (
 //
 // Nobody can read a removed record, so its time is bounded by what is known, and the least bound counts:
 //
-//	the log has records      the time of the first one, since logs are roughly in the order of time
+//	the log has records      the time of the first one that is no outlier (head.go)
 //	the log is empty         the largest timestamp that the broker remembers; else the topic's retention;
 //	                         else its other partitions, if they are trimmed too; else the clock
 //	a commit has read them   its largest event time
 //	it needed none of them   its committed-through time, as long as the same rows count
+//	the user knows better    the time of --complete-from
 //
 // The clock bounds all estimates: a record that is ahead of it must not cause windows up to there to be skipped.
 
@@ -24,12 +26,16 @@ import (
 type gap struct {
 	stream.Partition
 	before int64
+	// wanted is the event time for which the offset was searched, ns. It is None if the offset was not searched for.
+	wanted int64
 	// passed says that the log may still have wanted records before the offset. Otherwise they were searched for,
 	// and only removed ones can be missing.
 	passed bool
 	// replaced is when an earlier topic of this name was gone at the latest, ns; 0 if its records do not matter.
 	replaced int64
 	commit   *reading // nil if there is none
+	// completeFrom is the event time from which on the user says that no record was removed, ns; nil if nobody has.
+	completeFrom *int64
 }
 
 // reading is what a commit knows about the records before its offset.
@@ -44,36 +50,41 @@ type Retainer interface {
 	Retention(topic string) int64
 }
 
-// gapsBefore returns the gaps of partitions without commits, which are read from some offsets.
-func (p Rules) gapsBefore(ids []stream.Partition, at map[stream.Partition]int64, o Origin) []gap {
+// gapsBefore returns the gaps of partitions without commits. They are read from some offsets, which were found for
+// the event time wanted.
+func (p Rules) gapsBefore(ids []stream.Partition, at map[stream.Partition]int64, wanted int64, o Origin) []gap {
 	gaps := make([]gap, len(ids))
 	for i, id := range ids {
-		if gaps[i] = (gap{Partition: id, before: at[id]}); p.Snapshots { // short windows go on without the old topic
+		gaps[i] = gap{Partition: id, before: at[id], wanted: wanted, completeFrom: o.CompleteFrom}
+		if p.Snapshots { // short windows go on without the old topic
 			gaps[i].replaced = o.Recreated[id.Topic]
 		}
 	}
 	return gaps
 }
 
-// gapsOf returns the gaps of positions, if they are read again from some offsets.
-func gapsOf(positions []*Position, at map[stream.Partition]int64) []gap {
+// gapsOf returns the gaps of positions, if they are read again from the offsets that were found for an event time.
+func gapsOf(positions []*Position, at map[stream.Partition]int64, wanted int64) []gap {
 	gaps := make([]gap, len(positions))
 	for i, pos := range positions {
-		gaps[i] = gap{Partition: pos.Partition, before: at[pos.Partition], commit: pos.read}
+		gaps[i] = gap{Partition: pos.Partition, before: at[pos.Partition], wanted: wanted, commit: pos.read}
 	}
 	return gaps
 }
 
 // lacking returns the end of the last window that may have records in some gaps of a shard, or None.
 func (p Rules) lacking(gaps []gap, bounds map[stream.Partition]Bounds, o Origin, log Log) (int64, error) {
-	e := evidence{Rules: p, bounds: bounds, origin: o, log: log, retentions: map[string]int64{}}
+	e := evidence{Rules: p.withHeads(), bounds: bounds, origin: o, log: log, retentions: map[string]int64{}}
 	var removed, passed []gap
 	for _, g := range gaps {
-		switch start := bounds[g.Partition].Start; {
-		case g.before <= start && (start > 0 || g.replaced != 0):
-			removed = append(removed, g)
+		start := bounds[g.Partition].Start
+		hasLostRecords := start > 0 || g.replaced != 0
+		switch {
 		case g.before > start && g.passed:
 			passed = append(passed, g)
+		// A search that has passed only a few older records proves little, since these may be stragglers.
+		case hasLostRecords && g.before < start+headSize:
+			removed = append(removed, g)
 		}
 	}
 	if err := e.ask(removed, passed); err != nil {
@@ -93,33 +104,63 @@ type evidence struct {
 	origin Origin
 	log    Log
 
-	first      map[stream.Partition]TimedOffset // of the logs that have lost records, and still have some
-	newest     map[stream.Partition]int64       // of the logs that are not read at all
-	retentions map[string]int64                 // as far as they were needed
+	first      map[stream.Partition]int64 // has the logs that have lost records and still have some; see removedThrough
+	newest     map[stream.Partition]int64 // of the logs that are not read at all
+	retentions map[string]int64           // as far as they were needed
 }
 
+// ask gets what the broker knows about the logs of some gaps.
 func (e *evidence) ask(removed, passed []gap) (err error) {
 	var begun, ended []stream.Partition
-	for _, g := range slices.Concat(removed, passed) {
-		switch b := e.bounds[g.Partition]; {
-		case g.before >= b.End.High:
+	for _, g := range removed {
+		if e.isEmpty(g.Partition) {
 			ended = append(ended, g.Partition)
-		case g.before <= b.Start:
+		} else {
 			begun = append(begun, g.Partition)
 		}
 	}
-	if len(begun) > 0 {
-		e.first, err = e.log.AtTime(begun, 0)
-	}
-	for id := range e.first {
-		if b := e.bounds[id]; b.Since != 0 { // the log has older records, which do not count
-			e.first[id] = TimedOffset{b.Start, b.Since}
+	for _, g := range passed {
+		if g.before >= e.bounds[g.Partition].End.High {
+			ended = append(ended, g.Partition)
 		}
 	}
-	if len(ended) > 0 && err == nil {
+	if err := e.askFirst(begun); err != nil {
+		return err
+	}
+	if len(ended) > 0 {
 		e.newest, err = e.log.Newest(ended)
 	}
 	return err
+}
+
+// askFirst reads the heads of logs that have records. Where that gives nothing, it asks for the first timestamp.
+func (e *evidence) askFirst(ids []stream.Partition) error {
+	if err := e.sampleHeads(ids, e.bounds, e.log); err != nil {
+		return err
+	}
+	e.first = map[stream.Partition]int64{}
+	var unread []stream.Partition
+	for _, id := range ids {
+		e.first[id] = stream.None
+		switch since := e.bounds[id].Since; {
+		case since != 0: // the log has older records, which do not count
+			e.first[id] = since
+		case len(e.sampled.heads[id].Timestamps) == 0:
+			unread = append(unread, id)
+		}
+	}
+	if len(unread) == 0 {
+		return nil
+	}
+	found, err := e.log.AtTime(unread, 0)
+	for id, first := range found {
+		e.first[id] = first.Time
+	}
+	return err
+}
+
+func (e *evidence) isEmpty(id stream.Partition) bool {
+	return e.bounds[id].Start >= e.bounds[id].End.High
 }
 
 func (e *evidence) clock(id stream.Partition) int64 { return e.origin.latestClock(e.bounds[id]) }
@@ -151,10 +192,33 @@ func (e *evidence) ofRemoved(g gap) int64 {
 			}
 		}
 	}
+	if g.commit != nil && e.isEmpty(g.Partition) && e.sameTimes(g.commit) {
+		t = max(t, g.commit.Largest) // all that it has read is gone, and may have been deleted by hand
+	}
+	// The older records of a compacted log are not read, whatever the user says.
+	if g.completeFrom != nil && e.bounds[g.Partition].Since == 0 {
+		t = min(t, before(*g.completeFrom))
+	}
+	if foundOlder := g.before > e.bounds[g.Partition].Start; foundOlder && t < g.wanted {
+		return stream.None
+	}
 	if g.commit == nil {
 		return e.lastEndOf(t)
 	}
 	return e.byCommit(g.Partition, g.commit, e.lastEndOf(t))
+}
+
+// before returns the last time before another. Nothing is before None.
+func before(t int64) int64 {
+	if t == stream.None {
+		return t
+	}
+	return t - 1
+}
+
+// sameTimes reports whether the version of a commit took the event time from the same place as this one.
+func (p Rules) sameTimes(k *reading) bool {
+	return p.Fingerprint.effect(k.Fingerprint) < specfields.Times
 }
 
 // byLog bounds the event times of removed records by what the broker knows.
@@ -184,9 +248,9 @@ func (e *evidence) byLog(g gap) int64 {
 	return others
 }
 
-// byFirst bounds them by the first record that is left. A broker that cannot find it proves nothing.
+// byFirst bounds them by the first records that are left. A broker that cannot find them proves nothing.
 func (e *evidence) byFirst(id stream.Partition) int64 {
-	if t := e.removedThrough(id, e.first[id].Time, e.clock(id)); t != stream.None {
+	if t := e.removedThrough(id, e.bounds[id], e.first[id], e.clock(id)); t != stream.None {
 		return t
 	}
 	return e.clock(id)
@@ -211,8 +275,11 @@ func (e *evidence) byRetention(id stream.Partition) int64 {
 func (e *evidence) byCommit(id stream.Partition, k *reading, end int64) int64 {
 	sameWindows, sameRows := e.compare(id, &k.Checkpoint)
 	needed := e.bounds[id].Start > k.Replay
-	if needed && sameWindows && (e.Snapshots || end <= k.Closed) { // open windows have lost records, whatever the timestamps say
+	if needed && sameWindows && end <= k.Closed { // open windows have lost records, whatever the timestamps say
 		end = max(end, e.lastEndOf(k.Largest))
+		if hasLostUnread := e.bounds[id].Start > k.offset; hasLostUnread {
+			end = max(end, e.lastEndOf(e.byOpenWindows(id, k)))
+		}
 	}
 	switch end = min(end, e.byLargest(id, k, end, sameWindows)); {
 	case needed || end <= k.Closed:
@@ -224,10 +291,22 @@ func (e *evidence) byCommit(id stream.Partition, k *reading, end int64) int64 {
 	return end
 }
 
+// byOpenWindows bounds the event times of removed records if the log begins with late ones, which prove nothing. It
+// goes by the first record that belongs to a window which the commit had open.
+func (e *evidence) byOpenWindows(id stream.Partition, k *reading) int64 {
+	clock := e.clock(id)
+	for _, t := range e.sampled.heads[id].Timestamps {
+		if t <= clock && e.lastEndOf(t) > k.Closed {
+			return e.maxEventTime(id, t, clock)
+		}
+	}
+	return e.byRetention(id)
+}
+
 // byLargest returns the end of the last window that has a record which the commit has read or skipped. If other
 // records are gone too, or their event times are others now, it returns otherwise.
 func (e *evidence) byLargest(id stream.Partition, k *reading, otherwise int64, sameWindows bool) int64 {
-	if e.bounds[id].Start > k.offset || e.Fingerprint.effect(k.Fingerprint) >= specfields.Times {
+	if e.bounds[id].Start > k.offset || !e.sameTimes(k) {
 		return otherwise
 	}
 	return max(e.lastEndOf(k.Largest), e.decided(k.Skipped, sameWindows))
@@ -281,7 +360,7 @@ func (e *evidence) boundaryAfter(at map[stream.Partition]int64) (int64, error) {
 	var ids []stream.Partition
 	low, high := e.Ceil(0), int64(0)
 	for id := range at {
-		ids, high = append(ids, id), max(high, e.FirstEnd(e.Ceil(e.clock(id))))
+		ids, high = append(ids, id), max(high, e.FirstEnd(e.Pane(e.clock(id))))
 	}
 	for low < high {
 		middle := e.Pane(low + (high-low)/2)
@@ -296,6 +375,17 @@ func (e *evidence) boundaryAfter(at map[stream.Partition]int64) (int64, error) {
 		}
 	}
 	return low, nil
+}
+
+// ExplainEmptied returns the end of a message about skipped windows. It names some topics with a partition that has
+// lost all its records, and says how to overrule the guess. It is "" if there are no such topics.
+func ExplainEmptied(topics []string) string {
+	if len(topics) == 0 {
+		return ""
+	}
+	names := words.List(slices.Compact(slices.Sorted(slices.Values(topics))), 8)
+	return ". A partition of " + names + " has lost all its records, so aggrun has to guess how recent they were. " +
+		"If you know that they were older, give the time from which the source is complete with --complete-from, to a first start or to aggrun backfill"
 }
 
 // skipThrough makes a position leave out the windows up to an end, since they are not whole.

@@ -97,6 +97,9 @@ func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) er
 		if !live {
 			until = min(until, p.committed)
 		}
+		if b.Offsets[i] < p.lateFrom { // a late record is skipped before this offset, and not after it
+			until = min(until, p.lateFrom)
+		}
 		end, _ := slices.BinarySearch(b.Offsets, until)
 		if s.plan.Snapshots.Enabled {
 			p.noteRefused(b.Offsets[i], b.Times[i:end], limit)
@@ -195,17 +198,19 @@ func (s *shard) applyPlaced(p *partition, b *stream.Batch, start int64, closed b
 	if live {
 		p.uncommitted.Aggregated += int64(n)
 	}
-	if live && n > 0 && s.partlyLate(start) {
+	if live && n > 0 && s.partlyLate(p, b.Offsets[rows.At(0)], start) {
+		offset := b.Offsets[rows.At(0)]
 		p.uncommitted.LatePartial += int64(n)
-		if !s.markLate(p, start) && s.idledFor(p, start) {
-			s.loseToIdle(p, b.Offsets[rows.At(0)], int64(n), int64(n), start)
+		if why := s.markLate(p, offset, start); why.concernsPartlyLate() {
+			s.loseLate(p, why, offset, int64(n), int64(n), start)
 		}
 	}
 	return nil
 }
 
-// partlyLate reports whether a window that the pane belongs to was written already. A window that
-// begins before the first record that the group read is incomplete, and is never written.
-func (s *shard) partlyLate(pane int64) bool {
-	return s.plan.FirstEnd(pane) <= s.committedThrough && min(s.plan.Pane(s.committedThrough), s.plan.LastEnd(pane)) > s.skippedThrough()
+// partlyLate reports whether a record of an open pane is late for another window of that pane, which was written
+// already. A window that begins before the first record that the group read is incomplete, and is never written.
+func (s *shard) partlyLate(p *partition, offset, pane int64) bool {
+	first := s.plan.FirstEnd(pane)
+	return first <= s.committedThrough && s.missesAny(p, offset, first, min(s.plan.Pane(s.committedThrough), s.plan.LastEnd(pane)))
 }

@@ -135,6 +135,9 @@ func (z *Size) applyCommitted() {
 
 // applyCommittedOffset updates the state of one partition to what the broker now has.
 func (z *Size) applyCommittedOffset(t *shard, p *partition) {
+	if p.lastCommit.offset == stream.None { // its topic may be one more that has commits
+		t.basis.counted = false
+	}
 	p.lastCommit = knownCommit{offset: p.applied, own: true, closedThrough: t.committedThrough}
 	p.committed, p.deadLetters, p.snapshot.uncommitted = p.applied, nil, false
 	p.prune(t.kind.replayFrom(p, t.committedThrough))

@@ -83,9 +83,21 @@ func (s *shard) idledFor(p *partition, pane int64) bool {
 	return end >= s.plan.FirstEnd(pane) && end > p.silence.from && end <= p.silence.through
 }
 
-// loseToDisorder notes late rows of a pane that more grace would have saved. One of them is at offset.
-func (s *shard) loseToDisorder(p *partition, offset, records, rows, pane int64) {
-	l := p.lose(Late, records, rows, stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: lateReason})
+// loseLate notes late rows of a pane under the reason that markLate has found. One of them is at offset.
+func (s *shard) loseLate(p *partition, why Reason, offset, records, rows, pane int64) {
+	l := p.lose(why, records, rows, stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: lateReason})
+	if why == Idle {
+		s.blameIdle(p, l, pane)
+		return
+	}
+	l.gap = l.gap.With(Gap{s.plan.StartOf(s.plan.FirstEnd(pane)), min(s.plan.LastEnd(pane), s.committedThrough)})
+	if why == Late {
+		s.blameDisorder(p, l, rows, pane)
+	}
+}
+
+// blameDisorder notes in a loss how much more grace would have saved some late rows of a pane.
+func (s *shard) blameDisorder(p *partition, l *Loss, rows, pane int64) {
 	// A restart or a pause sets closed-through back to the end of a window, so it does not say how far records have come.
 	end, closed := s.plan.LastEnd(pane), max(s.kind.lateThrough(p), min(s.passed(p), s.scratch.now-s.plan.Grace))
 	if p.silence.length > 0 && end <= p.silence.through {
@@ -99,10 +111,9 @@ func (s *shard) lastWrittenWithout(p *partition) int64 {
 	return s.plan.Pane(min(p.silence.through, s.committedThrough))
 }
 
-// loseToIdle notes rows of a pane that windows lack because p was idle. The gap reaches to the end of
+// blameIdle notes in a loss that windows lack rows of a pane because p was idle. The gap reaches to the end of
 // the silence, so that the first warning covers the records that are still on their way.
-func (s *shard) loseToIdle(p *partition, offset, records, rows, pane int64) {
-	l := p.lose(Idle, records, rows, stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: lateReason})
+func (s *shard) blameIdle(p *partition, l *Loss, pane int64) {
 	l.silence = max(l.silence, p.silence.length)
 	l.gap = l.gap.With(Gap{s.plan.StartOf(s.plan.NextEnd(pane, s.skippedThrough())), s.lastWrittenWithout(p)})
 }

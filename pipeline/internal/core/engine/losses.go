@@ -13,14 +13,23 @@ type Reason int
 
 // The reasons.
 const (
-	Late      Reason = iota // their windows were written before they came
-	Future                  // their event time is too far ahead of the clock
-	Grouping                // their group is refused
-	Unusable                // they cannot be decoded, or have no usable event time
-	Idle                    // they are late, for all of their windows or for some, because their partition was idle
-	Revisable               // they are late for the sink, and their windows will be revised
+	Late        Reason = iota // their windows were written before they came
+	Future                    // their event time is too far ahead of the clock
+	Grouping                  // their group is refused
+	Unusable                  // they cannot be decoded, or have no usable event time
+	Idle                      // they are late, for all of their windows or for some, because their partition was idle
+	Revisable                 // they are late for the sink, and their windows will be revised
+	Unrevisable               // they are late, and their windows are not revised although they are recent enough
 	reasons
 )
+
+// IsLateness reports whether a reason is one of those of late records.
+func IsLateness(why Reason) bool {
+	return why == Late || why == Idle || why == Revisable || why == Unrevisable
+}
+
+// concernsPartlyLate reports whether a reason is also reported for a row that counts in some of its windows.
+func (why Reason) concernsPartlyLate() bool { return why == Idle || why == Unrevisable }
 
 // Losses are the records that are in no result, by Reason.
 type Losses [reasons]Loss
@@ -32,8 +41,11 @@ type Loss struct {
 	Example stream.DeadLetter // one of them, without its record
 	missed  [missedSpans]int64
 	silence int64 // the longest silence of a partition in which the windows of late records were closed, ns
-	gap     Gap   // of Idle
+	gap     Gap   // the windows that lack late records
 }
+
+// WindowsOf returns the span of the windows that lack the late records of a loss.
+func WindowsOf(l *Loss) Gap { return l.gap }
 
 // Silence is how long partitions were silent, at most, while windows of the late records were closed
 // without them, ns. It is 0 if that never happened, and can be UnknownSilence or EmptySilence.

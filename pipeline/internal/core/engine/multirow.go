@@ -199,7 +199,7 @@ func (s *shard) account(p *partition, b *stream.Batch, r *record) error {
 		return s.reject(p, r.why, d, rows, r.refused)
 	}
 	p.uncommitted.countRecord(rows, Fates{})
-	if late := s.lettered(r.passing[:r.closed]); rows.Late > 0 && len(late) > 0 {
+	if late := s.lettered(p, r.Offset, r.passing[:r.closed]); rows.Late > 0 && len(late) > 0 {
 		d.Reason, d.Record = lateReason, s.part(b, r, late)
 		p.deadLetters = append(p.deadLetters, d)
 	}
@@ -208,28 +208,25 @@ func (s *shard) account(p *partition, b *stream.Batch, r *record) error {
 
 // countOpenRow counts a row of a record that is accumulated in a pane.
 func (s *shard) countOpenRow(p *partition, r *record, pane int64) {
-	if r.open.Aggregated++; s.partlyLate(pane) {
-		if r.open.LatePartial++; !s.markLate(p, pane) && s.idledFor(p, pane) {
-			s.loseToIdle(p, r.Offset, r.once(Idle), 1, pane)
-		}
+	r.open.Aggregated++
+	if !s.partlyLate(p, r.Offset, pane) {
+		return
+	}
+	r.open.LatePartial++
+	if why := s.markLate(p, r.Offset, pane); why.concernsPartlyLate() {
+		s.loseLate(p, why, r.Offset, r.once(why), 1, pane)
 	}
 }
 
 // countClosedRow adds a row of a record to rows. Its pane has no open window.
 func (s *shard) countClosedRow(p *partition, r *record, pane int64, rows *Fates) {
-	switch {
-	case s.plan.LastEnd(pane) <= s.skippedThrough():
+	if s.isSkipped(p, r.Offset, s.plan.LastEnd(pane)) {
 		rows.Skipped++
-	case s.markLate(p, pane):
-		p.loseToRevision(r.Offset, r.once(Revisable), 1)
-		rows.Late++
-	case s.idledFor(p, pane):
-		s.loseToIdle(p, r.Offset, r.once(Idle), 1, pane)
-		rows.Late++
-	default:
-		s.loseToDisorder(p, r.Offset, r.once(Late), 1, pane)
-		rows.Late++
+		return
 	}
+	rows.Late++
+	why := s.markLate(p, r.Offset, pane)
+	s.loseLate(p, why, r.Offset, r.once(why), 1, pane)
 }
 
 // once is 1 for the first row that the record loses for a reason, and 0 for the others.

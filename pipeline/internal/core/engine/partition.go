@@ -18,6 +18,7 @@ type partition struct {
 	epoch          int32 // leader epoch of the last record applied
 	topic          checkpoint.TopicMark
 	skippedThrough int64 // windows that end at or before it lack records from before the start
+	lateFrom       int64 // from this offset on, records of the skipped windows that were written before are late
 	bound          int64 // in a bounded run: where the partition ended at the start; else None
 
 	ticks       []checkpoint.Tick
@@ -55,6 +56,12 @@ type knownCommit struct {
 	closedThrough int64 // committed-through of an own commit
 }
 
+// commitAgain makes the next commit include the partition, although its offset and committed-through stay the same.
+func (p *partition) commitAgain() {
+	p.lastCommit.own = false
+	p.lastCommit.metadata = ""
+}
+
 // reached is the offset up to which the partition is read.
 func (p *partition) reached() int64 { return max(p.applied, p.front) }
 
@@ -81,6 +88,8 @@ func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
 	c.Sections[checkpoint.SectionTopics] = s.topics
 	c.Sections[checkpoint.SectionSnapshot] = p.snapshot.section(c.Replay)
 	c.Sections[checkpoint.SectionRevise] = checkpoint.ReviseSection(p.marks.all.From, p.marks.all.To)
+	c.Sections[checkpoint.SectionBasis] = s.basisSection(p)
+	c.Sections[checkpoint.SectionWritten] = s.written(p).Section()
 	c.Sections[checkpoint.SectionUnique] = p.filterSection(c.Replay)
 	first := p.firstRead(c.Replay)
 	c.Ticks = checkpoint.TicksFrom(p.ticks, first)

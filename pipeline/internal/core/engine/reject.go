@@ -124,20 +124,15 @@ func (s *shard) futureReason() string {
 // it is never written, and the records count as skipped.
 func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection, end int64) {
 	n := int64(rows.Length())
-	if end <= s.skippedThrough() {
+	offset := b.Offsets[rows.At(0)]
+	if s.isSkipped(p, offset, end) {
 		p.uncommitted.Skipped += n
 		return
 	}
 	p.uncommitted.Late += n
 	pane := s.plan.StartOf(end)
-	switch {
-	case s.markLate(p, pane):
-		p.loseToRevision(b.Offsets[rows.At(0)], n, n)
-	case s.idledFor(p, pane):
-		s.loseToIdle(p, b.Offsets[rows.At(0)], n, n, pane)
-	default:
-		s.loseToDisorder(p, b.Offsets[rows.At(0)], n, n, pane)
-	}
+	why := s.markLate(p, offset, pane)
+	s.loseLate(p, why, offset, n, n, pane)
 	if !s.lettersLate(pane) {
 		return
 	}

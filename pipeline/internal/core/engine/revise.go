@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -47,28 +46,55 @@ func (s *shard) restoreMarks(c *checkpoint.Checkpoint, now int64) marks {
 	return marks{m, m}
 }
 
-// revisable returns the windows of a pane that were written, and ended less than revise ago.
-func (s *shard) revisable(pane int64) (g Gap, found bool) {
+// revisableAfter is the event time after which the windows end that a revision may replace. Earlier ones were skipped,
+// were written before the offsets were lost, or have another basis.
+func (s *shard) revisableAfter() int64 { return max(s.skippedThrough(), s.basis.since) }
+
+// hasWindow reports whether a window ends in (g.From, g.To].
+func (s *shard) hasWindow(g Gap) bool {
+	return g.From < g.To && s.plan.FirstEnd(s.plan.Pane(g.From)) <= g.To
+}
+
+// recent returns the decided windows of a pane that ended less than updates.revise ago. It has none without revise.
+func (s *shard) recent(pane int64) Gap {
 	revise := int64(s.plan.Spec.Updates.Revise)
 	if revise == 0 {
-		return g, false
+		return Gap{}
 	}
-	g = Gap{max(pane, s.scratch.now-revise, s.skippedThrough()), min(s.plan.LastEnd(pane), s.committedThrough)}
-	return g, g.From < g.To && s.plan.FirstEnd(s.plan.Pane(g.From)) <= g.To
+	return Gap{max(pane, s.scratch.now-revise), min(s.plan.LastEnd(pane), s.committedThrough)}
 }
 
-// markLate notes that decided windows lack a live row of a pane. It reports whether any of them will be revised.
-func (s *shard) markLate(p *partition, pane int64) bool {
-	g, found := s.revisable(pane)
-	if m := (mark{g, s.scratch.now}); found {
+// revisable returns those of the recent windows of a pane that a revision may replace.
+func (s *shard) revisable(pane int64) (g Gap, found bool) {
+	g = s.recent(pane)
+	g.From = max(g.From, s.revisableAfter())
+	return g, s.hasWindow(g)
+}
+
+// missesOutdated reports whether a record is late for a recent window of its pane that no revision may replace.
+func (s *shard) missesOutdated(p *partition, offset, pane int64) bool {
+	g := s.recent(pane)
+	g.To = min(g.To, s.revisableAfter())
+	return s.hasWindow(g) && s.missesAny(p, offset, s.plan.FirstEnd(s.plan.Pane(g.From)), s.plan.Pane(g.To))
+}
+
+// markLate takes a live row of a pane that decided windows lack. It marks those that will be revised, and returns
+// the reason under which the row is reported.
+func (s *shard) markLate(p *partition, offset, pane int64) Reason {
+	g, revised := s.revisable(pane)
+	if revised {
+		m := mark{g, s.scratch.now}
 		p.marks = marks{p.marks.all.with(m), p.marks.newer.with(m)}
 	}
-	return found
-}
-
-// loseToRevision notes late rows whose windows will be revised. One of them is at offset.
-func (p *partition) loseToRevision(offset, records, rows int64) {
-	p.lose(Revisable, records, rows, stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: lateReason})
+	switch {
+	case s.missesOutdated(p, offset, pane):
+		return Unrevisable
+	case revised:
+		return Revisable
+	case s.idledFor(p, pane):
+		return Idle
+	}
+	return Late
 }
 
 // lettersLate reports whether the late rows of a pane become dead letters. Those that will be revised do not:
@@ -83,12 +109,12 @@ func (s *shard) lettersLate(pane int64) bool {
 
 // lettered returns those of a record's closed rows that its dead letter holds, or none. They are sorted by pane, so
 // the last ones may be revised, and the first ones skipped.
-func (s *shard) lettered(closed []paneRow) []paneRow {
+func (s *shard) lettered(p *partition, offset int64, closed []paneRow) []paneRow {
 	n := len(closed)
 	for n > 0 && !s.lettersLate(closed[n-1].pane) {
 		n--
 	}
-	if n > 0 && n < len(closed) && s.plan.LastEnd(closed[n-1].pane) <= s.skippedThrough() {
+	if n > 0 && n < len(closed) && s.isSkipped(p, offset, s.plan.LastEnd(closed[n-1].pane)) {
 		return nil
 	}
 	return closed[:n]
@@ -113,6 +139,9 @@ type Revision struct {
 	ShardID
 	Topics         []string // of the shard
 	After, Through int64
+	// Outdated are the marked windows that must not be revised any more, since the basis of the shard has changed
+	// after their late records were read. If these are all, After equals Through.
+	Outdated Gap
 }
 
 // Unrevised returns the shards that have marks, and for which a pass may begin.
@@ -143,6 +172,10 @@ func BeginRevision(w *Worker, id ShardID) (r Revision, needed bool) {
 	}
 	all := t.marked()
 	r = Revision{ShardID: id, After: all.From, Through: all.To}
+	if outdated := (Gap{all.From, min(all.To, t.revisableAfter())}); outdated.From < outdated.To {
+		r.Outdated = outdated
+		r.After = outdated.To
+	}
 	for _, p := range t.partitions {
 		p.marks.newer, r.Topics = mark{}, append(r.Topics, p.ID.Topic)
 	}
@@ -158,7 +191,8 @@ func EndRevision(w *Worker, id ShardID) {
 	}
 	for _, p := range t.partitions {
 		if p.marks.all != p.marks.newer {
-			p.marks.all, p.lastCommit.own, p.lastCommit.metadata = p.marks.newer, false, "" // so it is committed again
+			p.marks.all = p.marks.newer
+			p.commitAgain()
 		}
 	}
 }

@@ -23,6 +23,7 @@ type shard struct {
 
 	committedThrough int64 // every window that ends at or before it is decided, and this is committed
 	closedThrough    int64 // windows that end at or before it wait to be written
+	writtenThrough   int64 // windows that end at or before it were written before others were skipped; None if none were
 	wasComplete      bool  // all its partitions have been here at once, so closedThrough holds for the whole shard
 	allIdle          bool  // every partition was idle, and no record has moved event time on since
 
@@ -35,6 +36,7 @@ type shard struct {
 	pending    pending // what waits for a commit
 
 	partials partials
+	basis    basis
 
 	blocked *sinkBackoff // set while the sink refuses results, or that of another size does
 	others  []*shard     // of the same partitions in the other window sizes
@@ -44,6 +46,7 @@ func newShard(of *common, name, sink string) *shard {
 	s := &shard{
 		common: of, name: name, sink: sink, fields: make([][]stream.Field, len(of.plan.Sources)),
 		closedThrough: stream.None, committedThrough: stream.None, splitSince: stream.None,
+		writtenThrough: stream.None, basis: basis{since: stream.None},
 	}
 	s.windowing = newWindowing(s)
 	return s
@@ -82,6 +85,10 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 		progress:    progress{largest: pos.Checkpoint.Largest, watermark: stream.None, seen: stream.None, mark: pos.End, delay: pos.Checkpoint.Delay, known: pos.Checkpoint.Delay},
 	}
 	p.hear(pos.End, p.applied)
+	written := pos.Checkpoint.Written()
+	p.lateFrom = written.From
+	s.writtenThrough = max(s.writtenThrough, written.Through)
+	s.basis.restore(pos.Checkpoint.Basis())
 	p.marks = s.restoreMarks(&pos.Checkpoint, now)
 	if pos.Committed {
 		p.lastCommit = knownCommit{offset: pos.Offset, metadata: pos.Metadata}
@@ -109,6 +116,7 @@ func (s *shard) drop(id stream.Partition) {
 	s.kind.drop(s.partitions[i])
 	s.partitions, s.panes = slices.Delete(s.partitions, i, i+1), slices.Delete(s.panes, i, i+1)
 	s.countTopics()
+	s.basis.counted = false
 	s.unblock()
 	s.discardUncommitted()
 }
@@ -167,4 +175,20 @@ func (s *shard) skippedThrough() int64 {
 		last = max(last, p.skippedThrough)
 	}
 	return last
+}
+
+// written says which of the windows that a partition skips are in the sink all the same.
+func (s *shard) written(p *partition) checkpoint.Written {
+	return checkpoint.Written{Through: s.writtenThrough, From: p.lateFrom}
+}
+
+// isSkipped reports whether a record is of no use for one of its decided windows, because that window is skipped.
+// Otherwise the window was written, and the record is late.
+func (s *shard) isSkipped(p *partition, offset, windowEnd int64) bool {
+	return windowEnd <= s.skippedThrough() && !s.written(p).IsLate(offset, windowEnd)
+}
+
+// missesAny reports whether a record is late for one of the decided windows that end in [first, last].
+func (s *shard) missesAny(p *partition, offset, first, last int64) bool {
+	return first <= last && (!s.isSkipped(p, offset, first) || !s.isSkipped(p, offset, last))
 }

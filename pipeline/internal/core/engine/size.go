@@ -127,6 +127,7 @@ func (z *Size) advance() error {
 		t.splitSince = stream.None
 		if t.isComplete() {
 			t.wasComplete = true
+			t.checkTopics()
 			t.advance(z.now)
 		}
 		t.changed = false

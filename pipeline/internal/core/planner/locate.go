@@ -15,7 +15,7 @@ func (p *Plan) rules() checkpoint.Rules {
 		Shard: p.Shard, Sink: p.Sink, Timed: p.timed, Kind: p.Spec.Window.Kind(), ByPartition: p.Spec.Shard == spec.ShardPartition,
 		Carry:    checkpoint.CarryRules{Mark: p.parts.CarryMark, Continues: Open(p).continuations, Baselines: Open(p).Baselines},
 		Identity: Open(p).Identity, Snapshots: p.parts.Snapshots.Enabled, LabelUnder: Open(p).labelUnder, Lacks: Open(p).lacksOf,
-		Unique:        Open(p).UniqueOf,
+		Unique: Open(p).UniqueOf, Basis: Open(p).basisOf,
 		Sources:       checkpoint.SourceRules{Spec: &p.Spec, Of: p.SourceOf, PositionOf: Open(p).positionOf},
 		SnapshotLabel: Open(p).SnapshotLabel, AnyReplay: !Open(p).LimitsReplay(),
 	}
@@ -83,6 +83,6 @@ func (p Opened) CompactionCut(id stream.Partition, b checkpoint.Bounds, wanted, 
 }
 
 // History gives where the records of a shard's windows from a time on begin, for a backfill.
-func (p Opened) History(ids []stream.Partition, from int64, live map[stream.Partition]checkpoint.Checkpoint, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (checkpoint.History, error) {
-	return p.rules().History(ids, from, live, bounds, log)
+func (p Opened) History(ids []stream.Partition, from int64, completeFrom *int64, live map[stream.Partition]checkpoint.Checkpoint, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (checkpoint.History, error) {
+	return p.rules().History(ids, from, completeFrom, live, bounds, log)
 }

@@ -152,6 +152,7 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 	if errs == nil {
 		for i, d := range compilers {
 			plan.identify(i, d)
+			plan.hashBasis(d)
 		}
 		return plan, plan.compileRollups(o)
 	}

@@ -46,6 +46,8 @@ type Source struct {
 	leave []selector // exclude_fields
 	needs []fieldReference
 
+	Basis uint32 // checkpoint.Basis.Hash
+
 	identity        checkpoint.Identity
 	frame           string // what identity.Frame hashes after the position of the source
 	IdentitySection string // the same as checkpoints have it; "" if the plan has no state

@@ -20,8 +20,9 @@ type Unique struct {
 	unique.Rules
 	OfRecord bool // all values belong to the record, so its rows do not repeat each other
 
-	by    []GroupColumn
-	timed bool // the event time is one of the values
+	by      []GroupColumn
+	timed   bool     // the event time is one of the values
+	digests []uint64 // of the names in by, sorted
 }
 
 // Enabled reports whether the source has a unique.
@@ -55,6 +56,7 @@ func (d *sourceCompiler) compileUnique() (errs spec.Errors) {
 		}
 	}
 	slices.Sort(digests)
+	d.Unique.digests = digests
 	d.Unique.Label = max(uint32(digest(identityVersion, digests, d.Unique.Within, d.Spec.Within, d.timeText())), 1)
 	return errs
 }

@@ -29,7 +29,7 @@ func (j *judge) aggregate(l *shardModel, b *partitionModel, e *entry, n *engine.
 		if pane+s.advance() > l.silent {
 			j.w.tardy++
 		}
-		if j.missed(l, pane) {
+		if j.missed(l, b, pane) {
 			j.checkLate(b, o)
 			j.revised(l, b, pane, false)
 			n.LatePartial++
@@ -57,9 +57,9 @@ func (j *judge) fill(l *shardModel, b *partitionModel, o, pane int64, group stri
 
 // missed reports whether one of a pane's windows was already decided, other than by being
 // skipped at the start.
-func (j *judge) missed(l *shardModel, pane int64) bool {
+func (j *judge) missed(l *shardModel, b *partitionModel, pane int64) bool {
 	for end := pane + j.s.advance(); end <= min(l.closed, pane+j.size()); end += j.s.advance() {
-		if end > l.skipped {
+		if !l.skips(b, end) {
 			return true
 		}
 	}

@@ -79,6 +79,9 @@ func (j *judge) makeAnew(topic string) {
 			if b.id.Topic != topic {
 				continue
 			}
+			if b.begun {
+				l.eras = append(l.eras, era{through: l.closed})
+			}
 			b.begun, b.done, b.largest, b.delay, b.raised, b.refused = false, 0, none, 0, nil, nil
 			clear(b.groups)
 			for _, w := range l.windows {

@@ -16,6 +16,7 @@
 //   - judge.go, admit.go, windows.go, letters.go, bounds.go, start.go and arith.go compute
 //     from the logs alone what had to become visible. They share no code with what they
 //     judge;
+//   - complete.go judges which windows are skipped when a log has lost records, and truncate.go removes some;
 //   - carry.go does the same for counters, held values and windows without records;
 //   - unique.go finds the records that repeat an earlier one;
 //   - expressions.go has each expression as text, and beside it the same in Go;

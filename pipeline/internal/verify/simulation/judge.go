@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -34,6 +35,7 @@ type shardModel struct {
 	closed  int64 // committed-through
 	covered int64 // each record with an earlier event time is in at least one decided window, if it is in any
 	skipped int64 // windows that end by then lack records from before the start
+	written int64 // windows that end by then were written before others were skipped, or before the offsets were lost
 	at      int64 // time of the last commit
 	left    int64 // how long before at the worker may have decided what the last commit left over: at the earliest, at the commit before it; 0: it left nothing
 	idled   bool  // committed-through last rose because of silence alone
@@ -44,6 +46,22 @@ type shardModel struct {
 	tried   *script                   // with the spec that is to take over
 	seen    map[stream.Partition]bool // partitions that were taken up for tried
 	follows bool                      // the group has lost the shard's offsets, so its sink tells how far it had come
+
+	eras []era // the windows that were written with other topics, rows, groups or sizes than the latest ones
+}
+
+// era is the windows that end after those of the era before, and by some time.
+type era struct {
+	through int64
+	script  *script // that wrote them; nil if they have records of a topic that is gone
+}
+
+// otherBasis returns the end of the last window with other topics, rows, groups or sizes than the latest, or none.
+func (l *shardModel) otherBasis() int64 {
+	if len(l.eras) == 0 {
+		return none
+	}
+	return l.eras[len(l.eras)-1].through
 }
 
 // partitionModel is the judge's model of one partition.
@@ -51,6 +69,8 @@ type partitionModel struct {
 	*source
 	index   int
 	begun   bool
+	first   int64 // where reading began
+	later   int64 // the records from this offset on have arrived since the shard continues after its sink
 	done    int64
 	largest int64
 	claimed int64                     // the largest event time that the commit which is judged states
@@ -88,7 +108,7 @@ func (j *judge) ledger(id stream.Partition) *shardModel {
 			return l
 		}
 	}
-	l := &shardModel{script: j.s, sink: sink, closed: none, covered: none, skipped: none, silent: none, visible: map[kept]bool{}, history: history{}}
+	l := &shardModel{script: j.s, sink: sink, closed: none, covered: none, skipped: none, written: none, silent: none, visible: map[kept]bool{}, history: history{}}
 	if apart {
 		l.only = &id
 	}
@@ -225,6 +245,7 @@ func (j *judge) heads(s *session, l *shardModel, offsets []engine.Offset) int64 
 		if !b.begun {
 			pos := s.taken[o.Partition]
 			b.begun, b.done = true, pos.Offset
+			b.first, b.later = pos.Offset, l.arrivals(pos)
 			j.w.noteBirth(b.source)
 			l.skipped = max(l.skipped, pos.Checkpoint.Skipped)
 			l.closed = max(l.closed, pos.Checkpoint.Skipped)
@@ -286,7 +307,7 @@ func (j *judge) offset(l *shardModel, b *partitionModel, e *entry, letters *lett
 	case j.repeats(b, o):
 		n.Filtered++
 		n.Duplicate++
-	case end <= l.skipped:
+	case l.skips(b, end):
 		j.w.reached[skippedRecord]++
 		n.Skipped++
 	case end <= l.closed:
@@ -305,6 +326,22 @@ func (j *judge) offset(l *shardModel, b *partitionModel, e *entry, letters *lett
 	if raised {
 		b.largest, b.raised = at, append(b.raised, o)
 	}
+}
+
+// arrivals returns the first offset of a partition without a commit whose record can be late for a skipped window.
+// After a loss of the offsets, that is the end of the log. A partition that joins later may be in either case.
+func (l *shardModel) arrivals(pos checkpoint.Position) int64 {
+	if l.follows && pos.Takeover != nil {
+		return pos.End.High
+	}
+	return min(pos.Checkpoint.Written().From, pos.End.High)
+}
+
+// skips reports whether the record that is being judged is of no use for a window because that is skipped. For a
+// window that was written, a record is late unless it is only read again after a loss of the offsets.
+func (l *shardModel) skips(b *partitionModel, end int64) bool {
+	isLate := end <= l.written && b.done >= b.later
+	return end <= l.skipped && !isLate
 }
 
 func (j *judge) size() int64 { return int64(j.s.spec.Window.Size) }

@@ -52,6 +52,26 @@ func (w *world) written() map[string]int64 {
 	return ends
 }
 
+// firstResults returns, by source topic, the first window in the sink of a shard without commits.
+func (w *world) firstResults(written map[string]int64) map[string]checkpoint.ResultWindow {
+	all := map[string]checkpoint.ResultWindow{}
+	for _, l := range w.judge.ledgers {
+		if _, continues := written[l.sink]; !continues {
+			continue
+		}
+		first := checkpoint.ResultWindow{End: never}
+		for at := range l.visible {
+			if at.end < first.End || at.end == first.End && at.start < first.Start {
+				first = checkpoint.ResultWindow{Start: at.start, End: at.end}
+			}
+		}
+		for _, b := range l.books {
+			all[b.id.Topic] = first
+		}
+	}
+	return all
+}
+
 // last returns the end of the last window that has a result in the shard's sink.
 func (l *shardModel) last() int64 {
 	end := none
@@ -67,6 +87,7 @@ func (j *judge) lose() {
 	for _, l := range j.ledgers {
 		l.closed = l.last()
 		l.skipped, l.silent, l.idled = l.closed, l.closed, false
+		l.written, l.eras = l.closed, nil
 		l.follows = l.closed != none
 		clear(l.history)
 		if l.windows = nil; l.follows {

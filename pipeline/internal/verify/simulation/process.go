@@ -168,6 +168,7 @@ func (p *process) chooseStart() error {
 	fresh := len(p.w.group.offsets) == 0
 	if p.w.script.loss != 0 {
 		p.origin.Written = p.w.written()
+		p.origin.FirstResults = p.w.firstResults(p.origin.Written)
 	} else if fresh && p.w.judge.results > 0 {
 		return &stream.Stop{Msg: "the offsets of the group are gone, and the sinks have results"}
 	}

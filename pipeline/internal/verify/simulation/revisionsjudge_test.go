@@ -1,11 +1,13 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -30,6 +32,8 @@ type playedPass struct {
 type lack struct {
 	l             *shardModel
 	end, readable int64
+	topic         string // of the late record
+	topics        int    // how often that had been made anew
 }
 
 const (
@@ -38,9 +42,13 @@ const (
 	tooOld         = "dead letters of records that are too old"
 	passesFailed   = "passes that fail"
 	passesOrphaned = "passes of shards that have moved"
+	passesCut      = "passes over a truncated log"
+	otherBasis     = "late records of windows with another basis"
+	lateAfterLoss  = "late records of windows from before the offsets were lost"
+	marksOutdated  = "marks that a change has outdated"
 )
 
-var revisionEvents = []string{windowsRevised, lateInPass, tooOld, passesFailed, passesOrphaned}
+var revisionEvents = []string{windowsRevised, lateInPass, tooOld, passesFailed, passesOrphaned, passesCut, otherBasis, lateAfterLoss, marksOutdated}
 
 func newRevisionsJudge(u *updatesJudge) referee {
 	return &revisionsJudge{updatesJudge: u, passes: map[*session]*playedPass{}}
@@ -51,15 +59,21 @@ func (r *revisionsJudge) lacks(j *judge, l *shardModel, b *partitionModel, pane 
 	revise, readable, last := int64(j.s.spec.Updates.Revise), b.readable(b.done), pane+j.size()
 	surely := j.w.now + slack - revise
 	excused := last <= l.closed && j.s.spec.Late == spec.LateDeadLetter && !lettered
-	if lettered && last > surely || excused && last <= readable-slack-revise {
+	floor := max(l.skipped, l.otherBasis()) // no window that ends by then may be revised
+	if lettered && last > max(surely, floor) || excused && last <= max(readable-slack-revise, floor) {
 		j.violate("%v offset %d: the window ended at %s, and its dead letter is %v", b.id, b.done, j.w.clockTime(last), lettered)
 	}
-	if lettered {
+	switch {
+	case last <= l.written:
+		r.note(lateAfterLoss, 1)
+	case last <= l.otherBasis():
+		r.note(otherBasis, 1)
+	case lettered:
 		r.note(tooOld, 1)
 	}
 	for end := pane + j.s.advance(); end <= min(last, l.closed); end += j.s.advance() {
-		if end > l.skipped && end > surely || end == last && excused {
-			r.lacking = append(r.lacking, lack{l, end, readable})
+		if end > floor && end > surely || end == last && excused {
+			r.lacking = append(r.lacking, lack{l, end, readable, b.id.Topic, r.w.anew[b.id.Topic]})
 			r.note(windowsRevised, 1)
 		}
 	}
@@ -101,7 +115,78 @@ func (r *revisionsJudge) start(s *session, id engine.ShardID) {
 	}) {
 		j.violate("%s: a pass of the topics %v alone", l.sink, revision.Topics)
 	}
+	r.checkBasis(j, l, s, revision)
+	if revision.After < revision.Through {
+		r.checkHistory(j, l, s, revision)
+	}
+	r.w.logf("%s: a pass of %s after %s through %s, outdated to %s", s, id.Name, r.w.clockTime(revision.After), r.w.clockTime(revision.Through), r.w.clockTime(cmp.Or(revision.Outdated.To, none)))
 	r.passes[s] = &playedPass{revision, l, r.w.now, r.w.now + r.w.between(0, 4*sec)}
+}
+
+// checkBasis checks that a pass takes only windows that were written with the basis of its own spec, and gives up no
+// others. That spec need not have made the last commit: it may be about to take over, or its worker may have slept.
+func (r *revisionsJudge) checkBasis(j *sizeJudge, l *shardModel, s *session, revision engine.Revision) {
+	own := j.basis(l, j.view(s).script)
+	from, lastOther := none, l.skipped
+	for _, e := range append(slices.Clone(l.eras), era{l.closed, l.script}) {
+		if e.script == nil || j.basis(l, e.script) != own {
+			lastOther = max(lastOther, e.through)
+			if max(from, revision.After) < min(e.through, revision.Through) {
+				j.violate("%s: a pass after %s, and the windows to %s have another basis", l.sink, r.w.clockTime(revision.After), r.w.clockTime(e.through))
+			}
+		}
+		from = e.through
+	}
+	if revision.Outdated == (engine.Gap{}) {
+		return
+	}
+	r.note(marksOutdated, 1)
+	for _, pos := range j.view(s).taken {
+		lastOther = max(lastOther, pos.Incomplete)
+	}
+	if revision.Outdated.To > lastOther {
+		j.violate("%s: the windows to %s are given up, and only those to %s have another basis", l.sink, r.w.clockTime(revision.Outdated.To), r.w.clockTime(lastOther))
+	}
+}
+
+// checkHistory asks which windows of a pass have lost records, as its backfill would, and judges the answer.
+func (r *revisionsJudge) checkHistory(j *sizeJudge, l *shardModel, s *session, revision engine.Revision) {
+	plan := planner.Open(s.plan.Sizes()[revision.Size])
+	commits := planner.Open(s.plan).Commits(revision.Size, r.w.committed())
+	view := j.view(s)
+	c := cut{wanted: revision.After, earlier: l}
+	var ids []stream.Partition
+	live := map[stream.Partition]checkpoint.Checkpoint{}
+	most := none
+	j.s = view.script
+	for _, b := range l.books {
+		if s.cursor(b.id) == nil {
+			continue
+		}
+		ids = append(ids, b.id)
+		c.books = append(c.books, b)
+		most = max(most, j.mayBeSkipped(view, b))
+		if k, err := checkpoint.DecodeCheckpoint(commits[b.id].Metadata, commits[b.id].Offset); err == nil {
+			live[b.id] = k
+		}
+	}
+	logs := look{r.w, s.life.skew, false}
+	bounds, _ := logs.Bounds(ids)
+	history, err := plan.History(ids, plan.Undecided(revision.After), nil, live, bounds, logs)
+	if err != nil || history.Lacking > max(most, revision.After) {
+		j.violate("%s: a pass leaves out windows to %s, and only those to %s may lack records: %v", l.sink, r.w.clockTime(history.Lacking), r.w.clockTime(most), err)
+	}
+	if history.Lacking > revision.After {
+		r.note(passesCut, 1)
+	}
+	c.skipped = history.Lacking
+	j.checkCut(view, c)
+}
+
+// lose forgets the windows that wait for a pass, since their marks were in the offsets.
+func (r *revisionsJudge) lose() {
+	r.updatesJudge.lose()
+	r.lacking = nil
 }
 
 func (r *revisionsJudge) end(s *session, p *playedPass) {
@@ -128,8 +213,11 @@ func (r *revisionsJudge) commit(s *session, c *engine.Commit) map[stream.Partiti
 // unrevised names a window that no pass has revised.
 func (r *revisionsJudge) unrevised() string {
 	r.lacking = slices.DeleteFunc(r.lacking, func(k lack) bool {
-		return slices.ContainsFunc(r.done, func(p playedPass) bool {
-			return p.l == k.l && p.After < k.end && k.end <= p.Through && p.began >= k.readable
+		markIsGone := k.topics != r.w.anew[k.topic]
+		return markIsGone || slices.ContainsFunc(r.done, func(p playedPass) bool {
+			revised := p.After < k.end && k.end <= p.Through && p.began >= k.readable
+			named := p.Outdated.From < k.end && k.end <= p.Outdated.To
+			return p.l == k.l && (revised || named)
 		})
 	})
 	if len(r.lacking) == 0 {

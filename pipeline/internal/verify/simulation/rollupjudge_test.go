@@ -253,6 +253,7 @@ func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 		}
 		r.seen[rollupAdded]++
 		j.absent[l], l.closed = false, none
+		l.written = none
 		trimmed := false
 		for i, b := range l.books {
 			pos, like := view.taken[b.id], first.books[i]

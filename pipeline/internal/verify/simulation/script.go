@@ -32,12 +32,14 @@ type script struct {
 	halt      halt  // the event for which the pipeline has to stop
 	loss      int64 // when the group loses its offsets, and the pipeline continues after its sinks; 0: never
 	anew      int64 // when a topic is deleted and made anew; 0: never
+	truncates int64 // when the logs lose records that no open window needs; 0: never
 	tidy      bool  // apart from the faults, nothing goes wrong by chance
 	quiet     int64
 	language  language
 	cells     int           // the bound at which partitions that are ahead are paused; 0: never reached
 	devices   []device      // the producers of each partition; none: one producer with a right clock
 	clocks    dice          // decide which device made a record
+	clippers  dice          // decide which records the logs lose
 	sparse    int64         // time between records; 0: records are frequent
 	offsets   int           // about how many bytes the offsets of a commit have; 0: any number
 	snapshots *snapshotting // nil: windows are too short for them
@@ -98,6 +100,7 @@ func draw(seed uint64) *script {
 	s.drawRollout(newDice(seed, 11))
 	s.drawClocks(newDice(seed, 20))
 	s.drawSources(d)
+	s.drawOutliers(newDice(seed, 23))
 	s.drawLives(d)
 	switch {
 	case s.untilEnd:

@@ -102,6 +102,7 @@ func (j *sessionJudge) begin(l *shardModel, b *partitionModel, pos checkpoint.Po
 	if b.begun {
 		return
 	}
+	b.later = l.arrivals(pos)
 	k, start := &pos.Checkpoint, j.s.spec.Start.Kind
 	if l.follows && !l.begun() && k.Closed != l.closed {
 		j.violate("%v continues at committed-through %s, and its sink has sessions to %s", b.id, j.w.clockTime(k.Closed), j.w.clockTime(l.closed))
@@ -161,7 +162,7 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 	case at < sh.unread[b.index] && !late:
 		n.Skipped++
 		sh.samples = append(sh.samples, sample{e, at, b.index, j.s.of(b.id.Topic), o, group})
-	case late && at < l.skipped:
+	case late && l.skips(b, at+1):
 		n.Skipped++
 	case late != told:
 		j.violate("%v: offset %d at %s: late by its own log %t, by committed-through %t, dead letter %t", b.id, o, j.w.clockTime(at), own, byC, told)

@@ -147,5 +147,23 @@ func (l look) Newest(ids []stream.Partition) (map[stream.Partition]int64, error)
 	return m, nil
 }
 
+// Sample implements checkpoint.Sampler. Like a reader of committed records, it finds no markers and no aborted ones.
+func (l look) Sample(ranges map[stream.Partition]checkpoint.Range, decodes func(stream.Partition) bool) (map[stream.Partition]checkpoint.Sample, error) {
+	samples := map[stream.Partition]checkpoint.Sample{}
+	for id, r := range ranges {
+		var sample checkpoint.Sample
+		for _, e := range l.w.source(id).entries[r.From:max(r.From, r.To)] {
+			if e.what == record || e.what == garbage {
+				sample.Timestamps = append(sample.Timestamps, e.stamp)
+			}
+			if e.what == record && decodes(id) && l.w.knows(e.schema) {
+				sample.EventTimes = append(sample.EventTimes, e.time)
+			}
+		}
+		samples[id] = sample
+	}
+	return samples, nil
+}
+
 // never is a time that does not come.
 const never = math.MaxInt64

@@ -30,6 +30,18 @@ func (j *judge) located(s *session, positions []checkpoint.Position) {
 		}
 	}
 	j.checkSkipped(s, positions)
+	j.checkCuts(s, positions)
+}
+
+// unwanted returns the end of the last window that the start of the spec leaves out for a partition, or none.
+func (j *judge) unwanted(s *session, l *shardModel, b *partitionModel) int64 {
+	switch kind := j.s.spec.Start.Kind; {
+	case l.follows || !s.origin.Present[b.id] || kind == spec.StartEarliest:
+		return none
+	case kind == spec.StartLatest:
+		return j.s.pane(j.latestClock(s)) + j.size()
+	}
+	return j.s.pane(j.startTime(s)-1) + j.size()
 }
 
 // beginning returns where a partition without a commit begins. If another partition of
@@ -122,7 +134,7 @@ func (j *judge) checkSkipped(s *session, positions []checkpoint.Position) {
 // timestamp that the log cannot tell of it. No window is skipped for such a record.
 func (j *judge) ahead(s *session, id stream.Partition, e entry) bool {
 	at := j.s.when(id.Topic, &e)
-	return at > j.w.now+s.life.skew+5*sec || j.s.timed(id.Topic) && at > e.stamp+int64(j.s.spec.MaxFuture)
+	return at > j.latestClock(s) || j.s.timed(id.Topic) && at > e.stamp+int64(j.s.spec.MaxFuture)
 }
 
 // mostSkipped returns the end of the last window of a shard that can lack records, or
@@ -136,7 +148,7 @@ func (j *judge) mostSkipped(s *session, l *shardModel, positions []checkpoint.Po
 			continue
 		}
 		first, high := b.begin(j.w.now), b.high(j.w.now)
-		most = max(most, j.mayLack(s, b))
+		most = max(most, j.mayBeSkipped(s, b))
 		switch begin := j.s.spec.Start.Kind; {
 		case !s.origin.Present[b.id]:
 		case begin == spec.StartLatest:
@@ -152,26 +164,13 @@ func (j *judge) mostSkipped(s *session, l *shardModel, positions []checkpoint.Po
 	return most
 }
 
-// mayLack returns the end of the last window that can lack records which were removed from a log, or none. If no
-// record is left, they can be as new as the clock.
-func (j *judge) mayLack(s *session, b *partitionModel) int64 {
-	first, stamp := b.begin(j.w.now), j.w.now+s.life.skew+5*sec
-	if first == 0 {
-		return none
-	}
-	if first < b.high(j.w.now) {
-		stamp = b.entries[first].stamp
-	}
-	return j.s.pane(j.furthest(s, b, stamp)) + j.size()
-}
-
 // furthest returns the largest event time that a record with this timestamp can have, but
 // at most the time of the clock.
 func (j *judge) furthest(s *session, b *partitionModel, stamp int64) int64 {
 	if j.s.timed(b.id.Topic) {
 		stamp += int64(j.s.spec.MaxFuture)
 	}
-	return min(stamp, j.w.now+s.life.skew+5*sec)
+	return min(stamp, j.latestClock(s))
 }
 
 // begunByField reports whether a partition begins at an event time that a field holds.

@@ -19,6 +19,9 @@ import (
 func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []engine.Offset) {
 	j.noteChange(l, before)
 	j.forgetHistory(l, before)
+	if j.basis(l, j.s) != j.basis(l, before) {
+		l.eras = append(l.eras, era{l.closed, before})
+	}
 	l.windows = nil
 	for _, b := range l.books {
 		if !b.begun {
@@ -41,23 +44,38 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 	}
 }
 
-// skipLacking accepts that the new spec skips windows, as far as these may lack records that retention has removed.
+// skipLacking accepts that the new spec skips windows. checkCuts has judged that when the partitions were located.
 func (j *judge) skipLacking(s *session, l *shardModel) {
-	most, skipped := none, none
+	skipped := none
 	for _, b := range l.books {
 		if pos, ok := s.taken[b.id]; ok && pos.Takeover != nil {
-			most, skipped = max(most, j.mayLack(s, b)), max(skipped, pos.Incomplete)
+			skipped = max(skipped, pos.Incomplete)
 		}
 	}
 	if skipped <= l.closed {
 		return
 	}
-	if skipped > most {
-		j.violate("%s: the new spec skips windows to %s, and only those to %s may lack records", l.sink, j.w.clockTime(skipped), j.w.clockTime(most))
+	if l.closed > l.skipped {
+		l.written = l.closed
 	}
 	l.skipped, l.closed, l.covered = skipped, skipped, max(l.covered, skipped)
 	l.windows = slices.DeleteFunc(l.windows, func(w *window) bool { return w.start+j.size() <= skipped })
 	clear(l.history)
+}
+
+// basis describes the rows, groups and windows that a spec gives the topics which a shard has read.
+func (j *judge) basis(l *shardModel, s *script) string {
+	p := s.spec
+	text := fmt.Sprint(p.GroupBy, p.Series, p.Window.Size, s.advance(), p.Window.Offset)
+	for _, b := range l.books {
+		if source := p.Sources[s.of(b.id.Topic)]; b.begun {
+			text += fmt.Sprint(";", source.Where, source.Time == nil)
+			if source.Unique != nil {
+				text += fmt.Sprint(source.Unique.By)
+			}
+		}
+	}
+	return text
 }
 
 // sameTimes reports whether records have the same event times under both specs.

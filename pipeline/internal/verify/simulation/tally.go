@@ -142,6 +142,9 @@ const (
 	followedAnew
 	followedBehind
 	madeAnew
+	completeWindow
+	completeSkipped
+	shortKept
 	marks
 )
 
@@ -229,6 +232,9 @@ var names = [marks]string{
 	followedAnew:        "offsets gone, a shard without results begins anew",
 	followedBehind:      "offsets gone, records of written windows come again",
 	madeAnew:            "a topic is deleted and made anew",
+	completeWindow:      "truncated logs: windows that have all their records",
+	completeSkipped:     "truncated logs: windows that have all their records, and are skipped",
+	shortKept:           "truncated logs: windows that have lost a record without a sign, and are kept",
 }
 
 // Tally counts how often each mark was reached.

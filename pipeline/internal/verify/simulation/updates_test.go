@@ -13,6 +13,7 @@ import (
 func TestPartials(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Quick: 20, Long: 300,
+		Failed: []uint64{1030}, // ended under --until-end, since a partition began beyond an open transaction
 		Events: seeds.From(300, partialEvents...),
 		Play: func(run *seeds.Schedule) error {
 			s, mixed := drawPartials(run.Seed)
@@ -27,6 +28,7 @@ func TestPartials(t *testing.T) {
 func TestRevisions(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Quick: 20, Long: 300,
+		Failed: []uint64{51, 74, 138, 1441, 1510, 1946, 3091, 5113, 5244},
 		Events: seeds.From(300, revisionEvents...),
 		Play: func(run *seeds.Schedule) error {
 			s, mixed := drawRevisions(run.Seed)
@@ -45,15 +47,18 @@ func drawPartials(seed uint64) (s *script, mixed bool) {
 	return s, d.chance(15)
 }
 
-// drawRevisions adds updates.revise to a schedule without a carry. The group keeps its offsets, since they have the marks.
+// drawRevisions adds updates.revise to a schedule without a carry, since the spec refuses the two together. In a third
+// of the schedules, the logs lose records while the pipeline runs.
 func drawRevisions(seed uint64) (s *script, mixed bool) {
 	d := newDice(seed, 61)
 	s = pick(d, draw, draw, drawRollups)(seed)
 	if plans := s.plans(); planner.Open(plans[0]).Carries || planner.Open(plans[1]).Carries {
 		s = draw(seed)
 	}
-	s.loss = 0
+	anew := s.anew
 	s.setUpdates(d, spec.Updates{Every: pick(d, 0, time.Second), Revise: pick[time.Duration](d, 4, 10, 30, 3600) * time.Second})
+	s.anew = anew
+	s.drawTruncation(newDice(seed, 62))
 	return s, false
 }
 

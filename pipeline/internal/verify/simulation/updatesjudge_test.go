@@ -26,6 +26,7 @@ type updatesJudge struct {
 // upserted has the last partial results of a shard, of one version of the spec.
 type upserted struct {
 	script *script
+	anew   int // how many topics had been made anew, whose records the open windows have lost
 	rows   map[kept]stream.Result
 
 	by         *session      // has written the last of them
@@ -67,8 +68,8 @@ func (u *updatesJudge) commit(s *session, c *engine.Commit) map[stream.Partition
 	}
 	for _, j := range u.sizes {
 		for _, l := range j.ledgers {
-			if t := u.tables[l]; t == nil || t.script != l.script || j.absent[l] {
-				u.tables[l] = &upserted{script: l.script, rows: map[kept]stream.Result{}}
+			if t := u.tables[l]; t == nil || t.script != l.script || j.absent[l] || t.anew != len(u.w.anew) {
+				u.tables[l] = &upserted{script: l.script, anew: len(u.w.anew), rows: map[kept]stream.Result{}}
 			}
 			if partials := j.partialsOf(l, c); len(partials) > 0 {
 				u.checkPartials(j, l, s, c, partials)

@@ -125,6 +125,9 @@ func (w *world) play() {
 	if w.script.anew != 0 {
 		w.at(w.script.anew, w.makeAnew)
 	}
+	if w.script.truncates != 0 {
+		w.at(w.script.truncates, w.truncate)
+	}
 	for !w.over && w.step() {
 	}
 }

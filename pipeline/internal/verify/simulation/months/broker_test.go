@@ -209,13 +209,19 @@ func (p *process) describe() (err error) {
 
 // batch decodes the records in [from, to).
 func (p *process) batch(id stream.Partition, from, to int64) stream.Batch {
-	l, records := p.layout(id.Topic), p.logs[id].records[from:to]
+	l := p.layout(id.Topic)
+	records := slices.DeleteFunc(slices.Clone(p.logs[id].records[from:to]), (*record).isOutlier)
 	b := stream.Batch{
 		Partition: id, Next: to, End: p.end(id), Fields: slices.Clip(l.Fields), Numbers: make([][]float64, l.Numbers), Texts: make([][][]byte, l.Texts),
-		Offsets: make([]int64, len(records)), Times: make([]int64, len(records)), Schemas: make([]int32, len(records)), Record: func(int) any { return nil },
+		Schemas: make([]int32, len(records)), Record: func(int) any { return nil },
 	}
-	for i, r := range records {
-		b.Offsets[i], b.Times[i] = from+int64(i), r.at
+	for offset := from; offset < to; offset++ {
+		if r := p.logs[id].records[offset]; r.isOutlier() {
+			b.Bad = append(b.Bad, stream.BadRecord{Offset: offset, Reason: "it has no readings"})
+		} else {
+			b.Offsets = append(b.Offsets, offset)
+			b.Times = append(b.Times, r.at)
+		}
 	}
 	for _, c := range l.Columns {
 		if c.Form == stream.Key {

@@ -64,9 +64,6 @@ func (o *operator) stop(span int64) error {
 
 // leave stops the worker until the offsets have expired. A careful operator has the source keep its records.
 func (o *operator) leave() error {
-	if o.needsCommits() {
-		return nil
-	}
 	span := offsetRetention + day + o.Int64N(8*day)
 	if o.oneIn(2) {
 		o.keeps = o.now + span + 2*day
@@ -102,10 +99,6 @@ func (o *operator) failOver() error {
 	return o.stop(0)
 }
 
-// needsCommits reports whether only the commits tell that the source lacks the beginning of a month. A mirror that
-// begins at offset 0 looks like a complete log, so a start without them writes what it finds as the whole.
-func (o *operator) needsCommits() bool { return o.now < o.mirrored+32*day }
-
 func (o *operator) goBack() error {
 	for id, before := range o.home.before {
 		l := o.logs[id]
@@ -117,9 +110,6 @@ func (o *operator) goBack() error {
 
 // rewind sets the offsets back to a time, as kafka-consumer-groups does: without metadata.
 func (o *operator) rewind() error {
-	if o.needsCommits() {
-		return nil
-	}
 	to := o.now - o.Int64N(2*o.retention)
 	for _, id := range o.partitions(o.wanted.topics()...) {
 		o.commits[id] = checkpoint.Committed{Offset: max(o.logs[id].search(to), o.logs[id].start)}
@@ -129,15 +119,9 @@ func (o *operator) rewind() error {
 	return o.stop(0)
 }
 
-// deleteRecords deletes records by hand, and deploys a new version at once. It empties no log: a broker soon forgets
-// the times of an empty log's records, and these are then taken to have expired.
+// deleteRecords deletes records by hand, and deploys a new version at once.
 func (o *operator) deleteRecords() error {
 	before := o.now - day - o.Int64N(o.retention)
-	for _, l := range o.logs {
-		if n := len(l.records); int64(n) > l.start {
-			before = min(before, l.records[n-1].at)
-		}
-	}
 	// On a source that promises to keep them, open days rely on their records, and have no snapshots.
 	if written := o.judge.ends()[sinks[0]]; o.retention > 4*day && before > written {
 		o.suffer("records of an open day are deleted")

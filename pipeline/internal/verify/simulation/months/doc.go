@@ -9,7 +9,8 @@
 // The judge (judge_test.go, expect_test.go) shares no logic with the engine. It has the records, the results,
 // and what the starts have named. A window has to be there once, and equal its records under the version that
 // wrote it, unless a start has said otherwise beforehand. So that naming everything does not pass, a start may
-// name only what the operator's deeds can have cost (costs_test.go).
+// name only what the operator's deeds can have cost (costs_test.go), and skip only windows that
+// the logs give a reason to doubt (complete_test.go).
 //
 // Package seeds lists the variables that choose the seeds, such as AGGRUN_SEED.
 package months

@@ -101,7 +101,7 @@ func (o *operator) origin() checkpoint.Origin {
 	ids := o.partitions(o.wanted.topics()...)
 	if slices.ContainsFunc(ids, func(id stream.Partition) bool { _, ok := o.commits[id]; return ok }) {
 		if o.causes&mishap != 0 && slices.ContainsFunc(slices.Collect(maps.Values(o.committed(ids))), checkpoint.Foreign) {
-			origin.Written = o.judge.ends()
+			o.noteResults(&origin)
 		}
 		return origin
 	}
@@ -115,9 +115,20 @@ func (o *operator) origin() checkpoint.Origin {
 	if origin.StartGiven = o.flags.resume || o.flags.start != nil; o.flags.start != nil {
 		origin.Start = *o.flags.start
 	} else {
-		origin.Written = o.judge.ends()
+		o.noteResults(&origin)
 	}
 	return origin
+}
+
+// noteResults tells a start of the first and the last windows in the sinks.
+func (o *operator) noteResults(origin *checkpoint.Origin) {
+	origin.Written = o.judge.ends()
+	for _, results := range slices.Backward(o.judge.written[:]) {
+		if len(results) > 0 {
+			first := checkpoint.ResultWindow{Start: results[0].start, End: results[0].end}
+			origin.FirstResults = map[string]checkpoint.ResultWindow{firstTopic: first, secondTopic: first}
+		}
+	}
 }
 
 var untilDate = regexp.MustCompile(`to (\d{4}-\d\d-\d\d)`)
@@ -147,6 +158,11 @@ func (o *operator) readLeavers(positions []checkpoint.Position) error {
 
 // read is what the operator learns from the log of a start.
 func (o *operator) read(positions []checkpoint.Position) error {
+	for size := range sinks {
+		if err := o.judgeSkips(size, positions); err != nil {
+			return err
+		}
+	}
 	for i := range positions {
 		for size, pos := range positions[i].Sizes() {
 			if o.verbose {

@@ -19,7 +19,7 @@ func TestOperator(t *testing.T) {
 	caches := sync.Pool{New: func() any { return plans{} }}
 	seeds.Run(t, seeds.Kind{
 		Quick: 20, Long: 1000,
-		Failed: []uint64{7740, 12202},
+		Failed: []uint64{144, 1091, 1326, 5590, 7740, 12202},
 		Events: events,
 		Play: func(run *seeds.Schedule) error {
 			compiled := caches.Get().(plans)
@@ -44,7 +44,7 @@ func events(n int) []string {
 	for way := range ways {
 		all = append(all, "advice: "+way)
 	}
-	return append(all, "monthly computed again", "monthly with old limits", "monthly mixed", "daily computed again", "daily skipped",
+	return append(all, completeSkipped, shortKept, "monthly computed again", "monthly with old limits", "monthly mixed", "daily computed again", "daily skipped",
 		"a value that was named as lacking", "a record that max_groups refuses", "unread records are removed",
 		"the offsets expire", "a topic leaves no offsets", "a topic returns to its offsets", "monthly without a topic that has left", "monthly without the past of a partition")
 }
@@ -52,7 +52,7 @@ func events(n int) []string {
 // play plays a schedule. It begins late in a month, and ends when one or two more have been written.
 func play(seed int, compiled plans, log *diary) error {
 	d := dice{rand.New(rand.NewPCG(uint64(seed), 21))}
-	s := newSource(d, time.Date(2025, time.Month(1+d.IntN(12)), 22+d.IntN(6), 0, 0, d.IntN(86400), 0, time.UTC).UnixNano())
+	s := newSource(d, dice{rand.New(rand.NewPCG(uint64(seed), 22))}, time.Date(2025, time.Month(1+d.IntN(12)), 22+d.IntN(6), 0, 0, d.IntN(86400), 0, time.UTC).UnixNano())
 	log.clock = &s.now
 	o := &operator{plans: compiled, broker: &broker{
 		source: s, dice: d, diary: log, judge: &judge{source: s, diary: log}, mark: 1, retention: []int64{2 * day, 2 * day, 2 * day, 20 * day}[d.IntN(4)],

@@ -22,9 +22,11 @@ const (
 	meters = 4
 )
 
-// record has whole numbers, so that sums are exact in any order. Its timestamp is its event time.
+// record has whole numbers, so that sums are exact in any order. Its timestamp is its event time and the time of its
+// arrival, unless it is an outlier.
 type record struct {
-	at          int64
+	at          int64 // when it was written
+	stamp       int64
 	partition   stream.Partition
 	meter, kind int
 	v, w        float64
@@ -35,6 +37,10 @@ type record struct {
 	unread     [2]bool // by size: a start has said that its window lacks it
 	owed       int64   // since when the pipeline has to count it: the spec has had its topic; 0: never
 }
+
+// isOutlier reports whether a record comes from a device with a wrong clock. Such a device sends no readings, so its
+// records are in no window. But their timestamps are in the log, where they can mislead a search.
+func (r *record) isOutlier() bool { return r.stamp != r.at }
 
 func (r *record) field(name string) float64 {
 	switch name {
@@ -74,11 +80,12 @@ type source struct {
 	logs    map[stream.Partition]*log
 	ids     []stream.Partition
 	meters  [meters]meter
-	records []*record // in the order of time
+	records []*record // in the order of time, without outliers
+	clocks  dice      // decide on outliers
 }
 
-func newSource(d dice, now int64) *source {
-	s := &source{now: now, logs: map[stream.Partition]*log{}}
+func newSource(d, clocks dice, now int64) *source {
+	s := &source{now: now, clocks: clocks, logs: map[stream.Partition]*log{}}
 	for range 1 + d.IntN(2) {
 		s.addPartition(firstTopic)
 	}
@@ -135,7 +142,8 @@ func (s *source) visit(d dice) {
 }
 
 func (s *source) write(d dice, of int, to stream.Partition, kind int) {
-	r := &record{at: s.now, partition: to, meter: of, kind: kind, v: float64(1 + d.IntN(1000)), w: float64(1 + d.IntN(9)), reading: math.NaN()}
+	s.writeOutliers(to)
+	r := &record{at: s.now, stamp: s.now, partition: to, meter: of, kind: kind, v: float64(1 + d.IntN(1000)), w: float64(1 + d.IntN(9)), reading: math.NaN()}
 	if of < meters && kind == 0 {
 		m := &s.meters[of]
 		if r.reading, r.previous = float64(1+d.IntN(50)), m.last; m.last != nil && !d.oneIn(60) {
@@ -146,17 +154,32 @@ func (s *source) write(d dice, of int, to stream.Partition, kind int) {
 	s.records, s.logs[to].records = append(s.records, r), append(s.logs[to].records, r)
 }
 
-// trim removes the records before a time, and returns the last of each partition that it has removed.
-func (s *source) trim(before int64) (last []*record) {
+// writeOutliers sometimes writes a few records that are dated weeks ago, or one that is dated next year.
+func (s *source) writeOutliers(to stream.Partition) {
+	n, stamp := 0, s.now
+	switch {
+	case s.clocks.oneIn(12):
+		n = 1 + s.clocks.IntN(2)
+		stamp -= 40*day + s.clocks.Int64N(20*day)
+	case s.clocks.oneIn(60):
+		n = 1
+		stamp += 365 * day
+	}
+	for range n {
+		s.logs[to].records = append(s.logs[to].records, &record{at: s.now, stamp: stamp, partition: to})
+	}
+}
+
+// trim removes the records that were written before a time, and returns them.
+func (s *source) trim(before int64) (gone []*record) {
 	for _, id := range s.ids {
-		if l := s.logs[id]; l.search(before) > l.start {
-			for ; l.start < l.search(before); l.start++ {
-				l.records[l.start].gone = true
-			}
-			last = append(last, l.records[l.start-1])
+		l := s.logs[id]
+		for end := l.search(before); l.start < end; l.start++ {
+			l.records[l.start].gone = true
+			gone = append(gone, l.records[l.start])
 		}
 	}
-	return last
+	return gone
 }
 
 func (l *log) search(t int64) int64 {
@@ -182,8 +205,9 @@ func (s *source) AtTime(ids []stream.Partition, t int64) (map[stream.Partition]c
 	for _, id := range ids {
 		l := s.logs[id]
 		all[id] = checkpoint.TimedOffset{Offset: s.end(id).High, Time: stream.None}
-		if at := max(l.search(t), l.start); at < s.end(id).High {
-			all[id] = checkpoint.TimedOffset{Offset: at, Time: l.records[at].at}
+		if i := slices.IndexFunc(l.records[l.start:], func(r *record) bool { return r.stamp >= t }); i >= 0 {
+			at := l.start + int64(i)
+			all[id] = checkpoint.TimedOffset{Offset: at, Time: l.records[at].stamp}
 		}
 	}
 	return all, nil
@@ -193,9 +217,22 @@ func (s *source) Newest(ids []stream.Partition) (map[stream.Partition]int64, err
 	all := map[stream.Partition]int64{}
 	for _, id := range ids {
 		all[id] = stream.None
-		if l := s.logs[id]; l.start < s.end(id).High {
-			all[id] = l.records[len(l.records)-1].at
+		l := s.logs[id]
+		for _, r := range l.records[l.start:] {
+			all[id] = max(all[id], r.stamp)
 		}
+	}
+	return all, nil
+}
+
+func (s *source) Sample(ranges map[stream.Partition]checkpoint.Range, _ func(stream.Partition) bool) (map[stream.Partition]checkpoint.Sample, error) {
+	all := map[stream.Partition]checkpoint.Sample{}
+	for id, offsets := range ranges {
+		var sample checkpoint.Sample
+		for _, r := range s.logs[id].records[offsets.From:offsets.To] {
+			sample.Timestamps = append(sample.Timestamps, r.stamp)
+		}
+		all[id] = sample
 	}
 	return all, nil
 }

@@ -1,0 +1,137 @@
+package months
+
+import (
+	"fmt"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/truncation"
+)
+
+// This file judges which windows a start skips. Package truncation says what a log gives away about the records that
+// it has lost.
+
+const (
+	completeWindows = "truncated logs: windows that have all their records"
+	completeSkipped = "truncated logs: windows that have all their records, and are skipped"
+	shortKept       = "truncated logs: windows that have lost a record without a sign, and are kept"
+)
+
+// head returns the first records that a log still has.
+func (s *source) head(id stream.Partition) []truncation.Record {
+	l := s.logs[id]
+	var first []truncation.Record
+	for _, r := range l.records[l.start:min(int(l.start)+truncation.HeadLength, len(l.records))] {
+		first = append(first, truncation.Record{Time: r.stamp, Straggler: r.stamp < r.at})
+	}
+	return truncation.Head(first, s.now)
+}
+
+// removed returns the records that a partition has lost, also those that a mirror has never had.
+func (s *source) removed(id stream.Partition) (gone []*record) {
+	for _, r := range s.records {
+		if r.gone && r.partition == id {
+			gone = append(gone, r)
+		}
+	}
+	return gone
+}
+
+// doubtful returns the time up to which a start has a reason to expect that records of a partition are missing.
+func (o *operator) doubtful(id stream.Partition) int64 {
+	latest := int64(stream.None)
+	c, committed := o.commits[id]
+	if committed && checkpoint.Foreign(c) && c.Offset > 0 { // it is not read from its start
+		for _, r := range o.logs[id].records[:c.Offset] {
+			latest = max(latest, min(r.stamp, o.now+hour))
+		}
+	}
+	gone := o.removed(id)
+	if len(gone) > 0 {
+		latest = max(latest, gone[len(gone)-1].at)
+	}
+	// If the log begins with a straggler that cannot be recognized as one, only a commit can reveal what is gone, and a
+	// commit knows no more than the latest time that it has read.
+	if head := o.head(id); committed && len(head) > 0 && head[0].Straggler && truncation.Evident(head) == head[0].Time {
+		latest = o.now
+	}
+	if len(gone) > 0 || o.logs[id].start > 0 || o.mirrored != 0 {
+		latest = max(latest, truncation.Doubtful(o.head(id), 0, o.now+hour))
+	}
+	return latest
+}
+
+// readsTheLog reports whether a position builds its open windows from the log alone, although the last commit did
+// not ask for that, or there is none.
+func readsTheLog(pos *checkpoint.Position) bool {
+	return pos.Snapshot == nil && (!pos.Committed || pos.Takeover != nil || checkpoint.Foreign(checkpoint.Committed{Offset: pos.Offset, Metadata: pos.Metadata}))
+}
+
+// judgeSkips judges and counts the windows of one size that a start skips.
+func (o *operator) judgeSkips(size int, all []checkpoint.Position) error {
+	skipped, doubtful, decides := int64(stream.None), int64(stream.None), false
+	for i := range all {
+		pos := all[i].Sizes()[size]
+		skipped = max(skipped, pos.Incomplete)
+		doubtful = max(doubtful, o.doubtful(pos.Partition))
+		decides = decides || readsTheLog(pos) || pos.Incomplete != stream.None
+	}
+	if !decides {
+		return nil
+	}
+	decided := max(o.judge.ends()[sinks[size]], o.judge.named[size].skipped)
+	if skipped > decided {
+		if start, _ := o.wanted.window(size, skipped-1); start > doubtful {
+			return fmt.Errorf("%s: windows to %s are skipped, and the logs give a reason to doubt those to %s", sinks[size], moment(skipped), moment(doubtful))
+		}
+	}
+	complete := map[int64]bool{} // by the ends of the windows
+	for i := range all {
+		for _, r := range o.judge.between(decided, o.now+1) {
+			if _, end := o.wanted.window(size, r.at); r.partition == all[i].Partition {
+				isComplete, met := complete[end]
+				complete[end] = (isComplete || !met) && !r.gone
+			}
+		}
+	}
+	var n truncation.Counts
+	for end, isComplete := range complete {
+		if isComplete {
+			n.Add(true, end <= skipped)
+		}
+	}
+	o.seen[completeWindows] += n.Complete
+	o.seen[completeSkipped] += n.Skipped
+	o.seen[shortKept] += o.excuseUnseen(size, all, max(decided, skipped))
+	return nil
+}
+
+// excuseUnseen excuses the removed records that a start could not suspect, and returns how many windows lack some.
+func (o *operator) excuseUnseen(size int, all []checkpoint.Position, decided int64) int {
+	short := map[int64]bool{}
+	for i := range all {
+		pos := all[i].Sizes()[size]
+		if !readsTheLog(pos) {
+			continue
+		}
+		for _, r := range o.removed(pos.Partition) {
+			start, end := o.wanted.window(size, r.at)
+			if end > decided && o.hides(pos, start) {
+				r.unread[size] = true
+				short[end] = true
+			}
+		}
+	}
+	return len(short)
+}
+
+// hides reports whether nothing tells a start that a partition has lost records from a time on.
+func (o *operator) hides(pos *checkpoint.Position, since int64) bool {
+	head := o.head(pos.Partition)
+	if len(head) > 0 && truncation.Evident(head) < since {
+		return true
+	}
+	// A mirror that begins at offset 0 looks like a complete log. Only the sinks can show that it is not, and --start
+	// tells aggrun to leave these aside.
+	return o.logs[pos.Partition].start == 0 && o.flags.start != nil
+}
