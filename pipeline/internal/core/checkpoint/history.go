@@ -32,7 +32,7 @@ func (p Rules) History(ids []stream.Partition, from int64, completeFrom *int64, 
 		default:
 			h.First[id] = b.Start
 		}
-		gaps[i] = gap{Partition: id, before: h.First[id], wanted: from, completeFrom: completeFrom}
+		gaps[i] = gap{Partition: id, before: h.First[id], wanted: from, replacesResults: true, completeFrom: completeFrom}
 		if known {
 			gaps[i].commit = &reading{k, k.Replay} // it has read at least so far
 		}

@@ -111,11 +111,19 @@ func (p Rules) sampleAhead(positions []Position, fresh map[string][]stream.Parti
 // removedThrough estimates the largest event time of the records that a log has lost. firstTimestamp is what the
 // broker says of the first offset that is left, or None. It stands in for a head that could not be read. The result
 // is None if nothing is known.
-func (p Rules) removedThrough(id stream.Partition, b Bounds, firstTimestamp, clock int64) int64 {
+//
+// If a field holds the event time, a removed record may have been up to max_future ahead of its timestamp. A cautious
+// estimate allows for all of that. Otherwise it goes by the fast clocks that the head shows, as it has to for
+// timestamps, so that a start does not skip the first max_future of every truncated log.
+func (p Rules) removedThrough(id stream.Partition, b Bounds, firstTimestamp, clock int64, cautious bool) int64 {
 	head := p.sampled.heads[id]
 	timestamp := firstTimestamp
 	if b.Since == 0 && len(head.Timestamps) > 0 {
 		timestamp = latestRemoved(head.Timestamps, clock, p.Grace)
+	}
+	showsClocks := b.Since == 0 && len(head.EventTimes) >= SampleSize && slices.Max(head.EventTimes) <= clock
+	if !cautious && showsClocks {
+		return max(timestamp, latestRemoved(head.EventTimes, clock, max(p.Grace, p.MaxFuture)))
 	}
 	eventTime := latestRemoved(head.EventTimes, clock, p.Grace)
 	return p.maxEventTime(id, max(timestamp, eventTime), clock)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
@@ -100,6 +101,46 @@ func TestGapsBeforeLeadingRecords(t *testing.T) {
 		ps, err := plan.Locate([]stream.Partition{testkit.P0}, c.committed, origin, log)
 		if err != nil || ps[0].Checkpoint.Closed != c.want*1e9 {
 			t.Errorf("%s: %+v, %v; want committed-through at %d s", name, ps, err, c.want)
+		}
+	}
+}
+
+// fastLog has a record every second, whose event time is its timestamp. One in eight is from a clock that is ahead.
+type fastLog struct {
+	FakeLog
+	ahead int64 // s
+}
+
+func (l fastLog) Sample(map[stream.Partition]checkpoint.Range, func(stream.Partition) bool) (map[stream.Partition]checkpoint.Sample, error) {
+	var sample checkpoint.Sample
+	for i, stamp := range l.Times[testkit.P0] {
+		sample.Timestamps = append(sample.Timestamps, stamp*1e9)
+		if i%8 == 7 {
+			stamp += l.ahead
+		}
+		sample.EventTimes = append(sample.EventTimes, stamp*1e9)
+	}
+	return map[stream.Partition]checkpoint.Sample{testkit.P0: sample}, nil
+}
+
+// The log begins at 1001 s, windows have 10 s, and max_future is a minute.
+func TestFastClocksAtTheCut(t *testing.T) {
+	plan := testkit.Compiled(t, func(p *spec.Pipeline) { byField(p); p.MaxFuture = time.Minute })
+	ids := []stream.Partition{testkit.P0}
+	var times []int64
+	for second := range int64(32) {
+		times = append(times, 1001+second)
+	}
+	for ahead, want := range map[int64]int64{0: 1010, 30: 1040} {
+		log := fastLog{logFrom(7, times...), ahead}
+		ps, err := plan.Locate(ids, nil, checkpoint.Origin{Now: 5000e9, Present: map[stream.Partition]bool{testkit.P0: true}}, log)
+		if err != nil || ps[0].Incomplete != want*1e9 {
+			t.Errorf("a clock is %d s ahead: %+v, %v; want a start to skip to %d s", ahead, ps, err, want)
+		}
+		bounds := map[stream.Partition]checkpoint.Bounds{testkit.P0: {Start: 7, End: stream.End{Stable: 39, High: 39, Asked: 5000e9}}}
+		history, err := planner.Open(plan).History(ids, 0, nil, nil, bounds, log)
+		if err != nil || history.Lacking < 1070e9 {
+			t.Errorf("a clock is %d s ahead: %+v, %v; want a backfill to leave out all of max_future", ahead, history, err)
 		}
 	}
 }

@@ -31,6 +31,8 @@ type gap struct {
 	// passed says that the log may still have wanted records before the offset. Otherwise they were searched for,
 	// and only removed ones can be missing.
 	passed bool
+	// replacesResults says that the windows may have results, which a wrong estimate would destroy.
+	replacesResults bool
 	// replaced is when an earlier topic of this name was gone at the latest, ns; 0 if its records do not matter.
 	replaced int64
 	commit   *reading // nil if there is none
@@ -77,6 +79,8 @@ func (p Rules) lacking(gaps []gap, bounds map[stream.Partition]Bounds, o Origin,
 	e := evidence{Rules: p.withHeads(), bounds: bounds, origin: o, log: log, retentions: map[string]int64{}}
 	var removed, passed []gap
 	for _, g := range gaps {
+		hasLeads := g.commit != nil && len(g.commit.Leads) > 0
+		e.cautious = e.cautious || g.replacesResults || hasLeads
 		start := bounds[g.Partition].Start
 		hasLostRecords := start > 0 || g.replaced != 0
 		switch {
@@ -103,6 +107,8 @@ type evidence struct {
 	bounds map[stream.Partition]Bounds
 	origin Origin
 	log    Log
+	// cautious is set if results are at stake, or a commit has seen records that lead their timestamps.
+	cautious bool
 
 	first      map[stream.Partition]int64 // has the logs that have lost records and still have some; see removedThrough
 	newest     map[stream.Partition]int64 // of the logs that are not read at all
@@ -250,7 +256,7 @@ func (e *evidence) byLog(g gap) int64 {
 
 // byFirst bounds them by the first records that are left. A broker that cannot find them proves nothing.
 func (e *evidence) byFirst(id stream.Partition) int64 {
-	if t := e.removedThrough(id, e.bounds[id], e.first[id], e.clock(id)); t != stream.None {
+	if t := e.removedThrough(id, e.bounds[id], e.first[id], e.clock(id), e.cautious); t != stream.None {
 		return t
 	}
 	return e.clock(id)
