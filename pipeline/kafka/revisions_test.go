@@ -62,6 +62,33 @@ func TestHoursOfALostTopicAreNotRevised(t *testing.T) {
 	}
 }
 
+// A deploy replaces t2 by t3, and is rolled back. The group still has the commits of t2, so the shard has as many
+// topics with commits as before, although t3 has left.
+func TestRollbackToAnEarlierTopicIsNoticed(t *testing.T) {
+	reading := func(topics string) string { return strings.Replace(revisedHours, `"t*"`, topics, 1) }
+	for name, c := range map[string]struct {
+		topics  string
+		last    int64
+		letters int
+	}{
+		"it replaces the other": {"[t1, t2]", 6, 10},
+		"it joins the other":    {"[t1, t2, t3]", 16, 0},
+	} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w, start := threeHours(t)
+			w.create("t3", nil)
+			w.mustRun(reading("[t1, t3]"))
+			w.putOne("t1", start.Add(3*time.Hour))
+			w.putEvery("t2", start.Add(3*time.Hour), time.Minute, 10)
+			w.putEvery("t3", start.Add(3*time.Hour), time.Minute, 5)
+			w.mustRun(reading("[t1, t3]"))
+			w.mustRun(reading(c.topics))
+			w.wantCounts("hours-updates", 11, 11, 11, c.last)
+			w.wantLetters(c.letters)
+		}))
+	}
+}
+
 // A topic that joins only adds rows, so its late records are revised like any others.
 func TestNewTopicIsRevised(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

@@ -1,7 +1,9 @@
 package checkpoint
 
 import (
+	"cmp"
 	"encoding/binary"
+	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -16,6 +18,8 @@ import (
 //
 // Locate notices a changed spec and a recreated topic. Only the engine knows when a shard has all its partitions, so
 // it notices that a topic has left. A topic that joins changes no basis, because it only adds rows.
+// The engine goes by the number of topics with commits, so Locate also notices a topic that has taken the place of
+// another one and brings commits from an earlier time.
 
 // Basis is the content of SectionBasis. Every pipeline with windows by the clock stores it, since updates.revise may
 // be turned on later.
@@ -62,7 +66,8 @@ func (p Rules) locateBases(positions []Position, committed map[stream.Partition]
 	if p.Basis == nil {
 		return
 	}
-	since := map[string]int64{} // by shard
+	since := map[string]int64{}           // by shard
+	commits := map[string][]topicCommit{} // by shard
 	for id, c := range committed {
 		k, err := DecodeCheckpoint(c.Metadata, c.Offset)
 		if err != nil || c.Offset < 0 {
@@ -71,6 +76,12 @@ func (p Rules) locateBases(positions []Position, committed map[stream.Partition]
 		shard := p.Shard(id)
 		raise(since, shard, k.Basis().Since)
 		if c.ofEarlierTopic() || p.hasOtherBasis(id, &k) {
+			raise(since, shard, closed[shard])
+		}
+		commits[shard] = append(commits[shard], topicCommit{id.Topic, k.Closed, k.Settings.topics(), k.Basis().Topics})
+	}
+	for shard, all := range commits {
+		if returnHidesDeparture(all) {
 			raise(since, shard, closed[shard])
 		}
 	}
@@ -88,6 +99,35 @@ func (p Rules) locateBases(positions []Position, committed map[stream.Partition]
 		}
 		k.Sections[SectionBasis] = basis.Section()
 	}
+}
+
+// topicCommit is what the commit of one partition says about the topics of its shard.
+type topicCommit struct {
+	topic   string
+	closed  int64  // its committed-through time, ns
+	setting uint32 // the hash of the topics that its spec named
+	topics  int    // its Basis.Topics
+}
+
+// returnHidesDeparture reports whether a topic has left a shard while another one has returned to it.
+//
+// Say that a deploy replaces topic b by c, and is rolled back. The group still has the commits of b, so the shard has
+// as many topics with commits as before, but its latest windows have records of c. A topic has returned if its commits
+// are from before these windows, and from a spec that named other topics.
+func returnHidesDeparture(commits []topicCommit) bool {
+	latest := slices.MaxFunc(commits, func(a, b topicCommit) int {
+		return cmp.Or(cmp.Compare(a.closed, b.closed), cmp.Compare(a.topics, b.topics), cmp.Compare(a.setting, b.setting))
+	})
+	all := map[string]bool{}
+	stayed := map[string]bool{}
+	for _, c := range commits {
+		all[c.topic] = true
+		if c.closed == latest.closed || c.setting == latest.setting {
+			stayed[c.topic] = true
+		}
+	}
+	someReturned := len(stayed) < len(all)
+	return someReturned && len(stayed) < latest.topics
 }
 
 // hasOtherBasis reports whether the version that made a commit had other rows, groups or windows.
