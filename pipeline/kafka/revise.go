@@ -143,7 +143,8 @@ func (r *run) tellRevised(p *pass) {
 	warn(p.revised.Cut, "retention or compaction has removed records of windows that late records belong to: these are not revised; "+
 		"raise retention.ms of the source, or min.compaction.lag.ms if it is compacted, above updates.revise plus the window")
 	warn(p.revised.Fewer, "windows are not revised, because they would have fewer records than their last results; "+
-		"the source has lost records of them, so they keep these results, and lack any late records")
+		"they keep these results, and lack any late records. Usually the source has lost records of them. "+
+		"If the spec now leaves out more on purpose, for example with a longer unique.within, write them with aggrun backfill --overwrite")
 	warn(p.revised.Refused, "windows with late records are not revised, because the updates topic refuses their results; "+
 		"once it accepts them, write them with aggrun backfill --overwrite", "error", p.revised.Refusal)
 	if p.After >= p.Through {

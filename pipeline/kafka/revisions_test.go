@@ -248,6 +248,24 @@ func TestRevisionMissesNoGroup(t *testing.T) {
 	})
 }
 
+// Turning revise on raises the default of unique.within, so a revision finds duplicates that the final result has
+// counted. The source is intact, and the warning must not claim otherwise.
+func TestWarningOfFewerRecordsNamesUnique(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		start := time.Now().Add(-5 * time.Hour)
+		text := strings.Replace(revisedHours, `where: "x > 0"`, "unique: x", 1)
+		for i := range 3 {
+			w.putTexts("t1", 0, start.Add(time.Duration(i)*20*time.Minute), `{"id":"a","x":1}`)
+		}
+		w.mustRun(strings.Replace(text, "revise: 5d", "every: 1m", 1))
+		w.putTexts("t1", 0, start, `{"id":"a","x":2}`)
+		log := w.mustRun(text)
+		w.wantCounts("hours-updates", 3)
+		w.wantLog(log, "fewer records", "unique.within", "aggrun backfill --overwrite")
+	})
+}
+
 // A backfill of the first stage replaces a result, which the where of the second stage then leaves out.
 func TestRevisionOfASecondStageMayLowerACount(t *testing.T) {
 	const first = `pipelines: {first: {source: {topics: raw, format: json}, window: 10m, aggregates: {n: sum(x)}, sink: {topic: t1, partitions: 1}}}`
