@@ -84,6 +84,22 @@ func TestEndToEndResetNamesResultsOfDeletedSource(t *testing.T) {
 	s.lists(lostResults("out", from.Add(time.Second), from.Add(4*time.Second)), spec)
 }
 
+// The broker knows nothing about the records of a purged topic, and its retention suggests that they were a week old.
+// Only the checkpoints show that the results were computed from them.
+func TestEndToEndResetNamesResultsOfPurgedSource(t *testing.T) {
+	s := newStage(t)
+	s.fillMeters()
+	spec := s.meters(`rollups: [10s], sink: "MY-out-{size}"`)
+	s.runAll(spec)
+	week := []kadm.AlterConfig{{Name: "retention.ms", Value: new("604800000")}}
+	if _, err := s.admin.AlterTopicConfigs(s.context(), week, s.Prefix+"m"); err != nil {
+		t.Fatal(err)
+	}
+	s.removeBefore("m", int64(len(s.records(s.Prefix+"m"))))
+	s.lists("warning: none of the results in out-1s can be computed again", spec)
+	s.lists("warning: none of the results in out-10s can be computed again", spec)
+}
+
 // Imported history has today's timestamps, so only the event times say which windows have lost records.
 func TestEndToEndResetJudgesHistoryByEventTime(t *testing.T) {
 	s := newStage(t)

@@ -121,9 +121,27 @@ func (l *List) lossOfSink(ctx context.Context, item *Item, sources []string) (lo
 			return loss{}, err
 		}
 	}
-	// The next run has no checkpoints, so they do not count here either.
-	history, err := planner.Open(item.Plan.SizeOf(item.Name)).History(ids, 0, nil, nil, bounds, log)
-	return loss{why: "retention or compaction has removed source records that they may need", through: history.Lacking}, err
+	// The next run has no checkpoints, so they cannot show that a window is complete.
+	size := planner.Open(item.Plan.SizeOf(item.Name))
+	history, err := size.History(ids, 0, nil, nil, bounds, log)
+	through := max(history.Lacking, l.purgedThrough(item, bounds))
+	return loss{why: "retention or compaction has removed source records that they may need", through: through}, err
+}
+
+// purgedThrough returns the end of the last window of a sink with records from a partition that is empty now, or None.
+// If the partition was purged before its retention had passed, only its checkpoint knows how recent they were. The
+// next run then takes these windows for complete, and writes them from the other partitions alone.
+func (l *List) purgedThrough(item *Item, bounds map[stream.Partition]checkpoint.Bounds) int64 {
+	commits := l.commits[l.groupsOf(item.Plan)[0]]
+	windows := planner.Open(item.Plan.SizeOf(item.Name)).Windows
+	through := int64(stream.None)
+	for id, b := range bounds {
+		k, err := checkpoint.DecodeCheckpoint(commits[id].Metadata, commits[id].Offset)
+		if err == nil && b.Emptied() && k.Largest != stream.None {
+			through = max(through, windows.LastEnd(windows.Pane(k.Largest)))
+		}
+	}
+	return through
 }
 
 func isTruncated(bounds map[stream.Partition]checkpoint.Bounds) bool {
