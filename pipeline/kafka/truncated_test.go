@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // The tests of this file check which windows count as complete in a log that has lost records. It is 1 June.
@@ -135,6 +138,47 @@ func TestBackfillCountsResultsWithFewerRecords(t *testing.T) {
 		}
 		w.wantCounts("out", 2, 1, 1, 1, 1)
 	})
+}
+
+// A consumer for each shard would cost a connection each, with its TLS handshake and its login.
+func TestHeadsOfAllShardsAreReadTogether(t *testing.T) {
+	const shards = 40
+	const text = `pipelines: {p: {source: {topics: "t*", format: json}, window: 1d, operations: sum, sink: {topic: "out-{topic}", partitions: 1}}}`
+	backfill := func(request BackfillRequest) func(*world) {
+		return func(w *world) {
+			if _, _, err := w.backfill(text, request); err != nil {
+				w.t.Fatal(err)
+			}
+		}
+	}
+	for name, try := range map[string]func(*world){
+		"a first start": func(w *world) { w.mustRun(text) },
+		"a start at a time": func(w *world) {
+			w.mustRun(strings.Replace(text, "window:", `start: "2026-04-03T00:00:00Z", window:`, 1))
+		},
+		"a backfill of gaps":         backfill(BackfillRequest{From: april.Add(day + 18*time.Hour), Mode: BackfillOnlyMissing}),
+		"a backfill that overwrites": backfill(BackfillRequest{Mode: BackfillOverwrite}),
+	} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, nil)
+			for i := range shards {
+				topic := fmt.Sprint("t", i)
+				w.create(topic, map[string]string{"retention.ms": "-1"})
+				w.putEvery(topic, april, day, 4)
+				w.deleteBefore(topic, 1)
+			}
+			var connections atomic.Int64
+			w.fake.ControlKey(int16(kmsg.ApiVersions), func(kmsg.Request) (kmsg.Response, error, bool) {
+				connections.Add(1)
+				return nil, nil, false
+			})
+			try(w)
+			if n := connections.Load(); n == 0 || n >= shards {
+				t.Errorf("%d connections for %d shards", n, shards)
+			}
+			w.wantCounts("out-t0", 1, 1)
+		}))
+	}
 }
 
 func completeFrom(t time.Time) func(*Config) { return func(c *Config) { c.CompleteFrom = &t } }

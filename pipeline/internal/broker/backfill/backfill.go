@@ -102,6 +102,7 @@ type Job struct {
 	firstSamples map[string]int64 // by shard: the FirstSample of the live pipeline
 	firstAfter   map[string]int64 // by sink: windows that end by then are not written
 
+	rules      checkpoint.Rules   // of the plan, with the heads of the logs that have been read
 	firstTimes map[string][]int64 // by sink: an event time in the first complete window of each truncated log (counts.go)
 
 	leads      map[string]int64     // by shard: how long before its windows it is scanned, if that is longer than usual

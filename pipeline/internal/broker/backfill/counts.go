@@ -105,20 +105,25 @@ func (c *Client) countGroups() {
 	}
 }
 
+// watchesFirstWindows reports whether the job keeps existing results of first windows that have more records.
+func (j *Job) watchesFirstWindows() bool {
+	return j.request.Mode == Overwrite && j.Known.CompleteFrom == nil
+}
+
 // watchFirstWindows prepares the scan of a shard to find the first complete window of each truncated log. first has
 // the offsets at which the scan begins. A log needs no watching if that window lies before them.
 func (j *Job) watchFirstWindows(ids []stream.Partition, first map[stream.Partition]int64, live map[stream.Partition]checkpoint.Checkpoint, bounds map[stream.Partition]checkpoint.Bounds, logs checkpoint.Log) error {
 	isTruncated := func(id stream.Partition) bool { return bounds[id].Start > 0 }
-	if j.request.Mode != Overwrite || j.Known.CompleteFrom != nil || !slices.ContainsFunc(ids, isTruncated) {
+	if !j.watchesFirstWindows() || !slices.ContainsFunc(ids, isTruncated) {
 		return nil
 	}
 	plan := planner.Open(j.Plan)
-	all, err := plan.History(ids, 0, nil, live, bounds, logs)
+	all, err := j.rules.History(ids, 0, nil, live, bounds, logs)
 	if err != nil || all.Lacking == stream.None {
 		return err
 	}
 	completeFrom := plan.Undecided(all.Lacking)
-	complete, err := plan.History(ids, completeFrom, nil, live, bounds, logs)
+	complete, err := j.rules.History(ids, completeFrom, nil, live, bounds, logs)
 	for _, id := range ids {
 		if isTruncated(id) && first[id] <= complete.First[id] {
 			j.logs[id].watchFrom = &completeFrom

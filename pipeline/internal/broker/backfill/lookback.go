@@ -40,7 +40,7 @@ type group struct{ sink, key string }
 // lookBackAt notes the span of a shard whose plan takes differences, and returns where its records begin.
 func (j *Job) lookBackAt(ids []stream.Partition, s *span, live map[stream.Partition]checkpoint.Checkpoint, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (checkpoint.History, error) {
 	plan := planner.Open(j.Plan)
-	history, err := plan.History(ids, s.start, j.Known.CompleteFrom, live, bounds, log)
+	history, err := j.rules.History(ids, s.start, j.Known.CompleteFrom, live, bounds, log)
 	l := &lookBack{span: s, sink: plan.Sink(ids[0].Topic), lead: j.leadOf(ids[0]), removed: stream.None}
 	if history.Lacking != stream.None {
 		l.removed = plan.Undecided(history.Lacking)

@@ -86,9 +86,17 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 			byShard[shard] = append(byShard[shard], id)
 		}
 	}
+	headsFrom := asked.start - reach(plan)
+	if j.watchesFirstWindows() { // it then asks about the beginning of every log
+		headsFrom = 0
+	}
+	j.rules, err = plan.ReadHeads(slices.Concat(slices.Collect(maps.Values(byShard))...), headsFrom, bounds, logs)
+	if err != nil {
+		return nil, err
+	}
 	unread, cut := cluster.Ranges{}, limits{asked: asked, removed: stream.None, closed: asked.end}
 	for _, ids := range byShard {
-		history, err := plan.History(ids, asked.start-reach(plan), j.Known.CompleteFrom, live, bounds, logs)
+		history, err := j.rules.History(ids, asked.start-reach(plan), j.Known.CompleteFrom, live, bounds, logs)
 		if err != nil {
 			return nil, err
 		}

@@ -20,7 +20,7 @@ func (j *Job) locateFilters(ids []stream.Partition, live map[stream.Partition]ch
 		return nil
 	}
 	from := s.start - min(plan.LongestWithin(), longestLead)
-	history, err := plan.History(ids, from, j.Known.CompleteFrom, live, bounds, logs)
+	history, err := j.rules.History(ids, from, j.Known.CompleteFrom, live, bounds, logs)
 	if err != nil {
 		return err
 	}

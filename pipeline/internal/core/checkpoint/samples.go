@@ -69,6 +69,27 @@ func (p Rules) withHeads() Rules {
 	return p
 }
 
+// ReadHeads returns rules that have read the heads which History needs for an event time. It takes one fetch for the
+// partitions of all shards, while History would open a connection for each shard.
+func (p Rules) ReadHeads(ids []stream.Partition, from int64, bounds map[stream.Partition]Bounds, log Log) (Rules, error) {
+	p = p.withHeads()
+	needed, err := p.nearTheirCuts(ids, from, bounds, log)
+	if err != nil {
+		return p, err
+	}
+	return p, p.sampleHeads(needed, bounds, log)
+}
+
+// nearTheirCuts returns the partitions that have lost records, and in which a search for an event time ends in the head.
+func (p Rules) nearTheirCuts(ids []stream.Partition, t int64, bounds map[stream.Partition]Bounds, log Log) ([]stream.Partition, error) {
+	truncated := slices.DeleteFunc(slices.Clone(ids), func(id stream.Partition) bool { return bounds[id].Start == 0 })
+	at, err := p.earliest(truncated, t, bounds, log)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(truncated, func(id stream.Partition) bool { return at[id] >= bounds[id].Start+headSize }), nil
+}
+
 // sampleAhead reads the samples that locating some partitions is likely to need, with one fetch for all shards.
 // Heads that it misses are read later, shard by shard. It returns the samples of unread records.
 func (p Rules) sampleAhead(positions []Position, fresh map[string][]stream.Partition, bounds map[stream.Partition]Bounds, o Origin, log Log) (map[stream.Partition]Sample, error) {
@@ -92,6 +113,7 @@ func (p Rules) sampleAhead(positions []Position, fresh map[string][]stream.Parti
 			beginsAt(pos.Partition, pos.replay)
 		}
 	}
+	var searched []stream.Partition // they begin where a search for the time of the start ends
 	for _, ids := range fresh {
 		for _, id := range ids {
 			switch {
@@ -99,8 +121,18 @@ func (p Rules) sampleAhead(positions []Position, fresh map[string][]stream.Parti
 				beginsAt(id, bounds[id].End.High)
 			case !o.Present[id] || o.Start.Kind == spec.StartEarliest || p.timed(id):
 				beginsAt(id, 0)
+			default:
+				searched = append(searched, id)
 			}
 		}
+	}
+	if t, hasTime := startTime(o.Start, o.Now); hasTime && len(searched) > 0 {
+		slices.SortFunc(searched, stream.Partition.Compare)
+		near, err := p.nearTheirCuts(searched, p.kind().firstNeeded(t), bounds, log)
+		if err != nil {
+			return nil, err
+		}
+		heads = append(heads, near...)
 	}
 	if err := p.sampleHeads(heads, bounds, log); err != nil {
 		return nil, err

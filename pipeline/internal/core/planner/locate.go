@@ -82,6 +82,12 @@ func (p Opened) CompactionCut(id stream.Partition, b checkpoint.Bounds, wanted, 
 	return p.rules().CompactionCut(id, b, wanted, skipped)
 }
 
+// ReadHeads returns rules whose History needs no further records of these logs for an event time, whichever shard
+// it is asked about.
+func (p Opened) ReadHeads(ids []stream.Partition, from int64, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (checkpoint.Rules, error) {
+	return p.rules().ReadHeads(ids, from, bounds, log)
+}
+
 // History gives where the records of a shard's windows from a time on begin, for a backfill.
 func (p Opened) History(ids []stream.Partition, from int64, completeFrom *int64, live map[stream.Partition]checkpoint.Checkpoint, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (checkpoint.History, error) {
 	return p.rules().History(ids, from, completeFrom, live, bounds, log)
