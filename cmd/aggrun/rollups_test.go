@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -28,11 +29,14 @@ func metersOn(s *stage, partitions int) meters {
 // write adds the minutes [from, to). Each ten minutes have an id of their own, and the counter grows by 2 a minute.
 func (m meters) write(from, to int) { m.writeTo(0, from, to) }
 
+// keyOf has a key that the partitioner crc32 puts into each of two partitions.
+var keyOf = map[int32][]byte{0: []byte("d"), 1: []byte("a")}
+
 func (m meters) writeTo(partition int32, from, to int) {
 	var records []*kgo.Record
 	for i := from; i < to; i++ {
 		value := fmt.Sprintf(`{"id": %d, "counter": %d}`, i/10, 2*i)
-		records = append(records, &kgo.Record{Topic: m.Prefix + "m-000", Partition: partition, Timestamp: m.day.Add(time.Duration(i) * time.Minute), Value: []byte(value)})
+		records = append(records, &kgo.Record{Topic: m.Prefix + "m-000", Partition: partition, Timestamp: m.day.Add(time.Duration(i) * time.Minute), Key: keyOf[partition], Value: []byte(value)})
 	}
 	m.produce(records...)
 }
@@ -100,25 +104,93 @@ func TestRollupReplacesPipeline(t *testing.T) {
 	m.check("out-1h", "000: 60, 118", "060: 60, 118", "120: 60, 120")
 }
 
-// Under shard: partition, the last records of a sink may be those of a shard that is behind.
+// Under shard: partition, each partition continues after its own last result in the sink that all of them share.
 func TestRollupIsAddedToShardsThatShareItsSink(t *testing.T) {
+	for _, groups := range []string{"group_by: $partition", "group_by: $key, partitioner: crc32"} {
+		t.Run(groups, func(t *testing.T) {
+			m := metersOn(newStage(t), 2)
+			first := groups + ", shard: partition, window: 1m, sink: {topic: MY-out, partitions: 1}"
+			run := func(settings string) outcome { return m.must("run", "--until-end", "-f", m.pipeline("p", settings)) }
+			m.writeTo(0, 0, 100)
+			m.writeTo(1, 0, 10)
+			run(first + ", rollups: 2m")
+			m.writeTo(1, 10, 80)
+			run(first + ", rollups: 2m")
+			run(first)
+			m.writeTo(0, 100, 120)
+			m.writeTo(1, 80, 120)
+			if log := run(first + ", rollups: 2m").stderr; strings.Contains(log, "skip windows") {
+				t.Errorf("the log speaks of skipped windows:\n%s", log)
+			}
+			if n := m.eachOnce("out-2m"); n != 2*59 {
+				t.Errorf("%d results, want 59 of each partition", n)
+			}
+		})
+	}
+}
+
+// A reset of the offsets takes both partitions back to their first record. Only the windows that a partition has
+// written itself may be left out.
+func TestMovedOffsetsOfShardsThatShareTheirSink(t *testing.T) {
 	m := metersOn(newStage(t), 2)
-	const first = "group_by: $partition, shard: partition, window: 1m, sink: {topic: MY-out, partitions: 1}"
-	run := func(settings string) outcome { return m.must("run", "--until-end", "-f", m.pipeline("p", settings)) }
+	path := m.pipeline("p", "group_by: $partition, shard: partition, window: 2m, sink: MY-out")
 	m.writeTo(0, 0, 100)
-	m.writeTo(1, 0, 10)
-	run(first + ", rollups: 2m")
-	m.writeTo(1, 10, 80)
-	run(first + ", rollups: 2m")
-	run(first)
+	m.writeTo(1, 0, 80)
+	m.must("run", "--until-end", "-f", path, "--group", m.Prefix+"group")
+	var offsets kadm.Offsets
+	offsets.AddOffset(m.Prefix+"m-000", 0, 0, -1)
+	offsets.AddOffset(m.Prefix+"m-000", 1, 0, -1)
+	if err := m.admin.CommitAllOffsets(m.context(), m.group(), offsets); err != nil {
+		t.Fatal(err)
+	}
 	m.writeTo(0, 100, 120)
 	m.writeTo(1, 80, 120)
-	m.says(run(first+", rollups: 2m").stderr, "those that were behind skip windows")
+	m.must("run", "--until-end", "-f", path, "--group", m.Prefix+"group", "--accept-offsets")
+	if n := m.eachOnce("out"); n != 2*59 {
+		t.Errorf("%d results, want 59 of each partition", n)
+	}
+}
 
-	m.eachOnce("out-2m")
-	m.must("backfill", "-f", m.pipeline("p", first+", rollups: 2m"), "--only-missing", "--from", "earliest", "--to", m.day.Add(100*time.Minute).Format(time.RFC3339))
-	if n := m.eachOnce("out-2m"); n != 2*59 {
-		t.Errorf("%d results after the backfill, want 59 of each partition", n)
+// A partition that is new when a rollup is added has written nothing, whatever the others have.
+func TestNewPartitionBesideARollupThatReturns(t *testing.T) {
+	m := metersOn(newStage(t), 1)
+	const first = "group_by: $partition, shard: partition, window: 1m, sink: MY-out"
+	run := func(settings string) { m.must("run", "--until-end", "-f", m.pipeline("p", settings)) }
+	m.writeTo(0, 0, 100)
+	run(first + ", rollups: 2m")
+	run(first)
+	if _, err := m.admin.UpdatePartitions(m.context(), 2, m.Prefix+"m-000"); err != nil {
+		t.Fatal(err)
+	}
+	m.client.PurgeTopicsFromProducing(m.Prefix + "m-000") // so that it learns of the partition
+	m.writeTo(1, 0, 100)
+	run(first + ", rollups: 2m")
+	if n := m.eachOnce("out-2m"); n != 2*49 {
+		t.Errorf("%d results, want 49 of each partition", n)
+	}
+}
+
+// Results of earlier releases do not say which partition wrote them. So no partition may begin before the latest
+// of them, and the log names the windows that this can cost.
+func TestRollupIsAddedAfterResultsWithoutTheirShard(t *testing.T) {
+	m := metersOn(newStage(t), 2)
+	const first = "group_by: $partition, shard: partition, window: 1m, sink: {topic: MY-out, partitions: 1}"
+	m.writeTo(0, 0, 100)
+	m.writeTo(1, 0, 80)
+	m.must("run", "--until-end", "-f", m.pipeline("p", first+", rollups: 2m"))
+	results := m.records(m.Prefix + "out-2m")
+	for i, r := range results {
+		headers := slices.DeleteFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == "aggrun-shard" })
+		results[i] = &kgo.Record{Topic: r.Topic, Key: r.Key, Value: r.Value, Timestamp: r.Timestamp, Headers: headers}
+	}
+	m.produce(results...)
+	m.must("run", "--until-end", "-f", m.pipeline("p", first))
+	m.writeTo(0, 100, 120)
+	m.writeTo(1, 80, 120)
+	log := m.must("run", "--until-end", "-f", m.pipeline("p", first+", rollups: 2m")).stderr
+	m.says(log, "those that were behind skip windows", m.day.Add(98*time.Minute).Format("2006-01-02T15:04:05"))
+	if n := len(m.records(m.Prefix+"out-2m")) - 2*len(results); n != 2*10 {
+		t.Errorf("%d new results, want the 10 of each partition that follow minute 98", n)
 	}
 }
 
@@ -138,7 +210,8 @@ func TestResumeFromSinkThatShardsShare(t *testing.T) {
 	m := afterShards(t)
 	m.writeTo(0, 100, 120)
 	m.writeTo(1, 80, 120)
-	m.must("run", "--until-end", "--resume-from-sink", "-f", m.pipeline("p", "group_by: $partition, window: 2m, sink: MY-out-2m"))
+	o := m.must("run", "--until-end", "--resume-from-sink", "-f", m.pipeline("p", "group_by: $partition, window: 2m, sink: MY-out-2m"))
+	m.says(o.stderr, "those that were behind skip windows")
 	if n := m.eachOnce("out-2m"); n != 59+49 {
 		t.Errorf("%d results, want 59 of one partition, and 49 of the one that was behind", n)
 	}

@@ -74,7 +74,7 @@ func (r *run) followReplaced(ctx context.Context) error {
 // replace forgets where a deleted topic began. id is that of the next topic with its name, or nil.
 // Brokers forget the group's offsets of a deleted topic, so its shards continue after the results in their sinks.
 func (r *run) replace(ctx context.Context, topic string, id *kadm.TopicID) error {
-	written, err := r.work.WrittenWith(ctx, r.plan.Sinks(topic))
+	written, err := r.work.WrittenOfDeleted(ctx, topic)
 	if err != nil {
 		return fmt.Errorf("source topic %s was deleted, and where to continue depends on its results: %w", topic, err)
 	}

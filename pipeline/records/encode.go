@@ -15,7 +15,8 @@ import (
 const (
 	HeaderPipeline  = "aggrun-pipeline"
 	HeaderWindowEnd = "aggrun-window-end" // ms since the epoch
-	resultHeaders   = 2
+	HeaderShard     = "aggrun-shard"      // only under shard: partition: the source topic and partition, such as orders/3
+	resultHeaders   = 3                   // with room for HeaderShard
 )
 
 // Outgoing holds the records of a commit. The next commit reuses their memory, so they
@@ -92,6 +93,13 @@ func (o *Outgoing) add(r *stream.Result, encoder format.Encoder) {
 	o.bytes = strconv.AppendInt(o.bytes, r.Closes()/1e6, 10)
 	headers[0] = kgo.RecordHeader{Key: HeaderPipeline, Value: o.from}
 	headers[1] = kgo.RecordHeader{Key: HeaderWindowEnd, Value: o.since(at)}
+	if r.Shard == "" {
+		headers = headers[:2]
+	} else {
+		at = len(o.bytes)
+		o.bytes = append(o.bytes, r.Shard...)
+		headers[2] = kgo.RecordHeader{Key: HeaderShard, Value: o.since(at)}
+	}
 	*record = kgo.Record{Topic: r.Sink, Key: key, Value: value, Headers: appendGroupNames(headers, encoder), Timestamp: time.Unix(0, o.stamp(r))}
 	o.markVersion(record, r)
 	o.All = append(o.All, record)
@@ -168,4 +176,14 @@ func WindowEnd(r *kgo.Record, id string) (end int64, ours bool) {
 	}
 	ms, err := strconv.ParseInt(text, 10, 64)
 	return ms * 1e6, writer == id && err == nil
+}
+
+// ShardOf returns the source partition that a result names as its shard, such as orders/3, or "".
+func ShardOf(r *kgo.Record) string {
+	for _, h := range r.Headers {
+		if h.Key == HeaderShard {
+			return string(h.Value)
+		}
+	}
+	return ""
 }

@@ -23,30 +23,56 @@ func (m *Membership) originFor(ctx context.Context, committed cluster.Commits) (
 		return o, nil
 	}
 	var err error
-	if o.Written, err = m.WrittenWith(ctx, sinks); err != nil {
+	if o.Written, err = m.writtenWith(ctx, sinks, true); err != nil {
 		return o, err
 	}
 	for _, sink := range sinks {
-		if end, ok := o.Written[sink]; ok && cluster.MayBeUnordered(m.Plan) { // results do not say which shard wrote them
-			m.Log.Warn("a new rollup begins no earlier than the latest result in its sink: if partitions wrote there under shard: partition, "+
-				"those that were behind skip windows; aggrun backfill --only-missing computes them", "sink", sink, "latest_result", cluster.Moment(end))
+		if end, ok := o.Written[sink]; ok {
+			m.warnOfLaggingShards(sink, end)
 		}
 	}
 	return o, nil
 }
 
-// WrittenWith returns a copy of Origin.Written that has the latest windows which some sinks have by now.
-// A sink that does not exist has none.
-func (p *Pipeline) WrittenWith(ctx context.Context, sinks []string) (map[string]int64, error) {
+// warnOfLaggingShards tells that a shard continues after the latest result in its sink, although these results may
+// be those of several shards with their own pace. Under shard: partition, cluster.ByShard has warned if needed.
+func (p *Pipeline) warnOfLaggingShards(sink string, latest int64) {
+	if cluster.MayBeUnordered(p.Plan) && !planner.Open(p.Plan).ByPartition() {
+		p.Log.Warn("all partitions continue after the latest result in the sink: if they wrote there under shard: partition, "+
+			"those that were behind skip windows; aggrun backfill --only-missing computes them", "sink", sink, "latest_result", cluster.Moment(latest))
+	}
+}
+
+// WrittenOfDeleted returns a copy of Origin.Written for continuing after a source topic was deleted. The next topic
+// of its name may have another number of partitions. If only the key decides the shard, one shard could then get a
+// key whose windows another has written, so all of them continue after the latest result.
+func (p *Pipeline) WrittenOfDeleted(ctx context.Context, topic string) (map[string]int64, error) {
+	keysMayMove := planner.Open(p.Plan).ShardsByKey()
+	if keysMayMove {
+		p.Log.Warn("keys may be in other partitions when the topic is created again, so all partitions will continue after the latest result in the sink: "+
+			"those that were behind skip windows; aggrun backfill --only-missing computes them", "topic", topic)
+	}
+	return p.writtenWith(ctx, p.Plan.Sinks(topic), !keysMayMove)
+}
+
+// writtenWith returns a copy of Origin.Written that has the latest windows which some sinks have by now, of each
+// shard if byShard is set. A sink that does not exist has none.
+func (p *Pipeline) writtenWith(ctx context.Context, sinks []string, byShard bool) (map[string]int64, error) {
 	missing, _ := p.Cluster.Missing(ctx, sinks)
 	sinks = slices.DeleteFunc(slices.Clone(sinks), func(sink string) bool { return errors.Is(missing[sink], kerr.UnknownTopicOrPartition) })
 	ends, _, err := p.Cluster.LastWindows(ctx, p.Plan, sinks, cluster.SinkLimit, p.Log)
+	if err == nil && byShard {
+		ends, err = p.Cluster.ByShard(ctx, p.Plan, ends, p.Log)
+	}
+	if err != nil {
+		return nil, err
+	}
 	for sink, known := range p.Origin.Written {
 		if end, ok := ends[sink]; !ok || known > end {
 			ends[sink] = known
 		}
 	}
-	return ends, err
+	return ends, nil
 }
 
 // tellPositions logs what is special about where each window size continues.

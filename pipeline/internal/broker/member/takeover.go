@@ -56,6 +56,7 @@ func (p *Pipeline) tellTakeover(plan *planner.Plan, positions []checkpoint.Posit
 				"differs_in", t.Changed, "closed_through", cluster.Moment(t.Closed), "advice", "to compute the earlier ones again, use aggrun backfill, or start over with aggrun reset")
 		default:
 			p.Log.Info("beginning after the last result in the sink", "sink", shard, "closed_through", cluster.Moment(t.Closed))
+			p.warnOfLaggingShards(plan.Sink(pos.Topic), t.Closed)
 		}
 	}
 	if i := slices.IndexFunc(positions, func(pos checkpoint.Position) bool { return pos.Takeover != nil && pos.Takeover.OtherSessions }); i >= 0 {

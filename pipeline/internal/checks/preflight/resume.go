@@ -95,7 +95,9 @@ func (c *check) checkMoved(ctx context.Context, usable Topics) error {
 				"sink", sink, "written_through", finding.Moment(cluster.Moment(end)))
 		}
 	}
-	c.notesWritten(last)
+	if err := c.notesShards(ctx, found); err != nil {
+		return err
+	}
 	return c.noteFirstResults(ctx, found, last)
 }
 

@@ -73,18 +73,36 @@ func (c *check) checkAdded(ctx context.Context, all Topics) error {
 			return nil
 		}
 		found, _, err := findWritten(ctx, c, usable, sinks)
+		if err != nil {
+			return err
+		}
 		for _, sink := range sinks {
 			w := found[sink]
-			if warnOfShared(c, sink, w); err != nil || w.end == stream.None {
+			warnOfShared(c, sink, w)
+			if w.end == stream.None || w.by == nil || !isAtWork(ctx, c, w) {
 				continue
 			}
-			if c.notesWritten(map[string]int64{sink: w.end}); w.by != nil && isAtWork(ctx, c, w) {
-				err = c.refuse(finding.SinkBusy, "rollups", stream.Stopf("%s still writes its results into %s, the sink of the new rollup %s: windows would be written twice; "+
-					"stop it first, and the rollup continues after its last result", w.by, sink, c.plan.Spec.Window.Length()))
+			busy := stream.Stopf("%s still writes its results into %s, the sink of the new rollup %s: windows would be written twice; "+
+				"stop it first, and the rollup continues after its last result", w.by, sink, c.plan.Spec.Window.Length())
+			if err := c.refuse(finding.SinkBusy, "rollups", busy); err != nil {
+				return err
 			}
 		}
-		return err
+		return c.notesShards(ctx, found)
 	})
+}
+
+// notesShards adds to the origin how far each shard has written in the sinks in which results were found.
+func (c *check) notesShards(ctx context.Context, found map[string]*written) error {
+	latest := map[string]int64{}
+	for sink, w := range found {
+		if w.end != stream.None {
+			latest[sink] = w.end
+		}
+	}
+	ends, err := c.cluster.ByShard(ctx, c.plan, latest, c.Log)
+	c.notesWritten(ends)
+	return err
 }
 
 // notesWritten adds the last windows of some sinks to the origin.

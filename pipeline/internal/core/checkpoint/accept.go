@@ -41,21 +41,27 @@ func (p Rules) skipIncomplete(positions []Position, bounds map[stream.Partition]
 // back to before that. Such a commit has no committed-through time.
 func (p Rules) skipWritten(one []Position, lacking int64, o Origin) {
 	pos := &one[0]
-	if closed := p.written(o, pos.Topic); pos.read == nil && closed != stream.None && closed >= lacking {
+	if closed := p.written(o, pos.Partition); pos.read == nil && closed != stream.None && closed >= lacking {
 		pos.Checkpoint.Closed, pos.Checkpoint.Skipped = closed, closed
 		p.kind().catchUp(one, closed)
 	}
 }
 
-// written returns the end of the last window in the sink of a topic, or None. Results have it rounded down to a
-// millisecond.
-func (p Rules) written(o Origin, topic string) int64 {
-	end, ok := o.Written[p.Sink(topic)]
-	if !ok {
-		return stream.None
+// written returns the end of the last window that the shard of a partition has in its sink, or None. Results have
+// it rounded down to a millisecond.
+func (p Rules) written(o Origin, id stream.Partition) int64 {
+	sink, last := p.Sink(id.Topic), int64(stream.None)
+	for _, key := range []string{sink, ShardInSink(sink, stream.ShardName(id))} {
+		if end, ok := o.Written[key]; ok {
+			last = max(last, end, p.Pane(end+int64(1e6)-1))
+		}
 	}
-	return max(end, p.Pane(end+int64(1e6)-1))
+	return last
 }
+
+// ShardInSink returns the key of Origin.Written for the results that one partition has in a sink under
+// shard: partition. shard is its stream.ShardName. No topic has a space in its name, so no sink has this key.
+func ShardInSink(sink, shard string) string { return sink + " " + shard }
 
 // Foreign reports whether another program made a commit.
 func Foreign(c Committed) bool {

@@ -13,15 +13,15 @@ import (
 // of records never stops the other sizes. It begins at the first of these for which the source has all
 // records, no more than max_replay:
 //
-//  1. after the last result in its sink, if that is a few windows ago: it was removed, or a pipeline of its own
+//  1. after the last result that its shard has in the sink, if that is a few windows ago: it was removed, or a pipeline of its own
 //  2. with the window that is open in the first size
 //  3. with the next whole window, which needs no record again
 
 // mostMissed is how many windows a rollup catches up on. They are all open until the replay ends.
 const mostMissed = 48
 
-// add gives own a commit of this size for each of lacking.
-func (p Rules) add(asked []stream.Partition, own, lacking map[stream.Partition]Committed, o Origin, log Log) error {
+// add gives own a commit of this size for each of lacking, which are commits of the size whose rules are base.
+func (p Rules) add(base Rules, asked []stream.Partition, own, lacking map[stream.Partition]Committed, o Origin, log Log) error {
 	if len(lacking) == 0 {
 		return nil
 	}
@@ -34,14 +34,18 @@ func (p Rules) add(asked []stream.Partition, own, lacking map[stream.Partition]C
 		return err
 	}
 	shards := map[string]map[stream.Partition]Checkpoint{}
+	sameRows := map[stream.Partition]bool{}
 	for id, c := range lacking {
 		if shards[p.Shard(id)] == nil {
 			shards[p.Shard(id)] = map[stream.Partition]Checkpoint{}
 		}
-		shards[p.Shard(id)][id], _ = DecodeCheckpoint(c.Metadata, c.Offset) // it was read to find that it lacks the size
+		k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // it was read to find that it lacks the size
+		sameRows[id] = base.changeFrom(id, &k) == SameRows
+		k.Fingerprint = base.fingerprintFor(id, &k)
+		shards[p.Shard(id)][id] = k
 	}
 	for _, shard := range slices.Sorted(maps.Keys(shards)) {
-		a := addition{Rules: p, first: shards[shard], commits: lacking, bounds: bounds}
+		a := addition{Rules: p, first: shards[shard], commits: lacking, bounds: bounds, sameRows: sameRows}
 		tries := a.tries(o)
 		if closed, ok := begun[shard]; ok {
 			tries = []int64{closed}
@@ -56,9 +60,10 @@ func (p Rules) add(asked []stream.Partition, own, lacking map[stream.Partition]C
 // addition is a rollup that begins in one shard.
 type addition struct {
 	Rules
-	first   map[stream.Partition]Checkpoint // of the first size
-	commits map[stream.Partition]Committed
-	bounds  map[stream.Partition]Bounds // of the partitions that are asked for
+	first    map[stream.Partition]Checkpoint // of the first size
+	commits  map[stream.Partition]Committed
+	bounds   map[stream.Partition]Bounds // of the partitions that are asked for
+	sameRows map[stream.Partition]bool   // no change of the spec concerns the rows of the partition's source
 }
 
 // tries returns each committed-through time after which the rollup may begin, the earliest first.
@@ -66,7 +71,7 @@ func (a addition) tries(o Origin) []int64 {
 	closed, written := int64(stream.None), int64(stream.None)
 	for id, k := range a.first {
 		closed = max(closed, k.Closed)
-		written = max(written, a.written(o, id.Topic))
+		written = max(written, a.written(o, id))
 	}
 	if closed != stream.None {
 		closed = a.Pane(closed)
@@ -92,7 +97,7 @@ func (a addition) begin(tries []int64, o Origin, log Log, into map[stream.Partit
 	closed, window := tries[len(tries)-1], aspectOf(specfields.HashWindow)
 	for id, k := range a.first {
 		k.Fingerprint[window] = a.Fingerprint[window]
-		if a.Fingerprint.effect(k.Fingerprint) >= specfields.Records { // other records may count than those that it has seen
+		if a.Fingerprint.effect(k.Fingerprint) >= specfields.Records && !a.sameRows[id] { // other records may count than those that it has seen
 			k.Largest = max(k.Largest, o.latestClock(a.bounds[id]))
 		}
 		closed = max(closed, a.lastEndOf(k.Largest))

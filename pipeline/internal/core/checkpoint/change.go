@@ -29,7 +29,8 @@ func (i Identity) Section() string {
 	return string(b)
 }
 
-// Identity returns the identity of the version that made a commit. Only windows with state have one.
+// Identity returns the identity of the version that made a commit. Only pipelines with state or with several
+// sources have one.
 func (c *Checkpoint) Identity() Identity {
 	b := []byte(c.Sections[SectionIdentity])
 	if len(b) < 4*wordSize {

@@ -108,7 +108,7 @@ type Origin struct {
 	KeepOpen      bool                      // --keep-open-windows
 	StartGiven    bool                      // --start or --resume-from-sink: the operator knows that the group has no offsets
 	Recreated     map[string]int64          // the topics that are known to have replaced others of their names, and by when, ns
-	Written       map[string]int64          // the end of the last window in each sink, ns: a shard without commits takes it for its committed-through time
+	Written       map[string]int64          // the end of the last window, ns, by sink or by ShardInSink: a shard without commits takes the later one for its committed-through time
 	Stops         map[stream.Partition]int64
 	UntilEnd      bool
 

@@ -110,6 +110,7 @@ func (p Rules) resume(id stream.Partition, c Committed, b Bounds, o Origin) (Pos
 	if !Foreign(c) {
 		pos.read = &reading{k, c.Offset}
 		pos.read.Replay = replay
+		pos.read.Fingerprint = p.fingerprintFor(id, &k)
 	}
 	pos.cut = pos.read == nil || k.Replay < b.Start
 	pos.Checkpoint.Replay = max(k.Replay, b.Start)

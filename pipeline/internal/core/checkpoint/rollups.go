@@ -140,7 +140,7 @@ func (all Sizes) Locate(asked []stream.Partition, committed map[stream.Partition
 
 func (all Sizes) locate(size int, asked []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log) ([]Position, error) {
 	own, lacking := all.Commits(size, committed)
-	if err := all[size].add(asked, own, lacking, origin, log); err != nil {
+	if err := all[size].add(all[0], asked, own, lacking, origin, log); err != nil {
 		return nil, err
 	}
 	positions, err := all[size].Locate(asked, own, origin, log)

@@ -17,7 +17,7 @@ func (p Rules) uncommitted(shard string, ids []stream.Partition, closed map[stri
 	if joins {
 		return p.join(ids, c, bounds, o, log)
 	}
-	if end := p.written(o, ids[0].Topic); end != stream.None {
+	if end := p.written(o, ids[0]); end != stream.None {
 		return p.resumeFromSink(ids, end, bounds, o, log)
 	}
 	return p.startNewShard(ids, bounds, o, log)

@@ -112,8 +112,12 @@ func (p Rules) takeOver(positions []Position, closed map[string]int64, bounds ma
 		pos := &positions[i]
 		before, changed := pos.Checkpoint.Fingerprint, pos.Checkpoint.changed(p.Fingerprint, p.Settings)
 		effect := p.Fingerprint.effect(before)
+		if effect == specfields.Times && p.keepsTimes(pos.Partition, &pos.Checkpoint) {
+			effect = specfields.Records // its windows may be shared with the source that has changed
+		}
 		if p.otherZoneData(&pos.Checkpoint) {
-			changed, effect = append(changed, zoneData), specfields.Records
+			changed = append(changed, zoneData)
+			effect = max(effect, specfields.Records)
 		}
 		if len(changed) == 0 {
 			continue

@@ -3,6 +3,7 @@ package engine
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -92,8 +93,12 @@ func (m *meter) Bounds([]stream.Partition) (map[stream.Partition]checkpoint.Boun
 	return map[stream.Partition]checkpoint.Bounds{meterPartition: {End: m.end()}}, nil
 }
 
-func (m *meter) AtTime([]stream.Partition, int64) (map[stream.Partition]checkpoint.TimedOffset, error) {
-	return map[stream.Partition]checkpoint.TimedOffset{meterPartition: {Time: meterEpoch}}, nil
+func (m *meter) AtTime(_ []stream.Partition, at int64) (map[stream.Partition]checkpoint.TimedOffset, error) {
+	found := checkpoint.TimedOffset{Offset: int64(len(m.log)), Time: stream.None}
+	if i := slices.IndexFunc(m.log, func(e testkit.Event) bool { return e.At >= at }); i >= 0 {
+		found = checkpoint.TimedOffset{Offset: int64(i), Time: m.log[i].At}
+	}
+	return map[stream.Partition]checkpoint.TimedOffset{meterPartition: found}, nil
 }
 
 func (m *meter) Newest([]stream.Partition) (map[stream.Partition]int64, error) {
@@ -264,4 +269,17 @@ func TestStartTimesOfOTLP(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The sensor is silent when time is set in another source. An alert on its empty windows must still fire.
+func TestEmptyWindowsGoOnWhenAnotherSourceChangesItsTime(t *testing.T) {
+	withOtherSource := func(field *spec.TimeField) func(*spec.Pipeline) {
+		return func(p *spec.Pipeline) {
+			p.Window.Empty = true
+			p.Sources = append(p.Sources, spec.Source{Path: "sources[1]", Topics: []string{"other"}, Time: field})
+		}
+	}
+	m := &meter{}
+	m.wants(t, "0:1 [0], 10:0 [0]", m.start(t, false, withOtherSource(nil)), m.run(25, 100))
+	m.wants(t, "20:0 [0], 30:0 [0]", m.start(t, false, withOtherSource(&spec.TimeField{Field: "at", Unit: spec.Milliseconds})), m.run(20))
 }

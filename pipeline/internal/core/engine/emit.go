@@ -11,11 +11,20 @@ import (
 // are as many results as most says. through is the committing-through of the commit that
 // holds them. The rest waits for the next commit.
 func (s *shard) emit(most int) (results []stream.Result, through int64) {
-	results, through, all := s.kind.emit(windows.Emission{Sink: s.sink, Key: s.resultKey(), Fields: s.fields}, most)
+	results, through, all := s.kind.emit(s.emission(), most)
 	if all {
 		through = s.committableThrough()
 	}
 	return results, through
+}
+
+// emission returns what all results of the shard have in common.
+func (s *shard) emission() windows.Emission {
+	e := windows.Emission{Sink: s.sink, Key: s.resultKey(), Fields: s.fields}
+	if s.plan.ByPartition() {
+		e.Shard = stream.ShardName(s.partitions[0].ID)
+	}
+	return e
 }
 
 // committableThrough is the committing-through of a commit that holds all closed windows.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
 // This file writes the partial results of open windows (updates.every).
@@ -136,7 +135,7 @@ func (s *shard) appendPartials(dst []stream.Result) []stream.Result {
 
 // emitOpen lists the undecided windows as of an event time.
 func (s *shard) emitOpen(until int64) {
-	e := windows.Emission{Sink: s.sink, Key: s.resultKey(), Fields: s.fields}
+	e := s.emission()
 	if s.keeper != nil {
 		e.Carry = s.keeper.table
 		e.Carry.Discard() // what an aborted commit has set

@@ -143,6 +143,9 @@ func (p *Plan) checkShard() (errs spec.Errors) {
 	return errs
 }
 
+// ByPartition reports whether each partition is a shard.
+func (p Opened) ByPartition() bool { return p.Spec.Shard == spec.ShardPartition }
+
 // MayShardByPartition reports whether a pipeline with the same groups could have shard: partition.
 func (p Opened) MayShardByPartition() bool {
 	return slices.Contains(p.Spec.GroupBy, metaPartition) || slices.Contains(p.Spec.GroupBy, metaKey)

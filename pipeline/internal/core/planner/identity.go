@@ -95,9 +95,10 @@ func (s *Source) meaningOfField(path string) shape.Meaning {
 // noValues is the meaning of an input that another source feeds, or that holds rests.
 var noValues = shape.Meaning(digest("no values"))
 
-// identify gives a compiled source its identity. Only windows with state need one.
+// identify gives a compiled source its identity. Windows with state need one. So does a source among several,
+// because the fingerprint does not say which of them has changed.
 func (p *Plan) identify(index int, d *sourceCompiler) {
-	if !p.parts.Snapshots.Enabled && !p.parts.Carries {
+	if !p.parts.Snapshots.Enabled && !p.parts.Carries && len(p.Spec.Sources) == 1 {
 		return
 	}
 	hash := func(parts ...any) uint32 { return max(uint32(digest(parts...)), 1) }
@@ -218,7 +219,8 @@ func (p *Plan) namesOfResults(s *Source) (names []string) {
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
-// Identity returns the identity of the state of a topic's partitions. It is zero if the plan has no state.
+// Identity returns the identity of the state of a topic's partitions. It is zero if the plan has neither state
+// nor several sources.
 func (p Opened) Identity(topic string) checkpoint.Identity {
 	if source, ok := p.SourceOf(topic); ok {
 		return p.Sources[source].identity

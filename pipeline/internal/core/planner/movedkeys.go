@@ -5,7 +5,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // This file keeps two shards from writing a window under the same key. If only the record's key decides the
@@ -13,10 +12,15 @@ import (
 // shards of a key that has moved would write a part of the open window, and with window.empty the former
 // shard would go on to write empty results for max_gap.
 
+// ShardsByKey reports whether only the key of a record decides the shard of its group.
+func (p Opened) ShardsByKey() bool {
+	return p.ByPartition() && !slices.Contains(p.Spec.GroupBy, metaPartition)
+}
+
 // CheckPartitions returns a Stop if groups have moved between shards, because a topic that had some partitions
 // has more now. had is 0 if it is not known.
 func (p Opened) CheckPartitions(topic string, had, has int) error {
-	if had == 0 || has <= had || p.Spec.Shard != spec.ShardPartition || slices.Contains(p.Spec.GroupBy, metaPartition) {
+	if had == 0 || has <= had || !p.ShardsByKey() {
 		return nil
 	}
 	twice := "the open windows"

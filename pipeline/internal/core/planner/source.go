@@ -50,7 +50,7 @@ type Source struct {
 
 	identity        checkpoint.Identity
 	frame           string // what identity.Frame hashes after the position of the source
-	IdentitySection string // the same as checkpoints have it; "" if the plan has no state
+	IdentitySection string // the same as checkpoints have it; "" if the source has no identity
 }
 
 // Argument is where the values of an input come from: an expression, a derived

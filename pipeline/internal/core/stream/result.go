@@ -3,6 +3,7 @@ package stream
 import (
 	"math"
 	"slices"
+	"strconv"
 
 	"github.com/aggrun/aggrun/functions"
 )
@@ -11,6 +12,7 @@ import (
 type Result struct {
 	Sink       string // the sink topic
 	Key        string // the record key: the group as JSON, else the name of the source topic, or of the pipeline if topics share the sink
+	Shard      string // under shard: partition, the ShardName of the source partition; otherwise ""
 	Start, End int64  // ns since the epoch, half open; of a session, the times of its first and its last record
 	After      int64  // how long after End the window closes: the pause that ends a session
 	Count      int64  // records
@@ -32,6 +34,10 @@ type Result struct {
 	Status Status
 	Digest uint64
 }
+
+// ShardName returns how results name a partition that is a shard of its own, such as "orders/3". It is stored in
+// their headers.
+func ShardName(id Partition) string { return id.Topic + "/" + strconv.Itoa(int(id.ID)) }
 
 // Closes is the closed-through from which on the result is written. Results are written in this order.
 func (r *Result) Closes() int64 { return r.End + r.After }

@@ -51,7 +51,7 @@ func (cs *Store) carriedResults(e Emission, start, end int64, shares []paneState
 // carriedResult adds the result of one group, which may have no shares.
 func (cs *Store) carriedResult(e Emission, start, end int64, id groupID, shares []paneState, known []*carry.Series) {
 	c := &cs.emitter
-	r := stream.Result{Sink: e.Sink, Key: e.Key, Start: start, End: end}
+	r := stream.Result{Sink: e.Sink, Key: e.Key, Shard: e.Shard, Start: start, End: end}
 	switch {
 	case len(cs.plan.Groups) == 0:
 	case len(shares) > 0 && len(cs.plan.Groups) == cs.plan.Keys:

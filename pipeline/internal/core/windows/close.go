@@ -88,6 +88,7 @@ func (cs *Store) Results() []stream.Result { return cs.emitter.results }
 // Emission is what results of a shard have in common.
 type Emission struct {
 	Sink, Key string
+	Shard     string           // as in stream.Result
 	Fields    [][]stream.Field // by source
 	Carry     *carry.Table     // nil, unless the plan carries. Emit moves it on to the window after through
 }
@@ -174,7 +175,7 @@ func (cs *Store) window(of []*Panes, e Emission, end int64) {
 
 // result adds the result of one group of a window.
 func (cs *Store) result(e Emission, start, end int64, shares []paneState) {
-	r := stream.Result{Sink: e.Sink, Key: e.Key, Start: start, End: end}
+	r := stream.Result{Sink: e.Sink, Key: e.Key, Shard: e.Shard, Start: start, End: end}
 	if len(cs.plan.Groups) > 0 {
 		r.Group, r.Key = cs.emitter.names.of(shares[0].state.group)
 	}

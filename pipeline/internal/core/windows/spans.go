@@ -123,7 +123,7 @@ func (cs *Store) spanResults(of []*Panes, e Emission, span *stream.Span) {
 // emptyResult adds a result without records. Its group values are null.
 func (cs *Store) emptyResult(e Emission, span *stream.Span) {
 	c := &cs.emitter
-	r := stream.Result{Sink: e.Sink, Key: e.Key, Start: span.Start, End: span.End}
+	r := stream.Result{Sink: e.Sink, Key: e.Key, Shard: e.Shard, Start: span.Start, End: span.End}
 	if n := len(cs.plan.Groups); n > 0 {
 		r.Group = make([]stream.GroupValue, n)
 		r.Key = string(stream.GroupKey(r.Group))

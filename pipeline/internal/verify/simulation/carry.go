@@ -135,15 +135,16 @@ func (j *judge) emptyEnd(l *shardModel) int64 {
 }
 
 // forgetHistory drops what a spec cannot take over from the one before it. A derived field has one meaning in all
-// specs, so which of them a spec has does not matter.
+// specs, so which of them a spec has does not matter. Nor does a source that only the new spec has read.
 func (j *judge) forgetHistory(l *shardModel, before *script) {
-	meaning := func(p spec.Pipeline) (text string) {
-		for i, s := range p.Sources {
-			if slices.ContainsFunc(l.books, func(b *partitionModel) bool { return b.begun && j.s.of(b.id.Topic) == i }) {
-				text += fmt.Sprint(s.Where, s.Unique, s.Time == nil, ";")
+	meaning := func(of *script) (text string) {
+		for i, src := range of.spec.Sources {
+			wasRead := func(b *partitionModel) bool { return b.committed && j.s.of(b.id.Topic) == i }
+			if slices.ContainsFunc(l.books, wasRead) {
+				text += fmt.Sprint(src.Where, src.Unique, src.Time == nil, ";")
 			}
 		}
-		return fmt.Sprint(text, p.GroupBy, p.Series, p.Window.Size, cmp.Or(p.Window.Advance, p.Window.Size), p.Window.Offset)
+		return text + of.frame()
 	}
 	columns := j.s.columns()
 	for _, same := range [][2]string{{"0 a", "a"}, {"0 b", "b"}, {"0 big", "x > 50"}, {"x > 50", "0 big"}} { // the second continues the first
@@ -152,7 +153,7 @@ func (j *judge) forgetHistory(l *shardModel, before *script) {
 		}
 	}
 	maps.DeleteFunc(l.history, func(name string, _ map[string]map[string]point) bool {
-		return columns[name] == nil || meaning(j.s.spec) != meaning(before.spec)
+		return columns[name] == nil || meaning(j.s) != meaning(before)
 	})
 }
 

@@ -14,6 +14,9 @@ func TestCarry(t *testing.T) {
 	const results, stateRecords = "results", "records in the state topic"
 	seeds.Run(t, seeds.Kind{
 		Quick: 25, Long: 300,
+		Failed: []uint64{
+			15284, // the judge dropped the carry when where changed in a source that had not been read
+		},
 		Events: seeds.From(25, results, stateRecords),
 		Play: func(run *seeds.Schedule) error {
 			s := drawCarry(run.Seed)

@@ -67,17 +67,18 @@ func (l *shardModel) otherBasis() int64 {
 // partitionModel is the judge's model of one partition.
 type partitionModel struct {
 	*source
-	index   int
-	begun   bool
-	first   int64 // where reading began
-	later   int64 // the records from this offset on have arrived since the shard continues after its sink
-	done    int64
-	largest int64
-	claimed int64                     // the largest event time that the commit which is judged states
-	delay   int64                     // the usual delay of records, as commits state it
-	raised  []int64                   // offsets of the records that raised largest
-	refused []int64                   // refused for their time, schema or group, and possibly read again
-	groups  map[int64]map[string]bool // groups that max_groups admitted, by the start of their pane
+	index     int
+	begun     bool  // a commit has included it, or the one that is being judged does
+	committed bool  // the group had an offset of it before the commit that is being judged
+	first     int64 // where reading began
+	later     int64 // the records from this offset on have arrived since the shard continues after its sink
+	done      int64
+	largest   int64
+	claimed   int64                     // the largest event time that the commit which is judged states
+	delay     int64                     // the usual delay of records, as commits state it
+	raised    []int64                   // offsets of the records that raised largest
+	refused   []int64                   // refused for their time, schema or group, and possibly read again
+	groups    map[int64]map[string]bool // groups that max_groups admitted, by the start of their pane
 }
 
 func newJudge(w *world) *judge { return judgeOf(w, w.scripts) }
@@ -114,6 +115,14 @@ func (j *judge) ledger(id stream.Partition) *shardModel {
 	}
 	j.ledgers = append(j.ledgers, l)
 	return l
+}
+
+// name returns how results have to name the shard. That is "" unless each partition is a shard.
+func (l *shardModel) name() string {
+	if l.only == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s/%d", l.only.Topic, l.only.ID)
 }
 
 func (l *shardModel) book(id stream.Partition) *partitionModel {
@@ -184,6 +193,9 @@ func (j *judge) shareOf(l *shardModel, c *engine.Commit) (p share) {
 	}
 	for _, r := range c.Results {
 		if r.Sink == l.sink && (l.only == nil || j.within(*l.only, r.Group)) {
+			if r.Shard != l.name() {
+				j.violate("%s: a result names the shard %q, should name %q", l.sink, r.Shard, l.name())
+			}
 			p.results = append(p.results, r)
 		}
 	}
@@ -194,6 +206,9 @@ func (j *judge) shareOf(l *shardModel, c *engine.Commit) (p share) {
 func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, counts map[stream.Partition]engine.Counts) {
 	j.s = s.script
 	before, begun := l.script, l.begun()
+	for _, b := range l.books {
+		b.committed = b.begun
+	}
 	closed := j.heads(s, l, e.offsets)
 	l.script = s.script
 	if j.skipLacking(s, l); begun && before != s.script {

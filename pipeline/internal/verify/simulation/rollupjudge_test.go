@@ -21,7 +21,7 @@ type rollupJudge struct {
 	w     *world
 	sizes []*sizeJudge // the first size, and then the rollups of both specs
 	seen  map[string]int
-	found map[string]int64 // by sink, the latest result that a worker has found there
+	found map[string]int64 // by writtenKey, the latest result that a worker has found in a sink
 }
 
 type sizeJudge struct {
@@ -87,8 +87,8 @@ func (r *rollupJudge) origin(s *session) checkpoint.Origin {
 	maps.Copy(o.Written, s.origin.Written)
 	for _, j := range r.sizes[1:] {
 		for _, l := range j.ledgers {
-			if end, known := l.last(), o.Written[l.sink]; end != none && (j.absent[l] || l.follows) {
-				o.Written[l.sink] = max(end, known)
+			if end, known := l.last(), o.Written[l.writtenKey()]; end != none && (j.absent[l] || l.follows) {
+				o.Written[l.writtenKey()] = max(end, known)
 			}
 		}
 	}
@@ -96,6 +96,14 @@ func (r *rollupJudge) origin(s *session) checkpoint.Origin {
 		r.found[sink] = max(r.found[sink], end)
 	}
 	return o
+}
+
+// writtenKey returns the key under which a worker notes the last result of the shard.
+func (l *shardModel) writtenKey() string {
+	if l.only == nil {
+		return l.sink
+	}
+	return checkpoint.ShardInSink(l.sink, l.name())
 }
 
 func (r *rollupJudge) located(s *session, positions []checkpoint.Position) {
@@ -244,7 +252,7 @@ func (r *rollupJudge) remove(j *sizeJudge, c *engine.Commit) {
 }
 
 // add begins a rollup in the shards that have run without it. It must not skip a window whose records are all there,
-// that is open in the first size, and that ends after all results in its sink, also those of other shards.
+// that is open in the first size, and that ends after the results that this shard has in its sink.
 func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 	for _, o := range part.Offsets {
 		l, first := j.ledger(o.Partition), r.w.judge.ledger(o.Partition)
@@ -263,7 +271,7 @@ func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 				b.raised, b.refused, l.closed = slices.Clone(like.raised), slices.Clone(like.refused), max(l.closed, pos.Checkpoint.Closed)
 			}
 		}
-		if most := max(first.closed, r.found[l.sink], l.last()); !trimmed && l.closed > most {
+		if most := max(first.closed, r.found[l.writtenKey()], l.last()); !trimmed && l.closed > most {
 			j.violate("%s begins at committed-through %s, should at %s at most", l.sink, j.w.clockTime(l.closed), j.w.clockTime(most))
 		}
 		l.skipped, l.covered, l.at, l.left = l.closed, l.closed, first.at, r.w.now-r.w.script.t0

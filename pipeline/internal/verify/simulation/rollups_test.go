@@ -13,6 +13,9 @@ import (
 func TestRollups(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Quick: 25, Long: 300,
+		Failed: []uint64{
+			14798, // setting time in one source stopped the empty windows of another source
+		},
 		Events: seeds.From(300, rollupEvents...),
 		Play: func(run *seeds.Schedule) error {
 			w := newWorld(drawRollups(run.Seed), run.Seed, run.Trace)

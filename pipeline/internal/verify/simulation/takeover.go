@@ -30,7 +30,7 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 		if j.w.script.offsets == 0 && !slices.ContainsFunc(offsets, func(o engine.Offset) bool { return o.Partition == b.id }) {
 			j.violate("%v: the first commit of another spec leaves it out", b.id)
 		}
-		if !j.sameTimes(before) {
+		if j.forgetsTimes(before, s.taken[b.id], b.id.Topic) {
 			b.largest = none
 		}
 		clear(b.groups)
@@ -78,7 +78,7 @@ func (j *judge) basis(l *shardModel, s *script) string {
 	return text
 }
 
-// sameTimes reports whether records have the same event times under both specs.
+// sameTimes reports whether the records of all sources have the same event times under both specs.
 func (j *judge) sameTimes(before *script) bool {
 	for i, src := range j.s.spec.Sources {
 		if (src.Time == nil) != (before.spec.Sources[i].Time == nil) {
@@ -86,6 +86,22 @@ func (j *judge) sameTimes(before *script) bool {
 		}
 	}
 	return true
+}
+
+// forgetsTimes reports whether a partition forgets its largest event time when the new spec takes over. It has to
+// if time has changed in its own source. A change in another source must not matter, unless the windows or the
+// groups change with it. Then a commit cannot tell which source has changed, and the worker may choose.
+func (j *judge) forgetsTimes(before *script, pos checkpoint.Position, topic string) bool {
+	if j.s.timed(topic) != before.timed(topic) {
+		return true
+	}
+	return !j.sameTimes(before) && j.s.frame() != before.frame() && pos.Checkpoint.Largest == none
+}
+
+// frame returns a text that identifies the groups, the series and the windows of a spec.
+func (s *script) frame() string {
+	p := s.spec
+	return fmt.Sprint(p.GroupBy, p.Series, p.Window.Size, s.advance(), p.Window.Offset)
 }
 
 // again puts a record that was read before into the windows of the new spec. The new spec
@@ -124,7 +140,7 @@ func (j *judge) again(l *shardModel, b *partitionModel, o, from int64) {
 // window was still open.
 func (j *judge) between(l *shardModel, b *partitionModel, o int64, before *script) {
 	e := &b.entries[o]
-	if e.what != record || !j.sameTimes(before) {
+	if e.what != record || j.s.timed(b.id.Topic) != before.timed(b.id.Topic) {
 		return
 	}
 	if at := j.s.when(b.id.Topic, e); j.s.pane(at)+j.size() <= l.closed && at >= l.covered {

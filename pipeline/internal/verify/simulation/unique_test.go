@@ -15,6 +15,9 @@ import (
 func TestUnique(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Quick: 30, Long: 300,
+		Failed: []uint64{
+			5773, // a rollup that returned under shard: partition began after the last result of another partition
+		},
 		Events: seeds.From(300, repeatFound, repeatChained, repeatForgotten, repeatRefused, filterRebuilt, filterRestored),
 		Play: func(run *seeds.Schedule) error {
 			return uniqueWorld(run.Seed, run.Counts, run.Trace).verdict()
@@ -32,11 +35,7 @@ func uniqueWorld(seed uint64, seen map[string]int, trace io.Writer) *world {
 	case 0:
 		return begin(drawCarry(seed))
 	case 1:
-		s := drawRollups(seed)
-		for s.changesOnlyRollups() && s.spec.Shard == spec.ShardPartition { // where such rollups begin is for TestRollups to judge
-			s = drawRollups(d.Uint64())
-		}
-		w := begin(s)
+		w := begin(drawRollups(seed))
 		w.referee = newRollupJudge(w, map[string]int{})
 		return w
 	case 2:

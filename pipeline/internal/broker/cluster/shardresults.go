@@ -1,0 +1,145 @@
+package cluster
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file finds the last result of each shard under shard: partition, where many shards share a sink and do not
+// wait for each other. Suppose that partition 0 has written the windows up to 10:00, and partition 1 those up
+// to 08:00. If both continued after the sink's latest result, partition 1 would lose two hours.
+
+// mostShardResults is how many results are read to tell the shards apart. A shard may have no result at all, so
+// without a limit every search would read the whole sinks.
+const mostShardResults = 1_000_000
+
+// ByShard takes the end of the latest window in some sinks, and returns how far each shard has written, in the
+// form of checkpoint.Origin.Written. Unless the plan has shard: partition, that is the same.
+//
+// A result counts for all shards if it does not name its shard, as those of earlier releases do not, or if it lies
+// too far back to be read. Results of other pipelines count too. So a shard may skip a window, which is logged, but
+// it never writes one twice.
+func (c *Client) ByShard(ctx context.Context, plan *planner.Plan, latest map[string]int64, log *slog.Logger) (map[string]int64, error) {
+	if !planner.Open(plan).ByPartition() || len(latest) == 0 {
+		return latest, nil
+	}
+	s := shardSearch{plan: plan, latest: latest, written: map[string]int64{}, reached: map[string]bool{}}
+	if err := s.run(ctx, c, mostShardResults, log); err != nil {
+		return nil, err
+	}
+	for _, sink := range slices.Sorted(maps.Keys(latest)) {
+		if end, ok := s.written[sink]; ok {
+			log.Warn("not all results in the sink can be traced to their partitions, so no partition continues before the latest of these: "+
+				"those that were behind skip windows; aggrun backfill --only-missing computes them", "sink", sink, "skipped_through", Moment(end))
+		}
+	}
+	return s.written, nil
+}
+
+// shardSearch is the state of ByShard.
+type shardSearch struct {
+	plan    *planner.Plan
+	latest  map[string]int64 // by sink: the end of its latest window, ns
+	written map[string]int64 // the answer so far
+	reached map[string]bool  // the sinks in which the latest window was found again
+}
+
+// run reads at most a number of results.
+func (s *shardSearch) run(ctx context.Context, c *Client, most int64, log *slog.Logger) error {
+	bounds, err := c.StableBounds(ctx, slices.Sorted(maps.Keys(s.latest)), SinkLimit, log)
+	if err != nil {
+		return err
+	}
+	unread, err := s.recent(bounds, most, c.Logs(ctx, NewClock()))
+	if err != nil {
+		return err
+	}
+	failed, err := c.Read(ctx, SinkLimit, unread, s.note)
+	if err != nil {
+		return err
+	}
+	for _, err := range failed {
+		return err
+	}
+	for id := range unread { // the time is up
+		s.reached[id.Topic] = false
+	}
+	for sink, end := range s.latest {
+		if !s.reached[sink] {
+			s.written[sink] = end
+		}
+	}
+	return nil
+}
+
+// recent returns the offsets to read. While they are too many, it leaves out the older three quarters of the time.
+func (s *shardSearch) recent(bounds map[stream.Partition]checkpoint.Bounds, most int64, logs Logs) (Ranges, error) {
+	unread := Ranges{}
+	for id, b := range bounds {
+		unread[id] = checkpoint.Range{From: b.Start, To: b.End.Stable}
+	}
+	for reach := time.Now().UnixNano() / 4; offsetsIn(unread) > most; reach /= 4 {
+		if reach < int64(time.Millisecond) {
+			return nil, nil
+		}
+		since := map[stream.Partition]int64{}
+		for id := range unread {
+			since[id] = s.latest[id.Topic] - reach
+		}
+		first, err := logs.AtTimes(since)
+		if err != nil {
+			return nil, err
+		}
+		for id, r := range unread {
+			if from := min(first[id].Offset, r.To); from > r.From {
+				unread[id] = checkpoint.Range{From: from, To: r.To}
+				s.raise(id.Topic, id.Topic, s.lastEndOf(id.Topic, since[id]))
+			}
+		}
+	}
+	maps.DeleteFunc(unread, func(_ stream.Partition, r checkpoint.Range) bool { return r.From >= r.To })
+	return unread, nil
+}
+
+func offsetsIn(all Ranges) (n int64) {
+	for _, r := range all {
+		n += max(r.To-r.From, 0)
+	}
+	return n
+}
+
+// lastEndOf returns the latest end that the window of a result with a timestamp can have. No result has a
+// timestamp before its window.
+func (s *shardSearch) lastEndOf(sink string, timestamp int64) int64 {
+	windows := planner.Open(s.plan.SizeOf(sink)).Windows
+	return windows.LastEnd(windows.Pane(timestamp))
+}
+
+func (s *shardSearch) note(r *kgo.Record) {
+	end, ofAggrun := records.WindowEnd(r, WriterOf(r))
+	if !ofAggrun {
+		end = s.lastEndOf(r.Topic, r.Timestamp.UnixNano())
+	}
+	if end >= s.latest[r.Topic] {
+		s.reached[r.Topic] = true
+	}
+	key := r.Topic
+	if shard := records.ShardOf(r); shard != "" {
+		key = checkpoint.ShardInSink(r.Topic, shard)
+	}
+	s.raise(key, r.Topic, end)
+}
+
+// raise notes a window in a sink. One after the latest belongs to another pipeline with other results.
+func (s *shardSearch) raise(key, sink string, end int64) {
+	raise(s.written, key, min(end, s.latest[sink]))
+}
