@@ -48,7 +48,8 @@ func (p Rules) add(base Rules, asked []stream.Partition, own, lacking map[stream
 		a := addition{Rules: p, first: shards[shard], commits: lacking, bounds: bounds, sameRows: sameRows}
 		tries := a.tries(o)
 		if closed, ok := begun[shard]; ok {
-			tries = []int64{closed}
+			// The commit that wrote the last result may be among those that a spec without the rollup has replaced.
+			tries = []int64{max(closed, a.lastWritten(o))}
 		}
 		if err := a.begin(tries, o, log, own); err != nil {
 			return err
@@ -68,10 +69,9 @@ type addition struct {
 
 // tries returns each committed-through time after which the rollup may begin, the earliest first.
 func (a addition) tries(o Origin) []int64 {
-	closed, written := int64(stream.None), int64(stream.None)
-	for id, k := range a.first {
+	closed, written := int64(stream.None), a.lastWritten(o)
+	for _, k := range a.first {
 		closed = max(closed, k.Closed)
-		written = max(written, a.written(o, id))
 	}
 	if closed != stream.None {
 		closed = a.Pane(closed)
@@ -80,6 +80,15 @@ func (a addition) tries(o Origin) []int64 {
 		return []int64{written, closed}
 	}
 	return []int64{max(written, closed)}
+}
+
+// lastWritten returns the end of the last window that the shard has in the rollup's sink, or None.
+func (a addition) lastWritten(o Origin) int64 {
+	last := int64(stream.None)
+	for id := range a.first {
+		last = max(last, a.written(o, id))
+	}
+	return last
 }
 
 // begin adds the commits of the first try that is possible, or else those of the next whole window.
@@ -101,6 +110,9 @@ func (a addition) begin(tries []int64, o Origin, log Log, into map[stream.Partit
 			k.Largest = max(k.Largest, o.latestClock(a.bounds[id]))
 		}
 		closed = max(closed, a.lastEndOf(k.Largest))
+		if k.Closed != stream.None { // a later start has left out records without reading them
+			closed = max(closed, a.Lacking(k.Closed))
+		}
 	}
 	a.commit(closed, nil, into)
 	return nil

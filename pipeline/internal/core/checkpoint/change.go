@@ -72,7 +72,7 @@ func (i Identity) DifferenceFrom(old Identity) Difference {
 // an Identity. Any other hash can stand for OtherFrame: a derived field may be a group, for example.
 var changeOfHash = map[string]Difference{
 	specfields.HashGrace:       SameRows,
-	specfields.HashSmallSample: OtherLimits, // it has min_sample_size
+	specfields.HashSmallSample: OtherLimits, // a snapshot lacks the first values that a larger min_sample_size needs
 	specfields.HashOperations:  SameRows,
 	specfields.HashAggregates:  SameRows,
 	specfields.HashMaxFuture:   OtherLimits,

@@ -22,6 +22,8 @@ type kind interface {
 	catchUp(positions []Position, closed int64)
 	// lookBack prepares a checkpoint for a replay that another version of the spec begins earlier.
 	lookBack(c *Checkpoint, closed int64, otherTimes bool)
+	// inherit gives the first checkpoint of a recreated topic what the last one of the old topic knew about the shard.
+	inherit(c, old *Checkpoint)
 }
 
 func (p Rules) kind() kind {
@@ -57,3 +59,5 @@ func (clockKind) start([]Position, int64, int64) {}
 func (clockKind) catchUp([]Position, int64) {}
 
 func (clockKind) lookBack(*Checkpoint, int64, bool) {}
+
+func (clockKind) inherit(_, _ *Checkpoint) {}

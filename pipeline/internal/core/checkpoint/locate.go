@@ -220,6 +220,7 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 		pos.Checkpoint.Topic = cmp.Or(c.Topic, pos.Checkpoint.Topic)
 		if pos.Anew = !pos.Committed && c.Offset >= 0 && c.Topic != 0; pos.Anew {
 			k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // it was read to find that out
+			p.kind().inherit(&pos.Checkpoint, &k)
 			pos.Checkpoint.Skipped = max(pos.Checkpoint.Skipped, k.Skipped)
 		}
 	}

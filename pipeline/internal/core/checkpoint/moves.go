@@ -44,7 +44,7 @@ func (all Moves) Destinations(from int) (to []int) {
 	return to
 }
 
-// moveOf returns how the source of a topic has moved since a commit. Only a commit with state can tell.
+// moveOf returns how the source of a topic has moved since a commit. Only a commit with an Identity can tell.
 func (p Rules) moveOf(topic string, k *Checkpoint) (Move, bool) {
 	if p.Sources.Spec == nil || k.Identity() == (Identity{}) {
 		return Move{}, false

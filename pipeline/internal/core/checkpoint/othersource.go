@@ -19,8 +19,8 @@ func (p Rules) keepsTimes(id stream.Partition, k *Checkpoint) bool {
 		return true
 	}
 	// For sessions and spans, changeFrom says OtherFrame after every change.
-	old := k.Identity()
-	return old != (Identity{}) && p.Identity != nil && old.Frame == p.Identity(id.Topic).Frame
+	_, sameFrame := p.moveOf(id.Topic, k)
+	return sameFrame
 }
 
 // fingerprintFor returns the fingerprint of a partition's commit, without a change of time in other sources.

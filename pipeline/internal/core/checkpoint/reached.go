@@ -18,7 +18,7 @@ func (p Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 	for id, stop := range o.Stops {
 		c, ok := committed[id]
 		k, err := DecodeCheckpoint(c.Metadata, c.Offset)
-		if !ok || c.Offset < stop && k.Spans().Front < stop {
+		if !ok || c.ofEarlierTopic() || c.Offset < stop && k.Spans().Front < stop {
 			return false
 		}
 		if !p.kind().followsFromCommittedThrough() { // offsets cannot show which windows there are
@@ -53,5 +53,6 @@ func (p Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 	return true
 }
 
-// watermark is the least watermark of a partition that was read to the end it had at a time.
-func (c *Checkpoint) watermark(at int64) int64 { return min(c.Largest, at-c.Delay) }
+// watermark is the least watermark of a partition that was read to the end it had at a time. The clock of its owner
+// may be behind. If more were expected of that worker than it closes, two workers could wait for each other forever.
+func (c *Checkpoint) watermark(at int64) int64 { return min(c.Largest, at-c.Delay-clocksDiffer) }

@@ -64,3 +64,30 @@ func TestReached(t *testing.T) {
 		t.Error("an empty partition")
 	}
 }
+
+// An offset of an earlier topic of this name does not show that the records of the present one are read.
+func TestOffsetOfAnEarlierTopicHasReachedNothing(t *testing.T) {
+	plan := testkit.Compiled(t, nil)
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Topic: 1, Replay: 40, Largest: stream.None, Closed: stream.None}
+	origin := checkpoint.Origin{Now: 1000e9, Stops: map[stream.Partition]int64{testkit.P0: 5}}
+	for topic, want := range map[checkpoint.TopicMark]bool{1: true, 2: false} {
+		committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 40, Metadata: k.Encode(40), Topic: topic}}
+		if got := plan.Reached(origin, committed, false); got != want {
+			t.Errorf("with a commit of topic 1, topic %d is reached: %t", topic, got)
+		}
+	}
+}
+
+// The owner of the shard started when its clock showed 31 s, so it has closed the windows up to 20 s. Another worker,
+// whose clock showed 33 s, must not wait for the next window: the owner may be waiting for that worker in turn.
+func TestReachedAllowsForAnotherClock(t *testing.T) {
+	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window = spec.Window{Size: 10 * time.Second, Grace: 2 * time.Second} })
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 30, Largest: 33e9, Closed: 20e9}
+	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 40, Metadata: k.Encode(40)}}
+	for now, want := range map[int64]bool{33e9: true, 60e9: false} {
+		origin := checkpoint.Origin{Now: now, Stops: map[stream.Partition]int64{testkit.P0: 40}}
+		if got := plan.Reached(origin, committed, false); got != want {
+			t.Errorf("a worker that started at %d s has finished: %t", now/1e9, got)
+		}
+	}
+}

@@ -113,3 +113,10 @@ func (k sessionKind) lookBack(c *Checkpoint, closed int64, otherTimes bool) {
 	}
 	c.Sections[SectionSessions] = s.Encode()
 }
+
+// inherit lets the shard go on catching up, even if no other partition has a commit that says so.
+func (sessionKind) inherit(c, old *Checkpoint) {
+	if s := SessionsOf(old); s.CatchUp != stream.None {
+		c.Sections[SectionSessions] = Sessions{Horizon: s.Horizon, Bar: stream.None, CatchUp: s.CatchUp}.Encode()
+	}
+}

@@ -50,3 +50,21 @@ func TestOpenMonthWhoseEndMoves(t *testing.T) {
 		}
 	}
 }
+
+// A snapshot keeps the first value of a group only while it has fewer values than min_sample_size. So a larger
+// size needs the records, also if the commit is of a release that stored no Identity.
+func TestMinSampleSizeChangesAfterACommitWithoutIdentity(t *testing.T) {
+	withSize := func(size string) *planner.Plan {
+		return testkit.Parsed(t, "pipelines: {p: {source: "+testkit.P0.Topic+", window: 1h, operations: mean, min_sample_size: "+size+"}}")
+	}
+	k := checkpoint.Checkpoint{Fingerprint: withSize("1").Fingerprint, Largest: 30e9, Closed: 0, Skipped: stream.None, Forgotten: stream.None}
+	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 3, Metadata: k.Encode(3)}}
+	log := FakeLog{Times: map[stream.Partition][]int64{testkit.P0: {10, 20, 30}}}
+	positions, err := withSize("5").Locate([]stream.Partition{testkit.P0}, committed, checkpoint.Origin{Now: 100e9}, log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if fate := positions[0].Takeover.Fate; fate != checkpoint.Recomputed {
+		t.Errorf("the open window has the fate %d, and should be computed again", fate)
+	}
+}

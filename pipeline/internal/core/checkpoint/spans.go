@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/specfields"
@@ -102,17 +103,44 @@ func (p Rules) readFrom(positions []*Position, t int64, o Origin, log Log) error
 		return err
 	}
 	p.includeLeads(positions, at, t, otherTimes, bounds)
-	lacking, err := p.lacking(gapsOf(positions, at, t), bounds, o, log)
+	byShard := map[string][]*Position{}
+	for _, pos := range positions {
+		byShard[p.Shard(pos.Partition)] = append(byShard[p.Shard(pos.Partition)], pos)
+	}
+	for _, shard := range slices.Sorted(maps.Keys(byShard)) {
+		if err := p.skipCutSpans(byShard[shard], t, at, bounds, o, log); err != nil {
+			return err
+		}
+	}
 	for _, pos := range positions {
 		pos.Checkpoint.from(min(at[pos.Partition], pos.Checkpoint.Replay), bounds[pos.Partition].End.Asked)
 		pos.Checkpoint.Sections[SectionUnique] = ""
-		if state := pos.Checkpoint.Spans(); pos.Takeover != nil && lacking > max(t, state.Whole) {
-			state.Whole, pos.Incomplete = lacking, lacking
-			pos.Checkpoint.Sections[SectionSpans] = state.Encode()
-		}
 	}
+	return p.startFilters(positions, t, bounds, log)
+}
+
+// skipCutSpans makes a new version skip those spans of one shard, from t on, that may have lost records to retention.
+// at has the offsets from which the partitions are read again.
+func (p Rules) skipCutSpans(positions []*Position, t int64, at map[stream.Partition]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
+	lacking, err := p.lacking(gapsOf(positions, at, t), bounds, o, log)
 	if err != nil {
 		return err
 	}
-	return p.startFilters(positions, t, bounds, log)
+	for _, pos := range positions {
+		if state := pos.Checkpoint.Spans(); pos.Takeover != nil && lacking > max(t, state.Whole) {
+			state.Whole = lacking
+			pos.Incomplete = lacking
+			pos.Checkpoint.Sections[SectionSpans] = state.Encode()
+		}
+	}
+	return nil
+}
+
+// inherit keeps which spans are skipped. Skipped-through cannot stand in for that: after a resume from the sink,
+// open spans may begin before it.
+func (spanKind) inherit(c, old *Checkpoint) {
+	if old.Sections[SectionSpans] != "" {
+		state := spans.State{Settled: stream.None, Whole: max(c.Spans().Whole, old.Spans().Whole)}
+		c.Sections[SectionSpans] = state.Encode()
+	}
 }

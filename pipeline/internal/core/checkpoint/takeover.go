@@ -155,7 +155,20 @@ func (p Rules) takeOver(positions []Position, closed map[string]int64, bounds ma
 			return err
 		}
 	}
+	p.shareSkips(positions)
 	return nil
+}
+
+// shareSkips makes all positions of a shard skip the windows that one of them skips. Those that this version has
+// committed already do not look back themselves, and their checkpoints would show these windows as written.
+func (p Rules) shareSkips(positions []Position) {
+	skipped := map[string]int64{} // by shard
+	for i := range positions {
+		raise(skipped, p.Shard(positions[i].Partition), positions[i].Incomplete)
+	}
+	for i := range positions {
+		positions[i].skipThrough(skipped[p.Shard(positions[i].Partition)])
+	}
 }
 
 // lookBack makes the positions of one shard start at the first record that may be in a window

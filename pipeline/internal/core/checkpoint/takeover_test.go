@@ -181,3 +181,27 @@ func TestLocateFollowsSinkInNanoseconds(t *testing.T) {
 		t.Errorf("%+v, %v", ps, err)
 	}
 }
+
+// A new spec has committed partition 0 of a shard, and skips a window when it takes over partition 1, whose log is
+// truncated. Both checkpoints have to say so, or the next start would take that window for a written one.
+func TestSkipOfASplitTakeoverIsInAllCheckpoints(t *testing.T) {
+	sized := func(size time.Duration) *planner.Plan {
+		return testkit.Compiled(t, func(p *spec.Pipeline) { p.Window.Size = size })
+	}
+	old, next := sized(10*time.Second), sized(40*time.Second)
+	commit := func(by *planner.Plan) checkpoint.Committed {
+		k := checkpoint.Checkpoint{Fingerprint: by.Fingerprint, Replay: 3, Largest: 31e9, Closed: 20e9, Skipped: stream.None, Forgotten: stream.None}
+		return checkpoint.Committed{Offset: 5, Metadata: k.Encode(5)}
+	}
+	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: commit(next), testkit.P1: commit(old)}
+	log := FakeLog{Start: map[stream.Partition]int64{testkit.P1: 3}, Times: map[stream.Partition][]int64{testkit.P0: {5, 11, 19, 21, 31}, testkit.P1: {21, 31}}}
+	positions, err := next.Locate([]stream.Partition{testkit.P0, testkit.P1}, committed, checkpoint.Origin{Now: 100e9}, log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, pos := range positions {
+		if pos.Checkpoint.Skipped != 40e9 {
+			t.Errorf("%v has skipped the windows up to %d, want 40 s", pos.Partition, pos.Checkpoint.Skipped)
+		}
+	}
+}

@@ -79,11 +79,26 @@ const longestSilence = int64(100 * 365 * 24 * 3600e9)
 // bounded run, results end with the last window that has a record.
 func (k *carrying) lastEnd(p *partition) int64 {
 	s, end := k.s, k.clock.lastEnd(p)
-	if !s.plan.Spec.Window.Empty || p.bounded() || p.largest == stream.None {
+	if !s.plan.Spec.Window.Empty || p.bounded() {
 		return end
 	}
-	if last := s.plan.Lacking(p.largest + min(s.plan.MaxGap, longestSilence)); last > s.committedThrough {
+	heard := k.lastHeard(p)
+	if heard == stream.None {
+		return end
+	}
+	if last := s.plan.Lacking(heard + min(s.plan.MaxGap, longestSilence)); last > s.committedThrough {
 		return max(end, last)
 	}
 	return end
+}
+
+// lastHeard returns the event time from which the empty windows of a partition's groups last for max_gap, or None.
+// The carry can have a later sample than any partition, for example after the topic was recreated. The first
+// partition then stands in for the one that had this sample.
+func (k *carrying) lastHeard(p *partition) int64 {
+	newest := k.keeper.table.Newest()
+	if p == k.s.partitions[0] && newest > k.s.latest() {
+		return newest
+	}
+	return p.largest
 }

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -23,6 +24,7 @@ type meter struct {
 	plan      *planner.Plan
 	log       []testkit.Event
 	committed map[stream.Partition]checkpoint.Committed
+	topic     checkpoint.TopicMark // changes when the topic is recreated
 	results   []string
 	now, next int64
 	events    []Event
@@ -45,7 +47,12 @@ func (m *meter) start(t *testing.T, accept bool, change func(*spec.Pipeline)) er
 		}
 	})
 	ids := []stream.Partition{meterPartition}
-	positions, err := m.plan.Locate(ids, m.committed, checkpoint.Origin{Now: meterEpoch + m.now, AcceptOffsets: accept}, m)
+	committed := map[stream.Partition]checkpoint.Committed{meterPartition: {Offset: -1}}
+	maps.Copy(committed, m.committed)
+	commit := committed[meterPartition]
+	commit.Topic = m.topic
+	committed[meterPartition] = commit
+	positions, err := m.plan.Locate(ids, committed, checkpoint.Origin{Now: meterEpoch + m.now, AcceptOffsets: accept}, m)
 	if err == nil {
 		m.events = []Event{Synced{Owned: ids, Counts: map[string]int32{meterPartition.Topic: 1}}, Assigned{Positions: positions}}
 		m.next, m.resumed, m.worker = positions[0].Checkpoint.Replay, false, NewWorker(m.plan, m, false)
@@ -282,4 +289,14 @@ func TestEmptyWindowsGoOnWhenAnotherSourceChangesItsTime(t *testing.T) {
 	m := &meter{}
 	m.wants(t, "0:1 [0], 10:0 [0]", m.start(t, false, withOtherSource(nil)), m.run(25, 100))
 	m.wants(t, "20:0 [0], 30:0 [0]", m.start(t, false, withOtherSource(&spec.TimeField{Field: "at", Unit: spec.Milliseconds})), m.run(20))
+}
+
+// The new topic has no record yet, so only the carry knows when the sensor was last heard.
+func TestEmptyWindowsGoOnWhenTheTopicIsRecreated(t *testing.T) {
+	empty := func(p *spec.Pipeline) { p.Window.Empty = true }
+	m := &meter{topic: 1}
+	m.wants(t, "0:1 [0], 10:0 [0]", m.start(t, false, empty), m.run(25, 100))
+	m.topic++
+	m.log = nil
+	m.wants(t, "20:0 [0], 30:0 [0]", m.start(t, false, empty), m.run(20))
 }

@@ -88,6 +88,14 @@ type Options struct {
 	// Cells is the bound of alignment (align.go): about how many group states a worker holds open
 	// for the partitions that are ahead, one for each group, pane and partition. 0 means 8,192.
 	Cells int
+
+	snapshots bool // windows of any size have them
+}
+
+// WithSnapshots returns options under which short windows have snapshots too. It is for simulations.
+func WithSnapshots(o Options) Options {
+	o.snapshots = true
+	return o
 }
 
 // Compile checks what a spec means. The error is spec.Errors and has all mistakes.
@@ -147,7 +155,7 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 			d.finish(vm)
 		}
 	}
-	plan.compileSnapshots()
+	plan.compileSnapshots(o)
 	errs = slices.Concat(errs, spanErrs, plan.checkKept(), plan.checkTopics(), plan.checkUpdates())
 	if errs == nil {
 		for i, d := range compilers {

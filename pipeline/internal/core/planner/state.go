@@ -63,9 +63,9 @@ type Snapshots struct {
 const longWindow = 10 * checkpoint.Minute
 
 // compileSnapshots needs the inputs.
-func (p *Plan) compileSnapshots() {
+func (p *Plan) compileSnapshots(o Options) {
 	p.parts.Snapshots = Snapshots{
-		Enabled: p.Spec.Window.Kind() == spec.KindClock && int64(p.Spec.Window.Size) >= longWindow,
+		Enabled: p.Spec.Window.Kind() == spec.KindClock && (int64(p.Spec.Window.Size) >= longWindow || o.snapshots),
 		First:   5_000_000, Next: 500_000, Gap: 10e9,
 		label: p.Fingerprint.SnapshotLabel(p.shape(p.parts.Inputs)),
 	}
