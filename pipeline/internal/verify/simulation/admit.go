@@ -48,7 +48,7 @@ func (j *judge) fill(l *shardModel, b *partitionModel, o, pane int64, group stri
 	s, e := j.s, &b.entries[o]
 	for start := pane; start > pane-j.size() && start+j.size() > l.closed; start -= s.advance() {
 		w := l.window(start)
-		if _, ok := w.first[b.index]; !ok {
+		if first, ok := w.first[b.index]; !ok || o < first {
 			w.first[b.index] = o
 		}
 		w.samples = append(w.samples, sample{e: e, at: s.when(b.id.Topic, e), from: b.index, source: s.of(b.id.Topic), offset: o, group: group})
@@ -116,23 +116,6 @@ func (j *judge) value(part string, id stream.Partition, e *entry) string {
 		return keys[e.h].id
 	}
 	return named(derivations, func(d derivation) bool { return d.name == part }).id(e)
-}
-
-// within reports whether a group can come from this partition, in specs where each
-// partition is a shard.
-func (j *judge) within(id stream.Partition, group []stream.GroupValue) bool {
-	for i, part := range j.s.spec.GroupBy {
-		v := string(group[i])
-		switch {
-		case part == "$topic" && v != "t"+id.Topic:
-			return false
-		case part == "$partition" && v != idInteger(int64(id.ID)):
-			return false
-		case part == "$key" && j.s.language.byKey && !strings.HasPrefix(v, "tp"+strconv.Itoa(int(id.ID))+"-"):
-			return false
-		}
-	}
-	return true
 }
 
 // split returns the values of a group.

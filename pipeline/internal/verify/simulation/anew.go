@@ -32,10 +32,11 @@ func (w *world) makeAnew() {
 	w.anew[topic]++
 	for _, src := range w.script.sources {
 		if src.id.Topic == topic {
+			w.script.repeating.forget(src.id)
 			src.entries = slices.Clone(src.entries[src.high(w.now):])
 		}
 	}
-	w.judge.makeAnew(topic)
+	w.referee.makeAnew(topic)
 	for _, p := range w.processes {
 		if p.alive {
 			p.kill()
@@ -82,6 +83,10 @@ func (j *judge) makeAnew(topic string) {
 			if b.begun {
 				l.eras = append(l.eras, era{through: l.closed})
 			}
+			if j.w.script.snapshots != nil && j.hasOpenRecords(b) {
+				j.w.lostSnapshots = true
+			}
+			b.replaced = b.begun
 			b.begun, b.done, b.largest, b.delay, b.raised, b.refused = false, 0, none, 0, nil, nil
 			clear(b.groups)
 			for _, w := range l.windows {
@@ -91,4 +96,13 @@ func (j *judge) makeAnew(topic string) {
 		}
 		l.windows = slices.DeleteFunc(l.windows, func(w *window) bool { return len(w.samples) == 0 })
 	}
+}
+
+// hasOpenRecords reports whether the last commit of a partition may say that open windows have records of it. If
+// commits are split, that commit can be older than the one that closed these windows.
+func (j *judge) hasOpenRecords(b *partitionModel) bool {
+	return j.w.script.offsets > 0 || slices.ContainsFunc(j.ledger(b.id).windows, func(w *window) bool {
+		_, has := w.first[b.index]
+		return has
+	})
 }

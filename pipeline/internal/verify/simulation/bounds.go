@@ -28,7 +28,7 @@ func (j *judge) checkClosed(s *session, l *shardModel, closed int64) {
 	if !active {
 		bound = max(j.less(high), none)
 		if !j.s.untilEnd || j.s.closeOpen {
-			bound = max(bound, l.openEnd(j.size()), j.knownUntil(high))
+			bound = max(bound, l.openEnd(j.size()), j.knownUntil(high), j.emptyEnd(l))
 			silent = closed > j.less(high)
 		}
 	}

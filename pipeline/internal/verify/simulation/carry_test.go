@@ -32,25 +32,26 @@ func TestCarry(t *testing.T) {
 	})
 }
 
-// drawCarry adds series and their functions to a schedule. A spec that is rolled out may have others, or none.
+// drawCarry returns the schedule of a seed with a carry.
 func drawCarry(seed uint64) *script {
-	s, d := draw(seed), newDice(seed, 30)
-	s.halt, s.anew = noHalt, 0
+	s := draw(seed)
+	s.drawCarry(newDice(seed, 30))
+	return s
+}
+
+// drawCarry adds series and their functions to a schedule. A spec that is rolled out may have others, or none.
+func (s *script) drawCarry(d dice) {
 	s.spec.MaxGap = pick(d, 700*time.Millisecond, 3*time.Second, 10*time.Second)
 	for _, part := range some(d, d.IntN(3), []string{"g", "h", "$key", "$topic", "$partition"}) {
 		if !slices.Contains(s.spec.GroupBy, part) && (s.next == nil || !slices.Contains(s.next.GroupBy, part)) && !slices.Contains(s.spec.Series, part) {
 			s.spec.Series = append(s.spec.Series, part)
 		}
 	}
-	if s.next != nil {
-		s.offsets = 0 // else the logs would not tell which spec made the last commit at a committed-through
-		if d.chance(85) {
-			s.next.Series, s.next.MaxGap = s.spec.Series, s.spec.MaxGap
-			addFollowed(d, s.next)
-		}
+	if s.next != nil && d.chance(85) {
+		s.next.Series, s.next.MaxGap = s.spec.Series, s.spec.MaxGap
+		addFollowed(d, s.next)
 	}
 	addFollowed(d, &s.spec)
-	return s
 }
 
 func addFollowed(d dice, p *spec.Pipeline) {

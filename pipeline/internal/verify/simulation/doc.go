@@ -18,6 +18,7 @@
 //     judge;
 //   - complete.go judges which windows are skipped when a log has lost records, and truncate.go removes some;
 //   - carry.go does the same for counters, held values and windows without records;
+//   - splitcarry.go finds the carry of a shard whose commits are of two specs;
 //   - unique.go finds the records that repeat an earlier one;
 //   - expressions.go has each expression as text, and beside it the same in Go;
 //   - tally.go lists what schedules have to reach.

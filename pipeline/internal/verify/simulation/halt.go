@@ -41,7 +41,7 @@ func (w *world) arrange() {
 	if h == noHalt {
 		return
 	}
-	if !w.pending() && w.befall(h) {
+	if !w.pending() && !w.awaitsMishap() && w.befall(h) {
 		w.logf("halt: %s", halts[h].says)
 		w.halted = true
 		for _, p := range w.processes {
@@ -56,6 +56,18 @@ func (w *world) arrange() {
 	}
 }
 
+// awaitsMishap reports whether offsets are still to be lost, or a topic to be recreated. A halt comes after these,
+// because it ends the schedule.
+func (w *world) awaitsMishap() bool {
+	lost := w.reached[followed]+w.reached[followedAnew] > 0
+	return w.script.loss != 0 && !lost || w.script.anew != 0 && w.reached[madeAnew] == 0
+}
+
+// mishaps returns a number that grows when offsets are lost or a topic is recreated.
+func (w *world) mishaps() int {
+	return w.reached[followed] + w.reached[followedAnew] + w.reached[madeAnew]
+}
+
 // befall makes the halt happen, if it is possible now. It reports whether it was.
 func (w *world) befall(h halt) bool {
 	if h == expired {
@@ -66,7 +78,8 @@ func (w *world) befall(h halt) bool {
 	}
 	for _, src := range w.script.sources {
 		c, ok := w.group.offsets[src.id]
-		if !ok || c.Offset == 0 {
+		ofThisTopic := w.judge.ledger(src.id).book(src.id).begun
+		if !ok || c.Offset == 0 || !ofThisTopic {
 			continue
 		}
 		m, _ := readMetadata(c.Metadata, c.Offset)
@@ -103,9 +116,12 @@ func (w *world) stopped(p *process, err error) {
 		return // the other processes go on
 	}
 	h := halts[w.script.halt]
-	if w.halted && h.says != "" && strings.Contains(err.Error(), h.says) {
+	switch {
+	case w.halted && h.says != "" && strings.Contains(err.Error(), h.says):
 		w.reached[h.row]++
-	} else {
+	case w.lostSnapshots && strings.Contains(err.Error(), "the group's offset is of another topic with this name"):
+		// With snapshots, a pipeline stops rather than write long windows without the records of the old topic.
+	default:
 		w.forgets = 0
 		w.judge.violate("%s stopped: %v", p, err)
 	}

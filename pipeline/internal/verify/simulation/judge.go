@@ -28,24 +28,25 @@ type judge struct {
 
 // shardModel is the judge's model of one shard.
 type shardModel struct {
-	script  *script // with the spec that made the last commit
-	sink    string
-	only    *stream.Partition // its only partition, if each partition is a shard
-	books   []*partitionModel
-	closed  int64 // committed-through
-	covered int64 // each record with an earlier event time is in at least one decided window, if it is in any
-	skipped int64 // windows that end by then lack records from before the start
-	written int64 // windows that end by then were written before others were skipped, or before the offsets were lost
-	at      int64 // time of the last commit
-	left    int64 // how long before at the worker may have decided what the last commit left over: at the earliest, at the commit before it; 0: it left nothing
-	idled   bool  // committed-through last rose because of silence alone
-	silent  int64 // the largest committed-through that rose because of silence alone
-	windows []*window
-	history history
-	visible map[kept]bool             // windows and groups that were emitted
-	tried   *script                   // with the spec that is to take over
-	seen    map[stream.Partition]bool // partitions that were taken up for tried
-	follows bool                      // the group has lost the shard's offsets, so its sink tells how far it had come
+	script   *script // with the spec that made the last commit
+	sink     string
+	only     *stream.Partition // its only partition, if each partition is a shard
+	books    []*partitionModel
+	closed   int64 // committed-through
+	covered  int64 // each record with an earlier event time is in at least one decided window, if it is in any
+	skipped  int64 // windows that end by then lack records from before the start
+	written  int64 // windows that end by then were written before others were skipped, or before the offsets were lost
+	at       int64 // time of the last commit
+	left     int64 // how long before at the worker may have decided what the last commit left over: at the earliest, at the commit before it; 0: it left nothing
+	idled    bool  // committed-through last rose because of silence alone
+	silent   int64 // the largest committed-through that rose because of silence alone
+	searched int64 // windows that end by then were decided when a filter of duplicates last had to search for its start
+	windows  []*window
+	history  history
+	visible  map[kept]bool             // windows and groups that were emitted
+	tried    *script                   // with the spec that is to take over
+	seen     map[stream.Partition]bool // partitions that were taken up for tried
+	follows  bool                      // the group has lost the shard's offsets, so its sink tells how far it had come
 
 	eras []era // the windows that were written with other topics, rows, groups or sizes than the latest ones
 }
@@ -68,10 +69,12 @@ func (l *shardModel) otherBasis() int64 {
 type partitionModel struct {
 	*source
 	index     int
-	begun     bool  // a commit has included it, or the one that is being judged does
-	committed bool  // the group had an offset of it before the commit that is being judged
-	first     int64 // where reading began
-	later     int64 // the records from this offset on have arrived since the shard continues after its sink
+	begun     bool        // a commit has included it, or the one that is being judged does
+	committed bool        // the group had an offset of it before the commit that is being judged
+	first     int64       // where reading began
+	later     int64       // the records from this offset on have arrived since the shard continues after its sink
+	replaced  bool        // its topic was made anew, and the group has an offset of the old one
+	carry     storedCarry // only if a spec may take over in parts
 	done      int64
 	largest   int64
 	claimed   int64                     // the largest event time that the commit which is judged states
@@ -109,7 +112,7 @@ func (j *judge) ledger(id stream.Partition) *shardModel {
 			return l
 		}
 	}
-	l := &shardModel{script: j.s, sink: sink, closed: none, covered: none, skipped: none, written: none, silent: none, visible: map[kept]bool{}, history: history{}}
+	l := &shardModel{script: j.s, sink: sink, closed: none, covered: none, skipped: none, written: none, searched: none, silent: none, visible: map[kept]bool{}, history: history{}}
 	if apart {
 		l.only = &id
 	}
@@ -192,10 +195,7 @@ func (j *judge) shareOf(l *shardModel, c *engine.Commit) (p share) {
 		}
 	}
 	for _, r := range c.Results {
-		if r.Sink == l.sink && (l.only == nil || j.within(*l.only, r.Group)) {
-			if r.Shard != l.name() {
-				j.violate("%s: a result names the shard %q, should name %q", l.sink, r.Shard, l.name())
-			}
+		if r.Sink == l.sink && r.Shard == l.name() {
 			p.results = append(p.results, r)
 		}
 	}
@@ -205,15 +205,22 @@ func (j *judge) shareOf(l *shardModel, c *engine.Commit) (p share) {
 // enter judges a transaction's share of one shard.
 func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, counts map[stream.Partition]engine.Counts) {
 	j.s = s.script
-	before, begun := l.script, l.begun()
+	before, begun, wasClosed := l.script, l.begun(), l.closed
 	for _, b := range l.books {
-		b.committed = b.begun
+		b.committed = b.begun || b.replaced
 	}
 	closed := j.heads(s, l, e.offsets)
 	l.script = s.script
+	if !begun && before != s.script {
+		j.forgetHistory(l, before) // the carry outlasts the topics of its shard
+	}
 	if j.skipLacking(s, l); begun && before != s.script {
 		j.takeOver(s, l, before, e.offsets)
 	}
+	if loaded := s.carries[l]; loaded != nil && l.closed == wasClosed {
+		l.history = loaded
+	}
+	delete(s.carries, l)
 	for _, o := range e.offsets {
 		b := l.book(o.Partition)
 		if o.At < b.done {
@@ -239,6 +246,9 @@ func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, co
 	j.emit(l, e.results, closed)
 	for _, o := range e.offsets {
 		j.checkReplay(l, o)
+		if j.w.script.takesOverInParts() {
+			l.storeCarry(l.book(o.Partition), o.Metadata, o.At)
+		}
 	}
 }
 
@@ -319,7 +329,7 @@ func (j *judge) offset(l *shardModel, b *partitionModel, e *entry, letters *lett
 	case !j.passes(b.id.Topic, e):
 		j.noteFiltered(raised)
 		n.Filtered++
-	case j.repeats(b, o):
+	case j.isDuplicate(l, b, o, letters):
 		n.Filtered++
 		n.Duplicate++
 	case l.skips(b, end):

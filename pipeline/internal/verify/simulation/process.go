@@ -26,6 +26,7 @@ type process struct {
 	alive    bool
 	ended    bool
 	finished bool // it finished under --until-end
+	survived int  // the mishaps that had happened when it finished
 	refused  bool // it ended because a sink refuses results
 }
 
@@ -148,9 +149,10 @@ func (p *process) steps() error {
 		if attended && beside.attend(s) {
 			continue
 		}
-		if p.w.script.untilEnd && s.worker.Finished() && s.plan.Reached(p.origin, p.w.group.offsets, p.w.script.closeOpen) {
+		if p.w.script.untilEnd && s.worker.Finished() && s.plan.Reached(p.origin, p.w.committed(), p.w.script.closeOpen) {
 			p.w.reached[untilEnd]++
 			p.finished = true
+			p.survived = p.w.mishaps()
 			return nil
 		}
 	}

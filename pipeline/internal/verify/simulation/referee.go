@@ -11,10 +11,18 @@ import (
 type referee interface {
 	located(s *session, positions []checkpoint.Position)
 	commit(s *session, c *engine.Commit) map[stream.Partition]engine.Counts
+	sizesOf(s *session) []*judge
 	lose()
+	makeAnew(topic string)
 	drained() string
 	openEnd() int64
 	finished(p *process)
+}
+
+// sizesOf returns the judge of each window size that a session computes, set to the session's spec.
+func (j *judge) sizesOf(s *session) []*judge {
+	j.s = s.script
+	return []*judge{j}
 }
 
 // attendant is a referee that also plays what a process does around its worker.

@@ -43,7 +43,11 @@ func (s *script) rolledOut() *script {
 }
 
 func (s *script) compile() (*planner.Plan, error) {
-	plan, err := planner.Compile(s.spec, planner.Options{Results: s.language.results, Offsets: s.offsets, Cells: s.cells})
+	options := planner.Options{Results: s.language.results, Offsets: s.offsets, Cells: s.cells}
+	if s.snapshots != nil && s.snapshots.identified() {
+		options = planner.WithSnapshots(options)
+	}
+	plan, err := planner.Compile(s.spec, options)
 	return s.snapshots.enable(s.repeating.shorten(plan)), err
 }
 
@@ -126,9 +130,7 @@ func (s *script) change(d dice) spec.Pipeline {
 		func() { p.MaxGroups = q.MaxGroups },
 		func() { p.Sources[0].Derive = q.Sources[0].Derive },
 		func() {
-			if p.Shard != spec.ShardPartition {
-				p.GroupBy = q.GroupBy
-			}
+			p.GroupBy = regroup(p, q.GroupBy)
 		},
 		func() {
 			for i := range p.Sources {
@@ -152,6 +154,18 @@ func (s *script) change(d dice) spec.Pipeline {
 		}
 	}
 	return p
+}
+
+// regroup returns other groups for a spec. Under shard: partition, it keeps the values that tie a group to its shard.
+func regroup(p spec.Pipeline, others []string) []string {
+	groups := slices.Clone(others)
+	for _, part := range p.GroupBy {
+		ties := part == "$key" || part == "$topic" || part == "$partition"
+		if p.Shard == spec.ShardPartition && ties && !slices.Contains(groups, part) {
+			groups = append(groups, part)
+		}
+	}
+	return groups
 }
 
 // drawTurns decides which processes begin again with the other spec, and when. Some go

@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -52,7 +51,7 @@ func newRollupJudge(w *world, seen map[string]int) *rollupJudge {
 	}
 	for _, j := range r.sizes {
 		j.absent, j.totals = map[*shardModel]bool{}, map[*session]map[stream.Partition]engine.Counts{}
-		if w.script.changesOnlyRollups() || reflect.DeepEqual(j.scripts[0].spec, j.scripts[1].spec) {
+		if sameButForRollups(j.scripts[0].spec, j.scripts[1].spec) {
 			j.scripts[1] = j.scripts[0] // no size may notice
 		}
 	}
@@ -106,12 +105,24 @@ func (l *shardModel) writtenKey() string {
 	return checkpoint.ShardInSink(l.sink, l.name())
 }
 
+func (r *rollupJudge) sizesOf(s *session) []*judge {
+	all := make([]*judge, 1+len(s.script.spec.Rollups))
+	for _, j := range r.sizes {
+		if place := j.place(s); place >= 0 {
+			j.s = j.view(s).script
+			all[place] = j.judge
+		}
+	}
+	return all
+}
+
 func (r *rollupJudge) located(s *session, positions []checkpoint.Position) {
 	for _, j := range r.sizes {
 		if j.place(s) < 0 {
 			continue
 		}
 		view := j.view(s)
+		j.s = view.script
 		var own []checkpoint.Position
 		for _, all := range positions {
 			pos := *all.Sizes()[j.place(s)]
@@ -122,12 +133,27 @@ func (r *rollupJudge) located(s *session, positions []checkpoint.Position) {
 			if r.w.script.loss != 0 && !pos.Committed && !l.follows { // another size may need earlier records
 				pos.Offset = max(pos.Offset, j.beginning(view, l.book(pos.Partition)))
 			}
+			if j.skipsForOldTopic(view, l, pos) {
+				if !l.follows {
+					continue // the usual judge would find no reason for the skip
+				}
+				pos.Checkpoint.Closed = l.closed
+			}
 			if !j.absent[l] {
 				own = append(own, pos)
 			}
 		}
 		j.judge.located(view, own)
 	}
+}
+
+// skipsForOldTopic reports whether a shard that has lost its offsets leaves out windows for a good reason: they have
+// snapshots, so they count as long, and their first records were in a topic that has been recreated since.
+func (j *sizeJudge) skipsForOldTopic(s *session, l *shardModel, pos checkpoint.Position) bool {
+	recreated := slices.ContainsFunc(l.books, func(b *partitionModel) bool { return j.w.anew[b.id.Topic] > 0 })
+	resumes := j.w.script.loss != 0 && !l.begun()
+	named := pos.Incomplete == pos.Checkpoint.Closed
+	return recreated && resumes && j.s.snapshots != nil && named && pos.Incomplete <= j.s.pane(j.latestClock(s))+j.judge.size()
 }
 
 func (r *rollupJudge) commit(s *session, c *engine.Commit) (first map[stream.Partition]engine.Counts) {
@@ -251,8 +277,12 @@ func (r *rollupJudge) remove(j *sizeJudge, c *engine.Commit) {
 	}
 }
 
+// mostCaughtUp is on how many windows a rollup catches up after its last result, as the guide says.
+const mostCaughtUp = 48
+
 // add begins a rollup in the shards that have run without it. It must not skip a window whose records are all there,
-// that is open in the first size, and that ends after the results that this shard has in its sink.
+// and that ends after the results which this shard has in its sink. If it has no recent result, that holds from the
+// window on that is open in the first size.
 func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 	for _, o := range part.Offsets {
 		l, first := j.ledger(o.Partition), r.w.judge.ledger(o.Partition)
@@ -260,6 +290,8 @@ func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 			continue
 		}
 		r.seen[rollupAdded]++
+		was, before := l.closed, l.script
+		j.s, l.script = view.script, view.script
 		j.absent[l], l.closed = false, none
 		l.written = none
 		trimmed := false
@@ -271,7 +303,22 @@ func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 				b.raised, b.refused, l.closed = slices.Clone(like.raised), slices.Clone(like.refused), max(l.closed, pos.Checkpoint.Closed)
 			}
 		}
-		if most := max(first.closed, r.found[l.writtenKey()], l.last()); !trimmed && l.closed > most {
+		// If the commits are split, the spec without the rollup may not have reached every partition.
+		remains := slices.ContainsFunc(l.books, func(b *partitionModel) bool {
+			pos := view.taken[b.id]
+			return (pos.Committed || pos.Anew) && !pos.Added
+		})
+		if !remains || l.closed > was {
+			was = none
+			clear(l.history)
+		} else if before != view.script {
+			j.forgetHistory(l, before)
+		}
+		most := max(r.found[l.writtenKey()], l.last(), was)
+		if catchesUp := l.last() != none && first.closed-l.last() <= mostCaughtUp*j.judge.size(); !catchesUp {
+			most = max(most, first.closed)
+		}
+		if !trimmed && l.closed > most {
 			j.violate("%s begins at committed-through %s, should at %s at most", l.sink, j.w.clockTime(l.closed), j.w.clockTime(most))
 		}
 		l.skipped, l.covered, l.at, l.left = l.closed, l.closed, first.at, r.w.now-r.w.script.t0
@@ -292,11 +339,23 @@ func (r *rollupJudge) lose() {
 	}
 }
 
+func (r *rollupJudge) makeAnew(topic string) {
+	for _, j := range r.sizes {
+		j.judge.makeAnew(topic)
+	}
+}
+
+// wherePresent runs a check on the shards whose last commit had this size.
+func (j *sizeJudge) wherePresent(check func()) {
+	all := j.ledgers
+	j.ledgers = slices.DeleteFunc(slices.Clone(all), func(l *shardModel) bool { return j.absent[l] })
+	check()
+	j.ledgers = all
+}
+
 func (r *rollupJudge) drained() (left string) {
 	for _, j := range r.sizes {
-		all := j.ledgers
-		j.ledgers = slices.DeleteFunc(slices.Clone(all), func(l *shardModel) bool { return j.absent[l] })
-		left, j.ledgers = left+j.judge.drained(), all
+		j.wherePresent(func() { left += j.judge.drained() })
 	}
 	return left
 }
@@ -311,6 +370,6 @@ func (r *rollupJudge) openEnd() int64 {
 
 func (r *rollupJudge) finished(p *process) {
 	for _, j := range r.sizes {
-		j.judge.finished(p)
+		j.wherePresent(func() { j.judge.finished(p) })
 	}
 }

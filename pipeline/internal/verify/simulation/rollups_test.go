@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -29,17 +30,22 @@ func TestRollups(t *testing.T) {
 	})
 }
 
-// drawRollups adds rollups to the schedule of a seed, which may have carry and snapshots too. Without carry, half of
-// the rollouts only add and remove rollups.
+// drawRollups returns the schedule of a seed with rollups. It may have a carry and snapshots too.
 func drawRollups(seed uint64) *script {
 	s, d := draw(seed), newDice(seed, 40)
 	carries := d.chance(30)
 	if carries {
-		s = drawCarry(seed)
+		s.drawCarry(newDice(seed, 30))
 	}
-	if s.halt, s.anew = noHalt, 0; d.chance(40) {
+	if d.chance(40) {
 		s.drawSnapshots(newDice(seed, 41))
 	}
+	s.drawRollups(d, !carries || newDice(seed, 42).chance(50))
+	return s
+}
+
+// drawRollups adds rollups to a schedule. If mayChange is set, half of the rollouts only add and remove rollups.
+func (s *script) drawRollups(d dice, mayChange bool) {
 	longest := max(s.spec.Window.Size, s.rolledOut().spec.Window.Size)
 	var all []spec.Rollup
 	for size := longest; len(all) < 2; {
@@ -49,10 +55,10 @@ func drawRollups(seed uint64) *script {
 	s.spec.Rollups = all[:pick(d, 1, 2)]
 	switch {
 	case s.next == nil:
-	case carries || d.chance(50):
+	case !mayChange || d.chance(50):
 		s.next.Rollups = s.spec.Rollups
 	default:
-		*s.next, s.offsets = s.spec, 0
+		*s.next = s.spec
 		choices := [][]spec.Rollup{nil, all[:1], all[1:], all}
 		order := d.Perm(len(choices))
 		s.spec.Rollups, s.next.Rollups = choices[order[0]], choices[order[1]]
@@ -62,7 +68,6 @@ func drawRollups(seed uint64) *script {
 			s.denials[i].sink += "-" + all[0].Name
 		}
 	}
-	return s
 }
 
 // alone returns the script of a pipeline that has only the window of a rollup.
@@ -72,7 +77,21 @@ func (s *script) alone(r spec.Rollup) *script {
 	return &other
 }
 
-// changesOnlyRollups reports whether the spec that is rolled out has other rollups. Then all else is the same.
+// changeRollupsToo gives the spec that is rolled out other rollups, beside its other changes.
+func (s *script) changeRollupsToo(d dice) {
+	if s.next == nil || s.changesOnlyRollups() {
+		return
+	}
+	changed := pick(d, &s.spec, s.next)
+	changed.Rollups = changed.Rollups[1:]
+}
+
+// changesOnlyRollups reports whether the spec that is rolled out has other rollups, and is otherwise the same.
 func (s *script) changesOnlyRollups() bool {
-	return s.next != nil && !slices.Equal(s.spec.Rollups, s.next.Rollups)
+	return s.next != nil && !slices.Equal(s.spec.Rollups, s.next.Rollups) && sameButForRollups(s.spec, *s.next)
+}
+
+func sameButForRollups(a, b spec.Pipeline) bool {
+	b.Rollups = a.Rollups
+	return reflect.DeepEqual(a, b)
 }

@@ -42,6 +42,7 @@ type session struct {
 	cursors []*cursor                                // in the order of their partitions
 	paused  map[stream.Partition]int                 // how many more polls of a paused partition still bring records
 	taken   map[stream.Partition]checkpoint.Position // the last position of each assigned partition
+	carries map[*shardModel]history                  // as they were loaded, until the first commit of the shard (splitcarry.go)
 	answers map[stream.Partition]stream.End
 	layouts map[layoutOf]*planner.Layout
 	lent    []stream.Batch // batches of the last poll, whose memory is used again
@@ -73,7 +74,7 @@ func (s *session) String() string { return fmt.Sprintf("%s.%d", s.process, s.id)
 func (p *process) join() *session {
 	s := &session{
 		process: p, script: p.w.scripts[p.version], plan: p.w.plans[p.version], id: p.w.sessions, view: p.w.now, attempts: map[*shardModel]attempt{}, stopped: map[*shardModel]*stop{},
-		layouts: map[layoutOf]*planner.Layout{}, paused: map[stream.Partition]int{},
+		layouts: map[layoutOf]*planner.Layout{}, paused: map[stream.Partition]int{}, carries: map[*shardModel]history{},
 		totals: map[stream.Partition]engine.Counts{}, taken: map[stream.Partition]checkpoint.Position{},
 	}
 	p.w.sessions++
@@ -153,9 +154,11 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 	trace.Positions(s.w.trace, positions)
 	s.recall(positions)
 	s.restoreLayouts(positions)
-	s.w.noteFilters(positions)
-	s.w.referee.located(s, positions)
-	for _, pos := range positions {
+	s.w.noteFilters(s, positions)
+	s.w.noteCarries(s, positions)
+	judged := withMetadata(positions, offsets)
+	s.w.referee.located(s, judged)
+	for _, pos := range judged {
 		s.w.logf("%s: assigned %v at %d, done %d, committed-through %s", s, pos.Partition, pos.Checkpoint.Replay, pos.Offset, s.w.clockTime(pos.Checkpoint.Closed))
 		s.taken[pos.Partition] = pos
 		s.cursors = append(s.cursors, &cursor{
@@ -166,6 +169,18 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 	slices.SortFunc(s.cursors, func(a, b *cursor) int { return a.id.Compare(b.id) })
 	s.fetching = nil
 	s.add(engine.Assigned{Positions: positions, Counts: s.plan.Counts(offsets, nil)})
+}
+
+// withMetadata returns positions that all have the metadata of their commits, as the judges need it. Locate leaves it
+// out if the rollups have changed.
+func withMetadata(positions []checkpoint.Position, offsets map[stream.Partition]checkpoint.Committed) []checkpoint.Position {
+	all := slices.Clone(positions)
+	for i := range all {
+		if pos := &all[i]; pos.Committed && pos.Metadata == "" {
+			pos.Metadata = offsets[pos.Partition].Metadata
+		}
+	}
+	return all
 }
 
 // close leaves the group, if the group can be reached.

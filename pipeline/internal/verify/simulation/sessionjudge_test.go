@@ -3,8 +3,10 @@ package simulation
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
@@ -21,8 +23,13 @@ type sessionJudge struct {
 	seen   map[string]int
 }
 
+func newSessionJudge(w *world, exact bool, seen map[string]int) *sessionJudge {
+	return &sessionJudge{judge: w.judge, exact: exact, shards: map[*shardModel]*sessionShard{}, seen: seen}
+}
+
 // sessionEvents are what many schedules have to reach.
-var sessionEvents = []string{"sessions", "cut", "over partitions", "late by own log", "late by committed-through alone", "too many groups", "replays", "caught up", "takeovers"}
+var sessionEvents = []string{"sessions", "cut", "over partitions", "late by own log", "late by committed-through alone", "too many groups", "replays", "caught up", "takeovers",
+	"sessions found again by a new spec", "with functions of series", "truncated logs", "recreated topics"}
 
 // sessionShard is what the judge knows of a shard beside its shardModel.
 type sessionShard struct {
@@ -30,6 +37,9 @@ type sessionShard struct {
 	filtered int64         // the largest time of a record that where has left out
 	catchUp  int64         // records before this committed-through are not late while it is committed
 	unread   map[int]int64 // by partition: records before this time are not needed to catch up
+	leftOut  map[int]int64 // by partition: the offset before which no record was ever in a session
+	// lateByClosed has the records that were before committed-through when they were first read.
+	lateByClosed map[*entry]bool
 }
 
 // wanted is one session.
@@ -41,7 +51,7 @@ type wanted struct {
 
 func (j *sessionJudge) shard(l *shardModel) *sessionShard {
 	if j.shards[l] == nil {
-		j.shards[l] = &sessionShard{catchUp: none, unread: map[int]int64{}}
+		j.shards[l] = &sessionShard{catchUp: none, unread: map[int]int64{}, leftOut: map[int]int64{}, lateByClosed: map[*entry]bool{}}
 	}
 	return j.shards[l]
 }
@@ -75,8 +85,12 @@ func (j *sessionJudge) commit(s *session, c *engine.Commit) map[stream.Partition
 		if len(share.offsets) == 0 {
 			continue
 		}
+		if l.begun() && l.script != s.script && j.exact {
+			j.findAgain(s, l)
+		}
+		l.script = s.script
 		for _, o := range share.offsets {
-			j.begin(l, l.book(o.Partition), s.taken[o.Partition])
+			j.begin(s, l, l.book(o.Partition))
 		}
 		for _, o := range share.offsets {
 			counts[o.Partition] = j.readTo(l, l.book(o.Partition), o.At, &letters)
@@ -96,16 +110,73 @@ func (j *sessionJudge) commit(s *session, c *engine.Commit) map[stream.Partition
 	return counts
 }
 
+// makeAnew takes the records of a deleted topic out of the sessions.
+func (j *sessionJudge) makeAnew(topic string) {
+	j.seen["recreated topics"]++
+	j.judge.makeAnew(topic)
+	for l, sh := range j.shards {
+		sh.samples = slices.DeleteFunc(sh.samples, func(s sample) bool { return l.books[s.from].id.Topic == topic })
+		maps.DeleteFunc(sh.unread, func(index int, _ int64) bool { return l.books[index].id.Topic == topic })
+	}
+}
+
+// findAgain sorts the records that were read before into the sessions of a new spec. A record that was late by
+// committed-through has to stay late as far back as the old spec would have read again. Before that, the checkpoint
+// may have forgotten it.
+func (j *sessionJudge) findAgain(s *session, l *shardModel) {
+	j.seen["sessions found again by a new spec"]++
+	gap, most, grace := j.window()
+	sh := j.shard(l)
+	sh.samples = nil
+	for _, b := range l.books {
+		if !b.begun {
+			continue
+		}
+		pos := s.taken[b.id]
+		old, _ := readMetadata(pos.Metadata, pos.Offset)
+		stored := checkpoint.SessionsOf(&pos.Checkpoint)
+		sh.unread[b.index] = stored.Horizon // only for the counts
+		b.largest = none
+		clear(b.groups)
+		// What start: latest has left out stays out, unless the new spec has to look further back.
+		for o := max(b.begin(j.w.now), min(sh.leftOut[b.index], pos.Checkpoint.Replay)); o < b.done; o++ {
+			e := &b.entries[o]
+			if !j.usable(b, o) || !j.passes(b.id.Topic, e) || j.repeats(b, o) {
+				continue
+			}
+			remembered := slices.ContainsFunc(stored.Changes, func(c checkpoint.Change) bool { return c.From <= o && e.time < min(c.Floor, l.closed) })
+			late := b.largest != none && e.time < b.largest-grace || remembered || sh.lateByClosed[e] && o >= old.replay
+			b.largest = max(b.largest, e.time)
+			if group := j.group(b.id, e); !late && j.admit(b, e.time-e.time%most%gap, group) {
+				sh.samples = append(sh.samples, sample{e, e.time, b.index, j.s.of(b.id.Topic), o, group})
+			}
+		}
+	}
+}
+
 // begin notes where a partition begins. If its shard continues after its sink or starts at a time, the sessions
 // have to be those of the whole log, wherever reading begins.
-func (j *sessionJudge) begin(l *shardModel, b *partitionModel, pos checkpoint.Position) {
+func (j *sessionJudge) begin(s *session, l *shardModel, b *partitionModel) {
 	if b.begun {
 		return
 	}
+	pos := s.taken[b.id]
 	b.later = l.arrivals(pos)
 	k, start := &pos.Checkpoint, j.s.spec.Start.Kind
-	if l.follows && !l.begun() && k.Closed != l.closed {
+	if !slices.ContainsFunc(l.books, func(b *partitionModel) bool { return s.origin.Present[b.id] }) {
+		start = spec.StartEarliest // a topic that appears later is read whole
+	}
+	truncated := slices.ContainsFunc(l.books, func(b *partitionModel) bool { return b.begin(j.w.now) > 0 })
+	if l.follows && !l.begun() && (k.Closed < l.closed || k.Closed > l.closed && (!truncated || pos.Incomplete != k.Closed)) {
 		j.violate("%v continues at committed-through %s, and its sink has sessions to %s", b.id, j.w.clockTime(k.Closed), j.w.clockTime(l.closed))
+	}
+	b.done = b.begin(j.w.now)
+	if b.done > 0 {
+		j.seen["truncated logs"]++
+		// Nothing shows whether a session had removed records, so the user has to be warned.
+		if start == spec.StartEarliest && !l.follows && pos.Incomplete == none && pos.Partial == 0 && !l.begun() {
+			j.violate("%v has lost its first records, and begins without a warning", b.id)
+		}
 	}
 	b.begun, l.closed, l.skipped = true, max(l.closed, k.Skipped), max(l.skipped, k.Skipped)
 	if k.Skipped != none && (pos.Takeover != nil || start == spec.StartTime || start == spec.StartAgo) {
@@ -113,6 +184,10 @@ func (j *sessionJudge) begin(l *shardModel, b *partitionModel, pos checkpoint.Po
 		j.shard(l).catchUp = k.Skipped
 		j.shard(l).unread[b.index] = checkpoint.SessionsOf(k).Horizon // only for the counts
 		j.readTo(l, b, pos.Offset, nil)
+	}
+	j.shard(l).leftOut[b.index] = 0
+	if b.done < pos.Offset {
+		j.shard(l).leftOut[b.index] = pos.Offset
 	}
 	b.done = pos.Offset
 }
@@ -126,7 +201,9 @@ func (j *sessionJudge) readTo(l *shardModel, b *partitionModel, to int64, letter
 		switch e := &b.entries[b.done]; {
 		case e.what == control || e.what == aborted:
 			n.Other++
-		case letters == nil && (e.what == garbage || e.schema >= firstUnknown):
+		case letters == nil && (!j.usable(b, b.done) || e.schema >= firstUnknown):
+		case j.skips() && !j.usable(b, b.done):
+			n.Skipped++
 		case letters != nil && letters.take(b.id, b.done, unusable):
 			j.noteLetter(b, b.done)
 			if n.Bad++; e.what != garbage && e.schema < firstUnknown && e.time < e.at+int64(j.s.spec.MaxFuture) {
@@ -157,6 +234,7 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 	if !j.exact {
 		own = told && b.largest > at
 	}
+	sh.lateByClosed[e] = byC
 	group := j.group(b.id, e)
 	switch late := own || byC; {
 	case at < sh.unread[b.index] && !late:
@@ -164,7 +242,7 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 		sh.samples = append(sh.samples, sample{e, at, b.index, j.s.of(b.id.Topic), o, group})
 	case late && l.skips(b, at+1):
 		n.Skipped++
-	case late != told:
+	case late != told && j.s.spec.Late == spec.LateDeadLetter, told && j.s.spec.Late != spec.LateDeadLetter:
 		j.violate("%v: offset %d at %s: late by its own log %t, by committed-through %t, dead letter %t", b.id, o, j.w.clockTime(at), own, byC, told)
 	case own:
 		n.Late++
@@ -173,8 +251,8 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 		n.Late++
 		j.seen["late by committed-through alone"]++
 	case !j.admit(b, at-at%most%gap, group):
-		if n.Bad++; letters != nil && !letters.take(b.id, o, tooManyGroups) {
-			j.violate("%v: offset %d has a group too many, and no dead letter", b.id, o)
+		if letters != nil {
+			j.overflow(b, o, letters, n)
 		}
 		j.seen["too many groups"]++
 	default:
@@ -229,16 +307,32 @@ func (j *sessionJudge) checkResults(l *shardModel, results []stream.Result, clos
 			return
 		}
 		r := &results[0]
-		if r.Start != first.at || r.End != last.at || r.Closes() != want.closes || r.Key != j.s.key(l, first.group) || r.Count != int64(len(want.samples)) ||
-			!j.s.answerOf(want.samples).same(r.Fields, r.Aggregates, len(j.s.spec.Operations)) {
-			j.violate("%s with %d records: got %s from %s to %s with %d, %v", name, len(want.samples), r.Key, j.w.clockTime(r.Start), j.w.clockTime(r.End), r.Count, r.Fields)
+		if r.Start != first.at || r.End != last.at || r.Closes() != want.closes || r.Key != j.s.key(l, first.group) || r.Count != int64(len(want.samples)) {
+			j.violate("%s with %d records: got %s from %s to %s with %d", name, len(want.samples), r.Key, j.w.clockTime(r.Start), j.w.clockTime(r.End), r.Count)
+			return
 		}
+		j.checkValues(l, want.samples, *r)
 		results, l.visible[kept{end: want.closes}] = results[1:], true
 		j.note(want)
 	}
 	for _, r := range results {
 		j.violate("%s: %s from %s to %s is written, and is no session", l.sink, r.Key, j.w.clockTime(r.Start), j.w.clockTime(r.End))
 	}
+}
+
+// checkValues judges a session as if it were a window from its first record to its last, with nothing before it.
+func (j *sessionJudge) checkValues(l *shardModel, samples []sample, r stream.Result) {
+	w := &window{start: r.Start}
+	columns := j.s.columns()
+	if len(columns) == 0 {
+		j.compare(l, w, samples, []stream.Result{r})
+		return
+	}
+	j.seen["with functions of series"]++
+	inside, script := *j.judge, *j.s
+	script.spec.Window.Size = time.Duration(r.End - r.Start)
+	inside.s = &script
+	followedGroup{&inside, l, r.Start, samples[0].group, slices.Clone(samples), columns}.compare(w, r)
 }
 
 func (j *sessionJudge) note(w wanted) {
@@ -264,6 +358,7 @@ func (j *sessionJudge) checkBound(l *shardModel, o engine.Offset) {
 
 func (j *sessionJudge) openEnd() (at int64) {
 	for _, l := range j.ledgers {
+		j.s = l.script
 		for _, s := range j.sessions(l, l.closed) {
 			at = max(at, s.closes)
 		}
@@ -274,6 +369,10 @@ func (j *sessionJudge) openEnd() (at int64) {
 func (j *sessionJudge) drained() string {
 	var left []string
 	for _, l := range j.ledgers {
+		j.s = l.script
+		if j.w.script.denies(l.sink, j.w.now, never) {
+			continue // the sink refuses results for ever
+		}
 		for _, b := range l.books {
 			if !b.begun || b.done < int64(len(b.entries)) {
 				left = append(left, fmt.Sprintf("%v at %d of %d", b.id, b.done, len(b.entries)))

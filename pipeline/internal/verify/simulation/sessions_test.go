@@ -13,11 +13,15 @@ import (
 func TestSessions(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Quick: 40, Long: 300,
+		Failed: []uint64{
+			7287,                                   // a topic that was recreated after a resume from the sink ended the catching up
+			607, 835, 1361, 1385, 4191, 7438, 8787, // faults of the judge and the draw
+		},
 		Events: seeds.From(300, sessionEvents...),
 		Play: func(run *seeds.Schedule) error {
 			s, exact := drawSessions(run.Seed)
 			w := newWorld(s, run.Seed, run.Trace)
-			w.referee = &sessionJudge{judge: w.judge, exact: exact, shards: map[*shardModel]*sessionShard{}, seen: run.Counts}
+			w.referee = newSessionJudge(w, exact, run.Counts)
 			return w.verdict()
 		},
 	})
@@ -66,6 +70,7 @@ func drawSessions(seed uint64) (s *script, exact bool) {
 	if d.chance(20) {
 		s.offsets = 1 + d.IntN(2000)
 	}
+	s.mixSessions(newDice(seed, 7), exact)
 	return s, exact
 }
 
@@ -73,7 +78,6 @@ func drawSessions(seed uint64) (s *script, exact bool) {
 func (s *script) adaptToSessions(d dice, exact bool) {
 	grain, ahead := pick(d, 1, ms, 100*ms), pick(d, 0, 5)
 	for _, src := range s.sources {
-		src.trims = nil
 		s.retime(src, func(e *entry) int64 {
 			t := s.when(src.id.Topic, e)
 			switch {
@@ -102,13 +106,16 @@ func (s *script) retime(src *source, when func(*entry) int64) {
 	}
 }
 
-// drawSessionRollout changes grace, or else the operations. After the latter, a replay does not know which
-// records were late, so none is.
+// drawSessionRollout changes grace, or else the operations of a schedule without late records. changeSessions has
+// other changes.
 func (s *script) drawSessionRollout(d dice, exact bool) {
 	if exact {
 		s.spec.Idle, s.spec.MaxGroups = 0, 10_000
 		for _, src := range s.sources {
 			newest := int64(0)
+			if src.born != 0 {
+				src.trims = nil // it is there from the start now, and has no records yet that could be removed
+			}
 			src.born = 0
 			s.retime(src, func(e *entry) int64 {
 				newest = max(newest, e.time)

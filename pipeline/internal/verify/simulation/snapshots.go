@@ -27,10 +27,16 @@ type snapshotting struct {
 
 // drawSnapshots makes the pipeline of a schedule take snapshots.
 func (s *script) drawSnapshots(d dice) {
+	// If the sources have lost records of open windows, a rollout or a mishap stops the pipeline until an operator
+	// decides. The schedules of package months have such an operator.
 	undisturbed := s.next == nil && s.halt == noHalt && s.loss == 0 && s.anew == 0
 	s.snapshots = &snapshotting{dice: d, records: d.between(1, 12), expires: undisturbed && d.chance(50)}
-	s.anew = 0 // with snapshots, a pipeline stops rather than lose its open windows to that
 }
+
+// identified reports whether the plans are compiled with snapshots, and so store their identity, as those of long
+// windows do. In a quarter of the schedules they only get snapshots afterwards, so that their commits are like those
+// of the releases that stored no identity.
+func (n *snapshotting) identified() bool { return n.records%4 != 0 }
 
 // enable returns a plan whose windows have snapshots, however short they are.
 func (n *snapshotting) enable(plan *planner.Plan) *planner.Plan {
@@ -66,19 +72,20 @@ func (s *session) upload(all []*engine.Upload) {
 			w.logf("%s: snapshot of %v: %v", s, u.Partition, saved.Err)
 			trace.State(w.trace, links)
 			s.saved = append(s.saved, saved)
-			n.harm(&w.state, pointer, planner.Open(w.plan).Carries || planner.Open(s.plan).Carries)
+			n.harm(&w.state, pointer, saved.Err == nil, planner.Open(w.plan).Carries || planner.Open(s.plan).Carries)
 		})
 	}
 }
 
-// harm sometimes damages or removes a snapshot that replay can replace. Nothing replaces carry,
-// and commits may point to it also while a spec without any is rolled out.
-func (n *snapshotting) harm(topic *state.Memory, p state.Pointer, carries bool) {
+// harm sometimes damages or removes a snapshot that replay can replace. Nothing replaces a carry, so it must not be
+// hit: the topic is not trimmed then, and its last record is damaged only if that is of the snapshot. Commits may point
+// to a carry also while a spec without one is rolled out.
+func (n *snapshotting) harm(topic *state.Memory, p state.Pointer, written, carries bool) {
 	switch log := topic.Extent(); {
-	case n.expires || carries || log.End <= max(p.First, log.Start):
+	case n.expires || carries && !written || log.End <= max(p.First, log.Start):
 	case n.chance(10):
 		topic.Damage(log.End - 1)
-	case n.chance(3):
+	case !carries && n.chance(3):
 		topic.Trim(p.First + 1)
 	}
 }
@@ -120,11 +127,20 @@ func rebuiltFrom(pos checkpoint.Position) int64 {
 
 // expire removes the records that the snapshots of a commit hold, unless a session is still to read them.
 func (w *world) expire(c *engine.Commit) {
-	if n := w.script.snapshots; n == nil || !n.expires || len(w.script.spec.Rollups) > 0 {
+	if n := w.script.snapshots; n == nil || !n.expires {
+		return
+	}
+	// Under revise, truncate.go removes records instead. The judge of revisions cannot follow a pass over a log that
+	// has lost records of open windows.
+	if w.script.spec.Updates.Revise > 0 {
 		return
 	}
 	for _, o := range c.Offsets {
 		held := snapshotOffset(o.Metadata)
+		k, _ := checkpoint.DecodeCheckpoint(o.Metadata, o.At)
+		for _, rollup := range k.Rollups() {
+			held = min(held, snapshotOffset(rollup.Metadata))
+		}
 		for _, p := range w.processes {
 			switch {
 			case p.s == nil:

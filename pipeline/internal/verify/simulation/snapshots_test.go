@@ -16,7 +16,10 @@ const (
 func TestSnapshots(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Quick: 30, Long: 300,
-		Failed: []uint64{1362, 1518, 3414, 4848, 6365},
+		Failed: []uint64{
+			1362, 1518, 3414, 4848,
+			6365, 12267, 12467, // a larger min_sample_size continued a snapshot that lacked first values
+		},
 		Events: seeds.From(21, snapshotRestored, snapshotBeyondLog, snapshotUnusable),
 		Play: func(run *seeds.Schedule) error {
 			s := draw(run.Seed)

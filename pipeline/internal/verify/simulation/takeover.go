@@ -23,19 +23,21 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 		l.eras = append(l.eras, era{l.closed, before})
 	}
 	l.windows = nil
+	l.searched = l.closed
 	for _, b := range l.books {
 		if !b.begun {
 			continue
 		}
-		if j.w.script.offsets == 0 && !slices.ContainsFunc(offsets, func(o engine.Offset) bool { return o.Partition == b.id }) {
+		if !j.w.script.takesOverInParts() && !slices.ContainsFunc(offsets, func(o engine.Offset) bool { return o.Partition == b.id }) {
 			j.violate("%v: the first commit of another spec leaves it out", b.id)
 		}
 		if j.forgetsTimes(before, s.taken[b.id], b.id.Topic) {
 			b.largest = none
 		}
 		clear(b.groups)
-		for o := b.begin(j.w.now); o < b.done; o++ {
-			j.again(l, b, o, rebuiltFrom(s.taken[b.id]))
+		from := rebuiltFrom(s.taken[b.id]) // a snapshot has records that the log may have lost
+		for o := min(b.begin(j.w.now), from); o < b.done; o++ {
+			j.again(l, b, o, from)
 			j.between(l, b, o, before)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -18,6 +19,14 @@ type repeating struct {
 	// Whether a record that is in no window is a duplicate then depends on where it began.
 	searched bool
 	seen     map[string]int
+	// cuts has the partitions whose filters have lost rows to retention, with where they went on.
+	cuts map[stream.Partition]cutFilter
+}
+
+// cutFilter is a filter that has seen nothing before an offset, and only knows the event time that its commit had.
+type cutFilter struct {
+	offset, time int64
+	committed    int64 // the committed offset of the partition when its filter first lost rows
 }
 
 // What many schedules have to reach.
@@ -28,8 +37,17 @@ const (
 	repeatRefused   = "repeats of refused rows"
 	filterRebuilt   = "filters rebuilt from the log"
 	filterRestored  = "filters from snapshots"
-	filterCut       = "schedules ended by retention"
+	filterCut       = "filters that lack rows which retention has removed"
+	filterHealed    = "schedules that end because a snapshot brings back lost rows"
+	repeatMissed    = "repeats of removed rows, which count"
 )
+
+// forget drops what is known of the filter of a partition whose topic is deleted.
+func (r *repeating) forget(id stream.Partition) {
+	if r != nil {
+		delete(r.cuts, id)
+	}
+}
 
 // shorten gives a plan blocks that fit the short logs.
 func (r *repeating) shorten(plan *planner.Plan) *planner.Plan {
@@ -61,22 +79,123 @@ func (j *judge) acceptLargest(l *shardModel, b *partitionModel, claimed int64) {
 	}
 }
 
-// noteFilters ends a schedule in which retention has removed rows that a filter needs: a pipeline then goes on
-// without them.
-func (w *world) noteFilters(positions []checkpoint.Position) {
+// noteFilters counts where filters get their rows from, and judges those whose rows retention has removed.
+func (w *world) noteFilters(s *session, positions []checkpoint.Position) {
 	for i := range positions {
 		pos, src := &positions[i], w.source(positions[i].Partition)
-		switch r, begin := w.script.repeating, src.begin(w.now); {
-		case r == nil:
-		case pos.Earliest().HasFilter():
-			r.seen[filterRestored]++
-		case pos.First() == begin && begin > src.begin(src.born):
-			r.seen[filterCut]++
+		r, begin := w.script.repeating, src.begin(w.now)
+		if r == nil {
+			return
+		}
+		cut, wasCut := r.cuts[src.id]
+		hasLostRows := begin > src.begin(src.born)
+		maySearch := slices.ContainsFunc(pos.Sizes(), func(size *checkpoint.Position) bool { return size.Takeover != nil || size.Added })
+		switch from := pos.Earliest(); {
+		case from.HasFilter() && wasCut && from.Snapshot.Offset <= cut.committed:
+			// The snapshot of a rollup is older than the cut, and has the lost rows after all. Both verdicts on their
+			// repeats are right, and the judge cannot tell which windows have which.
+			r.seen[filterHealed]++
 			w.over = true
-		case pos.First() < pos.Earliest().Checkpoint.Replay:
+		case from.HasFilter():
+			r.seen[filterRestored]++
+		case hasLostRows && (pos.First() == begin || maySearch || wasCut):
+			r.seen[filterCut]++
+			w.forgetRemoved(s, pos)
+		case pos.First() < from.Checkpoint.Replay:
 			r.seen[filterRebuilt]++
 		}
 	}
+}
+
+// forgetRemoved takes the identities from the records of a partition that retention has removed, because no filter
+// will see them again. Their repeats count from now on, also those that a replay meets for the second time. The
+// position has to warn of that.
+func (w *world) forgetRemoved(s *session, pos *checkpoint.Position) {
+	src, sizes := w.source(pos.Partition), w.referee.sizesOf(s)
+	first := sizes[0].ledger(src.id).book(src.id)
+	begin := src.begin(w.now)
+	wasDuplicate := func(o int64) bool {
+		return sizes[0].usable(first, o) && sizes[0].passes(src.id.Topic, &src.entries[o]) && len(sizes[0].originals(first, o, false)) > 0
+	}
+	var repeats []int64
+	for o := begin; o < int64(len(src.entries)); o++ {
+		if wasDuplicate(o) {
+			repeats = append(repeats, o)
+		}
+	}
+	for o := range begin {
+		src.entries[o].n = 0
+	}
+	cut, wasCut := w.script.repeating.cuts[src.id]
+	if !wasCut {
+		cut.committed = pos.Offset
+	}
+	cut.offset = pos.First()
+	cut.time = pos.Earliest().Checkpoint.UniqueStart().Time
+	w.script.repeating.cuts[src.id] = cut
+	warns := slices.ContainsFunc(pos.Sizes(), func(size *checkpoint.Position) bool { return size.Forgot })
+	for _, o := range slices.DeleteFunc(repeats, wasDuplicate) {
+		for i, j := range sizes {
+			counts := j.countRepeat(*pos.Sizes()[i], o)
+			if counts && pos.Committed && !warns && j.logSuggestsRemoved(src, o) {
+				j.violate("%v: offset %d repeats a row that retention has removed, and counts without a warning", src.id, o)
+			}
+		}
+	}
+}
+
+// logSuggestsRemoved reports whether a reader can see that the original of a record may have been removed. That is
+// not so if the first record that is left is older than any original can be, because the log is out of order. If no
+// record is left, a reader expects the next ones to have the time of the clock.
+func (j *judge) logSuggestsRemoved(src *source, o int64) bool {
+	at := j.s.when(src.id.Topic, &src.entries[o])
+	first := src.begin(j.w.now)
+	if first >= src.high(j.w.now) {
+		return at >= j.w.now+slack
+	}
+	return src.entries[first].stamp >= at-int64(j.s.spec.Sources[j.s.of(src.id.Topic)].Unique.Within)
+}
+
+// countRepeat reports whether a record that is no longer known as a duplicate will be in an open window. If it is
+// committed already, it is put there now, as the replay will do.
+func (j *judge) countRepeat(pos checkpoint.Position, o int64) bool {
+	l := j.ledger(pos.Partition)
+	b := l.book(pos.Partition)
+	e := &b.entries[o]
+	pane := j.s.pane(j.s.when(b.id.Topic, e))
+	if o < pos.Checkpoint.Replay || pane+j.size() <= max(l.closed, pos.Checkpoint.Closed) {
+		return false
+	}
+	j.s.repeating.seen[repeatMissed]++
+	if group := j.group(b.id, e); o < b.done && j.admit(b, pane, group+j.series(b.id, e)) {
+		j.fill(l, b, o, pane, group)
+	}
+	return true
+}
+
+// isDuplicate reports whether the record at an offset, which where passes, has to count as a duplicate.
+//
+// A filter that searches for its start only makes sure of the open windows. Whether it finds the original of a
+// record of an earlier window is left open, so a dead letter decides there.
+func (j *judge) isDuplicate(l *shardModel, b *partitionModel, o int64, letters *letterBox) bool {
+	end := j.s.pane(j.s.when(b.id.Topic, &b.entries[o])) + j.size()
+	if end <= min(l.closed, max(l.searched, l.skipped)) && j.mayRepeat(b, o) {
+		return letters.index(b.id, o, tooLate) < 0
+	}
+	return j.repeats(b, o)
+}
+
+// mayRepeat reports whether some filter, wherever it has started, could take a record for a duplicate.
+func (j *judge) mayRepeat(b *partitionModel, o int64) bool {
+	u, e := j.s.spec.Sources[j.s.of(b.id.Topic)].Unique, &b.entries[o]
+	if u == nil || e.n == 0 || !j.s.repeating.searched {
+		return false
+	}
+	at := j.s.when(b.id.Topic, e)
+	return slices.ContainsFunc(b.entries[:o], func(first entry) bool {
+		t := j.s.when(b.id.Topic, &first)
+		return first.what == record && first.n == e.n && max(t-at, at-t) <= int64(u.Within)
+	})
 }
 
 // repeats reports whether the record at an offset, which where passes, is a duplicate.
@@ -130,10 +249,13 @@ func (j *judge) usable(b *partitionModel, o int64) bool {
 
 // filterTime returns the largest median event time of the blocks before that of an offset.
 func (j *judge) filterTime(b *partitionModel, o int64) int64 {
-	now, block := none, j.s.repeating.block
+	now, first, block := none, b.begin(b.born), j.s.repeating.block
+	if cut, ok := j.s.repeating.cuts[b.id]; ok {
+		now, first = cut.time, cut.offset
+	}
 	for end := block; end <= o; end += block {
 		var all, passed []int64
-		for k := max(end-block, b.begin(b.born)); k < end; k++ {
+		for k := max(end-block, first); k < end; k++ {
 			if e := &b.entries[k]; j.usable(b, k) {
 				if all = append(all, j.s.when(b.id.Topic, e)); j.passes(b.id.Topic, e) {
 					passed = append(passed, j.s.when(b.id.Topic, e))
@@ -150,9 +272,10 @@ func (j *judge) filterTime(b *partitionModel, o int64) int64 {
 	return now
 }
 
-// noteLetter notes that a record was refused for its time or its schema id.
+// noteLetter notes that a record was refused for its time or its schema id. If a spec is rolled out, the record
+// itself says whether it is refused, and that can differ between the specs.
 func (j *judge) noteLetter(b *partitionModel, o int64) {
-	if j.s.repeating != nil {
+	if j.s.repeating != nil && j.s.next == nil {
 		b.entries[o].lettered = true
 	}
 }

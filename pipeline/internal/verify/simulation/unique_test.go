@@ -1,11 +1,11 @@
 package simulation
 
 import (
-	"io"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -16,20 +16,21 @@ func TestUnique(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Quick: 30, Long: 300,
 		Failed: []uint64{
-			5773, // a rollup that returned under shard: partition began after the last result of another partition
+			5773,      // a rollup that returned under shard: partition began after the last result of another partition
+			104, 5259, // faults of the judges
 		},
-		Events: seeds.From(300, repeatFound, repeatChained, repeatForgotten, repeatRefused, filterRebuilt, filterRestored),
+		Events: seeds.From(300, repeatFound, repeatChained, repeatForgotten, repeatRefused, filterRebuilt, filterRestored, filterCut),
 		Play: func(run *seeds.Schedule) error {
-			return uniqueWorld(run.Seed, run.Counts, run.Trace).verdict()
+			return uniqueWorld(run).verdict()
 		},
 	})
 }
 
-func uniqueWorld(seed uint64, seen map[string]int, trace io.Writer) *world {
-	d := newDice(seed, 60)
+func uniqueWorld(run *seeds.Schedule) *world {
+	seed := run.Seed
 	begin := func(s *script) *world {
-		s.drawUnique(d, seen)
-		return newWorld(s, seed, trace)
+		s.drawUnique(newDice(seed, 60), run.Counts)
+		return newWorld(s, seed, run.Trace)
 	}
 	switch seed % 6 {
 	case 0:
@@ -40,11 +41,8 @@ func uniqueWorld(seed uint64, seen map[string]int, trace io.Writer) *world {
 		return w
 	case 2:
 		s, exact := drawSessions(seed)
-		for s.searches() { // their judge needs to know of each record whether it is a duplicate
-			s, exact = drawSessions(d.Uint64())
-		}
 		w := begin(s)
-		w.referee = &sessionJudge{judge: w.judge, exact: exact, shards: map[*shardModel]*sessionShard{}, seen: map[string]int{}}
+		w.referee = newSessionJudge(w, exact, map[string]int{})
 		return w
 	case 3:
 		s := draw(seed)
@@ -54,20 +52,32 @@ func uniqueWorld(seed uint64, seen map[string]int, trace io.Writer) *world {
 	return begin(draw(seed))
 }
 
+// sometimesUnique adds unique to one in three schedules of any kind. It has to be called last, since it depends on
+// the rollout, the mishaps and the updates of the schedule.
+func (s *script) sometimesUnique(run *seeds.Schedule) {
+	if d := newDice(run.Seed, 75); d.chance(33) {
+		s.drawUnique(d, run.Counts)
+	}
+}
+
+// searches reports whether a worker may have to find the start of its filter in the middle of a log.
 func (s *script) searches() bool {
 	return s.next != nil || s.loss != 0 || s.spec.Start.Kind != spec.StartEarliest
 }
 
 // drawUnique gives a schedule's sources a unique, and their records identities. A rollout may add, change or remove it.
 func (s *script) drawUnique(d dice, seen map[string]int) {
-	s.halt, s.anew = noHalt, 0
-	s.repeating = &repeating{block: pick[int64](d, 1, 2, 4, 8), searched: s.searches(), seen: seen}
+	s.repeating = &repeating{block: pick[int64](d, 1, 2, 4, 8), searched: s.searches(), seen: seen, cuts: map[stream.Partition]cutFilter{}}
 	rule := func() *spec.Unique {
 		by := pick(d, []string{"n"}, []string{"n"}, []string{"n", spec.OwnTime})
-		return &spec.Unique{By: by, Within: pick[time.Duration](d, 300, 1000, 3000, 10_000, 1_000_000) * time.Millisecond}
+		within := pick[time.Duration](d, 300, 1000, 3000, 10_000, 1_000_000) * time.Millisecond
+		// The spec refuses a within that is shorter than updates.revise.
+		return &spec.Unique{By: by, Within: max(within, s.spec.Updates.Revise, s.rolledOut().spec.Updates.Revise)}
 	}
 	rules := [2]*spec.Unique{rule()}
-	if rules[1] = rules[0]; s.next != nil && !s.changesOnlyRollups() && d.chance(60) {
+	// The judge of sessions cannot tell which records are late when they are read again under another grace.
+	otherGrace := s.spec.Window.Session > 0 && s.spec.Window.Grace != s.rolledOut().spec.Window.Grace
+	if rules[1] = rules[0]; s.next != nil && !s.changesOnlyRollups() && !otherGrace && d.chance(60) {
 		rules[d.IntN(2)] = pick(d, nil, rule())
 	}
 	for v, p := range []*spec.Pipeline{&s.spec, s.next} {
@@ -78,17 +88,25 @@ func (s *script) drawUnique(d dice, seen map[string]int) {
 		for i := range p.Sources {
 			p.Sources[i].Unique = rules[v]
 		}
-		if s.repeating.searched {
-			p.Late = spec.LateDrop
-		}
 	}
-	for i := range s.learned {
-		if s.repeating.searched { // no dead letter says what was refused
-			s.learned[i] = never
-		}
+	// A filter that searches reads records that no commit covers. No dead letter then tells the judge whether the
+	// registry knew their schema at that moment, so the answer must not depend on the moment.
+	if s.repeating.searched {
+		s.learnNothing()
 	}
 	for _, src := range s.sources {
 		s.repeat(d, src)
+	}
+	if len(s.spec.Sources) > 1 && d.chance(40) {
+		s.varyUnique(d.IntN(2), pick(d, nil, rule()))
+	}
+}
+
+// varyUnique gives one source a rule of its own, or none, in both specs.
+func (s *script) varyUnique(source int, rule *spec.Unique) {
+	s.spec.Sources[source].Unique = rule
+	if s.next != nil {
+		s.next.Sources[source].Unique = rule
 	}
 }
 

@@ -17,6 +17,7 @@ func TestPartials(t *testing.T) {
 		Events: seeds.From(300, partialEvents...),
 		Play: func(run *seeds.Schedule) error {
 			s, mixed := drawPartials(run.Seed)
+			s.sometimesUnique(run)
 			w := newWorld(s, run.Seed, run.Trace)
 			w.referee = newUpdatesJudge(w, mixed, run.Counts)
 			return w.verdict()
@@ -28,10 +29,11 @@ func TestPartials(t *testing.T) {
 func TestRevisions(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Quick: 20, Long: 300,
-		Failed: []uint64{51, 74, 138, 1441, 1510, 1946, 3091, 5113, 5244},
+		Failed: []uint64{51, 74, 138, 1441, 1510, 1946, 3091, 5113, 5244, 7773, 19563},
 		Events: seeds.From(300, revisionEvents...),
 		Play: func(run *seeds.Schedule) error {
 			s, mixed := drawRevisions(run.Seed)
+			s.sometimesUnique(run)
 			w := newWorld(s, run.Seed, run.Trace)
 			w.referee = newRevisionsJudge(newUpdatesJudge(w, mixed, run.Counts))
 			return w.verdict()
@@ -64,7 +66,7 @@ func drawRevisions(seed uint64) (s *script, mixed bool) {
 
 // setUpdates gives both specs the same updates, and lets some of their topics refuse records in place of the sinks.
 func (s *script) setUpdates(d dice, u spec.Updates) {
-	u.Topic, s.halt, s.anew = "{sink}"+updatesSuffix, noHalt, 0
+	u.Topic = "{sink}" + updatesSuffix
 	if s.spec.Updates = u; s.next != nil {
 		s.next.Updates = u
 	}

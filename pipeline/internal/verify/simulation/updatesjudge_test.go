@@ -100,7 +100,7 @@ func valuesOf(r stream.Result) string {
 
 func (j *sizeJudge) partialsOf(l *shardModel, c *engine.Commit) (all []stream.Result) {
 	for _, r := range c.Updates {
-		if r.Status == stream.Partial && r.Sink == l.sink+updatesSuffix && (l.only == nil || j.within(*l.only, r.Group)) {
+		if r.Status == stream.Partial && r.Sink == l.sink+updatesSuffix && r.Shard == l.name() {
 			all = append(all, r.Clone())
 		}
 	}
@@ -201,14 +201,6 @@ func (l *shardModel) next(j *judge, end int64) *window {
 	return w
 }
 
-func (h history) clone() history {
-	all := history{}
-	for column, groups := range h {
-		all[column] = maps.Clone(groups) // the series of a group are replaced, not changed
-	}
-	return all
-}
-
 // rememberAll moves the history over a window without judging it.
 func (j *judge) rememberAll(l *shardModel, w *window, columns map[string]func(sample) float64) {
 	groups := map[string][]sample{}
@@ -262,6 +254,14 @@ func (u *updatesJudge) stale() (left string) {
 func (u *updatesJudge) lose() {
 	u.rollupJudge.lose()
 	clear(u.tables)
+}
+
+// makeAnew forgets the partial results of the topic's shards, whose open windows lose its records.
+func (u *updatesJudge) makeAnew(topic string) {
+	u.rollupJudge.makeAnew(topic)
+	maps.DeleteFunc(u.tables, func(l *shardModel, _ *upserted) bool {
+		return l.book(stream.Partition{Topic: topic}) != nil || l.only != nil && l.only.Topic == topic
+	})
 }
 
 func (u *updatesJudge) drained() string {

@@ -26,32 +26,33 @@ type Outcome struct {
 type world struct {
 	chooser
 	clock
-	script    *script
-	timeouts  timeouts
-	plan      *planner.Plan    // compiled from the script's spec
-	scripts   [2]*script       // with its own spec, and with the one that is rolled out
-	plans     [2]*planner.Plan // of these two scripts
-	group     group
-	producers map[string]*producerID
-	processes []*process
-	sessions  int
-	faults    []fault
-	holders   map[string]*session // the session that last received each shard
-	state     state.Memory        // the state topic
-	judge     *judge
-	referee   referee
-	reached   Tally
-	late      int            // late records
-	partial   int            // records that were late for some of their windows only
-	began     int64          // when the first process started, by the processes' clocks
-	tardy     int            // records late, wholly or for some windows, although silence had not closed the window
-	idles     int            // how often committed-through rose because partitions were silent
-	halted    bool           // the event that has to stop the pipeline has happened
-	forgets   int32          // a schema id that the registry has lost
-	anew      map[string]int // how often each topic was made anew
-	over      bool
-	kept      map[kept]answer // results, if they are to be compared; else nil
-	trace     io.Writer
+	script        *script
+	timeouts      timeouts
+	plan          *planner.Plan    // compiled from the script's spec
+	scripts       [2]*script       // with its own spec, and with the one that is rolled out
+	plans         [2]*planner.Plan // of these two scripts
+	group         group
+	producers     map[string]*producerID
+	processes     []*process
+	sessions      int
+	faults        []fault
+	holders       map[string]*session // the session that last received each shard
+	state         state.Memory        // the state topic
+	judge         *judge
+	referee       referee
+	reached       Tally
+	late          int            // late records
+	partial       int            // records that were late for some of their windows only
+	began         int64          // when the first process started, by the processes' clocks
+	tardy         int            // records late, wholly or for some windows, although silence had not closed the window
+	idles         int            // how often committed-through rose because partitions were silent
+	halted        bool           // the event that has to stop the pipeline has happened
+	lostSnapshots bool           // a topic was made anew while windows with snapshots had records of it
+	forgets       int32          // a schema id that the registry has lost
+	anew          map[string]int // how often each topic was made anew
+	over          bool
+	kept          map[kept]answer // results, if they are to be compared; else nil
+	trace         io.Writer
 }
 
 // kept identifies a result.
@@ -169,6 +170,9 @@ func (w *world) watch() {
 	quiet := w.now > w.script.quiet
 	switch {
 	case w.script.untilEnd && !slices.ContainsFunc(w.processes, func(p *process) bool { return !p.ended }):
+		for _, p := range w.processes {
+			p.finished = p.finished && p.survived == w.mishaps() // a later one may have undone its work
+		}
 		for _, p := range w.processes {
 			w.referee.finished(p)
 		}

@@ -1,10 +1,10 @@
 package declared
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"sort"
 
@@ -28,7 +28,13 @@ type broker struct {
 	results   []written
 	letters   []stream.DeadLetter
 	totals    map[stream.Partition]engine.Counts
-	trace     io.Writer // nil if nobody reads it
+	version   int                                       // of the spec that the plan has
+	marks     map[stream.Partition]checkpoint.TopicMark // how often the topic of each partition was created again
+	earlier   []written                                 // results from before a topic was created again, which are judged already
+	written   map[string]int64                          // the end of the last span in each sink, as it was found when the offsets were lost
+	doubted   int64                                     // spans that start by then may be skipped because of a truncated log that is gone
+	disturbed bool                                      // a mishap has happened, so records may be read twice or never
+	trace     io.Writer                                 // nil if nobody reads it
 }
 
 func (b *broker) logf(format string, args ...any) {
@@ -40,7 +46,8 @@ func (b *broker) logf(format string, args ...any) {
 // written is a result, and the offsets that were committed with it.
 type written struct {
 	stream.Result
-	offsets map[stream.Partition]checkpoint.Committed
+	offsets map[stream.Partition]int64
+	version int
 }
 
 func (b *broker) end(id stream.Partition) stream.End {
@@ -52,26 +59,43 @@ func (b *broker) end(id stream.Partition) stream.End {
 func (b *broker) Bounds(ids []stream.Partition) (map[stream.Partition]checkpoint.Bounds, error) {
 	all := map[stream.Partition]checkpoint.Bounds{}
 	for _, id := range ids {
-		all[id] = checkpoint.Bounds{End: b.end(id)}
+		all[id] = checkpoint.Bounds{Start: b.removed[id], End: b.end(id)}
 	}
 	return all, nil
 }
 
-// AtTime takes the latest time of a record's rows for its timestamp.
+// timestamp is the latest time of a record's rows, or when it was appended if it has none.
+func (r record) timestamp() int64 {
+	if r.rows == nil {
+		return r.appended
+	}
+	return slices.MaxFunc(r.rows, func(a, b row) int { return cmp.Compare(a.at, b.at) }).at
+}
+
 func (b *broker) AtTime(ids []stream.Partition, t int64) (map[stream.Partition]checkpoint.TimedOffset, error) {
 	all := map[stream.Partition]checkpoint.TimedOffset{}
 	for _, id := range ids {
 		log := b.logs[id][:b.end(id).High]
 		all[id] = checkpoint.TimedOffset{Offset: int64(len(log)), Time: stream.None}
-		if i := slices.IndexFunc(log, func(r record) bool { return slices.ContainsFunc(r.rows, func(r row) bool { return r.at >= t }) }); i >= 0 {
-			all[id] = checkpoint.TimedOffset{Offset: int64(i), Time: t}
+		for offset := b.removed[id]; offset < int64(len(log)); offset++ {
+			if stamp := log[offset].timestamp(); stamp >= t {
+				all[id] = checkpoint.TimedOffset{Offset: offset, Time: stamp}
+				break
+			}
 		}
 	}
 	return all, nil
 }
 
-func (b *broker) Newest([]stream.Partition) (map[stream.Partition]int64, error) {
-	return nil, errors.ErrUnsupported
+func (b *broker) Newest(ids []stream.Partition) (map[stream.Partition]int64, error) {
+	all := map[stream.Partition]int64{}
+	for _, id := range ids {
+		all[id] = stream.None
+		for _, r := range b.logs[id][b.removed[id]:b.end(id).High] {
+			all[id] = max(all[id], r.timestamp())
+		}
+	}
+	return all, nil
 }
 
 // batch decodes the records in [from, to).
@@ -170,8 +194,12 @@ func (b *broker) newSession(untilEnd bool) *session {
 		broker: b, origin: checkpoint.Origin{Now: b.now, UntilEnd: untilEnd, Stops: map[stream.Partition]int64{}}, after: 1 << 62,
 		next: map[stream.Partition]int64{}, reading: map[stream.Partition]bool{}, stalled: map[stream.Partition]int64{},
 	}
+	s.origin.Start = b.plan.Spec.Start
+	s.origin.Written = b.written
+	s.origin.Present = map[stream.Partition]bool{}
 	for _, id := range b.ids {
 		s.origin.Stops[id] = b.end(id).Stable
+		s.origin.Present[id] = true
 	}
 	s.worker = engine.NewWorker(b.plan, s, false)
 	return s
@@ -188,7 +216,7 @@ func (s *session) assign(owned []stream.Partition) error {
 	if len(added) == 0 {
 		return nil
 	}
-	positions, err := s.plan.Locate(added, s.committed, s.origin, s.broker)
+	positions, err := s.plan.Locate(added, s.commits(), s.origin, s.broker)
 	if err != nil {
 		return err
 	}
@@ -261,13 +289,17 @@ func (s *session) Commit(c *engine.Commit) (bool, error) {
 		return false, errKilled
 	}
 	for _, o := range c.Offsets {
-		if o.At < s.committed[o.Partition].Offset {
+		if o.At < s.offsetOf(o.Partition) {
 			return false, fmt.Errorf("the offset of %v goes back to %d", o.Partition, o.At)
 		}
-		s.committed[o.Partition] = checkpoint.Committed{Offset: o.At, Metadata: o.Metadata}
+		s.committed[o.Partition] = checkpoint.Committed{Offset: o.At, Metadata: o.Metadata, Topic: 1 + s.marks[o.Partition]}
+	}
+	offsets := map[stream.Partition]int64{}
+	for _, id := range s.ids {
+		offsets[id] = s.offsetOf(id)
 	}
 	for _, r := range c.Results {
-		s.results = append(s.results, written{r.Clone(), maps.Clone(s.committed)})
+		s.results = append(s.results, written{r.Clone(), offsets, s.version})
 	}
 	s.letters = append(s.letters, c.DeadLetters...)
 	s.logf("it has committed")

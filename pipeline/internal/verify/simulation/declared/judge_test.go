@@ -1,6 +1,7 @@
 package declared
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -41,59 +42,128 @@ type place struct {
 type verdict struct {
 	*broker
 	seen     map[string]int
-	used     map[place]bool // in a result
-	missed   map[place]bool // in a span whose result lacks it
-	repaired bool           // a span came after records that it holds may have been counted
+	used     map[place]bool    // in a result
+	missed   map[place]bool    // in a span whose result lacks it
+	moved    map[int64]float64 // the delta of each group in the span that is being judged
+	repaired bool              // a span came after records that it holds may have been counted
 }
 
+func newVerdict(b *broker, seen map[string]int) *verdict {
+	return &verdict{broker: b, seen: seen, used: map[place]bool{}, missed: map[place]bool{}}
+}
+
+// judge checks a schedule that has ended.
 func judge(b *broker, seen map[string]int) error {
-	v := &verdict{broker: b, seen: seen, used: map[place]bool{}, missed: map[place]bool{}}
-	counting, got := b.counting(), map[string]map[span][]written{}
-	for _, id := range b.ids {
-		got[b.plan.Sink(id.Topic)] = map[span][]written{}
-	}
-	for _, r := range b.results {
-		s := span{r.Start, r.End, r.Group[0].Integer()}
-		if _, counts := counting[s]; !counts {
-			return fmt.Errorf("span %v does not count, and is written", s)
-		}
-		if slices.ContainsFunc(got[r.Sink][s], func(o written) bool { return o.Key == r.Key }) {
-			return fmt.Errorf("span %v is written twice", s)
-		}
-		got[r.Sink][s] = append(got[r.Sink][s], r)
-	}
-	for s, appended := range counting {
-		disorder := v.cameAfterLater(s, appended)
-		heldUp := appended-s.start > b.wait || disorder && !b.overlap
-		v.repaired = v.repaired || heldUp
-		for sink, results := range got {
-			if len(results[s]) == 0 && heldUp && (b.overlap || len(b.spans) > 1 || disorder) {
-				seen["spans that may have come too late"]++
-			} else if err := v.span(sink, s, results[s]); err != nil {
-				return fmt.Errorf("span %v in %s: %w", s, sink, err)
-			}
-		}
+	v := newVerdict(b, seen)
+	if err := v.spans(true); err != nil {
+		return err
 	}
 	return v.accounts()
 }
 
+// judgeWritten checks the results so far, and does not ask for the others.
+func judgeWritten(b *broker, seen map[string]int) error { return newVerdict(b, seen).spans(false) }
+
+// shardOf returns the name that this judge has for the shard of a result.
+func shardOf(r written) string { return r.Sink + " " + r.Shard }
+
+// shards returns the partitions of each shard.
+func (v *verdict) shards() map[string][]stream.Partition {
+	all := map[string][]stream.Partition{}
+	for _, id := range v.ids {
+		name := v.plan.Sink(id.Topic) + " "
+		if v.byPartition {
+			name += fmt.Sprint(id.Topic, "/", id.ID)
+		}
+		all[name] = append(all[name], id)
+	}
+	return all
+}
+
+// bySpan returns some results by shard and span. No result may be there twice, or be of a span that does not count.
+func (v *verdict) bySpan(results []written) (map[string]map[span][]written, error) {
+	counting, got := v.counting(), map[string]map[span][]written{}
+	for shard := range v.shards() {
+		got[shard] = map[span][]written{}
+	}
+	for _, r := range results {
+		s, spans := span{r.Start, r.End, r.Group[0].Integer()}, got[shardOf(r)]
+		if _, counts := counting[s]; !counts || spans == nil {
+			return nil, fmt.Errorf("span %v does not count in %q, and is written", s, shardOf(r))
+		}
+		if slices.ContainsFunc(spans[s], func(o written) bool { return o.Key == r.Key }) {
+			return nil, fmt.Errorf("span %v is written twice", s)
+		}
+		spans[s] = append(spans[s], r)
+	}
+	return got, nil
+}
+
+// spans checks the results of each span that counts. Those without results are checked only if all is set.
+func (v *verdict) spans(all bool) error {
+	got, err := v.bySpan(slices.Concat(v.earlier, v.results))
+	if err != nil {
+		return err
+	}
+	judged, _ := v.bySpan(v.earlier)
+	counting, shards := v.counting(), v.shards()
+	for _, s := range slices.SortedFunc(maps.Keys(counting), span.compare) {
+		disorder := v.cameAfterLater(s, counting[s])
+		heldUp := counting[s]-s.start > v.wait || disorder && !v.overlap
+		v.repaired = v.repaired || heldUp
+		for _, shard := range slices.Sorted(maps.Keys(shards)) {
+			results := got[shard][s]
+			switch absent := len(results) == 0; {
+			case judged[shard][s] != nil, absent && !all:
+			case absent && heldUp && (v.overlap || len(v.world.spans) > 1 || disorder):
+				v.seen["spans that may have come too late"]++
+			case absent && v.empty && v.neverHadRecords(shards[shard]): // empty results wait for the first one
+			case absent && s.start < v.start:
+				v.seen[beforeStart]++
+			case absent && v.mayLack(shards[shard], s):
+				v.seen[truncated]++
+			default:
+				if err := v.span(shards[shard], s, results); err != nil {
+					return fmt.Errorf("span %v in %s: %w", s, shard, err)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func (s span) compare(o span) int {
+	return cmp.Or(cmp.Compare(s.end, o.end), cmp.Compare(s.start, o.start), cmp.Compare(s.name, o.name))
+}
+
+// neverHadRecords reports whether some partitions have no usable record from where the pipeline has last started or
+// resumed. That happens to recreated topics too.
+func (v *verdict) neverHadRecords(ids []stream.Partition) bool {
+	since := max(v.start, v.written[v.plan.Sink(ids[0].Topic)])
+	usable := func(r record) bool { return r.rows != nil && !r.future && r.timestamp() >= since }
+	return !slices.ContainsFunc(ids, func(id stream.Partition) bool { return slices.ContainsFunc(v.logs[id], usable) })
+}
+
+// mayLack reports whether a reader of some partitions has a reason to doubt that a span has all its records.
+func (v *verdict) mayLack(ids []stream.Partition, s span) bool {
+	return s.start <= v.doubted || slices.ContainsFunc(ids, func(id stream.Partition) bool { return s.start <= v.doubtedBy(id) })
+}
+
 // cameAfterLater reports whether a span was appended after one that ends after its start.
 func (v *verdict) cameAfterLater(s span, appended int64) bool {
-	return v.dirty && slices.ContainsFunc(slices.Concat(v.spans...), func(d declaration) bool { return d.span() != s && d.appended <= appended && d.end > s.start })
+	return v.dirty && slices.ContainsFunc(slices.Concat(v.world.spans...), func(d declaration) bool { return d.span() != s && d.appended <= appended && d.end > s.start })
 }
 
 // span checks the results of one span. Of each partition, they have the records up to some offset, which is at
 // least the one that was committed with them. Only a record that breaks a promise may be after it.
-func (v *verdict) span(sink string, s span, results []written) error {
+func (v *verdict) span(ids []stream.Partition, s span, results []written) error {
 	var count, rows int64
 	for _, r := range results {
 		count += r.Count
 	}
-	for p, id := range v.ids {
-		if v.plan.Sink(id.Topic) != sink {
-			continue
-		}
-		n, err := v.partition(id, s, sums(results, p), results)
+	v.moved = map[int64]float64{}
+	for _, id := range ids {
+		n, err := v.partition(id, s, v.sums(results, slices.Index(v.ids, id)), results)
 		if rows += n; err != nil {
 			return fmt.Errorf("partition %v: %w", id, err)
 		}
@@ -105,19 +175,43 @@ func (v *verdict) span(sink string, s span, results []written) error {
 		return fmt.Errorf("it has no records, and %d results", len(results))
 	}
 	v.seen["results"] += len(results)
+	for _, r := range results {
+		if got, want := r.Aggregates[len(r.Aggregates)-1], v.moved[v.groupOf(r)]; v.follows && r.Count > 0 {
+			v.seen[deltas]++
+			if got != want {
+				return fmt.Errorf("the delta of %s is %v, want %v", r.Key, got, want)
+			}
+		}
+	}
 	return nil
 }
 
+// groupOf returns the value of g in a result, or 0 if the spec does not group by it.
+func (v *verdict) groupOf(r written) int64 {
+	if v.maxGroups == 0 || r.Group[1] == nil {
+		return 0
+	}
+	return r.Group[1].Integer()
+}
+
+// noteDeltas adds how far x has moved in each group, from the first of a partition's rows in a span to the last.
+func (v *verdict) noteDeltas(rows []row) {
+	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.at, b.at) })
+	last := map[int64]float64{}
+	for _, r := range rows {
+		if before, ok := last[r.group]; ok {
+			v.moved[r.group] += r.x - before
+		}
+		last[r.group] = r.x
+	}
+}
+
 // sums returns the sums of a partition that are not 0, by group.
-func sums(results []written, partition int) map[int64]float64 {
+func (v *verdict) sums(results []written, partition int) map[int64]float64 {
 	all := map[int64]float64{}
 	for _, r := range results {
-		group := int64(0)
-		if len(r.Group) > 1 && r.Group[1] != nil {
-			group = r.Group[1].Integer()
-		}
 		if x := r.Aggregates[partition]; x != 0 && !math.IsNaN(x) {
-			all[group] = x
+			all[v.groupOf(r)] = x
 		}
 	}
 	return all
@@ -125,21 +219,34 @@ func sums(results []written, partition int) map[int64]float64 {
 
 func (v *verdict) partition(id stream.Partition, s span, got map[int64]float64, results []written) (rows int64, _ error) {
 	want := map[int64]float64{}
+	// Without a result, it is not known which version has decided the span. Fewer rows count with unique.
+	hasUnique := !v.oneUnique || len(results) == 0 || results[0].version == 0
+	var counted []row
 	for offset, r := range v.logs[id] {
-		inside := slices.DeleteFunc(slices.Clone(r.rows), func(r row) bool { return r.at < s.start || r.at >= s.end || r.x < 0 || r.duplicate })
+		inside := slices.DeleteFunc(slices.Clone(r.rows), func(r row) bool { return r.at < s.start || r.at >= s.end || r.x < 0 || r.duplicate && hasUnique })
 		if len(inside) == 0 {
 			continue
 		}
-		at, before, n := place{id, int64(offset)}, maps.Clone(want), v.add(want, inside)
+		if int64(offset) < v.removed[id] {
+			// Nobody can know of a removed row that is later than the first record which is left.
+			if first := v.logs[id][v.removed[id]]; len(results) > 0 && s.start <= first.timestamp() && !first.future {
+				return 0, fmt.Errorf("it is written, although offset %d is removed", offset)
+			}
+			continue
+		}
+		at, before, added := place{id, int64(offset)}, maps.Clone(want), v.add(want, inside)
+		n := int64(len(added))
 		if n > 0 && maps.Equal(before, got) {
-			if want, v.missed[at] = before, true; !v.dirty && !v.delayed(id) || len(results) > 0 && at.offset < results[0].offsets[id].Offset {
+			if want, v.missed[at] = before, true; !v.dirty && !v.delayed(id) || len(results) > 0 && at.offset < results[0].offsets[id] {
 				return 0, fmt.Errorf("it lacks offset %d of %v", offset, v.logs[id][max(offset-3, 0):offset+1])
 			}
 			v.seen["late records"]++
 			continue
 		}
 		rows, v.used[at] = rows+n, v.used[at] || n > 0
+		counted = append(counted, added...)
 	}
+	v.noteDeltas(counted)
 	if !maps.Equal(want, got) {
 		return 0, fmt.Errorf("its sums are %v, want %v", got, want)
 	}
@@ -147,8 +254,9 @@ func (v *verdict) partition(id stream.Partition, s span, got map[int64]float64, 
 }
 
 // delayed reports whether a partition's records come later than grace, which is too late after a silence.
+// A recreated topic is silent until its first record.
 func (v *verdict) delayed(id stream.Partition) bool {
-	return slices.ContainsFunc(v.logs[id], func(r record) bool { return len(r.rows) > 0 && r.appended-r.rows[0].at > v.grace }) && (v.ranToEnd || v.idleOnce(id))
+	return slices.ContainsFunc(v.logs[id], func(r record) bool { return len(r.rows) > 0 && r.appended-r.rows[0].at > v.grace }) && (v.ranToEnd || v.marks[id] > 0 || v.idleOnce(id))
 }
 
 // idleOnce reports whether a partition's event time stood still for idle, or nearly.
@@ -167,22 +275,29 @@ func (v *verdict) idleOnce(id stream.Partition) bool {
 	return false
 }
 
-// add adds the rows of a record, as far as max_groups lets it.
-func (v *verdict) add(sums map[int64]float64, rows []row) (n int64) {
+// add adds the rows of a record as far as max_groups lets it, and returns these.
+func (v *verdict) add(sums map[int64]float64, rows []row) (added []row) {
 	for _, r := range rows {
 		if v.maxGroups == 0 {
 			r.group = 0
 		}
 		if _, has := sums[r.group]; has || v.maxGroups == 0 || len(sums) < v.maxGroups {
 			sums[r.group] += r.x
-			n++
+			added = append(added, r)
 		}
 	}
-	return n
+	return added
 }
 
 // accounts checks that each offset is counted once, and that no record is missed in silence.
 func (v *verdict) accounts() error {
+	if v.disturbed { // the counts and the dead letters are then those of several readings, or of several topics
+		return nil
+	}
+	// If the versions differ in unique, the version that first read a record need not be the one that wrote its span.
+	// And on a truncated log, a new version may skip a span in which the old one has counted records.
+	v.repaired = v.repaired || v.oneUnique || v.seen[truncated] > 0
+	skips := v.start != 0 || v.lastRemoved() != 0
 	letters := map[place]bool{}
 	for _, d := range v.letters {
 		at := place{d.Partition, d.Offset}
@@ -197,12 +312,14 @@ func (v *verdict) accounts() error {
 			switch at := (place{id, int64(offset)}); {
 			case v.used[at]:
 				want.Aggregated++
-			case v.missed[at] && !letters[at] && !v.repaired:
+			case v.missed[at] && !letters[at] && !v.repaired && !v.drops:
 				return fmt.Errorf("%v is in no result of its span, and is no dead letter", at)
 			}
 		}
 		got := v.totals[id].Records()
-		if got.Sum() != int64(len(log)) || v.totals[id].Offsets() != got.Sum() || v.totals[id].Early != 0 || !v.repaired && !v.several && got.Aggregated != want.Aggregated {
+		unread := int64(len(log)) - got.Sum()
+		eachOnce := (unread == 0 || unread > 0 && skips) && v.totals[id].Offsets() == got.Sum() && v.totals[id].Early == 0
+		if !eachOnce || !v.repaired && !v.several && got.Aggregated != want.Aggregated {
 			return fmt.Errorf("%v has %d records, %d of them in results, and counts %+v", id, len(log), want.Aggregated, got)
 		}
 		v.seen["duplicates"] += int(got.Duplicate)

@@ -18,10 +18,13 @@ func TestSchedules(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Quick: 80, Long: 2000,
 		Failed: []uint64{
-			1955, // a fast clock raises the watermark before early records are read again
+			1955,       // a fast clock raises the watermark before early records are read again
+			5218, 6973, // after a deploy, a truncated log made the shards of other sinks skip spans
+			9898,                          // a topic that was recreated after a resume from the sink made its shard skip an open span
+			290, 6713, 8992, 13695, 19566, // faults of the judge
 		},
 		Events: seeds.From(2000, "kills", "moves", "deploys", "runs to the end", "look-backs", "results", "late records",
-			"duplicates", "records outside", "spans that may have come too late"),
+			"duplicates", "records outside", "spans that may have come too late", offsetsLost, recreated, truncated, beforeStart, deltas),
 		Play: play,
 	})
 }
@@ -29,12 +32,13 @@ func TestSchedules(t *testing.T) {
 func play(run *seeds.Schedule) error {
 	d := dice{rand.New(rand.NewPCG(run.Seed, 19))}
 	s := &schedule{seen: run.Counts, broker: &broker{
-		world: newWorld(d), dice: d, now: epoch, trace: run.Trace,
+		world: newWorld(d), dice: d, now: epoch, trace: run.Trace, marks: map[stream.Partition]checkpoint.TopicMark{},
 		committed: map[stream.Partition]checkpoint.Committed{}, totals: map[stream.Partition]engine.Counts{},
 	}}
 	if run.Seed%4 == 0 {
 		s.repeat(dice{rand.New(rand.NewPCG(run.Seed, 20))})
 	}
+	s.mix(dice{rand.New(rand.NewPCG(run.Seed, 21))})
 	err := s.play()
 	if err == nil {
 		err = judge(s.broker, run.Counts)
@@ -62,6 +66,8 @@ func (s *schedule) play() error {
 	if s.oneIn(3) {
 		s.options = planner.Options{Results: 1 + s.IntN(3), Cells: 1 + s.IntN(8)}
 	}
+	s.options.Offsets = s.offsets
+	s.now = max(s.now, s.lastRemoved())
 	s.owner = map[string]int{}
 	if err := s.deploy(); err != nil {
 		return err
@@ -71,7 +77,7 @@ func (s *schedule) play() error {
 		if s.faulty = faults && s.now < calm; s.now > calm+1000*second {
 			return errors.New("the records are never all committed")
 		}
-		if err := errors.Join(s.disturb(), s.step(0), s.step(1)); err != nil {
+		if err := errors.Join(s.suffer(), s.disturb(), s.step(0), s.step(1)); err != nil {
 			return err
 		}
 		if s.now > calm {
@@ -86,7 +92,7 @@ func (s *schedule) play() error {
 // settled reports whether all records are committed, and silence has had the time to close their spans.
 func (s *schedule) settled(calm int64) bool {
 	for id, log := range s.logs {
-		if s.committed[id].Offset < int64(len(log)) {
+		if s.offsetOf(id) < int64(len(log)) {
 			s.quiet = s.now
 		}
 	}
@@ -105,10 +111,18 @@ func (s *schedule) step(i int) error {
 	}
 	if errors.Is(err, errKilled) {
 		s.seen["kills"]++
-	} else if s.seen["look-backs"]++; !s.dirty {
+	} else if s.seen["look-backs"]++; !s.dirty && !s.startsInASpan() {
 		return errors.New("a span that kept its promises was declared after its records had been read")
 	}
 	return s.restart(i)
+}
+
+// startsInASpan reports whether a span begins before the start of the pipeline and ends after it. Records from before
+// the start do not wait for their spans, so this one can cause a look-back, although it is skipped.
+func (s *schedule) startsInASpan() bool {
+	return slices.ContainsFunc(slices.Concat(s.spans...), func(d declaration) bool {
+		return d.start < s.start && s.start < d.end && d.appended <= s.now && s.now <= d.appended+s.wait
+	})
 }
 
 func (s *schedule) disturb() error {
@@ -150,7 +164,8 @@ func (s *schedule) restart(i int) error {
 
 // deploy starts both workers with one of two versions of the spec.
 func (s *schedule) deploy() (err error) {
-	if s.plan, err = s.world.plan(s.IntN(2), s.options); err != nil {
+	s.version = s.IntN(2)
+	if s.plan, err = s.world.plan(s.version, s.options); err != nil {
 		return err
 	}
 	return errors.Join(s.restart(0), s.restart(1))
@@ -167,7 +182,7 @@ func (s *schedule) runToEnd() error {
 			return errors.New("a run under --until-end does not end")
 		}
 	}
-	if err == nil && !s.plan.Reached(run.origin, s.committed, false) {
+	if err == nil && !s.plan.Reached(run.origin, s.commits(), false) {
 		return errors.New("a run under --until-end has finished, and its commits do not say so")
 	}
 	return err

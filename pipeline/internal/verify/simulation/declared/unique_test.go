@@ -13,10 +13,25 @@ func (w *world) repeat(d dice) {
 	w.within = tick + d.upTo(15*second)
 	ids := 2 + d.Int64N(40)
 	for _, id := range w.ids {
-		log := w.logs[id]
-		for offset, r := range log {
+		for _, r := range w.logs[id] {
 			for i := range r.rows {
 				r.rows[i].id = d.Int64N(ids)
+			}
+		}
+	}
+	w.markDuplicates()
+}
+
+// markDuplicates marks the rows that repeat one which is still in its log.
+func (w *world) markDuplicates() {
+	if w.within == 0 {
+		return
+	}
+	for _, id := range w.ids {
+		log := slices.Clone(w.logs[id])
+		clear(log[:w.removed[id]])
+		for offset, r := range log {
+			for i := range r.rows {
 				r.rows[i].duplicate = w.repeats(log[:offset], r.rows[:i], r.rows[i])
 			}
 		}

@@ -47,13 +47,15 @@ type settings struct {
 	dirty                   bool  // records are late or ahead, and spans break their promises
 	maxGroups               int   // 0: no group_by
 	within, end             int64 // of unique, or 0; of the logs
+	mixes
 }
 
 type world struct {
 	settings
-	ids   []stream.Partition
-	logs  map[stream.Partition][]record
-	spans [][]declaration
+	ids     []stream.Partition
+	logs    map[stream.Partition][]record
+	spans   [][]declaration
+	removed map[stream.Partition]int64 // how many records retention has removed before the pipeline starts
 }
 
 type dice struct{ *rand.Rand }
@@ -62,7 +64,7 @@ func (d dice) oneIn(n int) bool      { return d.IntN(n) == 0 }
 func (d dice) upTo(most int64) int64 { return d.Int64N(most/tick+1) * tick }
 
 func newWorld(d dice) *world {
-	w := &world{logs: map[stream.Partition][]record{}, settings: settings{
+	w := &world{logs: map[stream.Partition][]record{}, removed: map[stream.Partition]int64{}, settings: settings{
 		grace: d.upTo(3 * second), idle: 4*second + d.upTo(8*second), end: epoch + 30*second + d.upTo(60*second),
 		overlap: d.oneIn(2), empty: d.oneIn(3), oneSink: d.oneIn(2), several: d.oneIn(5), dirty: d.oneIn(3),
 		maxGroups: []int{0, 0, 2, 3}[d.IntN(4)],
@@ -171,6 +173,7 @@ func (w *world) plan(version int, o planner.Options) (*planner.Plan, error) {
 		if w.maxGroups > 0 {
 			p.GroupBy, p.MaxGroups = []string{"g"}, w.maxGroups
 		}
+		w.applyTo(p, version)
 	}), o)
 	if err == nil {
 		planner.Open(plan).Sources[0].Unique.Block = block

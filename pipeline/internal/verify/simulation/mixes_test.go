@@ -1,0 +1,138 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// TestMixes plays schedules of windows by the clock in which every feature and every mishap is drawn by itself.
+// The other kinds concentrate on one feature, and have at most one mishap.
+func TestMixes(t *testing.T) {
+	seeds.Run(t, seeds.Kind{
+		Quick: 20, Long: 300,
+		Failed: []uint64{
+			2103, 3569, // empty windows stopped when the topic was recreated
+			4317,         // under --until-end, the offset of an earlier topic passed for the end of the new one
+			7465,         // two workers under --until-end waited for each other, because their clocks differed
+			17483, 30139, // a rollup that was added after a later start began with a window that lacked records
+			31434, // in a topic that was recreated after a resume, late records counted as skipped
+			// These were faults of the judges.
+			205, 322, 387, 602, 2374, 2739, 3803, 6898, 6993, 8092, 13777, 14618, 16684, 17514, 19466, 19814, 20728, 29011,
+		},
+		Events: seeds.From(900, mixEvents()...),
+		Play: func(run *seeds.Schedule) error {
+			w := mixedWorld(run)
+			err := w.verdict()
+			w.countPairs(run.Counts)
+			return err
+		},
+	})
+}
+
+func mixedWorld(run *seeds.Schedule) *world {
+	d := newDice(run.Seed, 70)
+	s := draw(run.Seed)
+	if s.next != nil && newDice(run.Seed, 77).chance(15) {
+		s.runToEnd()
+	}
+	s.drawMishaps(d)
+	if d.chance(40) {
+		s.drawCarry(newDice(run.Seed, 71))
+	}
+	if d.chance(40) {
+		s.drawSnapshots(newDice(run.Seed, 72))
+	}
+	if d.chance(40) {
+		s.drawRollups(newDice(run.Seed, 73), true)
+		if more := newDice(run.Seed, 76); more.chance(50) {
+			s.changeRollupsToo(more)
+		}
+	}
+	if d.chance(40) {
+		s.setUpdates(d, spec.Updates{Every: pick[time.Duration](d, 100, 400, 1000, 2500) * time.Millisecond})
+	}
+	if d.chance(40) {
+		s.drawUnique(newDice(run.Seed, 74), run.Counts)
+	}
+	w := newWorld(s, run.Seed, run.Trace)
+	w.referee = newUpdatesJudge(w, d.chance(10), run.Counts)
+	return w
+}
+
+// runToEnd turns a schedule with a rollout into runs under --until-end. These are short, so the rollout comes early.
+func (s *script) runToEnd() {
+	s.untilEnd = true
+	s.unmet = 0
+	for _, l := range s.lives {
+		for i := range l.turns {
+			l.turns[i].at = s.t0 + (l.turns[i].at-s.t0)/5
+		}
+	}
+}
+
+// drawMishaps adds mishaps to a schedule, whichever it has already, and whether or not a spec is rolled out.
+func (s *script) drawMishaps(d dice) {
+	if d.chance(25) && s.spec.Shard != spec.ShardPartition { // --resume-from-sink refuses shard: partition
+		s.loss = s.t0 + d.between(5*sec, 30*sec)
+	}
+	if d.chance(25) {
+		s.anew = s.t0 + d.between(5*sec, 25*sec)
+	}
+	if d.chance(10) {
+		s.halt = pick(d, truncated, trimmed, foreign, expired, schemaGone)
+	}
+	if s.halt == expired {
+		s.loss = 0 // that is the same event, after which the pipeline is started with --resume-from-sink
+	}
+	if d.chance(20) {
+		s.offsets = 1 + d.IntN(2000)
+	}
+	if s.untilEnd {
+		// The runs are short, so their mishaps have to come early.
+		s.loss -= max(s.loss-s.t0, 0) * 9 / 10
+		s.anew -= max(s.anew-s.t0, 0) * 9 / 10
+	}
+	s.settleQuiet()
+}
+
+// ingredients are what the schedules of TestMixes are made of. A mishap counts only if it has really happened.
+var ingredients = []struct {
+	name string
+	in   func(*world) bool
+}{
+	{"a carry", func(w *world) bool { return len(w.script.columns()) > 0 }},
+	{"snapshots", func(w *world) bool { return w.script.snapshots != nil }},
+	{"rollups", func(w *world) bool { return len(w.script.spec.Rollups) > 0 }},
+	{"partial results", func(w *world) bool { return w.script.spec.Updates.Enabled() }},
+	{"unique", func(w *world) bool { return w.script.repeating != nil }},
+	{"a later start", func(w *world) bool { return w.script.spec.Start.Kind != spec.StartEarliest }},
+	{"--until-end", func(w *world) bool { return w.script.untilEnd }},
+	{"split commits", func(w *world) bool { return w.reached[inParts] > 0 }},
+	{"a rollout", func(w *world) bool { return w.reached[rolledOut] > 0 }},
+	{"lost offsets", func(w *world) bool { return w.reached[followed] > 0 }},
+	{"a recreated topic", func(w *world) bool { return w.reached[madeAnew] > 0 }},
+	{"a halt", func(w *world) bool { return w.halted }},
+}
+
+// mixEvents lists every pair of ingredients, so that no draw can exclude one unnoticed.
+func mixEvents() (pairs []string) {
+	for i, a := range ingredients {
+		for _, b := range ingredients[i+1:] {
+			pairs = append(pairs, a.name+" with "+b.name)
+		}
+	}
+	return pairs
+}
+
+func (w *world) countPairs(counts map[string]int) {
+	for i, a := range ingredients {
+		for _, b := range ingredients[i+1:] {
+			if a.in(w) && b.in(w) {
+				counts[a.name+" with "+b.name]++
+			}
+		}
+	}
+}
