@@ -145,7 +145,9 @@ func (j *judge) checkRemoved(s *session, b *partitionModel, c cut) (ends []int64
 	evident := truncation.Evident(j.head(s, b, true))
 	for o := range b.begin(j.w.now) {
 		e := &b.entries[o]
-		if !j.counts(s, b, e) {
+		// A removed record may have been a duplicate. Once a filter has lost rows, the judge can no longer tell.
+		mayBeDuplicate := j.s.repeating != nil && (e.n == 0 || len(j.originals(b, o, false)) > 0)
+		if !j.counts(s, b, e) || mayBeDuplicate {
 			continue
 		}
 		judgedBefore := c.earlier != nil && o < b.first && c.earlier.keeps(b, e)

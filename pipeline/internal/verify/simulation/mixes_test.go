@@ -54,11 +54,20 @@ func mixedWorld(run *seeds.Schedule) *world {
 	if d.chance(40) {
 		s.setUpdates(d, spec.Updates{Every: pick[time.Duration](d, 100, 400, 1000, 2500) * time.Millisecond})
 	}
+	revising := newDice(run.Seed, 78)
+	revises := !s.carries() && revising.chance(35) // the spec refuses revise with a carry
+	if revises {
+		s.drawRevise(revising, newDice(run.Seed, 79))
+	}
 	if d.chance(40) {
 		s.drawUnique(newDice(run.Seed, 74), run.Counts)
 	}
 	w := newWorld(s, run.Seed, run.Trace)
-	w.referee = newUpdatesJudge(w, d.chance(10), run.Counts)
+	if revises {
+		w.referee = newRevisionsJudge(newUpdatesJudge(w, false, run.Counts))
+	} else {
+		w.referee = newUpdatesJudge(w, d.chance(10), run.Counts)
+	}
 	return w
 }
 
@@ -106,7 +115,8 @@ var ingredients = []struct {
 	{"a carry", func(w *world) bool { return len(w.script.columns()) > 0 }},
 	{"snapshots", func(w *world) bool { return w.script.snapshots != nil }},
 	{"rollups", func(w *world) bool { return len(w.script.spec.Rollups) > 0 }},
-	{"partial results", func(w *world) bool { return w.script.spec.Updates.Enabled() }},
+	{"partial results", func(w *world) bool { return w.script.spec.Updates.Every > 0 }},
+	{"revisions", func(w *world) bool { return w.script.spec.Updates.Revise > 0 }},
 	{"unique", func(w *world) bool { return w.script.repeating != nil }},
 	{"a later start", func(w *world) bool { return w.script.spec.Start.Kind != spec.StartEarliest }},
 	{"--until-end", func(w *world) bool { return w.script.untilEnd }},
@@ -117,11 +127,14 @@ var ingredients = []struct {
 	{"a halt", func(w *world) bool { return w.halted }},
 }
 
-// mixEvents lists every pair of ingredients, so that no draw can exclude one unnoticed.
+// mixEvents lists every pair of ingredients that a spec may have, so that no draw can exclude one unnoticed.
 func mixEvents() (pairs []string) {
+	const refused = "a carry with revisions"
 	for i, a := range ingredients {
 		for _, b := range ingredients[i+1:] {
-			pairs = append(pairs, a.name+" with "+b.name)
+			if pair := a.name + " with " + b.name; pair != refused {
+				pairs = append(pairs, pair)
+			}
 		}
 	}
 	return pairs

@@ -130,11 +130,6 @@ func (w *world) expire(c *engine.Commit) {
 	if n := w.script.snapshots; n == nil || !n.expires {
 		return
 	}
-	// Under revise, truncate.go removes records instead. The judge of revisions cannot follow a pass over a log that
-	// has lost records of open windows.
-	if w.script.spec.Updates.Revise > 0 {
-		return
-	}
 	for _, o := range c.Offsets {
 		held := snapshotOffset(o.Metadata)
 		k, _ := checkpoint.DecodeCheckpoint(o.Metadata, o.At)

@@ -32,10 +32,10 @@ func TestRevisions(t *testing.T) {
 		Failed: []uint64{51, 74, 138, 1441, 1510, 1946, 3091, 5113, 5244, 7773, 19563},
 		Events: seeds.From(300, revisionEvents...),
 		Play: func(run *seeds.Schedule) error {
-			s, mixed := drawRevisions(run.Seed)
+			s := drawRevisions(run.Seed)
 			s.sometimesUnique(run)
 			w := newWorld(s, run.Seed, run.Trace)
-			w.referee = newRevisionsJudge(newUpdatesJudge(w, mixed, run.Counts))
+			w.referee = newRevisionsJudge(newUpdatesJudge(w, false, run.Counts))
 			return w.verdict()
 		},
 	})
@@ -49,19 +49,27 @@ func drawPartials(seed uint64) (s *script, mixed bool) {
 	return s, d.chance(15)
 }
 
-// drawRevisions adds updates.revise to a schedule without a carry, since the spec refuses the two together. In a third
-// of the schedules, the logs lose records while the pipeline runs.
-func drawRevisions(seed uint64) (s *script, mixed bool) {
+// drawRevisions adds updates.revise to a schedule without a carry, since the spec refuses the two together.
+func drawRevisions(seed uint64) *script {
 	d := newDice(seed, 61)
-	s = pick(d, draw, draw, drawRollups)(seed)
-	if plans := s.plans(); planner.Open(plans[0]).Carries || planner.Open(plans[1]).Carries {
+	s := pick(d, draw, draw, drawRollups)(seed)
+	if s.carries() {
 		s = draw(seed)
 	}
-	anew := s.anew
+	s.drawRevise(d, newDice(seed, 62))
+	return s
+}
+
+// drawRevise sets updates.revise, and may let the logs lose records while the pipeline runs.
+func (s *script) drawRevise(d, truncating dice) {
 	s.setUpdates(d, spec.Updates{Every: pick(d, 0, time.Second), Revise: pick[time.Duration](d, 4, 10, 30, 3600) * time.Second})
-	s.anew = anew
-	s.drawTruncation(newDice(seed, 62))
-	return s, false
+	s.drawTruncation(truncating)
+}
+
+// carries reports whether either spec of a schedule has a carry.
+func (s *script) carries() bool {
+	plans := s.plans()
+	return planner.Open(plans[0]).Carries || planner.Open(plans[1]).Carries
 }
 
 // setUpdates gives both specs the same updates, and lets some of their topics refuse records in place of the sinks.
