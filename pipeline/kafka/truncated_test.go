@@ -228,10 +228,41 @@ func TestResumeOnARecreatedTopicSkipsItsMonth(t *testing.T) {
 		w.loseOffsets()
 		w.makeAnew("t1")
 		w.putEvery("t1", april.Add(5*day), day, 25+31)
-		w.wantLog(w.mustRun(daysAndMonths, resumeFromSink), "skipped")
+		w.wantLog(w.mustRun(daysAndMonths, resumeFromSink), "skipped", "--complete-from earliest")
 		w.wantCounts("out-1d", slices.Repeat([]int64{1}, 61)...)
 		w.wantCounts("out-1mo", 31)
 	})
+}
+
+// Beside a topic with all its records, a recreated one looks like a new or quiet one. So its month is written, but
+// not silently.
+func TestResumeWarnsOfATopicThatMayBeRecreated(t *testing.T) {
+	for name, recreated := range map[string]bool{"recreated": true, "intact": false} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, map[string]int32{"t1": 1, "t2": 2})
+			w.putEvery("t1", april, day, 10)
+			w.putEvery("t2", april, day, 10)
+			if _, err := w.runPlain(daysAndMonths, false); err != nil {
+				t.Fatal(err)
+			}
+			w.loseOffsets()
+			if recreated {
+				w.makeAnew("t2")
+			}
+			w.putEvery("t1", april.Add(10*day), day, 21)
+			w.putEvery("t2", april.Add(10*day), day, 21)
+			log := w.mustRun(daysAndMonths, resumeFromSink)
+			if recreated {
+				w.wantLog(log, "windows-partial", "may lack records of t2")
+				w.wantCounts("out-1mo", 50, 2)
+				return
+			}
+			w.wantCounts("out-1mo", 60, 2)
+			if strings.Contains(log, "windows-partial") {
+				t.Errorf("a warning about intact topics:\n%s", log)
+			}
+		}))
+	}
 }
 
 // Nothing says how old the records of the empty topic were.
@@ -248,6 +279,13 @@ func TestUserSaysThatTheHistoryIsComplete(t *testing.T) {
 		w := emptied(t)
 		w.mustRun(countedMonths, completeFrom(time.Time{}))
 		w.wantCounts("out", 30, 31)
+	}))
+	t.Run("run from a later time", virtually(func(t *testing.T) {
+		w := emptied(t)
+		if log := w.mustRun(countedMonths, completeFrom(april.Add(20*day))); strings.Contains(log, "--complete-from") {
+			t.Errorf("the log advises a flag that was given:\n%s", log)
+		}
+		w.wantCounts("out", 31)
 	}))
 	t.Run("backfill", virtually(func(t *testing.T) {
 		w := emptied(t)

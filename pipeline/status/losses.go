@@ -34,7 +34,7 @@ func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice 
 // ExplainOutdated says why some recent windows must not be revised, and what to do instead.
 func ExplainOutdated() string {
 	return "they were written before the topics, the rows, the groups or the window size changed, or before the pipeline skipped windows or resumed from its sink; " +
-		"if the source still has all their records, aggrun backfill --overwrite computes them with the present spec"
+		"if the source still has all their records, aggrun backfill --overwrite computes them with the present spec, without the records of any topic that has left"
 }
 
 // windowsOf names the span of the windows that lack the late records of a loss.

@@ -179,7 +179,7 @@ def check_upserts() -> None:
         """Writes the first version of north again. A worker's would be aborted, but this one has to reach ClickHouse too."""
         first = next(m for m in harness.messages(updates) if m.key() == b'["north"]')
         expect(json.loads(first.value() or b"")["window_status"] == "partial", first.value())
-        writer.produce(updates, first.value(), first.key(), first.partition())
+        writer.produce(updates, first.value(), first.key(), first.partition() or 0)
         writer.flush()
 
     with ExitStack() as stack:

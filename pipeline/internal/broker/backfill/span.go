@@ -103,7 +103,7 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 		j.lacking = max(j.lacking, history.Lacking)
 		if lackingWithLeadIn(plan, history.Lacking) > asked.after {
 			for _, id := range ids {
-				if bounds[id].Emptied() {
+				if bounds[id].Emptied() && j.Known.CompleteFrom == nil {
 					cut.emptied = append(cut.emptied, id.Topic)
 				}
 				cut.compacted = cut.compacted.Join(plan.CompactionCut(id, bounds[id], asked.start-reach(plan), history.Lacking))

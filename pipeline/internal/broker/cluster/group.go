@@ -20,6 +20,15 @@ import (
 // Commits are what a group has committed, by partition.
 type Commits map[stream.Partition]checkpoint.Committed
 
+// NoteTopicIDs adds to each commit the ID that its topic has today. A commit of an earlier topic of the same name can
+// then be recognized.
+func (all Commits) NoteTopicIDs(ids map[string]kadm.TopicID) {
+	for id, commit := range all {
+		commit.Topic = checkpoint.MarkOf(ids[id.Topic])
+		all[id] = commit
+	}
+}
+
 // Has reports whether the group has committed a partition.
 func (all Commits) Has(id stream.Partition) bool {
 	c, ok := all[id]

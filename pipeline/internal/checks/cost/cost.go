@@ -47,7 +47,7 @@ type Start struct {
 func Of(plan *planner.Plan, start Start) (all []Cost) {
 	for i, p := range plan.Sizes() {
 		z := sizeAt(p, i, start.Positions)
-		all = slices.Concat(all, z.fates(), z.skipped(), z.joiners(), z.lacks(), z.series(), z.leavers(planner.Open(plan).Commits(i, start.Commits), start.Reads))
+		all = slices.Concat(all, z.fates(), z.skipped(), z.joiners(), z.young(), z.lacks(), z.series(), z.leavers(planner.Open(plan).Commits(i, start.Commits), start.Reads))
 		if start.Unloaded {
 			all = append(all, z.unknown()...)
 		}
@@ -205,6 +205,10 @@ func (z size) skipped() []Cost {
 		c.Text += fmt.Sprintf(". For some of them, %s. %s", cut.Cause(), cut.Cure())
 	}
 	c.Text += checkpoint.ExplainEmptied(z.emptied())
+	if topics := z.takenForRecreated(); len(topics) > 0 {
+		c.Text += fmt.Sprintf(". The sink has results from before the first records of %s, so aggrun assumes that the source was recreated or mirrored. "+
+			"If it has lost no record, write these windows with aggrun backfill --only-missing, or give --complete-from earliest to the resume", list(topics))
+	}
 	if !slices.ContainsFunc(z.positions, func(pos *checkpoint.Position) bool {
 		return pos.Incomplete != stream.None && (pos.Committed || pos.Takeover != nil)
 	}) {
@@ -221,6 +225,34 @@ func (z size) emptied() (topics []string) {
 		}
 	}
 	return topics
+}
+
+// takenForRecreated returns the topics that skip windows, and begin later than the results in their sinks.
+func (z size) takenForRecreated() (topics []string) {
+	for _, pos := range z.positions {
+		if pos.Young != 0 && pos.Incomplete != stream.None {
+			topics = append(topics, pos.Topic)
+		}
+	}
+	return sorted(topics)
+}
+
+// young names the windows that are written although a topic of theirs may have been recreated.
+func (z size) young() []Cost {
+	var w windows
+	var topics []string
+	for _, pos := range z.positions {
+		if pos.Young != 0 && pos.Young > z.closedOf(pos) && pos.Incomplete == stream.None {
+			w.add(z.Sink(pos.Topic), z.closedOf(pos), pos.Young)
+			topics = append(topics, pos.Topic)
+		}
+	}
+	if !w.exist() || z.Spec.Window.Kind() != spec.KindClock {
+		return nil
+	}
+	return []Cost{z.cost(finding.WindowsPartial, w, "%s may lack records of %s, which has none from the time of the first results in the sink. "+
+		"Nothing is missing if a topic is new or was quiet. If it was deleted and created again, its earlier records are gone, and the results lack them",
+		z.name(w), list(sorted(topics)))}
 }
 
 // compacted returns the compacted topics for which windows are skipped, or nil, and whether no shard has another reason.

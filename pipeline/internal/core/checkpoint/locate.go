@@ -31,6 +31,7 @@ type Position struct {
 	Incomplete int64          // windows that end at or before it are skipped, since retention or another program's offset leaves records of them unread; None if there is none
 	Compacted  *CompactionCut // why they are skipped, if a compacted topic is the reason; else nil
 	Partial    int64          // it joins a shard whose windows up to this end lack its removed records, and are written; 0 if there is none
+	Young      int64          // if its topic may have been recreated, the end of the last window that would lack records then; else 0 (replaced.go)
 	Snapshot   *Snapshot      // of the records before Checkpoint.Replay; nil: open windows need none of them
 	NoSnapshot string         // why the commit's snapshot is not used; "" if it is, or if there is none
 	Retention  int64          // as in the Origin
@@ -214,7 +215,7 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 			pos.End = stream.End{Stable: pos.Stop, High: pos.Stop, Asked: origin.Now} // later records are for the next run
 		}
 		pos.Retention = p.retention(origin, pos.Topic)
-		pos.Emptied = bounds[pos.Partition].Emptied()
+		pos.Emptied = bounds[pos.Partition].Emptied() && origin.CompleteFrom == nil
 		pos.Compacted = p.cutOf(pos, closed, bounds[pos.Partition], origin)
 		c := committed[pos.Partition]
 		pos.Checkpoint.Topic = cmp.Or(c.Topic, pos.Checkpoint.Topic)
@@ -223,6 +224,9 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 			p.kind().inherit(&pos.Checkpoint, &k)
 			pos.Checkpoint.Skipped = max(pos.Checkpoint.Skipped, k.Skipped)
 		}
+	}
+	if err := p.noteYoungTopics(positions, bounds, origin, log); err != nil {
+		return nil, err
 	}
 	p.locateWritten(positions, committed, closed, origin)
 	p.locateBases(positions, committed, closed)

@@ -13,7 +13,7 @@ import (
 //
 // The sink gives them away. If it has a result of 1 April, and no log has a record from before 6 April, then the
 // records of five days are gone, and April must not be written from the rest. If only some topics of a shared sink
-// were recreated, nothing tells them from new or quiet ones.
+// were recreated, nothing tells them from new or quiet ones. Their windows are written, and a warning names them.
 
 // ResultWindow is the window [Start, End) of a result, ns.
 type ResultWindow struct{ Start, End int64 }
@@ -57,29 +57,71 @@ func (p Rules) noteReplaced(gaps []gap, bounds map[stream.Partition]Bounds, o Or
 	if err := p.sampleHeads(ids, bounds, log); err != nil {
 		return err
 	}
-	result := o.FirstResults[gaps[0].Topic]
+	if begin, young := p.beginAfter(o.FirstResults[gaps[0].Topic], ids, bounds, o); young {
+		for i := range gaps {
+			gaps[i].replaced = begin
+		}
+	}
+	return nil
+}
+
+// beginAfter returns the time at which the earliest of some logs begins, and whether that is after the window of a
+// result. Their heads must have been sampled. An empty log begins now.
+func (p Rules) beginAfter(result ResultWindow, ids []stream.Partition, bounds map[stream.Partition]Bounds, o Origin) (begin int64, after bool) {
 	clock := o.latestClock(bounds[ids[0]])
-	begin := clock // of the log that reaches back furthest
+	begin = clock
 	for _, id := range ids {
 		times := p.sampled.heads[id].Timestamps
 		if p.timed(id) {
 			times = p.sampled.heads[id].EventTimes
 		}
 		if len(times) == 0 && bounds[id].End.High > 0 { // its records cannot be read, and may be of any time
-			return nil
+			return stream.None, false
 		}
 		if slices.ContainsFunc(times, result.holds) { // a record that came out of order may have been the first result
-			return nil
+			return stream.None, false
 		}
 		if first := latestRemoved(times, clock, 0); first != stream.None {
 			begin = min(begin, first)
 		}
 	}
-	if begin < result.End {
+	return begin, begin >= result.End
+}
+
+// noteYoungTopics sets Position.Young for the topics that are read from offset 0 without a commit, and whose records
+// are all later than the first result in their sinks.
+func (p Rules) noteYoungTopics(positions []Position, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
+	if o.CompleteFrom != nil {
 		return nil
 	}
-	for i := range gaps {
-		gaps[i].replaced = begin
+	isOld := map[string]bool{}
+	for _, pos := range positions {
+		knownToBeRecreated := o.Recreated[pos.Topic] != 0 || pos.Anew
+		if pos.Committed || pos.Offset > 0 || knownToBeRecreated || !p.mayBeReplaced(pos.Partition, o) {
+			isOld[pos.Topic] = true
+		}
+	}
+	var ids []stream.Partition
+	for _, pos := range positions {
+		if !isOld[pos.Topic] {
+			ids = append(ids, pos.Partition)
+		}
+	}
+	if err := p.sampleHeads(ids, bounds, log); err != nil {
+		return err
+	}
+	byTopic := map[string][]stream.Partition{}
+	for _, id := range ids {
+		byTopic[id.Topic] = append(byTopic[id.Topic], id)
+	}
+	through := map[string]int64{}
+	for topic, partitions := range byTopic {
+		if begin, young := p.beginAfter(o.FirstResults[topic], partitions, bounds, o); young {
+			through[topic] = p.lastEndOf(begin)
+		}
+	}
+	for i := range positions {
+		positions[i].Young = through[positions[i].Topic]
 	}
 	return nil
 }
