@@ -183,6 +183,19 @@ def in_avro(record: Object) -> bytes:
     return out.getvalue()
 
 
+def descriptors_of(part: str) -> bytes:
+    """Returns the descriptor set with file names that only one part uses.
+
+    An imported file is registered under its name. Apicurio's registry cannot compare the binary form that its own
+    serializers send with the text that Confluent's client has registered.
+    """
+    files = descriptor_pb2.FileDescriptorSet.FromString(DESCRIPTORS)
+    for file in files.file:
+        file.name = f"{part}-{file.name}"
+        file.dependency[:] = [f"{part}-{name}" for name in file.dependency]
+    return bytes(files.SerializeToString())
+
+
 def jobs_of(part: str, release: Release) -> Iterator[Object]:
     """The input of Serialize.java."""
     def text(data: bytes) -> str:
@@ -196,7 +209,7 @@ def jobs_of(part: str, release: Release) -> Iterator[Object]:
             config["find-latest" if form == "json" else "auto-register"] = "true"
             if form == "json":  # its serializer cannot derive a schema from a record
                 SchemaRegistryClient({"url": SOURCE_REGISTRY}).register_schema(f"{topic}-value", Schema(JSON_SCHEMA, "JSON"))
-            job = {"topic": topic, "format": form, "schema": AVRO if form == "avro" else text(DESCRIPTORS),
+            job = {"topic": topic, "format": form, "schema": AVRO if form == "avro" else text(descriptors_of(part)),
                    "config": {f"apicurio.registry.{name}": value for name, value in config.items()}}
             yield job | {"key": False, "records": values[form]}
             if form == "protobuf":
