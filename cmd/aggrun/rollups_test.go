@@ -151,6 +151,37 @@ func TestMovedOffsetsOfShardsThatShareTheirSink(t *testing.T) {
 	}
 }
 
+// After a failover, the pipeline reads a mirror with another name, from offsets that another program has set. The
+// results in the sink name the partitions of the first topic, but they are of the same records.
+func TestShardsOfARenamedTopicWriteNoWindowTwice(t *testing.T) {
+	m := metersOn(newStage(t), 2)
+	const settings = "group_by: $partition, shard: partition, window: 2m, sink: MY-out"
+	m.writeTo(0, 0, 100)
+	m.writeTo(1, 0, 100)
+	m.must("run", "--until-end", "-f", m.pipeline("p", settings))
+
+	m.writeTo(0, 100, 120)
+	m.writeTo(1, 100, 120)
+	m.must("init-example", "--name", m.Prefix+"mirror", "--topics", "1", "--partitions", "2", "--format", "json")
+	mirror := m.Prefix + "mirror-000"
+	var copies []*kgo.Record
+	for _, r := range m.records(m.Prefix + "m-000") {
+		copies = append(copies, &kgo.Record{Topic: mirror, Partition: r.Partition, Timestamp: r.Timestamp, Key: r.Key, Value: r.Value})
+	}
+	m.produce(copies...)
+	var offsets kadm.Offsets
+	offsets.AddOffset(mirror, 0, 0, -1)
+	offsets.AddOffset(mirror, 1, 0, -1)
+	if err := m.admin.CommitAllOffsets(m.context(), m.group(), offsets); err != nil {
+		t.Fatal(err)
+	}
+	path := m.spec("pipelines:\n  MY-p: {source: {topics: MY-mirror-000, format: json}, aggregates: {grown: increase(counter)}, " + settings + "}\n")
+	m.must("run", "--until-end", "-f", path, "--group", m.Prefix+"group", "--accept-offsets")
+	if n := m.eachOnce("out"); n != 2*59 {
+		t.Errorf("%d results, want 59 of each partition", n)
+	}
+}
+
 // A partition that is new when a rollup is added has written nothing, whatever the others have.
 func TestNewPartitionBesideARollupThatReturns(t *testing.T) {
 	m := metersOn(newStage(t), 1)

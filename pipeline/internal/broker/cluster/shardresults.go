@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -25,7 +26,7 @@ const mostShardResults = 1_000_000
 // ByShard takes the end of the latest window in some sinks, and returns how far each shard has written, in the
 // form of checkpoint.Origin.Written. Unless the plan has shard: partition, that is the same.
 //
-// A result counts for all shards if it does not name its shard, as those of earlier releases do not, or if it lies
+// A result counts for all shards if it does not name one of them, as those of earlier releases do not, or if it lies
 // too far back to be read. Results of other pipelines count too. So a shard may skip a window, which is logged, but
 // it never writes one twice.
 func (c *Client) ByShard(ctx context.Context, plan *planner.Plan, latest map[string]int64, log *slog.Logger) (map[string]int64, error) {
@@ -73,12 +74,27 @@ func (s *shardSearch) run(ctx context.Context, c *Client, most int64, log *slog.
 	for id := range unread { // the time is up
 		s.reached[id.Topic] = false
 	}
+	s.shareOtherTopics()
 	for sink, end := range s.latest {
 		if !s.reached[sink] {
 			s.written[sink] = end
 		}
 	}
 	return nil
+}
+
+// shareOtherTopics makes the results of a topic count for all shards if the plan does not read that topic into
+// their sink. It may read the same records under another name, as from a mirror after a failover.
+func (s *shardSearch) shareOtherTopics() {
+	for key, end := range maps.Clone(s.written) {
+		sink, shard, namesShard := strings.Cut(key, " ") // see checkpoint.ShardInSink
+		topic, _, _ := strings.Cut(shard, "/")
+		_, isSource := s.plan.SourceOf(topic)
+		isOwn := isSource && slices.Contains(s.plan.Sinks(topic), sink)
+		if namesShard && !isOwn {
+			raise(s.written, sink, end)
+		}
+	}
 }
 
 // recent returns the offsets to read. While they are too many, it leaves out the older three quarters of the time.
