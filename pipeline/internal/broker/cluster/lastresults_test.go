@@ -75,3 +75,56 @@ func TestShardsOfALongSink(t *testing.T) {
 		}
 	}
 }
+
+// searchShards returns after which second some shards continue, if a sink has these results and at most 100 may be read.
+func searchShards(t *testing.T, window string, latest int, results []*kgo.Record) func(shard string) int {
+	w := newWorld(t, kfake.SeedTopics(1, "out"))
+	plan := testkit.Parsed(t, "pipelines: {p: {source: in, window: "+window+", operations: max, group_by: $partition, shard: partition, sink: out}}")
+	if err := w.producer.ProduceSync(t.Context(), results...).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	end := epoch.Add(time.Duration(latest) * time.Second).UnixNano()
+	s := shardSearch{plan: plan, latest: map[string]int64{"out": end}, written: map[string]int64{}, reached: map[string]bool{}}
+	if err := s.run(t.Context(), w.client, 100, slog.New(slog.DiscardHandler)); err != nil {
+		t.Fatal(err)
+	}
+	return func(shard string) int {
+		last := max(s.written["out"], s.written[checkpoint.ShardInSink("out", shard)])
+		return int(time.Unix(0, last).Sub(epoch) / time.Second)
+	}
+}
+
+// resultOf returns a result of a shard. Its timestamp and the end of its window are in seconds.
+func resultOf(shard string, timestamp, end int) *kgo.Record {
+	at := func(second int) time.Time { return epoch.Add(time.Duration(second) * time.Second) }
+	return &kgo.Record{Topic: "out", Value: []byte("x"), Timestamp: at(timestamp), Headers: []kgo.RecordHeader{
+		{Key: records.HeaderPipeline, Value: []byte("p")},
+		{Key: records.HeaderWindowEnd, Value: strconv.AppendInt(nil, at(end).UnixMilli(), 10)},
+		{Key: records.HeaderShard, Value: []byte(shard)},
+	}}
+}
+
+// Kafka's lookup by time also finds the markers of transactions, which have the time of the clock. In a sink that was
+// written from a backlog, it finds the first marker for any window. The first record stands in for that marker.
+func TestShardsOfASinkThatWasWrittenFromABacklog(t *testing.T) {
+	results := []*kgo.Record{resultOf("in/0", 5000, 1)}
+	for end := 2; end <= 1000; end++ {
+		results = append(results, resultOf("in/0", end-1, end))
+	}
+	results = append(results, resultOf("in/1", 989, 990))
+	if got := searchShards(t, "1s", 1000, results)("in/1"); got != 990 {
+		t.Errorf("the lagging shard continues after second %d, want 990", got)
+	}
+}
+
+// The timestamp of a session is its middle, so a result that is too far back to be read can end much later.
+func TestLongSessionFarBackInTheSink(t *testing.T) {
+	var results []*kgo.Record
+	results = append(results, resultOf("in/1", 700, 995))
+	for end := 701; end <= 1000; end++ {
+		results = append(results, resultOf("in/0", end-1, end))
+	}
+	if got := searchShards(t, "{session: 1s, max: 10m}", 1000, results)("in/1"); got < 995 {
+		t.Errorf("the shard continues after second %d, and has written up to 995", got)
+	}
+}

@@ -98,6 +98,9 @@ func (s *shardSearch) shareOtherTopics() {
 }
 
 // recent returns the offsets to read. While they are too many, it leaves out the older three quarters of the time.
+//
+// That does not help in a sink that was written from a backlog, because a lookup by time also finds the markers of
+// transactions, which have the time of the clock. The rest is then read whole, as the search for the latest window did.
 func (s *shardSearch) recent(bounds map[stream.Partition]checkpoint.Bounds, most int64, logs Logs) (Ranges, error) {
 	unread := Ranges{}
 	for id, b := range bounds {
@@ -105,7 +108,7 @@ func (s *shardSearch) recent(bounds map[stream.Partition]checkpoint.Bounds, most
 	}
 	for reach := time.Now().UnixNano() / 4; offsetsIn(unread) > most; reach /= 4 {
 		if reach < int64(time.Millisecond) {
-			return nil, nil
+			break
 		}
 		since := map[stream.Partition]int64{}
 		for id := range unread {
@@ -134,10 +137,10 @@ func offsetsIn(all Ranges) (n int64) {
 }
 
 // lastEndOf returns the latest end that the window of a result with a timestamp can have. No result has a
-// timestamp before its window.
+// timestamp before its window. Sessions and spans have no fixed size, and end at most their reach later.
 func (s *shardSearch) lastEndOf(sink string, timestamp int64) int64 {
 	windows := planner.Open(s.plan.SizeOf(sink)).Windows
-	return windows.LastEnd(windows.Pane(timestamp))
+	return windows.LastEnd(windows.Pane(timestamp)) + windows.Reach
 }
 
 func (s *shardSearch) note(r *kgo.Record) {
