@@ -145,8 +145,9 @@ func (j *judge) checkRemoved(s *session, b *partitionModel, c cut) (ends []int64
 	evident := truncation.Evident(j.head(s, b, true))
 	for o := range b.begin(j.w.now) {
 		e := &b.entries[o]
-		// A removed record may have been a duplicate. Once a filter has lost rows, the judge can no longer tell.
-		mayBeDuplicate := j.s.repeating != nil && (e.n == 0 || len(j.originals(b, o, false)) > 0)
+		// A removed record may have been a duplicate. Once a filter has lost rows, their identities are gone,
+		// and the judge only knows which of them were copies.
+		mayBeDuplicate := e.copied && (e.n == 0 || len(j.originals(b, o, false)) > 0)
 		if !j.counts(s, b, e) || mayBeDuplicate {
 			continue
 		}

@@ -34,6 +34,7 @@ type entry struct {
 	what   content
 	g, h   uint8 // values to group by, as indexes into keys
 
+	copied   bool // under unique: it was given the identity of an earlier record
 	lettered bool // under unique: it was refused for its time or its schema id
 }
 

@@ -119,6 +119,7 @@ func (s *script) repeat(d dice, src *source) {
 			e.n = float64(o + 1)
 		}
 		if first := &src.entries[max(o-1-d.IntN(pick(d, 2, 6, 30)), 0)]; d.chance(share) {
+			e.copied = first.n != 0
 			if e.n = first.n; e.what == record && first.time <= e.time && d.chance(50) {
 				s.setTime(src, e, first.time)
 			}
