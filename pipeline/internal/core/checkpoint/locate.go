@@ -225,7 +225,7 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 			pos.Checkpoint.Skipped = max(pos.Checkpoint.Skipped, k.Skipped)
 		}
 	}
-	if err := p.noteYoungTopics(positions, bounds, origin, log); err != nil {
+	if err := p.noteYoungTopics(positions, closed, bounds, origin, log); err != nil {
 		return nil, err
 	}
 	p.locateWritten(positions, committed, closed, origin)

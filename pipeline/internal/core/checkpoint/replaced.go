@@ -88,16 +88,16 @@ func (p Rules) beginAfter(result ResultWindow, ids []stream.Partition, bounds ma
 	return begin, begin >= result.End
 }
 
-// noteYoungTopics sets Position.Young for the topics that are read from offset 0 without a commit, and whose records
-// are all later than the first result in their sinks.
-func (p Rules) noteYoungTopics(positions []Position, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
+// noteYoungTopics sets Position.Young for the topics that a shard without commits reads from offset 0, and whose
+// records are all later than the first result in their sinks. closed has the committed-through time of each shard.
+func (p Rules) noteYoungTopics(positions []Position, closed map[string]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
 	if o.CompleteFrom != nil {
 		return nil
 	}
 	isOld := map[string]bool{}
 	for _, pos := range positions {
-		knownToBeRecreated := o.Recreated[pos.Topic] != 0 || pos.Anew
-		if pos.Committed || pos.Offset > 0 || knownToBeRecreated || !p.mayBeReplaced(pos.Partition, o) {
+		_, shardHasCommits := closed[p.Shard(pos.Partition)] // the partition is then new, or its commit tells
+		if shardHasCommits || pos.Offset > 0 || o.Recreated[pos.Topic] != 0 || !p.mayBeReplaced(pos.Partition, o) {
 			isOld[pos.Topic] = true
 		}
 	}

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -58,6 +59,8 @@ func mixedWorld(run *seeds.Schedule) *world {
 	revises := !s.carries() && revising.chance(35) // the spec refuses revise with a carry
 	if revises {
 		s.drawRevise(revising, newDice(run.Seed, 79))
+	} else {
+		s.drawTruncation(newDice(run.Seed, 79))
 	}
 	if d.chance(40) {
 		s.drawUnique(newDice(run.Seed, 74), run.Counts)
@@ -118,6 +121,10 @@ var ingredients = []struct {
 	{"partial results", func(w *world) bool { return w.script.spec.Updates.Every > 0 }},
 	{"revisions", func(w *world) bool { return w.script.spec.Updates.Revise > 0 }},
 	{"unique", func(w *world) bool { return w.script.repeating != nil }},
+	{"shard: partition", func(w *world) bool { return w.script.spec.Shard == spec.ShardPartition }},
+	{"several sources", func(w *world) bool { return len(w.script.spec.Sources) > 1 }},
+	{"a sink that refuses results", func(w *world) bool { return len(w.script.denials) > 0 }},
+	{"retention during the run", func(w *world) bool { return w.script.truncates > 0 }},
 	{"a later start", func(w *world) bool { return w.script.spec.Start.Kind != spec.StartEarliest }},
 	{"--until-end", func(w *world) bool { return w.script.untilEnd }},
 	{"split commits", func(w *world) bool { return w.reached[inParts] > 0 }},
@@ -127,12 +134,17 @@ var ingredients = []struct {
 	{"a halt", func(w *world) bool { return w.halted }},
 }
 
-// mixEvents lists every pair of ingredients that a spec may have, so that no draw can exclude one unnoticed.
+// mixEvents lists every pair of ingredients that can occur, so that no draw can exclude one unnoticed.
 func mixEvents() (pairs []string) {
-	const refused = "a carry with revisions"
+	impossible := []string{
+		"a carry with revisions",                // the spec refuses it
+		"shard: partition with several sources", // the spec refuses it
+		"shard: partition with lost offsets",    // --resume-from-sink refuses it
+		"shard: partition with split commits",   // such a shard has only one offset
+	}
 	for i, a := range ingredients {
 		for _, b := range ingredients[i+1:] {
-			if pair := a.name + " with " + b.name; pair != refused {
+			if pair := a.name + " with " + b.name; !slices.Contains(impossible, pair) {
 				pairs = append(pairs, pair)
 			}
 		}
