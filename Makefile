@@ -1,8 +1,8 @@
-# What a developer runs; `make help` lists it. The checks are rows of a table: internal/cmd/checks/table.go.
+# What a developer runs; `make help` lists it. The checks are rows of a table: internal/cmd/ci/table.go.
 
 GO        ?= go
 CYCLONEDX ?= $(GO) run github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
-CHECKS_CMD = GO="$(GO)" $(GO) run ./internal/cmd/checks
+CHECKS_CMD = GO="$(GO)" $(GO) run ./internal/cmd/ci
 DIST       = dist
 
 .DEFAULT_GOAL := help
@@ -26,19 +26,19 @@ check: ## run the checks NAME='lint trial-*', in their small size or in SIZE=ful
 
 .PHONY: kafka-up
 kafka-up: ## a real Kafka and two registries on 127.0.0.1, from java and mvn alone
-	@testdata/real/stack up
+	@.ci/real/stack up
 
 .PHONY: kafka-down
 kafka-down: ## stop what kafka-up started and delete its data
-	@testdata/real/stack down
+	@.ci/real/stack down
 
 .PHONY: secure-up
 secure-up: ## a real Kafka with TLS, logins and an authorizer
-	@testdata/real/secure up
+	@.ci/real/secure up
 
 .PHONY: secure-down
 secure-down: ## stop what secure-up started and delete its data
-	@testdata/real/secure down
+	@.ci/real/secure down
 
 .PHONY: sbom
 sbom: build ## bin/aggrun.cdx.json: what bin/aggrun is made of, in CycloneDX

@@ -3,7 +3,7 @@ package documents
 import "strings"
 
 // Played are the pages that TestDocuments in cmd/aggrun plays on an embedded broker: it saves their
-// files and types their commands, from the first page to the last. testdata/real/documents does the
+// files and types their commands, from the first page to the last. .ci/real/documents does the
 // same on a real Kafka, with Kafka's own tools.
 var Played = []string{"docs/tutorial.md", "docs/operations/troubleshooting.md", "docs/guides/exporting-results.md", "docs/guides/formats.md", "docs/guides/changing-a-spec.md"}
 
@@ -14,18 +14,18 @@ var Elsewhere = []struct{ Command, Where string }{
 	{"bash ci/plan ", "cmd/aggrun/configrepo_test.go"},
 	{"cue ", "spec/schema_test.go"},
 	{"mkdir -p cue.mod/", "spec/schema_test.go"},
-	{"export PATH=$PWD/bin:", "testdata/real/documents"},
-	{"go build -o bin/ ./cmd/aggrun", "testdata/real/documents"},
+	{"export PATH=$PWD/bin:", ".ci/real/documents"},
+	{"go build -o bin/ ./cmd/aggrun", ".ci/real/documents"},
 	{"go run ./cmd/aggrun demo", "cmd/aggrun/testdata/script/demo.txtar"},
-	{"go test ./...", "internal/cmd/checks/table.go"},
-	{"kafka-configs.sh ", "testdata/real/secure"},
-	{"tar -xzf aggrun_", "testdata/deploy/check"},
-	{"sudo install ", "testdata/deploy/check"},
-	{"sha256sum --check ", "testdata/deploy/check"},
-	{"crane ", "testdata/deploy/check"},
+	{"go test ./...", "internal/cmd/ci/table.go"},
+	{"kafka-configs.sh ", ".ci/real/secure"},
+	{"tar -xzf aggrun_", ".ci/deploy/check"},
+	{"sudo install ", ".ci/deploy/check"},
+	{"sha256sum --check ", ".ci/deploy/check"},
+	{"crane ", ".ci/deploy/check"},
 }
 
-// Unavailable says which commands need what no machine of the tests has. testdata/deploy/check
+// Unavailable says which commands need what no machine of the tests has. .ci/deploy/check
 // tries what they start by other means: it runs containers in an unpacked image, and a service by
 // its command.
 var Unavailable = []struct{ Command, Needs string }{

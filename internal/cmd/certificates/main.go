@@ -1,4 +1,4 @@
-// Command certificates writes the certificates that testdata/real/secure needs into a
+// Command certificates writes the certificates that .ci/real/secure needs into a
 // folder. There is an authority (ca) with certificates of a broker, of a broker that has
 // expired, and of a client called aggrun. There is also another authority that nobody
 // trusts.

@@ -10,8 +10,8 @@
 //	go run ./internal/cmd/trials kills --old PATH      # with an older release in the group; rebalances too
 //
 // Two trials need a special instance: brokers needs three brokers, and denied needs an authorizer
-// (testdata/real/authorizer.properties). `make check NAME=trial-kills` provides what a trial needs; each has a row in
-// internal/cmd/checks.
+// (.ci/real/authorizer.properties). `make check NAME=trial-kills` provides what a trial needs; each has a row in
+// internal/cmd/ci.
 //
 // Each trial uses names of its own. At its end it removes the topics, groups and subjects that it made, and ends the
 // processes that it started. It prints its findings to stdout, line by line. The last line is PASS, or FAIL with the

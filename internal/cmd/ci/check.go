@@ -1,0 +1,70 @@
+//go:build unix
+
+package main
+
+// The sizes of a check.
+const (
+	small = "small" // for every commit
+	full  = "full"  // for every night
+)
+
+// check is a row of the table.
+type check struct {
+	name, doc string
+	pace      pace
+	kafka     *kafka // nil: none
+	needs     []*need
+
+	// small and full are commands of bash, which stops at the first one that fails. They run in the module's root.
+	// They can use the variables of their needs, the functions of prelude, and $WORK, an empty folder.
+	//
+	// A small size has to give the same verdict each time that it runs on a commit: what is random in it is seeded.
+	small, full string
+
+	// onlyFull says why a check has no small size.
+	onlyFull string
+}
+
+func (c check) command(size string) string {
+	if size == full {
+		return c.full
+	}
+	return c.small
+}
+
+// pace says how a check uses the machine, and so what may run beside it.
+type pace int
+
+const (
+	// computing only needs the CPU, and has no timeouts that matter. It runs with a low priority, in the time
+	// that the others leave.
+	computing pace = iota + 1
+	// waiting mostly waits: for the session of a killed worker to time out, say. A few run side by side.
+	waiting
+	// alone keeps the machine busy and has timeouts too. Only computing runs beside it.
+	alone
+)
+
+// notChecked is the exit code of a check that could not reach what it needs outside of this machine.
+const notChecked = 77
+
+// prelude comes before each command. Tools are built from their modules, at these versions. A variable, such as
+// ACTIONLINT=actionlint, names an installed one instead.
+const prelude = `set -euo pipefail
+export GO=${GO:-go}
+go() { command "$GO" "$@"; }
+: "${GOLANGCI:=$GO run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0}"
+: "${GOVULNCHECK:=$GO run golang.org/x/vuln/cmd/govulncheck@v1.9.0}"
+: "${ACTIONLINT:=$GO run github.com/rhysd/actionlint/cmd/actionlint@v1.7.7}"
+export PROMTOOL=${PROMTOOL:-$GO run -tags remove_all_sd github.com/prometheus/prometheus/cmd/promtool@v0.316.0}
+export HELM=${HELM:-$GO run helm.sh/helm/v4/cmd/helm@v4.3.2}
+export CRANE=${CRANE:-$GO run github.com/google/go-containerregistry/cmd/crane@v0.22.1}
+export COMPOSE=${COMPOSE:-$GO run github.com/compose-spec/compose-go/v2/cmd@v2.16.2}
+
+trial() { "$TRIALS" "$@" --binary "$AGGRUN" --python "$PYTHON"; }
+python() { PYTHONPATH=$PWD/.ci/real "$PYTHON" "$@"; }
+mutants() { AGGRUN_TEST_LONG=1 go run ./internal/cmd/mutants -only "${ONLY:-*}" -part "${PART:-1/1}" "$@"; }
+# The hash of the commit chooses an eighth of the mutants, so that a few commits cover all of them.
+eighth() { echo "$((0x$(git rev-parse HEAD | cut -c1-4) % 8 + 1))/8"; }
+files() { git ls-files --cached --others --exclude-standard "$@"; }
+`

@@ -1,0 +1,49 @@
+//go:build unix
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+)
+
+// kafka is a real Kafka with two registries, on 127.0.0.1. It starts when the first check needs it, and stops
+// after the last one.
+type kafka struct {
+	name   string
+	script string   // it has the commands up and down
+	port   int      // the first of its 30 ports, counted from AGGRUN_CHECKS_PORT
+	env    []string // further settings of the script
+	// private is for checks that kill brokers, use fixed names or account for every subject: one runs at a time.
+	private bool
+}
+
+var (
+	oneBroker    = &kafka{name: "kafka", script: ".ci/real/stack"}
+	threeBrokers = &kafka{name: "three-brokers", script: ".ci/real/stack", port: 100, private: true, env: []string{"AGGRUN_BROKERS=3"}}
+	// Its authorizer only forbids what an ACL forbids.
+	withAuthorizer = &kafka{name: "kafka-with-acls", script: ".ci/real/stack", port: 150, private: true, env: []string{"AGGRUN_KAFKA_MORE=.ci/real/authorizer.properties"}}
+	olderKafka     = &kafka{name: "kafka-3.9", script: ".ci/real/stack", port: 200, env: []string{"AGGRUN_KAFKA_VERSION=3.9.2"}}
+	secureKafka    = &kafka{name: "secure-kafka", script: ".ci/real/secure", port: 300}
+)
+
+// given reports whether the user has a Kafka for the checks that only need one broker, by `. .kafka/env`, say.
+func (k *kafka) given() bool { return k == oneBroker && os.Getenv("AGGRUN_TEST_BROKERS") != "" }
+
+// settings are the variables that tell the script which instance is meant. It has a folder and ports of its own,
+// so the instance of `make kafka-up` is left alone.
+func (k *kafka) settings(dir string, firstPort int) []string {
+	dir, port := filepath.Join(dir, "instances", k.name), firstPort+k.port
+	return append([]string{
+		"AGGRUN_REAL_DIR=" + dir, "AGGRUN_SECURE_DIR=" + dir,
+		fmt.Sprint("AGGRUN_KAFKA_PORT=", port), fmt.Sprint("AGGRUN_SECURE_PORT=", port),
+		fmt.Sprint("AGGRUN_CONTROLLER_PORT=", port+1),
+		fmt.Sprint("AGGRUN_SOURCE_REGISTRY_PORT=", port+2), fmt.Sprint("AGGRUN_SINK_REGISTRY_PORT=", port+3),
+	}, k.env...)
+}
+
+// up starts an empty instance, even if an earlier run has left one.
+func (k *kafka) up() need { return need{k.name, k.script + " down; " + k.script + " up"} }
+
+func (k *kafka) down() string { return k.script + " down" }

@@ -1,0 +1,282 @@
+//go:build unix
+
+package main
+
+import "slices"
+
+// checks are all checks. They start in this order, as far as their pace allows, so the long ones of a pace come first.
+// Variables such as N, ONLY and OLD come from the user: `make simulate N=500`.
+var checks = slices.Concat(ofTests, onKafka, ofCode)
+
+// ofTests are tests on the embedded broker.
+var ofTests = []check{
+	{
+		name: "test", doc: "the README's test command, as a newcomer types it", pace: alone,
+		small: `go test ./...`,
+		full:  `go test ./...`,
+	},
+	{
+		name: "test-long", doc: "every random case and every slow test; small: only the tests that `test` has not run in full", pace: alone,
+		small: `go run ./internal/cmd/longtests`,
+		full:  `AGGRUN_TEST_LONG=1 go test -timeout 30m ./...`,
+	},
+	{
+		name: "race", doc: "the race detector; small: the quick tests of the packages that have goroutines", pace: alone,
+		small: `go test -race -timeout 20m ./pipeline/kafka ./pipeline/internal/broker/... ./pipeline/internal/offline/eval ./pipeline/results ./embedded ./dashboard/... ./cmd/aggrun/internal/...
+			AGGRUN_TEST_LONG=1 go test -race -run 'TestEndToEnd(Workers|Reload|Listen)$' ./cmd/aggrun`,
+		full: `AGGRUN_TEST_LONG=1 go test -race -timeout 90m ./...`,
+	},
+	{
+		name: "faults", doc: "N seeds of the real client on an embedded broker that fails", pace: alone,
+		small: `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-50} go test -count=1 -v -run TestFaults -timeout 30m ./pipeline/kafka/faults`,
+		full:  `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-100} go test -count=1 -v -run TestFaults -timeout 120m ./pipeline/kafka/faults`,
+	},
+	{
+		name: "repairs", doc: "N random schedules of revisions and backfills on an embedded broker, with changed specs and lost records", pace: alone,
+		small: `AGGRUN_SEEDS=${N:-100} go test -count=1 -run TestRandomRepairs ./pipeline/kafka`,
+		full:  `AGGRUN_SEEDS=${N:-2000} go test -count=1 -run TestRandomRepairs -timeout 120m ./pipeline/kafka`,
+	},
+	{
+		name: "error-codes", doc: "each error code of brokers and registries at each request; small: at the request that commits", pace: alone,
+		small: `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -run 'TestEveryBrokerError/^EndTxn$' ./pipeline/kafka`,
+		full:  `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -v -run 'TestEvery.*Error' -timeout 30m ./pipeline/kafka`,
+	},
+	sameSizes(check{name: "e2e-2.8", doc: "the end-to-end tests, on an embedded broker that speaks as Kafka 2.8 did", pace: alone},
+		`AGGRUN_TEST_LONG=1 AGGRUN_TEST_EMBEDDED_VERSION=2.8 go test -count=1 -run TestEndToEnd ./cmd/aggrun`),
+	sameSizes(check{name: "page", doc: "the page in a headless browser; PICTURES=DIR keeps pictures of it", pace: alone, needs: []*need{aggrun}},
+		`.ci/page/run "${PICTURES:-}"`),
+}
+
+// onKafka need a real Kafka.
+var onKafka = []check{
+	sameSizes(check{name: "e2e-secure", doc: "TLS, each kind of login, and the permissions of `aggrun acls`", pace: alone, kafka: secureKafka},
+		`.ci/real/e2e -tags secure -run TestEndToEndSecure`),
+	{
+		name: "e2e-3.9", doc: "the end-to-end tests on Kafka 3.9", pace: alone, kafka: olderKafka,
+		full:     `.ci/real/e2e -run TestEndToEnd -skip TestEndToEndSecure`,
+		onlyFull: "it downloads a second Kafka, and e2e-2.8 covers the older protocol",
+	},
+	sameSizes(check{name: "e2e-real", doc: "the end-to-end tests", pace: alone, kafka: oneBroker},
+		`.ci/real/e2e -run TestEndToEnd -skip TestEndToEndSecure`),
+	{
+		name: "documents", doc: "what the documents say, typed in a fresh clone; full: Telegraf reads the results", pace: alone, kafka: oneBroker,
+		small: `.ci/real/documents`,
+		full:  `.ci/real/documents telegraf`,
+	},
+	{
+		name: "trial-costs", doc: "CPU, memory and delay, beside another aggrun if OLD=PATH (ONLY=live-* N=5); needs Linux", pace: alone, kafka: oneBroker, needs: forTrials,
+		small: `trial costs --only start-200 --runs 1`,
+		full:  `trial costs --old "${OLD:-}" --only "${ONLY:-*}" --runs "${N:-5}"`,
+	},
+	{
+		name: "mirror", doc: "a worker of a real MirrorMaker 2 is killed, between two clusters", pace: alone, needs: forPython,
+		full:     `.ci/mirror/run`,
+		onlyFull: "it runs five JVMs for four minutes, most of which are MirrorMaker's own pauses",
+	},
+
+	sameSizes(check{name: "examples", doc: "each example's input gives its expected results", pace: waiting, kafka: withAuthorizer, needs: forPython},
+		`python .ci/examples/check.py`),
+	trial("denied", "a sink and the dead-letter topic lose their permissions for a while", "--topics 2 --rate 400 --held 10s", "").on(withAuthorizer),
+
+	// verify wants the registries empty, so it is the first on its Kafka.
+	sameSizes(check{name: "verify", doc: "every value of a run against Python's statistics", pace: waiting, kafka: threeBrokers, needs: forPython},
+		`.ci/verify/run`),
+	trial("exact", "every value against Python's statistics, without grace", "--topics 2 --messages 1000", "").on(threeBrokers),
+	trial("brokers", "one of three brokers is killed and started again", "--kills 1", "--kills 3").on(threeBrokers),
+
+	{
+		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last two releases", pace: waiting, kafka: oneBroker,
+		needs: append([]*need{older}, forTrials...),
+		small: `trial kills --kills 20`,
+		full: `trial kills --kills 20; trial kills --kills 20 --format json --seed 2; trial kills --kills 20 --old "$OLD"
+			` + withRelease(firstSnapshots, `trial kills --kills 20 --old "$OLD"`),
+	},
+	trial("registry", "registries are down, slow or wrong while topics appear", "--rate 20", ""),
+	trial("rebalances", "workers come and go faster than their group settles", "--changes 10", "--restarts"),
+	trial("frozen", "workers sleep for longer than their group waits, and wake", "--freezes 1 --topics 2 --rate 400", ""),
+	{
+		name: "trial-rollups", doc: "several window sizes, under kills", pace: waiting, kafka: oneBroker, needs: forTrials,
+		small: `trial rollups --counters`, // with fewer kills, it might end before the longest size has two windows
+		full:  `trial rollups --counters --kills 30; trial rollups --kills 30`,
+	},
+	trial("changed", "a spec is changed under traffic", "--changes 1 --topics 2 --rate 200", "--changes 5"),
+	{
+		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the release before", pace: waiting, kafka: oneBroker,
+		needs: append([]*need{older}, forTrials...),
+		small: `trial releases --old "$OLD" --turns 3 --topics 2 --rate 400 --least 4s`,
+		full: `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''
+			` + withRelease(firstSnapshots, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`),
+	},
+	trial("arrays", "kills, on records that hold arrays of readings", "--kills 2 --topics 1", ""),
+	trial("lone", "a lone worker is killed and restarted", "--kills 2 --topics 2 --rate 400 --least 1s --most 3s --steer 2", ""),
+	trial("silence", "all sources are silent, and then deliver everything at once", "--lead 8s --held 2m --topics 1", ""),
+	trial("deadletter", "the dead-letter topic goes missing", "--bad 3", ""),
+	trial("backfill", "a backfill beside the live pipeline is killed twice", "--records 400000", ""),
+	trial("retention", "records are removed that open windows need", "", ""),
+	trial("expired", "the offsets of a group are gone", "", ""),
+
+	script("sessions", "session windows with kills, a resume from the sink and a backfill, against Python", "--keys 300 --kills 2 --live 10", ""),
+	script("counters", "counters with glitches and integrals, through kills and a backfill", "--hosts 5 --kills 3", ""),
+	script("unique", "records that are sent again, with kills and a backfill, against Python; full: also the memory of hours and months", "--records 20000 --kills 2 sums", ""),
+	{
+		name: "updates", doc: "partial and revised results of two workers with kills, against a backfill and Python", pace: waiting, kafka: oneBroker, needs: forPython,
+		full:     `python .ci/updates/check.py`,
+		onlyFull: "it takes a minute even with two kills; the simulator and the tests of pipeline/kafka cover the same rules",
+	},
+	script("spans", "window.from with kills, against Python; full: also how soon live results follow", "--kills 3 --exposures 5 history", ""),
+	{
+		name: "snapshots", doc: "a month over a source that keeps two days, lost state, older releases; CHECKS=restart takes one part", pace: waiting, kafka: oneBroker,
+		needs: append([]*need{older}, forPython...),
+		small: `python .ci/snapshots/check.py --kills 2 ${CHECKS:-month lost releases}`,
+		full: `python .ci/snapshots/check.py ${CHECKS:-}
+			[[ -z ${CHECKS:-} ]] || exit 0
+			` + withRelease(firstSnapshots, `python .ci/snapshots/check.py releases`) + `
+			` + withRelease(beforeSnapshots, `python .ci/snapshots/check.py releases`),
+	},
+	{
+		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the release before", pace: waiting, kafka: oneBroker,
+		needs: append([]*need{older}, forPython...),
+		small: `python .ci/month/check.py --meters 10`,
+		full: `python .ci/month/check.py
+			` + withRelease(firstSnapshots, `python .ci/month/check.py`),
+	},
+	script("schemas", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
+	script("serializers", "each format and way of carrying a schema id, by Confluent's Python client; full: also by Apicurio's Java serializers", "confluent", ""),
+	script("compacted", "exposures and readings in compacted topics, after the cleaner has run, against Python; also outliers, a raised lag and emptied segments", "", ""),
+	script("telemetry", "OTLP as the collector's marshalers and an SDK write it; full: also line protocol, for which Telegraf is built", "otlp sdk", ""),
+	{
+		name: "peer", doc: "aggrun and Telegraf on one backlog of line protocol, for the table in the benchmarks", pace: alone, kafka: oneBroker, needs: forPython,
+		full:     `python .ci/peer/check.py`,
+		onlyFull: "it builds Telegraf, and only measures",
+	},
+	{
+		name: "databases", doc: "the snippets of the guides, with Telegraf and real databases; CHECKS=downsampling takes one part", pace: waiting, kafka: oneBroker, needs: forPython,
+		full:     `python .ci/databases/check.py ${CHECKS:-}`,
+		onlyFull: "it builds Telegraf, and installs database servers",
+	},
+
+	{
+		name: "metrics", doc: "promtool on the alerts, the dashboard's queries and the metrics of a demo; small: Debian's promtool", pace: waiting, needs: []*need{aggrun},
+		small: `.ci/real/need promtool:prometheus; PROMTOOL=promtool .ci/promtool`,
+		full:  `.ci/promtool`,
+	},
+	{
+		name: "deploy", doc: "what people install: a release, go install, the image, the systemd unit, the chart, docker-compose.yaml", pace: alone, needs: []*need{python},
+		full:     `.ci/deploy/check`,
+		onlyFull: "it builds aggrun for six platforms, and Helm, crane and Compose",
+	},
+}
+
+// ofCode are the linters, the simulator, mutants and builds.
+var ofCode = []check{
+	sameSizes(check{name: "vet", doc: "go vet with every build tag, and gofmt changes nothing", pace: computing},
+		`go vet ./...
+			go vet -tags secure,failpoints ./cmd/aggrun
+			go vet -tags purego ./functions
+			go vet -tags sqlite ./pipeline/internal/verify/sqlcheck
+			unformatted=$(files '*.go' | xargs gofmt -l)
+			[[ -z $unformatted ]] || { echo "not gofmt-ed: $unformatted"; exit 1; }`),
+	sameSizes(check{name: "mutants-apply", doc: "the patch of every mutant applies; run it after moving or renaming code", pace: computing},
+		`mutants -apply`),
+	sameSizes(check{name: "scripts", doc: "ruff, mypy and shellcheck on all scripts", pace: computing, needs: []*need{python}},
+		`.ci/lint`),
+	sameSizes(check{name: "lint", doc: "golangci-lint", pace: computing},
+		`$GOLANGCI run ./...`),
+	{
+		name: "mutants", doc: "seeded bugs of the protocol, which the simulator has to catch (ONLY=hop-*, PART=2/4)", pace: computing,
+		small: `PART=${PART:-$(eighth)} mutants protocol spans`,
+		full:  `mutants protocol spans unique`,
+	},
+	{
+		name: "client-mutants", doc: "seeded bugs of the client, which a named test or some of 40 seeds have to catch", pace: waiting,
+		small: `PART=${PART:-$(eighth)} mutants client`,
+		full:  `mutants client`,
+	},
+	{
+		name: "otlp", doc: "a million OTLP records, half of them damaged, against OpenTelemetry's own definitions", pace: computing,
+		full:     `AGGRUN_SEEDS=500000 go test -count=1 -timeout 30m ./pipeline/internal/format/otlp`,
+		onlyFull: "test-long runs a part of them",
+	},
+	{
+		name: "simulate", doc: "N simulated schedules of the protocol, and of each kind of window and of state; full: also 2,000 that follow the date", pace: computing,
+		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-900}; ` + simulate,
+		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + simulate,
+	},
+	{
+		name: "months", doc: "N simulated schedules of months with an operator, and seeded bugs that they have to catch; full: also 2,000 that follow the date", pace: computing,
+		small: `export AGGRUN_SEEDS=${N:-1000} PART=${PART:-$(eighth)}; ` + months,
+		full:  `export AGGRUN_SEEDS=${N:-20000} ` + dailySeeds + `; ` + months,
+	},
+	{
+		name: "expressions", doc: "N random pipelines against SQLite, and seeded bugs that this has to catch", pace: computing,
+		small: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-5000}; ` + expressions,
+		full:  `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-20000}; ` + expressions,
+	},
+	sameSizes(check{name: "failpoints", doc: "the tests of the build that fails on demand", pace: waiting},
+		`AGGRUN_TEST_LONG=1 go test -count=1 -tags failpoints -run 'TestParseFailure|TestFailingClient' ./cmd/aggrun`),
+	sameSizes(check{name: "workflows", doc: "actionlint on the workflows of GitHub", pace: computing},
+		`files '*.github/workflows/*.yaml' | xargs $ACTIONLINT`),
+	{
+		name: "release", doc: "the files of a release are built, and match their checksums", pace: computing,
+		full:     `make --no-print-directory release DIST="$WORK/dist"; cd "$WORK/dist"; sha256sum --check SHA256SUMS`,
+		onlyFull: "it compiles all dependencies again, for each platform",
+	},
+	{
+		name: "vet-others", doc: "go vet for macOS and Windows", pace: computing,
+		full:     `GOOS=darwin GOARCH=arm64 go vet ./...; GOOS=windows GOARCH=amd64 go vet ./...`,
+		onlyFull: "it compiles all dependencies twice more",
+	},
+	{
+		name: "vulncheck", doc: "known vulnerabilities that the code reaches", pace: computing,
+		full: `curl -fsS --max-time 20 -o /dev/null https://vuln.go.dev/index/db.json || { echo "the database of vulnerabilities cannot be reached"; exit 77; }
+			$GOVULNCHECK ./...`,
+		onlyFull: "its verdict depends on the day, and not only on the commit",
+	},
+	{
+		name: "fuzz", doc: "every fuzz target, for a minute or for T=TIME", pace: alone,
+		full:     `.ci/fuzzing "${T:-60s}"`,
+		onlyFull: "what it finds depends on chance; `test` runs the stored inputs",
+	},
+	{
+		name: "exhaustive", doc: "every run of small schedules of the protocol, within two faults and with these SWITCHES", pace: computing,
+		full:     `AGGRUN_TEST_LONG=1 AGGRUN_EXHAUSTIVE=1 AGGRUN_SWITCHES=${SWITCHES:-} go test -count=1 -v -run TestExhaustive -timeout 240m ./pipeline/internal/verify/simulation`,
+		onlyFull: "it takes an hour or more; test-long tries the runs with one fault",
+	},
+}
+
+// dailySeeds adds seeds that follow the date, so that each night plays some schedules that no night has played
+// before. The tests print their range.
+const dailySeeds = `AGGRUN_DAILY_SEEDS=${AGGRUN_DAILY_SEEDS:-2000}`
+
+const simulate = `go test -count=1 -v -run 'TestSimulate|TestSnapshots|TestCarry|TestRollups|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes' -timeout 180m ./pipeline/internal/verify/simulation
+			go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/declared`
+
+const months = `go test -count=1 -v -timeout 60m ./pipeline/internal/verify/simulation/months
+			AGGRUN_DAILY_SEEDS=0 mutants months`
+
+const expressions = `.ci/real/need python3:python3
+			go test -count=1 -v -tags sqlite -timeout 60m ./pipeline/internal/verify/sqlcheck
+			mutants expressions`
+
+// sameSizes is for a check that is cheap enough to run in full at every commit.
+func sameSizes(c check, command string) check {
+	c.small, c.full = command, command
+	return c
+}
+
+// trial is the row of a trial of internal/cmd/trials, with the flags of each size.
+func trial(name, doc, small, full string) check {
+	command := "trial " + name + " "
+	return check{name: "trial-" + name, doc: doc, pace: waiting, kafka: oneBroker, needs: forTrials, small: command + small, full: command + full}
+}
+
+// script is the row of .ci/NAME/check.py, with the arguments of each size.
+func script(name, doc, small, full string) check {
+	command := "python .ci/" + name + "/check.py "
+	return check{name: name, doc: doc, pace: waiting, kafka: oneBroker, needs: forPython, small: command + small, full: command + full}
+}
+
+func (c check) on(k *kafka) check {
+	c.kafka = k
+	return c
+}
