@@ -1,7 +1,6 @@
-// Package aggrun computes windowed statistics of Kafka topics as a spec
-// declares them. A spec names source topics, selects fields, sets a window and
-// lists aggregates; one generic program interprets every spec, so that no code
-// is generated and nothing is compiled for a topic:
+// Package aggrun computes windowed statistics of Kafka topics from a declarative spec. A spec names the source topics,
+// selects fields, sets a window and lists the aggregates. One generic program interprets every spec, so there is no
+// code to generate or build for a topic. For example:
 //
 //	pipelines:
 //	  example:
@@ -9,13 +8,13 @@
 //	    window: 1s
 //	    operations: [min, q1, mean, median, stdev, q3, max]
 //
-// reads every topic whose name begins with example-, and writes to
-// example-000-aggregated and its like one record for each second: its midpoint,
-// the number of records in it, and each operation of each numeric field.
+// This pipeline reads every topic whose name begins with example-, and writes one result per second to a sink for each
+// of them, such as example-000-aggregated. A result holds the midpoint of its window, the number of records in the
+// window, and the value of each operation for each numeric field.
 //
-// The command is cmd/aggrun; spec reads specs, pipeline is the pure core,
-// functions holds the aggregate functions, and pipeline/kafka runs them on a
-// cluster. This package holds what they share: the schema of specs.
+// This package itself only embeds the schema of specs, as CUE (Schema) and as JSON Schema (JSONSchema). The command is
+// in cmd/aggrun. To run pipelines from your own program, load a spec with package spec, compile it with package
+// pipeline, and run it on a cluster with package pipeline/kafka. The aggregate functions are in package functions.
 package aggrun
 
 import _ "embed"

@@ -1,14 +1,14 @@
-// Command aggrun computes windowed statistics of Kafka topics, as specs declare
-// them. The package aggrun explains what that means, and aggrun help how to use it.
+// Command aggrun computes windowed statistics of Kafka topics from declarative specs. The documentation of the module's
+// root package has an example, and `aggrun help` explains the commands.
 //
-// Only this package connects the others with each other. A command is a row of the
-// table in commands.go and a file of its own with its help, its flags and the
-// function that runs it. Cobra dispatches, completes and prints help.
+// This package wires the other packages together. Each command is a row of the table in commands.go, which is the place
+// to begin reading, and has a file of its own with its help text, its flags and the function that runs it. Cobra
+// dispatches the commands, completes them in a shell and prints their help.
 //
-//	main -> execute -> newRoot -> a command's RunE
+//	main -> execute (dispatch.go) -> newRoot (commands.go) -> the RunE of a command
 //
-// Results go to stdout, everything else to stderr. The exit code is 0, or 1
-// after an error.
+// Commands write their results to stdout and everything else to stderr, so their output can be piped. The exit code is
+// 0 on success and 1 after an error.
 package main
 
 import (

@@ -1,9 +1,10 @@
-// Command comment posts a report on a pull request of GitHub or a merge request of GitLab. It keeps one
-// comment there, and updates it.
+// Command comment posts a report as a comment on a GitHub pull request or a GitLab merge request. Later runs update
+// that comment instead of adding another one.
 //
 //	go run ci/comment.go github|gitlab FILE
 //
-// The token is in COMMENT_TOKEN. Which request is meant comes from the CI system, never from the report.
+// The API token is read from COMMENT_TOKEN. The request to comment on is always taken from the CI system and never from
+// the report, because a fork can control what the report says.
 package main
 
 import (

@@ -1,17 +1,20 @@
-// Package bench compares the speed at which a pipeline reads a topic again with the
-// speed at which the topic can be read at all.
+// Package bench implements `aggrun bench`. It compares how fast a pipeline works through the backlog of a topic with
+// how fast a consumer can read that topic without decoding anything. That read-only consumer is called the floor,
+// because no pipeline can be expected to take less time.
 //
-//	Work -> Bench.Run -> topics are made and filled (workload.go, record.go)
-//	                  -> turns, each of two processes: the floor (floor.go) and the pipeline (aggregate.go),
-//	                     and a third if idle pipelines run beside it (idle.go)
-//	                  -> Report (measures.go, report.go), as text and JSON
+// Begin with Bench.Run, which takes these steps for each workload (a Work, listed in works.go):
 //
-// The processes of a turn alternate in going first, and a ratio compares two
-// processes of the same turn. So a machine that is slow for a while is slow for
-// both. This program starts each process from its own executable, with a Job to do
-// (measure.go). Everything that is created on the cluster has a name that begins
-// with a random one. It is removed when the work is done, also after an
-// interruption (cluster.go).
+//  1. It creates the topics and fills them with records (workload.go, record.go).
+//  2. It runs several turns. A turn measures the floor (floor.go) and the pipeline (aggregate.go). If idle pipelines
+//     were asked for, it also measures the pipeline with those running beside it (idle.go).
+//  3. It returns the measurements, which a Report prints as text or JSON (measures.go, report.go).
+//
+// Each measurement has a process of its own, so that the CPU time and memory are those of one Job alone. The program
+// starts these processes from its own executable (measure.go). They take turns at going first, and a ratio only
+// compares two processes of the same turn, so a machine that is slow for a while affects both sides alike.
+//
+// Every topic, consumer group and subject that a run creates has the same random prefix. They are deleted when the
+// workload is done, even after an interruption (cluster.go).
 package bench
 
 import (

@@ -1,9 +1,10 @@
-// Package connection decides how a command reaches the brokers and the schema registries.
+// Package connection works out the addresses, TLS settings and logins with which a command reaches the brokers and the
+// schema registries. A command declares the flags through Flags, and then asks Flags for the result:
 //
 //	flags, environment, spec -> Flags -> connect.Cluster, connect.Registry
 //
-// For each setting, a flag overrides the environment, which overrides the spec. Nothing here connects:
-// package connect does.
+// For each setting, a flag overrides the environment, and the environment overrides the spec. This package opens no
+// connections; package connect does that.
 package connection
 
 import (

@@ -1,6 +1,9 @@
-// Package demo runs pipelines on invented records, on an embedded broker.
+// Package demo implements `aggrun demo`, which runs pipelines on generated records and an embedded broker, so that a
+// user can see results without a Kafka cluster.
 //
-//	plans -> invented topics and fields -> producer -> pipelines -> sinks -> display
+// Prepare makes up topics and fields that fit the plans (invent.go, inventfields.go) and creates the topics. Demo.Run
+// then produces records, runs the pipelines, reads their sinks and passes the results to package display. The spec in
+// demo.yaml is used unless the user gives another one.
 package demo
 
 import (

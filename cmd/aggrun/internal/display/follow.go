@@ -1,4 +1,6 @@
-// Package display shows results as they come: as rows, or on a terminal as curves that are redrawn in place.
+// Package display prints results as they arrive, for the commands demo, tail and eval. Rows and BufferedRows return a
+// Display that prints one line per result, and Live returns one that draws curves on a terminal and updates them in
+// place. Follow feeds a Display from a results.Reader.
 package display
 
 import (

@@ -1,4 +1,5 @@
-// Package dryrun describes plans in words, for `aggrun run --dry-run`.
+// Package dryrun implements `aggrun run --dry-run`. Print describes in words what a worker would read, compute and
+// write for each plan. Equivalent specs give the same text, whichever language they are written in.
 package dryrun
 
 import (

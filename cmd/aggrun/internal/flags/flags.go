@@ -1,6 +1,7 @@
-// Package flags adds to pflag what the flags of all commands have in common: headings in help,
-// variables of the environment, other names, numbers with a range, points in time, and durations as a
-// spec writes them.
+// Package flags extends pflag with the features that aggrun's commands share. A flag can be listed under a heading in
+// the help (flags.go), take its value from an environment variable (environment.go), and have an alias such as
+// --bootstrap-server for --brokers (aliases.go). There are also flag types for numbers within a range, for durations in
+// the syntax of a spec (values.go), and for points in time (when.go).
 package flags
 
 import "github.com/spf13/pflag"

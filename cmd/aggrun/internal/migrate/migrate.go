@@ -1,11 +1,12 @@
-// Package migrate converts the configuration of kafka-aggregator to a spec, for aggrun import.
+// Package migrate implements `aggrun import`, which converts the configuration of kafka-aggregator to an aggrun spec.
 //
-//	aggregator_config.yaml -> FromFile        -> Result: a spec in YAML, and notes
-//	environment variables  -> FromEnvironment -> Result
+// There are two forms of that configuration. The last release of kafka-aggregator, 0.2.0, is configured only through
+// environment variables, which FromEnvironment converts. Later code added aggregator_config.yaml in place of the
+// variables for topics, windows and operations, and FromFile converts that file. Both return a Result with a spec in
+// YAML and a list of notes. Every setting either becomes a setting of the spec, or gets a note that explains why it
+// does not.
 //
-// kafka-aggregator 0.2.0, its last release, has only variables. The file came later, and replaces
-// those that describe topics, windows and operations. Each setting becomes a setting of the spec, or
-// a note that says why it does not.
+// FormerCommand recognizes a command line of kafka-aggregator, so that aggrun can tell the user what to run instead.
 package migrate
 
 import (

@@ -1,5 +1,5 @@
-// Package progress shows how far a long step has come, and the time to go: as a bar on a terminal,
-// and otherwise as a line of the log now and then.
+// Package progress shows how far a long step of `aggrun backfill` has come, and estimates the remaining time. A Meter
+// draws a progress bar on a terminal. If the output is not a terminal, it writes an occasional log line instead.
 package progress
 
 import (

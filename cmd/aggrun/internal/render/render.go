@@ -1,8 +1,11 @@
-// Package render prints the report of aggrun plan, and decides whether it passes.
+// Package render prints the report of `aggrun plan` and decides whether the plan passes, which sets the exit code. It
+// also prints the outcomes of `aggrun test` (tests.go).
 //
-//	preview.Report, --strict, --allow -> Plan -> one of Formats
+// A Plan combines a preview.Report with the flags --strict and --allow. The table Formats lists the ways to print it:
+// as text, Markdown, JSON or GitHub annotations.
 //
-// Messages quote names and values from specs and topics. Each format keeps them plain text.
+// Messages quote names and values from specs and topics, which can contain anything. Each format therefore escapes
+// them, so that they are shown as plain text and never interpreted as markup.
 package render
 
 import (

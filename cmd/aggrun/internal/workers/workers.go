@@ -1,6 +1,6 @@
-// Package workers shows several workers as one, for aggrun status.
-//
-//	/status.json of each worker -> Answer -> Print: the worst verdict and the figures of each pipeline
+// Package workers combines the status of several workers into one overview for `aggrun status`. The command fetches
+// /status.json from each worker into an Answer. Print then shows each pipeline once, with its combined figures and the
+// worst verdict that any worker has for it.
 package workers
 
 import (
