@@ -1,14 +1,17 @@
-// Package connect connects to clusters and registries. It covers TLS, the authorities
-// that we trust, our own certificate, logins and secrets, and what a refused connection
-// means.
+// Package connect sets up connections to Kafka clusters and schema registries. It handles TLS with custom certificate
+// authorities and client certificates, logins and their secrets, and it explains why a connection was refused. Callers
+// describe a connection as a Cluster or a Registry, and use these methods:
 //
-//	Cluster  -> Options:   of kgo's clients
-//	Registry -> Transport: of an HTTP client
-//	either   -> Explain:   an error in our words, a *Refusal where trying again does not help
+//   - Cluster.Options returns the options for a kgo client.
+//   - Registry.Transport returns the transport for an HTTP client.
+//   - Explain, on either type, rewrites a connection error to name the setting that causes it. It returns a *Refusal if
+//     trying again would not help.
 //
-// Secrets and files are read each time a connection is made, so they can be renewed
-// without a restart. Only tokens that a service has issued are kept. A secret that was
-// read is a Value until it is handed to a library. logins.go has the table of mechanisms.
+// Secrets and certificate files are read again for every new connection, so they can be rotated without a restart. Only
+// tokens that a service has issued are cached. A secret that has been read stays in a Value, which prints as asterisks,
+// until it is handed to a library.
+//
+// The table of SASL mechanisms is in logins.go.
 package connect
 
 import (

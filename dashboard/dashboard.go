@@ -1,14 +1,16 @@
-// Package dashboard shows the state of a process's pipelines: metrics in Prometheus'
-// form, and whether the process is alive and ready.
+// Package dashboard serves the Prometheus metrics and the health checks of a process. Its input is a Source, which
+// returns a snapshot (a status.Pipeline) of each pipeline. Begin with Handler in serve.go, which has these routes:
 //
-//	snapshots (status.Pipeline) -> metrics table -> /metrics
-//	                            -> Stuck         -> /livez
-//	                            -> Troubles      -> /readyz
-//	                            -> unstarted     -> /startedz
+//	/metrics    the table of metrics in metrics.go and work.go
+//	/livez      fails if a worker hangs or has hit a fatal error, so that it needs a restart (Stuck)
+//	/readyz     fails if a pipeline has not joined its consumer group, or a shard makes no progress (Troubles)
+//	/startedz   fails until a rollout may go on to replace the next worker (started.go)
 //
-// It reads snapshots when it is asked, and changes nothing: no request can change
-// anything, or take a profile. It does not depend on what pipelines do, or on where the
-// snapshots come from.
+// The package also has Judge, which gives the verdict on a pipeline that the log, `aggrun status` and the web page
+// show. The page itself is in the subpackage page.
+//
+// Snapshots are read when a request arrives. No request can change anything or start a profile. The package only knows
+// the snapshots, and depends neither on how pipelines work nor on where the snapshots come from.
 package dashboard
 
 import (

@@ -1,19 +1,17 @@
-// Package embedded runs a development broker and two schema registries inside the
-// process, on 127.0.0.1 only. demo, dev and the tests use it if no real Kafka is
-// given.
+// Package embedded runs a Kafka broker and two schema registries inside the process, for development and tests. They
+// listen on 127.0.0.1 only. The commands demo and dev use them, and so do bench and the tests unless they are given a
+// real Kafka. Start returns a Cluster, which has the addresses and must be closed.
 //
-//	Start(Options) -> *Cluster: Brokers, SourceRegistry, SinkRegistry, Close
+// The broker is franz-go's kfake, which implements the Kafka protocol including consumer groups and transactions. It is
+// not meant for production. Unlike Kafka, it does not create topics automatically, and it makes a commit visible
+// immediately. Other differences, which could hide a bug from the tests, are corrected in likeness.go.
 //
-// The broker is kfake, which speaks Kafka's protocol with groups and transactions.
-// It is for development. Unlike Kafka, it does not create topics automatically, and
-// makes a commit visible at once. likeness.go corrects other differences.
+// The registries, one for sources and one for sinks, implement Confluent's API. They store Protobuf and JSON Schema
+// without checking them. They reject an invalid Avro schema with error code 42201, and an incompatible one with 409.
+// Compatibility is checked at the level of the subject, which is BACKWARD by default.
 //
-// The registries speak Confluent's API. They store Protobuf and JSON Schema unchecked, and
-// refuse invalid Avro (code 42201). They check every new version of Avro against the
-// earlier ones (409) at the subject's compatibility level, which is BACKWARD by default.
-//
-// With Options.Dir all three keep their data in that folder. Only one process at a
-// time may use it.
+// If Options.Dir is set, the broker and the registries keep their data in that folder. Only one process at a time may
+// use the folder.
 package embedded
 
 import (

@@ -1,11 +1,16 @@
-// Package page is the web page of a process's pipelines: how each one stands, in words, and what it
-// computes.
+// Package page serves the web page of a process, which explains in words how each pipeline is doing and plots its
+// latest results. Begin with Pages.Handler, which cmd/aggrun serves beside the routes of package dashboard.
 //
-//	snapshots -> standings -> overview                              -> overview.html, or text
-//	          one standing, its results, its events -> detail       -> detail.html, or text
+// Each status snapshot is first evaluated into a standing (standing.go), from which the two views are built:
 //
-// The server draws all of it, so it is complete without scripts. live.js asks for the same page once
-// a second, and changes what differs. No request changes anything.
+//	all standings                             -> Overview -> overview.html, or plain text
+//	one standing, with its results and events -> Detail   -> detail.html, or plain text
+//
+// Browsers get HTML, and other clients such as curl get plain text. The handler also serves results.csv, and
+// status.json for `aggrun status`.
+//
+// The server renders everything, so the page is complete without JavaScript. The script live.js only fetches the same
+// page again once per second and updates the parts that differ. No request changes anything.
 package page
 
 import (

@@ -1,14 +1,15 @@
-// Package testcluster gives tests a Kafka and two registries. They are real if
-// AGGRUN_TEST_BROKERS, AGGRUN_TEST_SOURCE_REGISTRY and AGGRUN_TEST_SINK_REGISTRY
-// are set. Otherwise each test has its own embedded cluster, which behaves like
-// Kafka of the version in AGGRUN_TEST_EMBEDDED_VERSION, if that is set.
+// Package testcluster provides a test with a Kafka cluster and two schema registries:
 //
 //	c := testcluster.New(t)
 //	topic := c.CreateTopic(t, "source", 4)
 //
-// A real cluster is shared and outlives the test, so names must begin with
-// c.Prefix. A real broker may show a change only after a moment; Eventually waits
-// for it.
+// The cluster is a real one if AGGRUN_TEST_BROKERS, AGGRUN_TEST_SOURCE_REGISTRY and AGGRUN_TEST_SINK_REGISTRY are set.
+// Otherwise each test gets an embedded cluster of its own, and AGGRUN_TEST_EMBEDDED_VERSION can name the Kafka version
+// whose protocol it speaks. NewSecure provides a cluster that authenticates clients and checks ACLs.
+//
+// Write each test so that it works on both. A real cluster is shared and outlives the test, so every name that the test
+// creates must begin with c.Prefix. A real broker may also take a moment to show a change, so wait for the change with
+// Eventually.
 package testcluster
 
 import (
