@@ -1,13 +1,14 @@
-// Package advice is what a message tells a user to write in a spec, as data and as text that can be pasted.
+// Package advice describes the changes to a spec that a message recommends, both as data and as text that the user can
+// paste. Code that gives advice builds edits with Set and Remove, and passes them to spec.Pipeline.Advise:
 //
 //	Set, Remove -> edits -> spec.Pipeline.Advise -> Advice -> %s in a message, and JSON in aggrun plan
 //
-// The text has the syntax of the user's file, and fits what is in it. So the edit of window.grace is
-// `grace: 34s in the window` if window is a mapping in YAML, and `window: {size: "1m", grace: "34s"} in the
-// pipeline` if a CUE file has only the size.
+// The text uses the syntax of the user's file and fits what the file already contains. For example, an edit of
+// window.grace reads `grace: 34s in the window` if window is a mapping in a YAML file. It reads
+// `window: {size: "1m", grace: "34s"} in the pipeline` if a CUE file gives only the size.
 //
-// Findings, errors of specs and stops take the advice from the arguments of their message: see In. The test of
-// advice is cmd/aggrun/advice_test.go.
+// Findings, errors in specs and stream.Stop errors pick up an Advice from the arguments of their message, by calling
+// In. The test in cmd/aggrun/advice_test.go pastes the advice into specs and checks that it works.
 package advice
 
 import (

@@ -1,11 +1,13 @@
-// Package csvrecords reads a table with a header as JSON objects, one for each row. It takes tables as
-// databases, spreadsheets and aggrun tail write them.
+// Package csvrecords reads a CSV file with a header line and returns each row as a JSON object, so that `aggrun eval`
+// can take tables as input. It accepts the dialects that databases, spreadsheets and `aggrun tail` write.
 //
-//	text -> Open finds the header and the separator (header.go) -> rows of cells (rows.go)
-//	     -> values (values.go), by the conventions that the file shows (conventions.go) -> JSON
+// Open detects the header and the separator (header.go). Reader.Next then splits a row into cells (rows.go) and
+// converts the cells to JSON values (values.go).
 //
-// It does not guess. A value that can be read in two ways, such as 1,234 or 01/02/2026, is read as other
-// values of the file show, and is an error if none does. Cells that lose their number are reported.
+// The package does not guess how numbers and dates are written. If a value can be read in two ways, such as 1,234 or
+// 01/02/2026, it is read in the way that other values in the file prove to be right (conventions.go), and it is an
+// error if no value settles the question. Reader.Notes reports the cells of a numeric column that could not be read as
+// numbers, since they are missing from the results.
 package csvrecords
 
 import (

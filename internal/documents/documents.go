@@ -1,5 +1,6 @@
-// Package documents reads the documents of this repository, so that tests can check what they show:
-// specs, commands and links.
+// Package documents parses the Markdown pages of this repository, so that tests can check the specs, commands and links
+// in them. Pages returns all pages, and places.go records where each documented command is tested. The package is used
+// by documents_test.go in the root of the module and in cmd/aggrun.
 package documents
 
 import (

@@ -1,7 +1,9 @@
-// Package draft writes commented specs in YAML, for aggrun init and aggrun import.
+// Package draft writes a spec as YAML with comments, for `aggrun init` and `aggrun import`. A caller builds a Spec from
+// top to bottom with methods such as Comment, Set and In.
 //
-// Names come from topics and from other programs' files, so they can hold anything. Scalar quotes
-// them, and comments show them escaped: no name can end its line or become a setting.
+// The names in such a spec come from topics and from the files of other programs, so they can contain any character.
+// Scalar quotes them, and comments show them escaped, so that a name can never break out of its line and become a
+// setting.
 package draft
 
 import (

@@ -1,10 +1,11 @@
-// Package finding is what a check has to say about a pipeline: startup refuses or logs it, and
-// aggrun plan prints it.
+// Package finding defines the errors, warnings and notes that checks report about a pipeline. At startup, a worker logs
+// each Finding or refuses to start because of it. The command `aggrun plan` prints the same findings before a deploy.
 //
-// Each Finding has a Code from one table, which also gives its usual severity and generates
-// docs/reference/findings.md. The rows are in three files: startup.go has those about a spec and
-// its cluster, changes.go those about a change of a spec, series.go those about counters and gauges.
-// Users name codes in --allow, so a released code keeps its name and its meaning.
+// Every Finding has a Code from one table, which also gives its default severity and is the source of
+// docs/reference/findings.md. The rows of the table are in three files: startup.go has the findings about a spec and
+// its cluster, changes.go those about a change to a spec, and series.go those about counters and gauges.
+//
+// Users name codes in --allow, so a code must keep its name and its meaning once it is released.
 package finding
 
 import (

@@ -1,4 +1,6 @@
-// Package groupname names the consumer group of a pipeline. Offsets are stored under that name, so it must not change.
+// Package groupname derives the names of the consumer groups of a pipeline and its backfills from the pipeline's id.
+// Kafka stores committed offsets under the name of the group, so changing these rules would make deployed pipelines
+// lose their offsets.
 package groupname
 
 import "strings"

@@ -1,8 +1,10 @@
-// Package jsonlines reads a file of JSON values as people save it, in constant memory: one value in
-// each line, one array of values, or objects and arrays that are indented over several lines. The
-// file may be in UTF-8 or UTF-16, and have byte order marks, blank lines and any kind of line break.
+// Package jsonlines reads a file of JSON values, one value at a time and in constant memory, for `aggrun eval` and
+// `aggrun test`. A Reader accepts the layouts in which people save such files: one value per line, a single array of
+// values, or objects and arrays that are indented over several lines. The file may be in UTF-8 or UTF-16, and may have
+// byte order marks, blank lines and any kind of line ending.
 //
-// It finds where values begin and end, and does not check them. So lines need not be JSON.
+// The reader only finds where each value begins and ends, and does not validate it. So it can also read lines that are
+// not JSON, such as InfluxDB line protocol.
 package jsonlines
 
 import (

@@ -1,5 +1,6 @@
-// Package offline defines what aggrun test and aggrun eval ask for, and what they get back. They
-// run pipelines without a broker.
+// Package offline defines the options and results of `aggrun test` and `aggrun eval`, the two commands that run
+// pipelines without a broker. The commands are implemented below pipeline/internal/offline, which cmd/aggrun cannot
+// import, so the types that both sides need are here.
 package offline
 
 import (

@@ -1,5 +1,6 @@
-// Package preview is what aggrun plan has found: what a deploy would do to each pipeline, and the
-// findings. pipeline/internal/checks/review makes a Report, and cmd/aggrun/internal/render prints it.
+// Package preview defines the options and the Report of `aggrun plan`. A Report says what a deploy would do to each
+// pipeline, and lists the findings. Package pipeline/internal/checks/review builds the report, and package
+// cmd/aggrun/internal/render prints it.
 package preview
 
 import "github.com/aggrun/aggrun/internal/finding"

@@ -1,10 +1,12 @@
-// Package protoschema compiles Protobuf schemas to descriptors, for specs and registries alike.
+// Package protoschema compiles Protobuf schemas to descriptors without protoc. It is used both for the schema files
+// that a spec names and for the schemas in a registry.
 //
-//	text, and a function that finds imports -> Compile -> File -> Message by name, or At message indexes
+// Compile takes the text of a schema and a function that finds its imports, and returns a File. File.Message then finds
+// a message by its name, and File.At finds one by the message indexes of Confluent's wire format.
 //
-// A text is a .proto, or a FileDescriptorProto in base64, as Confluent's clients register it. Some
-// imports are built in (builtin.go). Custom options are dropped unread: none of them changes how a
-// message is written, and registries hold many that protoc would refuse.
+// The text is either a .proto file or a FileDescriptorProto in base64, since Confluent's clients register both forms.
+// Common imports are built in (builtin.go). Custom options are dropped without being read, because they never affect
+// how a message is encoded, and registries contain many that protoc would reject.
 package protoschema
 
 import (

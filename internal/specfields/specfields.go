@@ -1,17 +1,18 @@
-// Package specfields answers "did the spec change?", for everything that asks. It has one table, with a row
-// for each field of a pipeline: its canonical text, what a change of it does, and which of the hashes in a
-// commit covers it.
+// Package specfields decides whether a spec has changed, and what effect the change has on a running pipeline. The
+// table in table.go has a row for each field of a pipeline, which gives the canonical text of its value, the effect of
+// changing it, and the hash in a checkpoint that covers it. All comparisons use this table, so that they agree:
 //
-//	two versions of a pipeline -> Changes -> []Change{Path, Old, New, Effect}   a reload, aggrun plan --base
-//	a stored hash that differs -> EffectOf -> Effect                            a worker that takes over
-//	one version                -> Text, Values                                  messages, run --dry-run
+//   - Changes compares two versions of a pipeline, for a reload and for `aggrun plan --base`.
+//   - EffectOf says what may have changed if a stored hash differs. A worker that takes over from another version needs
+//     this, because it has only the commits of that version and not its spec.
+//   - Text and Values show the values of one version, for messages and for `aggrun run --dry-run`.
 //
-// Two values have the same canonical text if they mean the same, such as a default and the same value
-// written out. Expressions are compared as they are written. The text is for people and is never stored, so it
-// may be improved. What is hashed is a stored format: package checkpoint has it, and a test there checks it
-// against this table.
+// Two values have the same canonical text if they mean the same, as a default does when it is written out. Expressions
+// are compared as they are written. The text is meant for people and is never stored, so you may improve it. The
+// hashes, in contrast, are a stored format. Package checkpoint defines them, and a test there checks them against this
+// table.
 //
-// A new field of spec.Pipeline needs a row in table.go, and a test fails until it has one.
+// A new field of spec.Pipeline needs a row in the table, and a test fails until it has one.
 package specfields
 
 import (

@@ -1,9 +1,9 @@
-// Package testsize says how much work a test does.
+// Package testsize lets a test run in two sizes, so that `go test ./...` stays quick.
 //
-// `go test ./...` is quick: a test of random cases plays some of them. Under
-// AGGRUN_TEST_LONG=1, which `make test-long` sets, it plays many. The seeds are
-// the same, and so is what is asserted. A package with many tests on brokers also
-// leaves whole tests to the full size, and lists them in a Suite.
+// By default, a randomized test runs only a few of its cases. With AGGRUN_TEST_LONG=1, which `make test-long` sets, it
+// runs many. Both sizes use the same seeds and make the same assertions. A test gets its number of cases from Rounds,
+// Seeds or Plays. A package with many slow tests on brokers can also list entire tests in a Suite, so that they run
+// only at full size.
 package testsize
 
 import (

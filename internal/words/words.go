@@ -1,8 +1,9 @@
-// Package words writes the small parts of messages, so that all commands, logs and pages write them
-// alike: a count with its noun, a long list, a duration, and text of others that goes to a terminal.
+// Package words formats the small parts of messages, so that commands, logs and the web page all write them in the same
+// way: a count with its noun, a shortened list, or a duration. It also makes untrusted text, such as a value from a
+// record, safe to print to a terminal or a log (printable.go).
 //
-// Every package may import it, the core too. So it is pure, and uses only the type Duration of package
-// time.
+// Every package may import this one, including the core. It therefore has to stay pure, and uses package time only for
+// durations.
 package words
 
 import (

@@ -1,14 +1,15 @@
-// Package zones loads time zones from the newest data that it can find.
+// Package zones loads time zones from the newest data that is available.
 //
-// time.LoadLocation takes the machine's data however old that is, and otherwise that of the Go release. With
-// outdated rules, a local day begins an hour off and nothing tells. So aggrun has data of its own, and takes:
+// Go's time.LoadLocation uses the data of the machine, however old it is, and falls back to that of the Go release.
+// With outdated rules, a window of one local day can begin an hour off without any error. So aggrun has its own copy of
+// the data, and Load looks for a zone in this order:
 //
-//  1. the folder or zip file that $ZONEINFO names;
-//  2. the machine's data, if it says that it is of a later release than the built-in data;
-//  3. the built-in data.
+//  1. in the folder or zip file that $ZONEINFO names;
+//  2. in the data of the machine, if it declares a later release than the built-in data;
+//  3. in the built-in data.
 //
-// zoneinfo.zip is compiled from the IANA Time Zone Database, https://www.iana.org/time-zones, which is in the
-// public domain. internal/cmd/zones writes it.
+// The built-in data, zoneinfo.zip, is compiled from the IANA Time Zone Database (https://www.iana.org/time-zones),
+// which is in the public domain. The command internal/cmd/zones updates it.
 package zones
 
 import (

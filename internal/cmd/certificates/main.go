@@ -1,7 +1,6 @@
-// Command certificates writes the certificates that .ci/real/secure needs into a
-// folder. There is an authority (ca) with certificates of a broker, of a broker that has
-// expired, and of a client called aggrun. There is also another authority that nobody
-// trusts.
+// Command certificates writes the TLS certificates that testdata/real/secure needs into the folder given as its
+// argument. It creates a certificate authority (ca), which signs a broker certificate (broker), an expired one
+// (expired) and a client certificate (aggrun). It also creates a second authority (stranger) that nobody trusts.
 package main
 
 import (

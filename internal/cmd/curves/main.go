@@ -1,18 +1,24 @@
-// Command curves measures what aggrun's speed depends on. It writes the numbers, pictures and tables of
-// docs/reference/benchmarks.md, benchmarks-curves.md beside it, docs/operations/sizing.md and CONTRIBUTING.md.
+// Command curves measures what the speed of aggrun depends on. It generates the numbers, charts and tables in
+// docs/reference/benchmarks.md, docs/reference/benchmarks-curves.md, docs/operations/sizing.md and CONTRIBUTING.md.
 //
-//	go run ./internal/cmd/curves                              # on an embedded broker
-//	. .kafka/env                                          # the addresses, as `make kafka-up` prints them
+//	go run ./internal/cmd/curves                       # measure on an embedded broker
+//	go run ./internal/cmd/curves --only batch,stages   # measure only these again
+//	go run ./internal/cmd/curves --draw                # measure nothing, and only update charts and tables
+//
+// To measure on the real Kafka that `make kafka-up` starts, pass its addresses:
+//
+//	. .kafka/env
 //	go run ./internal/cmd/curves --brokers $AGGRUN_TEST_BROKERS \
 //	    --source-registry $AGGRUN_TEST_SOURCE_REGISTRY --sink-registry $AGGRUN_TEST_SINK_REGISTRY
-//	go run ./internal/cmd/curves --only batch,stages          # measure only these again
-//	go run ./internal/cmd/curves --draw                       # measure nothing, only draw
+//
+// Curves are measured with complete pipelines, and single stages with Go benchmarks:
 //
 //	curves (curves.go) -> aggrun bench --json (measure.go) -> numbers.json (numbers.go) -> SVG (chart.go, svg.go)
 //	stages (stages.go, memory.go) -> go test -bench -> numbers.json -> tables (tables.go)
 //
-// Pictures and tables are made only from files in the folder --out. The tables of works.go are made from bench*.json, which
-// are reports of aggrun bench --json. All others are made from numbers.json. A table that was not measured yet says so.
+// Charts and tables are generated only from the files in the --out folder, so they can be redrawn without measuring
+// again. The tables in works.go come from the files bench*.json, which are reports of `aggrun bench --json`, and all
+// others come from numbers.json. A table that has not been measured yet says so.
 package main
 
 import (

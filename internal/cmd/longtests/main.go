@@ -1,10 +1,11 @@
-// Command longtests runs the tests that do more at full size than `go test ./...` has them do, and no others.
-// The two together are the whole suite at full size, in which no other test runs twice. Run it in the module's root.
+// Command longtests runs, at full size, only those tests that do more at full size than under a plain `go test ./...`.
+// Together the two commands cover the full-size suite without running the other tests twice. Run it in the root of the
+// module. With -n, it lists the tests instead of running them.
 //
-// It finds these tests in the source: a test depends on its size if it reaches package testsize, through the
-// declarations of its package's test files, or if a string there is its name, as in a list of tests for the full
-// size only. Declarations are matched by name alone, so it may find a test too many, but none too few.
-// With -n, it only prints them.
+// The command finds these tests by reading the source. A test depends on its size if it uses package testsize, directly
+// or through other declarations in the test files of its package. It also does if its name appears as a string in those
+// files, as it does in a list of tests that run only at full size. Declarations are matched by name alone, so the
+// command may select a test needlessly, but it does not miss one.
 package main
 
 import (

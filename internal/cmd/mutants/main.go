@@ -1,13 +1,14 @@
-// Command mutants seeds bugs into the code, one at a time, and checks that tests catch each of them.
-// It changes no file: go builds a mutant from an overlay. Run it in the module's root:
+// Command mutants checks the tests by mutation testing. It plants bugs in the code, one at a time, and verifies that a
+// test catches each of them. The bugs are patches in testdata/mutants. They are built through an overlay of the go
+// command, so no source file is changed. Run it in the root of the module:
 //
-//	go run ./internal/cmd/mutants protocol                 # a suite: protocol, client or expressions
-//	go run ./internal/cmd/mutants -only 'hop-*' protocol   # some of its mutants
-//	go run ./internal/cmd/mutants -part 2/4 protocol       # every fourth, from the second on
-//	go run ./internal/cmd/mutants -apply                   # only check that all patches apply
+//	go run ./internal/cmd/mutants protocol                 # run one of the suites that suites.go lists
+//	go run ./internal/cmd/mutants -only 'hop-*' protocol   # run only some of its mutants
+//	go run ./internal/cmd/mutants -part 2/4 protocol       # run every fourth mutant, starting with the second
+//	go run ./internal/cmd/mutants -apply                   # only check that all patches still apply
 //
-// A mutant is caught if a test reports the failure that its suite expects. A compile error, a timeout
-// or a crash of the tests does not count.
+// A mutant counts as caught only if a test reports the kind of failure that its suite expects. A compile error, a
+// timeout or a crash does not count, because it would hide a gap in the tests.
 package main
 
 import (

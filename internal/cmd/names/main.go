@@ -1,7 +1,7 @@
-// Command names writes a Go test that uses every name which the packages of this module
-// export, each with its type. If the test compiles, so do programs that use the same names.
-// New names, and new fields in structs, are allowed. At a release, run this in the module's
-// root:
+// Command names generates cmd/aggrun/releasednames_test.go, which protects the public Go API of this module. That test
+// uses every exported name of the public packages, together with its type, so as long as it compiles, programs that use
+// the same names compile too. It still allows new names and new struct fields. Run the command in the root of the
+// module when you make a release:
 //
 //	go run ./internal/cmd/names
 package main

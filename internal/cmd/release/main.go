@@ -1,11 +1,10 @@
-// Command release builds what a release offers, in one folder: archives of the program,
-// container images, the Helm chart, and checksums of them all.
+// Command release builds the files of a release into one folder, and is run by `make release`. For each platform it
+// builds the program, an archive, a bill of materials and, for Linux, a container image. It also packages the Helm
+// chart in deploy/helm/aggrun, and writes the checksums of all these files.
 //
-//	go build -> program -> archive, bill of materials, image
-//	deploy/helm/aggrun  -> chart
-//
-// The same commit and the same Go give the same bytes. The version and the time of all
-// files are those that Go writes into a program: the tag, and the time of the commit.
+// The build is reproducible: the same commit and the same Go version give the same bytes. To that end, the version and
+// the timestamps of all files come from the build information that Go stores in the program, which has the tag and the
+// time of the commit.
 package main
 
 import (

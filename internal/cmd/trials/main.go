@@ -1,21 +1,23 @@
 //go:build unix
 
-// Command trials tests a built aggrun on a real Kafka from outside, as an operator would see it. Every worker is a
-// process of its own, and the trials ask the broker about its state.
+// Command trials tests an aggrun binary from the outside on a real Kafka, as an operator would see it. Every worker
+// runs as a separate process, and a trial judges it by what it finds on the brokers. Run the command without arguments
+// to list the trials, or read the table in this file.
 //
-//	. .kafka/env                                   # the addresses, as `make kafka-up` prints them
-//	go run ./internal/cmd/trials kills                 # five minutes, twenty kills
-//	go run ./internal/cmd/trials kills --kills 2
-//	go run ./internal/cmd/trials kills --format json   # on topics of plain JSON; rebalances can do so, too
-//	go run ./internal/cmd/trials kills --old PATH      # with an older release in the group; rebalances too
+//	. .kafka/env                                       # load the addresses of the Kafka from `make kafka-up`
+//	go run ./internal/cmd/trials kills                 # kill a worker twenty times, in about five minutes
+//	go run ./internal/cmd/trials kills --kills 2       # kill one only twice
+//	go run ./internal/cmd/trials kills --format json   # use topics of plain JSON (also for rebalances)
+//	go run ./internal/cmd/trials kills --old PATH      # have an older release in the group (also for rebalances)
 //
-// Two trials need a special instance: brokers needs three brokers, and denied needs an authorizer
-// (.ci/real/authorizer.properties). `make check NAME=trial-kills` provides what a trial needs; each has a row in
-// internal/cmd/ci.
+// Two trials need a special cluster: brokers needs three brokers, and denied needs an authorizer
+// (testdata/real/authorizer.properties). Each trial has a row in internal/cmd/checks, so a command such as
+// `make check NAME=trial-kills` starts whatever the trial needs.
 //
-// Each trial uses names of its own. At its end it removes the topics, groups and subjects that it made, and ends the
-// processes that it started. It prints its findings to stdout, line by line. The last line is PASS, or FAIL with the
-// first finding that was wrong, and the exit code agrees with it. A trial only connects to this machine.
+// A trial connects only to this machine, and uses names of its own. When it ends, it stops the processes that it
+// started and deletes the topics, consumer groups and subjects that it created. It prints its observations to stdout,
+// one per line. The last line is either PASS, or FAIL with the first observation that was wrong, and the exit code
+// agrees with it.
 package main
 
 import (

@@ -1,9 +1,10 @@
-// Command zones replaces the time zone data that is built into aggrun. Run it at the top of the checkout:
+// Command zones replaces the time zone data that is built into aggrun, internal/zones/zoneinfo.zip. Run it in the root
+// of the module, or use `make zones`:
 //
 //	go run ./internal/cmd/zones FOLDER
 //
-// FOLDER has compiled zones and their source, tzdata.zi, as /usr/share/zoneinfo has, or tzdata/zoneinfo in
-// Python's package tzdata. The same folder gives the same bytes.
+// FOLDER must contain the compiled zones and their source file, tzdata.zi. Both /usr/share/zoneinfo and the folder
+// tzdata/zoneinfo of Python's tzdata package do. The same folder always gives the same bytes.
 package main
 
 import (

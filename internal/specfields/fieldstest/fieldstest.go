@@ -1,4 +1,5 @@
-// Package fieldstest changes each field of a pipeline in turn, for tests of what has to notice that.
+// Package fieldstest generates pairs of pipelines that differ in exactly one field. Tests use these pairs, from Edits,
+// to check that the table in package specfields and the hashes in package checkpoint notice a change to any field.
 package fieldstest
 
 import (
