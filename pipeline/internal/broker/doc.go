@@ -1,7 +1,11 @@
-// Package broker is the folder of the packages that talk to Kafka. They carry out what the core decides.
+// Package broker has no code of its own. Its folder holds the packages that talk to Kafka and carry out what the core
+// decides. Begin with member, which runs a live pipeline.
 //
-// cluster only reads: topics, settings, offsets, last records and schemas. member is one membership of a
-// pipeline's consumer group, which reads ahead and commits in transactions. statetopic writes and reads
-// snapshots and the carry. backfill computes old windows beside a live pipeline. reset deletes what belongs
-// to a pipeline. guard keeps a panic to the pipeline that it happens in.
+//   - member is one membership of a pipeline's consumer group. It reads records ahead of the engine, and commits
+//     results and offsets in transactions.
+//   - cluster reads topics, their settings, offsets and last records, and schemas.
+//   - statetopic writes and reads the state topic, which holds snapshots and the series state, or carry.
+//   - backfill recomputes past windows while the live pipeline keeps running.
+//   - reset deletes the topics, consumer groups and subjects of a pipeline.
+//   - guard keeps a panic in one pipeline from ending the others.
 package broker

@@ -1,9 +1,14 @@
-// Package cluster reads a Kafka cluster and its schema registries: topics, settings, offsets, the
-// commits of groups, last records and schemas. It decides nothing, writes nothing, and joins no group.
+// Package cluster answers questions about a Kafka cluster and its schema registries, for workers, backfills and the
+// checks. It reads metadata (topics.go), topic configurations (settings.go), log offsets (logs.go), committed offsets
+// (group.go), the last records of topics (tails.go) and schemas (schemas.go). What to do with the answers is up to the
+// caller.
 //
-// One Client serves all pipelines of a process, so that hundreds of them send no more requests than
-// one. It asks about many topics in one request. Unlike kadm, it keeps the answers about the other
-// topics when one topic has an error.
+// The package produces no records, commits no offsets and joins no consumer group. Its only request that changes
+// anything is Client.RemoveMembers, with which a restarted worker removes its predecessor from the group.
+//
+// Begin with Client. One Client serves all pipelines of a process and asks about many topics in each request, so that
+// hundreds of pipelines send no more requests than one. Unlike kadm, it still returns the answers for the other topics
+// when one topic has an error.
 package cluster
 
 import (

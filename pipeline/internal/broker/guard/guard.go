@@ -1,12 +1,13 @@
-// Package guard keeps a panic to the pipeline that it happens in.
+// Package guard confines a panic to the pipeline in which it happens.
 //
-// One process runs many pipelines, and a bug that one spec or one record brings out must not end the
-// others. So no goroutine that works for a pipeline lets a panic escape. One that can report an error
-// defers Recover, which turns the panic into a Stop. One that another goroutine waits for is started
-// by a Group, which hands the panic to that goroutine.
+// One process runs many pipelines, and a bug that one spec or one record triggers must not take down the others. So no
+// goroutine that works for a pipeline may let a panic escape. A goroutine that can report an error defers Recover,
+// which turns the panic into a stream.Stop. A goroutine that another one waits for is started through a Group, which
+// raises the panic again in the waiting goroutine.
 //
-// What a panic has interrupted is in an unknown state, so the membership ends and commits nothing more.
-// Code that it may pass through has to release its locks by defer.
+// The work that a panic has interrupted is in an unknown state, so the pipeline's membership of the consumer group ends
+// without committing anything more. Because the process keeps running, any code that a panic may pass through has to
+// release its locks with defer.
 package guard
 
 import (

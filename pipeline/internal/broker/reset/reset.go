@@ -1,19 +1,24 @@
-// Package reset finds what belongs to pipelines on a cluster, and deletes it, for aggrun reset.
+// Package reset implements `aggrun reset`, which deletes the topics, consumer groups and registry subjects that belong
+// to some pipelines. The command calls it through pipeline/kafka, in two steps, so that the user can confirm first:
 //
-//	plans -> Find -> List -> Warnings and Notes, for the user to confirm -> Delete
+//	plans -> Find -> List -> List.Warnings and List.Notes, for the user to confirm -> List.Delete
 //
-// Find writes nothing. It first collects everything that has one of a pipeline's names, and then keeps
-// whatever it cannot show that this pipeline made on this cluster. A name proves nothing, and neither does
-// the header of a record, because mirrors copy headers. The evidence is:
+// Find changes nothing. It collects everything that has one of the pipeline's names, and then spares each item unless
+// there is evidence that this pipeline created it on this cluster. A matching name is not enough, and neither is the
+// header of a record, because replicators such as MirrorMaker copy headers. The evidence depends on the item:
 //
-//	a topic with records   aggrun wrote all of them in transactions, and wrote them to this topic (records.go, evidence.go)
-//	an empty topic         a checkpoint names it, and it has the setting that aggrun gives a new topic (evidence.go)
-//	the state topic        the pipeline has run here, or the topic has that setting (evidence.go)
-//	a consumer group       its offsets have checkpoints for the topics of this cluster (offsets.go)
-//	a subject              the deleted records use one of its schemas, or a checkpoint names its topic (subjects.go)
+//   - For a topic with records, aggrun must have written all of them, in transactions and directly to this topic
+//     (records.go, evidence.go).
+//   - For an empty topic, a checkpoint must name it, and it must set message.timestamp.type, as the topics that aggrun
+//     creates do (evidence.go).
+//   - For the state topic, the pipeline must have run on this cluster, or the topic must have that setting
+//     (evidence.go).
+//   - For a consumer group, its offsets must have checkpoints for the topics of this cluster (offsets.go).
+//   - For a subject, the records to be deleted must use one of its schemas, or a checkpoint must name its topic
+//     (subjects.go).
 //
-// The list says why an item is kept. Where a reset would pull something from under a running worker or a
-// later stage, all of it is refused.
+// The List gives the reason for each item that is kept. If a reset would delete something that a running worker or a
+// downstream pipeline still uses, Find refuses the entire reset.
 package reset
 
 import (

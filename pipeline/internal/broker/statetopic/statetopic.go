@@ -1,10 +1,12 @@
-// Package statetopic writes and reads the state topic of a consumer group. Package state defines what is
-// in it.
+// Package statetopic writes and reads the state topic of a pipeline's consumer group, which holds snapshots of open
+// windows and the series state, or carry. Package state defines the records, and this package only moves them to and
+// from Kafka. Each membership of the consumer group uses one Topic:
 //
-//	state.Link -> Topic.Write -> partition 0 -> Topic.Load -> bytes
+//	state.Link -> Topic.Write -> partition 0 of the topic -> Topic.Loader -> the data of the links
 //
-// The producer is a plain one, and is made for the first write. So a pipeline without state never
-// connects, and no transaction's timeout applies. Records that a retry repeats do no harm.
+// The producer is not transactional, so a large write is not limited by the transaction timeout. Records that a retry
+// duplicates are harmless. The producer is only created for the first write, so a pipeline without state never opens
+// that connection.
 package statetopic
 
 import (
