@@ -1,8 +1,10 @@
-// Package cost says what a start does to the open windows of a pipeline, with their dates. Package checkpoint has
-// decided that; this one only words it, once for the log of a worker and for aggrun plan.
+// Package cost describes what a start does to the open windows of a pipeline, for example that they are recomputed or
+// skipped, and names those windows by their dates. Package checkpoint makes these decisions. This package only puts
+// them into words, so that the log of a worker and `aggrun plan` say the same.
 //
-//	positions of Locate, the group's commits -> Of -> a Cost for each window size and each thing that happens
-//	the plans before and after a change -> OfChange -> the same, as far as it can be told without a cluster
+// Of takes the positions that Locate has found and the commits of the consumer group, and returns a Cost for each
+// consequence in each window size. OfChange and OfSeries do the same from the plans before and after a change, as far
+// as that is possible without a cluster.
 package cost
 
 import (

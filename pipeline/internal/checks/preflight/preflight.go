@@ -1,11 +1,15 @@
-// Package preflight decides what a start of a pipeline would do, and what is wrong with it. It cannot
-// write: the interfaces that it gets have no method that does.
+// Package preflight checks a pipeline against its cluster, and works out what a start would do and what is wrong with
+// it.
 //
-//	plan, cluster, schemas, what the process knows -> Check -> Report
+//	plan, Cluster, Schemas, what the process already knows -> Check -> Report
 //
-// Startup and each topic discovery are Check, and then pipeline/kafka applies the report. aggrun plan
-// prints it. Each check is in a file named after it, and this file has their order. A topic that
-// cannot be used is excluded, so that it does not hold up the others (excluded.go).
+// Package pipeline/kafka calls Check at startup and whenever it looks for new topics, and then applies the Report, for
+// example by creating sinks and registering their schemas. The command `aggrun plan` prints the same report, so a plan
+// and a start cannot disagree. The checks themselves cannot write anything, because the interfaces Cluster and Schemas
+// have only methods that read. CheckOffline runs those checks that need nothing but the schemas of the topics.
+//
+// Begin with check.run in this file, which calls the checks in order. Each check is in a file that is named after its
+// subject. A topic that cannot be used is excluded, so that it does not hold up the other topics (excluded.go).
 package preflight
 
 import (

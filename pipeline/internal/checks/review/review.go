@@ -1,18 +1,20 @@
-// Package review finds out what a deploy of some specs would do. It is aggrun plan without its output.
+// Package review works out what deploying a set of specs would do. It is the logic of `aggrun plan`, which calls it
+// through pipeline/kafka and prints the report.
 //
-//	plans, plans of the base -> Offline | Online -> preview.Report
+//	plans, and the plans of --base -> Online or Offline -> preview.Report
 //
-// A world says what is known about one version of a pipeline: online.go asks preflight.Check and
-// the cluster, offline.go reads a folder of schemas. The checks are the same for both, and each is
-// in the file that is named after its subject. They follow four rules. A report has
+// The interface world hides where the knowledge about topics comes from. Online asks the cluster and preflight.Check
+// (online.go), whereas Offline reads a folder of schemas (offline.go). The checks are the same in both cases. Begin
+// with run in this file, and then change.go, which calls them. Each check is in a file that is named after its subject.
+// Together they aim to report:
 //
-//  1. everything that startup would refuse or warn about,
-//  2. every change that alters which topics are read, or what consumers of a sink receive,
-//  3. every setting that would be ignored,
-//  4. every spec that makes nothing, or only dead letters, of recent records.
+//  1. everything that startup would refuse or warn about;
+//  2. every change to which topics are read, or to what the consumers of a sink receive;
+//  3. every setting that would be ignored;
+//  4. every spec that would produce no results, or only dead letters, from recent records.
 //
-// A check that cries wolf gets turned off. So a warning that the running version has too becomes
-// a note (standing.go).
+// Users turn off a check that fails every pull request. So a warning that also applies to the running version is
+// downgraded to a note (standing.go).
 package review
 
 import (

@@ -1,11 +1,11 @@
-// Package schemafiles reads a folder that stands for a schema registry, such as that of --schemas.
-// aggrun plan, test and eval all ask it, so that they see the same fields in a topic.
+// Package schemafiles reads a folder of schema files that stands in for a schema registry, such as the folder of
+// --schemas. The commands plan, test and eval all use it, so they see the same fields in a topic. Open lists a folder,
+// and Folder.Schema or Folder.Describe returns the File of a topic.
 //
-//	folder -> Open; topic -> Folder.Schema or Folder.Describe -> File
-//
-// The folder has one file for each topic: its name and the extension of a format, such as TOPIC.avsc or
-// TOPIC.proto. The format says which types of records are in the file. A topic in plain JSON has
-// TOPIC.jsonl instead, with an example in each line. aggrun schema topics writes such a folder.
+// The folder has one file per topic, named after the topic with the extension of its format, such as TOPIC.avsc or
+// TOPIC.proto. The package of that format decides which record types the file defines. A topic of plain JSON has no
+// schema, so it has a file TOPIC.jsonl with one example record per line instead. The command `aggrun schema topics`
+// writes such a folder from a cluster.
 package schemafiles
 
 import (

@@ -1,10 +1,15 @@
-// Package survey proposes a spec for a topic, for aggrun init.
+// Package survey proposes a spec for a topic from its last records. It implements `aggrun init`, which calls it through
+// pipeline/kafka.
 //
-//	last records -> Read -> Sample -> columns -> within, time, series, fields, groups, repeats, window -> YAML
+//	last records of the topic -> Read -> Sample -> Propose -> a spec in YAML, with comments
 //
-// The table of formats turns records into plain data, so the guesses are the same for all formats. Each
-// guess has a file. Propose then has the spec checked as aggrun plan checks it, and tries a remedy for
-// what is found: the checks stay the only judge of what works.
+// Read decodes the records to plain data, so the same heuristics work for every format. Propose arranges that data in
+// columns (table.go) and guesses each setting in a file of its own: where the fields are (within.go), the event time
+// (time.go), the series (series.go), the numbers to aggregate (fields.go), the grouping (groups.go), deduplication
+// (repeats.go) and the window (window.go).
+//
+// Propose then runs the checks of `aggrun plan` on its proposal, and tries a remedy for what they find. In this way the
+// checks remain the only judge of whether a spec works, and this package does not repeat their rules.
 package survey
 
 import (
