@@ -1,11 +1,18 @@
-// Package core is the folder of the pure packages: they have no clock, goroutine, lock, I/O or log. Time
-// is an argument, and effects are returned as data, so the simulator can run this very code through
-// millions of crashes. A test checks that for every package below this one.
+// Package core has no code of its own. Its folder holds the logic of aggregation, in packages that are pure: they use
+// no clock, goroutine, lock, I/O or log. Time is passed in as an argument, and effects are returned as data, so the
+// simulator can run the production code through millions of crashes. TestPurity in the root of the module checks this
+// for every package in the folder. Begin with engine.
 //
-// planner compiles a spec to a plan, and engine runs it: rows go into windows, and closed windows come
-// out as commits. checkpoint defines what a commit remembers, and where reading starts after it. state
-// defines the records of the state topic, shape matches a snapshot with a changed spec, and assign
-// decides which member of the group gets which shards.
-// unique finds repeated rows, and symptoms looks at counters and gauges for signs that a spec does not fit
-// its devices. stream has the types that flow between them, and timestring parses times.
+//   - planner compiles a spec to a plan.
+//   - engine runs a plan. It takes batches of rows, and returns commits with the results of closed windows.
+//   - windows holds the open windows and computes their results. Its subpackages add session windows, spans and the
+//     series state, or carry.
+//   - checkpoint defines the metadata that is committed with each offset, and where reading resumes after it.
+//   - state defines the records of the state topic.
+//   - shape matches the accumulators in a snapshot with those of a changed spec.
+//   - assign decides which member of the consumer group gets which shards.
+//   - unique finds duplicate rows.
+//   - symptoms watches counters and gauges for signs that a spec does not fit the devices that send them.
+//   - stream defines the types that the other packages exchange.
+//   - timestring parses times.
 package core

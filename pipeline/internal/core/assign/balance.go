@@ -1,4 +1,10 @@
-// Package assign decides which member of a consumer group gets which shards.
+// Package assign is the partition assignor of a pipeline's consumer group. It assigns shards rather than single
+// partitions, because a worker can close the windows of a shard only while it owns all of the shard's partitions.
+//
+// The group leader calls Balance, from package member or from the simulator. The assignment is sticky and cooperative:
+// a shard stays with its owner if the balance allows, and a shard that moves is revoked in one rebalance and assigned
+// in the next. Rank spreads pipelines that have only a few shards over the workers, so that they do not all end up on
+// the same one.
 package assign
 
 import (

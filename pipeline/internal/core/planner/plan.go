@@ -1,10 +1,14 @@
-// Package planner compiles a spec to a Plan: which topics belong to a pipeline, which fields are
-// read, what is computed of them, and what results look like.
+// Package planner compiles a pipeline of a spec to a Plan. The plan says which topics belong to the pipeline, which
+// fields are read from their records, what is computed from those fields, and what the results look like.
 //
 //	spec.Pipeline -> Compile -> Plan -> Open -> Opened
 //
-// A Plan is immutable and shared. Callers see its spec and ask it questions; the packages that
-// run it open it, and read its parts as plain data.
+// Begin with Compile in this file. Package spec has already checked the structure of the spec, and Compile checks its
+// meaning and reports all mistakes together. It needs neither a cluster nor a registry.
+//
+// A Plan is immutable, so everything that runs the pipeline can share it. Other programs get it through package
+// pipeline, and see only its spec, a few other fields and its methods. The internal packages that run a plan call Open,
+// which gives them the compiled parts as plain data without making these parts public.
 package planner
 
 import (

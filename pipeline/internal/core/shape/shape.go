@@ -1,13 +1,16 @@
-// Package shape says what the group states in a snapshot hold, so that another version of the spec can continue
-// them.
+// Package shape describes which accumulators a snapshot contains, so that a changed spec can continue the open windows
+// of the previous version.
 //
-//	the plan that writes:  Shape, with what each pane has inherited -> Description.AppendTo -> the state topic
-//	the plan that reads:   Split -> Translate(stored, own) -> where each stored accumulator goes, and what is lacking
+// The engine stores a Description with each snapshot (Description.AppendTo). It holds the Shape of the plan that wrote
+// the snapshot, and what each pane has inherited from earlier versions. A worker that restores the snapshot reads the
+// description with Split, and calls Translate to learn where each stored accumulator belongs in its own plan, and which
+// accumulators are missing.
 //
-// An accumulator is identified by what it is: its kind, and the Meaning of its argument. Names, order and spelling
-// are in neither. So a pane continues with all that both versions compute, and drops the rest. If the new version
-// has an accumulator that the pane lacks, the pane remembers that until its windows are written, and what reads
-// that accumulator has no value in them.
+// An accumulator is identified by its kind and by the Meaning of its argument, neither of which depends on names, order
+// or spelling in the spec. A restored pane therefore keeps every accumulator that both versions compute, and drops the
+// others. If the new version needs an accumulator that the pane lacks, the pane remembers that until its windows are
+// written. Aggregates that read this accumulator have no value in those windows, because it would cover only a part of
+// their records.
 package shape
 
 import (

@@ -1,13 +1,17 @@
-// Package state defines how state travels through a pipeline's state topic: snapshots of open
-// windows, and what counters carry from one window to the next.
+// Package state defines how a pipeline's state is stored in its state topic. There are two kinds of state: snapshots of
+// open windows, and the series state, or carry, that counters take from one window to the next. This package treats
+// both as opaque bytes and does no I/O. Package statetopic writes and reads the topic.
 //
-//	bytes -> Begin, Extend -> Link -> Chunks -> the topic -> Assembler -> bytes
-//	                       -> Pointer -> a checkpoint ----^
+//	writing:  bytes -> Begin or Chain.Extend -> Link -> Link.Chunks -> records of the topic
+//	reading:  the Pointer in a checkpoint, and records of the topic -> Assembler -> bytes
 //
-// State is written first, outside the transaction, and is never changed. It counts once a committed
-// checkpoint points to it, so a worker that has lost its shards writes only garbage. A Link is
-// identified by a hash of its content, which is checked when it is read. A Chain is a base and the
-// deltas after it, each of which names its parent. A snapshot is a chain without deltas.
+// State is stored as a Chain of links: a base, followed by deltas that each name their parent. The carry gains a delta
+// whenever it changes, and gets a new base from time to time. A snapshot always has two links, the layout and the
+// panes. A Link is identified by a hash of its content and its parent, which is verified when the link is read.
+//
+// State is written before the transaction and outside of it, and is never modified. It only takes effect once a
+// committed checkpoint points to it. A zombie worker that has lost its shards can therefore still write to the topic,
+// but nothing will ever refer to what it writes.
 package state
 
 import (

@@ -1,7 +1,11 @@
-// Package stream holds what flows between the packages of the core: a Batch of records comes in as columns, a
-// Result or a DeadLetter goes out. Partition, Field and Output describe where they come from and
-// what they hold. Windows says where windows lie on the axis of event time, which every room has
-// to agree on.
+// Package stream defines the data types that the packages of the core exchange with each other and with the code around
+// them. Records enter the core as a Batch, which holds the rows of one Partition as columns, and is the type to read
+// first. What leaves the core is a Result for each window and group, or a DeadLetter for a bad or late record. Column
+// and Field describe what is read from records, Output describes what results contain, and Stop is the error that stops
+// a pipeline.
+//
+// Windows computes the boundaries of windows and panes in event time (window.go). It is in this package because all the
+// others have to agree on those boundaries.
 package stream
 
 import (

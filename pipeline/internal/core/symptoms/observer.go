@@ -1,14 +1,16 @@
-// Package symptoms looks at the samples of counters and gauges for signs that a spec does not fit its devices, and
-// says which setting would.
+// Package symptoms watches the samples of counters and gauges for signs that a spec does not fit the devices that send
+// them, such as a counter that jumps implausibly. It reports each sign as a finding that names the setting to change.
+// The findings go to the log and to `aggrun plan`.
 //
 //	Observer.Shard -> Shard.Series -> Series.Add(rows) ... Shard.Close(time) -> Observer.Findings
 //
-// It changes no result, so it keeps its state in memory and watches only a sample of the series. Rows come as the
-// engine applies them, partition by partition. They wait until their window is written, and are then shown in the
-// order of time to the checks of the table in checks.go. Each check reports an argument once.
+// The engine passes rows in as it applies them, partition by partition, so they are not in order of time. They are held
+// until their window is written, and are then given to the checks in order of event time. The table of checks is in
+// checks.go. Each check reports an argument of a function at most once.
 //
-// Its cost is bounded twice: it watches at most 1,000 counters or gauges, and it lets go of series that report so
-// often that watching them would slow the worker down. A series that is not watched costs one comparison in each batch.
+// The package never affects a result, so it can keep its state in memory only and watch just a sample of the series.
+// Two limits bound its cost: it watches at most 1,000 counters or gauges, and it drops series that report so often that
+// watching them would slow the worker down. A series that is not watched costs one comparison per batch.
 package symptoms
 
 import (

@@ -1,5 +1,9 @@
-// Package timestring reads times that are written as strings, as nanoseconds since the epoch. It
-// never guesses: a string that can mean two times is refused. Nothing is allocated for a valid time.
+// Package timestring parses times that are written as strings, and returns them as nanoseconds since the Unix epoch.
+// The decoders use it for event times. It also converts between local times and instants (Zone). Parse lists the
+// accepted forms, which include RFC 3339, most of ISO 8601, and what common languages print by default.
+//
+// The parser never guesses, so it rejects a string that could mean two different times. It runs for every record, and
+// therefore allocates nothing for a valid time.
 package timestring
 
 import (

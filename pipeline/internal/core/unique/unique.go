@@ -1,23 +1,28 @@
-// Package unique finds the rows of a partition that repeat an earlier one. It has the rules of source.unique.
+// Package unique implements the deduplication of source.unique: it finds the rows of a partition that repeat an earlier
+// row. The engine keeps one Filter per partition, and passes it the rows in offset order:
 //
-//	rows in offset order -> Filter.Check, Filter.Remember -> First, Duplicate or Unchecked
+//	row -> Filter.Check, then Filter.Remember -> First, Duplicate or Unchecked
 //
-// A row is a duplicate if an earlier row has its identity, is at most Within apart in event time, and is not
-// forgotten. Any earlier row counts, also a duplicate or a late one. Otherwise each verdict would depend on
-// the one before it, back to the beginning of the log.
+// A row is a duplicate if an earlier row has the same identity, is at most Rules.Within away in event time, and has not
+// been forgotten yet. Every earlier row counts, even one that was itself a duplicate or late. Otherwise each verdict
+// would depend on the previous one, and a replay would have to start at the beginning of the log. A row is Unchecked if
+// it is so old that the row which it might repeat has been forgotten.
 //
-// # The filter's time
+// # When rows are forgotten
 //
-// A row is forgotten when the filter's time is more than Within past it. A replay has to forget the same rows
-// as the first reading, so that time follows from the log alone: offsets are divided into aligned blocks, and
-// it is the largest median event time of the blocks that are complete. The watermark would not do, since it
-// uses the clock. One fast clock would move the largest event time, and one that was never set would hold the
-// least for ever.
+// A Filter has its own notion of the current event time, and forgets a row once that time is more than Within past the
+// row. A replay has to forget the same rows as the first reading did, so this time depends on the log alone. The
+// offsets are divided into aligned blocks, and the time is the largest median event time of any complete block.
+//
+// The simpler choices do not work. The watermark depends on the wall clock. The largest event time would jump ahead
+// because of one producer with a fast clock, and the smallest would be held back forever by one whose clock was never
+// set.
 //
 // # Restarts
 //
-// The remembered rows are in the source. A Start says from where they have to be read to get the same verdicts
-// again, and goes into the checkpoint. A snapshot holds the whole filter instead (stored.go).
+// The remembered rows are still in the source topic, so a worker can rebuild a Filter by reading them again. The
+// checkpoint stores a Start, which says where to begin reading in order to get the same verdicts. A snapshot stores the
+// complete Filter instead (stored.go).
 package unique
 
 import (
