@@ -1,48 +1,63 @@
-// Package format defines what a format of records is, and has what all formats share. Each format is a
-// package below this one, and a row of the table in package formats, which is there too. Everything
-// else goes through that table.
+// Package format defines the interfaces that a record format implements, and has the code that all formats share. A
+// format decodes the bytes of source records into the columns of a stream.Batch, and some formats also encode results.
+// Begin with the type Format in format.go.
 //
-// # To add a format
+// Each format is a package below this one: avro, protobuf, jsonschema, plainjson, influx and otlp. The package formats,
+// in the same folder, has the table that lists them. Callers such as pipeline/records and the checks look a format up
+// in that table, so they need no change when one is added.
 //
-//  1. Write its package. It imports this one, and neither the table nor another format's internals.
-//  2. Add a row, a Format, to the table in package formats. Its Writers make aggrun test and
-//     aggrun eval work. A format that sinks can have also sets NewEncoder and ShowResult.
-//  3. Add its name to schema.cue, and a row to the table in spec/format.go. That row has what the core
-//     needs to know: whether there are schemas, the format's own event time, and its default groups.
+// # Adding a format
+//
+//  1. Write its package. It imports this package, and must not depend on the table or on the internals of another
+//     format.
+//  2. Add a row, a Format, to the table in package formats. The row's Writers let `aggrun test` and `aggrun eval`
+//     produce records in the format. If sinks can use the format, also set NewEncoder, and ShowResult if the encoder is
+//     a Flattener.
+//  3. Add its name to schema.cue, and a row to the table in spec/format.go. That row has what the core needs to know:
+//     whether the format has schemas, whether it has an event time of its own, and its default grouping.
 //
 // # Formats with schemas
 //
-// Format.Parse makes a Schema of a registry's answer, and Format.Load of a file. They describe the
-// records as a tree of Type, and call NewSchema with it and an Encoding. Paths, globs, within,
-// aliases, the checks of startup and all their messages then work as they do for Avro. A value that
-// can be missing is a union with KindNull; a time is KindLong with Logical "timestamp-nanos", and a
-// duration one with "duration-nanos". Type.Of and Member.Of can hold descriptors.
+// Format.Parse turns a schema from a registry into a Schema, and Format.Load does the same for a schema file. Both
+// describe the records as a tree of Type values, and pass it to NewSchema together with an Encoding. Paths, globs,
+// within, aliases, the startup checks and all their messages then work as they do for Avro.
 //
-// Encoding.Compile calls Schema.Want, which checks the columns and returns a tree of what to read.
-// For each Wanted that has Columns, the decoder reads a Value and calls Cursor.Store, which converts
-// it for each column. For what a record lacks it calls Cursor.Missing(w.All()). Wanted.Every is read
-// through Cursor.OfElement, and Wanted.Objects through Cursor.Nest.
-// Package avro is the example: program.go compiles, and decode.go runs.
+// In that tree, describe a value that can be missing as a union with KindNull. Describe a time as KindLong with the
+// Logical type "timestamp-nanos", and a duration as KindLong with "duration-nanos". Type.Of and Member.Of can hold the
+// format's own descriptors.
 //
-// An Encoding can have further methods: Messages, if bytes after the schema id choose among several
-// types; Cutter, for within through arrays; Walker, to list the keys of maps in the log.
+// Encoding.Compile builds a decoder. It calls Schema.Want, which checks the requested columns against the schema and
+// returns a tree of Wanted nodes that says what to read. For each node that has Columns, the decoder reads a Value and
+// calls Cursor.Store, which converts the value for each column. If a record lacks the node w, the decoder calls
+// Cursor.Missing(w.All()). It reads all elements of an array (Wanted.Every) through Cursor.OfElement, and all entries
+// of an object (Wanted.Objects) through Cursor.Nest. Package avro is the example to follow: its program.go compiles a
+// decoder, and its decode.go runs it.
+//
+// An Encoding can also implement these optional interfaces:
+//
+//   - Messages, if the bytes after the schema id select one of several record types;
+//   - Cutter, so that within can lead through arrays;
+//   - Walker, so that the log can list the keys of maps.
 //
 // # Formats without schemas
 //
-// Format.Schemaless makes decoders for the columns that are known so far. A decoder reports a number
-// that has no column yet by NewFields; the worker adds columns, and asks for another decoder. All that
-// looks at sample records (startup, plan, init, tail) sees them as JSON, through Schemaless.Show.
-// Package plainjson is the example. Where the same bytes come again and again, as the tags of a series do,
-// a decoder can keep their Cells in a Memo.
+// Without a schema, fields are discovered as records arrive. Format.Schemaless makes a decoder for the columns that are
+// known so far. When the decoder meets a number that has no column yet, it returns the error NewFields, and the worker
+// adds the columns and asks for a new decoder. Code that inspects sample records (startup, plan, init and tail) sees
+// them as JSON, through Schemaless.Show. Package plainjson is the example to follow.
 //
-// # Several rows in a record
+// If the same bytes occur in many records, as the tags of a series do, a decoder can cache their decoded Cells in a
+// Memo.
 //
-// A decoder whose records can hold several rows, or none, is a Splitter. For formats with schemas,
-// Schema.Compile makes one of a Cutter. The others can use Outer for what the rows of a record share.
+// # Several rows in one record
+//
+// If a record can hold several rows, or none, its decoder has to implement Splitter. For a format with schemas,
+// Schema.Compile builds the Splitter from the format's Cutter. Other formats can use Outer to decode the fields that
+// the rows of a record share only once.
 //
 // # Event time
 //
-// If spec/format.go says that a format has its own time, sources without time get the column
-// {Path: spec.OwnTime, Form: stream.Time}. Batch.Times holds the record's timestamp beforehand, so a
-// decoder leaves it as it is for a row without a time.
+// If spec/format.go says that a format has an event time of its own, a source without a time setting gets the column
+// {Path: spec.OwnTime, Form: stream.Time}. Batch.Times already holds the timestamp of the Kafka record when the decoder
+// runs, so the decoder simply leaves it unchanged for a row that has no time.
 package format

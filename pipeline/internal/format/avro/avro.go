@@ -1,15 +1,15 @@
-// Package avro reads and writes Avro.
+// Package avro decodes Avro records into columns, and encodes results as Avro.
 //
-// ParseSchema parses the text of a writer schema. Compile compiles the schema and the wanted columns
-// to a flat list of operations, which reads the bytes without allocating. SinkSchema derives the schema
-// of results, and an Encoder writes them.
+// For reading, ParseSchema parses the text of a writer schema. Compile turns that schema and the wanted columns into a
+// flat list of operations (program.go), which a Decoder runs over each record without allocating (decode.go). For
+// writing, SinkSchema derives the schema of the results, and an Encoder writes them.
 //
-// The bytes of a topic are hostile until they are decoded. So every length is checked before it is
-// used, items that take no bytes are limited in number, recursion is bounded, and a body must end where
-// its record ends.
+// The bytes in a topic cannot be trusted. The decoder therefore checks every length before it uses it, limits the
+// number of items that take up no bytes, bounds recursion, and rejects a body that has bytes left after the end of its
+// record.
 //
-// To add a type, add its class and the forms that take it in format's forms.go, and the reading of its
-// bytes in value.go.
+// To support another Avro type, add its class and the forms that accept it to forms.go in package format, its
+// conversions to store.go there, and the code that reads its bytes to value.go here.
 package avro
 
 import (

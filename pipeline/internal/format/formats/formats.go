@@ -1,4 +1,7 @@
-// Package formats is the table of formats. Package format says what a row is, and how to add one.
+// Package formats has the table of all record formats, All, and the functions that look a format up: Of by its name in
+// a spec, Registered by its schema type in a registry, and Recognize by the bytes of a record. The table is separate
+// from package format because it imports every format, and these all import package format. That package explains how
+// to add a row.
 package formats
 
 import (

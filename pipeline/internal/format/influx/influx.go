@@ -1,13 +1,17 @@
-// Package influx reads and writes InfluxDB's line protocol, as Telegraf does.
+// Package influx reads and writes the InfluxDB line protocol, as Telegraf uses it:
 //
 //	cpu,host=a idle=80,cores=4i 1798135200000000000
 //
-// A record has any number of lines, and each is a row. Its tags and fields have their own names; of two
-// with one name the field counts. $measurement and $time are the rest of the line, and tags is an
-// object of all tags. lines.go finds the lines, line.go and usual.go read one, and decode.go stores it.
-// series.go does both faster for a series that has come before.
+// A record can hold any number of lines, and each line becomes a row. A spec refers to tags and fields by their names,
+// and if a tag and a field have the same name, the field wins. The measurement and the timestamp of the line are called
+// $measurement and $time, and the name tags stands for an object with all tags.
 //
-// An encoder writes a result as one line: groups are tags, and the rest is fields.
+// To decode a record, lines.go splits it into lines, line.go parses a line, and decode.go stores its values in the
+// columns. There are two fast paths: usual.go parses lines without escapes, and series.go parses and stores the line of
+// a series that it has seen before.
+//
+// The encoder writes each result as one line, with the values of its group as tags and everything else as fields
+// (encode.go).
 package influx
 
 import (

@@ -1,5 +1,6 @@
-// Package jsonschema reads JSON whose schema is in a registry. The schema says which fields there are,
-// and which of them are numbers. Package plainjson reads them; records are not validated.
+// Package jsonschema reads JSON records whose JSON Schema is in a registry. Parse converts the schema to a
+// format.Schema, which tells aggrun which fields exist and which of them are numbers. The records themselves are
+// decoded by package plainjson, and are not validated against the schema.
 package jsonschema
 
 import (

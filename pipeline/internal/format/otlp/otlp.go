@@ -1,22 +1,24 @@
-// Package otlp reads OpenTelemetry's metrics, as the collector's Kafka exporter writes them: in Protobuf,
-// or in OTLP's JSON.
+// Package otlp decodes OpenTelemetry metrics as the Kafka exporter of the OpenTelemetry Collector writes them, in
+// either OTLP Protobuf or OTLP JSON.
 //
-// Each data point of a gauge or a sum is a row. A row means what package plainjson reads from this object, so
-// paths and types work as they do there:
+// Each data point of a gauge or a sum becomes a row. The row behaves as if package plainjson had read it from an object
+// like this one, so paths and types work in the same way:
 //
 //	{"resource": {"host.name": "a"}, "scope": "hostmetrics", "name": "system.cpu.time", "unit": "s", "type": "sum",
 //	 "temporality": "cumulative", "monotonic": true, "attributes": {"state": "idle"},
 //	 "start_time": 1798130000000000000, "$time": 1798135200000000000, "value": 80}
 //
-// A data point of a histogram or a summary is several such rows (histogram.go), or else counts as filtered.
+// A data point of a histogram or a summary becomes several such rows if the source asks for that (histogram.go).
+// Otherwise it is left out and counted as filtered.
 //
-// That object is hardly ever written. A reader walks through Protobuf's wire format (read.go, wire.go). All of
-// a row but its three numbers is in three parts that repeat: the resource, the metric and the attributes.
-// A part is looked up by its bytes, and only a new one is written as JSON (part.go) and decoded (decode.go).
+// For speed, the decoder hardly ever builds that object. It walks through the Protobuf wire format directly (read.go,
+// wire.go). Apart from its two times and its value, a row consists of three parts that repeat from row to row: the
+// resource, the metric and the attributes. The decoder looks each part up by its bytes, and only a part that it has not
+// seen before is converted to JSON (part.go) and decoded (decode.go).
 //
-// The reader knows Protobuf as exporters write it. OpenTelemetry's own definitions turn anything else into
-// that, OTLP's JSON too, or say what is wrong with it (message.go). The tests compare with rows that are made
-// from these definitions alone.
+// This fast reader understands Protobuf only as exporters usually write it. Any other record, including OTLP JSON, goes
+// through OpenTelemetry's own message definitions, which either convert it to the usual form or say what is wrong with
+// it (message.go). The tests compare the decoder with rows that are built from those definitions alone.
 package otlp
 
 import (

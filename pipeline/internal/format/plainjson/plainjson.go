@@ -1,8 +1,10 @@
-// Package plainjson reads and writes JSON that has no schema.
+// Package plainjson reads and writes JSON records that have no schema. Packages jsonschema and otlp also use its
+// decoder.
 //
-// Body finds the JSON in a record's value. A Decoder fills columns from it: package scan finds the
-// values, and each has its own type. A record may hold several objects, as an array or as JSON lines.
-// An Encoder writes results.
+// Body extracts the JSON text from the value of a record, and a Decoder fills columns from that text, using package
+// scan to find the wanted values. Without a schema, the type of a field can differ from record to record, so each value
+// is converted on its own. A record may hold several rows, as an array of objects or as JSON lines (rows.go). An
+// Encoder writes results as JSON objects.
 package plainjson
 
 import (

@@ -1,14 +1,16 @@
-// Package protobuf reads Protobuf messages into columns.
+// Package protobuf decodes Protobuf messages into columns. Parse takes a schema from a registry, and Load takes one
+// from a file:
 //
 //	.proto or descriptor -> protoschema.File -> format.Schema (types.go) -> decoder (compile.go, decode.go)
 //
-// A decoder scans a message once, and notes where the wanted fields are (scan.go). Then it stores each
-// of them, or its default. Other fields are skipped by their wire types, so what is inside them is not
-// checked. The libraries build whole messages, and take 4 to 60 times as long; the tests compare with
-// dynamicpb.
+// A decoder scans a message once and notes where the wanted fields are (scan.go). It then stores the value of each
+// wanted field, or its default. Other fields are skipped by their wire type, so their content is not validated. The
+// package has its own decoder because the libraries build complete messages, which takes 4 to 60 times as long. The
+// tests compare it with dynamicpb.
 //
-// One rule is stricter than Protobuf's. A wanted field with another wire type than its schema says is
-// an error, and no unknown field: it would count as 0.
+// In one respect the decoder is stricter than Protobuf. If a wanted field has a different wire type than its schema
+// says, the record is an error. Protobuf would treat the value as an unknown field, and the field would then silently
+// be aggregated as 0.
 package protobuf
 
 import (

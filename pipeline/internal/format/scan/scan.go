@@ -1,15 +1,16 @@
-// Package scan reads the values at some paths out of JSON records, one after the other.
+// Package scan extracts the values at a given set of paths from a stream of JSON records. It is the JSON parser behind
+// package plainjson.
 //
-//	New(paths) -> Scanner.Scan(record) -> a Value for each path
+//	New(paths) -> Scanner.Scan(record) -> one Value for each path
 //
-// The records of a topic nearly always have the same keys in the same order. So a Scanner
-// remembers the text before each value (`,"value1":`, white space included) of every object
-// that leads to a wanted value. In the next record one comparison finds the field. A text
-// that differs is parsed like any JSON, and remembered too.
+// The scanner is fast because the records of a topic nearly always have the same keys in the same order. In every
+// object that leads to a wanted value, it remembers the text before each value, such as `,"value1":` with any white
+// space. In the next record, a single comparison with that text identifies the field. If the text differs, the scanner
+// parses it as ordinary JSON and remembers it too.
 //
-// The syntax of the whole record is checked, except for the UTF-8 of its texts. If a key
-// comes twice, the last value counts. NaN and the infinities, as programs write them, are
-// read as null.
+// The syntax of the complete record is checked, except that strings need not be valid UTF-8. If a key occurs twice, its
+// last value counts. NaN and the infinities are not valid JSON, but some programs write them anyway, so they are read
+// as null.
 package scan
 
 import "fmt"

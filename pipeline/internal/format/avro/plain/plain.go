@@ -1,4 +1,6 @@
-// Package plain writes plain data as Avro, with a library.
+// Package plain encodes JSON data as Avro records of a given schema, so that `aggrun test` and `aggrun eval` can feed
+// them to the real decoder. It provides the Writers of Avro in the table of formats, and leaves the encoding to the
+// library twmb/avro. Workers do not use it: their results are written by package avro.
 package plain
 
 import (
