@@ -1,10 +1,11 @@
-// Package eval runs pipelines over the lines of a file or a pipe, for aggrun eval.
+// Package eval implements `aggrun eval`, which runs pipelines over the lines of a file or a pipe. The command calls Run
+// through pipeline/kafka.
 //
-//	input.go, table.go: lines -> batches of records -> rig.Rig -> results; account.go: lines that are in none
+//	lines or CSV rows (input.go, table.go) -> batches of records -> rig.Rig -> results
 //
-// The lines are one partition that a worker reads as a backlog. Batches have a fixed number of
-// records and the clock stands still, so the results of a file do not depend on timing. Memory is
-// that of a batch and of the open windows.
+// The lines are treated as one partition that a worker reads as a backlog. Batches are cut by size alone and the clock
+// stands still, so the results for a file do not depend on timing. Only one batch and the open windows are held in
+// memory, so the input can be of any length. Lines that are in no result are reported with the reason (account.go).
 package eval
 
 import (

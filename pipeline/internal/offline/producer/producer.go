@@ -1,7 +1,8 @@
-// Package producer writes records as their producer would, from plain data: for the tests of a spec,
-// and for aggrun eval.
+// Package producer encodes plain data as the records that the real producer of a topic would write. With it,
+// `aggrun test` and `aggrun eval` can take their input as JSON and still run the decoder of the source's format.
 //
-//	source, a schema file or the values themselves -> Topic; JSON -> Topic.Value -> the record's bytes
+// Producer.Topic returns a Topic that encodes by a schema file, and Producer.Infer returns one with an Avro schema that
+// is inferred from the values. Topic.Value then converts JSON to the bytes of a record.
 package producer
 
 import (

@@ -1,15 +1,16 @@
-// Package rig runs records through plans, with the real decoders and the real engine but
-// without a broker. It writes nothing.
+// Package rig runs records through plans with the real decoders and the real engine, but without a broker. It writes
+// nothing to a cluster. There are two ways to use it:
 //
-//	plan, records -> Run -> Outcome: what happened to the records, and the results of each sink
-//	plans -> NewRig; records -> Rig.Arrive or Rig.Feed -> encoded results, late and bad records
+//	plan, records -> Run -> Outcome: what happened to the records, and the results for each sink
+//	plans -> NewRig; records -> Rig.Arrive or Rig.Feed -> encoded results, and late and bad records
 //
-// Run is for aggrun plan. It asks registries only for writer schemas. All records arrive at once,
-// and then every window closes. So only sessions have late records, and the first and the last windows may have
-// fewer records than in a real run.
+// Run, in this file, tries a plan on recent records of its topics, for `aggrun plan` and for the check of a new version
+// at startup. It asks registries only for writer schemas. All records arrive at once, and then every window is closed.
+// As a result, records can only be late for session windows, and the first and last windows may have fewer records than
+// in a real run.
 //
-// A Rig is for aggrun test and aggrun eval. Records arrive one after another on a virtual clock,
-// second stages run too, and the registry is in memory.
+// A Rig (rig.go) is for `aggrun test` and `aggrun eval`. Its records arrive one after another on a virtual clock, and
+// its schema registry is in memory. It also passes the results of one pipeline on to the pipelines that read its sink.
 package rig
 
 import (

@@ -1,9 +1,11 @@
-// Package spectest runs the tests of a spec, for aggrun test.
+// Package spectest implements `aggrun test`, which runs the tests that a spec declares. The command calls Run through
+// pipeline/kafka. Vet only checks that the tests are well-formed.
 //
-//	spec.Data -> parse.go: test, records -> run.go: a rig.Rig -> compare.go: failures
+//	spec.Data -> a test and its records (parse.go) -> rig.Rig (run.go) -> failures (compare.go)
 //
-// files.go reads the files of records and results, and writes the latter. topics.go decides where
-// records go. Tests share nothing that could change a result.
+// The file topics.go decides which topic each record goes to. The file files.go reads records and expected results from
+// files, and rewrites the expected results for --update. Tests share no state that could affect a result, so each gives
+// the same results alone as together with the others.
 package spectest
 
 import (
