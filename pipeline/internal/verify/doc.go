@@ -1,6 +1,8 @@
-// Package verify is the folder of the packages that test the others. The program imports none of them.
+// Package verify has no code of its own. Its folder holds the packages that test the rest of aggrun, and none of them
+// is linked into the program. Begin with simulation.
 //
-// simulation runs the core on a model of a broker, in virtual time, through crashes and rebalances.
-// truncation judges which windows its starts skip when a log has lost records.
-// sqlcheck compares random expressions with SQLite. testkit makes plans and batches for tests.
+//   - simulation runs the core against a model of a broker, in virtual time, through crashes and rebalances.
+//   - truncation judges, for the simulators, which windows may be skipped when a log has lost its oldest records.
+//   - sqlcheck evaluates random expressions with both aggrun and SQLite, and compares the results.
+//   - testkit builds plans and batches for the tests of other packages.
 package verify

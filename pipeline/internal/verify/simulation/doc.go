@@ -1,71 +1,73 @@
-// Package simulation tests the delivery protocol. It runs the production worker, the
-// plan that decides where reading starts, and the balancer. They run against a model of
-// the broker, in virtual time, while processes crash and the broker fails.
+// Package simulation tests the delivery protocol by deterministic simulation. It runs the production code of the
+// worker, of the balancer, and of the plan that decides where reading starts. That code runs in virtual time against a
+// model of the broker, while processes crash and the broker fails. A judge computes from the logs alone what should
+// have become visible, and compares that with what was committed.
 //
-//	seed -> draw -> script{spec, logs, processes, faults} -> Run -> Outcome
-//	small -> all choices, one list after the other       -> Tried
+// There are two modes. The random mode draws a schedule from a seed, and the exhaustive mode tries every way in which a
+// small schedule can go:
 //
-// A seed decides everything about one schedule. The files:
+//	seed -> draw -> script (spec, logs, processes, faults) -> Run -> Outcome
+//	small schedule -> every list of choices in turn -> Tried
 //
-//   - script.go, draw.go, language.go, feed.go and fault.go draw the schedule;
-//   - source.go has the logs, group.go and transaction.go the coordinators, and
-//     trouble.go a leader with another balancer;
-//   - session.go, rebalance.go, poll.go, pause.go, decode.go, commit.go, denied.go and
-//     lag.go are the client, and process.go is the process that runs it;
-//   - halt.go has the events for which a pipeline has to stop;
-//   - judge.go, admit.go, windows.go, letters.go, bounds.go, start.go and arith.go compute
-//     from the logs alone what had to become visible. They share no code with what they
-//     judge;
-//   - complete.go judges which windows are skipped when a log has lost records, and truncate.go removes some;
-//   - carry.go does the same for counters, held values and windows without records;
-//   - splitcarry.go finds the carry of a shard whose commits are of two specs;
-//   - unique.go finds the records that repeat an earlier one;
-//   - expressions.go has each expression as text, and beside it the same in Go;
-//   - tally.go lists what schedules have to reach.
+// Begin with Run in world.go. The seed determines everything about a schedule, so a failure can always be reproduced.
+// Package seeds runs the seeds of the tests here and in the folders below, and its comment lists the environment
+// variables that select them, such as AGGRUN_SEED.
 //
-// Package seeds is the harness that plays the seeds of every test here and in the folders below. Its comment
-// lists the variables, such as AGGRUN_SEED.
+// Where it can, the model is harsher than a real broker. Rebalance events reach the worker between any two calls, and
+// in the middle of a commit. Batches from an earlier assignment are still delivered. Callbacks for lost partitions are
+// dropped. A group leader may split a shard between members.
 //
-// Where it can, the model is harsher than the broker. Events reach the worker between any
-// two calls and in the middle of a commit. Batches of a past assignment are delivered.
-// Callbacks of loss are swallowed. A leader tears shards.
+// # Files
 //
-// A script leaves some choices open until it is played. Either dice decide them (dice.go),
-// or every choice is tried. To try every choice, small.go has schedules of two processes
-// and two partitions of six records, and exhaust.go plays each of their runs once. A run
-// is a list of choices (every.go), and runs are explored depth first. A fingerprint covers
-// all that decides how a run goes on (fingerprint.go). A run ends when it reaches a state
-// whose fingerprint another run had. order.go and luck.go define the choices:
+//   - script.go, draw.go, language.go, feed.go and fault.go draw the schedule. expressions.go has each expression that
+//     schedules use, both as text and in Go.
+//   - source.go models the logs, group.go and transaction.go the coordinators, and trouble.go a leader with a different
+//     balancer.
+//   - session.go, rebalance.go, poll.go, pause.go, decode.go, commit.go, denied.go and lag.go model the Kafka client,
+//     and process.go the process that runs it.
+//   - halt.go has the events that must stop a pipeline, and truncate.go deletes records as retention would.
+//   - judge.go, admit.go, windows.go, letters.go, bounds.go, start.go and arith.go are the judge. They share no code
+//     with what they judge, so that a bug cannot cancel itself out.
+//   - complete.go judges which windows are skipped when a log has lost records, and unique.go judges deduplication.
+//   - carry.go judges counters, held values and windows without records. splitcarry.go finds the series state, or
+//     carry, of a shard whose commits come from two versions of a spec.
+//   - tally.go lists the situations that the schedules have to reach.
 //
-//   - which of the two processes and the group goes on. This is chosen at each place where a
-//     commit or a poll can notice the others: before the batches are taken, before the
-//     assignment is checked again, before TxnOffsetCommit and before EndTxn. Of orders
-//     that nobody could tell apart, only one is tried;
-//   - where a fault strikes: the crashes at each point of a commit, with EndTxn received or
-//     not, the lost answers, End refused, the zombie that comes back or whose name is
-//     taken, the slow End, a produce that fails, a coordinator that moves, the crash in a
-//     replay, the torn shard, the late join, the fetch and the look-up that fail, and, for
-//     three seconds, no registry and no dead letters;
-//   - whether a client swallows a callback of loss.
+// # The exhaustive mode
 //
-// A Bound limits the faults and the switches of a run. A switch is a moment at which one
-// goes on although another, who has just done something, could have gone on. With one
-// fault, any number of switches is tried. With two faults, it is none, or as many as are
-// asked for. In any case, anyone may be first at each second, and when one has to wait,
-// anyone may be next.
+// A script leaves some choices open until it is run. The random mode decides them by chance (dice.go), and the
+// exhaustive mode tries all of them. For that, small.go defines schedules with two processes and two partitions of six
+// records, and exhaust.go explores their runs depth first. A run is a list of choices (every.go). It ends early when it
+// reaches a state that has already been explored, which is recognized by a fingerprint of everything that can affect
+// the rest of the run (fingerprint.go).
 //
-// What is not tried:
+// The files order.go and luck.go define the choices:
+//
+//   - Who acts next: one of the two processes, or the group coordinator. This is chosen at each point where a commit or
+//     a poll can notice the others: before batches are taken, before the assignment is checked again, before
+//     TxnOffsetCommit and before EndTxn. If several orders are indistinguishable, only one is tried.
+//   - Where a fault strikes. A process can crash during a replay or at each point of a commit, with or without EndTxn
+//     having arrived. A response can be lost, EndTxn can be refused or slow, and a produce, a fetch or a lookup can
+//     fail. A zombie can come back, or have its transactional id taken over. The coordinator can move, a shard can be
+//     split, and a member can join late. The registry or the dead-letter topic can be unavailable for three seconds.
+//   - Whether the client drops a callback for lost partitions.
+//
+// A Bound limits the number of faults and switches in a run. A switch is a moment at which the actor that has just
+// acted could continue, but another one acts instead. A full run, `make exhaustive`, tries one fault with any number of
+// switches, and two faults with no switch, or with as many as AGGRUN_SWITCHES says. Whatever the bound, any actor may
+// go first in each second, and any may go next when the current one has to wait.
+//
+// The exhaustive mode does not try:
 //
 //   - faults while there is nothing to read;
-//   - fine times: what takes time takes a second, a multiple of it, or none, and timeouts
-//     are short;
-//   - other orders of the group's own work;
-//   - other sizes of polls: a poll brings all that is there, or two records;
-//   - old metadata, clocks that disagree, and new topics and partitions;
-//   - other times for a changed spec, which comes at two fixed times, and for a sink that
-//     refuses results, which it does for six seconds.
+//   - fine-grained timing: everything takes either no time or a multiple of a second, and timeouts are short;
+//   - other orders of the group coordinator's own work;
+//   - other poll sizes: a poll returns either everything that is available, or two records;
+//   - stale metadata, clocks that disagree, and new topics and partitions;
+//   - other timings for a change of the spec, which comes at two fixed times, or for a sink that refuses results, which
+//     lasts six seconds.
 //
-// Only the dice try what stops a pipeline: a truncated source, retention that removes
-// records still needed, foreign metadata, and lost group offsets. The same holds for all
-// specs but the few of small.go.
+// Only the random mode covers specs other than the few in small.go, and the events that stop a pipeline: a truncated
+// source, retention that removes records that are still needed, offset metadata that aggrun did not write, lost group
+// offsets, and a schema that the registry no longer knows.
 package simulation

@@ -1,13 +1,14 @@
 //go:build sqlite
 
-// Package sqlcheck compares the expression language with SQLite. It needs Python, so it has a
-// build tag: make expressions-check runs it.
+// Package sqlcheck tests the expression language by running random queries through both aggrun and SQLite and comparing
+// the results. It needs Python, so it is behind the build tag sqlite. Run it with `make expressions-check`.
 //
 //	seed -> query -> spec -> plan -> decoder -> worker -> results
 //	              -> SQL  -> testdata/answer.py        -> rows
 //
-// An expression is drawn in both languages at once (draw_test.go). The SQL is plain, so that
-// SQLite decides what missing values do. Whatever is not plain is in differences_test.go.
+// Each expression is generated in both languages at once (draw_test.go). The SQL is kept as plain as possible, so that
+// SQLite, and not this test, decides how missing values behave. The cases that need more than plain SQL are collected
+// in differences_test.go.
 package sqlcheck
 
 import (

@@ -1,4 +1,6 @@
-// Package testkit makes plans and batches for the tests of the core.
+// Package testkit has helpers for the tests of the core and of the packages around it. Parsed and Compiled build a
+// plan, and BatchOf builds a batch of rows without a decoder. Shapes provides sample records in each format, with every
+// shape of value that the format can hold.
 package testkit
 
 import (

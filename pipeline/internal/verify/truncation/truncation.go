@@ -1,11 +1,12 @@
-// Package truncation judges which windows aggrun skips when a log has lost its first records. Both simulators use it.
+// Package truncation judges which windows aggrun skips when a log has lost its oldest records, for example to
+// retention. The simulators in packages simulation and months both use it.
 //
-// Unlike aggrun, a simulator knows the records that were removed. So it can tell the two mistakes apart:
+// Unlike aggrun, a simulator knows which records were removed, so it can detect two kinds of mistake:
 //
-//   - A window is written although one of its records was removed. That is a violation if the rest of the log gives
-//     it away. Otherwise no reader could have known, and the window is only counted.
-//   - A window is skipped although all its records are still there. That is a violation if the log offers no reason
-//     for doubt. Otherwise it is the price of caution, and the window is only counted.
+//   - A window is written although one of its records was removed. That is a violation if the rest of the log shows
+//     that records are missing. Otherwise no reader could have known, and the window is only counted.
+//   - A window is skipped although all its records are still there. That is a violation if the log gives no reason for
+//     doubt. Otherwise it is the price of being cautious, and the window is only counted.
 //
 // For example, take windows of 10 s and a log that has lost the records at 3, 8 and 12 s, and still has those at 14,
 // 17, 21 and 24 s. The window from 10 to 20 s must be skipped, and the one from 20 to 30 s must be written. If the

@@ -1,10 +1,12 @@
-// Package declared simulates windows that another topic declares. It has only tests.
+// Package declared simulates pipelines with spans, the windows that the records of another topic declare. It contains
+// only tests, which start in schedule_test.go.
 //
-// One seed is one world (world_test.go): logs of records and of spans, with the times at which they are
-// appended. Workers of the real engine read them from a model broker in virtual time (broker_test.go), and are
-// killed, moved, changed, and stopped at the end of the logs. mixes_test.go adds other features of the spec,
-// truncated logs, lost offsets and recreated topics. The judge (judge_test.go) reads the logs and the
-// transactions, and shares no logic with the engine.
+// Each seed generates a world (world_test.go): logs of records and of spans, with the times at which their entries are
+// appended. Workers with the real engine read these logs from a model of a broker in virtual time (broker_test.go).
+// Along the way they are killed, their shards move, their spec changes, and they are stopped at the end of the logs.
+// The file mixes_test.go adds other features of the spec, truncated logs, lost offsets and recreated topics.
 //
-// Package seeds lists the variables that choose the seeds, such as AGGRUN_SEED.
+// The judge (judge_test.go) checks the committed transactions against the logs, and shares no logic with the engine.
+//
+// Package seeds lists the environment variables that select the seeds, such as AGGRUN_SEED.
 package declared

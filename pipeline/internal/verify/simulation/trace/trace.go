@@ -1,7 +1,7 @@
-// Package trace writes what the engine gives to its client as text, for the traces of all simulations.
+// Package trace writes the commits, state and start positions of the engine as text, for the traces of all simulations.
 //
-// Traces are compared before and after a refactoring. So this package names each value itself, and does not print
-// whole structs, whose text would change whenever a field is renamed or moved.
+// Traces are compared before and after a refactoring, as package seeds describes. So this package prints each value
+// explicitly instead of printing entire structs, whose text would change whenever a field is renamed or moved.
 package trace
 
 import (
