@@ -1,9 +1,13 @@
-// Package codec turns bytes into columns and rows into bytes, for Avro and plain JSON.
+// Package codec decodes Avro and plain JSON records into columns, and encodes results in these two formats. It is a
+// thin public API over the packages below pipeline/internal/format, which have the implementation.
+//
+// To decode Avro in Confluent's wire format, split the record's value with Header, and compile a Decoder for the writer
+// schema with CompileDecoder:
 //
 //	value -> Header -> schema id, body -> Decoder.Decode -> a row of a pipeline.Batch
 //	pipeline.Result -> Encoder.Append -> value
 //
-// It is the public API of the packages below pipeline/internal/format, which have the code.
+// JSONDecoder and JSONEncoder do the same for plain JSON.
 package codec
 
 import (

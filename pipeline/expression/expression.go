@@ -1,30 +1,36 @@
-// Package expression implements the language of a spec's expressions: the
-// conditions of where, the fields of derive, and expressions over aggregates.
+// Package expression implements the expression language of specs, which is used in where, derive and aggregates. The
+// planner parses an expression, checks its types and compiles it, and the core then evaluates it over columns of rows:
 //
-//	Parse, ParseAggregates -> Tree -> Infer(names of known type) -> Checked
-//	-> Compile(columns) -> Expression -> NewEvaluator -> Numbers, Texts
+//	Parse or ParseAggregates -> Tree -> Tree.Infer -> Checked -> Checked.Compile -> Expression
+//	Expression.NewEvaluator -> Evaluator.Numbers or Evaluator.Texts -> one value for each row
 //
-// The language is that of expr-lang, whose parser reads it, without what a record
-// does not need: arrays, maps, lambdas and the clock. Values are numbers, booleans
-// and strings. Every number is a float64, also an integer. / follows IEEE 754, % is
-// math.Mod, ^ and ** are math.Pow. Comparisons, differences and remainders of fields
-// are exact for whole numbers of up to 64 bits (exact.go).
+// # The language
 //
-// Missing values follow SQL's three-valued logic (operators.go). NaN is missing, also
-// where it is computed. Inf is a value.
+// The syntax is that of expr-lang, whose parser reads it, without the features that are not needed to process a record:
+// arrays, maps, lambdas and the current time. No other package depends on expr-lang.
 //
-// This package does not know schemas, so it infers the types of fields (check.go). A field
-// is Text if it meets a string or a function of strings, Boolean if it is used as a
-// condition, and Number if something computes with it. Otherwise it is a Value, and has
-// the type that each record gives it (values.go). The schema is compared with the inferred
-// types later.
+// Values are numbers, booleans and strings. Every number is a float64, including integers. Division follows IEEE 754, %
+// is math.Mod, and both ^ and ** are math.Pow. As an exception, comparisons, differences and remainders of fields are
+// exact for integers of up to 64 bits (exact.go).
 //
-// A checked tree is lowered to terms (lower.go), which two back ends evaluate to the same
-// bits: columns, step by step over runs of rows, and with Options.VM expr's virtual
-// machine, row by row.
+// Missing values follow the three-valued logic of SQL (operators.go). NaN counts as missing, even if it is the result
+// of a computation, whereas infinity is an ordinary value.
 //
-// The size of the source bounds everything: 4 KiB, 500 parts, no loops. No other
-// package uses expr.
+// An expression is limited to 4 KiB and 500 nodes, and the language has no loops, so its size bounds the cost of
+// evaluating it.
+//
+// # Types
+//
+// This package knows no schemas, so it infers the type of a field from how the field is used (check.go). A field is
+// Text if it is combined with a string or passed to a string function, Boolean if it is used as a condition, and Number
+// if it is used in arithmetic. Any other field is a Value, whose type can differ from record to record (values.go). The
+// inferred types are compared with the schemas later, when these are known.
+//
+// # Evaluation
+//
+// A checked tree is lowered to terms (lower.go), which two back ends can evaluate with bit-identical results. The
+// default back end applies one operation at a time to a run of rows (columns.go). The other, which Options.VM selects,
+// runs expr-lang's virtual machine row by row (machine.go).
 package expression
 
 // Type is the type of a value.

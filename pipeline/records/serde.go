@@ -1,13 +1,16 @@
-// Package records turns source records into columns, and results into records. It is the way
-// between Kafka's bytes and the core's batches, and needs no broker.
+// Package records converts between Kafka records and the types of the core. It decodes source records into batches of
+// columns, and encodes results and dead letters as records. It uses schema registries but no broker, so workers,
+// backfills, the checks and the offline commands can all share it.
 //
-//	records -> Serde.Decode -> Buffer of batches -> engine -> results -> Serde.Encode -> records
+//	records -> Serde.Decode -> a Buffer of batches -> engine -> results -> Serde.Encode -> records
 //
-// A Serde knows the writer schemas of the sources and the sink schemas that follow from them
-// (describe.go). Several goroutines can decode at once, each with a Decoder of its own (decode.go).
-// Formats come from the table in internal/formats: writers.go makes the decoders of those with schemas,
-// and plain.go of those without. rows.go fills the columns of a batch. framing.go finds schema
-// ids, and keys.go decodes keys. inspect.go finds numbers that are not aggregated.
+// Begin with Serde, which keeps the writer schemas of a plan's sources and derives the schemas of its sinks from them
+// (describe.go). Several goroutines can decode at once if each has a Decoder of its own (decode.go).
+//
+// The formats themselves come from the table in pipeline/internal/format/formats. To decode a record, framing.go finds
+// its schema id. Then writers.go provides the decoder for its writer schema, or plain.go provides one for a format
+// without schemas, and rows.go fills the columns of the batch. Record keys are decoded in keys.go, and inspect.go logs
+// numeric fields that the spec does not aggregate.
 package records
 
 import (

@@ -1,4 +1,9 @@
-// Package registry reads writer schemas from a schema registry, and registers those of sinks.
+// Package registry is aggrun's client for schema registries with Confluent's API. A Client fetches and caches the
+// writer schemas of source records, and registers the schemas of sinks after checking that they are compatible.
+//
+// If the registry is down, the Client keeps retrying until it answers or the context ends, so a record is never treated
+// as bad merely because its schema cannot be fetched at the moment. Besides Confluent's schema ids, the Client can look
+// up GUIDs and Apicurio's global ids (id.go).
 package registry
 
 import (

@@ -1,11 +1,14 @@
-// Package results reads what pipelines wrote to their sinks, as any consumer can: only
-// committed records, by the schemas of a registry or as plain JSON.
+// Package results reads the results that pipelines have written to their sinks, for `aggrun tail`, the demo and the web
+// page. It reads them as any other consumer could: it sees only committed records (read_committed), and decodes them
+// with the schemas in a registry or, for formats without schemas, from the records alone.
 //
-//	sink topics -> Reader -> Record, whose names and values are in the order of its schema
-//	sink topics -> Views  -> the last results, while somebody looks at them
+// A Reader consumes topics and decodes each record into a Record, whose names and values are in the order of its
+// schema. A Formatter prints such records as a table, as JSON or as CSV. Views keeps the latest results of a sink in
+// memory for the web page, but only while somebody is looking at them.
 //
-// It needs no spec: a result says itself what it holds. It reads other records as well, as
-// far as they have numbers and texts at the top.
+// The package needs no spec, because a result describes itself. It can also read records that are not results, such as
+// those of a source topic (rows.go). Their top-level fields become the values of the Record, and a nested object or
+// array is shown as JSON text.
 package results
 
 import (

@@ -1,6 +1,7 @@
-// Package simulation keeps the released names of the simulator of the delivery protocol.
+// Package simulation keeps the names that earlier releases exported for the simulator of the delivery protocol, so that
+// programs which use them still compile. The simulator itself is in pipeline/internal/verify/simulation.
 //
-// Deprecated: the simulator is test code of aggrun, and gets no new names here. Run it with
+// Deprecated: the simulator is part of aggrun's own tests, and this package gets no new names. Run the simulator with
 // `make simulate`.
 package simulation
 

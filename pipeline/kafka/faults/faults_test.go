@@ -1,12 +1,12 @@
-// Package faults runs the real client against the embedded broker, while that broker,
-// the connections, the registries and the workers themselves fail. It compares the
-// results with those of an oracle:
+// Package faults is a fault injection test for the real Kafka client code. It runs workers against the embedded broker
+// while the broker, the connections, the registries and the workers themselves fail, and then compares their results
+// with an independent computation (oracle_test.go). It contains only tests, which start with TestFaults.
 //
-//	seed -> script -> storm (faults, kills, records) -> settle -> judge
+//	seed -> script -> storm (records, faults and kills) -> settle -> judge
 //
-// The seed alone decides what happens, but not when it happens within a request. So a
-// seed that failed may pass the next time. Once the faults have stopped, everything has
-// to be written within a time limit.
+// Once the faults have stopped, all results have to be written within a time limit. The seed determines which faults
+// happen, but not their exact timing within a request, so a seed that has failed may pass the next time. To run many
+// seeds:
 //
 //	AGGRUN_SEEDS=2000 AGGRUN_FIRST_SEED=1 go test -run TestFaults ./pipeline/kafka/faults
 package faults
