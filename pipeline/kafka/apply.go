@@ -13,10 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file does what a report of preflight says. Nothing else writes before a membership does.
+// This file carries out what a preflight report asks for: it creates topics and registers schemas. These are the only
+// writes that happen before a pipeline joins its consumer group.
 
-// apply creates the sinks and registers their schemas. If a sink cannot be prepared, its
-// topics get the error.
+// apply creates the missing sink topics and the state topic, and registers the schemas of the sinks. If a sink cannot
+// be prepared, the error is recorded on the source topics that feed it.
 func (r *run) apply(ctx context.Context, report *preflight.Report) {
 	for name, sink := range report.Sinks {
 		if sink.Exists {
@@ -46,7 +47,7 @@ func (r *run) apply(ctx context.Context, report *preflight.Report) {
 	})
 }
 
-// add adds the usable topics of a report that was applied to those that are read.
+// add makes the pipeline read the usable topics of a report. The report must have been applied.
 func (r *run) add(ctx context.Context, report *preflight.Report) {
 	r.logLines(ctx, report.Log[report.StartLog:])
 	r.inspect(ctx, report.Topics.Usable())
@@ -59,7 +60,7 @@ func (r *run) add(ctx context.Context, report *preflight.Report) {
 	}
 }
 
-// logging returns a check that logs what it finds, or nil.
+// logging adapts a check of recent records so that its findings are logged. It returns nil if check is nil.
 func (r *run) logging(check preflight.RecentCheck) member.RecentCheck {
 	if check == nil {
 		return nil
@@ -67,7 +68,8 @@ func (r *run) logging(check preflight.RecentCheck) member.RecentCheck {
 	return func(ctx context.Context, last []*kgo.Record) { r.logLines(ctx, check(ctx, last)) }
 }
 
-// describe adds the topics of a sink to the serde, and registers the schema that follows from all of them.
+// describe adds the source topics that share a sink to the serde, and registers the sink schema that follows from all
+// of them.
 func (r *run) describe(ctx context.Context, shared preflight.Topics) error {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.Timing.Transaction) // the trouble may be with this subject alone
 	defer cancel()
@@ -86,8 +88,8 @@ func (r *run) describe(ctx context.Context, shared preflight.Topics) error {
 	return nil
 }
 
-// inspect shows the last records to the serde. It logs what is odd about them now, and not again when
-// it meets the same in the records that are read.
+// inspect lets the serde examine the last records of each topic. The serde logs any problems with them at the start,
+// and does not repeat these warnings when the pipeline reads such records.
 func (r *run) inspect(ctx context.Context, all preflight.Topics) {
 	for _, a := range all {
 		source := planner.Open(r.plan).Sources[a.Source]

@@ -16,35 +16,61 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
-// This file runs backfills. They start, restart and commit as pipelines do, in a group of their own.
+// This file runs backfills. A backfill starts, restarts and commits like a live pipeline, but in a consumer group of
+// its own.
 
 type (
-	// BackfillRequest says which windows a backfill computes, and where they go.
+	// BackfillRequest says which windows [Backfill] computes, and how. It has these fields:
+	//
+	//   - From and To (time.Time) select the windows that lie entirely between them and have already ended. A zero From
+	//     means the beginning of the source topics. To must be set.
+	//   - Mode is [BackfillElsewhere], which is the default, [BackfillOnlyMissing] or [BackfillOverwrite].
+	//   - Lateness (time.Duration) shortens the scan of the source, which then ends at the first record whose timestamp
+	//     is that long after To. Zero scans to the end of the topics.
+	//   - Progress, if it is not nil, is called often with a [BackfillProgress], from one goroutine.
 	BackfillRequest = backfill.Request
-	// BackfillProgress says how far a backfill is.
+	// BackfillProgress says how far the backfill of a Pipeline has come. Step describes the current step, such as "1/3
+	// scanning the source", and Done and Total count the offsets of that step.
 	BackfillProgress = backfill.Progress
-	// BackfillReport says what a backfill has done.
+	// BackfillReport says what a backfill has done for one window size of a Pipeline. From and To enclose the windows
+	// that had records. Written counts the results that were written to the Sinks. Replaced counts those of them that
+	// replace an earlier result, and Fewer those that have fewer records than the result they replace. Present counts
+	// the results that were not written because the sink has them already. LeftOut explains why no window was computed,
+	// unless the reason is simply that there were no records.
 	BackfillReport = backfill.Report
 )
 
-// The modes of a BackfillRequest.
+// The modes of a [BackfillRequest] say what a backfill does about results that the sink topic already has.
 const (
-	BackfillElsewhere   = backfill.Elsewhere
+	// BackfillElsewhere is for trying a spec on past data. The plan's sink must be a separate topic (see
+	// spec.Pipeline.WithSink). The backfill stops if that topic has results of these windows from a live worker or from
+	// another version of the spec.
+	BackfillElsewhere = backfill.Elsewhere
+	// BackfillOnlyMissing fills gaps in the live sink topic, and leaves existing results as they are.
 	BackfillOnlyMissing = backfill.OnlyMissing
-	BackfillOverwrite   = backfill.Overwrite
+	// BackfillOverwrite writes the windows to the live sink topic again, even if it has results for them.
+	BackfillOverwrite = backfill.Overwrite
 )
 
-// backfillInstance is the same in every process, so that a backfill fences the one before it.
+// backfillInstance is the instance name of every backfill. Backfills of a pipeline therefore share a transactional id,
+// so that a new one fences its predecessor.
 const backfillInstance = "backfill"
 
-// backfillGroup returns the group of a plan's backfills.
+// backfillGroup returns the consumer group in which the backfills of a plan run.
 func (cfg Config) backfillGroup(plan *planner.Plan) string {
 	return groupname.OfBackfill(cfg.Group, plan.Spec.Identity())
 }
 
-// Backfill computes old windows of the plans, one plan after the other, and returns the reports of those
-// that have finished. It only reads the offsets of their groups. Of cfg, it takes Group, Writers, Log,
-// Timing, CompleteFrom and the connections.
+// Backfill recomputes past windows from the records that the source topics still have, as "aggrun backfill" does. It
+// can run while the pipelines are live: it uses consumer groups of its own, and only reads the offsets of the live
+// groups. In a live sink topic, it writes only windows that the live pipeline has already committed. If a backfill is
+// interrupted, the same call writes the remaining results.
+//
+// The plans run one after the other, and a plan that reads the results of another runs after it. Each rollup runs as a
+// plan of its own. Backfill returns a report for each that has finished, and an error that joins those of the others.
+// If ctx is done, it returns ctx.Err().
+//
+// The relevant fields of cfg are the connections, Group, Writers, Log, Timing and CompleteFrom.
 func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request BackfillRequest) (reports []BackfillReport, err error) {
 	cfg = cfg.withDefaults(plans)
 	var rollups []*planner.Plan
@@ -80,7 +106,8 @@ func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request Ba
 	return reports, errors.Join(errs...)
 }
 
-// bySize replaces each plan with rollups by the plans of its sizes. Their ranges of whole windows differ.
+// bySize replaces each plan that has rollups by one plan for each window size. The sizes are backfilled separately
+// because the complete windows within a time range cover a different period for each.
 func bySize(plans []*planner.Plan) (sizes []*planner.Plan) {
 	for _, plan := range plans {
 		sizes = append(sizes, planner.Open(plan).Alone()...)
@@ -88,7 +115,8 @@ func bySize(plans []*planner.Plan) (sizes []*planner.Plan) {
 	return sizes
 }
 
-// backfillSize is backfillPlan for one window size. It is no error if the range is too short for a rollup.
+// backfillSize calls backfillPlan for one window size. If the time range holds no complete window of a rollup, the
+// rollup is left out with a warning rather than an error.
 func backfillSize(ctx context.Context, cfg Config, plan *planner.Plan, isRollup bool, request BackfillRequest) (BackfillReport, error) {
 	if !isRollup {
 		return backfillPlan(ctx, cfg, plan, request)
@@ -108,7 +136,8 @@ func backfillSize(ctx context.Context, cfg Config, plan *planner.Plan, isRollup 
 	return report, nil
 }
 
-// inStages puts each plan after those whose results it reads, unless they read each other's.
+// inStages orders the plans so that each comes after those whose results it reads. Plans that read each other's results
+// cannot be ordered that way, so the first of them goes first.
 func inStages(plans []*planner.Plan) (ordered []*planner.Plan) {
 	for left := slices.Clone(plans); len(left) > 0; {
 		i := max(0, slices.IndexFunc(left, func(plan *planner.Plan) bool {
@@ -126,7 +155,7 @@ type backfiller struct {
 	request BackfillRequest
 	report  BackfillReport
 	job     *backfill.Job
-	scanned *member.Topics // of the attempt whose source job has scanned
+	scanned *member.Topics // the topics that job has scanned; each attempt has a new value
 }
 
 func backfillPlan(ctx context.Context, cfg Config, live *planner.Plan, request BackfillRequest) (_ BackfillReport, err error) {
@@ -147,10 +176,11 @@ func backfillPlan(ctx context.Context, cfg Config, live *planner.Plan, request B
 	return b.report, err
 }
 
-// Discover implements member.Owner. A backfill keeps the topics that it has scanned.
+// Discover implements member.Owner. It adds no topics, because a backfill reads only those that it has scanned.
 func (b *backfiller) Discover(context.Context) ([]string, error) { return nil, nil }
 
-// join scans the source unless that is done, and runs one membership of the group.
+// join runs one membership of the backfill's consumer group. It first scans the source topics, unless this attempt has
+// done so already.
 func (b *backfiller) join(ctx context.Context) (done bool, err error) {
 	if err = b.scan(ctx); err == nil {
 		err = b.awaitOthers(ctx)
@@ -180,8 +210,8 @@ func (b *backfiller) scan(ctx context.Context) (err error) {
 	return err
 }
 
-// awaitOthers waits until the group has no member. Two that begin at the same moment fence each other,
-// and come here again.
+// awaitOthers waits until the backfill's consumer group has no members. If two backfills pass this check at the same
+// moment, one fences the other, which then waits here again.
 func (b *backfiller) awaitOthers(ctx context.Context) error {
 	for {
 		if members, _ := b.cluster.Members(ctx, b.group); len(members) == 0 {

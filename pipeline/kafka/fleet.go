@@ -10,21 +10,21 @@ import (
 
 // This file runs the pipelines of a process side by side.
 
-// fleet is the pipelines of a Run. One goroutine uses it.
+// fleet holds the pipelines of one call of Run. Only the goroutine that called Run uses it.
 type fleet struct {
 	cfg     Config
 	stopped *stoppages
-	members map[string]*running // by id
-	order   []*running          // the same, in the order of their plans
-	ended   chan struct{}       // a member has ended since it was last read
+	members map[string]*running // by pipeline id
+	order   []*running          // the same members, in the order of their plans
+	ended   chan struct{}       // signals that at least one member has ended
 }
 
-// running is one version of a pipeline.
+// running is one version of a pipeline, which runs in a goroutine of its own.
 type running struct {
 	plan    *planner.Plan
 	cancel  context.CancelFunc
-	retired atomic.Bool   // a reload ends it, so its last error does not stop the pipeline
-	done    chan struct{} // closed at its end; then report and err are set
+	retired atomic.Bool   // a reload is ending this version, so its last error does not count as a stop
+	done    chan struct{} // closed when the goroutine has ended; report and err are valid after that
 	report  Report
 	err     error
 }
@@ -90,7 +90,8 @@ func (f *fleet) isAtWork() bool {
 	return false
 }
 
-// start runs m in the background, after those of the stages whose results it reads. It returns m.
+// start runs m in a new goroutine and returns m. If order is not nil, m first waits for the pipelines in it whose
+// results it reads.
 func (f *fleet) start(ctx context.Context, m *running, order stages) *running {
 	ctx, m.cancel = context.WithCancel(ctx)
 	cfg := f.cfg
@@ -103,7 +104,7 @@ func (f *fleet) start(ctx context.Context, m *running, order stages) *running {
 		defer m.cancel()
 		if order != nil {
 			m.err = order.await(ctx, m)
-			cfg.common.cluster.Forget() // others have made their topics since
+			cfg.common.cluster.Forget() // earlier stages may have created topics in the meantime
 		}
 		if m.err == nil {
 			m.report, m.err = runPlan(ctx, cfg, m.plan, stops)

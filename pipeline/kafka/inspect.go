@@ -24,19 +24,21 @@ import (
 
 // This file checks plans against a cluster without running them.
 
-// Inspector runs the checks of a start, and writes nothing. It needs only the permissions of PlanACLs.
-// What its methods return is for aggrun's own commands, and may change.
+// Inspector runs the checks that a pipeline goes through when it starts, without joining a consumer group or writing
+// anything. It needs only the permissions that [PlanACLs] lists. Create one with [Inspect].
+//
+// Its methods return internal types, which are meant for aggrun's own commands and may change.
 type Inspector struct {
 	cfg Config
 }
 
 const (
-	reachLimit   = 10 * time.Second // until brokers and registries have to answer
-	checksAtOnce = 16               // pipelines
+	reachLimit   = 10 * time.Second // how long brokers and registries have for their first answer
+	checksAtOnce = 16               // how many pipelines are checked concurrently
 )
 
-// Inspect connects to the brokers, and to the registries that the plans need. It fails within
-// reachLimit if one of them does not answer.
+// Inspect connects to the brokers and to the schema registries that the plans need. It returns an error if one of them
+// does not answer within 10 seconds. The caller must close the Inspector.
 func Inspect(ctx context.Context, cfg Config, plans []*planner.Plan) (in *Inspector, err error) {
 	cfg = cfg.withDefaults(plans)
 	if cfg.common, err = newShared(cfg); err != nil {
@@ -50,13 +52,15 @@ func Inspect(ctx context.Context, cfg Config, plans []*planner.Plan) (in *Inspec
 	return in, nil
 }
 
-// Close closes the connections.
+// Close closes the Inspector's connections to the brokers.
 func (in *Inspector) Close() { in.cfg.common.close() }
 
-// Cluster reads the cluster.
+// Cluster returns the client with which the Inspector reads topics, offsets and settings. It is valid until Close is
+// called.
 func (in *Inspector) Cluster() *cluster.Client { return in.cfg.common.cluster }
 
-// Schemas reads the registries of a plan. It fails if one of them is not given.
+// Schemas returns a reader for the schema registries of a plan. It returns an error if the plan needs a registry that
+// Config.Registries does not have.
 func (in *Inspector) Schemas(plan *planner.Plan) (*cluster.Schemas, error) {
 	r, err := in.cfg.registries(plan)
 	if err != nil {
@@ -84,8 +88,10 @@ func (in *Inspector) reach(ctx context.Context, plans []*planner.Plan) error {
 	return errors.Join(errs...)
 }
 
-// Check returns the report of each plan, with about sample of the last records of each topic. It takes
-// no longer than ctx lasts. The error holds that of each plan that cannot be checked.
+// Check runs the startup checks and returns one report for each plan, in the order of plans. sample is roughly how many
+// of the last records of each source topic are examined; at least one is. Use ctx to limit the time.
+//
+// Problems that the checks find are in the reports. The error joins those of the plans that could not be checked.
 func (in *Inspector) Check(ctx context.Context, plans []*planner.Plan, sample int) ([]preflight.Report, error) {
 	reports, errs := make([]preflight.Report, len(plans)), make([]error, len(plans))
 	if err := in.Cluster().CheckVersions(ctx); err != nil {
@@ -121,15 +127,16 @@ func (in *Inspector) check(ctx context.Context, plan *planner.Plan, from *snapsh
 	return preflight.Check(ctx, plan, from, schemas, known)
 }
 
-// Sources returns the topics that a worker would take for the sources of a plan, sorted. It asks no
-// registry, so only their last records tell which of them hold results.
+// Sources returns the sorted names of the topics that a worker would read for a plan. It does not contact a schema
+// registry, so it recognizes topics that hold results only by their last records.
 func (in *Inspector) Sources(ctx context.Context, plan *planner.Plan) ([]string, error) {
 	none := registries{source: make([]*registry.Client, len(plan.Spec.Sources))}
 	topics, err := preflight.Sources(ctx, plan, in.Cluster(), none.schemas(plan), in.cfg.known(plan))
 	return topics.Names(), err
 }
 
-// snapshot is a cluster whose topics were listed once, and whose source topics were read by one client.
+// snapshot is a view of the cluster that the checks of several plans share. It lists the topics once, and reads the
+// last records of all source topics with one client.
 type snapshot struct {
 	*cluster.Client
 	sample int64

@@ -10,13 +10,14 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-// This file warns of records that are in no result. The first one of each reason is logged at
-// once. While more are lost, a line a minute says how many.
+// This file warns about records that are missing from results, such as late or bad ones. The first loss for each reason
+// is logged at once. After that, one line per minute says how many more records were lost.
 
-// losses are the records that one window size of the pipeline lost in this process, and what was logged of them.
+// losses tracks the records that one window size of the pipeline has lost in this process, and which of these losses
+// have been logged.
 type losses struct {
 	plan   *planner.Plan
-	rollup string                             // its size; "" for the first
+	rollup string                             // the size of the rollup, or "" for the pipeline's own window
 	counts map[stream.Partition]engine.Counts // of earlier memberships
 	before engine.Losses                      // of earlier memberships
 	outage outage
@@ -38,7 +39,8 @@ func newLosses(plan *planner.Plan) (all []*losses) {
 	return all
 }
 
-// tells reports whether losses for a reason are told. Some are the same in all sizes.
+// tells reports whether this window size reports losses for the reason. Unusable records and records from the future
+// are lost in all sizes alike, so rollups do not repeat them.
 func (l *losses) tells(why engine.Reason) bool {
 	return l.rollup == "" || why != engine.Future && why != engine.Unusable
 }
@@ -50,8 +52,8 @@ func (l *losses) explain(why engine.Reason, lost *engine.Loss) (what, advice str
 	return what, advice
 }
 
-// warnOfLosses logs what was lost since the last warning. At the end of a run, last is set, and
-// nothing waits for the next minute.
+// warnOfLosses logs what was lost since the last warning. last is set at the end of a run, to log the remaining losses
+// without waiting for the next minute.
 func (r *run) warnOfLosses(w *engine.Worker, last bool) {
 	for i, size := range engine.Sizes(w) {
 		r.warnOfSize(r.losses[i], size, last)
@@ -59,7 +61,7 @@ func (r *run) warnOfLosses(w *engine.Worker, last bool) {
 	r.warnOfUnchecked(w, last)
 }
 
-// unchecked is what was logged of the rows that unique could not check.
+// unchecked tracks the warnings about rows that deduplication (source.unique) could not check.
 type unchecked struct {
 	rows int64 // of the current membership
 	at   time.Time
@@ -128,9 +130,9 @@ func (r *run) rollupCounts(w *engine.Worker) (all []status.Rollup) {
 	return all
 }
 
-// lostEverything returns an error if, under --until-end, the first run of a group refuses all
-// records: then the spec is wrong, and not the records. A later run may find a few records, and
-// these may be late or bad.
+// lostEverything returns an error if the first run of a consumer group with --until-end has rejected every record,
+// because then the spec is probably wrong rather than the records. Later runs are exempt: they may find only a few new
+// records, which can all be late or bad.
 func (r *run) lostEverything() error {
 	lost, usable, reason := int64(0), int64(0), ""
 	for why, l := range r.losses[0].before {

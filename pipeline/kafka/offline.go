@@ -11,25 +11,30 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file is the way from aggrun's commands to the packages that run plans without a broker. Their
-// options are internal, so other programs cannot use it.
+// This file gives aggrun's commands access to the packages under pipeline/internal that run plans without a broker. The
+// commands cannot import these packages themselves.
 
-// VetTests returns the errors in the form of a spec's tests.
+// VetTests checks that the tests of a spec are well formed, without running them or reading the files that they name.
+// tests is Spec.Tests, which spec.Load fills if Options.Tests is set. VetTests returns all mistakes found.
 func VetTests(plans []*planner.Plan, tests []spec.Data) spec.Errors {
 	return spectest.Vet(plans, tests)
 }
 
-// RunTests does what aggrun test does, and reports each test when it has run.
+// RunTests runs the tests of a spec in order and without a broker, as "aggrun test" does, and calls report with the
+// outcome of each. It returns spec.Errors if a test is malformed, and an error if there is no test to run. Its options
+// are an internal type, so it is meant for aggrun's own commands.
 func RunTests(ctx context.Context, plans []*planner.Plan, tests []spec.Data, o offline.TestOptions, report func(offline.TestResult)) error {
 	return spectest.Run(ctx, plans, tests, o, report)
 }
 
-// Eval does what aggrun eval does.
+// Eval runs the plans on records from files, without a broker, as "aggrun eval" does. Its options are an internal type,
+// so it is meant for aggrun's own commands.
 func Eval(ctx context.Context, plans []*planner.Plan, o offline.EvalOptions) error {
 	return eval.Run(ctx, plans, o)
 }
 
-// VetSchemaFiles returns the errors that formats find in the schema files of sources and of window.from.
+// VetSchemaFiles checks that the decoders can use the Avro and Protobuf schema files that the plans' sources and
+// window.from name. It returns all mistakes found, each at the position where the spec names the file.
 func VetSchemaFiles(plans []*planner.Plan) (errs spec.Errors) {
 	for _, p := range plans {
 		for _, s := range p.Spec.AllSources() {

@@ -7,12 +7,12 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// postpone leaves the sinks that one request cannot create to the next look for new topics, and their
-// source topics with them. A broker needs some milliseconds for a partition, so thousands of sinks would
-// keep the pipeline from starting for a minute.
+// postpone limits a start to the sinks that one CreateTopics request can create. The other sinks and their source
+// topics are left to the next topic discovery. A broker needs some milliseconds to create a partition, so thousands of
+// sinks would otherwise delay the start by a minute.
 //
-// A topic that is found later is read from its beginning. So this is done only at a first start from the
-// earliest records, where that makes no difference, even if the process ends in between.
+// A topic that is discovered later is read from its beginning. Topics are therefore postponed only at a first start
+// from the earliest offsets, where this makes no difference, even if the process ends in between.
 func (r *run) postpone(report *preflight.Report) {
 	if !report.First || report.Origin.Start.Kind != spec.StartEarliest || r.cfg.UntilEnd || r.cfg.backfill {
 		return

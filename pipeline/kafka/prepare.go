@@ -17,7 +17,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file starts a pipeline, and looks for its new topics. Each is preflight.Check, then apply.
+// This file starts a pipeline and discovers new source topics while it runs. Both call preflight.Check, and then apply
+// its report.
 
 // prepare checks topics, sinks, schemas and the group's commits before the first record is read, and
 // prepares the sinks. It waits until a topic can be used. A start that is refused writes nothing.
@@ -47,7 +48,8 @@ func (r *run) prepare(ctx context.Context) error {
 	}
 }
 
-// check checks a start, or what is new for a running pipeline.
+// check runs the preflight checks. running is nil at a start. For a running pipeline it describes the topics that are
+// already read, so that only new ones are checked.
 func (r *run) check(ctx context.Context, running *preflight.Running) (preflight.Report, error) {
 	known := r.cfg.known(r.plan)
 	known.Memory, known.Running, known.Began = r.memory, running, r.began
@@ -58,7 +60,7 @@ func (r *run) check(ctx context.Context, running *preflight.Running) (preflight.
 	return preflight.Check(ctx, r.plan, r.cluster, r.work.Schemas, known)
 }
 
-// known returns what the settings of the process mean for the checks of a plan.
+// known returns the settings of the process in the form that preflight.Check needs for a plan.
 func (cfg Config) known(plan *planner.Plan) preflight.Known {
 	return preflight.Known{
 		Group: cfg.groupOf(plan), Writers: cfg.writers(), Log: cfg.logOf(plan),
@@ -68,7 +70,7 @@ func (cfg Config) known(plan *planner.Plan) preflight.Known {
 	}
 }
 
-// completeFrom returns CompleteFrom as checkpoint.Origin has it.
+// completeFrom converts CompleteFrom to nanoseconds since the epoch, as checkpoint.Origin expects it.
 func (cfg Config) completeFrom() *int64 {
 	if cfg.CompleteFrom == nil {
 		return nil
@@ -109,7 +111,7 @@ func (r *run) admit(ctx context.Context, report *preflight.Report) error {
 	return awaits() // brokers or the registry may have refused a sink
 }
 
-// begin hands what a start has decided to its memberships.
+// begin stores the decisions of a start, such as where partitions begin, for the memberships that follow.
 func (r *run) begin(report *preflight.Report) {
 	if r.work.Origin = report.Origin; r.cfg.backfill {
 		r.usable = report.Topics.Usable()
@@ -129,11 +131,13 @@ func (r *run) begin(report *preflight.Report) {
 	r.first, r.prepared, r.began = r.first || report.First, true, cmp.Or(r.began, time.Now())
 }
 
-// errNothing says that under --until-end there is nothing to read, as it should be.
+// errNothing ends a run with --until-end that legitimately has nothing to read. It is not reported as a failure.
 var errNothing = errors.New("nothing to read")
 
-// awaitsTransient returns an error as long as a start waits for topics whose error err may pass. If
-// other topics are usable, it waits only for a moment. Under --until-end it waits for what passes by itself.
+// awaitsTransient returns an error for as long as a start should wait for topics that failed with the temporary error
+// err. usable is the number of other topics that can be read. If there are any, the start waits only for
+// Timing.Refusal, and then goes ahead with those. With --until-end, it keeps waiting for errors that resolve by
+// themselves.
 func (r *run) awaitsTransient(err error, usable int) error {
 	switch kind := retry.Of(err); {
 	case err == nil || usable == 0:
@@ -144,8 +148,8 @@ func (r *run) awaitsTransient(err error, usable int) error {
 	return nil
 }
 
-// awaitTopics pauses because no topic can be read. It returns an error if none is to be waited for.
-// follows says that other plans write all topics of this one.
+// awaitTopics pauses when no source topic can be read yet. It returns an error if the pipeline should not wait. follows
+// says that all source topics of this plan are written by other plans.
 func (r *run) awaitTopics(ctx context.Context, follows bool) error {
 	switch err := r.excluded.Err(); {
 	case err != nil && (r.cfg.UntilEnd || cluster.IsUserError(err)):
@@ -165,7 +169,7 @@ func (r *run) awaitTopics(ctx context.Context, follows bool) error {
 	return cluster.Pause(ctx, r.cfg.Timing.Discover)
 }
 
-// errUsable ends an attempt when a topic comes back that only a start can add.
+// errUsable ends an attempt when an excluded topic has become usable again, but can only be added by a new start.
 var errUsable = errors.New("a topic can be used again: restarting the pipeline to take it up")
 
 // Discover implements member.Owner. It checks the topics that match the source and are not read yet,
@@ -197,7 +201,7 @@ func (r *run) Discover(ctx context.Context) (added []string, err error) {
 // Excludes implements member.Owner.
 func (r *run) Excludes(topic string) bool { return r.excluded.Has(topic) }
 
-// exclude reports which topics are not read.
+// exclude tells the monitor and the log which topics are not being read, and why.
 func (r *run) exclude(topics preflight.Topics) {
 	err := topics.Err()
 	r.watch.leavesOut(len(topics), err)
@@ -206,7 +210,7 @@ func (r *run) exclude(topics preflight.Topics) {
 	}
 }
 
-// unread returns the error with which a run under --until-end ends if it has excluded topics.
+// unread returns the error with which a run with --until-end fails if it had to exclude topics, or nil.
 func (r *run) unread() error {
 	if len(r.excluded) == 0 {
 		return nil

@@ -10,14 +10,16 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
-// This file is the way from aggrun's commands to pipeline/internal/checks/review. Its types are internal, so
-// other programs cannot use it.
+// This file gives aggrun's commands access to pipeline/internal/checks/review, which they cannot import themselves.
 
-// previewLimit ends the wait for a service that has answered at first, and then no longer does.
+// previewLimit bounds a preview, in case a broker or registry answers at first and then hangs.
 const previewLimit = 5 * time.Minute
 
-// Preview returns what aggrun plan prints: what a deploy of plans in place of base would do. It writes
-// nothing. With o.Offline, it does not use cfg.
+// Preview returns the report that "aggrun plan" prints: what would happen if plans were deployed in place of base,
+// which may be nil. It writes nothing to the cluster, and gives up after five minutes. If o.Offline is set, it does not
+// connect to anything and ignores cfg.
+//
+// The options and the report are internal types, so Preview is meant for aggrun's own commands.
 func Preview(ctx context.Context, cfg Config, plans, base []*planner.Plan, o preview.Options) (*preview.Report, error) {
 	if o.Offline {
 		return review.Offline(ctx, plans, base, o)
@@ -32,7 +34,8 @@ func Preview(ctx context.Context, cfg Config, plans, base []*planner.Plan, o pre
 	return review.Online(ctx, reviewed{in}, plans, base, o)
 }
 
-// PreviewSchemas returns the files that let Preview check the fields of plans offline.
+// PreviewSchemas fetches the schemas of the plans' source topics, and returns them as the files with which an offline
+// [Preview] can check field names and types. It is meant for aggrun's own commands.
 func PreviewSchemas(ctx context.Context, cfg Config, plans []*planner.Plan) ([]preview.SchemaFile, error) {
 	in, err := Inspect(ctx, cfg, plans)
 	if err != nil {

@@ -13,10 +13,11 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file is the way from aggrun init to pipeline/internal/checks/survey.
+// This file gives "aggrun init" access to pipeline/internal/checks/survey, which the command cannot import itself.
 
-// Propose returns what aggrun init prints: a commented spec for a topic, and the warnings and errors
-// that aggrun plan has for it. It writes nothing.
+// Propose samples the records of a topic and returns a commented YAML spec for it, as "aggrun init" does. It also
+// returns the warnings and errors that "aggrun plan" would report for that spec. It writes nothing to the cluster, and
+// gives up after five minutes.
 func Propose(ctx context.Context, cfg Config, topic string) (string, []finding.Finding, error) {
 	ctx, cancel := context.WithTimeout(ctx, previewLimit)
 	defer cancel()
@@ -32,8 +33,8 @@ func Propose(ctx context.Context, cfg Config, topic string) (string, []finding.F
 	return survey.Propose(sample, func(text string) ([]finding.Finding, error) { return problemsOf(ctx, cfg, text) })
 }
 
-// reachedRegistries connects to a registry when it is first needed, and fails within reachLimit if it
-// does not answer.
+// reachedRegistries returns a lookup function that connects to a registry when it is first needed, and fails if the
+// registry does not answer within reachLimit.
 func (in *Inspector) reachedRegistries(ctx context.Context) survey.Registries {
 	reached := map[string]*registry.Client{}
 	return func(name string) (r *registry.Client, err error) {
@@ -46,7 +47,7 @@ func (in *Inspector) reachedRegistries(ctx context.Context) survey.Registries {
 	}
 }
 
-// problemsOf returns the findings for which a spec of one pipeline fails aggrun plan --strict.
+// problemsOf returns the warnings and errors that "aggrun plan" reports for text, a YAML spec with one pipeline.
 func problemsOf(ctx context.Context, cfg Config, text string) (found []finding.Finding, err error) {
 	loaded, err := spec.LoadYAML("proposed", []byte(text))
 	var plan *planner.Plan

@@ -15,7 +15,7 @@ import (
 
 // This file waits for the brokers at the start of a process.
 
-// unattendedLooks is how long a run under --until-end waits for brokers, in looks for new topics.
+// unattendedLooks is how long a run with --until-end waits for the brokers, as a multiple of Timing.Discover.
 const unattendedLooks = 12
 
 // awaitBrokers waits until a broker answers, or ctx ends. It returns an error if the brokers refuse
@@ -62,8 +62,9 @@ func (cfg Config) ping(ctx context.Context) error {
 	return err
 }
 
-// isRefused reports whether waiting does not help. A connection that is only closed may have wrong
-// settings, but a proxy also closes connections while its broker starts.
+// isRefused reports whether err is a refusal that waiting will not resolve. A connection that was closed without an
+// explanation is doubtful: the settings may be wrong, but a proxy also closes connections while its broker starts. It
+// counts as a refusal only with --until-end.
 func (cfg Config) isRefused(err error) bool {
 	if errors.As(err, new(*connect.Refusal)) {
 		return !isDoubtful(err) || cfg.UntilEnd
@@ -76,7 +77,7 @@ func isDoubtful(err error) bool {
 	return ok && refused.Doubtful
 }
 
-// explain adds what an error of a broker means, if that is known.
+// explain adds the likely cause to an error from a broker, if package connect knows one.
 func (cfg Config) explain(err error) error {
 	if cfg.Cluster == nil || cluster.IsStop(err) {
 		return err

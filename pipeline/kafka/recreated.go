@@ -18,11 +18,12 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file follows source topics that are deleted while they are read, and perhaps recreated. The
-// offsets of a deleted topic say nothing about the records of the next topic with its name.
+// This file handles source topics that are deleted, and perhaps recreated, while a pipeline reads them. The offsets of
+// a deleted topic say nothing about the records of a new topic with the same name.
 
-// replaced returns the source topics that were deleted, as of no longer than age ago. Those that were
-// recreated have their new id. The last topics of a pipeline are waited for: a member needs a subscription.
+// replaced returns the source topics that were deleted, using a topic list that is at most age old. A recreated topic
+// maps to its new topic id, and any other to nil. If all topics of the pipeline are gone, they are not returned and the
+// pipeline waits for them, because a member of a consumer group needs a subscription.
 func (r *run) replaced(ctx context.Context, age time.Duration) (map[string]*kadm.TopicID, error) {
 	list, err := r.cluster.List(ctx, age)
 	if err != nil {
@@ -37,7 +38,7 @@ func (r *run) replaced(ctx context.Context, age time.Duration) (map[string]*kadm
 			found[name] = &now.ID
 		}
 	}
-	missing, _ := r.cluster.Missing(ctx, unlisted) // brokers do not list a topic that is denied to us, either
+	missing, _ := r.cluster.Missing(ctx, unlisted) // brokers also omit topics that we may not describe
 	for name, err := range missing {
 		if errors.Is(err, kerr.UnknownTopicOrPartition) && len(missing) < len(all) {
 			found[name] = nil
@@ -48,14 +49,15 @@ func (r *run) replaced(ctx context.Context, age time.Duration) (map[string]*kadm
 
 // CheckDeleted implements member.Owner.
 func (r *run) CheckDeleted(ctx context.Context, age time.Duration) error {
-	found, _ := r.replaced(ctx, age) // after an error, the next look finds out
+	found, _ := r.replaced(ctx, age) // after an error, the next call tries again
 	if len(found) == 0 {
 		return nil
 	}
 	return fmt.Errorf("source topics were deleted: %s", strings.Join(words.Few(slices.Sorted(maps.Keys(found))), ", "))
 }
 
-// followReplaced prepares the next membership for topics that were deleted, whatever has ended the last one.
+// followReplaced updates the pipeline's topics for any that were deleted or recreated. It runs before each new
+// membership, whatever ended the previous one, and retries until it succeeds.
 func (r *run) followReplaced(ctx context.Context) error {
 	for wait := (connect.Backoff{Least: r.cfg.Timing.MetadataMin, Most: r.cfg.Timing.Discover / 2}); ; wait.Sleep(ctx) {
 		found, err := r.replaced(ctx, 0)
@@ -71,8 +73,9 @@ func (r *run) followReplaced(ctx context.Context) error {
 	}
 }
 
-// replace forgets where a deleted topic began. id is that of the next topic with its name, or nil.
-// Brokers forget the group's offsets of a deleted topic, so its shards continue after the results in their sinks.
+// replace forgets what the pipeline knows about a deleted topic. id is the topic id of the recreated topic, or nil if
+// there is none. Brokers delete the committed offsets together with the topic, so its shards continue after the last
+// results in their sinks.
 func (r *run) replace(ctx context.Context, topic string, id *kadm.TopicID) error {
 	written, err := r.work.WrittenOfDeleted(ctx, topic)
 	if err != nil {

@@ -12,11 +12,11 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// registries are those of a plan. Plain JSON has none.
+// registries holds the schema registry clients of a plan. A client is nil where the format needs no registry.
 type registries struct {
-	source []*registry.Client // by source of the plan, and then that of window.from
+	source []*registry.Client // one for each source of the plan, followed by one for window.from
 	sink   *registry.Client
-	keys   *registry.Client // of Avro keys beside plain JSON; nil: none is given, or needed
+	keys   *registry.Client // for Avro keys of records whose values need no registry; nil if not configured or needed
 }
 
 func (r registries) all() []*registry.Client { return append(slices.Clone(r.source), r.sink, r.keys) }
@@ -46,7 +46,8 @@ func (cfg Config) registries(plan *planner.Plan) (r registries, err error) {
 	return r, err
 }
 
-// registry returns the registry of a name, or nil if it is not needed.
+// registry returns the client for the named registry, or nil if needed is false. It returns a Stop if the registry is
+// needed but not configured.
 func (cfg Config) registry(needed bool, name string) (*registry.Client, error) {
 	switch {
 	case !needed:
@@ -59,8 +60,9 @@ func (cfg Config) registry(needed bool, name string) (*registry.Client, error) {
 	return nil, stream.Stopf("no registry is named %q: give registries.%[1]s in the spec, or --%[1]s-registry", name)
 }
 
-// registryOf is registry for a pipeline. If none is given, the format of a source is most often forgotten. That also
-// goes for the sink registry, since results are in JSON if no source needs a registry.
+// registryOf is like registry, but gives better advice if the registry is not configured. The usual cause is a plain
+// JSON source whose format was left out. That also explains a missing sink registry, because results default to JSON if
+// no source needs a registry.
 func (cfg Config) registryOf(p *spec.Pipeline, needed bool, name string) (*registry.Client, error) {
 	client, err := cfg.registry(needed, name)
 	if err == nil || cfg.Registries[name] != "" {
@@ -75,7 +77,8 @@ func (cfg Config) registryOf(p *spec.Pipeline, needed bool, name string) (*regis
 	return nil, err
 }
 
-// missingRegistries returns the errors of all plans if each lacks a registry, and otherwise nil.
+// missingRegistries returns the joined errors of the plans if every one of them lacks a registry. It returns nil if at
+// least one plan can run.
 func (cfg Config) missingRegistries(plans []*planner.Plan) error {
 	var errs []error
 	for _, plan := range plans {

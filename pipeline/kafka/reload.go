@@ -10,16 +10,25 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
-// This file replaces the plans of a Run while it runs. A changed pipeline ends, and starts again as it
-// would in a new process, so a reload needs no rules of delivery of its own.
+// This file replaces the plans of a Run while it runs. A changed pipeline is shut down and then started as it would be
+// in a new process, so a reload needs no delivery guarantees of its own.
 
-// Reload asks a Run to continue with other plans. Pipelines are matched by their ids. Unchanged ones
-// are not interrupted. If one that is changed or added could not start, nothing changes: the rest of
-// the reload may depend on it, as the removal of its former name does.
+// Reload asks a [Run] to continue with other plans. Send it on Config.Reloads.
+//
+// Pipelines are matched by their ids. Added ones start, removed ones shut down, and changed ones restart. Unchanged
+// pipelines are not interrupted, but are started again if they had ended with an error.
+//
+// Added and changed pipelines are checked first, while the old ones keep running. If one of them could not start, the
+// entire reload is rejected, because its other parts may depend on that pipeline. For example, if a pipeline gets a new
+// id, the old one must not be removed unless the new one can run.
 type Reload struct {
-	Plans   []*planner.Plan
-	Writers []*planner.Plan // as in Config
-	Done    func(error)     // is told why the reload is rejected, or nil when it is applied
+	// Plans lists all plans that are to run afterwards, including unchanged ones. It must not be empty.
+	Plans []*planner.Plan
+	// Writers replaces Config.Writers. If it is nil, Plans is used.
+	Writers []*planner.Plan
+	// Done is called with nil once the reload is applied, or with the reason why it was rejected. It must not be nil,
+	// and should return promptly, because it runs on the goroutine that called Run.
+	Done func(error)
 }
 
 func (f *fleet) reload(ctx context.Context, r Reload) error {
@@ -68,8 +77,8 @@ func (f *fleet) retire(plans []*planner.Plan) {
 	}
 }
 
-// writers returns all plans that are loaded by now. A pipeline that a reload has not interrupted must
-// not take the sinks of added ones for sources.
+// writers returns the plans that are loaded now, taking reloads into account. A pipeline that a reload did not
+// interrupt needs them, so that it does not mistake the sinks of added pipelines for its own sources.
 func (cfg Config) writers() []*planner.Plan {
 	if cfg.reloaded == nil || cfg.reloaded.Load() == nil {
 		return cfg.Writers

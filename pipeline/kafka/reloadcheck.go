@@ -19,11 +19,11 @@ import (
 // changes is what a reload would do.
 type changes struct {
 	ids                     []string        // of all pipelines that run afterwards
-	writers                 []*planner.Plan // with the plans that go on in place of their copies
+	writers                 []*planner.Plan // the new Writers, in which unchanged pipelines keep their running plans
 	ending, starting        []*planner.Plan
-	fresh                   []*planner.Plan // those of starting that have not run before
+	fresh                   []*planner.Plan // the plans in starting that are added or changed
 	added, changed, removed []string        // names, for the log
-	restarted               []string        // unchanged, but stopped for good
+	restarted               []string        // names of unchanged pipelines that had ended, and start again
 }
 
 func (f *fleet) compare(r Reload) (c changes, err error) {
@@ -60,8 +60,8 @@ func (f *fleet) compare(r Reload) (c changes, err error) {
 	return c, err
 }
 
-// runAlike reports whether two specs differ at most in where they are written, and in what only
-// people read.
+// runAlike reports whether two pipelines behave the same. They may differ in their positions in files, and in fields
+// such as the description that only people read.
 func runAlike(a, b spec.Pipeline) bool {
 	return specfields.Largest(specfields.Changes(a, b)) == specfields.Nothing
 }
@@ -78,7 +78,8 @@ func (c changes) attrs(pipelines int) (all []any) {
 	return append(all, "unchanged", pipelines-len(c.starting))
 }
 
-// check returns why new versions could not start. It writes nothing, and the old ones run meanwhile.
+// check returns an error if an added or changed pipeline could not start. It writes nothing, and the old versions keep
+// running meanwhile.
 func (f *fleet) check(ctx context.Context, c changes) error {
 	if len(c.fresh) == 0 {
 		return ctx.Err()
@@ -103,7 +104,8 @@ func (f *fleet) check(ctx context.Context, c changes) error {
 	return errors.Join(errs...)
 }
 
-// refusal returns why a plan with a report must not start, or must not replace its old version.
+// refusal returns the reason why plan must not start or replace its old version, according to its preflight report. It
+// returns nil if the plan may start.
 func (f *fleet) refusal(ctx context.Context, plan *planner.Plan, report *preflight.Report) error {
 	usable, excluded := report.Topics.Usable(), report.Topics.Excluded()
 	old := f.members[plan.Spec.Identity()]
@@ -126,8 +128,8 @@ func (f *fleet) refusal(ctx context.Context, plan *planner.Plan, report *preflig
 	return slices.DeleteFunc(excluded, func(t *preflight.Topic) bool { return !read.Has(t.Name) }).Err()
 }
 
-// withUpstream adds advice to the refusal of a plan that reads the results of another changed one. It
-// was compared with the results of today.
+// withUpstream adds advice to err if plan reads the results of another pipeline that the same reload changes. The plan
+// was checked against the results that exist now, so it may fail only because the other change is not applied yet.
 func withUpstream(err error, plan *planner.Plan, fresh []*planner.Plan) error {
 	i := slices.IndexFunc(fresh, func(other *planner.Plan) bool { return other != plan && follows(plan, other) })
 	if err == nil || i < 0 {

@@ -10,13 +10,14 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-// This file writes the command that repairs windows which were written while a partition was idle.
+// This file builds the backfill command that repairs windows which were written while a partition was idle, and which
+// therefore lack that partition's records.
 
-// outageOver is how long after its last late record an outage is over. The next one gets a command of
-// its own: one for both would write all windows between them again, which retention may have cut.
+// outageOver is how long after its last late record an outage counts as over. A later outage gets a command of its own.
+// One command for both would also recompute the windows between them, whose records retention may have removed.
 const outageOver = time.Hour
 
-// outage is the windows that the last outage has left incomplete.
+// outage is the range of windows that the most recent outage has left incomplete.
 type outage struct {
 	engine.Gap
 	last time.Time // when records were last late for them
@@ -32,7 +33,7 @@ func (o *outage) add(g engine.Gap, now time.Time) {
 	o.Gap, o.last = o.With(g), now
 }
 
-// repair returns what to do about a loss to engine.Idle.
+// repair returns the suggested repair for records that were lost for the reason engine.Idle.
 func (r *run) repair(o *outage, size *engine.Size, l *engine.Loss) *status.Repair {
 	o.add(engine.TakeGap(size), time.Now())
 	from, to := time.Unix(0, o.From).UTC(), time.Unix(0, o.To).UTC()

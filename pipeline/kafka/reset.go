@@ -10,17 +10,23 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file is the way from aggrun reset to pipeline/internal/broker/reset.
+// This file gives "aggrun reset" access to pipeline/internal/broker/reset, which the command cannot import itself.
 
 type (
-	// ResetList is what a reset would delete, and what it would keep. It is for aggrun's own commands, and may change.
+	// ResetList lists the Items that a reset would delete or keep. Its method Doomed returns those that would be
+	// deleted, Warnings and Notes say what a user should know before confirming, and Delete deletes them. It is meant
+	// for aggrun's own commands, and may change.
 	ResetList = reset.List
-	// ResetItem is a group, a topic or a subject in a ResetList.
+	// ResetItem is a consumer group, a set of committed offsets, a topic or a schema subject in a [ResetList], with its
+	// Kind and Name. Kept says why the item is not deleted, and is empty if it is.
 	ResetItem = reset.Item
 )
 
-// Reset finds what belongs to the plans on the cluster, and calls use with it. Nothing is deleted
-// unless use calls the list's Delete. Of cfg, it takes Group, Writers, Log and the connections.
+// Reset finds the consumer groups, topics and schema subjects that belong to the plans, as "aggrun reset" does. It
+// calls use with the list, and returns the error of that call. Nothing is deleted unless use calls the list's Delete
+// method, which works only until use returns.
+//
+// The relevant fields of cfg are the connections, Group, Writers and Log.
 func Reset(ctx context.Context, cfg Config, plans []*planner.Plan, use func(*ResetList) error) error {
 	if cfg.Writers == nil {
 		cfg.Writers = plans

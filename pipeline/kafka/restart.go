@@ -10,14 +10,14 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 )
 
-// This file restarts a pipeline after an error. An attempt prepares the pipeline as a new process
-// would, and then runs its memberships. So a restart needs no rules of delivery of its own.
+// This file restarts a pipeline after an error. Each attempt prepares the pipeline as a new process would, and then
+// runs its memberships of the consumer group. A restart therefore needs no delivery guarantees of its own.
 
 // attempts runs one attempt after another until the work is done, ctx ends, or another attempt
 // cannot help. It calls stops with the error when the pipeline stops, and with nil when it continues.
 func (r *run) attempts(ctx context.Context, stops func(error)) error {
 	wait := connect.Backoff{Least: r.cfg.Timing.MetadataMin}
-	var final, stopped error // of the last attempt: a Stop in its memberships, and one before them
+	var final, stopped error // the Stop that ended the last attempt: final after its start, stopped during it
 	for ; ; wait.Sleep(ctx) {
 		err := r.prepareAfter(ctx, final)
 		if final != nil && (errors.Is(err, final) || ctx.Err() != nil) {
@@ -59,13 +59,13 @@ func (r *run) attempts(ctx context.Context, stops func(error)) error {
 	}
 }
 
-// stoppedLooks is how many times longer the pauses of a stopped pipeline become than those of one
-// that waits.
+// stoppedLooks is the longest pause between the attempts of a stopped pipeline, as a multiple of Timing.Discover. A
+// pipeline that only waits for a temporary error pauses for at most Timing.Discover.
 const stoppedLooks = 6
 
-// prepareAfter prepares an attempt. final is the Stop that ended the memberships of the attempt before,
-// or nil. It is returned unless one of the topics that were read is excluded now: then that topic
-// may have been its cause, and the others can continue.
+// prepareAfter prepares an attempt. final is the Stop that ended the memberships of the previous attempt, or nil.
+// prepareAfter returns final again, unless a topic that was being read is now excluded. In that case the topic may have
+// caused the Stop, and the other topics can continue.
 func (r *run) prepareAfter(ctx context.Context, final error) error {
 	before := r.work.Topics.Names()
 	if err := r.prepare(ctx); err != nil {
@@ -88,9 +88,9 @@ func (r *run) sinks() map[string]bool {
 	return sinks
 }
 
-// actionFor returns what to do about the error that ended an attempt. What aggrun finds wrong by
-// itself stops the pipeline at once. A service's refusal does so only if it lasts: permissions,
-// tokens and settings reach one node after the other.
+// actionFor decides what to do about the error that ended an attempt. A mistake that aggrun finds by itself stops the
+// pipeline at once. A refusal from a broker or registry stops it only if it persists, because changes of permissions,
+// tokens and settings reach the nodes one at a time.
 func (r *run) actionFor(err error) retry.Action {
 	if cluster.IsUserError(err) {
 		return retry.Stop
@@ -101,7 +101,7 @@ func (r *run) actionFor(err error) retry.Action {
 		action = kind.Running
 	}
 	if action == retry.Wait && r.cfg.UntilEnd {
-		action = retry.Stop // nobody attends such a run
+		action = retry.Stop // nobody watches a batch run, so it fails rather than waits
 	}
 	if !r.streak.lasts(kind, r.cfg.Timing.Refusal) {
 		return retry.Again

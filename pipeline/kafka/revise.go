@@ -14,31 +14,32 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-// This file runs the passes that revise windows after late records, beside the worker. A round has one pass for each
-// shard and size with marks, one after the other.
+// This file starts the revision runs that recompute written windows after late records (updates.revise). They run in
+// the background while the worker continues. A round consists of one revision run for each shard and window size that
+// late records have marked, one after the other.
 
 const (
-	restFactor = 3           // after a round, the time without one is at least so many times as long
-	lookEvery  = time.Second // how often the worker is asked for marks while it has none
+	restFactor = 3           // the pause after a round is at least this many times as long as its work
+	lookEvery  = time.Second // how often to ask the worker for marked windows while it has none
 )
 
-// reviseIDs begins the transactional ids of a group's passes.
+// reviseIDs returns the prefix of the transactional ids that the revision runs of a consumer group use.
 func reviseIDs(group string) string { return group + ".revise." }
 
-// inIDs shortens the name of a shard that is one partition.
+// inIDs shortens the name of a single-partition shard for use in a transactional id.
 var inIDs = strings.NewReplacer("topic ", "", ", partition ", ".")
 
-// reviser has the passes of one run. Only the worker's goroutine uses it.
+// reviser schedules the revision runs of one pipeline. Only the worker's goroutine uses it.
 type reviser struct {
-	round   []engine.ShardID // that are still to have their pass
-	began   time.Time        // the last round
-	worked  time.Duration    // by its passes; a round may also have waited for a membership
-	next    time.Time        // when another may begin
+	round   []engine.ShardID // the shards that still await their revision run in this round
+	began   time.Time        // when the last round began
+	worked  time.Duration    // how long its revision runs took, without any wait for a membership
+	next    time.Time        // the earliest time for the next round
 	running *pass
 	failing cluster.Reminder
 }
 
-// pass is one that is under way. Its outcome is valid once done is closed.
+// pass is a revision run in progress. Its fields revised and err are valid once done is closed.
 type pass struct {
 	backfill.Pass
 	began   time.Time
@@ -48,8 +49,9 @@ type pass struct {
 	err     error
 }
 
-// revise is called after each step. It never waits. busy reports that a run under --until-end is not at its end yet.
-// Only such a run gets the error of a pass; a live one tries again in the next round.
+// revise starts and collects revision runs. It is called after each step of the worker, and never blocks. busy reports
+// that a revision run is in progress, so that a run with --until-end must not finish yet. The error of a revision run
+// is returned only with --until-end. A live pipeline logs it and tries again in the next round.
 func (r *run) revise(ctx context.Context, w *engine.Worker) (busy bool, err error) {
 	v := &r.reviser
 	if r.plan.Spec.Updates.Revise == 0 {
@@ -83,7 +85,8 @@ func (r *run) beginPass(ctx context.Context, revision engine.Revision) *pass {
 	return p
 }
 
-// attendPass takes the outcome of the pass, if it has ended. The next owner of its shard would only be fenced by it.
+// attendPass handles the outcome of the current revision run if it has ended. It cancels a revision run whose shard has
+// moved to another worker, because that run would only fence the revision runs of the new owner.
 func (r *run) attendPass(w *engine.Worker) error {
 	p := r.reviser.running
 	select {
@@ -107,7 +110,7 @@ func (r *run) attendPass(w *engine.Worker) error {
 	return nil
 }
 
-// endPass ends the pass that is under way, if there is one, and waits for it.
+// endPass cancels the current revision run, if there is one, and waits until it has ended.
 func (r *run) endPass() {
 	v := &r.reviser
 	p := v.running
@@ -121,13 +124,13 @@ func (r *run) endPass() {
 	r.watch.update(func(is *status.Pipeline) { is.Updates.Revised += p.revised.Results })
 }
 
-// rest sets the time of the next round, after a pass.
+// rest schedules the next round, after a revision run that ended at now and lasted for took.
 func (v *reviser) rest(took time.Duration, now time.Time) {
 	v.worked += took
 	v.next = now.Add(max(time.Duration(engine.RevisionInterval)-now.Sub(v.began), restFactor*v.worked))
 }
 
-// tellRevised logs what a pass has written, and each reason for which it has left windows out.
+// tellRevised logs what a revision run has written, and each reason for which it has left windows out.
 func (r *run) tellRevised(p *pass) {
 	plan := planner.Open(p.Plan)
 	log := r.log.With("shard", p.Name, "window", p.Plan.Spec.Window.Length())

@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// shared is what the pipelines of a process have in common, so that hundreds of them
-// send no more requests than one. It has the client for everything outside their
-// groups, and the answers of brokers and registries that are the same for all.
+// shared holds what the pipelines of a process have in common, so that hundreds of pipelines do not repeat the same
+// requests. It has the Kafka client for everything outside their consumer groups, and caches the responses of brokers
+// and registries that are the same for all.
 type shared struct {
 	client  *kgo.Client
 	cluster *cluster.Client

@@ -10,11 +10,12 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-// This file counts the records of the topic that declares windows, and warns of spans without a result.
+// This file counts the records of the window.from topic, each of which declares a span, and warns about spans that get
+// no result.
 
-// spanAccount is what has become of these records in this process.
+// spanAccount counts the records of the window.from topic in this process, by outcome.
 type spanAccount struct {
-	next   map[int32]int64 // by partition: earlier offsets are counted, and are read again after each assignment
+	next   map[int32]int64 // the first uncounted offset of each partition; each assignment reads earlier ones again
 	byFate [spans.Fates]status.Spans
 	warned [spans.Fates]struct {
 		at    time.Time
@@ -22,10 +23,12 @@ type spanAccount struct {
 	}
 }
 
-// namedSpans is how many spans of one fate the log names one by one. After that, it has a line a minute.
+// namedSpans is how many lost spans with the same outcome are logged individually. After that, they are summed up in
+// one line per minute.
 const namedSpans = 20
 
-// accountSpans takes the records that a worker has judged since the last call. At the end of a run, last is set.
+// accountSpans counts the records of the window.from topic that the worker has processed since the last call. last is
+// set when a membership ends, to log the remaining warnings without waiting for the next minute.
 func (r *run) accountSpans(w *engine.Worker, last bool) {
 	if r.plan.Spec.Window.Spans == nil {
 		return

@@ -8,15 +8,15 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file runs pipelines under --until-end that read the results of others. Each begins when those
-// others have ended, so that it finds their results.
+// This file orders the pipelines of a run with --until-end. A pipeline that reads the results of others starts only
+// when those have finished, so that it finds all their results.
 
 // stages are the pipelines of a Run.
 type stages []*running
 
-// await waits until the pipelines have ended whose results m reads. Pipelines that read each
-// other's results do not wait for each other. It returns a Stop if one of them has failed: windows
-// would be closed without the results that it has not written.
+// await waits until the pipelines whose results m reads have ended. Pipelines that read each other's results do not
+// wait for each other. await returns a Stop if an upstream pipeline has failed, because m would otherwise close its
+// windows without the results that are still missing.
 func (s stages) await(ctx context.Context, m *running) error {
 	for _, earlier := range s {
 		if earlier == m || !follows(m.plan, earlier.plan) || s.leads(m, earlier, map[*running]bool{}) {
@@ -42,7 +42,8 @@ func (s stages) leads(writer, reader *running, seen map[*running]bool) bool {
 	})
 }
 
-// follows reports whether a plan names a topic that another one writes. A glob never matches one.
+// follows reports whether plan names a source topic that other writes. Only exact names count, because a glob never
+// matches a topic that a pipeline writes.
 func follows(plan, other *planner.Plan) bool {
 	return slices.ContainsFunc(planner.Open(plan).Named(), other.Writes)
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 )
 
-// standsBy reports whether a start is to wait for a record that it can use, and pauses if so. The version
-// stays out of its group meanwhile, so leaders of every release leave the shards where they are.
+// standsBy reports whether a start was refused only until a record arrives that this version of the pipeline can use.
+// If so, it pauses before it returns. The version stays out of the consumer group meanwhile, so that the group leader,
+// whatever its release, leaves the shards with the members that have them.
 func (r *run) standsBy(ctx context.Context, refusal error) bool {
 	if r.cfg.UntilEnd || !errors.As(refusal, new(*preflight.StandBy)) {
 		return false

@@ -12,7 +12,8 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// stateSettings keep state for 14 days, twice as long as brokers keep the offsets of a group without members.
+// stateSettings is the config of a new state topic. Its retention of 14 days is twice as long as brokers keep the
+// offsets of an empty consumer group by default (offsets.retention.minutes).
 var stateSettings = map[string]string{cluster.CleanupPolicy: "delete", cluster.RetentionMS: "1209600000", "retention.bytes": "-1"}
 
 // CreateStateTopic implements member.Owner.
@@ -32,8 +33,10 @@ func (r *run) CreateStateTopic(ctx context.Context) error {
 	return errs[names[0]]
 }
 
-// withoutState excludes the topics that need the state topic, which could not be created. If that is refused, and
-// others do without it, these go on. They wait only for a topic of their sink that is expected.
+// withoutState excludes the source topics that need the state topic, after creating it has failed with err. If the
+// failure is permanent, the source topics that need no state continue, unless they share a sink with an excluded topic
+// that the spec names or that the group has read before. If it is temporary, all topics that share a sink with an
+// excluded one wait.
 func (r *run) withoutState(report *preflight.Report, err error) {
 	usable := report.Topics.Usable()
 	spared := func(a *preflight.Topic) bool { return a.Expires == 0 && !planner.Open(r.plan).Carries }

@@ -7,14 +7,20 @@ import (
 
 // This file decides what a pipeline that has stopped means for its process.
 
-// OnStop says what follows if a pipeline stops while others run. If all have stopped, Run returns.
+// OnStop says what happens when one pipeline of a [Run] stops with an error that an operator has to fix. Whatever the
+// choice, Run returns once all pipelines have stopped. The health checks named below are those that package dashboard
+// serves from a [Monitor].
 type OnStop string
 
-// The choices of OnStop.
+// The values of [OnStop], which are those of the flag --on-stop.
 const (
-	OnStopLivez    OnStop = "livez"    // the others continue, and the process reports that it is not alive; "" means the same
-	OnStopExit     OnStop = "exit"     // the others end, too
-	OnStopContinue OnStop = "continue" // the others continue, and the process only reports that it is not ready
+	// OnStopLivez keeps the other pipelines running, and makes the liveness check /livez fail, so that an orchestrator
+	// restarts the process. An empty OnStop means the same. With Config.UntilEnd, /livez does not fail.
+	OnStopLivez OnStop = "livez"
+	// OnStopExit shuts down the other pipelines too, so that Run returns.
+	OnStopExit OnStop = "exit"
+	// OnStopContinue keeps the other pipelines running, and makes only the readiness check /readyz fail.
+	OnStopContinue OnStop = "continue"
 )
 
 // stoppages has the pipelines of a Run that have stopped.
@@ -26,7 +32,8 @@ type stoppages struct {
 	why map[string]string // by pipeline
 }
 
-// note reports that a pipeline has stopped, or with a nil error that it continues.
+// note records that a pipeline has stopped with err or, if err is nil, that it is running again. It ends all pipelines
+// if OnStop asks for that, or if all have stopped.
 func (s *stoppages) note(pipeline string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

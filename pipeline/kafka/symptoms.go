@@ -7,14 +7,14 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 )
 
-// symptom identifies a finding, whichever series and topic have shown it.
+// symptom identifies a finding regardless of the series and topic in which it was seen, so that it is logged once.
 type symptom struct {
 	code finding.Code
 	key  string
 }
 
-// warnOfSymptoms logs what the samples of counters and gauges show. Each membership finds it anew, but the process
-// says it once.
+// warnOfSymptoms logs signs that the spec does not fit the counters and gauges in the records. Each new membership
+// finds the same symptoms again, but the process logs each only once.
 func (r *run) warnOfSymptoms(w *engine.Worker) {
 	for _, f := range engine.Symptoms(w) {
 		if id := (symptom{f.Code, f.Key}); !slices.Contains(r.symptoms, id) {

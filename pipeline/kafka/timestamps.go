@@ -10,12 +10,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// This file takes care that the timestamp of a result is that of its window. A broker may be
-// configured to replace timestamps by the time at which it appends a record. Whoever aggregates
-// the results further would then find those of minutes in one window.
+// This file makes sure that results keep the Kafka timestamp of their window. With message.timestamp.type set to
+// LogAppendTime, a broker replaces it by the time of the write. A downstream pipeline would then put results that are
+// minutes apart in event time, but were written together, into one window.
 
-// createKeepingTimes creates topics that keep timestamps, unless their settings say otherwise, and
-// returns the error of each. A cluster may not let this be set; then it decides.
+// createKeepingTimes creates topics with message.timestamp.type=CreateTime, unless their config sets the type, and
+// returns the error of each. If the cluster rejects a config, the topic is created without that setting.
 func (s *shared) createKeepingTimes(ctx context.Context, topics []kmsg.CreateTopicsRequestTopic, validateOnly bool) map[string]error {
 	errs := s.create(ctx, keepingTimes(topics), validateOnly)
 	refused := slices.DeleteFunc(slices.Clone(topics), func(t kmsg.CreateTopicsRequestTopic) bool { return !refusesSetting(errs[t.Topic]) })
@@ -39,7 +39,7 @@ func keepingTimes(topics []kmsg.CreateTopicsRequestTopic) []kmsg.CreateTopicsReq
 	return topics
 }
 
-// warnOfTimestamps warns of new sinks for which the cluster has decided otherwise.
+// warnOfTimestamps warns about new sinks that use LogAppendTime although sink.config did not ask for it.
 func (r *run) warnOfTimestamps(ctx context.Context, created map[string]cluster.Settings) {
 	replacing := slices.DeleteFunc(slices.Sorted(maps.Keys(created)), func(sink string) bool { return created[sink].Value[cluster.TimestampType] != cluster.LogAppendTime })
 	if len(replacing) > 0 && r.plan.Spec.Sink.Config[cluster.TimestampType] != cluster.LogAppendTime {
