@@ -12,7 +12,8 @@ import (
 	"github.com/aggrun/aggrun/internal/advice"
 )
 
-// Advise returns some edits as the file of the pipeline needs them. It is for aggrun's own messages, and may change.
+// Advise formats suggested edits of the pipeline for an error message, in the syntax of the file that defines it (YAML,
+// JSON or CUE). It is meant for aggrun's own messages, and may change.
 func (p Pipeline) Advise(edits ...advice.Edit) advice.Advice {
 	written := make([]advice.Edit, len(edits))
 	for i, e := range edits {
@@ -22,8 +23,8 @@ func (p Pipeline) Advise(edits ...advice.Edit) advice.Advice {
 	return p.origins.file(p.path("")).Advise(written...)
 }
 
-// file describes the pipeline at a path. One that is from no file counts as YAML, with a mapping for its source,
-// its window and its sink.
+// file describes the syntax and the short forms in which the pipeline at the given path is written. A pipeline that
+// comes from no file is treated as YAML, with a mapping for its source, its window and its sink.
 func (o *origins) file(pipeline string) advice.File {
 	if o == nil {
 		return advice.File{Form: func(path string) (bool, *advice.Entry) { return !strings.Contains(path, "."), nil }}
@@ -36,7 +37,8 @@ func (o *origins) file(pipeline string) advice.File {
 
 var syntaxes = map[kind]advice.Syntax{yamlKind: advice.YAML, cueKind: advice.CUE, jsonKind: advice.JSON}
 
-// noteMappings notes the mappings in x, after expand.
+// noteMappings records the path of every mapping in x, and whether the user wrote it in a short form. It must be called
+// after expand.
 func (o *origins) noteMappings(path string, x ast.Expr) {
 	switch x := x.(type) {
 	case *ast.ListLit:

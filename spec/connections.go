@@ -11,54 +11,80 @@ import (
 	"cuelang.org/go/cue"
 )
 
-// Kafka describes the connection to the cluster that has the source and sink
-// topics.
+// Kafka is the kafka section of a spec, which describes the connection to the cluster that has the source and sink
+// topics. To connect with these settings, copy them into a connect.Cluster.
 type Kafka struct {
-	Brokers []string // host:port
-	Group   string   // prefix of the consumer groups; "": the spec does not say
-	TLS     *TLS     // nil: connections are not encrypted
-	SASL    *SASL    // nil: no login
+	// Brokers lists the bootstrap servers, each as host:port.
+	Brokers []string
+	// Group is the prefix of the consumer groups: a pipeline uses the group <Group>.<pipeline id>. It is empty if the
+	// spec does not set it.
+	Group string
+	// TLS configures encryption. If it is nil, connections are not encrypted.
+	TLS *TLS
+	// SASL configures authentication. If it is nil, SASL is not used.
+	SASL *SASL
 
-	ClientID string // "": aggrun
-	Rack     string // "": none
+	// ClientID is the client.id that brokers show in their logs and use for quotas. The empty value means "aggrun".
+	ClientID string
+	// Rack is the client.rack of the worker, which lets it fetch from a replica in the same rack. It may be empty.
+	Rack string
 }
 
-// Registry is a schema registry that speaks Confluent's API.
+// Registry describes the connection to a schema registry that has Confluent's REST API. At most one way to authenticate
+// is set: Username with Password, Token, or OAuth.
 type Registry struct {
-	URL      string
-	Username Name // with Password: basic authentication
+	// URL is the base URL of the registry, without credentials.
+	URL string
+	// Username is the user for HTTP basic authentication.
+	Username Name
+	// Password is the password for HTTP basic authentication.
 	Password Secret
-	Token    Secret // alternatively: bearer authentication
-	Tenant   Tenant // sent with Token
-	TLS      *TLS   // nil: the certificates that the machine trusts
-	OAuth    OAuth  // alternatively: tokens from a token server
+	// Token is the token for bearer authentication.
+	Token Secret
+	// Tenant has the ids that Confluent Cloud expects together with a token.
+	Tenant Tenant
+	// TLS applies to an https URL. If it is nil, the system's certificate authorities are trusted.
+	TLS *TLS
+	// OAuth says how to obtain bearer tokens from a token server.
+	OAuth OAuth
 }
 
-// TLS says which certificates are trusted, and which one is ours. Files are given
-// by path.
+// TLS says which certificate authorities to trust and, for mutual TLS, which client certificate to present.
 type TLS struct {
-	CA         string // PEM; "": the certificates that the machine trusts
-	Cert, Key  string // PEM, our own; "": none
-	Password   Secret // of Key
-	ServerName string // expected in the certificate instead of the host name
+	// CA is the path of a PEM file with the certificate authorities to trust. If it is empty, those of the system are
+	// trusted.
+	CA string
+	// Cert and Key are the paths of the PEM files with the client certificate and its private key. They are empty if
+	// there is no client certificate.
+	Cert, Key string
+	// Password decrypts the private key, if that is encrypted.
+	Password Secret
+	// ServerName is the name that the server's certificate must have. If it is empty, the host name is expected.
+	ServerName string
 }
 
-// Tenant holds the ids that Confluent Cloud needs beside a token. Empty ones are not sent.
+// Tenant holds the ids that Confluent Cloud expects together with a token. Empty ids are not sent.
 type Tenant struct {
+	// LogicalCluster is the id of the cluster or registry, such as "lkc-abc123".
 	LogicalCluster string
-	IdentityPool   string
+	// IdentityPool is the id of the identity pool, such as "pool-Ab1".
+	IdentityPool string
 }
 
-// Secret says where a secret is read from. At most one field is set.
+// Secret says where to read a password or a token. A spec never contains the secret itself, and this package does not
+// read it. At most one of the fields is set.
 type Secret struct {
-	Env  string // the name of a variable
-	File string // a path
+	// Env is the name of an environment variable that holds the secret.
+	Env string
+	// File is the path of a file that holds the secret.
+	File string
 }
 
-// IsZero reports whether there is no secret.
+// IsZero reports whether no secret is configured.
 func (s Secret) IsZero() bool { return s == Secret{} }
 
-// String returns the reference as a spec has it. It does not contain the secret.
+// String returns the reference as a spec writes it, such as "{env: KAFKA_PASSWORD}", or "" for the zero Secret. It is
+// safe to log, because it does not contain the secret.
 func (s Secret) String() string {
 	switch {
 	case s.Env != "":
@@ -69,16 +95,19 @@ func (s Secret) String() string {
 	return ""
 }
 
-// Name is a user's name, either written out or read like a secret.
+// Name is a user name or a client id. It is either written in the spec or, like a [Secret], read from an environment
+// variable or a file.
 type Name struct {
+	// Text is the name if the spec contains it literally.
 	Text string
+	// Secret says where to read the name otherwise.
 	Secret
 }
 
-// IsZero reports whether there is no name.
+// IsZero reports whether no name is configured.
 func (n Name) IsZero() bool { return n == Name{} }
 
-// String returns the name, or where it is read from.
+// String returns Text if it is set, and otherwise the reference that says where to read the name.
 func (n Name) String() string {
 	if n.Text != "" {
 		return n.Text
@@ -86,9 +115,8 @@ func (n Name) String() string {
 	return n.Secret.String()
 }
 
-// Pos returns where the value at path, such as kafka.tls.ca, was written. If the
-// user left it out, Pos returns the position of its nearest ancestor that was
-// written.
+// Pos returns the position at which the value at path, such as "kafka.tls.ca", was written. If the user left the value
+// out, Pos returns the position of its nearest ancestor that was written, or the zero Position if there is none.
 func (s *Spec) Pos(path string) Position {
 	if s.origins == nil {
 		return Position{}
@@ -106,7 +134,8 @@ const (
 	aName   = "a name, {env: NAME} or {file: PATH}"
 )
 
-// secrets maps the general paths of secrets to what may be written there.
+// secrets maps the general path (see place) of each field that takes a secret to a description of what may be written
+// there.
 var secrets = map[string]string{
 	"kafka.tls.password":               aSecret,
 	"kafka.sasl.username":              aName,
@@ -124,8 +153,8 @@ var secrets = map[string]string{
 
 var variable = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// secret checks v at p, where want may be written. Messages do not repeat the
-// value, because it may be a secret.
+// secret checks the value v of a field that takes a secret. want describes what is allowed. The messages never repeat
+// the value, because it may be a secret that was written out by mistake.
 func (c checker) secret(p place, v cue.Value, want string) {
 	pos := c.note(p, v)
 	if text, err := v.String(); err == nil && want == aName && text != "" {

@@ -11,8 +11,8 @@ import (
 
 var inDays = regexp.MustCompile(`([0-9]+\.?[0-9]*|\.[0-9]+)d`)
 
-// ParseDuration is time.ParseDuration with the additional unit d, a day of 24
-// hours: 1d, 1d12h, 0.5d.
+// ParseDuration parses a duration as a spec writes it. It accepts what [time.ParseDuration] accepts, and the additional
+// unit d for a day of 24 hours, as in "1d", "1d12h" or "0.5d".
 func ParseDuration(s string) (time.Duration, error) {
 	inHours := inDays.ReplaceAllStringFunc(s, func(days string) string {
 		n, err := strconv.ParseFloat(days[:len(days)-1], 64)
@@ -28,7 +28,9 @@ func ParseDuration(s string) (time.Duration, error) {
 	return d, nil
 }
 
-// ParseStart reads earliest, latest, a time in RFC 3339, or an age such as -1h.
+// ParseStart parses the value of start. It accepts "earliest", "latest", a time in RFC 3339 such as
+// "2026-01-31T12:00:00Z", or an age such as "-1h". A time may have a space in place of the T, and an offset without a
+// colon. It is returned in UTC.
 func ParseStart(s string) (Start, error) {
 	switch kind := StartKind(s); kind {
 	case StartEarliest, StartLatest:

@@ -9,14 +9,15 @@ import (
 	"github.com/aggrun/aggrun/internal/advice"
 )
 
-// Position is a place in a user's file. Lines and columns count from 1. Line 0
-// means the whole file.
+// Position is a location in a spec file.
 type Position struct {
-	File         string
+	// File is the name of the file, starting with the path that was given to [Load].
+	File string
+	// Line and Column count from 1, and columns count bytes. A Line of 0 refers to the file as a whole.
 	Line, Column int
 }
 
-// String returns file:line:col, or only the file.
+// String returns "file:line:col", or only the file name if Line is 0.
 func (p Position) String() string {
 	if p.Line == 0 {
 		return p.File
@@ -24,25 +25,29 @@ func (p Position) String() string {
 	return fmt.Sprintf("%s:%d:%d", p.File, p.Line, p.Column)
 }
 
-// Error is one mistake: its position, the path of the value in the spec, and a
-// message that says what is wrong, what was found and what is allowed.
+// Error describes one mistake in a spec.
 type Error struct {
-	Pos  Position
+	// Pos is where the mistake is. It is zero if the mistake belongs to no file.
+	Pos Position
+	// Path is the path of the value in the spec, such as "pipelines.wind.window.size". It is empty if the mistake
+	// belongs to no value, as with a syntax error.
 	Path string
-	Msg  string
+	// Msg says what is wrong, what was found and what is allowed.
+	Msg string
 
-	// Source is the line at Pos, for a mistake inside a value; "" for others.
+	// Source is the line of the file at Pos if the mistake is inside a value, such as an expression. Otherwise it is
+	// empty.
 	Source string
-	// Text is set if the value is not written in the file but computed. It is the
-	// line of the value that has the mistake, at byte Offset. Source is then the
-	// line that computes the value.
-	Text   string
+	// Text is set if the value is not written literally, but computed, for example by a CUE template. It is the line of
+	// the computed value that has the mistake, and Source is then the line that computes the value.
+	Text string
+	// Offset is the byte offset of the mistake in Text.
 	Offset int
 
 	advice *advice.Advice // a pointer, so that errors can be compared
 }
 
-// Advice returns the edits that Msg names, if any. It is for aggrun's own commands, and may change.
+// Advice returns the edits that Msg suggests, if any, as data. It is meant for aggrun's own commands, and may change.
 func (e Error) Advice() advice.Advice {
 	if e.advice == nil {
 		return advice.Advice{}
@@ -50,7 +55,7 @@ func (e Error) Advice() advice.Advice {
 	return *e.advice
 }
 
-// errorf returns an error with the advice among the arguments of its message.
+// errorf returns an Error with a formatted message. If one of args is an advice.Advice, the Error keeps it as data too.
 func errorf(pos Position, path, format string, args ...any) Error {
 	e := Error{Pos: pos, Path: path, Msg: fmt.Sprintf(format, args...)}
 	if a := advice.In(args...); !a.IsZero() {
@@ -59,8 +64,8 @@ func errorf(pos Position, path, format string, args ...any) Error {
 	return e
 }
 
-// Error returns "file:line:col: path: message". For a mistake inside a value it
-// adds the line, and a caret under the place.
+// Error returns "file:line:col: path: message". For a mistake inside a value, it adds the offending line with a caret
+// under the mistake.
 func (e Error) Error() string {
 	switch {
 	case e.Text != "" && e.Source != "":
@@ -84,10 +89,11 @@ func (e Error) head() string {
 	return b.String() + e.Msg
 }
 
-// Errors are all mistakes that were found, in the order of Sort.
+// Errors lists all mistakes that were found. It is the type of the errors that [Load], [LoadYAML] and pipeline.Compile
+// return, so errors.As gives access to the individual mistakes.
 type Errors []Error
 
-// Error returns the texts of all mistakes, each on lines of its own.
+// Error returns the texts of all mistakes, separated by newlines.
 func (es Errors) Error() string {
 	lines := make([]string, len(es))
 	for i, e := range es {
@@ -96,7 +102,8 @@ func (es Errors) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// Sort sorts by file, line, column, path and message, and drops repetitions.
+// Sort sorts es in place by file, line, column, path and message, and removes duplicates. Use the returned slice, which
+// may be shorter.
 func (es Errors) Sort() Errors {
 	slices.SortFunc(es, func(a, b Error) int {
 		return cmp.Or(
@@ -107,12 +114,12 @@ func (es Errors) Sort() Errors {
 			cmp.Compare(a.Msg, b.Msg))
 	})
 	return slices.CompactFunc(es, func(a, b Error) bool {
-		a.advice = b.advice // Msg has it
+		a.advice = b.advice // ignore the pointers: equal messages have equal advice
 		return a == b
 	})
 }
 
-// Err returns es as an error, or nil if there are none.
+// Err returns es, sorted as by [Errors.Sort], as an error. It returns nil if es is empty.
 func (es Errors) Err() error {
 	if len(es) == 0 {
 		return nil

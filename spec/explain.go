@@ -54,9 +54,9 @@ var plain = []struct {
 // notSet explains why a value may not be definite.
 const notSet = "a tag or a field that it depends on is not set"
 
-// shared returns the places that all errors of one path have in common. When a
-// value fits no branch of a disjunction, CUE reports header, which has no place,
-// and one error for each branch. All of these include the place of the value.
+// shared returns the positions that all errors with the path of header have in common. When a value fits no branch of a
+// disjunction, CUE reports header, which has no position, followed by one error for each branch. Each of these includes
+// the position of the value.
 func shared(errs []cueerrors.Error, header cueerrors.Error) []Position {
 	var common []Position
 	first := true

@@ -1,7 +1,7 @@
 package spec
 
-// This file leaves out files that are no specs: those that the user excludes, and those that
-// plainly belong to another tool. Any other file is read, so a misspelled spec is never ignored.
+// This file skips files that are not specs: those that the user excludes, and those that clearly belong to another
+// tool. Every other file is read, so that a spec with a misspelled key is never ignored silently.
 
 import (
 	"bytes"
@@ -72,8 +72,8 @@ func topKeys(s source) (keys []string) {
 	return keys
 }
 
-// strays says how to leave out each file that has errors and does not look like a spec, if it is
-// one of several.
+// strays returns a hint to use --exclude for each file that has errors and does not look like a spec. There is no hint
+// if only one file was loaded.
 func strays(sources []source, errs Errors) (advice Errors) {
 	failed := map[string]bool{}
 	for _, e := range errs {

@@ -4,8 +4,9 @@ package spec
 
 import "cmp"
 
-// Identity returns the id of p or, without one, its name. Whatever is stored in Kafka or
-// compared between workers uses it. Whatever people read uses the name.
+// Identity returns the pipeline's ID or, if that is empty, its Name. Everything that is stored in Kafka or compared
+// between workers uses the identity, such as the name of the consumer group, while logs and metrics use the name. To
+// rename a pipeline and keep its offsets, set its id to the old name.
 func (p Pipeline) Identity() string { return cmp.Or(p.ID, p.Name) }
 
 // refuseSharedIDs reports pipelines with the identity of another one. They would be taken for

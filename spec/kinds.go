@@ -8,17 +8,20 @@ import (
 
 // This file has what differs between the kinds of windows in a spec.
 
-// WindowKind says what decides where windows lie.
+// WindowKind says what determines the boundaries of windows. See [Window.Kind].
 type WindowKind string
 
-// The kinds of windows. Each is the field of window that chooses it.
+// The kinds of windows. Each value is the name of the field of window that selects the kind.
 const (
-	KindClock    WindowKind = "size"    // the clock, or a calendar
-	KindSessions WindowKind = "session" // pauses in the records of each group
-	KindSpans    WindowKind = "from"    // the records of another topic
+	// KindClock stands for tumbling and hopping windows, which follow the clock or the calendar.
+	KindClock WindowKind = "size"
+	// KindSessions stands for session windows, which end at a pause in the records of their group.
+	KindSessions WindowKind = "session"
+	// KindSpans stands for windows that the records of another topic declare.
+	KindSpans WindowKind = "from"
 )
 
-// Kind returns the kind of a window.
+// Kind returns [KindSpans] if w.Spans is set, [KindSessions] if w.Session is set, and otherwise [KindClock].
 func (w Window) Kind() WindowKind {
 	switch {
 	case w.Spans != nil:
@@ -29,7 +32,9 @@ func (w Window) Kind() WindowKind {
 	return KindClock
 }
 
-// Longest is about how much event time the records of one open window can cover.
+// Longest estimates how much event time the records of one open window can cover, without the grace period. That is
+// Size for windows by the clock, 2*Max + Session for sessions, and Spans.Wait for spans. aggrun uses it to estimate
+// replay, memory and retention.
 func (w Window) Longest() time.Duration {
 	switch {
 	case w.Spans != nil:
@@ -100,8 +105,8 @@ func (d decoder) refuseUnsuited(kind WindowKind) {
 	}
 }
 
-// withBounds puts the start and the end of windows before the aggregates, if only the records say where
-// windows lie. An aggregate of the same name takes the place of one.
+// withBounds puts window_start and window_end before the aggregates of session windows, because the bounds of a session
+// follow from its records and cannot be known otherwise. An aggregate with one of these names replaces the default.
 func withBounds(kind WindowKind, aggregates []Named) []Named {
 	if kind != KindSessions {
 		return aggregates

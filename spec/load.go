@@ -15,42 +15,50 @@ import (
 	"github.com/aggrun/aggrun/internal/words"
 )
 
-// Options are the options of Load. The zero value is useful.
+// Options configures [Load]. The zero value selects the defaults.
 type Options struct {
-	// Timeout bounds the evaluation, because CUE has no limit of its own. 0 means
-	// DefaultTimeout, plus the same again for each MiB of the files. An evaluation
-	// that takes longer continues in the background until the process ends.
+	// Timeout limits how long the evaluation may take, because CUE has no limit of its own. Zero means
+	// [DefaultTimeout], plus the same again for each MiB of the files.
 	Timeout time.Duration
-	// Memory bounds, in bytes, how much the process's memory may grow during
-	// evaluation. It is measured many times a second. 0 means DefaultMemory.
+	// Memory limits, in bytes, how much the heap of the process may grow during the evaluation. The heap is measured
+	// every few milliseconds, and allocations of other goroutines count too. Zero means [DefaultMemory].
 	Memory uint64
-	// Tags are CUE's tags: "name=value" for fields with @tag(name), or a short form
-	// that a field or an @if declares. A tag that no file declares is listed in
-	// Spec.UnusedTags, or is an error if it looks like a misspelling of one that is not set.
+	// Tags sets CUE tags, like the flag -t. An entry is "name=value" for fields with @tag(name), or a single word that
+	// a field's short option or an @if attribute declares. A tag that no file declares is listed in Spec.UnusedTags. It
+	// is an error only if it looks like a misspelling of a declared tag that is not set.
 	Tags []string
-	// Exclude has globs of files and folders that are not read. A glob matches any part
-	// of a path: values.yaml, *.test.json, teams/old.
+	// Exclude lists globs of files and folders not to read. A glob may match any consecutive elements of a path.
+	// Examples are "values.yaml", "*.test.json" and "teams/old".
 	Exclude []string
-	// Tests fills Spec.Tests. Without it, tests are ignored, and so are errors in them.
+	// Tests makes Load fill Spec.Tests. If it is false, the tests section is ignored, and so are mistakes in it.
 	Tests bool
 }
 
-// The default bounds of an evaluation. For comparison, two thousand pipelines in
-// half a MiB take a second of processor time and 150 MB.
+// The defaults of Options.Timeout and of Options.Memory, which is in bytes. For comparison, two thousand pipelines in
+// half a MiB of text take one second of processor time and 150 MB.
 const (
 	DefaultTimeout = 20 * time.Second
 	DefaultMemory  = 1 << 30
 )
 
-// Load reads the specs at paths and returns everything that they declare. A path is
-// a file (.cue, .yaml, .yml, .json), a folder (its files of these kinds), DIR/...
-// (also those of every folder under it) or a glob of these. Files that plainly belong
-// to other tools are read only if a path names them. CUE files of one folder and
-// package are one instance. They may import CUE's standard packages and those of
-// their own module; nothing is downloaded.
+// Load reads the spec files at paths, checks them, and returns everything that they declare together. Each path is one
+// of the following:
 //
-// The error is of type Errors and has every mistake found. Its file names start
-// with the given paths.
+//   - a file that ends in .cue, .yaml, .yml or .json
+//   - a folder, which stands for the files of these types in it
+//   - DIR/..., which also includes the subfolders of DIR
+//   - a glob of any of these, in which ** matches any number of folders
+//
+// In a folder, Load skips names that begin with "." or "_", and files that clearly belong to other tools, such as
+// Kubernetes manifests. Such a file is read only if a path names it. A file may have at most 2 MiB, and all files
+// together 16 MiB.
+//
+// CUE files with the same folder and package are evaluated together. They may import CUE's standard packages and
+// packages of their own module. Nothing is downloaded.
+//
+// The error is of type [Errors] and lists every mistake found. Its file names start with the given paths. CUE's
+// evaluator cannot be interrupted, so an evaluation that exceeds Options.Timeout or Options.Memory continues in the
+// background after Load has returned its error. The caller should then end the process.
 func Load(paths []string, opts Options) (*Spec, error) {
 	sources, errs := find(paths, opts.Exclude)
 	if len(errs) > 0 {
@@ -62,7 +70,8 @@ func Load(paths []string, opts Options) (*Spec, error) {
 	})
 }
 
-// LoadYAML is Load for one text in YAML. Errors call it name.yaml.
+// LoadYAML is like [Load] with default options, but reads a single YAML document from memory. Errors give name +
+// ".yaml" as the file name.
 func LoadYAML(name string, text []byte) (*Spec, error) {
 	sources := []source{{name: name + ".yaml", data: text}}
 	return limits{patience(sources), DefaultMemory}.bounded(name, func() (*Spec, Errors) { return assemble(sources, Options{}) })
@@ -121,7 +130,7 @@ func assemble(sources []source, opts Options) (*Spec, Errors) {
 type report struct {
 	errs Errors
 	seen map[string]bool // paths, or positions, that have a mistake
-	torn bool            // a whole file was left out, so what seems missing may be in it
+	torn bool            // an entire file was left out, so what seems to be missing may be in it
 }
 
 // add reports a mistake in the value at path, unless that value has one already.

@@ -7,10 +7,11 @@ import (
 	"strings"
 )
 
-// Mechanism is a way to log in.
+// Mechanism is a SASL mechanism, spelled as in Kafka's sasl.mechanism.
 type Mechanism string
 
-// The mechanisms of SASL.
+// The supported SASL mechanisms. PLAIN and SCRAM take a user name and a password, and OAUTHBEARER takes a token.
+// AWS_MSK_IAM is the IAM authentication of Amazon MSK, and GSSAPI is Kerberos.
 const (
 	Plain       Mechanism = "PLAIN"
 	SCRAM256    Mechanism = "SCRAM-SHA-256"
@@ -20,8 +21,8 @@ const (
 	GSSAPI      Mechanism = "GSSAPI"
 )
 
-// mechanisms has the fields of kafka.sasl that each mechanism takes. Confluent Cloud's ids go with
-// every one, and are sent only with a token.
+// mechanisms lists the fields of kafka.sasl that each mechanism takes. The ids for Confluent Cloud are allowed with
+// every mechanism, but are sent only with a token.
 var mechanisms = []struct {
 	name   Mechanism
 	fields []string
@@ -34,7 +35,7 @@ var mechanisms = []struct {
 	{GSSAPI, []string{"username", "password", "keytab", "service_name", "krb5_conf"}},
 }
 
-// Mechanisms returns all mechanisms.
+// Mechanisms returns all supported SASL mechanisms.
 func Mechanisms() (all []Mechanism) {
 	for _, m := range mechanisms {
 		all = append(all, m.name)
@@ -52,32 +53,51 @@ func (m Mechanism) fields() []string {
 	return nil
 }
 
-// SASL is a login. Its mechanism says which other fields count.
+// SASL says how to authenticate to the brokers.
 type SASL struct {
+	// Mechanism is the SASL mechanism. It determines which of the other fields apply.
 	Mechanism Mechanism
-	Username  Name
-	Password  Secret
-	Token     Secret
-	Tenant    Tenant // sent with a token
-	OAuth     OAuth  // instead of Token
-	Region    string // of Amazon MSK; "": that of the broker's name, or of the environment
+	// Username is the user for PLAIN and SCRAM, or the Kerberos principal for GSSAPI.
+	Username Name
+	// Password is the password for PLAIN, SCRAM and GSSAPI.
+	Password Secret
+	// Token is the token for OAUTHBEARER, unless OAuth is set.
+	Token Secret
+	// Tenant has the ids that Confluent Cloud expects together with a token.
+	Tenant Tenant
+	// OAuth says how to obtain tokens for OAUTHBEARER, as an alternative to Token.
+	OAuth OAuth
+	// Region is the AWS region for AWS_MSK_IAM. If it is empty, the region is taken from the broker's host name or from
+	// the environment.
+	Region string
 
-	Keytab      string // the file with the keys of a Kerberos principal, instead of Password
-	ServiceName string // the first part of the brokers' principals; "": kafka
-	KRB5Conf    string // "": $KRB5_CONFIG, or /etc/krb5.conf
+	// Keytab is the path of a Kerberos keytab for GSSAPI, as an alternative to Password.
+	Keytab string
+	// ServiceName is the first part of the brokers' Kerberos principals (sasl.kerberos.service.name). The empty value
+	// means "kafka".
+	ServiceName string
+	// KRB5Conf is the path of the Kerberos configuration. If it is empty, $KRB5_CONFIG is used, or else /etc/krb5.conf.
+	KRB5Conf string
 }
 
-// OAuth says how to get tokens by OAuth's client credentials grant.
+// OAuth says how to obtain access tokens with the client credentials grant of OAuth 2.0.
 type OAuth struct {
-	TokenURL     string
-	ClientID     Name
+	// TokenURL is the URL of the token endpoint.
+	TokenURL string
+	// ClientID identifies the client to the token server.
+	ClientID Name
+	// ClientSecret authenticates the client to the token server.
 	ClientSecret Secret
-	Scope        string // scopes, separated by spaces
-	Audience     string
-	CA           string // PEM; "": the certificates that the machine trusts
+	// Scope lists the scopes to request, separated by spaces. It may be empty.
+	Scope string
+	// Audience is the audience to request, for token servers that need one.
+	Audience string
+	// CA is the path of a PEM file with the certificate authorities of the token server. If it is empty, those of the
+	// system are trusted.
+	CA string
 }
 
-// IsZero reports whether nothing is set.
+// IsZero reports whether OAuth is not configured.
 func (o OAuth) IsZero() bool { return o == OAuth{} }
 
 func (d decoder) sasl() *SASL {
@@ -97,7 +117,7 @@ func (d decoder) sasl() *SASL {
 func (d decoder) fieldsOf(m Mechanism) {
 	own := m.fields()
 	if own == nil {
-		return // the mechanism is reported
+		return // the unknown mechanism has been reported already
 	}
 	for field := range entries(d.v) {
 		var others []string

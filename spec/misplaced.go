@@ -12,8 +12,9 @@ import (
 	"github.com/aggrun/aggrun/internal/advice"
 )
 
-// misplaced reports the field name of the mapping at p, if the schema has it elsewhere. If it has it in several
-// places, they mean different things, so the user has to choose.
+// misplaced reports an unknown field of the mapping at p if the schema has a field of that name elsewhere, and returns
+// whether it did. If the schema has the name in several places, these mean different things, so the message lists them
+// and leaves the choice to the user.
 func (c checker) misplaced(pos Position, p place, name string, v cue.Value) bool {
 	var homes []string
 	for _, general := range c.homesOf(name, p) {
@@ -33,7 +34,8 @@ func (c checker) misplaced(pos Position, p place, name string, v cue.Value) bool
 
 var belowPipeline = regexp.MustCompile(`^(pipelines\.[a-z][a-z0-9-]*)(?:\.|$)(.*)`)
 
-// move returns the advice to move a plain value to its only home, within its pipeline.
+// move returns the advice to move a plain value to where it belongs. The advice is zero unless there is exactly one
+// such place, and it is within the pipeline.
 func (c checker) move(p place, name string, homes []string, v cue.Value) advice.Advice {
 	from, to := belowPipeline.FindStringSubmatch(p.path), belowPipeline.FindStringSubmatch(homes[0])
 	value, ok := plainValue(v)
@@ -46,7 +48,8 @@ func (c checker) move(p place, name string, homes []string, v cue.Value) advice.
 	return c.at.file(from[1]).Advise(advice.Remove(advice.Join(from[2], name)), advice.Set(to[2], value))
 }
 
-// plainValue returns v if it is no mapping, and has no login that a message would show.
+// plainValue returns v as a Go value for use in advice. ok is false if v is not a string, boolean, integer or list of
+// strings, or if it has a URL with credentials, which a message must not show.
 func plainValue(v cue.Value) (value any, ok bool) {
 	var list []string
 	switch v.Kind() {
@@ -62,8 +65,9 @@ func plainValue(v cue.Value) (value any, ok bool) {
 
 var ofSpans = regexp.MustCompile(`\.window\.(from|start|end)\b`)
 
-// homesOf returns the general paths that end with name, which may have dots: those that are nearest to p. What
-// declares spans repeats the fields of a source, and is seldom meant.
+// homesOf returns the general paths at which the schema has a field called name, which may contain dots. If there are
+// several, it returns those nearest to p. The fields under window.from, window.start and window.end repeat those of a
+// source and are seldom meant, so other paths are preferred unless p is there too.
 func (sc *schema) homesOf(name string, p place) []string {
 	if sc.homes == nil {
 		sc.settle(place{}, sc.spec)

@@ -9,13 +9,16 @@ import (
 
 // This file has the templates that name results: sink.fields and sink.name.
 
-// DefaultSinkFields is what an empty Sink.Fields stands for.
+// DefaultSinkFields is the default template for the names of the results of operations, which gives names such as
+// mean_speed. An empty Sink.Fields stands for it.
 const DefaultSinkFields = "{operation}_{field}"
 
 // groupPlaceholder matches the placeholders of sink.name that stand for the value of a group.
 var groupPlaceholder = regexp.MustCompile(`\{(measurement|name)\}`)
 
-// NamedBy returns the groups whose values are in Name, each as {GROUP}, by their names in results.
+// NamedBy returns the names of the groups whose values are part of s.Name, or nil if there are none. In line protocol,
+// s.Name may contain the placeholders {measurement} and {name}, so for "{measurement}_1m" NamedBy returns
+// ["measurement"].
 func (s Sink) NamedBy() (groups []string) {
 	for _, match := range groupPlaceholder.FindAllStringSubmatch(s.Name, -1) {
 		groups = append(groups, match[1])
@@ -23,7 +26,8 @@ func (s Sink) NamedBy() (groups []string) {
 	return groups
 }
 
-// sinkFields returns sink.fields. The default is "", also if it is written out, so that it has one hash.
+// sinkFields returns sink.fields. It returns "" for the default even if the spec writes it out, so that both spellings
+// have the same hash in checkpoints.
 func (d decoder) sinkFields() (template string) {
 	if d.into(&template, "sink", "fields"); template == DefaultSinkFields {
 		return ""

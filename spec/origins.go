@@ -12,13 +12,15 @@ type origins struct {
 	excerpts map[string]excerpt  // of expressions, by the same paths
 	written  map[string]string   // the lines of each pipeline, by its name
 
-	// mappings has the paths of mappings: with nil, or with the entry that the user wrote in short.
+	// mappings has an entry for the path of each mapping. The value is the short form that the user wrote, or nil if
+	// the user wrote the mapping out.
 	mappings map[string]*advice.Entry
 }
 
-// Pos returns where the value at path was written. path is relative to the pipeline
-// ("window.size", "operations[2]"). If the user left the value out, Pos returns the
-// position of its nearest ancestor that was written.
+// Pos returns the position at which the value at path was written. path is relative to the pipeline, such as
+// "window.size" or "operations[2]", and "" stands for the pipeline itself. If the user left the value out, Pos returns
+// the position of its nearest ancestor that was written. For a Pipeline that was built by hand, it returns the zero
+// Position.
 func (p Pipeline) Pos(path string) Position {
 	if p.origins == nil {
 		return Position{}
@@ -30,7 +32,8 @@ func (p Pipeline) Pos(path string) Position {
 	}
 }
 
-// Errorf returns a mistake in the value at path, which is relative to the pipeline.
+// Errorf returns an [Error] for a mistake in the value at path, which is relative to the pipeline as in [Pipeline.Pos].
+// The message is formatted as by fmt.Sprintf.
 func (p Pipeline) Errorf(path, format string, args ...any) Error {
 	return errorf(p.Pos(path), p.path(path), format, args...)
 }

@@ -10,24 +10,32 @@ import (
 
 // This file reads rollups, and gives each window size of a pipeline its sink.
 
-// Rollup is a further window size of a pipeline.
+// Rollup is an additional, longer window size of a pipeline. It is computed from the same records as the pipeline's own
+// window, and has its own sink.
 type Rollup struct {
-	Name string // the size as it is written
+	// Name is the size as the spec writes it, such as "1h" or "1mo".
+	Name string
+	// Size is the length of a window. As in a [Window], it is only nominal if Unit is set.
 	Size time.Duration
+	// Unit is set if the size is counted in weeks or months.
 	Unit CalendarUnit `json:",omitempty"`
-	Sink string       // as Sink.Topic
+	// Sink is the template for the rollup's sink topic, in the same form as Sink.Topic.
+	Sink string
 
-	SinkName string `json:",omitempty"` // as Sink.Name; "" if all sizes have the same
+	// SinkName replaces Sink.Name for this rollup. It is empty if all sizes have the same name.
+	SinkName string `json:",omitempty"`
 }
 
 // sizePlaceholder stands for the window size in sink.topic and sink.name.
 const sizePlaceholder = "{size}"
 
-// maxRollups bounds the checkpoints that share the metadata of one offset.
+// maxRollups limits the number of rollups, because the checkpoints of all sizes must fit into the metadata of one
+// committed offset.
 const maxRollups = 7
 
-// Sizes returns a pipeline for each window size of p: that of Window, and then those of Rollups. None
-// of them has rollups. Windows of rollups are tumbling, and otherwise like those of Window.
+// Sizes returns one pipeline for each window size of p: first that of p.Window, and then one for each rollup, with the
+// rollup's size and sink. None of them has rollups itself. The windows of a rollup are tumbling, and take their other
+// settings from p.Window.
 func (p Pipeline) Sizes() []Pipeline {
 	rollups := p.Rollups
 	p.Rollups = nil
@@ -40,7 +48,9 @@ func (p Pipeline) Sizes() []Pipeline {
 	return all
 }
 
-// NominalWindow returns the window that most likely has a nominal size, for messages about one that is stored.
+// NominalWindow guesses the tumbling window that has the given nominal size: months for a multiple of 31 days, weeks
+// for a multiple of 7 days, and otherwise a plain duration. It is meant for messages about a stored window of which
+// only the size is known.
 func NominalWindow(size time.Duration) Window {
 	for _, unit := range []CalendarUnit{UnitMonth, UnitWeek} {
 		if size%calendarUnits[unit].nominal == 0 {
@@ -50,10 +60,11 @@ func NominalWindow(size time.Duration) Window {
 	return Window{Size: size, Advance: size}
 }
 
-// WithSink returns p with the sinks that follow from a template like sink.topic.
+// WithSink returns a copy of p that writes to other topics. template has the form of sink.topic, and {size} in it
+// stands for the window size. If it has no {size}, the topics of rollups get the suffix "-<size>".
 func (p Pipeline) WithSink(template string) Pipeline { return p.withSink(template, p.Window.Length()) }
 
-// withSink takes the first size as it is written.
+// withSink is WithSink with first as the text that replaces {size} for the pipeline's own window.
 func (p Pipeline) withSink(template, first string) Pipeline {
 	p.Sink.Topic = strings.ReplaceAll(template, sizePlaceholder, first)
 	if !strings.Contains(template, sizePlaceholder) {
@@ -66,7 +77,8 @@ func (p Pipeline) withSink(template, first string) Pipeline {
 	return p
 }
 
-// rollups reads the rollups of a pipeline whose window and sink are read.
+// rollups returns p with its rollups, and with {size} replaced in its sink. The window and the sink of p must have been
+// decoded already.
 func (d decoder) rollups(p Pipeline) Pipeline {
 	var first string
 	var names []string

@@ -105,7 +105,8 @@ func readSchemaFile(name, from string, format Format) *schemaFile {
 	return f
 }
 
-// readSchema reads a file. The ends of its lines are no part of the content, which is in the fingerprint.
+// readSchema reads a schema file. It converts CRLF to LF in a text file, because the content is part of the
+// fingerprint, which must not depend on line endings.
 func readSchema(name string) ([]byte, error) {
 	s, err := read(name)
 	if err != nil || protoschema.IsSet(s.data) {
@@ -114,8 +115,8 @@ func readSchema(name string) ([]byte, error) {
 	return bytes.ReplaceAll(s.data, []byte("\r\n"), []byte("\n")), nil
 }
 
-// importFolders returns where imports are looked for: the folder of the schema and those above it, up to
-// the first that also has the spec; and the folder of the spec.
+// importFolders returns the folders in which to look for Protobuf imports, in order. They are dir, which holds the
+// schema, then its parents up to the first one that also contains the spec, and finally the spec's folder.
 func importFolders(dir, spec string) (folders []string) {
 	for range strings.Count(absolute(dir), string(filepath.Separator)) + 1 {
 		folders = append(folders, dir)
@@ -167,7 +168,7 @@ func readImport(name string, folders []string) (path string, text []byte, err er
 	return "", nil, fmt.Errorf("no such file in the folder %s", alternatives(folders))
 }
 
-// checkJSON finds where an Avro schema is no JSON. Its meaning is checked by the format that reads it.
+// checkJSON reports a JSON syntax error in an Avro schema. The Avro decoder checks the meaning of the schema later.
 func checkJSON(name string, text []byte) Errors {
 	wrong, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(text, new(json.RawMessage)))
 	if !ok {

@@ -7,33 +7,37 @@ import (
 	"github.com/aggrun/aggrun/internal/zones"
 )
 
-// This file has the rules of formats whose rows belong to series, and have a place for their time:
-// line protocol and OTLP.
+// This file has the rules for line protocol and OTLP. In these formats, each row belongs to a time series and has a
+// timestamp of its own.
 
-// Measurement is the field with the measurement of a line of line protocol.
+// Measurement is the name under which a spec refers to the measurement of a line in InfluxDB's line protocol.
 const Measurement = "$measurement"
 
-// Series returns the group_by of sources without one; nil if the format has no series.
+// Series returns the default of group_by for a source in this format, which keeps unrelated time series apart. It
+// returns nil for formats other than line protocol and OTLP.
 func (f Format) Series() []string { return slices.Clone(formats[f].series) }
 
-// HasOwn reports whether a name is OwnTime or Measurement, and rows of the format have it.
+// HasOwn reports whether name is a built-in field that rows in this format have. Line protocol has [OwnTime] and
+// [Measurement], and OTLP has OwnTime.
 func (f Format) HasOwn(name string) bool {
 	return name == OwnTime && formats[f].unit != "" || name == Measurement && slices.Contains(formats[f].series, name)
 }
 
-// Fields of OTLP that describe a data point. They are no measurements.
+// These fields of an OTLP row describe the data point, and are not measured values.
 const (
-	StartTimeField = "start_time" // since when a sum counts, ns
-	MonotonicField = "monotonic"  // whether a sum only grows
+	// StartTimeField holds the time from which a sum counts, in nanoseconds since the epoch.
+	StartTimeField = "start_time"
+	// MonotonicField says whether a sum can only grow.
+	MonotonicField = "monotonic"
 )
 
-// HasExtra reports whether a name is StartTimeField or MonotonicField, and rows of the format have it. Such a field
-// has operations only if the source lists it.
+// HasExtra reports whether f is OTLP and name is [StartTimeField] or [MonotonicField]. Operations are computed for such
+// a field only if source.fields lists it.
 func (f Format) HasExtra(name string) bool {
 	return f == FormatOTLP && (name == StartTimeField || name == MonotonicField)
 }
 
-// sourceTime returns the time of a source; nil: the record's timestamp.
+// sourceTime returns the event time field of a source in format f, or nil if the record's Kafka timestamp is used.
 func (d decoder) sourceTime(f Format) *TimeField {
 	t := &TimeField{Field: OwnTime, Unit: defaultUnit}
 	d.into(&t.Field, "time", "field")
@@ -49,7 +53,8 @@ func (d decoder) sourceTime(f Format) *TimeField {
 	return t
 }
 
-// groups returns group_by. Without it, unrelated series are not pooled.
+// groups returns group_by. If the spec has none and a source's format has time series, it returns the format's default,
+// so that unrelated series are not aggregated together.
 func (d decoder) groups(sources []Source) (names []string) {
 	withSeries := slices.IndexFunc(sources, func(s Source) bool { return s.Format.Series() != nil })
 	if d.into(&names, "group_by"); withSeries < 0 {

@@ -10,23 +10,33 @@ import (
 	"github.com/aggrun/aggrun/internal/zones"
 )
 
-// Spans says which topic declares the windows of a pipeline, and how.
+// Spans describes windows that the records of another topic declare (window.from), such as the exposures of a camera or
+// the batches of a production line. Each record of that topic declares one window, which is called a span.
 type Spans struct {
-	From       Source // of one topic
+	// From says how to read the topic. Its Topics has exactly one name.
+	From Source
+	// Start and End are the fields that hold the bounds of a span. A span includes its start and excludes its end.
 	Start, End TimeField
-	Keep       []string // fields of its records that results have
-	Scale      TimeScale
-	Wait       time.Duration // a span is declared at most this long after it began
-	Overlap    bool
+	// Keep lists fields of the declaring record to copy into the span's results, such as the name of a batch. If
+	// group_by has the same name, the span contains only the records with that value.
+	Keep []string
+	// Scale is the time scale of Start and End. The default is [ScaleUTC].
+	Scale TimeScale
+	// Wait is how long after its start a span may be declared. A span that is declared later is ignored. The default is
+	// one hour.
+	Wait time.Duration
+	// Overlap allows spans to overlap or to arrive out of order. Results then come Wait after the end of their span,
+	// rather than at once. By default it is set if Keep and group_by have a name in common.
+	Overlap bool
 }
 
-// Topic is the topic that declares the spans.
+// Topic returns the name of the topic that declares the spans.
 func (s *Spans) Topic() string { return s.From.Topics[0] }
 
-// TimeScale is the scale of the times of spans.
+// TimeScale is the time scale in which the bounds of spans are given. Event times are always in UTC.
 type TimeScale string
 
-// The choices of window.scale.
+// The values of window.scale. TAI is International Atomic Time, which has no leap seconds.
 const (
 	ScaleUTC TimeScale = "utc"
 	ScaleTAI TimeScale = "tai"
@@ -81,7 +91,8 @@ func parseWait(s string) (time.Duration, error) {
 	return d, err
 }
 
-// Keys are the names whose values tell the results of one window apart: window.keep, then the rest of group_by.
+// Keys returns the names whose values distinguish the results of one window. These are the names in GroupBy. With
+// spans, the names in window.keep come first, followed by the remaining names of GroupBy.
 func (p Pipeline) Keys() []string {
 	if p.Window.Spans == nil {
 		return p.GroupBy
@@ -90,7 +101,7 @@ func (p Pipeline) Keys() []string {
 	return slices.Concat(keep, slices.DeleteFunc(slices.Clone(p.GroupBy), func(name string) bool { return slices.Contains(keep, name) }))
 }
 
-// AllSources are the sources, and then window.from if there is one.
+// AllSources returns p.Sources, followed by the source of window.from if the pipeline has one.
 func (p Pipeline) AllSources() []Source {
 	if p.Window.Spans == nil {
 		return p.Sources
@@ -98,8 +109,9 @@ func (p Pipeline) AllSources() []Source {
 	return append(slices.Clip(p.Sources), p.Window.Spans.From)
 }
 
-// SpanReaders returns two pipelines that read the topic of spans. Their event times are the start and the
-// end, and they group by what is kept. Their errors name the fields of p's window.
+// SpanReaders returns two helper pipelines with which aggrun decodes the topic of window.from. One has the start of a
+// span as its event time, and the other has the end. Both group by window.keep, and their errors refer to the fields of
+// p's window. p.Window.Spans must not be nil.
 func (p Pipeline) SpanReaders() (start, end Pipeline) {
 	of := func(name string, t TimeField) Pipeline {
 		s, reader := p.Window.Spans, defaults(p.Name)

@@ -5,10 +5,11 @@ import (
 	"strings"
 )
 
-// Suggest returns the known word that word probably stands for, or "" if none is
-// near. It counts the letters to insert, drop, change or swap with the next. At
-// most one for every three letters is allowed. Capitals, _ and - do not count. If
-// several words are equally near, the first one wins.
+// Suggest returns the word in known of which word is probably a misspelling, or "" if none is similar enough.
+//
+// Similarity is the edit distance: the number of letters to insert, delete, change or swap with a neighbour. One edit
+// is allowed for every three letters of word, and at least one. Case, "_" and "-" are ignored, and an abbreviation of
+// three or more letters counts as one edit. If several words are equally similar, the first one wins.
 func Suggest(word string, known []string) string {
 	plain := bare(word)
 	best, least := "", 1+max(1, len(plain)/3)
@@ -80,8 +81,8 @@ func distance(a, b string) int {
 	return last[len(b)]
 }
 
-// AsList proposes a list for a text that holds several values: "mean, max" is
-// "; for a list, write [mean, max]". It returns "" for any other text.
+// AsList returns a hint to append to an error message if text looks like several values that were written as one
+// string. For "mean, max" it returns "; for a list, write [mean, max]". For any other text it returns "".
 func AsList(text string) string {
 	values := strings.FieldsFunc(text, func(c rune) bool { return c == ',' || c == ';' || c == ' ' })
 	if len(values) < 2 || !strings.ContainsAny(text, ",;") {

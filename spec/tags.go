@@ -12,9 +12,9 @@ import (
 	"cuelang.org/go/cue/ast"
 )
 
-// checkTags returns the tags that no file declares. They are no error, because one command line
-// serves all folders of a repository. It reports those that seem to be meant for a declared tag
-// that is not set: its default would be deployed in their place.
+// checkTags returns the given tags that no file declares. These are not an error, because one command line may serve
+// all folders of a repository. It does report a tag that looks like a misspelling of a declared tag that is not set,
+// because the default of that tag would be deployed by mistake.
 func checkTags(files []file, tags []string, r *report) (unused []string) {
 	if len(tags) == 0 || r.torn {
 		return nil

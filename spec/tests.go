@@ -15,12 +15,18 @@ import (
 
 const testsField = "tests"
 
-// Data is a value that the user wrote, and where.
+// Data is a value from the tests section of a spec, as JSON and with its position. This package does not interpret
+// tests. Package pipeline/kafka checks and runs them.
 type Data struct {
-	Name  string // its key, if it is in a mapping
-	Pos   Position
-	JSON  json.RawMessage // without white space
-	Parts []Data          // of a mapping or list; none in the value of a record
+	// Name is the value's key if it is an entry of a mapping, and otherwise empty.
+	Name string
+	// Pos is where the value was written. For an entry of a mapping, it is the position of the key.
+	Pos Position
+	// JSON is the complete value as compact JSON.
+	JSON json.RawMessage
+	// Parts has the entries of a mapping or the items of a list. They go down to the fields of a test's records and
+	// results, whose values have no Parts even if they are mappings or lists.
+	Parts []Data
 }
 
 // dropTests removes the tests from files that cannot refer to them, so they cost no time.

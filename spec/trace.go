@@ -1,14 +1,13 @@
 package spec
 
-// This file finds the character of a file that stands for a character of a text. A
-// text in quotes can have escapes, one on several lines has indentation, and users
-// must see the place in their own file. CUE has read the text already. So a literal
-// is followed byte by byte, as long as it gives that text. A literal that gives
-// another text is not where the text came from.
+// This file maps each byte of a string value back to its position in the user's file, so that an error can point at the
+// exact character. The two differ because a quoted string can have escapes, and a multi-line string has indentation.
+// CUE has already decoded the string, so a trace walks through the literal byte by byte for as long as it yields the
+// same text. If the literal yields another text, the value did not come from there.
 
 import "strings"
 
-// trace follows one literal.
+// trace is the state of the walk through one literal.
 type trace struct {
 	src  string // the file, from the start of the line on which the literal begins
 	text string // the expected meaning of the literal

@@ -7,10 +7,15 @@ import (
 	"github.com/aggrun/aggrun/internal/words"
 )
 
-// Unique says which rows of a source are duplicates.
+// Unique configures the deduplication of a source, so that a record which a producer sends twice is counted once. A row
+// is a duplicate if an earlier row of the same partition had the same values for By.
 type Unique struct {
-	By     []string      // names like those of Pipeline.GroupBy, and OwnTime
-	Within time.Duration // how far apart in event time two rows may be
+	// By lists the names whose values identify a row. It allows the same names as Pipeline.GroupBy, and [OwnTime]. A
+	// row that lacks one of the values is never a duplicate.
+	By []string
+	// Within is how far apart in event time a row and its duplicate may be. The default is 10 minutes, or
+	// Updates.Revise if that is longer. It must not be shorter than Updates.Revise.
+	Within time.Duration
 }
 
 const defaultUniqueWithin = 10 * time.Minute
@@ -29,7 +34,7 @@ func (d decoder) unique() *Unique {
 	return u
 }
 
-// defaultUnique gives each unique without a within its default, which depends on updates.
+// defaultUnique fills in unique.within for each source that does not set it. The default depends on updates.revise.
 func defaultUnique(p Pipeline) {
 	for _, s := range p.Sources {
 		if u := s.Unique; u != nil {
@@ -38,7 +43,8 @@ func defaultUnique(p Pipeline) {
 	}
 }
 
-// refuseUnique reports a within after which a revision would count a repeated record.
+// refuseUnique reports a unique.within that is shorter than updates.revise. A duplicate that arrives between the two
+// would not be recognized, and a revision run would count it.
 func refuseUnique(p Pipeline, refuse func(path, format string, args ...any)) {
 	for _, s := range p.Sources {
 		if u := s.Unique; u != nil && u.Within < p.Updates.Revise {

@@ -5,11 +5,16 @@ import (
 	"time"
 )
 
-// Updates says which versions of results are written, to a second topic beside each sink.
+// Updates configures partial results of open windows, and revised results after late records. Both go to an updates
+// topic next to each sink. The sink itself still gets each window once.
 type Updates struct {
-	Every  time.Duration // between the partial results of an open window; 0: none
-	Revise time.Duration // how long after its end late records revise a window; 0: never
-	Topic  string        // template: {sink} is the sink topic; "": the pipeline has no updates
+	// Every is the interval between the partial results of an open window. Zero means that there are none.
+	Every time.Duration
+	// Revise is for how long after its end a window is recomputed when late records arrive. Zero means never.
+	Revise time.Duration
+	// Topic is a template for the name of the updates topic, in which {sink} stands for the sink topic. The default is
+	// "{sink}-updates". It is empty if the pipeline has no updates.
+	Topic string
 }
 
 const (
@@ -25,7 +30,8 @@ func (u Updates) TopicOf(sink string) string {
 	return strings.Replace(u.Topic, sinkPlaceholder, sink, 1)
 }
 
-// SinkOf is the inverse of TopicOf. It reports false if the topic is that of no sink.
+// SinkOf is the inverse of [Updates.TopicOf]: it returns the sink whose updates topic is topic. It returns false if the
+// name does not fit the template, or if the pipeline has no updates.
 func (u Updates) SinkOf(topic string) (string, bool) {
 	before, after, enabled := strings.Cut(u.Topic, sinkPlaceholder)
 	rest, begins := strings.CutPrefix(topic, before)

@@ -12,18 +12,21 @@ import (
 	"github.com/aggrun/aggrun/internal/zones"
 )
 
-// CalendarUnit is what the size of a calendar window is counted in.
+// CalendarUnit is the unit of a window size that follows the calendar. It is empty for a size that is a plain duration.
 type CalendarUnit string
 
-// The units of calendar windows, as specs write them.
+// The units of calendar windows, as a spec writes them in sizes such as "2w" and "1mo".
 const (
-	UnitWeek  CalendarUnit = "w"  // from Monday on
-	UnitMonth CalendarUnit = "mo" // from the first on
+	// UnitWeek is a week, which begins on Monday.
+	UnitWeek CalendarUnit = "w"
+	// UnitMonth is a calendar month, which begins on its first day.
+	UnitMonth CalendarUnit = "mo"
 )
 
 const fullDay = 24 * time.Hour
 
-// calendarUnits have the nominal length of each unit, the length of the shortest one, and the most that a window has.
+// calendarUnits has, for each unit, its nominal length, its shortest real length, and the largest number of units that
+// a window may have.
 var calendarUnits = map[CalendarUnit]struct {
 	nominal, shortest time.Duration
 	most              int64
@@ -32,7 +35,7 @@ var calendarUnits = map[CalendarUnit]struct {
 	UnitMonth: {31 * fullDay, 28 * fullDay, 120},
 }
 
-// Units is how many weeks or months a window has, or 0 if its size is a duration.
+// Units returns the number of weeks or months in a window, or 0 if its size is a plain duration.
 func (w Window) Units() int64 {
 	if unit, ok := calendarUnits[w.Unit]; ok {
 		return int64(w.Size / unit.nominal)
@@ -40,7 +43,7 @@ func (w Window) Units() int64 {
 	return 0
 }
 
-// Length is the size of a window as a spec writes it: 90s, 1d or 1mo.
+// Length returns the size of the window as a spec would write it, such as "90s", "1d" or "1mo".
 func (w Window) Length() string {
 	if w.Unit != "" {
 		return strconv.FormatInt(w.Units(), 10) + string(w.Unit)
@@ -48,14 +51,16 @@ func (w Window) Length() string {
 	return words.Duration(w.Size)
 }
 
-// Clock gives, in order, each time at which the clock of the time zone is set, and how far ahead of UTC it
-// is from then on, both in ns. It covers all event times. For UTC it gives nothing.
+// Clock returns the UTC offsets of the window's time zone, in chronological order. Each pair is the time from which an
+// offset applies, in nanoseconds since the epoch, and that offset in nanoseconds. The sequence covers the years 1800 to
+// 2139. It is empty if Timezone is nil.
 func (w Window) Clock() iter.Seq2[int64, int64] { return zones.Clock(w.Timezone) }
 
-// Clock is as that of a Window.
+// Clock returns the UTC offsets of the field's time zone, in the same form as [Window.Clock].
 func (t TimeField) Clock() iter.Seq2[int64, int64] { return zones.Clock(t.Timezone) }
 
-// ClockOf is Window.Clock for a time zone that an expression names. The error says what to write instead.
+// ClockOf returns the UTC offsets of a named time zone, such as "Europe/Berlin", in the same form as [Window.Clock]. It
+// is used for the zones that expressions name. If the name is not valid, the error says what to write instead.
 func ClockOf(zone string) (iter.Seq2[int64, int64], error) {
 	place, err := zones.Parse(zone)
 	return zones.Clock(place), err

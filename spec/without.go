@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// This file reads without, which makes groups coarser.
+// This file decodes without, which leaves names out of the grouping, like "without" in PromQL.
 
 // without returns the parts of group_by that stay, and the names of without.
 func (d decoder) without(groups []string) (kept, names []string) {
@@ -44,8 +44,9 @@ func wrongWithout(name string, groups []string) string {
 		name, strings.Join(groups, ", "), didYouMean(Suggest(name, groups)))
 }
 
-// EntryOf returns the entry that a name of without removes from a part of group_by: pod, if these are
-// tags.pod and tags.*.
+// EntryOf returns the entry that name, an item of without, removes from group, an item of group_by. For example,
+// EntryOf("tags.*", "tags.pod") returns "pod" and true. ok is false if group does not end in ".*", or if name is not an
+// entry of that object.
 func EntryOf(group, name string) (entry string, ok bool) {
 	object, isObject := strings.CutSuffix(group, ".*")
 	entry, ok = strings.CutPrefix(name, object+".")
