@@ -26,6 +26,6 @@ var windowBounds = []Function{
 	},
 }
 
-// seconds gives the float64 nearest to a time in ns. Rounding the ns before the division would
-// miss it.
+// seconds converts nanoseconds to the nearest float64 number of seconds. float64(ns) / 1e9 would round twice, and could
+// miss that value.
 func seconds(ns int64) float64 { return pairOf(ns).over(1e9).hi }

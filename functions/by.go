@@ -21,8 +21,8 @@ var extremesBy = []Function{
 	},
 }
 
-// extentBy keeps the records with the least and the greatest y. Of equal y it keeps the earliest
-// by event time, and of equal times the first that came.
+// extentBy keeps the records with the smallest and the largest y. Among records with equal y it keeps the earliest by
+// event time, and among those the one that was added first.
 type extentBy struct {
 	least, greatest ranked
 	any             bool
@@ -35,7 +35,7 @@ type ranked struct {
 	text    []byte // x, if that is a string
 }
 
-// Add ranks the values by themselves.
+// Add uses each value as both x and y.
 func (e *extentBy) Add(times []int64, values []float64) {
 	e.AddRows(&Rows{Times: times[:len(values)], X: values, Y: values})
 }
@@ -56,7 +56,7 @@ func (e *extentBy) Merge(other Accumulator) {
 	}
 }
 
-// fold takes the extremes of records that came after those it has.
+// fold updates e with the extremes of records that were added after its own.
 func (e *extentBy) fold(least, greatest *ranked) {
 	if !e.any || least.beats(&e.least, -1) {
 		e.least.set(least)

@@ -17,15 +17,15 @@ var approxCountDistinct = Function{
 }
 
 const (
-	mostHashes = 1024 // that are kept as they are
-	indexBits  = 14   // of a hash choose its register
+	mostHashes = 1024 // how many hashes are kept before the switch to registers
+	indexBits  = 14   // how many leading bits of a hash select its register
 	registers  = 1 << indexBits
 	rankBits   = 64 - indexBits
 )
 
-// cardinality keeps the hashes of a few values, and the registers of HyperLogLog for more. Either
-// depends on the set of values alone. The hashes are the same in every process, and must stay so:
-// results depend on them.
+// cardinality estimates the number of distinct values. It keeps the hashes of up to mostHashes values, and switches to
+// the registers of HyperLogLog beyond that. Both forms depend only on the set of values, and not on their order. The
+// hash functions are the same in every process and must never change, because results depend on them.
 type cardinality struct {
 	hashes []uint64 // sorted; empty once there are ranks
 	ranks  []uint8  // by register: the most leading zeros after a hash's index, plus 1
@@ -54,7 +54,8 @@ func (c *cardinality) AddRows(rows *Rows) {
 	}
 }
 
-// golden keeps 0, which scramble leaves as it is, from being a hash of the highest rank.
+// golden is mixed into the input of the hash functions. scramble maps 0 to 0, so without it the value 0 would have a
+// hash of the highest rank.
 const golden = 0x9e3779b97f4a7c15
 
 func hashNumber(x, rest float64) uint64 {

@@ -4,8 +4,9 @@ import "math"
 
 // This file follows one counter through one window, by the rules of steps.go.
 
-// counter is a series on its way through a window. It adds the samples between two unusual steps as one
-// difference, so it does not matter which of them a track has dropped.
+// counter is the state of one series while its samples in a window are processed. The growth between two unusual steps,
+// such as resets, is added as a single difference. The result is therefore the same whichever of the samples in between
+// a track has dropped.
 type counter struct {
 	CounterState
 	total *Total
@@ -13,8 +14,8 @@ type counter struct {
 	from  float64 // the growth from this value to the last one is not in sum yet
 	sum   extended
 
-	counts bool  // a step ends in the window
-	began  int64 // when the first of these began
+	counts bool  // at least one step ends in the window
+	began  int64 // when the first such step began, in ns since the epoch
 }
 
 func (t *Total) addCounter(s *Series, at int) (state CounterState) {
@@ -43,8 +44,8 @@ func (t *Total) addCounter(s *Series, at int) (state CounterState) {
 	return state
 }
 
-// passRise returns the index of the next point that has to be taken, which is i or later. As in a track, a steady rise
-// needs only its first step and its last two.
+// passRise skips the middle of a steady rise, and returns the index of the next point to process, which is i or later.
+// As in a track, only the first step and the last two steps of such a rise matter.
 func (t *Total) passRise(points []Point, i int) int {
 	end, from := i-2, points[i-2].Time
 	for ; end+1 < len(points); end++ {
@@ -55,8 +56,8 @@ func (t *Total) passRise(points []Point, i int) int {
 	return max(end-2, i)
 }
 
-// resume continues from the sample before the window. If only its value is known, the next sample's condition
-// stands in for its own.
+// resume continues from the last sample before the window. If the series state has only that sample's value, the
+// condition of the next sample is used in place of its own.
 func (c *counter) resume(s *Series) {
 	c.CounterState, c.last, c.from = s.State, s.Points[0], s.Points[0].Value
 	if !c.known {
@@ -64,14 +65,15 @@ func (c *counter) resume(s *Series) {
 	}
 }
 
-// forget leaves the state of a counter that has no sample but this one.
+// forget resets the state to that of a counter whose only sample is the given one.
 func (c *counter) forget(value float64, mark Mark) {
 	if c.CounterState = (CounterState{known: true, level: math.NaN(), mark: mark}); c.total.MaxRate > 0 {
 		c.level, c.anchor = value, value
 	}
 }
 
-// first takes a sample that follows no other. It is a baseline, unless the counter is known to have begun at 0.
+// first processes a sample that has no predecessor, because it is the first of its series or follows a gap. The sample
+// is only a baseline, unless the counter is known to have started at 0.
 func (c *counter) first(p Point, mark Mark, since *Since) {
 	c.sum.addDifference(c.from, c.last.Value)
 	c.forget(p.Value, mark)
@@ -84,8 +86,9 @@ func (c *counter) first(p Point, mark Mark, since *Since) {
 	}
 }
 
-// beganAtZero reports whether the first sample of a counter counts whole, and since when it has grown. That is the
-// sample's own time if it is not known, or long ago: a process is often older than its counters.
+// beganAtZero reports whether the full value of a counter's first sample counts as growth, and from which time that
+// growth is measured. If the start time is unknown or more than a window ago, from is the sample's own time, because a
+// process is often older than its counters.
 func (t *Total) beganAtZero(p Point, mark Mark, since *Since) (from int64, ok bool) {
 	switch start := int64(mark.Start); {
 	case since == nil:
@@ -130,7 +133,7 @@ func (c *counter) next(p Point, mark Mark) {
 	c.last, c.mark = p, mark
 }
 
-// noteStep notes a step for the rate. The samples of one instant make one step.
+// noteStep records a step, from which addRate later computes the rate. Samples with the same time count as one step.
 func (c *counter) noteStep(from, to int64, counted float64) {
 	if !c.counts {
 		c.counts, c.began = true, from
@@ -142,11 +145,13 @@ func (c *counter) noteStep(from, to int64, counted float64) {
 	}
 }
 
-// longestHold is how long a rate may hold without a sample, unless two windows are longer, ns.
+// longestHold is how long, in nanoseconds, a series without new samples may keep its last rate. If two windows are
+// longer, that is the limit instead.
 const longestHold = 600e9
 
-// addRate divides by the time between the samples, which polls do not keep even. A series that has begun or
-// ended in the window is divided by the window: else the short lives of many would add up to too much.
+// addRate adds the rate of the series to the total. It divides the growth by the time between the samples rather than
+// by the window's length, because scrapes are not evenly spaced. A series that began or ended inside the window is
+// divided by the window's length, since the rates of many short-lived series would otherwise add up to too much.
 func (c *counter) addRate() {
 	t, sum := c.total, c.sum
 	size, interval := float64(t.End-t.Start), float64(c.interval)

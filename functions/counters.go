@@ -55,13 +55,17 @@ var countersAndGauges = []Function{
 	},
 }
 
-// Carried reports whether functions of the kind depend on the last sample before the window.
+// Carried reports whether functions of this kind need the last sample before the window, which the caller keeps as the
+// series state, or carry. That is true for [Counter], [Gauge] and [Held]. Their accumulator is a [Track], and their
+// results are computed with a [Total].
 func (k Kind) Carried() bool { return k == Counter || k == Gauge || k == Held }
 
-// needsTotal is the Value of a function that one accumulator cannot answer.
+// needsTotal is the Value of functions that are computed from a Total rather than from one accumulator. It never has a
+// result.
 func needsTotal(Accumulator) (float64, bool) { return none() }
 
-// withMaxRate only checks the param. It applies to tracks and totals, which the caller tells (MaxRate).
+// withMaxRate is the With of the functions of counters. It only validates max_rate. The caller applies the value to its
+// tracks and totals; see MaxRate.
 func withMaxRate(params []Literal) (func(Accumulator) (float64, bool), error) {
 	switch {
 	case len(params) > 1:
@@ -72,7 +76,8 @@ func withMaxRate(params []Literal) (func(Accumulator) (float64, bool), error) {
 	return needsTotal, nil
 }
 
-// MaxRate returns the max_rate among the params of a function of counters, or 0 if the call has none.
+// MaxRate returns the parameter max_rate of a call of increase, increase_if or rate, or 0 if the call has none. It is
+// the most that the counter can grow per second. Pass it to [SetMaxRate], and set it as Total.MaxRate.
 func MaxRate(params []Literal) float64 {
 	if len(params) == 0 {
 		return 0

@@ -62,7 +62,8 @@ func (m *moments) stdev(less int64) (float64, bool) {
 	return v.sqrt().float(-e), true
 }
 
-// spread gives the sum of squares about the mean, over n - less, times 2^2e.
+// spread returns the sum of squared deviations from the mean, divided by n - less and scaled by 2^(2e). less is 1 for a
+// sample and 0 for a population. ok is false if there are too few values, or if one is infinite.
 func (m *moments) spread(less int64) (v pair, e int, ok bool) {
 	if !m.wide && m.near.s2.hi != 0 && m.n > less { // nearly always
 		s1, n := m.near.s1.normal(), float64(m.n)

@@ -27,8 +27,9 @@ var distinctValues = []Function{
 	},
 }
 
-// distinct keeps each distinct value, in the order in which they came, and how often it came.
-// Numbers are kept as their 8 bytes, and -0 as 0; those that have a rest, as 16. No result depends on the hashes.
+// distinct keeps each distinct value and its count, in the order in which the values first appeared. The key of a
+// number is its 8 bytes, with -0 stored as 0, followed by 8 more bytes if the number has a rest (see Rest). No result
+// depends on the hashes.
 type distinct struct {
 	entries []entry
 	keys    []byte   // the keys of the entries, one after the other
@@ -45,7 +46,8 @@ type entry struct {
 // fewestSlots is the size of the table for a few values. Sizes are powers of two.
 const fewestSlots = 16
 
-// stringBit is set in the hashes of strings alone, so that no string equals the bytes of a number.
+// stringBit is set in the hashes of strings and clear in those of numbers, so that a string never equals a number with
+// the same bytes.
 const stringBit = 1 << 63
 
 // textSeed makes it impossible to predict which texts have equal hashes.
@@ -104,8 +106,8 @@ func (d *distinct) Merge(other Accumulator) {
 	}
 }
 
-// Reset keeps a table of the size that the window needed. So clearing it costs no more than the
-// window did, whatever came before.
+// Reset shrinks the table to the size that the last window needed. Clearing the table then costs no more than filling
+// it did, even if an earlier window was much larger.
 func (d *distinct) Reset() {
 	clear(d.slots)
 	d.slots = d.slots[:min(slotsFor(len(d.entries)), len(d.slots))]

@@ -39,8 +39,8 @@ type anyEnds interface {
 	lastTime() (float64, bool)
 }
 
-// ends keeps the first and the last value by event time; of equal times, the
-// first and the last that came.
+// ends keeps the first and the last value by event time. Among values with equal times, the order in which they were
+// added decides.
 type ends struct {
 	first, last instant
 	any         bool
@@ -73,7 +73,7 @@ func (e *ends) Merge(other Accumulator) {
 	}
 }
 
-// fold takes the first and the last of values that came after those it has.
+// fold updates e with the first and the last of values that were added after its own.
 func (e *ends) fold(first, last instant) {
 	if !e.any || first.time < e.first.time {
 		e.first = first

@@ -2,9 +2,9 @@ package functions
 
 import "math"
 
-// Few computes functions of columns that have a few values each. It gives the same bits as
-// accumulators to which these values are added, in less time: it takes each step for all columns
-// at once (lanes.go). It has one owner.
+// Few computes functions for several columns that have only a few values each, as is typical of short windows. Its
+// results are bit for bit those of accumulators, but it is faster, because it processes all columns at once, with
+// vector instructions where the processor has them. Create one with [NewFew]. It is not safe for concurrent use.
 type Few struct {
 	*arithmetic
 	reads   []func(*Few) *lanes
@@ -14,7 +14,8 @@ type Few struct {
 	divisor pairs
 }
 
-// NewFew gives nil if one of the functions needs its accumulator.
+// NewFew returns a Few that computes the given functions. It returns nil if one of them can only be computed with an
+// accumulator. Few supports count, sum, mean, rms, min, max, range, and the variances and standard deviations.
 func NewFew(functions []Function) *Few {
 	f := &Few{arithmetic: fastest()}
 	for _, fn := range functions {
@@ -26,11 +27,12 @@ func NewFew(functions []Function) *Few {
 	return f
 }
 
-// Compute writes the results of the first column to dst, then those of the second, and so on. If a
-// function has no result, it writes NaN. There are 1 to FewColumns columns, and at least one row.
-// Column c of row r is values[r*stride+c], which is NaN if the value is missing.
+// Compute computes the functions for each column of a table. The value in row r and column c is values[r*stride+c],
+// where NaN means that it is missing. The result of function i for column c is written to dst[c*n+i], where n is the
+// number of functions. It is NaN if the function has no result.
 //
-// The results of a column are valid only if Count is above 0.
+// There must be at least one row, and from 1 to [FewColumns] columns, but no more than stride. Compute panics
+// otherwise, or if values is too short. The results of a column are valid only if [Few.Count] is above 0 for it.
 func (f *Few) Compute(dst, values []float64, rows, stride, columns int) {
 	used := (rows-1)*stride + columns
 	if rows < 1 || columns < 1 || columns > min(stride, FewColumns) || used > len(values) {
@@ -43,7 +45,8 @@ func (f *Few) Compute(dst, values []float64, rows, stride, columns int) {
 	}
 }
 
-// interleave writes values in steps. Inlined, its loop would be short of registers.
+// interleave writes values to every step-th element of dst. It must not be inlined, because its loop would then run
+// short of registers.
 //
 //go:noinline
 func interleave(dst []float64, step int, values []float64) {
@@ -55,11 +58,11 @@ func interleave(dst []float64, step int, values []float64) {
 	}
 }
 
-// Count is the number of values that a column had in the last Compute. It is 0 if one of them is
-// infinite, or too large or too small for sums without scaling. Such a column needs accumulators.
+// Count returns the number of values that a column had in the last call of Compute. It also returns 0 if one of the
+// values is infinite, or so large or small that its sums would need scaling. Use accumulators for such a column.
 func (f *Few) Count(column int) int { return int(f.of.n.hi[column]) }
 
-// The following take the same steps as the methods of accumulators that have their names.
+// The following methods do the same arithmetic, in the same order, as the accumulators' methods of the same names.
 
 func (f *Few) count() *lanes { return &f.of.n.hi }
 
@@ -94,7 +97,8 @@ func (f *Few) stdevPop() *lanes { return f.root(f.spread(0)) }
 
 func (f *Few) total() *pairs { return f.do(f.plus, f.do(f.times, &f.of.k, &f.of.n), &f.of.s1) }
 
-// spread gives 0/0 for a column that has no more values than less says.
+// spread returns the variance of each column, with n - less as the divisor. It is 0/0, which is NaN, for a column with
+// exactly less values.
 func (f *Few) spread(less float64) *pairs {
 	for i := range f.columns {
 		f.divisor.hi[i] = f.of.n.hi[i] - less
@@ -105,7 +109,7 @@ func (f *Few) spread(less float64) *pairs {
 
 func (f *Few) root(a *pairs) *lanes { return &f.do(f.sqrt, a, a).hi }
 
-// do takes a step. Its result replaces that of the step before.
+// do applies an operation to all columns. Its result overwrites that of the previous operation.
 func (f *Few) do(s step, a, b *pairs) *pairs {
 	s(&f.last, a, b, f.columns)
 	return &f.last

@@ -2,8 +2,8 @@ package functions
 
 import "math"
 
-// This file has the loops in which moments folds values, where it spends most of its time.
-// Additions keep the processor busy, so each one saved counts.
+// This file has the inner loops of moments.Add, where that accumulator spends most of its time. They are limited by
+// floating-point additions, so every addition that is saved makes them faster.
 
 // The bits of tiny and huge: their exponents, with the bias.
 const (
@@ -30,9 +30,9 @@ func (m *moments) addAny(values []float64) {
 	m.near = sums{s1, s2}
 }
 
-// addClose adds values as addAny does, until one is not between k/2 and 2k. It gives how many it
-// added. For a signal on an offset, these are all values. Their differences are exact (Sterbenz
-// 1974, 4.3), and either 0 or ordinary.
+// addClose adds values as addAny does, but stops at the first that is not between k/2 and 2k. It returns how many it
+// has added. For a signal that varies a little around a large offset, that is all of them. It is faster because such
+// differences from k are exact (Sterbenz 1974, 4.3), and are either 0 or ordinary.
 func (m *moments) addClose(values []float64) (n int) {
 	half, ok := lowerBound(m.k)
 	if !ok {
@@ -55,9 +55,8 @@ func (m *moments) addClose(values []float64) (n int) {
 // twoExponents is the difference between the bits of a number and those of four times as much.
 const twoExponents = 2 << 52
 
-// lowerBound gives the bits of k/2. It gives false if values between k/2 and 2k need more care
-// than addClose takes. For a larger k than the least one, a value close to k but not equal
-// differs by more than tiny.
+// lowerBound returns the bits of k/2. ok is false if k is too small or too large for addClose. From the constant least
+// upwards, any value that is close to k but not equal to it differs from k by more than tiny.
 func lowerBound(k float64) (half uint64, ok bool) {
 	const least = 0x1p-340
 	size := math.Abs(k)

@@ -8,7 +8,7 @@ import "math"
 // With AVX2, one instruction serves four lanes. That is the only assembly in aggrun: Go's package for
 // vectors is still an experiment. The build tag purego turns it off.
 
-// FewColumns is how many columns Few computes at once, at most.
+// FewColumns is the largest number of columns that one call of [Few.Compute] accepts.
 const FewColumns = 16
 
 // lanes has a number for each column.
@@ -79,8 +79,8 @@ const (
 	greatestModerate = (1023 + 449) << 52
 )
 
-// moderate reports whether x is 0 or of such a size. Moderate values are multiples of 2^-392. So
-// their differences are 0 or ordinary, and moments scales nothing.
+// moderate reports whether x is 0, or has a magnitude between 2^-340 and 2^449. Such values are multiples of 2^-392, so
+// their differences are 0 or ordinary, and moments would not scale them.
 func moderate(x float64) bool {
 	return math.Float64bits(x)<<1-leastModerate<<1 <= (greatestModerate-leastModerate)<<1 || x == 0
 }
@@ -111,9 +111,8 @@ func (s *summary) fold(i int, values []float64, stride int) {
 	s.set(i, n, k, sums{s1, s2}, span)
 }
 
-// foldClose is fold in fewer steps. It gives false if a value is not close to the first, as
-// moments.addClose defines it. Close values have the same sign, so the order of their sizes is
-// that of their bits.
+// foldClose is a faster version of fold. It returns false if a value is not close to the first one, as moments.addClose
+// defines it. Close values have the same sign, so their magnitudes can be compared by their bits.
 func (s *summary) foldClose(i int, values []float64, stride int) bool {
 	n, k := 1, values[i]
 	half, ok := lowerBound(k)

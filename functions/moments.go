@@ -17,8 +17,8 @@ type moments struct {
 	n    int64 // finite values
 	k    float64
 	near sums
-	far  *far // kept by Reset; nil before the first value that needs it
-	wide bool // far holds something
+	far  *far // allocated for the first value that needs it, and kept by Reset
+	wide bool // far is in use
 }
 
 // sums are the sums of d and d^2. The halves of each may overlap.

@@ -19,7 +19,8 @@ var quantileParams = []Param{
 	{Name: "method", Doc: "how the position is computed", Want: `"r6" (the default), "r7" or "r8"`, Optional: true},
 }
 
-// method puts the quantile p of n values at ((parts*n + more) * p + start) / parts.
+// method is a definition of quantiles. It puts the quantile p of n sorted values at the position ((parts*n + more) * p
+// + start) / parts, counted from 1.
 type method struct {
 	name               string
 	parts, more, start int
@@ -74,7 +75,7 @@ func methodParam(params []Literal) (method, error) {
 	return method{}, &ParamError{1, fmt.Sprintf("method is %s; want %s", found, quantileParams[1].Want)}
 }
 
-// decimal is the number whole/over, from 0 to 1; over is a power of ten.
+// decimal is the fraction whole/over, which is between 0 and 1. over is a power of ten.
 type decimal struct{ whole, over uint64 }
 
 // decimalOf gives the shortest decimal that is read as p, or p to 18 digits.

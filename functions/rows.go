@@ -1,22 +1,30 @@
 package functions
 
-// Rows are the arguments of a function in some records, in offset order. No argument is missing, except the
-// condition of a counter. A column that is not nil has the length of Times.
+// Rows holds the arguments of a function for several records, as columns in offset order. Every column that is not nil
+// has the length of Times. The caller leaves out records with a missing argument, except that the condition of
+// increase_if may be missing.
 type Rows struct {
-	Times   []int64   // ns since the epoch
-	X       []float64 // NaN where x is a string
-	Strings [][]byte  // x where it is a string; nil if it is none in any row
-	Y       []float64 // of a function of two arguments
-	Starts  []float64 // of counters: see Mark. NaN where there is none
+	// Times has the event time of each row, in nanoseconds since the epoch.
+	Times []int64
+	// X has the first argument. It is NaN in the rows where that argument is a string.
+	X []float64
+	// Strings has the first argument in the rows where it is a string. It may be nil if there is no such row.
+	Strings [][]byte
+	// Y has the second argument, if the function has one. For increase_if it is the condition.
+	Y []float64
+	// Starts has the start times of a counter (see Mark.Start), with NaN in the rows that have none. It may be nil.
+	Starts []float64
 
-	XRests, YRests []float64 // see Rest; nil: all are 0
+	// XRests and YRests have the rounding errors of X and Y (see Rest). Nil means that all are 0.
+	XRests, YRests []float64
 }
 
-// RowAccumulator is an accumulator of two arguments, or of one that may be a number in one record
-// and a string in the next.
+// RowAccumulator is an accumulator that accepts [Rows]. That is needed for functions of two arguments, and for an
+// argument that may be a number in one record and a string in the next. The kinds [Distinct], [Cardinality],
+// [TextEnds], [ExtentBy] and [Comoments] implement it, and so does every [Track].
 type RowAccumulator interface {
 	Accumulator
-	// AddRows is like Add. It keeps no reference to the rows.
+	// AddRows is like Add for rows. It does not retain them.
 	AddRows(rows *Rows)
 }
 
@@ -28,7 +36,8 @@ func (r *Rows) text(i int) []byte {
 	return r.Strings[i]
 }
 
-// Mark returns the mark of a row of a counter.
+// Mark returns the start time and the condition of row i, which is a sample of a counter. A missing condition counts as
+// false.
 func (r *Rows) Mark(i int) (m Mark) {
 	if r.Starts != nil && r.Starts[i] > 0 {
 		m.Start = r.Starts[i]
@@ -37,7 +46,7 @@ func (r *Rows) Mark(i int) (m Mark) {
 	return m
 }
 
-// restAt is a row of a column of rests.
+// restAt returns rests[i], or 0 if rests is nil.
 func restAt(rests []float64, i int) float64 {
 	if rests == nil {
 		return 0
@@ -45,8 +54,8 @@ func restAt(rests []float64, i int) float64 {
 	return rests[i]
 }
 
-// chosen is the result if it is a string, which an accumulator marks by the value NaN. An empty
-// string is not nil.
+// chosen returns text if the result is a string, which accumulators indicate by a value of NaN, and otherwise nil. An
+// empty string is returned as an empty slice that is not nil.
 func chosen(value float64, text []byte) []byte {
 	switch {
 	case value == value:

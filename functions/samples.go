@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// samples keeps every value as a key. The unsigned order of the keys is that of the values, with
-// -0 before +0. So the sorted sequence is the same, whatever the order in which values came.
-// Functions ask for a few places of it. To find them, the keys are distributed to buckets of
-// equal width, and only the buckets that contain such a place are sorted.
+// samples keeps every value, for exact quantiles. Each value is stored as a key whose unsigned order is the order of
+// the values, with -0 before +0, so the sorted sequence does not depend on the order of arrival. A quantile needs only
+// a few positions of that sequence. To find them, the keys are distributed to buckets of equal width, and only the
+// buckets that contain such a position are sorted.
 type samples struct {
 	keys    []uint64
 	starts  []uint32 // where each bucket starts in keys, and the end; empty before a place is asked for
@@ -16,11 +16,11 @@ type samples struct {
 	shared  *sharedRoom
 }
 
-// sharedRoom is the memory that samples share if one call made them.
+// sharedRoom is the memory that is shared by the samples accumulators from one call of Make.
 type sharedRoom struct {
-	sorting []uint64 // they use it in turn
-	chunk   []uint64 // their first keys lie side by side
-	without int      // samples that have no keys yet
+	sorting []uint64 // scratch space for sorting, which they use in turn
+	chunk   []uint64 // the unused part of the block from which their first keys are allocated
+	without int      // how many of them have no memory for keys yet
 }
 
 func makeSamples(n int) []Accumulator {
@@ -74,12 +74,12 @@ func (s *samples) grow(n int) []uint64 {
 
 func (s *samples) Reset() { s.keys, s.starts = s.keys[:0], s.starts[:0] }
 
-// Room gives how many values fit. In addition, samples that were made together share memory. It
-// is no more than the largest room of one of them plus mostChunk.
+// Room returns how many values fit without an allocation. It does not include the sharedRoom, which is no larger than
+// the largest capacity among the accumulators that share it, plus mostChunk.
 func (s *samples) Room() int { return cap(s.keys) }
 
-// Free empties s and gives up its room. The memory of first keys is freed once all samples that
-// have theirs beside it have given it up.
+// Free empties s and releases its memory. A block of first keys is garbage collected only when all accumulators that
+// have keys in it have released them.
 func (s *samples) Free() {
 	if cap(s.keys) > 0 {
 		s.shared.without++

@@ -6,24 +6,32 @@ import (
 	"sort"
 )
 
-// This file has the samples of a series. Few series have marks, so these lie beside the points, or nowhere.
+// This file defines the samples of a series. Few series have marks, so marks are kept in a slice of their own, which is
+// empty for all other series.
 
-// Point is a sample of a series.
+// Point is one sample of a time series.
 type Point struct {
-	Time  int64 // ns since the epoch
+	// Time is the event time, in nanoseconds since the epoch.
+	Time int64
+	// Value is the reading of the counter or gauge.
 	Value float64
 }
 
-// Mark is what a sample of a counter may say beside its value.
+// Mark is the additional information that a sample of a counter may have. Most samples have the zero Mark.
 type Mark struct {
-	Start float64 // when the counter was 0, ns since the epoch; 0: it does not say
-	Off   bool    // the condition of increase_if does not hold
+	// Start is the time at which the counter started from 0, in nanoseconds since the epoch, as OTLP reports it. A new
+	// start time reveals a reset. Zero means that it is not known.
+	Start float64
+	// Off is set if the condition of increase_if is false at this sample.
+	Off bool
 }
 
-// Sequence is samples of one series.
+// Sequence is a list of the samples of one series. The zero value is an empty list.
 type Sequence struct {
+	// Points has the samples.
 	Points []Point
-	Marks  []Mark // by point; empty if all are zero
+	// Marks has the mark of each point. It may be empty if all marks are zero.
+	Marks []Mark
 }
 
 func (s *Sequence) mark(i int) Mark {
@@ -33,7 +41,7 @@ func (s *Sequence) mark(i int) Mark {
 	return s.Marks[i]
 }
 
-// Append adds a sample.
+// Append adds a sample with its mark at the end of s.
 func (s *Sequence) Append(p Point, mark Mark) {
 	if len(s.Marks) > 0 || mark != (Mark{}) {
 		s.padMarks()
@@ -45,7 +53,7 @@ func (s *Sequence) Append(p Point, mark Mark) {
 // padMarks gives each point a mark.
 func (s *Sequence) padMarks() { s.Marks = append(s.Marks, make([]Mark, len(s.Points)-len(s.Marks))...) }
 
-// AppendTrack adds the samples that a track keeps.
+// AppendTrack adds the samples that a has kept, with their marks, at the end of s. a must be a [Track].
 func (s *Sequence) AppendTrack(a Accumulator) {
 	other := &a.(*track).kept
 	if len(other.Marks) > 0 {
@@ -57,10 +65,10 @@ func (s *Sequence) AppendTrack(a Accumulator) {
 	}
 }
 
-// Reset removes all samples, and keeps the memory.
+// Reset removes all samples, and keeps the memory for reuse.
 func (s *Sequence) Reset() { s.Points, s.Marks = s.Points[:0], s.Marks[:0] }
 
-// Sort sorts the samples from an index on by time. Those with equal times keep their order.
+// Sort sorts the samples at index from and later by time, together with their marks. The sort is stable.
 func (s *Sequence) Sort(from int) {
 	if len(s.Marks) == 0 {
 		SortPoints(s.Points[from:])
@@ -78,7 +86,7 @@ func (s byTime) Swap(i, j int) {
 	s.Marks[i], s.Marks[j] = s.Marks[j], s.Marks[i]
 }
 
-// SortPoints sorts by time. Points with equal times keep their order.
+// SortPoints sorts points by time. The sort is stable.
 func SortPoints(points []Point) {
 	for i := 1; i < len(points); i++ {
 		if points[i].Time < points[i-1].Time {
@@ -90,5 +98,6 @@ func SortPoints(points []Point) {
 
 func comparePoints(a, b Point) int { return cmp.Compare(a.Time, b.Time) }
 
-// apart is the time from one moment to another that is not earlier. It cannot overflow.
+// apart returns to - from in nanoseconds, where to must not be earlier than from. The result is unsigned so that it
+// cannot overflow.
 func apart(from, to int64) uint64 { return uint64(to) - uint64(from) }

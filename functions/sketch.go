@@ -84,8 +84,8 @@ func (s *side) merge(o *side) {
 	}
 }
 
-// cover makes room for the buckets from a to before b. For which buckets there is room does not
-// depend on what came first.
+// cover extends counts to include the buckets from a up to, but not including, b. The range that results does not
+// depend on the order in which values arrive.
 func (s *side) cover(a, b int) {
 	const grain = 32
 	a, b = a&^(grain-1), (b+grain-1)&^(grain-1)
@@ -101,7 +101,7 @@ func (s *side) cover(a, b int) {
 	clear(s.counts[front+len(old):])
 }
 
-// at gives approximately the value at a place among them, counted from 1 for the least.
+// at returns the approximate magnitude of the value with the given rank on this side. Rank 1 is the value nearest to 0.
 func (s *side) at(place int64) float64 {
 	for i, n := range s.counts {
 		if place -= n; place <= 0 {

@@ -2,29 +2,37 @@ package functions
 
 import "math"
 
-// This file decides what each step of a counter counts: the way from one sample to the next. Real counters dip,
-// read 0 for a moment, jump, wrap and reset. A rule never looks ahead, since a window may end anywhere. It counts
-// what is likely, and takes that back when the next change shows a glitch. So windows always add up.
+// This file decides how much each step of a counter counts as growth. A step is the change from one sample to the next.
+// Real counters dip, read 0 for a moment, spike, wrap around and reset. The rules never look ahead, because a window
+// may end at any sample. They count what is most likely, and take it back if the next change shows that it was a
+// glitch. That way, the results of consecutive windows always add up.
+//
+// For example, a counter reads 1000, 1001, 0, 1002. The drop to 0 is taken for a reset, which counts nothing. The step
+// to 1002 returns to the old level of 1001, so it counts 1 rather than 1002.
 
-// CounterState is what the rules remember of a counter, beside its last sample. The zero value knows nothing.
+// CounterState is what the rules for resets and glitches remember about a counter, apart from its last sample. It is
+// part of the series state, or carry: [Total.Follow] returns it, and the caller passes it back in Series.State for the
+// next window. The zero value means that nothing is known.
 type CounterState struct {
 	known   bool
 	changed bool // the value has changed since the first sample
 
-	// Without max_rate, level is the last value that was reached by a small rise, or NaN. It outlasts one other change.
-	// With max_rate, it is what the counter would have read at the value anchor, without its last reset or jump.
+	// level is the value to which the counter would return after a glitch. Without max_rate, it is the last value that
+	// was reached by a small rise, or NaN, and it survives one other change. With max_rate, it is what the counter
+	// would have read without its last reset or jump, at the moment when it actually read anchor.
 	level, anchor float64
-	still         int64 // with max_rate: the ns since the counter last grew
+	still         int64 // with max_rate, the nanoseconds since the counter last grew
 
-	interval int64   // the length of the last step, ns; 0: there is none
-	counted  float64 // by that step
+	interval int64   // the duration of the last step in nanoseconds, or 0 if there was none
+	counted  float64 // the growth that the last step counted
 
 	mark      Mark // of the last sample
 	glitchOff bool // the condition did not hold for the step that a return to the level takes back
 }
 
-// counterStep says what counts between two samples: from the earlier value up to end, and from begin up to the later value.
-// If the two are equal, that is the plain difference.
+// counterStep says how much growth to count between two samples: from the earlier value up to end, plus from begin up
+// to the later value. For a reset, end is the earlier value and begin is 0. If end equals begin, the growth is the
+// plain difference of the samples.
 type counterStep struct {
 	end, begin float64
 	takesBack  bool
@@ -39,7 +47,8 @@ const (
 	leastLevel  = 1 / smallChange
 )
 
-// guess is the rule without max_rate. A value that falls or returns to just around the level continues from it.
+// guess is the rule for counters without max_rate. A drop is a reset, unless it is a small dip from the level. A value
+// that returns to near the level ends a glitch, and the counter continues from the level.
 func (c *CounterState) guess(before, value float64) counterStep {
 	if value == before {
 		return counterStep{}
@@ -73,13 +82,14 @@ func (c *CounterState) guess(before, value float64) counterStep {
 	return s
 }
 
-// wrap is where 32-bit counters begin again.
+// wrap is the value at which 32-bit counters wrap around to 0.
 const wrap = 1 << 32
 
-// mostIn is how much a counter can grow in some ns. Times often have whole seconds, so less counts as one.
+// mostIn returns how much a counter can grow in ns nanoseconds. A shorter time than one second counts as one second,
+// because timestamps are often rounded to seconds.
 func mostIn(ns uint64, maxRate float64) float64 { return maxRate * max(float64(ns)/1e9, 1) }
 
-// bound is the rule with max_rate. What the counter cannot have done in the time does not count.
+// bound is the rule for counters with max_rate. A change that would exceed that rate is not counted as growth.
 func (c *CounterState) bound(before, value float64, ns uint64, maxRate float64) (s counterStep) {
 	still := min(uint64(c.still)+ns, math.MaxInt64)
 	most, mostSinceGrowth := mostIn(ns, maxRate), mostIn(still, maxRate)
@@ -118,8 +128,9 @@ func (s counterStep) counts(before, value float64) float64 {
 	return (s.end - before) + (value - s.begin)
 }
 
-// restarts reports whether a sample says that its counter has started again since an earlier one. Start times are
-// rounded to float64, so the samples' times are too: those of delta sums are equal.
+// restarts reports whether the start time of sample p shows that the counter has restarted since the sample before.
+// Start times are rounded to float64, so the samples' times are rounded too for the comparison. That matters for OTLP's
+// delta sums, where a start time equals the time of the previous sample.
 func restarts(before Point, was Mark, p Point, is Mark) bool {
 	return is.Start != was.Start && is.Start != 0 && float64(before.Time) <= is.Start && is.Start < float64(p.Time)
 }

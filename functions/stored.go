@@ -5,18 +5,26 @@ import (
 	"math"
 )
 
-// This file defines how accumulators are stored in snapshots. The order of the values is the format: other
-// releases read it, and testdata/stored.txt has it. A decoded accumulator goes on with the bits of the original.
+// This file defines how accumulators are stored in snapshots. The order in which values are written is the storage
+// format, which other releases must be able to read; testdata/stored.txt records it. A decoded accumulator continues
+// with exactly the same results as the original.
 
-// Encoder takes the values of which an accumulator consists.
+// Encoder receives the values that make up an accumulator, and serializes them in a format of its choice.
 type Encoder interface {
+	// Int writes an integer.
 	Int(int64)
+	// Float writes a float64. It must preserve all 64 bits, even those of a NaN, because hashes are written this way
+	// too.
 	Float(float64)
+	// String writes a string of arbitrary bytes, which need not be UTF-8.
 	String(string)
+	// Count writes the number of items in the list that follows.
 	Count(items int)
 }
 
-// Decoder returns the values that an Encoder took, in order.
+// Decoder returns the values that an [Encoder] received, in the same order. Each method reads what the Encoder's method
+// of the same name wrote. The methods return no errors, so an implementation has to record them itself. It should
+// reject an implausible Count, because memory is allocated for that many items.
 type Decoder interface {
 	Int() int64
 	Float() float64
@@ -24,19 +32,22 @@ type Decoder interface {
 	Count() int
 }
 
-// Encode writes an accumulator.
+// Encode writes the state of a to an Encoder, for a snapshot. a must come from [New] or [Make]. The kind of the
+// accumulator is not written, and neither are the maximum gap and rate of a [Track].
 func Encode(a Accumulator, to Encoder) { a.(storable).store(coder{to: to}) }
 
-// Decode reads what Encode wrote into an empty accumulator of the same kind.
+// Decode restores the state that [Encode] wrote. a must be an empty accumulator of the same kind. It then continues
+// with exactly the same results as the original.
 func Decode(a Accumulator, from Decoder) { a.(storable).store(coder{from: from}) }
 
-// storable is every accumulator. One method writes and reads, so that the two cannot disagree.
+// storable is implemented by every accumulator. The same method both writes and reads, so that the two cannot disagree
+// about the format.
 type storable interface{ store(coder) }
 
-// coder writes the values that it is shown, or replaces them with those that it reads.
+// coder either writes the values that it is given pointers to, or overwrites them with values that it reads.
 type coder struct {
 	to   Encoder
-	from Decoder // nil: it writes
+	from Decoder // nil if the coder writes
 }
 
 func (c coder) int(v *int64) {
@@ -78,7 +89,7 @@ func (c coder) small(v *int) {
 	*v = int(n)
 }
 
-// flag returns the value too, since what follows often depends on it.
+// flag writes or reads a boolean. It also returns the value, because what follows often depends on it.
 func (c coder) flag(v *bool) bool {
 	n := int64(0)
 	if *v {
@@ -89,7 +100,8 @@ func (c coder) flag(v *bool) bool {
 	return *v
 }
 
-// word codes 64 bits that have no small values.
+// word writes or reads 64 arbitrary bits, such as a hash. They are passed as a float, because an encoding of integers
+// that favours small values would only make them longer.
 func (c coder) word(v *uint64) {
 	f := math.Float64frombits(*v)
 	c.float(&f)
@@ -236,7 +248,7 @@ func (c *cardinality) store(to coder) {
 	to.bytes(&c.ranks)
 }
 
-// store gives the limit a minus sign if marks follow.
+// store writes or reads a track. The limit is stored as a negative number if marks follow the points.
 func (t *track) store(c coder) {
 	limit := t.limit
 	if len(t.kept.Marks) > 0 {
@@ -262,13 +274,13 @@ func (m *Mark) store(c coder) {
 	c.flag(&m.Off)
 }
 
-// IsZero reports whether the state knows nothing.
+// IsZero reports whether c is the zero state, in which nothing is known about the counter.
 func (c *CounterState) IsZero() bool { return !c.known }
 
-// Encode writes a state that is not zero.
+// Encode writes c to an Encoder. c must not be zero, because [DecodeCounterState] never returns the zero state.
 func (c CounterState) Encode(to Encoder) { c.store(coder{to: to}) }
 
-// DecodeCounterState reads what CounterState.Encode wrote.
+// DecodeCounterState reads a state that [CounterState.Encode] wrote.
 func DecodeCounterState(from Decoder) CounterState {
 	c := CounterState{known: true}
 	c.store(coder{from: from})

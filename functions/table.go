@@ -7,9 +7,11 @@ import (
 
 // This file has the table of functions, and the functions that read it.
 
-// Family is a part of the table: functions of a similar kind.
+// Family is a group of related functions, by which the help and the reference documentation are organised.
 type Family struct {
-	Name      string
+	// Name is the heading of the group, such as "sums and means".
+	Name string
+	// Functions lists its functions.
 	Functions []Function
 }
 
@@ -47,10 +49,10 @@ var accumulators = [kinds]func(n int) []Accumulator{
 	Held:        makeTracks(Held),
 }
 
-// All gives the functions, in the table's order.
+// All returns all functions, family by family. The caller may modify the slice.
 func All() []Function { return slices.Clone(table) }
 
-// Families gives the functions by family, in the same order.
+// Families returns all functions grouped by family, in the same order as [All].
 func Families() []Family {
 	all := slices.Clone(families)
 	for i := range all {
@@ -59,12 +61,12 @@ func Families() []Family {
 	return all
 }
 
-// Names gives the names of the functions, in the same order.
+// Names returns the names of all functions, in the same order as [All].
 func Names() []string {
 	return namesOf(func(Function) bool { return true })
 }
 
-// Operations gives the names of the functions that are operations, in the same order.
+// Operations returns the names of the functions that a spec may list in operations, in the same order as [All].
 func Operations() []string {
 	return namesOf(func(f Function) bool { return f.Operation })
 }
@@ -78,7 +80,7 @@ func namesOf(wanted func(Function) bool) (names []string) {
 	return names
 }
 
-// Lookup finds a function by its name.
+// Lookup returns the function with the given name, and false if there is none. Names are case-sensitive.
 func Lookup(name string) (Function, bool) {
 	i := slices.IndexFunc(table, func(f Function) bool { return f.Name == name })
 	if i < 0 {
@@ -87,12 +89,12 @@ func Lookup(name string) (Function, bool) {
 	return table[i], true
 }
 
-// New makes an empty accumulator of a kind.
+// New returns an empty accumulator of the given kind.
 func New(kind Kind) Accumulator { return Make(kind, 1)[0] }
 
-// Make makes n empty accumulators of a kind, side by side in memory. It takes two or three
-// allocations, whatever n is. What a window needs beyond that is allocated with its first value.
-// The accumulators may share working memory, so all of them must have the same owner.
+// Make returns n empty accumulators of the given kind. It is cheaper than n calls of [New], because it puts them next
+// to each other in memory and needs only two or three allocations. Any further memory is allocated when values are
+// added. The accumulators may share working memory, so they must not be used concurrently with each other.
 func Make(kind Kind, n int) []Accumulator { return accumulators[kind](n) }
 
 // slab makes n accumulators, *T, in one array.
@@ -116,12 +118,12 @@ func flatten(families []Family) (all []Function) {
 	return all
 }
 
-// of makes a function's Value of a method of its accumulator.
+// of adapts a method of a concrete accumulator to the type of Function.Value.
 func of[A any](read func(A) (float64, bool)) func(Accumulator) (float64, bool) {
 	return func(a Accumulator) (float64, bool) { return read(a.(A)) }
 }
 
-// textOf makes a function's Text of a method of its accumulator.
+// textOf adapts a method of a concrete accumulator to the type of Function.Text.
 func textOf[A Accumulator](read func(A) []byte) func(Accumulator) []byte {
 	return func(a Accumulator) []byte { return read(a.(A)) }
 }
@@ -129,7 +131,7 @@ func textOf[A Accumulator](read func(A) []byte) func(Accumulator) []byte {
 // none is the result if there is no value.
 func none() (float64, bool) { return math.NaN(), false }
 
-// some is v, or no value if the arithmetic of infinities has no answer.
+// some returns v as a result. If v is NaN, as it is for Inf - Inf, there is no result.
 func some(v float64) (float64, bool) { return v, !math.IsNaN(v) }
 
 // Texts that rows of several families share.

@@ -1,6 +1,6 @@
 package functions
 
-// textEnds is ends for values that may be strings. The value of a string is NaN.
+// textEnds is like ends for values that may be strings. For a string, the embedded ends holds NaN as the value.
 type textEnds struct {
 	ends
 	firstText, lastText []byte

@@ -2,12 +2,13 @@ package functions
 
 import "slices"
 
-// This file decides which samples a track of a counter or a gauge can drop. The rules must give the same result, and
-// the same state at the end, with what is left, whatever the state was before the pane. Else a day, which drops
-// samples, would disagree with its hours, which do not.
+// This file decides which samples the track of a counter or a gauge can drop to save memory. The remaining samples must
+// give the same result and the same final state as all samples would, whatever the state was before the pane. Otherwise
+// a daily window, which drops samples, could disagree with the sum of its hourly windows, which have too few to drop
+// any.
 
-// thin drops the samples that are not needed, if the samples on both sides make a usual step. So two samples that
-// it keeps are more than maxGap apart only if there was none between them.
+// thin drops each sample that is not needed, provided that its two neighbours then form a usual step (see reaches). So
+// two remaining samples are more than maxGap apart only if there never was a sample between them.
 func (t *track) thin() {
 	s := &t.kept
 	s.Sort(0)
@@ -30,8 +31,8 @@ func (t *track) thin() {
 	s.Points, s.Marks, t.limit = s.Points[:n], s.Marks[:min(n, len(s.Marks))], max(fewPoints, 2*n)
 }
 
-// reaches reports whether a step is neither a gap nor faster than max_rate. If it is no drop either, it is usual: it
-// counts its difference, whatever the state is.
+// reaches reports whether the step from a to b is neither a gap nor faster than max_rate. If the value does not drop
+// either, the step is called usual: it counts its plain difference, whatever the counter's state is.
 func (t *track) reaches(a, b Point) bool {
 	ns := apart(a.Time, b.Time)
 	return ns <= uint64(t.maxGap) && (t.maxRate == 0 || b.Value-a.Value <= mostIn(ns, t.maxRate))
@@ -41,10 +42,12 @@ func (t *track) reaches(a, b Point) bool {
 // still finds its neighbours.
 const recentSteps = 4
 
-// markNeeded marks both sides of each unusual step, of the two changes before it, which decide the level, and of
-// the change after it, which may take it back. The start and the end of the track count as unusual, since other
-// panes lie there. It also marks where a condition changes, and where the last step begins. onlyDrops says that no
-// other step can be unusual.
+// markNeeded sets needed for the samples of a counter that must be kept. These are the samples on both sides of each
+// unusual step, of the two changes before it, which determine the level, and of the change after it, which may take it
+// back. The start and the end of the track count as unusual, because other panes adjoin there. Also needed are the
+// samples at which the condition changes, and the one at which the last step begins.
+//
+// onlyDrops says that drops are the only unusual steps in this track, which allows a faster search.
 func (t *track) markNeeded(needed []bool, onlyDrops bool) {
 	points, marks, last := t.kept.Points, t.kept.Marks, len(needed)-1
 	owed, nextChange, marked := 2, last, len(marks) > 0
@@ -71,8 +74,9 @@ func (t *track) markNeeded(needed []bool, onlyDrops bool) {
 	needed[max(lastInstant-1, 0)] = true
 }
 
-// passCalm goes back from the step that ends at i to the last drop, or to the first step. It also returns the first
-// change after that step.
+// passCalm skips backwards over steps in which the value does not drop, starting with the step that ends at index i. It
+// returns the index at which the nearest drop ends, or 1 if there is none, and the index of the first change after that
+// step.
 func passCalm(points []Point, i, nextChange int) (step, change int) {
 	step = i
 	for step > 1 && points[step-1].Value <= points[step].Value {

@@ -4,41 +4,59 @@ import "math"
 
 // This file adds up the series of a group in one window. steps.go has the rules of counters.
 
-// Total adds up the series of one group in one window. The times are ns.
+// Total computes a function of counters or gauges for one group in one window. Set Kind, Start, End and MaxGap, add
+// each series of the group with [Total.Add] or [Total.Follow], and read the result with Function.OfTotal.
 type Total struct {
-	Kind               Kind
+	// Kind is the Kind of the function: Counter, Gauge or Held.
+	Kind Kind
+	// Start and End are the bounds of the window, in nanoseconds since the epoch. MaxGap is how long, in nanoseconds, a
+	// sample remains valid. A series whose last sample is at least that long before Start is ignored.
 	Start, End, MaxGap int64
 
-	// DifferenceGap is how far apart two samples may be and still have a difference, if that is more than MaxGap.
+	// DifferenceGap is how far apart, in nanoseconds, two samples of a Counter or Gauge may be for their difference to
+	// count. If it is less than MaxGap, MaxGap applies.
 	DifferenceGap int64
-	MaxRate       float64 // of counters, per second; 0: it is not known
+	// MaxRate is the most that a counter can grow per second, or 0 if that is not known.
+	MaxRate float64
 
-	Resets int64 // drops of counters
+	// Resets is an output: it counts how often a counter's value dropped. Drops are not counted if MaxRate is set, or
+	// if a new start time announces the restart.
+	Resets int64
 
 	known bool     // a series has a sample in the window, or one that lasts into it
 	sum   extended // of differences, or of values times ns
-	held  pair     // ns
+	held  pair     // for how many ns values have held, over all series
 	rated bool     // a series has a rate
 	rates extended
 }
 
-// Series is the samples of one series that a window needs.
+// Series holds what [Total.Follow] needs to know about one time series in one window.
 type Series struct {
+	// Sequence has the samples, sorted by time.
 	Sequence
-	// Continues is set if the first point is the last one before the window. State is then what a counter had there.
+	// Continues is set if the first point is the last sample before the window.
 	Continues bool
-	State     CounterState
-	// Since is set if the series is known to have no earlier samples than these.
+	// State is the state of a counter at that sample. It is used only if Continues is set, and may be zero.
+	State CounterState
+	// Since is set if the series is known to have no samples before these. If it is nil, the first sample of a counter
+	// is always just a baseline.
 	Since *Since
 }
 
-// Since says from when on all samples are known, so that a counter that is new can count its first sample.
+// Since says from when on the caller has seen the samples of all series. A counter that begins after that time is
+// really new, so its first sample can count as growth from 0, rather than only as a baseline. Both times are in
+// nanoseconds since the epoch.
 type Since struct {
-	Starts int64 // a counter that has started then or later counts from 0, ns
-	Zero   int64 // and so does one whose first sample is then or later; math.MaxInt64: none
+	// Starts applies to counters that report their start time (Mark.Start). Such a counter counts from 0 if it started
+	// at this time or later.
+	Starts int64
+	// Zero implements "baseline: zero". A counter counts from 0 if its first sample is at this time or later, unless it
+	// would have had to exceed Total.MaxRate. math.MaxInt64 turns this rule off.
+	Zero int64
 }
 
-// extended is a sum in pairs, and in plain arithmetic for the infinities and overflows that pairs cannot hold.
+// extended is a sum that is kept twice: exactly, as a pair, and as a plain float64. The latter is the fallback for
+// infinities and overflows, which a pair cannot represent.
 type extended struct {
 	exact pair
 	rough float64
@@ -69,17 +87,22 @@ func (e extended) value(known bool) (float64, bool) {
 	return e.exact.hi + 0, true // never -0
 }
 
-// Reset empties it for another group.
+// Reset discards the series that were added and sets Resets to 0, so that t can be used for another group. The other
+// exported fields are kept.
 func (t *Total) Reset() {
 	t.Resets, t.known, t.sum, t.held, t.rated, t.rates = 0, false, extended{}, pair{}, false, extended{}
 }
 
-// Add adds one series. Its points are sorted. The first one may be the last sample before the window.
+// Add adds one series, whose points must be sorted by time. The first point may be the last sample before the window,
+// and the others must be inside it. Add is a simpler form of [Total.Follow], without marks and without the state of a
+// counter.
 func (t *Total) Add(points []Point) {
 	t.Follow(&Series{Sequence: Sequence{Points: points}, Continues: len(points) > 0 && points[0].Time < t.Start}, -1)
 }
 
-// Follow adds one series, whose points are sorted. It returns the state of a counter at the point with the index at.
+// Follow adds one series, whose points must be sorted by time. For a counter, it returns the state after the point with
+// the index at, which the caller keeps together with that point for the next window. It returns the zero state for the
+// other kinds, for a series that is ignored, and if at is -1.
 func (t *Total) Follow(s *Series, at int) CounterState {
 	if len(s.Points) == 0 {
 		return CounterState{}
@@ -134,7 +157,8 @@ func (t *Total) addHeld(points []Point) {
 
 func (t *Total) change() (float64, bool) { return t.sum.value(t.known) }
 
-// rate has no value in a session of one instant.
+// rate returns the sum of the series' rates. It has no result for a window of zero length, such as a session with a
+// single record.
 func (t *Total) rate() (float64, bool) { return t.rates.value(t.rated && t.End > t.Start) }
 
 func (t *Total) integral() (float64, bool) {

@@ -2,30 +2,36 @@ package functions
 
 import "slices"
 
-// This file has the accumulator of functions that follow a series through event time. It keeps points,
-// since the samples between two of them may be in another partition, or come later.
+// This file has the accumulator of the functions that follow a series through event time. It keeps samples rather than
+// a running result, because a sample that belongs between two others may arrive later, or in another partition.
 
-// Track is the accumulator of the kinds that are Carried.
+// Track is the accumulator of the kinds [Counter], [Gauge] and [Held]. It collects the samples of one series, and may
+// drop those that cannot affect a result. To compute a result, copy the samples with [Sequence.AppendTrack], sort them,
+// and pass them to a [Total].
 type Track interface {
 	Accumulator
 	Keeper
-	// SetMaxGap says how far apart two samples may be and still follow each other, ns. Reset keeps it.
+	// SetMaxGap sets how far apart, in nanoseconds, two samples may be without being separated by a gap. Call it before
+	// adding samples. The setting survives Reset.
 	SetMaxGap(ns int64)
-	// Points returns the samples that results depend on. Those with equal times are in the order in
-	// which they came. They are valid until the track changes.
+	// Points returns the samples that the track has kept. They are not necessarily sorted, but those with equal times
+	// are in the order in which they were added. The slice is valid until the track changes.
 	Points() []Point
-	// Kept is how many values of 8 bytes it holds, or 0 if they are no more than any track may have.
+	// Kept returns the size of the kept samples as a number of 8-byte values, two for each sample. It returns 0 for up
+	// to 64 samples, which every track may keep without counting towards max_samples.
 	Kept() int64
 }
 
-// SetMaxRate tells a track of the kind Counter its max_rate, per second. Reset keeps it.
+// SetMaxRate sets the max_rate of a track of the kind [Counter], which is the most that the counter can grow per
+// second. Call it before adding samples, so that the track keeps those that exceed the rate. The setting survives
+// Reset.
 func SetMaxRate(t Track, perSecond float64) { t.(*track).maxRate = perSecond }
 
-// fewPoints is how many samples a track always keeps.
+// fewPoints is how many samples a track collects before it first tries to drop some.
 const fewPoints = 64
 
-// track keeps the samples of one series in one pane and partition. A Held one keeps all. The others drop
-// samples whenever they have limit of them (thin.go).
+// track keeps the samples of one series in one pane and partition. A track of the kind Held keeps all of them. The
+// other kinds drop samples whenever their number reaches limit (see thin.go).
 type track struct {
 	kind    Kind
 	maxGap  int64
@@ -73,7 +79,9 @@ func (t *track) AddRows(rows *Rows) {
 	}
 }
 
-// AddStarted adds values with the start times of their counter, if a is a track of the kind Counter.
+// AddStarted adds samples of a counter together with their start times (see Mark.Start), if a is a track of the kind
+// [Counter]. It reports whether that is the case. If it returns false, nothing was added, and the caller should use
+// a.Add.
 func AddStarted(a Accumulator, times []int64, values, starts []float64) bool {
 	t, ok := a.(*track)
 	if ok = ok && t.kind == Counter; ok {
@@ -100,7 +108,7 @@ func (t *track) Reset() {
 	t.limit = fewPoints
 }
 
-// Room leaves out what any track may have, like Kept.
+// Room returns the capacity beyond the fewPoints samples that every track may have, as a number of 8-byte values.
 func (t *track) Room() int { return 2 * max(cap(t.kept.Points)-fewPoints, 0) }
 
 func (t *track) Free() { t.kept, t.limit = Sequence{}, fewPoints }

@@ -23,14 +23,14 @@ var trends = []Function{
 	},
 }
 
-// comoments keeps what moments does, of x and of y, and the sum of the products of their
-// differences. With one argument, y is the event time in ns. Differences are exact, so neither
-// present-day times nor other offsets cost digits.
+// comoments keeps the same sums as moments for both x and y, and the sum of the products of their differences. For a
+// function of one argument, y is the event time in nanoseconds. The differences are exact, so large offsets, such as
+// those of present-day timestamps, cost no precision.
 type comoments struct {
 	n        int64
 	x, y     axis
 	xy       pair // scaled like x and like y
-	infinite bool // a value was, so there is no answer
+	infinite bool // a value was infinite, so there is no result
 }
 
 // axis has the sums of d = (v - k) * 2^e and of d^2. k is the first v. The largest difference so

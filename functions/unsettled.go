@@ -7,11 +7,17 @@ import (
 
 // This file says how long the rules of steps.go depend on samples that are not known, as at the start of a backfill.
 
-// Unsettled takes the first values that are known of a counter, each different from the one before. It returns the
-// index of the last one whose step may count otherwise after earlier samples, and whether no later step can.
+// Unsettled tells a reader that starts in the middle of a counter's history, such as a backfill, whether it has to read
+// further back. Whether a drop is a reset or a glitch depends on earlier samples, so the first steps may be counted
+// differently without them.
 //
-// After one change the level is one of these two values, or none. So the rule is followed from all three, until they agree.
-// With max_rate that is a guess: it covers a glitch that has lasted, but not the return to a meter that was replaced long ago.
+// values are the first known values of the counter, each different from the one before. last is the index of the last
+// value whose step could count differently if earlier samples were known, or 0 if there is none. settled reports that
+// no step after the given values can be affected.
+//
+// After the first change, the level that the rules remember is one of the first two values, or there is none. Unsettled
+// follows the rules from all three possibilities until they agree. For a counter with max_rate, the answer is only an
+// estimate: it covers a glitch that has lasted for a while, but not the return to a meter that was replaced long ago.
 func Unsettled(values []float64) (last int, settled bool) {
 	if len(values) < 2 {
 		return 0, false
