@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -13,7 +14,7 @@ import (
 func TestCarry(t *testing.T) {
 	const results, stateRecords = "results", "records in the state topic"
 	seeds.Run(t, seeds.Kind{
-		Quick: 25, Long: 300,
+		Count: testsize.Rounds(25, 300),
 		Failed: []uint64{
 			15284, // the judge dropped the carry when where changed in a source that had not been read
 		},

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -13,7 +14,7 @@ import (
 // The other kinds concentrate on one feature, and have at most one mishap.
 func TestMixes(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
-		Quick: 20, Long: 300,
+		Count: testsize.Rounds(20, 300),
 		Failed: []uint64{
 			2103, 3569, // empty windows stopped when the topic was recreated
 			4317,         // under --until-end, the offset of an earlier topic passed for the end of the new one

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -13,7 +14,7 @@ import (
 // TestRollups plays schedules with several window sizes.
 func TestRollups(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
-		Quick: 25, Long: 300,
+		Count: testsize.Rounds(25, 300),
 		Failed: []uint64{
 			14798, // setting time in one source stopped the empty windows of another source
 		},

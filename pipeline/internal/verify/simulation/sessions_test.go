@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -12,7 +13,7 @@ import (
 // TestSessions plays schedules of session windows.
 func TestSessions(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
-		Quick: 40, Long: 300,
+		Count: testsize.Rounds(40, 300),
 		Failed: []uint64{
 			7287,                                   // a topic that was recreated after a resume from the sink ended the catching up
 			607, 835, 1361, 1385, 4191, 7438, 8787, // faults of the judge and the draw

@@ -5,13 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 )
 
 // TestSimulate plays schedules of the delivery protocol, with windows by the clock.
 func TestSimulate(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
-		Quick: 50, Long: 300,
+		Count: testsize.Rounds(50, 300),
 		// What a seed plays depends on the draw. When the draw changes, look for new seeds with the bug's mutant.
 		Failed: []uint64{
 			6878, 9931, // the mutant join-without-c

@@ -3,6 +3,7 @@ package simulation
 import (
 	"testing"
 
+	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 )
 
@@ -15,7 +16,7 @@ const (
 // TestSnapshots plays schedules in which open windows are saved to the state topic.
 func TestSnapshots(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
-		Quick: 30, Long: 300,
+		Count: testsize.Rounds(30, 300),
 		Failed: []uint64{
 			1362, 1518, 3414, 4848,
 			6365, 12267, 12467, // a larger min_sample_size continued a snapshot that lacked first values

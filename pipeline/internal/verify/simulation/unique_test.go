@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
@@ -14,7 +15,7 @@ import (
 // sessions.
 func TestUnique(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
-		Quick: 30, Long: 300,
+		Count: testsize.Rounds(30, 300),
 		Failed: []uint64{
 			5773,      // a rollup that returned under shard: partition began after the last result of another partition
 			104, 5259, // faults of the judges

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
@@ -12,7 +13,7 @@ import (
 // TestPartials plays schedules with updates.every.
 func TestPartials(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
-		Quick: 20, Long: 300,
+		Count:  testsize.Rounds(20, 300),
 		Failed: []uint64{1030}, // ended under --until-end, since a partition began beyond an open transaction
 		Events: seeds.From(300, partialEvents...),
 		Play: func(run *seeds.Schedule) error {
@@ -28,7 +29,7 @@ func TestPartials(t *testing.T) {
 // TestRevisions plays schedules with updates.revise.
 func TestRevisions(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
-		Quick: 20, Long: 300,
+		Count:  testsize.Rounds(20, 300),
 		Failed: []uint64{51, 74, 138, 1441, 1510, 1946, 3091, 5113, 5244, 7773, 19563},
 		Events: seeds.From(300, revisionEvents...),
 		Play: func(run *seeds.Schedule) error {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -16,7 +17,7 @@ import (
 
 func TestSchedules(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
-		Quick: 80, Long: 2000,
+		Count: testsize.Rounds(80, 2000),
 		Failed: []uint64{
 			1955,       // a fast clock raises the watermark before early records are read again
 			5218, 6973, // after a deploy, a truncated log made the shards of other sinks skip spans

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
@@ -18,7 +19,7 @@ func TestOperator(t *testing.T) {
 	// Schedules share their compiled plans, but each core needs a cache of its own.
 	caches := sync.Pool{New: func() any { return plans{} }}
 	seeds.Run(t, seeds.Kind{
-		Quick: 20, Long: 1000,
+		Count:  testsize.Rounds(20, 1000),
 		Failed: []uint64{144, 1091, 1326, 5590, 7740, 12202},
 		Events: events,
 		Play: func(run *seeds.Schedule) error {

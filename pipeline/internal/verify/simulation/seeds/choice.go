@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"time"
-
-	"github.com/aggrun/aggrun/internal/testsize"
 )
 
 // choice is what the environment asks the harness to do.
@@ -29,7 +27,7 @@ func choose(k Kind, now time.Time) (*choice, error) {
 	}
 	seed, seedErr := number("AGGRUN_SEED", 0)
 	first, firstErr := number("AGGRUN_FIRST_SEED", 0)
-	fixed, fixedErr := number("AGGRUN_SEEDS", uint64(testsize.Rounds(k.Quick, k.Long)))
+	fixed, fixedErr := number("AGGRUN_SEEDS", uint64(k.Count))
 	daily, dailyErr := number("AGGRUN_DAILY_SEEDS", 0)
 	if err := errors.Join(seedErr, firstErr, fixedErr, dailyErr); err != nil {
 		return nil, err

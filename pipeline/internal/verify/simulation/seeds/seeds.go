@@ -35,8 +35,8 @@ import (
 
 // Kind is one kind of schedules.
 type Kind struct {
-	// Quick and Long are how many seeds are played by default, and under AGGRUN_TEST_LONG=1.
-	Quick, Long int
+	// Count is how many seeds are played unless AGGRUN_SEEDS is set.
+	Count int
 	// Failed lists the seeds that have ever failed. They are played at every size, before the others.
 	Failed []uint64
 	// Events returns the counts that n schedules must raise above zero. Without this check, a change of the

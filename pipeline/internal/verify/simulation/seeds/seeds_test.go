@@ -23,7 +23,7 @@ func (r *recorder) Errorf(format string, args ...any) {
 
 // kind has schedules that fail from seed 100 to seed 999, and an event that only seed 7 reaches.
 var kind = Kind{
-	Quick: 3, Long: 3, Failed: []uint64{50, 1},
+	Count: 3, Failed: []uint64{50, 1},
 	Events: From(5, "seven"),
 	Play: func(s *Schedule) error {
 		s.Counts["schedules"]++
