@@ -121,7 +121,11 @@ func TestEndToEndResetKeepsCopies(t *testing.T) {
 	results := s.records(s.Prefix + "m-out")
 	s.mirror(results, "m-archive-out", "")
 	s.mirror(results, "m-mirror-out", "mm2")
-	s.resets(0, `(?s)m-archive-out +keep: its records look like copies.*m-mirror-out +keep: .*transactional id "mm2".*kafka-topics.sh .* --delete`, spec)
+	reason := `transactional id "mm2"`
+	if _, err := s.admin.ListTransactions(s.context(), nil, nil); err != nil {
+		reason = "it may be a copy" // brokers before 3.0 cannot list transactional ids
+	}
+	s.resets(0, `(?s)m-archive-out +keep: its records look like copies.*m-mirror-out +keep: .*`+reason+`.*kafka-topics.sh .* --delete`, spec)
 	s.leftAre("m m-archive-out m-mirror-out")
 }
 
