@@ -15,14 +15,32 @@ import (
 	"context"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/aggrun/aggrun/internal/zones"
 )
 
 func main() {
+	setLocalZone(os.Getenv("TZ"))
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop)       // the first signal ends the work in order, a second one ends the process at once
 	cobra.EnableCommandSorting = false // help has the order of the table
 	os.Exit(execute(ctx, os.Args[1:], streams{os.Stdout, os.Stderr, os.LookupEnv}))
+}
+
+// setLocalZone makes a zone name in $TZ work with aggrun's built-in time zone data. Go looks for that zone only in the
+// machine's files, and silently uses UTC where there are none, as in the container image. Any other value, such as the
+// path of a file, is left to Go.
+func setLocalZone(tz string) {
+	name := strings.TrimPrefix(tz, ":")
+	if name == "" {
+		return
+	}
+	if zone, err := zones.Load(name); err == nil {
+		time.Local = zone
+	}
 }
