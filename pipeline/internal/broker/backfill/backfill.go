@@ -90,39 +90,39 @@ type Source struct {
 // Job is a backfill whose source is scanned. It implements member.Backfill.
 type Job struct {
 	Source
-	request Request
-	shard   string // the only one; "": all
-	version uint32 // of the spec
-	now     int64  // ns
-	lacking int64  // retention has removed records before it, ns; None
-	logs    map[stream.Partition]*scanned
-	cut     cluster.Ranges     // not scanned, because of Request.Lateness
-	revised map[string][]int64 // by sink: the event times of the source records that were replaced, ascending
+	request           Request
+	onlyShard         string // the only one; "": all
+	specVersion       uint32 // of the spec
+	startedAt         int64  // ns
+	incompleteThrough int64  // retention has removed records before it, ns; None
+	partitions        map[stream.Partition]*scannedPartition
+	unscanned         cluster.Ranges     // not scanned, because of Request.Lateness
+	replacedTimes     map[string][]int64 // by sink: the event times of the source records that were replaced, ascending
 
-	firstSamples map[string]int64 // by shard: the FirstSample of the live pipeline
-	firstAfter   map[string]int64 // by sink: windows that end by then are not written
+	firstSamples     map[string]int64 // by shard: the FirstSample of the live pipeline
+	writeAfterBySink map[string]int64 // by sink: windows that end by then are not written
 
-	rules      checkpoint.Rules   // of the plan, with the heads of the logs that have been read
-	firstTimes map[string][]int64 // by sink: an event time in the first complete window of each truncated log (counts.go)
+	rules            checkpoint.Rules   // of the plan, with the heads of the logs that have been read
+	firstWindowTimes map[string][]int64 // by sink: an event time in the first complete window of each truncated log (counts.go)
 
-	leads      map[string]int64     // by shard: how long before its windows it is scanned, if that is longer than usual
-	looks      map[string]*lookBack // by shard, if the plan takes differences
-	beginnings *windows.Beginnings
-	doubts     map[group][]windows.Doubt
+	longerLeadIns map[string]int64     // by shard: how long before its windows it is scanned, if that is longer than usual
+	lookBacks     map[string]*lookBack // by shard, if the plan takes differences
+	beginnings    *windows.Beginnings
+	doubts        map[groupID][]windows.Doubt
 
-	forgot bool // retention may have removed rows that the first records of the windows repeat
+	dedupIncomplete bool // retention may have removed rows that the first records of the windows repeat
 
-	bad       int64
-	badReason string // of the first bad record
-	badWithin bool   // the timestamp of a bad record is in the windows
-	usable    bool   // some record was neither bad nor left out, in the windows or not
+	badRecords          int64
+	firstBadReason      string // of the first bad record
+	hasBadRecordInRange bool   // the timestamp of a bad record is in the windows
+	hasUsableRecord     bool   // some record was neither bad nor left out, in the windows or not
 }
 
 func newJob(src Source, request Request, now int64, leads map[string]int64) *Job {
 	return &Job{
-		Source: src, request: request, version: checkpoint.ResultVersion(src.Plan.Fingerprint, src.Plan.Spec.Sink), now: now, lacking: stream.None,
-		logs: map[stream.Partition]*scanned{}, cut: cluster.Ranges{}, revised: map[string][]int64{}, firstAfter: map[string]int64{}, firstTimes: map[string][]int64{},
-		leads: leads, looks: map[string]*lookBack{}, beginnings: windows.NewBeginnings(planner.Open(src.Plan)), doubts: map[group][]windows.Doubt{},
+		Source: src, request: request, specVersion: checkpoint.ResultVersion(src.Plan.Fingerprint, src.Plan.Spec.Sink), startedAt: now, incompleteThrough: stream.None,
+		partitions: map[stream.Partition]*scannedPartition{}, unscanned: cluster.Ranges{}, replacedTimes: map[string][]int64{}, writeAfterBySink: map[string]int64{}, firstWindowTimes: map[string][]int64{},
+		longerLeadIns: leads, lookBacks: map[string]*lookBack{}, beginnings: windows.NewBeginnings(planner.Open(src.Plan)), doubts: map[groupID][]windows.Doubt{},
 	}
 }
 
@@ -133,37 +133,37 @@ func Scan(ctx context.Context, src Source, request Request) (*Job, error) {
 
 func scanShard(ctx context.Context, src Source, request Request, shard string) (*Job, error) {
 	j := newJob(src, request, time.Now().UnixNano(), map[string]int64{})
-	j.shard = shard
+	j.onlyShard = shard
 	if err := j.checkElsewhere(ctx); err != nil {
 		return j, err
 	}
-	err := j.find(ctx)
-	for err == nil && j.settle() {
-		src.Log.Info("some series need earlier samples: scanning again from further back", "before", words.Duration(time.Duration(slices.Max(slices.Collect(maps.Values(j.leads))))))
-		j = newJob(src, request, j.now, j.leads)
+	err := j.scanOnce(ctx)
+	for err == nil && j.collectDoubts() {
+		src.Log.Info("some series need earlier samples: scanning again from further back", "before", words.Duration(time.Duration(slices.Max(slices.Collect(maps.Values(j.longerLeadIns))))))
+		j = newJob(src, request, j.startedAt, j.longerLeadIns)
 		j.Log = slog.New(slog.DiscardHandler) // the first scan has given the warnings
-		err = j.find(ctx)
+		err = j.scanOnce(ctx)
 		j.Log = src.Log
 	}
 	return j, err
 }
 
-// find is one scan.
-func (j *Job) find(ctx context.Context) error {
+// scanOnce is one scan.
+func (j *Job) scanOnce(ctx context.Context) error {
 	unread, err := j.locate(ctx)
 	if err == nil {
-		err = j.scan(ctx, unread)
+		err = j.scanSource(ctx, unread)
 	}
-	if err == nil && j.request.Mode != revising && j.offsets() == 0 && (j.badWithin || j.bad > 0 && !j.usable) {
-		err = stream.Stopf("the windows have no usable record, and %d records cannot be used: %s", j.bad, j.badReason)
+	if err == nil && j.request.Mode != revising && j.offsetsToRead() == 0 && (j.hasBadRecordInRange || j.badRecords > 0 && !j.hasUsableRecord) {
+		err = stream.Stopf("the windows have no usable record, and %d records cannot be used: %s", j.badRecords, j.firstBadReason)
 	}
 	return err
 }
 
-// offsets is the number of offsets that a membership reads.
-func (j *Job) offsets() (n int64) {
-	for _, l := range j.logs {
-		n += l.To - l.From
+// offsetsToRead is the number of offsets that a membership reads.
+func (j *Job) offsetsToRead() (n int64) {
+	for _, l := range j.partitions {
+		n += l.offsets.To - l.offsets.From
 	}
 	return n
 }
@@ -171,27 +171,27 @@ func (j *Job) offsets() (n int64) {
 // Positions implements member.Backfill. A partition that is newer than the scan has nothing to be read.
 func (j *Job) Positions(asked []stream.Partition) (positions []checkpoint.Position) {
 	for _, id := range asked {
-		l := j.logs[id]
+		l := j.partitions[id]
 		if l == nil {
-			l = &scanned{span: &span{unwritten: stream.None, after: stream.None}}
+			l = &scannedPartition{windows: &windowRange{computeAfter: stream.None, writeAfter: stream.None}}
 		}
 		positions = append(positions, checkpoint.Position{
-			Carry: j.carryOf(id, l.span), Partition: id, Offset: l.From, Stop: l.To, Epoch: -1, Incomplete: stream.None,
-			End: stream.End{Stable: l.To, High: l.To, Asked: j.now},
+			Carry: j.initialCarry(id, l.windows), Partition: id, Offset: l.offsets.From, Stop: l.offsets.To, Epoch: -1, Incomplete: stream.None,
+			End: stream.End{Stable: l.offsets.To, High: l.offsets.To, Asked: j.startedAt},
 			Checkpoint: checkpoint.Checkpoint{
-				Fingerprint: j.Plan.Fingerprint, Replay: l.From,
-				Largest: stream.None, Closed: l.unwritten, Skipped: l.unwritten, Forgotten: stream.None, Sections: j.sections(l.span),
+				Fingerprint: j.Plan.Fingerprint, Replay: l.offsets.From,
+				Largest: stream.None, Closed: l.windows.computeAfter, Skipped: l.windows.computeAfter, Forgotten: stream.None, Sections: j.sessionSections(l.windows),
 			},
 		})
-		if l.From < l.To {
-			positions[len(positions)-1].Checkpoint.Sections[checkpoint.SectionUnique] = l.filter
+		if l.offsets.From < l.offsets.To {
+			positions[len(positions)-1].Checkpoint.Sections[checkpoint.SectionUnique] = l.dedupSection
 		}
 	}
 	return positions
 }
 
-// progress reports a step, unless that has no name.
-func (j *Job) progress(step string, done, total int64) {
+// reportProgress reports a step, unless that has no name.
+func (j *Job) reportProgress(step string, done, total int64) {
 	if j.request.Progress != nil && step != "" {
 		j.request.Progress(Progress{j.Plan.Spec.Name, step, done, total})
 	}

@@ -21,29 +21,29 @@ import (
 //   - A backfill may lower counts on purpose, for example with a new where. It keeps the existing result only in the
 //     first window of a truncated log, which is the one whose completeness rests on an estimate.
 
-// spare decides which results of a commit are not written because they have fewer records than their last versions.
-func (c *Client) spare(commit *engine.Commit) {
-	c.spared = append(c.spared[:0], make([]bool, len(commit.Results))...)
+// checkCounts decides which results of a commit are not written because they have fewer records than their last versions.
+func (c *Client) checkCounts(commit *engine.Commit) {
+	c.hasTooFewRecords = append(c.hasTooFewRecords[:0], make([]bool, len(commit.Results))...)
 	switch c.job.request.Mode {
 	case Overwrite:
 		for i := range commit.Results {
 			r := &commit.Results[i]
-			c.spared[i] = c.job.isFirstOfLog(r) && c.hasFewer(r)
+			c.hasTooFewRecords[i] = c.job.isInFirstWindow(r) && c.hasFewerRecords(r)
 		}
 	case revising:
 		for from := 0; from < len(commit.Results); {
-			window := firstWindow(commit.Results[from:])
+			window := leadingWindow(commit.Results[from:])
 			lost := c.hasLostRecords(window)
 			for i := range window {
-				c.spared[from+i] = lost
+				c.hasTooFewRecords[from+i] = lost
 			}
 			from += len(window)
 		}
 	}
 }
 
-// firstWindow returns the leading results that are of one window. A commit has all results of a window in a row.
-func firstWindow(results []stream.Result) []stream.Result {
+// leadingWindow returns the leading results that are of one window. A commit has all results of a window in a row.
+func leadingWindow(results []stream.Result) []stream.Result {
 	n := 1
 	for n < len(results) && results[n].End == results[0].End && results[n].Sink == results[0].Sink {
 		n++
@@ -54,33 +54,33 @@ func firstWindow(results []stream.Result) []stream.Result {
 // lastCount returns the count of the last complete version of a result. That is in the updates topic, or else in
 // the sink, as for a window that was written before updates were turned on.
 func (c *Client) lastCount(r *stream.Result) (count int64, found bool) {
-	if last := c.versions.of(r); last.isComplete() {
+	if last := c.versions.lastOf(r); last.isComplete() {
 		return last.count, true
 	}
-	inSink, found := c.present[c.job.idOf(stream.IDOf(r))]
+	inSink, found := c.inSink[c.job.idOf(stream.IDOf(r))]
 	return inSink.count, found
 }
 
-func (c *Client) hasFewer(r *stream.Result) bool {
+func (c *Client) hasFewerRecords(r *stream.Result) bool {
 	last, found := c.lastCount(r)
 	return found && r.Count < last
 }
 
 // hasLostRecords reports whether the results of one window show that the source lacks records which it once had.
 func (c *Client) hasLostRecords(window []stream.Result) bool {
-	if c.job.revisions(&window[0]) > 0 { // an earlier stage has replaced results, and where may leave the new ones out
+	if c.job.replacedRecordsIn(&window[0]) > 0 { // an earlier stage has replaced results, and where may leave the new ones out
 		return false
 	}
 	inUpdates, inSink := 0, 0
 	for i := range window {
 		r := &window[i]
-		if c.hasFewer(r) {
+		if c.hasFewerRecords(r) {
 			return true
 		}
-		if c.versions.of(r).isComplete() {
+		if c.versions.lastOf(r).isComplete() {
 			inUpdates++
 		}
-		if _, found := c.present[c.job.idOf(stream.IDOf(r))]; found {
+		if _, found := c.inSink[c.job.idOf(stream.IDOf(r))]; found {
 			inSink++
 		}
 	}
@@ -94,13 +94,13 @@ func (c *Client) hasLostRecords(window []stream.Result) bool {
 // countGroups counts the groups that each window of a revision run has in the sink and in the updates topic.
 func (c *Client) countGroups() {
 	c.groupsInSink = map[int64]int{}
-	for id := range c.present {
-		c.groupsInSink[id.closes]++
+	for id := range c.inSink {
+		c.groupsInSink[id.closesMillis]++
 	}
 	c.groupsInUpdates = map[int64]int{}
 	for id, last := range c.versions.last {
 		if last.isComplete() {
-			c.groupsInUpdates[id.closes]++
+			c.groupsInUpdates[id.closesMillis]++
 		}
 	}
 }
@@ -126,36 +126,36 @@ func (j *Job) watchFirstWindows(ids []stream.Partition, first map[stream.Partiti
 	complete, err := j.rules.History(ids, completeFrom, nil, live, bounds, logs)
 	for _, id := range ids {
 		if isTruncated(id) && first[id] <= complete.First[id] {
-			j.logs[id].watchFrom = &completeFrom
+			j.partitions[id].watchFromTime = &completeFrom
 		}
 	}
 	return err
 }
 
 // noteFirstWindow looks in the next records of a watched log for the first one of its complete windows.
-func (j *Job) noteFirstWindow(l *scanned, b *stream.Batch) {
-	if l.watchFrom == nil {
+func (j *Job) noteFirstWindow(l *scannedPartition, b *stream.Batch) {
+	if l.watchFromTime == nil {
 		return
 	}
-	i := slices.IndexFunc(b.Times, func(t int64) bool { return t >= *l.watchFrom && t <= j.now })
+	i := slices.IndexFunc(b.Times, func(t int64) bool { return t >= *l.watchFromTime && t <= j.startedAt })
 	if i >= 0 {
 		sink := j.Plan.Sink(b.Partition.Topic)
-		j.firstTimes[sink] = append(j.firstTimes[sink], b.Times[i])
-		l.watchFrom = nil
+		j.firstWindowTimes[sink] = append(j.firstWindowTimes[sink], b.Times[i])
+		l.watchFromTime = nil
 	}
 }
 
-// isFirstOfLog reports whether a result is of the first complete window of a truncated log.
-func (j *Job) isFirstOfLog(r *stream.Result) bool {
-	return slices.ContainsFunc(j.firstTimes[r.Sink], func(t int64) bool { return r.Start <= t && t < r.Closes() })
+// isInFirstWindow reports whether a result is of the first complete window of a truncated log.
+func (j *Job) isInFirstWindow(r *stream.Result) bool {
+	return slices.ContainsFunc(j.firstWindowTimes[r.Sink], func(t int64) bool { return r.Start <= t && t < r.Closes() })
 }
 
 // warnOfFewer says which results a backfill has kept.
 func (c *Client) warnOfFewer() {
-	if c.sparedWindows == (engine.Gap{}) {
+	if c.windowsWithTooFew == (engine.Gap{}) {
 		return
 	}
 	c.job.Log.Warn("the first windows of the source have fewer records than their existing results, so retention has probably removed some, and these results are kept; "+
 		"if the spec now leaves out more records on purpose, run the backfill again with --complete-from and the time in from",
-		"from", cluster.Moment(c.sparedWindows.From), "to", cluster.Moment(c.sparedWindows.To))
+		"from", cluster.Moment(c.windowsWithTooFew.From), "to", cluster.Moment(c.windowsWithTooFew.To))
 }

@@ -58,10 +58,10 @@ func (p *Pass) Run(ctx context.Context) (Revised, error) {
 	}
 	from := plan.Undecided(p.After)
 	j, err := scanShard(ctx, src, Request{From: time.Unix(0, from), To: time.Unix(0, p.Through), Mode: revising}, p.Name)
-	if j.lacking >= plan.FirstEnd(plan.Pane(p.After)) {
-		done.Cut = engine.Gap{From: from, To: min(j.lacking, p.Through)}
+	if j.incompleteThrough >= plan.FirstEnd(plan.Pane(p.After)) {
+		done.Cut = engine.Gap{From: from, To: min(j.incompleteThrough, p.Through)}
 	}
-	done.Forgot = j.forgot
+	done.Forgot = j.dedupIncomplete
 	if errors.As(err, new(NoWindow)) {
 		return done, nil
 	}
@@ -81,7 +81,7 @@ func (p *Pass) compute(ctx context.Context, j *Job, done *Revised) error {
 	if _, _, err := producer.ProducerID(ctx); err != nil {
 		return cluster.Denied(err, "take over the transactional id of revisions")
 	}
-	alone, err := j.newUngrouped(ctx, p.Serde, producer, done)
+	alone, err := j.newStandaloneClient(ctx, p.Serde, producer, done)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (p *Pass) compute(ctx context.Context, j *Job, done *Revised) error {
 			return err
 		}
 	}
-	done.Fewer = client.sparedWindows
+	done.Fewer = client.windowsWithTooFew
 	return client.CheckOvertaken()
 }
 
@@ -103,7 +103,7 @@ func (p *Pass) compute(ctx context.Context, j *Job, done *Revised) error {
 // records that a broker may have stored, and the worker waits for its pass before it stops or joins again.
 func closeAfter(ctx context.Context, producer *kgo.Client) (closeNow func()) {
 	once := sync.OnceFunc(producer.Close)
-	stop := context.AfterFunc(ctx, func() { time.AfterFunc(abortLimit, once) })
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(abortTimeout, once) })
 	return func() {
 		stop()
 		once()

@@ -11,7 +11,7 @@ import (
 func TestFloors(t *testing.T) {
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		l := &scanned{span: &span{start: 20, end: 80}}
+		l := &scannedPartition{windows: &windowRange{startTime: 20, endTime: 80}}
 		times, cuts := make([]int64, 100), map[int]bool{}
 		for from := 0; from < len(times); {
 			var b stream.Batch
@@ -22,14 +22,14 @@ func TestFloors(t *testing.T) {
 				}
 				b.Offsets, b.Times = append(b.Offsets, int64(from)), append(b.Times, times[from])
 			}
-			l.note(&b)
+			l.noteBatch(&b)
 		}
-		earliest := l.end
+		earliest := l.windows.endTime
 		for offset := len(times) - 1; offset >= 0; offset-- {
-			if l.holds(times[offset]) {
+			if l.windows.holdsTime(times[offset]) {
 				earliest = min(earliest, times[offset])
-				if int64(offset) < l.From || int64(offset) >= l.To {
-					t.Fatalf("seed %d: offset %d is not in %v", seed, offset, l.Range)
+				if int64(offset) < l.offsets.From || int64(offset) >= l.offsets.To {
+					t.Fatalf("seed %d: offset %d is not in %v", seed, offset, l.offsets)
 				}
 			}
 			if got := l.floorAt(int64(offset)); got > earliest || cuts[offset] && got != earliest {

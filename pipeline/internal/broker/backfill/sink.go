@@ -22,13 +22,15 @@ import (
 
 // resultID is a stream.ResultID in 16 bytes, since a backfill holds millions.
 type resultID struct {
-	closes int64
-	hash   uint64 // only results that close together can collide
+	closesMillis int64
+	hash         uint64 // only results that close together can collide
 }
 
-var seed = maphash.MakeSeed()
+var idSeed = maphash.MakeSeed()
 
-func hashed(id stream.ResultID) resultID { return resultID{id.Closes, maphash.Comparable(seed, id)} }
+func compactID(id stream.ResultID) resultID {
+	return resultID{id.Closes, maphash.Comparable(idSeed, id)}
+}
 
 // idOf ignores the key of a result without a group: a former name of the pipeline has another one.
 //
@@ -42,51 +44,51 @@ func (j *Job) idOf(id stream.ResultID) resultID {
 	if spans := j.Plan.Spec.Window.Spans; j.request.Mode != Overwrite && (spans == nil || !spans.Overlap) {
 		id.Length = 0
 	}
-	return hashed(id)
+	return compactID(id)
 }
 
-// mark says what a backfill has made a result of. Logs only grow, so results with the same mark are equal.
+// provenance says what a backfill has made a result of. Logs only grow, so results with the same mark are equal.
 // Those of workers have only a count.
-type mark struct {
-	version, revisions uint32
-	count              int64
+type provenance struct {
+	specVersion, changes uint32
+	count                int64
 }
 
-// markFor returns the mark that a result is written with.
-func (j *Job) markFor(r *stream.Result) mark {
-	m := mark{version: j.version, revisions: uint32(j.revisions(r)), count: r.Count}
+// provenanceFor returns the mark that a result is written with.
+func (j *Job) provenanceFor(r *stream.Result) provenance {
+	m := provenance{specVersion: j.specVersion, changes: uint32(j.replacedRecordsIn(r)), count: r.Count}
 	if planner.Open(j.Plan).Carries {
-		m.revisions += digest(r)
+		m.changes += hashOfValues(r)
 	}
 	return m
 }
 
 // covers reports whether a result with this mark has all that one with the other has. It has more records
 // if the other's scan was cut short.
-func (m mark) covers(other mark) bool {
-	return m.version == other.version && m.revisions == other.revisions && m.count >= other.count
+func (m provenance) covers(other provenance) bool {
+	return m.specVersion == other.specVersion && m.changes == other.changes && m.count >= other.count
 }
 
 // Mark implements member.Backfill.
 func (j *Job) Mark(r *stream.Result) kgo.RecordHeader {
-	m := j.markFor(r)
-	value := fmt.Appendf(nil, "%08x/%d", m.version, r.Count)
-	if m.revisions > 0 {
-		value = fmt.Appendf(value, "/%d", m.revisions)
+	m := j.provenanceFor(r)
+	value := fmt.Appendf(nil, "%08x/%d", m.specVersion, r.Count)
+	if m.changes > 0 {
+		value = fmt.Appendf(value, "/%d", m.changes)
 	}
 	return kgo.RecordHeader{Key: records.HeaderBackfill, Value: value}
 }
 
-func markOf(r *kgo.Record) mark {
+func provenanceOfRecord(r *kgo.Record) provenance {
 	version, rest, found := strings.Cut(string(records.BackfillMark(r)), "/")
 	if !found {
-		return mark{count: cluster.CountOf(r)}
+		return provenance{count: cluster.CountOf(r)}
 	}
 	count, revisions, _ := strings.Cut(rest, "/")
 	v, _ := strconv.ParseUint(version, 16, 32) // then it is no mark of this version
 	n, _ := strconv.ParseInt(count, 10, 64)
 	k, _ := strconv.ParseUint(revisions, 10, 32) // 0 if there are none
-	return mark{version: uint32(v), revisions: uint32(k), count: n}
+	return provenance{specVersion: uint32(v), changes: uint32(k), count: n}
 }
 
 // Sinks returns the topics that results go to.
@@ -97,8 +99,8 @@ func (j *Job) Sinks() (sinks []string) {
 	return sinks
 }
 
-// lastFew is how many offsets at the end of a partition show who writes it.
-const lastFew = 100
+// writerSampleOffsets is how many offsets at the end of a partition show who writes it.
+const writerSampleOffsets = 100
 
 // checkElsewhere refuses the live sink of a pipeline that the specs do not have. What a trial writes
 // there cannot be taken back.
@@ -110,8 +112,8 @@ func (j *Job) checkElsewhere(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	last := cluster.LastOf(bounds, func(string) int64 { return lastFew })
-	return j.read(ctx, "", last, func(r *kgo.Record) error {
+	last := cluster.LastOf(bounds, func(string) int64 { return writerSampleOffsets })
+	return j.readRanges(ctx, "", last, func(r *kgo.Record) error {
 		if writer := cluster.WriterOf(r); writer != "" && writer != j.Plan.Spec.Identity() && records.BackfillMark(r) == nil {
 			return stream.Stopf("%s is the sink of pipeline %q: give another --sink. To share it, make it the sink.topic of the spec, and give --only-missing instead", r.Topic, writer)
 		}
@@ -120,27 +122,27 @@ func (j *Job) checkElsewhere(ctx context.Context) error {
 }
 
 // readSinks returns the marks of the last results that the sinks have of the windows.
-func (j *Job) readSinks(ctx context.Context) (map[resultID]mark, error) {
-	spans := j.sinkSpans()
-	unread, err := j.sinkRanges(ctx, spans)
+func (j *Job) readSinks(ctx context.Context) (map[resultID]provenance, error) {
+	spans := j.windowsBySink()
+	unread, err := j.offsetsOfResults(ctx, spans)
 	if err != nil {
 		return nil, err
 	}
-	present, judge := map[resultID]mark{}, preflight.NewJudge(j.Plan, j.Cluster, j.Schemas, j.Known, j.Topics)
-	return present, j.read(ctx, stepSink, unread, func(r *kgo.Record) error {
+	present, judge := map[resultID]provenance{}, preflight.NewJudge(j.Plan, j.Cluster, j.Schemas, j.Known, j.Topics)
+	return present, j.readRanges(ctx, stepSink, unread, func(r *kgo.Record) error {
 		s := spans[r.Topic]
-		if end, told := records.WindowEnd(r, cluster.WriterOf(r)); told && !s.has(end) || len(r.Value) == 0 {
+		if end, told := records.WindowEnd(r, cluster.WriterOf(r)); told && !s.hasWindowEnd(end) || len(r.Value) == 0 {
 			return nil
 		}
 		if j.request.Mode == revising && cluster.WriterOf(r) != j.Plan.Spec.Identity() {
 			return nil
 		}
 		end, err := judge(ctx, r)
-		if err != nil || !s.has(end) {
+		if err != nil || !s.hasWindowEnd(end) {
 			return err
 		}
-		m := markOf(r)
-		if j.request.Mode == Elsewhere && m.version != j.version {
+		m := provenanceOfRecord(r)
+		if j.request.Mode == Elsewhere && m.specVersion != j.specVersion {
 			return stream.Stopf("%s has results of these windows already, from a worker or from another version of the spec: give another --sink, or delete the topic. "+
 				"To repair the sink of the spec, give --only-missing or --overwrite instead", r.Topic)
 		}
@@ -150,32 +152,32 @@ func (j *Job) readSinks(ctx context.Context) (map[resultID]mark, error) {
 	})
 }
 
-// sinkSpans returns the windows of the sinks that have some.
-func (j *Job) sinkSpans() map[string]*span {
-	spans := map[string]*span{}
-	for id, l := range j.logs {
+// windowsBySink returns the windows of the sinks that have some.
+func (j *Job) windowsBySink() map[string]*windowRange {
+	spans := map[string]*windowRange{}
+	for id, l := range j.partitions {
 		sink := j.Plan.Sink(id.Topic)
 		switch s := spans[sink]; {
-		case l.empty():
+		case l.windows.isEmpty():
 		case s == nil:
-			spans[sink] = &span{start: l.start, after: l.after, end: l.end}
+			spans[sink] = &windowRange{startTime: l.windows.startTime, writeAfter: l.windows.writeAfter, endTime: l.windows.endTime}
 		default:
-			*s = span{start: min(s.start, l.start), after: min(s.after, l.after), end: max(s.end, l.end)}
+			*s = windowRange{startTime: min(s.startTime, l.windows.startTime), writeAfter: min(s.writeAfter, l.windows.writeAfter), endTime: max(s.endTime, l.windows.endTime)}
 		}
 	}
 	return spans
 }
 
-// sinkRanges returns the offsets that may hold results of the windows. No result has a timestamp before
+// offsetsOfResults returns the offsets that may hold results of the windows. No result has a timestamp before
 // its window, but an earlier backfill may have written it at any time since.
-func (j *Job) sinkRanges(ctx context.Context, spans map[string]*span) (cluster.Ranges, error) {
+func (j *Job) offsetsOfResults(ctx context.Context, spans map[string]*windowRange) (cluster.Ranges, error) {
 	bounds, err := j.Cluster.StableBounds(ctx, slices.Sorted(maps.Keys(spans)), cluster.SinkLimit, j.Log)
 	if err != nil {
 		return nil, err
 	}
 	since := map[stream.Partition]int64{}
 	for id := range bounds {
-		since[id] = spans[id.Topic].start - 1e6
+		since[id] = spans[id.Topic].startTime - 1e6
 	}
 	found, err := j.Cluster.Logs(ctx, cluster.NewClock()).AtTimes(since)
 	unread := cluster.Ranges{}

@@ -13,7 +13,7 @@ import (
 
 func jobOf(window spec.Window, mode Mode) *Job {
 	plan := &planner.Plan{Spec: spec.Pipeline{Window: window}}
-	return &Job{Source: Source{Plan: plan}, request: Request{Mode: mode}, revised: map[string][]int64{}}
+	return &Job{Source: Source{Plan: plan}, request: Request{Mode: mode}, replacedTimes: map[string][]int64{}}
 }
 
 // A late record can move the start of a session, and a new spec the size of a window. That makes no gap.
@@ -30,8 +30,8 @@ func TestResultWithAnotherStartIsNotMissing(t *testing.T) {
 		for _, mode := range []Mode{OnlyMissing, Elsewhere, Overwrite} {
 			j := jobOf(c.window, mode)
 			old, longer := &stream.Result{Start: 40e9, End: 60e9}, &stream.Result{Start: 35e9, End: 60e9}
-			client := &Client{job: j, present: map[resultID]mark{j.idOf(stream.IDOf(old)): {}}}
-			if got, want := client.writes(longer), c.apart || mode == Overwrite; got != want {
+			client := &Client{job: j, inSink: map[resultID]provenance{j.idOf(stream.IDOf(old)): {}}}
+			if got, want := client.writesToSink(longer), c.apart || mode == Overwrite; got != want {
 				t.Errorf("%s, mode %v: written: %v, want %v", name, mode, got, want)
 			}
 		}
@@ -52,12 +52,12 @@ func TestStageCountsTheLastSessionOfAnEnd(t *testing.T) {
 					kgo.RecordHeader{Key: records.HeaderWindowEnd, Value: fmt.Append(nil, c.closes*1000)}),
 			}
 		}
-		s := &scanner{Job: jobOf(spec.Window{}, Overwrite), results: map[resultID]place{}, staged: map[string]bool{}}
-		s.waiting = []*kgo.Record{result(0, 40), result(1, 30, kgo.RecordHeader{Key: records.HeaderBackfill, Value: []byte("1/4")})}
-		l := &scanned{span: &span{end: 100e9}}
-		s.noteResults(l, &stream.Batch{Offsets: []int64{0, 1}, Times: []int64{50e9, 45e9}})
-		if l.replaced[0] != c.replaced {
-			t.Errorf("%s: the first is replaced: %v, want %v", c.name, l.replaced[0], c.replaced)
+		s := &scanner{Job: jobOf(spec.Window{}, Overwrite), lastResults: map[resultID]resultPlace{}, stageTopics: map[string]bool{}}
+		s.pending = []*kgo.Record{result(0, 40), result(1, 30, kgo.RecordHeader{Key: records.HeaderBackfill, Value: []byte("1/4")})}
+		l := &scannedPartition{windows: &windowRange{endTime: 100e9}}
+		s.noteReplacedResults(l, &stream.Batch{Offsets: []int64{0, 1}, Times: []int64{50e9, 45e9}})
+		if l.replacedOffsets[0] != c.replaced {
+			t.Errorf("%s: the first is replaced: %v, want %v", c.name, l.replacedOffsets[0], c.replaced)
 		}
 	}
 }

@@ -13,43 +13,43 @@ import (
 // This file has what source.unique needs. The first records of the windows may repeat earlier ones, so the filter
 // begins unique.within before them, and it sees all rows with the times that they really have.
 
-// locateFilters finds where the filters of a shard's partitions start.
-func (j *Job) locateFilters(ids []stream.Partition, live map[stream.Partition]checkpoint.Checkpoint, bounds map[stream.Partition]checkpoint.Bounds, logs checkpoint.Log) error {
-	plan, s := planner.Open(j.Plan), j.logs[ids[0]].span
-	if plan.LongestWithin() == 0 || s.empty() {
+// locateDedup finds where the filters of a shard's partitions start.
+func (j *Job) locateDedup(ids []stream.Partition, live map[stream.Partition]checkpoint.Checkpoint, bounds map[stream.Partition]checkpoint.Bounds, logs checkpoint.Log) error {
+	plan, s := planner.Open(j.Plan), j.partitions[ids[0]].windows
+	if plan.LongestWithin() == 0 || s.isEmpty() {
 		return nil
 	}
-	from := s.start - min(plan.LongestWithin(), longestLead)
+	from := s.startTime - min(plan.LongestWithin(), maxLeadIn)
 	history, err := j.rules.History(ids, from, j.Known.CompleteFrom, live, bounds, logs)
 	if err != nil {
 		return err
 	}
 	for _, id := range ids {
 		if rules := plan.UniqueOf(id.Topic); rules.Label != 0 {
-			j.logs[id].filter = checkpoint.FilterSection(rules, max(rules.Align(history.First[id]), bounds[id].Start))
+			j.partitions[id].dedupSection = checkpoint.FilterSection(rules, max(rules.Align(history.First[id]), bounds[id].Start))
 		}
 	}
-	j.forgot = j.forgot || history.Lacking > from && !j.request.From.IsZero()
+	j.dedupIncomplete = j.dedupIncomplete || history.Lacking > from && !j.request.From.IsZero()
 	return nil
 }
 
-// keepTimes gives the filter the times of a batch, before they are changed. A result that a later one replaces
+// keepTimesForDedup gives the filter the times of a batch, before they are changed. A result that a later one replaces
 // is not remembered, or that would be its duplicate.
-func (l *scanned) keepTimes(b *stream.Batch) {
-	if l.filter == "" {
+func (l *scannedPartition) keepTimesForDedup(b *stream.Batch) {
+	if l.dedupSection == "" {
 		return
 	}
 	b.OwnTimes = slices.Clone(b.Times)
 	for i, offset := range b.Offsets {
-		if l.replaced[offset] {
+		if l.replacedOffsets[offset] {
 			b.OwnTimes[i] = stream.None
 		}
 	}
 }
 
-// warnOfRepeats says which repeats the filters may have missed.
-func (j *Job) warnOfRepeats(w *engine.Worker) {
-	if j.forgot {
+// warnOfMissedDuplicates says which repeats the filters may have missed.
+func (j *Job) warnOfMissedDuplicates(w *engine.Worker) {
+	if j.dedupIncomplete {
 		j.Log.Warn("retention may have removed records of the unique.within before the first window: their repeats count")
 	}
 	if u := engine.UncheckedRows(w); u.Rows > 0 {

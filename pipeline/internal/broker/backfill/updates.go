@@ -30,7 +30,7 @@ func PlanOf(live *planner.Plan, mode Mode) *planner.Plan {
 // version is what the last record of a result in an updates topic says about its values.
 type version struct {
 	digest uint64 // 0 for a partial result
-	mark
+	provenance
 }
 
 // isComplete reports whether there is a version, and it is final or revised.
@@ -44,10 +44,10 @@ func (v version) isComplete() bool { return v.digest != 0 }
 // commit. The 111 can still get in between that read and the commit. So it reads them once more at its end, and if it
 // finds that 11 has followed 111, it begins again.
 type versions struct {
-	job   *Job
-	spans map[string]*span // by updates topic
-	last  map[resultID]version
-	next  map[stream.Partition]int64 // the first offset that has not been read
+	job            *Job
+	windowsByTopic map[string]*windowRange // by updates topic
+	last           map[resultID]version
+	nextOffsets    map[stream.Partition]int64 // the first offset that has not been read
 
 	overtaken bool // since the first read, a result has replaced a version with more records
 }
@@ -57,13 +57,13 @@ var ErrOvertaken = errors.New("late records were revised while these windows wer
 
 // readVersions reads the versions that the updates topics have of the job's windows.
 func (j *Job) readVersions(ctx context.Context) (*versions, error) {
-	v := &versions{job: j, spans: map[string]*span{}, last: map[resultID]version{}, next: map[stream.Partition]int64{}}
+	v := &versions{job: j, windowsByTopic: map[string]*windowRange{}, last: map[resultID]version{}, nextOffsets: map[stream.Partition]int64{}}
 	updates := j.Plan.Spec.Updates
 	if !updates.Enabled() {
 		return v, nil
 	}
-	for sink, s := range j.sinkSpans() {
-		v.spans[updates.TopicOf(sink)] = s
+	for sink, s := range j.windowsBySink() {
+		v.windowsByTopic[updates.TopicOf(sink)] = s
 	}
 	err := v.catchUp(ctx, stepSink)
 	v.overtaken = false // what has happened before this run is repaired by it
@@ -72,29 +72,29 @@ func (j *Job) readVersions(ctx context.Context) (*versions, error) {
 
 // catchUp reads the updates topics up to their ends. step names that in the progress, unless it is "".
 func (v *versions) catchUp(ctx context.Context, step string) error {
-	unread, err := v.job.sinkRanges(ctx, v.spans)
+	unread, err := v.job.offsetsOfResults(ctx, v.windowsByTopic)
 	if err != nil {
 		return err
 	}
 	for id, r := range unread {
-		r.From = max(r.From, v.next[id])
-		v.next[id] = r.To
+		r.From = max(r.From, v.nextOffsets[id])
+		v.nextOffsets[id] = r.To
 		unread[id] = r
 		if r.From >= r.To {
 			delete(unread, id)
 		}
 	}
-	return v.job.read(ctx, step, unread, v.note)
+	return v.job.readRanges(ctx, step, unread, v.noteRecord)
 }
 
-func (v *versions) note(r *kgo.Record) error {
+func (v *versions) noteRecord(r *kgo.Record) error {
 	end, ours := records.WindowEnd(r, v.job.Plan.Spec.Identity())
-	if !ours || !v.spans[r.Topic].has(end) {
+	if !ours || !v.windowsByTopic[r.Topic].hasWindowEnd(end) {
 		return nil
 	}
 	id := v.id(r.Topic, string(r.Key), end)
-	before, next := v.last[id], version{records.Digest(r), markOf(r)}
-	if next.version != 0 && before.covers(next.mark) && before.count > next.count {
+	before, next := v.last[id], version{records.Digest(r), provenanceOfRecord(r)}
+	if next.specVersion != 0 && before.covers(next.provenance) && before.count > next.count {
 		v.overtaken = true
 	}
 	v.last[id] = next
@@ -106,8 +106,8 @@ func (v *versions) id(topic, key string, end int64) resultID {
 	return v.job.idOf(stream.NewResultID(topic, key, end, 0))
 }
 
-// of returns the last version of a result for a sink. It is zero if there is none.
-func (v *versions) of(r *stream.Result) version {
+// lastOf returns the last version of a result for a sink. It is zero if there is none.
+func (v *versions) lastOf(r *stream.Result) version {
 	if len(v.last) == 0 {
 		return version{}
 	}
@@ -131,28 +131,28 @@ func (c *Client) CheckOvertaken() error {
 
 // chooseRevisions finds the results of a commit that the updates topics need.
 func (c *Client) chooseRevisions(commit *engine.Commit) {
-	c.revised = c.revised[:0]
+	c.forUpdates = c.forUpdates[:0]
 	for i, u := range commit.Updates {
 		r := &commit.Results[i]
-		if c.mayWrite(commit, i) && c.revises(r) && c.differs(r, u.Digest) {
+		if c.mayWrite(commit, i) && c.mayRevise(r) && c.updatesTopicNeeds(r, u.Digest) {
 			u.Status = stream.Revised
-			c.revised = append(c.revised, u)
+			c.forUpdates = append(c.forUpdates, u)
 		}
 	}
 }
 
-// revises reports whether the request is about a result, and the backfill can be trusted with it.
-func (c *Client) revises(r *stream.Result) bool {
+// mayRevise reports whether the request is about a result, and the backfill can be trusted with it.
+func (c *Client) mayRevise(r *stream.Result) bool {
 	if c.job.request.Mode == OnlyMissing {
-		return c.writes(r)
+		return c.writesToSink(r)
 	}
-	_, present := c.present[c.job.idOf(stream.IDOf(r))]
+	_, present := c.inSink[c.job.idOf(stream.IDOf(r))]
 	return !c.job.withholds(r, present)
 }
 
-// differs reports whether a result, whose values have a digest, differs from its last version. It must not replace a
+// updatesTopicNeeds reports whether a result, whose values have a digest, differs from its last version. It must not replace a
 // revision that has more records: that one has scanned the source later than this backfill.
-func (c *Client) differs(r *stream.Result, digest uint64) bool {
-	last := c.versions.of(r)
-	return last.digest != digest && !last.covers(c.job.markFor(r))
+func (c *Client) updatesTopicNeeds(r *stream.Result, digest uint64) bool {
+	last := c.versions.lastOf(r)
+	return last.digest != digest && !last.covers(c.job.provenanceFor(r))
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// ungrouped takes the place of a membership in a pass: it reads what the scan has found, and commits no offsets. A
+// standaloneClient takes the place of a membership in a pass: it reads what the scan has found, and commits no offsets. A
 // consumer group for each shard would take seconds to join, and stay behind. It implements engine.Client.
-type ungrouped struct {
+type standaloneClient struct {
 	job      *Job
 	ctx      context.Context
 	clock    cluster.Clock
@@ -26,51 +26,51 @@ type ungrouped struct {
 	decoder  *records.Decoder
 	consumer *cluster.Consumer
 	producer *kgo.Client
-	done     *Revised // takes what is written and what is refused
+	outcome  *Revised // takes what is written and what is refused
 
 	positions []checkpoint.Position
 	assigned  bool
 	unread    cluster.Ranges
 	resumed   map[stream.Partition]bool // of unread
-	waiting   [][]*kgo.Record           // fetched, each of one partition
+	pending   [][]*kgo.Record           // fetched, each of one partition
 	buffer    records.Buffer
 	out       records.Outgoing
 }
 
-func (j *Job) newUngrouped(ctx context.Context, serde *records.Serde, producer *kgo.Client, done *Revised) (u *ungrouped, err error) {
-	u = &ungrouped{
-		job: j, ctx: ctx, clock: cluster.NewClock(), serde: serde, decoder: serde.NewDecoder(), producer: producer, done: done,
+func (j *Job) newStandaloneClient(ctx context.Context, serde *records.Serde, producer *kgo.Client, done *Revised) (u *standaloneClient, err error) {
+	u = &standaloneClient{
+		job: j, ctx: ctx, clock: cluster.NewClock(), serde: serde, decoder: serde.NewDecoder(), producer: producer, outcome: done,
 		unread: cluster.Ranges{}, resumed: map[stream.Partition]bool{},
 	}
-	u.positions = j.Positions(slices.SortedFunc(maps.Keys(j.logs), stream.Partition.Compare))
+	u.positions = j.Positions(slices.SortedFunc(maps.Keys(j.partitions), stream.Partition.Compare))
 	for _, pos := range u.positions {
 		if pos.Offset < pos.Stop {
 			u.unread[pos.Partition] = checkpoint.Range{From: pos.First(), To: pos.Stop}
 		}
 	}
-	u.buffer.Reserve(scanAtOnce)
+	u.buffer.Reserve(recordsPerBatch)
 	u.consumer, err = j.Cluster.Consume(u.unread)
 	return u, err
 }
 
 // Poll implements engine.Client.
-func (u *ungrouped) Poll(r engine.Request) (f engine.Fetch, err error) {
+func (u *standaloneClient) Poll(r engine.Request) (f engine.Fetch, err error) {
 	if !u.assigned {
 		u.assigned, f.Events = true, u.assignment()
 	}
-	if u.heed(r); len(u.waiting) == 0 && len(u.resumed) > 0 {
+	if u.pauseAndResume(r); len(u.pending) == 0 && len(u.resumed) > 0 {
 		err = u.fetch()
 	}
-	if err == nil && len(u.waiting) > 0 {
+	if err == nil && len(u.pending) > 0 {
 		u.buffer.Reset()
-		err = u.decoder.Decode(u.ctx, partitionOf(u.waiting[0][0]), u.waiting[0], &u.buffer)
-		u.waiting, f.Batches = u.waiting[1:], u.buffer.Batches
+		err = u.decoder.Decode(u.ctx, partitionOf(u.pending[0][0]), u.pending[0], &u.buffer)
+		u.pending, f.Batches = u.pending[1:], u.buffer.Batches
 	}
 	f.Now = u.clock.Now()
 	return f, cmp.Or(u.ctx.Err(), err)
 }
 
-func (u *ungrouped) assignment() []engine.Event {
+func (u *standaloneClient) assignment() []engine.Event {
 	synced := engine.Synced{Counts: map[string]int32{}}
 	for _, pos := range u.positions {
 		synced.Owned, synced.Counts[pos.Topic] = append(synced.Owned, pos.Partition), pos.ID+1
@@ -78,8 +78,8 @@ func (u *ungrouped) assignment() []engine.Event {
 	return []engine.Event{synced, engine.Assigned{Positions: u.positions}}
 }
 
-// heed pauses and resumes partitions, so that none runs far ahead of the others.
-func (u *ungrouped) heed(r engine.Request) {
+// pauseAndResume pauses and resumes partitions, so that none runs far ahead of the others.
+func (u *standaloneClient) pauseAndResume(r engine.Request) {
 	for _, id := range r.Resume {
 		if _, ok := u.unread[id]; ok {
 			u.resumed[id] = true
@@ -89,7 +89,7 @@ func (u *ungrouped) heed(r engine.Request) {
 	u.pause(r.Pause)
 }
 
-func (u *ungrouped) pause(ids []stream.Partition) {
+func (u *standaloneClient) pause(ids []stream.Partition) {
 	for _, id := range ids {
 		delete(u.resumed, id)
 	}
@@ -99,25 +99,25 @@ func (u *ungrouped) pause(ids []stream.Partition) {
 }
 
 // fetch waits for records.
-func (u *ungrouped) fetch() (err error) {
+func (u *standaloneClient) fetch() (err error) {
 	fetches := u.consumer.PollFetches(u.ctx)
 	if failed := fetches.Errors(); len(failed) > 0 {
 		return cluster.Denied(failed[0].Err, "read topic "+failed[0].Topic)
 	}
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-		err = cmp.Or(err, u.take(stream.Partition{Topic: p.Topic, ID: p.Partition}, p.Records))
+		err = cmp.Or(err, u.enqueue(stream.Partition{Topic: p.Topic, ID: p.Partition}, p.Records))
 	})
 	return err
 }
 
-// take queues the records of a partition. The engine drops those beyond its range.
-func (u *ungrouped) take(id stream.Partition, fetched []*kgo.Record) error {
+// enqueue queues the records of a partition. The engine drops those beyond its range.
+func (u *standaloneClient) enqueue(id stream.Partition, fetched []*kgo.Record) error {
 	left, ok := u.unread[id]
 	if !ok || len(fetched) == 0 {
 		return nil
 	}
 	err := u.job.Cluster.CheckGaps(u.ctx, id, left.From, fetched)
-	u.waiting, left.From = slices.AppendSeq(u.waiting, slices.Chunk(fetched, scanAtOnce)), fetched[len(fetched)-1].Offset+1
+	u.pending, left.From = slices.AppendSeq(u.pending, slices.Chunk(fetched, recordsPerBatch)), fetched[len(fetched)-1].Offset+1
 	if u.unread[id] = left; left.From >= left.To {
 		delete(u.unread, id)
 		u.pause([]stream.Partition{id})
@@ -130,7 +130,7 @@ func (u *ungrouped) take(id stream.Partition, fetched []*kgo.Record) error {
 //
 // A limit of the topic may refuse some results for good, such as message.timestamp.before.max.ms those of old windows.
 // That must not hold up the others, so each window then gets a transaction of its own.
-func (u *ungrouped) Commit(c *engine.Commit) (bool, error) {
+func (u *standaloneClient) Commit(c *engine.Commit) (bool, error) {
 	if len(c.Updates) == 0 {
 		return true, nil
 	}
@@ -139,12 +139,12 @@ func (u *ungrouped) Commit(c *engine.Commit) (bool, error) {
 		return err == nil, err
 	}
 	for rest := c.Updates; len(rest) > 0; {
-		window := firstWindow(rest)
+		window := leadingWindow(rest)
 		rest = rest[len(window):]
 		switch err := u.write(window); {
 		case retry.Unfit.Has(err):
-			u.done.Refused = u.done.Refused.With(engine.Gap{From: window[0].Start, To: window[0].End})
-			u.done.Refusal = err
+			u.outcome.Refused = u.outcome.Refused.With(engine.Gap{From: window[0].Start, To: window[0].End})
+			u.outcome.Refusal = err
 		case err != nil:
 			return false, err
 		}
@@ -153,7 +153,7 @@ func (u *ungrouped) Commit(c *engine.Commit) (bool, error) {
 }
 
 // write commits revised results in one transaction.
-func (u *ungrouped) write(results []stream.Result) error {
+func (u *standaloneClient) write(results []stream.Result) error {
 	if err := u.serde.Encode(u.ctx, results, &u.out); err != nil {
 		return err
 	}
@@ -170,15 +170,15 @@ func (u *ungrouped) write(results []stream.Result) error {
 	if err := u.producer.EndTransaction(u.ctx, kgo.TryCommit); err != nil {
 		return err
 	}
-	u.done.Results += int64(len(results))
+	u.outcome.Results += int64(len(results))
 	return nil
 }
 
 // abort tries to end the transaction at once. Until it has ended, consumers of the topic get no later record.
-func (u *ungrouped) abort() {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(u.ctx), abortLimit)
+func (u *standaloneClient) abort() {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(u.ctx), abortTimeout)
 	defer cancel()
 	_ = u.producer.EndTransaction(ctx, kgo.TryAbort) // else the broker does, after its timeout
 }
 
-const abortLimit = 2 * time.Second
+const abortTimeout = 2 * time.Second

@@ -18,18 +18,20 @@ func (j *Job) noteFirstSamples(live map[stream.Partition]checkpoint.Checkpoint) 
 	}
 }
 
-// carryOf returns the carry with which a partition's shard begins, or nil if that knows nothing. A backfill of
+// initialCarry returns the carry with which a partition's shard begins, or nil if that knows nothing. A backfill of
 // windows before those of the live pipeline has a first window of its own.
-func (j *Job) carryOf(id stream.Partition, s *span) *checkpoint.Carry {
+func (j *Job) initialCarry(id stream.Partition, s *windowRange) *checkpoint.Carry {
 	first, ok := j.firstSamples[j.Plan.Shard(id)]
-	if !ok || first == stream.None || s.after == stream.None || first >= j.firstEnd(s) {
+	if !ok || first == stream.None || s.writeAfter == stream.None || first >= j.firstWrittenEnd(s) {
 		return nil
 	}
-	if l := j.looks[j.Plan.Shard(id)]; l != nil { // a counter that started before may have samples that are gone
-		first = max(first, l.removed)
+	if l := j.lookBacks[j.Plan.Shard(id)]; l != nil { // a counter that started before may have samples that are gone
+		first = max(first, l.completeFrom)
 	}
-	return checkpoint.CarryAfter(s.unwritten, first)
+	return checkpoint.CarryAfter(s.computeAfter, first)
 }
 
-// firstEnd is the end of the first window that is written.
-func (j *Job) firstEnd(s *span) int64 { return planner.Open(j.Plan).FirstEnd(s.after) }
+// firstWrittenEnd is the end of the first window that is written.
+func (j *Job) firstWrittenEnd(s *windowRange) int64 {
+	return planner.Open(j.Plan).FirstEnd(s.writeAfter)
+}

@@ -7,9 +7,9 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
-// localRange explains a range without a whole window, if windows follow a time zone: a day of UTC is the usual
+// timeZoneHint explains a range without a whole window, if windows follow a time zone: a day of UTC is the usual
 // mistake. It returns the end of a message, or "".
-func (j *Job) localRange(from, to int64) string {
+func (j *Job) timeZoneHint(from, to int64) string {
 	zone, plan := j.Plan.Spec.Window.Timezone, planner.Open(j.Plan)
 	if zone == nil {
 		return ""
