@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -12,232 +11,227 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file decides which windows of each shard are computed, and which offsets may hold their records.
+// This file prepares the scan, which is the first reading of the source. It decides which windows each shard computes,
+// and which offsets may hold their records.
+//
+// A shard is the set of partitions that are aggregated together. The live pipeline is the one that workers run beside
+// the backfill. It commits a checkpoint with each offset, which has its committed-through time: all windows that end by
+// then are final. Plans with counters or held values also need the samples of some time before the first window, and
+// that time is the lead-in (carry.go). All times are nanoseconds since the epoch.
 
-// windowRange is the windows of a shard that end in (after, end]. Their records have event times in [start, end).
-// Windows that end in (unwritten, after] are computed for the carry alone.
-type windowRange struct{ startTime, computeAfter, writeAfter, endTime int64 }
-
-func (s *windowRange) isEmpty() bool               { return s.endTime <= s.writeAfter }
-func (s *windowRange) holdsTime(t int64) bool      { return t >= s.startTime && t < s.endTime }
-func (s *windowRange) hasWindowEnd(end int64) bool { return end > s.writeAfter && end <= s.endTime }
-
-// farthestTime bounds the times of a request, so that the arithmetic of windows does not overflow.
-const farthestTime = 1 << 62
-
-func boundedNanos(t time.Time) int64 {
-	return min(max(int64(t.Sub(time.Unix(0, 0))), -farthestTime/2), farthestTime)
-}
-
-// NoWindow is the Stop of a request that has no window which can be computed.
-type NoWindow struct{ error }
-
-func (e NoWindow) Unwrap() error { return e.error }
-
-func noWindowf(format string, args ...any) error { return NoWindow{stream.Stopf(format, args...)} }
-
-// requestedRange returns the windows that lie within the request, and have ended.
-func (j *Job) requestedRange() (windowRange, error) {
-	plan := planner.Open(j.Plan)
-	from, to := boundedNanos(j.request.From), boundedNanos(j.request.To)
-	s := windowRange{startTime: plan.Ceil(from), writeAfter: plan.Lacking(from), endTime: plan.Pane(to)}
-	if j.hasSessionWindows() {
-		s = j.sessionRange(from, to)
-	}
-	if s.isEmpty() {
-		return s, noWindowf("no window of %v lies entirely between --from and --to: the nearest is from %s to %s%s",
-			j.Plan.Spec.Window.Length(), cluster.Moment(plan.Pane(from)), cluster.Moment(plan.LastEnd(plan.Pane(from))), j.timeZoneHint(from, to))
-	}
-	if j.request.Mode == revising { // the worker has written them, whatever the clock says
-		return s, nil
-	}
-	if s.endTime = min(s.endTime, plan.Pane(j.startedAt-plan.Grace)); s.isEmpty() {
-		return s, noWindowf("no window between --from and --to has ended yet: the first one ends at %s", cluster.Moment(plan.FirstEnd(s.writeAfter)))
-	}
-	if plan.Pane(to) > j.startedAt {
-		j.Log.Warn("windows that have not ended are left out", "after", cluster.Moment(s.endTime))
-	}
-	return s, nil
-}
-
-// locate finds the windows of each shard, and returns the offsets to be scanned.
+// locate finds the windows of each shard, fills in j.partitions, and returns the offsets to be scanned. It warns of
+// requested windows that are left out, and returns a NoWindow error if none can be computed.
 func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
-	asked, err := j.requestedRange()
+	requested, err := j.requestedRange()
 	if err != nil {
 		return nil, err
 	}
-	live, err := j.liveCheckpoints(ctx) // before the bounds: the logs then have all that these have decided
+
+	// The checkpoints are read before the bounds of the logs. That way the bounds include all records of the windows
+	// that the live pipeline has committed.
+	live, err := j.liveCheckpoints(ctx)
 	if err != nil {
 		return nil, err
 	}
 	j.noteFirstSamples(live)
-	plan, logs := planner.Open(j.Plan), j.Cluster.Logs(ctx, cluster.NewClock()).Decoding(j.Schemas.Trial)
-	all, err := j.Cluster.Partitions(ctx, j.Topics.Names())
+
+	logs := j.Cluster.Logs(ctx, cluster.NewClock()).Decoding(j.Schemas.Trial)
+	allPartitions, err := j.Cluster.Partitions(ctx, j.Topics.Names())
 	if err != nil {
 		return nil, err
 	}
-	bounds, err := logs.Bounds(all)
+	bounds, err := logs.Bounds(allPartitions)
 	if err != nil {
 		return nil, err
 	}
-	byShard := map[string][]stream.Partition{}
-	for id := range bounds {
-		if shard := j.Plan.Shard(id); j.onlyShard == "" || shard == j.onlyShard {
-			byShard[shard] = append(byShard[shard], id)
-		}
+	shards := j.partitionsByShard(bounds)
+
+	// The head of a truncated log, which is its first records, shows how recent the removed records may be. The heads
+	// of all shards are fetched together, since each shard would otherwise open a connection for its own.
+	plan := planner.Open(j.Plan)
+	headsFromTime := requested.startTime - minLeadIn(plan)
+	if j.watchesFirstWindows() {
+		headsFromTime = 0 // watchFirstWindows asks about the beginning of every log, however recent the request is.
 	}
-	headsFrom := asked.startTime - minLeadIn(plan)
-	if j.watchesFirstWindows() { // it then asks about the beginning of every log
-		headsFrom = 0
-	}
-	j.rules, err = plan.ReadHeads(slices.Concat(slices.Collect(maps.Values(byShard))...), headsFrom, bounds, logs)
+	j.rules, err = plan.ReadHeads(slices.Concat(slices.Collect(maps.Values(shards))...), headsFromTime, bounds, logs)
 	if err != nil {
 		return nil, err
 	}
-	unread, cut := cluster.Ranges{}, leftOut{requested: asked, completeFrom: stream.None, earliestEnd: asked.endTime}
-	for _, ids := range byShard {
-		history, err := j.rules.History(ids, asked.startTime-minLeadIn(plan), j.Known.CompleteFrom, live, bounds, logs)
-		if err != nil {
-			return nil, err
-		}
-		j.incompleteThrough = max(j.incompleteThrough, history.Lacking)
-		if incompleteWithLeadIn(plan, history.Lacking) > asked.writeAfter {
-			for _, id := range ids {
-				if bounds[id].Emptied() && j.Known.CompleteFrom == nil {
-					cut.emptiedTopics = append(cut.emptiedTopics, id.Topic)
-				}
-				cut.compaction = cut.compaction.Join(plan.CompactionCut(id, bounds[id], asked.startTime-minLeadIn(plan), history.Lacking))
-			}
-		}
-		s := cut.rangeOfShard(plan.Windows, incompleteWithLeadIn(plan, history.Lacking), j.liveCommittedThrough(ids, live))
-		if s.addLeadIn(plan, j.leadInOf(ids[0])); plan.TakesDifferences() && !s.isEmpty() {
-			if history, err = j.beginLookBack(ids, s, live, bounds, logs); err != nil {
-				return nil, err
-			}
-		}
-		sink := plan.Sink(ids[0].Topic)
-		if at, ok := j.writeAfterBySink[sink]; !ok || s.writeAfter > at { // shards of one partition share their sink
-			j.writeAfterBySink[sink] = s.writeAfter
-		}
-		for _, id := range ids {
-			first, end := history.First[id], bounds[id].End.Stable
-			j.partitions[id] = &scannedPartition{windows: s, offsets: checkpoint.Range{From: first, To: first}}
-			if first < end && !s.isEmpty() {
-				unread[id] = checkpoint.Range{From: first, To: end}
-			}
-		}
-		if err := j.watchFirstWindows(ids, history.First, live, bounds, logs); err != nil {
-			return nil, err
-		}
-		if err := j.locateDedup(ids, live, bounds, logs); err != nil {
+
+	toScan := cluster.Ranges{}
+	left := leftOut{requested: requested, completeFrom: stream.None, earliestEnd: requested.endTime}
+	for _, ids := range shards {
+		if err := j.locateShard(ids, live, bounds, logs, toScan, &left); err != nil {
 			return nil, err
 		}
 	}
-	if err := j.reportLeftOut(cut, len(byShard)); err != nil {
+	if err := j.reportLeftOut(left, len(shards)); err != nil {
 		return nil, err
 	}
-	return unread, j.limitLateness(unread, asked.endTime, logs.Logs)
+	err = j.limitLateness(toScan, requested.endTime, logs.Logs)
+	return toScan, err
 }
 
-// liveCheckpoints returns what the live pipeline has committed for the source topics.
+// partitionsByShard groups the partitions in bounds by the name of their shard. If the job is limited to one shard,
+// the others are left out.
+func (j *Job) partitionsByShard(bounds map[stream.Partition]checkpoint.Bounds) map[string][]stream.Partition {
+	shards := map[string][]stream.Partition{}
+	for id := range bounds {
+		shard := j.Plan.Shard(id)
+		if j.onlyShard == "" || shard == j.onlyShard {
+			shards[shard] = append(shards[shard], id)
+		}
+	}
+	return shards
+}
+
+// locateShard does the work of locate for the shard whose partitions are ids. It adds the offsets that may hold the
+// shard's records to toScan, and the windows that it cannot compute to left.
+func (j *Job) locateShard(
+	ids []stream.Partition,
+	live map[stream.Partition]checkpoint.Checkpoint,
+	bounds map[stream.Partition]checkpoint.Bounds,
+	logs checkpoint.Log,
+	toScan cluster.Ranges,
+	left *leftOut,
+) error {
+	plan := planner.Open(j.Plan)
+	neededFromTime := left.requested.startTime - minLeadIn(plan)
+
+	// history.First has the offsets from which on records can have such an event time. history.Lacking is the end of
+	// the last window of which records may have been removed, or None.
+	history, err := j.rules.History(ids, neededFromTime, j.Known.CompleteFrom, live, bounds, logs)
+	if err != nil {
+		return err
+	}
+	j.incompleteThrough = max(j.incompleteThrough, history.Lacking)
+
+	incompleteThrough := incompleteWithLeadIn(plan, history.Lacking)
+	losesRequestedWindows := incompleteThrough > left.requested.writeAfter
+	if losesRequestedWindows {
+		for _, id := range ids {
+			// The message about a log that has lost all its records advises --complete-from, unless that was given.
+			if bounds[id].Emptied() && j.Known.CompleteFrom == nil {
+				left.emptiedTopics = append(left.emptiedTopics, id.Topic)
+			}
+			left.compaction = left.compaction.Join(plan.CompactionCut(id, bounds[id], neededFromTime, history.Lacking))
+		}
+	}
+
+	windows := left.rangeOfShard(plan.Windows, incompleteThrough, j.liveCommittedThrough(ids, live))
+	windows.addLeadIn(plan, j.leadInOf(ids[0]))
+	if plan.TakesDifferences() && !windows.isEmpty() {
+		// The lead-in of such a plan may be longer than the least one, so the first offsets are looked up again.
+		history, err = j.beginLookBack(ids, windows, live, bounds, logs)
+		if err != nil {
+			return err
+		}
+	}
+
+	// Under shard: partition, several shards share a sink, and the latest of their times applies to it.
+	sink := plan.Sink(ids[0].Topic)
+	if writeAfter, ok := j.writeAfterBySink[sink]; !ok || windows.writeAfter > writeAfter {
+		j.writeAfterBySink[sink] = windows.writeAfter
+	}
+
+	for _, id := range ids {
+		firstOffset := history.First[id]
+		endOffset := bounds[id].End.Stable
+		// The partition's offsets stay empty until the scan finds a record of the windows.
+		j.partitions[id] = &scannedPartition{
+			windows: windows,
+			offsets: checkpoint.Range{From: firstOffset, To: firstOffset},
+		}
+		// A late record can be anywhere, so the scan goes to the end of the log.
+		if firstOffset < endOffset && !windows.isEmpty() {
+			toScan[id] = checkpoint.Range{From: firstOffset, To: endOffset}
+		}
+	}
+
+	if err := j.watchFirstWindows(ids, history.First, live, bounds, logs); err != nil {
+		return err
+	}
+	return j.locateDedup(ids, live, bounds, logs)
+}
+
+// liveCheckpoints returns the checkpoints that the live pipeline has committed for the source topics. Commits whose
+// metadata is no checkpoint are ignored. It warns if the live pipeline is missing, or runs another version of the spec.
 func (j *Job) liveCheckpoints(ctx context.Context) (map[stream.Partition]checkpoint.Checkpoint, error) {
 	commits, err := j.Cluster.Commits(ctx, j.Known.Group)
 	if err != nil {
 		return nil, err
 	}
-	live, changed := map[stream.Partition]checkpoint.Checkpoint{}, []string(nil)
-	for id, c := range planner.Open(j.Plan).Commits(0, commits) {
-		if k, err := checkpoint.DecodeCheckpoint(c.Metadata, c.Offset); err == nil && j.Topics.Has(id.Topic) {
-			live[id] = k
-			changed = append(changed, j.Plan.Fingerprint.Changed(k.Fingerprint)...)
+
+	const firstSize = 0 // The plan of a job has only one window size.
+	live := map[stream.Partition]checkpoint.Checkpoint{}
+	var changedParts []string // the parts of the spec in which the live pipeline differs
+	for id, commit := range planner.Open(j.Plan).Commits(firstSize, commits) {
+		decoded, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
+		if err == nil && j.Topics.Has(id.Topic) {
+			live[id] = decoded
+			changedParts = append(changedParts, j.Plan.Fingerprint.Changed(decoded.Fingerprint)...)
 		}
 	}
-	switch slices.Sort(changed); {
+	slices.Sort(changedParts)
+
+	switch {
 	case j.request.Mode == Elsewhere:
+		// Both warnings are about sharing a sink with the live pipeline, which this mode does not do.
 	case len(live) == 0:
-		j.Log.Warn("no live pipeline has offsets: if one runs, check --group; if one is started later, give it --resume-from-sink", "group", j.Known.Group)
-	case len(changed) > 0:
-		j.Log.Warn("the live pipeline runs another version of the spec: deploy this one too, or the sink gets both kinds of results", "differs_in", slices.Compact(changed))
+		j.Log.Warn("no live pipeline has offsets: if one runs, check --group; "+
+			"if one is started later, give it --resume-from-sink",
+			"group", j.Known.Group)
+	case len(changedParts) > 0:
+		j.Log.Warn("the live pipeline runs another version of the spec: "+
+			"deploy this one too, or the sink gets both kinds of results",
+			"differs_in", slices.Compact(changedParts))
 	}
 	return live, nil
 }
 
-// liveCommittedThrough returns the time after which windows of a shard are left to the live pipeline.
+// liveCommittedThrough returns the event time after which the windows of a shard are left to the live pipeline. That
+// is the latest committed-through time of the shard's partitions, ids. It is farthestTime if no window has to be left
+// to the live pipeline, and -farthestTime if that pipeline has checkpoints, but has committed no window yet.
 func (j *Job) liveCommittedThrough(ids []stream.Partition, live map[stream.Partition]checkpoint.Checkpoint) int64 {
-	closed, runs := int64(-farthestTime), false
+	if j.request.Mode == Elsewhere {
+		return farthestTime // The live pipeline does not write to this sink.
+	}
+	if j.request.Mode == revising {
+		return farthestTime // The worker has committed these windows, but brokers may not show its last commit yet.
+	}
+
+	committedThrough := int64(-farthestTime)
+	hasLivePipeline := false
 	for _, id := range ids {
-		if k, ok := live[id]; ok {
-			closed, runs = max(closed, k.Closed), true
+		if committed, ok := live[id]; ok {
+			committedThrough = max(committedThrough, committed.Closed)
+			hasLivePipeline = true
 		}
 	}
-	if !runs || j.request.Mode == Elsewhere || j.request.Mode == revising { // brokers may not show the worker's last commit yet
+	if !hasLivePipeline {
 		return farthestTime
 	}
-	return closed
+	return committedThrough
 }
 
-// leftOut sums up how retention and the live pipeline have shortened the spans of shards.
-type leftOut struct {
-	requested            windowRange
-	completeFrom         int64 // the latest start of a shard that retention has cut; None
-	shardsWithoutWindows int   // shards of which it has left no window
-	earliestEnd          int64 // the earliest end of a shard
-
-	compaction    *checkpoint.CompactionCut // nil unless compaction, rather than retention, has cut some shard
-	emptiedTopics []string                  // the topics of these shards that have a partition which has lost all its records
-}
-
-// rangeOfShard returns the span of a shard.
-func (l *leftOut) rangeOfShard(w stream.Windows, lacking, closed int64) *windowRange {
-	s := l.requested
-	if lacking > s.writeAfter {
-		s.startTime, s.writeAfter = w.Undecided(lacking), lacking
-		if l.completeFrom = max(l.completeFrom, s.startTime+w.Reach); s.isEmpty() {
-			l.shardsWithoutWindows++
-		}
-	}
-	s.endTime = min(s.endTime, w.Pane(closed))
-	l.earliestEnd = min(l.earliestEnd, s.endTime)
-	return &s
-}
-
-// reportLeftOut reports the windows of the request that are left out.
-func (j *Job) reportLeftOut(l leftOut, shards int) error {
-	if c := l.compaction; c != nil && l.shardsWithoutWindows == shards {
-		return noWindowf("%s, so no window between --from and --to is known to be complete: windows can be computed from %s. %s", c.Cause(), cluster.Moment(l.completeFrom), c.Cure())
-	}
-	if l.shardsWithoutWindows == shards && planner.Open(j.Plan).Carries {
-		return noWindowf("retention has removed records of all windows between --from and --to, or of the max_gap before them, which has their baselines: "+
-			"windows can be computed from %s%s", cluster.Moment(l.completeFrom), checkpoint.ExplainEmptied(l.emptiedTopics))
-	}
-	if l.shardsWithoutWindows == shards {
-		return noWindowf("retention has removed records of all windows between --from and --to: the source is complete from %s%s", cluster.Moment(l.completeFrom), checkpoint.ExplainEmptied(l.emptiedTopics))
-	}
-	if c := l.compaction; c != nil { // also without --from, since the records may still be there
-		j.Log.Warn(c.Cause()+", so the first windows are left out. "+c.Cure(), "complete_from", cluster.Moment(l.completeFrom))
-	} else if l.completeFrom != stream.None && (!j.request.From.IsZero() || l.emptiedTopics != nil) {
-		j.Log.Warn("retention has removed records of the first windows: these are left out"+checkpoint.ExplainEmptied(l.emptiedTopics), "complete_from", cluster.Moment(l.completeFrom))
-	}
-	if l.earliestEnd < l.requested.endTime {
-		j.Log.Warn("the live pipeline has not closed the last windows yet: these are left to it", "after", cluster.Moment(max(l.earliestEnd, l.requested.startTime)))
-	}
-	return nil
-}
-
-// limitLateness ends the ranges where the request says that no record of its windows follows.
-func (j *Job) limitLateness(unread cluster.Ranges, end int64, logs cluster.Logs) error {
+// limitLateness applies Request.Lateness, if that is set. It ends each range of toScan at the first record whose
+// timestamp is that long after endTime, the end of the last window. The rest of the range goes to j.unscanned.
+func (j *Job) limitLateness(toScan cluster.Ranges, endTime int64, logs cluster.Logs) error {
 	if j.request.Lateness == 0 {
 		return nil
 	}
-	found, err := logs.AtTime(slices.Collect(maps.Keys(unread)), end+min(int64(j.request.Lateness), farthestTime))
-	for id, at := range found {
-		r := unread[id]
-		if at.Offset >= r.To {
+	limitTime := endTime + min(int64(j.request.Lateness), farthestTime)
+	limits, err := logs.AtTime(slices.Collect(maps.Keys(toScan)), limitTime)
+	for id, limit := range limits {
+		offsets := toScan[id]
+		if limit.Offset >= offsets.To {
 			continue
 		}
-		j.unscanned[id] = checkpoint.Range{From: max(r.From, at.Offset), To: r.To}
-		if unread[id] = (checkpoint.Range{From: r.From, To: at.Offset}); at.Offset <= r.From {
-			delete(unread, id)
+		j.unscanned[id] = checkpoint.Range{From: max(offsets.From, limit.Offset), To: offsets.To}
+		if limit.Offset <= offsets.From {
+			delete(toScan, id)
+		} else {
+			toScan[id] = checkpoint.Range{From: offsets.From, To: limit.Offset}
 		}
 	}
 	return err

@@ -7,13 +7,18 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
-// timeZoneHint explains a range without a whole window, if windows follow a time zone: a day of UTC is the usual
-// mistake. It returns the end of a message, or "".
+// This file helps a user whose range contains no entire window because the windows follow a time zone. The usual
+// mistake is to ask for a day of UTC, which overlaps two local days and contains neither.
+
+// timeZoneHint returns the end of the error message for such a range, or "" if the windows have no time zone. from
+// and to are the requested times, in nanoseconds since the epoch. The hint widens them to the boundaries of windows.
 func (j *Job) timeZoneHint(from, to int64) string {
-	zone, plan := j.Plan.Spec.Window.Timezone, planner.Open(j.Plan)
+	zone := j.Plan.Spec.Window.Timezone
 	if zone == nil {
 		return ""
 	}
+	plan := planner.Open(j.Plan)
 	local := func(t int64) string { return time.Unix(0, t).In(zone).Format(time.RFC3339) }
-	return fmt.Sprintf("; windows follow the clock of %s, and --from %s --to %s has all that the range touches", zone, local(plan.Pane(from)), local(plan.Ceil(to)))
+	return fmt.Sprintf("; windows follow the clock of %s, and --from %s --to %s has all that the range touches",
+		zone, local(plan.Pane(from)), local(plan.Ceil(to)))
 }

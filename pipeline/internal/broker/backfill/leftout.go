@@ -1,0 +1,107 @@
+package backfill
+
+import (
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file shortens the requested range of windows for each shard, and tells the user what was left out. A shard is
+// the set of partitions that are aggregated together.
+//
+// The first windows are left out if retention or compaction may have removed some of their records. The last windows
+// are left out if they end after the committed-through time of the live pipeline, up to which its windows are final,
+// because that pipeline is going to write them itself.
+//
+// For example, hours are requested from 08:00 to 16:00. Retention has removed records up to 09:30, so the windows are
+// incomplete through 10:00. The live pipeline has committed through 15:00. Then the hours from 10:00 to 15:00 remain.
+//
+// All times are event times, in nanoseconds since the epoch.
+
+// leftOut sums up, over all shards, which of the requested windows are not computed, and why.
+type leftOut struct {
+	requested windowRange // the range before it is shortened
+	// completeFrom is the time from which on all shards have complete windows. It is None unless removed records have
+	// cost some shard a requested window.
+	completeFrom int64
+	// shardsWithoutWindows is the number of shards in which removed records have cost all requested windows.
+	shardsWithoutWindows int
+	// earliestEnd is the earliest end of any shard's range. It is before requested.endTime if windows are left to the
+	// live pipeline.
+	earliestEnd int64
+
+	// compaction is nil unless compaction, rather than retention, has cost some shard a window.
+	compaction *checkpoint.CompactionCut
+	// emptiedTopics names the topics, in the shards that have lost windows, with a partition that has lost all its
+	// records. How recent these records were can only be guessed, so the messages say how to overrule the guess.
+	emptiedTopics []string
+}
+
+// rangeOfShard returns the requested windows that one shard can compute, and notes what it has left out. The windows
+// that end by incompleteThrough may lack records; it is None if there are none. The windows that end after
+// committedThrough are left to the live pipeline.
+func (l *leftOut) rangeOfShard(windows stream.Windows, incompleteThrough, committedThrough int64) *windowRange {
+	remaining := l.requested
+	if incompleteThrough > remaining.writeAfter {
+		remaining.startTime = windows.Undecided(incompleteThrough) // This is where the first complete window starts.
+		remaining.writeAfter = incompleteThrough
+		// For sessions and spans, whose starts are not known in advance, Undecided goes back by Reach, the greatest
+		// length of a window. Messages give the time without that margin. For other windows, Reach is 0.
+		l.completeFrom = max(l.completeFrom, remaining.startTime+windows.Reach)
+		if remaining.isEmpty() {
+			l.shardsWithoutWindows++
+		}
+	}
+	remaining.endTime = min(remaining.endTime, windows.Pane(committedThrough))
+	l.earliestEnd = min(l.earliestEnd, remaining.endTime)
+	return &remaining
+}
+
+// reportLeftOut warns of the requested windows that are not computed. It returns a NoWindow error instead if removed
+// records have cost all windows of all the job's shards, whose number is shardCount.
+func (j *Job) reportLeftOut(left leftOut, shardCount int) error {
+	if left.shardsWithoutWindows == shardCount {
+		return j.noCompleteWindowError(left)
+	}
+
+	// A request from the beginning of the logs asks only for what retention has left. So retention needs no warning
+	// then, unless its extent is a guess. Compaction always needs one, since the records may still be there.
+	hasLostWindows := left.completeFrom != stream.None
+	asksForWholeLog := j.request.From.IsZero()
+	isGuess := left.emptiedTopics != nil
+	switch {
+	case left.compaction != nil:
+		j.Log.Warn(left.compaction.Cause()+", so the first windows are left out. "+left.compaction.Cure(),
+			"complete_from", cluster.Moment(left.completeFrom))
+	case hasLostWindows && (!asksForWholeLog || isGuess):
+		j.Log.Warn("retention has removed records of the first windows: these are left out"+
+			checkpoint.ExplainEmptied(left.emptiedTopics),
+			"complete_from", cluster.Moment(left.completeFrom))
+	}
+
+	if left.earliestEnd < left.requested.endTime {
+		j.Log.Warn("the live pipeline has not closed the last windows yet: these are left to it",
+			"after", cluster.Moment(max(left.earliestEnd, left.requested.startTime)))
+	}
+	return nil
+}
+
+// noCompleteWindowError returns the NoWindow error for a request of which every window may lack records.
+func (j *Job) noCompleteWindowError(left leftOut) error {
+	completeFrom := cluster.Moment(left.completeFrom)
+	if left.compaction != nil {
+		return noWindowf("%s, so no window between --from and --to is known to be complete: "+
+			"windows can be computed from %s. %s",
+			left.compaction.Cause(), completeFrom, left.compaction.Cure())
+	}
+	if planner.Open(j.Plan).Carries {
+		// Such a plan hands the last sample of each series from window to window, so it needs earlier records too.
+		return noWindowf("retention has removed records of all windows between --from and --to, "+
+			"or of the max_gap before them, which has their baselines: windows can be computed from %s%s",
+			completeFrom, checkpoint.ExplainEmptied(left.emptiedTopics))
+	}
+	return noWindowf("retention has removed records of all windows between --from and --to: "+
+		"the source is complete from %s%s",
+		completeFrom, checkpoint.ExplainEmptied(left.emptiedTopics))
+}

@@ -1,0 +1,100 @@
+package backfill
+
+import (
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file turns the two times of a request into a range of windows.
+//
+// Windows are identified by their ends. They begin and end at the boundaries of panes, which are stretches of time
+// that no window divides. Take windows of 10 minutes that advance by 5, and a request from 12:02 to 12:33. The first
+// window that lies within it is 12:05 to 12:15, and the last is 12:20 to 12:30. So the range has:
+//
+//	startTime   12:05  plan.Ceil(from), the first boundary at or after 12:02
+//	writeAfter  12:10  plan.Lacking(from), the end of the last window that starts before 12:02
+//	endTime     12:30  plan.Pane(to), the last boundary at or before 12:33
+
+// windowRange is the windows that a run computes for one shard, which is a set of partitions that are aggregated
+// together. All fields are event times, in nanoseconds since the epoch.
+type windowRange struct {
+	// startTime is the earliest time of a record that the computed windows need.
+	startTime int64
+	// computeAfter says which windows are computed: those that end after it. It equals writeAfter, unless the plan
+	// hands the last sample of each series from window to window. The windows that end in (computeAfter, writeAfter]
+	// then only provide these samples. It is set by addLeadIn (carry.go).
+	computeAfter int64
+	// writeAfter says which windows may be written: those that end in (writeAfter, endTime].
+	writeAfter int64
+	// endTime is the end of the last window. All records of the windows are before it.
+	endTime int64
+}
+
+// isEmpty reports whether the range has no window to be written.
+func (w *windowRange) isEmpty() bool { return w.endTime <= w.writeAfter }
+
+// holdsTime reports whether the computed windows need a record with this event time.
+func (w *windowRange) holdsTime(t int64) bool { return t >= w.startTime && t < w.endTime }
+
+// hasWindowEnd reports whether the window with this end is among those that may be written.
+func (w *windowRange) hasWindowEnd(end int64) bool { return end > w.writeAfter && end <= w.endTime }
+
+// farthestTime bounds the times of a request, so that the arithmetic of windows does not overflow. As nanoseconds
+// since the epoch, it is in the year 2116.
+const farthestTime = 1 << 62
+
+// boundedNanos converts a time of a request to nanoseconds since the epoch, within safe bounds. The zero time, which
+// means the beginning of the logs, becomes the lower bound. Unlike UnixNano, Sub is defined for such distant times.
+func boundedNanos(t time.Time) int64 {
+	nanos := int64(t.Sub(time.Unix(0, 0)))
+	return min(max(nanos, -farthestTime/2), farthestTime)
+}
+
+// NoWindow is the error for a request that has no window which can be computed. It wraps a stream.Stop, so it is not
+// retried. It has a type of its own because it is no failure for a rollup or a revision run.
+type NoWindow struct{ error }
+
+func (e NoWindow) Unwrap() error { return e.error }
+
+func noWindowf(format string, args ...any) error { return NoWindow{stream.Stopf(format, args...)} }
+
+// requestedRange returns the windows that lie within the request and have ended, or else a NoWindow error. It does not
+// look at the logs yet, so the range is the same for all shards.
+func (j *Job) requestedRange() (windowRange, error) {
+	plan := planner.Open(j.Plan)
+	from := boundedNanos(j.request.From)
+	to := boundedNanos(j.request.To)
+
+	requested := windowRange{startTime: plan.Ceil(from), writeAfter: plan.Lacking(from), endTime: plan.Pane(to)}
+	if j.hasSessionWindows() {
+		requested = j.sessionRange(from, to)
+	}
+	if requested.isEmpty() {
+		nearestStart := plan.Pane(from)
+		nearestEnd := plan.LastEnd(nearestStart)
+		return requested, noWindowf(
+			"no window of %v lies entirely between --from and --to: the nearest is from %s to %s%s",
+			j.Plan.Spec.Window.Length(), cluster.Moment(nearestStart), cluster.Moment(nearestEnd),
+			j.timeZoneHint(from, to))
+	}
+	if j.request.Mode == revising {
+		// The worker has written these windows, so they have ended, whatever the clock says.
+		return requested, nil
+	}
+
+	// A window has ended once the clock has passed its end and the grace period, in which it still waits for records.
+	endedThrough := plan.Pane(j.startedAt - plan.Grace)
+	requested.endTime = min(requested.endTime, endedThrough)
+	if requested.isEmpty() {
+		return requested, noWindowf("no window between --from and --to has ended yet: the first one ends at %s",
+			cluster.Moment(plan.FirstEnd(requested.writeAfter)))
+	}
+	asksForFutureWindows := plan.Pane(to) > j.startedAt
+	if asksForFutureWindows {
+		j.Log.Warn("windows that have not ended are left out", "after", cluster.Moment(requested.endTime))
+	}
+	return requested, nil
+}
