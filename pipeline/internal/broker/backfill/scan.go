@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -15,74 +14,118 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file reads the source a first time, to find the records of the windows. A late one can be anywhere
-// up to the end of the log, and brokers cannot search for it.
+// This file has the scan, which reads the source a first time to find the records of the windows. A late record can
+// be anywhere up to the end of the log, and brokers cannot search for it.
+//
+// The scan also notes floors. The floor at an offset is a time that no record of the windows is earlier than, from that
+// offset on. When the source is read again, the windows that end by the floor are known to be complete, and can close.
+// Say that the windows cover the event times from 0 to 100, and that a batch has two records:
+//
+//	offsets  event times  floors after the batch, as {endOffset, eventTime}
+//	0, 1     10, 30       {2, 10}
+//	2, 3     40, 50       {2, 10} {4, 40}
+//	4, 5     20, 60       {2, 10} {6, 20}          the late 20 shows that 40 was no floor
+//	6, 7     70, 80       {2, 10} {6, 20} {8, 70}
+//
+// So the floor is 10 at offsets 0 and 1, 20 at offsets 2 to 5, 70 at offsets 6 and 7, and 100 from offset 8 on.
+//
+// Event times are nanoseconds since the epoch. A row is a decoded record, or one of its objects if it has several.
 
-// scannedPartition is where a partition has records of its shard's windows.
+// scannedPartition is what the scan has found in one source partition.
 type scannedPartition struct {
-	windows         *windowRange
-	offsets         checkpoint.Range // from the first of them to after the last
-	dedupSection    string           // the checkpoint.SectionUnique with which its filter starts; "" if it has none
-	watchFromTime   *int64           // the scan looks for the first record from this event time on (counts.go); nil if it does not
-	floors          []floor          // ascending in both fields
-	replacedOffsets map[int64]bool   // offsets of results of an earlier stage that a backfill has written again
+	// windows are the windows to be computed. All partitions that are aggregated together, as a shard, share them.
+	windows *windowRange
+	// offsets go from the first record of the windows to just after the last one. From equals To if there is none.
+	offsets checkpoint.Range
+	// dedupSection is the checkpoint.SectionUnique that tells the engine at which offset deduplication starts. It is ""
+	// if the partition is not deduplicated (unique.go).
+	dedupSection string
+	// watchFromTime is nil unless the scan is still looking for the first record from this event time on (counts.go).
+	watchFromTime *int64
+	// floors ascend in both their fields.
+	floors []floor
+	// replacedOffsets has the records that must not count, because they are results of another pipeline whose backfill
+	// has written them again (stages.go). It is nil if there are none.
+	replacedOffsets map[int64]bool
 }
 
-// floor is the earliest event time from the floor before it on. The records with it come before an offset.
+// floor applies from the endOffset of the floor before it up to its own endOffset, which is excluded. eventTime is the
+// earliest time of any record of the windows from the first of these offsets on. That record is before endOffset.
 type floor struct{ endOffset, eventTime int64 }
 
-// noteBatch takes the next records.
-func (l *scannedPartition) noteBatch(b *stream.Batch) {
-	earliest := int64(math.MaxInt64)
-	for i, t := range b.Times {
-		if !l.windows.holdsTime(t) {
+// noteBatch extends the partition's offsets and floors by the next rows of the scan.
+func (p *scannedPartition) noteBatch(b *stream.Batch) {
+	const noRow = math.MaxInt64
+	earliestTime := int64(noRow)
+	for row, eventTime := range b.Times {
+		if !p.windows.holdsTime(eventTime) {
 			continue
 		}
-		if l.offsets.From == l.offsets.To {
-			l.offsets.From = b.Offsets[i]
+		isFirstRecord := p.offsets.From == p.offsets.To
+		if isFirstRecord {
+			p.offsets.From = b.Offsets[row]
 		}
-		l.offsets.To, earliest = b.Offsets[i]+1, min(earliest, t)
+		p.offsets.To = b.Offsets[row] + 1
+		earliestTime = min(earliestTime, eventTime)
 	}
-	if earliest == math.MaxInt64 {
+	if earliestTime == noRow {
 		return
 	}
-	n := len(l.floors)
-	for n > 0 && l.floors[n-1].eventTime >= earliest {
-		n--
+
+	// A floor covers all later records. So the floors that are not below this batch's earliest time give way to it.
+	kept := len(p.floors)
+	for kept > 0 && p.floors[kept-1].eventTime >= earliestTime {
+		kept--
 	}
-	l.floors = append(l.floors[:n], floor{l.offsets.To, earliest})
+	p.floors = append(p.floors[:kept], floor{endOffset: p.offsets.To, eventTime: earliestTime})
 }
 
-// floorAt returns a time before which no record of the windows lies from an offset on.
-func (l *scannedPartition) floorAt(offset int64) int64 {
-	i, _ := slices.BinarySearchFunc(l.floors, offset+1, func(f floor, at int64) int { return cmp.Compare(f.endOffset, at) })
-	if i == len(l.floors) {
-		return l.windows.endTime
+// floorAt returns an event time that no record of the windows is earlier than, from an offset on. If no such record
+// follows, it returns the end of the last window.
+func (p *scannedPartition) floorAt(offset int64) int64 {
+	// The floor that applies is the first one whose endOffset is above offset.
+	i, _ := slices.BinarySearchFunc(p.floors, offset+1, func(f floor, wanted int64) int {
+		return cmp.Compare(f.endOffset, wanted)
+	})
+	if i == len(p.floors) {
+		return p.windows.endTime
 	}
-	return l.floors[i].eventTime
+	return p.floors[i].eventTime
 }
 
-// scanner decodes records a few at a time.
+// scanner decodes the records of one scan in batches, and notes in its Job what they hold.
 type scanner struct {
 	*Job
-	decoder     *records.Decoder
-	buffer      records.Buffer
-	pending     []*kgo.Record // of one partition
-	lastResults map[resultID]resultPlace
-	stageTopics map[string]bool // topics that have results of an earlier stage
+	decoder *records.Decoder
+	buffer  records.Buffer // the memory of the decoded batch, which is used again for the next one
+	pending []*kgo.Record  // the records of the next batch, which are all of one partition, in offset order
+
+	// These two are for source records that are results of another pipeline, which is called an earlier stage.
+	lastResults map[resultID]resultPlace // where the latest record of each such result is, if it is in the windows
+	stageTopics map[string]bool          // the topics in which such results were found
 }
 
-// recordsPerBatch is how many records share a floor.
+// recordsPerBatch is the most records that are decoded together. The records of a batch share a floor.
 const recordsPerBatch = 1024
 
-func (j *Job) scanSource(ctx context.Context, unread cluster.Ranges) error {
-	serde := j.Schemas.Trial(slog.New(slog.DiscardHandler)) // records outside of the windows must add no field to the sink
+// scanSource scans the given offsets of the source partitions.
+func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
+	// The scan has a decoder of its own, because records outside the windows must add no field to the sink's schema.
+	serde := j.Schemas.Trial(slog.New(slog.DiscardHandler))
 	serde.Count = j.Cluster.CountPartitions
-	s := &scanner{Job: j, decoder: serde.NewDecoder(), lastResults: map[resultID]resultPlace{}, stageTopics: map[string]bool{}}
+	s := &scanner{
+		Job:         j,
+		decoder:     serde.NewDecoder(),
+		lastResults: map[resultID]resultPlace{},
+		stageTopics: map[string]bool{},
+	}
 	s.buffer.Reserve(recordsPerBatch)
-	err := s.scanRanges(ctx, unread)
-	if rest := s.takeUnscannedStages(); err == nil && len(rest) > 0 {
-		err = s.scanRanges(ctx, rest)
+
+	err := s.scanRanges(ctx, toScan)
+	// Request.Lateness does not apply to the sinks of earlier stages, and only the scan shows which topics these are.
+	restOfStages := s.takeUnscannedStages()
+	if err == nil && len(restOfStages) > 0 {
+		err = s.scanRanges(ctx, restOfStages)
 	}
 	for _, times := range j.replacedTimes {
 		slices.Sort(times)
@@ -90,9 +133,13 @@ func (j *Job) scanSource(ctx context.Context, unread cluster.Ranges) error {
 	return err
 }
 
-func (s *scanner) scanRanges(ctx context.Context, unread cluster.Ranges) error {
-	err := s.readRanges(ctx, stepScan, unread, func(r *kgo.Record) (err error) {
-		if n := len(s.pending); n == recordsPerBatch || n > 0 && partitionOf(r) != partitionOf(s.pending[0]) {
+// scanRanges reads the given offsets, and cuts their records into batches of one partition each.
+func (s *scanner) scanRanges(ctx context.Context, toScan cluster.Ranges) error {
+	err := s.readRanges(ctx, stepScan, toScan, func(r *kgo.Record) error {
+		isFull := len(s.pending) == recordsPerBatch
+		isOtherPartition := len(s.pending) > 0 && partitionOf(r) != partitionOf(s.pending[0])
+		var err error
+		if isFull || isOtherPartition {
 			err = s.flush(ctx)
 		}
 		s.pending = append(s.pending, r)
@@ -104,6 +151,7 @@ func (s *scanner) scanRanges(ctx context.Context, unread cluster.Ranges) error {
 	return err
 }
 
+// flush decodes the pending records, of which there must be at least one, and notes all that the job needs of them.
 func (s *scanner) flush(ctx context.Context) error {
 	id := partitionOf(s.pending[0])
 	s.buffer.Reset()
@@ -111,52 +159,39 @@ func (s *scanner) flush(ctx context.Context) error {
 		return err
 	}
 	b := &s.buffer.Batches[0]
-	s.partitions[id].noteBatch(b)
-	s.noteFirstWindow(s.partitions[id], b)
-	s.noteBeginnings(b)
-	s.noteReplacedResults(s.partitions[id], b)
-	for _, r := range b.Bad {
-		if !r.LeftOut {
-			s.badRecords, s.firstBadReason = s.badRecords+1, cmp.Or(s.firstBadReason, r.Reason)
-			i, found := slices.BinarySearchFunc(s.pending, r.Offset, func(w *kgo.Record, at int64) int { return cmp.Compare(w.Offset, at) })
-			s.hasBadRecordInRange = s.hasBadRecordInRange || found && s.partitions[id].windows.holdsTime(s.pending[i].Timestamp.UnixNano())
-		}
+	p := s.partitions[id]
+
+	p.noteBatch(b)
+	s.noteFirstWindow(p, b)     // for the protection against lower counts (counts.go)
+	s.noteBeginnings(b)         // for the first samples of counters (lookback.go)
+	s.noteReplacedResults(p, b) // for the results of an earlier stage (stages.go)
+	s.noteBadRecords(p, b)
+	if len(b.Times) > 0 {
+		s.hasUsableRecord = true
 	}
-	s.hasUsableRecord = s.hasUsableRecord || len(b.Times) > 0
 	s.pending = s.pending[:0]
 	return nil
 }
 
-func partitionOf(r *kgo.Record) stream.Partition {
-	return stream.Partition{Topic: r.Topic, ID: r.Partition}
+// noteBadRecords counts the records of a batch that cannot be used. b is the decoded form of s.pending.
+func (s *scanner) noteBadRecords(p *scannedPartition, b *stream.Batch) {
+	for _, bad := range b.Bad {
+		if bad.LeftOut {
+			continue // Nothing is wrong with this record: it is a deletion, or the where filter leaves it out.
+		}
+		s.badRecords++
+		s.firstBadReason = cmp.Or(s.firstBadReason, bad.Reason)
+
+		// A bad record has no event time, so its Kafka timestamp has to tell whether it is meant for the windows.
+		i, found := slices.BinarySearchFunc(s.pending, bad.Offset, func(r *kgo.Record, offset int64) int {
+			return cmp.Compare(r.Offset, offset)
+		})
+		if found && p.windows.holdsTime(s.pending[i].Timestamp.UnixNano()) {
+			s.hasBadRecordInRange = true
+		}
+	}
 }
 
-// noTimeLimit is the time that a read may take.
-const noTimeLimit = time.Duration(math.MaxInt64)
-
-// readRanges calls use for each committed record in the ranges, and reports its progress.
-func (j *Job) readRanges(ctx context.Context, step string, unread cluster.Ranges, use func(*kgo.Record) error) error {
-	var done, total int64
-	for _, r := range unread {
-		total += r.To - r.From
-	}
-	j.reportProgress(step, 0, total)
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var wrong error
-	failed, err := j.Cluster.ReadWhole(ctx, noTimeLimit, unread, func(r *kgo.Record) {
-		if wrong != nil {
-			return
-		}
-		if wrong = use(r); wrong != nil {
-			cancel()
-		}
-		if done++; done%recordsPerBatch == 0 {
-			j.reportProgress(step, done, total)
-		}
-	})
-	for _, why := range failed {
-		err = cmp.Or(err, why)
-	}
-	return cmp.Or(wrong, err)
+func partitionOf(r *kgo.Record) stream.Partition {
+	return stream.Partition{Topic: r.Topic, ID: r.Partition}
 }

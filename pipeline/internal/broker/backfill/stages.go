@@ -8,69 +8,92 @@ import (
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
-// This file is about sources that are the sinks of an earlier stage. A backfill of that stage has
-// appended results that replace earlier ones, and only the last of each must count.
+// This file handles sources that are the sinks of another pipeline, which is called an earlier stage. A backfill of
+// that stage appends results that replace earlier ones, and only the last version of each result must count.
+//
+// For example, the earlier stage wrote the minute from 12:00 at offset 7, and its backfill wrote that minute again at
+// offset 950. The scan, which is the first reading of the source, notes that offset 7 is replaced. When the hour from
+// 12:00 is computed, it then counts offset 950 and skips offset 7.
 
-// resultPlace is where a record is, and its event time.
+// resultPlace says where a source partition has a result of an earlier stage.
 type resultPlace struct {
-	partition         *scannedPartition
-	offset, eventTime int64
+	partition *scannedPartition
+	offset    int64
+	eventTime int64 // the time by which this pipeline puts the record into a window, in nanoseconds since the epoch
 }
 
-// noteReplacedResults finds the results that later ones replace. That also holds if where leaves the later one out.
-func (s *scanner) noteReplacedResults(l *scannedPartition, b *stream.Batch) {
+// noteReplacedResults finds the results of an earlier stage that the records in s.pending replace. b is the decoded
+// form of these records, and p is their partition.
+//
+// It goes through the records rather than the rows of b, because a record also replaces an earlier one if the where
+// filter leaves it out.
+func (s *scanner) noteReplacedResults(p *scannedPartition, b *stream.Batch) {
 	for _, r := range s.pending {
 		writer := cluster.WriterOf(r)
 		if writer == "" {
-			continue
+			continue // No pipeline has written this record.
 		}
 		if _, isResult := records.WindowEnd(r, writer); !isResult {
 			continue
 		}
 		s.stageTopics[r.Topic] = true
-		result := cluster.ResultIDOf(r)
-		result.Sink += " " + writer // a pipeline replaces only its own results
-		if cluster.IsSession(r) {   // late records may have moved its start, and it has those of the old one
-			result.Length = 0
+
+		fullID := cluster.ResultIDOf(r)
+		fullID.Sink += " " + writer // A pipeline replaces only its own results, even in a sink that it shares.
+		if cluster.IsSession(r) {
+			// Late records may have moved the start of the session. It still has the records of the old session with
+			// the same end, so it replaces that one, whatever their lengths are.
+			fullID.Length = 0
 		}
-		id := compactID(result)
-		if old, ok := s.lastResults[id]; ok && records.BackfillMark(r) != nil {
-			s.noteReplaced(old, s.Plan.Sink(r.Topic))
+		id := compactID(fullID)
+
+		// Only a backfill replaces results, and it gives them a header that says so.
+		if earlier, ok := s.lastResults[id]; ok && records.BackfillMark(r) != nil {
+			s.noteReplaced(earlier, s.Plan.Sink(r.Topic))
 			delete(s.lastResults, id)
 		}
-		if row, found := slices.BinarySearch(b.Offsets, r.Offset); found && l.windows.holdsTime(b.Times[row]) {
-			s.lastResults[id] = resultPlace{l, r.Offset, b.Times[row]}
+
+		// A record that has no row, or lies outside the windows, does not count anyway, and need not be remembered.
+		row, hasRow := slices.BinarySearch(b.Offsets, r.Offset)
+		if hasRow && p.windows.holdsTime(b.Times[row]) {
+			s.lastResults[id] = resultPlace{partition: p, offset: r.Offset, eventTime: b.Times[row]}
 		}
 	}
 }
 
-func (j *Job) noteReplaced(old resultPlace, sink string) {
-	if old.partition.replacedOffsets == nil {
-		old.partition.replacedOffsets = map[int64]bool{}
+// noteReplaced notes that a source record must not count. sink is this pipeline's sink for the record's topic.
+func (j *Job) noteReplaced(replaced resultPlace, sink string) {
+	p := replaced.partition
+	if p.replacedOffsets == nil {
+		p.replacedOffsets = map[int64]bool{}
 	}
-	old.partition.replacedOffsets[old.offset] = true
-	j.replacedTimes[sink] = append(j.replacedTimes[sink], old.eventTime)
+	p.replacedOffsets[replaced.offset] = true
+	j.replacedTimes[sink] = append(j.replacedTimes[sink], replaced.eventTime)
 }
 
-// replacedRecordsIn returns how many source records of a result's window were replaced. Each of them may have
-// changed the result, and left its count as it was.
+// replacedRecordsIn returns how many source records in the window of a result were replaced, in any group. Each of them
+// may have changed the values of the result while it left the count as it was. The scan must have ended, since it
+// sorts j.replacedTimes at its end.
 func (j *Job) replacedRecordsIn(r *stream.Result) int {
 	sink := r.Sink
-	if r.Status != 0 {
+	isForUpdatesTopic := r.Status != 0
+	if isForUpdatesTopic {
+		// r.Sink then names the updates topic, while the times are kept under the sink that this topic accompanies.
 		sink, _ = j.Plan.Spec.Updates.SinkOf(sink)
 	}
-	from, _ := slices.BinarySearch(j.replacedTimes[sink], r.Start)
-	to, _ := slices.BinarySearch(j.replacedTimes[sink], r.End)
-	return to - from
+	first, _ := slices.BinarySearch(j.replacedTimes[sink], r.Start)
+	end, _ := slices.BinarySearch(j.replacedTimes[sink], r.End)
+	return end - first
 }
 
-// takeUnscannedStages takes the sinks of earlier stages out of what the limit on lateness has cut off. A result
-// that replaces another is at the end of the log, however old its window is.
+// takeUnscannedStages returns the offsets that Request.Lateness has excluded from the scan in the sinks of earlier
+// stages, and removes them from s.unscanned. They have to be scanned after all, because a result that replaces another
+// is at the end of the log, however old its window is.
 func (s *scanner) takeUnscannedStages() cluster.Ranges {
 	rest := cluster.Ranges{}
-	for id, r := range s.unscanned {
+	for id, offsets := range s.unscanned {
 		if s.stageTopics[id.Topic] {
-			rest[id] = r
+			rest[id] = offsets
 			delete(s.unscanned, id)
 		}
 	}

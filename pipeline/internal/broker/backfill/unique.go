@@ -10,50 +10,82 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-// This file has what source.unique needs. The first records of the windows may repeat earlier ones, so the filter
-// begins unique.within before them, and it sees all rows with the times that they really have.
+// This file has what deduplication (source.unique) needs in a backfill. The engine remembers each row for
+// unique.within, and drops the rows that repeat one that it remembers.
+//
+// The first records of the windows may repeat earlier ones. So with a first window at 12:00 and a unique.within of
+// 10 minutes, deduplication begins to read at 11:50. It also has to see all rows with their real event times, although
+// a backfill changes the times of the rows that must not count.
 
-// locateDedup finds where the filters of a shard's partitions start.
-func (j *Job) locateDedup(ids []stream.Partition, live map[stream.Partition]checkpoint.Checkpoint, bounds map[stream.Partition]checkpoint.Bounds, logs checkpoint.Log) error {
-	plan, s := planner.Open(j.Plan), j.partitions[ids[0]].windows
-	if plan.LongestWithin() == 0 || s.isEmpty() {
+// locateDedup finds the offsets at which deduplication starts in the partitions of one shard, ids, which are aggregated
+// together. live has the checkpoints of the live pipeline, and bounds the ends of the logs.
+func (j *Job) locateDedup(
+	ids []stream.Partition,
+	live map[stream.Partition]checkpoint.Checkpoint,
+	bounds map[stream.Partition]checkpoint.Bounds,
+	logs checkpoint.Log,
+) error {
+	plan := planner.Open(j.Plan)
+	windows := j.partitions[ids[0]].windows // All partitions of a shard have the same windows.
+	hasDedup := plan.LongestWithin() != 0
+	if !hasDedup || windows.isEmpty() {
 		return nil
 	}
-	from := s.startTime - min(plan.LongestWithin(), maxLeadIn)
-	history, err := j.rules.History(ids, from, j.Known.CompleteFrom, live, bounds, logs)
+
+	// maxLeadIn only keeps the time from overflowing.
+	dedupFromTime := windows.startTime - min(plan.LongestWithin(), maxLeadIn)
+	history, err := j.rules.History(ids, dedupFromTime, j.Known.CompleteFrom, live, bounds, logs)
 	if err != nil {
 		return err
 	}
 	for _, id := range ids {
-		if rules := plan.UniqueOf(id.Topic); rules.Label != 0 {
-			j.partitions[id].dedupSection = checkpoint.FilterSection(rules, max(rules.Align(history.First[id]), bounds[id].Start))
+		dedup := plan.UniqueOf(id.Topic)
+		if dedup.Label == 0 {
+			continue // The source of this topic has no unique, although another source has.
 		}
+		// Deduplication measures time in aligned blocks of offsets, so it starts at the beginning of a block if the log
+		// still has that.
+		startOffset := max(dedup.Align(history.First[id]), bounds[id].Start)
+		j.partitions[id].dedupSection = checkpoint.FilterSection(dedup, startOffset)
 	}
-	j.dedupIncomplete = j.dedupIncomplete || history.Lacking > from && !j.request.From.IsZero()
+
+	// history.Lacking is the end of the last window of which records may have been removed. A request from the
+	// beginning of the logs asks only for what retention has left, so it gets no warning.
+	mayLackEarlierRows := history.Lacking > dedupFromTime
+	asksForWholeLog := j.request.From.IsZero()
+	if mayLackEarlierRows && !asksForWholeLog {
+		j.dedupIncomplete = true
+	}
 	return nil
 }
 
-// keepTimesForDedup gives the filter the times of a batch, before they are changed. A result that a later one replaces
-// is not remembered, or that would be its duplicate.
-func (l *scannedPartition) keepTimesForDedup(b *stream.Batch) {
-	if l.dedupSection == "" {
-		return
+// keepTimesForDedup copies the event times of a batch to b.OwnTimes, where deduplication reads them. It must be called
+// before b.Times is changed.
+//
+// A row that a later record replaces (stages.go) gets no time, so that deduplication does not remember it. Otherwise
+// its replacement would be dropped as a duplicate, and neither would count.
+func (p *scannedPartition) keepTimesForDedup(b *stream.Batch) {
+	if p.dedupSection == "" {
+		return // The partition is not deduplicated.
 	}
 	b.OwnTimes = slices.Clone(b.Times)
-	for i, offset := range b.Offsets {
-		if l.replacedOffsets[offset] {
-			b.OwnTimes[i] = stream.None
+	for row, offset := range b.Offsets {
+		if p.replacedOffsets[offset] {
+			b.OwnTimes[row] = stream.None
 		}
 	}
 }
 
-// warnOfMissedDuplicates says which repeats the filters may have missed.
+// warnOfMissedDuplicates warns if duplicates may have been counted: because the rows that they repeat are gone, or
+// because rows were too far behind the event time of their partition to be checked. w is the worker that has finished.
 func (j *Job) warnOfMissedDuplicates(w *engine.Worker) {
 	if j.dedupIncomplete {
-		j.Log.Warn("retention may have removed records of the unique.within before the first window: their repeats count")
+		j.Log.Warn("retention may have removed records of the unique.within before the first window: " +
+			"their repeats count")
 	}
-	if u := engine.UncheckedRows(w); u.Rows > 0 {
-		what, advice := status.ExplainUnchecked(u)
-		j.Log.Warn(what, "rows", u.Rows, "advice", advice)
+	unchecked := engine.UncheckedRows(w)
+	if unchecked.Rows > 0 {
+		message, advice := status.ExplainUnchecked(unchecked)
+		j.Log.Warn(message, "rows", unchecked.Rows, "advice", advice)
 	}
 }
