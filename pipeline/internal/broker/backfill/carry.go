@@ -1,19 +1,28 @@
 package backfill
 
 import (
-	"math"
-
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file gives counters and held values their samples from before the first window. A backfill also
-// computes the windows of the max_gap before it, or more (lookback.go), and does not write them.
+// This file gives counters and held values their samples from before the first window.
+//
+// A live pipeline hands the last sample of each series from one window to the next. That is the series state, or carry,
+// and plan.Carries says whether a plan has one. A backfill has to rebuild it. So it also computes the windows of a
+// lead-in before its first window, and does not write them. The lead-in is as long as max_gap, the time for which a
+// sample holds, or longer if a counter needs that (lookback.go).
+//
+// For example, hours are requested from 12:00, and max_gap is 90 minutes. The lead-in then begins at 10:30, which is
+// rounded down to 10:00. The hours that end at 11:00 and 12:00 are only computed, and the one that ends at 13:00 is the
+// first to be written.
+//
+// Times are nanoseconds since the epoch, and durations are nanoseconds.
 
-// maxLeadIn bounds how long before its windows a backfill begins, so that times do not overflow.
+// maxLeadIn bounds how long before its windows a backfill begins, so that times do not overflow. It is about 36 years.
 const maxLeadIn = farthestTime / 4
 
-// minLeadIn is how long before a window a record can be, and still give it a value.
+// minLeadIn returns the duration of the usual lead-in: how long before a window a record can be, and still give the
+// window a value. It is 0 for a plan without a carry.
 func minLeadIn(plan planner.Opened) int64 {
 	if !plan.Carries {
 		return 0
@@ -21,46 +30,44 @@ func minLeadIn(plan planner.Opened) int64 {
 	return min(plan.MaxGap, maxLeadIn)
 }
 
-// addLeadIn widens a span by the windows that are only computed.
-func (s *windowRange) addLeadIn(plan planner.Opened, lead int64) {
-	if s.computeAfter = s.writeAfter; plan.Carries {
-		s.startTime = plan.Pane(s.startTime - lead)
-		s.computeAfter = plan.Lacking(s.startTime)
+// addLeadIn sets w.computeAfter, the time after which the computed windows end. If the plan has a carry, it first moves
+// the start of the range back by the duration leadIn. The windows that are written stay the same.
+func (w *windowRange) addLeadIn(plan planner.Opened, leadIn int64) {
+	if !plan.Carries {
+		w.computeAfter = w.writeAfter
+		return
 	}
+	w.startTime = plan.Pane(w.startTime - leadIn) // Pane rounds down to a boundary of windows.
+	w.computeAfter = plan.Lacking(w.startTime)    // Lacking is the end of the last window that starts earlier.
 }
 
-// incompleteWithLeadIn returns the end of the last window that may lack a sample from before it, if windows up
-// to lacking may lack their own.
-func incompleteWithLeadIn(plan planner.Opened, lacking int64) int64 {
-	if lacking == stream.None || !plan.Carries {
-		return lacking
+// incompleteWithLeadIn returns the end of the last window that may lack a record of its own or a sample of its lead-in.
+// incompleteThrough is the end of the last window that may lack a record of its own. None means in both cases that
+// there is no such window.
+//
+// With the hours above and an incompleteThrough of 09:00, the result is 11:00: the hour from 10:00 may need a sample
+// from 08:30, whereas the hour from 11:00 needs none before 09:30.
+func incompleteWithLeadIn(plan planner.Opened, incompleteThrough int64) int64 {
+	if incompleteThrough == stream.None || !plan.Carries {
+		return incompleteThrough
 	}
-	return plan.Lacking(plan.Undecided(lacking) + minLeadIn(plan))
+	firstCompleteStart := plan.Undecided(incompleteThrough)
+	return plan.Lacking(firstCompleteStart + minLeadIn(plan))
 }
 
-// isLeadIn reports whether a result is only computed.
+// isLeadIn reports whether a result belongs to the lead-in, and so is computed but not written.
 func (j *Job) isLeadIn(r *stream.Result) bool {
 	return planner.Open(j.Plan).Carries && r.End <= j.writeAfterBySink[r.Sink]
 }
 
-// hashOfValues is a hash of a result's numbers, in any order. With a carry, a late record changes the window
-// after its own, whose count stays the same.
-func hashOfValues(r *stream.Result) (sum uint32) {
-	for _, values := range append([][]float64{r.Aggregates}, r.Fields...) {
-		for _, v := range values {
-			if !math.IsNaN(v) {
-				bits := math.Float64bits(v)
-				sum += uint32((bits ^ bits>>32) * 0x9E3779B97F4A7C15 >> 32)
-			}
-		}
-	}
-	return sum
-}
-
-// warnOfCarry says what a backfill cannot repair.
+// warnOfCarry warns of what a backfill cannot repair in the live sink. If the live pipeline missed the last samples of
+// the range, it has put their growth into its next result, which the backfill does not replace. That growth is then
+// in two results. A backfill into another sink has no such next result.
 func (j *Job) warnOfCarry() {
-	if len(planner.Open(j.Plan).CarriedFunctions()) > 0 && j.request.Mode != Elsewhere {
-		j.Log.Warn("if the live pipeline has missed the last samples of a counter in these windows, its next result has their growth too: " +
+	followsSeries := len(planner.Open(j.Plan).CarriedFunctions()) > 0
+	if followsSeries && j.request.Mode != Elsewhere {
+		j.Log.Warn("if the live pipeline has missed the last samples of a counter in these windows, " +
+			"its next result has their growth too: " +
 			"so that the windows add up, backfill up to the end of that result" + j.overwriteHint())
 	}
 }

@@ -2,108 +2,39 @@ package backfill
 
 import (
 	"context"
-	"fmt"
-	"hash/maphash"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file finds which results of the windows the sinks have, and who wrote them.
-
-// resultID is a stream.ResultID in 16 bytes, since a backfill holds millions.
-type resultID struct {
-	closesMillis int64
-	hash         uint64 // only results that close together can collide
-}
-
-var idSeed = maphash.MakeSeed()
-
-func compactID(id stream.ResultID) resultID {
-	return resultID{id.Closes, maphash.Comparable(idSeed, id)}
-}
-
-// idOf ignores the key of a result without a group: a former name of the pipeline has another one.
+// This file finds which results of the job's windows the sinks have already, and who wrote them.
 //
-// It ignores the length too, unless results are to be replaced. Where the sink has a session that began later, or
-// a window of another size, there is no gap, and a second result would repeat its records. Only spans that
-// overlap may share their end.
-func (j *Job) idOf(id stream.ResultID) resultID {
-	if len(j.Plan.Spec.Keys()) == 0 {
-		id.Key = ""
-	}
-	if spans := j.Plan.Spec.Window.Spans; j.request.Mode != Overwrite && (spans == nil || !spans.Overlap) {
-		id.Length = 0
-	}
-	return compactID(id)
-}
-
-// provenance says what a backfill has made a result of. Logs only grow, so results with the same mark are equal.
-// Those of workers have only a count.
-type provenance struct {
-	specVersion, changes uint32
-	count                int64
-}
-
-// provenanceFor returns the mark that a result is written with.
-func (j *Job) provenanceFor(r *stream.Result) provenance {
-	m := provenance{specVersion: j.specVersion, changes: uint32(j.replacedRecordsIn(r)), count: r.Count}
-	if planner.Open(j.Plan).Carries {
-		m.changes += hashOfValues(r)
-	}
-	return m
-}
-
-// covers reports whether a result with this mark has all that one with the other has. It has more records
-// if the other's scan was cut short.
-func (m provenance) covers(other provenance) bool {
-	return m.specVersion == other.specVersion && m.changes == other.changes && m.count >= other.count
-}
-
-// Mark implements member.Backfill.
-func (j *Job) Mark(r *stream.Result) kgo.RecordHeader {
-	m := j.provenanceFor(r)
-	value := fmt.Appendf(nil, "%08x/%d", m.specVersion, r.Count)
-	if m.changes > 0 {
-		value = fmt.Appendf(value, "/%d", m.changes)
-	}
-	return kgo.RecordHeader{Key: records.HeaderBackfill, Value: value}
-}
-
-func provenanceOfRecord(r *kgo.Record) provenance {
-	version, rest, found := strings.Cut(string(records.BackfillMark(r)), "/")
-	if !found {
-		return provenance{count: cluster.CountOf(r)}
-	}
-	count, revisions, _ := strings.Cut(rest, "/")
-	v, _ := strconv.ParseUint(version, 16, 32) // then it is no mark of this version
-	n, _ := strconv.ParseInt(count, 10, 64)
-	k, _ := strconv.ParseUint(revisions, 10, 32) // 0 if there are none
-	return provenance{specVersion: uint32(v), changes: uint32(k), count: n}
-}
+// Each result of aggrun has headers with the id of its pipeline and the end of its window. A result of a backfill also
+// has a header with its provenance: the version of the spec, and how many records it was computed from (provenance.go).
+// The mode Elsewhere is a backfill with --sink, whose sink must not be a live one. The mode revising is a revision run,
+// in which a live worker computes windows again after late records. Times are nanoseconds since the epoch.
 
 // Sinks returns the topics that results go to.
-func (j *Job) Sinks() (sinks []string) {
-	for _, shared := range j.Topics.BySink() {
-		sinks = append(sinks, shared[0].Sink)
+func (j *Job) Sinks() []string {
+	var sinks []string
+	for _, topicsOfSink := range j.Topics.BySink() {
+		sinks = append(sinks, topicsOfSink[0].Sink)
 	}
 	return sinks
 }
 
-// writerSampleOffsets is how many offsets at the end of a partition show who writes it.
+// writerSampleOffsets is how many offsets at the end of a sink's partition are read to find out who writes to it.
 const writerSampleOffsets = 100
 
-// checkElsewhere refuses the live sink of a pipeline that the specs do not have. What a trial writes
-// there cannot be taken back.
+// checkElsewhere refuses a --sink that is the live sink of another pipeline, because what a backfill writes there
+// cannot be taken back. The command has checked the pipelines in its own spec files. Any other pipeline can only be
+// recognized by its results.
 func (j *Job) checkElsewhere(ctx context.Context) error {
 	if j.request.Mode != Elsewhere {
 		return nil
@@ -112,79 +43,117 @@ func (j *Job) checkElsewhere(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	last := cluster.LastOf(bounds, func(string) int64 { return writerSampleOffsets })
-	return j.readRanges(ctx, "", last, func(r *kgo.Record) error {
-		if writer := cluster.WriterOf(r); writer != "" && writer != j.Plan.Spec.Identity() && records.BackfillMark(r) == nil {
-			return stream.Stopf("%s is the sink of pipeline %q: give another --sink. To share it, make it the sink.topic of the spec, and give --only-missing instead", r.Topic, writer)
+	lastOffsets := cluster.LastOf(bounds, func(string) int64 { return writerSampleOffsets })
+	return j.readRanges(ctx, "", lastOffsets, func(r *kgo.Record) error {
+		writer := cluster.WriterOf(r)
+		isOfOtherPipeline := writer != "" && writer != j.Plan.Spec.Identity()
+		// The results of another pipeline's backfill do not make the topic a live sink.
+		if isOfOtherPipeline && records.BackfillMark(r) == nil {
+			return stream.Stopf("%s is the sink of pipeline %q: give another --sink. "+
+				"To share it, make it the sink.topic of the spec, and give --only-missing instead", r.Topic, writer)
 		}
 		return nil
 	})
 }
 
-// readSinks returns the marks of the last results that the sinks have of the windows.
+// readSinks returns the results that the sinks have of the job's windows, each with the provenance of its last record.
+// In the mode Elsewhere, it fails unless a backfill of this very spec has written all of them.
 func (j *Job) readSinks(ctx context.Context) (map[resultID]provenance, error) {
-	spans := j.windowsBySink()
-	unread, err := j.offsetsOfResults(ctx, spans)
+	windowsBySink := j.windowsBySink()
+	toRead, err := j.offsetsOfResults(ctx, windowsBySink)
 	if err != nil {
 		return nil, err
 	}
-	present, judge := map[resultID]provenance{}, preflight.NewJudge(j.Plan, j.Cluster, j.Schemas, j.Known, j.Topics)
-	return present, j.readRanges(ctx, stepSink, unread, func(r *kgo.Record) error {
-		s := spans[r.Topic]
-		if end, told := records.WindowEnd(r, cluster.WriterOf(r)); told && !s.hasWindowEnd(end) || len(r.Value) == 0 {
+
+	// The judge returns the end of a record's window if the record counts as a result of this plan, and otherwise None,
+	// which is in no range. It also recognizes the same results from another writer, but has to decode them for that.
+	judge := preflight.NewJudge(j.Plan, j.Cluster, j.Schemas, j.Known, j.Topics)
+	inSink := map[resultID]provenance{}
+	err = j.readRanges(ctx, stepSink, toRead, func(r *kgo.Record) error {
+		windows := windowsBySink[r.Topic]
+		writer := cluster.WriterOf(r)
+
+		// Tombstones, and records whose headers name another window, are skipped without decoding.
+		headerEnd, hasHeaderEnd := records.WindowEnd(r, writer)
+		isOfOtherWindow := hasHeaderEnd && !windows.hasWindowEnd(headerEnd)
+		if isOfOtherWindow || len(r.Value) == 0 {
 			return nil
 		}
-		if j.request.Mode == revising && cluster.WriterOf(r) != j.Plan.Spec.Identity() {
+		// A revision run reads the sink only to compare counts with what this pipeline has written.
+		if j.request.Mode == revising && writer != j.Plan.Spec.Identity() {
 			return nil
 		}
-		end, err := judge(ctx, r)
-		if err != nil || !s.hasWindowEnd(end) {
+
+		windowEnd, err := judge(ctx, r)
+		if err != nil || !windows.hasWindowEnd(windowEnd) {
 			return err
 		}
-		m := provenanceOfRecord(r)
-		if j.request.Mode == Elsewhere && m.specVersion != j.specVersion {
-			return stream.Stopf("%s has results of these windows already, from a worker or from another version of the spec: give another --sink, or delete the topic. "+
+		existing := provenanceOfRecord(r)
+		if j.request.Mode == Elsewhere && existing.specVersion != j.specVersion {
+			return stream.Stopf("%s has results of these windows already, "+
+				"from a worker or from another version of the spec: give another --sink, or delete the topic. "+
 				"To repair the sink of the spec, give --only-missing or --overwrite instead", r.Topic)
 		}
-		_, size := cluster.WindowOf(r)
-		present[j.idOf(stream.NewResultID(r.Topic, string(r.Key), end, size))] = m
+		_, sizeSeconds := cluster.WindowOf(r)
+		id := j.idOf(stream.NewResultID(r.Topic, string(r.Key), windowEnd, sizeSeconds))
+		inSink[id] = existing
 		return nil
 	})
+	return inSink, err
 }
 
-// windowsBySink returns the windows of the sinks that have some.
+// windowsBySink returns, for each sink, a range that covers the windows of all source partitions that feed it. A sink
+// for which there is no window to compute is left out.
 func (j *Job) windowsBySink() map[string]*windowRange {
-	spans := map[string]*windowRange{}
-	for id, l := range j.partitions {
-		sink := j.Plan.Sink(id.Topic)
-		switch s := spans[sink]; {
-		case l.windows.isEmpty():
-		case s == nil:
-			spans[sink] = &windowRange{startTime: l.windows.startTime, writeAfter: l.windows.writeAfter, endTime: l.windows.endTime}
-		default:
-			*s = windowRange{startTime: min(s.startTime, l.windows.startTime), writeAfter: min(s.writeAfter, l.windows.writeAfter), endTime: max(s.endTime, l.windows.endTime)}
+	bySink := map[string]*windowRange{}
+	for id, p := range j.partitions {
+		if p.windows.isEmpty() {
+			continue
 		}
+		sink := j.Plan.Sink(id.Topic)
+		covering := bySink[sink]
+		if covering == nil {
+			bySink[sink] = &windowRange{
+				startTime:  p.windows.startTime,
+				writeAfter: p.windows.writeAfter,
+				endTime:    p.windows.endTime,
+			}
+			continue
+		}
+		covering.startTime = min(covering.startTime, p.windows.startTime)
+		covering.writeAfter = min(covering.writeAfter, p.windows.writeAfter)
+		covering.endTime = max(covering.endTime, p.windows.endTime)
 	}
-	return spans
+	return bySink
 }
 
-// offsetsOfResults returns the offsets that may hold results of the windows. No result has a timestamp before
-// its window, but an earlier backfill may have written it at any time since.
-func (j *Job) offsetsOfResults(ctx context.Context, spans map[string]*windowRange) (cluster.Ranges, error) {
-	bounds, err := j.Cluster.StableBounds(ctx, slices.Sorted(maps.Keys(spans)), cluster.SinkLimit, j.Log)
+// offsetsOfResults returns the offsets that may hold results of the given windows, in sinks or in updates topics. It
+// first waits for the transactions that are open in these topics.
+//
+// No result has a timestamp before its window, so each range begins at the start of the first window. It goes to the
+// end of the log, because an earlier backfill may have written a result at any time since.
+func (j *Job) offsetsOfResults(ctx context.Context, windowsByTopic map[string]*windowRange) (cluster.Ranges, error) {
+	topics := slices.Sorted(maps.Keys(windowsByTopic))
+	bounds, err := j.Cluster.StableBounds(ctx, topics, cluster.SinkLimit, j.Log)
 	if err != nil {
 		return nil, err
 	}
-	since := map[stream.Partition]int64{}
+
+	// Kafka's timestamps are whole milliseconds, and AtTimes rounds up, so the search begins a millisecond early.
+	const millisecond = 1e6
+	fromTimes := map[stream.Partition]int64{}
 	for id := range bounds {
-		since[id] = spans[id.Topic].startTime - 1e6
+		fromTimes[id] = windowsByTopic[id.Topic].startTime - millisecond
 	}
-	found, err := j.Cluster.Logs(ctx, cluster.NewClock()).AtTimes(since)
-	unread := cluster.Ranges{}
-	for id, at := range found {
-		if b := bounds[id]; max(at.Offset, b.Start) < b.End.Stable {
-			unread[id] = checkpoint.Range{From: max(at.Offset, b.Start), To: b.End.Stable}
+	found, err := j.Cluster.Logs(ctx, cluster.NewClock()).AtTimes(fromTimes)
+
+	ranges := cluster.Ranges{}
+	for id, first := range found {
+		firstOffset := max(first.Offset, bounds[id].Start)
+		endOffset := bounds[id].End.Stable
+		if firstOffset < endOffset {
+			ranges[id] = checkpoint.Range{From: firstOffset, To: endOffset}
 		}
 	}
-	return unread, err
+	return ranges, err
 }

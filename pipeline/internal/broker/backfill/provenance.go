@@ -1,0 +1,95 @@
+package backfill
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file writes and reads the header aggrun-backfill, which says what a result was computed from. With it, a later
+// run can tell whether an existing result is still current, without decoding the values.
+//
+// The header "5f3a09c1/60" means a spec with the hash 5f3a09c1, and 60 records. In "5f3a09c1/60/2", the field changes
+// is 2. The hash is hexadecimal, and the other numbers are decimal.
+
+// provenance says what a backfill or a revision run has computed a result from. Logs only grow, so two versions of a
+// result with the same provenance are equal. The results of live workers have no such header, and only count is known.
+type provenance struct {
+	// specVersion is a hash of everything in the spec that changes a result. It is 0 if the result has no header.
+	specVersion uint32
+	// changes stands for whatever can change a result and leave its count the same; see provenanceFor. It is only
+	// compared for equality, and is 0 for most pipelines.
+	changes uint32
+	// count is the number of records in the result.
+	count int64
+}
+
+// provenanceFor returns the provenance of a result that this job has computed.
+//
+// Two things can change a result without changing its count. One is a source record that replaces another, if the
+// source is the sink of another pipeline (stages.go). The other is a late sample in an earlier window, if the plan
+// hands the last sample of each series from window to window, as a plan with counters does.
+func (j *Job) provenanceFor(r *stream.Result) provenance {
+	changes := uint32(j.replacedRecordsIn(r))
+	if planner.Open(j.Plan).Carries {
+		changes += hashOfValues(r)
+	}
+	return provenance{specVersion: j.specVersion, changes: changes, count: r.Count}
+}
+
+// hashOfValues returns a hash of the numbers in a result. It is a sum, so that the order of the numbers does not
+// matter. A NaN means no value, and is left out.
+func hashOfValues(r *stream.Result) uint32 {
+	const multiplier = 0x9E3779B97F4A7C15 // 2^64 divided by the golden ratio, as in Fibonacci hashing
+	var sum uint32
+	for _, values := range append([][]float64{r.Aggregates}, r.Fields...) {
+		for _, v := range values {
+			if !math.IsNaN(v) {
+				bits := math.Float64bits(v)
+				sum += uint32((bits ^ bits>>32) * multiplier >> 32)
+			}
+		}
+	}
+	return sum
+}
+
+// covers reports whether a result with the provenance p has everything that one with the other provenance has, so that
+// the other must not replace it. p can have more records if the other's scan of the source was earlier, or was cut
+// short by --max-lateness.
+func (p provenance) covers(other provenance) bool {
+	return p.specVersion == other.specVersion && p.changes == other.changes && p.count >= other.count
+}
+
+// Mark implements member.Backfill. It returns the header with the provenance of a result that is about to be written.
+func (j *Job) Mark(r *stream.Result) kgo.RecordHeader {
+	p := j.provenanceFor(r)
+	value := fmt.Appendf(nil, "%08x/%d", p.specVersion, p.count)
+	if p.changes > 0 {
+		value = fmt.Appendf(value, "/%d", p.changes)
+	}
+	return kgo.RecordHeader{Key: records.HeaderBackfill, Value: value}
+}
+
+// provenanceOfRecord returns the provenance of a result in a topic. If the record has no header with one, as those of
+// live workers do not, only the count is set, which is then read from the record's value.
+func provenanceOfRecord(r *kgo.Record) provenance {
+	versionText, rest, hasHeader := strings.Cut(string(records.BackfillMark(r)), "/")
+	if !hasHeader {
+		return provenance{count: cluster.CountOf(r)}
+	}
+	countText, changesText, _ := strings.Cut(rest, "/")
+
+	// The errors need no handling. A part that is missing or is no number gives 0. That is right for changes, which is
+	// left out when it is 0, and a version of 0 matches no spec.
+	specVersion, _ := strconv.ParseUint(versionText, 16, 32)
+	count, _ := strconv.ParseInt(countText, 10, 64)
+	changes, _ := strconv.ParseUint(changesText, 10, 32)
+	return provenance{specVersion: uint32(specVersion), changes: uint32(changes), count: count}
+}

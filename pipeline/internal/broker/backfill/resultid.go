@@ -1,0 +1,46 @@
+package backfill
+
+import (
+	"hash/maphash"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file decides when a computed result and a record in a topic are the same result, so that one replaces the other.
+
+// resultID is a stream.ResultID in 16 bytes, since a backfill holds millions of them. Its hash is valid only within
+// this process.
+type resultID struct {
+	// closesMillis is the event time at which the window closes, in milliseconds since the epoch. That is the end of
+	// the window, or for a session the end of the pause that follows it.
+	closesMillis int64
+	// hash covers the topic, the key and the window. Only results that close at the same time can collide.
+	hash uint64
+}
+
+var idSeed = maphash.MakeSeed()
+
+func compactID(id stream.ResultID) resultID {
+	return resultID{closesMillis: id.Closes, hash: maphash.Comparable(idSeed, id)}
+}
+
+// idOf returns the id under which this job looks a result up. It drops the parts of the full id that must not make a
+// result look missing.
+func (j *Job) idOf(id stream.ResultID) resultID {
+	// The key of a result without groups can be the name of the pipeline, which may have been renamed since.
+	hasGroups := len(j.Plan.Spec.Keys()) > 0
+	if !hasGroups {
+		id.Key = ""
+	}
+
+	// The sink may have a result with the same end and another length: a session that began later, or a window of an
+	// earlier size. That is no gap, and a second result would repeat its records. So the length counts only if results
+	// are to be replaced, or if the windows are spans that may overlap. A span is a window that a record of another
+	// topic declares, and only spans that overlap can share their end.
+	spans := j.Plan.Spec.Window.Spans
+	mayShareEnd := spans != nil && spans.Overlap
+	if j.request.Mode != Overwrite && !mayShareEnd {
+		id.Length = 0
+	}
+	return compactID(id)
+}
