@@ -6,32 +6,54 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file gives a backfill the first window of the live pipeline. Counters that begin after it count from 0, also
-// if they are in the backfill's own first window.
+// This file makes a backfill treat new counters as the live pipeline did.
+//
+// Under baseline: zero, or with the start times of OTLP, a counter that begins after the pipeline's first window counts
+// from 0. For a counter that is there from the start, the first sample is only a baseline. Say that the live pipeline
+// began in January, and that a meter appeared on the 1st of March. A backfill of March must count that meter from 0,
+// although the meter is in the backfill's own first window.
+//
+// So the backfill takes over the live pipeline's first-sample time, the event time from which on a shard has seen all
+// samples of counters. A shard is the set of partitions that are aggregated together. The time is part of the series
+// state, or carry, which one window hands to the next. Times are nanoseconds since the epoch.
 
+// noteFirstSamples takes the first-sample time of each shard from the checkpoints of the live pipeline. If the
+// partitions of a shard disagree, the latest time counts. None is earlier than any time.
 func (j *Job) noteFirstSamples(live map[stream.Partition]checkpoint.Checkpoint) {
 	j.firstSamples = map[string]int64{}
-	for id, k := range live {
-		if have, ok := j.firstSamples[j.Plan.Shard(id)]; !ok || k.FirstSample() > have {
-			j.firstSamples[j.Plan.Shard(id)] = k.FirstSample()
+	for id, committed := range live {
+		shard := j.Plan.Shard(id)
+		firstSampleTime := committed.FirstSample()
+		if latest, ok := j.firstSamples[shard]; !ok || firstSampleTime > latest {
+			j.firstSamples[shard] = firstSampleTime
 		}
 	}
 }
 
-// initialCarry returns the carry with which a partition's shard begins, or nil if that knows nothing. A backfill of
-// windows before those of the live pipeline has a first window of its own.
-func (j *Job) initialCarry(id stream.Partition, s *windowRange) *checkpoint.Carry {
-	first, ok := j.firstSamples[j.Plan.Shard(id)]
-	if !ok || first == stream.None || s.writeAfter == stream.None || first >= j.firstWrittenEnd(s) {
-		return nil
+// initialCarry returns the carry with which the shard of a partition begins to compute its windows. It has no samples,
+// only the first-sample time. It is nil if that time does not apply, and the engine then begins as at a first start.
+func (j *Job) initialCarry(id stream.Partition, windows *windowRange) *checkpoint.Carry {
+	shard := j.Plan.Shard(id)
+	firstSampleTime, hasLivePipeline := j.firstSamples[shard]
+	if !hasLivePipeline || firstSampleTime == stream.None {
+		return nil // None means that the live pipeline has seen no sample, or that no result depends on the time.
 	}
-	if l := j.lookBacks[j.Plan.Shard(id)]; l != nil { // a counter that started before may have samples that are gone
-		first = max(first, l.completeFrom)
+	if windows.writeAfter == stream.None {
+		return nil // The partition was added after the scan of the source, and has no windows.
 	}
-	return checkpoint.CarryAfter(s.computeAfter, first)
+	if firstSampleTime >= j.firstWrittenEnd(windows) {
+		return nil // The backfill begins before the live pipeline did, so it has a first window of its own.
+	}
+
+	if back := j.lookBacks[shard]; back != nil {
+		// Retention may have removed the records before completeFrom. A counter that started before then may have had
+		// samples that are gone, so it must not be taken for a new one.
+		firstSampleTime = max(firstSampleTime, back.completeFrom)
+	}
+	return checkpoint.CarryAfter(windows.computeAfter, firstSampleTime)
 }
 
-// firstWrittenEnd is the end of the first window that is written.
-func (j *Job) firstWrittenEnd(s *windowRange) int64 {
-	return planner.Open(j.Plan).FirstEnd(s.writeAfter)
+// firstWrittenEnd returns the end of the first window of a range that is written, rather than only computed.
+func (j *Job) firstWrittenEnd(windows *windowRange) int64 {
+	return planner.Open(j.Plan).FirstEnd(windows.writeAfter)
 }
