@@ -4,53 +4,86 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
-	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// Client is between a membership and its worker. It implements engine.Client.
+// This file has the Client, which makes the ordinary engine compute a backfill or a revision run. On the way into the
+// engine, it gives each batch an exact watermark, and hides the rows that must not count. On the way out, it removes
+// from each commit the results that are not to be written.
+//
+// The watermark says how far event time has come, and the engine closes the windows that end by the watermark minus
+// the grace period. It comes from the scan, an earlier reading of the same records (scan.go). A membership is one stay
+// in the consumer group of the backfill. An updates topic is the companion of a sink that gets every version of a
+// result. The provenance of a result says what it was computed from (provenance.go). A revision run has the mode
+// revising, and writes only to updates topics.
+
+// Client stands between a membership and its engine.Worker. It implements engine.Client. Each membership needs a new
+// Client, because what the sinks have may have changed in between.
 type Client struct {
-	ctx             context.Context
-	job             *Job
-	inner           engine.Client
-	report          *Report
-	inSink          map[resultID]provenance // in the sinks, and not computed yet
-	doneByPartition map[stream.Partition]int64
-	doneOffsets     int64 // offsets
-	totalOffsets    int64
-	wasAssigned     bool // partitions were assigned
+	ctx    context.Context
+	job    *Job
+	inner  engine.Client // the membership, or the standaloneClient of a revision run
+	report *Report       // the caller's, which can outlast this Client
 
-	computedResults, outdatedResults int64 // results
-	computedRecords                  int64 // in them
-	skippedIncompleteSessions        bool  // sessions were left out because of retention
-	withheld, guessed                doubtfulResults
-	forSinks                         []stream.Result
-	firstBadReason                   string // why the first bad record is bad
+	// inSink has the results of the job's windows that the sinks had at the start. A result is removed once it has been
+	// computed and its commit has succeeded. So those that are left at the end have no counterpart in this run.
+	inSink map[resultID]provenance
+	// versions has the last version of each result in the updates topics.
+	versions *versions
 
-	versions   *versions
-	forUpdates []stream.Result
-	hasRevised bool // a commit has written to an updates topic
+	// The progress is measured in offsets of the source.
+	doneByPartition map[stream.Partition]int64 // how many offsets of each partition have been read
+	doneOffsets     int64                      // the sum of doneByPartition
+	totalOffsets    int64                      // how many offsets have to be read in all
 
-	hasTooFewRecords  []bool     // by result of the commit: it has fewer records than its last version, which stays (counts.go)
-	windowsWithTooFew engine.Gap // the span of the windows with such results
-	// In a revision run, how many groups each window has, by resultID.closes.
+	wasAssigned bool // the membership has been given its partitions
+	hasRevised  bool // a commit has written to an updates topic
+
+	// These describe the commit that is under way. Their memory is used again for the next one.
+	forSinks   []stream.Result // the results that go to the sinks
+	forUpdates []stream.Result // the results that go to the updates topics
+	// hasTooFewRecords has an entry for each of the commit's Results. It is true if the result is not written because a
+	// lower count shows that the source has lost records (counts.go).
+	hasTooFewRecords []bool
+
+	// These add up the commits that have succeeded, for the report and the warnings (report.go).
+	computedResults           int64           // the requested results, whether they were written or in the sink already
+	computedRecords           int64           // the sum of the counts of the requested results
+	outdatedResults           int64           // the results in a --sink that stay, although they are no longer current
+	skippedIncompleteSessions bool            // sessions were left out because retention may have removed records
+	withheld                  doubtfulResults // results that may lack earlier samples of a counter, and were not written
+	guessed                   doubtfulResults // results that may lack such samples, and were written all the same
+	windowsWithTooFew         engine.Gap      // the times from the first window with too few records to the last one
+	firstBadReason            string          // why the first bad record cannot be used
+
+	// In a revision run, these say how many groups each window had at the start, by resultID.closesMillis.
 	groupsInSink, groupsInUpdates map[int64]int
 }
 
-// Client reads the sinks, and returns the client of a membership that has taken over the transactional id.
-// It adds to report what it commits.
-func (j *Job) Client(ctx context.Context, member engine.Client, report *Report) (*Client, error) {
-	c := &Client{ctx: ctx, job: j, inner: member, report: report, doneByPartition: map[stream.Partition]int64{}, totalOffsets: j.offsetsToRead(), firstBadReason: j.firstBadReason}
-	var err error
-	if c.inSink, err = j.readSinks(ctx); err != nil {
+// Client reads the sinks and the updates topics, and returns the Client for a membership. The membership must have
+// taken over the transactional id, so that no earlier run can still add results. The Client adds what it commits to
+// report.
+func (j *Job) Client(ctx context.Context, membership engine.Client, report *Report) (*Client, error) {
+	inSink, err := j.readSinks(ctx)
+	if err != nil {
 		return nil, err
 	}
-	if c.versions, err = j.readVersions(ctx); err != nil {
+	versions, err := j.readVersions(ctx)
+	if err != nil {
 		return nil, err
+	}
+	c := &Client{
+		ctx:             ctx,
+		job:             j,
+		inner:           membership,
+		report:          report,
+		inSink:          inSink,
+		versions:        versions,
+		doneByPartition: map[stream.Partition]int64{},
+		totalOffsets:    j.offsetsToRead(),
+		firstBadReason:  j.firstBadReason,
 	}
 	if j.request.Mode == revising {
 		c.countGroups()
@@ -58,218 +91,156 @@ func (j *Job) Client(ctx context.Context, member engine.Client, report *Report) 
 	return c, nil
 }
 
-// errShared ends a membership that does not have all partitions from its beginning to its end. One that
-// got a partition a second time would write its windows again.
-var errShared = errors.New("another backfill of this pipeline has joined, or the partitions of the source have changed")
+// errShared ends a membership that does not have all partitions from its beginning to its end. One that got a
+// partition a second time would start on it again, and write its windows twice.
+var errShared = errors.New(
+	"another backfill of this pipeline has joined, or the partitions of the source have changed")
 
-// Poll implements engine.Client.
-func (c *Client) Poll(r engine.Request) (engine.Fetch, error) {
-	f, err := c.inner.Poll(r)
+// Poll implements engine.Client. It passes on what the membership has fetched, with the batches prepared for the job.
+func (c *Client) Poll(request engine.Request) (engine.Fetch, error) {
+	fetch, err := c.inner.Poll(request)
 	if err != nil {
-		return f, err
+		return fetch, err
 	}
-	for _, e := range f.Events {
-		if !c.keepsAllPartitions(e) {
-			return f, errShared
+	for _, event := range fetch.Events {
+		if err := c.checkAssignment(event); err != nil {
+			return fetch, err
 		}
 	}
-	for i := range f.Batches {
-		c.prepareBatch(&f.Batches[i])
+	for i := range fetch.Batches {
+		c.prepareBatch(&fetch.Batches[i])
 	}
 	c.job.reportProgress(stepCompute, c.doneOffsets, c.totalOffsets)
-	return f, nil
+	return fetch, nil
 }
 
-func (c *Client) keepsAllPartitions(e engine.Event) bool {
-	switch e := e.(type) {
+// checkAssignment follows the events of the consumer group. It returns errShared if an event shows that the membership
+// lacks a partition, loses one, or is assigned partitions for a second time.
+func (c *Client) checkAssignment(event engine.Event) error {
+	switch event := event.(type) {
 	case engine.Synced:
-		return len(e.Owned) >= len(c.job.partitions)
+		// Owning more partitions than were scanned is fine: those that were added since have nothing to be read.
+		if len(event.Owned) < len(c.job.partitions) {
+			return errShared
+		}
 	case engine.Lost:
-		return len(e.Partitions) == 0
+		if len(event.Partitions) > 0 {
+			return errShared
+		}
 	case engine.Assigned:
-		first := !c.wasAssigned
+		if c.wasAssigned {
+			return errShared
+		}
 		c.wasAssigned = true
-		return first
 	}
-	return true
+	return nil
 }
 
-// prepareBatch gives a batch its watermark. That closes exactly the windows of the span in the end, so no
-// grace is waited for. Rows that are not to count get a time before the first window, where the engine skips them.
+// prepareBatch hides the rows of a batch that must not count, sets its watermark, and adds it to the progress.
 func (c *Client) prepareBatch(b *stream.Batch) {
-	l := c.job.partitions[b.Partition]
-	if l == nil {
-		return
+	p := c.job.partitions[b.Partition]
+	if p == nil {
+		return // The partition was added after the scan.
 	}
-	l.keepTimesForDedup(b)
-	for i, t := range b.Times {
-		if !l.windows.holdsTime(t) || l.replacedOffsets != nil && l.replacedOffsets[b.Offsets[i]] {
-			b.Times[i] = l.windows.startTime - 1
+
+	// A row must not count if it is outside the windows, or if a later record replaces it (stages.go). Such a row gets a
+	// time before the first window, where the engine skips it. Deduplication still needs the real times.
+	p.keepTimesForDedup(b)
+	for row, eventTime := range b.Times {
+		if !p.windows.holdsTime(eventTime) || p.isReplaced(b.Offsets[row]) {
+			b.Times[row] = p.windows.startTime - 1
 		}
 	}
-	b.Floor = new(l.floorAt(b.Next) + int64(c.job.Plan.Spec.Window.Grace))
-	read := max(min(b.Next, l.offsets.To)-l.offsets.From, 0)
-	c.doneOffsets, c.doneByPartition[b.Partition] = c.doneOffsets+read-c.doneByPartition[b.Partition], read
+
+	// No record after the batch is earlier than the floor, so windows need not wait for the grace period. The engine
+	// subtracts that period from the watermark, which is why it is added here. After the last record, the floor is the
+	// end of the last window, so exactly the job's windows close.
+	watermark := p.floorAt(b.Next) + int64(c.job.Plan.Spec.Window.Grace)
+	b.Floor = &watermark
+
+	// A batch can end beyond the partition's range, or before it if deduplication reads earlier offsets.
+	done := max(min(b.Next, p.offsets.To)-p.offsets.From, 0)
+	c.doneOffsets += done - c.doneByPartition[b.Partition]
+	c.doneByPartition[b.Partition] = done
 }
 
-// Commit implements engine.Client. Dead letters are the live pipeline's business.
+// Commit implements engine.Client. It commits the offsets with the results that the sinks and updates topics need, and
+// reports whether the transaction has succeeded. Dead letters are dropped, because the live pipeline writes them.
 func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 	if len(commit.DeadLetters) > 0 {
 		c.firstBadReason = cmp.Or(c.firstBadReason, commit.DeadLetters[0].Reason)
 	}
+
 	c.chooseResults(commit)
-	if len(c.forUpdates) > 0 { // others may have revised these results since the updates topics were read
+	if len(c.forUpdates) > 0 {
+		// Another run may have revised these results since the updates topics were read. So the topics are read up to
+		// their ends, and the choice is made again. A commit that revises nothing is spared that read.
 		if err := c.versions.catchUp(c.ctx, ""); err != nil {
 			return false, err
 		}
 		c.chooseResults(commit)
 	}
-	committed, err := c.inner.Commit(&engine.Commit{Generation: commit.Generation, Results: c.forSinks, Updates: c.forUpdates, Offsets: commit.Offsets})
-	if committed {
-		c.report.Written += int64(len(c.forSinks))
-		c.report.Revised += int64(len(c.forUpdates))
-		c.hasRevised = c.hasRevised || len(c.forUpdates) > 0
-		for i := range commit.Results {
-			c.accountFor(&commit.Results[i], c.hasTooFewRecords[i])
-		}
+
+	committed, err := c.inner.Commit(&engine.Commit{
+		Generation: commit.Generation,
+		Results:    c.forSinks,
+		Updates:    c.forUpdates,
+		Offsets:    commit.Offsets,
+	})
+	if !committed {
+		return false, err
 	}
-	return committed, err
+
+	c.report.Written += int64(len(c.forSinks))
+	c.report.Revised += int64(len(c.forUpdates))
+	if len(c.forUpdates) > 0 {
+		c.hasRevised = true
+	}
+	for i := range commit.Results {
+		c.accountFor(&commit.Results[i], c.hasTooFewRecords[i])
+	}
+	return true, err
 }
 
-// chooseResults finds the results of a commit that the sinks need, and those that the updates topics need.
+// chooseResults sets c.forSinks and c.forUpdates to the results of a commit that these topics need.
 func (c *Client) chooseResults(commit *engine.Commit) {
-	c.checkCounts(commit)
+	c.checkCounts(commit) // This sets c.hasTooFewRecords, which mayWrite reads.
 	c.forSinks = c.forSinks[:0]
 	for i := range commit.Results {
-		if r := &commit.Results[i]; c.mayWrite(commit, i) && c.writesToSink(r) {
+		r := &commit.Results[i]
+		if c.mayWrite(commit, i) && c.writesToSink(r) {
 			c.forSinks = append(c.forSinks, *r)
 		}
 	}
 	c.chooseRevisions(commit)
 }
 
-// mayWrite reports whether the i-th result of a commit was asked for, and is no worse than its last version.
+// mayWrite reports whether the i-th result of a commit may go to any topic: it was asked for, and its count shows no
+// loss of records. The engine also computes results that were not asked for, namely the lead-in, which gives counters
+// their samples from before the range (carry.go), and sessions near the range (sessions.go).
 func (c *Client) mayWrite(commit *engine.Commit, i int) bool {
 	r := &commit.Results[i]
 	return !c.job.isLeadIn(r) && c.job.isRequested(r) && !c.hasTooFewRecords[i]
 }
 
-// writesToSink reports whether the sink needs a result.
+// writesToSink reports whether the sink needs a result, and the result is not withheld because it may lack earlier
+// samples of a counter (lookback.go).
 func (c *Client) writesToSink(r *stream.Result) bool {
-	m, present := c.inSink[c.job.idOf(stream.IDOf(r))]
-	return c.sinkNeeds(r, m, present) && !c.job.withholds(r, present)
+	existing, isInSink := c.inSink[c.job.idOf(stream.IDOf(r))]
+	return c.sinkNeeds(r, existing, isInSink) && !c.job.withholds(r, isInSink)
 }
 
-// sinkNeeds is writes for a result that is not withheld. m is its mark in the sink, if it is present there.
-func (c *Client) sinkNeeds(r *stream.Result, m provenance, present bool) bool {
-	return !present && c.job.request.Mode != revising || c.job.request.Mode == Overwrite && !m.covers(c.job.provenanceFor(r))
-}
-
-// accountFor notes a result that was committed, or left out.
-func (c *Client) accountFor(r *stream.Result, spared bool) {
-	if c.job.isLeadIn(r) {
-		return
-	}
-	id := c.job.idOf(stream.IDOf(r))
-	if !c.job.isRequested(r) {
-		c.skippedIncompleteSessions = c.skippedIncompleteSessions || c.job.sessionMayBeIncomplete(r)
-		delete(c.inSink, id)
-		return
-	}
-	c.computedResults, c.computedRecords = c.computedResults+1, c.computedRecords+r.Count
-	switch m, present := c.inSink[id]; {
-	case spared:
-		c.windowsWithTooFew = c.windowsWithTooFew.With(engine.Gap{From: r.Start, To: r.End})
-	case c.sinkNeeds(r, m, present) && c.job.withholds(r, present):
-		if c.withheld.add(r); !present {
-			c.computedResults-- // it is neither written nor present
-		}
-	case !present && c.job.isDoubtful(r):
-		c.guessed.add(r)
-	case !present:
-	case c.writesToSink(r):
-		c.report.Replaced++
-		if r.Count < m.count {
-			c.report.Fewer++
-		}
-	case c.job.request.Mode == Elsewhere && !m.covers(c.job.provenanceFor(r)):
-		c.outdatedResults++
-	}
-	delete(c.inSink, id)
-	if start := time.Unix(0, r.Start).UTC(); c.report.From.IsZero() || start.Before(c.report.From) {
-		c.report.From = start
-	}
-	if end := time.Unix(0, r.End).UTC(); end.After(c.report.To) {
-		c.report.To = end
-	}
-}
-
-// Finish completes the report after the worker has finished, and warns of what the backfill could not do.
-func (c *Client) Finish(w *engine.Worker) {
-	var all engine.Counts
-	for _, counts := range w.Totals() {
-		all.Add(counts)
-	}
-	j, fates := c.job, all.Records()
-	c.report.Sinks, c.report.Records, c.report.Present = j.Sinks(), fates.Aggregated, max(c.computedResults-c.report.Written, 0)
-	if j.leavesAllToLive() {
-		c.report.LeftOut = "the live pipeline has not closed the windows yet, and will write them"
-	}
-	// These compute more than was asked for. In hopping windows a record is in several results.
-	if w := j.Plan.Spec.Window; j.hasSessionWindows() || planner.Open(j.Plan).Carries && w.Advance == w.Size {
-		c.report.Records = c.computedRecords
-	}
-	if c.report.Bad = max(j.badRecords, fates.Bad); c.report.Bad > 0 {
-		j.Log.Warn("some records cannot be used, and are in no window (they may be from outside the range); a backfill writes no dead letters", "records", c.report.Bad, "example", c.firstBadReason)
-	}
-	c.warnOfDoubts()
-	c.warnOfFewer()
-	j.warnOfMissedDuplicates(w)
-	if c.skippedIncompleteSessions {
-		j.Log.Warn("retention may have removed the first records of some sessions: these are left out")
-	}
-	if late := fates.Late + fates.LatePartial; late > 0 {
-		j.Log.Warn("records that the scan could not decode are missing in their windows: run the backfill again"+j.overwriteHint(), "records", late)
-	}
-	if len(j.unscanned) > 0 && c.report.Replaced > 0 {
-		j.Log.Warn("records that came after --max-lateness are missing in the new results, even if the old ones had them: to be sure, run the backfill again without that flag")
-	}
-	if c.outdatedResults > 0 {
-		j.Log.Warn("records have come since the sink got some of its results, which stay as they are: for new ones, give another --sink", "results", c.outdatedResults)
-	}
-	if len(c.inSink) > 0 && j.request.Mode == Overwrite {
-		j.Log.Warn("the sink has results of windows or groups for which this spec has no records: they stay, so remove them from its consumers", "results", len(c.inSink))
-	}
-	if c.report.Written > 0 && j.request.Mode != Elsewhere {
-		j.warnOfStages()
-		j.warnOfCarry()
-	}
-}
-
-// leavesAllToLive reports whether no shard has a window. If retention is the cause for all, the backfill has stopped before.
-func (j *Job) leavesAllToLive() bool {
-	for _, l := range j.partitions {
-		if !l.windows.isEmpty() {
-			return false
-		}
-	}
-	return len(j.partitions) > 0
-}
-
-// overwriteHint ends the advice to run a backfill again.
-func (j *Job) overwriteHint() string {
-	if j.request.Mode == Overwrite {
-		return ""
-	}
-	return " with --overwrite"
-}
-
-// warnOfStages names the pipelines that read the sinks.
-func (j *Job) warnOfStages() {
-	for _, next := range j.Known.Writers {
-		if slices.ContainsFunc(next.Exact(), func(topic string) bool { return slices.Contains(j.Sinks(), topic) }) {
-			j.Log.Warn("another pipeline reads these results: they are late for its closed windows, and its open ones count them beside those that they replace; "+
-				"when these have closed, backfill it with --overwrite", "reader", next.Spec.Name)
-		}
+// sinkNeeds reports whether the mode of the request wants a result in the sink. isInSink says whether the sink has a
+// version of the result, and existing is then the provenance of that version.
+func (c *Client) sinkNeeds(r *stream.Result, existing provenance, isInSink bool) bool {
+	switch c.job.request.Mode {
+	case revising:
+		return false
+	case Overwrite:
+		// A version that a backfill of this spec has computed from at least the same records is current. Leaving it
+		// alone lets an interrupted backfill be repeated without writing anything twice.
+		return !isInSink || !existing.covers(c.job.provenanceFor(r))
+	default:
+		return !isInSink
 	}
 }

@@ -71,6 +71,12 @@ func (j *Job) noteReplaced(replaced resultPlace, sink string) {
 	j.replacedTimes[sink] = append(j.replacedTimes[sink], replaced.eventTime)
 }
 
+// isReplaced reports whether a later record replaces the one at an offset. It is called for every row, so it avoids the
+// lookup in the usual case that nothing is replaced.
+func (p *scannedPartition) isReplaced(offset int64) bool {
+	return p.replacedOffsets != nil && p.replacedOffsets[offset]
+}
+
 // replacedRecordsIn returns how many source records in the window of a result were replaced, in any group. Each of them
 // may have changed the values of the result while it left the count as it was. The scan must have ended, since it
 // sorts j.replacedTimes at its end.

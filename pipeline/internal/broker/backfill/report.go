@@ -1,0 +1,185 @@
+package backfill
+
+import (
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file accounts for what became of each computed result. At the end of a backfill, it completes the Report, and
+// warns of what the backfill could not do.
+//
+// The engine computes more than was requested in two cases. If the plan hands the last sample of each series from
+// window to window (plan.Carries), it computes a lead-in of windows before the range. With session windows, it computes
+// all sessions that could overlap the range. A result is doubtful if retention may have removed earlier samples of one
+// of its counters, and it is withheld if writing it could then do harm (lookback.go). The scan is the first of the two
+// readings of the source. The mode Elsewhere is a backfill with --sink, which does not write to the live sink.
+
+// accountFor notes what became of one result of a commit that has succeeded, whether it was written or left out.
+// hasTooFewRecords says that it was left out because a lower count shows that the source has lost records.
+//
+// It also removes the result from c.inSink, where only the results remain that this run has not computed.
+func (c *Client) accountFor(r *stream.Result, hasTooFewRecords bool) {
+	if c.job.isLeadIn(r) {
+		return
+	}
+	id := c.job.idOf(stream.IDOf(r))
+	if !c.job.isRequested(r) { // Only a session gets here.
+		if c.job.sessionMayBeIncomplete(r) {
+			c.skippedIncompleteSessions = true
+		}
+		delete(c.inSink, id)
+		return
+	}
+	c.computedResults++
+	c.computedRecords += r.Count
+
+	existing, isInSink := c.inSink[id]
+	switch {
+	case hasTooFewRecords:
+		c.windowsWithTooFew = c.windowsWithTooFew.With(engine.Gap{From: r.Start, To: r.End})
+	case c.sinkNeeds(r, existing, isInSink) && c.job.withholds(r, isInSink):
+		c.withheld.add(r)
+		if !isInSink {
+			// The report takes each computed result that was not written as present in the sink, and this one is not.
+			c.computedResults--
+		}
+	case !isInSink:
+		// The result has filled a gap.
+		if c.job.isDoubtful(r) {
+			c.guessed.add(r)
+		}
+	case c.writesToSink(r):
+		c.report.Replaced++
+		if r.Count < existing.count {
+			c.report.Fewer++
+		}
+	case c.job.request.Mode == Elsewhere && !existing.covers(c.job.provenanceFor(r)):
+		// An earlier backfill wrote this result before some of its records came, and this mode replaces nothing.
+		c.outdatedResults++
+	}
+	delete(c.inSink, id)
+	c.extendReportedRange(r)
+}
+
+// extendReportedRange widens the From and To of the report to include the window of a result.
+func (c *Client) extendReportedRange(r *stream.Result) {
+	start := time.Unix(0, r.Start).UTC()
+	if c.report.From.IsZero() || start.Before(c.report.From) {
+		c.report.From = start
+	}
+	end := time.Unix(0, r.End).UTC()
+	if end.After(c.report.To) {
+		c.report.To = end
+	}
+}
+
+// Finish completes the report after the worker has finished, and warns of what the backfill could not do.
+func (c *Client) Finish(w *engine.Worker) {
+	j := c.job
+	var totals engine.Counts
+	for _, counts := range w.Totals() {
+		totals.Add(counts)
+	}
+	outcomes := totals.Records()
+
+	c.report.Sinks = j.Sinks()
+	c.report.Records = outcomes.Aggregated
+	// Written includes what earlier attempts of this backfill wrote, so these results do not count as present.
+	c.report.Present = max(c.computedResults-c.report.Written, 0)
+	// The scan and the engine have seen many of the same bad records, so their numbers are not added.
+	c.report.Bad = max(j.badRecords, outcomes.Bad)
+	if j.leavesAllToLive() {
+		c.report.LeftOut = "the live pipeline has not closed the windows yet, and will write them"
+	}
+
+	// With sessions or a lead-in, the engine's number includes records of windows that were not requested. The sum of
+	// the results' counts does not. But that sum is of no use for hopping windows, where a record is in several results.
+	window := j.Plan.Spec.Window
+	isTumblingWithLeadIn := planner.Open(j.Plan).Carries && window.Advance == window.Size
+	if j.hasSessionWindows() || isTumblingWithLeadIn {
+		c.report.Records = c.computedRecords
+	}
+
+	c.logWarnings(w, outcomes.Late+outcomes.LatePartial)
+}
+
+// logWarnings gives the warnings at the end of a backfill. lateRecords is the number of records that the engine has
+// found late for some or all of their windows.
+func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
+	j := c.job
+	if c.report.Bad > 0 {
+		j.Log.Warn("some records cannot be used, and are in no window (they may be from outside the range); "+
+			"a backfill writes no dead letters",
+			"records", c.report.Bad, "example", c.firstBadReason)
+	}
+	c.warnOfDoubts()
+	c.warnOfFewer()
+	j.warnOfMissedDuplicates(w)
+	if c.skippedIncompleteSessions {
+		j.Log.Warn("retention may have removed the first records of some sessions: these are left out")
+	}
+	// Windows wait for every record whose event time the scan has seen. So a record can only be late if the scan could
+	// not decode it and the second reading could.
+	if lateRecords > 0 {
+		j.Log.Warn("records that the scan could not decode are missing in their windows: "+
+			"run the backfill again"+j.overwriteHint(),
+			"records", lateRecords)
+	}
+	if len(j.unscanned) > 0 && c.report.Replaced > 0 {
+		j.Log.Warn("records that came after --max-lateness are missing in the new results, " +
+			"even if the old ones had them: to be sure, run the backfill again without that flag")
+	}
+	if c.outdatedResults > 0 {
+		j.Log.Warn("records have come since the sink got some of its results, which stay as they are: "+
+			"for new ones, give another --sink",
+			"results", c.outdatedResults)
+	}
+	// What is left in c.inSink has not been replaced, although the user of --overwrite expects that.
+	if len(c.inSink) > 0 && j.request.Mode == Overwrite {
+		j.Log.Warn("the sink has results of windows or groups for which this spec has no records: "+
+			"they stay, so remove them from its consumers",
+			"results", len(c.inSink))
+	}
+	hasChangedLiveSink := c.report.Written > 0 && j.request.Mode != Elsewhere
+	if hasChangedLiveSink {
+		j.warnOfStages()
+		j.warnOfCarry()
+	}
+}
+
+// leavesAllToLive reports whether no partition has a window to compute because the live pipeline has not committed the
+// windows yet. Retention can empty the ranges too, but if it had emptied all of them, the scan would have failed.
+func (j *Job) leavesAllToLive() bool {
+	for _, p := range j.partitions {
+		if !p.windows.isEmpty() {
+			return false
+		}
+	}
+	return len(j.partitions) > 0
+}
+
+// overwriteHint returns the end of an advice to run the backfill again. It names --overwrite, unless that was given.
+func (j *Job) overwriteHint() string {
+	if j.request.Mode == Overwrite {
+		return ""
+	}
+	return " with --overwrite"
+}
+
+// warnOfStages warns of each loaded pipeline that reads one of the job's sinks, since such a pipeline does not repair
+// itself. It finds only sources that name a sink exactly, not those that match it by a pattern.
+func (j *Job) warnOfStages() {
+	isOurSink := func(topic string) bool { return slices.Contains(j.Sinks(), topic) }
+	for _, other := range j.Known.Writers {
+		if slices.ContainsFunc(other.Exact(), isOurSink) {
+			j.Log.Warn("another pipeline reads these results: they are late for its closed windows, "+
+				"and its open ones count them beside those that they replace; "+
+				"when these have closed, backfill it with --overwrite",
+				"reader", other.Spec.Name)
+		}
+	}
+}
