@@ -11,17 +11,27 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file keeps a result from being replaced by one with fewer records, where that shows that the source has lost some.
+// This file keeps a result from being replaced by one with fewer records, where the lower count shows that the source
+// has lost records.
 //
 // A log does not always reveal that records are gone: a topic can be purged, and a truncated one can begin with a batch
-// of old records. The count of the last version is a second line of defence, with a rule for each kind of run:
+// of old records. The count of a result's last version is a second line of defence, with a rule for each kind of run:
 //
-//   - Late records only add rows. So if a revision run finds a group with fewer records, or no longer finds it, the
-//     source has changed, and the run leaves the whole window alone.
-//   - A backfill may lower counts on purpose, for example with a new where. It keeps the existing result only in the
-//     first window of a truncated log, which is the one whose completeness rests on an estimate.
+//   - A revision run (the mode revising) computes windows again after late records, which only add rows. So if it finds
+//     a group with fewer records, or no longer finds the group, the source has changed, and the run leaves the whole
+//     window alone.
+//   - A backfill with --overwrite may lower counts on purpose, for example with a new where. It keeps the existing
+//     result only in the first complete window of a truncated log, because only an estimate says that this window is
+//     complete.
+//
+// For example, a log seems to be complete from 10:00. A backfill finds 45 records in the hour from 10:00, and 50 in the
+// hour from 11:00, while the sink has 60 for each. The first hour keeps its result, and the second is replaced.
+//
+// An updates topic is the companion of a sink that gets every version of a result. A shard is the set of partitions
+// that are aggregated together. The scan is the first reading of the source. Times are nanoseconds since the epoch.
 
-// checkCounts decides which results of a commit are not written because they have fewer records than their last versions.
+// checkCounts sets c.hasTooFewRecords, which says for each result of a commit whether the rules above keep it from
+// being written. The modes that have no rule replace no result in the sink.
 func (c *Client) checkCounts(commit *engine.Commit) {
 	c.hasTooFewRecords = append(c.hasTooFewRecords[:0], make([]bool, len(commit.Results))...)
 	switch c.job.request.Mode {
@@ -31,18 +41,19 @@ func (c *Client) checkCounts(commit *engine.Commit) {
 			c.hasTooFewRecords[i] = c.job.isInFirstWindow(r) && c.hasFewerRecords(r)
 		}
 	case revising:
-		for from := 0; from < len(commit.Results); {
-			window := leadingWindow(commit.Results[from:])
+		for first := 0; first < len(commit.Results); {
+			window := leadingWindow(commit.Results[first:])
 			lost := c.hasLostRecords(window)
 			for i := range window {
-				c.hasTooFewRecords[from+i] = lost
+				c.hasTooFewRecords[first+i] = lost
 			}
-			from += len(window)
+			first += len(window)
 		}
 	}
 }
 
-// leadingWindow returns the leading results that are of one window. A commit has all results of a window in a row.
+// leadingWindow returns the results at the beginning of a list that belong to the same window and topic as the first.
+// A commit has all results of a window next to each other. The list must not be empty.
 func leadingWindow(results []stream.Result) []stream.Result {
 	n := 1
 	for n < len(results) && results[n].End == results[0].End && results[n].Sink == results[0].Sink {
@@ -51,47 +62,57 @@ func leadingWindow(results []stream.Result) []stream.Result {
 	return results[:n]
 }
 
-// lastCount returns the count of the last complete version of a result. That is in the updates topic, or else in
-// the sink, as for a window that was written before updates were turned on.
+// lastCount returns the number of records in the last complete version of a result, and whether there is such a
+// version. It looks in the updates topic first, since that has the revisions. The sink is the fallback, for example
+// for a window that was written before updates were turned on.
 func (c *Client) lastCount(r *stream.Result) (count int64, found bool) {
-	if last := c.versions.lastOf(r); last.isComplete() {
+	last := c.versions.lastOf(r)
+	if last.isComplete() {
 		return last.count, true
 	}
-	inSink, found := c.inSink[c.job.idOf(stream.IDOf(r))]
-	return inSink.count, found
+	existing, isInSink := c.inSink[c.job.idOf(stream.IDOf(r))]
+	return existing.count, isInSink
 }
 
+// hasFewerRecords reports whether a result has fewer records than its last complete version.
 func (c *Client) hasFewerRecords(r *stream.Result) bool {
-	last, found := c.lastCount(r)
-	return found && r.Count < last
+	lastCount, found := c.lastCount(r)
+	return found && r.Count < lastCount
 }
 
-// hasLostRecords reports whether the results of one window show that the source lacks records which it once had.
+// hasLostRecords reports whether the source lacks records that it once had for a window. window has the newly computed
+// results of all its groups. A loss shows as a group with fewer records, or as a group that has disappeared.
 func (c *Client) hasLostRecords(window []stream.Result) bool {
-	if c.job.replacedRecordsIn(&window[0]) > 0 { // an earlier stage has replaced results, and where may leave the new ones out
+	if c.job.replacedRecordsIn(&window[0]) > 0 {
+		// The source is the sink of another pipeline, which has replaced some of its results. The where filter may leave
+		// out the new ones, so a lower count proves nothing.
 		return false
 	}
-	inUpdates, inSink := 0, 0
+
+	// These count the existing groups that were computed again.
+	var foundInUpdates, foundInSink int
 	for i := range window {
 		r := &window[i]
 		if c.hasFewerRecords(r) {
 			return true
 		}
 		if c.versions.lastOf(r).isComplete() {
-			inUpdates++
+			foundInUpdates++
 		}
-		if _, found := c.inSink[c.job.idOf(stream.IDOf(r))]; found {
-			inSink++
+		if _, ok := c.inSink[c.job.idOf(stream.IDOf(r))]; ok {
+			foundInSink++
 		}
 	}
-	if c.job.Plan.Spec.Shard == spec.ShardPartition { // the topics also have the groups of other shards
+	if c.job.Plan.Spec.Shard == spec.ShardPartition {
+		// Each partition is a shard, so the topics also have the groups of other shards, which this run cannot find.
 		return false
 	}
-	closes := stream.IDOf(&window[0]).Closes
-	return inUpdates < c.groupsInUpdates[closes] || inSink < c.groupsInSink[closes]
+	closesMillis := stream.IDOf(&window[0]).Closes
+	return foundInUpdates < c.groupsInUpdates[closesMillis] || foundInSink < c.groupsInSink[closesMillis]
 }
 
-// countGroups counts the groups that each window of a revision run has in the sink and in the updates topic.
+// countGroups counts, at the start of a revision run, how many groups each window has in the sink and in the updates
+// topic. Partial results, which were written while the window was open, do not count.
 func (c *Client) countGroups() {
 	c.groupsInSink = map[int64]int{}
 	for id := range c.inSink {
@@ -105,57 +126,77 @@ func (c *Client) countGroups() {
 	}
 }
 
-// watchesFirstWindows reports whether the job keeps existing results of first windows that have more records.
+// watchesFirstWindows reports whether the job applies the rule for the first complete window of a truncated log. With
+// --complete-from, the user has said where the logs are complete, so there is no estimate to distrust.
 func (j *Job) watchesFirstWindows() bool {
 	return j.request.Mode == Overwrite && j.Known.CompleteFrom == nil
 }
 
-// watchFirstWindows prepares the scan of a shard to find the first complete window of each truncated log. first has
-// the offsets at which the scan begins. A log needs no watching if that window lies before them.
-func (j *Job) watchFirstWindows(ids []stream.Partition, first map[stream.Partition]int64, live map[stream.Partition]checkpoint.Checkpoint, bounds map[stream.Partition]checkpoint.Bounds, logs checkpoint.Log) error {
+// watchFirstWindows prepares the scan of a shard to find the first complete window of each truncated log. ids are the
+// shard's partitions, and scanFrom has the offsets at which their scan begins. live has the checkpoints of the live
+// pipeline, and bounds the ends of the logs.
+func (j *Job) watchFirstWindows(
+	ids []stream.Partition,
+	scanFrom map[stream.Partition]int64,
+	live map[stream.Partition]checkpoint.Checkpoint,
+	bounds map[stream.Partition]checkpoint.Bounds,
+	logs checkpoint.Log,
+) error {
 	isTruncated := func(id stream.Partition) bool { return bounds[id].Start > 0 }
 	if !j.watchesFirstWindows() || !slices.ContainsFunc(ids, isTruncated) {
 		return nil
 	}
-	plan := planner.Open(j.Plan)
-	all, err := j.rules.History(ids, 0, nil, live, bounds, logs)
-	if err != nil || all.Lacking == stream.None {
+
+	// The history from the time 0 is that of the entire logs. Its Lacking is the end of the last window of which records
+	// may have been removed, or None, and Undecided gives the start of the next window.
+	entire, err := j.rules.History(ids, 0, nil, live, bounds, logs)
+	if err != nil || entire.Lacking == stream.None {
 		return err
 	}
-	completeFrom := plan.Undecided(all.Lacking)
-	complete, err := j.rules.History(ids, completeFrom, nil, live, bounds, logs)
+	completeFromTime := planner.Open(j.Plan).Undecided(entire.Lacking)
+
+	complete, err := j.rules.History(ids, completeFromTime, nil, live, bounds, logs)
 	for _, id := range ids {
-		if isTruncated(id) && first[id] <= complete.First[id] {
-			j.partitions[id].watchFromTime = &completeFrom
+		// If the first complete window begins before the scan does, it is not among the requested windows.
+		scanReachesWindow := scanFrom[id] <= complete.First[id]
+		if isTruncated(id) && scanReachesWindow {
+			j.partitions[id].watchFromTime = &completeFromTime
 		}
 	}
 	return err
 }
 
-// noteFirstWindow looks in the next records of a watched log for the first one of its complete windows.
-func (j *Job) noteFirstWindow(l *scannedPartition, b *stream.Batch) {
-	if l.watchFromTime == nil {
+// noteFirstWindow looks in the next scanned rows of a watched partition for the first one that lies in a complete
+// window. That row's window is the first complete one in which the log has records. Once it is found, the watch ends.
+func (j *Job) noteFirstWindow(p *scannedPartition, b *stream.Batch) {
+	if p.watchFromTime == nil {
 		return
 	}
-	i := slices.IndexFunc(b.Times, func(t int64) bool { return t >= *l.watchFromTime && t <= j.startedAt })
-	if i >= 0 {
-		sink := j.Plan.Sink(b.Partition.Topic)
-		j.firstWindowTimes[sink] = append(j.firstWindowTimes[sink], b.Times[i])
-		l.watchFromTime = nil
+	// A row that is ahead of the clock has a wrong time, and says nothing about where the log begins.
+	row := slices.IndexFunc(b.Times, func(t int64) bool { return t >= *p.watchFromTime && t <= j.startedAt })
+	if row < 0 {
+		return
 	}
+	sink := j.Plan.Sink(b.Partition.Topic)
+	j.firstWindowTimes[sink] = append(j.firstWindowTimes[sink], b.Times[row])
+	p.watchFromTime = nil
 }
 
-// isInFirstWindow reports whether a result is of the first complete window of a truncated log.
+// isInFirstWindow reports whether a result belongs to the first complete window of a truncated log. It compares with
+// Closes rather than End, because the End of a session is the time of its last record.
 func (j *Job) isInFirstWindow(r *stream.Result) bool {
 	return slices.ContainsFunc(j.firstWindowTimes[r.Sink], func(t int64) bool { return r.Start <= t && t < r.Closes() })
 }
 
-// warnOfFewer says which results a backfill has kept.
+// warnOfFewer warns of the windows in which a backfill has kept existing results, and says how to replace them anyway.
 func (c *Client) warnOfFewer() {
-	if c.windowsWithTooFew == (engine.Gap{}) {
+	kept := c.windowsWithTooFew
+	if kept == (engine.Gap{}) {
 		return
 	}
-	c.job.Log.Warn("the first windows of the source have fewer records than their existing results, so retention has probably removed some, and these results are kept; "+
-		"if the spec now leaves out more records on purpose, run the backfill again with --complete-from and the time in from",
-		"from", cluster.Moment(c.windowsWithTooFew.From), "to", cluster.Moment(c.windowsWithTooFew.To))
+	c.job.Log.Warn("the first windows of the source have fewer records than their existing results, "+
+		"so retention has probably removed some, and these results are kept; "+
+		"if the spec now leaves out more records on purpose, "+
+		"run the backfill again with --complete-from and the time in from",
+		"from", cluster.Moment(kept.From), "to", cluster.Moment(kept.To))
 }

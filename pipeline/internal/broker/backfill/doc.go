@@ -76,6 +76,7 @@
 // # Files
 //
 //	backfill.go     the request and the report
+//	plan.go         the plan that runs in place of the live one
 //	job.go          the Job, and the loop of scans that builds it
 //	windowrange.go  the windows that a request asks for; timezone.go explains a range that has none
 //	locate.go       the windows of each shard, and the offsets to scan; leftout.go shortens them and says why

@@ -5,29 +5,24 @@ import (
 	"errors"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file writes the results of a backfill to the updates topics, as revised, if they differ from what is there.
+// This file decides which results go to the updates topics. An updates topic is the companion of a sink that gets every
+// version of a result: partial ones while the window is open, the final one when it closes, and revised ones after that.
+// A result is written there as revised if it differs from its last version. Two things describe a version: its digest is
+// a hash of its values, and its provenance says from which spec and how many records it was computed (provenance.go).
+//
+// Both backfills and revision runs, which a live worker starts after late records, write to these topics. They have
+// different transactional ids, so neither keeps the other out. Say that a backfill scans an hour with 11 records, and is
+// slow. A hundred late records arrive, and a revision run writes 111. The backfill must not write its 11 after that, so
+// it reads the topics up to their ends before each commit. The 111 can still get in between that read and the commit.
+// So the backfill reads the topics once more at its end, and if it finds that 11 has followed 111, it has been
+// overtaken, and begins again.
 
-// PlanOf returns the plan that a backfill runs in place of a live one of one window size. Its engine lists final
-// results only, and a trial has no updates topics.
-func PlanOf(live *planner.Plan, mode Mode) *planner.Plan {
-	plan := *live
-	if plan.Spec.Late = spec.LateDrop; plan.Spec.OnError == spec.OnErrorSkip || mode == revising {
-		plan.Spec.OnError = spec.OnErrorDeadLetter // these are counted as bad, and not written either
-	}
-	if plan.Spec.Updates = (spec.Updates{}); mode != Elsewhere {
-		plan.Spec.Updates.Topic = live.Spec.Updates.Topic
-	}
-	return &plan
-}
-
-// version is what the last record of a result in an updates topic says about its values.
+// version describes the last record of a result in an updates topic. It is zero if there is no such record.
 type version struct {
 	digest uint64 // 0 for a partial result
 	provenance
@@ -36,20 +31,16 @@ type version struct {
 // isComplete reports whether there is a version, and it is final or revised.
 func (v version) isComplete() bool { return v.digest != 0 }
 
-// versions follows the updates topics of a job, and knows the last version of each of its results.
-//
-// Backfills and revision runs write to these topics under different transactional ids, so neither keeps the other out.
-// Say that a backfill scans an hour with 11 records, and is slow. A hundred late records arrive, and a revision run
-// writes 111. The backfill must not write its 11 after that, so it reads the topics up to their ends before each
-// commit. The 111 can still get in between that read and the commit. So it reads them once more at its end, and if it
-// finds that 11 has followed 111, it begins again.
+// versions follows the updates topics of a job, and knows the last version of each result of the job's windows. It
+// stays empty if the job has no updates topics.
 type versions struct {
 	job            *Job
-	windowsByTopic map[string]*windowRange // by updates topic
+	windowsByTopic map[string]*windowRange // the job's windows, for each updates topic
 	last           map[resultID]version
-	nextOffsets    map[stream.Partition]int64 // the first offset that has not been read
+	nextOffsets    map[stream.Partition]int64 // the first offset of each partition that has not been read
 
-	overtaken bool // since the first read, a result has replaced a version with more records
+	// overtaken says that, since the first read, a result has replaced a version that had more records.
+	overtaken bool
 }
 
 // ErrOvertaken says that a run has to scan the source again, since it has written over a newer revision.
@@ -57,65 +48,83 @@ var ErrOvertaken = errors.New("late records were revised while these windows wer
 
 // readVersions reads the versions that the updates topics have of the job's windows.
 func (j *Job) readVersions(ctx context.Context) (*versions, error) {
-	v := &versions{job: j, windowsByTopic: map[string]*windowRange{}, last: map[resultID]version{}, nextOffsets: map[stream.Partition]int64{}}
+	v := &versions{
+		job:            j,
+		windowsByTopic: map[string]*windowRange{},
+		last:           map[resultID]version{},
+		nextOffsets:    map[stream.Partition]int64{},
+	}
 	updates := j.Plan.Spec.Updates
 	if !updates.Enabled() {
 		return v, nil
 	}
-	for sink, s := range j.windowsBySink() {
-		v.windowsByTopic[updates.TopicOf(sink)] = s
+	for sink, windows := range j.windowsBySink() {
+		v.windowsByTopic[updates.TopicOf(sink)] = windows
 	}
 	err := v.catchUp(ctx, stepSink)
-	v.overtaken = false // what has happened before this run is repaired by it
+	// If a revision was written over before this run, this run repairs it, and need not begin again for that.
+	v.overtaken = false
 	return v, err
 }
 
-// catchUp reads the updates topics up to their ends. step names that in the progress, unless it is "".
+// catchUp reads the updates topics from where the last call ended up to their present ends. It reports its progress
+// under the name step, unless that is "".
 func (v *versions) catchUp(ctx context.Context, step string) error {
-	unread, err := v.job.offsetsOfResults(ctx, v.windowsByTopic)
+	toRead, err := v.job.offsetsOfResults(ctx, v.windowsByTopic)
 	if err != nil {
 		return err
 	}
-	for id, r := range unread {
-		r.From = max(r.From, v.nextOffsets[id])
-		v.nextOffsets[id] = r.To
-		unread[id] = r
-		if r.From >= r.To {
-			delete(unread, id)
+	for id, offsets := range toRead {
+		offsets.From = max(offsets.From, v.nextOffsets[id])
+		v.nextOffsets[id] = offsets.To
+		if offsets.From < offsets.To {
+			toRead[id] = offsets
+		} else {
+			delete(toRead, id)
 		}
 	}
-	return v.job.readRanges(ctx, step, unread, v.noteRecord)
+	return v.job.readRanges(ctx, step, toRead, v.noteRecord)
 }
 
+// noteRecord takes a record of an updates topic as the last version of its result, unless it is of another pipeline or
+// of another window. It never fails, and has an error result only to suit readRanges.
 func (v *versions) noteRecord(r *kgo.Record) error {
-	end, ours := records.WindowEnd(r, v.job.Plan.Spec.Identity())
-	if !ours || !v.windowsByTopic[r.Topic].hasWindowEnd(end) {
+	windowEnd, isOurs := records.WindowEnd(r, v.job.Plan.Spec.Identity())
+	if !isOurs || !v.windowsByTopic[r.Topic].hasWindowEnd(windowEnd) {
 		return nil
 	}
-	id := v.id(r.Topic, string(r.Key), end)
-	before, next := v.last[id], version{records.Digest(r), provenanceOfRecord(r)}
-	if next.specVersion != 0 && before.covers(next.provenance) && before.count > next.count {
+	id := v.id(r.Topic, string(r.Key), windowEnd)
+	previous := v.last[id]
+	next := version{digest: records.Digest(r), provenance: provenanceOfRecord(r)}
+
+	// Only the results of backfills and revision runs have a spec version. If such a result follows one of the same spec
+	// with more records, it comes from an older scan of the source.
+	isRevision := next.specVersion != 0
+	if isRevision && previous.covers(next.provenance) && previous.count > next.count {
 		v.overtaken = true
 	}
 	v.last[id] = next
 	return nil
 }
 
-// id leaves out the length of the window, which the digest has.
-func (v *versions) id(topic, key string, end int64) resultID {
-	return v.job.idOf(stream.NewResultID(topic, key, end, 0))
+// id returns the id of a result in an updates topic. windowEnd is in nanoseconds since the epoch. The length of the
+// window is left out, because the digest includes it: a window with another length is a version that differs.
+func (v *versions) id(topic, key string, windowEnd int64) resultID {
+	return v.job.idOf(stream.NewResultID(topic, key, windowEnd, 0))
 }
 
-// lastOf returns the last version of a result for a sink. It is zero if there is none.
+// lastOf returns the last version of a result, or the zero version if there is none. r is addressed to a sink, and is
+// looked up in the updates topic of that sink.
 func (v *versions) lastOf(r *stream.Result) version {
 	if len(v.last) == 0 {
 		return version{}
 	}
-	return v.last[v.id(v.job.Plan.Spec.Updates.TopicOf(r.Sink), r.Key, r.End)]
+	topic := v.job.Plan.Spec.Updates.TopicOf(r.Sink)
+	return v.last[v.id(topic, r.Key, r.End)]
 }
 
-// CheckOvertaken returns ErrOvertaken if a revision that was committed has replaced a newer one. It is called when
-// the worker has finished.
+// CheckOvertaken returns ErrOvertaken if a revision that was committed has replaced a newer one. It is called when the
+// worker has finished. A run that has written no revision cannot have replaced one, so it reads nothing.
 func (c *Client) CheckOvertaken() error {
 	if !c.hasRevised {
 		return nil
@@ -129,30 +138,38 @@ func (c *Client) CheckOvertaken() error {
 	return nil
 }
 
-// chooseRevisions finds the results of a commit that the updates topics need.
+// chooseRevisions sets c.forUpdates to the results of a commit that the updates topics need. commit.Updates is empty if
+// the job has no updates topics. Otherwise it has a copy of each of commit.Results at the same index, which is addressed
+// to the updates topic and has a digest.
 func (c *Client) chooseRevisions(commit *engine.Commit) {
 	c.forUpdates = c.forUpdates[:0]
-	for i, u := range commit.Updates {
+	for i, update := range commit.Updates {
 		r := &commit.Results[i]
-		if c.mayWrite(commit, i) && c.mayRevise(r) && c.updatesTopicNeeds(r, u.Digest) {
-			u.Status = stream.Revised
-			c.forUpdates = append(c.forUpdates, u)
+		if c.mayWrite(commit, i) && c.mayRevise(r) && c.updatesTopicNeeds(r, update.Digest) {
+			update.Status = stream.Revised
+			c.forUpdates = append(c.forUpdates, update)
 		}
 	}
 }
 
-// mayRevise reports whether the request is about a result, and the backfill can be trusted with it.
+// mayRevise reports whether the request is about a result, and the run can be trusted with it. A request for missing
+// results is only about those that it writes to the sink. The run cannot be trusted with a result that it withholds from
+// the sink because retention may have removed earlier samples of a counter (lookback.go).
 func (c *Client) mayRevise(r *stream.Result) bool {
 	if c.job.request.Mode == OnlyMissing {
 		return c.writesToSink(r)
 	}
-	_, present := c.inSink[c.job.idOf(stream.IDOf(r))]
-	return !c.job.withholds(r, present)
+	_, isInSink := c.inSink[c.job.idOf(stream.IDOf(r))]
+	return !c.job.withholds(r, isInSink)
 }
 
-// updatesTopicNeeds reports whether a result, whose values have a digest, differs from its last version. It must not replace a
-// revision that has more records: that one has scanned the source later than this backfill.
+// updatesTopicNeeds reports whether a result, whose values have the given digest, should replace its last version.
 func (c *Client) updatesTopicNeeds(r *stream.Result, digest uint64) bool {
 	last := c.versions.lastOf(r)
-	return last.digest != digest && !last.covers(c.job.provenanceFor(r))
+	if last.digest == digest {
+		return false
+	}
+	// A revision of the same spec with at least as many records stays. If it has more, its run has scanned the source
+	// later than this one.
+	return !last.covers(c.job.provenanceFor(r))
 }
