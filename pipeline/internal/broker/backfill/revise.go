@@ -16,96 +16,133 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file runs the backfill by which a worker revises windows: of one shard, and into its updates topic alone.
+// This file has the revision run: the backfill by which a live worker corrects windows that it has written, after late
+// records have come for them. It computes one window size of one shard, which is the set of partitions that are
+// aggregated together. It writes only to the shard's updates topic, the companion of the sink that gets every version
+// of a result.
 //
-// The passes of a shard share a transactional id, and each takes it over before it reads the updates topic. So nobody
-// adds to what it has found. A former owner may still take the id back with a scan that is older than the last
-// revision. Then its results have fewer records, and are not written (Client.differs).
+// The revision runs of a shard share a transactional id, and each takes it over before it reads the updates topic. So
+// no other revision run can add to what it has found there. A worker that has lost the shard may still take the id back,
+// with a scan of the source that is older than the last revision. Its results then have fewer records, and are not
+// written (Client.updatesTopicNeeds).
 
-// Pass is one revision, with what it needs of the live pipeline.
+// Pass is one revision run, with what it needs of the live pipeline.
 type Pass struct {
+	// Revision has the Name and the Topics of the shard, and says which windows to compute: those that end in
+	// (After, Through]. These two are event times, in nanoseconds since the epoch.
 	engine.Revision
-	Plan     *planner.Plan // of its window size alone
-	Group    string
+	Plan     *planner.Plan // the live plan, reduced to the window size that is revised
+	Group    string        // the consumer group of the live pipeline, whose checkpoints are read
 	Cluster  *cluster.Client
 	Schemas  *cluster.Schemas
-	Serde    *records.Serde // the worker's, so that revised results have the fields and the schema of final ones
-	Producer []kgo.Opt      // with the transactional id of the shard
+	Serde    *records.Serde // the worker's own, so that revised results have the fields and the schema of final ones
+	Producer []kgo.Opt      // the options of the run's producer, with the transactional id of the shard
 }
 
-// Revised says what a pass has done. That is valid after an error too.
+// Revised says what a revision run has done. It is valid after an error too.
 type Revised struct {
-	Results int64 // written
-	Forgot  bool  // retention may have removed rows that records of the windows repeat
+	// Results is the number of results that were written.
+	Results int64
+	// Forgot says that retention may have removed rows which records of the windows repeat, so that deduplication may
+	// have missed duplicates.
+	Forgot bool
 
-	// The windows that were left out, each as the span from the start of the first to the end of the last.
-	Cut     engine.Gap // retention or compaction has removed records of them
+	// The windows that were left out, by reason. Each Gap goes from the start of the first such window to the end of the
+	// last, and is zero if there is none.
+	Cut     engine.Gap // retention or compaction has removed some of their records
 	Fewer   engine.Gap // they would have fewer records than their last versions
 	Refused engine.Gap // the updates topic refuses their results
-	Refusal error      // why it does
+	Refusal error      // the last error with which the topic refused them; nil if Refused is zero
 }
 
-// Run computes the windows again, and writes the results that differ from their last versions.
+// Run computes the windows again, and writes the results that differ from their last versions. Windows that cannot be
+// revised are no error, and are listed in the outcome.
 func (p *Pass) Run(ctx context.Context) (Revised, error) {
-	var done Revised
+	var outcome Revised
 	if p.After >= p.Through {
-		return done, nil
+		return outcome, nil // The windows with late records were all written under other settings, and stay as they are.
 	}
+
 	plan := planner.Open(PlanOf(p.Plan, revising))
-	src := Source{Plan: plan.Plan, Known: preflight.Known{Group: p.Group}, Cluster: p.Cluster, Schemas: p.Schemas, Log: slog.New(slog.DiscardHandler)}
+	src := Source{
+		Plan:    plan.Plan,
+		Known:   preflight.Known{Group: p.Group},
+		Cluster: p.Cluster,
+		Schemas: p.Schemas,
+		Log:     slog.New(slog.DiscardHandler), // The worker logs the outcome in its own words.
+	}
 	for _, name := range p.Topics {
 		src.Topics = append(src.Topics, &preflight.Topic{Name: name, Sink: plan.Sink(name)})
 	}
-	from := plan.Undecided(p.After)
-	j, err := scanShard(ctx, src, Request{From: time.Unix(0, from), To: time.Unix(0, p.Through), Mode: revising}, p.Name)
-	if j.incompleteThrough >= plan.FirstEnd(plan.Pane(p.After)) {
-		done.Cut = engine.Gap{From: from, To: min(j.incompleteThrough, p.Through)}
+
+	// These are the bounds of the first window that ends after p.After.
+	firstStart := plan.Undecided(p.After)
+	firstEnd := plan.FirstEnd(plan.Pane(p.After))
+
+	request := Request{From: time.Unix(0, firstStart), To: time.Unix(0, p.Through), Mode: revising}
+	j, err := scanShard(ctx, src, request, p.Name)
+	// The job is valid after an error too, and says up to which end the windows may have lost records.
+	if j.incompleteThrough >= firstEnd {
+		outcome.Cut = engine.Gap{From: firstStart, To: min(j.incompleteThrough, p.Through)}
 	}
-	done.Forgot = j.dedupIncomplete
+	outcome.Forgot = j.dedupIncomplete
 	if errors.As(err, new(NoWindow)) {
-		return done, nil
+		return outcome, nil // No window is complete any more, which another run would not change.
 	}
 	if err != nil {
-		return done, err
+		return outcome, err
 	}
-	err = p.compute(ctx, j, &done)
-	return done, err
+	err = p.compute(ctx, j, &outcome)
+	return outcome, err
 }
 
-func (p *Pass) compute(ctx context.Context, j *Job, done *Revised) error {
+// compute runs an engine.Worker over the records that the scan of j has found, until all windows are committed. It adds
+// what is written and what is left out to outcome. It returns ErrOvertaken if it has written over a newer revision.
+func (p *Pass) compute(ctx context.Context, j *Job, outcome *Revised) error {
 	producer, err := kgo.NewClient(p.Producer...)
 	if err != nil {
 		return fmt.Errorf("kafka client: %w", err)
 	}
-	defer closeAfter(ctx, producer)()
+	closeProducer := closeAfter(ctx, producer)
+	defer closeProducer()
+
+	// Asking for a producer id fences earlier runs of this shard, and aborts a transaction that they have left open.
+	// That has to happen before j.Client reads the updates topic.
 	if _, _, err := producer.ProducerID(ctx); err != nil {
 		return cluster.Denied(err, "take over the transactional id of revisions")
 	}
-	alone, err := j.newStandaloneClient(ctx, p.Serde, producer, done)
+
+	standalone, err := j.newStandaloneClient(ctx, p.Serde, producer, outcome)
 	if err != nil {
 		return err
 	}
-	defer alone.consumer.Close()
-	client, err := j.Client(ctx, alone, &Report{})
+	defer standalone.consumer.Close()
+	client, err := j.Client(ctx, standalone, &Report{}) // Nobody reads the Report of a revision run.
 	if err != nil {
 		return err
 	}
-	for w := engine.NewWorker(j.Plan, client, false); !w.Finished(); {
-		if err := w.Step(); err != nil {
+
+	const closeOpenWindows = false // The client's watermarks close exactly the windows that are wanted.
+	worker := engine.NewWorker(j.Plan, client, closeOpenWindows)
+	for !worker.Finished() {
+		if err := worker.Step(); err != nil {
 			return err
 		}
 	}
-	done.Fewer = client.windowsWithTooFew
+	outcome.Fewer = client.windowsWithTooFew
 	return client.CheckOvertaken()
 }
 
-// closeAfter closes a producer soon after ctx has ended, or when the result is called. Nothing else makes kgo give up
-// records that a broker may have stored, and the worker waits for its pass before it stops or joins again.
+// closeAfter arranges for a producer to be closed shortly after ctx has ended, and returns a function that closes it at
+// once. The delay leaves time to abort an open transaction.
+//
+// Only closing makes kgo give up records that a broker may have stored. Without it, a broker that does not answer would
+// hold up the live worker, which waits for its revision run before it stops or joins the group again.
 func closeAfter(ctx context.Context, producer *kgo.Client) (closeNow func()) {
-	once := sync.OnceFunc(producer.Close)
-	stop := context.AfterFunc(ctx, func() { time.AfterFunc(abortTimeout, once) })
+	closeOnce := sync.OnceFunc(producer.Close)
+	stopWatching := context.AfterFunc(ctx, func() { time.AfterFunc(abortTimeout, closeOnce) })
 	return func() {
-		stop()
-		once()
+		stopWatching()
+		closeOnce()
 	}
 }

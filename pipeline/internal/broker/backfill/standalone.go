@@ -16,8 +16,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// standaloneClient takes the place of a membership in a pass: it reads what the scan has found, and commits no offsets. A
-// consumer group for each shard would take seconds to join, and stay behind. It implements engine.Client.
+// This file connects the engine to Kafka for a revision run, in which a live worker computes windows of one shard again
+// after late records. A shard is the set of partitions that are aggregated together.
+//
+// The engine usually talks to a membership of a consumer group. A revision run has none, because a group for each shard
+// would take seconds to join, and would be left behind in the cluster. The run reads the offsets that its scan of the
+// source has found, and commits no offsets. It writes only to the updates topic, which gets every version of a result.
+
+// standaloneClient takes the place of a membership in a revision run. It implements engine.Client.
 type standaloneClient struct {
 	job      *Job
 	ctx      context.Context
@@ -25,160 +31,213 @@ type standaloneClient struct {
 	serde    *records.Serde
 	decoder  *records.Decoder
 	consumer *cluster.Consumer
-	producer *kgo.Client
-	outcome  *Revised // takes what is written and what is refused
+	producer *kgo.Client // it has taken over the transactional id of the shard
+	outcome  *Revised    // the caller's, which gets the number of written results and the refused windows
 
-	positions []checkpoint.Position
-	assigned  bool
-	unread    cluster.Ranges
-	resumed   map[stream.Partition]bool // of unread
-	pending   [][]*kgo.Record           // fetched, each of one partition
-	buffer    records.Buffer
-	out       records.Outgoing
+	positions []checkpoint.Position     // where each partition of the shard is read, sorted by topic and partition
+	assigned  bool                      // the engine has been told of these partitions
+	unread    cluster.Ranges            // the offsets that are still to be fetched; a finished partition is removed
+	resumed   map[stream.Partition]bool // the partitions in unread of which the engine wants records now
+	pending   [][]*kgo.Record           // the fetched records that wait for a poll, in batches of one partition each
+	buffer    records.Buffer            // the memory of the decoded batch, which the next poll uses again
+	out       records.Outgoing          // the memory of the encoded results, which the next write uses again
 }
 
-func (j *Job) newStandaloneClient(ctx context.Context, serde *records.Serde, producer *kgo.Client, done *Revised) (u *standaloneClient, err error) {
-	u = &standaloneClient{
-		job: j, ctx: ctx, clock: cluster.NewClock(), serde: serde, decoder: serde.NewDecoder(), producer: producer, outcome: done,
-		unread: cluster.Ranges{}, resumed: map[stream.Partition]bool{},
+// newStandaloneClient returns a client that reads the records which the job's scan has found. Unless there is an error,
+// the caller has to close its consumer.
+func (j *Job) newStandaloneClient(
+	ctx context.Context,
+	serde *records.Serde,
+	producer *kgo.Client,
+	outcome *Revised,
+) (*standaloneClient, error) {
+	c := &standaloneClient{
+		job:      j,
+		ctx:      ctx,
+		clock:    cluster.NewClock(),
+		serde:    serde,
+		decoder:  serde.NewDecoder(),
+		producer: producer,
+		outcome:  outcome,
+		unread:   cluster.Ranges{},
+		resumed:  map[stream.Partition]bool{},
 	}
-	u.positions = j.Positions(slices.SortedFunc(maps.Keys(j.partitions), stream.Partition.Compare))
-	for _, pos := range u.positions {
+	c.positions = j.Positions(slices.SortedFunc(maps.Keys(j.partitions), stream.Partition.Compare))
+	for _, pos := range c.positions {
 		if pos.Offset < pos.Stop {
-			u.unread[pos.Partition] = checkpoint.Range{From: pos.First(), To: pos.Stop}
+			// First is before Offset if deduplication has to see earlier records.
+			c.unread[pos.Partition] = checkpoint.Range{From: pos.First(), To: pos.Stop}
 		}
 	}
-	u.buffer.Reserve(recordsPerBatch)
-	u.consumer, err = j.Cluster.Consume(u.unread)
-	return u, err
+	c.buffer.Reserve(recordsPerBatch)
+
+	var err error
+	c.consumer, err = j.Cluster.Consume(c.unread)
+	return c, err
 }
 
-// Poll implements engine.Client.
-func (u *standaloneClient) Poll(r engine.Request) (f engine.Fetch, err error) {
-	if !u.assigned {
-		u.assigned, f.Events = true, u.assignment()
+// Poll implements engine.Client. The first call assigns all partitions of the shard. Each call returns the records of
+// at most one pending batch.
+func (c *standaloneClient) Poll(request engine.Request) (engine.Fetch, error) {
+	var fetch engine.Fetch
+	if !c.assigned {
+		c.assigned = true
+		fetch.Events = c.assignment()
 	}
-	if u.pauseAndResume(r); len(u.pending) == 0 && len(u.resumed) > 0 {
-		err = u.fetch()
+	c.pauseAndResume(request)
+
+	// Without a resumed partition, a fetch could wait for ever.
+	var err error
+	if len(c.pending) == 0 && len(c.resumed) > 0 {
+		err = c.fetch()
 	}
-	if err == nil && len(u.pending) > 0 {
-		u.buffer.Reset()
-		err = u.decoder.Decode(u.ctx, partitionOf(u.pending[0][0]), u.pending[0], &u.buffer)
-		u.pending, f.Batches = u.pending[1:], u.buffer.Batches
+	if err == nil && len(c.pending) > 0 {
+		batch := c.pending[0]
+		c.pending = c.pending[1:]
+		c.buffer.Reset()
+		err = c.decoder.Decode(c.ctx, partitionOf(batch[0]), batch, &c.buffer)
+		fetch.Batches = c.buffer.Batches
 	}
-	f.Now = u.clock.Now()
-	return f, cmp.Or(u.ctx.Err(), err)
+	fetch.Now = c.clock.Now()
+	return fetch, cmp.Or(c.ctx.Err(), err)
 }
 
-func (u *standaloneClient) assignment() []engine.Event {
+// assignment returns the events with which a consumer group would give the engine all partitions of the shard.
+func (c *standaloneClient) assignment() []engine.Event {
 	synced := engine.Synced{Counts: map[string]int32{}}
-	for _, pos := range u.positions {
-		synced.Owned, synced.Counts[pos.Topic] = append(synced.Owned, pos.Partition), pos.ID+1
+	for _, pos := range c.positions {
+		synced.Owned = append(synced.Owned, pos.Partition)
+		// Counts has the number of partitions of each topic. The positions are sorted, so the highest id comes last.
+		synced.Counts[pos.Topic] = pos.ID + 1
 	}
-	return []engine.Event{synced, engine.Assigned{Positions: u.positions}}
+	return []engine.Event{synced, engine.Assigned{Positions: c.positions}}
 }
 
-// pauseAndResume pauses and resumes partitions, so that none runs far ahead of the others.
-func (u *standaloneClient) pauseAndResume(r engine.Request) {
-	for _, id := range r.Resume {
-		if _, ok := u.unread[id]; ok {
-			u.resumed[id] = true
-			u.consumer.ResumeFetchPartitions(cluster.ByTopic([]stream.Partition{id}))
+// pauseAndResume pauses and resumes the partitions that the engine names, so that none runs far ahead of the others. A
+// partition that has been read to the end of its range is not resumed.
+func (c *standaloneClient) pauseAndResume(request engine.Request) {
+	for _, id := range request.Resume {
+		if _, ok := c.unread[id]; ok {
+			c.resumed[id] = true
+			c.consumer.ResumeFetchPartitions(cluster.ByTopic([]stream.Partition{id}))
 		}
 	}
-	u.pause(r.Pause)
+	c.pause(request.Pause)
 }
 
-func (u *standaloneClient) pause(ids []stream.Partition) {
+func (c *standaloneClient) pause(ids []stream.Partition) {
 	for _, id := range ids {
-		delete(u.resumed, id)
+		delete(c.resumed, id)
 	}
 	if len(ids) > 0 {
-		u.consumer.PauseFetchPartitions(cluster.ByTopic(ids))
+		c.consumer.PauseFetchPartitions(cluster.ByTopic(ids))
 	}
 }
 
-// fetch waits for records.
-func (u *standaloneClient) fetch() (err error) {
-	fetches := u.consumer.PollFetches(u.ctx)
-	if failed := fetches.Errors(); len(failed) > 0 {
+// fetch waits for records, and adds them to c.pending. It returns the first error of any partition.
+func (c *standaloneClient) fetch() error {
+	fetches := c.consumer.PollFetches(c.ctx)
+	failed := fetches.Errors()
+	if len(failed) > 0 {
+		// Denied wraps any error of a broker, and marks a refusal as one that a retry cannot cure.
 		return cluster.Denied(failed[0].Err, "read topic "+failed[0].Topic)
 	}
+	var firstErr error
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-		err = cmp.Or(err, u.enqueue(stream.Partition{Topic: p.Topic, ID: p.Partition}, p.Records))
+		err := c.enqueue(stream.Partition{Topic: p.Topic, ID: p.Partition}, p.Records)
+		firstErr = cmp.Or(firstErr, err)
 	})
-	return err
+	return firstErr
 }
 
-// enqueue queues the records of a partition. The engine drops those beyond its range.
-func (u *standaloneClient) enqueue(id stream.Partition, fetched []*kgo.Record) error {
-	left, ok := u.unread[id]
-	if !ok || len(fetched) == 0 {
+// enqueue adds the fetched records of a partition to c.pending, and pauses the partition for good once its range has
+// been fetched. The last records may lie beyond the range, and the engine drops those. It returns an error if compaction
+// has removed records among the fetched ones.
+func (c *standaloneClient) enqueue(id stream.Partition, fetched []*kgo.Record) error {
+	remaining, isUnfinished := c.unread[id]
+	if !isUnfinished || len(fetched) == 0 {
 		return nil
 	}
-	err := u.job.Cluster.CheckGaps(u.ctx, id, left.From, fetched)
-	u.pending, left.From = slices.AppendSeq(u.pending, slices.Chunk(fetched, recordsPerBatch)), fetched[len(fetched)-1].Offset+1
-	if u.unread[id] = left; left.From >= left.To {
-		delete(u.unread, id)
-		u.pause([]stream.Partition{id})
+	err := c.job.Cluster.CheckGaps(c.ctx, id, remaining.From, fetched)
+	c.pending = slices.AppendSeq(c.pending, slices.Chunk(fetched, recordsPerBatch))
+
+	remaining.From = fetched[len(fetched)-1].Offset + 1
+	if remaining.From < remaining.To {
+		c.unread[id] = remaining
+	} else {
+		delete(c.unread, id)
+		c.pause([]stream.Partition{id})
 	}
 	return err
 }
 
-// Commit implements engine.Client. An error ends the pass. The next one takes over the transactional id, which aborts
-// what is left open.
+// Commit implements engine.Client. It writes commit.Updates, the revised results, and ignores the rest of the commit.
+// It returns true if each result was either written or refused for good. Any other error ends the run. The next run
+// takes over the transactional id, which aborts a transaction that is left open.
 //
-// A limit of the topic may refuse some results for good, such as message.timestamp.before.max.ms those of old windows.
-// That must not hold up the others, so each window then gets a transaction of its own.
-func (u *standaloneClient) Commit(c *engine.Commit) (bool, error) {
-	if len(c.Updates) == 0 {
+// A limit of the topic may refuse some results for good, as message.timestamp.before.max.ms does with those of old
+// windows. That must not hold up the others, so each window then gets a transaction of its own.
+func (c *standaloneClient) Commit(commit *engine.Commit) (bool, error) {
+	if len(commit.Updates) == 0 {
 		return true, nil
 	}
-	err := u.write(c.Updates)
-	if !retry.Unfit.Has(err) {
-		return err == nil, err
+	err := c.write(commit.Updates)
+	isRefusedByLimit := retry.Unfit.Has(err)
+	if isRefusedByLimit {
+		err = c.writeEachWindow(commit.Updates)
 	}
-	for rest := c.Updates; len(rest) > 0; {
-		window := leadingWindow(rest)
-		rest = rest[len(window):]
-		switch err := u.write(window); {
-		case retry.Unfit.Has(err):
-			u.outcome.Refused = u.outcome.Refused.With(engine.Gap{From: window[0].Start, To: window[0].End})
-			u.outcome.Refusal = err
-		case err != nil:
-			return false, err
-		}
-	}
-	return true, nil
+	return err == nil, err
 }
 
-// write commits revised results in one transaction.
-func (u *standaloneClient) write(results []stream.Result) error {
-	if err := u.serde.Encode(u.ctx, results, &u.out); err != nil {
-		return err
+// writeEachWindow writes revised results in one transaction for each window. It notes in c.outcome the windows that a
+// limit of the topic refuses, and stops at any other error.
+func (c *standaloneClient) writeEachWindow(results []stream.Result) error {
+	for len(results) > 0 {
+		window := leadingWindow(results)
+		results = results[len(window):]
+
+		err := c.write(window)
+		isRefusedByLimit := retry.Unfit.Has(err)
+		if isRefusedByLimit {
+			c.outcome.Refused = c.outcome.Refused.With(engine.Gap{From: window[0].Start, To: window[0].End})
+			c.outcome.Refusal = err
+		} else if err != nil {
+			return err
+		}
 	}
-	for i, r := range u.out.All {
-		r.Headers = append(r.Headers, u.job.Mark(&results[i]))
-	}
-	if err := u.producer.BeginTransaction(); err != nil {
-		return err
-	}
-	if err := u.producer.ProduceSync(u.ctx, u.out.All...).FirstErr(); err != nil {
-		u.abort()
-		return cluster.Denied(err, "write to topic "+results[0].Sink)
-	}
-	if err := u.producer.EndTransaction(u.ctx, kgo.TryCommit); err != nil {
-		return err
-	}
-	u.outcome.Results += int64(len(results))
 	return nil
 }
 
-// abort tries to end the transaction at once. Until it has ended, consumers of the topic get no later record.
-func (u *standaloneClient) abort() {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(u.ctx), abortTimeout)
-	defer cancel()
-	_ = u.producer.EndTransaction(ctx, kgo.TryAbort) // else the broker does, after its timeout
+// write commits revised results in one transaction. Each gets the header that says what it was computed from.
+func (c *standaloneClient) write(results []stream.Result) error {
+	if err := c.serde.Encode(c.ctx, results, &c.out); err != nil {
+		return err
+	}
+	for i, record := range c.out.All {
+		record.Headers = append(record.Headers, c.job.Mark(&results[i]))
+	}
+	if err := c.producer.BeginTransaction(); err != nil {
+		return err
+	}
+	if err := c.producer.ProduceSync(c.ctx, c.out.All...).FirstErr(); err != nil {
+		c.abort()
+		return cluster.Denied(err, "write to topic "+results[0].Sink)
+	}
+	if err := c.producer.EndTransaction(c.ctx, kgo.TryCommit); err != nil {
+		return err
+	}
+	c.outcome.Results += int64(len(results))
+	return nil
 }
 
+// abortTimeout is how long a revision run tries to abort a transaction.
 const abortTimeout = 2 * time.Second
+
+// abort tries to end the open transaction at once, even if the run was cancelled. Until the transaction has ended,
+// consumers of the topic get no later record.
+func (c *standaloneClient) abort() {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), abortTimeout)
+	defer cancel()
+	// If this fails, the broker aborts the transaction after its own timeout.
+	_ = c.producer.EndTransaction(ctx, kgo.TryAbort)
+}
