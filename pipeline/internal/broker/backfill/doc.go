@@ -44,8 +44,8 @@
 //  5. The caller steps the worker until it has finished, and then calls Client.CheckOvertaken and Client.Finish.
 //
 // All backfills of a pipeline share one transactional id, and a membership takes it over before it reads the sinks.
-// So no other backfill can add to what it has found there. After an error, the caller continues at step 3 with the
-// same Job. After ErrOvertaken, or if records were removed while they were read, it continues at step 2.
+// So no other backfill can add to what it has found there. If a membership fails, the caller can continue at step 3
+// with the same Job. After ErrOvertaken, or if records were removed while they were read, it has to scan again.
 //
 // The Mode decides which computed results are written:
 //

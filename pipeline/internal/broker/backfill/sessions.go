@@ -47,7 +47,8 @@ func (j *Job) isRequested(r *stream.Result) bool {
 
 // sessionMayBeIncomplete reports whether retention may have removed the first records of a session. Removed records can
 // be as recent as j.incompleteThrough, so a session that begins within one pause of that time may really have begun
-// with one of them. If nothing was removed, that time is None, the least int64, and the answer is false.
+// with one of them. That time is the latest of all source partitions, whichever of them the session belongs to. If
+// nothing was removed, it is None, the least int64, and the answer is false.
 func (j *Job) sessionMayBeIncomplete(r *stream.Result) bool {
 	return r.Start < j.incompleteThrough+int64(j.Plan.Spec.Window.Session)
 }
