@@ -14,9 +14,9 @@
 //
 // Both kinds of run take the same three steps:
 //
-//  1. scan the source   Request -> windows of each shard -> offsets of their records -> Job
-//  2. read the output   sinks and updates topics -> results that exist already -> Client
-//  3. compute           source -> Client -> engine.Worker -> Client -> results that are needed
+//	scan the source   Request -> windows of each shard -> offsets of their records -> Job
+//	read the output   sinks and updates topics -> results that exist already -> Client
+//	compute           source -> Client -> engine.Worker -> Client -> results that are needed
 //
 // # No record is late
 //
