@@ -20,25 +20,25 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// offsetsFetched keeps the group's commits for assign, which kgo calls next, in the
+// onOffsetsFetched keeps the group's commits for assign, which kgo calls next, in the
 // same goroutine.
-func (m *Membership) offsetsFetched(_ context.Context, client *kgo.Client, resp *kmsg.OffsetFetchResponse) error {
-	m.fetched = resp
-	m.consumer.Store(client)
+func (m *Membership) onOffsetsFetched(_ context.Context, client *kgo.Client, resp *kmsg.OffsetFetchResponse) error {
+	m.offsetFetch = resp
+	m.groupClient.Store(client)
 	return nil
 }
 
-// assign sets the offsets from which the partitions of this member are read, and queues
+// onAssigned sets the offsets from which the partitions of this member are read, and queues
 // their positions for the worker. The partitions stay paused until the worker has taken
 // them up, so no record of this assignment can come earlier.
-func (m *Membership) assign(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (from map[string]map[int32]kgo.Offset, err error) {
-	if panicked := m.guarded(func() { from, err = m.takeUp(ctx, offsets) }); panicked != nil {
+func (m *Membership) onAssigned(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (from map[string]map[int32]kgo.Offset, err error) {
+	if panicked := m.guarded(func() { from, err = m.prepareAssignment(ctx, offsets) }); panicked != nil {
 		return nil, panicked
 	}
 	return from, err
 }
 
-func (m *Membership) takeUp(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
+func (m *Membership) prepareAssignment(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
 	asked := make(map[string][]int32, len(offsets))
 	for topic, ps := range offsets {
 		for p := range ps {
@@ -48,7 +48,7 @@ func (m *Membership) takeUp(ctx context.Context, offsets map[string]map[int32]kg
 	if len(asked) == 0 {
 		return offsets, nil
 	}
-	m.consumer.Load().PauseFetchPartitions(asked) // m.tx may not be set yet
+	m.groupClient.Load().PauseFetchPartitions(asked) // m.tx may not be set yet
 	start, counts, err := m.locate(ctx, cluster.Sorted(asked))
 	positions := start.Positions
 	if err == nil {
@@ -72,8 +72,8 @@ func (m *Membership) takeUp(ctx context.Context, offsets map[string]map[int32]kg
 	if again > m.Plan.Spec.MaxReplay && !planner.Open(m.Plan).LimitsReplay() {
 		m.Log.Warn("no snapshot has most records of the open windows: no result is written until they are read again", "records", again)
 	}
-	m.tellPositions(positions)
-	m.tellCosts(start)
+	m.logPositions(positions)
+	m.logCosts(start)
 	m.Log.Info("partitions assigned", "partitions", len(positions), "records_to_read_again", again)
 	m.queue.add(engine.Assigned{Positions: positions, Counts: counts})
 	return offsets, nil
@@ -83,13 +83,13 @@ func (m *Membership) takeUp(ctx context.Context, offsets map[string]map[int32]kg
 // commits of these partitions and of the rest of their shards.
 func (m *Membership) locate(ctx context.Context, asked []stream.Partition) (start cost.Start, _ map[string]int32, _ error) {
 	if m.Backfill != nil {
-		m.keepTopicIDs(m.fetched)
+		m.keepTopicIDs(m.offsetFetch)
 		return cost.Start{Positions: m.Backfill.Positions(asked)}, nil, nil
 	}
 	if err := m.checkNewPartitions(asked); err != nil {
 		return start, nil, err
 	}
-	ids, err := m.siblings(ctx, asked)
+	ids, err := m.partitionsOfShards(ctx, asked)
 	if err != nil {
 		return start, nil, err
 	}
@@ -97,27 +97,27 @@ func (m *Membership) locate(ctx context.Context, asked []stream.Partition) (star
 	if err != nil {
 		return start, nil, err
 	}
-	_ = committed.Add(m.fetched) // kgo has dealt with its errors
-	m.keepTopicIDs(m.fetched)
+	_ = committed.Add(m.offsetFetch) // kgo has dealt with its errors
+	m.keepTopicIDs(m.offsetFetch)
 	origin, err := m.originFor(ctx, committed)
 	if err != nil {
 		return start, nil, err
 	}
-	positions, err := m.Plan.Locate(asked, committed, m.withRetention(origin), m.logs(ctx))
+	positions, err := m.Plan.Locate(asked, committed, m.withRetention(origin), m.logsForLocate(ctx))
 	if err = cmp.Or(err, ctx.Err()); err != nil { // a snapshot may be left out because the look-up was cut short
 		return start, nil, err
 	}
 	if len(positions) != len(asked) {
 		return start, nil, fmt.Errorf("located %d of %d partitions", len(positions), len(asked))
 	}
-	if err := cmp.Or(m.recall(positions), m.restoreLayouts(positions)); err != nil {
+	if err := cmp.Or(m.restoreCarryFields(positions), m.restoreLayouts(positions)); err != nil {
 		return start, nil, err
 	}
 	all, err := m.Cluster.Commits(ctx, m.Group)
 	if err != nil {
 		return start, nil, err
 	}
-	counts, err := m.keptOf(ctx, all)
+	counts, err := m.committedPartitionCounts(ctx, all)
 	return cost.Start{Positions: positions, Commits: all, Reads: func(topic string) bool { return counts[topic] > 0 }}, counts, err
 }
 
@@ -130,10 +130,10 @@ func (p *Pipeline) Kept(ctx context.Context) (map[string]int32, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.keptOf(ctx, commits)
+	return p.committedPartitionCounts(ctx, commits)
 }
 
-func (p *Pipeline) keptOf(ctx context.Context, commits cluster.Commits) (map[string]int32, error) {
+func (p *Pipeline) committedPartitionCounts(ctx context.Context, commits cluster.Commits) (map[string]int32, error) {
 	counts := p.Plan.Counts(commits, p.Writers)
 	unmet := slices.DeleteFunc(slices.Sorted(maps.Keys(counts)), p.Topics.Has)
 	missing, errs := p.Cluster.Missing(ctx, unmet)
@@ -151,8 +151,8 @@ func (p *Pipeline) keptOf(ctx context.Context, commits cluster.Commits) (map[str
 	return counts, nil
 }
 
-// siblings returns all partitions of the shards that the asked ones belong to.
-func (m *Membership) siblings(ctx context.Context, asked []stream.Partition) ([]stream.Partition, error) {
+// partitionsOfShards returns all partitions of the shards that the asked ones belong to.
+func (m *Membership) partitionsOfShards(ctx context.Context, asked []stream.Partition) ([]stream.Partition, error) {
 	if m.Plan.Spec.Shard == spec.ShardPartition {
 		return asked, nil
 	}

@@ -21,7 +21,7 @@ type assignment struct {
 // startOffset is the offset at which the assignment of a partition begins.
 type startOffset struct {
 	offset int64
-	ahead  int64 // the number of records to read when its end was found
+	unread int64 // the number of records to read when its end was found
 }
 
 // resume lets partitions be read: paused ones continue where they were, others begin at
@@ -29,57 +29,57 @@ type startOffset struct {
 func (m *Membership) resume(ids []stream.Partition) {
 	most, changes := 1, map[*reader][]change{}
 	if len(ids) > 0 {
-		most = readersFor(m.Plan.Spec.Sources, m.behind(), runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1))
+		most = readersFor(m.Plan.Spec.Sources, m.unreadRecords(), runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1))
 	}
 	for _, id := range ids {
 		if l, ok := m.assignments[id]; ok {
 			changes[l.reader] = append(changes[l.reader], change{kind: resumeReading, id: id})
 			continue
 		}
-		r := m.idlest(most)
-		m.number++
-		m.assignments[id] = assignment{r, m.number}
-		r.count++
-		changes[r] = append(changes[r], change{beginReading, id, m.number, m.startOffsets[id].offset})
+		r := m.chooseReader(most)
+		m.lastAssignmentNumber++
+		m.assignments[id] = assignment{r, m.lastAssignmentNumber}
+		r.partitions++
+		changes[r] = append(changes[r], change{beginReading, id, m.lastAssignmentNumber, m.startOffsets[id].offset})
 	}
 	for r, c := range changes {
-		r.tell(c...)
+		r.send(c...)
 	}
 }
 
-// idlest returns the reader that has the fewest partitions. If each has some and there
+// chooseReader returns the reader that has the fewest partitions. If each has some and there
 // are fewer readers than most, it makes a new one. A further reader is for a backlog,
 // not for a membership that keeps up: a client costs connections and memory, hundreds of
 // pipelines are mostly idle, and one reader is fast.
-func (m *Membership) idlest(most int) *reader {
+func (m *Membership) chooseReader(most int) *reader {
 	var least *reader
 	for _, r := range m.readers {
-		if least == nil || r.count < least.count {
+		if least == nil || r.partitions < least.partitions {
 			least = r
 		}
 	}
-	if least != nil && (least.count == 0 || len(m.readers) >= most) {
+	if least != nil && (least.partitions == 0 || len(m.readers) >= most) {
 		return least
 	}
 	return m.newReader()
 }
 
-// behind returns how many records there were to read in the assigned partitions.
-func (m *Membership) behind() (all int64) {
+// unreadRecords returns how many records there were to read in the assigned partitions.
+func (m *Membership) unreadRecords() (all int64) {
 	for _, at := range m.startOffsets {
-		all += at.ahead
+		all += at.unread
 	}
 	return all
 }
 
-// follow ends the reading of partitions that are lost, and notes where those that are
+// followEvent ends the reading of partitions that are lost, and notes where those that are
 // assigned begin.
-func (m *Membership) follow(e engine.Event) {
+func (m *Membership) followEvent(e engine.Event) {
 	switch e := e.(type) {
 	case engine.Joining:
-		m.keep(e.Owned)
+		m.loseAllExcept(e.Owned)
 	case engine.Synced:
-		m.keep(e.Owned)
+		m.loseAllExcept(e.Owned)
 	case engine.Lost:
 		for _, id := range e.Partitions {
 			m.lose(id)
@@ -92,7 +92,7 @@ func (m *Membership) follow(e engine.Event) {
 	}
 }
 
-func (m *Membership) keep(owned []stream.Partition) {
+func (m *Membership) loseAllExcept(owned []stream.Partition) {
 	kept := make(map[stream.Partition]bool, len(owned))
 	for _, id := range owned {
 		kept[id] = true
@@ -108,8 +108,8 @@ func (m *Membership) lose(id stream.Partition) {
 	delete(m.startOffsets, id)
 	if l, ok := m.assignments[id]; ok {
 		delete(m.assignments, id)
-		l.reader.count--
-		l.reader.tell(change{kind: endReading, id: id})
+		l.reader.partitions--
+		l.reader.send(change{kind: endReading, id: id})
 	}
 }
 
@@ -117,7 +117,7 @@ func (m *Membership) lose(id stream.Partition) {
 // under which they were read. The other partitions were lost after they were polled,
 // and the worker has forgotten what it applied of them.
 func (m *Membership) stillAssigned(p *chunk) []stream.Batch {
-	current := func(i int) bool { return m.assignments[p.Batches[i].Partition].number == p.numbers[i] }
+	current := func(i int) bool { return m.assignments[p.Batches[i].Partition].number == p.assignmentNumbers[i] }
 	for i := range p.Batches {
 		if !current(i) {
 			var rest []stream.Batch // a new slice: the chunk's own keeps the memory of its batches

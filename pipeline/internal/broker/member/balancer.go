@@ -21,14 +21,14 @@ import (
 // exchange user data of the consumer protocol (KIP-429's cooperative form). The
 // balancer reports each change to the membership.
 type balancer struct {
-	shard   func(stream.Partition) string
-	joining func(owned []stream.Partition)
-	synced  func(owned []stream.Partition, counts map[string]int32)
-	version version            // this member's version of the pipeline
-	loaded  int64              // when that version was loaded, ns
-	atWork  func(version)      // learns which version has the group's partitions
-	large   func(bytes int)    // learns that the members tell each other too much
-	guarded func(func()) error // keeps a panic from ending the process
+	shardOf         func(stream.Partition) string
+	onJoining       func(owned []stream.Partition)
+	onSynced        func(owned []stream.Partition, counts map[string]int32)
+	version         version            // this member's version of the pipeline
+	loadedAt        int64              // when that version was loaded, ns
+	onActiveVersion func(version)      // learns which version has the group's partitions
+	onLargeGroup    func(bytes int)    // learns that the members tell each other too much
+	guarded         func(func()) error // keeps a panic from ending the process
 
 	worker    string   // this process
 	pipeline  string   // whose group it is
@@ -50,13 +50,13 @@ type userData struct {
 	Unpacks bool   `json:"unpacks,omitempty"` // the member reads Packed
 }
 
-// fewCounts is the size of counts that are not worth packing, bytes.
-const fewCounts = 4096
+// packAboveBytes is the size of counts that are not worth packing, bytes.
+const packAboveBytes = 4096
 
 // encode returns the JSON. If there are many counts, they are packed if pack is set. The first release
 // does not read that.
 func (d userData) encode(pack bool) []byte {
-	if counts, _ := json.Marshal(d.Counts); pack && len(counts) > fewCounts { // always marshals
+	if counts, _ := json.Marshal(d.Counts); pack && len(counts) > packAboveBytes { // always marshals
 		var b bytes.Buffer
 		w, _ := flate.NewWriter(&b, flate.BestCompression) // the level is valid
 		_, _ = w.Write(counts)                             // a buffer takes everything
@@ -84,10 +84,10 @@ func (*balancer) IsCooperative() bool  { return true }
 // holds as assigned are lost, whichever callbacks it calls or skips.
 func (b *balancer) JoinGroupMetadata(interests []string, current map[string][]int32, generation int32) []byte {
 	owned := cluster.Sorted(current)
-	b.joining(owned)
+	b.onJoining(owned)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	data := userData{Counts: b.counts, version: b.version, Loaded: b.loaded, Worker: b.worker, Unpacks: true}
+	data := userData{Counts: b.counts, version: b.version, Loaded: b.loadedAt, Worker: b.worker, Unpacks: true}
 	m := kmsg.NewConsumerMemberMetadata()
 	m.Version = 3
 	m.Topics = slices.Sorted(slices.Values(interests))
@@ -122,8 +122,8 @@ func (b *balancer) ParseSyncAssignment(assignment []byte) (map[string][]int32, e
 	b.mu.Lock()
 	b.counts = d.Counts
 	b.mu.Unlock()
-	b.atWork(d.version)
-	b.synced(cluster.Sorted(topics), d.Counts)
+	b.onActiveVersion(d.version)
+	b.onSynced(cluster.Sorted(topics), d.Counts)
 	return topics, nil
 }
 
@@ -170,31 +170,31 @@ func (b *balancer) decide(c *kgo.ConsumerBalancer, counts map[string]int32) kgo.
 	}
 	named := nameVersions(members, versions)
 	assign.Rank(members, b.pipeline, b.pipelines)
-	decided := assign.Balance(b.shard, members, counts)
-	return &plan{decided, named[decided.Version], unpack, said, b.large}
+	decided := assign.Balance(b.shardOf, members, counts)
+	return &leaderDecision{decided, named[decided.Version], unpack, said, b.onLargeGroup}
 }
 
-// plan is an assignment that can be encoded for the members.
-type plan struct {
+// leaderDecision is an assignment that can be encoded for the members.
+type leaderDecision struct {
 	assign.Assignment
-	atWork version
-	unpack map[string]bool // whether a member reads packed counts
-	said   int             // the size of what the members told, bytes
-	large  func(bytes int) // learns that the group may be too large for the brokers
+	activeVersion version
+	readsPacked   map[string]bool // whether a member reads packed counts
+	joinBytes     int             // the size of what the members told, bytes
+	onLargeGroup  func(bytes int) // learns that the group may be too large for the brokers
 }
 
-// mostSaid is how many bytes the members and the leader of a group may tell each other, about. The
+// maxGroupBytes is how many bytes the members and the leader of a group may tell each other, about. The
 // coordinator writes all of it as one record, and takes 1 MiB by default.
-const mostSaid = 900_000
+const maxGroupBytes = 900_000
 
 // IntoSyncAssignment encodes the partitions of each member, and the counts for all.
-func (p *plan) IntoSyncAssignment() []kmsg.SyncGroupRequestGroupAssignment {
-	data, all := userData{Counts: p.Counts, version: p.atWork}, p.said
+func (p *leaderDecision) IntoSyncAssignment() []kmsg.SyncGroupRequestGroupAssignment {
+	data, all := userData{Counts: p.Counts, version: p.activeVersion}, p.joinBytes
 	forms := map[bool][]byte{false: data.encode(false), true: data.encode(true)}
 	var out []kmsg.SyncGroupRequestGroupAssignment
 	for member, ids := range p.Members {
 		a := kmsg.NewConsumerMemberAssignment()
-		a.Version, a.UserData = 1, forms[p.unpack[member]]
+		a.Version, a.UserData = 1, forms[p.readsPacked[member]]
 		byTopic := map[string][]int32{}
 		for _, id := range ids {
 			byTopic[id.Topic] = append(byTopic[id.Topic], id.ID)
@@ -209,8 +209,8 @@ func (p *plan) IntoSyncAssignment() []kmsg.SyncGroupRequestGroupAssignment {
 		out = append(out, s)
 		all += len(s.MemberAssignment)
 	}
-	if all > mostSaid {
-		p.large(all)
+	if all > maxGroupBytes {
+		p.onLargeGroup(all)
 	}
 	return out
 }

@@ -15,12 +15,12 @@ import (
 func member(id string, interests []string, current map[string][]int32) (kmsg.JoinGroupResponseMember, *balancer, *[]stream.Partition) {
 	owned := new([]stream.Partition)
 	b := &balancer{
-		shard:   func(id stream.Partition) string { return id.Topic + "-aggregated" },
-		joining: func(ids []stream.Partition) { *owned = ids },
-		synced:  func(ids []stream.Partition, _ map[string]int32) { *owned = ids },
-		atWork:  func(version) {},
-		guarded: func(work func()) error { work(); return nil },
-		large:   func(int) {},
+		shardOf:         func(id stream.Partition) string { return id.Topic + "-aggregated" },
+		onJoining:       func(ids []stream.Partition) { *owned = ids },
+		onSynced:        func(ids []stream.Partition, _ map[string]int32) { *owned = ids },
+		onActiveVersion: func(version) {},
+		guarded:         func(work func()) error { work(); return nil },
+		onLargeGroup:    func(int) {},
 	}
 	m := kmsg.NewJoinGroupResponseMember()
 	m.MemberID = id
@@ -103,7 +103,7 @@ func TestLargeGroup(t *testing.T) {
 	md.UserData = []byte("{}")
 	m3.ProtocolMetadata = md.AppendTo(nil)
 	told := 0
-	b1.large = func(bytes int) { told = bytes }
+	b1.onLargeGroup = func(bytes int) { told = bytes }
 	leader, _, err := b1.MemberBalancer([]kmsg.JoinGroupResponseMember{m1, m2, m3})
 	if err != nil {
 		t.Fatal(err)

@@ -4,8 +4,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 )
 
-// recall tells the sinks and the worker which fields the carry has.
-func (m *Membership) recall(positions []checkpoint.Position) (err error) {
+// restoreCarryFields tells the sinks and the worker which fields the carry has.
+func (m *Membership) restoreCarryFields(positions []checkpoint.Position) (err error) {
 	for i := range positions {
 		for _, pos := range positions[i].Sizes() {
 			if pos.Carry == nil {

@@ -14,22 +14,22 @@ import (
 // chunks is the number of chunks of a membership. Each reader decodes one, and the worker
 // applies one. The rest is read ahead while the worker commits.
 const (
-	chunks     = 8
-	fewChunks  = 5 // with little memory
-	mostChunks = chunks + (mostReaders-usualReaders)*chunksPerReader
+	usualChunks = 8
+	fewChunks   = 5 // with little memory
+	maxChunks   = usualChunks + (maxReaders-usualReaders)*chunksPerReader
 )
 
 // chunkPool holds the chunks that are free. The one that came back last is used first:
 // it may still be in the processor's cache.
 type chunkPool struct {
-	count chan struct{} // one element for each free chunk
-	mu    sync.Mutex
-	stack []*chunk
+	tokens chan struct{} // one element for each free chunk
+	mu     sync.Mutex
+	stack  []*chunk
 }
 
 func newChunkPool() *chunkPool {
-	s := &chunkPool{count: make(chan struct{}, mostChunks)}
-	n := chunks
+	s := &chunkPool{tokens: make(chan struct{}, maxChunks)}
+	n := usualChunks
 	if hasLittleMemory() {
 		n = fewChunks
 	}
@@ -47,7 +47,7 @@ func (s *chunkPool) put(p *chunk) {
 	s.mu.Lock()
 	s.stack = append(s.stack, p)
 	s.mu.Unlock()
-	s.count <- struct{}{} // never blocks: there is room for all
+	s.tokens <- struct{}{} // never blocks: there is room for all
 }
 
 // each calls do with each free chunk.
@@ -62,7 +62,7 @@ func (s *chunkPool) each(do func(*chunk)) {
 // take waits for a free chunk. It returns nil if ctx ends.
 func (s *chunkPool) take(ctx context.Context) *chunk {
 	select {
-	case <-s.count:
+	case <-s.tokens:
 	case <-ctx.Done():
 		return nil
 	}
@@ -77,29 +77,29 @@ func (s *chunkPool) take(ctx context.Context) *chunk {
 // chunk is a decoded part of what one poll brought, and the memory for it.
 type chunk struct {
 	records.Buffer
-	of      *fetched
-	numbers []int64  // the assignment numbers of the batches' partitions
-	failure *failure // why a partition cannot be read, in place of batches
+	poll              *pollResult
+	assignmentNumbers []int64           // the assignment numbers of the batches' partitions
+	failure           *partitionFailure // why a partition cannot be read, in place of batches
 }
 
-// failure is the error of a partition, with the number of the assignment under which it
+// partitionFailure is the error of a partition, with the number of the assignment under which it
 // was read.
-type failure struct {
-	id     stream.Partition
-	number int64
-	err    error
+type partitionFailure struct {
+	id               stream.Partition
+	assignmentNumber int64
+	err              error
 }
 
-// fetched is what one poll brought. The memory of its records is free once all of its
+// pollResult is what one poll brought. The memory of its records is free once all of its
 // chunks have come back.
-type fetched struct {
-	fetches kgo.Fetches
-	since   int64        // when brokers answered, or earlier, ns
-	chunks  atomic.Int32 // chunks in use, and one more while others may follow
+type pollResult struct {
+	fetches    kgo.Fetches
+	answeredAt int64        // when brokers answered, or earlier, ns
+	references atomic.Int32 // chunks in use, and one more while others may follow
 }
 
-// empty removes what the chunk holds, and keeps its memory.
-func (p *chunk) empty() {
+// reset removes what the chunk holds, and keeps its memory.
+func (p *chunk) reset() {
 	p.Buffer.Reset()
-	p.of, p.failure, p.numbers = nil, nil, p.numbers[:0]
+	p.poll, p.failure, p.assignmentNumbers = nil, nil, p.assignmentNumbers[:0]
 }

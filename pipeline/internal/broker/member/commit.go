@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// errChanged means that the assignment changed after the commit was built.
-var errChanged = errors.New("the assignment changed")
+// errAssignmentChanged means that the assignment changed after the commit was built.
+var errAssignmentChanged = errors.New("the assignment changed")
 
 // endLimit is how long kgo may take to end a transaction, or to give up. After that it
 // hangs, and the process is given up.
@@ -38,11 +38,11 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (boo
 	if len(c.Updates) > 0 {
 		all = slices.Concat(c.Results, c.Updates)
 	}
-	if blocked, err := m.blocked(c, all); blocked || err != nil {
+	if blocked, err := m.checkForbidden(c, all); blocked || err != nil {
 		return false, err
 	}
 	if len(c.DeadLetters) > 0 {
-		if ready, err := m.readyDeadLetter(); !ready || err != nil {
+		if ready, err := m.prepareDeadLetterTopic(); !ready || err != nil {
 			return false, err
 		}
 	}
@@ -52,7 +52,7 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (boo
 	m.warnOfOldResults(c.Results)
 	records := m.outboxOf(c, all, compute)
 	began := time.Now()
-	if err := m.Serde.Prepare(m.ctx, all, &m.out); err != nil {
+	if err := m.Serde.Prepare(m.ctx, all, &m.outgoing); err != nil {
 		return false, err
 	}
 	committed, err := m.transact(c, records)
@@ -61,8 +61,8 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (boo
 	}
 	m.Watch.Committed(c, began, committed)
 	if committed {
-		m.retry.Reset()
-		m.refused = 0
+		m.backoff.Reset()
+		m.unexplainedAborts = 0
 		m.Results += int64(len(c.Results) + c.Unlisted)
 		m.LastCommit = time.Now()
 	}
@@ -70,10 +70,10 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (boo
 }
 
 func (m *Membership) transact(c *engine.Commit, records *outbox) (bool, error) {
-	records.makeWhile(m.lastTransaction.busy)
+	records.encodeWhile(m.lastTransaction.busy)
 	m.lastTransaction.await()
 	m.throttle.await(m.ctx)
-	m.overrun.began = time.Now()
+	m.overrun.beganAt = time.Now()
 	if err := m.tx.Begin(); err != nil {
 		return false, cluster.Denied(err, "begin a transaction")
 	}
@@ -85,22 +85,22 @@ func (m *Membership) transact(c *engine.Commit, records *outbox) (bool, error) {
 	if failed := m.produce(c, records); failed != nil {
 		return false, m.abort(failed)
 	}
-	return m.end(c)
+	return m.commitWithOffsets(c)
 }
 
 // produce writes the records and waits for all of them. It returns nil if none failed.
 // kgo would commit the records that succeeded, so each failure has to be known before
 // the transaction ends.
-func (m *Membership) produce(c *engine.Commit, records *outbox) *promises {
-	var all promises
-	kept := all.keep // one function for all records: each use of the method makes a new one
+func (m *Membership) produce(c *engine.Commit, records *outbox) *produceOutcomes {
+	var all produceOutcomes
+	kept := all.add // one function for all records: each use of the method makes a new one
 	next, n := 0, records.count()
 	for few := m.throttle.begin(n); next < n; few = min(2*few, n) {
 		some := min(few, records.ready(next))
 		if !m.mayProduce(c) {
-			return &promises{err: errUnconfirmed}
+			return &produceOutcomes{err: errUnconfirmed}
 		}
-		all.wait.Add(some)
+		all.pending.Add(some)
 		for range some {
 			r := records.at(next)
 			m.tx.Produce(m.ctx, r, kept)
@@ -108,16 +108,16 @@ func (m *Membership) produce(c *engine.Commit, records *outbox) *promises {
 			next++
 		}
 		if err := m.tx.Client().Flush(m.ctx); err != nil {
-			return &promises{err: err} // the callbacks of all may still run
+			return &produceOutcomes{err: err} // the callbacks of all may still run
 		}
-		all.wait.Wait() // Flush does not wait for a record that kgo never buffered
+		all.pending.Wait() // Flush does not wait for a record that kgo never buffered
 		more := m.throttle.wrote(some)
 		if all.err != nil {
 			return &all
 		}
 		if !more && next < n {
 			if m.throttle.worthAborting(n) {
-				return &promises{err: errTooFast}
+				return &produceOutcomes{err: errTooFast}
 			}
 			m.throttle.await(m.ctx)
 			few = (m.throttle.limit() + 1) / 2
@@ -130,8 +130,8 @@ func (m *Membership) produce(c *engine.Commit, records *outbox) *promises {
 // abort ends a transaction in which records could not be written. It returns nil after
 // a wait if the same content may be tried again. Otherwise the error says what follows:
 // shards stop, a new membership begins, or the pipeline stops.
-func (m *Membership) abort(failed *promises) error {
-	if _, err := m.finish(m.ctx, kgo.TryAbort); err != nil {
+func (m *Membership) abort(failed *produceOutcomes) error {
+	if _, err := m.endTransaction(m.ctx, kgo.TryAbort); err != nil {
 		return fmt.Errorf("abort after %w: %w", failed.err, err)
 	}
 	switch {
@@ -140,7 +140,7 @@ func (m *Membership) abort(failed *promises) error {
 	case errors.Is(failed.err, errTooFast):
 		return nil
 	case errors.Is(failed.err, errUnconfirmed):
-		m.retry.Sleep(m.ctx) // kgo's own heartbeat finds out what has happened
+		m.backoff.Sleep(m.ctx) // kgo's own heartbeat finds out what has happened
 		return nil
 	case retry.Fenced.Has(failed.err):
 		return failed.err
@@ -157,44 +157,44 @@ func (m *Membership) abort(failed *promises) error {
 	return m.handleProduceErrors(failed.byTopic)
 }
 
-// end commits with the worker's own offsets. If it returns false without an error, the
+// commitWithOffsets commits with the worker's own offsets. If it returns false without an error, the
 // transaction was aborted, and the same content may be tried again.
-func (m *Membership) end(c *engine.Commit) (bool, error) {
+func (m *Membership) commitWithOffsets(c *engine.Commit) (bool, error) {
 	sent := false
 	offsets := kgo.PreTxnCommitFnContext(m.ctx, func(req *kmsg.TxnOffsetCommitRequest) error {
 		if m.queue.generation() != c.Generation {
-			return errChanged
+			return errAssignmentChanged
 		}
-		req.Topics = m.offsets(c.Offsets) // never what kgo filled in: the ends of what it polled
+		req.Topics = m.encodeOffsets(c.Offsets) // never what kgo filled in: the ends of what it polled
 		sent = true
 		return nil
 	})
-	committed, err := m.finish(offsets, kgo.TryCommit)
+	committed, err := m.endTransaction(offsets, kgo.TryCommit)
 	switch {
-	case errors.Is(err, errChanged):
+	case errors.Is(err, errAssignmentChanged):
 		return false, nil
 	case errors.Is(err, kerr.OffsetMetadataTooLarge):
-		return false, cluster.StopFor(err, "the broker refuses the metadata of our commits (up to %d bytes): raise its offset.metadata.max.bytes to 4096 or more", longest(c.Offsets))
+		return false, cluster.StopFor(err, "the broker refuses the metadata of our commits (up to %d bytes): raise its offset.metadata.max.bytes to 4096 or more", longestMetadata(c.Offsets))
 	case err != nil:
 		m.Watch.Doubts()
 		return false, cluster.Denied(err, "end a transaction that reads the source and writes the sinks")
 	case committed:
 		return true, nil
 	case !sent:
-		m.retry.Sleep(m.ctx) // without our offsets nothing was committed
+		m.backoff.Sleep(m.ctx) // without our offsets nothing was committed
 		return false, nil
 	}
-	return false, m.aborted(c)
+	return false, m.afterUnexplainedAbort(c)
 }
 
 // ErrInDoubt ends a membership that did not learn the outcome of its transaction. kgo refuses
 // every later one. The next membership reads the outcome from the group's offsets.
 var ErrInDoubt = errors.New("the outcome of a transaction is unknown")
 
-// finish ends the transaction. The end of the membership does not cancel it: a transaction that is
+// endTransaction ends the transaction. The end of the membership does not cancel it: a transaction that is
 // half ended is worse than a wait. But kgo asks until the coordinator answers, so the wait is
 // limited to the time after which the broker aborts.
-func (m *Membership) finish(ctx context.Context, how kgo.TransactionEndTry) (committed bool, err error) {
+func (m *Membership) endTransaction(ctx context.Context, how kgo.TransactionEndTry) (committed bool, err error) {
 	m.Watch.Works(status.Ending)
 	defer m.Watch.Works(status.Committing) // the requests after it have no time limit
 	watchdog := time.AfterFunc(endLimit, func() {
@@ -203,7 +203,7 @@ func (m *Membership) finish(ctx context.Context, how kgo.TransactionEndTry) (com
 	defer watchdog.Stop()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), m.Timing.Transaction)
 	defer cancel()
-	defer m.lastTransaction.ended(m)
+	defer m.lastTransaction.watch(m)
 	committed, err = m.tx.End(ctx, how)
 	if err != nil && (ctx.Err() != nil || errors.Is(err, kerr.UnknownServerError)) {
 		return false, fmt.Errorf("%w: %w", ErrInDoubt, err)
@@ -211,14 +211,14 @@ func (m *Membership) finish(ctx context.Context, how kgo.TransactionEndTry) (com
 	return committed, err
 }
 
-// aborted waits after kgo has aborted a transaction with offsets. kgo does not say why: the
+// afterUnexplainedAbort waits after kgo has aborted a transaction with offsets. kgo does not say why: the
 // group is rebalancing, or the broker has refused the offsets.
-func (m *Membership) aborted(c *engine.Commit) error {
-	m.retry.Sleep(m.ctx)
+func (m *Membership) afterUnexplainedAbort(c *engine.Commit) error {
+	m.backoff.Sleep(m.ctx)
 	if m.queue.generation() != c.Generation {
 		return nil
 	}
-	if m.refused++; m.refused == 1 {
+	if m.unexplainedAborts++; m.unexplainedAborts == 1 {
 		m.Log.Info("the broker aborted a transaction; trying again")
 		return nil
 	}
@@ -227,7 +227,7 @@ func (m *Membership) aborted(c *engine.Commit) error {
 	return engine.ErrOffsetsRefused
 }
 
-func longest(offsets []engine.Offset) int {
+func longestMetadata(offsets []engine.Offset) int {
 	n := 0
 	for _, o := range offsets {
 		n = max(n, len(o.Metadata))
@@ -235,13 +235,13 @@ func longest(offsets []engine.Offset) int {
 	return n
 }
 
-// offsets encodes the commit's offsets for the request.
-func (m *Membership) offsets(offsets []engine.Offset) []kmsg.TxnOffsetCommitRequestTopic {
+// encodeOffsets encodes the commit's offsets for the request.
+func (m *Membership) encodeOffsets(encodeOffsets []engine.Offset) []kmsg.TxnOffsetCommitRequestTopic {
 	m.queue.mu.Lock()
 	defer m.queue.mu.Unlock()
 	var topics []kmsg.TxnOffsetCommitRequestTopic
 	at := map[string]int{}
-	for _, o := range offsets {
+	for _, o := range encodeOffsets {
 		i, ok := at[o.Partition.Topic]
 		if !ok {
 			i = len(topics)

@@ -17,16 +17,16 @@ const snappyBlock = 32 << 10
 // kgo writes a snappy batch as one block, for which a broker needs new buffers as large as the
 // batch. This writes small blocks, as Java's clients do, and the broker checks one at a time.
 type compressor struct {
-	usual  kgo.Compressor // kgo's own; nil without compression
-	snappy bool
-	unsent *unsent
+	standard kgo.Compressor // kgo's own; nil without compression
+	snappy   bool
+	unsent   *unsent
 }
 
-// follow takes the codecs of a client that has produced nothing yet. Config.Options may have set them.
-func (c *compressor) follow(client *kgo.Client) (err error) {
+// adoptCodecs takes the codecs of a client that has produced nothing yet. Config.Options may have set them.
+func (c *compressor) adoptCodecs(client *kgo.Client) (err error) {
 	codecs := client.OptValue(kgo.ProducerBatchCompression).([]kgo.CompressionCodec)
 	c.snappy = len(codecs) > 0 && codecs[0] == kgo.SnappyCompression()
-	c.usual, err = kgo.DefaultCompressor(slices.Clone(codecs)...) // it writes to the list, which memberships may share
+	c.standard, err = kgo.DefaultCompressor(slices.Clone(codecs)...) // it writes to the list, which memberships may share
 	return err
 }
 
@@ -34,11 +34,11 @@ func (c *compressor) follow(client *kgo.Client) (err error) {
 func (c *compressor) Compress(dst *bytes.Buffer, batch []byte, flags ...kgo.CompressFlag) ([]byte, kgo.CompressionCodecType) {
 	c.unsent.take() // kgo compresses a batch when it writes the request, and has no earlier hook
 	switch {
-	case c.usual == nil:
+	case c.standard == nil:
 		return batch, kgo.CodecNone
 	case c.snappy && len(batch) > snappyBlock:
 		dst.Grow(s2.MaxEncodedLen(len(batch)))
 		return xerial.Encode(dst.AvailableBuffer(), batch), kgo.CodecSnappy
 	}
-	return c.usual.Compress(dst, batch, flags...)
+	return c.standard.Compress(dst, batch, flags...)
 }

@@ -26,7 +26,7 @@ func TestCompressor(t *testing.T) {
 		}
 		t.Cleanup(client.Close)
 		with := compressor{unsent: newUnsent()}
-		if err := with.follow(client); err != nil {
+		if err := with.adoptCodecs(client); err != nil {
 			t.Fatal(err)
 		}
 		batch := bytes.Repeat([]byte("mean"), c.size/4)

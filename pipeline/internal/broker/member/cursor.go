@@ -13,19 +13,19 @@ import (
 
 // cursor is an assignment as its reader knows it.
 type cursor struct {
-	number int64
-	at     int64 // the offset to be read next
-	began  bool  // its first records came
-	shown  bool  // and its last ones (recent.go)
+	assignmentNumber int64
+	nextOffset       int64 // the offset to be read next
+	began            bool  // its first records came
+	recentShown      bool  // and its last ones (recent.go)
 }
 
 // advance moves a cursor behind some records. The error says that others before them may be missing.
 func (r *reader) advance(id stream.Partition, l *cursor, f kgo.FetchPartition) error {
-	if !l.began && l.moved(f) {
+	if !l.began && l.beganElsewhere(f) {
 		return r.fetchError(kgo.FetchError{Topic: id.Topic, Partition: id.ID, Err: kerr.OffsetOutOfRange})
 	}
-	from := l.at
-	l.at, l.began = f.Records[len(f.Records)-1].Offset+1, true
+	from := l.nextOffset
+	l.nextOffset, l.began = f.Records[len(f.Records)-1].Offset+1, true
 	err := r.Cluster.CheckGaps(r.ctx, id, from, f.Records)
 	if retry.Gone.Has(err) {
 		// The next membership knows of the hole when it locates the partition. It stops, or skips the incomplete
@@ -35,10 +35,10 @@ func (r *reader) advance(id stream.Partition, l *cursor, f kgo.FetchPartition) e
 	return err
 }
 
-// moved reports, by the first records, that reading did not begin where it should. If
+// beganElsewhere reports, by the first records, that reading did not begin where it should. If
 // kgo did not know a partition yet when it was told to read it, it moves an offset that
 // is not in the log to the log's beginning or end, without an error.
-func (l *cursor) moved(f kgo.FetchPartition) bool {
+func (l *cursor) beganElsewhere(f kgo.FetchPartition) bool {
 	first := f.Records[0].Offset
-	return first < l.at || f.LogStartOffset > l.at && first >= f.LogStartOffset
+	return first < l.nextOffset || f.LogStartOffset > l.nextOffset && first >= f.LogStartOffset
 }

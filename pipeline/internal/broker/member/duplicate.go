@@ -24,7 +24,7 @@ import (
 func (p *Pipeline) FindPredecessors(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, p.Timing.Request())
 	defer cancel()
-	p.predecessors, _ = p.duplicates(ctx)
+	p.predecessors, _ = p.membersOfInstance(ctx)
 }
 
 // memberPoll is how often a membership looks whether the coordinator has given it a member id.
@@ -57,26 +57,26 @@ func (p *Pipeline) HasDuplicate(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, p.Timing.Request()+p.Timing.Rebalance)
 	defer cancel()
 	for cluster.Pause(ctx, p.Timing.MetadataMin) == nil {
-		if ids, ok := p.duplicates(ctx); ok {
+		if ids, ok := p.membersOfInstance(ctx); ok {
 			return len(ids) > 0
 		}
 	}
 	return false
 }
 
-// duplicates returns the member ids of other processes with our instance name. ok is false if that is
+// membersOfInstance returns the member ids of other processes with our instance name. ok is false if that is
 // not known: brokers show what members have sent only while the group is stable.
-func (p *Pipeline) duplicates(ctx context.Context) (ids []string, ok bool) {
+func (p *Pipeline) membersOfInstance(ctx context.Context) (ids []string, ok bool) {
 	members, ok := p.Cluster.Members(ctx, p.Group)
 	for _, m := range members {
-		if p.isDuplicate(m) {
+		if p.isOtherProcessOfInstance(m) {
 			ids = append(ids, m.MemberID)
 		}
 	}
 	return ids, ok
 }
 
-func (p *Pipeline) isDuplicate(m kadm.DescribedGroupMember) bool {
+func (p *Pipeline) isOtherProcessOfInstance(m kadm.DescribedGroupMember) bool {
 	join, ok := m.Join.AsConsumer()
 	if !ok {
 		return false

@@ -46,12 +46,12 @@ func areSmall(results []stream.Result) bool {
 
 // fetchSize sets the limits of one client.
 type fetchSize struct {
-	all, partition int32 // the limits that it was made with, bytes; Config.Options may have set them
-	polls          int   // so far, up to smallPolls
+	totalBytes, partitionBytes int32 // the limits that it was made with, bytes; Config.Options may have set them
+	polls                      int   // so far, up to smallPolls
 }
 
 func fetchSizeOf(client *kgo.Client) fetchSize {
-	return fetchSize{all: client.OptValue(kgo.FetchMaxBytes).(int32), partition: client.OptValue(kgo.FetchMaxPartitionBytes).(int32)}
+	return fetchSize{totalBytes: client.OptValue(kgo.FetchMaxBytes).(int32), partitionBytes: client.OptValue(kgo.FetchMaxPartitionBytes).(int32)}
 }
 
 // next returns the limits for the next poll. small reports that results have few records.
@@ -61,7 +61,7 @@ func (f *fetchSize) next(small bool) (all, partition int32) {
 		small = true
 	}
 	if small {
-		return min(f.all, smallFetch), min(f.partition, smallFetch)
+		return min(f.totalBytes, smallFetch), min(f.partitionBytes, smallFetch)
 	}
-	return f.all, f.partition
+	return f.totalBytes, f.partitionBytes
 }

@@ -15,19 +15,19 @@ import (
 
 // history is what a pipeline knows and has logged about old records.
 type history struct {
-	kept   sync.Map // by topic: how long it keeps a record after the time that its producer gives it
-	warned sync.Map // the sinks whose retention was warned of
+	retention sync.Map // by topic: how long it keeps a record after the time that its producer gives it
+	warned    sync.Map // the sinks whose retention was warned of
 
-	checked time.Time // when the worker was last asked for open windows of history
-	due     int64     // as it was last logged
+	dueCheckedAt time.Time // when the worker was last asked for open windows of history
+	loggedDueAt  int64     // as it was last logged
 }
 
 // learn takes the settings of a topic.
 func (h *history) learn(topic string, s cluster.Settings) {
 	if kept, limited := s.Expiry(); limited {
-		h.kept.Store(topic, kept)
+		h.retention.Store(topic, kept)
 	} else {
-		h.kept.Delete(topic)
+		h.retention.Delete(topic)
 	}
 }
 
@@ -44,7 +44,7 @@ func (p *Pipeline) warnOfOldResults(results []stream.Result) {
 // WarnOfRetention warns, once for a sink, if it does not keep the results of an event time. The sink
 // exists by now, so sink.config would no longer change it.
 func (p *Pipeline) WarnOfRetention(sink string, at int64) {
-	kept, limited := p.history.kept.Load(sink)
+	kept, limited := p.history.retention.Load(sink)
 	if !limited || time.Since(time.Unix(0, at)) <= kept.(time.Duration) {
 		return
 	}
@@ -61,15 +61,15 @@ func (p *Pipeline) WarnOfRetention(sink string, at int64) {
 // TellHistoryDue logs why the last window of an import is not written yet.
 func (p *Pipeline) TellHistoryDue(w *engine.Worker) {
 	h := &p.history
-	if time.Since(h.checked) < time.Second {
+	if time.Since(h.dueCheckedAt) < time.Second {
 		return
 	}
-	h.checked = time.Now()
+	h.dueCheckedAt = time.Now()
 	sink, due := w.HistoryDue()
-	if due-h.due < int64(time.Minute) && h.due-due < int64(time.Minute) || time.Until(time.Unix(0, due)) < 5*time.Second {
+	if due-h.loggedDueAt < int64(time.Minute) && h.loggedDueAt-due < int64(time.Minute) || time.Until(time.Unix(0, due)) < 5*time.Second {
 		return
 	}
-	h.due = due
+	h.loggedDueAt = due
 	p.Log.Info("old records have stopped coming: their last window stays open for the rest of its length, in case more follow", "sink", sink, "closes_at", cluster.Moment(due),
 		"advice", "if the import is complete, stop the workers and run once with --until-end --close-open")
 }

@@ -20,14 +20,14 @@ import (
 // are new and get their first index entries by it. So the question is asked in the
 // background, and the worker continues.
 type lastTransaction struct {
-	complete chan struct{} // closed when the transaction is complete, or nobody asks any more; nil: there was none
-	mute     bool          // the broker is too old to tell, or may not; owned by the goroutine that asks, until complete is closed
+	complete  chan struct{} // closed when the transaction is complete, or nobody asks any more; nil: there was none
+	cannotAsk bool          // the broker is too old to tell, or may not; owned by the goroutine that asks, until complete is closed
 }
 
-// ended begins to ask whether the transaction is complete, for at most half of the
+// watch begins to ask whether the transaction is complete, for at most half of the
 // time of a request.
-func (p *lastTransaction) ended(m *Membership) {
-	if p.mute {
+func (p *lastTransaction) watch(m *Membership) {
+	if p.cannotAsk {
 		return
 	}
 	complete := make(chan struct{})
@@ -36,7 +36,7 @@ func (p *lastTransaction) ended(m *Membership) {
 		defer close(complete)
 		ctx, cancel := context.WithTimeout(m.ctx, m.Timing.Request()/2)
 		defer cancel()
-		p.mute = m.completed(ctx)
+		p.cannotAsk = m.awaitCompletion(ctx)
 	})
 }
 
@@ -60,13 +60,13 @@ func (p *lastTransaction) await() {
 	}
 }
 
-// completed asks until the membership's last transaction is complete or ctx ends. mute
+// awaitCompletion asks until the membership's last transaction is complete or ctx ends. mute
 // reports that the broker does not tell.
-func (m *Membership) completed(ctx context.Context) (mute bool) {
+func (m *Membership) awaitCompletion(ctx context.Context) (mute bool) {
 	wait := connect.Backoff{Least: 5 * time.Millisecond, Most: 20 * time.Millisecond}
 	for !mute && ctx.Err() == nil {
 		wait.Sleep(ctx)
-		state, err := m.transaction(ctx)
+		state, err := m.transactionState(ctx)
 		mute = err != nil && ctx.Err() == nil && !kerr.IsRetriable(err) && !kgo.IsRetryableBrokerErr(err)
 		if state != "PrepareCommit" && state != "PrepareAbort" {
 			break
@@ -75,8 +75,8 @@ func (m *Membership) completed(ctx context.Context) (mute bool) {
 	return mute
 }
 
-// transaction returns the state of the membership's last transaction, as Kafka names it.
-func (m *Membership) transaction(ctx context.Context) (state string, err error) {
+// transactionState returns the state of the membership's last transaction, as Kafka names it.
+func (m *Membership) transactionState(ctx context.Context) (state string, err error) {
 	req := kmsg.NewPtrDescribeTransactionsRequest()
 	req.TransactionalIDs = []string{m.transactionalID()}
 	resp, err := req.RequestWith(ctx, m.tx.Client())

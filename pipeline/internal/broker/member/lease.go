@@ -27,7 +27,7 @@ var errUnconfirmed = errors.New("the coordinator has not confirmed the membershi
 type lease struct {
 	length time.Duration // how long a confirmation holds
 	now    func() int64  // the clock, ns
-	ends   int64         // on that clock; 0 if there is no confirmation
+	endsAt int64         // on that clock; 0 if there is no confirmation
 }
 
 // newLease returns a lease without a confirmation. After a heartbeat, the group waits for a member until the session
@@ -37,7 +37,7 @@ func newLease(t Timing, now func() int64) lease {
 }
 
 // expire makes the next call of hold ask the coordinator.
-func (l *lease) expire() { l.ends = 0 }
+func (l *lease) expire() { l.endsAt = 0 }
 
 // hold reports whether the membership is confirmed, and calls heartbeat if the last confirmation is too old.
 //
@@ -47,13 +47,13 @@ func (l *lease) expire() { l.ends = 0 }
 func (l *lease) hold(heartbeat func() bool) bool {
 	for range 2 {
 		asked := l.now()
-		if asked < l.ends {
+		if asked < l.endsAt {
 			return true
 		}
 		if !heartbeat() {
 			return false
 		}
-		l.ends = asked + int64(l.length)
+		l.endsAt = asked + int64(l.length)
 	}
 	return true
 }

@@ -26,99 +26,99 @@ import (
 // Poll, and commit.go Commit.
 type Membership struct {
 	*Pipeline
-	ctx       context.Context
-	cancel    context.CancelFunc
-	tx        *kgo.GroupTransactSession
-	clock     cluster.Clock
-	queue     queue
-	balancer  *balancer
-	spans     spanFeed
-	news      chan struct{} // signals events
-	decoded   chan *chunk   // chunks that are ready for the worker
-	chunkPool *chunkPool    // chunks that are free
-	pool      recordPool
-	pacer     *pacer
-	small     atomic.Bool                          // the last results had few records each
-	ends      chan map[stream.Partition]stream.End // the answers of ask, one at a time
-	asking    atomic.Bool
-	warned    time.Time                  // when it was logged that brokers do not answer ask; used by the goroutine that asks
-	topicIDs  map[string][16]byte        // guarded by queue.mu
-	fetched   *kmsg.OffsetFetchResponse  // used only by kgo's goroutine
-	consumer  atomic.Pointer[kgo.Client] // tx's client, for the callbacks
-	retry     connect.Backoff
-	refused   int // commits that the broker refused in a row, without a reason
-	wg        sync.WaitGroup
-	state     *statetopic.Topic
-	uploads   outcomes
+	ctx               context.Context
+	cancel            context.CancelFunc
+	tx                *kgo.GroupTransactSession
+	clock             cluster.Clock
+	queue             eventQueue
+	balancer          *balancer
+	spans             spanFeed
+	wakeUps           chan struct{} // signals events
+	decoded           chan *chunk   // chunks that are ready for the worker
+	chunkPool         *chunkPool    // chunks that are free
+	recordPool        recordPool
+	pacer             *pacer
+	smallResults      atomic.Bool                          // the last results had few records each
+	endAnswers        chan map[stream.Partition]stream.End // the answers of ask, one at a time
+	askingForEnds     atomic.Bool
+	endsWarnedAt      time.Time                  // when it was logged that brokers do not answer ask; used by the goroutine that asks
+	topicIDs          map[string][16]byte        // guarded by queue.mu
+	offsetFetch       *kmsg.OffsetFetchResponse  // used only by kgo's goroutine
+	groupClient       atomic.Pointer[kgo.Client] // tx's client, for the callbacks
+	backoff           connect.Backoff
+	unexplainedAborts int // commits that the broker refused in a row, without a reason
+	wg                sync.WaitGroup
+	stateTopic        *statetopic.Topic
+	uploads           uploadOutcomes
 
 	// Only the worker's goroutine uses the following fields.
-	readers         []*reader
-	assignments     map[stream.Partition]assignment
-	number          int64 // of the last assignment
-	startOffsets    map[stream.Partition]startOffset
-	applied         *chunk // the chunk that the worker has
-	empty           int    // polls in a row that brought no records
-	timer           *time.Timer
-	out             records.Outgoing
-	compressor      compressor
-	lastTransaction lastTransaction
-	lease           lease
-	stateLog        state.Extent // as the worker knows it
-	lettersReady    bool         // the topic of dead letters was there
+	readers              []*reader
+	assignments          map[stream.Partition]assignment
+	lastAssignmentNumber int64 // of the last assignment
+	startOffsets         map[stream.Partition]startOffset
+	workerChunk          *chunk // the chunk that the worker has
+	emptyPolls           int    // polls in a row that brought no records
+	pollTimer            *time.Timer
+	outgoing             records.Outgoing
+	compressor           compressor
+	lastTransaction      lastTransaction
+	lease                lease
+	stateExtent          state.Extent // as the worker knows it
+	deadLetterReady      bool         // the topic of dead letters was there
 }
 
-// queue carries events from kgo's goroutines to the worker's, in order. changes counts
+// eventQueue carries events from kgo's goroutines to the worker's, in order. changes counts
 // them. A transaction is refused if an event came after it was built.
-type queue struct {
-	mu      sync.Mutex
-	events  []engine.Event
-	changes int64
-	err     error
-	told    func() // called after each event
+type eventQueue struct {
+	mu         sync.Mutex
+	events     []engine.Event
+	added      int64
+	err        error
+	wakeWorker func() // called after each event
 }
 
-func (q *queue) add(e engine.Event) {
+func (q *eventQueue) add(e engine.Event) {
 	q.mu.Lock()
 	q.events = append(q.events, e)
-	q.changes++
+	q.added++
 	q.mu.Unlock()
-	q.told()
+	q.wakeWorker()
 }
 
-func (q *queue) fail(err error) {
+func (q *eventQueue) fail(err error) {
 	q.mu.Lock()
 	if q.err == nil {
 		q.err = err
 	}
 	q.mu.Unlock()
-	q.told()
+	q.wakeWorker()
 }
 
-func (q *queue) take() ([]engine.Event, int64, error) {
+func (q *eventQueue) take() ([]engine.Event, int64, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	events := q.events
 	q.events = nil
-	return events, q.changes, q.err
+	return events, q.added, q.err
 }
 
-func (q *queue) generation() int64 {
+func (q *eventQueue) generation() int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.changes
+	return q.added
 }
 
 // Join opens a membership.
 func (p *Pipeline) Join(ctx context.Context) (*Membership, error) {
 	m := &Membership{
 		Pipeline: p, clock: cluster.NewClock(), pacer: newPacer(), compressor: compressor{unsent: newUnsent()},
-		ends: make(chan map[stream.Partition]stream.End, 1),
-		news: make(chan struct{}, 1), decoded: make(chan *chunk, mostChunks), chunkPool: newChunkPool(),
+		endAnswers: make(chan map[stream.Partition]stream.End, 1),
+		wakeUps:    make(chan struct{}, 1), decoded: make(chan *chunk, maxChunks), chunkPool: newChunkPool(),
 		topicIDs:    map[string][16]byte{},
-		assignments: map[stream.Partition]assignment{}, startOffsets: map[stream.Partition]startOffset{}, timer: time.NewTimer(pollWait),
-		retry: connect.Backoff{Least: 50 * time.Millisecond, Most: 5 * time.Second},
+		assignments: map[stream.Partition]assignment{}, startOffsets: map[stream.Partition]startOffset{}, pollTimer: time.NewTimer(pollWait),
+		backoff: connect.Backoff{Least: 50 * time.Millisecond, Most: 5 * time.Second},
 	}
-	m.queue.told, m.state = m.tell, m.newStateTopic()
+	m.queue.wakeWorker, m.stateTopic = m.wakeWorker, m.newStateTopic()
 	m.lease = newLease(p.Timing, m.clock.Now)
 	m.ctx, m.cancel = context.WithCancel(ctx)
 	if err := m.refreshState(); err != nil {
@@ -126,35 +126,35 @@ func (p *Pipeline) Join(ctx context.Context) (*Membership, error) {
 		return nil, err
 	}
 	m.balancer = &balancer{
-		shard:   p.Plan.Shard,
-		joining: m.joining,
-		guarded: m.guarded,
-		version: p.version(),
-		loaded:  p.Loaded.UnixNano(),
-		atWork:  p.atWork,
-		large:   p.warnOfLargeGroup,
-		worker:  p.Instance, pipeline: p.Plan.Spec.Identity(), pipelines: p.Pipelines,
-		synced: func(owned []stream.Partition, counts map[string]int32) {
+		shardOf:         p.Plan.Shard,
+		onJoining:       m.onJoining,
+		guarded:         m.guarded,
+		version:         p.version(),
+		loadedAt:        p.Loaded.UnixNano(),
+		onActiveVersion: p.onActiveVersion,
+		onLargeGroup:    p.warnOfLargeGroup,
+		worker:          p.Instance, pipeline: p.Plan.Spec.Identity(), pipelines: p.Pipelines,
+		onSynced: func(owned []stream.Partition, counts map[string]int32) {
 			p.Joined.Store(true)
 			m.queue.add(engine.Synced{Owned: owned, Counts: counts})
 		},
 	}
-	tx, err := kgo.NewGroupTransactSession(append(m.options(), p.Options...)...)
+	tx, err := kgo.NewGroupTransactSession(append(m.groupClientOptions(), p.Options...)...)
 	if err != nil {
 		m.cancel()
 		return nil, fmt.Errorf("kafka client: %w", err)
 	}
 	m.tx = tx
-	if err = m.compressor.follow(tx.Client()); err == nil {
-		err = m.fence()
+	if err = m.compressor.adoptCodecs(tx.Client()); err == nil {
+		err = m.takeOverTransactionalID()
 	}
 	if err != nil {
 		m.Close()
 		return nil, err
 	}
 	m.spawn(m.removePredecessors) // after fence, so that their offsets are no longer pending
-	m.spawn(m.discovering)
-	m.spawn(m.watching)
+	m.spawn(m.discoverTopics)
+	m.spawn(m.watchGroupClient)
 	return m, nil
 }
 
@@ -172,30 +172,30 @@ func (m *Membership) guarded(work func()) error {
 	return err
 }
 
-// tell wakes the worker.
-func (m *Membership) tell() {
+// wakeWorker wakes the worker.
+func (m *Membership) wakeWorker() {
 	select {
-	case m.news <- struct{}{}:
+	case m.wakeUps <- struct{}{}:
 	default:
 	}
 }
 
-// fence takes over the transactional id before anything is read. kgo would do so only
+// takeOverTransactionalID takes over the transactional id before anything is read. kgo would do so only
 // with the first transaction. But if a dead worker of this instance left a transaction
 // open, the broker withholds the group's offsets until it ends, and this ends it.
-func (m *Membership) fence() error {
+func (m *Membership) takeOverTransactionalID() error {
 	_, _, err := m.tx.Client().ProducerID(m.ctx)
-	if m.overrun.asked(err); err != nil {
+	if m.overrun.noteAnswer(err); err != nil {
 		return cluster.Denied(err, "take over transactional id "+m.transactionalID())
 	}
 	return nil
 }
 
-// joining tells the worker which partitions it still owns. If the group has removed this
+// onJoining tells the worker which partitions it still owns. If the group has removed this
 // member, kgo joins again with the partitions that it had, and does not fetch their
 // offsets again, though another worker may have committed meanwhile. So the membership ends.
-func (m *Membership) joining(owned []stream.Partition) {
-	if client := m.consumer.Load(); client != nil && len(owned) > 0 {
+func (m *Membership) onJoining(owned []stream.Partition) {
+	if client := m.groupClient.Load(); client != nil && len(owned) > 0 {
 		if member, _ := client.GroupMetadata(); member == "" {
 			m.queue.fail(ErrForgotten)
 		}
@@ -206,7 +206,7 @@ func (m *Membership) joining(owned []stream.Partition) {
 // ErrForgotten says that the group has removed this member.
 var ErrForgotten = errors.New("the group has removed this member: joining again")
 
-func (m *Membership) options() []kgo.Opt {
+func (m *Membership) groupClientOptions() []kgo.Opt {
 	t := m.Timing
 	lost := func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 		m.queue.add(engine.Lost{Partitions: cluster.Sorted(partitions)})
@@ -215,7 +215,7 @@ func (m *Membership) options() []kgo.Opt {
 		kgo.SeedBrokers(m.Brokers...),
 		kgo.ProducerBatchCompression(m.compression()...),
 		kgo.WithCompressor(&m.compressor),
-		kgo.ProducerBatchMaxBytesFn(m.sizes.of),
+		kgo.ProducerBatchMaxBytesFn(m.batchLimits.of),
 		kgo.ProducerLinger(linger),
 		kgo.TransactionalID(m.transactionalID()),
 		kgo.ConsumerGroup(m.Group),
@@ -229,8 +229,8 @@ func (m *Membership) options() []kgo.Opt {
 		kgo.TransactionTimeout(m.overrun.timeout),
 		kgo.MetadataMaxAge(t.Discover),
 		kgo.MetadataMinAge(min(t.MetadataMin, t.Discover)),
-		kgo.OnOffsetsFetched(m.offsetsFetched),
-		kgo.AdjustFetchOffsetsFn(m.assign),
+		kgo.OnOffsetsFetched(m.onOffsetsFetched),
+		kgo.AdjustFetchOffsetsFn(m.onAssigned),
 		kgo.WithHooks(m.throttle, &m.overrun),
 		kgo.OnPartitionsRevoked(lost),
 		kgo.OnPartitionsLost(lost),
@@ -247,12 +247,12 @@ func (m *Membership) Close() {
 		}
 	}
 	m.tx.Close()
-	m.state.Close()
+	m.stateTopic.Close()
 	m.wg.Wait()
 }
 
-// discovering adds new topics to the subscription.
-func (m *Membership) discovering() {
+// discoverTopics adds new topics to the subscription.
+func (m *Membership) discoverTopics() {
 	for cluster.Pause(m.ctx, m.Timing.Discover) == nil {
 		_ = m.refreshState() // the next write reports what is wrong
 		added, err := m.Owner.Discover(m.ctx)

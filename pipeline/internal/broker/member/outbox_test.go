@@ -35,7 +35,7 @@ func TestSmallResults(t *testing.T) {
 	} {
 		computed := 0
 		s.outboxOf(&engine.Commit{Results: c.results}, c.results, func(n int) { computed = n })
-		if all, partition := size.next(s.small.Load()); computed != c.computed || all != c.fetch || partition != 2000 {
+		if all, partition := size.next(s.smallResults.Load()); computed != c.computed || all != c.fetch || partition != 2000 {
 			t.Errorf("%v: %d computed at once and fetches of %d and %d bytes, want %d, %d and 2000", c.results, computed, all, partition, c.computed, c.fetch)
 		}
 	}

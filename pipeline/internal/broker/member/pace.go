@@ -30,8 +30,8 @@ const hurryFor = time.Second
 // record after a silence is not delayed, and all brokers are asked at the same moment, for which the
 // process wakes once.
 type pacer struct {
-	began time.Time
-	from  atomic.Int64 // the time after began from which fetches are paced, ns
+	began     time.Time
+	pacedFrom atomic.Int64 // the time after began from which fetches are paced, ns
 }
 
 // newPacer returns a pacer that hurries at first, since a membership may begin with a backlog.
@@ -41,10 +41,10 @@ func newPacer() *pacer {
 	return p
 }
 
-func (p *pacer) hurry() { p.from.Store(int64(time.Since(p.began) + hurryFor)) }
+func (p *pacer) hurry() { p.pacedFrom.Store(int64(time.Since(p.began) + hurryFor)) }
 
 // paces reports whether fetches are held back now.
-func (p *pacer) paces() bool { return time.Since(p.began) >= time.Duration(p.from.Load()) }
+func (p *pacer) paces() bool { return time.Since(p.began) >= time.Duration(p.pacedFrom.Load()) }
 
 // polled hurries if a fetch has not brought all that a partition has.
 func (p *pacer) polled(f kgo.FetchPartition) {
@@ -53,8 +53,8 @@ func (p *pacer) polled(f kgo.FetchPartition) {
 	}
 }
 
-// await waits for a turn after last, and returns it.
-func (p *pacer) await(last int64) (turn int64) {
+// awaitTurn waits for a turn after last, and returns it.
+func (p *pacer) awaitTurn(last int64) (turn int64) {
 	if p.paces() {
 		time.Sleep(time.Duration(last+1)*fetchEvery - time.Since(p.began))
 	}
@@ -75,19 +75,19 @@ func (p *pacer) options(like *kgo.Client) []kgo.Opt {
 	})}
 }
 
-func (p *pacer) paced(conn net.Conn) net.Conn { return &pacedConn{Conn: conn, pacer: p, turn: -1} }
+func (p *pacer) paced(conn net.Conn) net.Conn { return &pacedConn{Conn: conn, pacer: p, lastTurn: -1} }
 
 // pacedConn is a connection to a broker. kgo writes each request at once, and one after the other.
 type pacedConn struct {
 	net.Conn
-	pacer *pacer
-	turn  int64 // of the last fetch
+	pacer    *pacer
+	lastTurn int64 // of the last fetch
 }
 
 func (c *pacedConn) Write(request []byte) (int, error) {
 	const keyAt = 4 // behind the length
 	if len(request) >= keyAt+2 && kmsg.Key(binary.BigEndian.Uint16(request[keyAt:])) == kmsg.Fetch {
-		c.turn = c.pacer.await(c.turn)
+		c.lastTurn = c.pacer.awaitTurn(c.lastTurn)
 	}
 	return c.Conn.Write(request)
 }

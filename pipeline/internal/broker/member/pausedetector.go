@@ -16,23 +16,23 @@ const (
 // without a processor for long. Answers that brokers gave before are read only
 // afterwards, and must not count as new.
 type PauseDetector struct {
-	mu     sync.Mutex
-	last   time.Time // the latest beat
-	frozen time.Time // the beat before the process was last frozen
-	woke   time.Time // the first beat after that
-	stop   chan struct{}
+	mu       sync.Mutex
+	lastBeat time.Time // the latest beat
+	frozeAt  time.Time // the beat before the process was last frozen
+	wokeAt   time.Time // the first beat after that
+	stop     chan struct{}
 }
 
 // NewPauseDetector starts one, for all memberships of a process.
 func NewPauseDetector() *PauseDetector {
-	p := &PauseDetector{last: time.Now(), stop: make(chan struct{})}
+	p := &PauseDetector{lastBeat: time.Now(), stop: make(chan struct{})}
 	go func() {
 		ticker := time.NewTicker(beat)
 		defer ticker.Stop()
 		for {
 			select {
 			case <-ticker.C:
-				p.beats(time.Now())
+				p.noteBeat(time.Now())
 			case <-p.stop:
 				return
 			}
@@ -44,24 +44,24 @@ func NewPauseDetector() *PauseDetector {
 // Close stops it.
 func (p *PauseDetector) Close() { close(p.stop) }
 
-func (p *PauseDetector) beats(now time.Time) {
+func (p *PauseDetector) noteBeat(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if now.Sub(p.last) > frozenAfter {
-		p.frozen, p.woke = p.last, now
+	if now.Sub(p.lastBeat) > frozenAfter {
+		p.frozeAt, p.wokeAt = p.lastBeat, now
 	}
-	p.last = now
+	p.lastBeat = now
 }
 
-// answered is the earliest time at which brokers can have given an answer that is read now.
-func (p *PauseDetector) answered(now time.Time) time.Time {
+// earliestAnswer is the earliest time at which brokers can have given an answer that is read now.
+func (p *PauseDetector) earliestAnswer(now time.Time) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
-	case now.Sub(p.last) > frozenAfter:
-		return p.last
-	case now.Sub(p.woke) < frozenAfter:
-		return p.frozen
+	case now.Sub(p.lastBeat) > frozenAfter:
+		return p.lastBeat
+	case now.Sub(p.wokeAt) < frozenAfter:
+		return p.frozeAt
 	}
 	return now
 }

@@ -9,9 +9,9 @@ import (
 func TestPauseDetector(t *testing.T) {
 	start := time.Now()
 	at := func(ms int) time.Time { return start.Add(time.Duration(ms) * time.Millisecond) }
-	p := &PauseDetector{last: start}
+	p := &PauseDetector{lastBeat: start}
 	for ms := 0; ms <= 2000; ms += 250 {
-		p.beats(at(ms))
+		p.noteBeat(at(ms))
 	}
 	for _, c := range []struct{ beat, read, want int }{
 		{2250, 2300, 2300},   // it runs
@@ -22,8 +22,8 @@ func TestPauseDetector(t *testing.T) {
 		{9000, 9900, 9900},   // a beat may be late
 		{9950, 10100, 10100}, // and so may the next one
 	} {
-		p.beats(at(c.beat))
-		if got := p.answered(at(c.read)); !got.Equal(at(c.want)) {
+		p.noteBeat(at(c.beat))
+		if got := p.earliestAnswer(at(c.read)); !got.Equal(at(c.want)) {
 			t.Errorf("read at %d ms: answered %v, want %d ms", c.read, got.Sub(start), c.want)
 		}
 	}

@@ -98,17 +98,17 @@ type Pipeline struct {
 	Joined     atomic.Bool // it has been a member of its group
 	ReadDenied atomic.Bool // a broker has denied a fetch
 
-	throttle     *throttle
-	overrun      overrun
-	uncompressed bool // brokers refuse compressed records
-	sizes        sizes
-	history      history
-	snapshots    snapshots
-	checked      sync.Map         // by topic: its number of partitions (movedkeys.go)
-	recent       sync.Map         // by topic: its RecentCheck
-	stands       atomic.Bool      // this process stands by for a newer version of the pipeline
-	forbidden    map[string]error // topics that must be in no transaction (refused.go)
-	predecessors []string         // members that the next membership removes (duplicate.go)
+	throttle          *throttle
+	overrun           overrun
+	uncompressed      bool // brokers refuse compressed records
+	batchLimits       batchLimits
+	history           history
+	snapshots         snapshots
+	checkedPartitions sync.Map         // by topic: its number of partitions (movedkeys.go)
+	recentChecks      sync.Map         // by topic: its RecentCheck
+	standsBy          atomic.Bool      // this process stands by for a newer version of the pipeline
+	forbidden         map[string]error // topics that must be in no transaction (refused.go)
+	predecessors      []string         // members that the next membership removes (duplicate.go)
 }
 
 // NewPipeline returns a pipeline that has no topics yet.
@@ -122,7 +122,7 @@ func NewPipeline(cfg Config) *Pipeline {
 // Learn takes the settings of a topic that is written to.
 func (p *Pipeline) Learn(topic string, s cluster.Settings) {
 	if s.Err == nil {
-		p.sizes.learn(topic, s.Value[cluster.MaxMessage])
+		p.batchLimits.learn(topic, s.Value[cluster.MaxMessage])
 		p.history.learn(topic, s)
 	}
 }

@@ -17,10 +17,10 @@ import (
 // whether results have waited long enough or partitions were silent. After emptyPolls
 // empty polls in a row, it steps less often. While fetches are paced, the next one is waited for.
 const (
-	pollPaced  = fetchEvery + 20*time.Millisecond
-	pollWait   = 50 * time.Millisecond
-	pollMost   = 250 * time.Millisecond
-	emptyPolls = 10
+	pollPaced      = fetchEvery + 20*time.Millisecond
+	pollWait       = 50 * time.Millisecond
+	pollIdle       = 250 * time.Millisecond
+	idleAfterPolls = 10
 )
 
 // Poll implements engine.Client. It returns what was polled and decoded ahead.
@@ -29,26 +29,26 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 	m.readAgain(req.Again)
 	for _, id := range req.Pause {
 		if l, ok := m.assignments[id]; ok {
-			l.reader.tell(change{kind: pauseReading, id: id})
+			l.reader.send(change{kind: pauseReading, id: id})
 		}
 	}
-	m.ask(req.Ends)
+	m.askForEnds(req.Ends)
 	m.upload(req.Save)
-	if m.applied != nil {
-		m.chunkPool.put(m.applied)
-		m.applied = nil
+	if m.workerChunk != nil {
+		m.chunkPool.put(m.workerChunk)
+		m.workerChunk = nil
 	}
-	f := engine.Fetch{Ends: m.await()}
+	f := engine.Fetch{Ends: m.awaitInput()}
 	var err error
 	f.Events, f.Generation, err = m.queue.take()
 	for _, e := range f.Events {
 		m.Watch.Follow(e)
-		m.follow(e)
+		m.followEvent(e)
 	}
 	f.Spans = m.spans.take(f.Events, req.Decided)
-	if m.applied != nil {
-		f.Batches = m.stillAssigned(m.applied)
-		if wrong := m.applied.failure; wrong != nil && m.assignments[wrong.id].number == wrong.number {
+	if m.workerChunk != nil {
+		f.Batches = m.stillAssigned(m.workerChunk)
+		if wrong := m.workerChunk.failure; wrong != nil && m.assignments[wrong.id].number == wrong.assignmentNumber {
 			err = cmp.Or(err, wrong.err)
 		}
 	}
@@ -57,27 +57,27 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 	return f, cmp.Or(m.ctx.Err(), err)
 }
 
-// await waits for a chunk, which it takes, for the ends of partitions, or for events.
-func (m *Membership) await() map[stream.Partition]stream.End {
+// awaitInput waits for a chunk, which it takes, for the ends of partitions, or for events.
+func (m *Membership) awaitInput() map[stream.Partition]stream.End {
 	wait := pollWait
 	switch {
-	case m.empty > emptyPolls:
-		wait = pollMost
-	case m.empty == 0 && !m.UntilEnd && m.pacer.paces():
+	case m.emptyPolls > idleAfterPolls:
+		wait = pollIdle
+	case m.emptyPolls == 0 && !m.UntilEnd && m.pacer.paces():
 		wait = pollPaced
 	}
-	if m.empty++; m.empty == emptyPolls {
+	if m.emptyPolls++; m.emptyPolls == idleAfterPolls {
 		m.caughtUp()
 	}
-	m.timer.Reset(wait)
+	m.pollTimer.Reset(wait)
 	select {
-	case m.applied = <-m.decoded:
-		m.empty = 0
-	case ends := <-m.ends:
-		m.asking.Store(false)
+	case m.workerChunk = <-m.decoded:
+		m.emptyPolls = 0
+	case ends := <-m.endAnswers:
+		m.askingForEnds.Store(false)
 		return ends
-	case <-m.news:
-	case <-m.timer.C:
+	case <-m.wakeUps:
+	case <-m.pollTimer.C:
 	case <-m.ctx.Done():
 	}
 	return nil
@@ -86,7 +86,7 @@ func (m *Membership) await() map[stream.Partition]stream.End {
 // caughtUp frees what only a backlog needs. Chunks would otherwise keep the polls that
 // they came from until they are used again.
 func (m *Membership) caughtUp() {
-	m.chunkPool.each(m.release)
+	m.chunkPool.each(m.releaseChunk)
 	for id, at := range m.startOffsets {
 		m.startOffsets[id] = startOffset{offset: at.offset}
 	}
@@ -123,19 +123,19 @@ func (m *Membership) fetchError(fe kgo.FetchError) error {
 	return cluster.Denied(fe.Err, what)
 }
 
-// ask looks up the ends of partitions in the background, one request at a time.
-func (m *Membership) ask(ids []stream.Partition) {
-	if len(ids) == 0 || !m.asking.CompareAndSwap(false, true) {
+// askForEnds looks up the ends of partitions in the background, one request at a time.
+func (m *Membership) askForEnds(ids []stream.Partition) {
+	if len(ids) == 0 || !m.askingForEnds.CompareAndSwap(false, true) {
 		return
 	}
 	m.spawn(func() {
 		ctx, cancel := context.WithTimeout(m.ctx, m.Timing.Request())
 		defer cancel()
 		ends, err := m.Cluster.Ends(ctx, ids, cluster.EndsAge(m.Plan.Spec.Idle), m.clock)
-		if err != nil && m.ctx.Err() == nil && time.Since(m.warned) > cluster.WarnEvery {
-			m.warned = time.Now()
+		if err != nil && m.ctx.Err() == nil && time.Since(m.endsWarnedAt) > cluster.WarnEvery {
+			m.endsWarnedAt = time.Now()
 			m.Log.Warn("brokers do not say where partitions end; asking again", "error", err)
 		}
-		m.ends <- ends
+		m.endAnswers <- ends
 	})
 }

@@ -22,31 +22,31 @@ import (
 // use it afterwards. If nothing happens to a slab for long, as when a record of it was
 // dropped, the pool gives it up, and it belongs to the garbage collector.
 type recordPool struct {
-	mu      sync.Mutex
-	slabs   []*slab // all but those that were given up
-	current *slab   // the slab from which batches are carved; nil: none
-	out     int     // records that were carved and have not come back, of slabs
-	now     period
-	last    int // the most records that were out at once in the period before
+	mu           sync.Mutex
+	slabs        []*slab // all but those that were given up
+	current      *slab   // the slab from which batches are carved; nil: none
+	out          int     // records that were carved and have not come back, of slabs
+	period       period
+	previousPeak int // the most records that were out at once in the period before
 }
 
 // period is a span in which the memory that was out at its beginning has time to come
 // back. It is measured by how much comes back.
 type period struct {
-	number int
-	polls  int // polls that came back in it
-	began  int // records that were out at its beginning
-	back   int // records that came back in it
-	most   int // records that were out at once
+	number     int
+	polls      int // polls that came back in it
+	outAtStart int // records that were out at its beginning
+	returned   int // records that came back in it
+	peak       int // records that were out at once
 }
 
 const (
-	slabMost   = 4096 // records of a slab, unless one batch has more
-	slabLeast  = 64   // for a membership that reads little
-	slabFit    = 4    // a slab this many times larger than needed is too large
-	slabSpare  = 32   // a new slab is 1/32 larger than needed: full batches differ a little in size
-	pollsLeast = 8    // the fewest polls of a period
-	pollsMost  = 64   // the most polls of a period: then dropped records are no longer waited for
+	maxSlabRecords = 4096 // records of a slab, unless one batch has more
+	minSlabRecords = 64   // for a membership that reads little
+	slabFit        = 4    // a slab this many times larger than needed is too large
+	slabSpare      = 32   // a new slab is 1/32 larger than needed: full batches differ a little in size
+	minPeriodPolls = 8    // the fewest polls of a period
+	maxPeriodPolls = 64   // the most polls of a period: then dropped records are no longer waited for
 )
 
 // GetRecords implements kgo.PoolRecords.
@@ -58,22 +58,22 @@ func (p *recordPool) GetRecords(n int) []kgo.Record {
 	defer p.mu.Unlock()
 	s := p.current
 	if s == nil || s.room() < n {
-		if s = p.free(n); p.current == nil || p.current.room() < s.room()-n {
+		if s = p.freeSlab(n); p.current == nil || p.current.room() < s.room()-n {
 			p.current = s
 		}
 	}
 	p.out += n
-	p.now.most = max(p.now.most, p.out)
-	s.touched = p.now.number
+	p.period.peak = max(p.period.peak, p.out)
+	s.touched = p.period.number
 	return s.carve(n)
 }
 
-// free returns a free slab with room for n records, and for as many as are likely to be
+// freeSlab returns a free slab with room for n records, and for as many as are likely to be
 // out together with them.
-func (p *recordPool) free(n int) *slab {
-	n = max(n, slabLeast, min(slabMost, max(p.last, p.now.most)))
+func (p *recordPool) freeSlab(n int) *slab {
+	n = max(n, minSlabRecords, min(maxSlabRecords, max(p.previousPeak, p.period.peak)))
 	for _, s := range p.slabs {
-		if s.used == 0 && len(s.records) >= n && len(s.records) <= slabFit*n {
+		if s.carved == 0 && len(s.records) >= n && len(s.records) <= slabFit*n {
 			return s
 		}
 	}
@@ -86,17 +86,17 @@ func (p *recordPool) free(n int) *slab {
 func (p *recordPool) PutRecords(records []kgo.Record) {
 	p.mu.Lock()
 	var whole []*slab
-	if s, _ := p.find(&records[0], nil); s != nil && p.takes(s, len(records)) {
+	if s, _ := p.find(&records[0], nil); s != nil && p.takeBack(s, len(records)) {
 		whole = append(whole, s)
 	}
 	p.mu.Unlock()
-	p.clear(whole)
+	p.clearSlabs(whole)
 }
 
-// done takes back the memory of what one poll brought, once all of its chunks have come
+// release takes back the memory of what one poll brought, once all of its chunks have come
 // back.
-func (p *recordPool) done(of *fetched) {
-	if of.chunks.Add(-1) == 0 {
+func (p *recordPool) release(of *pollResult) {
+	if of.references.Add(-1) == 0 {
 		p.put(of.fetches)
 	}
 }
@@ -113,15 +113,15 @@ func (p *recordPool) put(fetches kgo.Fetches) {
 				i++ // of a slab that was given up, or not of a slab
 				continue
 			}
-			n := s.run(at, f.Records[i:])
-			if i += n; p.takes(s, n) {
+			n := s.runLength(at, f.Records[i:])
+			if i += n; p.takeBack(s, n) {
 				whole = append(whole, s)
 			}
 		}
 	})
-	p.pass()
+	p.countPoll()
 	p.mu.Unlock()
-	p.clear(whole)
+	p.clearSlabs(whole)
 }
 
 // find returns the slab of a record and the record's place in it, or nil if there is
@@ -140,14 +140,14 @@ func (p *recordPool) find(r *kgo.Record, likely *slab) (*slab, int) {
 	return nil, 0
 }
 
-// takes takes back n records of s. It reports, once, that s came back as a whole. Then
+// takeBack takes back n records of s. It reports, once, that s came back as a whole. Then
 // the caller has to clear s, and nobody else uses it meanwhile.
-func (p *recordPool) takes(s *slab, n int) bool {
+func (p *recordPool) takeBack(s *slab, n int) bool {
 	p.out -= n
-	p.now.back += n
-	s.back += n
-	s.touched = p.now.number
-	if s.back < s.used {
+	p.period.returned += n
+	s.returned += n
+	s.touched = p.period.number
+	if s.returned < s.carved {
 		return false
 	}
 	if p.current == s {
@@ -156,58 +156,58 @@ func (p *recordPool) takes(s *slab, n int) bool {
 	return true
 }
 
-// clear makes slabs free that came back as a whole. Until then, their records hold on
+// clearSlabs makes slabs free that came back as a whole. Until then, their records hold on
 // to what was fetched, mostly together with other records of the same fetch that are
 // still used. Clearing each run when it comes back is no faster, and kgo would wait for
 // it: clearing takes longer than everything else here.
-func (p *recordPool) clear(whole []*slab) {
+func (p *recordPool) clearSlabs(whole []*slab) {
 	if len(whole) == 0 {
 		return
 	}
 	for _, s := range whole {
-		clear(s.records[:s.used])
+		clear(s.records[:s.carved])
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, s := range whole {
-		s.used, s.back = 0, 0
+		s.carved, s.returned = 0, 0
 	}
 }
 
-// pass counts a poll. At the end of a period it gives up all slabs to which nothing
+// countPoll counts a poll. At the end of a period it gives up all slabs to which nothing
 // happened in this period and the one before. In the first of the two, everything that
 // was out had time to come back, and a membership that reads as much as before would have
 // used the free slabs. The end of a period depends on what came back, and not on polls
 // alone, since one of two clients may poll a lot more often than the other.
-func (p *recordPool) pass() {
-	if p.now.polls++; p.now.polls < pollsLeast || p.now.back < p.now.began && p.now.polls < pollsMost {
+func (p *recordPool) countPoll() {
+	if p.period.polls++; p.period.polls < minPeriodPolls || p.period.returned < p.period.outAtStart && p.period.polls < maxPeriodPolls {
 		return
 	}
-	old := func(s *slab) bool { return s.touched < p.now.number-1 }
+	old := func(s *slab) bool { return s.touched < p.period.number-1 }
 	p.slabs = slices.DeleteFunc(p.slabs, old)
 	p.current, p.out = nil, 0 // a slab from which something was dropped must not last for long
 	for _, s := range p.slabs {
-		p.out += s.used - s.back
+		p.out += s.carved - s.returned
 	}
-	p.last, p.now = p.now.most, period{number: p.now.number + 1, began: p.out, most: p.out}
+	p.previousPeak, p.period = p.period.peak, period{number: p.period.number + 1, outAtStart: p.out, peak: p.out}
 }
 
 // slab is memory for records. The first used records were carved, and back of these
 // came back.
 type slab struct {
-	records    []kgo.Record
-	used, back int
-	touched    int // the period in which records were last carved or came back
+	records          []kgo.Record
+	carved, returned int
+	touched          int // the period in which records were last carved or came back
 }
 
-func (s *slab) room() int { return len(s.records) - s.used }
+func (s *slab) room() int { return len(s.records) - s.carved }
 
 // carve returns n records. Their capacity is no larger, since kgo gives back as much as
 // the capacity.
 func (s *slab) carve(n int) []kgo.Record {
-	from := s.used
-	s.used += n
-	return s.records[from:s.used:s.used]
+	from := s.carved
+	s.carved += n
+	return s.records[from:s.carved:s.carved]
 }
 
 // index returns where in the slab a record lies. The address only gives the place where
@@ -215,15 +215,15 @@ func (s *slab) carve(n int) []kgo.Record {
 // address.
 func (s *slab) index(r *kgo.Record) (int, bool) {
 	at := (uintptr(unsafe.Pointer(r)) - uintptr(unsafe.Pointer(&s.records[0]))) / unsafe.Sizeof(*r)
-	if at >= uintptr(s.used) || &s.records[at] != r {
+	if at >= uintptr(s.carved) || &s.records[at] != r {
 		return 0, false
 	}
 	return int(at), true
 }
 
-// run returns how many of the records lie in a row in the slab, from at on.
-func (s *slab) run(at int, records []*kgo.Record) int {
-	carved := s.records[at:s.used]
+// runLength returns how many of the records lie in a row in the slab, from at on.
+func (s *slab) runLength(at int, records []*kgo.Record) int {
+	carved := s.records[at:s.carved]
 	n := min(len(carved), len(records))
 	for i, r := range records[:n] {
 		if r != &carved[i] {

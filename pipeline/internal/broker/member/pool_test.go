@@ -64,13 +64,13 @@ func (h *holding) check(t *testing.T, p *recordPool) {
 		out := 0
 		for i := range s.records {
 			if _, held := h.out[&s.records[i]]; held {
-				if out++; i >= s.used {
-					t.Fatalf("record %d is out, of %d", i, s.used)
+				if out++; i >= s.carved {
+					t.Fatalf("record %d is out, of %d", i, s.carved)
 				}
 			}
 		}
-		if out != s.used-s.back {
-			t.Fatalf("%d records are out, the slab says %d - %d", out, s.used, s.back)
+		if out != s.carved-s.returned {
+			t.Fatalf("%d records are out, the slab says %d - %d", out, s.carved, s.returned)
 		}
 		all += out
 	}

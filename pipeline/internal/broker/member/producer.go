@@ -8,7 +8,7 @@ func (p *Pipeline) ProducerOptions(transactionalID string) []kgo.Opt {
 	return append([]kgo.Opt{
 		kgo.SeedBrokers(p.Brokers...),
 		kgo.ProducerBatchCompression(p.compression()...),
-		kgo.ProducerBatchMaxBytesFn(p.sizes.of),
+		kgo.ProducerBatchMaxBytesFn(p.batchLimits.of),
 		kgo.TransactionalID(transactionalID),
 		kgo.TransactionTimeout(p.Timing.Transaction),
 	}, p.Options...)

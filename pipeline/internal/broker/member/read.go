@@ -22,33 +22,33 @@ import (
 // for the fetch that is under way. Under --until-end the other partitions may be at their
 // end, so that no record ends that fetch early.
 const (
-	fetchWait = 2 * time.Second
-	endWait   = 100 * time.Millisecond
+	fetchWait      = 2 * time.Second
+	shortFetchWait = 100 * time.Millisecond
 )
 
 // reader fetches and decodes some of a membership's partitions.
 type reader struct {
 	*Membership
-	client  *cluster.Consumer
-	size    fetchSize
-	decoder *records.Decoder
-	count   int // of assignments; used only by the worker's goroutine
+	client     *cluster.Consumer
+	fetchSize  fetchSize
+	decoder    *records.Decoder
+	partitions int // of assignments; used only by the worker's goroutine
 
-	mu      sync.Mutex
-	changes []change           // of what is read, oldest first
-	cancel  context.CancelFunc // cancels the poll that waits
-	told    chan struct{}      // signals that there are changes
+	mu         sync.Mutex
+	changes    []change           // of what is read, oldest first
+	cancelPoll context.CancelFunc // cancels the poll that waits
+	hasChanges chan struct{}      // signals that there are changes
 
-	cursors map[stream.Partition]*cursor // by partition; used only by the reader's goroutine
-	polled  int64                        // when the last poll ended, ns; used only by that goroutine too
+	cursors  map[stream.Partition]*cursor // by partition; used only by the reader's goroutine
+	polledAt int64                        // when the last poll ended, ns; used only by that goroutine too
 }
 
 // change is a change of what a reader reads.
 type change struct {
-	kind   changeKind
-	id     stream.Partition
-	number int64 // the number of the assignment, for beginReading
-	at     int64 // the offset to begin at, for beginReading
+	kind             changeKind
+	id               stream.Partition
+	assignmentNumber int64 // the number of the assignment, for beginReading
+	offset           int64 // the offset to begin at, for beginReading
 }
 
 type changeKind int
@@ -58,16 +58,16 @@ const (
 	endReading
 	pauseReading
 	resumeReading
-	readingAgain
+	readAgain
 )
 
 // newReader starts a reader that has nothing to read yet.
 func (m *Membership) newReader() *reader {
-	r := &reader{Membership: m, decoder: m.Serde.NewDecoder(), cursors: map[stream.Partition]*cursor{}, told: make(chan struct{}, 1)}
+	r := &reader{Membership: m, decoder: m.Serde.NewDecoder(), cursors: map[stream.Partition]*cursor{}, hasChanges: make(chan struct{}, 1)}
 	if m.readers = append(m.readers, r); len(m.readers) > usualReaders {
 		m.chunkPool.grow(chunksPerReader)
 	}
-	m.spawn(r.reading)
+	m.spawn(r.run)
 	return r
 }
 
@@ -75,12 +75,12 @@ func (m *Membership) newReader() *reader {
 func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) (err error) {
 	wait := fetchWait
 	if r.UntilEnd || r.Plan.Spec.Window.Spans != nil { // each span has partitions resumed
-		wait = endWait
+		wait = shortFetchWait
 	}
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(r.Brokers...),
 		kgo.ConsumePartitions(offsets),
-		kgo.WithPools(&r.pool),
+		kgo.WithPools(&r.recordPool),
 		kgo.FetchMaxWait(wait),
 		kgo.FetchMaxPartitionBytes(largestFetch()),
 		kgo.FetchMaxBytes(largestFetch()),
@@ -89,23 +89,23 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) (err error) {
 	if opts = append(opts, r.Options...); !r.UntilEnd {
 		opts = append(opts, r.pacer.options(r.tx.Client())...)
 	}
-	r.polled = r.clock.Now()
+	r.polledAt = r.clock.Now()
 	if r.client, err = cluster.NewConsumer(opts...); err != nil {
 		return err
 	}
-	r.size = fetchSizeOf(r.client.Client)
+	r.fetchSize = fetchSizeOf(r.client.Client)
 	return nil
 }
 
-// reading polls until the membership ends.
-func (r *reader) reading() {
+// run polls until the membership ends.
+func (r *reader) run() {
 	select {
-	case <-r.told: // the first partitions to read
+	case <-r.hasChanges: // the first partitions to read
 	case <-r.ctx.Done():
 		return
 	}
 	for {
-		ctx, cancel, err := r.turn()
+		ctx, cancel, err := r.prepareNextPoll()
 		if err == nil {
 			of := r.poll(ctx)
 			cancel()
@@ -122,40 +122,40 @@ func (r *reader) reading() {
 // an earlier one. If the poll had to wait, they answered now, unless the process was
 // frozen meanwhile. Otherwise the answer came at some time after the previous poll,
 // while the worker was busy.
-func (r *reader) poll(ctx context.Context) *fetched {
-	r.client.UpdateFetchMaxBytes(r.size.next(r.small.Load()))
+func (r *reader) poll(ctx context.Context) *pollResult {
+	r.client.UpdateFetchMaxBytes(r.fetchSize.next(r.smallResults.Load()))
 	waits := r.client.BufferedFetchRecords() == 0
-	of := &fetched{since: r.polled, fetches: r.client.PollFetches(ctx)}
+	of := &pollResult{answeredAt: r.polledAt, fetches: r.client.PollFetches(ctx)}
 	now := time.Now()
-	if r.polled = r.clock.At(now); waits {
-		of.since = max(of.since, r.clock.At(r.Pauses.answered(now)))
+	if r.polledAt = r.clock.At(now); waits {
+		of.answeredAt = max(of.answeredAt, r.clock.At(r.Pauses.earliestAnswer(now)))
 	}
 	return of
 }
 
-// tell hands changes to the reader, and ends the poll that waits.
-func (r *reader) tell(changes ...change) {
+// send hands changes to the reader, and ends the poll that waits.
+func (r *reader) send(changes ...change) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.changes = append(r.changes, changes...); r.cancel != nil {
-		r.cancel()
+	if r.changes = append(r.changes, changes...); r.cancelPoll != nil {
+		r.cancelPoll()
 	}
 	select {
-	case r.told <- struct{}{}:
+	case r.hasChanges <- struct{}{}:
 	default:
 	}
 }
 
-// turn applies the changes between two polls, so that what is polled belongs to the
+// prepareNextPoll applies the changes between two polls, so that what is polled belongs to the
 // reader's current assignments. It returns the context of the next poll.
-func (r *reader) turn() (context.Context, context.CancelFunc, error) {
+func (r *reader) prepareNextPoll() (context.Context, context.CancelFunc, error) {
 	for {
 		r.mu.Lock()
 		changes := r.changes
 		r.changes = nil
 		if len(changes) == 0 {
 			ctx, cancel := context.WithCancel(r.ctx)
-			r.cancel = cancel
+			r.cancelPoll = cancel
 			r.mu.Unlock()
 			return ctx, cancel, nil
 		}
@@ -165,7 +165,7 @@ func (r *reader) turn() (context.Context, context.CancelFunc, error) {
 			for n < len(changes) && changes[n].kind == changes[0].kind {
 				n++
 			}
-			if err := r.change(changes[:n]); err != nil {
+			if err := r.applyChanges(changes[:n]); err != nil {
 				return nil, nil, err
 			}
 			changes = changes[n:]
@@ -173,8 +173,8 @@ func (r *reader) turn() (context.Context, context.CancelFunc, error) {
 	}
 }
 
-// change applies changes of one kind.
-func (r *reader) change(changes []change) error {
+// applyChanges applies changes of one kind.
+func (r *reader) applyChanges(changes []change) error {
 	var ids []stream.Partition
 	if changes[0].kind == beginReading {
 		r.awaitMetadata()
@@ -184,11 +184,11 @@ func (r *reader) change(changes []change) error {
 		ids = append(ids, c.id)
 		switch c.kind {
 		case beginReading:
-			r.cursors[c.id] = &cursor{number: c.number, at: c.at}
+			r.cursors[c.id] = &cursor{assignmentNumber: c.assignmentNumber, nextOffset: c.offset}
 			if offsets[c.id.Topic] == nil {
 				offsets[c.id.Topic] = map[int32]kgo.Offset{}
 			}
-			offsets[c.id.Topic][c.id.ID] = kgo.NewOffset().At(c.at)
+			offsets[c.id.Topic][c.id.ID] = kgo.NewOffset().At(c.offset)
 		case endReading:
 			delete(r.cursors, c.id)
 		}
@@ -202,7 +202,7 @@ func (r *reader) change(changes []change) error {
 	case endReading:
 		r.client.RemoveConsumePartitions(cluster.ByTopic(ids))
 		r.client.ResumeFetchPartitions(cluster.ByTopic(ids)) // a later assignment begins unpaused
-	case readingAgain:
+	case readAgain:
 		r.seek(changes, ids)
 	case pauseReading:
 		r.client.PauseFetchPartitions(cluster.ByTopic(ids))
@@ -212,15 +212,15 @@ func (r *reader) change(changes []change) error {
 	return nil
 }
 
-// settleLimit limits awaitMetadata.
-const settleLimit = time.Second
+// metadataWaitLimit limits awaitMetadata.
+const metadataWaitLimit = time.Second
 
 // awaitMetadata waits until the client knows the partitions that it reads. If the
 // client were told of new partitions while it still learns about others, it would look
 // the new ones up. That takes seconds, and if an offset is gone, the client would begin
 // elsewhere.
 func (r *reader) awaitMetadata() {
-	ctx, cancel := context.WithTimeout(r.ctx, settleLimit)
+	ctx, cancel := context.WithTimeout(r.ctx, metadataWaitLimit)
 	defer cancel()
 	for id := range r.cursors {
 		for ctx.Err() == nil && !r.knows(id) {
@@ -235,11 +235,11 @@ func (r *reader) knows(id stream.Partition) bool {
 }
 
 // dispatch decodes what was polled and hands it over in chunks. An error ends the membership.
-func (r *reader) dispatch(of *fetched) error {
-	err := r.report(of.fetches)
+func (r *reader) dispatch(of *pollResult) error {
+	err := r.reportErrors(of.fetches)
 	var p *chunk
 	left := of.fetches.NumRecords()
-	of.chunks.Add(1) // until all are dispatched
+	of.references.Add(1) // until all are dispatched
 	of.fetches.EachPartition(func(f kgo.FetchTopicPartition) {
 		id := stream.Partition{Topic: f.Topic, ID: f.Partition}
 		l := r.cursors[id]
@@ -247,14 +247,14 @@ func (r *reader) dispatch(of *fetched) error {
 			return
 		}
 		if wrong := r.advance(id, l, f.FetchPartition); wrong != nil {
-			err = r.fail(id, l, wrong)
+			err = r.failPartition(id, l, wrong)
 			delete(r.cursors, id)
 			return
 		}
 		r.showRecent(l, f)
 		r.pacer.polled(f.FetchPartition)
 		r.Watch.Fetched(id, status.Log{Start: f.LogStartOffset, End: f.LastStableOffset})
-		end := stream.End{Stable: f.LastStableOffset, High: f.HighWatermark, Asked: of.since}
+		end := stream.End{Stable: f.LastStableOffset, High: f.HighWatermark, Asked: of.answeredAt}
 		for unread := f.Records; err == nil && len(unread) > 0; {
 			if p == nil {
 				if p, err = r.takeChunk(of, left); err != nil {
@@ -262,25 +262,25 @@ func (r *reader) dispatch(of *fetched) error {
 				}
 			}
 			n := min(len(unread), p.Room())
-			p.numbers = append(p.numbers, l.number)
+			p.assignmentNumbers = append(p.assignmentNumbers, l.assignmentNumber)
 			err = r.decoder.Decode(r.ctx, id, unread[:n], &p.Buffer)
 			p.Batches[len(p.Batches)-1].End = end
 			unread, left = unread[n:], left-n
 			if p.Room() == 0 && err == nil {
-				p, err = nil, r.hand(p)
+				p, err = nil, r.handOver(p)
 			}
 		}
 	})
 	if p != nil && err == nil {
-		err = r.hand(p)
+		err = r.handOver(p)
 	}
-	r.pool.done(of)
+	r.recordPool.release(of)
 	return err
 }
 
-// report hands over the errors of partitions that are read. It returns an error that
+// reportErrors hands over the errors of partitions that are read. It returns an error that
 // concerns all of them.
-func (r *reader) report(fetches kgo.Fetches) error {
+func (r *reader) reportErrors(fetches kgo.Fetches) error {
 	for _, fe := range fetches.Errors() {
 		err := r.fetchError(fe)
 		if err == nil || fe.Topic == "" {
@@ -291,7 +291,7 @@ func (r *reader) report(fetches kgo.Fetches) error {
 		}
 		for id, l := range r.cursors {
 			if id.Topic == fe.Topic && (id.ID == fe.Partition || fe.Partition < 0) {
-				if err := r.fail(id, l, err); err != nil {
+				if err := r.failPartition(id, l, err); err != nil {
 					return err
 				}
 				break
@@ -301,20 +301,20 @@ func (r *reader) report(fetches kgo.Fetches) error {
 	return nil
 }
 
-// fail hands over the error of a partition. The worker ignores it if the partition was
+// failPartition hands over the error of a partition. The worker ignores it if the partition was
 // lost meanwhile.
-func (r *reader) fail(id stream.Partition, l *cursor, err error) error {
+func (r *reader) failPartition(id stream.Partition, l *cursor, err error) error {
 	p := r.chunkPool.take(r.ctx)
 	if p == nil {
 		return r.ctx.Err()
 	}
-	r.release(p)
-	p.failure = &failure{id, l.number, err}
-	return r.hand(p)
+	r.releaseChunk(p)
+	p.failure = &partitionFailure{id, l.assignmentNumber, err}
+	return r.handOver(p)
 }
 
-// hand gives a chunk to the worker.
-func (r *reader) hand(p *chunk) error {
+// handOver gives a chunk to the worker.
+func (r *reader) handOver(p *chunk) error {
 	select {
 	case r.decoded <- p:
 		return nil
@@ -324,28 +324,28 @@ func (r *reader) hand(p *chunk) error {
 }
 
 // takeChunk waits for a chunk that the worker no longer uses.
-func (r *reader) takeChunk(of *fetched, rows int) (*chunk, error) {
+func (r *reader) takeChunk(of *pollResult, rows int) (*chunk, error) {
 	p := r.chunkPool.take(r.ctx)
 	if p == nil {
 		return nil, r.ctx.Err()
 	}
-	r.release(p)
+	r.releaseChunk(p)
 	p.Reserve(rows)
-	p.of = of
-	of.chunks.Add(1)
+	p.poll = of
+	of.references.Add(1)
 	return p, nil
 }
 
-// release frees what a chunk holds of a poll.
-func (m *Membership) release(p *chunk) {
-	if p.of != nil {
-		m.pool.done(p.of)
+// releaseChunk frees what a chunk holds of a poll.
+func (m *Membership) releaseChunk(p *chunk) {
+	if p.poll != nil {
+		m.recordPool.release(p.poll)
 	}
-	p.empty()
+	p.reset()
 }
 
-// failed returns the first error of a poll that ends the membership.
-func (m *Membership) failed(fetches kgo.Fetches) error {
+// firstFetchError returns the first error of a poll that ends the membership.
+func (m *Membership) firstFetchError(fetches kgo.Fetches) error {
 	for _, fe := range fetches.Errors() {
 		if err := m.fetchError(fe); err != nil {
 			return err
@@ -354,11 +354,11 @@ func (m *Membership) failed(fetches kgo.Fetches) error {
 	return nil
 }
 
-// watching polls the group's client. That client reads nothing, so it returns only
+// watchGroupClient polls the group's client. That client reads nothing, so it returns only
 // errors.
-func (m *Membership) watching() {
+func (m *Membership) watchGroupClient() {
 	for m.ctx.Err() == nil {
-		if err := m.failed(m.tx.PollFetches(m.ctx)); err != nil {
+		if err := m.firstFetchError(m.tx.PollFetches(m.ctx)); err != nil {
 			m.queue.fail(err)
 			return
 		}

@@ -25,13 +25,13 @@ import (
 func TestAssignments(t *testing.T) {
 	id := func(n int32) stream.Partition { return stream.Partition{Topic: "t", ID: n} }
 	s := &Membership{
-		state:    &statetopic.Topic{},
-		Pipeline: NewPipeline(Config{Plan: testkit.Compiled(t, nil), Watch: unwatched{}}), ctx: t.Context(), clock: cluster.NewClock(), timer: time.NewTimer(0), pacer: newPacer(),
-		decoded: make(chan *chunk, 1), chunkPool: &chunkPool{count: make(chan struct{}, 20)},
+		stateTopic: &statetopic.Topic{},
+		Pipeline:   NewPipeline(Config{Plan: testkit.Compiled(t, nil), Watch: unwatched{}}), ctx: t.Context(), clock: cluster.NewClock(), pollTimer: time.NewTimer(0), pacer: newPacer(),
+		decoded: make(chan *chunk, 1), chunkPool: &chunkPool{tokens: make(chan struct{}, 20)},
 		assignments: map[stream.Partition]assignment{}, startOffsets: map[stream.Partition]startOffset{},
 		readers: []*reader{{}, {}},
 	}
-	s.queue.told = s.tell
+	s.queue.wakeWorker = s.wakeWorker
 	poll := func(what string, req engine.Request, want ...int32) {
 		t.Helper()
 		f, err := s.Poll(req)
@@ -44,7 +44,7 @@ func TestAssignments(t *testing.T) {
 		}
 	}
 	decoded := func(leases ...int64) {
-		p := &chunk{numbers: leases}
+		p := &chunk{assignmentNumbers: leases}
 		for n := range leases {
 			p.Batches = append(p.Batches, stream.Batch{Partition: id(int32(n))})
 		}
@@ -79,7 +79,7 @@ func TestAssignments(t *testing.T) {
 	fails := func(lease int64, want error) {
 		t.Helper()
 		wrong := errors.New("gone")
-		s.decoded <- &chunk{failure: &failure{id(1), lease, wrong}}
+		s.decoded <- &chunk{failure: &partitionFailure{id(1), lease, wrong}}
 		if _, err := s.Poll(engine.Request{}); (err == wrong) != (want != nil) {
 			t.Errorf("a failure under lease %d: %v", lease, err)
 		}
@@ -87,15 +87,15 @@ func TestAssignments(t *testing.T) {
 	fails(1, nil)
 	fails(2, errors.New("told"))
 
-	of := &fetched{}
-	of.chunks.Store(1)
-	s.chunkPool.put(&chunk{of: of})
+	of := &pollResult{}
+	of.references.Store(1)
+	s.chunkPool.put(&chunk{poll: of})
 	s.startOffsets[id(1)] = startOffset{7, backlog}
-	for s.empty = 0; s.empty < emptyPolls; {
+	for s.emptyPolls = 0; s.emptyPolls < idleAfterPolls; {
 		poll("nothing", engine.Request{})
 	}
-	if of.chunks.Load() != 0 || s.behind() != 0 || s.startOffsets[id(1)].offset != 7 {
-		t.Errorf("idle: %d chunks of a poll are held, and %d records to read", of.chunks.Load(), s.behind())
+	if of.references.Load() != 0 || s.unreadRecords() != 0 || s.startOffsets[id(1)].offset != 7 {
+		t.Errorf("idle: %d chunks of a poll are held, and %d records to read", of.references.Load(), s.unreadRecords())
 	}
 
 	var told []change
@@ -109,8 +109,8 @@ func TestAssignments(t *testing.T) {
 	if rest := told[len(want):]; !slices.Equal(told[:len(want)], want) || len(rest) != 3 {
 		t.Errorf("readers were told %+v\nwant %+v", told, want)
 	}
-	if s.readers[0].count+s.readers[1].count != 1 || len(s.assignments) != 1 {
-		t.Errorf("%d and %d leases counted, %d there", s.readers[0].count, s.readers[1].count, len(s.assignments))
+	if s.readers[0].partitions+s.readers[1].partitions != 1 || len(s.assignments) != 1 {
+		t.Errorf("%d and %d leases counted, %d there", s.readers[0].partitions, s.readers[1].partitions, len(s.assignments))
 	}
 }
 
@@ -130,8 +130,8 @@ func TestMoved(t *testing.T) {
 		"moved to the end":     {50, 9, 0, true},
 		"start unknown":        {5, 9, -1, false},
 	} {
-		l := &cursor{at: c.at}
-		if got := l.moved(kgo.FetchPartition{LogStartOffset: c.start, Records: []*kgo.Record{{Offset: c.first}}}); got != c.want {
+		l := &cursor{nextOffset: c.at}
+		if got := l.beganElsewhere(kgo.FetchPartition{LogStartOffset: c.start, Records: []*kgo.Record{{Offset: c.first}}}); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
@@ -171,7 +171,7 @@ func TestReaders(t *testing.T) {
 		s.resume(ids)
 		var counts []int
 		for _, r := range s.readers {
-			counts = append(counts, r.count)
+			counts = append(counts, r.partitions)
 		}
 		if slices.Sort(counts); !slices.Equal(counts, want) {
 			t.Errorf("%d records ahead: readers of %v partitions, want %v", ahead, counts, want)

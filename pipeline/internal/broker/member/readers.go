@@ -8,7 +8,7 @@ const (
 	// A client has one fetch under way to a broker, and decodes its answer before it asks for more. With two, one
 	// asks while the other decodes. That is enough for formats that are decoded as fast as they are aggregated.
 	usualReaders = 2
-	mostReaders  = 16 // the one goroutine that aggregates keeps no more busy
+	maxReaders   = 16 // the one goroutine that aggregates keeps no more busy
 
 	// readerMemory is the part of Go's memory limit that allows one more reader. Its fetches, chunks and known series
 	// can take half of that. The rest is for windows.
@@ -28,7 +28,7 @@ func readersFor(sources []spec.Source, behind int64, cores int, memory int64) in
 	most, each := usualReaders, int64(backlog)
 	for _, s := range sources {
 		if s.Format.Schemaless() { // decoding is most of the work
-			most = min(max(cores, usualReaders), mostReaders)
+			most = min(max(cores, usualReaders), maxReaders)
 		}
 		if s.Format == spec.FormatOTLP {
 			each = otlpBacklog

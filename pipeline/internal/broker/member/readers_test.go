@@ -18,7 +18,7 @@ func TestReadersFollowCoresBacklogAndMemory(t *testing.T) {
 		{spec.FormatAvro, backlog - 1, plenty, 8, 1},
 		{spec.FormatJSON, 1e9, plenty, 8, 8},
 		{spec.FormatJSON, 1e9, plenty, 1, 2},
-		{spec.FormatJSON, 1e9, plenty, 96, mostReaders},
+		{spec.FormatJSON, 1e9, plenty, 96, maxReaders},
 		{spec.FormatInflux, 2 * backlog, plenty, 8, 3},
 		{spec.FormatOTLP, 5000, plenty, 8, 8},
 		{spec.FormatOTLP, 5000, 256 << 20, 8, 3},

@@ -19,15 +19,15 @@ import (
 // If a sink refuses results, only its shards stop. If dead letters are refused, the
 // pipeline waits.
 
-// promises collects the outcomes of a transaction's records.
-type promises struct {
-	wait    sync.WaitGroup
+// produceOutcomes collects the outcomes of a transaction's records.
+type produceOutcomes struct {
+	pending sync.WaitGroup
 	mu      sync.Mutex
 	err     error            // the first error
 	byTopic map[string]error // the first error of each topic
 }
 
-func (p *promises) keep(r *kgo.Record, err error) {
+func (p *produceOutcomes) add(r *kgo.Record, err error) {
 	if err != nil {
 		p.mu.Lock()
 		if p.err == nil {
@@ -38,7 +38,7 @@ func (p *promises) keep(r *kgo.Record, err error) {
 		}
 		p.mu.Unlock()
 	}
-	p.wait.Done()
+	p.pending.Done()
 }
 
 // refusals are the errors with which a topic refuses a record however often it is
@@ -106,7 +106,7 @@ func (m *Membership) handleProduceErrors(failed map[string]error) error {
 	for topic, err := range failed {
 		m.Log.Warn("cannot be written to; the pipeline waits", "topic", topic, "error", err, "do", whyRefused(topic, err).Reason)
 	}
-	m.retry.Sleep(m.ctx)
+	m.backoff.Sleep(m.ctx)
 	return nil
 }
 
@@ -115,11 +115,11 @@ func isAbsent(err error) bool {
 	return errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.UnknownTopicOrPartition)
 }
 
-// errBlocked ends a membership whose producer can no longer be used.
-var errBlocked = errors.New("a new producer is needed, because this one may not write to a topic")
+// errForbiddenTopic ends a membership whose producer can no longer be used.
+var errForbiddenTopic = errors.New("a new producer is needed, because this one may not write to a topic")
 
-// errUnnamed ends a membership as errBlocked does. The next membership finds out more.
-var errUnnamed = errors.New("results cannot be written, and the broker does not say to which topic: grant our user Write on the sinks and on the dead-letter topic")
+// errUnnamedTopic ends a membership as errBlocked does. The next membership finds out more.
+var errUnnamedTopic = errors.New("results cannot be written, and the broker does not say to which topic: grant our user Write on the sinks and on the dead-letter topic")
 
 // handleFailedProducer does the same as handleProduceErrors for brokers before transaction.version 2. If one
 // topic of a transaction may not be written to, they refuse the whole transaction.
@@ -133,16 +133,16 @@ func (m *Membership) handleFailedProducer(failed map[string]error) error {
 	case err != nil:
 		return err
 	case len(denied) == 0:
-		return errUnnamed
+		return errUnnamedTopic
 	case m.forbidden == nil:
 		m.forbidden = map[string]error{}
 	}
 	maps.Copy(m.forbidden, denied)
-	return fmt.Errorf("%w: %v", errBlocked, slices.Sorted(maps.Keys(denied)))
+	return fmt.Errorf("%w: %v", errForbiddenTopic, slices.Sorted(maps.Keys(denied)))
 }
 
-// blocked reports whether topics that were denied still are, and what follows (handleProduceErrors).
-func (m *Membership) blocked(c *engine.Commit, results []stream.Result) (bool, error) {
+// checkForbidden reports whether topics that were denied still are, and what follows (handleProduceErrors).
+func (m *Membership) checkForbidden(c *engine.Commit, results []stream.Result) (bool, error) {
 	if len(m.forbidden) == 0 {
 		return false, nil
 	}

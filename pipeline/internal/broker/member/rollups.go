@@ -75,21 +75,21 @@ func (p *Pipeline) writtenWith(ctx context.Context, sinks []string, byShard bool
 	return ends, nil
 }
 
-// tellPositions logs what is special about where each window size continues.
-func (p *Pipeline) tellPositions(positions []checkpoint.Position) {
+// logPositions logs what is special about where each window size continues.
+func (p *Pipeline) logPositions(positions []checkpoint.Position) {
 	for i, size := range p.Plan.Sizes() {
 		own := make([]checkpoint.Position, len(positions))
 		for k := range positions {
 			own[k] = *positions[k].Sizes()[i]
 		}
-		p.tellTakeover(size, own)
+		p.logTakeover(size, own)
 		p.warnOfGaps(size, own)
-		p.tellAdded(size, own)
+		p.logAddedRollup(size, own)
 	}
 }
 
-// tellAdded logs with which window a new rollup begins.
-func (p *Pipeline) tellAdded(size *planner.Plan, positions []checkpoint.Position) {
+// logAddedRollup logs with which window a new rollup begins.
+func (p *Pipeline) logAddedRollup(size *planner.Plan, positions []checkpoint.Position) {
 	closed := map[string]int64{}
 	for _, pos := range positions {
 		if at, ok := closed[size.Shard(pos.Partition)]; pos.Added && (!ok || pos.Checkpoint.Closed > at) {

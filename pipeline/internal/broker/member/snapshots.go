@@ -39,19 +39,19 @@ func (p *Pipeline) withRetention(o checkpoint.Origin) checkpoint.Origin {
 	return o
 }
 
-// outcomes carries the outcomes of uploads to the worker's goroutine.
-type outcomes struct {
+// uploadOutcomes carries the outcomes of uploads to the worker's goroutine.
+type uploadOutcomes struct {
 	mu    sync.Mutex
 	saved []engine.Saved
 }
 
-func (o *outcomes) add(s engine.Saved) {
+func (o *uploadOutcomes) add(s engine.Saved) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.saved = append(o.saved, s)
 }
 
-func (o *outcomes) take() (all []engine.Saved) {
+func (o *uploadOutcomes) take() (all []engine.Saved) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	all, o.saved = o.saved, nil
@@ -62,18 +62,18 @@ func (o *outcomes) take() (all []engine.Saved) {
 func (m *Membership) upload(all []*engine.Upload) {
 	for _, u := range all {
 		m.spawn(func() {
-			pointer, links := u.Links(records.StoredLayout(m.Serde, u.Partition.Topic), m.state.Extent(), m.clock.Now())
+			pointer, links := u.Links(records.StoredLayout(m.Serde, u.Partition.Topic), m.stateTopic.Extent(), m.clock.Now())
 			var err error
-			pointer.First, err = m.state.Write(m.ctx, links)
-			m.tellUpload(u, err)
+			pointer.First, err = m.stateTopic.Write(m.ctx, links)
+			m.logUpload(u, err)
 			m.uploads.add(engine.Saved{Upload: u, Pointer: pointer, Err: err})
-			m.tell()
+			m.wakeWorker()
 		})
 	}
 }
 
-// tellUpload logs when uploads begin to fail, and when they work again.
-func (m *Membership) tellUpload(u *engine.Upload, err error) {
+// logUpload logs when uploads begin to fail, and when they work again.
+func (m *Membership) logUpload(u *engine.Upload, err error) {
 	if m.ctx.Err() != nil {
 		return
 	}
@@ -82,12 +82,12 @@ func (m *Membership) tellUpload(u *engine.Upload, err error) {
 	}
 	switch failed := m.snapshots.failing.Swap(err != nil); {
 	case err == nil && failed:
-		m.Log.Info("snapshots are saved again", "topic", m.state.Name)
+		m.Log.Info("snapshots are saved again", "topic", m.stateTopic.Name)
 	case err == nil:
 	case m.snapshots.required.Load():
-		m.Log.Warn("a snapshot cannot be saved, and the source does not keep the records of open windows; trying again", "topic", m.state.Name, "error", err)
+		m.Log.Warn("a snapshot cannot be saved, and the source does not keep the records of open windows; trying again", "topic", m.stateTopic.Name, "error", err)
 	case !failed:
-		m.Log.Warn("snapshots cannot be saved, so a restart reads all records of the open windows again; results are not affected", "topic", m.state.Name, "error", err,
+		m.Log.Warn("snapshots cannot be saved, so a restart reads all records of the open windows again; results are not affected", "topic", m.stateTopic.Name, "error", err,
 			"advice", "create the topic, or grant the permissions that aggrun acls prints")
 	}
 }

@@ -19,19 +19,19 @@ import (
 
 // spanFeed carries spans from the goroutines that read them to the worker's.
 type spanFeed struct {
-	mu      sync.Mutex
-	decided int64        // the worker needs the spans that end after it
-	running bool         // decided is set
-	waiting []*following // one for each assignment that the worker has not taken yet
-	current *following
+	mu               sync.Mutex
+	committedThrough int64           // the worker needs the spans that end after it
+	running          bool            // decided is set
+	waiting          []*spanFollower // one for each assignment that the worker has not taken yet
+	current          *spanFollower
 }
 
-// following is a reader of spans, and what it has read since the last poll.
-type following struct {
-	after  int64
-	ledger *spans.Ledger
-	stop   context.CancelFunc
-	news   spans.News
+// spanFollower is a reader of spans, and what it has read since the last poll.
+type spanFollower struct {
+	endsAfter int64
+	ledger    *spans.Ledger
+	stop      context.CancelFunc
+	news      spans.News
 }
 
 // readSpans reads the spans of positions that are being assigned, and completes the positions.
@@ -40,7 +40,7 @@ func (m *Membership) readSpans(ctx context.Context, positions []checkpoint.Posit
 	if plan.Spans == nil {
 		return nil
 	}
-	after := m.spans.needed(checkpoint.SpansAfter(positions))
+	after := m.spans.neededAfter(checkpoint.SpansAfter(positions))
 	reader, ledger, err := m.Cluster.ReadSpans(ctx, plan.Spans, m.Serde, after, m.clock)
 	if err != nil {
 		return err
@@ -55,7 +55,7 @@ func (m *Membership) readSpans(ctx context.Context, positions []checkpoint.Posit
 		reader.Close()
 		return err
 	}
-	f := &following{after: after, ledger: ledger}
+	f := &spanFollower{endsAfter: after, ledger: ledger}
 	ctx, f.stop = context.WithCancel(m.ctx)
 	m.spans.mu.Lock()
 	m.spans.waiting = append(m.spans.waiting, f)
@@ -64,21 +64,21 @@ func (m *Membership) readSpans(ctx context.Context, positions []checkpoint.Posit
 	return nil
 }
 
-// needed returns the time after which the spans of all shards end, with new ones that are committed through closed.
-func (d *spanFeed) needed(closed int64) int64 {
+// neededAfter returns the time after which the spans of all shards end, with new ones that are committed through closed.
+func (d *spanFeed) neededAfter(closed int64) int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.running {
-		closed = min(closed, d.decided)
+		closed = min(closed, d.committedThrough)
 	}
 	for _, f := range d.waiting {
-		closed = min(closed, f.after)
+		closed = min(closed, f.endsAfter)
 	}
 	return closed
 }
 
 // followSpans reads on. Under --until-end, later spans are for the next run.
-func (m *Membership) followSpans(ctx context.Context, reader *cluster.SpanReader, f *following) {
+func (m *Membership) followSpans(ctx context.Context, reader *cluster.SpanReader, f *spanFollower) {
 	defer reader.Close()
 	for !m.UntilEnd {
 		news, err := reader.Next(ctx)
@@ -94,7 +94,7 @@ func (m *Membership) followSpans(ctx context.Context, reader *cluster.SpanReader
 			f.news.Mark = news.Mark // a second one was not asked for after all records before the first
 		}
 		m.spans.mu.Unlock()
-		m.tell()
+		m.wakeWorker()
 	}
 }
 
@@ -111,12 +111,12 @@ func (d *spanFeed) take(events []engine.Event, decided int64) (news spans.News) 
 			d.current.stop()
 		}
 		d.current, d.waiting = d.waiting[0], d.waiting[1:]
-		ledger, decided, d.running = d.current.ledger, d.current.after, true
+		ledger, decided, d.running = d.current.ledger, d.current.endsAfter, true
 	}
 	if d.current == nil {
 		return news
 	}
-	news, d.current.news, d.current.ledger, d.decided = d.current.news, spans.News{}, nil, decided
+	news, d.current.news, d.current.ledger, d.committedThrough = d.current.news, spans.News{}, nil, decided
 	news.Ledger = ledger
 	return news
 }
@@ -126,13 +126,13 @@ func (m *Membership) readAgain(offsets []engine.Offset) {
 	changes := map[*reader][]change{}
 	for _, o := range offsets {
 		if l, ok := m.assignments[o.Partition]; ok {
-			m.number++
-			m.assignments[o.Partition] = assignment{l.reader, m.number}
-			changes[l.reader] = append(changes[l.reader], change{kind: readingAgain, id: o.Partition, number: m.number, at: o.At})
+			m.lastAssignmentNumber++
+			m.assignments[o.Partition] = assignment{l.reader, m.lastAssignmentNumber}
+			changes[l.reader] = append(changes[l.reader], change{kind: readAgain, id: o.Partition, assignmentNumber: m.lastAssignmentNumber, offset: o.At})
 		}
 	}
 	for r, c := range changes {
-		r.tell(c...)
+		r.send(c...)
 	}
 }
 
@@ -140,11 +140,11 @@ func (m *Membership) readAgain(offsets []engine.Offset) {
 func (r *reader) seek(changes []change, ids []stream.Partition) {
 	offsets := map[string]map[int32]kgo.EpochOffset{}
 	for _, c := range changes {
-		r.cursors[c.id] = &cursor{number: c.number, at: c.at}
+		r.cursors[c.id] = &cursor{assignmentNumber: c.assignmentNumber, nextOffset: c.offset}
 		if offsets[c.id.Topic] == nil {
 			offsets[c.id.Topic] = map[int32]kgo.EpochOffset{}
 		}
-		offsets[c.id.Topic][c.id.ID] = kgo.EpochOffset{Epoch: -1, Offset: c.at}
+		offsets[c.id.Topic][c.id.ID] = kgo.EpochOffset{Epoch: -1, Offset: c.offset}
 	}
 	r.client.SetOffsets(offsets)
 	r.client.ResumeFetchPartitions(cluster.ByTopic(ids))

@@ -27,24 +27,24 @@ func (m *Membership) refreshState() error {
 	if !planner.Open(m.Plan).Carries && !m.snapshots.required.Load() || m.Backfill != nil {
 		return nil
 	}
-	return m.state.Refresh(m.ctx)
+	return m.stateTopic.Refresh(m.ctx)
 }
 
 // followState returns the offsets of the state topic for the worker, and logs if they have gone back.
 func (m *Membership) followState() state.Extent {
-	before := m.stateLog
-	if m.stateLog = m.state.Extent(); m.stateLog.Lost != before.Lost {
-		m.Log.Warn("the state topic was deleted or truncated: this worker writes the state of its shards again", "topic", m.state.Name)
+	before := m.stateExtent
+	if m.stateExtent = m.stateTopic.Extent(); m.stateExtent.Lost != before.Lost {
+		m.Log.Warn("the state topic was deleted or truncated: this worker writes the state of its shards again", "topic", m.stateTopic.Name)
 	}
-	return m.stateLog
+	return m.stateExtent
 }
 
-// logs returns all that Locate may read.
-func (m *Membership) logs(ctx context.Context) checkpoint.Log {
+// logsForLocate returns all that Locate may read.
+func (m *Membership) logsForLocate(ctx context.Context) checkpoint.Log {
 	return struct {
 		cluster.Sampler
 		state.Loader
-	}{m.Cluster.Logs(ctx, m.clock).Decoding(m.Schemas.Trial), m.state.Loader(ctx)}
+	}{m.Cluster.Logs(ctx, m.clock).Decoding(m.Schemas.Trial), m.stateTopic.Loader(ctx)}
 }
 
 // saveState writes the state that the checkpoints of a commit point to. If it returns false without an
@@ -53,15 +53,15 @@ func (m *Membership) saveState(c *engine.Commit) (saved bool, err error) {
 	if len(c.State) == 0 || m.Backfill != nil {
 		return true, nil
 	}
-	if err = statetopic.ErrLost; m.state.Extent().Lost == m.stateLog.Lost {
-		_, err = m.state.Write(m.ctx, c.State)
+	if err = statetopic.ErrLost; m.stateTopic.Extent().Lost == m.stateExtent.Lost {
+		_, err = m.stateTopic.Write(m.ctx, c.State)
 	}
 	if err == nil || cluster.IsStop(err) || m.ctx.Err() != nil {
 		return err == nil, err
 	}
 	if !errors.Is(err, statetopic.ErrLost) { // the next poll logs that
-		m.Log.Warn("state cannot be written; the pipeline waits", "topic", m.state.Name, "error", err)
-		m.retry.Sleep(m.ctx)
+		m.Log.Warn("state cannot be written; the pipeline waits", "topic", m.stateTopic.Name, "error", err)
+		m.backoff.Sleep(m.ctx)
 	}
 	return false, nil
 }

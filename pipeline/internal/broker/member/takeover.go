@@ -17,13 +17,13 @@ import (
 // This file reports versions of a pipeline: which one is at work, and what this one
 // takes over from another.
 
-// atWork logs once that this process stands by, and once that it no longer does.
+// onActiveVersion logs once that this process stands by, and once that it no longer does.
 // Leaders from releases without versions send "".
-func (p *Pipeline) atWork(v version) {
+func (p *Pipeline) onActiveVersion(v version) {
 	own := p.version()
 	changed := own.settings().Changed(v.settings())
 	stands := v.Version != "" && v.Version != own.Version || len(changed) > 0
-	if p.stands.Swap(stands) == stands {
+	if p.standsBy.Swap(stands) == stands {
 		return
 	}
 	p.Watch.Supersedes(stands)
@@ -39,9 +39,9 @@ func (p *Pipeline) atWork(v version) {
 	p.Log.Warn("a newer version of this pipeline runs in the group: standing by", "differs_in", append(planner.Open(p.Plan).Version().Changed(other), changed...))
 }
 
-// tellTakeover logs what has changed if shards are taken over from another version of
+// logTakeover logs what has changed if shards are taken over from another version of
 // the pipeline. It also logs the windows that retention leaves incomplete.
-func (p *Pipeline) tellTakeover(plan *planner.Plan, positions []checkpoint.Position) {
+func (p *Pipeline) logTakeover(plan *planner.Plan, positions []checkpoint.Position) {
 	told := map[string]bool{}
 	for _, pos := range positions {
 		shard, t := plan.Shard(pos.Partition), pos.Takeover
@@ -63,7 +63,7 @@ func (p *Pipeline) tellTakeover(plan *planner.Plan, positions []checkpoint.Posit
 		p.Log.Warn("sessions were open when the spec changed, and this version may end them elsewhere: the parts that it ends before the takeover are not written",
 			"closed_through", cluster.Moment(positions[i].Takeover.Closed))
 	}
-	for shard, end := range lacking(plan, positions) {
+	for shard, end := range incompleteThroughByShard(plan, positions) {
 		p.Log.Warn("retention has removed records of windows that are still to be written: they are made of what is left", "shard", shard,
 			"of_windows_that_end_to", cluster.Moment(end))
 	}
@@ -95,8 +95,8 @@ func (p *Pipeline) warnOfGaps(plan *planner.Plan, positions []checkpoint.Positio
 	}
 }
 
-// tellCosts logs what becomes of the open windows.
-func (p *Pipeline) tellCosts(start cost.Start) {
+// logCosts logs what becomes of the open windows.
+func (p *Pipeline) logCosts(start cost.Start) {
 	for _, c := range cost.Of(p.Plan, start) {
 		level, attrs := slog.LevelInfo, []any{"sinks", words.Few(c.Sinks)}
 		if c.Code != "" {
@@ -106,8 +106,8 @@ func (p *Pipeline) tellCosts(start cost.Start) {
 	}
 }
 
-// lacking returns the end of the last incomplete window of each shard that has one.
-func lacking(plan *planner.Plan, positions []checkpoint.Position) map[string]int64 {
+// incompleteThroughByShard returns the end of the last incomplete window of each shard that has one.
+func incompleteThroughByShard(plan *planner.Plan, positions []checkpoint.Position) map[string]int64 {
 	ends := map[string]int64{}
 	for _, pos := range positions {
 		if t := pos.Takeover; t != nil && t.Lacking != stream.None {

@@ -25,21 +25,21 @@ var errTooFast = errors.New("brokers ask for a pause")
 
 // throttle follows the pauses that brokers ask for. It implements kgo.HookBrokerThrottle.
 type throttle struct {
-	log  *slog.Logger
-	long time.Duration // a longer pause is too long
+	log       *slog.Logger
+	longPause time.Duration // a longer pause is too long
 
-	mu      sync.Mutex
-	until   time.Time     // when the last pause ends
-	pause   time.Duration // the longest pause since the transaction began
-	written int           // records since then
-	most    int           // about how many records a commit may have; 0: any number
-	sure    bool          // a large commit caused no pause
-	aborted int           // records of the last transaction, if it was aborted for a pause
-	told    time.Time     // when a long pause was last logged
+	mu             sync.Mutex
+	pausedUntil    time.Time     // when the last pause ends
+	longestPause   time.Duration // the longest pause since the transaction began
+	written        int           // records since then
+	commitLimit    int           // about how many records a commit may have; 0: any number
+	unlimited      bool          // a large commit caused no pause
+	abortedRecords int           // records of the last transaction, if it was aborted for a pause
+	warnedAt       time.Time     // when a long pause was last logged
 }
 
 func newThrottle(session time.Duration, log *slog.Logger) *throttle {
-	return &throttle{log: log, long: session / 5}
+	return &throttle{log: log, longPause: session / 5}
 }
 
 // OnBrokerThrottle implements kgo.HookBrokerThrottle.
@@ -49,9 +49,9 @@ func (t *throttle) OnBrokerThrottle(_ kgo.BrokerMetadata, pause time.Duration, a
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.pause = max(t.pause, pause)
-	if until := time.Now().Add(pause); until.After(t.until) {
-		t.until = until
+	t.longestPause = max(t.longestPause, pause)
+	if until := time.Now().Add(pause); until.After(t.pausedUntil) {
+		t.pausedUntil = until
 	}
 }
 
@@ -59,13 +59,13 @@ func (t *throttle) OnBrokerThrottle(_ kgo.BrokerMetadata, pause time.Duration, a
 func (t *throttle) paused() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return time.Now().Before(t.until)
+	return time.Now().Before(t.pausedUntil)
 }
 
 // await waits until the pause is over.
 func (t *throttle) await(ctx context.Context) {
 	t.mu.Lock()
-	until := t.until
+	until := t.pausedUntil
 	t.mu.Unlock()
 	if wait := time.Until(until); wait > 0 {
 		_ = cluster.Pause(ctx, wait)
@@ -76,15 +76,15 @@ func (t *throttle) await(ctx context.Context) {
 func (t *throttle) limit() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.most
+	return t.commitLimit
 }
 
 // begin begins a transaction of n records. It returns how many of them are to be written at first.
 func (t *throttle) begin(n int) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.pause, t.written = 0, 0
-	if t.sure {
+	t.longestPause, t.written = 0, 0
+	if t.unlimited {
 		return max(n, 1)
 	}
 	return firstPortion
@@ -95,11 +95,11 @@ func (t *throttle) begin(n int) int {
 func (t *throttle) worthAborting(n int) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.aborted > 0 && n >= t.aborted {
-		t.pause, t.written = 0, 0 // the next portion is measured by itself
+	if t.abortedRecords > 0 && n >= t.abortedRecords {
+		t.longestPause, t.written = 0, 0 // the next portion is measured by itself
 		return false
 	}
-	t.aborted = n
+	t.abortedRecords = n
 	return true
 }
 
@@ -107,7 +107,7 @@ func (t *throttle) worthAborting(n int) bool {
 func (t *throttle) wroteAll() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.aborted = 0
+	t.abortedRecords = 0
 }
 
 // wrote notes that n records were written. It reports whether more may follow in this transaction.
@@ -116,18 +116,18 @@ func (t *throttle) wrote(n int) bool {
 	defer t.mu.Unlock()
 	t.written += n
 	switch {
-	case t.pause > t.long:
-		t.sure, t.most = false, max(int(float64(t.written)*float64(t.long)/float64(t.pause)), 1)
-		if time.Since(t.told) > cluster.WarnEvery {
-			t.told = time.Now()
-			t.log.Warn("brokers limit how much may be written, so results come later: raise the quota of this client (producer_byte_rate)", "pause", t.pause)
+	case t.longestPause > t.longPause:
+		t.unlimited, t.commitLimit = false, max(int(float64(t.written)*float64(t.longPause)/float64(t.longestPause)), 1)
+		if time.Since(t.warnedAt) > cluster.WarnEvery {
+			t.warnedAt = time.Now()
+			t.log.Warn("brokers limit how much may be written, so results come later: raise the quota of this client (producer_byte_rate)", "pause", t.longestPause)
 		}
 		return false
-	case t.pause == 0 && t.most > 0 && t.written >= t.most/2:
-		t.most *= 2
+	case t.longestPause == 0 && t.commitLimit > 0 && t.written >= t.commitLimit/2:
+		t.commitLimit *= 2
 	}
-	if t.sure = t.sure || t.pause == 0 && t.written >= 10*firstPortion; t.sure {
-		t.most = 0
+	if t.unlimited = t.unlimited || t.longestPause == 0 && t.written >= 10*firstPortion; t.unlimited {
+		t.commitLimit = 0
 	}
 	return true
 }

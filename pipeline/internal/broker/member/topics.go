@@ -10,15 +10,15 @@ import (
 
 // Topics holds the source topics that a pipeline reads. Several goroutines can use it at once.
 type Topics struct {
-	mu    sync.Mutex
-	found map[string]kadm.TopicID // zero if brokers have no ids
+	mu  sync.Mutex
+	ids map[string]kadm.TopicID // zero if brokers have no ids
 }
 
 // IDs returns the id of each topic.
 func (t *Topics) IDs() map[string]kadm.TopicID {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return maps.Clone(t.found)
+	return maps.Clone(t.ids)
 }
 
 // Names returns the names of the topics, sorted.
@@ -28,23 +28,23 @@ func (t *Topics) Names() []string { return slices.Sorted(maps.Keys(t.IDs())) }
 func (t *Topics) Add(name string, id kadm.TopicID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.found == nil {
-		t.found = map[string]kadm.TopicID{}
+	if t.ids == nil {
+		t.ids = map[string]kadm.TopicID{}
 	}
-	t.found[name] = id
+	t.ids[name] = id
 }
 
 // Remove removes a topic.
 func (t *Topics) Remove(name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	delete(t.found, name)
+	delete(t.ids, name)
 }
 
 // Has reports whether a topic is read.
 func (t *Topics) Has(name string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	_, ok := t.found[name]
+	_, ok := t.ids[name]
 	return ok
 }

@@ -12,8 +12,8 @@ import (
 // work. kgo can limit requests too, but then it refuses a record that is larger.
 
 const (
-	mostUnsent = 480 << 10 // bytes, before compression
-	unsentWait = 5 * time.Millisecond
+	maxUnsentBytes = 480 << 10 // bytes, before compression
+	unsentWait     = 5 * time.Millisecond
 )
 
 // unsent counts the bytes that were produced since the client last began to write a batch.
@@ -27,11 +27,11 @@ func newUnsent() *unsent { return &unsent{taken: make(chan struct{}, 1)} }
 // add counts a record. If enough bytes wait, it waits until the client takes them. The wait is
 // limited, since a client whose broker is slow or refuses records takes nothing.
 func (u *unsent) add(r *kgo.Record) {
-	if u.bytes.Add(sizeOf(r)) < mostUnsent {
+	if u.bytes.Add(sizeOf(r)) < maxUnsentBytes {
 		return
 	}
 	limit := time.After(unsentWait)
-	for u.bytes.Load() >= mostUnsent {
+	for u.bytes.Load() >= maxUnsentBytes {
 		select {
 		case <-u.taken:
 		case <-limit:

@@ -14,7 +14,7 @@ func TestUnsent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		with := compressor{unsent: newUnsent()}
 		write := func() { with.Compress(new(bytes.Buffer), nil) }
-		part := make([]byte, mostUnsent/6)
+		part := make([]byte, maxUnsentBytes/6)
 		half := &kgo.Record{Key: part, Value: part, Headers: []kgo.RecordHeader{{Value: part}}}
 		waits := func(what string, want time.Duration) {
 			t.Helper()
