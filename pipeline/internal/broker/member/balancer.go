@@ -1,10 +1,7 @@
 package member
 
 import (
-	"bytes"
 	"cmp"
-	"compress/flate"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,206 +14,226 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// balancer speaks the group's protocol for assign.Balance. Members and the leader
-// exchange user data of the consumer protocol (KIP-429's cooperative form). The
-// balancer reports each change to the membership.
+// This file speaks Kafka's consumer protocol, in the cooperative form of KIP-429, on behalf of assign.Balance. We need
+// a balancer of our own because a shard, the set of partitions that are aggregated together, has to go to one member.
+//
+// In each rebalance, kgo calls the methods in this order:
+//
+//  1. JoinGroupMetadata, on every member, says what the member owns and which version of the pipeline it runs.
+//  2. MemberBalancer, Balance and IntoSyncAssignment, on the leader only, decide who gets which partitions.
+//  3. ParseSyncAssignment, on every member, reads that decision.
+//
+// Only members that run the newest version of the pipeline get partitions. That version is called the active one.
+// "Counts" are the numbers of partitions of the source topics, from which a member can tell whether it has all
+// partitions of a shard.
+
+// balancer implements kgo.GroupBalancer, and reports each step of a rebalance to the membership. Only kgo's goroutine
+// for the group calls it. All fields but counts are set before that starts, and never change.
 type balancer struct {
-	shardOf         func(stream.Partition) string
-	onJoining       func(owned []stream.Partition)
-	onSynced        func(owned []stream.Partition, counts map[string]int32)
-	version         version            // this member's version of the pipeline
-	loadedAt        int64              // when that version was loaded, ns
-	onActiveVersion func(version)      // learns which version has the group's partitions
-	onLargeGroup    func(bytes int)    // learns that the members tell each other too much
-	guarded         func(func()) error // keeps a panic from ending the process
+	shardOf func(stream.Partition) string // returns the name of a partition's shard
+	guarded func(work func()) error       // calls work, and returns a panic as an error instead of ending the process
 
-	worker    string   // this process
-	pipeline  string   // whose group it is
-	pipelines []string // all that this process runs
+	onJoining       func(owned []stream.Partition)                          // gets what the member owns when it joins
+	onSynced        func(owned []stream.Partition, counts map[string]int32) // gets what the leader has decided
+	onActiveVersion func(version)                                           // gets the version that has the partitions
+	onLargeGroup    func(bytes int)                                         // gets a size above maxGroupBytes
 
-	mu     sync.Mutex
-	counts map[string]int32 // as the last leader saw them
-}
+	version   version  // this member's version of the pipeline
+	loadedAt  int64    // when this process loaded that version, in ns since the epoch
+	worker    string   // the instance name of this process
+	pipeline  string   // the id of the pipeline whose group this is
+	pipelines []string // the ids of all pipelines that this process runs
 
-// userData is the JSON that members and the leader attach. A member sends its own
-// version of the pipeline, when it was loaded, and the name of its process. The leader
-// sends the version that is at work.
-type userData struct {
-	Counts map[string]int32 `json:"counts,omitempty"`
-	version
-	Loaded  int64  `json:"loaded,omitempty"` // ns
-	Worker  string `json:"worker,omitempty"`
-	Packed  []byte `json:"packed,omitempty"`  // Counts, compressed, in their place
-	Unpacks bool   `json:"unpacks,omitempty"` // the member reads Packed
-}
-
-// packAboveBytes is the size of counts that are not worth packing, bytes.
-const packAboveBytes = 4096
-
-// encode returns the JSON. If there are many counts, they are packed if pack is set. The first release
-// does not read that.
-func (d userData) encode(pack bool) []byte {
-	if counts, _ := json.Marshal(d.Counts); pack && len(counts) > packAboveBytes { // always marshals
-		var b bytes.Buffer
-		w, _ := flate.NewWriter(&b, flate.BestCompression) // the level is valid
-		_, _ = w.Write(counts)                             // a buffer takes everything
-		_ = w.Close()
-		d.Counts, d.Packed = nil, b.Bytes()
-	}
-	text, _ := json.Marshal(d)
-	return text
-}
-
-func decodeUserData(text []byte) (d userData, err error) {
-	if len(text) == 0 {
-		return d, nil
-	}
-	if err := json.Unmarshal(text, &d); err != nil || len(d.Packed) == 0 {
-		return d, err
-	}
-	return d, json.NewDecoder(flate.NewReader(bytes.NewReader(d.Packed))).Decode(&d.Counts)
+	mu sync.Mutex // guards counts
+	// counts is what the last leader has sent. The member passes it on to the next leader, whose own metadata may have
+	// fewer partitions.
+	counts map[string]int32
 }
 
 func (*balancer) ProtocolName() string { return "aggrun-shard" }
 func (*balancer) IsCooperative() bool  { return true }
 
-// JoinGroupMetadata is called when the member joins. Partitions that kgo no longer
-// holds as assigned are lost, whichever callbacks it calls or skips.
+// JoinGroupMetadata returns what this member tells the leader. interests are the topics that it subscribes to, current
+// the partitions that kgo still holds as assigned, and generation the group's generation in which it got them.
+//
+// The worker is told here that it has lost all other partitions, because kgo's callbacks are not enough for that: a
+// transactional client reports only the first revocation between the ends of two transactions.
 func (b *balancer) JoinGroupMetadata(interests []string, current map[string][]int32, generation int32) []byte {
 	owned := cluster.Sorted(current)
 	b.onJoining(owned)
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	data := userData{Counts: b.counts, version: b.version, Loaded: b.loadedAt, Worker: b.worker, Unpacks: true}
-	m := kmsg.NewConsumerMemberMetadata()
-	m.Version = 3
-	m.Topics = slices.Sorted(slices.Values(interests))
-	m.Generation = generation
-	m.UserData = data.encode(true)
-	for _, id := range owned {
-		if n := len(m.OwnedPartitions); n > 0 && m.OwnedPartitions[n-1].Topic == id.Topic {
-			m.OwnedPartitions[n-1].Partitions = append(m.OwnedPartitions[n-1].Partitions, id.ID)
+	data := userData{
+		Counts:  b.counts,
+		version: b.version,
+		Loaded:  b.loadedAt,
+		Worker:  b.worker,
+		Unpacks: true,
+	}
+	metadata := kmsg.NewConsumerMemberMetadata()
+	metadata.Version = 3 // It has the owned partitions and the generation, which version 0 lacks.
+	metadata.Topics = slices.Sorted(slices.Values(interests))
+	metadata.Generation = generation
+	metadata.UserData = data.encodePacked()
+	for _, id := range owned { // They are sorted, so the partitions of a topic come in a row.
+		last := len(metadata.OwnedPartitions) - 1
+		if last >= 0 && metadata.OwnedPartitions[last].Topic == id.Topic {
+			metadata.OwnedPartitions[last].Partitions = append(metadata.OwnedPartitions[last].Partitions, id.ID)
 			continue
 		}
-		o := kmsg.NewConsumerMemberMetadataOwnedPartition()
-		o.Topic, o.Partitions = id.Topic, []int32{id.ID}
-		m.OwnedPartitions = append(m.OwnedPartitions, o)
+		ownedTopic := kmsg.NewConsumerMemberMetadataOwnedPartition()
+		ownedTopic.Topic = id.Topic
+		ownedTopic.Partitions = []int32{id.ID}
+		metadata.OwnedPartitions = append(metadata.OwnedPartitions, ownedTopic)
 	}
-	return m.AppendTo(nil)
+	return metadata.AppendTo(nil)
 }
 
-// ParseSyncAssignment reads the leader's decision for this member.
+// ParseSyncAssignment reads the leader's decision for this member, reports it, and returns the partitions by topic.
 func (b *balancer) ParseSyncAssignment(assignment []byte) (map[string][]int32, error) {
-	var a kmsg.ConsumerMemberAssignment
-	if err := a.ReadFrom(assignment); err != nil {
+	var decision kmsg.ConsumerMemberAssignment
+	if err := decision.ReadFrom(assignment); err != nil {
 		return nil, fmt.Errorf("assignment: %w", err)
 	}
-	d, err := decodeUserData(a.UserData)
+	data, err := decodeUserData(decision.UserData)
 	if err != nil {
 		return nil, fmt.Errorf("assignment's user data: %w", err)
 	}
-	topics := map[string][]int32{}
-	for _, t := range a.Topics {
-		topics[t.Topic] = t.Partitions
+	assigned := map[string][]int32{}
+	for _, topic := range decision.Topics {
+		assigned[topic.Topic] = topic.Partitions
 	}
 	b.mu.Lock()
-	b.counts = d.Counts
+	b.counts = data.Counts
 	b.mu.Unlock()
-	b.onActiveVersion(d.version)
-	b.onSynced(cluster.Sorted(topics), d.Counts)
-	return topics, nil
+	b.onActiveVersion(data.version)
+	b.onSynced(cluster.Sorted(assigned), data.Counts)
+	return assigned, nil
 }
 
-// MemberBalancer reads the metadata of the members, for the leader.
-func (b *balancer) MemberBalancer(members []kmsg.JoinGroupResponseMember) (kgo.GroupMemberBalancer, map[string]struct{}, error) {
-	c, err := kgo.NewConsumerBalancer(b, members)
+// MemberBalancer parses the metadata of all members, for the leader. It also returns the topics that they subscribe
+// to, whose partitions kgo counts before it calls Balance.
+func (b *balancer) MemberBalancer(
+	members []kmsg.JoinGroupResponseMember,
+) (kgo.GroupMemberBalancer, map[string]struct{}, error) {
+	group, err := kgo.NewConsumerBalancer(b, members)
 	if err != nil {
 		return nil, nil, fmt.Errorf("members' metadata: %w", err)
 	}
-	return c, c.MemberTopics(), nil
+	return group, group.MemberTopics(), nil
 }
 
-// Balance returns the leader's decision.
-func (b *balancer) Balance(c *kgo.ConsumerBalancer, counts map[string]int32) (decided kgo.IntoSyncAssignment) {
-	if err := b.guarded(func() { decided = b.decide(c, counts) }); err != nil {
-		c.SetError(err)
+// Balance returns the leader's decision. counts are those in the leader's own metadata. kgo expects errors to be
+// reported through group.SetError, and then fails the rebalance.
+func (b *balancer) Balance(group *kgo.ConsumerBalancer, counts map[string]int32) kgo.IntoSyncAssignment {
+	var decision kgo.IntoSyncAssignment
+	panicked := b.guarded(func() { decision = b.decide(group, counts) })
+	if panicked != nil {
+		group.SetError(panicked)
 	}
-	return decided
+	return decision
 }
 
-func (b *balancer) decide(c *kgo.ConsumerBalancer, counts map[string]int32) kgo.IntoSyncAssignment {
+// decide translates what the members have sent for assign.Balance, and returns what that decides.
+func (b *balancer) decide(group *kgo.ConsumerBalancer, counts map[string]int32) kgo.IntoSyncAssignment {
 	var members []assign.Member
-	var versions []version
+	var versions []version // of the members, in the same order
 	var errs []error
-	said, unpack := 0, map[string]bool{}
-	c.EachMember(func(m *kmsg.JoinGroupResponseMember, md *kmsg.ConsumerMemberMetadata) {
-		d, err := decodeUserData(md.UserData)
+	joinBytes := 0
+	readsPacked := map[string]bool{}
+	group.EachMember(func(joined *kmsg.JoinGroupResponseMember, metadata *kmsg.ConsumerMemberMetadata) {
+		data, err := decodeUserData(metadata.UserData)
 		errs = append(errs, err)
-		said += len(m.ProtocolMetadata)
-		unpack[m.MemberID] = d.Unpacks
+		joinBytes += len(joined.ProtocolMetadata)
+		readsPacked[joined.MemberID] = data.Unpacks
 		owned := map[string][]int32{}
-		for _, o := range md.OwnedPartitions {
-			owned[o.Topic] = o.Partitions
+		for _, ownedTopic := range metadata.OwnedPartitions {
+			owned[ownedTopic.Topic] = ownedTopic.Partitions
 		}
-		versions = append(versions, d.version)
+		versions = append(versions, data.version)
 		members = append(members, assign.Member{
-			ID: m.MemberID, Topics: md.Topics, Owned: cluster.Sorted(owned),
-			Generation: md.Generation, Counts: d.Counts,
-			Loaded: d.Loaded, Worker: cmp.Or(d.Worker, fmt.Sprint(d.Loaded)), // the first release has no names
+			ID:         joined.MemberID,
+			Topics:     metadata.Topics,
+			Owned:      cluster.Sorted(owned),
+			Generation: metadata.Generation,
+			Counts:     data.Counts,
+			Loaded:     data.Loaded,
+			// The first release sends no instance name, so the time at which it loaded its spec stands for the process.
+			Worker: cmp.Or(data.Worker, fmt.Sprint(data.Loaded)),
 		})
 	})
+	// A member whose user data is not ours must not silently get partitions, so the rebalance fails.
 	if err := errors.Join(errs...); err != nil {
-		c.SetError(fmt.Errorf("a member's user data: %w", err))
+		group.SetError(fmt.Errorf("a member's user data: %w", err))
 	}
-	named := nameVersions(members, versions)
+
+	versionsByName := nameVersions(members, versions)
 	assign.Rank(members, b.pipeline, b.pipelines)
 	decided := assign.Balance(b.shardOf, members, counts)
-	return &leaderDecision{decided, named[decided.Version], unpack, said, b.onLargeGroup}
+	return &leaderDecision{
+		Assignment:    decided,
+		activeVersion: versionsByName[decided.Version],
+		readsPacked:   readsPacked,
+		joinBytes:     joinBytes,
+		onLargeGroup:  b.onLargeGroup,
+	}
 }
 
-// leaderDecision is an assignment that can be encoded for the members.
+// leaderDecision is the assignment of all members, with what is needed to encode it for them.
 type leaderDecision struct {
 	assign.Assignment
 	activeVersion version
-	readsPacked   map[string]bool // whether a member reads packed counts
-	joinBytes     int             // the size of what the members told, bytes
-	onLargeGroup  func(bytes int) // learns that the group may be too large for the brokers
+	readsPacked   map[string]bool // by member id: whether the member can read compressed counts
+	joinBytes     int             // the size of the metadata that all members have sent
+	onLargeGroup  func(bytes int) // as in balancer
 }
 
-// maxGroupBytes is how many bytes the members and the leader of a group may tell each other, about. The
-// coordinator writes all of it as one record, and takes 1 MiB by default.
+// maxGroupBytes is about how much the members and the leader of a group may tell each other in one rebalance. The
+// coordinator stores all of it as one record, and accepts 1 MiB by default.
 const maxGroupBytes = 900_000
 
-// IntoSyncAssignment encodes the partitions of each member, and the counts for all.
-func (p *leaderDecision) IntoSyncAssignment() []kmsg.SyncGroupRequestGroupAssignment {
-	data, all := userData{Counts: p.Counts, version: p.activeVersion}, p.joinBytes
-	forms := map[bool][]byte{false: data.encode(false), true: data.encode(true)}
-	var out []kmsg.SyncGroupRequestGroupAssignment
-	for member, ids := range p.Members {
-		a := kmsg.NewConsumerMemberAssignment()
-		a.Version, a.UserData = 1, forms[p.readsPacked[member]]
+// IntoSyncAssignment encodes a message for each member, with its partitions, the counts and the active version.
+func (d *leaderDecision) IntoSyncAssignment() []kmsg.SyncGroupRequestGroupAssignment {
+	data := userData{Counts: d.Counts, version: d.activeVersion}
+	plain := data.encodePlain()
+	packed := data.encodePacked()
+
+	groupBytes := d.joinBytes
+	var messages []kmsg.SyncGroupRequestGroupAssignment
+	for memberID, ids := range d.Members {
+		assigned := kmsg.NewConsumerMemberAssignment()
+		assigned.Version = 1
+		assigned.UserData = plain
+		if d.readsPacked[memberID] {
+			assigned.UserData = packed
+		}
 		byTopic := map[string][]int32{}
 		for _, id := range ids {
 			byTopic[id.Topic] = append(byTopic[id.Topic], id.ID)
 		}
-		for topic, numbers := range byTopic {
-			t := kmsg.NewConsumerMemberAssignmentTopic()
-			t.Topic, t.Partitions = topic, numbers
-			a.Topics = append(a.Topics, t)
+		for name, partitions := range byTopic {
+			topic := kmsg.NewConsumerMemberAssignmentTopic()
+			topic.Topic = name
+			topic.Partitions = partitions
+			assigned.Topics = append(assigned.Topics, topic)
 		}
-		s := kmsg.NewSyncGroupRequestGroupAssignment()
-		s.MemberID, s.MemberAssignment = member, a.AppendTo(nil)
-		out = append(out, s)
-		all += len(s.MemberAssignment)
+
+		message := kmsg.NewSyncGroupRequestGroupAssignment()
+		message.MemberID = memberID
+		message.MemberAssignment = assigned.AppendTo(nil)
+		messages = append(messages, message)
+		groupBytes += len(message.MemberAssignment)
 	}
-	if all > maxGroupBytes {
-		p.onLargeGroup(all)
+	if groupBytes > maxGroupBytes {
+		d.onLargeGroup(groupBytes)
 	}
-	return out
+	return messages
 }
 
-// warnOfLargeGroup tells why the group may not come to rest.
+// warnOfLargeGroup explains why the group may rebalance again and again.
 func (p *Pipeline) warnOfLargeGroup(bytes int) {
-	p.Log.Warn("the workers of this group tell each other more than brokers take by default (1 MiB), and may lose their sessions again and again: "+
-		"run fewer workers, divide the topics between several pipelines, or raise max.message.bytes of the topic __consumer_offsets", "bytes", bytes)
+	p.Log.Warn("the workers of this group tell each other more than brokers take by default (1 MiB), "+
+		"and may lose their sessions again and again: run fewer workers, divide the topics between several pipelines, "+
+		"or raise max.message.bytes of the topic __consumer_offsets", "bytes", bytes)
 }

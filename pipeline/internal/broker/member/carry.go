@@ -4,15 +4,22 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 )
 
-// restoreCarryFields tells the sinks and the worker which fields the carry has.
-func (m *Membership) restoreCarryFields(positions []checkpoint.Position) (err error) {
+// This file prepares the series state, or carry, of partitions that are being assigned. The carry is the last sample of
+// each series, which one window hands to the next. It was loaded from the state topic with the partitions' positions.
+
+// restoreCarryFields tells the Serde, which encodes results, about the fields that the loaded carry has. It then sets
+// the Fields of each position, for the worker. Both would otherwise learn of a field only from a record that has it,
+// but a window may close before any record comes.
+func (m *Membership) restoreCarryFields(positions []checkpoint.Position) error {
 	for i := range positions {
-		for _, pos := range positions[i].Sizes() {
-			if pos.Carry == nil {
+		for _, pos := range positions[i].Sizes() { // A partition has one position for each window size.
+			if pos.Carry == nil { // The plan keeps no series state.
 				continue
 			}
 			source, _ := m.Plan.SourceOf(pos.Topic)
-			if pos.Fields, err = m.Serde.Remember(pos.Topic, pos.Carry.Table.Fields(source)); err != nil {
+			var err error
+			pos.Fields, err = m.Serde.Remember(pos.Topic, pos.Carry.Table.Fields(source))
+			if err != nil {
 				return err
 			}
 		}

@@ -16,120 +16,177 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// This file turns a commit of the worker into one Kafka transaction, in which results, dead letters and the source's
+// offsets become visible together or not at all. Dead letters are copies of records that could not be used. Updates are
+// versions of results for an updates topic, where a later version replaces an earlier one. All of this runs in the
+// worker's goroutine.
+//
+// The functions that return (committed bool, err error) have three outcomes:
+//
+//   - true, nil: the transaction has committed.
+//   - false, nil: nothing was committed. The worker polls, and builds the commit again.
+//   - false and an error: the membership ends, and the next one starts from what the brokers have. If the error is a
+//     Stop, the pipeline stops instead. The membership survives two errors: engine.Refused only blocks the shards of
+//     some sinks, and engine.ErrOffsetsRefused makes the worker commit fewer partitions at once.
+//
+// A commit is valid only for the assignment under which it was built. Commit.Generation is how many changes of the
+// assignment the worker had seen by then, and queue.generation is how many there have been. A rebalance can come at any
+// time during a commit:
+//
+//  1. If it comes before kgo builds the request with the offsets, the two numbers differ, and the transaction is aborted.
+//  2. If it completes between then and the arrival of that request, the coordinator refuses the offsets, because the
+//     request names an earlier generation of the group.
+//  3. If it comes later, the offsets are pending, and the next owner of the partitions waits for the end of this
+//     transaction before it reads them (KIP-447).
+
 // errAssignmentChanged means that the assignment changed after the commit was built.
 var errAssignmentChanged = errors.New("the assignment changed")
 
-// endLimit is how long kgo may take to end a transaction, or to give up. After that it
-// hangs, and the process is given up.
+// ErrInDoubt ends a membership that did not learn the outcome of its transaction, since kgo refuses every later one.
+// The next membership reads the outcome from the group's offsets.
+var ErrInDoubt = errors.New("the outcome of a transaction is unknown")
+
+// endLimit is how long kgo may take to end a transaction or to give up. If it takes longer, we assume that it hangs,
+// and end the process.
 const endLimit = 5 * time.Minute
 
-// Commit implements engine.Client.
+// Commit implements engine.Client, for a commit whose results already have their values.
 func (m *Membership) Commit(c *engine.Commit) (bool, error) {
 	return m.CommitGradually(c, func(int) {})
 }
 
-// CommitGradually implements engine.Gradual.
-func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (bool, error) {
-	if m.queue.generation() != c.Generation {
-		return false, nil // it would be refused at the end; the next poll returns what changed
+// CommitGradually implements engine.Gradual. The results of c have no values until compute(n) gives them to the first
+// n, so that the first results can be sent while the others are computed.
+func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (committed bool, err error) {
+	if m.assignmentChangedSince(c) {
+		return false, nil // The commit would be refused at its end. The next poll tells the worker what has changed.
 	}
 	m.Watch.Works(status.Committing)
-	all := c.Results // and their versions for updates topics
+	resultsAndUpdates := c.Results
 	if len(c.Updates) > 0 {
-		all = slices.Concat(c.Results, c.Updates)
+		resultsAndUpdates = slices.Concat(c.Results, c.Updates)
 	}
-	if blocked, err := m.checkForbidden(c, all); blocked || err != nil {
+
+	forbidden, err := m.checkForbidden(c, resultsAndUpdates)
+	if forbidden || err != nil {
 		return false, err
 	}
 	if len(c.DeadLetters) > 0 {
-		if ready, err := m.prepareDeadLetterTopic(); !ready || err != nil {
+		ready, err := m.prepareDeadLetterTopic()
+		if !ready || err != nil {
 			return false, err
 		}
 	}
-	if saved, err := m.saveState(c); !saved {
+	// The offsets' metadata points to records in the state topic, so those have to be written first.
+	saved, err := m.saveState(c)
+	if !saved {
 		return false, err
 	}
 	m.warnOfOldResults(c.Results)
-	records := m.outboxOf(c, all, compute)
-	began := time.Now()
-	if err := m.Serde.Prepare(m.ctx, all, &m.outgoing); err != nil {
+
+	box := m.outboxOf(c, resultsAndUpdates, compute)
+	beganAt := time.Now()
+	// Prepare registers schemas. It is the only part of encoding that can fail, so it comes before the transaction.
+	if err := m.Serde.Prepare(m.ctx, resultsAndUpdates, &m.outgoing); err != nil {
 		return false, err
 	}
-	committed, err := m.transact(c, records)
-	if m.overrun.ended(committed, time.Now()) && err == nil {
+	committed, err = m.transact(c, box)
+
+	// A client keeps the transaction timeout that it began with, so a longer timeout needs a new membership.
+	timeoutGrew := m.overrun.ended(committed, time.Now())
+	if timeoutGrew && err == nil {
 		err = errOverrun
 	}
-	m.Watch.Committed(c, began, committed)
+	m.Watch.Committed(c, beganAt, committed)
 	if committed {
 		m.backoff.Reset()
 		m.unexplainedAborts = 0
-		m.Results += int64(len(c.Results) + c.Unlisted)
+		m.Results += int64(len(c.Results) + c.Unlisted) // Unlisted counts the results that came in further pages.
 		m.LastCommit = time.Now()
 	}
 	return committed, err
 }
 
-func (m *Membership) transact(c *engine.Commit, records *outbox) (bool, error) {
-	records.encodeWhile(m.lastTransaction.busy)
+// assignmentChangedSince reports whether the assignment has changed since the worker built a commit.
+func (m *Membership) assignmentChangedSince(c *engine.Commit) bool {
+	return m.queue.generation() != c.Generation
+}
+
+// transact writes the records in box and the offsets of c in one transaction.
+func (m *Membership) transact(c *engine.Commit, box *outbox) (committed bool, err error) {
+	// The broker accepts no records until it has completed the previous transaction. We use that time to encode ours.
+	box.encodeWhile(m.lastTransaction.busy)
 	m.lastTransaction.await()
-	m.throttle.await(m.ctx)
+	m.throttle.await(m.ctx) // Brokers may have asked for a pause, because of a quota.
+
 	m.overrun.beganAt = time.Now()
 	if err := m.tx.Begin(); err != nil {
 		return false, cluster.Denied(err, "begin a transaction")
 	}
 	if len(c.Updates) > 0 {
-		// A stale version does lasting harm in an updates topic, so this does not rely on the clock, which may have stood
-		// still with a suspended machine.
+		// A stale version does lasting harm in an updates topic. So the coordinator has to confirm the membership again,
+		// however recent the last confirmation seems: the clock may have stood still with a suspended machine.
 		m.lease.expire()
 	}
-	if failed := m.produce(c, records); failed != nil {
+	failed := m.produce(c, box)
+	if failed != nil {
 		return false, m.abort(failed)
 	}
 	return m.commitWithOffsets(c)
 }
 
-// produce writes the records and waits for all of them. It returns nil if none failed.
-// kgo would commit the records that succeeded, so each failure has to be known before
-// the transaction ends.
-func (m *Membership) produce(c *engine.Commit, records *outbox) *produceOutcomes {
-	var all produceOutcomes
-	kept := all.add // one function for all records: each use of the method makes a new one
-	next, n := 0, records.count()
-	for few := m.throttle.begin(n); next < n; few = min(2*few, n) {
-		some := min(few, records.ready(next))
+// produce writes the records in box, and waits until brokers have answered for all of them. It returns nil if all were
+// written, and otherwise why the transaction has to be aborted. Every failure has to be known before the transaction
+// ends, because kgo would commit the records that succeeded.
+//
+// The records are written in portions, each twice as large as the one before, so that we notice a quota before it has
+// caused a long pause (throttle.go).
+func (m *Membership) produce(c *engine.Commit, box *outbox) *produceOutcomes {
+	var outcomes produceOutcomes
+	onOutcome := outcomes.add // All records share this function value, because making one allocates.
+	next := 0                 // the index of the next record to write
+	total := box.count()
+	portionLimit := m.throttle.begin(total)
+	for next < total {
+		portion := min(portionLimit, box.ready(next))
 		if !m.mayProduce(c) {
 			return &produceOutcomes{err: errUnconfirmed}
 		}
-		all.pending.Add(some)
-		for range some {
-			r := records.at(next)
-			m.tx.Produce(m.ctx, r, kept)
-			m.compressor.unsent.add(r)
+		outcomes.pending.Add(portion)
+		for range portion {
+			r := box.at(next)
+			m.tx.Produce(m.ctx, r, onOutcome)
+			m.compressor.unsent.add(r) // This waits briefly if a request's worth of bytes has not been sent yet.
 			next++
 		}
 		if err := m.tx.Client().Flush(m.ctx); err != nil {
-			return &produceOutcomes{err: err} // the callbacks of all may still run
+			// kgo may still be calling onOutcome, so the caller must not read outcomes.
+			return &produceOutcomes{err: err}
 		}
-		all.pending.Wait() // Flush does not wait for a record that kgo never buffered
-		more := m.throttle.wrote(some)
-		if all.err != nil {
-			return &all
+		outcomes.pending.Wait() // Flush does not wait for a record that kgo has refused without buffering it.
+
+		mayContinue := m.throttle.wrote(portion)
+		if outcomes.err != nil {
+			return &outcomes
 		}
-		if !more && next < n {
-			if m.throttle.worthAborting(n) {
+		if !mayContinue && next < total {
+			// Brokers have asked for a long pause. We abort if the worker can make the commit smaller. Otherwise we wait,
+			// and continue with as many records as cause only a short pause: half the limit, which is doubled below.
+			if m.throttle.worthAborting(total) {
 				return &produceOutcomes{err: errTooFast}
 			}
 			m.throttle.await(m.ctx)
-			few = (m.throttle.limit() + 1) / 2
+			portionLimit = (m.throttle.limit() + 1) / 2
 		}
+		portionLimit = min(2*portionLimit, total)
 	}
 	m.throttle.wroteAll()
 	return nil
 }
 
-// abort ends a transaction in which records could not be written. It returns nil after
-// a wait if the same content may be tried again. Otherwise the error says what follows:
-// shards stop, a new membership begins, or the pipeline stops.
+// abort ends a transaction whose records could not all be written. It returns nil if the same content may be tried
+// again, after any wait that this needs. Otherwise the error says what follows: some shards are blocked, a new
+// membership begins, or the pipeline stops.
 func (m *Membership) abort(failed *produceOutcomes) error {
 	if _, err := m.endTransaction(m.ctx, kgo.TryAbort); err != nil {
 		return fmt.Errorf("abort after %w: %w", failed.err, err)
@@ -138,120 +195,145 @@ func (m *Membership) abort(failed *produceOutcomes) error {
 	case m.ctx.Err() != nil:
 		return m.ctx.Err()
 	case errors.Is(failed.err, errTooFast):
-		return nil
+		return nil // The next poll tells the worker how large a commit may be, and the next transaction waits.
 	case errors.Is(failed.err, errUnconfirmed):
-		m.backoff.Sleep(m.ctx) // kgo's own heartbeat finds out what has happened
+		m.backoff.Sleep(m.ctx) // Meanwhile kgo's own heartbeat finds out what has become of the membership.
 		return nil
 	case retry.Fenced.Has(failed.err):
-		return failed.err
+		return failed.err // The transaction has timed out, or another process has our transactional id.
 	case !m.uncompressed && isCompression(failed.err):
-		m.uncompressed = true
+		m.uncompressed = true // The client of the next membership does not compress.
 		return errCompressed
 	case isPermanent(failed.err):
 		return cluster.StopFor(failed.err, "results cannot be written: %v", failed.err)
 	}
-	// Before transaction.version=2, one denied topic makes the producer itself fail, with that topic's error.
-	if _, _, err := m.tx.Client().ProducerID(m.ctx); errors.Is(err, kerr.TopicAuthorizationFailed) {
+
+	// Some topics have refused records. Before transaction.version=2, one topic that we may not write to makes the
+	// producer itself fail, with that topic's error.
+	_, _, producerErr := m.tx.Client().ProducerID(m.ctx)
+	if errors.Is(producerErr, kerr.TopicAuthorizationFailed) {
 		return m.handleFailedProducer(failed.byTopic)
 	}
 	return m.handleProduceErrors(failed.byTopic)
 }
 
-// commitWithOffsets commits with the worker's own offsets. If it returns false without an error, the
-// transaction was aborted, and the same content may be tried again.
-func (m *Membership) commitWithOffsets(c *engine.Commit) (bool, error) {
-	sent := false
-	offsets := kgo.PreTxnCommitFnContext(m.ctx, func(req *kmsg.TxnOffsetCommitRequest) error {
-		if m.queue.generation() != c.Generation {
+// commitWithOffsets adds the offsets of c to the open transaction, and commits it.
+func (m *Membership) commitWithOffsets(c *engine.Commit) (committed bool, err error) {
+	offsetsSent := false
+	// kgo calls this function in our goroutine, after it has put the group's generation into the request.
+	ctx := kgo.PreTxnCommitFnContext(m.ctx, func(req *kmsg.TxnOffsetCommitRequest) error {
+		if m.assignmentChangedSince(c) {
 			return errAssignmentChanged
 		}
-		req.Topics = m.encodeOffsets(c.Offsets) // never what kgo filled in: the ends of what it polled
-		sent = true
+		// kgo fills in how far its own client was polled, which says nothing about what the worker has applied.
+		req.Topics = m.encodeOffsets(c.Offsets)
+		offsetsSent = true
 		return nil
 	})
-	committed, err := m.endTransaction(offsets, kgo.TryCommit)
+	committed, err = m.endTransaction(ctx, kgo.TryCommit)
 	switch {
 	case errors.Is(err, errAssignmentChanged):
-		return false, nil
+		return false, nil // kgo has aborted the transaction.
 	case errors.Is(err, kerr.OffsetMetadataTooLarge):
-		return false, cluster.StopFor(err, "the broker refuses the metadata of our commits (up to %d bytes): raise its offset.metadata.max.bytes to 4096 or more", longestMetadata(c.Offsets))
+		return false, cluster.StopFor(err, "the broker refuses the metadata of our commits (up to %d bytes): "+
+			"raise its offset.metadata.max.bytes to 4096 or more", longestMetadata(c.Offsets))
 	case err != nil:
 		m.Watch.Doubts()
 		return false, cluster.Denied(err, "end a transaction that reads the source and writes the sinks")
 	case committed:
 		return true, nil
-	case !sent:
-		m.backoff.Sleep(m.ctx) // without our offsets nothing was committed
+	case !offsetsSent:
+		// kgo aborts without asking for offsets if partitions were revoked or lost since the previous transaction.
+		m.backoff.Sleep(m.ctx)
 		return false, nil
 	}
 	return false, m.afterUnexplainedAbort(c)
 }
 
-// ErrInDoubt ends a membership that did not learn the outcome of its transaction. kgo refuses
-// every later one. The next membership reads the outcome from the group's offsets.
-var ErrInDoubt = errors.New("the outcome of a transaction is unknown")
-
-// endTransaction ends the transaction. The end of the membership does not cancel it: a transaction that is
-// half ended is worse than a wait. But kgo asks until the coordinator answers, so the wait is
-// limited to the time after which the broker aborts.
+// endTransaction has kgo commit or abort the open transaction. It returns ErrInDoubt if the broker may have committed
+// without our learning of it.
+//
+// It uses only the values of ctx, and is not cancelled when the membership ends, because a transaction that is half
+// ended is worse than a wait. But kgo asks until the coordinator answers, so the wait is limited to the time after
+// which the broker aborts the transaction anyway.
 func (m *Membership) endTransaction(ctx context.Context, how kgo.TransactionEndTry) (committed bool, err error) {
+	// The status Ending promises a time limit, which the requests that follow this function do not have.
 	m.Watch.Works(status.Ending)
-	defer m.Watch.Works(status.Committing) // the requests after it have no time limit
+	defer m.Watch.Works(status.Committing)
+
 	watchdog := time.AfterFunc(endLimit, func() {
 		m.Fatal(fmt.Errorf("pipeline %s: a transaction has not ended for %v", m.Plan.Spec.Name, endLimit))
 	})
 	defer watchdog.Stop()
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), m.Timing.Transaction)
 	defer cancel()
-	defer m.lastTransaction.watch(m)
+	defer m.lastTransaction.watch(m) // Whatever the outcome, the next transaction has to wait until this one is complete.
+
 	committed, err = m.tx.End(ctx, how)
-	if err != nil && (ctx.Err() != nil || errors.Is(err, kerr.UnknownServerError)) {
+	if err == nil {
+		return committed, nil
+	}
+	timedOut := ctx.Err() != nil
+	if timedOut || errors.Is(err, kerr.UnknownServerError) {
 		return false, fmt.Errorf("%w: %w", ErrInDoubt, err)
 	}
 	return committed, err
 }
 
-// afterUnexplainedAbort waits after kgo has aborted a transaction with offsets. kgo does not say why: the
-// group is rebalancing, or the broker has refused the offsets.
+// afterUnexplainedAbort decides what follows when kgo has sent the offsets of c and then aborted the transaction. kgo
+// does not say why: either the group is rebalancing, or the broker has refused the offsets.
+//
+// It first waits, so that a rebalance has time to show as a change of the assignment. If there is none, the first such
+// abort is simply tried again. From the second one on, it returns engine.ErrOffsetsRefused, because the offsets may be
+// too large for one batch of the topic __consumer_offsets.
 func (m *Membership) afterUnexplainedAbort(c *engine.Commit) error {
 	m.backoff.Sleep(m.ctx)
-	if m.queue.generation() != c.Generation {
+	if m.assignmentChangedSince(c) {
 		return nil
 	}
-	if m.unexplainedAborts++; m.unexplainedAborts == 1 {
+	m.unexplainedAborts++
+	if m.unexplainedAborts == 1 {
 		m.Log.Info("the broker aborted a transaction; trying again")
 		return nil
 	}
 	m.Log.Warn("the broker aborts transactions without a reason: committing fewer partitions at once; "+
-		"if it has max.message.bytes of the topic __consumer_offsets below the default, raise that", "partitions", len(c.Offsets))
+		"if it has max.message.bytes of the topic __consumer_offsets below the default, raise that",
+		"partitions", len(c.Offsets))
 	return engine.ErrOffsetsRefused
 }
 
+// longestMetadata returns the size of the longest metadata among the offsets, in bytes.
 func longestMetadata(offsets []engine.Offset) int {
-	n := 0
+	longest := 0
 	for _, o := range offsets {
-		n = max(n, len(o.Metadata))
+		longest = max(longest, len(o.Metadata))
 	}
-	return n
+	return longest
 }
 
-// encodeOffsets encodes the commit's offsets for the request.
-func (m *Membership) encodeOffsets(encodeOffsets []engine.Offset) []kmsg.TxnOffsetCommitRequestTopic {
-	m.queue.mu.Lock()
+// encodeOffsets returns offsets in the form of the TxnOffsetCommit request, which groups them by topic.
+func (m *Membership) encodeOffsets(offsets []engine.Offset) []kmsg.TxnOffsetCommitRequestTopic {
+	m.queue.mu.Lock() // This lock also guards topicIDs, which kgo's goroutine writes.
 	defer m.queue.mu.Unlock()
 	var topics []kmsg.TxnOffsetCommitRequestTopic
-	at := map[string]int{}
-	for _, o := range encodeOffsets {
-		i, ok := at[o.Partition.Topic]
+	indexOf := map[string]int{} // in topics, by name
+	for _, o := range offsets {
+		name := o.Partition.Topic
+		i, ok := indexOf[name]
 		if !ok {
 			i = len(topics)
-			at[o.Partition.Topic] = i
-			t := kmsg.NewTxnOffsetCommitRequestTopic()
-			t.Topic, t.TopicID = o.Partition.Topic, m.topicIDs[o.Partition.Topic]
-			topics = append(topics, t)
+			indexOf[name] = i
+			topic := kmsg.NewTxnOffsetCommitRequestTopic()
+			topic.Topic = name
+			topic.TopicID = m.topicIDs[name]
+			topics = append(topics, topic)
 		}
 		p := kmsg.NewTxnOffsetCommitRequestTopicPartition()
-		p.Partition, p.Offset, p.LeaderEpoch, p.Metadata = o.Partition.ID, o.At, o.Epoch, &o.Metadata
+		p.Partition = o.Partition.ID
+		p.Offset = o.At
+		p.LeaderEpoch = o.Epoch
+		p.Metadata = &o.Metadata
 		topics[i].Partitions = append(topics[i].Partitions, p)
 	}
 	return topics

@@ -9,34 +9,43 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// snappyBlock is the size of the blocks that Java's clients compress, bytes.
+// This file compresses the batches that a membership produces, in the form that costs brokers least.
+//
+// kgo writes a snappy batch as one block, and to check it, a broker needs new buffers as large as the whole batch. We
+// write small blocks in the xerial framing, as Java's clients do, and the broker checks one block at a time.
+
+// snappyBlock is the size of the blocks that Java's clients compress, in bytes.
 const snappyBlock = 32 << 10
 
-// compressor compresses batches of results. It implements kgo.Compressor.
-//
-// kgo writes a snappy batch as one block, for which a broker needs new buffers as large as the
-// batch. This writes small blocks, as Java's clients do, and the broker checks one at a time.
+// compressor implements kgo.Compressor. Its fields are set before the first record is produced, and do not change
+// afterwards, so kgo may call Compress from several goroutines.
 type compressor struct {
-	standard kgo.Compressor // kgo's own; nil without compression
-	snappy   bool
-	unsent   *unsent
+	standard kgo.Compressor // kgo's own compressor for the client's codecs; nil if batches are not compressed
+	snappy   bool           // snappy is the client's first choice
+	unsent   *unsent        // counts the bytes that wait to be written, and lets the worker wait until they are
 }
 
-// adoptCodecs takes the codecs of a client that has produced nothing yet. Config.Options may have set them.
-func (c *compressor) adoptCodecs(client *kgo.Client) (err error) {
+// adoptCodecs makes the compressor use the codecs of a client that has produced nothing yet. It asks the client for
+// them, because Config.Options may have overridden ours.
+func (c *compressor) adoptCodecs(client *kgo.Client) error {
 	codecs := client.OptValue(kgo.ProducerBatchCompression).([]kgo.CompressionCodec)
 	c.snappy = len(codecs) > 0 && codecs[0] == kgo.SnappyCompression()
-	c.standard, err = kgo.DefaultCompressor(slices.Clone(codecs)...) // it writes to the list, which memberships may share
+	// DefaultCompressor writes to the slice that it is given, and several memberships may share this one.
+	var err error
+	c.standard, err = kgo.DefaultCompressor(slices.Clone(codecs)...)
 	return err
 }
 
 // Compress implements kgo.Compressor.
-func (c *compressor) Compress(dst *bytes.Buffer, batch []byte, flags ...kgo.CompressFlag) ([]byte, kgo.CompressionCodecType) {
-	c.unsent.take() // kgo compresses a batch when it writes the request, and has no earlier hook
+func (c *compressor) Compress(
+	dst *bytes.Buffer, batch []byte, flags ...kgo.CompressFlag,
+) ([]byte, kgo.CompressionCodecType) {
+	// kgo compresses a batch when it writes the request, and has no earlier hook that would tell us so.
+	c.unsent.take()
 	switch {
 	case c.standard == nil:
 		return batch, kgo.CodecNone
-	case c.snappy && len(batch) > snappyBlock:
+	case c.snappy && len(batch) > snappyBlock: // A smaller batch is one block either way.
 		dst.Grow(s2.MaxEncodedLen(len(batch)))
 		return xerial.Encode(dst.AvailableBuffer(), batch), kgo.CodecSnappy
 	}

@@ -5,9 +5,14 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 )
 
-// prepareDeadLetterTopic prepares the topic of dead letters when the first one is to be written: it creates
-// it, and learns its size limit. If the topic cannot be created, the pipeline waits, as it does if the
-// topic cannot be written to. ready is false then.
+// This file prepares the dead-letter topic, which gets copies of the source records that are bad or late. It is not
+// created until a commit has the first dead letter.
+
+// prepareDeadLetterTopic creates the dead-letter topic if the spec allows that, and learns its size limit. The worker's
+// goroutine calls it before each transaction with dead letters.
+//
+// If the topic cannot be created until somebody acts, the pipeline waits, as it does if the topic cannot be written to.
+// In that case the function returns false and no error after a pause, and the commit is tried again later.
 func (m *Membership) prepareDeadLetterTopic() (ready bool, err error) {
 	if m.deadLetterReady {
 		return true, nil
@@ -16,15 +21,19 @@ func (m *Membership) prepareDeadLetterTopic() (ready bool, err error) {
 	if m.Plan.Spec.Sink.Create {
 		err = m.Owner.CreateDeadLetter(m.ctx)
 	}
-	if cluster.IsStop(err) {
-		m.Log.Warn("the topic of dead letters cannot be created; the pipeline waits", "topic", name, "error", err, "do", "create it, or set dead_letter_topic")
+	if cluster.IsStop(err) { // A Stop is an error that trying again does not cure by itself.
+		m.Log.Warn("the topic of dead letters cannot be created; the pipeline waits",
+			"topic", name, "error", err, "do", "create it, or set dead_letter_topic")
 		m.backoff.Sleep(m.ctx)
 		return false, nil
 	}
 	if err != nil {
 		return false, err
 	}
-	settings := m.Cluster.Settings(m.ctx, []string{name})[name] // after an error, the attempt to write says more
+
+	// If the settings cannot be read, we go on with the default limit, because the attempt to write says more about what
+	// is wrong. The next commit asks for them again, unless we lack the permission to read them.
+	settings := m.Cluster.Settings(m.ctx, []string{name})[name]
 	m.Learn(name, settings)
 	m.Serde.LetterLimit = int(m.batchLimits.of(name))
 	m.deadLetterReady = settings.Err == nil || retry.Denied.Has(settings.Err)

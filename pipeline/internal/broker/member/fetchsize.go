@@ -8,26 +8,29 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file decides how much a fetch brings.
+// This file decides how many bytes a reader, a client that fetches and decodes ahead of the worker, asks for at once.
+//
+// Large fetches are the fastest, unless results are small, which means that each aggregates only a few records. In that
+// case the worker is slower than its readers, so more records would only wait in memory. One large fetch would also
+// span thousands of windows, and those stay open until the other partitions have caught up.
 
-// smallFetch takes the place of cluster.FetchBytes while results have fewer records than smallResult on
-// average. Then the worker is slower than its readers, so more would only wait in memory. And a
-// fetch spans thousands of windows, which stay open until the other partitions have followed.
 const (
-	smallFetch  = 1 << 20
-	smallResult = 32
+	smallResult = 32      // results are small if they have fewer records than this on average
+	smallFetch  = 1 << 20 // the limit in bytes that takes the place of cluster.FetchBytes while results are small
 )
 
-// smallPolls is how many polls of a reader are small in any case, since the size of results is not
-// known at first. Partitions that large fetches have moved apart would stay apart.
+// smallPolls is how many polls of a new reader are small in any case, since the size of results is not known yet.
+// Partitions that large fetches had moved apart would stay apart.
 const smallPolls = 8
 
-// littleMemory is the memory limit of Go below which a backlog is read by one reader, in small fetches.
+// littleMemory is the memory limit of Go, in bytes, below which a backlog is read by one reader and in small fetches.
 const littleMemory = 128 << 20
 
-func hasLittleMemory() bool { return debug.SetMemoryLimit(-1) < littleMemory }
+func hasLittleMemory() bool {
+	return debug.SetMemoryLimit(-1) < littleMemory // A negative argument only reads the limit.
+}
 
-// largestFetch returns the limit of fetches that a reader is made with, bytes.
+// largestFetch returns the limit of a fetch that a reader's client is made with, in bytes.
 func largestFetch() int32 {
 	if hasLittleMemory() {
 		return smallFetch / 2
@@ -35,7 +38,7 @@ func largestFetch() int32 {
 	return cluster.FetchBytes
 }
 
-// areSmall reports whether results have few records each.
+// areSmall reports whether results have fewer than smallResult records on average. It is false if there are no results.
 func areSmall(results []stream.Result) bool {
 	records := int64(0)
 	for i := range results {
@@ -44,23 +47,29 @@ func areSmall(results []stream.Result) bool {
 	return records < smallResult*int64(len(results))
 }
 
-// fetchSize sets the limits of one client.
+// fetchSize chooses the limits for the fetches of one client. Only the goroutine of that client's reader uses it.
 type fetchSize struct {
-	totalBytes, partitionBytes int32 // the limits that it was made with, bytes; Config.Options may have set them
-	polls                      int   // so far, up to smallPolls
+	totalBytes     int32 // the limit of a whole fetch that the client was made with
+	partitionBytes int32 // its limit for each partition of a fetch
+	polls          int   // how many polls there have been, counted up to smallPolls
 }
 
+// fetchSizeOf asks a new client for its limits, because Config.Options may have overridden ours.
 func fetchSizeOf(client *kgo.Client) fetchSize {
-	return fetchSize{totalBytes: client.OptValue(kgo.FetchMaxBytes).(int32), partitionBytes: client.OptValue(kgo.FetchMaxPartitionBytes).(int32)}
+	return fetchSize{
+		totalBytes:     client.OptValue(kgo.FetchMaxBytes).(int32),
+		partitionBytes: client.OptValue(kgo.FetchMaxPartitionBytes).(int32),
+	}
 }
 
-// next returns the limits for the next poll. small reports that results have few records.
-func (f *fetchSize) next(small bool) (all, partition int32) {
-	if f.polls < smallPolls {
+// next counts a poll, and returns the limits for it, which never exceed those that the client was made with.
+// smallResults says whether the results of the last commit were small.
+func (f *fetchSize) next(smallResults bool) (totalBytes, partitionBytes int32) {
+	justStarted := f.polls < smallPolls
+	if justStarted {
 		f.polls++
-		small = true
 	}
-	if small {
+	if justStarted || smallResults {
 		return min(f.totalBytes, smallFetch), min(f.partitionBytes, smallFetch)
 	}
 	return f.totalBytes, f.partitionBytes

@@ -10,66 +10,96 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file reports what is special about old records: a sink's retention counts from the time of a
-// result's window, and the last window of an import stays open for a while.
+// This file logs two things that surprise users who aggregate old records, which are called history here.
+//
+// First, the timestamp of a result is the middle of its window, and the retention of its sink topic counts from then.
+// So a sink that keeps records for a week removes the results of last month as soon as they are written.
+//
+// Second, when an import of old records stops, its last window stays open for a while, because the import may only
+// have paused.
 
 // history is what a pipeline knows and has logged about old records.
 type history struct {
-	retention sync.Map // by topic: how long it keeps a record after the time that its producer gives it
-	warned    sync.Map // the sinks whose retention was warned of
+	// Any goroutine may use these two.
+	retention sync.Map // by sink: the time.Duration for which it keeps a record after its timestamp, if that is limited
+	warned    sync.Map // has the sinks whose retention we have warned of
 
-	dueCheckedAt time.Time // when the worker was last asked for open windows of history
-	loggedDueAt  int64     // as it was last logged
+	// Only the worker's goroutine uses these two.
+	dueCheckedAt time.Time // when TellHistoryDue last asked the worker
+	loggedDueAt  int64     // the closing time that TellHistoryDue last logged, in ns since the epoch; 0 if there is none
 }
 
-// learn takes the settings of a topic.
+// learn notes the retention of a topic that the pipeline writes to.
 func (h *history) learn(topic string, s cluster.Settings) {
-	if kept, limited := s.Expiry(); limited {
-		h.retention.Store(topic, kept)
+	retention, limited := s.Expiry()
+	if limited {
+		h.retention.Store(topic, retention)
 	} else {
 		h.retention.Delete(topic)
 	}
 }
 
 // warnOfOldResults warns of results that their sinks will remove at once.
+//
+// The results of a commit come in runs, one for each shard (a set of partitions that are aggregated together), and each
+// run is in the order of its windows. So it is enough to check the first result of each run, which is its oldest.
 func (p *Pipeline) warnOfOldResults(results []stream.Result) {
 	for i := range results {
-		// The results of a shard come in the order of their windows.
-		if at := &results[i]; i == 0 || at.Start < results[i-1].Start || at.Sink != results[i-1].Sink {
-			p.WarnOfRetention(at.Sink, at.Start+(at.End-at.Start)/2)
+		r := &results[i]
+		beginsRun := i == 0 || r.Start < results[i-1].Start || r.Sink != results[i-1].Sink
+		if beginsRun {
+			middle := r.Start + (r.End-r.Start)/2
+			p.WarnOfRetention(r.Sink, middle)
 		}
 	}
 }
 
-// WarnOfRetention warns, once for a sink, if it does not keep the results of an event time. The sink
-// exists by now, so sink.config would no longer change it.
-func (p *Pipeline) WarnOfRetention(sink string, at int64) {
-	kept, limited := p.history.retention.Load(sink)
-	if !limited || time.Since(time.Unix(0, at)) <= kept.(time.Duration) {
+// WarnOfRetention warns, once for each sink, if the sink does not keep results as old as eventTime, which is in ns
+// since the epoch. The sink exists by now, so changing sink.config in the spec would no longer change its retention.
+func (p *Pipeline) WarnOfRetention(sink string, eventTime int64) {
+	stored, limited := p.history.retention.Load(sink)
+	if !limited {
 		return
 	}
-	if _, warned := p.history.warned.LoadOrStore(sink, true); warned {
+	retention := stored.(time.Duration)
+	if time.Since(time.Unix(0, eventTime)) <= retention {
 		return
 	}
-	forEver := p.Plan.Spec.Advise(advice.Set(advice.Join("sink.config", cluster.RetentionMS), -1))
-	p.Log.Warn("the sink's retention.ms is shorter than the history to be read: the broker will remove results as they are written",
-		"sink", sink, "retention", kept, "oldest_record", time.Unix(0, at).UTC(),
-		"advice", "run the command now, or start again with a new sink.topic, a new --group and "+forEver.String()+", which applies only when a sink is created",
+	_, warnedBefore := p.history.warned.LoadOrStore(sink, true)
+	if warnedBefore {
+		return
+	}
+	keepForEver := p.Plan.Spec.Advise(advice.Set(advice.Join("sink.config", cluster.RetentionMS), -1))
+	p.Log.Warn("the sink's retention.ms is shorter than the history to be read: "+
+		"the broker will remove results as they are written",
+		"sink", sink,
+		"retention", retention,
+		"oldest_record", time.Unix(0, eventTime).UTC(),
+		"advice", "run the command now, or start again with a new sink.topic, a new --group and "+
+			keepForEver.String()+", which applies only when a sink is created",
 		"command", cluster.AlterCommand(sink, cluster.RetentionMS, "-1"))
 }
 
-// TellHistoryDue logs why the last window of an import is not written yet.
+// TellHistoryDue logs why the last window of an import is not written yet, and when it will be. It is called after each
+// step of the worker, and looks at most once per second.
 func (p *Pipeline) TellHistoryDue(w *engine.Worker) {
 	h := &p.history
 	if time.Since(h.dueCheckedAt) < time.Second {
 		return
 	}
 	h.dueCheckedAt = time.Now()
-	sink, due := w.HistoryDue()
-	if due-h.loggedDueAt < int64(time.Minute) && h.loggedDueAt-due < int64(time.Minute) || time.Until(time.Unix(0, due)) < 5*time.Second {
+
+	sink, dueAt := w.HistoryDue() // dueAt is when the window closes, in ns since the epoch, or 0 if no window is waiting.
+	alreadyLogged := dueAt-h.loggedDueAt < int64(time.Minute) && h.loggedDueAt-dueAt < int64(time.Minute)
+	// A wait of a few seconds needs no explanation. This also covers a dueAt of 0.
+	dueSoon := time.Until(time.Unix(0, dueAt)) < 5*time.Second
+	if alreadyLogged || dueSoon {
 		return
 	}
-	h.loggedDueAt = due
-	p.Log.Info("old records have stopped coming: their last window stays open for the rest of its length, in case more follow", "sink", sink, "closes_at", cluster.Moment(due),
+	h.loggedDueAt = dueAt
+	p.Log.Info("old records have stopped coming: their last window stays open for the rest of its length, "+
+		"in case more follow",
+		"sink", sink,
+		"closes_at", cluster.Moment(dueAt),
 		"advice", "if the import is complete, stop the workers and run once with --until-end --close-open")
 }

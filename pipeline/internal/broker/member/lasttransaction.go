@@ -10,69 +10,82 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// lastTransaction is the transaction before the current one. The broker answers that it
-// has ended before it has written the end to each partition. Until then, the broker
-// refuses what is produced, after it has tried by itself for up to 100 ms. The client
-// then looks for other leaders before it tries again. To ask whether the transaction is
-// complete takes only a millisecond.
+// This file keeps a transaction from beginning before the broker has completed the previous one.
 //
-// Completion usually takes a few milliseconds. It takes seconds if a hundred partitions
-// are new and get their first index entries by it. So the question is asked in the
-// background, and the worker continues.
+// The broker answers that a transaction has ended before it has written the end marker to each partition. Until it has,
+// it refuses the records of the next transaction, after trying by itself for up to 100 ms. The client then looks for
+// other leaders before it tries again. Asking whether the transaction is complete is much faster, at about 1 ms.
+//
+// Completion usually takes a few milliseconds. But it takes seconds if a hundred partitions are new, and get their
+// first index entries through it. So we ask in the background, and the worker goes on aggregating meanwhile.
+
+// lastTransaction follows the transaction that has ended last. Only the worker's goroutine calls its methods.
 type lastTransaction struct {
-	complete  chan struct{} // closed when the transaction is complete, or nobody asks any more; nil: there was none
-	cannotAsk bool          // the broker is too old to tell, or may not; owned by the goroutine that asks, until complete is closed
+	// complete is closed when the transaction is complete, or when we have given up asking. It is nil before the first
+	// transaction has ended. Only the worker's goroutine uses the field.
+	complete chan struct{}
+	// cannotAsk is set once the broker has turned out to be too old to tell, or denies us the answer.
+	//
+	// It needs no lock. The goroutine that asks writes it, and then closes complete. The worker reads it only when the
+	// next transaction ends, and it has called await before it began that transaction.
+	cannotAsk bool
 }
 
-// watch begins to ask whether the transaction is complete, for at most half of the
-// time of a request.
-func (p *lastTransaction) watch(m *Membership) {
-	if p.cannotAsk {
-		return
+// watch is called when a transaction has ended. It starts a goroutine that asks whether the transaction is complete,
+// for at most half of the time that a request may take.
+func (t *lastTransaction) watch(m *Membership) {
+	if t.cannotAsk {
+		return // complete stays closed, so nobody waits.
 	}
 	complete := make(chan struct{})
-	p.complete = complete
+	t.complete = complete
 	m.spawn(func() {
 		defer close(complete)
 		ctx, cancel := context.WithTimeout(m.ctx, m.Timing.Request()/2)
 		defer cancel()
-		p.cannotAsk = m.awaitCompletion(ctx)
+		t.cannotAsk = m.awaitCompletion(ctx)
 	})
 }
 
-// busy reports whether the transaction is not complete yet.
-func (p *lastTransaction) busy() bool {
-	if p.complete == nil {
+// busy reports whether await would have to wait.
+func (t *lastTransaction) busy() bool {
+	if t.complete == nil {
 		return false
 	}
 	select {
-	case <-p.complete:
+	case <-t.complete:
 		return false
 	default:
 		return true
 	}
 }
 
-// await waits until the transaction is complete, or until that cannot be found out.
-func (p *lastTransaction) await() {
-	if p.complete != nil {
-		<-p.complete
+// await waits until the transaction is complete, or until we have given up asking.
+func (t *lastTransaction) await() {
+	if t.complete != nil {
+		<-t.complete
 	}
 }
 
-// awaitCompletion asks until the membership's last transaction is complete or ctx ends. mute
-// reports that the broker does not tell.
-func (m *Membership) awaitCompletion(ctx context.Context) (mute bool) {
-	wait := connect.Backoff{Least: 5 * time.Millisecond, Most: 20 * time.Millisecond}
-	for !mute && ctx.Err() == nil {
-		wait.Sleep(ctx)
+// awaitCompletion asks for the state of the last transaction until that is complete, a request fails, or ctx ends. It
+// returns true if a request has failed for a lasting reason, so that there is no use in asking after later transactions.
+func (m *Membership) awaitCompletion(ctx context.Context) (cannotAsk bool) {
+	backoff := connect.Backoff{Least: 5 * time.Millisecond, Most: 20 * time.Millisecond}
+	for ctx.Err() == nil {
+		backoff.Sleep(ctx)
 		state, err := m.transactionState(ctx)
-		mute = err != nil && ctx.Err() == nil && !kerr.IsRetriable(err) && !kgo.IsRetryableBrokerErr(err)
-		if state != "PrepareCommit" && state != "PrepareAbort" {
+		if err != nil && ctx.Err() == nil {
+			mayPass := kerr.IsRetriable(err) || kgo.IsRetryableBrokerErr(err)
+			if !mayPass {
+				return true
+			}
+		}
+		writingMarkers := state == "PrepareCommit" || state == "PrepareAbort"
+		if !writingMarkers {
 			break
 		}
 	}
-	return mute
+	return false
 }
 
 // transactionState returns the state of the membership's last transaction, as Kafka names it.
@@ -83,8 +96,9 @@ func (m *Membership) transactionState(ctx context.Context) (state string, err er
 	if err != nil {
 		return "", err
 	}
-	for _, t := range resp.TransactionStates {
-		state, err = t.State, kerr.ErrorForCode(t.ErrorCode)
+	for _, described := range resp.TransactionStates { // There is one, for the one id that we have asked about.
+		state = described.State
+		err = kerr.ErrorForCode(described.ErrorCode)
 	}
 	return state, err
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// This file keeps a worker that has lost its shards from producing records.
+// This file keeps a worker that has lost its shards from producing records. A shard is a set of source partitions that
+// one worker aggregates, and a partial result is what a window that is still open has so far.
 //
 // Suppose that a worker is frozen for 15 s while a window has 134 records. The group removes it after 10 s, and the new
 // owner writes the final result of 199. When the worker wakes up, its next partial result is overdue, and it may
@@ -26,8 +27,8 @@ var errUnconfirmed = errors.New("the coordinator has not confirmed the membershi
 // lease remembers when the coordinator last confirmed the membership. Only the worker's goroutine uses it.
 type lease struct {
 	length time.Duration // how long a confirmation holds
-	now    func() int64  // the clock, ns
-	endsAt int64         // on that clock; 0 if there is no confirmation
+	now    func() int64  // reads the clock, in ns
+	endsAt int64         // when the last confirmation stops holding, on that clock; 0 if there is none
 }
 
 // newLease returns a lease without a confirmation. After a heartbeat, the group waits for a member until the session
@@ -46,22 +47,28 @@ func (l *lease) expire() { l.endsAt = 0 }
 // slow coordinator would otherwise prevent all commits.
 func (l *lease) hold(heartbeat func() bool) bool {
 	for range 2 {
-		asked := l.now()
-		if asked < l.endsAt {
+		askedAt := l.now()
+		if askedAt < l.endsAt {
 			return true
 		}
-		if !heartbeat() {
+		confirmed := heartbeat()
+		if !confirmed {
 			return false
 		}
-		l.endsAt = asked + int64(l.length)
+		l.endsAt = askedAt + int64(l.length)
 	}
 	return true
 }
 
 // mayProduce reports whether the worker still owns the shards of a commit, as far as it can know.
 func (m *Membership) mayProduce(c *engine.Commit) bool {
-	// The assignment is compared last, because kgo may have joined again while the heartbeat was under way.
-	return m.lease.hold(m.heartbeat) && m.queue.generation() == c.Generation
+	confirmed := m.lease.hold(m.heartbeat)
+	if !confirmed {
+		return false
+	}
+	// The assignment is compared last, because kgo may have joined the group again in the meantime. The coordinator would
+	// then confirm a member that no longer has the partitions for which the commit was built.
+	return !m.assignmentChangedSince(c)
 }
 
 // heartbeat reports whether the coordinator knows this member in its current generation. kgo does not tell the outcome

@@ -20,195 +20,151 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Membership lasts from joining the group to leaving it. It is the engine.Client of one worker. The
-// worker's goroutine calls its methods. Readers have goroutines of their own (read.go),
-// and kgo calls back from others. What these report goes through the queue. poll.go has
-// Poll, and commit.go Commit.
+// This file opens and closes a membership of the consumer group, and starts its background goroutines.
+//
+// The worker is the engine's loop, which polls, aggregates and commits in one goroutine. Readers fetch and decode
+// records for it, and hand them over in chunks. The group's client is the kgo client that is the member of the group
+// and runs the transactions; it reads no records itself. The state topic holds snapshots of open windows, and the
+// series state, or carry.
+
+// Membership lasts from joining the consumer group to leaving it. It is the engine.Client of one worker (see poll.go
+// and commit.go), and only the worker's goroutine may call its exported methods. All other goroutines report to the
+// worker through the queue or through channels, and end the membership by calling queue.fail.
 type Membership struct {
 	*Pipeline
-	ctx               context.Context
-	cancel            context.CancelFunc
-	tx                *kgo.GroupTransactSession
-	clock             cluster.Clock
-	queue             eventQueue
-	balancer          *balancer
-	spans             spanFeed
-	wakeUps           chan struct{} // signals events
-	decoded           chan *chunk   // chunks that are ready for the worker
-	chunkPool         *chunkPool    // chunks that are free
-	recordPool        recordPool
-	pacer             *pacer
-	smallResults      atomic.Bool                          // the last results had few records each
-	endAnswers        chan map[stream.Partition]stream.End // the answers of ask, one at a time
-	askingForEnds     atomic.Bool
-	endsWarnedAt      time.Time                  // when it was logged that brokers do not answer ask; used by the goroutine that asks
-	topicIDs          map[string][16]byte        // guarded by queue.mu
-	offsetFetch       *kmsg.OffsetFetchResponse  // used only by kgo's goroutine
-	groupClient       atomic.Pointer[kgo.Client] // tx's client, for the callbacks
-	backoff           connect.Backoff
-	unexplainedAborts int // commits that the broker refused in a row, without a reason
-	wg                sync.WaitGroup
-	stateTopic        *statetopic.Topic
-	uploads           uploadOutcomes
+
+	// Join sets the following fields, and they do not change afterwards. Any goroutine may use them.
+
+	ctx        context.Context // ends with the membership
+	cancel     context.CancelFunc
+	clock      cluster.Clock     // the time that the worker sees, in ns since the epoch; it never goes back
+	balancer   *balancer         // speaks the group's protocol
+	stateTopic *statetopic.Topic // reads and writes the state topic
+	pacer      *pacer            // spaces out the fetches of all readers
+	compressor compressor        // compresses the batches that tx produces
+	// tx is the group's client. kgo starts to join the group before Join has set this field, so kgo's callbacks must
+	// use groupClient instead.
+	tx *kgo.GroupTransactSession
+
+	// Goroutines talk to each other through the following fields. Each is a channel, is atomic, or has its own lock.
+
+	queue      eventQueue     // changes of the assignment for the worker, and the error that ends the membership
+	spans      spanFeed       // windows that another topic declares, for the worker
+	uploads    uploadOutcomes // how the uploads of snapshots have ended, for the worker
+	wakeUps    chan struct{}  // tells a waiting worker that one of the three above has something new
+	decoded    chan *chunk    // chunks from the readers to the worker; it has room for all chunks
+	chunkPool  *chunkPool     // chunks that nobody is using
+	recordPool recordPool     // the memory of the records that the readers' clients fetch
+	wg         sync.WaitGroup // counts the goroutines of spawn
+	// smallResults says that the results of the last commit aggregated only a few records each. The worker sets it, and
+	// the readers then fetch less at once.
+	smallResults atomic.Bool
+	// askingForEnds is true from when the worker asks where partitions end until it takes the answer from endAnswers.
+	// So at most one such question is under way.
+	askingForEnds atomic.Bool
+	endAnswers    chan map[stream.Partition]stream.End
+	// groupClient is the client of tx, for kgo's callbacks. It is nil until kgo has first fetched the group's offsets.
+	groupClient atomic.Pointer[kgo.Client]
+
+	// topicIDs has the ids of the source topics by name, for requests that commit offsets. kgo's goroutine writes it,
+	// the worker reads it, and queue.mu guards it.
+	topicIDs map[string][16]byte
+	// offsetFetch is the broker's answer with the committed offsets of the partitions that are being assigned. Only the
+	// goroutine in which kgo has fetched them uses it.
+	offsetFetch *kmsg.OffsetFetchResponse
+	// endsWarnedAt is when we last logged that brokers do not say where partitions end. Only the goroutine that is
+	// asking them uses it.
+	endsWarnedAt time.Time
 
 	// Only the worker's goroutine uses the following fields.
+
 	readers              []*reader
-	assignments          map[stream.Partition]assignment
-	lastAssignmentNumber int64 // of the last assignment
-	startOffsets         map[stream.Partition]startOffset
-	workerChunk          *chunk // the chunk that the worker has
-	emptyPolls           int    // polls in a row that brought no records
-	pollTimer            *time.Timer
-	outgoing             records.Outgoing
-	compressor           compressor
-	lastTransaction      lastTransaction
-	lease                lease
-	stateExtent          state.Extent // as the worker knows it
-	deadLetterReady      bool         // the topic of dead letters was there
+	startOffsets         map[stream.Partition]startOffset // of each partition that the group has assigned to us
+	assignments          map[stream.Partition]assignment  // those of them that a reader was told to read
+	lastAssignmentNumber int64                            // the number of the newest assignment; the first one gets 1
+	workerChunk          *chunk                           // the chunk that the last poll has returned, or nil
+	emptyPolls           int                              // how many polls in a row have brought no chunk
+	pollTimer            *time.Timer                      // limits the wait of a poll
+	outgoing             records.Outgoing                 // memory for the records of a commit
+	backoff              connect.Backoff                  // the wait before a failed commit is tried again
+	unexplainedAborts    int                              // aborts without a known reason since the last commit
+	lastTransaction      lastTransaction                  // whether the broker has completed the previous transaction
+	lease                lease                            // how long we may assume that we are still in the group
+	stateExtent          state.Extent                     // the state topic's offsets, as the last poll reported them
+	deadLetterReady      bool                             // the dead-letter topic needs no more preparation
 }
 
-// eventQueue carries events from kgo's goroutines to the worker's, in order. changes counts
-// them. A transaction is refused if an event came after it was built.
-type eventQueue struct {
-	mu         sync.Mutex
-	events     []engine.Event
-	added      int64
-	err        error
-	wakeWorker func() // called after each event
-}
-
-func (q *eventQueue) add(e engine.Event) {
-	q.mu.Lock()
-	q.events = append(q.events, e)
-	q.added++
-	q.mu.Unlock()
-	q.wakeWorker()
-}
-
-func (q *eventQueue) fail(err error) {
-	q.mu.Lock()
-	if q.err == nil {
-		q.err = err
-	}
-	q.mu.Unlock()
-	q.wakeWorker()
-}
-
-func (q *eventQueue) take() ([]engine.Event, int64, error) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	events := q.events
-	q.events = nil
-	return events, q.added, q.err
-}
-
-func (q *eventQueue) generation() int64 {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.added
-}
-
-// Join opens a membership.
+// Join opens a membership, which the caller has to close. It does not wait for an assignment: kgo joins the group in
+// the background, and Poll reports the partitions as events.
 func (p *Pipeline) Join(ctx context.Context) (*Membership, error) {
 	m := &Membership{
-		Pipeline: p, clock: cluster.NewClock(), pacer: newPacer(), compressor: compressor{unsent: newUnsent()},
-		endAnswers: make(chan map[stream.Partition]stream.End, 1),
-		wakeUps:    make(chan struct{}, 1), decoded: make(chan *chunk, maxChunks), chunkPool: newChunkPool(),
-		topicIDs:    map[string][16]byte{},
-		assignments: map[stream.Partition]assignment{}, startOffsets: map[stream.Partition]startOffset{}, pollTimer: time.NewTimer(pollWait),
-		backoff: connect.Backoff{Least: 50 * time.Millisecond, Most: 5 * time.Second},
+		Pipeline:     p,
+		clock:        cluster.NewClock(),
+		pacer:        newPacer(),
+		compressor:   compressor{unsent: newUnsent()},
+		endAnswers:   make(chan map[stream.Partition]stream.End, 1),
+		wakeUps:      make(chan struct{}, 1),
+		decoded:      make(chan *chunk, maxChunks),
+		chunkPool:    newChunkPool(),
+		topicIDs:     map[string][16]byte{},
+		assignments:  map[stream.Partition]assignment{},
+		startOffsets: map[stream.Partition]startOffset{},
+		pollTimer:    time.NewTimer(pollWait),
+		backoff:      connect.Backoff{Least: 50 * time.Millisecond, Most: 5 * time.Second},
 	}
-	m.queue.wakeWorker, m.stateTopic = m.wakeWorker, m.newStateTopic()
+	m.queue.wakeWorker = m.wakeWorker
+	m.stateTopic = m.newStateTopic()
 	m.lease = newLease(p.Timing, m.clock.Now)
 	m.ctx, m.cancel = context.WithCancel(ctx)
 	if err := m.refreshState(); err != nil {
 		m.cancel()
 		return nil, err
 	}
-	m.balancer = &balancer{
-		shardOf:         p.Plan.Shard,
-		onJoining:       m.onJoining,
-		guarded:         m.guarded,
-		version:         p.version(),
-		loadedAt:        p.Loaded.UnixNano(),
-		onActiveVersion: p.onActiveVersion,
-		onLargeGroup:    p.warnOfLargeGroup,
-		worker:          p.Instance, pipeline: p.Plan.Spec.Identity(), pipelines: p.Pipelines,
-		onSynced: func(owned []stream.Partition, counts map[string]int32) {
-			p.Joined.Store(true)
-			m.queue.add(engine.Synced{Owned: owned, Counts: counts})
-		},
-	}
+
+	m.balancer = m.newBalancer()
 	tx, err := kgo.NewGroupTransactSession(append(m.groupClientOptions(), p.Options...)...)
 	if err != nil {
 		m.cancel()
 		return nil, fmt.Errorf("kafka client: %w", err)
 	}
 	m.tx = tx
-	if err = m.compressor.adoptCodecs(tx.Client()); err == nil {
-		err = m.takeOverTransactionalID()
-	}
-	if err != nil {
+	if err := m.compressor.adoptCodecs(tx.Client()); err != nil {
 		m.Close()
 		return nil, err
 	}
-	m.spawn(m.removePredecessors) // after fence, so that their offsets are no longer pending
+	if err := m.takeOverTransactionalID(); err != nil {
+		m.Close()
+		return nil, err
+	}
+
+	// Predecessors are removed only now, because taking over the transactional id has ended their transaction. So their
+	// offsets are no longer pending when their partitions are assigned again.
+	m.spawn(m.removePredecessors)
 	m.spawn(m.discoverTopics)
 	m.spawn(m.watchGroupClient)
 	return m, nil
 }
 
-// spawn calls work in a goroutine that Close waits for.
-func (m *Membership) spawn(work func()) {
-	m.wg.Go(func() { _ = m.guarded(work) }) // the worker gets the error
-}
-
-// guarded calls work outside of the worker's goroutine. A panic becomes the error of the worker's next poll.
-func (m *Membership) guarded(work func()) error {
-	err := guard.Do(m.Log, work)
-	if err != nil {
-		m.queue.fail(err)
-	}
-	return err
-}
-
-// wakeWorker wakes the worker.
-func (m *Membership) wakeWorker() {
-	select {
-	case m.wakeUps <- struct{}{}:
-	default:
+// newBalancer returns a balancer that reports the progress of each rebalance to this membership.
+func (m *Membership) newBalancer() *balancer {
+	return &balancer{
+		shardOf:         m.Plan.Shard,
+		onJoining:       m.onJoining,
+		onSynced:        m.onSynced,
+		onActiveVersion: m.onActiveVersion,
+		onLargeGroup:    m.warnOfLargeGroup,
+		guarded:         m.guarded,
+		version:         m.version(),
+		loadedAt:        m.Loaded.UnixNano(),
+		worker:          m.Instance,
+		pipeline:        m.Plan.Spec.Identity(),
+		pipelines:       m.Pipelines,
 	}
 }
 
-// takeOverTransactionalID takes over the transactional id before anything is read. kgo would do so only
-// with the first transaction. But if a dead worker of this instance left a transaction
-// open, the broker withholds the group's offsets until it ends, and this ends it.
-func (m *Membership) takeOverTransactionalID() error {
-	_, _, err := m.tx.Client().ProducerID(m.ctx)
-	if m.overrun.noteAnswer(err); err != nil {
-		return cluster.Denied(err, "take over transactional id "+m.transactionalID())
-	}
-	return nil
-}
-
-// onJoining tells the worker which partitions it still owns. If the group has removed this
-// member, kgo joins again with the partitions that it had, and does not fetch their
-// offsets again, though another worker may have committed meanwhile. So the membership ends.
-func (m *Membership) onJoining(owned []stream.Partition) {
-	if client := m.groupClient.Load(); client != nil && len(owned) > 0 {
-		if member, _ := client.GroupMetadata(); member == "" {
-			m.queue.fail(ErrForgotten)
-		}
-	}
-	m.queue.add(engine.Joining{Owned: owned})
-}
-
-// ErrForgotten says that the group has removed this member.
-var ErrForgotten = errors.New("the group has removed this member: joining again")
-
+// groupClientOptions returns the options of the group's client.
 func (m *Membership) groupClientOptions() []kgo.Opt {
-	t := m.Timing
-	lost := func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+	onLost := func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 		m.queue.add(engine.Lost{Partitions: cluster.Sorted(partitions)})
 	}
 	return []kgo.Opt{
@@ -223,27 +179,98 @@ func (m *Membership) groupClientOptions() []kgo.Opt {
 		kgo.Balancers(m.balancer),
 		kgo.ConsumeStartOffset(kgo.NewOffset().AtCommitted()),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.SessionTimeout(t.Session),
-		kgo.HeartbeatInterval(t.Heartbeat),
-		kgo.RebalanceTimeout(t.Rebalance),
+		kgo.SessionTimeout(m.Timing.Session),
+		kgo.HeartbeatInterval(m.Timing.Heartbeat),
+		kgo.RebalanceTimeout(m.Timing.Rebalance),
 		kgo.TransactionTimeout(m.overrun.timeout),
-		kgo.MetadataMaxAge(t.Discover),
-		kgo.MetadataMinAge(min(t.MetadataMin, t.Discover)),
+		kgo.MetadataMaxAge(m.Timing.Discover),
+		kgo.MetadataMinAge(min(m.Timing.MetadataMin, m.Timing.Discover)),
 		kgo.OnOffsetsFetched(m.onOffsetsFetched),
 		kgo.AdjustFetchOffsetsFn(m.onAssigned),
 		kgo.WithHooks(m.throttle, &m.overrun),
-		kgo.OnPartitionsRevoked(lost),
-		kgo.OnPartitionsLost(lost),
+		kgo.OnPartitionsRevoked(onLost),
+		kgo.OnPartitionsLost(onLost),
 	}
 }
 
-// Close leaves the group. kgo waits for its callbacks, which never wait for us.
+// takeOverTransactionalID gets a producer id before anything is read. By itself, kgo would do so only for the first
+// transaction. But if a dead process of this instance has left a transaction open, the broker withholds the group's
+// offsets until that transaction ends, and taking over its transactional id aborts it.
+func (m *Membership) takeOverTransactionalID() error {
+	_, _, err := m.tx.Client().ProducerID(m.ctx)
+	m.overrun.noteAnswer(err) // The same request asks for the transaction timeout, which the broker may refuse.
+	if err != nil {
+		return cluster.Denied(err, "take over transactional id "+m.transactionalID())
+	}
+	return nil
+}
+
+// ErrForgotten says that the group has removed this member.
+var ErrForgotten = errors.New("the group has removed this member: joining again")
+
+// onJoining tells the worker which partitions it still owns. kgo calls it before each JoinGroup request.
+//
+// It ends the membership if kgo joins without a member id but with partitions, because this would have happened:
+//
+//  1. The group removed this member, and gave its partitions to another worker, which committed later offsets.
+//  2. kgo joins as a new member, claims its old partitions, and may get them back.
+//  3. kgo does not fetch the offsets of partitions that it believes it has kept, so the worker would continue from a
+//     state that is out of date.
+//
+// kgo 1.22.4 avoids this by itself: it gives up the partitions and reports an error, which also ends the membership.
+func (m *Membership) onJoining(owned []stream.Partition) {
+	client := m.groupClient.Load()
+	if client != nil && len(owned) > 0 {
+		memberID, _ := client.GroupMetadata()
+		if memberID == "" {
+			m.queue.fail(ErrForgotten)
+		}
+	}
+	m.queue.add(engine.Joining{Owned: owned})
+}
+
+// onSynced tells the worker which partitions the group's leader has given to this member. counts has the number of
+// partitions of each source topic, as the leader knows it.
+func (m *Membership) onSynced(owned []stream.Partition, counts map[string]int32) {
+	m.Joined.Store(true)
+	m.queue.add(engine.Synced{Owned: owned, Counts: counts})
+}
+
+// spawn calls work in a goroutine that Close waits for.
+func (m *Membership) spawn(work func()) {
+	m.wg.Go(func() {
+		_ = m.guarded(work) // The worker gets the error from its next poll.
+	})
+}
+
+// guarded calls work, and is meant for goroutines other than the worker's. If work panics, the panic does not end the
+// process. It becomes an error, which guarded returns, and which the worker's next poll returns too.
+func (m *Membership) guarded(work func()) error {
+	err := guard.Do(m.Log, work)
+	if err != nil {
+		m.queue.fail(err)
+	}
+	return err
+}
+
+// wakeWorker ends the wait of the worker's current poll, or else of its next one. It never blocks: if the channel is
+// full, a wake-up is already pending.
+func (m *Membership) wakeWorker() {
+	select {
+	case m.wakeUps <- struct{}{}:
+	default:
+	}
+}
+
+// Close leaves the group, and waits for the goroutines of spawn. Closing the group's client waits for kgo's callbacks.
+// That cannot deadlock, because our callbacks never wait for the worker.
 func (m *Membership) Close() {
 	m.cancel()
+	// A reader's client belongs to the reader's goroutine, so we wait for those goroutines before we touch the clients.
 	m.wg.Wait()
 	for _, r := range m.readers {
-		if r.client != nil {
-			m.spawn(r.client.Close) // each waits for its brokers
+		if r.client != nil { // A reader has no client until it has begun to read its first partition.
+			m.spawn(r.client.Close) // Each client waits for its brokers, so they are closed at the same time.
 		}
 	}
 	m.tx.Close()
@@ -251,10 +278,11 @@ func (m *Membership) Close() {
 	m.wg.Wait()
 }
 
-// discoverTopics adds new topics to the subscription.
+// discoverTopics runs in the background until the membership ends. At each interval it adds new source topics to the
+// subscription, and ends the membership if a source topic was deleted.
 func (m *Membership) discoverTopics() {
 	for cluster.Pause(m.ctx, m.Timing.Discover) == nil {
-		_ = m.refreshState() // the next write reports what is wrong
+		_ = m.refreshState() // If something is wrong with the state topic, the next write to it reports that.
 		added, err := m.Owner.Discover(m.ctx)
 		if m.ctx.Err() != nil {
 			return
@@ -267,6 +295,18 @@ func (m *Membership) discoverTopics() {
 			err = m.Owner.CheckDeleted(m.ctx, m.Timing.Discover/2)
 		}
 		if err != nil {
+			m.queue.fail(err)
+			return
+		}
+	}
+}
+
+// watchGroupClient polls the group's client in the background, because kgo reports the errors of the group through
+// polls. That client keeps all its partitions paused, so a poll brings nothing but errors.
+func (m *Membership) watchGroupClient() {
+	for m.ctx.Err() == nil {
+		fetches := m.tx.PollFetches(m.ctx)
+		if err := m.firstFetchError(fetches); err != nil {
 			m.queue.fail(err)
 			return
 		}

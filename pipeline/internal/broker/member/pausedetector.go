@@ -5,63 +5,78 @@ import (
 	"time"
 )
 
-// beat is how often a process checks that it runs. If it did not check for frozenAfter,
-// it counts as frozen.
+// This file notices when the process was frozen: stopped by a signal or a debugger, or left without a processor for
+// long. Answers that brokers gave before a freeze are read only after it, and must not count as new. An old answer that
+// a partition has no further records would otherwise make the partition seem idle for the whole freeze.
+//
+// A goroutine notes a beat four times per second, so a longer gap between two beats is a freeze. For example, the last
+// beat is at 2,250 ms, and then the process is frozen for 5 s. When it wakes, either goroutine may run first:
+//
+//   - A reader gets an answer at 7,250 ms, before the next beat. It sees that the last beat is long ago, and dates the
+//     answer to 2,250 ms.
+//   - The next beat comes first, at 7,260 ms, and notes the freeze. Answers that are read until 8,260 ms may still have
+//     been waiting, and are dated to 2,250 ms too.
+
 const (
-	beat        = 250 * time.Millisecond
-	frozenAfter = 4 * beat
+	beat        = 250 * time.Millisecond // the time between two beats
+	frozenAfter = 4 * beat               // a longer gap is a freeze, and a shorter one only a beat that is late
 )
 
-// PauseDetector notices when a process was frozen: stopped by a signal or a debugger, or
-// without a processor for long. Answers that brokers gave before are read only
-// afterwards, and must not count as new.
+// PauseDetector notices when the process was frozen. Its own goroutine notes the beats, and the readers of all
+// memberships ask it.
 type PauseDetector struct {
-	mu       sync.Mutex
-	lastBeat time.Time // the latest beat
-	frozeAt  time.Time // the beat before the process was last frozen
-	wokeAt   time.Time // the first beat after that
-	stop     chan struct{}
+	mu       sync.Mutex // guards the three times
+	lastBeat time.Time
+	frozeAt  time.Time // the last beat before the latest freeze; zero if there was no freeze
+	wokeAt   time.Time // the first beat after that freeze
+
+	stop chan struct{} // is closed to end the goroutine
 }
 
-// NewPauseDetector starts one, for all memberships of a process.
+// NewPauseDetector starts a detector, which the caller has to close. One is enough for all memberships of a process.
 func NewPauseDetector() *PauseDetector {
-	p := &PauseDetector{lastBeat: time.Now(), stop: make(chan struct{})}
+	d := &PauseDetector{lastBeat: time.Now(), stop: make(chan struct{})}
 	go func() {
 		ticker := time.NewTicker(beat)
 		defer ticker.Stop()
 		for {
 			select {
 			case <-ticker.C:
-				p.noteBeat(time.Now())
-			case <-p.stop:
+				d.noteBeat(time.Now())
+			case <-d.stop:
 				return
 			}
 		}
 	}()
-	return p
+	return d
 }
 
-// Close stops it.
-func (p *PauseDetector) Close() { close(p.stop) }
+// Close stops the detector's goroutine.
+func (d *PauseDetector) Close() { close(d.stop) }
 
-func (p *PauseDetector) noteBeat(now time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if now.Sub(p.lastBeat) > frozenAfter {
-		p.frozeAt, p.wokeAt = p.lastBeat, now
+// noteBeat notes that the process runs now, and that it was frozen if the previous beat is long ago.
+func (d *PauseDetector) noteBeat(now time.Time) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if now.Sub(d.lastBeat) > frozenAfter {
+		d.frozeAt = d.lastBeat
+		d.wokeAt = now
 	}
-	p.lastBeat = now
+	d.lastBeat = now
 }
 
-// earliestAnswer is the earliest time at which brokers can have given an answer that is read now.
-func (p *PauseDetector) earliestAnswer(now time.Time) time.Time {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	switch {
-	case now.Sub(p.lastBeat) > frozenAfter:
-		return p.lastBeat
-	case now.Sub(p.wokeAt) < frozenAfter:
-		return p.frozeAt
+// earliestAnswer returns the earliest time at which brokers can have given an answer that a waiting reader gets now.
+// That is now itself, unless the process has just been frozen.
+func (d *PauseDetector) earliestAnswer(now time.Time) time.Time {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	freezeNotNotedYet := now.Sub(d.lastBeat) > frozenAfter
+	if freezeNotNotedYet {
+		return d.lastBeat
+	}
+	justWoke := now.Sub(d.wokeAt) < frozenAfter
+	if justWoke {
+		return d.frozeAt
 	}
 	return now
 }

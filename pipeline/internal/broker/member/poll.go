@@ -3,139 +3,142 @@ package member
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// How long a poll waits for records. If none come, the worker steps this often, to see
-// whether results have waited long enough or partitions were silent. After emptyPolls
-// empty polls in a row, it steps less often. While fetches are paced, the next one is waited for.
+// This file answers the polls of the worker, the one goroutine that aggregates and commits. A poll sends no request to
+// Kafka itself. It passes the worker's wishes on to other goroutines, and collects what they have ready.
+//
+// Readers fetch and decode records ahead of the worker, and hand them over in chunks, with one batch for each of a
+// chunk's partitions. Events are changes of the assignment, which kgo's callbacks queue.
+
+// How long a poll waits if nothing comes. The worker takes a step after each poll, in which it also looks whether
+// results have waited long enough for their commit, and whether partitions have become idle.
 const (
-	pollPaced      = fetchEvery + 20*time.Millisecond
-	pollWait       = 50 * time.Millisecond
-	pollIdle       = 250 * time.Millisecond
-	idleAfterPolls = 10
+	pollWait  = 50 * time.Millisecond            // the usual wait
+	pollPaced = fetchEvery + 20*time.Millisecond // long enough for the next fetch, while fetches are spaced out
+	pollIdle  = 250 * time.Millisecond           // the wait of a membership that is idle
 )
 
-// Poll implements engine.Client. It returns what was polled and decoded ahead.
+// idleAfterPolls is after how many polls in a row without a chunk a membership counts as idle.
+const idleAfterPolls = 10
+
+// Poll implements engine.Client. It returns at most one chunk, whose batches are valid until the next call.
 func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 	m.resume(req.Resume)
 	m.readAgain(req.Again)
 	for _, id := range req.Pause {
-		if l, ok := m.assignments[id]; ok {
-			l.reader.send(change{kind: pauseReading, id: id})
+		if a, ok := m.assignments[id]; ok {
+			a.reader.send(change{kind: pauseReading, id: id})
 		}
 	}
 	m.askForEnds(req.Ends)
 	m.upload(req.Save)
-	if m.workerChunk != nil {
+	if m.workerChunk != nil { // The worker is done with the chunk of the previous poll.
 		m.chunkPool.put(m.workerChunk)
 		m.workerChunk = nil
 	}
-	f := engine.Fetch{Ends: m.awaitInput()}
+
+	var fetch engine.Fetch
+	fetch.Ends = m.awaitInput()
+
+	// The worker applies the events before the batches. So we follow the events first too, and then drop the batches and
+	// errors of the partitions that they have taken away.
 	var err error
-	f.Events, f.Generation, err = m.queue.take()
-	for _, e := range f.Events {
+	fetch.Events, fetch.Generation, err = m.queue.take()
+	for _, e := range fetch.Events {
 		m.Watch.Follow(e)
 		m.followEvent(e)
 	}
-	f.Spans = m.spans.take(f.Events, req.Decided)
+	fetch.Spans = m.spans.take(fetch.Events, req.Decided)
 	if m.workerChunk != nil {
-		f.Batches = m.stillAssigned(m.workerChunk)
-		if wrong := m.workerChunk.failure; wrong != nil && m.assignments[wrong.id].number == wrong.assignmentNumber {
-			err = cmp.Or(err, wrong.err)
+		fetch.Batches = m.stillAssigned(m.workerChunk)
+		failure := m.workerChunk.failure
+		if failure != nil && m.isCurrent(failure.id, failure.assignmentNumber) {
+			err = cmp.Or(err, failure.err)
 		}
 	}
-	f.State, f.Saves, f.Saved = m.followState(), m.Backfill == nil, m.uploads.take()
-	f.Now, f.Busy, f.Most = m.clock.Now(), m.lastTransaction.busy() || m.throttle.paused(), m.throttle.limit()
-	return f, cmp.Or(m.ctx.Err(), err)
+
+	fetch.State = m.followState()
+	fetch.Saves = m.Backfill == nil // A backfill saves no snapshots, because nobody continues from its commits.
+	fetch.Saved = m.uploads.take()
+	fetch.Now = m.clock.Now()
+	// A commit would have to wait if the previous transaction is not complete yet, or if brokers have asked for a pause.
+	fetch.Busy = m.lastTransaction.busy() || m.throttle.paused()
+	fetch.Most = m.throttle.limit() // how many results a commit may have under a quota
+
+	// If the membership was cancelled, other errors are only consequences of that.
+	return fetch, cmp.Or(m.ctx.Err(), err)
 }
 
-// awaitInput waits for a chunk, which it takes, for the ends of partitions, or for events.
+// awaitInput waits for a moment until there is something for the worker. If a chunk comes, it becomes m.workerChunk. If
+// the answer to askForEnds comes, it is returned. In all other cases the result is nil.
 func (m *Membership) awaitInput() map[stream.Partition]stream.End {
 	wait := pollWait
 	switch {
 	case m.emptyPolls > idleAfterPolls:
 		wait = pollIdle
 	case m.emptyPolls == 0 && !m.UntilEnd && m.pacer.paces():
+		// The previous poll brought records, and the fetch for the next ones is being held back, so we wait for that.
 		wait = pollPaced
 	}
-	if m.emptyPolls++; m.emptyPolls == idleAfterPolls {
+
+	m.emptyPolls++ // This poll counts as empty until it gets a chunk.
+	if m.emptyPolls == idleAfterPolls {
 		m.caughtUp()
 	}
+
 	m.pollTimer.Reset(wait)
 	select {
-	case m.workerChunk = <-m.decoded:
+	case c := <-m.decoded:
+		m.workerChunk = c
 		m.emptyPolls = 0
 	case ends := <-m.endAnswers:
 		m.askingForEnds.Store(false)
 		return ends
-	case <-m.wakeUps:
+	case <-m.wakeUps: // There are events, spans, outcomes of uploads or an error, which Poll collects.
 	case <-m.pollTimer.C:
 	case <-m.ctx.Done():
 	}
 	return nil
 }
 
-// caughtUp frees what only a backlog needs. Chunks would otherwise keep the polls that
-// they came from until they are used again.
+// caughtUp frees what only a backlog needs. A free chunk keeps all records of the poll that it was decoded from in
+// memory until it is used again, which may be long for an idle membership. caughtUp also forgets how many records were
+// unread at the assignment, so that this backlog starts no further readers.
 func (m *Membership) caughtUp() {
 	m.chunkPool.each(m.releaseChunk)
-	for id, at := range m.startOffsets {
-		m.startOffsets[id] = startOffset{offset: at.offset}
+	for id, start := range m.startOffsets {
+		m.startOffsets[id] = startOffset{offset: start.offset, unread: 0}
 	}
 }
 
-// fetchError returns nil for an error that a later poll resolves by itself. Any other
-// error ends the membership, since kgo reports only once that it drops a partition.
-func (m *Membership) fetchError(fe kgo.FetchError) error {
-	switch {
-	case fe.Topic == "" && (fe.Err == context.DeadlineExceeded || fe.Err == context.Canceled) && m.ctx.Err() == nil: //nolint:errorlint // kgo's own word for a poll that was cut short, and no error that wraps it
-		return nil
-	case m.ctx.Err() != nil:
-		return m.ctx.Err()
-	case retry.Session.Has(fe.Err):
-		return cluster.StopFor(fe.Err, "the brokers refuse a session timeout of %v: set --session-timeout between their group.min.session.timeout.ms "+
-			"and group.max.session.timeout.ms, which are 6s and 30m by default", m.Timing.Session)
-	case retry.Gone.Has(fe.Err):
-		if err := m.Owner.CheckDeleted(m.ctx, 0); err != nil {
-			return err
-		}
-		return cluster.StopFor(fe.Err, "topic %s, partition %d: the records to be read next are gone from the broker (%v): retention removed them, or the log was truncated; "+
-			"start once with --accept-offsets to continue with the next whole window, and raise the topic's retention", fe.Topic, fe.Partition, fe.Err)
-	}
-	if next, err := cluster.TooLarge(fe); err != nil {
-		return stream.Stopf("%v; set the offset of the group to %d, and start once with --accept-offsets, to continue behind it", err, next)
-	}
-	what := "work in group " + m.Group
-	if fe.Topic != "" {
-		what = fmt.Sprintf("fetch topic %s, partition %d", fe.Topic, fe.Partition)
-	}
-	if retry.Denied.Has(fe.Err) {
-		m.ReadDenied.Store(true)
-	}
-	return cluster.Denied(fe.Err, what)
-}
-
-// askForEnds looks up the ends of partitions in the background, one request at a time.
+// askForEnds asks brokers in the background where partitions end, which the worker needs to tell whether they are idle.
+// A later poll returns the answer. As long as the worker has not taken it, further questions are ignored.
 func (m *Membership) askForEnds(ids []stream.Partition) {
-	if len(ids) == 0 || !m.askingForEnds.CompareAndSwap(false, true) {
+	if len(ids) == 0 {
+		return
+	}
+	mayAsk := m.askingForEnds.CompareAndSwap(false, true)
+	if !mayAsk {
 		return
 	}
 	m.spawn(func() {
 		ctx, cancel := context.WithTimeout(m.ctx, m.Timing.Request())
 		defer cancel()
-		ends, err := m.Cluster.Ends(ctx, ids, cluster.EndsAge(m.Plan.Spec.Idle), m.clock)
-		if err != nil && m.ctx.Err() == nil && time.Since(m.endsWarnedAt) > cluster.WarnEvery {
+		maxAge := cluster.EndsAge(m.Plan.Spec.Idle) // The pipelines of a process share answers that are recent enough.
+		ends, err := m.Cluster.Ends(ctx, ids, maxAge, m.clock)
+		failed := err != nil && m.ctx.Err() == nil
+		if failed && time.Since(m.endsWarnedAt) > cluster.WarnEvery {
 			m.endsWarnedAt = time.Now()
 			m.Log.Warn("brokers do not say where partitions end; asking again", "error", err)
 		}
+		// After an error, ends lacks some or all partitions, but it is still sent, so that the worker can ask again. The
+		// send never blocks, since the channel has room for the one answer that can be under way.
 		m.endAnswers <- ends
 	})
 }

@@ -8,48 +8,57 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// recordPool lets kgo reuse the memory of records that were applied. They are most of
-// what a membership would leave to the garbage collector. It implements kgo.PoolRecords,
-// for several clients at once. kgo would take memory back record by record
-// (kgo.Record.Recycle), at half of what decoding costs. Here the memory of a poll comes
-// back as a whole.
+// This file lets kgo reuse the memory of the kgo.Record structs that it has fetched, once they have been applied. They
+// are most of what a membership would otherwise leave to the garbage collector. kgo can take them back one by one
+// (Record.Recycle), but that costs half as much as decoding them. Here all records of a poll come back at once.
 //
-// Batches are carved from slabs, one after the other, so a small batch costs little
-// more than a large one. A slab counts the records that were carved and those that came
-// back. Nothing of it is given out again before the two counts are equal. That is the
-// invariant: a record that kgo or the worker may still hold, or that was dropped, is
-// never used again. It requires that others give a record back at most once, and do not
-// use it afterwards. If nothing happens to a slab for long, as when a record of it was
-// dropped, the pool gives it up, and it belongs to the garbage collector.
+// A slab is an array of records. kgo asks for the records of one batch at a time, and the batches are carved from a slab
+// one after the other, so a small batch costs hardly more for each record than a large one. The slab counts how many
+// records were carved, and how many were returned. A record is "out" between the two.
+//
+// The invariant is that nothing of a slab is handed out again until the two counts are equal. So a record that kgo or
+// the worker may still hold is never reused. This requires that a record is returned at most once, and is not used
+// afterwards. For example:
+//
+//  1. kgo gets batches of 40 and 500 records from one slab, which has then carved 540.
+//  2. The poll with the first batch comes back. 40 are returned, and they stay unused for now.
+//  3. The poll with the second batch comes back. All 540 are returned, so the slab is cleared and is free again.
+//
+// kgo also drops records without returning them, such as those of a batch that lie before the offset to be read. Their
+// slab never becomes free. So the pool gives up any slab to which nothing has happened for a while, and leaves it to the
+// garbage collector. That also frees the slabs that only a burst of records needed.
+
+// recordPool implements kgo.PoolRecords for the clients of all readers of a membership. kgo's goroutines get records
+// from it. The readers return them, and so does the worker when the membership becomes idle.
 type recordPool struct {
-	mu           sync.Mutex
-	slabs        []*slab // all but those that were given up
-	current      *slab   // the slab from which batches are carved; nil: none
-	out          int     // records that were carved and have not come back, of slabs
-	period       period
-	previousPeak int // the most records that were out at once in the period before
+	mu           sync.Mutex // guards all fields, and the counts of the slabs
+	slabs        []*slab    // all slabs, free or not, except those that were given up
+	current      *slab      // the slab from which the next batch is carved if it fits, or nil
+	out          int        // how many records of the slabs are out
+	period       period     // the current period
+	previousPeak int        // the peak of the period before
 }
 
-// period is a span in which the memory that was out at its beginning has time to come
-// back. It is measured by how much comes back.
+// period is the pool's unit of time. It is long enough for the records that were out at its start to come back, and is
+// measured by what comes back, not by the clock.
 type period struct {
-	number     int
-	polls      int // polls that came back in it
-	outAtStart int // records that were out at its beginning
-	returned   int // records that came back in it
-	peak       int // records that were out at once
+	number     int // counts the periods from 0
+	polls      int // how many polls have come back in this period
+	outAtStart int // how many records were out when it began
+	returned   int // how many records have come back in it
+	peak       int // the most records that were out at once in it
 }
 
 const (
-	maxSlabRecords = 4096 // records of a slab, unless one batch has more
-	minSlabRecords = 64   // for a membership that reads little
-	slabFit        = 4    // a slab this many times larger than needed is too large
-	slabSpare      = 32   // a new slab is 1/32 larger than needed: full batches differ a little in size
-	minPeriodPolls = 8    // the fewest polls of a period
-	maxPeriodPolls = 64   // the most polls of a period: then dropped records are no longer waited for
+	maxSlabRecords = 4096 // the size that a slab needs at most, unless one batch has more records
+	minSlabRecords = 64   // the size of a slab for a membership that reads little
+	slabFit        = 4    // a free slab is not used if it is more than this many times as large as needed
+	slabSpare      = 32   // a new slab is 1/32 larger than needed, since full batches differ a little in size
+	minPeriodPolls = 8    // a period has at least this many polls
+	maxPeriodPolls = 64   // and at most this many, after which we no longer wait for records that were dropped
 )
 
-// GetRecords implements kgo.PoolRecords.
+// GetRecords implements kgo.PoolRecords. It returns n zeroed records for one batch.
 func (p *recordPool) GetRecords(n int) []kgo.Record {
 	if n == 0 {
 		return nil
@@ -58,7 +67,10 @@ func (p *recordPool) GetRecords(n int) []kgo.Record {
 	defer p.mu.Unlock()
 	s := p.current
 	if s == nil || s.room() < n {
-		if s = p.freeSlab(n); p.current == nil || p.current.room() < s.room()-n {
+		s = p.freeSlab(n)
+		// The next batch is carved from whichever of the two slabs has more room after this one.
+		roomLeft := s.room() - n
+		if p.current == nil || p.current.room() < roomLeft {
 			p.current = s
 		}
 	}
@@ -68,81 +80,92 @@ func (p *recordPool) GetRecords(n int) []kgo.Record {
 	return s.carve(n)
 }
 
-// freeSlab returns a free slab with room for n records, and for as many as are likely to be
-// out together with them.
+// freeSlab returns a free or new slab with room for n records, and for as many as are likely to be out together with
+// them. The caller holds the lock.
 func (p *recordPool) freeSlab(n int) *slab {
-	n = max(n, minSlabRecords, min(maxSlabRecords, max(p.previousPeak, p.period.peak)))
+	recentPeak := max(p.previousPeak, p.period.peak)
+	size := max(n, minSlabRecords, min(maxSlabRecords, recentPeak))
 	for _, s := range p.slabs {
-		if s.carved == 0 && len(s.records) >= n && len(s.records) <= slabFit*n {
+		// A slab that is much too large is left alone, so that it is given up when little is read.
+		if s.carved == 0 && len(s.records) >= size && len(s.records) <= slabFit*size {
 			return s
 		}
 	}
-	s := &slab{records: make([]kgo.Record, n+n/slabSpare)}
+	s := &slab{records: make([]kgo.Record, size+size/slabSpare)}
 	p.slabs = append(p.slabs, s)
 	return s
 }
 
-// PutRecords implements kgo.PoolRecords. It takes back records of which kgo kept none.
+// PutRecords implements kgo.PoolRecords. Since we never call Record.Recycle, kgo calls it only for a batch of which it
+// has kept no record, such as one of an aborted transaction. The slice is never empty.
 func (p *recordPool) PutRecords(records []kgo.Record) {
 	p.mu.Lock()
-	var whole []*slab
-	if s, _ := p.find(&records[0], nil); s != nil && p.takeBack(s, len(records)) {
-		whole = append(whole, s)
+	var allReturned []*slab
+	s, _ := p.find(&records[0], nil)
+	if s != nil {
+		noneOut := p.takeBack(s, len(records))
+		if noneOut {
+			allReturned = append(allReturned, s)
+		}
 	}
 	p.mu.Unlock()
-	p.clearSlabs(whole)
+	p.clearSlabs(allReturned)
 }
 
-// release takes back the memory of what one poll brought, once all of its chunks have come
-// back.
-func (p *recordPool) release(of *pollResult) {
-	if of.references.Add(-1) == 0 {
-		p.put(of.fetches)
+// release gives up one reference to a poll. Each chunk of decoded rows holds one, and so does the reader while it
+// decodes. When the last one is gone, the poll's records are taken back.
+func (p *recordPool) release(poll *pollResult) {
+	remaining := poll.references.Add(-1)
+	if remaining == 0 {
+		p.put(poll.fetches)
 	}
 }
 
-// put takes back the memory of what one poll brought. None of it may be in use.
+// put takes back all records that one poll has brought. None of them may be in use any more.
 func (p *recordPool) put(fetches kgo.Fetches) {
-	var whole []*slab
-	var s *slab
+	var allReturned []*slab
+	var s *slab // the slab of the previous record, which most likely has the next one too
 	p.mu.Lock()
 	fetches.EachPartition(func(f kgo.FetchTopicPartition) {
 		for i := 0; i < len(f.Records); {
-			var at int
-			if s, at = p.find(f.Records[i], s); s == nil {
-				i++ // of a slab that was given up, or not of a slab
+			var index int
+			s, index = p.find(f.Records[i], s)
+			if s == nil { // The record's slab was given up, or kgo did not get the record from this pool.
+				i++
 				continue
 			}
-			n := s.runLength(at, f.Records[i:])
-			if i += n; p.takeBack(s, n) {
-				whole = append(whole, s)
+			n := s.runLength(index, f.Records[i:])
+			i += n
+			noneOut := p.takeBack(s, n)
+			if noneOut {
+				allReturned = append(allReturned, s)
 			}
 		}
 	})
 	p.countPoll()
 	p.mu.Unlock()
-	p.clearSlabs(whole)
+	p.clearSlabs(allReturned)
 }
 
-// find returns the slab of a record and the record's place in it, or nil if there is
-// none. Neighbours are mostly in one slab, so it looks at likely first.
+// find returns the slab of a record and the record's index in it, or nil if it is in none of the pool's slabs. It looks
+// at likely first, which may be nil. The caller holds the lock.
 func (p *recordPool) find(r *kgo.Record, likely *slab) (*slab, int) {
 	if likely != nil {
-		if at, ok := likely.index(r); ok {
-			return likely, at
+		if index, ok := likely.index(r); ok {
+			return likely, index
 		}
 	}
 	for _, s := range p.slabs {
-		if at, ok := s.index(r); ok {
-			return s, at
+		if index, ok := s.index(r); ok {
+			return s, index
 		}
 	}
 	return nil, 0
 }
 
-// takeBack takes back n records of s. It reports, once, that s came back as a whole. Then
-// the caller has to clear s, and nobody else uses it meanwhile.
-func (p *recordPool) takeBack(s *slab, n int) bool {
+// takeBack counts n records of s as returned, and reports whether they were the last ones that were out. In that case
+// the caller, who holds the lock, has to pass s to clearSlabs after unlocking.
+func (p *recordPool) takeBack(s *slab, n int) (noneOut bool) {
 	p.out -= n
 	p.period.returned += n
 	s.returned += n
@@ -151,79 +174,95 @@ func (p *recordPool) takeBack(s *slab, n int) bool {
 		return false
 	}
 	if p.current == s {
-		p.current = nil
+		p.current = nil // Nothing may be carved from the slab while it is being cleared.
 	}
 	return true
 }
 
-// clearSlabs makes slabs free that came back as a whole. Until then, their records hold on
-// to what was fetched, mostly together with other records of the same fetch that are
-// still used. Clearing each run when it comes back is no faster, and kgo would wait for
-// it: clearing takes longer than everything else here.
-func (p *recordPool) clearSlabs(whole []*slab) {
-	if len(whole) == 0 {
+// clearSlabs zeroes slabs whose records have all been returned, and makes them free. The caller does not hold the lock.
+//
+// Zeroing takes longer than everything else here, so it is done without the lock, for which kgo would have to wait.
+// Nobody else can use such a slab meanwhile. It is not the current one, freeSlab passes over it until its count of
+// carved records is reset, and none of its records is out and could be returned.
+//
+// Until a slab is cleared, its returned records still point to the bytes that were fetched. That costs little, since
+// other records of the same fetch mostly need those bytes anyway. Clearing each run as it comes back is no faster.
+func (p *recordPool) clearSlabs(allReturned []*slab) {
+	if len(allReturned) == 0 {
 		return
 	}
-	for _, s := range whole {
+	for _, s := range allReturned {
 		clear(s.records[:s.carved])
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, s := range whole {
-		s.carved, s.returned = 0, 0
+	for _, s := range allReturned {
+		s.carved = 0
+		s.returned = 0
 	}
 }
 
-// countPoll counts a poll. At the end of a period it gives up all slabs to which nothing
-// happened in this period and the one before. In the first of the two, everything that
-// was out had time to come back, and a membership that reads as much as before would have
-// used the free slabs. The end of a period depends on what came back, and not on polls
-// alone, since one of two clients may poll a lot more often than the other.
+// countPoll counts a poll that has come back, and ends the period if it is over. The caller holds the lock.
+//
+// At the end of a period, it gives up the slabs to which nothing has happened in this period and the one before. In the
+// first of the two, all records that were out had time to come back. In the second, a membership that reads as much as
+// before would have used the free slabs.
 func (p *recordPool) countPoll() {
-	if p.period.polls++; p.period.polls < minPeriodPolls || p.period.returned < p.period.outAtStart && p.period.polls < maxPeriodPolls {
+	p.period.polls++
+	// The number of polls alone is no measure, because one of two clients may poll far more often than the other.
+	awaitsRecords := p.period.returned < p.period.outAtStart && p.period.polls < maxPeriodPolls
+	if p.period.polls < minPeriodPolls || awaitsRecords {
 		return
 	}
-	old := func(s *slab) bool { return s.touched < p.period.number-1 }
-	p.slabs = slices.DeleteFunc(p.slabs, old)
-	p.current, p.out = nil, 0 // a slab from which something was dropped must not last for long
+
+	isStale := func(s *slab) bool { return s.touched < p.period.number-1 }
+	p.slabs = slices.DeleteFunc(p.slabs, isStale)
+	// A record of the current slab may have been dropped. As long as we carved from that slab, it would not become stale.
+	p.current = nil
+	p.out = 0
 	for _, s := range p.slabs {
 		p.out += s.carved - s.returned
 	}
-	p.previousPeak, p.period = p.period.peak, period{number: p.period.number + 1, outAtStart: p.out, peak: p.out}
+	p.previousPeak = p.period.peak
+	p.period = period{number: p.period.number + 1, outAtStart: p.out, peak: p.out}
 }
 
-// slab is memory for records. The first used records were carved, and back of these
-// came back.
+// slab is memory for records. It is free if carved is 0.
 type slab struct {
-	records          []kgo.Record
-	carved, returned int
-	touched          int // the period in which records were last carved or came back
+	records  []kgo.Record
+	carved   int // records[:carved] have been handed out
+	returned int // how many of those have come back, in any order
+	touched  int // the number of the last period in which records were carved or returned
 }
 
+// room returns how many more records can be carved.
 func (s *slab) room() int { return len(s.records) - s.carved }
 
-// carve returns n records. Their capacity is no larger, since kgo gives back as much as
-// the capacity.
+// carve hands out the next n records. The slice has no spare capacity, because kgo zeroes and returns a slice up to its
+// capacity, which would include the records of the next batch.
 func (s *slab) carve(n int) []kgo.Record {
 	from := s.carved
 	s.carved += n
 	return s.records[from:s.carved:s.carved]
 }
 
-// index returns where in the slab a record lies. The address only gives the place where
-// the record would have to be, and a comparison decides. No pointer is made from an
-// address.
+// index returns the index of a record among the carved ones, and false if it is not one of them.
+//
+// The addresses only give the index that the record would have, and a comparison of pointers decides. No pointer is
+// made from an address, so this use of unsafe is safe. For a record that lies before the slab in memory, the unsigned
+// subtraction wraps around, and gives an index that is too large.
 func (s *slab) index(r *kgo.Record) (int, bool) {
-	at := (uintptr(unsafe.Pointer(r)) - uintptr(unsafe.Pointer(&s.records[0]))) / unsafe.Sizeof(*r)
-	if at >= uintptr(s.carved) || &s.records[at] != r {
+	i := (uintptr(unsafe.Pointer(r)) - uintptr(unsafe.Pointer(&s.records[0]))) / unsafe.Sizeof(*r)
+	if i >= uintptr(s.carved) || &s.records[i] != r {
 		return 0, false
 	}
-	return int(at), true
+	return int(i), true
 }
 
-// runLength returns how many of the records lie in a row in the slab, from at on.
-func (s *slab) runLength(at int, records []*kgo.Record) int {
-	carved := s.records[at:s.carved]
+// runLength returns how many of the first records lie in the slab one after the other, beginning at the given index.
+// Such a run can be taken back without looking up each of its records.
+func (s *slab) runLength(index int, records []*kgo.Record) int {
+	carved := s.records[index:s.carved]
 	n := min(len(carved), len(records))
 	for i, r := range records[:n] {
 		if r != &carved[i] {

@@ -12,15 +12,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file reads ahead of the worker. While the worker applies one chunk, the next is
-// decoded, and kgo fetches what comes after. Each reader is a client that only fetches,
-// and a goroutine that polls it and decodes. The group's own client keeps its
-// partitions paused (assign.go). The worker gets the chunks of a partition in their
-// order.
+// This file reads ahead of the worker, the one goroutine that aggregates.
+//
+// A reader is a Kafka client that only fetches, and a goroutine that polls it and decodes the records into chunks. A
+// chunk holds a few thousand rows as columns, with one batch for each of its partitions. While the worker applies one
+// chunk, the reader decodes the next, and kgo fetches what comes after that. Each partition has one reader, so the
+// worker gets its records in order. The client that is the member of the group reads nothing (positions.go).
+//
+// Chunks go round in a circle: a reader takes one from the chunk pool and sends it on the channel decoded, and the
+// worker applies it and puts it back. Their number is limited, so a reader waits if it is too far ahead.
+//
+// Each time a partition is assigned, it gets a new assignment number. Batches and errors carry that number, so that the
+// worker can drop those of a partition that it has lost in the meantime (assignment.go).
 
-// How long a broker holds a fetch that finds no records. A partition that is resumed waits
-// for the fetch that is under way. Under --until-end the other partitions may be at their
-// end, so that no record ends that fetch early.
+// How long a broker holds a fetch that finds no records. A partition that is resumed has to wait for the fetch that is
+// under way, so the wait is short where that would hurt.
 const (
 	fetchWait      = 2 * time.Second
 	shortFetchWait = 100 * time.Millisecond
@@ -29,338 +35,264 @@ const (
 // reader fetches and decodes some of a membership's partitions.
 type reader struct {
 	*Membership
-	client     *cluster.Consumer
-	fetchSize  fetchSize
-	decoder    *records.Decoder
-	partitions int // of assignments; used only by the worker's goroutine
 
-	mu         sync.Mutex
-	changes    []change           // of what is read, oldest first
-	cancelPoll context.CancelFunc // cancels the poll that waits
-	hasChanges chan struct{}      // signals that there are changes
+	// partitions is how many partitions this reader was given. Only the worker's goroutine uses it.
+	partitions int
 
-	cursors  map[stream.Partition]*cursor // by partition; used only by the reader's goroutine
-	polledAt int64                        // when the last poll ended, ns; used only by that goroutine too
+	// The worker tells the reader what to read through the following fields (readerchanges.go).
+
+	mu         sync.Mutex         // guards changes and cancelPoll
+	changes    []change           // those that the reader has not applied yet, oldest first
+	cancelPoll context.CancelFunc // ends the reader's latest poll; nil before the first one
+	hasChanges chan struct{}      // wakes the reader for its first changes, when it has no poll to be cancelled yet
+
+	// Only the reader's goroutine uses the following fields. Membership.Close closes the client once that has ended.
+
+	client    *cluster.Consumer // nil until the reader begins to read its first partition
+	fetchSize fetchSize
+	decoder   *records.Decoder
+	cursors   map[stream.Partition]*cursor // the next offset and the assignment number of each partition that is read
+	polledAt  int64                        // when the last poll ended, in ns on the membership's clock
 }
 
-// change is a change of what a reader reads.
-type change struct {
-	kind             changeKind
-	id               stream.Partition
-	assignmentNumber int64 // the number of the assignment, for beginReading
-	offset           int64 // the offset to begin at, for beginReading
-}
-
-type changeKind int
-
-const (
-	beginReading changeKind = iota
-	endReading
-	pauseReading
-	resumeReading
-	readAgain
-)
-
-// newReader starts a reader that has nothing to read yet.
+// newReader starts a reader that has nothing to read yet. The worker's goroutine calls it.
 func (m *Membership) newReader() *reader {
-	r := &reader{Membership: m, decoder: m.Serde.NewDecoder(), cursors: map[stream.Partition]*cursor{}, hasChanges: make(chan struct{}, 1)}
-	if m.readers = append(m.readers, r); len(m.readers) > usualReaders {
+	r := &reader{
+		Membership: m,
+		decoder:    m.Serde.NewDecoder(),
+		cursors:    map[stream.Partition]*cursor{},
+		hasChanges: make(chan struct{}, 1),
+	}
+	m.readers = append(m.readers, r)
+	if len(m.readers) > usualReaders { // The pool begins with enough chunks for the usual readers only.
 		m.chunkPool.grow(chunksPerReader)
 	}
 	m.spawn(r.run)
 	return r
 }
 
-// connect makes the client, which reads from offsets.
-func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) (err error) {
-	wait := fetchWait
-	if r.UntilEnd || r.Plan.Spec.Window.Spans != nil { // each span has partitions resumed
-		wait = shortFetchWait
+// connect makes the reader's client, which begins to read its first partitions at the given offsets.
+func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) error {
+	// Under --until-end, the other partitions may be at their end, so that no record ends the fetch for which a resumed
+	// partition waits. With spans, the windows that another topic declares, partitions are resumed for each span.
+	maxWait := fetchWait
+	if r.UntilEnd || r.Plan.Spec.Window.Spans != nil {
+		maxWait = shortFetchWait
 	}
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(r.Brokers...),
 		kgo.ConsumePartitions(offsets),
 		kgo.WithPools(&r.recordPool),
-		kgo.FetchMaxWait(wait),
+		kgo.FetchMaxWait(maxWait),
 		kgo.FetchMaxPartitionBytes(largestFetch()),
 		kgo.FetchMaxBytes(largestFetch()),
 		kgo.MetadataMinAge(r.Timing.MetadataMin),
 	}
-	if opts = append(opts, r.Options...); !r.UntilEnd {
+	opts = append(opts, r.Options...)
+	if !r.UntilEnd { // Only the fetches of a pipeline that follows new records are spaced out.
 		opts = append(opts, r.pacer.options(r.tx.Client())...)
 	}
-	r.polledAt = r.clock.Now()
-	if r.client, err = cluster.NewConsumer(opts...); err != nil {
+
+	r.polledAt = r.clock.Now() // No answer of brokers can be older than the client.
+	var err error
+	r.client, err = cluster.NewConsumer(opts...)
+	if err != nil {
 		return err
 	}
 	r.fetchSize = fetchSizeOf(r.client.Client)
 	return nil
 }
 
-// run polls until the membership ends.
+// run is the reader's goroutine. It polls and decodes until the membership ends, or until an error ends it.
 func (r *reader) run() {
+	// There is no client to poll until the worker has sent the first partitions.
 	select {
-	case <-r.hasChanges: // the first partitions to read
+	case <-r.hasChanges:
 	case <-r.ctx.Done():
 		return
 	}
 	for {
 		ctx, cancel, err := r.prepareNextPoll()
-		if err == nil {
-			of := r.poll(ctx)
-			cancel()
-			err = r.dispatch(of)
-		}
 		if err != nil {
+			r.queue.fail(err)
+			return
+		}
+		poll := r.poll(ctx)
+		cancel()
+		// When the membership ends, the poll brings the error of its context, and dispatch returns that.
+		if err := r.dispatch(poll); err != nil {
 			r.queue.fail(err)
 			return
 		}
 	}
 }
 
-// poll returns what the client has fetched, and the time at which brokers answered, or
-// an earlier one. If the poll had to wait, they answered now, unless the process was
-// frozen meanwhile. Otherwise the answer came at some time after the previous poll,
-// while the worker was busy.
+// poll waits until the client has fetched something or ctx ends, and returns what the client has.
+//
+// It also estimates when brokers gave that answer. The worker concludes from the answer that a partition had no further
+// records at that time, so the estimate may be too early, but never too late. If the poll had to wait, brokers have
+// answered just now, unless the process was frozen meanwhile. Otherwise the answer came at some time after the previous
+// poll, while the reader was decoding or waiting for the worker.
 func (r *reader) poll(ctx context.Context) *pollResult {
-	r.client.UpdateFetchMaxBytes(r.fetchSize.next(r.smallResults.Load()))
-	waits := r.client.BufferedFetchRecords() == 0
-	of := &pollResult{answeredAt: r.polledAt, fetches: r.client.PollFetches(ctx)}
+	totalBytes, partitionBytes := r.fetchSize.next(r.smallResults.Load())
+	r.client.UpdateFetchMaxBytes(totalBytes, partitionBytes)
+
+	hasToWait := r.client.BufferedFetchRecords() == 0
+	fetches := r.client.PollFetches(ctx)
 	now := time.Now()
-	if r.polledAt = r.clock.At(now); waits {
-		of.answeredAt = max(of.answeredAt, r.clock.At(r.Pauses.earliestAnswer(now)))
+
+	answeredAt := r.polledAt
+	r.polledAt = r.clock.At(now)
+	if hasToWait {
+		answeredAt = max(answeredAt, r.clock.At(r.Pauses.earliestAnswer(now)))
 	}
-	return of
+	return &pollResult{fetches: fetches, answeredAt: answeredAt}
 }
 
-// send hands changes to the reader, and ends the poll that waits.
-func (r *reader) send(changes ...change) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.changes = append(r.changes, changes...); r.cancelPoll != nil {
-		r.cancelPoll()
-	}
-	select {
-	case r.hasChanges <- struct{}{}:
-	default:
-	}
+// dispatchProgress is how far the decoding of one poll has come. It is passed from partition to partition, because the
+// records of several partitions can share a chunk.
+type dispatchProgress struct {
+	poll      *pollResult
+	chunk     *chunk // the chunk that is being filled, or nil if the next records need a new one
+	undecoded int    // how many records of the poll are not decoded yet
 }
 
-// prepareNextPoll applies the changes between two polls, so that what is polled belongs to the
-// reader's current assignments. It returns the context of the next poll.
-func (r *reader) prepareNextPoll() (context.Context, context.CancelFunc, error) {
-	for {
-		r.mu.Lock()
-		changes := r.changes
-		r.changes = nil
-		if len(changes) == 0 {
-			ctx, cancel := context.WithCancel(r.ctx)
-			r.cancelPoll = cancel
-			r.mu.Unlock()
-			return ctx, cancel, nil
-		}
-		r.mu.Unlock()
-		for len(changes) > 0 {
-			n := 1
-			for n < len(changes) && changes[n].kind == changes[0].kind {
-				n++
-			}
-			if err := r.applyChanges(changes[:n]); err != nil {
-				return nil, nil, err
-			}
-			changes = changes[n:]
-		}
-	}
-}
+// dispatch decodes what was polled, and hands it to the worker in chunks. An error ends the membership.
+func (r *reader) dispatch(poll *pollResult) error {
+	err := r.reportErrors(poll.fetches)
+	progress := dispatchProgress{poll: poll, undecoded: poll.fetches.NumRecords()}
 
-// applyChanges applies changes of one kind.
-func (r *reader) applyChanges(changes []change) error {
-	var ids []stream.Partition
-	if changes[0].kind == beginReading {
-		r.awaitMetadata()
-	}
-	offsets := map[string]map[int32]kgo.Offset{}
-	for _, c := range changes {
-		ids = append(ids, c.id)
-		switch c.kind {
-		case beginReading:
-			r.cursors[c.id] = &cursor{assignmentNumber: c.assignmentNumber, nextOffset: c.offset}
-			if offsets[c.id.Topic] == nil {
-				offsets[c.id.Topic] = map[int32]kgo.Offset{}
-			}
-			offsets[c.id.Topic][c.id.ID] = kgo.NewOffset().At(c.offset)
-		case endReading:
-			delete(r.cursors, c.id)
-		}
-	}
-	switch changes[0].kind {
-	case beginReading:
-		if r.client == nil {
-			return r.connect(offsets)
-		}
-		r.client.AddConsumePartitions(offsets)
-	case endReading:
-		r.client.RemoveConsumePartitions(cluster.ByTopic(ids))
-		r.client.ResumeFetchPartitions(cluster.ByTopic(ids)) // a later assignment begins unpaused
-	case readAgain:
-		r.seek(changes, ids)
-	case pauseReading:
-		r.client.PauseFetchPartitions(cluster.ByTopic(ids))
-	case resumeReading:
-		r.client.ResumeFetchPartitions(cluster.ByTopic(ids))
-	}
-	return nil
-}
-
-// metadataWaitLimit limits awaitMetadata.
-const metadataWaitLimit = time.Second
-
-// awaitMetadata waits until the client knows the partitions that it reads. If the
-// client were told of new partitions while it still learns about others, it would look
-// the new ones up. That takes seconds, and if an offset is gone, the client would begin
-// elsewhere.
-func (r *reader) awaitMetadata() {
-	ctx, cancel := context.WithTimeout(r.ctx, metadataWaitLimit)
-	defer cancel()
-	for id := range r.cursors {
-		for ctx.Err() == nil && !r.knows(id) {
-			_ = cluster.Pause(ctx, 2*time.Millisecond)
-		}
-	}
-}
-
-func (r *reader) knows(id stream.Partition) bool {
-	leader, _, err := r.client.PartitionLeader(id.Topic, id.ID)
-	return leader >= 0 || err != nil
-}
-
-// dispatch decodes what was polled and hands it over in chunks. An error ends the membership.
-func (r *reader) dispatch(of *pollResult) error {
-	err := r.reportErrors(of.fetches)
-	var p *chunk
-	left := of.fetches.NumRecords()
-	of.references.Add(1) // until all are dispatched
-	of.fetches.EachPartition(func(f kgo.FetchTopicPartition) {
-		id := stream.Partition{Topic: f.Topic, ID: f.Partition}
-		l := r.cursors[id]
-		if l == nil || len(f.Records) == 0 || err != nil {
-			return
-		}
-		if wrong := r.advance(id, l, f.FetchPartition); wrong != nil {
-			err = r.failPartition(id, l, wrong)
-			delete(r.cursors, id)
-			return
-		}
-		r.showRecent(l, f)
-		r.pacer.polled(f.FetchPartition)
-		r.Watch.Fetched(id, status.Log{Start: f.LogStartOffset, End: f.LastStableOffset})
-		end := stream.End{Stable: f.LastStableOffset, High: f.HighWatermark, Asked: of.answeredAt}
-		for unread := f.Records; err == nil && len(unread) > 0; {
-			if p == nil {
-				if p, err = r.takeChunk(of, left); err != nil {
-					return
-				}
-			}
-			n := min(len(unread), p.Room())
-			p.assignmentNumbers = append(p.assignmentNumbers, l.assignmentNumber)
-			err = r.decoder.Decode(r.ctx, id, unread[:n], &p.Buffer)
-			p.Batches[len(p.Batches)-1].End = end
-			unread, left = unread[n:], left-n
-			if p.Room() == 0 && err == nil {
-				p, err = nil, r.handOver(p)
-			}
+	// The memory of the poll's records is reused once nothing refers to the poll. We hold a reference of our own, since
+	// the first chunk could come back from the worker and be released before the second one has been taken.
+	poll.references.Add(1)
+	poll.fetches.EachPartition(func(f kgo.FetchTopicPartition) {
+		if err == nil {
+			err = r.dispatchPartition(f, &progress)
 		}
 	})
-	if p != nil && err == nil {
-		err = r.handOver(p)
+	if progress.chunk != nil && err == nil {
+		err = r.handOver(progress.chunk)
 	}
-	r.recordPool.release(of)
+	r.recordPool.release(poll)
 	return err
 }
 
-// reportErrors hands over the errors of partitions that are read. It returns an error that
-// concerns all of them.
-func (r *reader) reportErrors(fetches kgo.Fetches) error {
-	for _, fe := range fetches.Errors() {
-		err := r.fetchError(fe)
-		if err == nil || fe.Topic == "" {
+// dispatchPartition checks and decodes the records that a poll has brought for one partition. If records before them
+// are missing, it hands the worker that error instead, and ignores the partition from then on.
+func (r *reader) dispatchPartition(f kgo.FetchTopicPartition, progress *dispatchProgress) error {
+	id := stream.Partition{Topic: f.Topic, ID: f.Partition}
+	cur := r.cursors[id] // It is nil for a partition that is no longer read.
+	if cur == nil || len(f.Records) == 0 {
+		return nil
+	}
+	if gapErr := r.advance(id, cur, f.FetchPartition); gapErr != nil {
+		err := r.failPartition(id, cur, gapErr)
+		delete(r.cursors, id)
+		return err
+	}
+	r.showRecent(cur, f)
+	r.pacer.polled(f.FetchPartition)
+	r.Watch.Fetched(id, status.Log{Start: f.LogStartOffset, End: f.LastStableOffset})
+
+	// Each batch tells the worker where the partition ended when it was fetched.
+	end := stream.End{Stable: f.LastStableOffset, High: f.HighWatermark, Asked: progress.poll.answeredAt}
+	for rest := f.Records; len(rest) > 0; {
+		if progress.chunk == nil {
+			taken, err := r.takeChunk(progress.poll, progress.undecoded)
 			if err != nil {
 				return err
 			}
-			continue
+			progress.chunk = taken
 		}
-		for id, l := range r.cursors {
-			if id.Topic == fe.Topic && (id.ID == fe.Partition || fe.Partition < 0) {
-				if err := r.failPartition(id, l, err); err != nil {
-					return err
-				}
-				break
+		c := progress.chunk
+		n := min(len(rest), c.Room())
+		c.assignmentNumbers = append(c.assignmentNumbers, cur.assignmentNumber)
+		err := r.decoder.Decode(r.ctx, id, rest[:n], &c.Buffer) // This adds one batch to the chunk.
+		c.Batches[len(c.Batches)-1].End = end
+		if err != nil {
+			return err
+		}
+		rest = rest[n:]
+		progress.undecoded -= n
+
+		if c.Room() == 0 {
+			progress.chunk = nil
+			if err := r.handOver(c); err != nil {
+				return err
 			}
 		}
 	}
 	return nil
 }
 
-// failPartition hands over the error of a partition. The worker ignores it if the partition was
-// lost meanwhile.
-func (r *reader) failPartition(id stream.Partition, l *cursor, err error) error {
-	p := r.chunkPool.take(r.ctx)
-	if p == nil {
-		return r.ctx.Err()
+// reportErrors deals with the errors in a poll. It returns one that concerns the whole client. The error of a partition
+// is handed to the worker instead, because only the worker knows whether it still has that partition.
+func (r *reader) reportErrors(fetches kgo.Fetches) error {
+	for _, fetchErr := range fetches.Errors() {
+		cause := r.fetchError(fetchErr)
+		if cause == nil { // The poll was only cut short.
+			continue
+		}
+		if fetchErr.Topic == "" {
+			return cause
+		}
+		// kgo reports the error of a whole topic with a negative partition. Any one of its partitions can carry that.
+		ofWholeTopic := fetchErr.Partition < 0
+		for id, cur := range r.cursors {
+			affected := id.Topic == fetchErr.Topic && (id.ID == fetchErr.Partition || ofWholeTopic)
+			if !affected {
+				continue
+			}
+			if err := r.failPartition(id, cur, cause); err != nil {
+				return err
+			}
+			break
+		}
 	}
-	r.releaseChunk(p)
-	p.failure = &partitionFailure{id, l.assignmentNumber, err}
-	return r.handOver(p)
+	return nil
 }
 
-// handOver gives a chunk to the worker.
-func (r *reader) handOver(p *chunk) error {
+// failPartition hands the worker a chunk that says why a partition cannot be read. That ends the membership, unless the
+// partition was lost in the meantime. failPartition itself returns an error only if the membership has already ended.
+func (r *reader) failPartition(id stream.Partition, cur *cursor, cause error) error {
+	c := r.chunkPool.take(r.ctx)
+	if c == nil {
+		return r.ctx.Err()
+	}
+	r.releaseChunk(c)
+	c.failure = &partitionFailure{id: id, assignmentNumber: cur.assignmentNumber, err: cause}
+	return r.handOver(c)
+}
+
+// handOver gives a chunk to the worker. The reader must not touch the chunk afterwards.
+func (r *reader) handOver(c *chunk) error {
 	select {
-	case r.decoded <- p:
+	case r.decoded <- c:
 		return nil
 	case <-r.ctx.Done():
 		return r.ctx.Err()
 	}
 }
 
-// takeChunk waits for a chunk that the worker no longer uses.
-func (r *reader) takeChunk(of *pollResult, rows int) (*chunk, error) {
-	p := r.chunkPool.take(r.ctx)
-	if p == nil {
+// takeChunk waits for a chunk that the worker no longer uses, and prepares it for records of poll. The chunk gets room
+// for wantedRecords records, or for as many as a chunk may hold. It returns an error if the membership ends first.
+func (r *reader) takeChunk(poll *pollResult, wantedRecords int) (*chunk, error) {
+	c := r.chunkPool.take(r.ctx)
+	if c == nil {
 		return nil, r.ctx.Err()
 	}
-	r.releaseChunk(p)
-	p.Reserve(rows)
-	p.poll = of
-	of.references.Add(1)
-	return p, nil
+	r.releaseChunk(c) // The worker puts chunks back as they are, so this one may still refer to an earlier poll.
+	c.Reserve(wantedRecords)
+	c.poll = poll
+	poll.references.Add(1)
+	return c, nil
 }
 
-// releaseChunk frees what a chunk holds of a poll.
-func (m *Membership) releaseChunk(p *chunk) {
-	if p.poll != nil {
-		m.recordPool.release(p.poll)
+// releaseChunk empties a chunk, and gives up its reference to the poll that it was decoded from. If that was the last
+// reference, the memory of the poll's records can be used again.
+func (m *Membership) releaseChunk(c *chunk) {
+	if c.poll != nil {
+		m.recordPool.release(c.poll)
 	}
-	p.reset()
-}
-
-// firstFetchError returns the first error of a poll that ends the membership.
-func (m *Membership) firstFetchError(fetches kgo.Fetches) error {
-	for _, fe := range fetches.Errors() {
-		if err := m.fetchError(fe); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// watchGroupClient polls the group's client. That client reads nothing, so it returns only
-// errors.
-func (m *Membership) watchGroupClient() {
-	for m.ctx.Err() == nil {
-		if err := m.firstFetchError(m.tx.PollFetches(m.ctx)); err != nil {
-			m.queue.fail(err)
-			return
-		}
-	}
+	c.reset()
 }

@@ -15,99 +15,85 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// This file finds out which topics refused a transaction's records, and what follows.
-// If a sink refuses results, only its shards stop. If dead letters are refused, the
-// pipeline waits.
+// This file finds out which topics have refused the records of a transaction, and decides what follows.
+//
+// A sink is a topic for results. If it refuses them, only the shards (sets of source partitions) that write to it are
+// blocked, and the others continue. The dead-letter topic gets the source records that could not be used, and all
+// shards share it. If it refuses them, the whole pipeline waits or stops.
 
-// produceOutcomes collects the outcomes of a transaction's records.
+// produceOutcomes collects how the records of a transaction have fared. kgo's goroutines call add, and the worker's
+// goroutine reads the errors without the lock, but only after pending.Wait has returned.
 type produceOutcomes struct {
-	pending sync.WaitGroup
-	mu      sync.Mutex
-	err     error            // the first error
+	pending sync.WaitGroup // counts the records that were produced and have no outcome yet
+
+	mu      sync.Mutex       // guards err and byTopic
+	err     error            // the first error, or nil if there was none
 	byTopic map[string]error // the first error of each topic
 }
 
-func (p *produceOutcomes) add(r *kgo.Record, err error) {
+// add notes the outcome of one record. It is the promise that is passed to kgo's Produce.
+func (o *produceOutcomes) add(r *kgo.Record, err error) {
 	if err != nil {
-		p.mu.Lock()
-		if p.err == nil {
-			p.err, p.byTopic = err, map[string]error{}
+		o.mu.Lock()
+		if o.err == nil {
+			o.err = err
+			o.byTopic = map[string]error{}
 		}
-		if p.byTopic[r.Topic] == nil {
-			p.byTopic[r.Topic] = err
+		if o.byTopic[r.Topic] == nil {
+			o.byTopic[r.Topic] = err
 		}
-		p.mu.Unlock()
+		o.mu.Unlock()
 	}
-	p.pending.Done()
+	o.pending.Done()
 }
 
-// refusals are the errors with which a topic refuses a record however often it is
-// tried, until somebody applies the remedy. all means that the topic refuses whatever
-// is written.
+// refusals lists the errors with which a topic refuses a record however often it is tried, until somebody applies the
+// remedy.
 var refusals = []struct {
 	err    error
-	all    bool
+	all    bool // the topic refuses whatever is written to it, and not only certain records
 	remedy string
 }{
-	{kerr.TopicAuthorizationFailed, true, "no permission to write there: grant our user Write on the topic (aggrun acls prints what is needed)"},
-	{kerr.MessageTooLarge, false, "raise the topic's max.message.bytes and start again, or have the spec compute less of a window"},
-	{kerr.RecordListTooLarge, false, "raise the topic's segment.bytes"},
-	{kerr.UnknownTopicOrPartition, true, "create the topic again"},
-	{kerr.InvalidTimestamp, false, cluster.TimestampRemedy},
-	{kerr.InvalidRecord, false, "look at the topic's settings, and at what its brokers log"},
-	{kerr.UnsupportedForMessageFormat, true, "raise the topic's message.format.version"},
+	{
+		err:    kerr.TopicAuthorizationFailed,
+		all:    true,
+		remedy: "no permission to write there: grant our user Write on the topic (aggrun acls prints what is needed)",
+	},
+	{
+		err:    kerr.MessageTooLarge,
+		remedy: "raise the topic's max.message.bytes and start again, or have the spec compute less of a window",
+	},
+	{err: kerr.RecordListTooLarge, remedy: "raise the topic's segment.bytes"},
+	{err: kerr.UnknownTopicOrPartition, all: true, remedy: "create the topic again"},
+	{err: kerr.InvalidTimestamp, remedy: cluster.TimestampRemedy},
+	{err: kerr.InvalidRecord, remedy: "look at the topic's settings, and at what its brokers log"},
+	{err: kerr.UnsupportedForMessageFormat, all: true, remedy: "raise the topic's message.format.version"},
 }
 
-// whyRefused says why a topic refuses records, and what to do. Reason is empty if the
-// error may pass.
+// whyRefused says why a topic refuses records, and what the user can do. The Reason is empty if the error is not among
+// the refusals, and so may pass by itself.
 func whyRefused(topic string, err error) engine.Refusal {
 	for _, r := range refusals {
 		if errors.Is(err, r.err) {
-			return engine.Refusal{Reason: fmt.Sprintf("topic %s refuses what is written to it: %v; %s", topic, err, r.remedy), All: r.all}
+			reason := fmt.Sprintf("topic %s refuses what is written to it: %v; %s", topic, err, r.remedy)
+			return engine.Refusal{Reason: reason, All: r.all}
 		}
 	}
 	return engine.Refusal{}
 }
 
-// isCompression reports whether brokers may have refused records because they were compressed. Some
-// services take only uncompressed ones.
+// isCompression reports whether brokers may have refused records because they were compressed. Some services accept
+// only uncompressed ones.
 func isCompression(err error) bool {
 	return errors.Is(err, kerr.UnsupportedForMessageFormat) || errors.Is(err, kerr.UnsupportedCompressionType)
 }
 
-// errCompressed ends a membership whose records have to be written without compression.
+// errCompressed ends a membership, so that the client of the next one can write without compression.
 var errCompressed = errors.New("the brokers refuse compressed records: writing them uncompressed")
 
-// isPermanent reports whether no topic will accept a record.
+// isPermanent reports whether the producer itself lacks a permission, so that no topic will accept its records.
 func isPermanent(err error) bool {
 	return errors.Is(err, kerr.TransactionalIDAuthorizationFailed) || errors.Is(err, kerr.ClusterAuthorizationFailed)
-}
-
-// handleProduceErrors returns what follows when topics refused records. It returns Refused if sinks
-// did. It returns nil, after a wait, if the same may be tried again. If a sink was
-// deleted and created again, it returns another error, since only a new membership knows
-// the new sink.
-func (m *Membership) handleProduceErrors(failed map[string]error) error {
-	sinks := map[string]engine.Refusal{}
-	for _, topic := range slices.Sorted(maps.Keys(failed)) {
-		why := whyRefused(topic, failed[topic])
-		switch {
-		case errors.Is(failed[topic], kerr.UnknownTopicID):
-			return fmt.Errorf("topic %s: %w", topic, failed[topic])
-		case topic != m.Plan.DeadLetter() && why.Reason != "":
-			sinks[topic] = why
-		case why.Reason != "" && !isAbsent(failed[topic]):
-			return cluster.StopFor(failed[topic], "dead letters cannot be written: %s", why.Reason)
-		}
-	}
-	if len(sinks) > 0 {
-		return &engine.Refused{Sinks: sinks}
-	}
-	for topic, err := range failed {
-		m.Log.Warn("cannot be written to; the pipeline waits", "topic", topic, "error", err, "do", whyRefused(topic, err).Reason)
-	}
-	m.backoff.Sleep(m.ctx)
-	return nil
 }
 
 // isAbsent reports whether a topic does not exist, or may not be used by us.
@@ -115,34 +101,78 @@ func isAbsent(err error) bool {
 	return errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.UnknownTopicOrPartition)
 }
 
+// handleProduceErrors decides what follows when records could not be written. failed has the error of each topic. The
+// result is one of these:
+//
+//   - An error that ends the membership, if a topic was recreated. Only a new client knows the new topic's id.
+//   - A Stop, which stops the pipeline, if the dead-letter topic is there but refuses its records for good.
+//   - An engine.Refused, which blocks the shards of the sinks that refuse results for good.
+//   - nil, after a wait, if the same content may be tried again. That is the case for errors that may pass, and for a
+//     dead-letter topic that somebody has yet to create or to give us access to.
+func (m *Membership) handleProduceErrors(failed map[string]error) error {
+	refusingSinks := map[string]engine.Refusal{}
+	for _, topic := range slices.Sorted(maps.Keys(failed)) {
+		err := failed[topic]
+		why := whyRefused(topic, err)
+		recreated := errors.Is(err, kerr.UnknownTopicID)
+		forGood := why.Reason != ""
+		switch {
+		case recreated:
+			return fmt.Errorf("topic %s: %w", topic, err)
+		case forGood && topic != m.Plan.DeadLetter():
+			refusingSinks[topic] = why
+		case forGood && !isAbsent(err):
+			return cluster.StopFor(err, "dead letters cannot be written: %s", why.Reason)
+		}
+	}
+	if len(refusingSinks) > 0 {
+		return &engine.Refused{Sinks: refusingSinks}
+	}
+	for topic, err := range failed {
+		m.Log.Warn("cannot be written to; the pipeline waits",
+			"topic", topic, "error", err, "do", whyRefused(topic, err).Reason)
+	}
+	m.backoff.Sleep(m.ctx)
+	return nil
+}
+
 // errForbiddenTopic ends a membership whose producer can no longer be used.
 var errForbiddenTopic = errors.New("a new producer is needed, because this one may not write to a topic")
 
-// errUnnamedTopic ends a membership as errBlocked does. The next membership finds out more.
-var errUnnamedTopic = errors.New("results cannot be written, and the broker does not say to which topic: grant our user Write on the sinks and on the dead-letter topic")
+// errUnnamedTopic ends a membership for the same reason, if we could not find out which topic it was. The next
+// membership finds out more.
+var errUnnamedTopic = errors.New("results cannot be written, and the broker does not say to which topic: " +
+	"grant our user Write on the sinks and on the dead-letter topic")
 
-// handleFailedProducer does the same as handleProduceErrors for brokers before transaction.version 2. If one
-// topic of a transaction may not be written to, they refuse the whole transaction.
-// Every record fails with the same error, and the producer can no longer be used. So
-// handleFailedProducer asks for the topics, and remembers them, since they must not be in a
-// transaction again. The broker that answers may learn of a changed permission later
-// than the broker that refused.
+// handleFailedProducer takes the place of handleProduceErrors for brokers before transaction.version=2. It always
+// returns an error that ends the membership.
+//
+// If we may not write to one topic of a transaction, those brokers refuse the whole transaction. Every record fails with
+// the same error, so failed has all its topics, and the producer can no longer be used. So we ask which of the topics
+// are denied, and remember them in m.forbidden, which outlasts the membership. checkForbidden then keeps them out of
+// later transactions.
 func (m *Membership) handleFailedProducer(failed map[string]error) error {
 	denied, err := m.Cluster.Unpermitted(m.ctx, slices.Collect(maps.Keys(failed)), kmsg.ACLOperationWrite)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case len(denied) == 0:
+	}
+	if len(denied) == 0 {
+		// The broker that has answered may learn of a changed permission later than the broker that refused.
 		return errUnnamedTopic
-	case m.forbidden == nil:
+	}
+	if m.forbidden == nil {
 		m.forbidden = map[string]error{}
 	}
 	maps.Copy(m.forbidden, denied)
 	return fmt.Errorf("%w: %v", errForbiddenTopic, slices.Sorted(maps.Keys(denied)))
 }
 
-// checkForbidden reports whether topics that were denied still are, and what follows (handleProduceErrors).
-func (m *Membership) checkForbidden(c *engine.Commit, results []stream.Result) (bool, error) {
+// checkForbidden is called before the transaction of c, whose results and updates are in results. If c would write to
+// topics that were denied earlier, it asks whether they still are, and forgets those that are permitted by now.
+//
+// If blocked is true, the transaction must not begin. err is then what handleProduceErrors returns for the topics that
+// are still denied, or the reason why brokers could not be asked.
+func (m *Membership) checkForbidden(c *engine.Commit, results []stream.Result) (blocked bool, err error) {
 	if len(m.forbidden) == 0 {
 		return false, nil
 	}
@@ -152,20 +182,22 @@ func (m *Membership) checkForbidden(c *engine.Commit, results []stream.Result) (
 			topics = append(topics, r.Sink)
 		}
 	}
-	if name := m.Plan.DeadLetter(); len(c.DeadLetters) > 0 && m.forbidden[name] != nil {
-		topics = append(topics, name)
+	deadLetterTopic := m.Plan.DeadLetter()
+	if len(c.DeadLetters) > 0 && m.forbidden[deadLetterTopic] != nil {
+		topics = append(topics, deadLetterTopic)
 	}
-	still, err := m.Cluster.Unpermitted(m.ctx, topics, kmsg.ACLOperationWrite)
+
+	stillDenied, err := m.Cluster.Unpermitted(m.ctx, topics, kmsg.ACLOperationWrite)
 	if err != nil {
 		return true, err
 	}
 	for _, topic := range topics {
-		if still[topic] == nil {
+		if stillDenied[topic] == nil {
 			delete(m.forbidden, topic)
 		}
 	}
-	if len(still) == 0 {
+	if len(stillDenied) == 0 {
 		return false, nil
 	}
-	return true, m.handleProduceErrors(still)
+	return true, m.handleProduceErrors(stillDenied)
 }

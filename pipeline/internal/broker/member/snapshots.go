@@ -12,37 +12,45 @@ import (
 	"github.com/aggrun/aggrun/pipeline/records"
 )
 
-// This file writes a worker's snapshots in the background, and prepares those that were loaded.
+// This file writes the worker's snapshots to the state topic in the background, and prepares those that were loaded.
+//
+// A snapshot holds the open windows of one partition. Without it, a restart has to rebuild them by reading their
+// records again, which is called replay. So a snapshot is only a cache as long as the source keeps those records, and
+// it is required if the source does not. A layout lists the fields of a source in the order in which a process has
+// numbered them. Each snapshot is stored with its layout, since another process may number the fields differently.
 
-// snapshots is what a pipeline knows about them.
+// snapshots is what a pipeline knows about its snapshots. Any goroutine may use it.
 type snapshots struct {
-	retention sync.Map    // by source topic that keeps its records too briefly for replay: for how long, ns
-	required  atomic.Bool // there is such a topic
-	failing   atomic.Bool // the last upload failed, and that was logged
+	retention sync.Map    // by source topic: its retention as an int64 of ns if that is too short for replay, or else 0
+	required  atomic.Bool // the retention of some source topic is too short for replay
+	failing   atomic.Bool // the last upload has failed, and that was logged
 }
 
-// Expires notes that the open windows of a topic depend on snapshots, since it keeps its records only so long.
+// Expires notes that a source topic keeps its records only for the given time, which is too short for replay, so that
+// its open windows depend on snapshots. A retention of 0 means that the topic keeps them long enough.
 func (p *Pipeline) Expires(topic string, retention time.Duration) {
-	if p.snapshots.retention.Store(topic, int64(retention)); retention > 0 {
+	p.snapshots.retention.Store(topic, int64(retention))
+	if retention > 0 {
 		p.snapshots.required.Store(true)
 	}
 }
 
-// withRetention returns an origin with what is known of topics that have joined since.
-func (p *Pipeline) withRetention(o checkpoint.Origin) checkpoint.Origin {
-	o.State = nil // it is out of date
-	o.Retention = func(topic string) int64 {
+// withRetention takes an origin, which is what the pipeline's start has found out, and returns a copy that is fit for a
+// later assignment. The copy also knows the retention of source topics that were added since the start.
+func (p *Pipeline) withRetention(origin checkpoint.Origin) checkpoint.Origin {
+	origin.State = nil // The offsets that the state topic had at the start are out of date.
+	origin.Retention = func(topic string) int64 {
 		stored, _ := p.snapshots.retention.Load(topic)
-		retention, _ := stored.(int64)
+		retention, _ := stored.(int64) // It is 0 for a topic that is not in the map.
 		return retention
 	}
-	return o
+	return origin
 }
 
-// uploadOutcomes carries the outcomes of uploads to the worker's goroutine.
+// uploadOutcomes carries the outcomes of uploads from the goroutines that make them to the worker's goroutine.
 type uploadOutcomes struct {
-	mu    sync.Mutex
-	saved []engine.Saved
+	mu    sync.Mutex     // guards saved
+	saved []engine.Saved // the outcomes that the worker has not taken yet, including failures
 }
 
 func (o *uploadOutcomes) add(s engine.Saved) {
@@ -51,20 +59,24 @@ func (o *uploadOutcomes) add(s engine.Saved) {
 	o.saved = append(o.saved, s)
 }
 
-func (o *uploadOutcomes) take() (all []engine.Saved) {
+// take removes and returns the waiting outcomes.
+func (o *uploadOutcomes) take() []engine.Saved {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	all, o.saved = o.saved, nil
-	return all
+	saved := o.saved
+	o.saved = nil
+	return saved
 }
 
-// upload writes snapshots in the background.
-func (m *Membership) upload(all []*engine.Upload) {
-	for _, u := range all {
+// upload writes each snapshot to the state topic in a goroutine of its own. A later poll gives the worker the outcome,
+// with the pointer to the snapshot that the partition's next commit will hold.
+func (m *Membership) upload(uploads []*engine.Upload) {
+	for _, u := range uploads {
 		m.spawn(func() {
-			pointer, links := u.Links(records.StoredLayout(m.Serde, u.Partition.Topic), m.stateTopic.Extent(), m.clock.Now())
-			var err error
-			pointer.First, err = m.stateTopic.Write(m.ctx, links)
+			layout := records.StoredLayout(m.Serde, u.Partition.Topic)
+			pointer, links := u.Links(layout, m.stateTopic.Extent(), m.clock.Now()) // links are the parts to be written.
+			firstOffset, err := m.stateTopic.Write(m.ctx, links)
+			pointer.First = firstOffset
 			m.logUpload(u, err)
 			m.uploads.add(engine.Saved{Upload: u, Pointer: pointer, Err: err})
 			m.wakeWorker()
@@ -72,51 +84,76 @@ func (m *Membership) upload(all []*engine.Upload) {
 	}
 }
 
-// logUpload logs when uploads begin to fail, and when they work again.
+// logUpload logs the outcome of an upload, which has failed if err is not nil. If snapshots are required, it warns of
+// every failure. Otherwise it logs only when uploads begin to fail. In both cases it logs when they work again.
 func (m *Membership) logUpload(u *engine.Upload, err error) {
 	if m.ctx.Err() != nil {
-		return
+		return // The membership has ended, which cancels its uploads.
 	}
 	if err == nil {
 		m.Log.Debug("saved a snapshot", "topic", u.Partition.Topic, "partition", u.Partition.ID, "bytes", len(u.Data))
 	}
-	switch failed := m.snapshots.failing.Swap(err != nil); {
-	case err == nil && failed:
-		m.Log.Info("snapshots are saved again", "topic", m.stateTopic.Name)
+	wasFailing := m.snapshots.failing.Swap(err != nil)
+	switch {
 	case err == nil:
+		if wasFailing {
+			m.Log.Info("snapshots are saved again", "topic", m.stateTopic.Name)
+		}
 	case m.snapshots.required.Load():
-		m.Log.Warn("a snapshot cannot be saved, and the source does not keep the records of open windows; trying again", "topic", m.stateTopic.Name, "error", err)
-	case !failed:
-		m.Log.Warn("snapshots cannot be saved, so a restart reads all records of the open windows again; results are not affected", "topic", m.stateTopic.Name, "error", err,
+		m.Log.Warn("a snapshot cannot be saved, and the source does not keep the records of open windows; trying again",
+			"topic", m.stateTopic.Name, "error", err)
+	case !wasFailing:
+		m.Log.Warn("snapshots cannot be saved, so a restart reads all records of the open windows again; "+
+			"results are not affected",
+			"topic", m.stateTopic.Name,
+			"error", err,
 			"advice", "create the topic, or grant the permissions that aggrun acls prints")
 	}
 }
 
-// restoreLayouts adds the fields that snapshots have to those of the serde, and logs what is restored.
+// restoreLayouts prepares the snapshots that were loaded for partitions which are being assigned. It adds the fields of
+// each snapshot's layout to those that the Serde knows, and sets the snapshot's Fields for the worker. It logs how much
+// is restored, and which snapshots cannot be used.
 func (m *Membership) restoreLayouts(positions []checkpoint.Position) error {
-	restored, bytes := 0, int64(0)
-	var all []*checkpoint.Position
+	var ofAllSizes []*checkpoint.Position // A partition has one position for each window size.
 	for i := range positions {
-		all = append(all, positions[i].Sizes()...)
+		ofAllSizes = append(ofAllSizes, positions[i].Sizes()...)
 	}
-	for _, pos := range all {
-		if pos.NoSnapshot != "" && pos.Incomplete == stream.None {
-			level := slog.LevelWarn
-			if pos.Takeover != nil { // that is to be expected, and tellCosts names the windows
-				level = slog.LevelInfo
-			}
-			m.Log.Log(m.ctx, level, "a snapshot "+pos.NoSnapshot+": the records of the open windows are read again", "topic", pos.Topic, "partition", pos.ID)
+	restored := 0
+	restoredBytes := int64(0)
+	for _, pos := range ofAllSizes {
+		m.logUnusedSnapshot(pos)
+		snapshot := pos.Snapshot
+		if snapshot == nil {
+			continue
 		}
-		if from := pos.Snapshot; from != nil {
-			var err error
-			if _, from.Fields, err = records.RestoreLayout(m.Serde, pos.Topic, from.Layout); err != nil {
-				return err
-			}
-			restored, bytes = restored+1, bytes+from.Size
+		var err error
+		_, snapshot.Fields, err = records.RestoreLayout(m.Serde, pos.Topic, snapshot.Layout)
+		if err != nil {
+			return err
 		}
+		restored++
+		restoredBytes += snapshot.Size
 	}
 	if restored > 0 {
-		m.Log.Info("restored open windows from snapshots", "snapshots", restored, "bytes", bytes)
+		m.Log.Info("restored open windows from snapshots", "snapshots", restored, "bytes", restoredBytes)
 	}
 	return nil
+}
+
+// logUnusedSnapshot logs why the snapshot that a partition's commit points to is replaced by a replay, if it is.
+func (m *Membership) logUnusedSnapshot(pos *checkpoint.Position) {
+	reason := pos.NoSnapshot // It is empty if the snapshot is used, or if there is none.
+	// If records of the open windows are gone too, they are not read again. logCosts names the windows that are skipped.
+	recordsAreGone := pos.Incomplete != stream.None
+	if reason == "" || recordsAreGone {
+		return
+	}
+	level := slog.LevelWarn
+	if pos.Takeover != nil {
+		// This is to be expected when another version of the spec has made the snapshot, and logCosts names the windows.
+		level = slog.LevelInfo
+	}
+	m.Log.Log(m.ctx, level, "a snapshot "+reason+": the records of the open windows are read again",
+		"topic", pos.Topic, "partition", pos.ID)
 }

@@ -8,80 +8,112 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file brings the worker the spans that another topic declares. Each assignment reads that topic anew,
-// from where its shards need it to its end, before any of their records. That reader then takes the place of
-// the one before it.
+// This file brings the worker its spans, which are windows that the records of another topic declare. A ledger is the
+// list of the spans that are known. A shard, the set of partitions that are aggregated together, needs the spans that
+// end after its committed-through time, since all earlier windows are final. All times are in ns since the epoch.
+//
+// Each assignment reads the topic of spans again, before any source record of the assigned partitions is read:
+//
+//  1. kgo's goroutine reads the topic to its end, into a new ledger (readSpans). It starts a follower, a goroutine that
+//     goes on reading, and adds it to the waiting ones. Only then is the Assigned event queued.
+//  2. The worker takes the event, and with it the oldest waiting follower (spanFeed.take). The new ledger replaces the
+//     worker's, and the previous follower is stopped.
+//  3. Each later poll takes what the current follower has read since the poll before.
+//
+// Since the new ledger replaces the old one, it has to serve all shards of the worker, and not only the new ones.
 
-// spanFeed carries spans from the goroutines that read them to the worker's.
+// spanFeed carries spans from the goroutines that read them to the worker's goroutine.
 type spanFeed struct {
-	mu               sync.Mutex
-	committedThrough int64           // the worker needs the spans that end after it
-	running          bool            // decided is set
-	waiting          []*spanFollower // one for each assignment that the worker has not taken yet
-	current          *spanFollower
+	mu sync.Mutex // guards all fields, and the ledger and the news of each follower
+
+	// committedThrough is the earliest committed-through time of the worker's shards, as of its last poll. It is valid
+	// only if hasCommittedThrough is set, which it is once the worker has taken a follower.
+	committedThrough    int64
+	hasCommittedThrough bool
+
+	waiting []*spanFollower // one for each Assigned event that the worker has not taken yet, oldest first
+	current *spanFollower   // the follower of the last event that it has taken, or nil
 }
 
-// spanFollower is a reader of spans, and what it has read since the last poll.
+// spanFollower is what one assignment has read from the topic of spans.
 type spanFollower struct {
-	endsAfter int64
-	ledger    *spans.Ledger
-	stop      context.CancelFunc
-	news      spans.News
+	endsAfter int64              // it has read the spans that end after this event time
+	stop      context.CancelFunc // ends its goroutine
+	ledger    *spans.Ledger      // what was read for the assignment; nil once the worker has it
+	news      spans.News         // what was read after that, and the worker has not taken yet
 }
 
-// readSpans reads the spans of positions that are being assigned, and completes the positions.
+// readSpans reads the spans for partitions that are being assigned, and starts a follower. It may move their positions
+// back, to the records of open spans that their commits did not keep. It does nothing for other kinds of windows.
 func (m *Membership) readSpans(ctx context.Context, positions []checkpoint.Position) error {
 	plan := planner.Open(m.Plan)
 	if plan.Spans == nil {
 		return nil
 	}
-	after := m.spans.neededAfter(checkpoint.SpansAfter(positions))
-	reader, ledger, err := m.Cluster.ReadSpans(ctx, plan.Spans, m.Serde, after, m.clock)
+	endsAfter := m.spans.neededAfter(checkpoint.SpansAfter(positions))
+	spanReader, ledger, err := m.Cluster.ReadSpans(ctx, plan.Spans, m.Serde, endsAfter, m.clock)
 	if err != nil {
 		return err
 	}
-	if reader.Trimmed && checkpoint.LostSpans(positions, ledger, after) {
-		m.Log.Warn("retention has removed the last written span from its topic: later spans that it has removed get no result, and their records count as outside every span",
-			"topic", plan.Spans.Topic, "closed_through", cluster.Moment(after))
+	// Trimmed says that reading began where retention or compaction has cut the topic.
+	if spanReader.Trimmed && checkpoint.LostSpans(positions, ledger, endsAfter) {
+		m.Log.Warn("retention has removed the last written span from its topic: "+
+			"later spans that it has removed get no result, and their records count as outside every span",
+			"topic", plan.Spans.Topic, "closed_through", cluster.Moment(endsAfter))
 	}
+
 	if m.Backfill != nil {
-		ledger.Complete()
-	} else if err := plan.LookBack(positions, ledger, m.Origin, m.Cluster.Logs(ctx, m.clock).Decoding(m.Schemas.Trial)); err != nil {
-		reader.Close()
-		return err
+		ledger.Complete() // A backfill has chosen its positions itself, and waits for no further spans.
+	} else {
+		sourceLogs := m.Cluster.Logs(ctx, m.clock).Decoding(m.Schemas.Trial)
+		if err := plan.LookBack(positions, ledger, m.Origin, sourceLogs); err != nil {
+			spanReader.Close()
+			return err
+		}
 	}
-	f := &spanFollower{endsAfter: after, ledger: ledger}
-	ctx, f.stop = context.WithCancel(m.ctx)
+
+	// ctx ends with the next rebalance, but the follower has to go on until another one replaces it.
+	followCtx, stop := context.WithCancel(m.ctx)
+	follower := &spanFollower{endsAfter: endsAfter, stop: stop, ledger: ledger}
 	m.spans.mu.Lock()
-	m.spans.waiting = append(m.spans.waiting, f)
+	m.spans.waiting = append(m.spans.waiting, follower)
 	m.spans.mu.Unlock()
-	go func() { _ = m.guarded(func() { m.followSpans(ctx, reader, f) }) }() // not by spawn, since Close may be waiting already
+	// We cannot use m.spawn here. This is kgo's goroutine, so Close may already be waiting for spawn's WaitGroup, and
+	// nothing may be added to that then.
+	go func() {
+		_ = m.guarded(func() { m.followSpans(followCtx, spanReader, follower) })
+	}()
 	return nil
 }
 
-// neededAfter returns the time after which the spans of all shards end, with new ones that are committed through closed.
-func (d *spanFeed) neededAfter(closed int64) int64 {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.running {
-		closed = min(closed, d.committedThrough)
+// neededAfter returns the event time after which a new ledger needs the spans. That is the earliest committed-through
+// time of the shards that are being assigned, which is the argument, of those that the worker already has, and of those
+// whose events it has not taken yet.
+func (f *spanFeed) neededAfter(committedThrough int64) int64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	earliest := committedThrough
+	if f.hasCommittedThrough {
+		earliest = min(earliest, f.committedThrough)
 	}
-	for _, f := range d.waiting {
-		closed = min(closed, f.endsAfter)
+	for _, follower := range f.waiting {
+		earliest = min(earliest, follower.endsAfter)
 	}
-	return closed
+	return earliest
 }
 
-// followSpans reads on. Under --until-end, later spans are for the next run.
-func (m *Membership) followSpans(ctx context.Context, reader *cluster.SpanReader, f *spanFollower) {
-	defer reader.Close()
-	for !m.UntilEnd {
-		news, err := reader.Next(ctx)
+// followSpans is the goroutine of a follower. It collects further spans for the worker until ctx ends. Under
+// --until-end it reads nothing, because later spans are left to the next run.
+func (m *Membership) followSpans(ctx context.Context, spanReader *cluster.SpanReader, follower *spanFollower) {
+	defer spanReader.Close()
+	if m.UntilEnd {
+		return
+	}
+	for {
+		news, err := spanReader.Next(ctx)
 		if ctx.Err() != nil {
 			return
 		}
@@ -90,62 +122,47 @@ func (m *Membership) followSpans(ctx context.Context, reader *cluster.SpanReader
 			return
 		}
 		m.spans.mu.Lock()
-		if f.news.Declared = append(f.news.Declared, news.Declared...); f.news.Mark == 0 {
-			f.news.Mark = news.Mark // a second one was not asked for after all records before the first
+		follower.news.Declared = append(follower.news.Declared, news.Declared...)
+		// A Mark other than 0 is a clock time, and says that the topic has been read to the end that it had then. The
+		// ledger relies on that end having been asked for after all records that came with the previous mark were read.
+		// If two marks come before the worker polls, it gets the records of both at once, so we keep only the first mark.
+		if follower.news.Mark == 0 {
+			follower.news.Mark = news.Mark
 		}
 		m.spans.mu.Unlock()
 		m.wakeWorker()
 	}
 }
 
-// take returns the news of a poll with these events. decided is the worker's, before the events.
-func (d *spanFeed) take(events []engine.Event, decided int64) (news spans.News) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	var ledger *spans.Ledger
+// take returns what is new for a poll that brings these events. The result has a Ledger only if one of them is an
+// Assigned event. committedThrough is the earliest committed-through time of the worker's shards before the events.
+func (f *spanFeed) take(events []engine.Event, committedThrough int64) spans.News {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	var newLedger *spans.Ledger
 	for _, e := range events {
-		if _, assigned := e.(engine.Assigned); !assigned || len(d.waiting) == 0 {
+		_, assigned := e.(engine.Assigned)
+		if !assigned || len(f.waiting) == 0 { // No follower waits if the pipeline has another kind of windows.
 			continue
 		}
-		if d.current != nil {
-			d.current.stop()
+		if f.current != nil {
+			f.current.stop()
 		}
-		d.current, d.waiting = d.waiting[0], d.waiting[1:]
-		ledger, decided, d.running = d.current.ledger, d.current.endsAfter, true
+		f.current = f.waiting[0]
+		f.waiting = f.waiting[1:]
+		newLedger = f.current.ledger
+		// The worker's own value does not include the shards of this event yet.
+		committedThrough = f.current.endsAfter
+		f.hasCommittedThrough = true
 	}
-	if d.current == nil {
-		return news
+	if f.current == nil {
+		return spans.News{}
 	}
-	news, d.current.news, d.current.ledger, d.committedThrough = d.current.news, spans.News{}, nil, decided
-	news.Ledger = ledger
+
+	news := f.current.news
+	news.Ledger = newLedger
+	f.current.news = spans.News{}
+	f.current.ledger = nil
+	f.committedThrough = committedThrough
 	return news
-}
-
-// readAgain has partitions read from other offsets. What is on its way has an older number, and is dropped.
-func (m *Membership) readAgain(offsets []engine.Offset) {
-	changes := map[*reader][]change{}
-	for _, o := range offsets {
-		if l, ok := m.assignments[o.Partition]; ok {
-			m.lastAssignmentNumber++
-			m.assignments[o.Partition] = assignment{l.reader, m.lastAssignmentNumber}
-			changes[l.reader] = append(changes[l.reader], change{kind: readAgain, id: o.Partition, assignmentNumber: m.lastAssignmentNumber, offset: o.At})
-		}
-	}
-	for r, c := range changes {
-		r.send(c...)
-	}
-}
-
-// seek moves the client back. It drops what it has fetched of these partitions.
-func (r *reader) seek(changes []change, ids []stream.Partition) {
-	offsets := map[string]map[int32]kgo.EpochOffset{}
-	for _, c := range changes {
-		r.cursors[c.id] = &cursor{assignmentNumber: c.assignmentNumber, nextOffset: c.offset}
-		if offsets[c.id.Topic] == nil {
-			offsets[c.id.Topic] = map[int32]kgo.EpochOffset{}
-		}
-		offsets[c.id.Topic][c.id.ID] = kgo.EpochOffset{Epoch: -1, Offset: c.offset}
-	}
-	r.client.SetOffsets(offsets)
-	r.client.ResumeFetchPartitions(cluster.ByTopic(ids))
 }

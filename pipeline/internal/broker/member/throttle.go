@@ -11,58 +11,77 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file writes no faster than brokers allow. If a client has a quota and exceeds it, the broker
-// asks it to pause. kgo then keeps back the next write to that broker until the pause is over, and
-// everything after it, the group's heartbeats too. A long pause would cost the session. So nothing is
-// written during a pause, and a commit has only as many records as cause a short one.
+// This file keeps the worker from writing faster than brokers allow.
+//
+// If a client exceeds its quota, the broker asks it to pause. kgo then holds back the next write to that broker until
+// the pause is over, and with it every later request to the broker, including the group's heartbeats. After a long
+// pause, the group would have removed this member. So we write nothing during a pause, and keep commits small enough to
+// cause only short pauses. To notice a quota in time, a transaction writes its records in growing portions.
+//
+// For example, with a session timeout of 10 s, a pause of more than 2 s is long:
+//
+//  1. A commit has 3,000 records, and its first portion of 500 causes a pause of 4 s. So about 250 records would cause
+//     one of 2 s, and that becomes the limit of commits. The transaction is aborted.
+//  2. The worker builds a commit of about 250 records. Each time at least half the limit is written without any pause,
+//     the limit doubles.
+//  3. If all 3,000 are results of one window, the worker has to build the same commit again. This time it is not
+//     aborted, but writes portions of about the limit, and waits for the pauses between them.
 
-// firstPortion is how many records are written at first, as long as nobody knows whether there is a
-// quota. Each portion after that is twice as large.
+// firstPortion is how many records a transaction writes at first, as long as there may be a quota. Each further portion
+// is twice as large as the one before.
 const firstPortion = 500
 
-// errTooFast aborts a transaction whose other records would have to wait for long.
+// noQuotaRecords is how many records a transaction has to write without any pause before we assume that there is no
+// quota.
+const noQuotaRecords = 10 * firstPortion
+
+// errTooFast aborts a transaction whose remaining records would have to wait for long.
 var errTooFast = errors.New("brokers ask for a pause")
 
-// throttle follows the pauses that brokers ask for. It implements kgo.HookBrokerThrottle.
+// throttle follows the pauses that brokers ask for, over all memberships of a pipeline. kgo's goroutines call
+// OnBrokerThrottle, and the worker's goroutine calls the other methods.
 type throttle struct {
 	log       *slog.Logger
-	longPause time.Duration // a longer pause is too long
+	longPause time.Duration // a pause longer than this puts the membership at risk; it never changes
 
-	mu             sync.Mutex
+	mu             sync.Mutex    // guards all following fields
 	pausedUntil    time.Time     // when the last pause ends
-	longestPause   time.Duration // the longest pause since the transaction began
-	written        int           // records since then
-	commitLimit    int           // about how many records a commit may have; 0: any number
-	unlimited      bool          // a large commit caused no pause
-	abortedRecords int           // records of the last transaction, if it was aborted for a pause
+	longestPause   time.Duration // the longest pause in the current measurement, which begins with each transaction
+	written        int           // how many records were written in the current measurement
+	commitLimit    int           // about how many records a commit may have; 0 for any number
+	unlimited      bool          // there seems to be no quota, so commits are written in one portion
+	abortedRecords int           // the size of the last transaction that was aborted for a pause; 0 after wroteAll
 	warnedAt       time.Time     // when a long pause was last logged
 }
 
-func newThrottle(session time.Duration, log *slog.Logger) *throttle {
-	return &throttle{log: log, longPause: session / 5}
+// newThrottle returns a throttle that knows of no quota yet. requestTimeout is how long an answer of brokers may take,
+// which is at most the group's session timeout.
+func newThrottle(requestTimeout time.Duration, log *slog.Logger) *throttle {
+	return &throttle{log: log, longPause: requestTimeout / 5}
 }
 
 // OnBrokerThrottle implements kgo.HookBrokerThrottle.
-func (t *throttle) OnBrokerThrottle(_ kgo.BrokerMetadata, pause time.Duration, ahead bool) {
-	if !ahead {
-		return // brokers before 2.0 have answered later instead
+func (t *throttle) OnBrokerThrottle(_ kgo.BrokerMetadata, pause time.Duration, throttledAfterResponse bool) {
+	if !throttledAfterResponse {
+		return // Brokers before Kafka 2.0 delay their answer instead, so the pause is already over.
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.longestPause = max(t.longestPause, pause)
-	if until := time.Now().Add(pause); until.After(t.pausedUntil) {
+	until := time.Now().Add(pause)
+	if until.After(t.pausedUntil) {
 		t.pausedUntil = until
 	}
 }
 
-// paused reports whether a commit would have to wait.
+// paused reports whether a commit would have to wait for the end of a pause.
 func (t *throttle) paused() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return time.Now().Before(t.pausedUntil)
 }
 
-// await waits until the pause is over.
+// await waits until the pause is over, or until ctx ends.
 func (t *throttle) await(ctx context.Context) {
 	t.mu.Lock()
 	until := t.pausedUntil
@@ -72,34 +91,39 @@ func (t *throttle) await(ctx context.Context) {
 	}
 }
 
-// limit is about how many records a commit may have, or 0 for any number.
+// limit returns about how many records a commit may have, or 0 for any number.
 func (t *throttle) limit() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.commitLimit
 }
 
-// begin begins a transaction of n records. It returns how many of them are to be written at first.
-func (t *throttle) begin(n int) int {
+// begin starts the measurement for a transaction of total records, and returns the size of its first portion.
+func (t *throttle) begin(total int) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.longestPause, t.written = 0, 0
+	t.longestPause = 0
+	t.written = 0
 	if t.unlimited {
-		return max(n, 1)
+		return max(total, 1)
 	}
 	return firstPortion
 }
 
-// worthAborting reports whether to abort a transaction of n records that has caused a long pause. That
-// is of no use if the last one was aborted and this one is no smaller: a window's results cannot be divided.
-func (t *throttle) worthAborting(n int) bool {
+// worthAborting reports whether to abort a transaction of total records that has caused a long pause, so that the
+// worker can build a smaller commit. That is of no use if the previous transaction was aborted for the same reason and
+// this one is no smaller, because it shows that the records are the results of one window, which cannot be divided.
+func (t *throttle) worthAborting(total int) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.abortedRecords > 0 && n >= t.abortedRecords {
-		t.longestPause, t.written = 0, 0 // the next portion is measured by itself
+	noSmaller := t.abortedRecords > 0 && total >= t.abortedRecords
+	if noSmaller {
+		// The transaction goes on after the pause, and its next portion is measured by itself.
+		t.longestPause = 0
+		t.written = 0
 		return false
 	}
-	t.abortedRecords = n
+	t.abortedRecords = total
 	return true
 }
 
@@ -110,23 +134,36 @@ func (t *throttle) wroteAll() {
 	t.abortedRecords = 0
 }
 
-// wrote notes that n records were written. It reports whether more may follow in this transaction.
-func (t *throttle) wrote(n int) bool {
+// wrote notes that a portion of n records was written, and adjusts the limit of commits. It returns false if the
+// records have caused a long pause, so that no more should follow at once.
+func (t *throttle) wrote(n int) (mayContinue bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.written += n
-	switch {
-	case t.longestPause > t.longPause:
-		t.unlimited, t.commitLimit = false, max(int(float64(t.written)*float64(t.longPause)/float64(t.longestPause)), 1)
+
+	if t.longestPause > t.longPause {
+		t.unlimited = false
+		// We assume that a pause is proportional to the number of records that cause it.
+		tolerable := int(float64(t.written) * float64(t.longPause) / float64(t.longestPause))
+		t.commitLimit = max(tolerable, 1)
 		if time.Since(t.warnedAt) > cluster.WarnEvery {
 			t.warnedAt = time.Now()
-			t.log.Warn("brokers limit how much may be written, so results come later: raise the quota of this client (producer_byte_rate)", "pause", t.longestPause)
+			t.log.Warn("brokers limit how much may be written, so results come later: "+
+				"raise the quota of this client (producer_byte_rate)", "pause", t.longestPause)
 		}
 		return false
-	case t.longestPause == 0 && t.commitLimit > 0 && t.written >= t.commitLimit/2:
+	}
+
+	noPause := t.longestPause == 0
+	// A commit far below the limit says nothing about whether a higher limit would work.
+	nearLimit := t.commitLimit > 0 && t.written >= t.commitLimit/2
+	if noPause && nearLimit {
 		t.commitLimit *= 2
 	}
-	if t.unlimited = t.unlimited || t.longestPause == 0 && t.written >= 10*firstPortion; t.unlimited {
+	if noPause && t.written >= noQuotaRecords {
+		t.unlimited = true
+	}
+	if t.unlimited {
 		t.commitLimit = 0
 	}
 	return true

@@ -8,13 +8,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
+// This file keeps the set of a pipeline's source topics, which grows when a new topic matches a source's pattern.
+
 // Topics holds the source topics that a pipeline reads. Several goroutines can use it at once.
 type Topics struct {
-	mu  sync.Mutex
-	ids map[string]kadm.TopicID // zero if brokers have no ids
+	mu  sync.Mutex              // guards ids
+	ids map[string]kadm.TopicID // by topic name; an id is zero if the brokers have no topic ids
 }
 
-// IDs returns the id of each topic.
+// IDs returns the id of each topic, in a map that the caller may keep.
 func (t *Topics) IDs() map[string]kadm.TopicID {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -24,7 +26,7 @@ func (t *Topics) IDs() map[string]kadm.TopicID {
 // Names returns the names of the topics, sorted.
 func (t *Topics) Names() []string { return slices.Sorted(maps.Keys(t.IDs())) }
 
-// Add adds a topic, or gives it another id.
+// Add adds a topic, or gives it another id because it was recreated.
 func (t *Topics) Add(name string, id kadm.TopicID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

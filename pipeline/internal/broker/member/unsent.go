@@ -7,41 +7,46 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file keeps produce requests small. A broker reads each request into one array. With Kafka's
-// default heap, an array of 512 KiB or more is "humongous" for Java's collector, and costs it extra
-// work. kgo can limit requests too, but then it refuses a record that is larger.
+// This file keeps produce requests small, by making the worker wait when a request's worth of records is unsent.
+//
+// A broker reads each request into one array. With Kafka's default heap, an array of 512 KiB or more is "humongous" for
+// Java's garbage collector, and costs it extra work. kgo can limit the size of requests too, but then it refuses any
+// record that is larger than the limit.
 
 const (
-	maxUnsentBytes = 480 << 10 // bytes, before compression
-	unsentWait     = 5 * time.Millisecond
+	maxUnsentBytes = 480 << 10            // measured before compression
+	unsentWait     = 5 * time.Millisecond // the longest that the worker waits for one request
 )
 
-// unsent counts the bytes that were produced since the client last began to write a batch.
+// unsent counts the bytes that were produced since the client last began to write a batch. The worker's goroutine calls
+// add, and kgo's goroutines call take.
 type unsent struct {
 	bytes atomic.Int64
-	taken chan struct{}
+	taken chan struct{} // wakes a waiting add; it holds one signal, so none is lost if take comes just before the wait
 }
 
 func newUnsent() *unsent { return &unsent{taken: make(chan struct{}, 1)} }
 
-// add counts a record. If enough bytes wait, it waits until the client takes them. The wait is
-// limited, since a client whose broker is slow or refuses records takes nothing.
+// add counts a record that was just produced. If that fills a request, it waits until the client begins to write. The
+// wait is limited, because a client writes nothing while its broker is slow or refuses records.
 func (u *unsent) add(r *kgo.Record) {
-	if u.bytes.Add(sizeOf(r)) < maxUnsentBytes {
+	waiting := u.bytes.Add(sizeOf(r))
+	if waiting < maxUnsentBytes {
 		return
 	}
-	limit := time.After(unsentWait)
+	timeout := time.After(unsentWait)
+	// A signal may be left from a batch that was written before these records, so the count is checked after each.
 	for u.bytes.Load() >= maxUnsentBytes {
 		select {
 		case <-u.taken:
-		case <-limit:
+		case <-timeout:
 			u.bytes.Store(0)
 		}
 	}
 }
 
-// take notes that the client writes a batch. Other brokers may still have batches waiting, so
-// their requests can be larger.
+// take notes that the client begins to write a batch, and never blocks. It resets the whole count, although batches for
+// other brokers may still be waiting, so their requests can be larger than the limit.
 func (u *unsent) take() {
 	u.bytes.Store(0)
 	select {
@@ -50,12 +55,12 @@ func (u *unsent) take() {
 	}
 }
 
-// sizeOf is about how many bytes a record takes in a batch.
+// sizeOf returns about how many bytes a record takes in a batch.
 func sizeOf(r *kgo.Record) int64 {
-	const lengthsAndDeltas = 16
-	n := lengthsAndDeltas + len(r.Key) + len(r.Value)
+	const lengthsAndDeltas = 16 // for the lengths of its parts, and its offset and timestamp within the batch
+	size := lengthsAndDeltas + len(r.Key) + len(r.Value)
 	for _, h := range r.Headers {
-		n += len(h.Key) + len(h.Value)
+		size += len(h.Key) + len(h.Value)
 	}
-	return int64(n)
+	return int64(size)
 }

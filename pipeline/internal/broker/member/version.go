@@ -8,39 +8,89 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
+// This file compares the versions of a pipeline that the members of its group run. During a deploy, the group has
+// members with different specs. The leader gives all partitions to the version that was loaded last, the active one,
+// and the other members stand by.
+//
+// A version has two parts. The fingerprint is a hash of everything in the spec that changes results. The settings are
+// hashes of what is read, and of where and how results are written. The first releases of aggrun know only the
+// fingerprint.
+
 // version is how members tell each other which spec they have.
 type version struct {
-	Version  string   `json:"version,omitempty"`  // the fingerprint; leaders of the first releases compare only this
-	Settings []uint32 `json:"settings,omitempty"` // the first releases send none
+	Version  string   `json:"version,omitempty"`  // the fingerprint; "" from a leader that knows no versions
+	Settings []uint32 `json:"settings,omitempty"` // nil from the first releases
 }
 
+// version returns the version that this process runs.
 func (p *Pipeline) version() version {
-	return version{planner.Open(p.Plan).Version().String(), planner.Open(p.Plan).Settings[:]}
+	plan := planner.Open(p.Plan)
+	return version{Version: plan.Version().String(), Settings: plan.Settings[:]}
 }
 
-// settings leaves out those that only a later release knows.
-func (v version) settings() (s checkpoint.Settings) {
-	copy(s[:], v.Settings)
-	return s
+// settings returns the hashes that this release knows, and leaves out any that a later release has added. Hashes that
+// were not sent are zero, which Settings.Changed does not count as a difference.
+func (v version) settings() checkpoint.Settings {
+	var known checkpoint.Settings
+	copy(known[:], v.Settings)
+	return known
 }
 
-// nameVersions sets the Version of each member to a name for its version, and returns the versions by
-// name. A member that sends no settings is assumed to have the newest ones of its fingerprint, so that
-// workers of two releases share the work during an upgrade.
+// nameVersions sets the Version of each member to a name that is the same for members with the same version, and
+// returns the versions by name. versions[i] is what members[i] has sent.
+//
+// A member that sends no settings is assumed to have those of the most recently loaded member with the same
+// fingerprint. That way, workers of two releases share the work during an upgrade.
 func nameVersions(members []assign.Member, versions []version) map[string]version {
-	newest := map[string]int{} // member, by fingerprint
+	// By fingerprint, the index of the most recently loaded member that has sent settings.
+	newestWithSettings := map[string]int{}
 	for i, v := range versions {
-		if j, ok := newest[v.Version]; v.Settings != nil && (!ok || members[i].Loaded > members[j].Loaded) {
-			newest[v.Version] = i
+		if v.Settings == nil {
+			continue
+		}
+		newest, found := newestWithSettings[v.Version]
+		if !found || members[i].Loaded > members[newest].Loaded {
+			newestWithSettings[v.Version] = i
 		}
 	}
-	named := map[string]version{}
+
+	byName := map[string]version{}
 	for i, v := range versions {
-		if j, ok := newest[v.Version]; ok && v.Settings == nil {
-			v = versions[j]
+		newest, found := newestWithSettings[v.Version]
+		if found && v.Settings == nil {
+			v = versions[newest]
 		}
-		members[i].Version = fmt.Sprint(v.Version, v.settings())
-		named[members[i].Version] = v
+		name := fmt.Sprint(v.Version, v.settings())
+		members[i].Version = name
+		byName[name] = v
 	}
-	return named
+	return byName
+}
+
+// onActiveVersion learns after each rebalance which version has the partitions. It logs once when this process begins
+// to stand by, and once when it no longer does. kgo's goroutine calls it.
+func (p *Pipeline) onActiveVersion(active version) {
+	own := p.version()
+	changedSettings := own.settings().Changed(active.settings())
+	otherFingerprint := active.Version != "" && active.Version != own.Version
+	standsBy := otherFingerprint || len(changedSettings) > 0
+
+	stoodBy := p.standsBy.Swap(standsBy)
+	if stoodBy == standsBy {
+		return
+	}
+	p.Watch.Supersedes(standsBy)
+	if !standsBy {
+		p.Log.Info("no newer version of this pipeline runs any more: taking shards again")
+		return
+	}
+
+	const message = "a newer version of this pipeline runs in the group: standing by"
+	fingerprint, err := checkpoint.ParseFingerprint(active.Version)
+	if err != nil { // We cannot tell in what the versions differ.
+		p.Log.Warn(message, "version", active.Version)
+		return
+	}
+	changedResults := planner.Open(p.Plan).Version().Changed(fingerprint)
+	p.Log.Warn(message, "differs_in", append(changedResults, changedSettings...))
 }

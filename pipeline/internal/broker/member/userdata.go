@@ -1,0 +1,64 @@
+package member
+
+import (
+	"bytes"
+	"compress/flate"
+	"encoding/json"
+)
+
+// This file encodes what the members of a group and its leader tell each other in a rebalance, in the user data of
+// Kafka's consumer protocol. Workers of different releases share a group during an upgrade, so the JSON must stay
+// readable for all of them.
+
+// userData is sent in both directions. A member sends all fields when it joins. The leader answers each member with
+// the counts, and with the version of the pipeline that gets the partitions.
+type userData struct {
+	Counts  map[string]int32 `json:"counts,omitempty"` // the number of partitions of each source topic
+	version                  // of the pipeline
+	Loaded  int64            `json:"loaded,omitempty"`  // when the member loaded that version, in ns since the epoch
+	Worker  string           `json:"worker,omitempty"`  // the instance name of the member's process
+	Packed  []byte           `json:"packed,omitempty"`  // the JSON of Counts, compressed; it is sent instead of Counts
+	Unpacks bool             `json:"unpacks,omitempty"` // the member can read Packed, which the first release cannot
+}
+
+// packAboveBytes is the size of the counts' JSON up to which compressing it is not worthwhile.
+const packAboveBytes = 4096
+
+// encodePlain returns the JSON in the form that every release reads.
+func (d userData) encodePlain() []byte {
+	text, _ := json.Marshal(d) // These types always marshal.
+	return text
+}
+
+// encodePacked returns the JSON with the counts compressed, if there are many. That keeps a group with thousands of
+// topics within the size that brokers accept.
+func (d userData) encodePacked() []byte {
+	counts, _ := json.Marshal(d.Counts) // A map of numbers always marshals.
+	if len(counts) > packAboveBytes {
+		// None of these calls can fail: the level is valid, and a buffer accepts everything.
+		var packed bytes.Buffer
+		w, _ := flate.NewWriter(&packed, flate.BestCompression)
+		_, _ = w.Write(counts)
+		_ = w.Close()
+		d.Counts = nil
+		d.Packed = packed.Bytes()
+	}
+	return d.encodePlain()
+}
+
+// decodeUserData reads either form, and returns the counts in Counts. Empty text gives empty user data.
+func decodeUserData(text []byte) (userData, error) {
+	var d userData
+	if len(text) == 0 {
+		return d, nil
+	}
+	if err := json.Unmarshal(text, &d); err != nil {
+		return d, err
+	}
+	if len(d.Packed) == 0 {
+		return d, nil
+	}
+	unpacked := flate.NewReader(bytes.NewReader(d.Packed))
+	err := json.NewDecoder(unpacked).Decode(&d.Counts)
+	return d, err
+}

@@ -1,0 +1,104 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// This file looks in sink topics for the last window that was written, so that no window is written twice where the
+// group's commits cannot tell. A shard, the set of partitions that are aggregated together, then continues after it.
+//
+// The origin is what the pipeline's start has found out. Origin.Written has the end of the last written window, as an
+// event time in ns, by sink or by shard within a sink. The functions here return an up-to-date copy of that map.
+
+// originFor returns the origin for partitions with these commits. If the commits lack a rollup, which is a further
+// window size with a sink of its own, it looks up the last window in that sink again. What the start has found may be
+// out of date:
+//
+//  1. The start of this process looks at the rollup's sink.
+//  2. Another worker writes more windows of the rollup.
+//  3. A worker whose spec lacks the rollup takes over, and its commits no longer say how far the rollup had come.
+func (m *Membership) originFor(ctx context.Context, committed cluster.Commits) (checkpoint.Origin, error) {
+	origin := m.Origin
+	rollupSinks := planner.Open(m.Plan).Added(committed)
+	if len(rollupSinks) == 0 {
+		return origin, nil
+	}
+	var err error
+	origin.Written, err = m.writtenWith(ctx, rollupSinks, perShard)
+	if err != nil {
+		return origin, err
+	}
+	for _, sink := range rollupSinks {
+		if end, ok := origin.Written[sink]; ok {
+			m.warnOfLaggingShards(sink, end)
+		}
+	}
+	return origin, nil
+}
+
+// warnOfLaggingShards warns that a shard continues after the latest result in its sink, although several shards with
+// their own pace may have written the results there. latestEnd is the end of that result's window. If this plan has
+// shard: partition itself, cluster.ByShard has already warned where needed.
+func (p *Pipeline) warnOfLaggingShards(sink string, latestEnd int64) {
+	if cluster.MayBeUnordered(p.Plan) && !planner.Open(p.Plan).ByPartition() {
+		p.Log.Warn("all partitions continue after the latest result in the sink: if they wrote there under "+
+			"shard: partition, those that were behind skip windows; aggrun backfill --only-missing computes them",
+			"sink", sink, "latest_result", cluster.Moment(latestEnd))
+	}
+}
+
+// WrittenOfDeleted returns a copy of Origin.Written for continuing after a source topic was deleted.
+//
+// The recreated topic may have another number of partitions. If only a record's key decides its shard, one shard could
+// then get a key whose windows another shard has written. In that case all shards continue after the latest result.
+func (p *Pipeline) WrittenOfDeleted(ctx context.Context, topic string) (map[string]int64, error) {
+	scope := perShard
+	keysMayMove := planner.Open(p.Plan).ShardsByKey()
+	if keysMayMove {
+		scope = perSink
+		p.Log.Warn("keys may be in other partitions when the topic is created again, "+
+			"so all partitions will continue after the latest result in the sink: "+
+			"those that were behind skip windows; aggrun backfill --only-missing computes them", "topic", topic)
+	}
+	return p.writtenWith(ctx, p.Plan.Sinks(topic), scope)
+}
+
+// writtenScope says whose last window a shard continues after, if several shards write to one sink.
+type writtenScope int
+
+const (
+	perSink  writtenScope = iota // the last window of any shard
+	perShard                     // its own last window, as far as the results in the sink tell
+)
+
+// writtenWith returns a copy of Origin.Written that also has the last windows which the given sinks hold by now. A sink
+// that does not exist holds none. Where both have a window, the later one counts.
+func (p *Pipeline) writtenWith(ctx context.Context, sinks []string, scope writtenScope) (map[string]int64, error) {
+	missing, _ := p.Cluster.Missing(ctx, sinks) // A sink of which brokers cannot tell is read like the others.
+	existing := slices.DeleteFunc(slices.Clone(sinks), func(sink string) bool {
+		return errors.Is(missing[sink], kerr.UnknownTopicOrPartition)
+	})
+	ends, _, err := p.Cluster.LastWindows(ctx, p.Plan, existing, cluster.SinkLimit, p.Log)
+	if err != nil {
+		return nil, err
+	}
+	if scope == perShard {
+		ends, err = p.Cluster.ByShard(ctx, p.Plan, ends, p.Log)
+		if err != nil {
+			return nil, err
+		}
+	}
+	for sink, knownEnd := range p.Origin.Written {
+		if end, ok := ends[sink]; !ok || knownEnd > end {
+			ends[sink] = knownEnd
+		}
+	}
+	return ends, nil
+}
