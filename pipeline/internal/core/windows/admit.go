@@ -13,8 +13,8 @@ func (p *Panes) Groups(start int64) int {
 
 // TooLong returns the reason if the group values of a row are too long, else "".
 func (cs *Store) TooLong(source, row int) (reason string) {
-	if d, r := &cs.grouper, cs.programs[source]; r.keyBound(row) > d.longest && len(r.key(&d.key, row)) > d.longest {
-		return d.tooLong
+	if d, r := &cs.grouper, cs.programs[source]; r.keyBound(row) > d.maxKeyLength && len(r.groupKey(&d.keyBuf, row)) > d.maxKeyLength {
+		return d.tooLongReason
 	}
 	return ""
 }
@@ -24,7 +24,7 @@ func (r *program) keyBound(row int) (n int) {
 	const number = 9 // a type and 8 bytes
 	for i := range r.groups {
 		g := &r.groups[i]
-		if n += lengthBytes + number + len(g.same); g.keys != nil {
+		if n += lengthBytes + number + len(g.constant); g.keys != nil {
 			n += len(g.keys[row])
 		}
 	}
@@ -42,13 +42,13 @@ func (cs *Store) overflow(p *Panes, groups int, rows []int32, has func(*group) b
 	d, r := &cs.grouper, cs.programs[p.Source]
 	d.begin(0, cs.Held)
 	for _, row := range rows {
-		g := d.index.of(r.key(&d.key, int(row)))
-		if d.hasMet(g) || has(g) {
+		g := d.index.groupOf(r.groupKey(&d.keyBuf, int(row)))
+		if d.hasPlace(g) || has(g) {
 			continue
 		}
-		d.meet(g)
+		d.givePlace(g)
 		if groups++; groups > cs.plan.Spec.MaxGroups {
-			return row, d.tooMany
+			return row, d.tooManyReason
 		}
 	}
 	return 0, ""

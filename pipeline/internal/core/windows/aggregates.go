@@ -30,7 +30,7 @@ func newAggregateValues(p planner.Opened) *aggregateValues {
 }
 
 // compute fills the aggregates of a result, from the accumulators of the inputs.
-func (o *aggregateValues) compute(r *stream.Result, inputs []fieldState) {
+func (o *aggregateValues) compute(r *stream.Result, inputs []inputState) {
 	for i := range o.plan.Calls {
 		o.read(i, r, inputs)
 	}
@@ -50,12 +50,12 @@ func (o *aggregateValues) compute(r *stream.Result, inputs []fieldState) {
 		if r.Strings == nil {
 			r.Strings = make([][]byte, len(o.evaluators))
 		}
-		r.Strings[i] = bounded(text)
+		r.Strings[i] = truncatedCopy(text)
 	}
 }
 
 // read gives the expressions the result of a call, in the type in which they read it.
-func (o *aggregateValues) read(i int, r *stream.Result, inputs []fieldState) {
+func (o *aggregateValues) read(i int, r *stream.Result, inputs []inputState) {
 	c := &o.plan.Calls[i]
 	v, ok, text := float64(r.Count), true, []byte(nil)
 	switch {
@@ -89,8 +89,8 @@ func (o *aggregateValues) read(i int, r *stream.Result, inputs []fieldState) {
 // maxString limits the bytes of a string in a result, so that brokers take the result.
 const maxString = 16 << 10
 
-// bounded gives a copy of a string. If it is too long, its end is replaced by an ellipsis.
-func bounded(text []byte) []byte {
+// truncatedCopy gives a copy of a string. If it is too long, its end is replaced by an ellipsis.
+func truncatedCopy(text []byte) []byte {
 	const ellipsis = "…"
 	if len(text) <= maxString {
 		return append([]byte{}, text...)

@@ -14,10 +14,10 @@ import (
 
 // Beginnings has the first samples of each series. Records may come in any order. It has one owner.
 type Beginnings struct {
-	store  *Store
-	series map[string]map[string][]*trail // by shard and key, and then by place
-	rates  bool                           // a step also counts in the windows without samples that follow it
-	room   []byte
+	store   *Store
+	series  map[string]map[string][]*trail // by shard and key, and then by place
+	hasRate bool                           // a step also counts in the windows without samples that follow it
+	keyBuf  []byte
 }
 
 // Doubt says which results of a group may change with earlier samples of one of its series: those of the windows
@@ -30,7 +30,7 @@ type Doubt struct {
 
 // NewBeginnings returns Beginnings without samples.
 func NewBeginnings(plan planner.Opened) *Beginnings {
-	return &Beginnings{store: NewStore(plan), series: map[string]map[string][]*trail{}, rates: slices.Contains(plan.CarriedFunctions(), "rate")}
+	return &Beginnings{store: NewStore(plan), series: map[string]map[string][]*trail{}, hasRate: slices.Contains(plan.CarriedFunctions(), "rate")}
 }
 
 // Note takes the rows of a batch whose times are in [from, to).
@@ -41,10 +41,10 @@ func (bs *Beginnings) Note(b *stream.Batch, from, to int64) {
 	if bs.series[shard] == nil {
 		bs.series[shard] = map[string][]*trail{}
 	}
-	r.run(b)
+	r.evaluate(b)
 	columns := bs.columnsOf(r)
 	for row, at := range b.Times {
-		if len(columns) == 0 || at < from || at >= to || r.pass != nil && r.pass[row] != 1 {
+		if len(columns) == 0 || at < from || at >= to || r.passes != nil && r.passes[row] != 1 {
 			continue
 		}
 		trails := bs.trailsOf(bs.series[shard], r, row, columns[len(columns)-1].place)
@@ -59,8 +59,8 @@ func (bs *Beginnings) Note(b *stream.Batch, from, to int64) {
 	}
 }
 
-// followed is a column whose differences count.
-type followed struct {
+// differenceColumn is a column whose differences count.
+type differenceColumn struct {
 	values  []float64
 	place   int // among the trails of a series
 	counter bool
@@ -68,15 +68,15 @@ type followed struct {
 
 // columnsOf returns the followed columns of the batch that r has evaluated, by place. All sources feed the
 // plan's own inputs, and each has its own fields.
-func (bs *Beginnings) columnsOf(r *program) (all []followed) {
+func (bs *Beginnings) columnsOf(r *program) (all []differenceColumn) {
 	plan := bs.store.plan
 	for input, values := range r.columns {
 		if count, counter := plan.DifferencesOf(input); count && values != nil {
 			place := input
 			if field := input - len(plan.Inputs); field >= 0 {
-				place = len(plan.Inputs) + field*len(plan.Sources) + r.index
+				place = len(plan.Inputs) + field*len(plan.Sources) + r.sourceIndex
 			}
-			all = append(all, followed{values, place, counter})
+			all = append(all, differenceColumn{values, place, counter})
 		}
 	}
 	return all
@@ -84,12 +84,12 @@ func (bs *Beginnings) columnsOf(r *program) (all []followed) {
 
 // trailsOf returns the trails of a row's series, with room for a place.
 func (bs *Beginnings) trailsOf(series map[string][]*trail, r *program, row, place int) []*trail {
-	key := bs.room[:0]
+	key := bs.keyBuf[:0]
 	for g := range r.groups {
 		key = r.groups[g].appendPart(key, row)
 	}
 	trails := series[string(key)]
-	if bs.room = key; place >= len(trails) {
+	if bs.keyBuf = key; place >= len(trails) {
 		trails = append(trails, make([]*trail, place+1-len(trails))...)
 		series[string(key)] = trails
 	}
@@ -117,14 +117,14 @@ func (bs *Beginnings) doubtsOf(trails []*trail) (all []Doubt) {
 		if t == nil {
 			continue
 		}
-		first := t.runs[0].first
+		first := t.plateaus[0].first
 		all = append(all, Doubt{First: first, From: first, Until: bs.lastsUntil(t, 0)})
 		switch last, settled := functions.Unsettled(t.values()); {
 		case !t.counter:
-		case !settled && len(t.runs) == mostRuns: // it flaps
-			all = append(all, Doubt{First: first, From: t.runs[1].first, Until: math.MaxInt64})
+		case !settled && len(t.plateaus) == maxPlateaus: // it flaps
+			all = append(all, Doubt{First: first, From: t.plateaus[1].first, Until: math.MaxInt64})
 		case last > 0:
-			all = append(all, Doubt{First: first, From: t.runs[1].first, Until: bs.lastsUntil(t, last)})
+			all = append(all, Doubt{First: first, From: t.plateaus[1].first, Until: bs.lastsUntil(t, last)})
 		}
 	}
 	return all
@@ -132,40 +132,40 @@ func (bs *Beginnings) doubtsOf(trails []*trail) (all []Doubt) {
 
 func (bs *Beginnings) resultKey(series string) (key string) {
 	if len(bs.store.plan.Groups) > 0 {
-		_, key = (&group{id: groupID(bs.store.groupPart(series))}).name()
+		_, key = (&group{id: groupID(bs.store.groupPrefix(series))}).name()
 	}
 	return key
 }
 
 // lastsUntil returns the time up to which the step into a run has an effect.
 func (bs *Beginnings) lastsUntil(t *trail, i int) int64 {
-	at, next := t.runs[i].first, t.runs[i].second
-	if !bs.rates || !t.counter {
+	at, next := t.plateaus[i].first, t.plateaus[i].second
+	if !bs.hasRate || !t.counter {
 		return at
 	}
-	if i+1 < len(t.runs) {
-		next = min(next, t.runs[i+1].first)
+	if i+1 < len(t.plateaus) {
+		next = min(next, t.plateaus[i+1].first)
 	}
 	return max(at, min(next-1, at+min(bs.store.plan.MaxGap, math.MaxInt64/4)))
 }
 
 // trail is the first samples of one column of a series.
 type trail struct {
-	runs    []run // in the order of time; at most mostRuns
-	counter bool
+	plateaus []plateau // in the order of time; at most mostRuns
+	counter  bool
 }
 
-const mostRuns = 8
+const maxPlateaus = 8
 
-// run is samples with the same value that follow each other. second is math.MaxInt64 if there is only one.
-type run struct {
+// plateau is samples with the same value that follow each other. second is math.MaxInt64 if there is only one.
+type plateau struct {
 	value               float64
 	first, second, last int64
 }
 
-func runOf(at int64, v float64) run { return run{v, at, math.MaxInt64, at} }
+func newPlateau(at int64, v float64) plateau { return plateau{v, at, math.MaxInt64, at} }
 
-func (r *run) cover(at int64) {
+func (r *plateau) cover(at int64) {
 	if at != r.first {
 		r.second = min(r.second, max(r.first, at))
 	}
@@ -173,33 +173,33 @@ func (r *run) cover(at int64) {
 }
 
 func (t *trail) add(at int64, v float64) {
-	i := len(t.runs) // of the first run that begins later
-	for i > 0 && t.runs[i-1].first > at {
+	i := len(t.plateaus) // of the first run that begins later
+	for i > 0 && t.plateaus[i-1].first > at {
 		i--
 	}
 	switch {
-	case i > 0 && t.runs[i-1].value == v:
-		t.runs[i-1].cover(at)
-	case i == mostRuns:
-	case i > 0 && at < t.runs[i-1].last: // it divides a run, which is known to go on only by its end
-		r := t.runs[i-1]
-		t.runs[i-1] = runOf(r.first, r.value)
-		t.insert(i, runOf(at, v), runOf(r.last, r.value))
-	case i < len(t.runs) && t.runs[i].value == v:
-		t.runs[i].cover(at)
+	case i > 0 && t.plateaus[i-1].value == v:
+		t.plateaus[i-1].cover(at)
+	case i == maxPlateaus:
+	case i > 0 && at < t.plateaus[i-1].last: // it divides a run, which is known to go on only by its end
+		r := t.plateaus[i-1]
+		t.plateaus[i-1] = newPlateau(r.first, r.value)
+		t.insert(i, newPlateau(at, v), newPlateau(r.last, r.value))
+	case i < len(t.plateaus) && t.plateaus[i].value == v:
+		t.plateaus[i].cover(at)
 	default:
-		t.insert(i, runOf(at, v))
+		t.insert(i, newPlateau(at, v))
 	}
 }
 
 func (t *trail) values() (all []float64) {
-	for _, r := range t.runs {
+	for _, r := range t.plateaus {
 		all = append(all, r.value)
 	}
 	return all
 }
 
-func (t *trail) insert(i int, runs ...run) {
-	t.runs = slices.Insert(t.runs, i, runs...)
-	t.runs = t.runs[:min(len(t.runs), mostRuns)]
+func (t *trail) insert(i int, runs ...plateau) {
+	t.plateaus = slices.Insert(t.plateaus, i, runs...)
+	t.plateaus = t.plateaus[:min(len(t.plateaus), maxPlateaus)]
 }

@@ -24,12 +24,12 @@ func TestTrailInAnyOrder(t *testing.T) {
 			got.add(int64(i), values[i])
 		}
 		want := slices.Compact(slices.Clone(values))
-		if !slices.Equal(got.values(), want[:min(len(want), mostRuns)]) {
-			t.Fatalf("%v gives %v", values, got.runs)
+		if !slices.Equal(got.values(), want[:min(len(want), maxPlateaus)]) {
+			t.Fatalf("%v gives %v", values, got.plateaus)
 		}
-		for i, run := range got.runs {
+		for i, run := range got.plateaus {
 			if run.first != changes[i] || run.second <= run.first {
-				t.Fatalf("%v gives %v", values, got.runs)
+				t.Fatalf("%v gives %v", values, got.plateaus)
 			}
 		}
 	}
@@ -40,7 +40,7 @@ func TestTrailOfAGlitchInAnotherPartition(t *testing.T) {
 	for _, sample := range [][2]int64{{1, 7}, {2, 7}, {5, 7}, {3, 0}} {
 		got.add(sample[0], float64(sample[1]))
 	}
-	if !slices.Equal(got.values(), []float64{7, 0, 7}) || got.runs[2].first != 5 {
-		t.Errorf("got %v", got.runs)
+	if !slices.Equal(got.values(), []float64{7, 0, 7}) || got.plateaus[2].first != 5 {
+		t.Errorf("got %v", got.plateaus)
 	}
 }

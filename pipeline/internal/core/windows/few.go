@@ -14,14 +14,14 @@ import (
 // depends on its records alone, so reading them again gives the same bits.
 
 const (
-	mostFew    = 16 // records of a group state that are kept as they are
-	fewAtFirst = 3  // records that a new group state has memory for
+	maxFewRecords     = 16 // records of a group state that are kept as they are
+	initialFewRecords = 3  // records that a new group state has memory for
 )
 
-// fewOf is how many records of a group state a plan keeps as they are. It is 0 if texts are
+// fewLimitOf is how many records of a group state a plan keeps as they are. It is 0 if texts are
 // counted, since texts would have to be copied, or if elements are. It is also 0 for exact quantiles, which keep
 // every value anyway and count it against max_samples.
-func fewOf(plan planner.Opened) int {
+func fewLimitOf(plan planner.Opened) int {
 	if slices.Contains(plan.Kinds, functions.Samples) {
 		return 0
 	}
@@ -30,37 +30,37 @@ func fewOf(plan planner.Opened) int {
 			return 0
 		}
 	}
-	return mostFew
+	return maxFewRecords
 }
 
 // getRecords gives memory for the first records of a group state.
-func (cs *Store) getRecords(width int) records {
-	if len(cs.records) == 0 {
-		cs.records = append(cs.records, makeRecords(largestSlab, fewAtFirst, width)...)
+func (cs *Store) getRecords(width int) fewRecords {
+	if len(cs.freeRecords) == 0 {
+		cs.freeRecords = append(cs.freeRecords, makeFewRecords(largestSlab, initialFewRecords, width)...)
 	}
-	r := cs.records[len(cs.records)-1]
-	cs.records = cs.records[:len(cs.records)-1]
+	r := cs.freeRecords[len(cs.freeRecords)-1]
+	cs.freeRecords = cs.freeRecords[:len(cs.freeRecords)-1]
 	return r
 }
 
 // putRecords takes the memory back from a group state whose records are no longer few.
 func (cs *Store) putRecords(c *groupState) {
-	if c.few.empty(); len(cs.records)*cs.weight < maxFreeStates {
-		cs.records = append(cs.records, c.few)
+	if c.few.reset(); len(cs.freeRecords)*cs.weight < maxFreeStates {
+		cs.freeRecords = append(cs.freeRecords, c.few)
 	}
-	c.few = records{}
+	c.few = fewRecords{}
 }
 
-// keep adds some rows to a group state as they are, if its records stay few and have no strings, which
+// tryKeepFew adds some rows to a group state as they are, if its records stay few and have no strings, which
 // would have to be copied. Otherwise it makes sure
 // that the state has accumulators, and the caller folds the rows.
-func (cs *Store) keep(c *groupState, p *program, b *stream.Batch, rows Selection, from, to int) bool {
+func (cs *Store) tryKeepFew(c *groupState, p *program, b *stream.Batch, rows Selection, from, to int) bool {
 	switch {
-	case c.sums != nil:
+	case c.folded != nil:
 		return false
-	case int(c.count)+to-from <= cs.few && !(p.anyString && p.hasString(rows, from, to)):
+	case int(c.count)+to-from <= cs.fewLimit && !(p.anyString && p.hasString(rows, from, to)):
 		c.few.add(p, b, rows, from, to)
-		cs.kept += to - from
+		cs.fewRecordCount += to - from
 		return true
 	}
 	cs.foldFew(c, p)
@@ -69,22 +69,22 @@ func (cs *Store) keep(c *groupState, p *program, b *stream.Batch, rows Selection
 
 // foldFew gives a group state accumulators, and folds its few records into them.
 func (cs *Store) foldFew(c *groupState, p *program) {
-	s := cs.getSums(p.index, max(c.few.width, p.width))
+	s := cs.getSet(p.sourceIndex, max(c.few.width, p.width))
 	if c.count > 0 {
-		cs.gathering.of(c.few.width, []paneState{{p.index, c}})
+		cs.gathered.load(c.few.width, []share{{p.sourceIndex, c}})
 		for input := range c.few.width {
-			cs.gathering.fold(&s.inputs[input], input, cs.plan)
+			cs.gathered.fold(&s.inputs[input], input, cs.plan)
 		}
 	}
-	cs.kept -= int(c.count)
-	cs.useSums(c, s)
+	cs.fewRecordCount -= int(c.count)
+	cs.useSet(c, s)
 }
 
-// useSums gives a group state accumulators in place of its few records.
-func (cs *Store) useSums(c *groupState, s *sums) {
-	cs.light--
-	c.sums = s
-	if cs.few > 0 {
+// useSet gives a group state accumulators in place of its few records.
+func (cs *Store) useSet(c *groupState, s *accumulatorSet) {
+	cs.fewStates--
+	c.folded = s
+	if cs.fewLimit > 0 {
 		cs.putRecords(c)
 	}
 }

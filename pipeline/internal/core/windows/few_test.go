@@ -47,9 +47,9 @@ func TestFewRecordsGiveTheSameBits(t *testing.T) {
 			}
 		})
 		few, folded := newFilled(plan, 3), newFilled(plan, 3)
-		folded.states.few = 0
-		if few.states.emitter.merged.direct != (round%4 < 2) {
-			t.Fatalf("round %d: operations are computed of the records: %v", round, few.states.emitter.merged.direct)
+		folded.states.fewLimit = 0
+		if few.states.emitter.merged.canComputeFew != (round%4 < 2) {
+			t.Fatalf("round %d: operations are computed of the records: %v", round, few.states.emitter.merged.canComputeFew)
 		}
 		fields := []string{"v0", "v1", "v2"}
 		for round%3 == 1 && len(fields) < functions.FewColumns+6 {
@@ -72,15 +72,15 @@ func TestFewRecordsGiveTheSameBits(t *testing.T) {
 				events = events[n:]
 			}
 		}
-		light, all = light+few.states.light, all+few.states.Held
-		if folded.states.light != 0 {
-			t.Fatalf("%d states have few records where each is folded at once", folded.states.light)
+		light, all = light+few.states.fewStates, all+few.states.Held
+		if folded.states.fewStates != 0 {
+			t.Fatalf("%d states have few records where each is folded at once", folded.states.fewStates)
 		}
 		held := 0
 		for _, p := range few.panes {
 			held += p.Holds().Cells
 		}
-		if full := few.states.full(); held > full || held <= full-len(few.panes) {
+		if full := few.states.fullStates(); held > full || held <= full-len(few.panes) {
 			t.Fatalf("states count as %d, those of each partition as %d", full, held)
 		}
 		layout := testkit.BatchOf(plan, few.panes[0].ID, 0, nil, fields...).Fields

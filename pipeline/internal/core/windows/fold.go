@@ -24,15 +24,15 @@ type foldBuffer struct {
 	columns []gatheredColumn
 	texts   [][]byte
 
-	starts, startsRoom, ownStarts []float64 // of counters, like times; nil if the source has none
+	starts, startsBuf, presentStartsBuf []float64 // of counters, like times; nil if the source has none
 
 	presentTimes  []int64
 	presentValues []float64
 	presentRests  []float64
 
-	picked               []int // of presentRows
-	presentOnes, rowRoom functions.Rows
-	elements             elementRows
+	picked              []int // of presentRows
+	pickedRows, rowsBuf functions.Rows
+	elements            elementRows
 }
 
 // gatheredColumn is a column of numbers in the order of groups.
@@ -40,20 +40,20 @@ type gatheredColumn struct {
 	input       int // or restsBefore
 	values      []float64
 	noneMissing bool      // no value is missing
-	room        []float64 // memory for values
+	buf         []float64 // memory for values
 }
 
-// restsBefore is in place of an input if the column has the rests of the column before it.
-const restsBefore = -1
+// restsOfPrevious is in place of an input if the column has the rests of the column before it.
+const restsOfPrevious = -1
 
-// add folds rows of a batch into one group state.
-func (cs *Store) add(c *groupState, r *program, b *stream.Batch, rows Selection) {
+// foldIntoState folds rows of a batch into one group state.
+func (cs *Store) foldIntoState(c *groupState, r *program, b *stream.Batch, rows Selection) {
 	n := rows.Length()
-	if cs.keep(c, r, b, rows, 0, n) {
+	if cs.tryKeepFew(c, r, b, rows, 0, n) {
 		c.count += int64(n)
 		return
 	}
-	f := &cs.folder
+	f := &cs.buffer
 	f.single[0] = groupRows{c, n}
 	cs.fold(f.single[:], r, b, rows)
 }
@@ -64,8 +64,8 @@ func (cs *Store) add(c *groupState, r *program, b *stream.Batch, rows Selection)
 func (cs *Store) fold(groups []groupRows, r *program, b *stream.Batch, rows Selection) {
 	from, few := 0, true
 	for _, l := range groups {
-		if !cs.keep(l.state, r, b, rows, from, l.end) {
-			l.state.widen(cs.plan, r.width)
+		if !cs.tryKeepFew(l.state, r, b, rows, from, l.end) {
+			l.state.folded.widen(cs.plan, r.width)
 			few = false
 		}
 		l.state.count += int64(l.end - from)
@@ -74,7 +74,7 @@ func (cs *Store) fold(groups []groupRows, r *program, b *stream.Batch, rows Sele
 	if few {
 		return
 	}
-	f := &cs.folder
+	f := &cs.buffer
 	times := f.gatherTimes(b.Times, rows)
 	f.gatherStarts(r.starts, rows)
 	for i, s := range r.spreaders {
@@ -100,7 +100,7 @@ func (cs *Store) fold(groups []groupRows, r *program, b *stream.Batch, rows Sele
 
 // foldInput folds one of the plan's own inputs. Numbers may only be gathered, for foldNumbers.
 func (cs *Store) foldInput(groups []groupRows, r *program, i int, times []int64, rows Selection) {
-	switch f, in := &cs.folder, &cs.plan.Inputs[i]; {
+	switch f, in := &cs.buffer, &cs.plan.Inputs[i]; {
 	case in.Text && r.texts[i] != nil:
 		f.foldTexts(groups, i, r.texts[i], rows)
 	case in.Paired || r.strings[i] != nil:
@@ -120,19 +120,19 @@ const maxGathered = 1 << 14
 // goes from one group state to the next, since the accumulators of one lie side by side, and
 // those of all do not fit in a processor's cache.
 func (cs *Store) foldNumbers(groups []groupRows, times []int64, least int) {
-	f, enough := &cs.folder, int64(cs.plan.Spec.MinSample)
+	f, enough := &cs.buffer, int64(cs.plan.Spec.MinSample)
 	if len(f.columns)*len(times) < least {
 		return
 	}
 	from := 0
 	for _, l := range groups {
-		if l.state.sums == nil { // it keeps its rows as they are
+		if l.state.folded == nil { // it keeps its rows as they are
 			from = l.end
 			continue
 		}
 		for i := range f.columns {
 			c := &f.columns[i]
-			if c.input == restsBefore {
+			if c.input == restsOfPrevious {
 				continue
 			}
 			ts, vs, rs := times[from:l.end], c.values[from:l.end], f.restsOf(i, from, l.end)
@@ -144,10 +144,10 @@ func (cs *Store) foldNumbers(groups []groupRows, times []int64, least int) {
 				ts, vs, rs = f.present(ts, vs, rs)
 			}
 			if len(vs) > 0 {
-				s := &l.state.inputs[c.input]
-				before := s.inTracks()
+				s := &l.state.folded.inputs[c.input]
+				before := s.trackValues()
 				s.add(ts, vs, rs, starts, enough)
-				cs.Samples += int64(s.kept)*int64(len(vs)) + s.inTracks() - before
+				cs.Samples += int64(s.keptPerValue)*int64(len(vs)) + s.trackValues() - before
 			}
 		}
 		from = l.end
@@ -170,11 +170,11 @@ func (f *foldBuffer) gatherStarts(column []float64, rows Selection) {
 	if f.starts = nil; column == nil {
 		return
 	}
-	f.startsRoom = resize(f.startsRoom, rows.Length())
-	for k := range f.startsRoom {
-		f.startsRoom[k] = column[rows.At(k)]
+	f.startsBuf = resize(f.startsBuf, rows.Length())
+	for k := range f.startsBuf {
+		f.startsBuf[k] = column[rows.At(k)]
 	}
-	f.starts = f.startsRoom
+	f.starts = f.startsBuf
 }
 
 // gather puts the column of an input in the order of the groups.
@@ -188,7 +188,7 @@ func (f *foldBuffer) gather(input int, column []float64, rows Selection) {
 		c.noneMissing = !slices.ContainsFunc(c.values, missing)
 		return
 	}
-	values, whole := resize(c.room, len(rows.list)), true
+	values, whole := resize(c.buf, len(rows.list)), true
 	for k, i := range rows.list {
 		v := column[i]
 		values[k] = v
@@ -196,7 +196,7 @@ func (f *foldBuffer) gather(input int, column []float64, rows Selection) {
 			whole = false
 		}
 	}
-	c.values, c.noneMissing, c.room = values, whole, values
+	c.values, c.noneMissing, c.buf = values, whole, values
 }
 
 // gatherRests gathers the rests of the column before, unless all of them are 0.
@@ -204,15 +204,15 @@ func (f *foldBuffer) gatherRests(column []float64, rows Selection) {
 	if column == nil {
 		return
 	}
-	f.gather(restsBefore, column, rows)
-	if last := len(f.columns) - 1; !slices.ContainsFunc(f.columns[last].values, lost) {
+	f.gather(restsOfPrevious, column, rows)
+	if last := len(f.columns) - 1; !slices.ContainsFunc(f.columns[last].values, isNonzeroRest) {
 		f.columns = f.columns[:last]
 	}
 }
 
 // restsOf gives the rests of column i, or nil if they are all 0.
 func (f *foldBuffer) restsOf(i, from, to int) []float64 {
-	if i++; i < len(f.columns) && f.columns[i].input == restsBefore {
+	if i++; i < len(f.columns) && f.columns[i].input == restsOfPrevious {
 		return f.columns[i].values[from:to]
 	}
 	return nil
@@ -220,7 +220,7 @@ func (f *foldBuffer) restsOf(i, from, to int) []float64 {
 
 func missing(v float64) bool { return v != v }
 
-func lost(rest float64) bool { return rest != 0 && rest == rest }
+func isNonzeroRest(rest float64) bool { return rest != 0 && rest == rest }
 
 // present gives the values that are not missing, and their rests, if there are any.
 func (f *foldBuffer) present(times []int64, values, rests []float64) ([]int64, []float64, []float64) {
@@ -250,7 +250,7 @@ func (f *foldBuffer) foldTexts(groups []groupRows, input int, column [][]byte, r
 			}
 		}
 		from = l.end
-		for _, a := range l.state.inputs[input].accumulators {
+		for _, a := range l.state.folded.inputs[input].accumulators {
 			a.(functions.TextAccumulator).AddTexts(f.texts)
 		}
 	}

@@ -15,13 +15,13 @@ func BenchmarkFold(b *testing.B) {
 		b.Run(fmt.Sprint(rows), func(b *testing.B) {
 			plan := testkit.Compiled(b, testkit.OfTopics(nil))
 			cs, batch := NewStore(planner.Open(plan)), &testkit.SteadyBatches(plan, "t0", 1, 2000, 0, 1000)[0]
-			cs.programs[0].run(batch)
+			cs.programs[0].evaluate(batch)
 			var groups []groupRows
 			list := make([]int32, len(batch.Offsets))
 			for i := range list {
 				list[i] = int32(i)
 				if (i+1)%rows == 0 {
-					groups = append(groups, groupRows{cs.get(cs.programs[0].width), i + 1})
+					groups = append(groups, groupRows{cs.getState(cs.programs[0].width), i + 1})
 				}
 			}
 			b.ReportAllocs()

@@ -6,21 +6,21 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
-// gathering holds the few records of several group states together.
-type gathering struct {
-	records
-	rests bool // some inputs have rests
+// gatheredRecords holds the few records of several group states together.
+type gatheredRecords struct {
+	fewRecords
+	hasRests bool // some inputs have rests
 
 	times               []int64    // empty until they are needed
 	column, columnRests []float64  // room for the values of one input
 	starts              []float64  // and for the start times of counters
-	second              []float64  // and for those of its second argument
-	folder              foldBuffer // room for those that are not missing
+	secondColumn        []float64  // and for those of its second argument
+	buffer              foldBuffer // room for those that are not missing
 }
 
-// of takes the records of shares, in their order. width is the number of inputs.
-func (g *gathering) of(width int, shares []paneState) {
-	g.empty()
+// load takes the records of shares, in their order. width is the number of inputs.
+func (g *gatheredRecords) load(width int, shares []share) {
+	g.reset()
 	g.width, g.times = width, g.times[:0]
 	for i := range shares {
 		g.append(&shares[i].state.few)
@@ -29,7 +29,7 @@ func (g *gathering) of(width int, shares []paneState) {
 }
 
 // fold folds the values of an input. Rests are folded with the values that they belong to.
-func (g *gathering) fold(into *fieldState, input int, plan planner.Opened) {
+func (g *gatheredRecords) fold(into *inputState, input int, plan planner.Opened) {
 	if len(into.accumulators) == 0 {
 		return
 	}
@@ -45,23 +45,23 @@ func (g *gathering) fold(into *fieldState, input int, plan planner.Opened) {
 		return
 	}
 	times, values, rests := g.times, g.column, []float64(nil)
-	if g.rests {
+	if g.hasRests {
 		rests = g.restsAt(plan.Rests(input))
 	}
 	if slices.ContainsFunc(values, missing) {
-		times, values, rests = g.folder.present(times, values, rests)
+		times, values, rests = g.buffer.present(times, values, rests)
 	}
 	if len(values) > 0 {
-		into.add(times, values, rests, g.folder.presentStarts(g.starts, g.column), int64(plan.Spec.MinSample))
+		into.add(times, values, rests, g.buffer.presentStarts(g.starts, g.column), int64(plan.Spec.MinSample))
 	}
 }
 
 // restsAt gives the rests that an input holds, or nil if they are all 0.
-func (g *gathering) restsAt(input int) []float64 {
+func (g *gatheredRecords) restsAt(input int) []float64 {
 	if input <= 0 {
 		return nil
 	}
-	if g.columnRests = g.appendColumn(g.columnRests[:0], input); !slices.ContainsFunc(g.columnRests, lost) {
+	if g.columnRests = g.appendColumn(g.columnRests[:0], input); !slices.ContainsFunc(g.columnRests, isNonzeroRest) {
 		return nil
 	}
 	return g.columnRests

@@ -15,11 +15,11 @@ import (
 
 // group is the values that records are grouped by.
 type group struct {
-	id        groupID
-	named     *groupName // made with the first result
-	at        int32      // its place in the last run that had it
-	oneOfMany bool       // its name is not kept
-	mark      symptoms.Mark
+	id            groupID
+	cachedName    *groupName // made with the first result
+	place         int32      // its place in the last run that had it
+	skipNameCache bool       // its name is not kept
+	watchVerdict  symptoms.Mark
 }
 
 // groupName is what the results of a group say about it.
@@ -33,23 +33,23 @@ func (g *group) is(o *group) bool { return g == o || g.id == o.id }
 
 // name gives the group's values and the key of its results.
 func (g *group) name() ([]stream.GroupValue, string) {
-	if g.named == nil {
+	if g.cachedName == nil {
 		values := g.id.values()
-		g.named = &groupName{values, string(stream.GroupKey(values))}
+		g.cachedName = &groupName{values, string(stream.GroupKey(values))}
 	}
-	return g.named.values, g.named.key
+	return g.cachedName.values, g.cachedName.key
 }
 
-// names is the memory for the names of groups that do not keep theirs. The next page uses it again.
-type names struct {
+// nameBuffer is the memory for the names of groups that do not keep theirs. The next page uses it again.
+type nameBuffer struct {
 	values []stream.GroupValue
 	ids    []byte
 	key    []byte
 }
 
 // of is like g.name. The values are valid until reset is called.
-func (n *names) of(g *group) ([]stream.GroupValue, string) {
-	if !g.oneOfMany {
+func (n *nameBuffer) of(g *group) ([]stream.GroupValue, string) {
+	if !g.skipNameCache {
 		return g.name()
 	}
 	value, id := len(n.values), len(n.ids)
@@ -60,21 +60,21 @@ func (n *names) of(g *group) ([]stream.GroupValue, string) {
 	return values, string(n.key)
 }
 
-func (n *names) reset() { n.values, n.ids = n.values[:0], n.ids[:0] }
+func (n *nameBuffer) reset() { n.values, n.ids = n.values[:0], n.ids[:0] }
 
 // grouper distributes one run of rows after another.
 type grouper struct {
-	index  groupIndex
-	met    []*group // in this run, like groups
-	groups []groupRows
-	counts []int   // how many rows each group has
-	byRow  []int32 // the place in groups of each row's group, or noGroup
-	rows   []int32 // of a batch, group after group
-	key    []byte  // memory for the key of a row
+	index      groupIndex
+	runGroups  []*group // in this run, like groups
+	ranges     []groupRows
+	counts     []int   // how many rows each group has
+	placeOfRow []int32 // the place in groups of each row's group, or noGroup
+	sortedRows []int32 // of a batch, group after group
+	keyBuf     []byte  // memory for the key of a row
 
-	refused          []Refusal
-	longest          int    // the largest length of a key
-	tooMany, tooLong string // why rows are refused
+	refused                      []Refusal
+	maxKeyLength                 int    // the largest length of a key
+	tooManyReason, tooLongReason string // why rows are refused
 }
 
 // noGroup stands for the group of rows that are refused, because of one group too many or group
@@ -95,20 +95,20 @@ func newGrouper(plan planner.Opened) grouper {
 		counted = "series"
 	}
 	return grouper{
-		index:   groupIndex{seed: maphash.MakeSeed(), single: single},
-		longest: longest,
-		tooMany: fmt.Sprintf("its window has more %s than max_groups (%d)", counted, plan.Spec.MaxGroups),
-		tooLong: fmt.Sprintf("its group values have more than %d bytes", maxGroupBytes),
+		index:         groupIndex{seed: maphash.MakeSeed(), singleValue: single},
+		maxKeyLength:  longest,
+		tooManyReason: fmt.Sprintf("its window has more %s than max_groups (%d)", counted, plan.Spec.MaxGroups),
+		tooLongReason: fmt.Sprintf("its group values have more than %d bytes", maxGroupBytes),
 	}
 }
 
 // begin starts a run of rows. held is how many group states open windows hold.
 func (d *grouper) begin(rows, held int) {
-	if d.index.full(held) {
+	if d.index.shouldForget(held) {
 		d.index.clear()
 	}
-	d.met, d.refused = d.met[:0], d.refused[:0]
-	d.groups, d.counts, d.byRow = d.groups[:0], d.counts[:0], resize(d.byRow, rows)
+	d.runGroups, d.refused = d.runGroups[:0], d.refused[:0]
+	d.ranges, d.counts, d.placeOfRow = d.ranges[:0], d.counts[:0], resize(d.placeOfRow, rows)
 }
 
 // sort puts the rows of a run that are not refused in the order of their groups. While it
@@ -116,18 +116,18 @@ func (d *grouper) begin(rows, held int) {
 func (d *grouper) sort(rows Selection) Selection {
 	at := 0
 	for i, n := range d.counts {
-		d.groups[i].end = at
+		d.ranges[i].end = at
 		at += n
 	}
-	d.rows = resize(d.rows, at)
-	for k, l := range d.byRow {
+	d.sortedRows = resize(d.sortedRows, at)
+	for k, l := range d.placeOfRow {
 		if l != noGroup {
-			to := &d.groups[l].end
-			d.rows[*to] = int32(rows.At(k))
+			to := &d.ranges[l].end
+			d.sortedRows[*to] = int32(rows.At(k))
 			*to++
 		}
 	}
-	return Selection{list: d.rows}
+	return Selection{list: d.sortedRows}
 }
 
 // Refusal is a row whose group is refused.
@@ -144,63 +144,67 @@ func (cs *Store) Accumulate(p *Panes, b *stream.Batch, start int64, rows Selecti
 	if len(r.groups) > 0 {
 		return cs.accumulateGroups(p, r, b, start, rows)
 	}
-	pn := p.pane(cs, start, b.Offsets[rows.At(0)])
+	pn := p.findOrAdd(cs, start, b.Offsets[rows.At(0)])
 	c := pn.ungrouped()
 	if c == nil {
 		c = cs.newState(p, r, pn, nil)
 	}
-	cs.add(c, r, b, rows)
+	cs.foldIntoState(c, r, b, rows)
 	return nil
 }
 
 func (cs *Store) accumulateGroups(p *Panes, r *program, b *stream.Batch, start int64, rows Selection) []Refusal {
 	d := &cs.grouper
 	d.begin(rows.Length(), cs.Held)
-	for k := range d.byRow {
+	for k := range d.placeOfRow {
 		i := rows.At(k)
-		at, reason := cs.groupOf(p, r, start, b.Offsets[i], r.key(&d.key, i))
-		d.byRow[k] = at
+		at, reason := cs.placeOf(p, r, start, b.Offsets[i], r.groupKey(&d.keyBuf, i))
+		d.placeOfRow[k] = at
 		if at != noGroup {
 			d.counts[at]++
 			continue
 		}
 		d.refused = append(d.refused, Refusal{i, reason})
 	}
-	if len(d.groups) > 0 {
-		cs.fold(d.groups, r, b, d.sort(rows))
+	if len(d.ranges) > 0 {
+		cs.fold(d.ranges, r, b, d.sort(rows))
 	}
 	return d.refused
 }
 
-// groupOf finds the place of the key's group in groups. It gives noGroup and the reason if the
+// placeOf finds the place of the key's group in groups. It gives noGroup and the reason if the
 // record at offset cannot be in a group.
-func (cs *Store) groupOf(p *Panes, r *program, start, offset int64, key []byte) (int32, string) {
+func (cs *Store) placeOf(p *Panes, r *program, start, offset int64, key []byte) (int32, string) {
 	d := &cs.grouper
-	if len(key) > d.longest {
-		return noGroup, d.tooLong
+	if len(key) > d.maxKeyLength {
+		return noGroup, d.tooLongReason
 	}
-	g := d.index.of(key)
-	if d.hasMet(g) {
-		return g.at, ""
+	g := d.index.groupOf(key)
+	if d.hasPlace(g) {
+		return g.place, ""
 	}
-	c := cs.stateOf(p, r, start, offset, g)
+	c := cs.findOrAddState(p, r, start, offset, g)
 	if c == nil {
-		return noGroup, d.tooMany
+		return noGroup, d.tooManyReason
 	}
-	d.meet(g)
-	d.groups, d.counts = append(d.groups, groupRows{state: c}), append(d.counts, 0)
-	return g.at, ""
+	d.givePlace(g)
+	d.ranges, d.counts = append(d.ranges, groupRows{state: c}), append(d.counts, 0)
+	return g.place, ""
 }
 
-// hasMet reports whether a group has a place in this run.
-func (d *grouper) hasMet(g *group) bool { return int(g.at) < len(d.met) && d.met[g.at] == g }
+// hasPlace reports whether a group has a place in this run.
+func (d *grouper) hasPlace(g *group) bool {
+	return int(g.place) < len(d.runGroups) && d.runGroups[g.place] == g
+}
 
-// meet gives a group the next place.
-func (d *grouper) meet(g *group) { g.at, d.met = int32(len(d.met)), append(d.met, g) }
+// givePlace gives a group the next place.
+func (d *grouper) givePlace(g *group) {
+	g.place, d.runGroups = int32(len(d.runGroups)), append(d.runGroups, g)
+}
 
-// stateOf gives the state of a group. It makes a new one if max_groups allows that, else it
+// findOrAddState gives the state of a group. It makes a new one if max_groups allows that, else it
 // gives nil.
-func (cs *Store) stateOf(p *Panes, r *program, start, offset int64, g *group) *groupState {
+func (cs *Store) findOrAddState(p *Panes, r *program, start, offset int64, g *group) *groupState {
 	pn := p.find(start)
 	if pn != nil {
 		if c := pn.stateOf(g); c != nil {
@@ -211,14 +215,14 @@ func (cs *Store) stateOf(p *Panes, r *program, start, offset int64, g *group) *g
 	case pn != nil && len(pn.states) >= cs.plan.Spec.MaxGroups:
 		return nil
 	case pn == nil:
-		pn = p.pane(cs, start, offset)
+		pn = p.findOrAdd(cs, start, offset)
 	}
 	return cs.newState(p, r, pn, g)
 }
 
 // newState makes a state in a pane, for a group or for all records.
 func (cs *Store) newState(p *Panes, r *program, pn *pane, g *group) *groupState {
-	c := cs.get(r.width)
+	c := cs.getState(r.width)
 	pn.add(c, g)
 	p.Held++
 	return c

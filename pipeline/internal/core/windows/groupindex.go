@@ -10,40 +10,40 @@ import (
 // in all panes share it.
 type groupIndex struct {
 	groups []*group
-	table
-	seed   maphash.Seed
-	salt   [2]uint64 // of the hash of short keys, by seed
-	bytes  int       // of keys
-	single bool      // a key is one value, without its length
+	hashTable
+	seed        maphash.Seed
+	salt        [2]uint64 // of the hash of short keys, by seed
+	keyBytes    int       // of keys
+	singleValue bool      // a key is one value, without its length
 }
 
 // The index may grow to these bounds, however few group states are held. A group state keeps its
 // group even when the index has forgotten it.
 const (
-	maxNumbered   = 1 << 16
-	maxGroupNames = 4 << 20 // bytes
+	maxIndexedGroups = 1 << 16
+	maxIndexedBytes  = 4 << 20 // bytes
 )
 
-// maxNamed is how many groups keep the key of their results. It takes more memory than the group.
-const maxNamed = 1 << 14
+// maxCachedNames is how many groups keep the key of their results. It takes more memory than the group.
+const maxCachedNames = 1 << 14
 
-// full reports whether it is time to forget all groups: there are many, and more than twice as
+// shouldForget reports whether it is time to forget all groups: there are many, and more than twice as
 // many as group states. Forgetting groups that are in open windows would not help, since their
 // next record brings them back.
-func (n *groupIndex) full(held int) bool {
-	return (len(n.groups) >= maxNumbered || n.bytes >= maxGroupNames) && len(n.groups) > 2*held
+func (n *groupIndex) shouldForget(held int) bool {
+	return (len(n.groups) >= maxIndexedGroups || n.keyBytes >= maxIndexedBytes) && len(n.groups) > 2*held
 }
 
-func (n *groupIndex) clear() { *n = groupIndex{seed: n.seed, single: n.single} }
+func (n *groupIndex) clear() { *n = groupIndex{seed: n.seed, singleValue: n.singleValue} }
 
-// of gives the group that key identifies.
-func (n *groupIndex) of(key []byte) *group {
+// groupOf gives the group that key identifies.
+func (n *groupIndex) groupOf(key []byte) *group {
 	if len(n.slots) == 0 {
 		n.salt = [2]uint64{maphash.String(n.seed, "first"), maphash.String(n.seed, "last")}
-		n.slots = make([]slot, firstSlots)
+		n.slots = make([]hashSlot, firstSlots)
 	}
 	hash, skip := uint32(n.hash(key)), 0
-	if n.single {
+	if n.singleValue {
 		skip = lengthBytes
 	}
 	for steps := uint32(0); ; steps++ {
@@ -80,15 +80,15 @@ func (n *groupIndex) hash(key []byte) uint64 {
 }
 
 func (n *groupIndex) addGroup(key []byte, hash uint32) *group {
-	g := &group{id: n.id(key), oneOfMany: len(n.groups) >= maxNamed}
+	g := &group{id: n.id(key), skipNameCache: len(n.groups) >= maxCachedNames}
 	n.groups = append(n.groups, g)
 	n.add(hash, len(n.groups))
-	n.bytes += len(key)
+	n.keyBytes += len(key)
 	return g
 }
 
 func (n *groupIndex) id(key []byte) groupID {
-	if !n.single {
+	if !n.singleValue {
 		return groupID(key)
 	}
 	return groupID(append(binary.BigEndian.AppendUint32(nil, uint32(len(key))), key...))

@@ -32,8 +32,8 @@ func (w *inheritance) maxGap() (gap int64) {
 	return gap
 }
 
-// blank removes the values of a result that would be of a part of its window.
-func (c *emitter) blank(r *stream.Result, o *origin) {
+// blankLacking removes the values of a result that would be of a part of its window.
+func (c *emitter) blankLacking(r *stream.Result, o *resultOrigin) {
 	ops := len(c.plan.Operations)
 	for source, values := range r.Fields {
 		for i := range values {

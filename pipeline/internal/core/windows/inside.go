@@ -18,24 +18,24 @@ func (cs *Store) BeginInside(e Emission) {
 	}
 }
 
-// insideResults adds the results of a window, by group. Its shares are in the order of their series.
-func (cs *Store) insideResults(e Emission, start, end int64, shares []paneState) {
+// listInsideWindow adds the results of a window, by group. Its shares are in the order of their series.
+func (cs *Store) listInsideWindow(e Emission, start, end int64, shares []share) {
 	f := &cs.emitter.follower
 	f.beginWindow(start, end, 0)
-	f.next = stream.None
+	f.nextStart = stream.None
 	for len(shares) > 0 {
-		id := cs.groupPart(keyOf(shares[0]))
-		n := leading(shares, func(s paneState) bool { return strings.HasPrefix(keyOf(s), id) })
-		cs.carriedResult(e, start, end, groupID(id), shares[:n], nil)
+		id := cs.groupPrefix(seriesKey(shares[0]))
+		n := countLeading(shares, func(s share) bool { return strings.HasPrefix(seriesKey(s), id) })
+		cs.listSeriesResult(e, start, end, groupID(id), shares[:n], nil)
 		shares = shares[n:]
 	}
 }
 
-// withoutSamples returns the values of the functions of series in a span without records, or nil if there are none.
-func (c *emitter) withoutSamples() (carried []float64) {
+// emptySeriesValues returns the values of the functions of series in a span without records, or nil if there are none.
+func (c *emitter) emptySeriesValues() (carried []float64) {
 	if c.plan.FollowsInside {
-		carried = c.room(len(c.follower.reads))
-		c.follower.group(carried, nil, nil)
+		carried = c.allocValues(len(c.follower.outputs))
+		c.follower.followGroup(carried, nil, nil)
 	}
 	return carried
 }

@@ -13,13 +13,13 @@ import (
 // Loose is the state of some records of one group and partition. The zero Loose has none.
 type Loose struct {
 	First, Last int64         // the least and the largest of their times
-	paneState                 // of the series of its first record
+	share                     // of the series of its first record
 	others      []*groupState // of the other series of the group, sorted
 }
 
-// seriesValues is what each of the others counts against max_samples, beside its samples. Nothing else bounds
+// seriesOverhead is what each of the others counts against max_samples, beside its samples. Nothing else bounds
 // them: max_groups counts groups.
-const seriesValues = 64
+const seriesOverhead = 64
 
 // Held reports whether it has records, and is not released.
 func (l *Loose) Held() bool { return l.state != nil }
@@ -28,7 +28,7 @@ func (l *Loose) Held() bool { return l.state != nil }
 func (l *Loose) Samples() int64 {
 	n := l.state.samples()
 	for _, c := range l.others {
-		n += seriesValues + c.samples()
+		n += seriesOverhead + c.samples()
 	}
 	return n
 }
@@ -40,69 +40,69 @@ func (cs *Store) AccumulateLoose(p *Panes, b *stream.Batch, rows Selection, stat
 	if len(r.groups) == 0 {
 		at := b.Times[rows.At(0)]
 		l := stateOf("", at)
-		cs.hold(p, l, nil, at)
+		cs.stateInLoose(p, l, nil, at)
 		for k := range rows.Length() {
 			l.cover(b.Times[rows.At(k)])
 		}
-		cs.add(l.state, r, b, rows)
+		cs.foldIntoState(l.state, r, b, rows)
 		return nil
 	}
 	d.begin(rows.Length(), cs.Held)
-	for k := range d.byRow {
+	for k := range d.placeOfRow {
 		i := rows.At(k)
-		at, reason := cs.looseOf(p, r.key(&d.key, i), b.Times[i], stateOf)
-		if d.byRow[k] = at; at == noGroup {
+		at, reason := cs.loosePlaceOf(p, r.groupKey(&d.keyBuf, i), b.Times[i], stateOf)
+		if d.placeOfRow[k] = at; at == noGroup {
 			d.refused = append(d.refused, Refusal{i, reason})
 			continue
 		}
 		d.counts[at]++
-		cs.loose[at].cover(b.Times[i])
+		cs.looseByPlace[at].cover(b.Times[i])
 	}
-	if len(d.groups) > 0 {
-		cs.fold(d.groups, r, b, d.sort(rows))
+	if len(d.ranges) > 0 {
+		cs.fold(d.ranges, r, b, d.sort(rows))
 	}
-	clear(cs.loose)
-	cs.loose = cs.loose[:0]
+	clear(cs.looseByPlace)
+	cs.looseByPlace = cs.looseByPlace[:0]
 	return d.refused
 }
 
-// looseOf is like groupOf.
-func (cs *Store) looseOf(p *Panes, key []byte, at int64, stateOf func(string, int64) *Loose) (int32, string) {
+// loosePlaceOf is like groupOf.
+func (cs *Store) loosePlaceOf(p *Panes, key []byte, at int64, stateOf func(string, int64) *Loose) (int32, string) {
 	d := &cs.grouper
-	if len(key) > d.longest {
-		return noGroup, d.tooLong
+	if len(key) > d.maxKeyLength {
+		return noGroup, d.tooLongReason
 	}
-	g := d.index.of(key)
-	if !d.hasMet(g) {
-		l := stateOf(cs.groupPart(string(g.id)), at)
+	g := d.index.groupOf(key)
+	if !d.hasPlace(g) {
+		l := stateOf(cs.groupPrefix(string(g.id)), at)
 		if l == nil {
-			return noGroup, d.tooMany
+			return noGroup, d.tooManyReason
 		}
-		d.meet(g)
-		cs.loose = append(cs.loose, l)
-		d.groups, d.counts = append(d.groups, groupRows{state: cs.hold(p, l, g, at)}), append(d.counts, 0)
+		d.givePlace(g)
+		cs.looseByPlace = append(cs.looseByPlace, l)
+		d.ranges, d.counts = append(d.ranges, groupRows{state: cs.stateInLoose(p, l, g, at)}), append(d.counts, 0)
 	}
-	return g.at, ""
+	return g.place, ""
 }
 
-// hold returns the state of a series in l, and makes it if there is none. at is the time of its first record.
-func (cs *Store) hold(p *Panes, l *Loose, g *group, at int64) *groupState {
+// stateInLoose returns the state of a series in l, and makes it if there is none. at is the time of its first record.
+func (cs *Store) stateInLoose(p *Panes, l *Loose, g *group, at int64) *groupState {
 	if !l.Held() {
-		*l = Loose{First: at, Last: at, paneState: paneState{p.Source, cs.looseState(p, g)}}
+		*l = Loose{First: at, Last: at, share: share{p.Source, cs.newLooseState(p, g)}}
 	}
 	if l.state.group.is(g) {
 		return l.state
 	}
 	i, found := slices.BinarySearchFunc(l.others, g.id, func(c *groupState, id groupID) int { return cmp.Compare(c.group.id, id) })
 	if !found {
-		l.others = slices.Insert(l.others, i, cs.looseState(p, g))
-		cs.Samples += seriesValues
+		l.others = slices.Insert(l.others, i, cs.newLooseState(p, g))
+		cs.Samples += seriesOverhead
 	}
 	return l.others[i]
 }
 
-func (cs *Store) looseState(p *Panes, g *group) *groupState {
-	c := cs.get(cs.programs[p.Source].width)
+func (cs *Store) newLooseState(p *Panes, g *group) *groupState {
+	c := cs.getState(cs.programs[p.Source].width)
 	c.group = g
 	p.Held++
 	return c
@@ -115,11 +115,11 @@ func (cs *Store) Release(p *Panes, l *Loose) {
 	if !l.Held() {
 		return
 	}
-	cs.put(l.source, l.state)
+	cs.putState(l.source, l.state)
 	for _, c := range l.others {
-		cs.put(l.source, c)
+		cs.putState(l.source, c)
 	}
-	cs.Samples -= seriesValues * int64(len(l.others))
+	cs.Samples -= seriesOverhead * int64(len(l.others))
 	p.Held -= 1 + len(l.others)
 	l.state, l.others = nil, nil
 }
@@ -128,7 +128,7 @@ func (cs *Store) Release(p *Panes, l *Loose) {
 func (cs *Store) OverflowLoose(p *Panes, groups int, rows []int32, has func(id string) bool) (row int32, reason string) {
 	counted := map[string]bool{} // several series may have one new group
 	return cs.overflow(p, groups, rows, func(g *group) bool {
-		id := cs.groupPart(string(g.id))
+		id := cs.groupPrefix(string(g.id))
 		known := counted[id] || has(id)
 		if !known {
 			counted[id] = true
@@ -142,16 +142,16 @@ func (cs *Store) EmitLoose(e Emission, start, end int64, states []*Loose) *strea
 	c := &cs.emitter
 	c.sorter.begin()
 	for _, l := range states {
-		c.sorter.shares = append(c.sorter.shares, l.paneState)
+		c.sorter.shares = append(c.sorter.shares, l.share)
 		for _, other := range l.others {
-			c.sorter.shares = append(c.sorter.shares, paneState{l.source, other})
+			c.sorter.shares = append(c.sorter.shares, share{l.source, other})
 		}
 	}
 	if cs.plan.FollowsInside {
-		slices.SortStableFunc(c.sorter.shares, func(a, b paneState) int { return a.state.compare(b.state) })
-		cs.insideResults(e, start, end, c.sorter.shares)
+		slices.SortStableFunc(c.sorter.shares, func(a, b share) int { return a.state.compare(b.state) })
+		cs.listInsideWindow(e, start, end, c.sorter.shares)
 	} else {
-		cs.result(e, start, end, c.sorter.shares)
+		cs.listResult(e, start, end, c.sorter.shares)
 	}
 	if c.untyped && !cs.onlyNumbers() {
 		cs.Compute(len(c.results))
@@ -160,4 +160,4 @@ func (cs *Store) EmitLoose(e Emission, start, end int64, states []*Loose) *strea
 }
 
 // Passes has 1 for each row of the batch evaluated last that passes. It is nil if all do.
-func (cs *Store) Passes(source int) []float64 { return cs.programs[source].pass }
+func (cs *Store) Passes(source int) []float64 { return cs.programs[source].passes }

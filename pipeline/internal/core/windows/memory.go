@@ -6,20 +6,20 @@ import (
 
 // samples is how many values exact quantiles keep in a group state.
 func (c *groupState) samples() (n int64) {
-	if c.sums == nil {
+	if c.folded == nil {
 		return 0
 	}
-	for i := range c.inputs {
-		n += int64(c.inputs[i].kept)*c.inputs[i].n + c.inputs[i].inTracks()
+	for i := range c.folded.inputs {
+		n += int64(c.folded.inputs[i].keptPerValue)*c.folded.inputs[i].count + c.folded.inputs[i].trackValues()
 	}
 	return n
 }
 
-// keepers calls each for the accumulators that keep values of exact quantiles.
-func (s *sums) keepers(each func(functions.Keeper)) {
+// eachKeeper calls each for the accumulators that keep values of exact quantiles.
+func (s *accumulatorSet) eachKeeper(each func(functions.Keeper)) {
 	for i := range s.inputs {
 		s := &s.inputs[i]
-		if s.kept == 0 && !s.tracked {
+		if s.keptPerValue == 0 && !s.hasTrack {
 			continue
 		}
 		for _, a := range s.accumulators {
@@ -30,9 +30,9 @@ func (s *sums) keepers(each func(functions.Keeper)) {
 	}
 }
 
-// roomOf is how many values these accumulators have room for.
-func (s *sums) roomOf() (n int64) {
-	s.keepers(func(k functions.Keeper) { n += int64(k.Room()) })
+// measureRoom is how many values these accumulators have room for.
+func (s *accumulatorSet) measureRoom() (n int64) {
+	s.eachKeeper(func(k functions.Keeper) { n += int64(k.Room()) })
 	return n
 }
 
@@ -42,23 +42,23 @@ func (s *sums) roomOf() (n int64) {
 // their room, since those that have the most may be used least: a group that has many values in
 // one window may have few in the next.
 func (cs *Store) limitRoom() {
-	if cs.room <= cs.plan.MaxSamples/4 {
+	if cs.retainedRoom <= cs.plan.MaxSamples/4 {
 		return
 	}
-	for _, free := range cs.free {
+	for _, free := range cs.freeSets {
 		for _, s := range free {
-			if s.room > 0 {
-				cs.room -= s.room
-				s.free()
+			if s.countedRoom > 0 {
+				cs.retainedRoom -= s.countedRoom
+				s.freeRoom()
 			}
 		}
 	}
 }
 
-// free gives up the room of accumulators without values.
-func (s *sums) free() {
-	s.room = 0
-	s.keepers(functions.Keeper.Free)
+// freeRoom gives up the room of accumulators without values.
+func (s *accumulatorSet) freeRoom() {
+	s.countedRoom = 0
+	s.eachKeeper(functions.Keeper.Free)
 }
 
 // SetBlocked says how much of what the store holds belongs to blocked shards. The bounds below leave
@@ -75,8 +75,8 @@ const (
 // wide. It is at least 1.
 func (cs *Store) Weight() int { return cs.weight }
 
-// weigh follows the width of a batch that was evaluated. A result has the fields of all sources.
-func (cs *Store) weigh(r *program) {
+// updateWeight follows the width of a batch that was evaluated. A result has the fields of all sources.
+func (cs *Store) updateWeight(r *program) {
 	if r.width <= r.widest {
 		return
 	}
@@ -91,17 +91,17 @@ func (cs *Store) weigh(r *program) {
 // MostResults is about how many results one commit takes.
 func (cs *Store) MostResults() int { return max(cs.plan.MaxResults/cs.weight, 1) }
 
-// full counts the held group states by their memory. One with accumulators counts as 1, and one
+// fullStates counts the held group states by their memory. One with accumulators counts as 1, and one
 // with few records as their share of mostFew.
-func (cs *Store) full() int { return cs.Held - cs.light + cs.kept/mostFew }
+func (cs *Store) fullStates() int { return cs.Held - cs.fewStates + cs.fewRecordCount/maxFewRecords }
 
 // Share is the part of full that this many of the held group states have on average, by their weight.
 func (cs *Store) Share(states int) int {
-	return int(float64(states*cs.weight) * float64(cs.full()) / float64(max(cs.Held, 1)))
+	return int(float64(states*cs.weight) * float64(cs.fullStates()) / float64(max(cs.Held, 1)))
 }
 
 // load is what the bound of group states applies to.
-func (cs *Store) load() int { return (cs.full() - cs.blocked.Cells) * cs.weight }
+func (cs *Store) load() int { return (cs.fullStates() - cs.blocked.Cells) * cs.weight }
 
 // Crowded reports whether open windows hold twice the bound or more, of group states or of the
 // values of exact quantiles. The bound of the latter is a quarter of max_samples.
@@ -111,16 +111,16 @@ func (cs *Store) Crowded() bool {
 
 // Overfull reports whether the values of exact quantiles alone make open windows crowded. It
 // makes commits urgent, too.
-func (cs *Store) Overfull() bool { return cs.values() > cs.plan.MaxSamples/2 }
+func (cs *Store) Overfull() bool { return cs.unblockedValues() > cs.plan.MaxSamples/2 }
 
 // Full reports whether these values are more than max_samples.
-func (cs *Store) Full() bool { return cs.values() > cs.plan.MaxSamples }
+func (cs *Store) Full() bool { return cs.unblockedValues() > cs.plan.MaxSamples }
 
-func (cs *Store) values() int64 { return cs.Samples - cs.blocked.Values }
+func (cs *Store) unblockedValues() int64 { return cs.Samples - cs.blocked.Values }
 
 // Roomy reports whether open windows hold no more than half the bounds.
 func (cs *Store) Roomy() bool {
-	return cs.load() <= cs.plan.Cells/2 && cs.values() <= cs.plan.MaxSamples/8
+	return cs.load() <= cs.plan.Cells/2 && cs.unblockedValues() <= cs.plan.MaxSamples/8
 }
 
 // Holding is what open windows hold.
@@ -134,7 +134,7 @@ func (p *Panes) Holds() (h Holding) {
 	few := 0
 	for _, pn := range p.open {
 		for _, c := range pn.states {
-			if c.sums == nil {
+			if c.folded == nil {
 				few += int(c.count)
 				continue
 			}
@@ -142,6 +142,6 @@ func (p *Panes) Holds() (h Holding) {
 			h.Values += c.samples()
 		}
 	}
-	h.Cells += few / mostFew
+	h.Cells += few / maxFewRecords
 	return h
 }

@@ -18,8 +18,8 @@ type mixedColumns struct {
 	hadNumber, hadString bool // in any batch so far
 }
 
-// split replaces the texts of an input. They are strings, or group values if tagged is set.
-func (r *program) split(input int, tagged bool) {
+// splitMixed replaces the texts of an input. They are strings, or group values if tagged is set.
+func (r *program) splitMixed(input int, tagged bool) {
 	m, texts := &r.mixed[input], r.texts[input]
 	if texts == nil {
 		r.numbers[input], r.strings[input] = nil, nil

@@ -25,7 +25,7 @@ func BenchmarkNumbers(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
 				for _, k := range keys {
-					n.of(k)
+					n.groupOf(k)
 				}
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*len(keys)), "ns/row")
@@ -54,7 +54,7 @@ func TestNumbersOfAnyLength(t *testing.T) {
 func againstMap(t *testing.T, next func() []byte) {
 	t.Helper()
 	for _, single := range []bool{false, true} {
-		n, twin := groupIndex{seed: maphash.MakeSeed(), single: single}, map[string]int{}
+		n, twin := groupIndex{seed: maphash.MakeSeed(), singleValue: single}, map[string]int{}
 		for range 20_000 {
 			key := next()
 			want, known := twin[string(key)]
@@ -66,7 +66,7 @@ func againstMap(t *testing.T, next func() []byte) {
 			if single {
 				id = string([]byte{0, 0, 0, byte(len(key))}) + id
 			}
-			if got := n.of(key); got != n.groups[want] || string(got.id) != id {
+			if got := n.groupOf(key); got != n.groups[want] || string(got.id) != id {
 				t.Fatalf("%q: group %q, want number %d", key, got.id, want)
 			}
 		}
@@ -85,8 +85,8 @@ func TestLongestGroup(t *testing.T) {
 				size -= lengthBytes + len(stream.AppendKeyInteger(nil, 0))
 			}
 			b := &stream.Batch{Offsets: []int64{0}, Texts: [][][]byte{{make([]byte, size)}}, Numbers: [][]float64{{0}}}
-			r.run(b)
-			if got := len(r.key(&d.key, 0)) > d.longest; got != (over > 0) {
+			r.evaluate(b)
+			if got := len(r.groupKey(&d.keyBuf, 0)) > d.maxKeyLength; got != (over > 0) {
 				t.Errorf("by %v, %d bytes: too long is %t", by, size, got)
 			}
 		}
@@ -96,16 +96,16 @@ func TestLongestGroup(t *testing.T) {
 // The index forgets its groups when their number or their bytes reach a bound.
 func TestNumbersAreForgotten(t *testing.T) {
 	d := newGrouper(planner.Open(testkit.Compiled(t, nil)))
-	for i := range int64(maxNumbered + 1) {
+	for i := range int64(maxIndexedGroups + 1) {
 		d.begin(1, 0)
-		d.index.of(stream.AppendKeyInteger(nil, i))
+		d.index.groupOf(stream.AppendKeyInteger(nil, i))
 	}
 	if n := len(d.index.groups); n != 1 {
 		t.Errorf("%d numbers", n)
 	}
-	d.index.of(make([]byte, maxGroupNames))
+	d.index.groupOf(make([]byte, maxIndexedBytes))
 	d.begin(1, 0)
-	if d.index.bytes != 0 || len(d.index.groups) != 0 {
-		t.Errorf("%d bytes of names", d.index.bytes)
+	if d.index.keyBytes != 0 || len(d.index.groups) != 0 {
+		t.Errorf("%d bytes of names", d.index.keyBytes)
 	}
 }

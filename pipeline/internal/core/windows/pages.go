@@ -5,11 +5,11 @@ import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 // This file lists the results of a large window in pages, each in the memory of the one before. All
 // of them are in one commit, but as a list they would take more memory than the window itself.
 
-// unlisted are the groups that a window has beyond its first page.
-type unlisted struct {
+// unlistedGroups are the groups that a window has beyond its first page.
+type unlistedGroups struct {
 	Emission
 	start, end int64
-	shares     []paneState // in the order of their groups
+	shares     []share // in the order of their groups
 	results    int
 	paged      bool // the first page is no longer the emitter's
 }
@@ -34,38 +34,38 @@ func (cs *Store) NextPage() []stream.Result {
 		u.paged, c.results = true, make([]stream.Result, 0, min(u.results, cs.MostResults()))
 	}
 	c.beginPage()
-	u.shares = cs.groupResults(u.Emission, u.start, u.end, u.shares, cs.MostResults())
+	u.shares = cs.listGroups(u.Emission, u.start, u.end, u.shares, cs.MostResults())
 	u.results -= len(c.results)
 	return c.results
 }
 
-// windowResults adds the results of a window, or its first page. The shares are in the order of their groups.
-func (cs *Store) windowResults(e Emission, start, end int64, shares []paneState) {
+// listFirstPage adds the results of a window, or its first page. The shares are in the order of their groups.
+func (cs *Store) listFirstPage(e Emission, start, end int64, shares []share) {
 	c, most := &cs.emitter, len(shares)
 	if cs.inPages && !(c.untyped && !cs.onlyNumbers()) { // else the schema of the sink depends on all of them
 		most = cs.MostResults()
 	}
-	if shares = cs.groupResults(e, start, end, shares, most); len(shares) == 0 {
+	if shares = cs.listGroups(e, start, end, shares, most); len(shares) == 0 {
 		return
 	}
-	c.unlisted = unlisted{Emission: e, start: start, end: end, shares: shares}
-	for ; len(shares) > 0; shares = shares[ofFirstGroup(shares):] {
+	c.unlisted = unlistedGroups{Emission: e, start: start, end: end, shares: shares}
+	for ; len(shares) > 0; shares = shares[countFirstGroup(shares):] {
 		c.unlisted.results++
 	}
 }
 
-// groupResults adds the results of the first groups, and returns the shares of the others.
-func (cs *Store) groupResults(e Emission, start, end int64, shares []paneState, most int) []paneState {
+// listGroups adds the results of the first groups, and returns the shares of the others.
+func (cs *Store) listGroups(e Emission, start, end int64, shares []share, most int) []share {
 	for ; len(shares) > 0 && most > 0; most-- {
-		n := ofFirstGroup(shares)
-		cs.result(e, start, end, shares[:n])
+		n := countFirstGroup(shares)
+		cs.listResult(e, start, end, shares[:n])
 		shares = shares[n:]
 	}
 	return shares
 }
 
-// ofFirstGroup is how many of the shares have the group of the first.
-func ofFirstGroup(shares []paneState) int {
+// countFirstGroup is how many of the shares have the group of the first.
+func countFirstGroup(shares []share) int {
 	n := 1
 	for n < len(shares) && shares[n].state.group.is(shares[0].state.group) {
 		n++

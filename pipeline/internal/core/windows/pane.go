@@ -11,12 +11,12 @@ import (
 
 // pane is one pane of one partition.
 type pane struct {
-	start  int64          // ns
-	needed int64          // the first offset that it or a later pane needs
-	states []*groupState  // one, or none yet, if there is no group_by
-	room   [1]*groupState // the memory of states, until there are more
-	groups *paneGroups    // nil if there is no group_by
-	span   *stream.Span   // that it belongs to, if another topic declares windows
+	start        int64          // ns
+	neededOffset int64          // the first offset that it or a later pane needs
+	states       []*groupState  // one, or none yet, if there is no group_by
+	firstState   [1]*groupState // the memory of states, until there are more
+	groups       *paneGroups    // nil if there is no group_by
+	span         *stream.Span   // that it belongs to, if another topic declares windows
 
 	inherited *shape.Inherited // nil, unless another version of the spec has begun it, and has left something
 }
@@ -24,7 +24,7 @@ type pane struct {
 // paneGroups finds the states of a pane by their groups. The states stay in the order in which they
 // came, so those that were made together are released together.
 type paneGroups struct {
-	table
+	hashTable
 	seed   maphash.Seed
 	sorted []*groupState // by group; out of date if they are fewer than the states
 }
@@ -35,36 +35,36 @@ func (t *paneGroups) hash(g *group) uint32 { return uint32(maphash.String(t.seed
 // as much as the largest number of groups that it has held.
 const maxGroupsKept = 1000
 
-// pane gives an empty pane.
-func (cs *Store) pane(start, needed int64) *pane {
-	if len(cs.panes) == 0 {
+// getPane gives an empty pane.
+func (cs *Store) getPane(start, needed int64) *pane {
+	if len(cs.freePanes) == 0 {
 		cs.makePanes()
 	}
-	n := len(cs.panes)
-	p := cs.panes[n-1]
-	cs.panes = cs.panes[:n-1]
-	p.start, p.needed, p.inherited = start, needed, nil
+	n := len(cs.freePanes)
+	p := cs.freePanes[n-1]
+	cs.freePanes = cs.freePanes[:n-1]
+	p.start, p.neededOffset, p.inherited = start, needed, nil
 	return p
 }
 
 // makePanes makes panes side by side, each with room for the state of all records.
 func (cs *Store) makePanes() {
-	cs.paneSlab = min(max(2*cs.paneSlab, smallestSlab), largestSlab)
-	all := make([]pane, cs.paneSlab)
+	cs.lastPaneSlab = min(max(2*cs.lastPaneSlab, smallestSlab), largestSlab)
+	all := make([]pane, cs.lastPaneSlab)
 	for i := range all {
-		if all[i].states = all[i].room[:0]; cs.plan.Keys > 0 {
+		if all[i].states = all[i].firstState[:0]; cs.plan.Keys > 0 {
 			all[i].groups = &paneGroups{seed: cs.grouper.index.seed}
 		}
-		cs.panes = append(cs.panes, &all[i])
+		cs.freePanes = append(cs.freePanes, &all[i])
 	}
 }
 
-// release takes a pane and its group states back.
-func (cs *Store) release(source int, p *pane) {
+// putPane takes a pane and its group states back.
+func (cs *Store) putPane(source int, p *pane) {
 	for _, c := range p.states {
-		cs.put(source, c)
+		cs.putState(source, c)
 	}
-	if len(p.states) > maxGroupsKept || len(cs.panes) >= p.mostFree() {
+	if len(p.states) > maxGroupsKept || len(cs.freePanes) >= p.freeLimit() {
 		*p = pane{} // it lies beside others, which keep it in memory
 		return
 	}
@@ -75,12 +75,12 @@ func (cs *Store) release(source int, p *pane) {
 	}
 	clear(p.states)
 	p.states = p.states[:0]
-	cs.panes = append(cs.panes, p)
+	cs.freePanes = append(cs.freePanes, p)
 }
 
-// mostFree is how many panes like p are kept for later. Without groups a pane is small, and as many
+// freeLimit is how many panes like p are kept for later. Without groups a pane is small, and as many
 // are needed as group states.
-func (p *pane) mostFree() int {
+func (p *pane) freeLimit() int {
 	if p.groups == nil {
 		return maxFreeStates
 	}

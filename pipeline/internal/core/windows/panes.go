@@ -33,8 +33,8 @@ func (p *Panes) search(start int64) (int, bool) {
 	return slices.BinarySearchFunc(p.open, start, func(pn *pane, s int64) int { return cmp.Compare(pn.start, s) })
 }
 
-// after is the index of the first open pane of which a window ends after closed.
-func (p *Panes) after(closed int64, w stream.Windows) int {
+// firstOpenAfter is the index of the first open pane of which a window ends after closed.
+func (p *Panes) firstOpenAfter(closed int64, w stream.Windows) int {
 	if closed == stream.None {
 		return 0
 	}
@@ -42,9 +42,9 @@ func (p *Panes) after(closed int64, w stream.Windows) int {
 	return i
 }
 
-// pane gives the open pane that starts at start. If there is none, it makes one whose first
+// findOrAdd gives the open pane that starts at start. If there is none, it makes one whose first
 // record has the given offset.
-func (p *Panes) pane(cs *Store, start, offset int64) *pane {
+func (p *Panes) findOrAdd(cs *Store, start, offset int64) *pane {
 	if n := len(p.open); n > 0 && p.open[n-1].start == start {
 		return p.open[n-1]
 	}
@@ -52,9 +52,9 @@ func (p *Panes) pane(cs *Store, start, offset int64) *pane {
 	if !found {
 		first := offset
 		if i < len(p.open) {
-			first = p.open[i].needed // of a record that came earlier
+			first = p.open[i].neededOffset // of a record that came earlier
 		}
-		p.open = slices.Insert(p.open, i, cs.pane(start, first))
+		p.open = slices.Insert(p.open, i, cs.getPane(start, first))
 	}
 	return p.open[i]
 }
@@ -62,8 +62,8 @@ func (p *Panes) pane(cs *Store, start, offset int64) *pane {
 // FirstNeeded is the first offset that a window which ends after closed needs, or next if there
 // is no such window.
 func (p *Panes) FirstNeeded(closed, next int64, w stream.Windows) int64 {
-	if i := p.after(closed, w); i < len(p.open) {
-		return min(next, p.open[i].needed)
+	if i := p.firstOpenAfter(closed, w); i < len(p.open) {
+		return min(next, p.open[i].neededOffset)
 	}
 	return next
 }
@@ -78,7 +78,7 @@ func (p *Panes) End(w stream.Windows) int64 {
 
 // NextEnd is the end of the first window that ends after closed and has an open pane, or None.
 func (p *Panes) NextEnd(closed int64, w stream.Windows) int64 {
-	if i := p.after(closed, w); i < len(p.open) {
+	if i := p.firstOpenAfter(closed, w); i < len(p.open) {
 		return w.NextEnd(p.open[i].start, closed)
 	}
 	return stream.None
@@ -96,7 +96,7 @@ func (p *Panes) Waits(from, to int64, w stream.Windows) (results, states int) {
 		return 0, 0
 	}
 	to = w.Pane(to)
-	first := p.after(from, w)
+	first := p.firstOpenAfter(from, w)
 	end, _ := p.search(to) // the panes below it have a window that ended
 	if first >= end {
 		return 0, 0

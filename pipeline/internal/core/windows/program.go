@@ -13,53 +13,53 @@ import (
 // are valid until it runs again.
 type program struct {
 	*planner.Deriver
-	plan      planner.Opened
-	source    *planner.Source
-	index     int // of the source
-	args      []*expression.Evaluator
-	spreaders []*spreader // by input; nil if it has one value for each record
+	plan        planner.Opened
+	source      *planner.Source
+	sourceIndex int // of the source
+	evaluators  []*expression.Evaluator
+	spreaders   []*spreader // by input; nil if it has one value for each record
 
-	pass      []float64   // 1 where a row passes where, and is no duplicate; nil: every record passes
-	unique    []float64   // memory for pass
-	picked    []int32     // memory for the rows that pass
-	numbers   [][]float64 // by input; nil for texts, and for what the source does not have
-	texts     [][][]byte
-	strings   [][][]byte // by input: the strings among mixed values; nil if the batch has none
-	anyString bool
-	starts    []float64 // of counters; nil if the source has none
-	mixed     []mixedColumns
-	columns   [][]float64 // by input: numbers, then the fields that joined
-	groups    []groupValues
-	width     int // inputs that a group state needs room for: the batch has values of no others
-	widest    int // the largest width so far
+	passes     []float64   // 1 where a row passes where, and is no duplicate; nil: every record passes
+	passesBuf  []float64   // memory for pass
+	passingBuf []int32     // memory for the rows that pass
+	numbers    [][]float64 // by input; nil for texts, and for what the source does not have
+	texts      [][][]byte
+	strings    [][][]byte // by input: the strings among mixed values; nil if the batch has none
+	anyString  bool
+	starts     []float64 // of counters; nil if the source has none
+	mixed      []mixedColumns
+	columns    [][]float64 // by input: numbers, then the fields that joined
+	groups     []groupColumn
+	width      int // inputs that a group state needs room for: the batch has values of no others
+	widest     int // the largest width so far
 }
 
-// groupValues are the values of one part of group_by.
-type groupValues struct {
-	kind    planner.GroupKind
-	keys    [][]byte  // of GroupKey, as they are, and of GroupText
-	numbers []float64 // of GroupNumber and GroupBoolean
-	rests   []float64 // of numbers; nil: all are 0
-	without []string  // the entries to leave out of keys
-	same    []byte    // of GroupTopic and GroupPartition
+// groupColumn are the values of one part of group_by.
+type groupColumn struct {
+	kind     planner.GroupKind
+	keys     [][]byte  // of GroupKey, as they are, and of GroupText
+	numbers  []float64 // of GroupNumber and GroupBoolean
+	rests    []float64 // of numbers; nil: all are 0
+	without  []string  // the entries to leave out of keys
+	constant []byte    // of GroupTopic and GroupPartition
 }
 
 func newProgram(s *planner.Source) *program {
-	r := &program{Deriver: s.NewDeriver(), source: s, groups: make([]groupValues, len(s.Groups))}
+	r := &program{Deriver: s.NewDeriver(), source: s, groups: make([]groupColumn, len(s.Groups))}
 	for _, a := range s.Inputs {
 		var e *expression.Evaluator
 		if a.Expr != nil {
 			e = a.Expr.NewEvaluator()
 		}
-		r.args, r.spreaders = append(r.args, e), append(r.spreaders, r.spreaderOf(a.Spread))
+		r.evaluators, r.spreaders = append(r.evaluators, e), append(r.spreaders, r.spreaderOf(a.Spread))
 	}
 	r.numbers, r.texts = make([][]float64, len(s.Inputs)), make([][][]byte, len(s.Inputs))
 	r.strings, r.mixed = make([][][]byte, len(s.Inputs)), make([]mixedColumns, len(s.Inputs))
 	return r
 }
 
-// run evaluates everything for the rows of b.
-func (r *program) run(b *stream.Batch) {
+// evaluate evaluates everything for the rows of b.
+func (r *program) evaluate(b *stream.Batch) {
 	r.Derive(b)
 	r.width = len(r.source.Inputs)
 	for i := range b.Fields {
@@ -68,15 +68,15 @@ func (r *program) run(b *stream.Batch) {
 			r.width = max(r.width, b.Fields[i].Input+2)
 		}
 	}
-	r.pass = r.withoutDuplicates(r.Pass(), b)
+	r.passes = r.withoutDuplicates(r.Pass(), b)
 	for i, a := range r.source.Inputs {
-		r.argument(i, a)
+		r.evaluateInput(i, a)
 	}
 	r.findStarts()
 	r.anyString = false
 	for i := range r.source.Inputs {
 		if r.plan.Inputs[i].Mixed {
-			r.split(i, r.source.Inputs[i].Tagged)
+			r.splitMixed(i, r.source.Inputs[i].Tagged)
 		}
 	}
 	r.columns = append(resize(r.columns, 0), r.numbers...)
@@ -90,14 +90,14 @@ func (r *program) run(b *stream.Batch) {
 		}
 	}
 	for i, g := range r.source.Groups {
-		r.group(i, g, b.Partition)
+		r.bindGroupColumn(i, g, b.Partition)
 	}
 }
 
-// row copies what each input has in row i. Inlined, its loop would be short of registers.
+// copyRow copies what each input has in row i. Inlined, its loop would be short of registers.
 //
 //go:noinline
-func (r *program) row(i int, to []float64) {
+func (r *program) copyRow(i int, to []float64) {
 	known := to[:len(r.columns)]
 	for input, column := range r.columns {
 		if uint(i) < uint(len(column)) {
@@ -113,23 +113,23 @@ func (r *program) row(i int, to []float64) {
 
 // Evaluate evaluates everything for the rows of a source's batch.
 func (cs *Store) Evaluate(source int, b *stream.Batch) {
-	cs.programs[source].run(b)
-	cs.weigh(cs.programs[source])
+	cs.programs[source].evaluate(b)
+	cs.updateWeight(cs.programs[source])
 }
 
-func (r *program) argument(i int, a planner.Argument) {
+func (r *program) evaluateInput(i int, a planner.Argument) {
 	in := &r.In
 	if s := r.spreaders[i]; s != nil {
 		if slices.Index(r.spreaders, s) == i { // a y has the rows of its x
-			s.spread(in, r.pass)
+			s.spread(in, r.passes)
 		}
 		in = &s.in
 	}
 	switch {
 	case a.Expr != nil && a.Text:
-		r.texts[i] = r.args[i].Texts(in)
+		r.texts[i] = r.evaluators[i].Texts(in)
 	case a.Expr != nil:
-		r.numbers[i] = r.args[i].Numbers(in)
+		r.numbers[i] = r.evaluators[i].Numbers(in)
 	case a.Slot == planner.Absent:
 	case a.Text:
 		r.texts[i] = r.In.Texts[a.Slot]
@@ -138,7 +138,7 @@ func (r *program) argument(i int, a planner.Argument) {
 	}
 }
 
-func (r *program) group(i int, g planner.GroupColumn, id stream.Partition) {
+func (r *program) bindGroupColumn(i int, g planner.GroupColumn, id stream.Partition) {
 	to := &r.groups[i]
 	to.kind, to.without = g.Kind, g.Without
 	switch g.Kind {
@@ -150,14 +150,14 @@ func (r *program) group(i int, g planner.GroupColumn, id stream.Partition) {
 			to.rests = r.In.Numbers[g.Rest]
 		}
 	case planner.GroupTopic:
-		to.same = stream.AppendKeyText(to.same[:0], id.Topic)
+		to.constant = stream.AppendKeyText(to.constant[:0], id.Topic)
 	case planner.GroupPartition:
-		to.same = stream.AppendKeyInteger(to.same[:0], int64(id.ID))
+		to.constant = stream.AppendKeyInteger(to.constant[:0], int64(id.ID))
 	}
 }
 
 // appendValue appends the group value of row i, or nothing for null.
-func (g *groupValues) appendValue(dst []byte, i int) []byte {
+func (g *groupColumn) appendValue(dst []byte, i int) []byte {
 	switch g.kind {
 	case planner.GroupKey:
 		if g.without != nil {
@@ -165,7 +165,7 @@ func (g *groupValues) appendValue(dst []byte, i int) []byte {
 		}
 		return append(dst, g.keys[i]...)
 	case planner.GroupTopic, planner.GroupPartition:
-		return append(dst, g.same...)
+		return append(dst, g.constant...)
 	case planner.GroupText:
 		if g.keys[i] == nil {
 			return dst
@@ -184,9 +184,9 @@ func (g *groupValues) appendValue(dst []byte, i int) []byte {
 	}
 }
 
-// key identifies the group of row i. It is the value itself if group_by has one part, else the
+// groupKey identifies the group of row i. It is the value itself if group_by has one part, else the
 // values as in a groupID. Its memory is the batch's or that of *room.
-func (r *program) key(room *[]byte, i int) []byte {
+func (r *program) groupKey(room *[]byte, i int) []byte {
 	if v := &r.groups[0]; len(r.groups) == 1 {
 		if v.kind == planner.GroupKey && v.without == nil {
 			return v.keys[i] // as it is
@@ -203,7 +203,7 @@ func (r *program) key(room *[]byte, i int) []byte {
 }
 
 // appendPart appends the group value of row i as a groupID has it.
-func (g *groupValues) appendPart(key []byte, i int) []byte {
+func (g *groupColumn) appendPart(key []byte, i int) []byte {
 	at := len(key) + lengthBytes
 	key = g.appendValue(append(key, 0, 0, 0, 0), i)
 	binary.BigEndian.PutUint32(key[at-lengthBytes:], uint32(len(key)-at))

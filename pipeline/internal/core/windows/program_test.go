@@ -20,26 +20,26 @@ func BenchmarkRows(b *testing.B) {
 	}))
 	cs := NewStore(planner.Open(plan))
 	r, d, batch := cs.programs[0], &cs.grouper, &testkit.SteadyBatches(plan, "t0", 1, 2000, 100, 1000)[0]
-	r.run(batch)
+	r.evaluate(batch)
 	all := Selection{to: int32(len(batch.Offsets))}
 	for _, stage := range []struct {
 		name string
 		run  func()
 	}{
-		{"program", func() { r.run(batch) }},
+		{"program", func() { r.evaluate(batch) }},
 		{"where", func() { r.passing(0, all.Length()) }},
 		{"deal", func() {
 			d.begin(all.Length(), 0)
 			for i := range all.Length() {
-				g := d.index.of(r.key(&d.key, i))
-				if g.at == 0 {
-					g.at = int32(len(d.index.groups))
+				g := d.index.groupOf(r.groupKey(&d.keyBuf, i))
+				if g.place == 0 {
+					g.place = int32(len(d.index.groups))
 				}
-				n := int(g.at) - 1
-				for n >= len(d.groups) {
-					d.groups, d.counts = append(d.groups, groupRows{}), append(d.counts, 0)
+				n := int(g.place) - 1
+				for n >= len(d.ranges) {
+					d.ranges, d.counts = append(d.ranges, groupRows{}), append(d.counts, 0)
 				}
-				d.byRow[i] = int32(n)
+				d.placeOfRow[i] = int32(n)
 				d.counts[n]++
 			}
 			d.sort(all)

@@ -6,32 +6,32 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// records are the few records of a group state, in one piece of memory. Each is a row with the
+// fewRecords are the few records of a group state, in one piece of memory. Each is a row with the
 // values of all inputs, and then the bits of its event time.
-type records struct {
+type fewRecords struct {
 	rows  []float64
 	width int // inputs
 }
 
-// makeRecords makes the memory for the records of n group states or more in one piece. Each state has
+// makeFewRecords makes the memory for the records of n group states or more in one piece. Each state has
 // room for as many records as each says.
-func makeRecords(n, each, width int) []records {
+func makeFewRecords(n, each, width int) []fewRecords {
 	size := each * (width + 1)
-	rows := slab[float64](n * size)
-	all := make([]records, len(rows)/size)
+	rows := makeSlab[float64](n * size)
+	all := make([]fewRecords, len(rows)/size)
 	for i := range all {
-		all[i] = records{rows[i*size : i*size : (i+1)*size], width}
+		all[i] = fewRecords{rows[i*size : i*size : (i+1)*size], width}
 	}
 	return all
 }
 
 // stride is the length of a row.
-func (r *records) stride() int { return r.width + 1 }
+func (r *fewRecords) stride() int { return r.width + 1 }
 
-func (r *records) empty() { r.rows = r.rows[:0] }
+func (r *fewRecords) reset() { r.rows = r.rows[:0] }
 
 // add copies rows, from the from-th up to the to-th, of a batch whose expressions p has evaluated.
-func (r *records) add(p *program, b *stream.Batch, rows Selection, from, to int) {
+func (r *fewRecords) add(p *program, b *stream.Batch, rows Selection, from, to int) {
 	if r.width != p.width {
 		r.widen(p.width)
 	}
@@ -39,35 +39,35 @@ func (r *records) add(p *program, b *stream.Batch, rows Selection, from, to int)
 	r.extend(to - from)
 	for k := from; k < to; k++ {
 		i := rows.At(k)
-		p.row(i, r.rows[at:at+r.width])
+		p.copyRow(i, r.rows[at:at+r.width])
 		r.rows[at+r.width] = math.Float64frombits(uint64(b.Times[i]))
 		at += r.stride()
 	}
 }
 
 // extend adds n rows with any content. Memory grows in small steps, since there are many group states.
-func (r *records) extend(n int) {
+func (r *fewRecords) extend(n int) {
 	size := len(r.rows) + n*r.stride()
 	if size > cap(r.rows) {
-		r.rows = append(make([]float64, 0, max(size, len(r.rows)+fewAtFirst*r.stride())), r.rows...)
+		r.rows = append(make([]float64, 0, max(size, len(r.rows)+initialFewRecords*r.stride())), r.rows...)
 	}
 	r.rows = r.rows[:size]
 }
 
 // widen adds the inputs of fields that joined since.
-func (r *records) widen(width int) {
+func (r *fewRecords) widen(width int) {
 	if len(r.rows) == 0 {
 		r.width = width
 	}
 	if width > r.width {
 		old := *r
-		*r = records{make([]float64, 0, len(old.rows)/old.stride()*(width+1)), width}
+		*r = fewRecords{make([]float64, 0, len(old.rows)/old.stride()*(width+1)), width}
 		r.append(&old)
 	}
 }
 
 // append copies records that have no more inputs than r. They have no value in the others.
-func (r *records) append(from *records) {
+func (r *fewRecords) append(from *fewRecords) {
 	if from.width == r.width {
 		r.rows = append(r.rows, from.rows...)
 		return
@@ -82,7 +82,7 @@ func (r *records) append(from *records) {
 }
 
 // appendColumn appends the values of an input. There are none if no record has it.
-func (r *records) appendColumn(dst []float64, input int) []float64 {
+func (r *fewRecords) appendColumn(dst []float64, input int) []float64 {
 	if input >= r.width {
 		return dst
 	}
@@ -93,7 +93,7 @@ func (r *records) appendColumn(dst []float64, input int) []float64 {
 }
 
 // appendTimes appends the event times.
-func (r *records) appendTimes(dst []int64) []int64 {
+func (r *fewRecords) appendTimes(dst []int64) []int64 {
 	for at := r.width; at < len(r.rows); at += r.stride() {
 		dst = append(dst, int64(math.Float64bits(r.rows[at])))
 	}

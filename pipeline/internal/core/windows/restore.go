@@ -16,7 +16,7 @@ import (
 type restorer struct {
 	*Store
 	*shape.Translation
-	r       *state.Reader
+	reader  *state.Reader
 	panes   *Panes
 	dropped map[functions.Kind]functions.Accumulator // read in place of those that the plan does not have
 }
@@ -35,21 +35,21 @@ func (cs *Store) Decode(r *state.Reader, p *Panes, t *shape.Translation) {
 	from := restorer{cs, t, r, p, map[functions.Kind]functions.Accumulator{}}
 	for range r.Count() {
 		start := r.Int()
-		pn := cs.pane(cs.plan.Nearest(start), r.Int()) // other time zone data may have moved it
+		pn := cs.getPane(cs.plan.Nearest(start), r.Int()) // other time zone data may have moved it
 		if inherited := t.Inherits(start); !inherited.IsZero() {
 			pn.inherited = &inherited
 		}
 		p.open = append(p.open, pn)
 		for n := r.Count(); n > 0 && r.Err() == nil; n-- {
-			from.state(pn)
+			from.readState(pn)
 		}
 	}
 }
 
-func (d *restorer) state(pn *pane) {
-	r := d.r
+func (d *restorer) readState(pn *pane) {
+	r := d.reader
 	id, count, stored, folded := r.String(), r.Int(), r.Uint(), r.Bool()
-	if stored > uint64(len(d.Inputs)) || !folded && (count < 0 || count > mostFew) || (id == "") != (pn.groups == nil) {
+	if stored > uint64(len(d.Inputs)) || !folded && (count < 0 || count > maxFewRecords) || (id == "") != (pn.groups == nil) {
 		r.Fail()
 		return
 	}
@@ -59,17 +59,17 @@ func (d *restorer) state(pn *pane) {
 			width = max(width, to.Input+1, d.plan.Rests(to.Input)+1)
 		}
 	}
-	c := d.get(width)
+	c := d.getState(width)
 	pn.add(c, d.grouper.index.withID(id))
 	d.panes.Held++
 	if c.count = count; folded {
-		d.useSums(c, d.getSums(d.panes.Source, width))
+		d.useSet(c, d.getSet(d.panes.Source, width))
 		for i, in := range inputs {
-			d.input(c, in, i >= d.Fixed)
+			d.readInput(c, in, i >= d.Fixed)
 		}
 	} else {
 		c.few.decode(r, int(count), width, inputs)
-		if d.kept += int(count); d.few == 0 {
+		if d.fewRecordCount += int(count); d.fewLimit == 0 {
 			d.foldFew(c, d.programs[d.panes.Source])
 		}
 	}
@@ -81,13 +81,13 @@ func (n *groupIndex) withID(id string) *group {
 	switch {
 	case id == "":
 		return nil
-	case n.single:
+	case n.singleValue:
 		id = id[min(lengthBytes, len(id)):]
 	}
-	return n.of([]byte(id))
+	return n.groupOf([]byte(id))
 }
 
-func (r *records) decode(from *state.Reader, count, width int, inputs []shape.Stored) {
+func (r *fewRecords) decode(from *state.Reader, count, width int, inputs []shape.Stored) {
 	r.widen(width)
 	r.extend(count)
 	for row := range slices.Chunk(r.rows, r.stride()) {
@@ -106,26 +106,26 @@ func (r *records) decode(from *state.Reader, count, width int, inputs []shape.St
 	}
 }
 
-// input reads a stored input into those that continue it.
-func (d *restorer) input(c *groupState, in shape.Stored, isField bool) {
-	stored := fieldState{n: d.r.Int(), firstTime: stream.None, firstValue: nan} // a higher min_sample_size finds no first value
-	if isField && stored.n == 0 {
+// readInput reads a stored input into those that continue it.
+func (d *restorer) readInput(c *groupState, in shape.Stored, isField bool) {
+	stored := inputState{count: d.reader.Int(), firstTime: stream.None, firstValue: nan} // a higher min_sample_size finds no first value
+	if isField && stored.count == 0 {
 		return
 	}
-	if stored.n > 0 && stored.n < int64(d.MinSample) {
-		stored.firstTime, stored.firstValue = d.r.Int(), d.r.Float()
+	if stored.count > 0 && stored.count < int64(d.MinSample) {
+		stored.firstTime, stored.firstValue = d.reader.Int(), d.reader.Float()
 	}
 	for _, to := range in.To {
-		if s := &c.inputs[to.Input]; stored.n > s.n {
-			s.n, s.firstTime, s.firstValue = stored.n, stored.firstTime, stored.firstValue
+		if s := &c.folded.inputs[to.Input]; stored.count > s.count {
+			s.count, s.firstTime, s.firstValue = stored.count, stored.firstTime, stored.firstValue
 		}
 	}
 	for slot, kind := range in.Kinds {
-		begin, read := *d.r, false
+		begin, read := *d.reader, false
 		for _, to := range in.To {
 			if own := to.Slots[slot]; own >= 0 {
-				*d.r, read = begin, true
-				functions.Decode(c.inputs[to.Input].accumulators[own], d.r)
+				*d.reader, read = begin, true
+				functions.Decode(c.folded.inputs[to.Input].accumulators[own], d.reader)
 			}
 		}
 		if !read {
@@ -139,6 +139,6 @@ func (d *restorer) skip(kind functions.Kind) {
 	if d.dropped[kind] == nil {
 		d.dropped[kind] = functions.Make(kind, 1)[0]
 	}
-	functions.Decode(d.dropped[kind], d.r)
+	functions.Decode(d.dropped[kind], d.reader)
 	d.dropped[kind].Reset()
 }

@@ -73,7 +73,7 @@ func testDistinctLongs(t *testing.T, aggregates ...spec.Named) {
 			if !slices.Equal(result.Aggregates, []float64{often, n}[:len(aggregates)]) {
 				t.Fatalf("round %d: got the aggregates %v, want %v and %v of %v", round, result.Aggregates, n, often, counts)
 			}
-			if result.Count > mostFew {
+			if result.Count > maxFewRecords {
 				many++
 			} else {
 				few++

@@ -36,11 +36,11 @@ func (r *program) restsOf(input int) []float64 {
 func (f *foldBuffer) foldRows(groups []groupRows, r *program, input int, times []int64, rows Selection) (kept int64) {
 	all, from, anyY := r.rowsOf(input), 0, r.plan.HasCondition(input)
 	for _, l := range groups {
-		if l.state.sums != nil && all.X != nil {
-			s := &l.state.inputs[input]
-			kept -= s.inTracks()
+		if l.state.folded != nil && all.X != nil {
+			s := &l.state.folded.inputs[input]
+			kept -= s.trackValues()
 			s.addRows(f.presentRows(&all, anyY, times, rows, from, l.end))
-			kept += s.inTracks()
+			kept += s.trackValues()
 		}
 		from = l.end
 	}
@@ -48,30 +48,30 @@ func (f *foldBuffer) foldRows(groups []groupRows, r *program, input int, times [
 }
 
 // foldPair folds the gathered records of an input that has a second argument.
-func (g *gathering) foldPair(into *fieldState, input int, plan planner.Opened) {
+func (g *gatheredRecords) foldPair(into *inputState, input int, plan planner.Opened) {
 	y := plan.Inputs[input].Y
-	g.second = g.appendColumn(g.second[:0], y)
-	all, n := functions.Rows{X: g.column, Y: g.second, YRests: g.restsAt(plan.Rests(y)), Starts: g.starts}, len(g.column)
-	into.addRows(g.folder.presentRows(&all, plan.HasCondition(input), g.times, Selection{to: int32(n)}, 0, n))
+	g.secondColumn = g.appendColumn(g.secondColumn[:0], y)
+	all, n := functions.Rows{X: g.column, Y: g.secondColumn, YRests: g.restsAt(plan.Rests(y)), Starts: g.starts}, len(g.column)
+	into.addRows(g.buffer.presentRows(&all, plan.HasCondition(input), g.times, Selection{to: int32(n)}, 0, n))
 }
 
 // presentRows gives the rows of a selection, from the from-th up to the to-th, in which no argument
 // is missing; with anyY, y may be. They are valid until the next call.
 func (f *foldBuffer) presentRows(all *functions.Rows, anyY bool, times []int64, rows Selection, from, to int) *functions.Rows {
-	f.picked, f.rowRoom.Times = f.picked[:0], f.rowRoom.Times[:0]
+	f.picked, f.rowsBuf.Times = f.picked[:0], f.rowsBuf.Times[:0]
 	for k := from; k < to; k++ {
 		i := rows.At(k)
 		if missing(all.X[i]) && (all.Strings == nil || all.Strings[i] == nil) || !anyY && all.Y != nil && missing(all.Y[i]) {
 			continue
 		}
-		f.picked, f.rowRoom.Times = append(f.picked, i), append(f.rowRoom.Times, times[k])
+		f.picked, f.rowsBuf.Times = append(f.picked, i), append(f.rowsBuf.Times, times[k])
 	}
-	room := &f.rowRoom
-	f.presentOnes = functions.Rows{
+	room := &f.rowsBuf
+	f.pickedRows = functions.Rows{
 		Times: room.Times, X: pick(&room.X, all.X, f.picked), Strings: pick(&room.Strings, all.Strings, f.picked), Y: pick(&room.Y, all.Y, f.picked),
 		XRests: pick(&room.XRests, all.XRests, f.picked), YRests: pick(&room.YRests, all.YRests, f.picked), Starts: pick(&room.Starts, all.Starts, f.picked),
 	}
-	return &f.presentOnes
+	return &f.pickedRows
 }
 
 // pick gives some rows of a column, in the memory of room. It gives nil if there is no column.
@@ -86,8 +86,8 @@ func pick[T any](room *[]T, column []T, rows []int) []T {
 	return *room
 }
 
-func (s *fieldState) addRows(rows *functions.Rows) {
-	s.n += int64(len(rows.Times))
+func (s *inputState) addRows(rows *functions.Rows) {
+	s.count += int64(len(rows.Times))
 	for _, a := range s.accumulators {
 		a.(functions.RowAccumulator).AddRows(rows)
 	}

@@ -33,36 +33,36 @@ func (r *program) withoutDuplicates(pass []float64, b *stream.Batch) []float64 {
 	if len(b.Duplicates) == 0 {
 		return pass
 	}
-	r.unique = append(r.unique[:0], pass...) // pass may be a column of the batch
-	for len(r.unique) < len(b.Offsets) {
-		r.unique = append(r.unique, 1)
+	r.passesBuf = append(r.passesBuf[:0], pass...) // pass may be a column of the batch
+	for len(r.passesBuf) < len(b.Offsets) {
+		r.passesBuf = append(r.passesBuf, 1)
 	}
 	for _, row := range b.DuplicatesIn(0, len(b.Offsets)) {
-		r.unique[row] = 0
+		r.passesBuf[row] = 0
 	}
-	return r.unique
+	return r.passesBuf
 }
 
 // passing selects the rows of [from, to) for which where is true. The selection is valid until
 // the next call.
 func (r *program) passing(from, to int) Selection {
 	all := Selection{from: int32(from), to: int32(to)}
-	if r.pass == nil {
+	if r.passes == nil {
 		return all
 	}
-	r.picked = r.picked[:0]
+	r.passingBuf = r.passingBuf[:0]
 	for i := from; i < to; i++ {
-		if r.pass[i] == 1 {
-			r.picked = append(r.picked, int32(i))
+		if r.passes[i] == 1 {
+			r.passingBuf = append(r.passingBuf, int32(i))
 		}
 	}
-	switch len(r.picked) {
+	switch len(r.passingBuf) {
 	case to - from:
 		return all
 	case 0:
 		return Selection{}
 	}
-	return Selection{list: r.picked}
+	return Selection{list: r.passingBuf}
 }
 
 // Passing selects the rows of [from, to) of the batch evaluated last that pass.

@@ -5,12 +5,12 @@ import "slices"
 // sorter puts the shares of a window in the order of their groups, and those of a group in the
 // order in which they are merged. It merges runs, each of one pane.
 type sorter struct {
-	shares []paneState
-	runs   []int // where each run ends
-	spare  []paneState
+	shares  []share
+	runEnds []int // where each run ends
+	spare   []share
 }
 
-func (s *sorter) begin() { s.shares, s.runs = s.shares[:0], s.runs[:0] }
+func (s *sorter) begin() { s.shares, s.runEnds = s.shares[:0], s.runEnds[:0] }
 
 // keptShares bounds the memory that a sorter keeps from one commit to the next.
 const keptShares = 1 << 16
@@ -26,28 +26,28 @@ func (s *sorter) trim() {
 func (s *sorter) addRun(source int, states []*groupState) {
 	s.shares = slices.Grow(s.shares, len(states))
 	for _, c := range states {
-		s.shares = append(s.shares, paneState{source, c})
+		s.shares = append(s.shares, share{source, c})
 	}
-	s.runs = append(s.runs, len(s.shares))
+	s.runEnds = append(s.runEnds, len(s.shares))
 }
 
 // sorted gives all shares. It merges neighbouring runs until one is left. Of equal groups, the
 // one of the earlier run comes first.
-func (s *sorter) sorted() []paneState {
-	for len(s.runs) > 1 && s.shares[0].state.group != nil {
-		to, runs, from := slices.Grow(s.spare[:0], len(s.shares)), s.runs[:0], 0
-		for i := 0; i < len(s.runs); i += 2 {
-			middle, end := s.runs[i], s.runs[min(i+1, len(s.runs)-1)]
+func (s *sorter) sorted() []share {
+	for len(s.runEnds) > 1 && s.shares[0].state.group != nil {
+		to, runs, from := slices.Grow(s.spare[:0], len(s.shares)), s.runEnds[:0], 0
+		for i := 0; i < len(s.runEnds); i += 2 {
+			middle, end := s.runEnds[i], s.runEnds[min(i+1, len(s.runEnds)-1)]
 			to = merge(to, s.shares[from:middle], s.shares[middle:end])
 			runs, from = append(runs, end), end
 		}
-		s.shares, s.spare, s.runs = to, s.shares, runs
+		s.shares, s.spare, s.runEnds = to, s.shares, runs
 	}
 	return s.shares
 }
 
 // merge merges two runs and appends the result.
-func merge(to, a, b []paneState) []paneState {
+func merge(to, a, b []share) []share {
 	for len(a) > 0 && len(b) > 0 {
 		if a[0].state.compare(b[0].state) <= 0 {
 			to, a = append(to, a[0]), a[1:]

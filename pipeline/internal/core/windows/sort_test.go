@@ -28,7 +28,7 @@ func TestSorter(t *testing.T) {
 			s.addRun(run, pn.byGroup())
 		}
 		want := slices.Clone(s.shares)
-		slices.SortStableFunc(want, func(a, b paneState) int { return a.state.compare(b.state) })
+		slices.SortStableFunc(want, func(a, b share) int { return a.state.compare(b.state) })
 		if got := s.sorted(); !slices.Equal(got, want) {
 			t.Fatal("not the order of a stable sort")
 		}

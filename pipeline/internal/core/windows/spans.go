@@ -11,8 +11,8 @@ import (
 // partition, which is its last nanosecond. So panes close and are dropped as those of the clock are. Spans
 // with the same end have panes with the same start.
 
-// ofSpan returns the pane of a span. If there is none, it returns nil and where it belongs.
-func (p *Panes) ofSpan(span *stream.Span) (*pane, int) {
+// findSpan returns the pane of a span. If there is none, it returns nil and where it belongs.
+func (p *Panes) findSpan(span *stream.Span) (*pane, int) {
 	i, _ := p.search(span.End - 1)
 	for ; i < len(p.open) && p.open[i].start == span.End-1; i++ {
 		if p.open[i].span.Compare(span) == 0 {
@@ -25,18 +25,18 @@ func (p *Panes) ofSpan(span *stream.Span) (*pane, int) {
 // spanPane returns the pane of a span, which needs the records from an offset on. Those of different
 // spans may come out of the order of their offsets.
 func (cs *Store) spanPane(p *Panes, span *stream.Span, offset int64) *pane {
-	pn, i := p.ofSpan(span)
+	pn, i := p.findSpan(span)
 	if pn != nil {
 		return pn
 	}
 	if i < len(p.open) {
-		offset = min(offset, p.open[i].needed)
+		offset = min(offset, p.open[i].neededOffset)
 	}
-	pn = cs.pane(span.End-1, offset)
+	pn = cs.getPane(span.End-1, offset)
 	pn.span = span
 	p.open = slices.Insert(p.open, i, pn)
-	for i--; i >= 0 && p.open[i].needed > offset; i-- {
-		p.open[i].needed = offset
+	for i--; i >= 0 && p.open[i].neededOffset > offset; i-- {
+		p.open[i].neededOffset = offset
 	}
 	return pn
 }
@@ -44,7 +44,7 @@ func (cs *Store) spanPane(p *Panes, span *stream.Span, offset int64) *pane {
 // AccumulateIn is Accumulate for rows of one span.
 func (cs *Store) AccumulateIn(p *Panes, b *stream.Batch, span *stream.Span, rows Selection) []Refusal {
 	pn := cs.spanPane(p, span, b.Offsets[rows.At(0)])
-	alone := &cs.alone
+	alone := &cs.spanPanes
 	*alone = Panes{ID: p.ID, Source: p.Source, open: append(alone.open[:0], pn)}
 	refused := cs.Accumulate(alone, b, pn.start, rows)
 	p.Held += alone.Held
@@ -87,8 +87,8 @@ func (cs *Store) EmitSpans(of []*Panes, e Emission, spans []*stream.Span, empty 
 			return c.results[first:], through, false
 		}
 		from := len(c.results)
-		if cs.spanResults(of, e, span); len(c.results) == from && empty(span) {
-			cs.emptyResult(e, span)
+		if cs.listSpan(of, e, span); len(c.results) == from && empty(span) {
+			cs.listEmptySpan(e, span)
 		}
 		for i := from; i < len(c.results) && len(span.Kept) > 0; i++ {
 			r := &c.results[i]
@@ -100,28 +100,28 @@ func (cs *Store) EmitSpans(of []*Panes, e Emission, spans []*stream.Span, empty 
 	return c.results[first:], through, true
 }
 
-// spanResults adds the results of a span, by group.
-func (cs *Store) spanResults(of []*Panes, e Emission, span *stream.Span) {
+// listSpan adds the results of a span, by group.
+func (cs *Store) listSpan(of []*Panes, e Emission, span *stream.Span) {
 	s := &cs.emitter.sorter
 	s.begin()
 	for _, p := range of {
-		if pn, _ := p.ofSpan(span); pn != nil && len(pn.states) > 0 {
+		if pn, _ := p.findSpan(span); pn != nil && len(pn.states) > 0 {
 			s.addRun(p.Source, pn.byGroup())
 		}
 	}
 	switch {
 	case len(s.shares) == 0:
 	case cs.plan.FollowsInside:
-		cs.insideResults(e, span.Start, span.End, s.sorted())
+		cs.listInsideWindow(e, span.Start, span.End, s.sorted())
 	case len(cs.plan.Groups) == 0:
-		cs.result(e, span.Start, span.End, s.shares)
+		cs.listResult(e, span.Start, span.End, s.shares)
 	default:
-		cs.groupResults(e, span.Start, span.End, s.sorted(), len(s.shares))
+		cs.listGroups(e, span.Start, span.End, s.sorted(), len(s.shares))
 	}
 }
 
-// emptyResult adds a result without records. Its group values are null.
-func (cs *Store) emptyResult(e Emission, span *stream.Span) {
+// listEmptySpan adds a result without records. Its group values are null.
+func (cs *Store) listEmptySpan(e Emission, span *stream.Span) {
 	c := &cs.emitter
 	r := stream.Result{Sink: e.Sink, Key: e.Key, Shard: e.Shard, Start: span.Start, End: span.End}
 	if n := len(cs.plan.Groups); n > 0 {
@@ -129,5 +129,5 @@ func (cs *Store) emptyResult(e Emission, span *stream.Span) {
 		r.Key = string(stream.GroupKey(r.Group))
 	}
 	c.results = append(c.results, r)
-	c.origins = append(c.origins, origin{from: len(c.shares), to: len(c.shares), fields: e.Fields, carried: c.withoutSamples()})
+	c.origins = append(c.origins, resultOrigin{from: len(c.shares), to: len(c.shares), fields: e.Fields, carried: c.emptySeriesValues()})
 }

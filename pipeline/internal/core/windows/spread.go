@@ -87,7 +87,7 @@ type elementRows struct {
 
 // foldElements folds an input whose rows s has made.
 func (cs *Store) foldElements(groups []groupRows, r *program, input int, times []int64, records Selection) {
-	s, e := r.spreaders[input], &cs.folder.elements
+	s, e := r.spreaders[input], &cs.buffer.elements
 	e.groups, e.times, e.list = e.groups[:0], e.times[:0], e.list[:0]
 	k := 0
 	for _, g := range groups {

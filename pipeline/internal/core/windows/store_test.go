@@ -187,11 +187,11 @@ func TestSamplesRoom(t *testing.T) {
 		f.add(t, 0, events, "v0")
 		f.forget(w*1e9 + 1e9)
 		room := int64(0)
-		for _, c := range cs.free[0] {
-			room += c.roomOf()
+		for _, c := range cs.freeSets[0] {
+			room += c.measureRoom()
 		}
-		if room != cs.room || room > planner.Open(plan).MaxSamples/4 {
-			t.Fatalf("free states have room for %d values, counted %d, of %d at most", room, cs.room, planner.Open(plan).MaxSamples/4)
+		if room != cs.retainedRoom || room > planner.Open(plan).MaxSamples/4 {
+			t.Fatalf("free states have room for %d values, counted %d, of %d at most", room, cs.retainedRoom, planner.Open(plan).MaxSamples/4)
 		}
 	}
 }
@@ -227,8 +227,8 @@ func TestSteadySamplesAllocateNothing(t *testing.T) {
 	for range 10 {
 		window()
 	}
-	if n := testing.AllocsPerRun(20, window); n > 0 || f.states.room == 0 {
-		t.Errorf("%v allocations in a window, room for %d values", n, f.states.room)
+	if n := testing.AllocsPerRun(20, window); n > 0 || f.states.retainedRoom == 0 {
+		t.Errorf("%v allocations in a window, room for %d values", n, f.states.retainedRoom)
 	}
 }
 

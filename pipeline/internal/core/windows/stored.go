@@ -40,7 +40,7 @@ func (cs *Store) Encode(w *state.Writer, p *Panes, fields []stream.Field) {
 	w.Count(len(p.open))
 	for _, pn := range p.open {
 		w.Int(pn.start)
-		w.Int(pn.needed)
+		w.Int(pn.neededOffset)
 		w.Count(len(pn.states))
 		for _, c := range pn.states {
 			cs.encodeState(w, c, min(c.width(), width))
@@ -56,9 +56,9 @@ func (cs *Store) encodeState(w *state.Writer, c *groupState, width int) {
 	}
 	w.Int(c.count)
 	w.Uint(uint64(width))
-	if w.Bool(c.sums != nil); c.sums != nil {
+	if w.Bool(c.folded != nil); c.folded != nil {
 		for i := range width {
-			cs.encodeInput(w, &c.inputs[i], i)
+			cs.encodeInput(w, &c.folded.inputs[i], i)
 		}
 		return
 	}
@@ -70,11 +70,11 @@ func (cs *Store) encodeState(w *state.Writer, c *groupState, width int) {
 	}
 }
 
-func (cs *Store) encodeInput(w *state.Writer, s *fieldState, input int) {
-	if w.Int(s.n); cs.isEmpty(s, input) {
+func (cs *Store) encodeInput(w *state.Writer, s *inputState, input int) {
+	if w.Int(s.count); cs.isEmpty(s, input) {
 		return
 	}
-	if s.n > 0 && s.n < int64(cs.plan.Spec.MinSample) {
+	if s.count > 0 && s.count < int64(cs.plan.Spec.MinSample) {
 		w.Int(s.firstTime)
 		w.Float(s.firstValue)
 	}
@@ -84,6 +84,6 @@ func (cs *Store) encodeInput(w *state.Writer, s *fieldState, input int) {
 }
 
 // isEmpty reports whether an input is known to have no value. Those of the plan do not count strings.
-func (cs *Store) isEmpty(s *fieldState, input int) bool {
-	return s.n == 0 && input >= len(cs.plan.Inputs)
+func (cs *Store) isEmpty(s *inputState, input int) bool {
+	return s.count == 0 && input >= len(cs.plan.Inputs)
 }

@@ -11,9 +11,9 @@ import (
 // count against max_samples does not follow from the number of values.
 
 // appendSamples appends the samples of one of the tracked, as its track has them or would have.
-func (c *groupState) appendSamples(to *functions.Sequence, t *tracked) {
-	if c.sums != nil {
-		to.AppendTrack(c.inputs[t.input].accumulators[t.slot])
+func (c *groupState) appendSamples(to *functions.Sequence, t *trackedInput) {
+	if c.folded != nil {
+		to.AppendTrack(c.folded.inputs[t.input].accumulators[t.slot])
 		return
 	}
 	for rows := c.few.rows; len(rows) > 0; rows = rows[c.few.stride():] {
@@ -50,24 +50,24 @@ func (f *foldBuffer) presentStarts(starts, values []float64) []float64 {
 	if starts == nil {
 		return nil
 	}
-	f.ownStarts = f.ownStarts[:0]
+	f.presentStartsBuf = f.presentStartsBuf[:0]
 	for i, v := range values {
 		if !missing(v) {
-			f.ownStarts = append(f.ownStarts, starts[i])
+			f.presentStartsBuf = append(f.presentStartsBuf, starts[i])
 		}
 	}
-	return f.ownStarts
+	return f.presentStartsBuf
 }
 
-// inTracks is how many values the tracks of a state count against max_samples.
-func (s *fieldState) inTracks() int64 {
-	if !s.tracked { // this much is inlined
+// trackValues is how many values the tracks of a state count against max_samples.
+func (s *inputState) trackValues() int64 {
+	if !s.hasTrack { // this much is inlined
 		return 0
 	}
-	return s.countTracks()
+	return s.countTrackValues()
 }
 
-func (s *fieldState) countTracks() (n int64) {
+func (s *inputState) countTrackValues() (n int64) {
 	for _, a := range s.accumulators {
 		if t, ok := a.(functions.Track); ok {
 			n += t.Kept()

@@ -13,10 +13,10 @@ import (
 // has to discard what this sets in the carry.
 func (cs *Store) EmitOpen(of []*Panes, e Emission, from, until int64) {
 	c := &cs.emitter
-	c.until = until
+	c.cutoffTime = until
 	results, _, _ := cs.Emit(of, e, from, cs.plan.LastEnd(cs.plan.Pane(until)), math.MaxInt)
 	cs.Compute(len(c.results))
-	c.until = math.MaxInt64
+	c.cutoffTime = math.MaxInt64
 	for i := range results {
 		results[i].End = cs.plan.LastEnd(results[i].Start)
 	}

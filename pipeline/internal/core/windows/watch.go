@@ -15,23 +15,23 @@ func (cs *Store) Show(to *symptoms.Shard, p *Panes, b *stream.Batch, rows Select
 	r, d := cs.programs[p.Source], &cs.grouper
 	evaluated := symptoms.Batch{Batch: b, Source: p.Source, Inputs: r.columns}
 	if len(r.groups) == 0 {
-		if s := to.Series("", new(symptoms.Mark), valuesOf); s != nil {
-			s.Add(evaluated, rows.listedIn(&d.rows))
+		if s := to.Series("", new(symptoms.Mark), groupValuesOf); s != nil {
+			s.Add(evaluated, rows.listedIn(&d.sortedRows))
 		}
 		return
 	}
 	from := 0
-	for i, l := range d.groups {
-		if g := d.met[i]; !to.Passes(g.mark) {
-			if s := to.Series(string(g.id), &g.mark, valuesOf); s != nil {
-				s.Add(evaluated, d.rows[from:l.end])
+	for i, l := range d.ranges {
+		if g := d.runGroups[i]; !to.Passes(g.watchVerdict) {
+			if s := to.Series(string(g.id), &g.watchVerdict, groupValuesOf); s != nil {
+				s.Add(evaluated, d.sortedRows[from:l.end])
 			}
 		}
 		from = l.end
 	}
 }
 
-func valuesOf(key string) []stream.GroupValue { return groupID(key).values() }
+func groupValuesOf(key string) []stream.GroupValue { return groupID(key).values() }
 
 // listedIn lists the rows, in the memory of room.
 func (s Selection) listedIn(room *[]int32) []int32 {

@@ -68,20 +68,20 @@ func (s *Series) size() int64 { return int64(8 + len(s.Key)/8 + 2*len(s.last)) }
 
 // Table is the carry of a shard. It has one owner.
 type Table struct {
-	columns         []Column
-	numbers         map[Name]int // of columns
-	stored, encoded int          // columns that the committed chain has, and that it will have
-	series          []*Series    // sorted by key
-	added           []*Series    // sorted, and not among series yet
-	size            int64
+	columns                          []Column
+	columnNumbers                    map[Name]int // of columns
+	committedColumns, encodedColumns int          // columns that the committed chain has, and that it will have
+	series                           []*Series    // sorted by key
+	added                            []*Series    // sorted, and not among series yet
+	size                             int64
 
-	changed []*Series
-	undo    []change
-	newest  int64 // the time of the last sample that is committed
-	latest  int64 // and of the last one that was set
-	swept   int64 // series that ended before it are gone
+	changed       []*Series
+	undo          []undoEntry
+	committedTime int64 // the time of the last sample that is committed
+	latestTime    int64 // and of the last one that was set
+	sweptBefore   int64 // series that ended before it are gone
 
-	horizon, kept horizon // as it is, and as it is committed (horizon.go)
+	horizon, committedHorizon horizon // as it is, and as it is committed (horizon.go)
 }
 
 // Name identifies a column: an argument of aggregates, or a field of a source, whose operations are computed.
@@ -107,8 +107,8 @@ type Column struct {
 	Retired []uint64
 }
 
-// change is what a sample was before Set.
-type change struct {
+// undoEntry is what a sample was before Set.
+type undoEntry struct {
 	series *Series
 	column int
 	was    functions.Point
@@ -117,22 +117,22 @@ type change struct {
 
 // New returns a table without samples.
 func New() *Table {
-	return &Table{numbers: map[Name]int{}, newest: stream.None, latest: stream.None, swept: stream.None, horizon: noHorizon, kept: noHorizon}
+	return &Table{columnNumbers: map[Name]int{}, committedTime: stream.None, latestTime: stream.None, sweptBefore: stream.None, horizon: noHorizon, committedHorizon: noHorizon}
 }
 
 // Number returns the number of a column, which it adds the first time.
 func (t *Table) Number(c Column) int {
-	n, ok := t.numbers[c.Name]
+	n, ok := t.columnNumbers[c.Name]
 	if !ok {
 		n, t.columns = len(t.columns), append(t.columns, c)
-		t.numbers[c.Name] = n
+		t.columnNumbers[c.Name] = n
 	}
 	return n
 }
 
 // Has reports whether the table has a column.
 func (t *Table) Has(name Name) bool {
-	_, ok := t.numbers[name]
+	_, ok := t.columnNumbers[name]
 	return ok
 }
 
@@ -186,9 +186,9 @@ func (t *Table) Set(s *Series, column int, p functions.Point, state functions.Co
 	if !s.changed {
 		s.changed, t.changed = true, append(t.changed, s)
 	}
-	t.undo = append(t.undo, change{s, column, s.last[column], s.State(column)})
+	t.undo = append(t.undo, undoEntry{s, column, s.last[column], s.State(column)})
 	s.set(column, p, state)
-	t.latest = max(t.latest, p.Time)
+	t.latestTime = max(t.latestTime, p.Time)
 }
 
 func (t *Table) widen(s *Series, column int) {
@@ -203,20 +203,22 @@ func (t *Table) widen(s *Series, column int) {
 }
 
 // Changed reports whether a sample was set or dropped since the last commit.
-func (t *Table) Changed() bool { return len(t.changed) > 0 || t.horizon.dropped != t.kept.dropped }
+func (t *Table) Changed() bool {
+	return len(t.changed) > 0 || t.horizon.droppedThrough != t.committedHorizon.droppedThrough
+}
 
 // Discard takes back what was set since the last commit.
 func (t *Table) Discard() {
 	for _, c := range slices.Backward(t.undo) {
 		c.series.set(c.column, c.was, c.state)
 	}
-	t.latest, t.encoded, t.horizon = t.newest, t.stored, t.kept
+	t.latestTime, t.encodedColumns, t.horizon = t.committedTime, t.committedColumns, t.committedHorizon
 	t.forgetChanges()
 }
 
 // Keep notes that what was set is committed.
 func (t *Table) Keep() {
-	t.newest, t.stored, t.kept = t.latest, t.encoded, t.horizon
+	t.committedTime, t.committedColumns, t.committedHorizon = t.latestTime, t.encodedColumns, t.horizon
 	t.forgetChanges()
 }
 
@@ -230,7 +232,7 @@ func (t *Table) forgetChanges() {
 }
 
 // Newest is the time of the last committed sample, or None.
-func (t *Table) Newest() int64 { return t.newest }
+func (t *Table) Newest() int64 { return t.committedTime }
 
 // Latest is the time of the last sample, whether it is committed or not.
-func (t *Table) Latest() int64 { return t.latest }
+func (t *Table) Latest() int64 { return t.latestTime }

@@ -33,15 +33,15 @@ func Load(links [][]byte, continues func(Column) []Continuation) (t *Table, whol
 		stored = appendColumns(stored, readers[i])
 		known[i] = len(stored)
 	}
-	whole = l.match(stored, continues)
+	whole = l.findTargets(stored, continues)
 	for i, r := range readers {
-		if l.entries(r, l.targets[:known[i]]); r.Err() != nil {
+		if l.readEntries(r, l.targets[:known[i]]); r.Err() != nil {
 			return nil, false, r.Err()
 		}
 	}
 	t = l.table
 	t.series = slices.SortedFunc(maps.Values(l.byKey), func(a, b *Series) int { return strings.Compare(a.Key, b.Key) })
-	t.latest, t.stored, t.encoded, t.kept = t.newest, len(t.columns), len(t.columns), t.horizon
+	t.latestTime, t.committedColumns, t.encodedColumns, t.committedHorizon = t.committedTime, len(t.columns), len(t.columns), t.horizon
 	return t, whole, nil
 }
 
@@ -80,8 +80,8 @@ type loader struct {
 	targets [][]target // for each column of the chain
 	byKey   map[string]*Series
 
-	series *Series // that was read last; nil if the table does not have it
-	times  []int64 // of its samples, by column of the chain
+	lastSeries *Series // that was read last; nil if the table does not have it
+	lastTimes  []int64 // of its samples, by column of the chain
 }
 
 // target is a column of the table.
@@ -90,8 +90,8 @@ type target struct {
 	otherRule bool
 }
 
-// match finds the targets, and reports whether each column is its own.
-func (l *loader) match(stored []Column, continues func(Column) []Continuation) (whole bool) {
+// findTargets finds the targets, and reports whether each column is its own.
+func (l *loader) findTargets(stored []Column, continues func(Column) []Continuation) (whole bool) {
 	all, continued := make([][]Continuation, len(stored)), map[Name]bool{}
 	for i, c := range stored {
 		all[i] = continues(c)
@@ -99,7 +99,7 @@ func (l *loader) match(stored []Column, continues func(Column) []Continuation) (
 			continued[own.Name] = continued[own.Name] || !own.OtherRule
 		}
 	}
-	whole, l.targets, l.times = true, make([][]target, len(stored)), make([]int64, len(stored))
+	whole, l.targets, l.lastTimes = true, make([][]target, len(stored)), make([]int64, len(stored))
 	for i, c := range stored {
 		for _, own := range all[i] {
 			if !own.OtherRule || !continued[own.Name] {
@@ -113,13 +113,13 @@ func (l *loader) match(stored []Column, continues func(Column) []Continuation) (
 	return whole
 }
 
-func (l *loader) entries(r *state.Reader, targets [][]target) {
-	l.series = nil
+func (l *loader) readEntries(r *state.Reader, targets [][]target) {
+	l.lastSeries = nil
 	for range r.Count() {
 		key := r.String()
-		if !strings.HasPrefix(key, extension) {
-			l.samples(r, key, targets)
-		} else if !l.extension(key, targets) || r.Uint() != 0 {
+		if !strings.HasPrefix(key, extensionPrefix) {
+			l.readSamples(r, key, targets)
+		} else if !l.readExtension(key, targets) || r.Uint() != 0 {
 			r.Fail()
 		}
 	}
@@ -128,7 +128,7 @@ func (l *loader) entries(r *state.Reader, targets [][]target) {
 	}
 }
 
-func (l *loader) samples(r *state.Reader, key string, targets [][]target) {
+func (l *loader) readSamples(r *state.Reader, key string, targets [][]target) {
 	t, s := l.table, l.byKey[key]
 	for n := r.Uint(); n > 0; n = r.Uint() {
 		p := functions.Point{Time: r.Int(), Value: r.Float()}
@@ -136,7 +136,7 @@ func (l *loader) samples(r *state.Reader, key string, targets [][]target) {
 			r.Fail()
 			return
 		}
-		l.times[n-1] = p.Time
+		l.lastTimes[n-1] = p.Time
 		for _, to := range targets[n-1] {
 			if s == nil {
 				s = &Series{Key: key}
@@ -144,27 +144,27 @@ func (l *loader) samples(r *state.Reader, key string, targets [][]target) {
 			}
 			if t.widen(s, to.column); p.Time >= s.last[to.column].Time {
 				s.set(to.column, p, functions.CounterState{})
-				t.newest = max(t.newest, p.Time)
+				t.committedTime = max(t.committedTime, p.Time)
 			}
 		}
 	}
-	l.series = s
+	l.lastSeries = s
 }
 
-// extension reads one, and reports whether it is well formed. It passes over those of later releases.
-func (l *loader) extension(key string, targets [][]target) bool {
+// readExtension reads one, and reports whether it is well formed. It passes over those of later releases.
+func (l *loader) readExtension(key string, targets [][]target) bool {
 	kind := key[:min(len(key), len(statesExtension))]
 	r := state.NewReader([]byte(key[len(kind):]))
 	switch kind {
 	case ageExtension:
-		l.table.horizon.dropped = age{r.Int(), r.String()}
+		l.table.horizon.droppedThrough = sampleAge{r.Int(), r.String()}
 	case statesExtension:
 		for r.Left() > 0 && r.Err() == nil {
 			n, of := r.Uint()-1, functions.DecodeCounterState(r)
 			if n >= uint64(len(targets)) {
 				return false
 			}
-			l.setStates(targets[n], l.times[n], of)
+			l.setStates(targets[n], l.lastTimes[n], of)
 		}
 	}
 	return r.Err() == nil
@@ -173,11 +173,11 @@ func (l *loader) extension(key string, targets [][]target) bool {
 // setStates gives a state to the columns of the last series that have taken the sample with this time.
 func (l *loader) setStates(targets []target, at int64, of functions.CounterState) {
 	for _, to := range targets {
-		if l.series == nil || to.otherRule {
+		if l.lastSeries == nil || to.otherRule {
 			continue
 		}
-		if p, ok := l.series.Last(to.column); ok && p.Time == at {
-			l.series.set(to.column, p, of)
+		if p, ok := l.lastSeries.Last(to.column); ok && p.Time == at {
+			l.lastSeries.set(to.column, p, of)
 		}
 	}
 }

@@ -26,9 +26,9 @@ const version = 1
 
 // An extension is in place of a key, and begins with one of these. No key does, since it begins with a length.
 const (
-	extension       = "\xff"
-	statesExtension = extension + "s" // of the series before it: column and state of each counter
-	ageExtension    = extension + "a" // the time and the key of the latest sample that is dropped
+	extensionPrefix = "\xff"
+	statesExtension = extensionPrefix + "s" // of the series before it: column and state of each counter
+	ageExtension    = extensionPrefix + "a" // the time and the key of the latest sample that is dropped
 )
 
 // meaningPrefix begins the Meaning and the Values of a column. That stands in place of the description, which an argument or a
@@ -39,7 +39,7 @@ const meaningPrefix = "\x00meaning"
 func (t *Table) Base() []byte { return t.encode(0, t.series) }
 
 // Delta encodes what was set since the last commit.
-func (t *Table) Delta() []byte { return t.encode(t.stored, t.changed) }
+func (t *Table) Delta() []byte { return t.encode(t.committedColumns, t.changed) }
 
 func (t *Table) encode(columns int, series []*Series) []byte {
 	var w state.Writer
@@ -47,15 +47,15 @@ func (t *Table) encode(columns int, series []*Series) []byte {
 	w.Count(len(t.columns) - columns)
 	for _, c := range t.columns[columns:] {
 		if w.Int(int64(c.Source)); c.Meaning != 0 {
-			c.Field.Description = meaningPrefix + word(c.Meaning)
+			c.Field.Description = meaningPrefix + encodeWord(c.Meaning)
 		}
 		if c.Values != 0 {
-			c.Field.Description += word(c.Values)
+			c.Field.Description += encodeWord(c.Values)
 		}
 		if c.Source == Argument {
-			c.Field.Name = words(c.Retired)
-			c.Field.Doc = words(c.MeaningBySource)
-			c.Field.Units = words(c.ValuesBySource)
+			c.Field.Name = encodeWords(c.Retired)
+			c.Field.Doc = encodeWords(c.MeaningBySource)
+			c.Field.Units = encodeWords(c.ValuesBySource)
 		}
 		for _, s := range []string{c.Text, c.Field.Name, c.Field.Doc, c.Field.Units, c.Field.Description} {
 			w.String(s)
@@ -65,7 +65,7 @@ func (t *Table) encode(columns int, series []*Series) []byte {
 	for _, s := range series {
 		entries += min(len(s.states), 1)
 	}
-	dropped := t.horizon.dropped
+	dropped := t.horizon.droppedThrough
 	if dropped.time != stream.None {
 		entries++
 	}
@@ -79,15 +79,15 @@ func (t *Table) encode(columns int, series []*Series) []byte {
 	if dropped.time != stream.None {
 		writeExtension(&w, &room, ageExtension, dropped.encode)
 	}
-	t.encoded = len(t.columns)
+	t.encodedColumns = len(t.columns)
 	return w.Bytes
 }
 
-func word(v uint64) string { return string(binary.BigEndian.AppendUint64(nil, v)) }
+func encodeWord(v uint64) string { return string(binary.BigEndian.AppendUint64(nil, v)) }
 
-func words(all []uint64) (text string) {
+func encodeWords(all []uint64) (text string) {
 	for _, v := range all {
-		text += word(v)
+		text += encodeWord(v)
 	}
 	return text
 }
@@ -109,7 +109,7 @@ func (s *Series) encodeStates(w *state.Writer) {
 	}
 }
 
-func (a age) encode(w *state.Writer) {
+func (a sampleAge) encode(w *state.Writer) {
 	w.Int(a.time)
 	w.String(a.key)
 }

@@ -110,7 +110,7 @@ func TestOldestSilentSeriesAreDropped(t *testing.T) {
 	for now := range int64(300) {
 		table.LimitSilent(now-silence, most)
 		silent := slices.DeleteFunc(slices.Collect(maps.Keys(want)), func(key string) bool { return want[key] > now-silence })
-		slices.SortFunc(silent, func(a, b string) int { return age{want[a], a}.compare(age{want[b], b}) })
+		slices.SortFunc(silent, func(a, b string) int { return sampleAge{want[a], a}.compare(sampleAge{want[b], b}) })
 		for _, key := range silent[:max(len(silent)-most, 0)] {
 			delete(want, key)
 		}

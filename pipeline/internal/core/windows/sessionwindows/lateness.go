@@ -15,7 +15,7 @@ type Lateness struct {
 	leeway  int64
 	grace   int64
 	changes []checkpoint.Change
-	next    int   // the first of them that is not in force yet
+	inForce int   // the first of them that is not in force yet
 	calmAt  int64 // the time on the clock from which on the leeway can be grace again; None: not known yet
 }
 
@@ -32,32 +32,32 @@ func newLateness(grace int64, m checkpoint.Sessions) Lateness {
 	return l
 }
 
-// reach puts the changes up to an offset in force.
-func (l *Lateness) reach(offset int64) {
-	for ; l.next < len(l.changes) && l.changes[l.next].From <= offset; l.next++ {
-		l.bar, l.leeway = max(l.bar, l.changes[l.next].Floor), l.changes[l.next].Leeway
+// applyChanges puts the changes up to an offset in force.
+func (l *Lateness) applyChanges(offset int64) {
+	for ; l.inForce < len(l.changes) && l.changes[l.inForce].From <= offset; l.inForce++ {
+		l.bar, l.leeway = max(l.bar, l.changes[l.inForce].Floor), l.changes[l.inForce].Leeway
 	}
 }
 
-func (l *Lateness) change(offset, floor, leeway int64) {
+func (l *Lateness) addChange(offset, floor, leeway int64) {
 	if n := len(l.changes); n > 0 {
 		floor = max(floor, l.changes[n-1].Floor)
 	}
 	l.changes = append(l.changes, checkpoint.Change{From: offset, Floor: floor, Leeway: leeway})
-	l.reach(offset)
+	l.applyChanges(offset)
 }
 
 // isLate decides on a record. If only closed makes it late, that becomes a floor.
 func (l *Lateness) isLate(offset, at, closed int64) bool {
-	if l.reach(offset); l.bar <= at && at < closed {
-		l.change(offset, closed, l.leeway)
+	if l.applyChanges(offset); l.bar <= at && at < closed {
+		l.addChange(offset, closed, l.leeway)
 	}
 	return at < l.bar
 }
 
 // Pass raises the bar by the largest time of a record that has been placed. now is None in a replay.
 func (l *Lateness) Pass(offset, at, now int64) {
-	if l.reach(offset); now != stream.None {
+	if l.applyChanges(offset); now != stream.None {
 		l.adapt(offset, at, now)
 	}
 	l.raise(at)
@@ -77,15 +77,15 @@ func (l *Lateness) adapt(offset, at, now int64) {
 	}
 	switch {
 	case l.leeway == checkpoint.NoneLate:
-	case at > l.tolerated(now):
-		l.change(offset, stream.None, l.grace+2*min(at-now+1e9, (math.MaxInt64-1-l.grace)/2))
+	case at > l.toleratedTime(now):
+		l.addChange(offset, stream.None, l.grace+2*min(at-now+1e9, (math.MaxInt64-1-l.grace)/2))
 	case len(l.changes) == 0, l.leeway < l.grace, l.leeway > l.grace && now > l.calmAt && len(l.changes) < fewChanges:
-		l.change(offset, stream.None, l.grace)
+		l.addChange(offset, stream.None, l.grace)
 	}
 }
 
-// tolerated is the largest time after which a record from a right clock still has half of grace.
-func (l *Lateness) tolerated(now int64) int64 {
+// toleratedTime is the largest time after which a record from a right clock still has half of grace.
+func (l *Lateness) toleratedTime(now int64) int64 {
 	return now + min(max(l.leeway, l.grace)-l.grace/2, math.MaxInt64-now)
 }
 
@@ -94,11 +94,11 @@ func (l *Lateness) tolerated(now int64) int64 {
 // next row, and the largest of their times or None.
 func (l *Lateness) PassRun(b *stream.Batch, passes []float64, i, until int, first, last, now int64) (next int, largest int64) {
 	change := int64(math.MaxInt64)
-	if l.next < len(l.changes) {
-		change = l.changes[l.next].From
+	if l.inForce < len(l.changes) {
+		change = l.changes[l.inForce].From
 	}
 	if now != stream.None {
-		last = min(last, l.tolerated(now))
+		last = min(last, l.toleratedTime(now))
 	}
 	for largest = stream.None; i < until && b.Offsets[i] < change; i++ {
 		at := b.Times[i]
@@ -118,18 +118,18 @@ func (l *Lateness) PassRun(b *stream.Batch, passes []float64, i, until int, firs
 // Bar is the time before which records are late.
 func (l *Lateness) Bar() int64 { return l.bar }
 
-// since returns the changes that a replay from an offset needs.
-func (l *Lateness) since(offset int64) []checkpoint.Change {
+// changesFrom returns the changes that a replay from an offset needs.
+func (l *Lateness) changesFrom(offset int64) []checkpoint.Change {
 	first := 0
-	for first+1 < l.next && l.changes[first+1].From <= offset {
+	for first+1 < l.inForce && l.changes[first+1].From <= offset {
 		first++
 	}
 	return l.changes[first:]
 }
 
-// keep drops all changes but the last ones.
-func (l *Lateness) keep(last []checkpoint.Change) {
-	l.next -= len(l.changes) - len(last)
+// keepChanges drops all changes but the last ones.
+func (l *Lateness) keepChanges(last []checkpoint.Change) {
+	l.inForce -= len(l.changes) - len(last)
 	l.changes = last
 }
 

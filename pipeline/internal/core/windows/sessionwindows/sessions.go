@@ -36,46 +36,46 @@ const Grain = int64(1e6)
 
 func floorTo(t, step int64) int64 { return t - (t%step+step)%step }
 
-// pane returns the bounds of the pane that holds t. No pane reaches over a multiple of Max.
-func (r Rules) pane(t int64) (start, end int64) {
+// paneOf returns the bounds of the pane that holds t. No pane reaches over a multiple of Max.
+func (r Rules) paneOf(t int64) (start, end int64) {
 	block := floorTo(t, r.Max)
 	start = t - (t-block)%r.Gap
 	return start, min(start+r.Gap, block+r.Max)
 }
 
-// closes is the closed-through at which a session closes whose last record has this time.
-func (r Rules) closes(last int64) int64 { return floorTo(last+r.Gap+Grain-1, Grain) }
+// closingTime is the closed-through at which a session closes whose last record has this time.
+func (r Rules) closingTime(last int64) int64 { return floorTo(last+r.Gap+Grain-1, Grain) }
 
 // piece is records of one group and partition without a pause, between two multiples of Max. It is released
 // when its session is written. Its times stay as long as they show where an open session was cut.
 type piece struct {
 	windows.Loose
-	group     *group
-	partition *Partition
-	begins    *pane
-	place     int   // in begins.pieces
-	end       int64 // of its last pane
+	group       *group
+	partition   *Partition
+	firstPane   *pane
+	indexInPane int   // in begins.pieces
+	lastPaneEnd int64 // of its last pane
 }
 
-// track is the pieces of a group in one partition, in the order of time.
-type track struct {
+// partitionPieces is the pieces of a group in one partition, in the order of time.
+type partitionPieces struct {
 	partition *Partition
 	pieces    []*piece
 }
 
 // group has the pieces of one combination of group values.
 type group struct {
-	id     string
-	tracks []track
-	due    int64 // no session that is still held closes before it
-	place  int   // in Table.queue, or ripe
+	id          string
+	byPartition []partitionPieces
+	dueTime     int64 // no session that is still held closes before it
+	queueIndex  int   // in Table.queue, or ripe
 
-	needs, needsAt int64 // what Table.needs has found for a committed-through; needsAt is unknown after a change
+	neededFrom, neededFor int64 // what Table.needs has found for a committed-through; needsAt is unknown after a change
 }
 
 const (
-	ripe    = -1
-	unknown = math.MaxInt64
+	notQueued = -1
+	notCached = math.MaxInt64
 )
 
 // Session is one session of one group.
@@ -83,19 +83,19 @@ type Session struct {
 	Start, End int64 // the times of its first and its last record
 	Closes     int64 // the closed-through from which on no record can join it
 
-	group  *group
-	pieces []*piece
-	needs  int64 // a replay finds the same session from the records since then
+	group      *group
+	pieces     []*piece
+	neededFrom int64 // a replay finds the same session from the records since then
 }
 
 // sessionsOf yields the sessions of a group in the order of time. Their pieces are appended to t.swept.
 func (t *Table) sessionsOf(g *group) iter.Seq[Session] {
-	from := len(t.swept)
-	for _, tr := range g.tracks {
-		t.swept = append(t.swept, tr.pieces...)
+	from := len(t.piecesBuf)
+	for _, tr := range g.byPartition {
+		t.piecesBuf = append(t.piecesBuf, tr.pieces...)
 	}
-	all := t.swept[from:]
-	if len(g.tracks) > 1 {
+	all := t.piecesBuf[from:]
+	if len(g.byPartition) > 1 {
 		slices.SortFunc(all, func(a, b *piece) int { return cmp.Compare(a.First, b.First) })
 	}
 	return func(yield func(Session) bool) {
@@ -107,8 +107,8 @@ func (t *Table) sessionsOf(g *group) iter.Seq[Session] {
 			if first || start-t.Gap >= s.End {
 				began, needs = start, start
 			}
-			n, end := t.joined(all, began)
-			s, all = Session{start, end, t.closes(end), g, all[:n], needs}, all[n:]
+			n, end := t.joinPieces(all, began)
+			s, all = Session{start, end, t.closingTime(end), g, all[:n], needs}, all[n:]
 			if !yield(s) {
 				return
 			}
@@ -116,8 +116,8 @@ func (t *Table) sessionsOf(g *group) iter.Seq[Session] {
 	}
 }
 
-// joined returns how many pieces, from the first on, are one session, and the time of its last record.
-func (r Rules) joined(pieces []*piece, began int64) (n int, end int64) {
+// joinPieces returns how many pieces, from the first on, are one session, and the time of its last record.
+func (r Rules) joinPieces(pieces []*piece, began int64) (n int, end int64) {
 	end = pieces[0].Last
 	for n = 1; n < len(pieces) && pieces[n].First-r.Gap < end; n++ {
 		if block := floorTo(pieces[n].First, r.Max); end < block && began < block-r.Max+r.Gap {

@@ -16,38 +16,38 @@ import (
 // Table has the sessions of one shard.
 type Table struct {
 	Rules
-	store  *windows.Store
-	groups map[string]*group
-	queue  queue
-	ripe   []*group // those that had a closed session when they left the queue
-	waits  int      // about how many closed sessions they have
-	latest int64    // when the last of them was due
+	store        *windows.Store
+	groups       map[string]*group
+	queue        queue
+	ripe         []*group // those that had a closed session when they left the queue
+	ripeSessions int      // about how many closed sessions they have
+	lastRipeDue  int64    // when the last of them was due
 
 	// While committed-through is at most catchUp, the records before it are read for the first time. They are not late, and
 	// a session that seems to be written may turn out to go on. None: reading began at committed-through.
-	catchUp int64
+	catchUpThrough int64
 
-	swept   []*piece
-	closed  []Session
-	touched []*piece
+	piecesBuf []*piece
+	closedBuf []Session
+	touched   []*piece
 }
 
 // NewTable makes a table without partitions, whose accumulators are those of a store.
 func NewTable(r Rules, store *windows.Store) *Table {
-	return &Table{Rules: r, store: store, groups: map[string]*group{}, latest: stream.None, catchUp: stream.None}
+	return &Table{Rules: r, store: store, groups: map[string]*group{}, lastRipeDue: stream.None, catchUpThrough: stream.None}
 }
 
 // groupOf returns a group that is about to change. No session that closes before due is affected.
 func (t *Table) groupOf(id string, due int64) *group {
 	g := t.groups[id]
 	if g == nil {
-		g = &group{id: id, due: due}
+		g = &group{id: id, dueTime: due}
 		t.groups[id] = g
 		heap.Push(&t.queue, g)
 	}
-	if g.needsAt = unknown; due < g.due {
-		if g.due = due; g.place != ripe {
-			heap.Fix(&t.queue, g.place)
+	if g.neededFor = notCached; due < g.dueTime {
+		if g.dueTime = due; g.queueIndex != notQueued {
+			heap.Fix(&t.queue, g.queueIndex)
 		}
 	}
 	return g
@@ -58,24 +58,24 @@ func (t *Table) groupOf(id string, due int64) *group {
 func (t *Table) ripen(must, to int64, most int) {
 	for len(t.queue) > 0 {
 		g := t.queue[0]
-		if g.due > to || len(t.ripe) >= most && g.due > max(must, t.latest) {
+		if g.dueTime > to || len(t.ripe) >= most && g.dueTime > max(must, t.lastRipeDue) {
 			return
 		}
-		due, n := t.dueOf(g, to, most-t.waits)
-		if due > g.due && len(g.tracks) > 0 {
-			g.due = due
+		due, n := t.dueOf(g, to, most-t.ripeSessions)
+		if due > g.dueTime && len(g.byPartition) > 0 {
+			g.dueTime = due
 			heap.Fix(&t.queue, 0)
 			continue
 		}
 		heap.Pop(&t.queue)
-		t.ripe, t.waits, t.latest = append(t.ripe, g), t.waits+n, max(t.latest, g.due)
+		t.ripe, t.ripeSessions, t.lastRipeDue = append(t.ripe, g), t.ripeSessions+n, max(t.lastRipeDue, g.dueTime)
 	}
 }
 
 // dueOf returns when the first session of a group closes that is still held, and how many close by to. It
 // counts no further than to most, or 1.
 func (t *Table) dueOf(g *group, to int64, most int) (due int64, n int) {
-	due, t.swept = math.MaxInt64, t.swept[:0]
+	due, t.piecesBuf = math.MaxInt64, t.piecesBuf[:0]
 	for s := range t.sessionsOf(g) {
 		if !s.held() {
 			continue
@@ -96,7 +96,7 @@ func (t *Table) Waiting(from, to int64, most int) int {
 		return 0
 	}
 	t.ripen(from+Grain, to, most)
-	return t.waits
+	return t.ripeSessions
 }
 
 // Closed lists the sessions that close in (from, to], in the order of that time and their group. Once there are
@@ -107,9 +107,9 @@ func (t *Table) Closed(from, to int64, most int) (all []Session, through int64) 
 		return nil, from
 	}
 	if t.ripen(from+Grain, to, most); len(t.queue) > 0 {
-		to = min(to, t.queue[0].due-Grain)
+		to = min(to, t.queue[0].dueTime-Grain)
 	}
-	all, t.swept = t.closed[:0], t.swept[:0]
+	all, t.piecesBuf = t.closedBuf[:0], t.piecesBuf[:0]
 	trimAt := 2 * min(most, math.MaxInt/4)
 	for _, g := range t.ripe {
 		for s := range t.sessionsOf(g) {
@@ -125,7 +125,7 @@ func (t *Table) Closed(from, to int64, most int) (all []Session, through int64) 
 			trimAt = 2 * len(all)
 		}
 	}
-	t.closed = all
+	t.closedBuf = all
 	return earliest(all, most, to)
 }
 
@@ -149,66 +149,66 @@ func earliest(all []Session, most int, to int64) (first []Session, through int64
 func (t *Table) Due(closed int64) int64 {
 	due := int64(math.MaxInt64)
 	if len(t.queue) > 0 {
-		due = t.queue[0].due
+		due = t.queue[0].dueTime
 	}
 	if len(t.ripe) > 0 {
-		due = min(due, t.ripe[0].due)
+		due = min(due, t.ripe[0].dueTime)
 	}
 	return max(due, closed+Grain)
 }
 
-// decided returns the time by which sessions are known to be written: closed, or None while the table catches up.
-func (t *Table) decided(closed int64) int64 {
-	if closed <= t.catchUp {
+// writtenThrough returns the time by which sessions are known to be written: closed, or None while the table catches up.
+func (t *Table) writtenThrough(closed int64) int64 {
+	if closed <= t.catchUpThrough {
 		return stream.None
 	}
 	return closed
 }
 
-// needs returns the time from which on a replay needs the records of a group, if closed is committed.
-func (t *Table) needs(g *group, closed int64) int64 {
-	if g.due > closed {
+// neededFrom returns the time from which on a replay needs the records of a group, if closed is committed.
+func (t *Table) neededFrom(g *group, closed int64) int64 {
+	if g.dueTime > closed {
 		return stream.None // nothing has closed since its pieces were last dropped
 	}
-	if g.needsAt != closed {
-		g.needs, g.needsAt, t.swept = math.MaxInt64, closed, t.swept[:0]
+	if g.neededFor != closed {
+		g.neededFrom, g.neededFor, t.piecesBuf = math.MaxInt64, closed, t.piecesBuf[:0]
 		for s := range t.sessionsOf(g) {
 			if s.Closes > closed {
-				g.needs = s.needs
+				g.neededFrom = s.neededFrom
 				break
 			}
 		}
 	}
-	return g.needs
+	return g.neededFrom
 }
 
 // Forget drops the sessions that committed-through has closed. Partition.Forget follows.
 func (t *Table) Forget(closed int64) {
-	if closed = t.decided(closed); closed == stream.None {
+	if closed = t.writtenThrough(closed); closed == stream.None {
 		return
 	}
 	t.ripen(closed, closed, 0)
 	for _, g := range t.ripe {
 		t.release(g, closed)
-		if len(g.tracks) == 0 {
+		if len(g.byPartition) == 0 {
 			delete(t.groups, g.id)
 			continue
 		}
-		g.due, _ = t.dueOf(g, closed, 0)
+		g.dueTime, _ = t.dueOf(g, closed, 0)
 		heap.Push(&t.queue, g)
 	}
 	clear(t.ripe)
-	clear(t.closed[:cap(t.closed)])
-	t.ripe, t.waits, t.latest = t.ripe[:0], 0, stream.None
+	clear(t.closedBuf[:cap(t.closedBuf)])
+	t.ripe, t.ripeSessions, t.lastRipeDue = t.ripe[:0], 0, stream.None
 }
 
 // release frees the accumulators of a group's written sessions, and drops the pieces that no replay needs.
 func (t *Table) release(g *group, closed int64) {
 	needs := int64(math.MaxInt64)
-	t.swept = t.swept[:0]
+	t.piecesBuf = t.piecesBuf[:0]
 	for s := range t.sessionsOf(g) {
 		if s.Closes > closed {
-			needs = s.needs
+			needs = s.neededFrom
 			break
 		}
 		for _, p := range s.pieces {
@@ -220,8 +220,8 @@ func (t *Table) release(g *group, closed int64) {
 
 // drop removes pieces whose accumulators are released.
 func (g *group) drop(which func(*piece) bool) {
-	for i := range g.tracks {
-		g.tracks[i].pieces = slices.DeleteFunc(g.tracks[i].pieces, func(p *piece) bool {
+	for i := range g.byPartition {
+		g.byPartition[i].pieces = slices.DeleteFunc(g.byPartition[i].pieces, func(p *piece) bool {
 			if !which(p) {
 				return false
 			}
@@ -229,13 +229,13 @@ func (g *group) drop(which func(*piece) bool) {
 			return true
 		})
 	}
-	g.tracks = slices.DeleteFunc(g.tracks, func(tr track) bool { return len(tr.pieces) == 0 })
+	g.byPartition = slices.DeleteFunc(g.byPartition, func(tr partitionPieces) bool { return len(tr.pieces) == 0 })
 }
 
 // Samples counts the values that exact quantiles keep in the open sessions that begin by low, and these sessions.
 func (t *Table) Samples(low, closed int64) (values int64, sessions int) {
 	for _, g := range t.groups {
-		t.swept = t.swept[:0]
+		t.piecesBuf = t.piecesBuf[:0]
 		for s := range t.sessionsOf(g) {
 			if s.Closes <= closed || s.Start > low {
 				continue
@@ -253,21 +253,21 @@ func (t *Table) Samples(low, closed int64) (values int64, sessions int) {
 type queue []*group
 
 func (q queue) Len() int           { return len(q) }
-func (q queue) Less(i, j int) bool { return q[i].due < q[j].due }
+func (q queue) Less(i, j int) bool { return q[i].dueTime < q[j].dueTime }
 
 func (q queue) Swap(i, j int) {
 	q[i], q[j] = q[j], q[i]
-	q[i].place, q[j].place = i, j
+	q[i].queueIndex, q[j].queueIndex = i, j
 }
 
 func (q *queue) Push(g any) {
 	*q = append(*q, g.(*group))
-	(*q)[len(*q)-1].place = len(*q) - 1
+	(*q)[len(*q)-1].queueIndex = len(*q) - 1
 }
 
 func (q *queue) Pop() any {
 	n := len(*q) - 1
 	g := (*q)[n]
-	(*q)[n], *q, g.place = nil, (*q)[:n], ripe
+	(*q)[n], *q, g.queueIndex = nil, (*q)[:n], notQueued
 	return g
 }

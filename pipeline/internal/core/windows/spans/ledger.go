@@ -52,32 +52,32 @@ type News struct {
 // Ledger has what is known of the spans that end after a time.
 type Ledger struct {
 	Table
-	rules   Rules
-	after   int64
-	logs    []log // by partition
-	clock   int64 // the last mark
-	marked  int64 // the latest end at the last mark
-	settled int64 // and at the mark before it: earlier spans of other partitions have come since
-	whole   bool
-	follows bool // a span that ends at after was read
-	entries []Entry
+	rules           Rules
+	afterTime       int64
+	logs            []partitionLog // by partition
+	caughtUpAt      int64          // the last mark
+	endAtLastMark   int64          // the latest end at the last mark
+	endAtMarkBefore int64          // and at the mark before it: earlier spans of other partitions have come since
+	complete        bool
+	hasPredecessor  bool // a span that ends at after was read
+	entries         []Entry
 }
 
-// log is what the records of one partition have shown.
-type log struct {
-	stamp int64   // the largest
-	end   int64   // the latest of ends that the clock makes credible
-	ends  []int64 // of the spans that keep to Rules.Wait, whether they count or not, ascending
+// partitionLog is what the records of one partition have shown.
+type partitionLog struct {
+	largestStamp int64   // the largest
+	latestEnd    int64   // the latest of ends that the clock makes credible
+	ends         []int64 // of the spans that keep to Rules.Wait, whether they count or not, ascending
 }
 
 // NewLedger returns an empty ledger for a topic that is read from Rules.Since(after) on.
 func NewLedger(rules Rules, partitions int, after int64) *Ledger {
-	return &Ledger{rules: rules, after: after, logs: slices.Repeat([]log{{}}, max(partitions, 1))}
+	return &Ledger{rules: rules, afterTime: after, logs: slices.Repeat([]partitionLog{{}}, max(partitions, 1))}
 }
 
 // Of returns a complete ledger of one span.
 func Of(span *stream.Span) *Ledger {
-	l := &Ledger{whole: true}
+	l := &Ledger{complete: true}
 	l.add(span)
 	return l
 }
@@ -103,10 +103,10 @@ func ReadAll(rules Rules, partitions int, after int64, next func() (n News, now 
 func (l *Ledger) Take(n News, now, decided int64) (added []*stream.Span) {
 	for _, d := range n.Declared {
 		fate := l.judge(d, now)
-		l.follows = l.follows || d.Span != nil && d.Span.End == l.after
+		l.hasPredecessor = l.hasPredecessor || d.Span != nil && d.Span.End == l.afterTime
 		switch {
 		case fate != Counted:
-		case d.Span.End > l.after:
+		case d.Span.End > l.afterTime:
 			added = append(added, d.Span)
 			l.add(d.Span)
 		case decided == stream.None: // it is read again, after a restart
@@ -115,14 +115,14 @@ func (l *Ledger) Take(n News, now, decided int64) (added []*stream.Span) {
 		if fate == Counted && d.Span.End <= decided {
 			fate = Closed
 		}
-		if fate == Counted || d.Stamp > l.after || decided != stream.None {
+		if fate == Counted || d.Stamp > l.afterTime || decided != stream.None {
 			l.entries = append(l.entries, Entry{d, fate})
 		}
 	}
 	if n.Mark != 0 {
-		l.clock, l.settled = n.Mark, l.marked
+		l.caughtUpAt, l.endAtMarkBefore = n.Mark, l.endAtLastMark
 		for i := range l.logs {
-			l.marked = max(l.marked, l.logs[i].end)
+			l.endAtLastMark = max(l.endAtLastMark, l.logs[i].latestEnd)
 		}
 	}
 	return added
@@ -131,7 +131,7 @@ func (l *Ledger) Take(n News, now, decided int64) (added []*stream.Span) {
 // judge decides on a record by itself, and by the earlier ones of its partition.
 func (l *Ledger) judge(d Declared, now int64) Fate {
 	g, s, wait := &l.logs[d.Partition], d.Span, l.rules.Wait
-	g.stamp = max(g.stamp, min(d.Stamp, now))
+	g.largestStamp = max(g.largestStamp, min(d.Stamp, now))
 	fate := Counted
 	switch {
 	case s == nil:
@@ -142,7 +142,7 @@ func (l *Ledger) judge(d Declared, now int64) Fate {
 		fate = Overdue
 	case s.End-wait > d.Stamp:
 		fate = Ahead
-	case !l.rules.Overlap && !g.follows(d, wait, now):
+	case !l.rules.Overlap && !g.noteSpan(d, wait, now):
 		fate = Overlapping
 	}
 	if l.has(s) {
@@ -151,9 +151,9 @@ func (l *Ledger) judge(d Declared, now int64) Fate {
 	return fate
 }
 
-// follows notes a span, and reports whether it begins at or after the ends of those before it. One from a
+// noteSpan notes a span, and reports whether it begins at or after the ends of those before it. One from a
 // clock that was far ahead does not hold up the others.
-func (g *log) follows(d Declared, wait, now int64) bool {
+func (g *partitionLog) noteSpan(d Declared, wait, now int64) bool {
 	s := d.Span
 	i, _ := slices.BinarySearch(g.ends, s.Start+1)
 	follows := i == len(g.ends) || g.ends[i]-2*wait > d.Stamp
@@ -161,33 +161,33 @@ func (g *log) follows(d Declared, wait, now int64) bool {
 		g.ends = slices.Insert(g.ends, at, s.End)
 	}
 	if s.End-wait <= now {
-		g.end = max(g.end, s.End)
+		g.latestEnd = max(g.latestEnd, s.End)
 	}
 	return follows
 }
 
-// steps is how many steps the horizon takes in Rules.Wait when time alone moves it. After each, records
+// horizonSteps is how many steps the horizon takes in Rules.Wait when time alone moves it. After each, records
 // that wait are fetched again.
-const steps = 16
+const horizonSteps = 16
 
 // Horizon is the time before which all spans are known that begin there.
 func (l *Ledger) Horizon() int64 {
-	if l.whole {
+	if l.complete {
 		return math.MaxInt64
 	}
-	horizon, step := int64(math.MaxInt64), max(l.rules.Wait/steps, 1)
+	horizon, step := int64(math.MaxInt64), max(l.rules.Wait/horizonSteps, 1)
 	for i := range l.logs {
 		g := &l.logs[i]
-		horizon = min(horizon, max(max(g.stamp, l.clock)/step*step-l.rules.Wait, g.end, l.settled))
+		horizon = min(horizon, max(max(g.largestStamp, l.caughtUpAt)/step*step-l.rules.Wait, g.latestEnd, l.endAtMarkBefore))
 	}
 	return horizon
 }
 
 // Follows reports whether the topic still has a span that ends at the time after which the ledger begins.
-func (l *Ledger) Follows() bool { return l.follows }
+func (l *Ledger) Follows() bool { return l.hasPredecessor }
 
 // Complete says that no more spans come.
-func (l *Ledger) Complete() { l.whole = true }
+func (l *Ledger) Complete() { l.complete = true }
 
 // Forget drops the spans that every shard has decided. They are kept for a while, to tell a record that is
 // repeated from one that comes too late.

@@ -24,8 +24,8 @@ type Early []Run
 // Run is the records before an offset whose times are all before a time.
 type Run struct{ Offset, Time int64 }
 
-// mostRuns bounds the size of a commit.
-const mostRuns = 8
+// maxRuns bounds the size of a commit.
+const maxRuns = 8
 
 // Has reports whether a record, by its offset and its latest time, is among them.
 func (e Early) Has(offset, at int64) bool {
@@ -33,7 +33,7 @@ func (e Early) Has(offset, at int64) bool {
 }
 
 // Fits reports whether With stays within the bound of a commit's size.
-func (e Early) Fits(r Run) bool { return len(e) < mostRuns || slices.ContainsFunc(e, r.covers) }
+func (e Early) Fits(r Run) bool { return len(e) < maxRuns || slices.ContainsFunc(e, r.covers) }
 
 func (r Run) covers(o Run) bool { return o.Offset <= r.Offset && o.Time <= r.Time }
 
@@ -74,7 +74,7 @@ func StateOf(section string, skipped int64) State {
 		return v
 	}
 	s := State{Settled: next(), Digest: uint32(next()), Whole: next(), Front: next()}
-	for n := min(next(), mostRuns); n > 0; n-- {
+	for n := min(next(), maxRuns); n > 0; n-- {
 		s.Early = append(s.Early, Run{next(), next()})
 	}
 	return s

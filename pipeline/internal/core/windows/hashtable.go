@@ -1,11 +1,11 @@
 package windows
 
-// table finds the items of a list by their hashes. It takes a third of the memory of a map, and has
+// hashTable finds the items of a list by their hashes. It takes a third of the memory of a map, and has
 // no pointers that the garbage collector would have to follow.
-type table struct{ slots []slot }
+type hashTable struct{ slots []hashSlot }
 
-// slot is an entry of a table.
-type slot struct {
+// hashSlot is an entry of a table.
+type hashSlot struct {
 	hash uint32
 	item uint32 // its place in the list, from 1; 0 if the slot is free
 }
@@ -13,17 +13,19 @@ type slot struct {
 const fewestSlots = 8
 
 // at is where the search for a hash is after some steps. The search ends at a free slot.
-func (t *table) at(hash, steps uint32) *slot { return &t.slots[(hash+steps)&uint32(len(t.slots)-1)] }
+func (t *hashTable) at(hash, steps uint32) *hashSlot {
+	return &t.slots[(hash+steps)&uint32(len(t.slots)-1)]
+}
 
 // add enters the last item of a list that has n items now.
-func (t *table) add(hash uint32, n int) {
+func (t *hashTable) add(hash uint32, n int) {
 	if 4*n > 3*len(t.slots) {
 		t.grow()
 	}
-	t.put(slot{hash, uint32(n)})
+	t.put(hashSlot{hash, uint32(n)})
 }
 
-func (t *table) put(s slot) {
+func (t *hashTable) put(s hashSlot) {
 	steps := uint32(0)
 	for t.at(s.hash, steps).item != 0 {
 		steps++
@@ -31,9 +33,9 @@ func (t *table) put(s slot) {
 	*t.at(s.hash, steps) = s
 }
 
-func (t *table) grow() {
+func (t *hashTable) grow() {
 	old := t.slots
-	t.slots = make([]slot, max(fewestSlots, 2*len(old)))
+	t.slots = make([]hashSlot, max(fewestSlots, 2*len(old)))
 	for _, s := range old {
 		if s.item != 0 {
 			t.put(s)
