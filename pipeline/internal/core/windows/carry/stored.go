@@ -7,113 +7,148 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file defines how a table is stored. A base and a delta have the same format:
+// This file encodes the carry (the last sample of each series) for the state topic. load.go reads it back.
+//
+// A table is stored as a chain of links: a base with all series, followed by deltas with the series that have changed.
+// A delta says nothing about the series that have expired. They come back when the chain is loaded, and expire again.
+// Both kinds of link have the same format:
 //
 //	version
-//	the columns that the chain does not have yet: source, text, and of a field its name and descriptions
-//	series: key, and each sample as column, time and value
+//	the number of columns that earlier links do not have, and for each:
+//	    source, text, and the name, documentation, units and description of its field
+//	the number of entries, and for each:
+//	    the key of a series, then (column + 1, time, value) for each of its samples, then 0
 //
-// A delta has the series that changed. It says nothing of those that expired: they expire again.
+// Later versions have added to the format in ways that earlier readers ignore, so that old and new workers can take
+// shards from each other during an upgrade. The stored version is therefore still 1.
 //
-// Version 2 adds extensions, and keeps the number 1. An extension has the form of a series without samples, which
-// readers of version 1 pass over. So workers of both can take shards from each other during an upgrade.
-//
-// Version 3 keeps the number 1 too. It stores what an argument has meant in removed sources, and what it means in each
-// source, in place of the name, the documentation and the units of a field. Earlier readers ignore these in the column
-// of an argument.
+//   - Version 2 adds extensions. An extension is an entry that looks like a series without samples, and has its
+//     content in the key. Readers of version 1 pass over it.
+//   - Version 3 stores what an argument has meant in removed sources, and what it means in each source. It uses the
+//     name, the documentation and the units of the field for that, which earlier readers ignore for an argument.
 
 const version = 1
 
-// An extension is in place of a key, and begins with one of these. No key does, since it begins with a length.
+// The key of an extension begins with one of these prefixes. The key of a real series never does, because it begins
+// with the high byte of a length.
 const (
 	extensionPrefix = "\xff"
-	statesExtension = extensionPrefix + "s" // of the series before it: column and state of each counter
-	ageExtension    = extensionPrefix + "a" // the time and the key of the latest sample that is dropped
+	// statesExtension belongs to the series before it, and holds (column + 1, state) for each of its counters.
+	statesExtension = extensionPrefix + "s"
+	// ageExtension holds the time and the series key of the latest sample that is dropped.
+	ageExtension = extensionPrefix + "a"
 )
 
-// meaningPrefix begins the Meaning and the Values of a column. That stands in place of the description, which an argument or a
-// derived field does not have, so releases without meanings read the same format.
+// meaningPrefix marks a description that holds the Meaning of a column instead, followed by its Values unless they are
+// 0. Only arguments and derived fields have a Meaning, and these have no description. So the format is the same as in
+// the releases without meanings.
 const meaningPrefix = "\x00meaning"
 
-// Base encodes the whole table, with what is not committed yet.
+// Base encodes the whole table, including the changes that are not committed yet.
 func (t *Table) Base() []byte { return t.encode(0, t.series) }
 
-// Delta encodes what was set since the last commit.
+// Delta encodes the columns and the series that were added or set since the last commit.
 func (t *Table) Delta() []byte { return t.encode(t.committedColumns, t.changed) }
 
-func (t *Table) encode(columns int, series []*Series) []byte {
+// encode returns a link that has the given series, and the columns from the number firstColumn on. It notes how many
+// columns the chain will have if this link is committed.
+func (t *Table) encode(firstColumn int, series []*Series) []byte {
 	var w state.Writer
 	w.Uint(version)
-	w.Count(len(t.columns) - columns)
-	for _, c := range t.columns[columns:] {
-		if w.Int(int64(c.Source)); c.Meaning != 0 {
-			c.Field.Description = meaningPrefix + encodeWord(c.Meaning)
-		}
-		if c.Values != 0 {
-			c.Field.Description += encodeWord(c.Values)
-		}
-		if c.Source == Argument {
-			c.Field.Name = encodeWords(c.Retired)
-			c.Field.Doc = encodeWords(c.MeaningBySource)
-			c.Field.Units = encodeWords(c.ValuesBySource)
-		}
-		for _, s := range []string{c.Text, c.Field.Name, c.Field.Doc, c.Field.Units, c.Field.Description} {
-			w.String(s)
-		}
+	w.Count(len(t.columns) - firstColumn)
+	for _, c := range t.columns[firstColumn:] {
+		encodeColumn(&w, c)
 	}
+
+	// Extensions count as entries too.
 	entries := len(series)
 	for _, s := range series {
-		entries += min(len(s.states), 1)
+		if len(s.states) > 0 {
+			entries++
+		}
 	}
 	dropped := t.horizon.droppedThrough
-	if dropped.time != stream.None {
+	hasDropped := dropped.time != stream.None
+	if hasDropped {
 		entries++
 	}
 	w.Count(entries)
-	var room state.Writer
+
+	var scratch state.Writer
 	for _, s := range series {
-		if s.encode(&w); len(s.states) > 0 {
-			writeExtension(&w, &room, statesExtension, s.encodeStates)
+		s.encode(&w)
+		if len(s.states) > 0 {
+			writeExtension(&w, &scratch, statesExtension, s.encodeStates)
 		}
 	}
-	if dropped.time != stream.None {
-		writeExtension(&w, &room, ageExtension, dropped.encode)
+	if hasDropped {
+		writeExtension(&w, &scratch, ageExtension, dropped.encode)
 	}
 	t.encodedColumns = len(t.columns)
 	return w.Bytes
 }
 
+// encodeColumn writes the description of a column. What version 1 has no place for goes into those strings of the
+// field that this kind of column does not use.
+func encodeColumn(w *state.Writer, c Column) {
+	field := c.Field
+	if c.Meaning != 0 {
+		field.Description = meaningPrefix + encodeWord(c.Meaning)
+	}
+	if c.Values != 0 {
+		field.Description += encodeWord(c.Values)
+	}
+	if c.Source == Argument {
+		field.Name = encodeWords(c.Retired)
+		field.Doc = encodeWords(c.MeaningBySource)
+		field.Units = encodeWords(c.ValuesBySource)
+	}
+	w.Int(int64(c.Source))
+	w.String(c.Text)
+	w.String(field.Name)
+	w.String(field.Doc)
+	w.String(field.Units)
+	w.String(field.Description)
+}
+
 func encodeWord(v uint64) string { return string(binary.BigEndian.AppendUint64(nil, v)) }
 
-func encodeWords(all []uint64) (text string) {
-	for _, v := range all {
+func encodeWords(words []uint64) string {
+	var text string
+	for _, v := range words {
 		text += encodeWord(v)
 	}
 	return text
 }
 
-func writeExtension(w, room *state.Writer, kind string, content func(*state.Writer)) {
-	room.Bytes = append(room.Bytes[:0], kind...)
-	content(room)
-	w.Count(len(room.Bytes))
-	w.Bytes = append(w.Bytes, room.Bytes...)
-	w.Uint(0)
+// writeExtension writes an entry without samples, whose key is prefix followed by what writeContent writes. The key is
+// built in scratch first, because its length has to come before it.
+func writeExtension(w, scratch *state.Writer, prefix string, writeContent func(*state.Writer)) {
+	scratch.Bytes = append(scratch.Bytes[:0], prefix...)
+	writeContent(scratch)
+	w.Count(len(scratch.Bytes))
+	w.Bytes = append(w.Bytes, scratch.Bytes...)
+	w.Uint(0) // the end of the entry's samples
 }
 
+// encodeStates writes the content of a statesExtension. It leaves out the states that are zero.
 func (s *Series) encodeStates(w *state.Writer) {
 	for column := range s.states {
-		if of := &s.states[column]; !of.IsZero() {
+		counter := &s.states[column]
+		if !counter.IsZero() {
 			w.Uint(uint64(column) + 1)
-			of.Encode(w)
+			counter.Encode(w)
 		}
 	}
 }
 
+// encode writes the content of an ageExtension.
 func (a sampleAge) encode(w *state.Writer) {
 	w.Int(a.time)
 	w.String(a.key)
 }
 
+// encode writes the entry of a series. Columns are numbered from 1 here, because 0 ends the list of samples.
 func (s *Series) encode(w *state.Writer) {
 	w.String(s.Key)
 	for column, p := range s.last {
