@@ -10,40 +10,57 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// Table has spans in the order of their results.
+// This file looks up spans, the windows that another topic declares. A span holds the event times from its start up to,
+// but not including, its end. Times are in ns.
+//
+// Spans are sorted by their ends, because their results are written in that order. They may overlap, so their starts
+// are in no order. A second list therefore has the earliest start from each index on, which tells a search when no
+// later span can hold a time:
+//
+//	spans            [10, 20)  [25, 30)  [15, 40)  [45, 50)
+//	earliestStarts   10        15        15        45
+
+// Table holds spans in the order of their results.
 type Table struct {
-	spans          []*stream.Span
-	earliestStarts []int64 // first[i] is the earliest start of all[i:]
+	spans []*stream.Span
+	// earliestStarts[i] is the earliest start among spans[i:].
+	earliestStarts []int64
 }
 
-// Len is the number of spans.
+// Len returns the number of spans.
 func (t *Table) Len() int { return len(t.spans) }
 
+// has reports whether the table has a span that is equal to s.
 func (t *Table) has(s *stream.Span) bool {
 	_, found := slices.BinarySearchFunc(t.spans, s, (*stream.Span).Compare)
 	return found
 }
 
+// add inserts a span that the table does not have, and lowers the earliest starts before it where necessary.
 func (t *Table) add(s *stream.Span) {
 	i, _ := slices.BinarySearchFunc(t.spans, s, (*stream.Span).Compare)
 	start := min(s.Start, t.earliestStartFrom(i))
-	t.spans, t.earliestStarts = slices.Insert(t.spans, i, s), slices.Insert(t.earliestStarts, i, start)
-	for i--; i >= 0 && t.earliestStarts[i] > start; i-- {
-		t.earliestStarts[i] = start
+	t.spans = slices.Insert(t.spans, i, s)
+	t.earliestStarts = slices.Insert(t.earliestStarts, i, start)
+	for j := i - 1; j >= 0 && t.earliestStarts[j] > start; j-- {
+		t.earliestStarts[j] = start
 	}
 }
 
+// forget drops the spans that end by a time.
 func (t *Table) forget(through int64) {
 	n := t.indexAfter(through)
-	clear(t.spans[:n])
-	t.spans, t.earliestStarts = t.spans[n:], t.earliestStarts[n:]
+	clear(t.spans[:n]) // the array stays in use, and must not keep these spans in memory
+	t.spans = t.spans[n:]
+	t.earliestStarts = t.earliestStarts[n:]
 }
 
-// indexAfter is the index of the first span that ends after a time.
+// indexAfter returns the index of the first span that ends after a time, or the number of spans if there is none.
 func (t *Table) indexAfter(at int64) int {
 	return sort.Search(len(t.spans), func(i int) bool { return t.spans[i].End > at })
 }
 
+// earliestStartFrom returns the earliest start among the spans from index i on, or MaxInt64 if there are none.
 func (t *Table) earliestStartFrom(i int) int64 {
 	if i == len(t.earliestStarts) {
 		return math.MaxInt64
@@ -51,16 +68,17 @@ func (t *Table) earliestStartFrom(i int) int64 {
 	return t.earliestStarts[i]
 }
 
-// FirstStart is the earliest start of the spans that end after a time; MaxInt64 if there is none.
+// FirstStart returns the earliest start of the spans that end after a time, or MaxInt64 if there are none.
 func (t *Table) FirstStart(after int64) int64 { return t.earliestStartFrom(t.indexAfter(after)) }
 
-// Ending returns the spans that end in (from, to].
+// Ending returns the spans that end in (from, to]. The result is a part of the table's own list.
 func (t *Table) Ending(from, to int64) []*stream.Span {
-	i := t.indexAfter(from)
-	return t.spans[i:max(i, t.indexAfter(to))]
+	begin := t.indexAfter(from)
+	end := max(begin, t.indexAfter(to)) // to may be before from
+	return t.spans[begin:end]
 }
 
-// LastEnd is the latest end at or before a time, or None.
+// LastEnd returns the latest end of a span that is at or before a time, or None.
 func (t *Table) LastEnd(at int64) int64 {
 	if i := t.indexAfter(at); i > 0 {
 		return t.spans[i-1].End
@@ -68,37 +86,50 @@ func (t *Table) LastEnd(at int64) int64 {
 	return stream.None
 }
 
-// Over appends the spans that hold a time. All times in [first, last] lie in these, and in no others.
+// Over appends the spans that hold the time at to dst. It also returns the stretch [first, last] around at in which no
+// span begins or ends, so that the caller can place all rows with such times without asking again. With the spans at
+// the top of this file, the time 22 gives the span [15, 40) and the stretch [20, 24].
 func (t *Table) Over(dst []*stream.Span, at int64) (over []*stream.Span, first, last int64) {
+	first = t.LastEnd(at)
+	nextEdge := int64(math.MaxInt64) // the first start or end after at
 	i := t.indexAfter(at)
-	first, next := t.LastEnd(at), int64(math.MaxInt64)
 	for ; t.earliestStartFrom(i) <= at; i++ {
-		if s := t.spans[i]; s.Start <= at {
-			dst, first, next = append(dst, s), max(first, s.Start), min(next, s.End)
+		s := t.spans[i]
+		if s.Start <= at {
+			dst = append(dst, s)
+			first = max(first, s.Start)
+			nextEdge = min(nextEdge, s.End)
 		} else {
-			next = min(next, s.Start)
+			nextEdge = min(nextEdge, s.Start)
 		}
 	}
-	return dst, first, min(next, t.earliestStartFrom(i)) - 1
+	// All remaining spans begin after at.
+	nextEdge = min(nextEdge, t.earliestStartFrom(i))
+	return dst, first, nextEdge - 1
 }
 
-// Gap is the latest time, at or before at, that divides no span which ends after closed.
-func (t *Table) Gap(at, closed int64) int64 {
+// Gap returns the latest time, at or before at, that no open span reaches across. So the records before that time share
+// no open span with those from that time on. A span is open if it ends after committedThrough.
+func (t *Table) Gap(at, committedThrough int64) int64 {
 	for {
-		start := t.FirstStart(max(at, closed))
+		start := t.FirstStart(max(at, committedThrough))
 		if start >= at {
 			return at
 		}
-		at = start
+		at = start // a span reaches across at, so try again at its start
 	}
 }
 
-// Digest identifies the spans that end after closed and start before a time.
-func (t *Table) Digest(closed, before int64) (sum uint32) {
+// Digest returns a checksum of the spans that end after committedThrough and begin before startBefore. It shows whether
+// two readers of the topic know the same open spans there.
+func (t *Table) Digest(committedThrough, startBefore int64) uint32 {
+	var sum uint32
 	var b []byte
-	for i := t.indexAfter(closed); t.earliestStartFrom(i) < before; i++ {
-		if s := t.spans[i]; s.Start < before {
-			b = binary.AppendVarint(binary.AppendVarint(b[:0], s.Start), s.End)
+	for i := t.indexAfter(committedThrough); t.earliestStartFrom(i) < startBefore; i++ {
+		s := t.spans[i]
+		if s.Start < startBefore {
+			b = binary.AppendVarint(b[:0], s.Start)
+			b = binary.AppendVarint(b, s.End)
 			b = append(b, s.Key...)
 			sum = crc32.Update(sum, crc32.IEEETable, b)
 		}
