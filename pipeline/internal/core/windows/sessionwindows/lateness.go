@@ -7,38 +7,79 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// Lateness decides which records of a partition are late: those before a bar, which each record raises to its
-// time less a leeway. The leeway is grace. While a producer's clock is ahead it is longer, so that the records
-// of the others stay in time. Whatever does not follow from the log is noted as a change, which a replay repeats.
+// This file decides which records of a partition are late for sessions. A replay, which reads records again after a
+// restart, has to come to the same decisions as the first reading did.
+//
+// A record is late if its event time is before the bar. Each record raises the bar to its own time minus the leeway,
+// which is normally the spec's grace. That much follows from the log. Two things do not, so they are noted as changes,
+// which commits store and a replay repeats at the same offsets:
+//
+//   - A floor. A record before committed-through, the time up to which sessions are final, is late even if it is not
+//     before the bar. The bar is then raised to committed-through.
+//   - Another leeway. While the clock of one producer is ahead, the leeway is longer, so that its records do not make
+//     those of the other producers late.
+//
+// For example, with a grace of 5 s and times in seconds:
+//
+//	offset  time  clock  committed-through  outcome  bar afterwards
+//	10      100   100    90                 in time  95
+//	11      93    101    90                 late     95
+//	12      96    130    98                 late     98   a change: the floor is 98
+//	13      190   130    98                 in time  98   a change: the leeway is 5 + 2 * (60 + 1) = 127
+//	14      131   131    98                 in time  98   with a leeway of 5, the bar would have been 185
+
+// Lateness decides which records of one partition are late. Times and durations are in ns.
 type Lateness struct {
-	bar     int64
-	leeway  int64
-	grace   int64
+	// bar is the event time before which records are late. It only rises, and is None before the first record.
+	bar int64
+	// leeway is how far a record may be behind the newest one before it. In a backfill it is checkpoint.NoneLate.
+	leeway int64
+	// grace is the leeway that the spec asks for.
+	grace int64
+	// changes lists the floors and leeways by ascending offset. The first inForce of them have been applied. The others
+	// come from the last commit, and wait until the replay reaches their offsets.
 	changes []checkpoint.Change
-	inForce int   // the first of them that is not in force yet
-	calmAt  int64 // the time on the clock from which on the leeway can be grace again; None: not known yet
+	inForce int
+	// calmAt is the time on the clock after which a longer leeway can return to grace. It is None until a record has been
+	// read for the first time.
+	calmAt int64
 }
 
 const (
-	calmAfter  = int64(600e9) // ns without a record that is ahead
+	// calmAfter is how long no record may have been ahead of the clock before the leeway returns to grace.
+	calmAfter = int64(600e9)
+	// fewChanges is the number of changes from which on further ones are avoided, since commits have to store them.
 	fewChanges = 16
 )
 
-func newLateness(grace int64, m checkpoint.Sessions) Lateness {
-	l := Lateness{bar: m.Bar, leeway: grace, grace: grace, changes: m.Changes, calmAt: stream.None}
-	if len(m.Changes) > 0 {
-		l.leeway = m.Changes[0].Leeway
+// newLateness continues from what the last commit has stored for the offset at which the replay begins. The first
+// stored change has the leeway that was in force there.
+func newLateness(grace int64, stored checkpoint.Sessions) Lateness {
+	l := Lateness{
+		bar:     stored.Bar,
+		leeway:  grace,
+		grace:   grace,
+		changes: stored.Changes,
+		calmAt:  stream.None,
+	}
+	if len(stored.Changes) > 0 {
+		l.leeway = stored.Changes[0].Leeway
 	}
 	return l
 }
 
-// applyChanges puts the changes up to an offset in force.
+// applyChanges puts the changes in force that begin at or before an offset.
 func (l *Lateness) applyChanges(offset int64) {
-	for ; l.inForce < len(l.changes) && l.changes[l.inForce].From <= offset; l.inForce++ {
-		l.bar, l.leeway = max(l.bar, l.changes[l.inForce].Floor), l.changes[l.inForce].Leeway
+	for l.inForce < len(l.changes) && l.changes[l.inForce].From <= offset {
+		change := &l.changes[l.inForce]
+		l.bar = max(l.bar, change.Floor)
+		l.leeway = change.Leeway
+		l.inForce++
 	}
 }
 
+// addChange notes a change from an offset on, and puts it in force. floor is None if only the leeway changes. A change
+// includes the floor of the one before it, so a replay needs only the last change before its first offset.
 func (l *Lateness) addChange(offset, floor, leeway int64) {
 	if n := len(l.changes); n > 0 {
 		floor = max(floor, l.changes[n-1].Floor)
@@ -47,78 +88,112 @@ func (l *Lateness) addChange(offset, floor, leeway int64) {
 	l.applyChanges(offset)
 }
 
-// isLate decides on a record. If only closed makes it late, that becomes a floor.
-func (l *Lateness) isLate(offset, at, closed int64) bool {
-	if l.applyChanges(offset); l.bar <= at && at < closed {
-		l.addChange(offset, closed, l.leeway)
+// isLate reports whether the record at an offset is late. committedThrough is None in a replay. If it alone makes the
+// record late, it is noted as a floor, so that a replay finds the record late too.
+func (l *Lateness) isLate(offset, eventTime, committedThrough int64) bool {
+	l.applyChanges(offset)
+	lateOnlyByCommit := l.bar <= eventTime && eventTime < committedThrough
+	if lateOnlyByCommit {
+		l.addChange(offset, committedThrough, l.leeway)
 	}
-	return at < l.bar
+	return eventTime < l.bar
 }
 
-// Pass raises the bar by the largest time of a record that has been placed. now is None in a replay.
-func (l *Lateness) Pass(offset, at, now int64) {
-	if l.applyChanges(offset); now != stream.None {
-		l.adapt(offset, at, now)
+// Pass raises the bar for a record, after Partition.Place has decided on its rows. eventTime is the latest time among
+// these. now is the time on the clock if the record is read for the first time, and None in a replay.
+func (l *Lateness) Pass(offset, eventTime, now int64) {
+	l.applyChanges(offset)
+	if now != stream.None {
+		l.adapt(offset, eventTime, now)
 	}
-	l.raise(at)
+	l.raise(eventTime)
 }
 
-func (l *Lateness) raise(at int64) {
-	if at > stream.None+l.leeway && l.leeway != checkpoint.NoneLate {
-		l.bar = max(l.bar, at-l.leeway)
+// raise moves the bar up to eventTime minus the leeway. It does nothing if that would overflow, or in a backfill, where
+// no record is late.
+func (l *Lateness) raise(eventTime int64) {
+	if eventTime > stream.None+l.leeway && l.leeway != checkpoint.NoneLate {
+		l.bar = max(l.bar, eventTime-l.leeway)
 	}
 }
 
-// adapt chooses the leeway for a record that is read for the first time. The first one is always noted, since
-// the next version of the spec may have another grace.
-func (l *Lateness) adapt(offset, at, now int64) {
-	if at-l.grace/2 > now || l.calmAt == stream.None {
+// adapt chooses the leeway for a record that is read for the first time, at the time now on the clock.
+func (l *Lateness) adapt(offset, eventTime, now int64) {
+	aheadOfClock := eventTime-l.grace/2 > now
+	if aheadOfClock || l.calmAt == stream.None {
 		l.calmAt = now + calmAfter
 	}
-	switch {
-	case l.leeway == checkpoint.NoneLate:
-	case at > l.toleratedTime(now):
-		l.addChange(offset, stream.None, l.grace+2*min(at-now+1e9, (math.MaxInt64-1-l.grace)/2))
-	case len(l.changes) == 0, l.leeway < l.grace, l.leeway > l.grace && now > l.calmAt && len(l.changes) < fewChanges:
+	if l.leeway == checkpoint.NoneLate {
+		return
+	}
+
+	if eventTime > l.toleratedTime(now) {
+		// The new leeway has room for twice the lead and a second, so that the next records from the same clock need no
+		// further change. It has to stay below NoneLate, which is the largest int64.
+		lead := min(eventTime-now+1e9, (math.MaxInt64-1-l.grace)/2)
+		l.addChange(offset, stream.None, l.grace+2*lead)
+		return
+	}
+
+	// The first leeway is always noted, because the version of the spec that replays the record may have another grace.
+	nothingNoted := len(l.changes) == 0
+	graceWasRaised := l.leeway < l.grace
+	canReturnToGrace := l.leeway > l.grace && now > l.calmAt && len(l.changes) < fewChanges
+	if nothingNoted || graceWasRaised || canReturnToGrace {
 		l.addChange(offset, stream.None, l.grace)
 	}
 }
 
-// toleratedTime is the largest time after which a record from a right clock still has half of grace.
+// toleratedTime returns the latest event time that needs no longer leeway when the clock shows now. After a record with
+// that time, one from a producer with a correct clock can still be half of grace behind without being late.
 func (l *Lateness) toleratedTime(now int64) int64 {
-	return now + min(max(l.leeway, l.grace)-l.grace/2, math.MaxInt64-now)
+	lead := max(l.leeway, l.grace) - l.grace/2
+	return now + min(lead, math.MaxInt64-now) // without overflow
 }
 
-// PassRun passes the rows of a batch from i on, as long as they are in time and in [first, last], and need no
-// change. It follows Pass for the row before. Rows that do not pass where leave the bar as it is. It returns the
-// next row, and the largest of their times or None.
-func (l *Lateness) PassRun(b *stream.Batch, passes []float64, i, until int, first, last, now int64) (next int, largest int64) {
-	change := int64(math.MaxInt64)
+// PassRun is the fast path for the rows that follow one for which Place and Pass were called. It raises the bar for the
+// rows of b from the index row on, up to but not including endRow. It stops at the first row that needs the slow path:
+// one that is late, has a time outside [firstTime, lastTime], needs a longer leeway, or has reached a stored change.
+//
+// passes has 1 for each row that is neither filtered out nor a duplicate, and is nil if all rows pass. The other rows
+// leave the bar as it is, so that where can keep out a producer with a wrong clock. now is None in a replay.
+//
+// PassRun returns the first row that it has not taken, and the latest time of those that it has, or None.
+func (l *Lateness) PassRun(
+	b *stream.Batch, passes []float64, row, endRow int, firstTime, lastTime, now int64,
+) (nextRow int, largestTime int64) {
+	nextChangeOffset := int64(math.MaxInt64)
 	if l.inForce < len(l.changes) {
-		change = l.changes[l.inForce].From
+		nextChangeOffset = l.changes[l.inForce].From
 	}
-	if now != stream.None {
-		last = min(last, l.toleratedTime(now))
+	firstReading := now != stream.None
+	if firstReading {
+		lastTime = min(lastTime, l.toleratedTime(now))
 	}
-	for largest = stream.None; i < until && b.Offsets[i] < change; i++ {
-		at := b.Times[i]
-		if at < max(first, l.bar) || at > last {
+
+	largestTime = stream.None
+	for ; row < endRow && b.Offsets[row] < nextChangeOffset; row++ {
+		eventTime := b.Times[row]
+		if eventTime < max(firstTime, l.bar) || eventTime > lastTime {
 			break
 		}
-		if largest = max(largest, at); passes == nil || passes[i] == 1 {
-			l.raise(at)
+		largestTime = max(largestTime, eventTime)
+		if passes == nil || passes[row] == 1 {
+			l.raise(eventTime)
 		}
 	}
-	if now != stream.None && largest > now+l.grace/2 {
+
+	// As in adapt, a record that is ahead of the clock postpones the return to grace.
+	if firstReading && largestTime > now+l.grace/2 {
 		l.calmAt = now + calmAfter
 	}
-	return i, largest
+	return row, largestTime
 }
 
-// Bar is the time before which records are late.
+// Bar returns the event time before which records are late.
 func (l *Lateness) Bar() int64 { return l.bar }
 
-// changesFrom returns the changes that a replay from an offset needs.
+// changesFrom returns the changes that a replay from an offset needs: the one that is in force there, and all later ones.
 func (l *Lateness) changesFrom(offset int64) []checkpoint.Change {
 	first := 0
 	for first+1 < l.inForce && l.changes[first+1].From <= offset {
@@ -127,17 +202,20 @@ func (l *Lateness) changesFrom(offset int64) []checkpoint.Change {
 	return l.changes[first:]
 }
 
-// keepChanges drops all changes but the last ones.
-func (l *Lateness) keepChanges(last []checkpoint.Change) {
-	l.inForce -= len(l.changes) - len(last)
-	l.changes = last
+// keepChanges drops the oldest changes. tail is the end of l.changes that remains, as changesFrom returns it.
+func (l *Lateness) keepChanges(tail []checkpoint.Change) {
+	l.inForce -= len(l.changes) - len(tail)
+	l.changes = tail
 }
 
-// Step is the step in which committed-through should move, ns. Each value of it can need a floor, and a commit has room for few. So the
-// step grows with their number: it is a second after 32 floors, and doubles with every 6 more.
+// Step returns the step in which committed-through should move, in ns. Each value of committed-through can need a floor,
+// and a commit has room for only few of them. So the step grows with the number of changes: it is a millisecond at
+// first, a second from 32 changes on, and doubles with every 6 more.
 func (l *Lateness) Step() int64 {
-	if n := len(l.changes) - 2*fewChanges; n >= 0 {
-		return 1e9 << min(n/6, 30)
+	excess := len(l.changes) - 2*fewChanges
+	if excess < 0 {
+		return Grain
 	}
-	return Grain
+	doublings := min(excess/6, 30) // the limit prevents an overflow
+	return 1e9 << doublings
 }
