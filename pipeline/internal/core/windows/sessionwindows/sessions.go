@@ -185,7 +185,7 @@ func (r Rules) joinPieces(pieces []*piece, activeSince int64) (count int, end in
 
 // held reports whether the session still has accumulators. It has none once it is written.
 func (s *Session) held() bool {
-	return slices.ContainsFunc(s.pieces, func(p *piece) bool { return p.Held() })
+	return slices.ContainsFunc(s.pieces, func(pc *piece) bool { return pc.Held() })
 }
 
 // States appends the accumulators of the session's pieces to dst, in the order in which they have to be merged: by
@@ -195,8 +195,8 @@ func (s *Session) States(dst []*windows.Loose) []*windows.Loose {
 		byPartition := a.partition.panes.ID.Compare(b.partition.panes.ID)
 		return cmp.Or(byPartition, cmp.Compare(a.First, b.First))
 	})
-	for _, p := range s.pieces {
-		dst = append(dst, &p.Loose)
+	for _, pc := range s.pieces {
+		dst = append(dst, &pc.Loose)
 	}
 	return dst
 }

@@ -10,170 +10,227 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
-// This file finds the sessions that close. Groups wait in a queue, by the earliest time at which one of
-// their sessions can close. A record seldom changes the queue: a group is looked at when closed-through has come to it.
+// This file finds the sessions that close, and drops those that are written.
+//
+// A session closes when closed-through (the watermark minus grace) is one gap past its last record, rounded up to the
+// Grain of a millisecond. It is final once committed-through has reached that time too. The table does not store
+// sessions. It stores pieces, each with some records of one group and partition, and sessionsOf joins them on demand. A
+// piece is held while it has accumulators, that is, until its session is written. Times are event times in ns.
+//
+// Groups wait in a queue by their dueTime, the earliest time at which one of their sessions can close. A record that
+// prolongs a session does not change the queue. The group is looked at only when closed-through reaches its dueTime. It
+// then either gets a later dueTime, or leaves the queue and is ripe until the next commit.
 
-// Table has the sessions of one shard.
+// Table has the sessions of one shard, the partitions that one worker aggregates together.
 type Table struct {
 	Rules
-	store        *windows.Store
-	groups       map[string]*group
-	queue        queue
-	ripe         []*group // those that had a closed session when they left the queue
-	ripeSessions int      // about how many closed sessions they have
-	lastRipeDue  int64    // when the last of them was due
+	// store makes and releases the accumulators of pieces.
+	store *windows.Store
+	// groups has all groups by their ids. Each is either in queue or in ripe.
+	groups map[string]*group
+	queue  queue
+	// ripe lists the groups that had a closed session, or no piece at all, when they left the queue.
+	ripe []*group
+	// ripeSessions estimates how many closed sessions the ripe groups have.
+	ripeSessions int
+	// lastRipeDue is the latest dueTime with which a group became ripe, or None if none is ripe.
+	lastRipeDue int64
 
-	// While committed-through is at most catchUp, the records before it are read for the first time. They are not late, and
-	// a session that seems to be written may turn out to go on. None: reading began at committed-through.
+	// catchUpThrough is set if the pipeline began at some committed-through time without a commit that tells where the
+	// open sessions begin, as after a start at a time. It then reads from earlier, to get these sessions complete. While
+	// committed-through is at most catchUpThrough, the records before it are read for the first time. They are not late,
+	// and a session that seems to be written may turn out to go on. It is None if there is nothing to catch up on.
 	catchUpThrough int64
 
-	piecesBuf []*piece
-	closedBuf []Session
-	touched   []*piece
+	// These slices are reused from call to call.
+	piecesBuf []*piece  // the pieces of the sessions that sessionsOf yields
+	closedBuf []Session // the result of Closed
+	touched   []*piece  // the pieces that Partition.Accumulate is adding rows to
 }
 
-// NewTable makes a table without partitions, whose accumulators are those of a store.
+// NewTable returns a table without partitions, which takes its accumulators from store.
 func NewTable(r Rules, store *windows.Store) *Table {
-	return &Table{Rules: r, store: store, groups: map[string]*group{}, lastRipeDue: stream.None, catchUpThrough: stream.None}
+	return &Table{
+		Rules:          r,
+		store:          store,
+		groups:         map[string]*group{},
+		lastRipeDue:    stream.None,
+		catchUpThrough: stream.None,
+	}
 }
 
-// groupOf returns a group that is about to change. No session that closes before due is affected.
-func (t *Table) groupOf(id string, due int64) *group {
+// groupOf returns the group with an id, and creates it if necessary. The caller is about to change the pieces of the
+// group, in a way that affects no session which closes before dueTime. So the group has to be due by then.
+func (t *Table) groupOf(id string, dueTime int64) *group {
 	g := t.groups[id]
 	if g == nil {
-		g = &group{id: id, dueTime: due}
+		g = &group{id: id, dueTime: dueTime}
 		t.groups[id] = g
 		heap.Push(&t.queue, g)
 	}
-	if g.neededFor = notCached; due < g.dueTime {
-		if g.dueTime = due; g.queueIndex != notQueued {
+	g.neededFor = notCached
+	if dueTime < g.dueTime {
+		g.dueTime = dueTime
+		if g.queueIndex != notQueued {
 			heap.Fix(&t.queue, g.queueIndex)
 		}
 	}
 	return g
 }
 
-// ripen takes groups from the queue that have a session which closes by to, the earliest first. It takes
-// all that close by must, and otherwise stops once most groups are ripe.
-func (t *Table) ripen(must, to int64, most int) {
+// ripen moves the groups that have a session which closes by closedThrough from the queue to t.ripe, the earliest first.
+//
+// It may stop once limit groups are ripe. But it always takes the groups that are due by mustThrough, so that the caller
+// makes progress. It also takes those that are due together with a ripe one, because sessions that close at the same
+// time have to be in the same commit.
+func (t *Table) ripen(mustThrough, closedThrough int64, limit int) {
 	for len(t.queue) > 0 {
 		g := t.queue[0]
-		if g.dueTime > to || len(t.ripe) >= most && g.dueTime > max(must, t.lastRipeDue) {
+		if g.dueTime > closedThrough {
 			return
 		}
-		due, n := t.dueOf(g, to, most-t.ripeSessions)
-		if due > g.dueTime && len(g.byPartition) > 0 {
-			g.dueTime = due
+		canWait := g.dueTime > max(mustThrough, t.lastRipeDue)
+		if len(t.ripe) >= limit && canWait {
+			return
+		}
+
+		// The dueTime of a group is only a lower bound, since later records may have prolonged its session. A group
+		// without pieces becomes ripe all the same, so that Forget deletes it.
+		dueTime, closedSessions := t.dueOf(g, closedThrough, limit-t.ripeSessions)
+		if dueTime > g.dueTime && len(g.byPartition) > 0 {
+			g.dueTime = dueTime
 			heap.Fix(&t.queue, 0)
 			continue
 		}
 		heap.Pop(&t.queue)
-		t.ripe, t.ripeSessions, t.lastRipeDue = append(t.ripe, g), t.ripeSessions+n, max(t.lastRipeDue, g.dueTime)
+		t.ripe = append(t.ripe, g)
+		t.ripeSessions += closedSessions
+		t.lastRipeDue = max(t.lastRipeDue, g.dueTime)
 	}
 }
 
-// dueOf returns when the first session of a group closes that is still held, and how many close by to. It
-// counts no further than to most, or 1.
-func (t *Table) dueOf(g *group, to int64, most int) (due int64, n int) {
-	due, t.piecesBuf = math.MaxInt64, t.piecesBuf[:0]
+// dueOf looks at the sessions of a group that are not written yet. It returns when the first of them closes, or MaxInt64
+// if there is none, and how many close by closedThrough. It stops counting at limit, or at 1 if limit is less.
+func (t *Table) dueOf(g *group, closedThrough int64, limit int) (dueTime int64, closedSessions int) {
+	dueTime = math.MaxInt64
+	t.piecesBuf = t.piecesBuf[:0]
 	for s := range t.sessionsOf(g) {
 		if !s.held() {
 			continue
 		}
-		if due = min(due, s.Closes); s.Closes > to {
+		dueTime = min(dueTime, s.Closes)
+		if s.Closes > closedThrough {
 			break
 		}
-		if n++; n >= most {
+		closedSessions++
+		if closedSessions >= limit {
 			break
 		}
 	}
-	return due, n
+	return dueTime, closedSessions
 }
 
-// Waiting estimates how many sessions close in (from, to], up to about most. It is 0 only if none does.
-func (t *Table) Waiting(from, to int64, most int) int {
-	if to <= from {
+// Waiting estimates how many sessions close in (committedThrough, closedThrough], and so wait for a commit. It counts up
+// to about limit, and returns 0 only if no session waits.
+func (t *Table) Waiting(committedThrough, closedThrough int64, limit int) int {
+	if closedThrough <= committedThrough {
 		return 0
 	}
-	t.ripen(from+Grain, to, most)
+	t.ripen(committedThrough+Grain, closedThrough, limit)
 	return t.ripeSessions
 }
 
-// Closed lists the sessions that close in (from, to], in the order of that time and their group. Once there are
-// most, it adds only those that close with the last. None that closes by through is left. The list is valid
-// until the next call of the table.
-func (t *Table) Closed(from, to int64, most int) (all []Session, through int64) {
-	if to <= from || most <= 0 {
-		return nil, from
+// Closed lists the sessions that close in (committedThrough, closedThrough], sorted by that time and then by group. Once
+// it has limit sessions, it adds only those that close together with the last one.
+//
+// No session that closes by through is left out, so a commit with these sessions can raise committed-through to it. The
+// list is valid until the next call of a method of the table.
+func (t *Table) Closed(committedThrough, closedThrough int64, limit int) (sessions []Session, through int64) {
+	if closedThrough <= committedThrough || limit <= 0 {
+		return nil, committedThrough
 	}
-	if t.ripen(from+Grain, to, most); len(t.queue) > 0 {
-		to = min(to, t.queue[0].dueTime-Grain)
+	t.ripen(committedThrough+Grain, closedThrough, limit)
+
+	// The groups that are left in the queue are not looked at, so the commit must end before the first of them is due.
+	through = closedThrough
+	if len(t.queue) > 0 {
+		through = min(through, t.queue[0].dueTime-Grain)
 	}
-	all, t.piecesBuf = t.closedBuf[:0], t.piecesBuf[:0]
-	trimAt := 2 * min(most, math.MaxInt/4)
+
+	sessions = t.closedBuf[:0]
+	t.piecesBuf = t.piecesBuf[:0]
+	// In a backlog, the ripe groups can have the sessions of many commits. So the list is trimmed whenever it has doubled.
+	trimAt := 2 * min(limit, math.MaxInt/4)
 	for _, g := range t.ripe {
 		for s := range t.sessionsOf(g) {
-			if s.Closes > to {
+			if s.Closes > through {
 				break
 			}
-			if s.Closes > from {
-				all = append(all, s)
+			if s.Closes > committedThrough {
+				sessions = append(sessions, s)
 			}
 		}
-		if len(all) >= trimAt { // a backlog can close many commits' worth at once
-			all, to = earliest(all, most, to)
-			trimAt = 2 * len(all)
+		if len(sessions) >= trimAt {
+			sessions, through = earliest(sessions, limit, through)
+			trimAt = 2 * len(sessions)
 		}
 	}
-	t.closedBuf = all
-	return earliest(all, most, to)
+	t.closedBuf = sessions
+	return earliest(sessions, limit, through)
 }
 
-// earliest sorts the sessions that close by to, and returns the first ones as Closed does.
-func earliest(all []Session, most int, to int64) (first []Session, through int64) {
-	slices.SortFunc(all, func(a, b Session) int {
+// earliest sorts sessions, which all close by closedThrough. It returns the first limit of them, and any further ones
+// that close together with the last of these. through is closedThrough if none is left out, and otherwise the time at
+// which the last returned session closes.
+func earliest(sessions []Session, limit int, closedThrough int64) (first []Session, through int64) {
+	slices.SortFunc(sessions, func(a, b Session) int {
 		if a.Closes != b.Closes {
 			return cmp.Compare(a.Closes, b.Closes)
 		}
 		return cmp.Or(cmp.Compare(a.group.id, b.group.id), cmp.Compare(a.Start, b.Start))
 	})
-	for n := most; n < len(all); n++ {
-		if all[n].Closes > all[n-1].Closes {
-			return all[:n], all[n-1].Closes
+	for n := limit; n < len(sessions); n++ {
+		if sessions[n].Closes > sessions[n-1].Closes {
+			return sessions[:n], sessions[n-1].Closes
 		}
 	}
-	return all, to
+	return sessions, closedThrough
 }
 
-// Due is the earliest time after closed at which a session can close.
-func (t *Table) Due(closed int64) int64 {
-	due := int64(math.MaxInt64)
+// Due returns the earliest time after committedThrough at which a session can close, or MaxInt64 if there is no group.
+func (t *Table) Due(committedThrough int64) int64 {
+	dueTime := int64(math.MaxInt64)
 	if len(t.queue) > 0 {
-		due = t.queue[0].dueTime
+		dueTime = t.queue[0].dueTime
 	}
-	if len(t.ripe) > 0 {
-		due = min(due, t.ripe[0].dueTime)
+	if len(t.ripe) > 0 { // groups become ripe in the order in which they are due
+		dueTime = min(dueTime, t.ripe[0].dueTime)
 	}
-	return max(due, closed+Grain)
+	return max(dueTime, committedThrough+Grain)
 }
 
-// writtenThrough returns the time by which sessions are known to be written: closed, or None while the table catches up.
-func (t *Table) writtenThrough(closed int64) int64 {
-	if closed <= t.catchUpThrough {
+// writtenThrough returns the time up to which sessions are known to be final. That is committedThrough, except while
+// the table catches up: a session that seems to have closed by then may still go on, so the result is None.
+func (t *Table) writtenThrough(committedThrough int64) int64 {
+	if committedThrough <= t.catchUpThrough {
 		return stream.None
 	}
-	return closed
+	return committedThrough
 }
 
-// neededFrom returns the time from which on a replay needs the records of a group, if closed is committed.
-func (t *Table) neededFrom(g *group, closed int64) int64 {
-	if g.dueTime > closed {
-		return stream.None // nothing has closed since its pieces were last dropped
+// neededFrom returns the time from which a replay needs the records of a group, once the sessions that close by
+// writtenThrough are written. None means that it needs all pieces of the group, and MaxInt64 that it needs none.
+func (t *Table) neededFrom(g *group, writtenThrough int64) int64 {
+	if g.dueTime > writtenThrough {
+		return stream.None // no session has closed since the group's needless pieces were last dropped
 	}
-	if g.neededFor != closed {
-		g.neededFrom, g.neededFor, t.piecesBuf = math.MaxInt64, closed, t.piecesBuf[:0]
+	// The answer is asked for with each piece in each partition, so the group caches it.
+	if g.neededFor != writtenThrough {
+		g.neededFor = writtenThrough
+		g.neededFrom = math.MaxInt64
+		t.piecesBuf = t.piecesBuf[:0]
 		for s := range t.sessionsOf(g) {
-			if s.Closes > closed {
+			if s.Closes > writtenThrough {
 				g.neededFrom = s.neededFrom
 				break
 			}
@@ -182,92 +239,78 @@ func (t *Table) neededFrom(g *group, closed int64) int64 {
 	return g.neededFrom
 }
 
-// Forget drops the sessions that committed-through has closed. Partition.Forget follows.
-func (t *Table) Forget(closed int64) {
-	if closed = t.writtenThrough(closed); closed == stream.None {
+// Forget drops the sessions that close by committedThrough, after their commit has succeeded. The ripe groups return to
+// the queue, unless nothing is left of them. The caller then has to call Forget on each Partition.
+func (t *Table) Forget(committedThrough int64) {
+	writtenThrough := t.writtenThrough(committedThrough)
+	if writtenThrough == stream.None {
 		return
 	}
-	t.ripen(closed, closed, 0)
+	t.ripen(writtenThrough, writtenThrough, 0) // all groups that are due, without a limit
 	for _, g := range t.ripe {
-		t.release(g, closed)
+		t.release(g, writtenThrough)
 		if len(g.byPartition) == 0 {
 			delete(t.groups, g.id)
 			continue
 		}
-		g.dueTime, _ = t.dueOf(g, closed, 0)
+		g.dueTime, _ = t.dueOf(g, writtenThrough, 0)
 		heap.Push(&t.queue, g)
 	}
+	// The buffers must not keep the deleted groups in memory.
 	clear(t.ripe)
 	clear(t.closedBuf[:cap(t.closedBuf)])
-	t.ripe, t.ripeSessions, t.lastRipeDue = t.ripe[:0], 0, stream.None
+	t.ripe = t.ripe[:0]
+	t.ripeSessions = 0
+	t.lastRipeDue = stream.None
 }
 
-// release frees the accumulators of a group's written sessions, and drops the pieces that no replay needs.
-func (t *Table) release(g *group, closed int64) {
-	needs := int64(math.MaxInt64)
+// release frees the accumulators of a group's sessions that close by writtenThrough. It drops their pieces too, except
+// those that a replay needs to find the cut at which the first open session begins.
+func (t *Table) release(g *group, writtenThrough int64) {
+	neededFrom := int64(math.MaxInt64)
 	t.piecesBuf = t.piecesBuf[:0]
 	for s := range t.sessionsOf(g) {
-		if s.Closes > closed {
-			needs = s.neededFrom
+		if s.Closes > writtenThrough {
+			neededFrom = s.neededFrom
 			break
 		}
-		for _, p := range s.pieces {
-			t.store.Release(p.partition.panes, &p.Loose)
+		for _, pc := range s.pieces {
+			t.store.Release(pc.partition.panes, &pc.Loose)
 		}
 	}
-	g.drop(func(p *piece) bool { return p.Last < needs })
+	g.drop(func(pc *piece) bool { return pc.Last < neededFrom })
 }
 
-// drop removes pieces whose accumulators are released.
-func (g *group) drop(which func(*piece) bool) {
+// drop removes the pieces for which shouldDrop returns true, from the group and from the panes in which they begin. The
+// caller is responsible for releasing their accumulators.
+func (g *group) drop(shouldDrop func(*piece) bool) {
 	for i := range g.byPartition {
-		g.byPartition[i].pieces = slices.DeleteFunc(g.byPartition[i].pieces, func(p *piece) bool {
-			if !which(p) {
+		own := &g.byPartition[i]
+		own.pieces = slices.DeleteFunc(own.pieces, func(pc *piece) bool {
+			if !shouldDrop(pc) {
 				return false
 			}
-			p.leave()
+			pc.leave()
 			return true
 		})
 	}
-	g.byPartition = slices.DeleteFunc(g.byPartition, func(tr partitionPieces) bool { return len(tr.pieces) == 0 })
+	g.byPartition = slices.DeleteFunc(g.byPartition, func(own partitionPieces) bool { return len(own.pieces) == 0 })
 }
 
-// Samples counts the values that exact quantiles keep in the open sessions that begin by low, and these sessions.
-func (t *Table) Samples(low, closed int64) (values int64, sessions int) {
+// Samples counts the sessions that begin by startThrough and close after committedThrough, and the values that they
+// count against max_samples, such as those of exact quantiles.
+func (t *Table) Samples(startThrough, committedThrough int64) (values int64, sessions int) {
 	for _, g := range t.groups {
 		t.piecesBuf = t.piecesBuf[:0]
 		for s := range t.sessionsOf(g) {
-			if s.Closes <= closed || s.Start > low {
+			if s.Closes <= committedThrough || s.Start > startThrough {
 				continue
 			}
 			sessions++
-			for _, p := range s.pieces {
-				values += p.Samples()
+			for _, pc := range s.pieces {
+				values += pc.Samples()
 			}
 		}
 	}
 	return values, sessions
-}
-
-// queue is a heap of groups by due.
-type queue []*group
-
-func (q queue) Len() int           { return len(q) }
-func (q queue) Less(i, j int) bool { return q[i].dueTime < q[j].dueTime }
-
-func (q queue) Swap(i, j int) {
-	q[i], q[j] = q[j], q[i]
-	q[i].queueIndex, q[j].queueIndex = i, j
-}
-
-func (q *queue) Push(g any) {
-	*q = append(*q, g.(*group))
-	(*q)[len(*q)-1].queueIndex = len(*q) - 1
-}
-
-func (q *queue) Pop() any {
-	n := len(*q) - 1
-	g := (*q)[n]
-	(*q)[n], *q, g.queueIndex = nil, (*q)[:n], notQueued
-	return g
 }
