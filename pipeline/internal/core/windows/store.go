@@ -1,0 +1,197 @@
+package windows
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+)
+
+// This file has the Store, and the free lists from which it hands out group states and accumulators.
+//
+// A pane is a stretch of event time that no window boundary divides, and a group state holds the records of one group
+// in one pane of one partition. A state begins by keeping its few records as they are, and gets a set of accumulators
+// when there are more. Its width is its number of inputs, the columns of values that are aggregated.
+
+// Store makes group states and panes and takes them back, so that a window allocates nothing once the pipeline is warm.
+// The shards of a worker share one Store for each window size. They also share the scratch memory in which rows are
+// sorted by group, folded and turned into results.
+type Store struct {
+	plan planner.Opened
+	// programs evaluates the expressions of each source, by its position in the spec.
+	programs []*program
+
+	// Held is the number of group states in open windows. fewStates of them keep their records as they are, and these
+	// have fewRecordCount records in all. The others have accumulators.
+	Held           int
+	fewStates      int
+	fewRecordCount int
+	// Samples is the number of values that open windows count against max_samples: those that exact quantiles keep, and
+	// the samples that the functions of counters and gauges keep.
+	Samples int64
+	// blocked is the part of all this that belongs to shards whose sink refuses results (see SetBlocked).
+	blocked Holding
+	// retainedRoom is the number of values for which reused accumulators keep memory. It is the sum of countedRoom over
+	// all accumulator sets, whether they are free or in use again.
+	retainedRoom int64
+
+	// fewLimit is the most records that a group state keeps as they are. It is 0 if the plan has to fold each at once.
+	fewLimit int
+	// weight is how many times the usual memory a group state takes because records are wide. It is at least 1.
+	weight int
+	// inPages is true if the results of a large window may be listed in pages (see ListInPages).
+	inPages bool
+
+	// The free lists. Accumulator sets are kept by source, because each source has its own fields.
+	freeStates  []*groupState
+	freeRecords []fewRecords
+	freeSets    [][]*accumulatorSet
+	freePanes   []*pane
+	// lastSetSlab (by source) and lastPaneSlab say how many sets and panes were last allocated together.
+	lastSetSlab  []int
+	lastPaneSlab int
+
+	// Scratch memory, which each call uses again.
+	grouper      grouper         // sorts rows by group
+	buffer       foldBuffer      // holds the columns that are being folded
+	gathered     gatheredRecords // holds the few records that are being folded
+	emitter      emitter         // holds the results of a commit
+	looseByPlace []*Loose        // for sessions: the Loose of each entry of grouper.ranges
+	spanPanes    Panes           // for spans: a list with the pane of just one span
+}
+
+// NewStore returns an empty store for the shards of one worker and window size.
+func NewStore(plan planner.Opened) *Store {
+	s := &Store{
+		plan:        plan,
+		fewLimit:    fewLimitOf(plan),
+		weight:      1,
+		freeSets:    make([][]*accumulatorSet, len(plan.Sources)),
+		lastSetSlab: make([]int, len(plan.Sources)),
+		grouper:     newGrouper(plan),
+		gathered:    gatheredRecords{hasRests: plan.HasRests()},
+		emitter:     newEmitter(plan),
+	}
+	for i, source := range plan.Sources {
+		prog := newProgram(source)
+		prog.plan = plan
+		prog.sourceIndex = i
+		s.programs = append(s.programs, prog)
+	}
+	return s
+}
+
+// The free lists are bounded, because a gap in event time frees many group states at once, and most pipelines need only
+// few. Wide states count as several, by the store's weight.
+const (
+	// maxFree bounds the free accumulator sets of one source, and the free panes with groups.
+	maxFree = 4096
+	// maxFreeStates bounds the small things: group states, the memory for few records, and panes without groups. It is
+	// more than one commit of a backlog usually frees.
+	maxFreeStates = 24 << 10
+)
+
+// A slab is a number of items that are allocated together. Slabs of accumulator sets and of panes double in size from
+// the smallest to the largest.
+const (
+	smallestSlab = 4
+	largestSlab  = 64
+)
+
+// getState returns a group state without records, and counts it as held. width is the number of inputs for which it
+// should have memory at first.
+func (s *Store) getState(width int) *groupState {
+	s.Held++
+	s.fewStates++
+	if len(s.freeStates) == 0 {
+		s.makeStates()
+	}
+	gs := s.freeStates[len(s.freeStates)-1]
+	s.freeStates = s.freeStates[:len(s.freeStates)-1]
+	// A state still has the memory for its few records, unless it is new or has had accumulators.
+	if s.fewLimit > 0 && gs.few.rows == nil {
+		gs.few = s.getRecords(width)
+	}
+	return gs
+}
+
+// makeStates adds a slab of group states to the free list.
+func (s *Store) makeStates() {
+	slab := makeSlab[groupState](largestSlab)
+	for i := range slab {
+		s.freeStates = append(s.freeStates, &slab[i])
+	}
+}
+
+// makeSlab allocates at least n items, and as many more as fit in the size to which the allocator rounds up.
+func makeSlab[T any](n int) []T {
+	slab := slices.Grow([]T(nil), n)
+	return slab[:cap(slab)]
+}
+
+// putState takes back a group state that has held records of a source. The state keeps the memory of its few records.
+func (s *Store) putState(source int, gs *groupState) {
+	s.Held--
+	s.Samples -= gs.samples()
+	if gs.folded != nil {
+		s.putSet(source, gs.folded)
+	} else {
+		s.fewStates--
+		s.fewRecordCount -= int(gs.count)
+	}
+	gs.count = 0
+	gs.group = nil
+	gs.folded = nil
+	gs.few.reset()
+	s.freeStates = append(s.freeStates, gs)
+
+	// The next window needs about as many states as the open ones have, so that many may be free even beyond the bound.
+	for n := len(s.freeStates); n > s.Held && n*s.weight > maxFreeStates; n-- {
+		// The other states of its slab keep a dropped state in memory, so it must not point to anything.
+		*s.freeStates[n-1] = groupState{}
+		s.freeStates[n-1] = nil
+		s.freeStates = s.freeStates[:n-1]
+	}
+}
+
+// getSet returns empty accumulators for at least width inputs of a source.
+func (s *Store) getSet(source, width int) *accumulatorSet {
+	if len(s.freeSets[source]) == 0 {
+		s.makeSets(source, width)
+	}
+	free := s.freeSets[source]
+	set := free[len(free)-1]
+	s.freeSets[source] = free[:len(free)-1]
+	set.widen(s.plan, width) // fields may have joined since the set was made
+	return set
+}
+
+// makeSets adds a slab of accumulator sets, with width inputs each, to the free list of a source.
+func (s *Store) makeSets(source, width int) {
+	n := min(max(2*s.lastSetSlab[source], smallestSlab), largestSlab)
+	s.lastSetSlab[source] = n
+	sets := make([]accumulatorSet, n)
+	inputs := newInputStates(s.plan, 0, width, n)
+	for i := range sets {
+		// The capacity is limited, so that a set that is widened does not overwrite its neighbour.
+		sets[i].inputs = inputs[i*width : (i+1)*width : (i+1)*width]
+	}
+	// getSet takes from the end of the list, so the reverse order hands the sets out as they lie in memory.
+	for i := range sets {
+		s.freeSets[source] = append(s.freeSets[source], &sets[n-1-i])
+	}
+}
+
+// putSet empties a set of accumulators, and adds it to the free list of its source unless that is full. Accumulators
+// that keep values, such as those of exact quantiles, keep the memory for them, as far as limitRoom allows.
+func (s *Store) putSet(source int, set *accumulatorSet) {
+	for i := range set.inputs {
+		set.inputs[i].reset()
+	}
+	s.retainedRoom -= set.countedRoom // the set may have grown since it was counted
+	if len(s.freeSets[source])*s.weight < maxFree {
+		set.countedRoom = set.measureRoom()
+		s.retainedRoom += set.countedRoom
+		s.freeSets[source] = append(s.freeSets[source], set)
+		s.limitRoom()
+	}
+}
