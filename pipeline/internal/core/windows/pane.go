@@ -9,134 +9,156 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// pane is one pane of one partition.
+// This file has a single pane, and the free list of panes. A pane is a stretch of event time that no window boundary
+// divides. It has a group state for each group with records in it. The group states of all panes come from the Store.
+
+// pane holds the records of one partition in one pane.
 type pane struct {
-	start        int64          // ns
-	neededOffset int64          // the first offset that it or a later pane needs
-	states       []*groupState  // one, or none yet, if there is no group_by
-	firstState   [1]*groupState // the memory of states, until there are more
-	groups       *paneGroups    // nil if there is no group_by
-	span         *stream.Span   // that it belongs to, if another topic declares windows
-
-	inherited *shape.Inherited // nil, unless another version of the spec has begun it, and has left something
+	// start is the event time at which the pane begins, in ns.
+	start int64
+	// neededOffset is the offset of the first record that this pane or a later one of the partition has. A replay after a
+	// restart has to begin there to rebuild them.
+	neededOffset int64
+	// states has the group states in the order in which their groups appeared, so that states which were allocated
+	// together are also released together. Without groups, it has at most one.
+	states []*groupState
+	// firstState is the memory of states until there is a second one. It saves an allocation for each pane.
+	firstState [1]*groupState
+	// groups finds the states by their groups. It is nil if the spec has neither group_by nor series.
+	groups *paneGroups
+	// span is the window that the pane belongs to, if another topic declares the windows. Otherwise it is nil.
+	span *stream.Span
+	// inherited is set if the pane was restored from the snapshot of another version of the spec, and is not what this
+	// version would have made of the same records. For example, it may lack the earlier records in a new aggregate.
+	inherited *shape.Inherited
 }
 
-// paneGroups finds the states of a pane by their groups. The states stay in the order in which they
-// came, so those that were made together are released together.
+// paneGroups indexes the states of a pane by their groups.
 type paneGroups struct {
+	// hashTable has the indexes in pane.states, by the hash of the group's id.
 	hashTable
-	seed   maphash.Seed
-	sorted []*groupState // by group; out of date if they are fewer than the states
+	seed maphash.Seed
+	// sorted caches the states in the order of their groups. It is out of date if it is shorter than pane.states.
+	sorted []*groupState
 }
 
-func (t *paneGroups) hash(g *group) uint32 { return uint32(maphash.String(t.seed, string(g.id))) }
+func (pg *paneGroups) hash(g *group) uint32 { return uint32(maphash.String(pg.seed, string(g.id))) }
 
-// maxGroupsKept bounds the panes whose table of groups is kept for later. Clearing a table costs
-// as much as the largest number of groups that it has held.
+// maxGroupsKept is the most groups that a pane may have had to be used again. Clearing its hash table costs as much as
+// the largest number of groups that the table has ever held.
 const maxGroupsKept = 1000
 
-// getPane gives an empty pane.
-func (cs *Store) getPane(start, needed int64) *pane {
-	if len(cs.freePanes) == 0 {
-		cs.makePanes()
+// getPane returns a pane without states.
+func (s *Store) getPane(start, neededOffset int64) *pane {
+	if len(s.freePanes) == 0 {
+		s.makePanes()
 	}
-	n := len(cs.freePanes)
-	p := cs.freePanes[n-1]
-	cs.freePanes = cs.freePanes[:n-1]
-	p.start, p.neededOffset, p.inherited = start, needed, nil
-	return p
+	n := len(s.freePanes)
+	pn := s.freePanes[n-1]
+	s.freePanes = s.freePanes[:n-1]
+	pn.start = start
+	pn.neededOffset = neededOffset
+	pn.inherited = nil
+	return pn
 }
 
-// makePanes makes panes side by side, each with room for the state of all records.
-func (cs *Store) makePanes() {
-	cs.lastPaneSlab = min(max(2*cs.lastPaneSlab, smallestSlab), largestSlab)
-	all := make([]pane, cs.lastPaneSlab)
-	for i := range all {
-		if all[i].states = all[i].firstState[:0]; cs.plan.Keys > 0 {
-			all[i].groups = &paneGroups{seed: cs.grouper.index.seed}
+// makePanes allocates a slab of panes together, and adds them to the free list. Each slab is twice as large as the one
+// before, up to a limit.
+func (s *Store) makePanes() {
+	s.lastPaneSlab = min(max(2*s.lastPaneSlab, smallestSlab), largestSlab)
+	slab := make([]pane, s.lastPaneSlab)
+	for i := range slab {
+		pn := &slab[i]
+		pn.states = pn.firstState[:0]
+		if s.plan.Keys > 0 { // the spec has group_by or series
+			pn.groups = &paneGroups{seed: s.grouper.index.seed}
 		}
-		cs.freePanes = append(cs.freePanes, &all[i])
+		s.freePanes = append(s.freePanes, pn)
 	}
 }
 
-// putPane takes a pane and its group states back.
-func (cs *Store) putPane(source int, p *pane) {
-	for _, c := range p.states {
-		cs.putState(source, c)
+// putPane takes back a pane of a source, and its group states. The pane goes to the free list, unless it has had many
+// groups or the list is full.
+func (s *Store) putPane(source int, pn *pane) {
+	for _, gs := range pn.states {
+		s.putState(source, gs)
 	}
-	if len(p.states) > maxGroupsKept || len(cs.freePanes) >= p.freeLimit() {
-		*p = pane{} // it lies beside others, which keep it in memory
+	if len(pn.states) > maxGroupsKept || len(s.freePanes) >= pn.freeLimit() {
+		// The other panes of its slab keep a dropped pane in memory, so it must not point to anything.
+		*pn = pane{}
 		return
 	}
-	if t := p.groups; t != nil {
-		clear(t.slots)
-		clear(t.sorted)
-		t.sorted = t.sorted[:0]
+	if pg := pn.groups; pg != nil {
+		clear(pg.slots)
+		clear(pg.sorted)
+		pg.sorted = pg.sorted[:0]
 	}
-	clear(p.states)
-	p.states = p.states[:0]
-	cs.freePanes = append(cs.freePanes, p)
+	clear(pn.states)
+	pn.states = pn.states[:0]
+	s.freePanes = append(s.freePanes, pn)
 }
 
-// freeLimit is how many panes like p are kept for later. Without groups a pane is small, and as many
-// are needed as group states.
-func (p *pane) freeLimit() int {
-	if p.groups == nil {
+// freeLimit returns how many panes like this one the free list may have. A pane without groups is small, and there is
+// one for each group state, so the bound of group states applies.
+func (pn *pane) freeLimit() int {
+	if pn.groups == nil {
 		return maxFreeStates
 	}
 	return maxFree
 }
 
-// ungrouped is the state of a pane without groups.
-func (p *pane) ungrouped() *groupState {
-	if len(p.states) == 0 {
+// ungrouped returns the only state of a pane without groups, or nil if it has none yet.
+func (pn *pane) ungrouped() *groupState {
+	if len(pn.states) == 0 {
 		return nil
 	}
-	return p.states[0]
+	return pn.states[0]
 }
 
-// add adds a state to a pane, of a group or of all records.
-func (p *pane) add(c *groupState, g *group) {
-	p.states = append(p.states, c)
+// add adds the state of a group that the pane does not have yet. g is nil in a pane without groups.
+func (pn *pane) add(gs *groupState, g *group) {
+	pn.states = append(pn.states, gs)
 	if g != nil {
-		c.group = g
-		p.groups.add(p.groups.hash(g), len(p.states))
+		gs.group = g
+		pn.groups.add(pn.groups.hash(g), len(pn.states))
 	}
 }
 
-// stateOf gives the state of a group; nil if the pane has none.
-func (p *pane) stateOf(g *group) *groupState {
-	if len(p.states) == 0 {
+// stateOf returns the state of a group, or nil if the pane has none.
+func (pn *pane) stateOf(g *group) *groupState {
+	if len(pn.states) == 0 { // the hash table may have no slots yet
 		return nil
 	}
-	for hash, steps := p.groups.hash(g), uint32(0); ; steps++ {
-		s := p.groups.at(hash, steps)
-		if s.item == 0 {
+	hash := pn.groups.hash(g)
+	for steps := uint32(0); ; steps++ {
+		slot := pn.groups.at(hash, steps)
+		if slot.item == 0 { // a free slot ends the search; items count from 1
 			return nil
 		}
-		if s.hash == hash && p.states[s.item-1].group.is(g) {
-			return p.states[s.item-1]
+		if slot.hash == hash && pn.states[slot.item-1].group.is(g) {
+			return pn.states[slot.item-1]
 		}
 	}
 }
 
-// byGroup gives the states in the order of their groups.
-func (p *pane) byGroup() []*groupState {
-	if len(p.states) <= 1 {
-		return p.states
+// byGroup returns the states in the order of their groups. The order is cached, because a pane of hopping windows is
+// read for several windows. The caller must not change the slice.
+func (pn *pane) byGroup() []*groupState {
+	if len(pn.states) <= 1 {
+		return pn.states
 	}
-	t := p.groups
-	if len(t.sorted) < len(p.states) {
-		t.sorted = append(t.sorted, p.states[len(t.sorted):]...)
-		slices.SortFunc(t.sorted, (*groupState).compare)
+	pg := pn.groups
+	if len(pg.sorted) < len(pn.states) {
+		pg.sorted = append(pg.sorted, pn.states[len(pg.sorted):]...)
+		slices.SortFunc(pg.sorted, (*groupState).compare)
 	}
-	return t.sorted
+	return pg.sorted
 }
 
-// compare orders states by their groups.
-func (c *groupState) compare(o *groupState) int {
-	if c.group == o.group {
+// compare orders states by the ids of their groups. Two states without a group are equal.
+func (gs *groupState) compare(other *groupState) int {
+	if gs.group == other.group {
 		return 0
 	}
-	return cmp.Compare(c.group.id, o.group.id)
+	return cmp.Compare(gs.group.id, other.group.id)
 }

@@ -7,17 +7,29 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
+// This file keeps the open panes of one partition in order, and answers the engine's questions about them.
+//
+// A pane is a stretch of event time that no window boundary divides, and is known by its start. With windows of 30 s
+// that advance by 10 s, the pane [20, 30) belongs to the windows that end at 30, 40 and 50. stream.Windows does this
+// arithmetic: FirstEnd(20) is 30, and LastEnd(20) is 50. The pane stays open until committed-through, the time up to
+// which windows are final, has reached 50.
+//
+// Times are event times in ns. committedThrough is None before the first window is committed.
+
 // Panes are the open panes of one partition.
 type Panes struct {
-	ID     stream.Partition
-	Source int     // of the plan
-	open   []*pane // ascending by start
-	Held   int     // group states in them
+	ID stream.Partition
+	// Source is the position of the partition's source in the spec.
+	Source int
+	// open lists the panes that have records, by ascending start.
+	open []*pane
+	// Held is the number of group states that the partition holds: one for each group in each open pane.
+	Held int
 }
 
-// find is the open pane that starts at start; nil if there is none.
+// find returns the open pane with a start, or nil if there is none.
 func (p *Panes) find(start int64) *pane {
-	if n := len(p.open); n > 0 && p.open[n-1].start == start {
+	if n := len(p.open); n > 0 && p.open[n-1].start == start { // most records are in the newest pane
 		return p.open[n-1]
 	}
 	if i, found := p.search(start); found {
@@ -26,49 +38,52 @@ func (p *Panes) find(start int64) *pane {
 	return nil
 }
 
+// search returns the index of the first open pane that begins at or after start, and whether it begins exactly there.
 func (p *Panes) search(start int64) (int, bool) {
-	if n := len(p.open); n == 0 || p.open[n-1].start < start { // mostly the next one
+	if n := len(p.open); n == 0 || p.open[n-1].start < start { // a new pane usually comes after all others
 		return n, false
 	}
-	return slices.BinarySearchFunc(p.open, start, func(pn *pane, s int64) int { return cmp.Compare(pn.start, s) })
+	return slices.BinarySearchFunc(p.open, start, func(pn *pane, start int64) int { return cmp.Compare(pn.start, start) })
 }
 
-// firstOpenAfter is the index of the first open pane of which a window ends after closed.
-func (p *Panes) firstOpenAfter(closed int64, w stream.Windows) int {
-	if closed == stream.None {
+// firstOpenAfter returns the index of the first pane that belongs to a window which ends after committedThrough. It
+// returns the number of panes if there is none.
+func (p *Panes) firstOpenAfter(committedThrough int64, w stream.Windows) int {
+	if committedThrough == stream.None {
 		return 0
 	}
-	i, _ := p.search(w.FirstOpen(closed))
+	i, _ := p.search(w.FirstOpen(committedThrough))
 	return i
 }
 
-// findOrAdd gives the open pane that starts at start. If there is none, it makes one whose first
-// record has the given offset.
-func (p *Panes) findOrAdd(cs *Store, start, offset int64) *pane {
+// findOrAdd returns the open pane with a start. If there is none, it opens one, whose first record is at offset.
+func (p *Panes) findOrAdd(s *Store, start, offset int64) *pane {
 	if n := len(p.open); n > 0 && p.open[n-1].start == start {
 		return p.open[n-1]
 	}
 	i, found := p.search(start)
 	if !found {
-		first := offset
+		// The needed offset of a pane also covers all later panes. If one is open already, its records came earlier.
+		neededOffset := offset
 		if i < len(p.open) {
-			first = p.open[i].neededOffset // of a record that came earlier
+			neededOffset = p.open[i].neededOffset
 		}
-		p.open = slices.Insert(p.open, i, cs.getPane(start, first))
+		pn := s.getPane(start, neededOffset)
+		p.open = slices.Insert(p.open, i, pn)
 	}
 	return p.open[i]
 }
 
-// FirstNeeded is the first offset that a window which ends after closed needs, or next if there
-// is no such window.
-func (p *Panes) FirstNeeded(closed, next int64, w stream.Windows) int64 {
-	if i := p.firstOpenAfter(closed, w); i < len(p.open) {
-		return min(next, p.open[i].neededOffset)
+// FirstNeeded returns the offset of the first record in any window that ends after committedThrough. After a restart, a
+// replay has to begin there. If there is no such record before nextOffset, it returns nextOffset.
+func (p *Panes) FirstNeeded(committedThrough, nextOffset int64, w stream.Windows) int64 {
+	if i := p.firstOpenAfter(committedThrough, w); i < len(p.open) {
+		return min(nextOffset, p.open[i].neededOffset)
 	}
-	return next
+	return nextOffset
 }
 
-// End is the end of the last window that has an open pane, or None.
+// End returns the end of the last window that has an open pane, or None if no pane is open.
 func (p *Panes) End(w stream.Windows) int64 {
 	if n := len(p.open); n > 0 {
 		return w.LastEnd(p.open[n-1].start)
@@ -76,33 +91,45 @@ func (p *Panes) End(w stream.Windows) int64 {
 	return stream.None
 }
 
-// NextEnd is the end of the first window that ends after closed and has an open pane, or None.
-func (p *Panes) NextEnd(closed int64, w stream.Windows) int64 {
-	if i := p.firstOpenAfter(closed, w); i < len(p.open) {
-		return w.NextEnd(p.open[i].start, closed)
+// NextEnd returns the end of the first window that ends after committedThrough and has an open pane, or None.
+func (p *Panes) NextEnd(committedThrough int64, w stream.Windows) int64 {
+	if i := p.firstOpenAfter(committedThrough, w); i < len(p.open) {
+		return w.NextEnd(p.open[i].start, committedThrough)
 	}
 	return stream.None
 }
 
-// Count is how many open panes there are.
+// Count returns the number of open panes.
 func (p *Panes) Count() int { return len(p.open) }
 
-// Waits estimates how many results of one partition wait, of the windows that end in (from, to],
-// and how many group states their commit frees. It assumes that each window has as many groups
-// as a pane has on average. The number of windows follows from the ends of the first and the
-// last, but is at most the number of windows that the panes belong to.
-func (p *Panes) Waits(from, to int64, w stream.Windows) (results, states int) {
-	if to == stream.None || from != stream.None && w.Pane(from) == w.Pane(to) {
+// Waits estimates what waits for a commit in this partition: the results of the windows that end in (committedThrough,
+// closedThrough], and the group states that their commit would free. closedThrough is the watermark minus grace, or None.
+//
+// It assumes that each window has as many groups as a pane has on average. The number of windows follows from the ends
+// of the first and the last one, but is at most the number of windows that the panes belong to.
+func (p *Panes) Waits(committedThrough, closedThrough int64, w stream.Windows) (results, states int) {
+	if closedThrough == stream.None {
 		return 0, 0
 	}
-	to = w.Pane(to)
-	first := p.firstOpenAfter(from, w)
-	end, _ := p.search(to) // the panes below it have a window that ended
+	lastClosedEnd := w.Pane(closedThrough) // windows end where panes begin
+	noWindowClosed := committedThrough != stream.None && w.Pane(committedThrough) == lastClosedEnd
+	if noWindowClosed {
+		return 0, 0
+	}
+
+	// The panes in p.open[first:end] belong to a window that has closed and is not committed.
+	first := p.firstOpenAfter(committedThrough, w)
+	end, _ := p.search(lastClosedEnd)
 	if first >= end {
 		return 0, 0
 	}
-	over, _ := p.search(w.Undecided(to)) // the last window of the panes below it has ended, too
-	ends := w.MostWindows(w.NextEnd(p.open[first].start, from), min(to, w.LastEnd(p.open[end-1].start)), end-first)
-	groups := p.Held / len(p.open)
-	return ends * groups, max(over-first, 0) * groups
+	// The panes before firstStillNeeded belong to no later window, so the commit frees them.
+	firstStillNeeded, _ := p.search(w.Undecided(lastClosedEnd))
+	freedPanes := max(firstStillNeeded-first, 0)
+
+	firstEnd := w.NextEnd(p.open[first].start, committedThrough)
+	lastEnd := min(lastClosedEnd, w.LastEnd(p.open[end-1].start))
+	windows := w.MostWindows(firstEnd, lastEnd, end-first)
+	groupsPerPane := p.Held / len(p.open)
+	return windows * groupsPerPane, freedPanes * groupsPerPane
 }
