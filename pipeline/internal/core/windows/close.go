@@ -104,7 +104,7 @@ type Emission struct {
 // if the schema depends on them: if an aggregate without a type may be anything but a number.
 func (cs *Store) Emit(of []*Panes, e Emission, from, to int64, most int) (results []stream.Result, through int64, all bool) {
 	c := &cs.emitter
-	if c.untyped && !cs.onlyNumbers() {
+	if cs.schemaNeedsValues() {
 		defer func() { cs.Compute(len(c.results)) }()
 	}
 	if e.Carry != nil {

@@ -153,11 +153,8 @@ func (cs *Store) EmitLoose(e Emission, start, end int64, states []*Loose) *strea
 	} else {
 		cs.listResult(e, start, end, c.sorter.shares)
 	}
-	if c.untyped && !cs.onlyNumbers() {
+	if cs.schemaNeedsValues() {
 		cs.Compute(len(c.results))
 	}
 	return &c.results[len(c.results)-1]
 }
-
-// Passes has 1 for each row of the batch evaluated last that passes. It is nil if all do.
-func (cs *Store) Passes(source int) []float64 { return cs.programs[source].passes }

@@ -7,72 +7,91 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file splits the values of an input that may have strings into a column of numbers and one of
-// strings. So where there is no string, they are folded and kept like any other numbers.
+// This file handles mixed inputs. An input is a column of values that are aggregated, and it is mixed if these may be
+// strings, as in last(status). Such a column is split into one of numbers and one of strings. So wherever a batch has no
+// string, its values are folded and kept like any other numbers.
+//
+// The values of a mixed input arrive as texts. They are either all plain strings, or tagged: each is then a
+// stream.GroupValue, whose first byte says whether it is a number, a boolean or a string.
 
-// mixedColumns is the memory for the columns of one input.
+// mixedColumns is the memory into which the values of one mixed input are split, by row.
 type mixedColumns struct {
-	numbers, rests []float64
-	strings        [][]byte
+	numbers []float64 // NaN for a string or a missing value
+	rests   []float64 // what the numbers have lost of large integers
+	strings [][]byte  // nil for a number or a missing value
 
-	hadNumber, hadString bool // in any batch so far
+	// hadNumber and hadString say which types the input has had in any batch so far. Snapshots store them.
+	hadNumber, hadString bool
 }
 
-// splitMixed replaces the texts of an input. They are strings, or group values if tagged is set.
-func (r *program) splitMixed(input int, tagged bool) {
-	m, texts := &r.mixed[input], r.texts[input]
-	if texts == nil {
-		r.numbers[input], r.strings[input] = nil, nil
+// splitMixed fills the numbers, the strings and the rests of a mixed input from its texts.
+func (prog *program) splitMixed(input int) {
+	texts := prog.texts[input]
+	if texts == nil { // this source does not have the input
+		prog.numbers[input] = nil
+		prog.strings[input] = nil
 		return
 	}
-	m.numbers, m.rests = resize(m.numbers, len(texts)), resize(m.rests, len(texts))
+
+	m := &prog.mixed[input]
+	m.numbers = resize(m.numbers, len(texts))
+	m.rests = resize(m.rests, len(texts))
 	clear(m.rests)
-	if tagged {
-		r.strings[input] = m.untag(texts)
+	if prog.source.Inputs[input].Tagged {
+		prog.strings[input] = m.untag(texts)
 	} else {
-		r.strings[input] = texts
-		for i := range m.numbers {
-			m.numbers[i] = nan
+		prog.strings[input] = texts
+		for row := range m.numbers {
+			m.numbers[row] = nan
 		}
 	}
-	r.numbers[input], r.anyString = m.numbers, r.anyString || r.strings[input] != nil
-	m.hadString = m.hadString || r.strings[input] != nil
-	m.hadNumber = m.hadNumber || slices.ContainsFunc(m.numbers, func(v float64) bool { return v == v })
-	if rests := r.plan.Rests(input); rests > 0 {
-		r.numbers[rests] = m.rests
+	prog.numbers[input] = m.numbers
+	if restsInput := prog.plan.Rests(input); restsInput > 0 {
+		prog.numbers[restsInput] = m.rests
+	}
+
+	if prog.strings[input] != nil {
+		prog.anyString = true
+		m.hadString = true
+	}
+	if !m.hadNumber {
+		m.hadNumber = slices.ContainsFunc(m.numbers, func(v float64) bool { return !missing(v) })
 	}
 }
 
-// untag fills the numbers and their rests, and gives the strings; nil if there is none.
-func (m *mixedColumns) untag(values [][]byte) (strings [][]byte) {
-	for i, bytes := range values {
-		m.numbers[i] = nan
+// untag fills m.numbers and m.rests from tagged values. A boolean becomes 1 or 0. It returns the column of strings, or
+// nil if no value is a string.
+func (m *mixedColumns) untag(tagged [][]byte) [][]byte {
+	var strings [][]byte
+	for row, bytes := range tagged {
+		m.numbers[row] = nan
 		if bytes == nil {
 			continue
 		}
-		switch v := stream.GroupValue(bytes); v.Type() {
+		v := stream.GroupValue(bytes)
+		switch v.Type() {
 		case stream.KeyNumber:
-			m.numbers[i] = v.Number()
+			m.numbers[row] = v.Number()
 		case stream.KeyInteger:
-			m.numbers[i], m.rests[i] = v.Number(), functions.Rest(v.Integer())
+			m.numbers[row] = v.Number()
+			m.rests[row] = functions.Rest(v.Integer())
 		case stream.KeyBoolean:
-			m.numbers[i] = float64(v[1])
+			m.numbers[row] = float64(v[1]) // the byte after the type
 		default:
-			if strings == nil {
-				m.strings = resize(m.strings, len(values))
+			if strings == nil { // the column is prepared only when the first string appears
+				m.strings = resize(m.strings, len(tagged))
 				strings = m.strings
 				clear(strings)
 			}
-			strings[i] = v.Text()
+			strings[row] = v.Text()
 		}
 	}
 	return strings
 }
 
-// hasString reports whether an input has a string in the rows of a selection, from the from-th up
-// to the to-th.
-func (r *program) hasString(rows Selection, from, to int) bool {
-	for _, column := range r.strings {
+// hasString reports whether any mixed input has a string in the rows at the positions [from, to) of a selection.
+func (prog *program) hasString(rows Selection, from, to int) bool {
+	for _, column := range prog.strings {
 		for k := from; k < to && column != nil; k++ {
 			if column[rows.At(k)] != nil {
 				return true
@@ -82,7 +101,7 @@ func (r *program) hasString(rows Selection, from, to int) bool {
 	return false
 }
 
-// untagged gives a group value as a number, or as a string.
+// untagged decodes one tagged value. A string gives NaN and its text, and null gives NaN and nil. A boolean is 1 or 0.
 func untagged(v stream.GroupValue) (number float64, text []byte) {
 	switch {
 	case v == nil:
@@ -95,14 +114,20 @@ func untagged(v stream.GroupValue) (number float64, text []byte) {
 	return v.Number(), nil
 }
 
-// onlyNumbers reports whether every input without a type has had numbers, and none a string.
-func (cs *Store) onlyNumbers() bool {
-	for i := range cs.plan.Inputs {
-		if !cs.plan.Inputs[i].Mixed || !cs.programs[0].source.Inputs[i].Tagged {
+// schemaNeedsValues reports whether the values of results have to be computed before the schema of the sink can be
+// registered. That is so if an aggregate has no fixed type, and may turn out to be something other than a number.
+func (s *Store) schemaNeedsValues() bool { return s.emitter.untyped && !s.onlyNumbers() }
+
+// onlyNumbers reports whether each tagged input has had a number in some source, and a string in none.
+func (s *Store) onlyNumbers() bool {
+	for input := range s.plan.Inputs {
+		tagged := s.plan.Inputs[input].Mixed && s.programs[0].source.Inputs[input].Tagged
+		if !tagged {
 			continue
 		}
-		if slices.ContainsFunc(cs.programs, func(r *program) bool { return r.mixed[i].hadString }) ||
-			!slices.ContainsFunc(cs.programs, func(r *program) bool { return r.mixed[i].hadNumber }) {
+		hadString := slices.ContainsFunc(s.programs, func(prog *program) bool { return prog.mixed[input].hadString })
+		hadNumber := slices.ContainsFunc(s.programs, func(prog *program) bool { return prog.mixed[input].hadNumber })
+		if hadString || !hadNumber {
 			return false
 		}
 	}

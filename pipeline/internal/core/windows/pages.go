@@ -42,7 +42,7 @@ func (cs *Store) NextPage() []stream.Result {
 // listFirstPage adds the results of a window, or its first page. The shares are in the order of their groups.
 func (cs *Store) listFirstPage(e Emission, start, end int64, shares []share) {
 	c, most := &cs.emitter, len(shares)
-	if cs.inPages && !(c.untyped && !cs.onlyNumbers()) { // else the schema of the sink depends on all of them
+	if cs.inPages && !cs.schemaNeedsValues() { // else the schema of the sink depends on all of them
 		most = cs.MostResults()
 	}
 	if shares = cs.listGroups(e, start, end, shares, most); len(shares) == 0 {

@@ -1,7 +1,6 @@
 package windows
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/expression"
@@ -9,226 +8,182 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// program evaluates the expressions of one source over batches. It has one owner, and its values
-// are valid until it runs again.
+// This file evaluates the expressions of a source for a batch of rows: the derived fields, the filter (where), the
+// arguments of aggregates and the values of group_by. Each gives a column with one value for each row.
+//
+// An input is a column of values that are aggregated. The plan's own inputs, such as the arguments of aggregates, come
+// first. They are followed by the fields that have joined at run time, when a schema or a record showed them. A rest is
+// what a float64 loses of a large integer. Where rests matter, they are an input of their own.
+
+// program evaluates the expressions of one source. Its columns are valid until it evaluates the next batch.
 type program struct {
+	// Deriver evaluates the derived fields and the filter. Its In has the columns that expressions read.
 	*planner.Deriver
-	plan        planner.Opened
-	source      *planner.Source
-	sourceIndex int // of the source
-	evaluators  []*expression.Evaluator
-	spreaders   []*spreader // by input; nil if it has one value for each record
+	plan   planner.Opened
+	source *planner.Source
+	// sourceIndex is the position of the source in the spec.
+	sourceIndex int
+	// evaluators has an entry for each of the plan's own inputs. It is nil if the input is no expression.
+	evaluators []*expression.Evaluator
+	// spreaders has an entry for each of the plan's own inputs. It is nil unless the input has a value for each element
+	// of an array, as in mean(wave[*]).
+	spreaders []*spreader
 
-	passes     []float64   // 1 where a row passes where, and is no duplicate; nil: every record passes
-	passesBuf  []float64   // memory for pass
-	passingBuf []int32     // memory for the rows that pass
-	numbers    [][]float64 // by input; nil for texts, and for what the source does not have
-	texts      [][][]byte
-	strings    [][][]byte // by input: the strings among mixed values; nil if the batch has none
-	anyString  bool
-	starts     []float64 // of counters; nil if the source has none
-	mixed      []mixedColumns
-	columns    [][]float64 // by input: numbers, then the fields that joined
-	groups     []groupColumn
-	width      int // inputs that a group state needs room for: the batch has values of no others
-	widest     int // the largest width so far
+	// passes has 1 for each row that passes the filter and is no duplicate. It is nil if all rows pass.
+	passes     []float64
+	passesBuf  []float64 // the memory of passes if the batch has duplicates
+	passingBuf []int32   // the memory of the selection that passing returns
+
+	// numbers, texts and strings have the columns of the plan's own inputs, and are indexed by input and then by row. An
+	// input has either numbers or texts, and neither if this source does not have it. A mixed input, whose values can be
+	// of both types, is read as texts and then split into numbers and strings. Its strings are nil if the batch has none.
+	numbers [][]float64
+	texts   [][][]byte
+	strings [][][]byte
+	// anyString is true if any input has a column in strings.
+	anyString bool
+	// mixed has the memory in which each mixed input is split.
+	mixed []mixedColumns
+	// starts has, for each row, the time at which its counter was 0. It is nil if the source has no such times.
+	starts []float64
+	// columns has the numbers of all inputs: those in numbers, followed by the fields that have joined. An entry is nil
+	// if the batch has no numbers for that input.
+	columns [][]float64
+	// groups has a column for each name in group_by, and then for each name in series.
+	groups []groupColumn
+
+	// width is the number of inputs that a group state needs for this batch, which has no values of later ones. widest is
+	// the largest width of any batch so far.
+	width  int
+	widest int
 }
 
-// groupColumn are the values of one part of group_by.
-type groupColumn struct {
-	kind     planner.GroupKind
-	keys     [][]byte  // of GroupKey, as they are, and of GroupText
-	numbers  []float64 // of GroupNumber and GroupBoolean
-	rests    []float64 // of numbers; nil: all are 0
-	without  []string  // the entries to leave out of keys
-	constant []byte    // of GroupTopic and GroupPartition
-}
-
-func newProgram(s *planner.Source) *program {
-	r := &program{Deriver: s.NewDeriver(), source: s, groups: make([]groupColumn, len(s.Groups))}
-	for _, a := range s.Inputs {
-		var e *expression.Evaluator
-		if a.Expr != nil {
-			e = a.Expr.NewEvaluator()
-		}
-		r.evaluators, r.spreaders = append(r.evaluators, e), append(r.spreaders, r.spreaderOf(a.Spread))
+// newProgram returns the program of a source. The caller has to set plan and sourceIndex.
+func newProgram(source *planner.Source) *program {
+	inputs := len(source.Inputs)
+	prog := &program{
+		Deriver: source.NewDeriver(),
+		source:  source,
+		numbers: make([][]float64, inputs),
+		texts:   make([][][]byte, inputs),
+		strings: make([][][]byte, inputs),
+		mixed:   make([]mixedColumns, inputs),
+		groups:  make([]groupColumn, len(source.Groups)),
 	}
-	r.numbers, r.texts = make([][]float64, len(s.Inputs)), make([][][]byte, len(s.Inputs))
-	r.strings, r.mixed = make([][][]byte, len(s.Inputs)), make([]mixedColumns, len(s.Inputs))
-	return r
+	for _, arg := range source.Inputs {
+		var evaluator *expression.Evaluator
+		if arg.Expr != nil {
+			evaluator = arg.Expr.NewEvaluator()
+		}
+		prog.evaluators = append(prog.evaluators, evaluator)
+		prog.spreaders = append(prog.spreaders, prog.spreaderOf(arg.Spread))
+	}
+	return prog
 }
 
-// evaluate evaluates everything for the rows of b.
-func (r *program) evaluate(b *stream.Batch) {
-	r.Derive(b)
-	r.width = len(r.source.Inputs)
+// Evaluate evaluates all expressions of a source for the rows of a batch. The methods that take rows, such as Passing and
+// Accumulate, then refer to this batch.
+func (s *Store) Evaluate(source int, b *stream.Batch) {
+	prog := s.programs[source]
+	prog.evaluate(b)
+	s.updateWeight(prog)
+}
+
+// evaluate fills all columns of the program for the rows of b.
+func (prog *program) evaluate(b *stream.Batch) {
+	prog.Derive(b)
+	prog.width = prog.widthOf(b)
+	filter := prog.Pass()
+	prog.passes = prog.withoutDuplicates(filter, b)
+
+	for input, arg := range prog.source.Inputs {
+		prog.evaluateInput(input, arg)
+	}
+	prog.findStarts()
+	prog.anyString = false
+	for input := range prog.source.Inputs {
+		if prog.plan.Inputs[input].Mixed {
+			prog.splitMixed(input)
+		}
+	}
+	prog.listColumns(b)
+
+	for part, column := range prog.source.Groups {
+		prog.bindGroupColumn(part, column, b.Partition)
+	}
+}
+
+// widthOf returns the number of inputs that a batch can have values of. A field with rests takes two inputs.
+func (prog *program) widthOf(b *stream.Batch) int {
+	width := len(prog.source.Inputs)
 	for i := range b.Fields {
-		r.width = max(r.width, b.Fields[i].Input+1)
+		width = max(width, b.Fields[i].Input+1)
 		if b.Fields[i].Rests > 0 {
-			r.width = max(r.width, b.Fields[i].Input+2)
+			width = max(width, b.Fields[i].Input+2)
 		}
 	}
-	r.passes = r.withoutDuplicates(r.Pass(), b)
-	for i, a := range r.source.Inputs {
-		r.evaluateInput(i, a)
-	}
-	r.findStarts()
-	r.anyString = false
-	for i := range r.source.Inputs {
-		if r.plan.Inputs[i].Mixed {
-			r.splitMixed(i, r.source.Inputs[i].Tagged)
-		}
-	}
-	r.columns = append(resize(r.columns, 0), r.numbers...)
-	r.columns = append(r.columns, make([][]float64, r.width-len(r.columns))...)
+	return width
+}
+
+// listColumns fills prog.columns with the evaluated numbers, and with the batch's columns of the fields that have joined.
+func (prog *program) listColumns(b *stream.Batch) {
+	prog.columns = append(prog.columns[:0], prog.numbers...)
+	prog.columns = append(prog.columns, make([][]float64, prog.width-len(prog.columns))...)
 	for i := range b.Fields {
-		if f := &b.Fields[i]; f.Input >= len(r.numbers) {
-			r.columns[f.Input] = b.Numbers[f.Slot]
-			if f.Rests > 0 {
-				r.columns[f.Input+1] = b.Numbers[f.Rests]
-			}
+		field := &b.Fields[i]
+		// A field that is also the argument of an aggregate is one of the plan's own inputs, and is listed already.
+		if field.Input < len(prog.numbers) {
+			continue
 		}
-	}
-	for i, g := range r.source.Groups {
-		r.bindGroupColumn(i, g, b.Partition)
+		prog.columns[field.Input] = b.Numbers[field.Slot]
+		if field.Rests > 0 {
+			prog.columns[field.Input+1] = b.Numbers[field.Rests]
+		}
 	}
 }
 
-// copyRow copies what each input has in row i. Inlined, its loop would be short of registers.
+// evaluateInput fills the column of one of the plan's own inputs. arg says where this source gets its values from.
+func (prog *program) evaluateInput(input int, arg planner.Argument) {
+	in := &prog.In
+	if sp := prog.spreaders[input]; sp != nil {
+		// Inputs can share a spreader, as x and y of a function of two arguments do. The first of them makes its rows.
+		isFirstUser := slices.Index(prog.spreaders, sp) == input
+		if isFirstUser {
+			sp.spread(in, prog.passes)
+		}
+		in = &sp.in
+	}
+	switch {
+	case arg.Expr != nil && arg.Text:
+		prog.texts[input] = prog.evaluators[input].Texts(in)
+	case arg.Expr != nil:
+		prog.numbers[input] = prog.evaluators[input].Numbers(in)
+	case arg.Slot == planner.Absent:
+		// This source has no values for the input.
+	case arg.Text:
+		prog.texts[input] = prog.In.Texts[arg.Slot]
+	default:
+		prog.numbers[input] = prog.In.Numbers[arg.Slot]
+	}
+}
+
+// copyRow copies the value that each input has in one row of the batch to dst, which has a place for at least all
+// columns. An input without a column gets NaN.
+//
+// The function must not be inlined, because its loop would then be short of registers.
 //
 //go:noinline
-func (r *program) copyRow(i int, to []float64) {
-	known := to[:len(r.columns)]
-	for input, column := range r.columns {
-		if uint(i) < uint(len(column)) {
-			known[input] = column[i]
+func (prog *program) copyRow(row int, dst []float64) {
+	known := dst[:len(prog.columns)]
+	for input, column := range prog.columns {
+		// One unsigned comparison both finds a nil column and saves the bounds check.
+		if uint(row) < uint(len(column)) {
+			known[input] = column[row]
 		} else {
 			known[input] = nan
 		}
 	}
-	for input := len(r.columns); input < len(to); input++ {
-		to[input] = nan
+	for input := len(prog.columns); input < len(dst); input++ {
+		dst[input] = nan
 	}
-}
-
-// Evaluate evaluates everything for the rows of a source's batch.
-func (cs *Store) Evaluate(source int, b *stream.Batch) {
-	cs.programs[source].evaluate(b)
-	cs.updateWeight(cs.programs[source])
-}
-
-func (r *program) evaluateInput(i int, a planner.Argument) {
-	in := &r.In
-	if s := r.spreaders[i]; s != nil {
-		if slices.Index(r.spreaders, s) == i { // a y has the rows of its x
-			s.spread(in, r.passes)
-		}
-		in = &s.in
-	}
-	switch {
-	case a.Expr != nil && a.Text:
-		r.texts[i] = r.evaluators[i].Texts(in)
-	case a.Expr != nil:
-		r.numbers[i] = r.evaluators[i].Numbers(in)
-	case a.Slot == planner.Absent:
-	case a.Text:
-		r.texts[i] = r.In.Texts[a.Slot]
-	default:
-		r.numbers[i] = r.In.Numbers[a.Slot]
-	}
-}
-
-func (r *program) bindGroupColumn(i int, g planner.GroupColumn, id stream.Partition) {
-	to := &r.groups[i]
-	to.kind, to.without = g.Kind, g.Without
-	switch g.Kind {
-	case planner.GroupKey, planner.GroupText:
-		to.keys = r.In.Texts[g.Slot]
-	case planner.GroupNumber, planner.GroupBoolean:
-		to.numbers = r.In.Numbers[g.Slot]
-		if g.Rest != planner.Absent {
-			to.rests = r.In.Numbers[g.Rest]
-		}
-	case planner.GroupTopic:
-		to.constant = stream.AppendKeyText(to.constant[:0], id.Topic)
-	case planner.GroupPartition:
-		to.constant = stream.AppendKeyInteger(to.constant[:0], int64(id.ID))
-	}
-}
-
-// appendValue appends the group value of row i, or nothing for null.
-func (g *groupColumn) appendValue(dst []byte, i int) []byte {
-	switch g.kind {
-	case planner.GroupKey:
-		if g.without != nil {
-			return stream.GroupValue(g.keys[i]).AppendWithout(dst, g.without)
-		}
-		return append(dst, g.keys[i]...)
-	case planner.GroupTopic, planner.GroupPartition:
-		return append(dst, g.constant...)
-	case planner.GroupText:
-		if g.keys[i] == nil {
-			return dst
-		}
-		return stream.AppendKeyText(dst, g.keys[i])
-	}
-	switch v := g.numbers[i]; {
-	case v != v:
-		return dst
-	case g.kind == planner.GroupBoolean:
-		return stream.AppendKeyBoolean(dst, v == 1)
-	case g.rests != nil && g.rests[i] != 0:
-		return stream.AppendKeySum(dst, v, g.rests[i])
-	default:
-		return stream.AppendKeyNumber(dst, v)
-	}
-}
-
-// groupKey identifies the group of row i. It is the value itself if group_by has one part, else the
-// values as in a groupID. Its memory is the batch's or that of *room.
-func (r *program) groupKey(room *[]byte, i int) []byte {
-	if v := &r.groups[0]; len(r.groups) == 1 {
-		if v.kind == planner.GroupKey && v.without == nil {
-			return v.keys[i] // as it is
-		}
-		*room = v.appendValue((*room)[:0], i)
-		return *room
-	}
-	key := (*room)[:0]
-	for g := range r.groups {
-		key = r.groups[g].appendPart(key, i)
-	}
-	*room = key
-	return key
-}
-
-// appendPart appends the group value of row i as a groupID has it.
-func (g *groupColumn) appendPart(key []byte, i int) []byte {
-	at := len(key) + lengthBytes
-	key = g.appendValue(append(key, 0, 0, 0, 0), i)
-	binary.BigEndian.PutUint32(key[at-lengthBytes:], uint32(len(key)-at))
-	return key
-}
-
-// groupID identifies a group: its values, each after its length. It is "" if there is no
-// group_by, for all records.
-type groupID string
-
-// lengthBytes is the size of the length of a group value.
-const lengthBytes = 4
-
-// values gives the group values that k holds.
-func (k groupID) values() []stream.GroupValue { return appendValues(nil, []byte(k)) }
-
-// appendValues appends the group values in b, the bytes of a groupID. They share its memory.
-func appendValues(vs []stream.GroupValue, b []byte) []stream.GroupValue {
-	for len(b) > 0 {
-		end := lengthBytes + int(binary.BigEndian.Uint32(b))
-		var v stream.GroupValue
-		if end > lengthBytes {
-			v = stream.GroupValue(b[lengthBytes:end])
-		}
-		vs, b = append(vs, v), b[end:]
-	}
-	return vs
 }

@@ -77,7 +77,7 @@ func appendPart(dst, value []byte) []byte {
 // set. through is None if it stops before the first.
 func (cs *Store) EmitSpans(of []*Panes, e Emission, spans []*stream.Span, empty func(*stream.Span) bool, most int) (results []stream.Result, through int64, all bool) {
 	c := &cs.emitter
-	if c.untyped && !cs.onlyNumbers() {
+	if cs.schemaNeedsValues() {
 		defer func() { cs.Compute(len(c.results)) }()
 	}
 	cs.BeginInside(e)
