@@ -7,167 +7,227 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file folds rows of batches into group states.
+// This file folds the rows of a batch into group states. A group state holds the records of one group in one pane (a
+// stretch of event time) of one partition. It keeps a few records as they are, and folds more of them into accumulators.
+//
+// Accumulators take slices of values. So the rows come as a Selection that is sorted by group, and each input (a column
+// of values that are aggregated) is first gathered, which means copied in that order. For five rows of the groups A and B:
+//
+//	row of the batch   0    1    2    3    4
+//	group              A    B    A    B    A
+//	value              1.5  7    NaN  8    2.5
+//
+//	position           0    1    2    3    4
+//	selected row       0    2    4    1    3      the ranges are {A, end 3} and {B, end 5}
+//	gathered value     1.5  NaN  2.5  7    8
+//
+// The accumulators of A then get 1.5 and 2.5, because NaN is a missing value, and those of B get 7 and 8.
+//
+// Two more columns can come with the values. A rest is what a float64 has lost of a large integer. A start is the time at
+// which a counter was 0, as OTLP reports it.
 
-// groupRows are the rows of a selection that belong to one group state: those up to end, after
-// the rows of the group before.
+// groupRows is the range of positions in a selection whose rows belong to one group state. It begins where the previous
+// range ends, or at 0, and does not include end.
 type groupRows struct {
 	state *groupState
 	end   int
 }
 
-// foldBuffer has memory for the rows of columns, gathered in the order of their groups, and for
-// the values of one group that are not missing.
+// foldBuffer is the scratch memory for folding.
 type foldBuffer struct {
-	single  [1]groupRows // for rows of one group
-	times   []int64
-	columns []gatheredColumn
-	texts   [][]byte
+	// single is the list of ranges if all rows belong to one group state.
+	single [1]groupRows
 
-	starts, startsBuf, presentStartsBuf []float64 // of counters, like times; nil if the source has none
+	// These have an entry for each position of the selection.
+	times     []int64          // the event times, unless the selection is a plain range of rows
+	columns   []gatheredColumn // the inputs that are gathered and not folded yet
+	starts    []float64        // the start times of counters; nil if the source has none
+	startsBuf []float64        // the memory of starts
 
-	presentTimes  []int64
-	presentValues []float64
-	presentRests  []float64
+	// These have the values of one group that are not missing, and what belongs to them.
+	presentTimes     []int64
+	presentValues    []float64
+	presentRests     []float64
+	presentStartsBuf []float64
+	texts            [][]byte
 
-	picked              []int // of presentRows
-	pickedRows, rowsBuf functions.Rows
-	elements            elementRows
+	// presentRows uses these for inputs with a second argument or with strings.
+	picked     []int          // the rows of the batch in which no argument is missing
+	pickedRows functions.Rows // the result, in which the columns that the input does not have are nil
+	rowsBuf    functions.Rows // the memory of its columns
+
+	// elements has the rows of an input with a value for each element of an array.
+	elements elementRows
 }
 
-// gatheredColumn is a column of numbers in the order of groups.
+// gatheredColumn has the numbers of one input, by position in the selection.
 type gatheredColumn struct {
-	input       int // or restsBefore
-	values      []float64
-	noneMissing bool      // no value is missing
-	buf         []float64 // memory for values
+	input       int       // the number of the input, or restsOfPrevious
+	values      []float64 // a part of the batch's own column, or of buf
+	noneMissing bool      // no value is NaN, so the values can be folded as they are
+	buf         []float64
 }
 
-// restsOfPrevious is in place of an input if the column has the rests of the column before it.
+// restsOfPrevious takes the place of the input in a gathered column that has the rests of the column before it.
 const restsOfPrevious = -1
 
-// foldIntoState folds rows of a batch into one group state.
-func (cs *Store) foldIntoState(c *groupState, r *program, b *stream.Batch, rows Selection) {
+// foldIntoState adds rows that all belong to one group state. prog has evaluated the batch b.
+func (s *Store) foldIntoState(gs *groupState, prog *program, b *stream.Batch, rows Selection) {
 	n := rows.Length()
-	if cs.tryKeepFew(c, r, b, rows, 0, n) {
-		c.count += int64(n)
+	// fold would try this too. Doing it here is the short way for small windows.
+	kept := s.tryKeepFew(gs, prog, b, rows, 0, n)
+	if kept {
+		gs.count += int64(n)
 		return
 	}
-	f := &cs.buffer
-	f.single[0] = groupRows{c, n}
-	cs.fold(f.single[:], r, b, rows)
+	f := &s.buffer
+	f.single[0] = groupRows{state: gs, end: n}
+	s.fold(f.single[:], prog, b, rows)
 }
 
-// fold folds rows of a batch into the group states that they belong to. The rows of a group are in
-// offset order. The bits of the result do not depend on how the partition's rows were cut into
-// calls.
-func (cs *Store) fold(groups []groupRows, r *program, b *stream.Batch, rows Selection) {
-	from, few := 0, true
-	for _, l := range groups {
-		if !cs.tryKeepFew(l.state, r, b, rows, from, l.end) {
-			l.state.folded.widen(cs.plan, r.width)
-			few = false
+// fold adds the selected rows to the group states that ranges assigns them to. prog has evaluated the batch b.
+//
+// The rows of each group must be in offset order. The bits of a result then do not depend on how the rows of the
+// partition were cut into calls.
+func (s *Store) fold(ranges []groupRows, prog *program, b *stream.Batch, rows Selection) {
+	// States with few records take their rows as they are. All others have accumulators after this loop.
+	allKept := true
+	from := 0
+	for _, r := range ranges {
+		kept := s.tryKeepFew(r.state, prog, b, rows, from, r.end)
+		if !kept {
+			r.state.folded.widen(s.plan, prog.width)
+			allKept = false
 		}
-		l.state.count += int64(l.end - from)
-		from = l.end
+		r.state.count += int64(r.end - from)
+		from = r.end
 	}
-	if few {
+	if allKept {
 		return
 	}
-	f := &cs.buffer
+
+	f := &s.buffer
 	times := f.gatherTimes(b.Times, rows)
-	f.gatherStarts(r.starts, rows)
-	for i, s := range r.spreaders {
-		if s == nil {
-			cs.foldInput(groups, r, i, times, rows)
-		} else if len(cs.plan.Inputs[i].Kinds) > 0 {
-			cs.foldNumbers(groups, times, 0) // what is gathered has other rows
-			cs.foldElements(groups, r, i, times, rows)
+	f.gatherStarts(prog.starts, rows)
+
+	// First come the plan's own inputs, such as the arguments of aggregates. One that has a value for each element of an
+	// array has a spreader. If it has no accumulators, it only serves another input.
+	for input, sp := range prog.spreaders {
+		if sp == nil {
+			s.foldInput(ranges, prog, input, times, rows)
+		} else if len(s.plan.Inputs[input].Kinds) > 0 {
+			// Elements have other rows than the columns that are gathered so far, so those have to be folded first.
+			s.foldNumbers(ranges, times, foldAll)
+			s.foldElements(ranges, prog, input, times, rows)
 		}
 	}
-	fixed := len(cs.plan.Inputs)
+
+	// Then come the fields that have joined at run time, whose columns are in the batch itself.
+	ownInputs := len(s.plan.Inputs)
 	for i := range b.Fields {
-		if field := &b.Fields[i]; field.Input >= fixed {
-			f.gather(field.Input, b.Numbers[field.Slot], rows)
-			if field.Rests > 0 {
-				f.gatherRests(b.Numbers[field.Rests], rows)
-			}
-			cs.foldNumbers(groups, times, maxGathered)
+		field := &b.Fields[i]
+		if field.Input < ownInputs {
+			continue
 		}
+		f.gather(field.Input, b.Numbers[field.Slot], rows)
+		if field.Rests > 0 {
+			f.gatherRests(b.Numbers[field.Rests], rows)
+		}
+		s.foldNumbers(ranges, times, maxGathered)
 	}
-	cs.foldNumbers(groups, times, 0)
+	s.foldNumbers(ranges, times, foldAll)
 }
 
-// foldInput folds one of the plan's own inputs. Numbers may only be gathered, for foldNumbers.
-func (cs *Store) foldInput(groups []groupRows, r *program, i int, times []int64, rows Selection) {
-	switch f, in := &cs.buffer, &cs.plan.Inputs[i]; {
-	case in.Text && r.texts[i] != nil:
-		f.foldTexts(groups, i, r.texts[i], rows)
-	case in.Paired || r.strings[i] != nil:
-		cs.Samples += f.foldRows(groups, r, i, times, rows)
-	case len(in.Kinds) > 0 && !in.Text && r.numbers[i] != nil:
-		f.gather(i, r.numbers[i], rows)
-		f.gatherRests(r.restsOf(i), rows)
-		cs.foldNumbers(groups, times, maxGathered)
+// foldInput folds one of the plan's own inputs. times has the event times of the selected rows. Plain numbers may only
+// be gathered, so the caller has to call foldNumbers with foldAll at the end.
+//
+// Nothing is done for an input that this source does not have, or that has no accumulators, such as a second argument.
+func (s *Store) foldInput(ranges []groupRows, prog *program, input int, times []int64, rows Selection) {
+	f := &s.buffer
+	in := &s.plan.Inputs[input]
+	switch {
+	case in.Text && prog.texts[input] != nil:
+		f.foldTexts(ranges, input, prog.texts[input], rows)
+	case in.Paired || prog.strings[input] != nil: // it has a second argument, or strings among its numbers
+		keptValues := f.foldRows(ranges, prog, input, times, rows)
+		s.Samples += keptValues
+	case len(in.Kinds) > 0 && !in.Text && prog.numbers[input] != nil:
+		f.gather(input, prog.numbers[input], rows)
+		f.gatherRests(prog.restsOf(input), rows)
+		s.foldNumbers(ranges, times, maxGathered)
 	}
 }
 
-// maxGathered is about how many values are gathered before they are folded, so that they are
-// still in the cache.
-const maxGathered = 1 << 14
+// The thresholds of foldNumbers.
+const (
+	// maxGathered is about how many values are gathered before they are folded, so that they are still in the cache.
+	maxGathered = 1 << 14
+	// foldAll has the gathered values folded, however few they are.
+	foldAll = 0
+)
 
-// foldNumbers folds the gathered columns, if they have at least as many values as least says. It
-// goes from one group state to the next, since the accumulators of one lie side by side, and
-// those of all do not fit in a processor's cache.
-func (cs *Store) foldNumbers(groups []groupRows, times []int64, least int) {
-	f, enough := &cs.buffer, int64(cs.plan.Spec.MinSample)
-	if len(f.columns)*len(times) < least {
+// foldNumbers folds the gathered columns and forgets them, unless they have fewer values than threshold. times has the
+// event times by position.
+//
+// The outer loop is over group states, because the accumulators of one state lie side by side in memory, while those of
+// all states do not fit in a processor's cache.
+func (s *Store) foldNumbers(ranges []groupRows, times []int64, threshold int) {
+	f := &s.buffer
+	minSample := int64(s.plan.Spec.MinSample)
+	if len(f.columns)*len(times) < threshold {
 		return
 	}
 	from := 0
-	for _, l := range groups {
-		if l.state.folded == nil { // it keeps its rows as they are
-			from = l.end
+	for _, r := range ranges {
+		if r.state.folded == nil { // the state has taken its rows as they are
+			from = r.end
 			continue
 		}
 		for i := range f.columns {
-			c := &f.columns[i]
-			if c.input == restsOfPrevious {
+			column := &f.columns[i]
+			if column.input == restsOfPrevious {
 				continue
 			}
-			ts, vs, rs := times[from:l.end], c.values[from:l.end], f.restsOf(i, from, l.end)
+			groupTimes := times[from:r.end]
+			values := column.values[from:r.end]
+			rests := f.restsOf(i, from, r.end)
 			var starts []float64
 			if f.starts != nil {
-				starts = f.presentStarts(f.starts[from:l.end], vs)
+				starts = f.presentStarts(f.starts[from:r.end], values)
 			}
-			if !c.noneMissing {
-				ts, vs, rs = f.present(ts, vs, rs)
+			if !column.noneMissing {
+				groupTimes, values, rests = f.present(groupTimes, values, rests)
 			}
-			if len(vs) > 0 {
-				s := &l.state.folded.inputs[c.input]
-				before := s.trackValues()
-				s.add(ts, vs, rs, starts, enough)
-				cs.Samples += int64(s.keptPerValue)*int64(len(vs)) + s.trackValues() - before
+			if len(values) > 0 {
+				// Exact quantiles keep each value, and the tracks of counters and gauges keep some. Both count against
+				// max_samples.
+				in := &r.state.folded.inputs[column.input]
+				inTracksBefore := in.trackValues()
+				in.add(groupTimes, values, rests, starts, minSample)
+				s.Samples += int64(in.keptPerValue)*int64(len(values)) + in.trackValues() - inTracksBefore
 			}
 		}
-		from = l.end
+		from = r.end
 	}
 	f.columns = f.columns[:0]
 }
 
+// gatherTimes returns the event times of the selected rows, by position. column has those of all rows of the batch.
 func (f *foldBuffer) gatherTimes(column []int64, rows Selection) []int64 {
-	if rows.list == nil {
+	if rows.list == nil { // a plain range of rows needs no copy
 		return column[rows.from:rows.to]
 	}
 	f.times = f.times[:0]
-	for _, i := range rows.list {
-		f.times = append(f.times, column[i])
+	for _, row := range rows.list {
+		f.times = append(f.times, column[row])
 	}
 	return f.times
 }
 
+// gatherStarts sets f.starts to the start times of the selected rows. column is nil if the source has no start times.
 func (f *foldBuffer) gatherStarts(column []float64, rows Selection) {
-	if f.starts = nil; column == nil {
+	f.starts = nil
+	if column == nil {
 		return
 	}
 	f.startsBuf = resize(f.startsBuf, rows.Length())
@@ -177,56 +237,68 @@ func (f *foldBuffer) gatherStarts(column []float64, rows Selection) {
 	f.starts = f.startsBuf
 }
 
-// gather puts the column of an input in the order of the groups.
+// gather adds the values that an input has in the selected rows to f.columns, and notes whether any is missing.
 func (f *foldBuffer) gather(input int, column []float64, rows Selection) {
+	// Unlike append, this keeps the entry that was there before, and so the memory in its buf.
 	n := len(f.columns)
 	f.columns = slices.Grow(f.columns, 1)[:n+1]
 	c := &f.columns[n]
 	c.input = input
-	if rows.list == nil {
+	if rows.list == nil { // a plain range of rows needs no copy
 		c.values = column[rows.from:rows.to]
 		c.noneMissing = !slices.ContainsFunc(c.values, missing)
 		return
 	}
-	values, whole := resize(c.buf, len(rows.list)), true
-	for k, i := range rows.list {
-		v := column[i]
+	values := resize(c.buf, len(rows.list))
+	noneMissing := true
+	for k, row := range rows.list {
+		v := column[row]
 		values[k] = v
 		if missing(v) {
-			whole = false
+			noneMissing = false
 		}
 	}
-	c.values, c.noneMissing, c.buf = values, whole, values
+	c.values = values
+	c.noneMissing = noneMissing
+	c.buf = values
 }
 
-// gatherRests gathers the rests of the column before, unless all of them are 0.
+// gatherRests gathers the rests of the column that was gathered last. It leaves them out if there are none, or if all of
+// them are 0, which is the usual case.
 func (f *foldBuffer) gatherRests(column []float64, rows Selection) {
 	if column == nil {
 		return
 	}
 	f.gather(restsOfPrevious, column, rows)
-	if last := len(f.columns) - 1; !slices.ContainsFunc(f.columns[last].values, isNonzeroRest) {
+	last := len(f.columns) - 1
+	if !slices.ContainsFunc(f.columns[last].values, isNonzeroRest) {
 		f.columns = f.columns[:last]
 	}
 }
 
-// restsOf gives the rests of column i, or nil if they are all 0.
+// restsOf returns the rests of f.columns[i] at the positions [from, to), or nil if none were gathered.
 func (f *foldBuffer) restsOf(i, from, to int) []float64 {
-	if i++; i < len(f.columns) && f.columns[i].input == restsOfPrevious {
-		return f.columns[i].values[from:to]
+	next := i + 1
+	if next < len(f.columns) && f.columns[next].input == restsOfPrevious {
+		return f.columns[next].values[from:to]
 	}
 	return nil
 }
 
+// missing reports whether a value is NaN, the only number that differs from itself.
 func missing(v float64) bool { return v != v }
 
+// isNonzeroRest reports whether a rest is neither 0 nor missing, so that its value has really lost something.
 func isNonzeroRest(rest float64) bool { return rest != 0 && rest == rest }
 
-// present gives the values that are not missing, and their rests, if there are any.
+// present returns the times, the values and the rests without the entries whose value is missing. If rests is nil, so is
+// the last result. The results are valid until the next call.
 func (f *foldBuffer) present(times []int64, values, rests []float64) ([]int64, []float64, []float64) {
-	f.presentTimes, f.presentValues, f.presentRests = f.presentTimes[:0], f.presentValues[:0], f.presentRests[:0]
+	f.presentTimes = f.presentTimes[:0]
+	f.presentValues = f.presentValues[:0]
+	f.presentRests = f.presentRests[:0]
 	for i, v := range values {
-		if v == v {
+		if !missing(v) {
 			f.presentTimes = append(f.presentTimes, times[i])
 			f.presentValues = append(f.presentValues, v)
 			if rests != nil {
@@ -240,23 +312,26 @@ func (f *foldBuffer) present(times []int64, values, rests []float64) ([]int64, [
 	return f.presentTimes, f.presentValues, f.presentRests
 }
 
-func (f *foldBuffer) foldTexts(groups []groupRows, input int, column [][]byte, rows Selection) {
+// foldTexts folds an input whose values are counted as texts, as for count_distinct. A nil text is missing. Each state
+// has accumulators, because a plan with such an input never keeps records as they are.
+func (f *foldBuffer) foldTexts(ranges []groupRows, input int, column [][]byte, rows Selection) {
 	from := 0
-	for _, l := range groups {
+	for _, r := range ranges {
 		f.texts = f.texts[:0]
-		for k := from; k < l.end; k++ {
-			if v := column[rows.At(k)]; v != nil {
-				f.texts = append(f.texts, v)
+		for k := from; k < r.end; k++ {
+			if text := column[rows.At(k)]; text != nil {
+				f.texts = append(f.texts, text)
 			}
 		}
-		from = l.end
-		for _, a := range l.state.folded.inputs[input].accumulators {
+		from = r.end
+		for _, a := range r.state.folded.inputs[input].accumulators {
 			a.(functions.TextAccumulator).AddTexts(f.texts)
 		}
 	}
 }
 
-// resize gives a slice n items with any content, and keeps its memory.
+// resize returns a slice of n items with any content. It uses the memory of s if that is large enough. Otherwise it
+// allocates a quarter more than n, so that a slightly larger batch needs no further allocation.
 func resize[T any](s []T, n int) []T {
 	if cap(s) < n {
 		return make([]T, n, n+n/4)

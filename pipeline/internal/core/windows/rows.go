@@ -7,88 +7,138 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
-// This file folds inputs that are more than a column of numbers: those with a second argument, and
-// those that have strings among their values.
+// This file folds the inputs that are more than one column of numbers. An input is what a function aggregates, and here
+// it has a second argument y, as in corr(x, y), or strings among its numbers, as in last(status). Accumulators take such
+// values as functions.Rows.
+//
+// A row is left out if x or y is missing. The exception is a y that is the condition of a counter, as in
+// increase_if(x, y). That sample has to stay, or the step after it would count by the condition of an earlier sample.
+//
+// A rest is what a float64 has lost of a large integer. The rests of an input are in an input of their own.
 
-// rowsOf gives the columns of an input for all rows of the batch, without times.
-func (r *program) rowsOf(input int) functions.Rows {
-	all := functions.Rows{X: r.numbers[input], Strings: r.strings[input], XRests: r.restsOf(input), Starts: r.starts}
-	if in := &r.plan.Inputs[input]; in.Paired {
-		all.Y, all.YRests = r.numbers[in.Y], r.restsOf(in.Y)
-		if all.Y == nil && r.plan.HasCondition(input) {
+// rowsOf returns the columns of an input for all rows of the batch, without their times. X is nil if this source has
+// nothing to fold.
+func (prog *program) rowsOf(input int) functions.Rows {
+	all := functions.Rows{
+		X:       prog.numbers[input],
+		Strings: prog.strings[input],
+		XRests:  prog.restsOf(input),
+		Starts:  prog.starts,
+	}
+	in := &prog.plan.Inputs[input]
+	if !in.Paired {
+		return all
+	}
+	all.Y = prog.numbers[in.Y]
+	all.YRests = prog.restsOf(in.Y)
+	if all.Y == nil { // this source has no y, so it is missing in each row
+		if prog.plan.HasCondition(input) {
 			all.Y = slices.Repeat([]float64{nan}, len(all.X))
-		} else if all.Y == nil {
-			all.X = nil // the source has no y
+		} else {
+			all.X = nil
 		}
 	}
 	return all
 }
 
-func (r *program) restsOf(input int) []float64 {
-	if rests := r.plan.Rests(input); rests > 0 {
-		return r.numbers[rests]
+// restsOf returns the column with the rests of one of the plan's own inputs, or nil if it has none.
+func (prog *program) restsOf(input int) []float64 {
+	if restsInput := prog.plan.Rests(input); restsInput > 0 {
+		return prog.numbers[restsInput]
 	}
 	return nil
 }
 
-// foldRows folds selected rows of an input. times are those of the selection. It returns how many more
-// values tracks keep.
-func (f *foldBuffer) foldRows(groups []groupRows, r *program, input int, times []int64, rows Selection) (kept int64) {
-	all, from, anyY := r.rowsOf(input), 0, r.plan.HasCondition(input)
-	for _, l := range groups {
-		if l.state.folded != nil && all.X != nil {
-			s := &l.state.folded.inputs[input]
-			kept -= s.trackValues()
-			s.addRows(f.presentRows(&all, anyY, times, rows, from, l.end))
-			kept += s.trackValues()
+// foldRows folds an input of the selected rows. ranges says which positions of the selection belong to which group
+// state, and times has the event times by position.
+//
+// It returns by how many values the samples have grown that the accumulators of counters and gauges keep. The caller
+// counts these against max_samples.
+func (f *foldBuffer) foldRows(ranges []groupRows, prog *program, input int, times []int64, rows Selection) int64 {
+	all := prog.rowsOf(input)
+	yMayBeMissing := prog.plan.HasCondition(input)
+	var growth int64
+	from := 0
+	for _, r := range ranges {
+		// A state without accumulators has taken its rows as they are.
+		if r.state.folded != nil && all.X != nil {
+			in := &r.state.folded.inputs[input]
+			present := f.presentRows(&all, yMayBeMissing, times, rows, from, r.end)
+			before := in.trackValues()
+			in.addRows(present)
+			growth += in.trackValues() - before
 		}
-		from = l.end
+		from = r.end
 	}
-	return kept
+	return growth
 }
 
-// foldPair folds the gathered records of an input that has a second argument.
+// foldPair folds an input with a second argument from records that a group state has kept as they are. The caller has
+// put the values of x into g.column, and has filled g.times and g.starts.
 func (g *gatheredRecords) foldPair(into *inputState, input int, plan planner.Opened) {
 	y := plan.Inputs[input].Y
 	g.secondColumn = g.appendColumn(g.secondColumn[:0], y)
-	all, n := functions.Rows{X: g.column, Y: g.secondColumn, YRests: g.restsAt(plan.Rests(y)), Starts: g.starts}, len(g.column)
-	into.addRows(g.buffer.presentRows(&all, plan.HasCondition(input), g.times, Selection{to: int32(n)}, 0, n))
+	all := functions.Rows{
+		X:      g.column,
+		Y:      g.secondColumn,
+		YRests: g.restsAt(plan.Rests(y)),
+		Starts: g.starts,
+	}
+	n := len(g.column)
+	yMayBeMissing := plan.HasCondition(input)
+	present := g.buffer.presentRows(&all, yMayBeMissing, g.times, Selection{to: int32(n)}, 0, n)
+	into.addRows(present)
 }
 
-// presentRows gives the rows of a selection, from the from-th up to the to-th, in which no argument
-// is missing; with anyY, y may be. They are valid until the next call.
-func (f *foldBuffer) presentRows(all *functions.Rows, anyY bool, times []int64, rows Selection, from, to int) *functions.Rows {
-	f.picked, f.rowsBuf.Times = f.picked[:0], f.rowsBuf.Times[:0]
+// presentRows copies the rows at the positions [from, to) of a selection, except those with a missing argument. The
+// columns of all are indexed by row, and times by position. The result is valid until the next call.
+func (f *foldBuffer) presentRows(
+	all *functions.Rows, yMayBeMissing bool, times []int64, rows Selection, from, to int,
+) *functions.Rows {
+	buf := &f.rowsBuf
+	f.picked = f.picked[:0]
+	buf.Times = buf.Times[:0]
 	for k := from; k < to; k++ {
-		i := rows.At(k)
-		if missing(all.X[i]) && (all.Strings == nil || all.Strings[i] == nil) || !anyY && all.Y != nil && missing(all.Y[i]) {
+		row := rows.At(k)
+		xMissing := missing(all.X[row]) && (all.Strings == nil || all.Strings[row] == nil)
+		if xMissing {
 			continue
 		}
-		f.picked, f.rowsBuf.Times = append(f.picked, i), append(f.rowsBuf.Times, times[k])
+		needsY := !yMayBeMissing && all.Y != nil
+		if needsY && missing(all.Y[row]) {
+			continue
+		}
+		f.picked = append(f.picked, row)
+		buf.Times = append(buf.Times, times[k])
 	}
-	room := &f.rowsBuf
 	f.pickedRows = functions.Rows{
-		Times: room.Times, X: pick(&room.X, all.X, f.picked), Strings: pick(&room.Strings, all.Strings, f.picked), Y: pick(&room.Y, all.Y, f.picked),
-		XRests: pick(&room.XRests, all.XRests, f.picked), YRests: pick(&room.YRests, all.YRests, f.picked), Starts: pick(&room.Starts, all.Starts, f.picked),
+		Times:   buf.Times,
+		X:       pick(&buf.X, all.X, f.picked),
+		Strings: pick(&buf.Strings, all.Strings, f.picked),
+		Y:       pick(&buf.Y, all.Y, f.picked),
+		XRests:  pick(&buf.XRests, all.XRests, f.picked),
+		YRests:  pick(&buf.YRests, all.YRests, f.picked),
+		Starts:  pick(&buf.Starts, all.Starts, f.picked),
 	}
 	return &f.pickedRows
 }
 
-// pick gives some rows of a column, in the memory of room. It gives nil if there is no column.
-func pick[T any](room *[]T, column []T, rows []int) []T {
+// pick copies the given rows of a column to *buf, and returns the copy. It returns nil if the column is nil.
+func pick[T any](buf *[]T, column []T, rows []int) []T {
 	if column == nil {
 		return nil
 	}
-	*room = resize(*room, len(rows))
-	for k, i := range rows {
-		(*room)[k] = column[i]
+	*buf = resize(*buf, len(rows))
+	for k, row := range rows {
+		(*buf)[k] = column[row]
 	}
-	return *room
+	return *buf
 }
 
-func (s *inputState) addRows(rows *functions.Rows) {
-	s.count += int64(len(rows.Times))
-	for _, a := range s.accumulators {
+// addRows folds rows into all accumulators of an input that has a second argument or strings.
+func (in *inputState) addRows(rows *functions.Rows) {
+	in.count += int64(len(rows.Times))
+	for _, a := range in.accumulators {
 		a.(functions.RowAccumulator).AddRows(rows)
 	}
 }

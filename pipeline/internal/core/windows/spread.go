@@ -8,107 +8,140 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file folds arguments over all elements of arrays. Each element becomes a row, which has the
-// time and the group of its record. From there on they are folded like records.
+// This file folds arguments that range over all elements of arrays, such as a[*] * b[*] * y. Each element becomes a row
+// of its own, which has the time and the group of its record. From there on, these rows are folded like records.
+//
+// A record gets as many rows as its longest array has elements. Shorter arrays are filled up with missing values, and the
+// other fields are repeated:
+//
+//	record   a        b     y          row   a   b     y
+//	0        [1, 2]   [5]   10    ->   0     1   5     10
+//	                                   1     2   NaN   10
+//	1        [3]      [6]   20    ->   2     3   6     20       ends = [2, 3]
+//
+// In this file, a record is a row of the batch.
 
-// spreader makes the rows of a planner.Spread.
+// spreader makes the rows of the elements for the columns that a planner.Spread lists.
 type spreader struct {
 	*planner.Spread
-	in   expression.Input
-	ends []int32 // by record: where its rows end
+	// in has these columns with a row for each element, for expressions to read.
+	in expression.Input
+	// ends has, for each record, the end of its rows in these columns. They begin where those of the previous record end.
+	ends []int32
 }
 
-// spreaderOf gives the spreader of a spread, which may be nil, and makes it the first time.
-func (r *program) spreaderOf(s *planner.Spread) *spreader {
-	if s == nil {
+// spreaderOf returns the spreader for a spread, or nil if the spread is nil. Inputs with the same spread share a spreader.
+func (prog *program) spreaderOf(spread *planner.Spread) *spreader {
+	if spread == nil {
 		return nil
 	}
-	if i := slices.IndexFunc(r.spreaders, func(have *spreader) bool { return have != nil && have.Spread == s }); i >= 0 {
-		return r.spreaders[i]
+	i := slices.IndexFunc(prog.spreaders, func(sp *spreader) bool { return sp != nil && sp.Spread == spread })
+	if i >= 0 {
+		return prog.spreaders[i]
 	}
-	return &spreader{Spread: s, in: expression.Input{Numbers: make([][]float64, len(s.Numbers)), Texts: make([][][]byte, len(s.Texts))}}
+	return &spreader{
+		Spread: spread,
+		in: expression.Input{
+			Numbers: make([][]float64, len(spread.Numbers)),
+			Texts:   make([][][]byte, len(spread.Texts)),
+		},
+	}
 }
 
-// spread makes the rows of the records in from. Those for which pass is not 1 get none.
-func (s *spreader) spread(from *expression.Input, pass []float64) {
-	numbers, texts := s.in.Numbers, s.in.Texts
+// spread fills sp.in from the columns of a batch. passes has 1 for each record that passes the filter and is no
+// duplicate, or is nil if all do. The other records get no rows.
+func (sp *spreader) spread(records *expression.Input, passes []float64) {
+	numbers := sp.in.Numbers
+	texts := sp.in.Texts
 	for i := range numbers {
 		numbers[i] = numbers[i][:0]
 	}
 	for i := range texts {
 		texts[i] = texts[i][:0]
 	}
-	s.in.Rows, s.ends = 0, s.ends[:0]
-	for record := range from.Rows {
-		if pass == nil || pass[record] == 1 {
-			s.addElements(from, record)
-			fillUp(numbers, s.Numbers, from.Numbers, record, s.in.Rows, nan)
-			fillUp(texts, s.Texts, from.Texts, record, s.in.Rows, nil)
+	sp.in.Rows = 0
+	sp.ends = sp.ends[:0]
+	for record := range records.Rows {
+		if passes == nil || passes[record] == 1 {
+			sp.addElements(records, record)
+			fillUp(numbers, sp.Numbers, records.Numbers, record, sp.in.Rows, nan)
+			fillUp(texts, sp.Texts, records.Texts, record, sp.in.Rows, nil)
 		}
-		s.ends = append(s.ends, int32(s.in.Rows))
+		sp.ends = append(sp.ends, int32(sp.in.Rows))
 	}
 }
 
-// addElements adds the elements of a record to their columns.
-func (s *spreader) addElements(from *expression.Input, record int) {
-	for i, c := range s.Numbers {
-		if c.Every {
-			s.in.Numbers[i] = stream.ElementNumbers(s.in.Numbers[i], from.Texts[c.Slot][record])
-			s.in.Rows = max(s.in.Rows, len(s.in.Numbers[i]))
+// addElements appends the elements of a record's arrays to their columns, and raises sp.in.Rows to the longest column.
+// The batch has each array encoded as one text, whatever the type of its elements.
+func (sp *spreader) addElements(records *expression.Input, record int) {
+	for i, column := range sp.Numbers {
+		if column.Every { // it is an array
+			sp.in.Numbers[i] = stream.ElementNumbers(sp.in.Numbers[i], records.Texts[column.Slot][record])
+			sp.in.Rows = max(sp.in.Rows, len(sp.in.Numbers[i]))
 		}
 	}
-	for i, c := range s.Texts {
-		if c.Every {
-			s.in.Texts[i] = stream.ElementTexts(s.in.Texts[i], from.Texts[c.Slot][record])
-			s.in.Rows = max(s.in.Rows, len(s.in.Texts[i]))
+	for i, column := range sp.Texts {
+		if column.Every {
+			sp.in.Texts[i] = stream.ElementTexts(sp.in.Texts[i], records.Texts[column.Slot][record])
+			sp.in.Rows = max(sp.in.Rows, len(sp.in.Texts[i]))
 		}
 	}
 }
 
-// fillUp gives all columns a number of rows, with the record's value or, after elements, with none.
-func fillUp[T any](columns [][]T, of []planner.SpreadColumn, from [][]T, record, rows int, none T) {
-	for i, c := range of {
-		v := none
-		if !c.Every {
-			v = from[c.Slot][record]
+// fillUp makes all columns as long as length, after the elements of a record were added. origins says where each column
+// comes from. That of an array is filled with missingValue, and any other with the record's value in batchColumns.
+func fillUp[T any](columns [][]T, origins []planner.SpreadColumn, batchColumns [][]T, record, length int, missingValue T) {
+	for i, origin := range origins {
+		v := missingValue
+		if !origin.Every {
+			v = batchColumns[origin.Slot][record]
 		}
-		for len(columns[i]) < rows {
+		for len(columns[i]) < length {
 			columns[i] = append(columns[i], v)
 		}
 	}
 }
 
-// elementRows are the rows of the elements of selected records, with their groups and times.
+// elementRows is a selection of the rows of elements, sorted by group.
 type elementRows struct {
-	groups []groupRows
-	times  []int64
-	list   []int32
+	list   []int32     // the rows in the spreader's columns
+	times  []int64     // the event time of each entry of list
+	groups []groupRows // which part of list belongs to which group state
 }
 
-// foldElements folds an input whose rows s has made.
-func (cs *Store) foldElements(groups []groupRows, r *program, input int, times []int64, records Selection) {
-	s, e := r.spreaders[input], &cs.buffer.elements
-	e.groups, e.times, e.list = e.groups[:0], e.times[:0], e.list[:0]
-	k := 0
-	for _, g := range groups {
-		for ; k < g.end; k++ {
-			from, to := s.rowsOf(records.At(k))
-			e.times, e.list = slices.Grow(e.times, int(to-from)), slices.Grow(e.list, int(to-from))
+// foldElements folds an input that has a spreader. records selects records of the batch, sorted by group. ranges says
+// which positions of that selection belong to which group state, and times has the event times by position. All three are
+// translated to the rows of the elements, which are then folded like any other input.
+func (s *Store) foldElements(ranges []groupRows, prog *program, input int, times []int64, records Selection) {
+	sp := prog.spreaders[input]
+	e := &s.buffer.elements
+	e.groups = e.groups[:0]
+	e.times = e.times[:0]
+	e.list = e.list[:0]
+	position := 0
+	for _, r := range ranges {
+		for ; position < r.end; position++ {
+			from, to := sp.rowsOf(records.At(position))
+			e.times = slices.Grow(e.times, int(to-from))
+			e.list = slices.Grow(e.list, int(to-from))
 			for row := from; row < to; row++ {
-				e.times, e.list = append(e.times, times[k]), append(e.list, row)
+				e.times = append(e.times, times[position])
+				e.list = append(e.list, row)
 			}
 		}
-		e.groups = append(e.groups, groupRows{g.state, len(e.list)})
+		e.groups = append(e.groups, groupRows{state: r.state, end: len(e.list)})
 	}
 	if len(e.list) > 0 {
-		cs.foldInput(e.groups, r, input, e.times, Selection{list: e.list})
-		cs.foldNumbers(e.groups, e.times, 0)
+		s.foldInput(e.groups, prog, input, e.times, Selection{list: e.list})
+		// foldInput may only have gathered the values. They must not wait for the next input, which has other rows.
+		s.foldNumbers(e.groups, e.times, foldAll)
 	}
 }
 
-func (s *spreader) rowsOf(record int) (from, to int32) {
+// rowsOf returns the rows [from, to) that the elements of a record have.
+func (sp *spreader) rowsOf(record int) (from, to int32) {
 	if record > 0 {
-		from = s.ends[record-1]
+		from = sp.ends[record-1]
 	}
-	return from, s.ends[record]
+	return from, sp.ends[record]
 }
