@@ -8,19 +8,28 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file keeps the records of a group state as they are while they are few, and folds them
-// when the window closes. Accumulators take several times the memory, and making, merging and
-// clearing them costs more than adding a few values. Whether a group state has few records
-// depends on its records alone, so reading them again gives the same bits.
+// This file lets a group state keep its records as they are while they are few. A group state holds the records of one
+// group in one pane (a stretch of event time) of one partition. Accumulators take several times the memory of a few
+// records, and making, merging and clearing them costs more than adding a few values.
+//
+// The records are folded when the window closes, or when there are too many. For example, a state that has kept 14 records
+// and gets 5 more takes a set of accumulators. It folds the 14 into them, and the caller then folds the 5.
+//
+// Whether a state has few records depends on its records alone, and not on how they were cut into batches. So reading
+// them again after a restart gives the same bits.
 
 const (
-	maxFewRecords     = 16 // records of a group state that are kept as they are
-	initialFewRecords = 3  // records that a new group state has memory for
+	// maxFewRecords is the most records that a group state keeps as they are.
+	maxFewRecords = 16
+	// initialFewRecords is the number of records for which a new group state has memory.
+	initialFewRecords = 3
 )
 
-// fewLimitOf is how many records of a group state a plan keeps as they are. It is 0 if texts are
-// counted, since texts would have to be copied, or if elements are. It is also 0 for exact quantiles, which keep
-// every value anyway and count it against max_samples.
+// fewLimitOf returns how many records a group state of a plan keeps as they are. That is 0 in three cases:
+//
+//   - An input is counted as texts, which would have to be copied.
+//   - An input has a value for each element of an array, and a kept record has one value for each input.
+//   - The plan has exact quantiles, which keep every value anyway, and count it against max_samples.
 func fewLimitOf(plan planner.Opened) int {
 	if slices.Contains(plan.Kinds, functions.Samples) {
 		return 0
@@ -33,58 +42,65 @@ func fewLimitOf(plan planner.Opened) int {
 	return maxFewRecords
 }
 
-// getRecords gives memory for the first records of a group state.
-func (cs *Store) getRecords(width int) fewRecords {
-	if len(cs.freeRecords) == 0 {
-		cs.freeRecords = append(cs.freeRecords, makeFewRecords(largestSlab, initialFewRecords, width)...)
+// getRecords returns empty memory for the first records of a group state. If it has to allocate some, that is for records
+// with width inputs. Memory from the free list is adjusted to the width when the first record is added.
+func (s *Store) getRecords(width int) fewRecords {
+	if len(s.freeRecords) == 0 {
+		s.freeRecords = append(s.freeRecords, makeFewRecords(largestSlab, initialFewRecords, width)...)
 	}
-	r := cs.freeRecords[len(cs.freeRecords)-1]
-	cs.freeRecords = cs.freeRecords[:len(cs.freeRecords)-1]
-	return r
+	records := s.freeRecords[len(s.freeRecords)-1]
+	s.freeRecords = s.freeRecords[:len(s.freeRecords)-1]
+	return records
 }
 
-// putRecords takes the memory back from a group state whose records are no longer few.
-func (cs *Store) putRecords(c *groupState) {
-	if c.few.reset(); len(cs.freeRecords)*cs.weight < maxFreeStates {
-		cs.freeRecords = append(cs.freeRecords, c.few)
+// putRecords takes the memory for few records away from a group state that has accumulators now. It goes to the free list
+// unless that is full. Wide records count as several there, by the store's weight.
+func (s *Store) putRecords(gs *groupState) {
+	gs.few.reset()
+	if len(s.freeRecords)*s.weight < maxFreeStates {
+		s.freeRecords = append(s.freeRecords, gs.few)
 	}
-	c.few = fewRecords{}
+	gs.few = fewRecords{}
 }
 
-// tryKeepFew adds some rows to a group state as they are, if its records stay few and have no strings, which
-// would have to be copied. Otherwise it makes sure
-// that the state has accumulators, and the caller folds the rows.
-func (cs *Store) tryKeepFew(c *groupState, p *program, b *stream.Batch, rows Selection, from, to int) bool {
-	switch {
-	case c.folded != nil:
+// tryKeepFew adds the rows at the positions [from, to) of a selection to a group state as they are, and reports whether
+// it could. It cannot if the records would no longer be few, or if a row has a string, which would have to be copied.
+//
+// If it returns false, the state has accumulators, and the caller has to fold the rows. In both cases, the caller has to
+// add the rows to gs.count. prog has evaluated the batch b.
+func (s *Store) tryKeepFew(gs *groupState, prog *program, b *stream.Batch, rows Selection, from, to int) bool {
+	if gs.folded != nil {
 		return false
-	case int(c.count)+to-from <= cs.fewLimit && !(p.anyString && p.hasString(rows, from, to)):
-		c.few.add(p, b, rows, from, to)
-		cs.fewRecordCount += to - from
-		return true
 	}
-	cs.foldFew(c, p)
-	return false
+	staysFew := int(gs.count)+to-from <= s.fewLimit
+	if !staysFew || prog.anyString && prog.hasString(rows, from, to) {
+		s.foldFew(gs, prog)
+		return false
+	}
+	gs.few.add(prog, b, rows, from, to)
+	s.fewRecordCount += to - from
+	return true
 }
 
-// foldFew gives a group state accumulators, and folds its few records into them.
-func (cs *Store) foldFew(c *groupState, p *program) {
-	s := cs.getSet(p.sourceIndex, max(c.few.width, p.width))
-	if c.count > 0 {
-		cs.gathered.load(c.few.width, []share{{p.sourceIndex, c}})
-		for input := range c.few.width {
-			cs.gathered.fold(&s.inputs[input], input, cs.plan)
+// foldFew gives a group state accumulators, and folds the records that it has kept into them. prog is the program of the
+// state's source. The accumulators cover both the inputs of these records and those of the last batch.
+func (s *Store) foldFew(gs *groupState, prog *program) {
+	set := s.getSet(prog.sourceIndex, max(gs.few.width, prog.width))
+	if gs.count > 0 {
+		s.gathered.load(gs.few.width, []share{{source: prog.sourceIndex, state: gs}})
+		for input := range gs.few.width {
+			s.gathered.fold(&set.inputs[input], input, s.plan)
 		}
 	}
-	cs.fewRecordCount -= int(c.count)
-	cs.useSet(c, s)
+	s.fewRecordCount -= int(gs.count)
+	s.useSet(gs, set)
 }
 
-// useSet gives a group state accumulators in place of its few records.
-func (cs *Store) useSet(c *groupState, s *accumulatorSet) {
-	cs.fewStates--
-	c.folded = s
-	if cs.fewLimit > 0 {
-		cs.putRecords(c)
+// useSet gives a group state a set of accumulators in place of its few records.
+func (s *Store) useSet(gs *groupState, set *accumulatorSet) {
+	s.fewStates--
+	gs.folded = set
+	if s.fewLimit > 0 { // otherwise the state was never given memory for records
+		s.putRecords(gs)
 	}
 }

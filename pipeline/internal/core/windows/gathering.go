@@ -6,30 +6,47 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
-// gatheredRecords holds the few records of several group states together.
+// This file folds the few records that group states have kept as they are into accumulators. That happens when a state
+// gets too many records, and when a window closes. The records of one or more states are first copied together. Then one
+// input (a column of values that are aggregated) after the other is taken out of them and folded.
+//
+// A rest is what a float64 has lost of a large integer, and a start is the time at which a counter was 0. Both are inputs
+// of their own, without accumulators.
+
+// gatheredRecords holds the few records of several group states, one after the other.
 type gatheredRecords struct {
 	fewRecords
-	hasRests bool // some inputs have rests
+	// hasRests is true if any input of the plan can have rests.
+	hasRests bool
 
-	times               []int64    // empty until they are needed
-	column, columnRests []float64  // room for the values of one input
-	starts              []float64  // and for the start times of counters
-	secondColumn        []float64  // and for those of its second argument
-	buffer              foldBuffer // room for those that are not missing
+	// times has the event time of each record. It is empty until the first input is folded.
+	times []int64
+	// These have a value for each record, for the input that is being folded.
+	column       []float64
+	columnRests  []float64
+	secondColumn []float64 // of its second argument, if it has one
+	starts       []float64 // nil if the plan has no start times
+	// buffer has the memory for the values that are not missing.
+	buffer foldBuffer
 }
 
-// load takes the records of shares, in their order. width is the number of inputs.
+// load replaces the records with those of some group states, in the order of shares. All these states must have few
+// records, and none more than width inputs.
 func (g *gatheredRecords) load(width int, shares []share) {
 	g.reset()
-	g.width, g.times = width, g.times[:0]
+	g.width = width
+	g.times = g.times[:0]
 	for i := range shares {
 		g.append(&shares[i].state.few)
 	}
-	g.rows = slices.Grow(g.rows, 3) // QEMU reads a whole vector of four, even lanes that are masked
+	// functions.Few reads the records in vectors of four values, and masks the lanes beyond the end. QEMU reads the masked
+	// lanes too, so there has to be memory for them.
+	g.rows = slices.Grow(g.rows, 3)
 }
 
-// fold folds the values of an input. Rests are folded with the values that they belong to.
+// fold folds the values that the records have for an input into its state.
 func (g *gatheredRecords) fold(into *inputState, input int, plan planner.Opened) {
+	// Rests, starts and second arguments have no accumulators. They are folded with the input that they belong to.
 	if len(into.accumulators) == 0 {
 		return
 	}
@@ -40,11 +57,15 @@ func (g *gatheredRecords) fold(into *inputState, input int, plan planner.Opened)
 	if plan.Starts != planner.Absent {
 		g.starts = g.appendColumn(g.starts[:0], plan.Starts)
 	}
-	if input < len(plan.Inputs) && plan.Inputs[input].Paired {
+	hasSecondArgument := input < len(plan.Inputs) && plan.Inputs[input].Paired
+	if hasSecondArgument {
 		g.foldPair(into, input, plan)
 		return
 	}
-	times, values, rests := g.times, g.column, []float64(nil)
+
+	times := g.times
+	values := g.column
+	var rests []float64
 	if g.hasRests {
 		rests = g.restsAt(plan.Rests(input))
 	}
@@ -52,16 +73,19 @@ func (g *gatheredRecords) fold(into *inputState, input int, plan planner.Opened)
 		times, values, rests = g.buffer.present(times, values, rests)
 	}
 	if len(values) > 0 {
-		into.add(times, values, rests, g.buffer.presentStarts(g.starts, g.column), int64(plan.Spec.MinSample))
+		starts := g.buffer.presentStarts(g.starts, g.column) // those of the values that are not missing
+		into.add(times, values, rests, starts, int64(plan.Spec.MinSample))
 	}
 }
 
-// restsAt gives the rests that an input holds, or nil if they are all 0.
-func (g *gatheredRecords) restsAt(input int) []float64 {
-	if input <= 0 {
+// restsAt returns the values of an input that holds rests. It returns nil if all of them are 0, or if restsInput is 0,
+// which is what plan.Rests gives for an input without rests.
+func (g *gatheredRecords) restsAt(restsInput int) []float64 {
+	if restsInput <= 0 {
 		return nil
 	}
-	if g.columnRests = g.appendColumn(g.columnRests[:0], input); !slices.ContainsFunc(g.columnRests, isNonzeroRest) {
+	g.columnRests = g.appendColumn(g.columnRests[:0], restsInput)
+	if !slices.ContainsFunc(g.columnRests, isNonzeroRest) {
 		return nil
 	}
 	return g.columnRests

@@ -6,46 +6,57 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// fewRecords are the few records of a group state, in one piece of memory. Each is a row with the
-// values of all inputs, and then the bits of its event time.
+// This file stores the few records that a group state keeps as they are, instead of folding them into accumulators.
+//
+// They lie in one slice of float64. Each record has a value for each input (a column of values that are aggregated),
+// followed by the bits of its event time. Two records with a width of three inputs, one of whose values is missing:
+//
+//	1.5  7  0.2  time   2.5  NaN  0.3  time
+//
+// The width grows when a new field joins, because a schema or a record has shown it for the first time.
+
+// fewRecords holds records in one piece of memory.
 type fewRecords struct {
-	rows  []float64
-	width int // inputs
+	rows  []float64 // the records one after the other; the length is a multiple of width + 1
+	width int       // the number of inputs
 }
 
-// makeFewRecords makes the memory for the records of n group states or more in one piece. Each state has
-// room for as many records as each says.
-func makeFewRecords(n, each, width int) []fewRecords {
-	size := each * (width + 1)
-	rows := makeSlab[float64](n * size)
-	all := make([]fewRecords, len(rows)/size)
+// makeFewRecords allocates the memory for at least n group states in one piece. Each gets room for recordsEach records
+// of width inputs.
+func makeFewRecords(n, recordsEach, width int) []fewRecords {
+	size := recordsEach * (width + 1)
+	slab := makeSlab[float64](n * size)
+	all := make([]fewRecords, len(slab)/size)
 	for i := range all {
-		all[i] = fewRecords{rows[i*size : i*size : (i+1)*size], width}
+		// The capacity is limited, so that a state which outgrows its part does not overwrite the next one.
+		all[i] = fewRecords{rows: slab[i*size : i*size : (i+1)*size], width: width}
 	}
 	return all
 }
 
-// stride is the length of a row.
+// stride returns the length of one record: its inputs and its time.
 func (r *fewRecords) stride() int { return r.width + 1 }
 
+// reset removes all records, and keeps the memory.
 func (r *fewRecords) reset() { r.rows = r.rows[:0] }
 
-// add copies rows, from the from-th up to the to-th, of a batch whose expressions p has evaluated.
-func (r *fewRecords) add(p *program, b *stream.Batch, rows Selection, from, to int) {
-	if r.width != p.width {
-		r.widen(p.width)
+// add copies the rows at the positions [from, to) of a selection. prog has evaluated the batch b.
+func (r *fewRecords) add(prog *program, b *stream.Batch, rows Selection, from, to int) {
+	if r.width != prog.width {
+		r.widen(prog.width)
 	}
 	at := len(r.rows)
 	r.extend(to - from)
 	for k := from; k < to; k++ {
-		i := rows.At(k)
-		p.copyRow(i, r.rows[at:at+r.width])
-		r.rows[at+r.width] = math.Float64frombits(uint64(b.Times[i]))
+		row := rows.At(k)
+		prog.copyRow(row, r.rows[at:at+r.width])
+		r.rows[at+r.width] = math.Float64frombits(uint64(b.Times[row]))
 		at += r.stride()
 	}
 }
 
-// extend adds n rows with any content. Memory grows in small steps, since there are many group states.
+// extend adds n records with any content. The memory grows by a few records at a time instead of doubling, because there
+// are many group states.
 func (r *fewRecords) extend(n int) {
 	size := len(r.rows) + n*r.stride()
 	if size > cap(r.rows) {
@@ -54,45 +65,48 @@ func (r *fewRecords) extend(n int) {
 	r.rows = r.rows[:size]
 }
 
-// widen adds the inputs of fields that joined since.
+// widen gives the records at least width inputs, of which the new ones are missing. If there are no records, it sets the
+// width, even to a smaller one.
 func (r *fewRecords) widen(width int) {
 	if len(r.rows) == 0 {
 		r.width = width
 	}
 	if width > r.width {
 		old := *r
-		*r = fewRecords{make([]float64, 0, len(old.rows)/old.stride()*(width+1)), width}
+		count := len(old.rows) / old.stride()
+		*r = fewRecords{rows: make([]float64, 0, count*(width+1)), width: width}
 		r.append(&old)
 	}
 }
 
-// append copies records that have no more inputs than r. They have no value in the others.
-func (r *fewRecords) append(from *fewRecords) {
-	if from.width == r.width {
-		r.rows = append(r.rows, from.rows...)
+// append copies the records of other, which must not be wider than r. The inputs that they do not have are missing.
+func (r *fewRecords) append(other *fewRecords) {
+	if other.width == r.width {
+		r.rows = append(r.rows, other.rows...)
 		return
 	}
-	for rows := from.rows; len(rows) > 0; rows = rows[from.stride():] {
-		r.rows = append(r.rows, rows[:from.width]...)
-		for range r.width - from.width {
+	for rest := other.rows; len(rest) > 0; rest = rest[other.stride():] {
+		r.rows = append(r.rows, rest[:other.width]...)
+		for range r.width - other.width {
 			r.rows = append(r.rows, nan)
 		}
-		r.rows = append(r.rows, rows[from.width])
+		r.rows = append(r.rows, rest[other.width]) // the time
 	}
 }
 
-// appendColumn appends the values of an input. There are none if no record has it.
+// appendColumn appends the value that each record has for an input. It appends nothing if the input is beyond the width.
 func (r *fewRecords) appendColumn(dst []float64, input int) []float64 {
 	if input >= r.width {
 		return dst
 	}
-	for at, stride := input, r.stride(); at < len(r.rows); at += stride {
+	stride := r.stride()
+	for at := input; at < len(r.rows); at += stride {
 		dst = append(dst, r.rows[at])
 	}
 	return dst
 }
 
-// appendTimes appends the event times.
+// appendTimes appends the event time of each record.
 func (r *fewRecords) appendTimes(dst []int64) []int64 {
 	for at := r.width; at < len(r.rows); at += r.stride() {
 		dst = append(dst, int64(math.Float64bits(r.rows[at])))
