@@ -1,54 +1,73 @@
 package windows
 
-// This file says beforehand which rows Accumulate would refuse, for records whose rows count together
-// or not at all. Rows are those of the batch evaluated last.
+// This file says beforehand which rows Accumulate would refuse, without adding them. The engine needs that for a record
+// with several rows, which count together or not at all.
+//
+// A row is refused if its group values are too long, or if its pane (a stretch of event time in one partition) has
+// max_groups other groups. Rows are those of the batch that was evaluated last. The key of a row is its encoded group
+// values.
 
-// Groups is how many groups the pane that starts at start has.
-func (p *Panes) Groups(start int64) int {
-	if pn := p.find(start); pn != nil {
+// Groups returns how many groups have records in the pane that begins at the event time paneStart.
+func (p *Panes) Groups(paneStart int64) int {
+	if pn := p.find(paneStart); pn != nil {
 		return len(pn.states)
 	}
 	return 0
 }
 
-// TooLong returns the reason if the group values of a row are too long, else "".
-func (cs *Store) TooLong(source, row int) (reason string) {
-	if d, r := &cs.grouper, cs.programs[source]; r.keyBound(row) > d.maxKeyLength && len(r.groupKey(&d.keyBuf, row)) > d.maxKeyLength {
-		return d.tooLongReason
+// TooLong returns the reason for refusing a row of a source if its group values are too long, and otherwise "".
+func (s *Store) TooLong(source, row int) (reason string) {
+	gr := &s.grouper
+	prog := s.programs[source]
+	if prog.keyBound(row) <= gr.maxKeyLength { // the usual case, which saves building the key
+		return ""
+	}
+	key := prog.groupKey(&gr.keyBuf, row)
+	if len(key) > gr.maxKeyLength {
+		return gr.tooLongReason
 	}
 	return ""
 }
 
-// keyBound is at least the length of a row's key, and is found without building that.
-func (r *program) keyBound(row int) (n int) {
-	const number = 9 // a type and 8 bytes
-	for i := range r.groups {
-		g := &r.groups[i]
-		if n += lengthBytes + number + len(g.constant); g.keys != nil {
-			n += len(g.keys[row])
+// keyBound returns an upper bound of the length of a row's key, without building the key. For each part of the key, it
+// adds up what all kinds of value could take.
+func (prog *program) keyBound(row int) int {
+	const numberBytes = 9 // a type byte and 8 bytes
+	bound := 0
+	for part := range prog.groups {
+		c := &prog.groups[part]
+		bound += lengthBytes + numberBytes + len(c.constant)
+		if c.keys != nil {
+			bound += len(c.keys[row])
 		}
 	}
-	return n
+	return bound
 }
 
-// Overflow returns the first of the rows of one pane whose group max_groups would refuse, and the
-// reason. That is "" if there is room for all.
-func (cs *Store) Overflow(p *Panes, start int64, rows []int32) (row int32, reason string) {
-	pn := p.find(start)
-	return cs.overflow(p, p.Groups(start), rows, func(g *group) bool { return pn != nil && pn.stateOf(g) != nil })
+// Overflow checks whether the pane that begins at the event time paneStart has room for the groups of some rows. If not,
+// it returns the first row whose group max_groups would refuse, and the reason. Otherwise the reason is "".
+func (s *Store) Overflow(p *Panes, paneStart int64, rows []int32) (row int32, reason string) {
+	pn := p.find(paneStart) // nil if the pane has no records yet
+	inPane := func(g *group) bool { return pn != nil && pn.stateOf(g) != nil }
+	return s.overflow(p, p.Groups(paneStart), rows, inPane)
 }
 
-func (cs *Store) overflow(p *Panes, groups int, rows []int32, has func(*group) bool) (row int32, reason string) {
-	d, r := &cs.grouper, cs.programs[p.Source]
-	d.begin(0, cs.Held)
+// overflow is Overflow for a pane that has groupCount groups so far. inPane reports whether a group is one of them.
+func (s *Store) overflow(p *Panes, groupCount int, rows []int32, inPane func(*group) bool) (row int32, reason string) {
+	gr := &s.grouper
+	prog := s.programs[p.Source]
+	// The grouper serves as a set here: a new group gets a place in it, so that its next row is not counted again.
+	gr.begin(0, s.Held)
 	for _, row := range rows {
-		g := d.index.groupOf(r.groupKey(&d.keyBuf, int(row)))
-		if d.hasPlace(g) || has(g) {
+		key := prog.groupKey(&gr.keyBuf, int(row))
+		g := gr.index.groupOf(key)
+		if gr.hasPlace(g) || inPane(g) {
 			continue
 		}
-		d.givePlace(g)
-		if groups++; groups > cs.plan.Spec.MaxGroups {
-			return row, d.tooManyReason
+		gr.givePlace(g)
+		groupCount++
+		if groupCount > s.plan.Spec.MaxGroups {
+			return row, gr.tooManyReason
 		}
 	}
 	return 0, ""

@@ -3,227 +3,213 @@ package windows
 import (
 	"fmt"
 	"hash/maphash"
-	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/symptoms"
 )
 
-// This file distributes the rows of a pane to the states of their groups. Every group of a run has a
-// place, and rows are sorted by counting.
+// This file distributes rows to the states of their groups. It works on a run: some rows of one batch that are all in the
+// same pane, which is a stretch of event time that no window boundary divides. A group state holds the records of one
+// group in one pane of one partition.
+//
+// Each group of a run gets a place, in the order in which the groups appear. The rows are then sorted by place with a
+// counting sort, which keeps the rows of each group in offset order. For a run of five rows, in which max_groups refuses C:
+//
+//	row          0   1   2   3         4
+//	group        B   A   B   C         A
+//	placeOfRow   0   1   0   noGroup   1      counts = [2, 2]
+//	sortedRows   0   2   1   4                ranges = [{state of B, end 2}, {state of A, end 4}]
 
-// group is the values that records are grouped by.
-type group struct {
-	id            groupID
-	cachedName    *groupName // made with the first result
-	place         int32      // its place in the last run that had it
-	skipNameCache bool       // its name is not kept
-	watchVerdict  symptoms.Mark
-}
-
-// groupName is what the results of a group say about it.
-type groupName struct {
-	values []stream.GroupValue
-	key    string
-}
-
-// is reports whether two groups are equal. They may have been made at different times.
-func (g *group) is(o *group) bool { return g == o || g.id == o.id }
-
-// name gives the group's values and the key of its results.
-func (g *group) name() ([]stream.GroupValue, string) {
-	if g.cachedName == nil {
-		values := g.id.values()
-		g.cachedName = &groupName{values, string(stream.GroupKey(values))}
-	}
-	return g.cachedName.values, g.cachedName.key
-}
-
-// nameBuffer is the memory for the names of groups that do not keep theirs. The next page uses it again.
-type nameBuffer struct {
-	values []stream.GroupValue
-	ids    []byte
-	key    []byte
-}
-
-// of is like g.name. The values are valid until reset is called.
-func (n *nameBuffer) of(g *group) ([]stream.GroupValue, string) {
-	if !g.skipNameCache {
-		return g.name()
-	}
-	value, id := len(n.values), len(n.ids)
-	n.ids = append(n.ids, g.id...)
-	n.values = appendValues(n.values, n.ids[id:])
-	values := slices.Clip(n.values[value:])
-	n.key = stream.AppendGroupKey(n.key[:0], values)
-	return values, string(n.key)
-}
-
-func (n *nameBuffer) reset() { n.values, n.ids = n.values[:0], n.ids[:0] }
-
-// grouper distributes one run of rows after another.
+// grouper sorts one run after another by group.
 type grouper struct {
-	index      groupIndex
-	runGroups  []*group // in this run, like groups
-	ranges     []groupRows
-	counts     []int   // how many rows each group has
-	placeOfRow []int32 // the place in groups of each row's group, or noGroup
-	sortedRows []int32 // of a batch, group after group
-	keyBuf     []byte  // memory for the key of a row
+	// index finds the group of a key. Unlike the rest, it lasts from run to run.
+	index groupIndex
 
-	refused                      []Refusal
-	maxKeyLength                 int    // the largest length of a key
-	tooManyReason, tooLongReason string // why rows are refused
+	// These have an entry for each place.
+	runGroups []*group
+	ranges    []groupRows // the group's state and, after sort, where its rows end in sortedRows
+	counts    []int       // the number of the group's rows
+
+	// placeOfRow has the place of the group for each position in the run, or noGroup.
+	placeOfRow []int32
+	// sortedRows has the rows of the batch, group after group.
+	sortedRows []int32
+	// refused has the rows of the run that are in no group.
+	refused []Refusal
+	// keyBuf is the memory in which the key of a row is built.
+	keyBuf []byte
+
+	// maxKeyLength is the most bytes that the key of a row may have.
+	maxKeyLength int
+	// These are the reasons of refusals, for dead letters and the log.
+	tooManyReason string
+	tooLongReason string
 }
 
-// noGroup stands for the group of rows that are refused, because of one group too many or group
-// values that are too long.
+// noGroup is the place of a row that is refused, because its group is one too many or its group values are too long.
 const noGroup = -1
 
-// maxGroupBytes bounds the values of a group, each with its length. They are in the key of each
-// of its results, and a broker refuses messages that are too large.
+// maxGroupBytes limits the values of a group, including the length that is stored with each. The values are in the key
+// of each result of the group, and a broker refuses records that are too large.
 const maxGroupBytes = 16 << 10
 
 func newGrouper(plan planner.Opened) grouper {
-	longest, single := maxGroupBytes, plan.Keys == 1
-	if single {
-		longest -= lengthBytes
+	// plan.Keys counts the names in group_by and series. A key of one value comes without its length, which counts too.
+	singleValue := plan.Keys == 1
+	maxKeyLength := maxGroupBytes
+	if singleValue {
+		maxKeyLength -= lengthBytes
 	}
+	// With series, each series has a state and counts against max_groups, except in sessions, which count their groups.
 	counted := "groups"
-	if plan.Keys > len(plan.Groups) && plan.Spec.Window.Session == 0 {
+	hasSeries := plan.Keys > len(plan.Groups)
+	if hasSeries && plan.Spec.Window.Session == 0 {
 		counted = "series"
 	}
 	return grouper{
-		index:         groupIndex{seed: maphash.MakeSeed(), singleValue: single},
-		maxKeyLength:  longest,
+		index:         groupIndex{seed: maphash.MakeSeed(), singleValue: singleValue},
+		maxKeyLength:  maxKeyLength,
 		tooManyReason: fmt.Sprintf("its window has more %s than max_groups (%d)", counted, plan.Spec.MaxGroups),
 		tooLongReason: fmt.Sprintf("its group values have more than %d bytes", maxGroupBytes),
 	}
 }
 
-// begin starts a run of rows. held is how many group states open windows hold.
-func (d *grouper) begin(rows, held int) {
-	if d.index.shouldForget(held) {
-		d.index.clear()
+// begin starts a run of rowCount rows. heldStates is the number of group states in open windows, by which the index
+// decides whether most of its groups are no longer needed.
+func (gr *grouper) begin(rowCount, heldStates int) {
+	if gr.index.shouldForget(heldStates) {
+		gr.index.clear()
 	}
-	d.runGroups, d.refused = d.runGroups[:0], d.refused[:0]
-	d.ranges, d.counts, d.placeOfRow = d.ranges[:0], d.counts[:0], resize(d.placeOfRow, rows)
+	gr.runGroups = gr.runGroups[:0]
+	gr.refused = gr.refused[:0]
+	gr.ranges = gr.ranges[:0]
+	gr.counts = gr.counts[:0]
+	gr.placeOfRow = resize(gr.placeOfRow, rowCount)
 }
 
-// sort puts the rows of a run that are not refused in the order of their groups. While it
-// does, the end of a group is where its next row goes.
-func (d *grouper) sort(rows Selection) Selection {
-	at := 0
-	for i, n := range d.counts {
-		d.ranges[i].end = at
-		at += n
+// hasPlace reports whether a group has a place in this run. g.place may be left over from an earlier run, so it counts
+// only if the group really is at that place. That saves resetting all groups for each run.
+func (gr *grouper) hasPlace(g *group) bool {
+	return int(g.place) < len(gr.runGroups) && gr.runGroups[g.place] == g
+}
+
+// givePlace gives a group the next place of this run.
+func (gr *grouper) givePlace(g *group) {
+	g.place = int32(len(gr.runGroups))
+	gr.runGroups = append(gr.runGroups, g)
+}
+
+// sort returns the rows of the run, sorted by place and without the refused ones. It also sets the ends in gr.ranges. The
+// caller must have filled placeOfRow and counts.
+func (gr *grouper) sort(rows Selection) Selection {
+	// The end of each range starts out at the range's beginning. It is where the group's next row goes, and so has moved
+	// to the real end when all rows are placed.
+	total := 0
+	for place, count := range gr.counts {
+		gr.ranges[place].end = total
+		total += count
 	}
-	d.sortedRows = resize(d.sortedRows, at)
-	for k, l := range d.placeOfRow {
-		if l != noGroup {
-			to := &d.ranges[l].end
-			d.sortedRows[*to] = int32(rows.At(k))
-			*to++
+	gr.sortedRows = resize(gr.sortedRows, total)
+	for k, place := range gr.placeOfRow {
+		if place != noGroup {
+			end := &gr.ranges[place].end
+			gr.sortedRows[*end] = int32(rows.At(k))
+			*end++
 		}
 	}
-	return Selection{list: d.sortedRows}
+	return Selection{list: gr.sortedRows}
 }
 
-// Refusal is a row whose group is refused.
+// Refusal is a row that is not aggregated, because its group is refused.
 type Refusal struct {
-	Row    int
+	Row    int // in the batch
 	Reason string
 }
 
-// Accumulate adds rows of one pane to the states of their groups. It returns the rows whose group is
-// refused, valid until the next call. Which rows they are depends on the pane's records in the order of
-// their offsets alone.
-func (cs *Store) Accumulate(p *Panes, b *stream.Batch, start int64, rows Selection) []Refusal {
-	r := cs.programs[p.Source]
-	if len(r.groups) > 0 {
-		return cs.accumulateGroups(p, r, b, start, rows)
+// Accumulate adds rows to the states of their groups, in the pane of a partition that begins at the event time paneStart.
+// There must be at least one row, and b must be the batch that was evaluated last.
+//
+// It returns the rows whose group is refused, in a slice that is valid until the next call. Which rows these are depends
+// only on the records of the pane in the order of their offsets, so reading them again refuses the same ones.
+func (s *Store) Accumulate(p *Panes, b *stream.Batch, paneStart int64, rows Selection) []Refusal {
+	prog := s.programs[p.Source]
+	if len(prog.groups) > 0 {
+		return s.accumulateGroups(p, prog, b, paneStart, rows)
 	}
-	pn := p.findOrAdd(cs, start, b.Offsets[rows.At(0)])
-	c := pn.ungrouped()
-	if c == nil {
-		c = cs.newState(p, r, pn, nil)
+	pn := p.findOrAdd(s, paneStart, b.Offsets[rows.At(0)])
+	gs := pn.ungrouped()
+	if gs == nil {
+		gs = s.newState(p, prog, pn, nil)
 	}
-	cs.foldIntoState(c, r, b, rows)
+	s.foldIntoState(gs, prog, b, rows)
 	return nil
 }
 
-func (cs *Store) accumulateGroups(p *Panes, r *program, b *stream.Batch, start int64, rows Selection) []Refusal {
-	d := &cs.grouper
-	d.begin(rows.Length(), cs.Held)
-	for k := range d.placeOfRow {
-		i := rows.At(k)
-		at, reason := cs.placeOf(p, r, start, b.Offsets[i], r.groupKey(&d.keyBuf, i))
-		d.placeOfRow[k] = at
-		if at != noGroup {
-			d.counts[at]++
+// accumulateGroups is Accumulate for a spec with group_by or series.
+func (s *Store) accumulateGroups(p *Panes, prog *program, b *stream.Batch, paneStart int64, rows Selection) []Refusal {
+	gr := &s.grouper
+	gr.begin(rows.Length(), s.Held)
+	for k := range gr.placeOfRow {
+		row := rows.At(k)
+		key := prog.groupKey(&gr.keyBuf, row)
+		place, reason := s.placeOf(p, prog, paneStart, b.Offsets[row], key)
+		gr.placeOfRow[k] = place
+		if place != noGroup {
+			gr.counts[place]++
 			continue
 		}
-		d.refused = append(d.refused, Refusal{i, reason})
+		gr.refused = append(gr.refused, Refusal{Row: row, Reason: reason})
 	}
-	if len(d.ranges) > 0 {
-		cs.fold(d.ranges, r, b, d.sort(rows))
+	if len(gr.ranges) > 0 { // otherwise all rows are refused
+		sorted := gr.sort(rows)
+		s.fold(gr.ranges, prog, b, sorted)
 	}
-	return d.refused
+	return gr.refused
 }
 
-// placeOf finds the place of the key's group in groups. It gives noGroup and the reason if the
-// record at offset cannot be in a group.
-func (cs *Store) placeOf(p *Panes, r *program, start, offset int64, key []byte) (int32, string) {
-	d := &cs.grouper
-	if len(key) > d.maxKeyLength {
-		return noGroup, d.tooLongReason
+// placeOf returns the place in this run of the group with a key, for the record at an offset. A group that appears for
+// the first time in the run gets the next place, and a state in the pane. If the group is refused, placeOf returns noGroup
+// and the reason.
+func (s *Store) placeOf(p *Panes, prog *program, paneStart, offset int64, key []byte) (place int32, reason string) {
+	gr := &s.grouper
+	if len(key) > gr.maxKeyLength {
+		return noGroup, gr.tooLongReason
 	}
-	g := d.index.groupOf(key)
-	if d.hasPlace(g) {
+	g := gr.index.groupOf(key)
+	if gr.hasPlace(g) {
 		return g.place, ""
 	}
-	c := cs.findOrAddState(p, r, start, offset, g)
-	if c == nil {
-		return noGroup, d.tooManyReason
+	gs := s.findOrAddState(p, prog, paneStart, offset, g)
+	if gs == nil {
+		return noGroup, gr.tooManyReason
 	}
-	d.givePlace(g)
-	d.ranges, d.counts = append(d.ranges, groupRows{state: c}), append(d.counts, 0)
+	gr.givePlace(g)
+	gr.ranges = append(gr.ranges, groupRows{state: gs})
+	gr.counts = append(gr.counts, 0)
 	return g.place, ""
 }
 
-// hasPlace reports whether a group has a place in this run.
-func (d *grouper) hasPlace(g *group) bool {
-	return int(g.place) < len(d.runGroups) && d.runGroups[g.place] == g
-}
-
-// givePlace gives a group the next place.
-func (d *grouper) givePlace(g *group) {
-	g.place, d.runGroups = int32(len(d.runGroups)), append(d.runGroups, g)
-}
-
-// findOrAddState gives the state of a group. It makes a new one if max_groups allows that, else it
-// gives nil.
-func (cs *Store) findOrAddState(p *Panes, r *program, start, offset int64, g *group) *groupState {
-	pn := p.find(start)
-	if pn != nil {
-		if c := pn.stateOf(g); c != nil {
-			return c
-		}
+// findOrAddState returns the state of a group in the pane that begins at paneStart. It makes the state if necessary, and
+// also the pane, whose first record is then the one at offset. It returns nil if the pane has max_groups other groups.
+func (s *Store) findOrAddState(p *Panes, prog *program, paneStart, offset int64, g *group) *groupState {
+	pn := p.find(paneStart)
+	if pn == nil {
+		pn = p.findOrAdd(s, paneStart, offset)
+		return s.newState(p, prog, pn, g)
 	}
-	switch {
-	case pn != nil && len(pn.states) >= cs.plan.Spec.MaxGroups:
+	if gs := pn.stateOf(g); gs != nil {
+		return gs
+	}
+	if len(pn.states) >= s.plan.Spec.MaxGroups {
 		return nil
-	case pn == nil:
-		pn = p.findOrAdd(cs, start, offset)
 	}
-	return cs.newState(p, r, pn, g)
+	return s.newState(p, prog, pn, g)
 }
 
-// newState makes a state in a pane, for a group or for all records.
-func (cs *Store) newState(p *Panes, r *program, pn *pane, g *group) *groupState {
-	c := cs.getState(r.width)
-	pn.add(c, g)
+// newState adds an empty state for a group to a pane of the partition p. g is nil if the spec has no groups.
+func (s *Store) newState(p *Panes, prog *program, pn *pane, g *group) *groupState {
+	gs := s.getState(prog.width)
+	pn.add(gs, g)
 	p.Held++
-	return c
+	return gs
 }

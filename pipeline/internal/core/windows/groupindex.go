@@ -6,90 +6,108 @@ import (
 	mathbits "math/bits"
 )
 
-// groupIndex finds the group of a key. It lasts from batch to batch, so that the states of a group
-// in all panes share it.
+// This file finds the group of a row by its key, the encoded values of group_by and series. The lookup is done for each
+// row, so it allocates nothing unless the group is new.
+//
+// The id of a group has each value after its length. A key is the same as the id, except that a key of a single value has
+// no length.
+
+// groupIndex finds the group of a key. It lasts from batch to batch, so that the states which a group has in all open
+// windows share one group.
 type groupIndex struct {
+	// groups lists the groups in the order in which they appeared, and hashTable has their indexes in that list.
 	groups []*group
 	hashTable
-	seed        maphash.Seed
-	salt        [2]uint64 // of the hash of short keys, by seed
-	keyBytes    int       // of keys
-	singleValue bool      // a key is one value, without its length
+	// seed is random. salt follows from it, and is set with the first lookup.
+	seed maphash.Seed
+	salt [2]uint64
+	// keyBytes is the total length of the keys of all groups.
+	keyBytes int
+	// singleValue is true if a key is one value without its length.
+	singleValue bool
 }
 
-// The index may grow to these bounds, however few group states are held. A group state keeps its
-// group even when the index has forgotten it.
+// The index may grow to these bounds, however few group states are held. Forgetting a group is harmless, because a group
+// state keeps its own pointer to it.
 const (
 	maxIndexedGroups = 1 << 16
-	maxIndexedBytes  = 4 << 20 // bytes
+	maxIndexedBytes  = 4 << 20
 )
 
-// maxCachedNames is how many groups keep the key of their results. It takes more memory than the group.
+// maxCachedNames is how many groups cache the key of their results, which takes more memory than the group itself.
 const maxCachedNames = 1 << 14
 
-// shouldForget reports whether it is time to forget all groups: there are many, and more than twice as
-// many as group states. Forgetting groups that are in open windows would not help, since their
-// next record brings them back.
-func (n *groupIndex) shouldForget(held int) bool {
-	return (len(n.groups) >= maxIndexedGroups || n.keyBytes >= maxIndexedBytes) && len(n.groups) > 2*held
+// firstSlots is the size at which the hash table starts. It leaves most slots free while there are few groups, so that a
+// search usually takes one step.
+const firstSlots = 1024
+
+// shouldForget reports whether it is time to clear the index: it is large, and has more than twice as many groups as open
+// windows hold states. Forgetting groups that are in open windows would not help, since their next record brings them back.
+func (ix *groupIndex) shouldForget(heldStates int) bool {
+	large := len(ix.groups) >= maxIndexedGroups || ix.keyBytes >= maxIndexedBytes
+	return large && len(ix.groups) > 2*heldStates
 }
 
-func (n *groupIndex) clear() { *n = groupIndex{seed: n.seed, singleValue: n.singleValue} }
+// clear forgets all groups, and gives up the memory.
+func (ix *groupIndex) clear() { *ix = groupIndex{seed: ix.seed, singleValue: ix.singleValue} }
 
-// groupOf gives the group that key identifies.
-func (n *groupIndex) groupOf(key []byte) *group {
-	if len(n.slots) == 0 {
-		n.salt = [2]uint64{maphash.String(n.seed, "first"), maphash.String(n.seed, "last")}
-		n.slots = make([]hashSlot, firstSlots)
+// groupOf returns the group of a key, and adds it if it is new. It does not keep the memory of key.
+func (ix *groupIndex) groupOf(key []byte) *group {
+	if len(ix.slots) == 0 { // the index is new, or was cleared
+		ix.salt = [2]uint64{maphash.String(ix.seed, "first"), maphash.String(ix.seed, "last")}
+		ix.slots = make([]hashSlot, firstSlots)
 	}
-	hash, skip := uint32(n.hash(key)), 0
-	if n.singleValue {
-		skip = lengthBytes
+	hash := uint32(ix.hash(key))
+	keyStart := 0 // where the key begins in the id of its group
+	if ix.singleValue {
+		keyStart = lengthBytes
 	}
 	for steps := uint32(0); ; steps++ {
-		s := n.at(hash, steps)
-		if s.item == 0 {
-			return n.addGroup(key, hash)
+		slot := ix.at(hash, steps)
+		if slot.item == 0 { // a free slot ends the search; items count from 1
+			return ix.addGroup(key, hash)
 		}
-		if s.hash == hash {
-			if g := n.groups[s.item-1]; string(g.id[skip:]) == string(key) {
+		if slot.hash == hash {
+			if g := ix.groups[slot.item-1]; string(g.id[keyStart:]) == string(key) {
 				return g
 			}
 		}
 	}
 }
 
-// firstSlots leaves most slots free while groups are few, so that a search mostly takes one step.
-const firstSlots = 1024
-
-// hash gives the hash of a key. The usual key, an integer or a short text, is read as two words
-// that may overlap. Each is mixed with an unknown salt, so that nobody can choose keys with
-// equal hashes. Then their product is folded (wyhash, Wang Yi).
-func (n *groupIndex) hash(key []byte) uint64 {
+// hash returns the hash of a key. The usual key is an integer or a short text of 4 to 16 bytes, and is read as two words
+// that may overlap. Each word is mixed with a random salt, so that nobody can choose keys with equal hashes. Then the two
+// halves of their product are combined, as in Wang Yi's wyhash.
+func (ix *groupIndex) hash(key []byte) uint64 {
 	var first, last uint64
-	switch k := len(key); {
-	case 8 <= k && k <= 16:
-		first, last = binary.LittleEndian.Uint64(key), binary.LittleEndian.Uint64(key[k-8:])
-	case 4 <= k && k < 8:
-		first, last = uint64(binary.LittleEndian.Uint32(key)), uint64(binary.LittleEndian.Uint32(key[k-4:]))
+	switch n := len(key); {
+	case 8 <= n && n <= 16:
+		first = binary.LittleEndian.Uint64(key)
+		last = binary.LittleEndian.Uint64(key[n-8:])
+	case 4 <= n && n < 8:
+		first = uint64(binary.LittleEndian.Uint32(key))
+		last = uint64(binary.LittleEndian.Uint32(key[n-4:]))
 	default:
-		return maphash.Bytes(n.seed, key)
+		return maphash.Bytes(ix.seed, key)
 	}
-	high, low := mathbits.Mul64(first^n.salt[0], last^n.salt[1])
+	high, low := mathbits.Mul64(first^ix.salt[0], last^ix.salt[1])
 	return high ^ low
 }
 
-func (n *groupIndex) addGroup(key []byte, hash uint32) *group {
-	g := &group{id: n.id(key), skipNameCache: len(n.groups) >= maxCachedNames}
-	n.groups = append(n.groups, g)
-	n.add(hash, len(n.groups))
-	n.keyBytes += len(key)
+// addGroup adds the group of a key that the index does not have.
+func (ix *groupIndex) addGroup(key []byte, hash uint32) *group {
+	g := &group{id: ix.id(key), skipNameCache: len(ix.groups) >= maxCachedNames}
+	ix.groups = append(ix.groups, g)
+	ix.add(hash, len(ix.groups))
+	ix.keyBytes += len(key)
 	return g
 }
 
-func (n *groupIndex) id(key []byte) groupID {
-	if !n.singleValue {
+// id returns the id of the group with a key, in memory of its own.
+func (ix *groupIndex) id(key []byte) groupID {
+	if !ix.singleValue {
 		return groupID(key)
 	}
-	return groupID(append(binary.BigEndian.AppendUint32(nil, uint32(len(key))), key...))
+	length := binary.BigEndian.AppendUint32(nil, uint32(len(key)))
+	return groupID(append(length, key...))
 }
