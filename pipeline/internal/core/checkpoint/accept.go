@@ -15,20 +15,20 @@ import (
 func (p Rules) skipIncomplete(positions []Position, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
 	gaps := map[string][]gap{} // by shard
 	for _, pos := range positions {
-		if shard := p.Shard(pos.Partition); pos.cut {
-			gaps[shard] = append(gaps[shard], gap{Partition: pos.Partition, before: pos.Checkpoint.Replay, wanted: stream.None, passed: true, commit: pos.read})
+		if shard := p.Shard(pos.Partition); pos.missesRecords {
+			gaps[shard] = append(gaps[shard], gap{Partition: pos.Partition, endOffset: pos.Checkpoint.Replay, wantedTime: stream.None, unsearched: true, commit: pos.commit})
 		}
 	}
 	for _, shard := range slices.Sorted(maps.Keys(gaps)) {
-		if err := p.noteReplaced(gaps[shard], bounds, o, log); err != nil {
+		if err := p.noteRecreated(gaps[shard], bounds, o, log); err != nil {
 			return err
 		}
-		through, err := p.lacking(gaps[shard], bounds, o, log)
+		through, err := p.incompleteThrough(gaps[shard], bounds, o, log)
 		if err != nil {
 			return err
 		}
 		for i := range positions {
-			if pos := &positions[i]; pos.cut && p.Shard(pos.Partition) == shard {
+			if pos := &positions[i]; pos.missesRecords && p.Shard(pos.Partition) == shard {
 				p.skipWritten(positions[i:i+1], through, o)
 				pos.skipThrough(through)
 			}
@@ -41,15 +41,15 @@ func (p Rules) skipIncomplete(positions []Position, bounds map[stream.Partition]
 // back to before that. Such a commit has no committed-through time.
 func (p Rules) skipWritten(one []Position, lacking int64, o Origin) {
 	pos := &one[0]
-	if closed := p.written(o, pos.Partition); pos.read == nil && closed != stream.None && closed >= lacking {
+	if closed := p.writtenThrough(o, pos.Partition); pos.commit == nil && closed != stream.None && closed >= lacking {
 		pos.Checkpoint.Closed, pos.Checkpoint.Skipped = closed, closed
 		p.kind().catchUp(one, closed)
 	}
 }
 
-// written returns the end of the last window that the shard of a partition has in its sink, or None. Results have
+// writtenThrough returns the end of the last window that the shard of a partition has in its sink, or None. Results have
 // it rounded down to a millisecond.
-func (p Rules) written(o Origin, id stream.Partition) int64 {
+func (p Rules) writtenThrough(o Origin, id stream.Partition) int64 {
 	sink, last := p.Sink(id.Topic), int64(stream.None)
 	for _, key := range []string{sink, ShardInSink(sink, stream.ShardName(id))} {
 		if end, ok := o.Written[key]; ok {

@@ -20,12 +20,12 @@ import (
 // mostMissed is how many windows a rollup catches up on. They are all open until the replay ends.
 const mostMissed = 48
 
-// add gives own a commit of this size for each of lacking, which are commits of the size whose rules are base.
-func (p Rules) add(base Rules, asked []stream.Partition, own, lacking map[stream.Partition]Committed, o Origin, log Log) error {
+// addRollup gives own a commit of this size for each of lacking, which are commits of the size whose rules are base.
+func (p Rules) addRollup(base Rules, asked []stream.Partition, own, lacking map[stream.Partition]Committed, o Origin, log Log) error {
 	if len(lacking) == 0 {
 		return nil
 	}
-	begun, err := p.closedThrough(own, o.AcceptOffsets) // a shard may be committed in parts
+	begun, err := p.committedThroughByShard(own, o.AcceptOffsets) // a shard may be committed in parts
 	if err != nil {
 		return err
 	}
@@ -45,8 +45,8 @@ func (p Rules) add(base Rules, asked []stream.Partition, own, lacking map[stream
 		shards[p.Shard(id)][id] = k
 	}
 	for _, shard := range slices.Sorted(maps.Keys(shards)) {
-		a := addition{Rules: p, first: shards[shard], commits: lacking, bounds: bounds, sameRows: sameRows}
-		tries := a.tries(o)
+		a := addition{Rules: p, firstSize: shards[shard], commits: lacking, bounds: bounds, sameRows: sameRows}
+		tries := a.candidates(o)
 		if closed, ok := begun[shard]; ok {
 			// The commit that wrote the last result may be among those that a spec without the rollup has replaced.
 			tries = []int64{max(closed, a.lastWritten(o))}
@@ -61,16 +61,16 @@ func (p Rules) add(base Rules, asked []stream.Partition, own, lacking map[stream
 // addition is a rollup that begins in one shard.
 type addition struct {
 	Rules
-	first    map[stream.Partition]Checkpoint // of the first size
-	commits  map[stream.Partition]Committed
-	bounds   map[stream.Partition]Bounds // of the partitions that are asked for
-	sameRows map[stream.Partition]bool   // no change of the spec concerns the rows of the partition's source
+	firstSize map[stream.Partition]Checkpoint // of the first size
+	commits   map[stream.Partition]Committed
+	bounds    map[stream.Partition]Bounds // of the partitions that are asked for
+	sameRows  map[stream.Partition]bool   // no change of the spec concerns the rows of the partition's source
 }
 
-// tries returns each committed-through time after which the rollup may begin, the earliest first.
-func (a addition) tries(o Origin) []int64 {
+// candidates returns each committed-through time after which the rollup may begin, the earliest first.
+func (a addition) candidates(o Origin) []int64 {
 	closed, written := int64(stream.None), a.lastWritten(o)
-	for _, k := range a.first {
+	for _, k := range a.firstSize {
 		closed = max(closed, k.Closed)
 	}
 	if closed != stream.None {
@@ -85,8 +85,8 @@ func (a addition) tries(o Origin) []int64 {
 // lastWritten returns the end of the last window that the shard has in the rollup's sink, or None.
 func (a addition) lastWritten(o Origin) int64 {
 	last := int64(stream.None)
-	for id := range a.first {
-		last = max(last, a.written(o, id))
+	for id := range a.firstSize {
+		last = max(last, a.writtenThrough(o, id))
 	}
 	return last
 }
@@ -104,7 +104,7 @@ func (a addition) begin(tries []int64, o Origin, log Log, into map[stream.Partit
 		}
 	}
 	closed, window := tries[len(tries)-1], aspectOf(specfields.HashWindow)
-	for id, k := range a.first {
+	for id, k := range a.firstSize {
 		k.Fingerprint[window] = a.Fingerprint[window]
 		if a.Fingerprint.effect(k.Fingerprint) >= specfields.Records && !a.sameRows[id] { // other records may count than those that it has seen
 			k.Largest = max(k.Largest, o.latestClock(a.bounds[id]))
@@ -120,7 +120,7 @@ func (a addition) begin(tries []int64, o Origin, log Log, into map[stream.Partit
 
 // needed returns the first offsets of the windows that end after closed, and whether they can be read again.
 func (a addition) needed(closed int64, log Log) (from map[stream.Partition]int64, possible bool, err error) {
-	ids := slices.DeleteFunc(slices.SortedFunc(maps.Keys(a.first), stream.Partition.Compare), func(id stream.Partition) bool {
+	ids := slices.DeleteFunc(slices.SortedFunc(maps.Keys(a.firstSize), stream.Partition.Compare), func(id stream.Partition) bool {
 		_, asked := a.bounds[id]
 		return !asked || a.commits[id].ofEarlierTopic()
 	})
@@ -128,7 +128,7 @@ func (a addition) needed(closed int64, log Log) (from map[stream.Partition]int64
 	if closed != stream.None {
 		since = a.Undecided(closed)
 	}
-	h, err := a.History(ids, since, nil, a.first, a.bounds, log)
+	h, err := a.History(ids, since, nil, a.firstSize, a.bounds, log)
 	again := int64(0)
 	for _, id := range ids {
 		again += max(0, a.commits[id].Offset-h.First[id])
@@ -139,14 +139,14 @@ func (a addition) needed(closed int64, log Log) (from map[stream.Partition]int64
 // commit adds the commits of a rollup that has skipped the windows up to closed, and needs the records from
 // some offsets on. What the first size knows about the log holds for it too.
 func (a addition) commit(closed int64, from map[stream.Partition]int64, into map[stream.Partition]Committed) {
-	for id, k := range a.first {
+	for id, k := range a.firstSize {
 		c := a.commits[id]
 		if a.Fingerprint.effect(k.Fingerprint) >= specfields.Times {
 			k.Largest, k.Delay, k.HistoryAge, k.Leads = stream.None, 0, 0, nil
 		}
 		k.Fingerprint, k.Settings, k.Sections, k.Closed, k.Skipped = a.Fingerprint, a.Settings, Sections{}, closed, closed
 		if first, ok := from[id]; ok && first < c.Offset {
-			k.from(first, a.bounds[id].End.Asked)
+			k.moveReplay(first, a.bounds[id].End.Asked)
 		} else {
 			k.Replay = c.Offset
 		}

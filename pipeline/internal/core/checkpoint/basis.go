@@ -78,7 +78,7 @@ func (p Rules) locateBases(positions []Position, committed map[stream.Partition]
 		if c.ofEarlierTopic() || p.hasOtherBasis(id, &k) {
 			raise(since, shard, closed[shard])
 		}
-		commits[shard] = append(commits[shard], topicCommit{id.Topic, k.Closed, k.Settings.topics(), k.Basis().Topics})
+		commits[shard] = append(commits[shard], topicCommit{id.Topic, k.Closed, k.Settings.topicsHash(), k.Basis().Topics})
 	}
 	for shard, all := range commits {
 		if returnHidesDeparture(all) {
@@ -103,10 +103,10 @@ func (p Rules) locateBases(positions []Position, committed map[stream.Partition]
 
 // topicCommit is what the commit of one partition says about the topics of its shard.
 type topicCommit struct {
-	topic   string
-	closed  int64  // its committed-through time, ns
-	setting uint32 // the hash of the topics that its spec named
-	topics  int    // its Basis.Topics
+	topic            string
+	committedThrough int64  // its committed-through time, ns
+	topicsHash       uint32 // the hash of the topics that its spec named
+	topicCount       int    // its Basis.Topics
 }
 
 // returnHidesDeparture reports whether a topic has left a shard while another one has returned to it.
@@ -116,18 +116,18 @@ type topicCommit struct {
 // are from before these windows, and from a spec that named other topics.
 func returnHidesDeparture(commits []topicCommit) bool {
 	latest := slices.MaxFunc(commits, func(a, b topicCommit) int {
-		return cmp.Or(cmp.Compare(a.closed, b.closed), cmp.Compare(a.topics, b.topics), cmp.Compare(a.setting, b.setting))
+		return cmp.Or(cmp.Compare(a.committedThrough, b.committedThrough), cmp.Compare(a.topicCount, b.topicCount), cmp.Compare(a.topicsHash, b.topicsHash))
 	})
 	all := map[string]bool{}
 	stayed := map[string]bool{}
 	for _, c := range commits {
 		all[c.topic] = true
-		if c.closed == latest.closed || c.setting == latest.setting {
+		if c.committedThrough == latest.committedThrough || c.topicsHash == latest.topicsHash {
 			stayed[c.topic] = true
 		}
 	}
 	someReturned := len(stayed) < len(all)
-	return someReturned && len(stayed) < latest.topics
+	return someReturned && len(stayed) < latest.topicCount
 }
 
 // hasOtherBasis reports whether the version that made a commit had other rows, groups or windows.

@@ -97,18 +97,18 @@ type Carry struct {
 	Rewrite   bool   // the next commit needs a new base
 	Baselines string // why series begin with baselines although the shard has written windows; else ""
 
-	change Difference   // from the version that stored it
-	moves  Moves        // of the sources since then
-	stale  []carry.Name // columns that do not continue (Lacks.Columns)
-	first  int64        // FirstSample of its checkpoint; if columns are stale, the time from which on they are not
+	change       Difference   // from the version that stored it
+	moves        Moves        // of the sources since then
+	staleColumns []carry.Name // columns that do not continue (Lacks.Columns)
+	firstSample  int64        // FirstSample of its checkpoint; if columns are stale, the time from which on they are not
 }
 
 // Why series begin with baselines.
 const (
-	otherSeries = "the spec has changed"
-	skipped     = "windows are skipped"
-	noCommits   = "the group has no offsets"
-	lostCarry   = "the state topic has lost their last samples"
+	otherSeries    = "the spec has changed"
+	windowsSkipped = "windows are skipped"
+	noCommits      = "the group has no offsets"
+	lostCarry      = "the state topic has lost their last samples"
 )
 
 // locateCarry gives positions the carry of their shards.
@@ -129,18 +129,18 @@ func (p Rules) locateCarry(positions []Position, committed map[stream.Partition]
 			byShard[shard].moves = moves[shard]
 		}
 		if pos.Carry = byShard[shard]; last[shard] != nil && pos.Checkpoint.Closed > pos.Carry.Closed && !pos.keptStart {
-			*pos.Carry = Carry{Closed: pos.Checkpoint.Closed, Table: carry.New(), Baselines: skipped}
+			*pos.Carry = Carry{Closed: pos.Checkpoint.Closed, Table: carry.New(), Baselines: windowsSkipped}
 		}
 		for _, name := range pos.Lacks.Columns {
-			if pos.Lacks.Through > pos.Carry.Closed && !slices.Contains(pos.Carry.stale, name) {
-				pos.Carry.stale = append(pos.Carry.stale, name)
+			if pos.Lacks.Through > pos.Carry.Closed && !slices.Contains(pos.Carry.staleColumns, name) {
+				pos.Carry.staleColumns = append(pos.Carry.staleColumns, name)
 			}
 			if pos.Lacks.Through > pos.Carry.Closed {
-				pos.Carry.first = max(pos.Carry.first, pos.Lacks.Through)
+				pos.Carry.firstSample = max(pos.Carry.firstSample, pos.Lacks.Through)
 			}
 		}
 	}
-	return p.load(byShard, o.AcceptOffsets, loader)
+	return p.loadCarries(byShard, o.AcceptOffsets, loader)
 }
 
 // checkCarry finds, without loading it, a carry that lies beyond the end of the state topic.
@@ -188,8 +188,8 @@ func (p Rules) carryChanges(committed map[stream.Partition]Committed, last map[s
 		}
 		stored, _ := last[shard].Carried()
 		// The mark does not cover topics. So under the same mark, a topic can be in a source with other settings now.
-		topics := k.Settings.topics()
-		mayHaveMoved := p.Sources.several() && k.Identity() != (Identity{}) && topics == last[shard].Settings.topics() && topics != p.Settings.topics()
+		topics := k.Settings.topicsHash()
+		mayHaveMoved := p.Sources.several() && k.Identity() != (Identity{}) && topics == last[shard].Settings.topicsHash() && topics != p.Settings.topicsHash()
 		switch mark, _ := k.Carried(); {
 		case stored == p.Carry.Mark && !mayHaveMoved || mark != stored:
 		case stored == 0:
@@ -211,27 +211,27 @@ func laterCarry(a, b *Checkpoint) bool {
 
 // carryOf returns the carry that a shard's last checkpoint points to, without its samples.
 func (p Rules) carryOf(last *Checkpoint, change Difference, pos *Position, keep bool) *Carry {
-	c := &Carry{Closed: stream.None, Table: carry.New(), first: stream.None}
+	c := &Carry{Closed: stream.None, Table: carry.New(), firstSample: stream.None}
 	if last == nil {
 		if pos.Takeover != nil {
 			c.Baselines = noCommits
-		} else if pos.cut {
-			c.Baselines = skipped
+		} else if pos.missesRecords {
+			c.Baselines = windowsSkipped
 		}
 		return c
 	}
 	mark, pointer := last.Carried()
 	if c.Closed = last.Closed; change.KeepsSeries(keep) {
 		c.Chain.Pointer, c.change, c.Rewrite = pointer, change, mark != p.Carry.Mark && !pointer.IsZero()
-		c.first = last.FirstSample()
+		c.firstSample = last.FirstSample()
 	} else if c.Closed != stream.None {
 		c.Baselines = otherSeries
 	}
 	return c
 }
 
-// load reads the samples of all shards at once. No replay could replace them.
-func (p Rules) load(byShard map[string]*Carry, accept bool, from state.Loader) error {
+// loadCarries reads the samples of all shards at once. No replay could replace them.
+func (p Rules) loadCarries(byShard map[string]*Carry, accept bool, from state.Loader) error {
 	maps.DeleteFunc(byShard, func(_ string, c *Carry) bool { return c.Chain.IsZero() })
 	if len(byShard) == 0 {
 		return nil
@@ -247,13 +247,13 @@ func (p Rules) load(byShard map[string]*Carry, accept bool, from state.Loader) e
 	for i, shard := range shards {
 		c, links := byShard[shard], found[wanted[i]]
 		continues := func(stored carry.Column) []carry.Continuation {
-			return slices.DeleteFunc(p.Carry.Continues(stored, c.change >= OtherFields, c.moves), func(own carry.Continuation) bool { return slices.Contains(c.stale, own.Name) })
+			return slices.DeleteFunc(p.Carry.Continues(stored, c.change >= OtherFields, c.moves), func(own carry.Continuation) bool { return slices.Contains(c.staleColumns, own.Name) })
 		}
 		switch table, whole, err := carry.Load(links, continues); {
 		case links != nil && err == nil:
 			c.Table, c.Chain, c.Rewrite = table, state.Resume(wanted[i], links), c.Rewrite || !whole
-			if c.stale != nil || c.change < OtherFields && p.Carry.Baselines(table) == nil { // else old counters would pass for new ones
-				c.begin(c.first)
+			if c.staleColumns != nil || c.change < OtherFields && p.Carry.Baselines(table) == nil { // else old counters would pass for new ones
+				c.begin(c.firstSample)
 			}
 		case accept:
 			c.Rewrite, c.Baselines = true, lostCarry

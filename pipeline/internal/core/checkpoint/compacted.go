@@ -75,7 +75,7 @@ func (p Rules) CompactionCut(id stream.Partition, b Bounds, wanted, skipped int6
 	if b.Since == 0 || skipped == stream.None || p.lastEndOf(p.maxEventTime(id, b.Since, now+clocksDiffer)) < skipped {
 		return nil
 	}
-	if p.timed(id) && wanted != stream.None {
+	if p.hasTimeField(id) && wanted != stream.None {
 		wanted -= p.MaxFuture
 	}
 	cut := &CompactionCut{Topics: []string{id.Topic}, Lag: b.Compaction.Lag, Cleaned: b.Compaction.Cleaned}
@@ -85,8 +85,8 @@ func (p Rules) CompactionCut(id stream.Partition, b Bounds, wanted, skipped int6
 	return cut
 }
 
-// cutOf returns the CompactionCut of a position. closed has the committed-through times of shards with commits.
-func (p Rules) cutOf(pos *Position, closed map[string]int64, b Bounds, o Origin) *CompactionCut {
+// compactionCutOf returns the CompactionCut of a position. closed has the committed-through times of shards with commits.
+func (p Rules) compactionCutOf(pos *Position, closed map[string]int64, b Bounds, o Origin) *CompactionCut {
 	written, resumes := closed[p.Shard(pos.Partition)]
 	if pos.Takeover != nil {
 		written = pos.Takeover.Closed

@@ -15,7 +15,7 @@ import (
 // The mark is in an aspect that earlier releases know, so that they see it too after a rollback.
 const (
 	correctedAspect = 3          // fields or format: windows may have other records
-	correctedMark   = 0x9e3779b1 // is XORed with the hash of that aspect
+	correctedMask   = 0x9e3779b1 // is XORed with the hash of that aspect
 )
 
 // OtherRelease is what Fingerprint.Changed names if only that mark differs. It is no change of a spec.

@@ -156,7 +156,7 @@ func FingerprintOf(p spec.Pipeline) (f Fingerprint) {
 		f[i] = h.Sum32()
 	}
 	if corrected(p) {
-		f[correctedAspect] ^= correctedMark
+		f[correctedAspect] ^= correctedMask
 	}
 	return f
 }
@@ -166,7 +166,7 @@ func FingerprintOf(p spec.Pipeline) (f Fingerprint) {
 func (f Fingerprint) Changed(other Fingerprint) []string {
 	var names []string
 	for i, a := range aspects {
-		if f[i] != other[i] && (i != correctedAspect || f[i]^correctedMark != other[i]) {
+		if f[i] != other[i] && (i != correctedAspect || f[i]^correctedMask != other[i]) {
 			names = append(names, a.name)
 		}
 	}

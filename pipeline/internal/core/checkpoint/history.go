@@ -17,7 +17,7 @@ type History struct {
 // pipeline. If a field holds event time, only they can say which records lead their timestamps.
 // Without them, the whole log has to be read. completeFrom is as in an Origin.
 func (p Rules) History(ids []stream.Partition, from int64, completeFrom *int64, live map[stream.Partition]Checkpoint, bounds map[stream.Partition]Bounds, log Log) (h History, err error) {
-	if h.First, err = p.earliest(ids, from, bounds, log); err != nil {
+	if h.First, err = p.searchEventTime(ids, from, bounds, log); err != nil {
 		return h, err
 	}
 	gaps := make([]gap, len(ids))
@@ -26,17 +26,17 @@ func (p Rules) History(ids []stream.Partition, from int64, completeFrom *int64, 
 		known = known && p.Fingerprint.effect(k.Fingerprint) < specfields.Times
 		b := bounds[id]
 		switch {
-		case !p.timed(id):
+		case !p.hasTimeField(id):
 		case known && !k.Strict && k.Skipped <= from:
-			h.First[id] = max(min(h.First[id], k.Leads.first(from), k.Replay), b.Start)
+			h.First[id] = max(min(h.First[id], k.Leads.firstOffset(from), k.Replay), b.Start)
 		default:
 			h.First[id] = b.Start
 		}
-		gaps[i] = gap{Partition: id, before: h.First[id], wanted: from, replacesResults: true, completeFrom: completeFrom}
+		gaps[i] = gap{Partition: id, endOffset: h.First[id], wantedTime: from, replacesResults: true, completeFrom: completeFrom}
 		if known {
-			gaps[i].commit = &reading{k, k.Replay} // it has read at least so far
+			gaps[i].commit = &foundCommit{k, k.Replay} // it has read at least so far
 		}
 	}
-	h.Lacking, err = p.lacking(gaps, bounds, Origin{}, log)
+	h.Lacking, err = p.incompleteThrough(gaps, bounds, Origin{}, log)
 	return h, err
 }

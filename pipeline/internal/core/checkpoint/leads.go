@@ -53,8 +53,8 @@ func (l Leads) cheapest(next int64) (best int) {
 	return best
 }
 
-// first returns an offset before which no leading record has an event time at or after t.
-func (l Leads) first(t int64) int64 {
+// firstOffset returns an offset before which no leading record has an event time at or after t.
+func (l Leads) firstOffset(t int64) int64 {
 	if i := l.index(t); i < len(l) {
 		return l[i].From
 	}

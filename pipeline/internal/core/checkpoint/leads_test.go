@@ -26,7 +26,7 @@ func TestLeadsFindTheirRecords(t *testing.T) {
 		for times[needed] < at {
 			needed++
 		}
-		if got := leads.first(at); got > needed || records-got > 10*(records-needed+10) {
+		if got := leads.firstOffset(at); got > needed || records-got > 10*(records-needed+10) {
 			t.Fatalf("time %d: offset %d, the first record is at %d; %v", at, got, needed, leads)
 		}
 	}

@@ -14,33 +14,33 @@ import (
 // Position is where a worker continues a partition.
 type Position struct {
 	stream.Partition
-	Offset     int64 // committed, or where a new partition begins
-	Committed  bool  // the group has a commit for it
-	Metadata   string
-	Epoch      int32
-	Checkpoint Checkpoint     // Replay is where reading starts
-	End        stream.End     // as it was found; under --until-end, at the start
-	Stop       int64          // under --until-end: the end at the start; else None
-	Takeover   *Takeover      // set if the partition continues what another version of the pipeline committed, or what its sink has; else nil
-	Carry      *Carry         // of the shard; nil if the plan has none
-	Fields     []stream.Field // of the source, if stored state needs them before a batch brings them
-	Anew       bool           // the group's commit is of an earlier topic of this name
-	Emptied    bool           // its log has lost all records, so their times could only be guessed
-	Unread     int64          // records before Offset that are not read: a partition that joins has too many of them
-	cut        bool           // records before Checkpoint.Replay that open windows need are not read
-	Incomplete int64          // windows that end at or before it are skipped, since retention or another program's offset leaves records of them unread; None if there is none
-	Compacted  *CompactionCut // why they are skipped, if a compacted topic is the reason; else nil
-	Partial    int64          // it joins a shard whose windows up to this end lack its removed records, and are written; 0 if there is none
-	Young      int64          // if its topic may have been recreated, the end of the last window that would lack records then; else 0 (replaced.go)
-	Snapshot   *Snapshot      // of the records before Checkpoint.Replay; nil: open windows need none of them
-	NoSnapshot string         // why the commit's snapshot is not used; "" if it is, or if there is none
-	Retention  int64          // as in the Origin
-	Forgot     bool           // retention has removed rows that unique has to remember: their repeats count again
-	Lacks      Lacks          // of its snapshot; found only if the log can load that
-	change     Difference     // from the version that made the commit
-	replay     int64          // what Checkpoint.Replay would be without the snapshot
-	read       *reading       // its commit as it was found; nil if there is none of aggrun
-	keptStart  bool           // its committed-through is moved to the same boundary by other time zone data
+	Offset                int64 // committed, or where a new partition begins
+	Committed             bool  // the group has a commit for it
+	Metadata              string
+	Epoch                 int32
+	Checkpoint            Checkpoint     // Replay is where reading starts
+	End                   stream.End     // as it was found; under --until-end, at the start
+	Stop                  int64          // under --until-end: the end at the start; else None
+	Takeover              *Takeover      // set if the partition continues what another version of the pipeline committed, or what its sink has; else nil
+	Carry                 *Carry         // of the shard; nil if the plan has none
+	Fields                []stream.Field // of the source, if stored state needs them before a batch brings them
+	Anew                  bool           // the group's commit is of an earlier topic of this name
+	Emptied               bool           // its log has lost all records, so their times could only be guessed
+	Unread                int64          // records before Offset that are not read: a partition that joins has too many of them
+	missesRecords         bool           // records before Checkpoint.Replay that open windows need are not read
+	Incomplete            int64          // windows that end at or before it are skipped, since retention or another program's offset leaves records of them unread; None if there is none
+	Compacted             *CompactionCut // why they are skipped, if a compacted topic is the reason; else nil
+	Partial               int64          // it joins a shard whose windows up to this end lack its removed records, and are written; 0 if there is none
+	Young                 int64          // if its topic may have been recreated, the end of the last window that would lack records then; else 0 (recreated.go)
+	Snapshot              *Snapshot      // of the records before Checkpoint.Replay; nil: open windows need none of them
+	NoSnapshot            string         // why the commit's snapshot is not used; "" if it is, or if there is none
+	Retention             int64          // as in the Origin
+	Forgot                bool           // retention has removed rows that unique has to remember: their repeats count again
+	Lacks                 Lacks          // of its snapshot; found only if the log can load that
+	change                Difference     // from the version that made the commit
+	replayWithoutSnapshot int64          // what Checkpoint.Replay would be without the snapshot
+	commit                *foundCommit   // its commit as it was found; nil if there is none of aggrun
+	keptStart             bool           // its committed-through is moved to the same boundary by other time zone data
 
 	Rollups []Position // of the further window sizes, at the same Offset (rollups.go)
 	Added   bool       // it is of a rollup that the commit does not have
@@ -114,7 +114,7 @@ type Origin struct {
 	UntilEnd      bool
 
 	// FirstResults has, by source topic, the earliest window that one of its sinks has. It is needed
-	// only where Written is, to notice logs that were replaced (replaced.go).
+	// only where Written is, to notice logs that were replaced (recreated.go).
 	FirstResults map[string]ResultWindow
 	// CompleteFrom is --complete-from: no record with this event time or a later one was removed, ns. None stands for
 	// all records, and nil for no such flag. It counts only for partitions without a commit, so that a flag which
@@ -166,7 +166,7 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 	if err := CheckOffsetsLost(origin, !p.ByPartition); err != nil && !anyCommit(committed) {
 		return nil, err
 	}
-	closed, err := p.closedThrough(committed, origin.AcceptOffsets)
+	closed, err := p.committedThroughByShard(committed, origin.AcceptOffsets)
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +178,7 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 	if p.snapshots, err = p.loadSnapshots(asked, committed, bounds, origin, log); err != nil {
 		return nil, err
 	}
-	positions, fresh, err := p.resumed(asked, committed, bounds, origin)
+	positions, fresh, err := p.resumeCommitted(asked, committed, bounds, origin)
 	if err != nil {
 		return nil, err
 	}
@@ -199,9 +199,9 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 		return nil, err
 	}
 	for _, shard := range slices.Sorted(maps.Keys(fresh)) {
-		ps, err := p.uncommitted(shard, fresh[shard], closed, bounds, origin, log)
+		ps, err := p.locateUncommitted(shard, fresh[shard], closed, bounds, origin, log)
 		if err == nil {
-			err = p.checkReplaced(ps, committed, bounds, origin, log)
+			err = p.checkRecreated(ps, committed, bounds, origin, log)
 		}
 		if err != nil {
 			return nil, err
@@ -210,13 +210,13 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 	}
 	for i := range positions {
 		pos := &positions[i]
-		pos.End, pos.Stop = bounds[pos.Partition].End, origin.stop(pos)
+		pos.End, pos.Stop = bounds[pos.Partition].End, origin.stopOffset(pos)
 		if pos.Stop != stream.None {
 			pos.End = stream.End{Stable: pos.Stop, High: pos.Stop, Asked: origin.Now} // later records are for the next run
 		}
-		pos.Retention = p.retention(origin, pos.Topic)
+		pos.Retention = p.shortRetention(origin, pos.Topic)
 		pos.Emptied = bounds[pos.Partition].Emptied() && origin.CompleteFrom == nil
-		pos.Compacted = p.cutOf(pos, closed, bounds[pos.Partition], origin)
+		pos.Compacted = p.compactionCutOf(pos, closed, bounds[pos.Partition], origin)
 		c := committed[pos.Partition]
 		pos.Checkpoint.Topic = cmp.Or(c.Topic, pos.Checkpoint.Topic)
 		if pos.Anew = !pos.Committed && c.Offset >= 0 && c.Topic != 0; pos.Anew {
@@ -230,15 +230,15 @@ func (p Rules) Locate(asked []stream.Partition, committed map[stream.Partition]C
 	}
 	p.locateWritten(positions, committed, closed, origin)
 	p.locateBases(positions, committed, closed)
-	if err := p.locateFilters(positions, closed, bounds, log); err != nil {
+	if err := p.locateDedupStarts(positions, closed, bounds, log); err != nil {
 		return nil, err
 	}
 	return positions, p.locateCarry(positions, committed, origin, log)
 }
 
-// stop is where a partition ends under --until-end. A partition that was not there at the start
+// stopOffset is where a partition ends under --until-end. A partition that was not there at the start
 // has nothing to be read.
-func (o Origin) stop(pos *Position) int64 {
+func (o Origin) stopOffset(pos *Position) int64 {
 	if !o.UntilEnd {
 		return stream.None
 	}

@@ -31,19 +31,19 @@ func anyCommit(committed map[stream.Partition]Committed) bool {
 	return false
 }
 
-// checkReplaced handles the positions of a shard whose commits are of earlier topics of their names: these were
+// checkRecreated handles the positions of a shard whose commits are of earlier topics of their names: these were
 // recreated, or the offsets were copied from another cluster. Offsets and snapshots say nothing about the logs that are
 // there now. So long windows that were open are whole only if these logs reach back before them.
-func (p Rules) checkReplaced(positions []Position, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
+func (p Rules) checkRecreated(positions []Position, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
 	var gaps []gap
 	for _, pos := range positions {
 		c := committed[pos.Partition]
 		if k, _ := DecodeCheckpoint(c.Metadata, c.Offset); p.Snapshots && c.Offset >= 0 && c.ofEarlierTopic() && k.Replay < c.Offset {
 			b := bounds[pos.Partition]
-			gaps = append(gaps, gap{Partition: pos.Partition, before: b.Start, wanted: stream.None, replaced: o.latestClock(b)})
+			gaps = append(gaps, gap{Partition: pos.Partition, endOffset: b.Start, wantedTime: stream.None, recreatedAt: o.latestClock(b)})
 		}
 	}
-	lacking, err := p.lacking(gaps, bounds, o, log)
+	lacking, err := p.incompleteThrough(gaps, bounds, o, log)
 	if err != nil || lacking <= positions[0].Checkpoint.Closed {
 		return err
 	}

@@ -65,7 +65,7 @@ func (p Rules) carryMoves(committed map[stream.Partition]Committed, last map[str
 	for id, c := range committed {
 		shard := p.Shard(id)
 		k, err := DecodeCheckpoint(c.Metadata, c.Offset)
-		if err != nil || last[shard] == nil || k.Settings.topics() != last[shard].Settings.topics() {
+		if err != nil || last[shard] == nil || k.Settings.topicsHash() != last[shard].Settings.topicsHash() {
 			continue // the commit of a topic that was left out for a while may have other positions than the carry
 		}
 		if m, ok := p.moveOf(id.Topic, &k); ok {
@@ -73,12 +73,12 @@ func (p Rules) carryMoves(committed map[stream.Partition]Committed, last map[str
 		}
 	}
 	// The hash of the topics also tells where the sources are that have no commits in the shard.
-	orders := map[uint32][]int{p.Settings.topics(): p.ownOrder()}
+	orders := map[uint32][]int{p.Settings.topicsHash(): p.ownOrder()}
 	for shard, k := range last {
-		order, ok := orders[k.Settings.topics()]
+		order, ok := orders[k.Settings.topicsHash()]
 		if !ok {
 			order = storedOrder(p.Sources.Spec, k.Settings)
-			orders[k.Settings.topics()] = order
+			orders[k.Settings.topicsHash()] = order
 		}
 		if order == nil && moves[shard] == nil {
 			order = p.ownOrder()
@@ -117,7 +117,7 @@ func (p Rules) splitSources(commits map[stream.Partition]*Checkpoint) map[stream
 		if !ok {
 			continue
 		}
-		source := former{p.Shard(id), k.Settings.topics(), m.From}
+		source := former{p.Shard(id), k.Settings.topicsHash(), m.From}
 		formerOf[id] = source
 		if !slices.Contains(destinations[source], m.To) {
 			destinations[source] = append(destinations[source], m.To)

@@ -58,8 +58,8 @@ func arranged[T any](items []T, order []int) []T {
 	return all
 }
 
-// topics returns the hash that says which topics each source reads, or 0 if the commit has none.
-func (s Settings) topics() uint32 { return s[topicsSetting] }
+// topicsHash returns the hash that says which topics each source reads, or 0 if the commit has none.
+func (s Settings) topicsHash() uint32 { return s[topicsSetting] }
 
 // storedOrder returns the index in p of each source of the version that stored some settings, in the order of that
 // version. It is nil unless p has a source with the same topics for each of them. p may have further sources.
@@ -74,7 +74,7 @@ func storedOrder(p *spec.Pipeline, stored Settings) []int {
 		for _, i := range order {
 			h.Write(lines[i])
 		}
-		if max(h.Sum32(), 1) == stored.topics() {
+		if max(h.Sum32(), 1) == stored.topicsHash() {
 			return order
 		}
 	}
@@ -84,7 +84,7 @@ func storedOrder(p *spec.Pipeline, stored Settings) []int {
 // InOrderOf returns p with its sources in the order of the version that stored some settings, and true, if that
 // version has the same topics in the same sources but in another order. Otherwise it returns p as it is.
 func InOrderOf(p spec.Pipeline, stored Settings) (spec.Pipeline, bool) {
-	if len(p.Sources) < 2 || SettingsOf(p).topics() == stored.topics() {
+	if len(p.Sources) < 2 || SettingsOf(p).topicsHash() == stored.topicsHash() {
 		return p, false
 	}
 	order := storedOrder(&p, stored)
@@ -99,18 +99,18 @@ func InOrderOf(p spec.Pipeline, stored Settings) (spec.Pipeline, bool) {
 // commits. The value is nil if these commits are not of a reordered spec.
 type reorderings map[uint32]*Fingerprint
 
-func (known reorderings) of(p Rules, stored Settings) *Fingerprint {
-	if !p.Sources.several() || stored.topics() == p.Settings.topics() {
+func (known reorderings) fingerprintInOrderOf(p Rules, stored Settings) *Fingerprint {
+	if !p.Sources.several() || stored.topicsHash() == p.Settings.topicsHash() {
 		return nil
 	}
-	f, ok := known[stored.topics()]
+	f, ok := known[stored.topicsHash()]
 	if ok {
 		return f
 	}
 	if other, reordered := InOrderOf(*p.Sources.Spec, stored); reordered {
 		f = new(FingerprintOf(other))
 	}
-	known[stored.topics()] = f
+	known[stored.topicsHash()] = f
 	return f
 }
 
@@ -123,7 +123,7 @@ func (p Rules) alignSources(commits map[stream.Partition]Committed) {
 	others := map[stream.Partition]*Checkpoint{}
 	for id, c := range commits {
 		k, err := DecodeCheckpoint(c.Metadata, c.Offset)
-		if err == nil && c.Offset >= 0 && k.Settings.topics() != p.Settings.topics() {
+		if err == nil && c.Offset >= 0 && k.Settings.topicsHash() != p.Settings.topicsHash() {
 			others[id] = &k
 		}
 	}
@@ -131,7 +131,7 @@ func (p Rules) alignSources(commits map[stream.Partition]Committed) {
 	for id, k := range others {
 		// The label of a snapshot without a description is checked against the fingerprint as it was stored.
 		labelled := !k.Snapshot().IsZero() && !k.Snapshot().Described
-		if inStoredOrder := known.of(p, k.Settings); inStoredOrder != nil && !labelled {
+		if inStoredOrder := known.fingerprintInOrderOf(p, k.Settings); inStoredOrder != nil && !labelled {
 			// A hash becomes the own one exactly if it equals that of the own spec in the stored order.
 			for i := range k.Fingerprint {
 				k.Fingerprint[i] ^= inStoredOrder[i] ^ p.Fingerprint[i]
@@ -153,7 +153,7 @@ func (p Rules) nameReordering(positions []Position) {
 	known := reorderings{}
 	for i := range positions {
 		pos := &positions[i]
-		if pos.Takeover == nil || known.of(p, pos.Checkpoint.Settings) == nil {
+		if pos.Takeover == nil || known.fingerprintInOrderOf(p, pos.Checkpoint.Settings) == nil {
 			continue
 		}
 		if at := slices.Index(pos.Takeover.Changed, specfields.HashTopics); at >= 0 {

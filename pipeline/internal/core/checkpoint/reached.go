@@ -35,7 +35,7 @@ func (p Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 			e = end{closed: stream.None, watermark: stream.None}
 		}
 		shards[shard] = end{
-			closed: max(e.closed, k.Closed), watermark: max(e.watermark, k.watermark(o.Now)),
+			closed: max(e.closed, k.Closed), watermark: max(e.watermark, k.leastWatermark(o.Now)),
 			open: e.open || k.Replay < c.Offset, ahead: e.ahead || Ahead(k.Largest, o.Now), beyond: e.beyond || readsOn,
 		}
 	}
@@ -53,6 +53,6 @@ func (p Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 	return true
 }
 
-// watermark is the least watermark of a partition that was read to the end it had at a time. The clock of its owner
+// leastWatermark is the least watermark of a partition that was read to the end it had at a time. The clock of its owner
 // may be behind. If more were expected of that worker than it closes, two workers could wait for each other forever.
-func (c *Checkpoint) watermark(at int64) int64 { return min(c.Largest, at-c.Delay-clocksDiffer) }
+func (c *Checkpoint) leastWatermark(at int64) int64 { return min(c.Largest, at-c.Delay-clocksDiffer) }

@@ -9,9 +9,9 @@ import (
 
 // This file gives the positions of partitions that the group has committed.
 
-// resumed gives the positions of the partitions that the group has committed, and lists the
+// resumeCommitted gives the positions of the partitions that the group has committed, and lists the
 // others by shard.
-func (p Rules) resumed(asked []stream.Partition, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds, o Origin) (positions []Position, fresh map[string][]stream.Partition, err error) {
+func (p Rules) resumeCommitted(asked []stream.Partition, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds, o Origin) (positions []Position, fresh map[string][]stream.Partition, err error) {
 	fresh = map[string][]stream.Partition{}
 	for _, id := range asked {
 		shard := p.Shard(id)
@@ -42,8 +42,8 @@ func (p Rules) checkReplay(positions []Position) error {
 	return nil
 }
 
-// closedThrough is the committed-through time of each shard: the latest in the commits of its partitions.
-func (p Rules) closedThrough(committed map[stream.Partition]Committed, accept bool) (map[string]int64, error) {
+// committedThroughByShard is the committed-through time of each shard: the latest in the commits of its partitions.
+func (p Rules) committedThroughByShard(committed map[stream.Partition]Committed, accept bool) (map[string]int64, error) {
 	closed := map[string]int64{}
 	// In order, so that an error names the same partition each time.
 	for _, id := range slices.SortedFunc(maps.Keys(committed), stream.Partition.Compare) {
@@ -51,7 +51,7 @@ func (p Rules) closedThrough(committed map[stream.Partition]Committed, accept bo
 		if c.Offset < 0 {
 			continue
 		}
-		k, err := p.checkpoint(id, c, accept)
+		k, err := p.decodeCommit(id, c, accept)
 		if err != nil {
 			return nil, err
 		}
@@ -63,8 +63,8 @@ func (p Rules) closedThrough(committed map[stream.Partition]Committed, accept bo
 	return closed, nil
 }
 
-// checkpoint reads a commit's metadata. It refuses metadata that is not this pipeline's.
-func (p Rules) checkpoint(id stream.Partition, c Committed, accept bool) (Checkpoint, error) {
+// decodeCommit reads a commit's metadata. It refuses metadata that is not this pipeline's.
+func (p Rules) decodeCommit(id stream.Partition, c Committed, accept bool) (Checkpoint, error) {
 	k, err := DecodeCheckpoint(c.Metadata, c.Offset)
 	if err != nil {
 		if !accept {
@@ -80,7 +80,7 @@ func (p Rules) checkpoint(id stream.Partition, c Committed, accept bool) (Checkp
 // resume gives the position where a commit left a partition.
 func (p Rules) resume(id stream.Partition, c Committed, b Bounds, o Origin) (Position, error) {
 	accept := o.AcceptOffsets
-	k, err := p.checkpoint(id, c, accept)
+	k, err := p.decodeCommit(id, c, accept)
 	if err != nil {
 		return Position{}, err
 	}
@@ -94,31 +94,31 @@ func (p Rules) resume(id stream.Partition, c Committed, b Bounds, o Origin) (Pos
 		return Position{}, stream.Stopf("topic %s, partition %d: the log ends at %d, before the committed offset %d: the topic was truncated or created again; "+
 			"use another --group to start with the records that are there", id.Topic, id.ID, b.End.High, c.Offset)
 	case k.Replay < b.Start && !accept && why != "":
-		return Position{}, lostWith(id, k.Replay, b.Start, p.outdated(id, &k, o.KeepOpen), p.reorderedKeys(k.Fingerprint)+change.waysOn(), why)
+		return Position{}, lostWithSnapshot(id, k.Replay, b.Start, p.changesSinceSnapshot(id, &k, o.KeepOpen), p.reorderedKeys(k.Fingerprint)+change.waysOn(), why)
 	case k.Replay < b.Start && !accept && b.Compaction.Cleaned && k.Replay < b.Oldest():
 		return Position{}, Cleaned(id, Range{k.Replay, b.Oldest()})
 	case k.Replay < b.Start && !accept && b.Since != 0:
 		return Position{}, Compacted(id, Range{k.Replay, b.Start})
 	case k.Replay < b.Start && !accept:
-		return Position{}, lost(id, k.Replay, b.Start)
+		return Position{}, lostToRetention(id, k.Replay, b.Start)
 	}
 	pos := Position{Partition: id, Offset: max(c.Offset, b.Start), Committed: true, Metadata: c.Metadata, Epoch: c.Epoch, Checkpoint: k, Incomplete: stream.None}
-	pos.Snapshot, pos.NoSnapshot, pos.change, pos.replay = snapshot, why, change, replay
+	pos.Snapshot, pos.NoSnapshot, pos.change, pos.replayWithoutSnapshot = snapshot, why, change, replay
 	if snapshot != nil {
 		pos.Lacks = snapshot.lacks
 	}
 	if !Foreign(c) {
-		pos.read = &reading{k, c.Offset}
-		pos.read.Replay = replay
-		pos.read.Fingerprint = p.fingerprintFor(id, &k)
+		pos.commit = &foundCommit{k, c.Offset}
+		pos.commit.Replay = replay
+		pos.commit.Fingerprint = p.fingerprintFor(id, &k)
 	}
-	pos.cut = pos.read == nil || k.Replay < b.Start
+	pos.missesRecords = pos.commit == nil || k.Replay < b.Start
 	pos.Checkpoint.Replay = max(k.Replay, b.Start)
 	return pos, nil
 }
 
-// lost is the Stop for a partition whose next record has been removed by retention.
-func lost(id stream.Partition, needed, start int64) error {
+// lostToRetention is the Stop for a partition whose next record has been removed by retention.
+func lostToRetention(id stream.Partition, needed, start int64) error {
 	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d, which open windows need, to %d; "+
 		"use --accept-offsets once to continue without them, with the next whole window; raise the topic's retention", id.Topic, id.ID, needed, start)
 }

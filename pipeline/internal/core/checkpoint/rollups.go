@@ -46,7 +46,7 @@ func (pos *Position) Sizes() []*Position {
 }
 
 // First is the offset where reading starts: the first that a window size needs, or their filter of duplicates.
-func (pos *Position) First() int64 { return pos.Earliest().first() }
+func (pos *Position) First() int64 { return pos.Earliest().firstOffset() }
 
 // Commits returns what the group has committed for a size, and apart from that the commits that lack it.
 func (all Sizes) Commits(size int, committed map[stream.Partition]Committed) (own, lacking map[stream.Partition]Committed) {
@@ -140,7 +140,7 @@ func (all Sizes) Locate(asked []stream.Partition, committed map[stream.Partition
 
 func (all Sizes) locate(size int, asked []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log) ([]Position, error) {
 	own, lacking := all.Commits(size, committed)
-	if err := all[size].add(all[0], asked, own, lacking, origin, log); err != nil {
+	if err := all[size].addRollup(all[0], asked, own, lacking, origin, log); err != nil {
 		return nil, err
 	}
 	positions, err := all[size].Locate(asked, own, origin, log)

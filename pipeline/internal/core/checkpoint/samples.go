@@ -41,24 +41,24 @@ func (p Rules) sampleHeads(ids []stream.Partition, bounds map[stream.Partition]B
 	for _, id := range ids {
 		b := bounds[id]
 		_, known := p.sampled.heads[id]
-		needsNone := b.Since != 0 && !p.timed(id) // Bounds.Since says what the head would
+		needsNone := b.Since != 0 && !p.hasTimeField(id) // Bounds.Since says what the head would
 		if !known && !needsNone && b.Start < b.End.Stable {
 			ranges[id] = Range{b.Start, min(b.Start+headSize, b.End.Stable)}
 		}
 	}
-	found, err := p.read(ranges, log)
+	found, err := p.readSamples(ranges, log)
 	for id := range ranges {
 		p.sampled.heads[id] = found[id]
 	}
 	return err
 }
 
-func (p Rules) read(ranges map[stream.Partition]Range, log Log) (map[stream.Partition]Sample, error) {
+func (p Rules) readSamples(ranges map[stream.Partition]Range, log Log) (map[stream.Partition]Sample, error) {
 	sampler, canRead := log.(Sampler)
 	if !canRead || len(ranges) == 0 {
 		return nil, nil
 	}
-	return sampler.Sample(ranges, p.timed)
+	return sampler.Sample(ranges, p.hasTimeField)
 }
 
 // withHeads returns rules that have a place for the heads of logs.
@@ -73,17 +73,17 @@ func (p Rules) withHeads() Rules {
 // partitions of all shards, while History would open a connection for each shard.
 func (p Rules) ReadHeads(ids []stream.Partition, from int64, bounds map[stream.Partition]Bounds, log Log) (Rules, error) {
 	p = p.withHeads()
-	needed, err := p.nearTheirCuts(ids, from, bounds, log)
+	needed, err := p.needingHeads(ids, from, bounds, log)
 	if err != nil {
 		return p, err
 	}
 	return p, p.sampleHeads(needed, bounds, log)
 }
 
-// nearTheirCuts returns the partitions that have lost records, and in which a search for an event time ends in the head.
-func (p Rules) nearTheirCuts(ids []stream.Partition, t int64, bounds map[stream.Partition]Bounds, log Log) ([]stream.Partition, error) {
+// needingHeads returns the partitions that have lost records, and in which a search for an event time ends in the head.
+func (p Rules) needingHeads(ids []stream.Partition, t int64, bounds map[stream.Partition]Bounds, log Log) ([]stream.Partition, error) {
 	truncated := slices.DeleteFunc(slices.Clone(ids), func(id stream.Partition) bool { return bounds[id].Start == 0 })
-	at, err := p.earliest(truncated, t, bounds, log)
+	at, err := p.searchEventTime(truncated, t, bounds, log)
 	if err != nil {
 		return nil, err
 	}
@@ -98,19 +98,19 @@ func (p Rules) sampleAhead(positions []Position, fresh map[string][]stream.Parti
 	beginsAt := func(id stream.Partition, at int64) {
 		b := bounds[id]
 		switch {
-		case at > b.Start && p.timed(id):
+		case at > b.Start && p.hasTimeField(id):
 			unread[id] = Range{max(at-SampleSize, b.Start), min(at, b.End.Stable)}
-		case at <= b.Start && (b.Start > 0 || p.mayBeReplaced(id, o)):
+		case at <= b.Start && (b.Start > 0 || p.sinkCanShowRecreation(id, o)):
 			heads = append(heads, id)
 		}
 	}
 	for _, pos := range positions {
 		changed := pos.Checkpoint.Fingerprint != p.Fingerprint
 		switch {
-		case pos.cut:
+		case pos.missesRecords:
 			beginsAt(pos.Partition, pos.Checkpoint.Replay)
-		case changed && pos.replay <= bounds[pos.Partition].Start:
-			beginsAt(pos.Partition, pos.replay)
+		case changed && pos.replayWithoutSnapshot <= bounds[pos.Partition].Start:
+			beginsAt(pos.Partition, pos.replayWithoutSnapshot)
 		}
 	}
 	var searched []stream.Partition // they begin where a search for the time of the start ends
@@ -119,7 +119,7 @@ func (p Rules) sampleAhead(positions []Position, fresh map[string][]stream.Parti
 			switch {
 			case o.Present[id] && o.Start.Kind == spec.StartLatest:
 				beginsAt(id, bounds[id].End.High)
-			case !o.Present[id] || o.Start.Kind == spec.StartEarliest || p.timed(id):
+			case !o.Present[id] || o.Start.Kind == spec.StartEarliest || p.hasTimeField(id):
 				beginsAt(id, 0)
 			default:
 				searched = append(searched, id)
@@ -128,7 +128,7 @@ func (p Rules) sampleAhead(positions []Position, fresh map[string][]stream.Parti
 	}
 	if t, hasTime := startTime(o.Start, o.Now); hasTime && len(searched) > 0 {
 		slices.SortFunc(searched, stream.Partition.Compare)
-		near, err := p.nearTheirCuts(searched, p.kind().firstNeeded(t), bounds, log)
+		near, err := p.needingHeads(searched, p.kind().firstNeeded(t), bounds, log)
 		if err != nil {
 			return nil, err
 		}
@@ -137,7 +137,7 @@ func (p Rules) sampleAhead(positions []Position, fresh map[string][]stream.Parti
 	if err := p.sampleHeads(heads, bounds, log); err != nil {
 		return nil, err
 	}
-	return p.read(unread, log)
+	return p.readSamples(unread, log)
 }
 
 // removedThrough estimates the largest event time of the records that a log has lost. firstTimestamp is what the
@@ -174,7 +174,7 @@ func (p Rules) unreadThrough(id stream.Partition, stamp, clock int64) int64 {
 // maxEventTime is the largest event time that is expected of a record with a timestamp, up to the
 // clock. It is None if the timestamp is.
 func (p Rules) maxEventTime(id stream.Partition, stamp, clock int64) int64 {
-	if p.timed(id) && stamp != stream.None {
+	if p.hasTimeField(id) && stamp != stream.None {
 		return min(min(stamp, clock)+p.MaxFuture, clock)
 	}
 	return min(stamp, clock)

@@ -98,10 +98,10 @@ type Snapshot struct {
 	lacks Lacks
 }
 
-// open reads the header, and returns the starts of the panes that are still open. The snapshot is nil if the panes do not
+// openSnapshot reads the header, and returns the starts of the panes that are still open. The snapshot is nil if the panes do not
 // lie where this process has them. Other data of time zones may move the bounds of a pane a little: that does not
 // matter as long as all its records lie before both ends.
-func (p Rules) open(ref SnapshotRef, links [][]byte, k *Checkpoint) (s *Snapshot, starts []int64) {
+func (p Rules) openSnapshot(ref SnapshotRef, links [][]byte, k *Checkpoint) (s *Snapshot, starts []int64) {
 	r := state.NewReader(links[1])
 	s = &Snapshot{SnapshotRef: ref, Refused: r.Int(), Layout: links[0]}
 	for range r.Count() {
@@ -119,9 +119,9 @@ func (p Rules) open(ref SnapshotRef, links [][]byte, k *Checkpoint) (s *Snapshot
 	return s, starts
 }
 
-// readable returns the reference with which this version can go on, if the commit's snapshot has its rows and can
+// readableSnapshot returns the reference with which this version can go on, if the commit's snapshot has its rows and can
 // be read.
-func (p Rules) readable(id stream.Partition, k *Checkpoint, keep bool) (ref SnapshotRef, ok bool) {
+func (p Rules) readableSnapshot(id stream.Partition, k *Checkpoint, keep bool) (ref SnapshotRef, ok bool) {
 	switch ref = k.Snapshot(); {
 	case p.SnapshotLabel == nil:
 		return ref, false
@@ -156,7 +156,7 @@ func (p Rules) loadSnapshots(asked []stream.Partition, committed map[stream.Part
 	for _, id := range asked {
 		c := committed[id]
 		k, _ := DecodeCheckpoint(c.Metadata, c.Offset)
-		switch ref, readable := p.readable(id, &k, o.KeepOpen); {
+		switch ref, readable := p.readableSnapshot(id, &k, o.KeepOpen); {
 		case ref.IsZero() || ref.Offset > c.Offset || c.ofEarlierTopic():
 		case !readable:
 			s.unusable[id] = "is of another version of the spec, or of aggrun"
@@ -181,18 +181,18 @@ func (p Rules) loadSnapshots(asked []stream.Partition, committed map[stream.Part
 			s.usable[id], s.unusable[id] = nil, "cannot be read: "+err.Error()
 			continue
 		}
-		s.usable[id], s.unusable[id] = p.loaded(id, of.SnapshotRef, found[of.Pointer], committed[id], bounds[id])
+		s.usable[id], s.unusable[id] = p.checkLoadedSnapshot(id, of.SnapshotRef, found[of.Pointer], committed[id], bounds[id])
 	}
 	return s, nil
 }
 
-// loaded returns a snapshot, or why it is not used.
-func (p Rules) loaded(id stream.Partition, ref SnapshotRef, links [][]byte, c Committed, b Bounds) (*Snapshot, string) {
+// checkLoadedSnapshot returns a snapshot, or why it is not used.
+func (p Rules) checkLoadedSnapshot(id stream.Partition, ref SnapshotRef, links [][]byte, c Committed, b Bounds) (*Snapshot, string) {
 	if len(links) != 2 {
 		return nil, "is damaged, or no longer in the state topic"
 	}
 	k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // it points to the snapshot
-	s, starts := p.open(ref, links, &k)
+	s, starts := p.openSnapshot(ref, links, &k)
 	if s == nil {
 		return nil, otherRules
 	}
@@ -209,16 +209,16 @@ func (p Rules) loaded(id stream.Partition, ref SnapshotRef, links [][]byte, c Co
 	return s, ""
 }
 
-// outdated names the changes of the spec, if they are why the snapshot of a checkpoint cannot be used.
-func (p Rules) outdated(id stream.Partition, k *Checkpoint, keep bool) []string {
-	if _, ok := p.readable(id, k, keep); ok {
+// changesSinceSnapshot names the changes of the spec, if they are why the snapshot of a checkpoint cannot be used.
+func (p Rules) changesSinceSnapshot(id stream.Partition, k *Checkpoint, keep bool) []string {
+	if _, ok := p.readableSnapshot(id, k, keep); ok {
 		return nil
 	}
 	return p.Fingerprint.Changed(k.Fingerprint)
 }
 
-// lostWith is the Stop for a partition whose records are gone, and whose snapshot cannot replace them.
-func lostWith(id stream.Partition, needed, start int64, changed []string, waysOn, why string) error {
+// lostWithSnapshot is the Stop for a partition whose records are gone, and whose snapshot cannot replace them.
+func lostWithSnapshot(id stream.Partition, needed, start int64, changed []string, waysOn, why string) error {
 	if len(changed) > 0 {
 		return stream.Stopf("topic %s, partition %d: the open windows are in a snapshot of another version of this pipeline, which differs in %s, and retention has removed their records from offset %d to %d; %s",
 			id.Topic, id.ID, strings.Join(changed, ", "), needed, start, waysOn)
@@ -227,9 +227,9 @@ func lostWith(id stream.Partition, needed, start int64, changed []string, waysOn
 		"use --accept-offsets once to continue without them, with the next whole window", id.Topic, id.ID, needed, start, why)
 }
 
-// retention returns how long a topic keeps its records if that is too short for replay, else 0.
-func (p Rules) retention(o Origin, topic string) int64 {
-	if o.Retention == nil || o.Retention(topic) >= 4*(p.MaxSpan()+p.Grace)+p.unique(topic).Within { // it may be too short for another window size
+// shortRetention returns how long a topic keeps its records if that is too short for replay, else 0.
+func (p Rules) shortRetention(o Origin, topic string) int64 {
+	if o.Retention == nil || o.Retention(topic) >= 4*(p.MaxSpan()+p.Grace)+p.dedupRules(topic).Within { // it may be too short for another window size
 		return 0
 	}
 	return o.Retention(topic)
@@ -238,8 +238,8 @@ func (p Rules) retention(o Origin, topic string) int64 {
 // lostByChange is the Stop for a changed spec whose open windows begin before the records that are left.
 func (p Rules) lostByChange(pos *Position, change Difference) error {
 	waysOn := change.waysOn()
-	if pos.read != nil {
-		waysOn = p.reorderedKeys(pos.read.Fingerprint) + waysOn
+	if pos.commit != nil {
+		waysOn = p.reorderedKeys(pos.commit.Fingerprint) + waysOn
 	}
 	return stream.Stopf("topic %s: this version of the pipeline differs in %s, and retention has removed records that its open windows need; %s",
 		pos.Topic, strings.Join(pos.Takeover.Changed, ", "), waysOn)

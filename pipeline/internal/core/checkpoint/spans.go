@@ -81,15 +81,15 @@ func (p Rules) LookBack(positions []Position, ledger *spans.Ledger, o Origin, lo
 		k.Sections[SectionSpans] = state.Encode()
 	}
 	for t, some := range again {
-		if err := p.readFrom(some, t, o, log); err != nil {
+		if err := p.replaySpansFrom(some, t, o, log); err != nil {
 			return err
 		}
 	}
 	return p.checkReplay(positions)
 }
 
-// readFrom makes positions start no later than the first record that may have a time at or after t.
-func (p Rules) readFrom(positions []*Position, t int64, o Origin, log Log) error {
+// replaySpansFrom makes positions start no later than the first record that may have a time at or after t.
+func (p Rules) replaySpansFrom(positions []*Position, t int64, o Origin, log Log) error {
 	ids, otherTimes := make([]stream.Partition, len(positions)), map[stream.Partition]bool{}
 	for i, pos := range positions {
 		ids[i], otherTimes[pos.Partition] = pos.Partition, pos.Checkpoint.Largest == stream.None
@@ -98,7 +98,7 @@ func (p Rules) readFrom(positions []*Position, t int64, o Origin, log Log) error
 	if err != nil {
 		return err
 	}
-	at, err := p.earliest(ids, t, bounds, log)
+	at, err := p.searchEventTime(ids, t, bounds, log)
 	if err != nil {
 		return err
 	}
@@ -108,21 +108,21 @@ func (p Rules) readFrom(positions []*Position, t int64, o Origin, log Log) error
 		byShard[p.Shard(pos.Partition)] = append(byShard[p.Shard(pos.Partition)], pos)
 	}
 	for _, shard := range slices.Sorted(maps.Keys(byShard)) {
-		if err := p.skipCutSpans(byShard[shard], t, at, bounds, o, log); err != nil {
+		if err := p.skipIncompleteSpans(byShard[shard], t, at, bounds, o, log); err != nil {
 			return err
 		}
 	}
 	for _, pos := range positions {
-		pos.Checkpoint.from(min(at[pos.Partition], pos.Checkpoint.Replay), bounds[pos.Partition].End.Asked)
+		pos.Checkpoint.moveReplay(min(at[pos.Partition], pos.Checkpoint.Replay), bounds[pos.Partition].End.Asked)
 		pos.Checkpoint.Sections[SectionUnique] = ""
 	}
-	return p.startFilters(positions, t, bounds, log)
+	return p.searchDedupStarts(positions, t, bounds, log)
 }
 
-// skipCutSpans makes a new version skip those spans of one shard, from t on, that may have lost records to retention.
+// skipIncompleteSpans makes a new version skip those spans of one shard, from t on, that may have lost records to retention.
 // at has the offsets from which the partitions are read again.
-func (p Rules) skipCutSpans(positions []*Position, t int64, at map[stream.Partition]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
-	lacking, err := p.lacking(gapsOf(positions, at, t), bounds, o, log)
+func (p Rules) skipIncompleteSpans(positions []*Position, t int64, at map[stream.Partition]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
+	lacking, err := p.incompleteThrough(gapsOf(positions, at, t), bounds, o, log)
 	if err != nil {
 		return err
 	}

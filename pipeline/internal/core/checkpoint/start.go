@@ -9,15 +9,15 @@ import (
 
 // This file gives the positions of partitions without a commit.
 
-// uncommitted gives the positions of those partitions of a shard that have no commit. What the
+// locateUncommitted gives the positions of those partitions of a shard that have no commit. What the
 // other partitions have committed counts first, then what the sink has, then the start that the
 // spec asks for.
-func (p Rules) uncommitted(shard string, ids []stream.Partition, closed map[string]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
+func (p Rules) locateUncommitted(shard string, ids []stream.Partition, closed map[string]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
 	c, joins := closed[shard]
 	if joins {
 		return p.join(ids, c, bounds, o, log)
 	}
-	if end := p.written(o, ids[0]); end != stream.None {
+	if end := p.writtenThrough(o, ids[0]); end != stream.None {
 		return p.resumeFromSink(ids, end, bounds, o, log)
 	}
 	return p.startNewShard(ids, bounds, o, log)
@@ -27,7 +27,7 @@ func (p Rules) uncommitted(shard string, ids []stream.Partition, closed map[stri
 // because retention has removed records of these partitions: records of the others have been counted in it
 // already. The positions say which windows that is.
 func (p Rules) join(ids []stream.Partition, closed int64, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
-	ps, err := p.joining(ids, closed, bounds, log)
+	ps, err := p.joiningPositions(ids, closed, bounds, log)
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +35,7 @@ func (p Rules) join(ids []stream.Partition, closed int64, bounds map[stream.Part
 	for _, pos := range ps {
 		at[pos.Partition] = pos.Offset
 	}
-	lacking, err := p.lacking(p.gapsBefore(ids, at, stream.None, o), bounds, o, log)
+	lacking, err := p.incompleteThrough(p.gapsBefore(ids, at, stream.None, o), bounds, o, log)
 	for i := range ps {
 		if lacking > closed {
 			ps[i].Partial = lacking
@@ -44,21 +44,21 @@ func (p Rules) join(ids []stream.Partition, closed int64, bounds map[stream.Part
 	return ps, err
 }
 
-// joining makes partitions that join begin with their oldest record, so that each record is counted, as late if
+// joiningPositions makes partitions that join begin with their oldest record, so that each record is counted, as late if
 // its windows are written. If a topic with a long history joins, with more than max_replay records of such
 // windows, they begin with the first record that an open window needs.
-func (p Rules) joining(ids []stream.Partition, closed int64, bounds map[stream.Partition]Bounds, log Log) ([]Position, error) {
-	first := oldest(ids, bounds)
+func (p Rules) joiningPositions(ids []stream.Partition, closed int64, bounds map[stream.Partition]Bounds, log Log) ([]Position, error) {
+	first := startOffsets(ids, bounds)
 	if closed == stream.None {
 		return p.newPositions(ids, first, closed, stream.None), nil
 	}
-	open, err := p.earliest(ids, p.Undecided(closed), bounds, log)
+	open, err := p.searchEventTime(ids, p.Undecided(closed), bounds, log)
 	if err != nil {
 		return nil, err
 	}
 	late := int64(0)
 	for _, id := range ids {
-		if p.timed(id) { // its timestamps may say nothing, so as much is read as max_replay allows
+		if p.hasTimeField(id) { // its timestamps may say nothing, so as much is read as max_replay allows
 			open[id] = max(first[id], min(open[id], bounds[id].End.High-p.MaxReplay/int64(len(ids))))
 		}
 		late += open[id] - first[id]
@@ -89,7 +89,7 @@ func (p Rules) startNewShard(ids []stream.Partition, bounds map[stream.Partition
 	if err != nil {
 		return nil, err
 	}
-	maps.Copy(at, oldest(since, bounds))
+	maps.Copy(at, startOffsets(since, bounds))
 	t, hasTime := startTime(o.Start, o.Now)
 	wanted := int64(stream.None)
 	if hasTime && len(present) > 0 {
@@ -100,12 +100,12 @@ func (p Rules) startNewShard(ids []stream.Partition, bounds map[stream.Partition
 	gaps := p.gapsBefore(ids, at, wanted, o)
 	latest := o.Start.Kind == spec.StartLatest && len(present) > 0
 	for i := range gaps {
-		gaps[i].passed = latest
+		gaps[i].unsearched = latest
 	}
-	if err := p.noteReplaced(gaps, bounds, o, log); err != nil {
+	if err := p.noteRecreated(gaps, bounds, o, log); err != nil {
 		return nil, err
 	}
-	cut, err := p.lacking(gaps, bounds, o, log)
+	cut, err := p.incompleteThrough(gaps, bounds, o, log)
 	if err != nil {
 		return nil, err
 	}
@@ -145,10 +145,10 @@ func (p Rules) newPositions(ids []stream.Partition, at map[stream.Partition]int6
 // the last window that starts before it.
 func (p Rules) offsetsAtStart(ids []stream.Partition, start spec.Start, bounds map[stream.Partition]Bounds, o Origin, log Log) (at map[stream.Partition]int64, skipped int64, err error) {
 	if t, ok := startTime(start, o.Now); ok && len(ids) > 0 {
-		at, err = p.from(ids, p.kind().firstNeeded(t), bounds, log)
+		at, err = p.searchStart(ids, p.kind().firstNeeded(t), bounds, log)
 		return at, p.Lacking(t), err
 	}
-	if at = oldest(ids, bounds); start.Kind == spec.StartLatest {
+	if at = startOffsets(ids, bounds); start.Kind == spec.StartLatest {
 		for _, id := range ids {
 			at[id] = bounds[id].End.High
 		}

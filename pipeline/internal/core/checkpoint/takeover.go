@@ -36,20 +36,20 @@ type Takeover struct {
 // that window is complete in the sink, and no later window has results. Records of earlier
 // windows are read again, and skipped. So are those of windows that retention has cut.
 func (p Rules) resumeFromSink(ids []stream.Partition, closed int64, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
-	at, err := p.earliest(ids, p.Undecided(closed), bounds, log)
+	at, err := p.searchEventTime(ids, p.Undecided(closed), bounds, log)
 	if err != nil {
 		return nil, err
 	}
 	for _, id := range ids {
-		if p.timed(id) { // nothing says where records lead their timestamps
+		if p.hasTimeField(id) { // nothing says where records lead their timestamps
 			at[id] = bounds[id].Start
 		}
 	}
 	gaps := p.gapsBefore(ids, at, p.Undecided(closed), o)
-	if err := p.noteReplaced(gaps, bounds, o, log); err != nil {
+	if err := p.noteRecreated(gaps, bounds, o, log); err != nil {
 		return nil, err
 	}
-	lacking, err := p.lacking(gaps, bounds, o, log)
+	lacking, err := p.incompleteThrough(gaps, bounds, o, log)
 	if err != nil {
 		return nil, err
 	}
@@ -176,25 +176,25 @@ func (p Rules) shareSkips(positions []Position) {
 // allows it, they continue from where they are.
 func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stream.Partition]bool, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
 	ids := partitionsOf(positions)
-	at, wanted := oldest(ids, bounds), int64(stream.None)
+	at, wanted := startOffsets(ids, bounds), int64(stream.None)
 	if closed != stream.None {
 		var err error
 		wanted = p.Undecided(closed)
-		if at, err = p.earliest(ids, wanted, bounds, log); err != nil {
+		if at, err = p.searchEventTime(ids, wanted, bounds, log); err != nil {
 			return err
 		}
 		p.includeLeads(positions, at, wanted, otherTimes, bounds)
 	}
-	lacking, err := p.lacking(gapsOf(positions, at, wanted), bounds, o, log)
+	lacking, err := p.incompleteThrough(gapsOf(positions, at, wanted), bounds, o, log)
 	if err != nil {
 		return err
 	}
 	change, snapshotsOnly := SameRows, false
 	for _, pos := range positions {
 		change = max(change, pos.change)
-		snapshotsOnly = snapshotsOnly || p.retention(o, pos.Topic) > 0 || pos.Snapshot != nil && pos.replay < bounds[pos.Partition].Start
+		snapshotsOnly = snapshotsOnly || p.shortRetention(o, pos.Topic) > 0 || pos.Snapshot != nil && pos.replayWithoutSnapshot < bounds[pos.Partition].Start
 	}
-	if lacking > closed && change.KeepsWindows(o.KeepOpen) && !slices.ContainsFunc(positions, func(pos *Position) bool { return pos.cut }) {
+	if lacking > closed && change.KeepsWindows(o.KeepOpen) && !slices.ContainsFunc(positions, func(pos *Position) bool { return pos.missesRecords }) {
 		for _, pos := range positions {
 			pos.Takeover.Fate = pos.change.FateIfContinued()
 			p.keepStart(pos, closed)
@@ -205,7 +205,7 @@ func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stre
 		pos.Takeover.Fate, pos.Takeover.OtherSessions = Recomputed, movesOpenSessions(pos)
 		pos.dropSnapshot()
 		p.kind().lookBack(&pos.Checkpoint, closed, otherTimes[pos.Partition])
-		pos.Checkpoint.from(min(at[pos.Partition], pos.Offset), bounds[pos.Partition].End.Asked)
+		pos.Checkpoint.moveReplay(min(at[pos.Partition], pos.Offset), bounds[pos.Partition].End.Asked)
 		switch {
 		case lacking <= closed:
 		case snapshotsOnly && !o.AcceptOffsets: // the old version can go on, and this one would lose a long window
@@ -222,7 +222,7 @@ func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stre
 // dropSnapshot makes a position one that reads the records of its open windows again.
 func (pos *Position) dropSnapshot() {
 	if pos.Snapshot != nil {
-		pos.Snapshot, pos.Lacks, pos.Checkpoint.Replay = nil, Lacks{}, pos.replay
+		pos.Snapshot, pos.Lacks, pos.Checkpoint.Replay = nil, Lacks{}, pos.replayWithoutSnapshot
 	}
 }
 
@@ -238,9 +238,9 @@ func (p Rules) includeLeads(positions []*Position, at map[stream.Partition]int64
 	records, most := int64(0), min(shortLog, p.MaxReplay)
 	for _, pos := range positions {
 		id := pos.Partition
-		at[id] = max(min(at[id], pos.Checkpoint.Leads.first(t), pos.Offset), bounds[id].Start)
+		at[id] = max(min(at[id], pos.Checkpoint.Leads.firstOffset(t), pos.Offset), bounds[id].Start)
 		records += pos.Offset - at[id]
-		if p.timed(id) && (otherTimes[id] || pos.Checkpoint.Strict) {
+		if p.hasTimeField(id) && (otherTimes[id] || pos.Checkpoint.Strict) {
 			unknown, records = append(unknown, pos), records+at[id]-bounds[id].Start
 		}
 		if otherTimes[id] {
@@ -256,11 +256,11 @@ func (p Rules) includeLeads(positions []*Position, at map[stream.Partition]int64
 	}
 }
 
-// from makes r the first offset that is read again. How records before the old position were
+// moveReplay makes r the first offset that is read again. How records before the old position were
 // decided is not known any more. Their times are compared with the oldest tick that is kept, or
 // with the clock if there is none. A schema id that the registry does not know now is assumed to
 // have been unknown when its records were first read.
-func (c *Checkpoint) from(r, now int64) {
+func (c *Checkpoint) moveReplay(r, now int64) {
 	if r < c.Replay {
 		c.Forgotten = max(c.Forgotten, c.Replay-1)
 	}

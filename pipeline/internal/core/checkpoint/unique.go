@@ -32,8 +32,8 @@ func (pos *Position) HasFilter() bool {
 	return label != 0 && pos.Snapshot != nil && pos.Snapshot.Filter == label
 }
 
-// first is the first offset that a size needs, for its windows or for the filter.
-func (pos *Position) first() int64 {
+// firstOffset is the first offset that a size needs, for its windows or for the filter.
+func (pos *Position) firstOffset() int64 {
 	if pos.HasFilter() || pos.Checkpoint.Sections[SectionUnique] == "" {
 		return pos.Checkpoint.Replay
 	}
@@ -47,29 +47,29 @@ func (pos *Position) Earliest() *Position {
 		if size.HasFilter() {
 			return -1
 		}
-		return size.first()
+		return size.firstOffset()
 	}
 	return slices.MinFunc(pos.Sizes(), func(a, b *Position) int {
 		return cmp.Or(cmp.Compare(a.Checkpoint.Replay, b.Checkpoint.Replay), cmp.Compare(lacks(a), lacks(b)))
 	})
 }
 
-func (p Rules) unique(topic string) unique.Rules {
+func (p Rules) dedupRules(topic string) unique.Rules {
 	if p.Unique == nil {
 		return unique.Rules{}
 	}
 	return p.Unique(topic)
 }
 
-// locateFilters gives each position a start for its filter. That of its commit holds, unless the commit has
+// locateDedupStarts gives each position a start for its filter. That of its commit holds, unless the commit has
 // remembered other rows, or windows now begin earlier.
-func (p Rules) locateFilters(positions []Position, closed map[string]int64, bounds map[stream.Partition]Bounds, log Log) error {
+func (p Rules) locateDedupStarts(positions []Position, closed map[string]int64, bounds map[stream.Partition]Bounds, log Log) error {
 	byOpen := map[int64][]*Position{} // by the first event time of the open windows
 	for i := range positions {
 		pos := &positions[i]
-		k, rules := &pos.Checkpoint, p.unique(pos.Topic)
+		k, rules := &pos.Checkpoint, p.dedupRules(pos.Topic)
 		_, label := unique.StartOf(k.Sections[SectionUnique])
-		if label != rules.Label || k.Replay < pos.replay || pos.Takeover != nil && pos.Takeover.Fate == Recomputed {
+		if label != rules.Label || k.Replay < pos.replayWithoutSnapshot || pos.Takeover != nil && pos.Takeover.Fate == Recomputed {
 			k.Sections[SectionUnique] = ""
 		}
 		open := k.Closed
@@ -84,42 +84,42 @@ func (p Rules) locateFilters(positions []Position, closed map[string]int64, boun
 		}
 	}
 	for _, open := range slices.Sorted(maps.Keys(byOpen)) {
-		if err := p.startFilters(byOpen[open], open, bounds, log); err != nil {
+		if err := p.searchDedupStarts(byOpen[open], open, bounds, log); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// startFilters gives the positions that have no start one that is early enough for all rows with an event time
+// searchDedupStarts gives the positions that have no start one that is early enough for all rows with an event time
 // from open on. What their filters do not see is earlier than anything that these rows can repeat.
-func (p Rules) startFilters(positions []*Position, open int64, bounds map[stream.Partition]Bounds, log Log) error {
+func (p Rules) searchDedupStarts(positions []*Position, open int64, bounds map[stream.Partition]Bounds, log Log) error {
 	byRules := map[unique.Rules][]*Position{}
 	for _, pos := range positions {
-		if rules := p.unique(pos.Topic); rules.Label != 0 && pos.Checkpoint.Sections[SectionUnique] == "" {
+		if rules := p.dedupRules(pos.Topic); rules.Label != 0 && pos.Checkpoint.Sections[SectionUnique] == "" {
 			byRules[rules] = append(byRules[rules], pos)
 		}
 	}
 	for rules, some := range byRules {
-		at, err := p.earliest(partitionsOf(some), max(rules.Before(open), 0), bounds, log)
+		at, err := p.searchEventTime(partitionsOf(some), max(rules.Before(open), 0), bounds, log)
 		if err != nil {
 			return err
 		}
 		for _, pos := range some {
 			k := &pos.Checkpoint
-			first := min(at[pos.Partition], k.Replay, k.Leads.first(rules.Before(open)))
+			first := min(at[pos.Partition], k.Replay, k.Leads.firstOffset(rules.Before(open)))
 			if first <= bounds[pos.Partition].Start { // a search cannot see what was removed
 				first = 0
 			}
 			k.Sections[SectionUnique] = FilterSection(rules, rules.Align(first))
 		}
 	}
-	return p.skipRemoved(positions, open, bounds, log)
+	return p.clampDedupStarts(positions, open, bounds, log)
 }
 
-// skipRemoved moves the starts of filters past the records that retention has removed. It notes where rows from
+// clampDedupStarts moves the starts of filters past the records that retention has removed. It notes where rows from
 // open on may repeat one of these that has counted.
-func (p Rules) skipRemoved(positions []*Position, open int64, bounds map[stream.Partition]Bounds, log Log) error {
+func (p Rules) clampDedupStarts(positions []*Position, open int64, bounds map[stream.Partition]Bounds, log Log) error {
 	var cut []*Position
 	for _, pos := range positions {
 		k := &pos.Checkpoint
@@ -139,7 +139,7 @@ func (p Rules) skipRemoved(positions []*Position, open int64, bounds map[stream.
 		if removed == stream.None { // the log is empty
 			removed, next = pos.Checkpoint.Largest, bounds[pos.Partition].End.Asked
 		}
-		pos.Forgot = removed >= p.unique(pos.Topic).Before(next)
+		pos.Forgot = removed >= p.dedupRules(pos.Topic).Before(next)
 	}
 	return err
 }

@@ -61,8 +61,8 @@ func (p Rules) locateWritten(positions []Position, committed map[stream.Partitio
 		_, hasCheckpoints := written[shard]
 		switch {
 		case !hasCheckpoints: // it continues after its sink, if that has results
-			w = Written{Through: p.written(o, pos.Partition), From: pos.End.High}
-		case pos.read == nil && closed[shard] <= skipped[shard]: // it may be of a resume whose first commit was split
+			w = Written{Through: p.writtenThrough(o, pos.Partition), From: pos.End.High}
+		case pos.commit == nil && closed[shard] <= skipped[shard]: // it may be of a resume whose first commit was split
 			w = Written{Through: written[shard], From: pos.End.High}
 		case pos.Incomplete != stream.None && closed[shard] > skipped[shard]: // it skips its open windows
 			w.Through = closed[shard]

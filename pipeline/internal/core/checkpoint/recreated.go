@@ -20,9 +20,9 @@ type ResultWindow struct{ Start, End int64 }
 
 func (w ResultWindow) holds(t int64) bool { return w.Start <= t && t < w.End }
 
-// mayBeReplaced reports whether the sinks of a partition's topic can show that its log was replaced. Only long windows
+// sinkCanShowRecreation reports whether the sinks of a partition's topic can show that its log was replaced. Only long windows
 // are skipped for that, since short ones go on without the old topic.
-func (p Rules) mayBeReplaced(id stream.Partition, o Origin) bool {
+func (p Rules) sinkCanShowRecreation(id stream.Partition, o Origin) bool {
 	_, hasResults := o.FirstResults[id.Topic]
 	return hasResults && p.Snapshots
 }
@@ -38,9 +38,9 @@ func (p Rules) partitionsByShard(asked []stream.Partition, committed map[stream.
 	return byShard
 }
 
-// noteReplaced marks the gaps of a shard as replaced if its sinks have results from before all its records.
-func (p Rules) noteReplaced(gaps []gap, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
-	if len(gaps) == 0 || !p.mayBeReplaced(gaps[0].Partition, o) {
+// noteRecreated marks the gaps of a shard as replaced if its sinks have results from before all its records.
+func (p Rules) noteRecreated(gaps []gap, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
+	if len(gaps) == 0 || !p.sinkCanShowRecreation(gaps[0].Partition, o) {
 		return nil
 	}
 	// A worker may be assigned only a part of the shard, and the results may be of the other part.
@@ -59,7 +59,7 @@ func (p Rules) noteReplaced(gaps []gap, bounds map[stream.Partition]Bounds, o Or
 	}
 	if begin, young := p.beginAfter(o.FirstResults[gaps[0].Topic], ids, bounds, o); young {
 		for i := range gaps {
-			gaps[i].replaced = begin
+			gaps[i].recreatedAt = begin
 		}
 	}
 	return nil
@@ -72,7 +72,7 @@ func (p Rules) beginAfter(result ResultWindow, ids []stream.Partition, bounds ma
 	begin = clock
 	for _, id := range ids {
 		times := p.sampled.heads[id].Timestamps
-		if p.timed(id) {
+		if p.hasTimeField(id) {
 			times = p.sampled.heads[id].EventTimes
 		}
 		if len(times) == 0 && bounds[id].End.High > 0 { // its records cannot be read, and may be of any time
@@ -97,7 +97,7 @@ func (p Rules) noteYoungTopics(positions []Position, closed map[string]int64, bo
 	isOld := map[string]bool{}
 	for _, pos := range positions {
 		_, shardHasCommits := closed[p.Shard(pos.Partition)] // the partition is then new, or its commit tells
-		if shardHasCommits || pos.Offset > 0 || o.Recreated[pos.Topic] != 0 || !p.mayBeReplaced(pos.Partition, o) {
+		if shardHasCommits || pos.Offset > 0 || o.Recreated[pos.Topic] != 0 || !p.sinkCanShowRecreation(pos.Partition, o) {
 			isOld[pos.Topic] = true
 		}
 	}

@@ -25,23 +25,23 @@ import (
 // gap is the part of a partition's history that will not be read: all before an offset.
 type gap struct {
 	stream.Partition
-	before int64
+	endOffset int64
 	// wanted is the event time for which the offset was searched, ns. It is None if the offset was not searched for.
-	wanted int64
+	wantedTime int64
 	// passed says that the log may still have wanted records before the offset. Otherwise they were searched for,
 	// and only removed ones can be missing.
-	passed bool
+	unsearched bool
 	// replacesResults says that the windows may have results, which a wrong estimate would destroy.
 	replacesResults bool
 	// replaced is when an earlier topic of this name was gone at the latest, ns; 0 if its records do not matter.
-	replaced int64
-	commit   *reading // nil if there is none
+	recreatedAt int64
+	commit      *foundCommit // nil if there is none
 	// completeFrom is the event time from which on the user says that no record was removed, ns; nil if nobody has.
 	completeFrom *int64
 }
 
-// reading is what a commit knows about the records before its offset.
-type reading struct {
+// foundCommit is what a commit knows about the records before its offset.
+type foundCommit struct {
 	Checkpoint
 	offset int64
 }
@@ -57,9 +57,9 @@ type Retainer interface {
 func (p Rules) gapsBefore(ids []stream.Partition, at map[stream.Partition]int64, wanted int64, o Origin) []gap {
 	gaps := make([]gap, len(ids))
 	for i, id := range ids {
-		gaps[i] = gap{Partition: id, before: at[id], wanted: wanted, completeFrom: o.CompleteFrom}
+		gaps[i] = gap{Partition: id, endOffset: at[id], wantedTime: wanted, completeFrom: o.CompleteFrom}
 		if p.Snapshots { // short windows go on without the old topic
-			gaps[i].replaced = o.Recreated[id.Topic]
+			gaps[i].recreatedAt = o.Recreated[id.Topic]
 		}
 	}
 	return gaps
@@ -69,32 +69,32 @@ func (p Rules) gapsBefore(ids []stream.Partition, at map[stream.Partition]int64,
 func gapsOf(positions []*Position, at map[stream.Partition]int64, wanted int64) []gap {
 	gaps := make([]gap, len(positions))
 	for i, pos := range positions {
-		gaps[i] = gap{Partition: pos.Partition, before: at[pos.Partition], wanted: wanted, commit: pos.read}
+		gaps[i] = gap{Partition: pos.Partition, endOffset: at[pos.Partition], wantedTime: wanted, commit: pos.commit}
 	}
 	return gaps
 }
 
-// lacking returns the end of the last window that may have records in some gaps of a shard, or None.
-func (p Rules) lacking(gaps []gap, bounds map[stream.Partition]Bounds, o Origin, log Log) (int64, error) {
+// incompleteThrough returns the end of the last window that may have records in some gaps of a shard, or None.
+func (p Rules) incompleteThrough(gaps []gap, bounds map[stream.Partition]Bounds, o Origin, log Log) (int64, error) {
 	e := evidence{Rules: p.withHeads(), bounds: bounds, origin: o, log: log, retentions: map[string]int64{}}
 	var removed, passed []gap
 	for _, g := range gaps {
 		hasLeads := g.commit != nil && len(g.commit.Leads) > 0
 		e.cautious = e.cautious || g.replacesResults || hasLeads
 		start := bounds[g.Partition].Start
-		hasLostRecords := start > 0 || g.replaced != 0
+		hasLostRecords := start > 0 || g.recreatedAt != 0
 		switch {
-		case g.before > start && g.passed:
+		case g.endOffset > start && g.unsearched:
 			passed = append(passed, g)
 		// A search that has passed only a few older records proves little, since these may be stragglers.
-		case hasLostRecords && g.before < start+headSize:
+		case hasLostRecords && g.endOffset < start+headSize:
 			removed = append(removed, g)
 		}
 	}
 	if err := e.ask(removed, passed); err != nil {
 		return stream.None, err
 	}
-	end, err := e.ofPassed(passed)
+	end, err := e.ofUnread(passed)
 	for _, g := range removed {
 		end = max(end, e.ofRemoved(g))
 	}
@@ -110,9 +110,9 @@ type evidence struct {
 	// cautious is set if results are at stake, or a commit has seen records that lead their timestamps.
 	cautious bool
 
-	first      map[stream.Partition]int64 // has the logs that have lost records and still have some; see removedThrough
-	newest     map[stream.Partition]int64 // of the logs that are not read at all
-	retentions map[string]int64           // as far as they were needed
+	firstTimestamps  map[stream.Partition]int64 // has the logs that have lost records and still have some; see removedThrough
+	newestTimestamps map[stream.Partition]int64 // of the logs that are not read at all
+	retentions       map[string]int64           // as far as they were needed
 }
 
 // ask gets what the broker knows about the logs of some gaps.
@@ -126,7 +126,7 @@ func (e *evidence) ask(removed, passed []gap) (err error) {
 		}
 	}
 	for _, g := range passed {
-		if g.before >= e.bounds[g.Partition].End.High {
+		if g.endOffset >= e.bounds[g.Partition].End.High {
 			ended = append(ended, g.Partition)
 		}
 	}
@@ -134,7 +134,7 @@ func (e *evidence) ask(removed, passed []gap) (err error) {
 		return err
 	}
 	if len(ended) > 0 {
-		e.newest, err = e.log.Newest(ended)
+		e.newestTimestamps, err = e.log.Newest(ended)
 	}
 	return err
 }
@@ -144,13 +144,13 @@ func (e *evidence) askFirst(ids []stream.Partition) error {
 	if err := e.sampleHeads(ids, e.bounds, e.log); err != nil {
 		return err
 	}
-	e.first = map[stream.Partition]int64{}
+	e.firstTimestamps = map[stream.Partition]int64{}
 	var unread []stream.Partition
 	for _, id := range ids {
-		e.first[id] = stream.None
+		e.firstTimestamps[id] = stream.None
 		switch since := e.bounds[id].Since; {
 		case since != 0: // the log has older records, which do not count
-			e.first[id] = since
+			e.firstTimestamps[id] = since
 		case len(e.sampled.heads[id].Timestamps) == 0:
 			unread = append(unread, id)
 		}
@@ -160,7 +160,7 @@ func (e *evidence) askFirst(ids []stream.Partition) error {
 	}
 	found, err := e.log.AtTime(unread, 0)
 	for id, first := range found {
-		e.first[id] = first.Time
+		e.firstTimestamps[id] = first.Time
 	}
 	return err
 }
@@ -173,7 +173,7 @@ func (e *evidence) clock(id stream.Partition) int64 { return e.origin.latestCloc
 
 // newestOf returns the largest timestamp of a log that is not read at all, or None.
 func (e *evidence) newestOf(id stream.Partition) int64 {
-	if t, ok := e.newest[id]; ok {
+	if t, ok := e.newestTimestamps[id]; ok {
 		return t
 	}
 	return stream.None
@@ -190,9 +190,9 @@ func (p Rules) lastEndOf(t int64) int64 {
 // ofRemoved returns the end of the last window that may have a record which is gone.
 func (e *evidence) ofRemoved(g gap) int64 {
 	t := e.byLog(g)
-	if g.replaced != 0 && e.bounds[g.Partition].Start == 0 {
-		t = min(t, g.replaced)
-		for other := range e.first { // the old topic was gone before the first record of any partition
+	if g.recreatedAt != 0 && e.bounds[g.Partition].Start == 0 {
+		t = min(t, g.recreatedAt)
+		for other := range e.firstTimestamps { // the old topic was gone before the first record of any partition
 			if other.Topic == g.Topic && e.origin.Recreated[g.Topic] != 0 {
 				t = min(t, e.byFirst(other))
 			}
@@ -203,9 +203,9 @@ func (e *evidence) ofRemoved(g gap) int64 {
 	}
 	// The older records of a compacted log are not read, whatever the user says.
 	if g.completeFrom != nil && e.bounds[g.Partition].Since == 0 {
-		t = min(t, before(*g.completeFrom))
+		t = min(t, justBefore(*g.completeFrom))
 	}
-	if foundOlder := g.before > e.bounds[g.Partition].Start; foundOlder && t < g.wanted {
+	if foundOlder := g.endOffset > e.bounds[g.Partition].Start; foundOlder && t < g.wantedTime {
 		return stream.None
 	}
 	if g.commit == nil {
@@ -214,8 +214,8 @@ func (e *evidence) ofRemoved(g gap) int64 {
 	return e.byCommit(g.Partition, g.commit, e.lastEndOf(t))
 }
 
-// before returns the last time before another. Nothing is before None.
-func before(t int64) int64 {
+// justBefore returns the last time before another. Nothing is before None.
+func justBefore(t int64) int64 {
 	if t == stream.None {
 		return t
 	}
@@ -223,14 +223,14 @@ func before(t int64) int64 {
 }
 
 // sameTimes reports whether the version of a commit took the event time from the same place as this one.
-func (p Rules) sameTimes(k *reading) bool {
+func (p Rules) sameTimes(k *foundCommit) bool {
 	return p.Fingerprint.effect(k.Fingerprint) < specfields.Times
 }
 
 // byLog bounds the event times of removed records by what the broker knows.
 func (e *evidence) byLog(g gap) int64 {
 	id, clock := g.Partition, e.clock(g.Partition)
-	if _, begun := e.first[id]; begun {
+	if _, begun := e.firstTimestamps[id]; begun {
 		return e.byFirst(id)
 	}
 	if e.bounds[id].Start == 0 { // its topic is new
@@ -243,7 +243,7 @@ func (e *evidence) byLog(g gap) int64 {
 		return t
 	}
 	others := int64(stream.None) // records are deleted up to a time, which leaves a quiet partition empty
-	for other := range e.first {
+	for other := range e.firstTimestamps {
 		if other.Topic == id.Topic {
 			others = max(others, e.byFirst(other))
 		}
@@ -256,7 +256,7 @@ func (e *evidence) byLog(g gap) int64 {
 
 // byFirst bounds them by the first records that are left. A broker that cannot find them proves nothing.
 func (e *evidence) byFirst(id stream.Partition) int64 {
-	if t := e.removedThrough(id, e.bounds[id], e.first[id], e.clock(id), e.cautious); t != stream.None {
+	if t := e.removedThrough(id, e.bounds[id], e.firstTimestamps[id], e.clock(id), e.cautious); t != stream.None {
 		return t
 	}
 	return e.clock(id)
@@ -278,8 +278,8 @@ func (e *evidence) byRetention(id stream.Partition) int64 {
 }
 
 // byCommit corrects the estimate of the log by what a commit knows.
-func (e *evidence) byCommit(id stream.Partition, k *reading, end int64) int64 {
-	sameWindows, sameRows := e.compare(id, &k.Checkpoint)
+func (e *evidence) byCommit(id stream.Partition, k *foundCommit, end int64) int64 {
+	sameWindows, sameRows := e.compareWithCommit(id, &k.Checkpoint)
 	needed := e.bounds[id].Start > k.Replay
 	if needed && sameWindows && end <= k.Closed { // open windows have lost records, whatever the timestamps say
 		end = max(end, e.lastEndOf(k.Largest))
@@ -290,7 +290,7 @@ func (e *evidence) byCommit(id stream.Partition, k *reading, end int64) int64 {
 	switch end = min(end, e.byLargest(id, k, end, sameWindows)); {
 	case needed || end <= k.Closed:
 	case sameRows:
-		end = min(end, e.decided(k.Closed, sameWindows))
+		end = min(end, e.translateEnd(k.Closed, sameWindows))
 	case sameWindows || !e.kind().continues(): // only rows that were in no window can be missing
 		end = max(k.Closed, min(end, e.lastEndOf(e.byRetention(id))))
 	}
@@ -299,7 +299,7 @@ func (e *evidence) byCommit(id stream.Partition, k *reading, end int64) int64 {
 
 // byOpenWindows bounds the event times of removed records if the log begins with late ones, which prove nothing. It
 // goes by the first record that belongs to a window which the commit had open.
-func (e *evidence) byOpenWindows(id stream.Partition, k *reading) int64 {
+func (e *evidence) byOpenWindows(id stream.Partition, k *foundCommit) int64 {
 	clock := e.clock(id)
 	for _, t := range e.sampled.heads[id].Timestamps {
 		if t <= clock && e.lastEndOf(t) > k.Closed {
@@ -311,25 +311,25 @@ func (e *evidence) byOpenWindows(id stream.Partition, k *reading) int64 {
 
 // byLargest returns the end of the last window that has a record which the commit has read or skipped. If other
 // records are gone too, or their event times are others now, it returns otherwise.
-func (e *evidence) byLargest(id stream.Partition, k *reading, otherwise int64, sameWindows bool) int64 {
+func (e *evidence) byLargest(id stream.Partition, k *foundCommit, otherwise int64, sameWindows bool) int64 {
 	if e.bounds[id].Start > k.offset || !e.sameTimes(k) {
 		return otherwise
 	}
-	return max(e.lastEndOf(k.Largest), e.decided(k.Skipped, sameWindows))
+	return max(e.lastEndOf(k.Largest), e.translateEnd(k.Skipped, sameWindows))
 }
 
-// decided returns the end of the last window that may have a record whose windows, in the version of a commit,
+// translateEnd returns the end of the last window that may have a record whose windows, in the version of a commit,
 // all end by some time.
-func (p Rules) decided(end int64, sameWindows bool) int64 {
+func (p Rules) translateEnd(end int64, sameWindows bool) int64 {
 	if sameWindows || end == stream.None {
 		return end
 	}
 	return p.Lacking(end)
 }
 
-// compare reports whether the version of a commit has the windows of this one, and whether it counts the same
+// compareWithCommit reports whether the version of a commit has the windows of this one, and whether it counts the same
 // rows. Other limits do no harm: a row that they have refused follows one of its pane that counted.
-func (p Rules) compare(id stream.Partition, k *Checkpoint) (sameWindows, sameRows bool) {
+func (p Rules) compareWithCommit(id stream.Partition, k *Checkpoint) (sameWindows, sameRows bool) {
 	if !p.kind().continues() || k.Sections[SectionSpans] != "" || k.Sections[SectionSessions] != "" { // the clock does not say where they lie
 		return false, false
 	}
@@ -340,12 +340,12 @@ func (p Rules) compare(id stream.Partition, k *Checkpoint) (sameWindows, sameRow
 	return (change < OtherFrame || alike.Fingerprint == k.Fingerprint) && !p.otherZoneData(k), min(change, p.changeFrom(id, &alike)) <= OtherLimits
 }
 
-// ofPassed returns the end of the last window that may have records which the logs have, but which are not read.
-func (e *evidence) ofPassed(gaps []gap) (int64, error) {
+// ofUnread returns the end of the last window that may have records which the logs have, but which are not read.
+func (e *evidence) ofUnread(gaps []gap) (int64, error) {
 	end, within := int64(stream.None), map[stream.Partition]int64{}
 	for _, g := range gaps {
-		if id := g.Partition; g.before < e.bounds[id].End.High {
-			within[id] = g.before
+		if id := g.Partition; g.endOffset < e.bounds[id].End.High {
+			within[id] = g.endOffset
 		} else {
 			end = max(end, e.lastEndOf(e.unreadThrough(id, e.newestOf(id), e.clock(id))))
 		}
