@@ -2,41 +2,50 @@ package checkpoint
 
 import "encoding/binary"
 
+// This file stores the sections of a checkpoint, which are the parts that only some pipelines have. Here their contents
+// are opaque bytes. Each section is encoded and decoded in the file that uses it.
+
 // Section names a part of a checkpoint that only some pipelines have. The numbers are stored in commits.
 type Section uint8
 
-// The sections. A new one takes the next number.
+// These are the sections. A new one takes the next number.
 const (
-	SectionSnapshot Section = iota // where the snapshot of the partition's open windows is
-	SectionCarry                   // where the last samples of the shard's series are
-	SectionRollups                 // the checkpoints of further window sizes
-	SectionSpans                   // which spans were known, and which records were applied early
-	SectionSessions                // which records were late for sessions
-	SectionCalendar                // where the first undecided window begins
-	SectionIdentity                // which rows are in the state of the partition
-	SectionTopics                  // how many topics share the sink
+	SectionSnapshot Section = iota // where the snapshot of the partition's open windows is (snapshot.go)
+	SectionCarry                   // where the last samples of the shard's series are (carry.go)
+	SectionRollups                 // the checkpoints of further window sizes (nested.go)
+	SectionSpans                   // which spans were known, and which records were applied early (spans.go)
+	SectionSessions                // which records were late for sessions (sessions.go)
+	SectionCalendar                // where the first open calendar window begins (calendar.go)
+	SectionIdentity                // which rows are in the state of the partition (change.go)
+	SectionTopics                  // how many topics share the sink (shardtopics.go)
 	_
-	SectionUnique  // where the filter of duplicates starts
-	SectionRevise  // which windows late records have marked
-	SectionBasis   // with which settings windows are written, and since when
-	SectionWritten // which windows were written before others were skipped
+	SectionUnique  // where deduplication starts reading (unique.go)
+	SectionRevise  // which windows have to be revised because of late records (revise.go)
+	SectionBasis   // with which settings windows are written, and since when (basis.go)
+	SectionWritten // which windows were written before others were skipped (written.go)
 	sectionCount
 )
 
-// Sections hold the bytes of each section, or "". They are stored after the Settings, each as a word with
-// its number and length, and then its bytes, filled up to whole words. Earlier releases skip these words,
-// and leave them out of their own commits; this one does the same with sections that it does not know.
+// Sections holds the bytes of each section, or "" if the checkpoint does not have it.
+//
+// The sections are stored after the Settings. Each has a header word with its number and its length in bytes, followed
+// by its bytes, which are padded with zeros to whole words. Earlier releases skip these words, and leave them out of
+// their own commits. This release does the same with sections that it does not know.
 type Sections [sectionCount]string
 
 const (
-	wordSize   = 4
+	// wordSize is the number of bytes in a word.
+	wordSize = 4
+	// lengthBits is how many low bits of a header word hold the length. The other bits hold the number of the section.
 	lengthBits = 24
 )
 
+// wordsOf returns how many words are needed to hold some bytes.
 func wordsOf(bytes int) int { return (bytes + wordSize - 1) / wordSize }
 
-// words is how many words appendWords appends.
-func (s *Sections) words() (n int) {
+// words returns how many words appendWords appends.
+func (s *Sections) words() int {
+	n := 0
 	for _, content := range s {
 		if content != "" {
 			n += 1 + wordsOf(len(content))
@@ -45,24 +54,30 @@ func (s *Sections) words() (n int) {
 	return n
 }
 
+// appendWords appends the header word and the padded bytes of each section that is not empty.
 func (s *Sections) appendWords(b []byte) []byte {
 	for number, content := range s {
 		if content != "" {
 			b = binary.BigEndian.AppendUint32(b, uint32(number<<lengthBits|len(content)))
-			b = append(append(b, content...), "\x00\x00\x00"[:wordSize*wordsOf(len(content))-len(content)]...)
+			b = append(b, content...)
+			padding := wordSize*wordsOf(len(content)) - len(content)
+			b = append(b, "\x00\x00\x00"[:padding]...)
 		}
 	}
 	return b
 }
 
-// section reads the section that begins with the word head, and returns how many words it took of
-// the most that are left.
-func (r reader) section(into *Sections, head uint32, most int) (words int) {
-	number, length := Section(head>>lengthBits), int(head&(1<<lengthBits-1))
-	if words = wordsOf(length); words > most || wordSize*words > r.Left() {
-		return 0 // a word of another kind
+// section reads the content of a section whose header word has just been read. wordsLeft is how many words the
+// checkpoint has after the header. The result is how many of them the section took.
+func (r reader) section(into *Sections, header uint32, wordsLeft int) int {
+	number := Section(header >> lengthBits)
+	length := int(header & (1<<lengthBits - 1))
+	words := wordsOf(length)
+	if words > wordsLeft || wordSize*words > r.Left() {
+		return 0 // Such a section would not fit, so the word is of some other kind and is skipped.
 	}
-	if content := r.Bytes(wordSize * words); number < sectionCount {
+	content := r.Bytes(wordSize * words)
+	if number < sectionCount {
 		into[number] = string(content[:length])
 	}
 	return words
