@@ -3,7 +3,7 @@ package checkpoint
 import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 
 // This file estimates how recent the removed records of a log can be, from the times of the first records that are
-// left: the head of the log.
+// left, which are called the head of the log. All times and durations are in nanoseconds.
 //
 // Logs are roughly in the order of time, so the first record is usually the answer. But a few outliers must prove
 // nothing. Take a topic with two records a day, which has lost the first half of April:
@@ -22,16 +22,17 @@ const (
 	// mostStragglers is how many leading records can be ignored. A longer run of old records cannot be told from
 	// a producer that has paused.
 	mostStragglers = 16
-	// standsOut is how many times longer than the usual pauses the one after a single straggler is at least.
+	// standsOut is a factor: the pause after a single straggler is at least so many times as long as the usual ones.
 	standsOut = 4
 	// recordsCompared is how many records after a pause show which pauses are usual.
 	recordsCompared = 32
-	// oldestTime keeps the differences of times from overflowing. It is in the year 1823.
+	// oldestTime replaces all earlier times, so that the differences of times cannot overflow. It is in the year 1823.
 	oldestTime = -1 << 62
 )
 
-// latestRemoved returns the latest time that a record before the head is expected to have. It returns None if no
-// record of the head is evidence, since all are ahead of the clock.
+// latestRemoved returns the latest time that a record before the head is expected to have. head has the times of the
+// records in offset order, and grace is how far a record can be behind earlier ones without being late. Records that
+// are ahead of the clock are no evidence. If there are no others, the result is None.
 func latestRemoved(head []int64, clock, grace int64) int64 {
 	var times []int64
 	for _, t := range head {
@@ -46,14 +47,18 @@ func latestRemoved(head []int64, clock, grace int64) int64 {
 	return min(withDisorder(ordinary, grace), clock)
 }
 
-// withDisorder returns the time of the first record, or a later one if the records are out of order. Say that the head
-// begins with 9.8 s, 9.7 s and 10.3 s, and that its records are up to 0.6 s behind earlier ones. Then the record at
-// 9.7 s may have followed a removed one at 10.3 s. A record that is more than grace behind is late, and says nothing
-// about the usual disorder.
+// withDisorder returns the time of the first record, or a later one if the records are out of order.
+//
+// Say that the head begins with 9.8 s, 9.7 s and 10.3 s, and that its records are up to 0.6 s behind earlier ones. Then
+// the record at 9.7 s may have followed a removed one at 10.3 s. A record that is more than grace behind is late, and
+// says nothing about the usual disorder.
 func withDisorder(times []int64, grace int64) int64 {
-	latest, earliest, disorder := times[0], times[0], int64(0)
+	latest := times[0]
+	earliest := times[0] // of the records that are not late
+	disorder := int64(0) // the most that one of these is behind an earlier record
 	for _, t := range times {
-		if behind := latest - t; behind <= grace {
+		behind := latest - t
+		if behind <= grace {
 			disorder = max(disorder, behind)
 			earliest = min(earliest, t)
 		}
@@ -63,8 +68,8 @@ func withDisorder(times []int64, grace int64) int64 {
 }
 
 // countStragglers returns how many leading records lie so far before the rest that they are ignored. They must be
-// fewer than the rest. The more records a pause is to disqualify, the longer it has to be: after n records, it must be more than 4n times as long as the
-// longest pause that follows.
+// fewer than the rest. The more records a pause is to disqualify, the longer it has to be: after n records, it must be
+// more than 4n times as long as the longest pause that follows.
 func countStragglers(times []int64) int {
 	stragglers := 0
 	latest := times[0]
@@ -79,18 +84,19 @@ func countStragglers(times []int64) int {
 	return stragglers
 }
 
-// longestPause returns the longest step by which the records after the first one move time on. known is false if
-// they do not go on from the first one, which is then an outlier itself.
+// longestPause returns the longest step by which the records after the first one move time on. known is false unless
+// at least two of them are as late as the first one. Otherwise the log does not go on from the first record, which is
+// then an outlier itself.
 func longestPause(times []int64) (longest int64, known bool) {
 	following := times[1:min(len(times), 1+recordsCompared)]
 	latest := times[0]
-	later := 0
+	notEarlier := 0
 	for _, t := range following {
 		if t >= times[0] {
-			later++
+			notEarlier++
 		}
 		longest = max(longest, t-latest)
 		latest = max(latest, t)
 	}
-	return longest, later >= 2
+	return longest, notEarlier >= 2
 }

@@ -7,9 +7,14 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file reads a few records next to those that will not be read, in order to estimate the event times of these.
-// They are the records that retention has removed, and those before the offset where a partition begins. If a field
-// holds the event time, timestamps may say nothing about it, so the sample is decoded.
+// This file reads small samples of records, in order to estimate the event times of the records that will not be
+// aggregated. There are two kinds of samples:
+//
+//   - The head of a log is its first records. It stands for the records that retention has removed.
+//   - An unread sample is the last records before the offset where reading begins. It stands for all before it.
+//
+// If a field holds the event time, Kafka's timestamps may say nothing about it, so the sample is decoded. All times are
+// in nanoseconds. A clock parameter is the latest time that a correct clock can show, and bounds every estimate.
 
 // Sampler is a Log that can read records.
 type Sampler interface {
@@ -17,10 +22,10 @@ type Sampler interface {
 	Sample(ranges map[stream.Partition]Range, decodes func(stream.Partition) bool) (map[stream.Partition]Sample, error)
 }
 
-// Sample has the times of the committed records in a range, in offset order, in nanoseconds.
+// Sample has the times of the committed records in a range, in offset order.
 type Sample struct {
-	Timestamps []int64
-	EventTimes []int64 // of the rows that can be used; nil if the records were not decoded
+	Timestamps []int64 // Kafka's timestamps of the records
+	EventTimes []int64 // the event times of the rows that can be used; nil if the records were not decoded
 }
 
 // Range is the offsets [From, To).
@@ -29,153 +34,188 @@ type Range struct{ From, To int64 }
 // SampleSize is the number of offsets in a sample from the middle of a log.
 const SampleSize = 16
 
-// samples are what has been read so far. The window sizes of a pipeline share heads.
+// samples holds the samples that have been read so far. The window sizes of a pipeline share the map of heads.
 type samples struct {
-	heads  map[stream.Partition]Sample // the first records that logs still have
-	unread map[stream.Partition]Sample // the last records before the offset where reading begins
+	heads  map[stream.Partition]Sample // the first records that the logs still have
+	unread map[stream.Partition]Sample // the last records before the offsets where reading begins
 }
 
-// sampleHeads reads the heads of some logs, unless they were read before or the log cannot read records.
-func (p Rules) sampleHeads(ids []stream.Partition, bounds map[stream.Partition]Bounds, log Log) error {
+// sampleHeads reads the heads of some logs into r.sampled.heads, unless they were read before. If the log cannot read
+// records, the heads are empty.
+func (r Rules) sampleHeads(partitions []stream.Partition, bounds map[stream.Partition]Bounds, log Log) error {
 	ranges := map[stream.Partition]Range{}
-	for _, id := range ids {
-		b := bounds[id]
-		_, known := p.sampled.heads[id]
-		needsNone := b.Since != 0 && !p.hasTimeField(id) // Bounds.Since says what the head would
-		if !known && !needsNone && b.Start < b.End.Stable {
-			ranges[id] = Range{b.Start, min(b.Start+headSize, b.End.Stable)}
+	for _, p := range partitions {
+		b := bounds[p]
+		_, alreadyRead := r.sampled.heads[p]
+		// For a compacted log, Bounds.Since already bounds the timestamps of the records that count as gone.
+		boundsSuffice := b.Since != 0 && !r.hasTimeField(p)
+		hasRecords := b.Start < b.End.Stable
+		if !alreadyRead && !boundsSuffice && hasRecords {
+			ranges[p] = Range{From: b.Start, To: min(b.Start+headSize, b.End.Stable)}
 		}
 	}
-	found, err := p.readSamples(ranges, log)
-	for id := range ranges {
-		p.sampled.heads[id] = found[id]
+	found, err := r.readSamples(ranges, log)
+	for p := range ranges {
+		r.sampled.heads[p] = found[p]
 	}
 	return err
 }
 
-func (p Rules) readSamples(ranges map[stream.Partition]Range, log Log) (map[stream.Partition]Sample, error) {
+// readSamples reads a range of each partition. It returns nothing if the log cannot read records.
+func (r Rules) readSamples(ranges map[stream.Partition]Range, log Log) (map[stream.Partition]Sample, error) {
 	sampler, canRead := log.(Sampler)
 	if !canRead || len(ranges) == 0 {
 		return nil, nil
 	}
-	return sampler.Sample(ranges, p.hasTimeField)
+	return sampler.Sample(ranges, r.hasTimeField)
 }
 
-// withHeads returns rules that have a place for the heads of logs.
-func (p Rules) withHeads() Rules {
-	if p.sampled.heads == nil {
-		p.sampled.heads = map[stream.Partition]Sample{}
+// withHeads returns a copy of the rules that has a map for the heads of logs. If they have one already, it is shared.
+func (r Rules) withHeads() Rules {
+	if r.sampled.heads == nil {
+		r.sampled.heads = map[stream.Partition]Sample{}
 	}
-	return p
+	return r
 }
 
-// ReadHeads returns rules that have read the heads which History needs for an event time. It takes one fetch for the
-// partitions of all shards, while History would open a connection for each shard.
-func (p Rules) ReadHeads(ids []stream.Partition, from int64, bounds map[stream.Partition]Bounds, log Log) (Rules, error) {
-	p = p.withHeads()
-	needed, err := p.needingHeads(ids, from, bounds, log)
+// ReadHeads returns a copy of the rules that has read the heads which History needs for a backfill from an event time
+// on. It takes one fetch for the partitions of all shards, while History would open a connection for each shard.
+func (r Rules) ReadHeads(
+	partitions []stream.Partition, fromTime int64, bounds map[stream.Partition]Bounds, log Log,
+) (Rules, error) {
+	r = r.withHeads()
+	needed, err := r.needingHeads(partitions, fromTime, bounds, log)
 	if err != nil {
-		return p, err
+		return r, err
 	}
-	return p, p.sampleHeads(needed, bounds, log)
+	err = r.sampleHeads(needed, bounds, log)
+	return r, err
 }
 
-// needingHeads returns the partitions that have lost records, and in which a search for an event time ends in the head.
-func (p Rules) needingHeads(ids []stream.Partition, t int64, bounds map[stream.Partition]Bounds, log Log) ([]stream.Partition, error) {
-	truncated := slices.DeleteFunc(slices.Clone(ids), func(id stream.Partition) bool { return bounds[id].Start == 0 })
-	at, err := p.searchEventTime(truncated, t, bounds, log)
+// needingHeads returns the partitions that have lost records, and in which the search for an event time ends within
+// the head. Where the search ends later, it proves that the removed records are older, and no head is needed.
+func (r Rules) needingHeads(
+	partitions []stream.Partition, eventTime int64, bounds map[stream.Partition]Bounds, log Log,
+) ([]stream.Partition, error) {
+	hasAllRecords := func(p stream.Partition) bool { return bounds[p].Start == 0 }
+	truncated := slices.DeleteFunc(slices.Clone(partitions), hasAllRecords)
+	offsets, err := r.searchEventTime(truncated, eventTime, bounds, log)
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(truncated, func(id stream.Partition) bool { return at[id] >= bounds[id].Start+headSize }), nil
+	endsAfterHead := func(p stream.Partition) bool { return offsets[p] >= bounds[p].Start+headSize }
+	return slices.DeleteFunc(truncated, endsAfterHead), nil
 }
 
-// sampleAhead reads the samples that locating some partitions is likely to need, with one fetch for all shards.
-// Heads that it misses are read later, shard by shard. It returns the samples of unread records.
-func (p Rules) sampleAhead(positions []Position, fresh map[string][]stream.Partition, bounds map[stream.Partition]Bounds, o Origin, log Log) (map[stream.Partition]Sample, error) {
+// sampleAhead reads the samples that Locate is likely to need, for all shards at once instead of shard by shard. Heads
+// that it misses are read later. positions are those of the partitions with commits, and uncommitted lists the other
+// partitions by shard. It stores the heads in r.sampled.heads, and returns the unread samples.
+func (r Rules) sampleAhead(
+	positions []Position, uncommitted map[string][]stream.Partition,
+	bounds map[stream.Partition]Bounds, o Origin, log Log,
+) (map[stream.Partition]Sample, error) {
 	var heads []stream.Partition
 	unread := map[stream.Partition]Range{}
-	beginsAt := func(id stream.Partition, at int64) {
-		b := bounds[id]
-		switch {
-		case at > b.Start && p.hasTimeField(id):
-			unread[id] = Range{max(at-SampleSize, b.Start), min(at, b.End.Stable)}
-		case at <= b.Start && (b.Start > 0 || p.sinkCanShowRecreation(id, o)):
-			heads = append(heads, id)
+	// beginsAt notes which sample a partition needs if it is read from an offset.
+	beginsAt := func(p stream.Partition, offset int64) {
+		b := bounds[p]
+		if offset > b.Start {
+			if r.hasTimeField(p) { // Otherwise a search by timestamp tells all about the unread records.
+				unread[p] = Range{From: max(offset-SampleSize, b.Start), To: min(offset, b.End.Stable)}
+			}
+			return
+		}
+		mayHaveLostRecords := b.Start > 0 || r.sinkCanShowRecreation(p, o)
+		if mayHaveLostRecords {
+			heads = append(heads, p)
 		}
 	}
+
 	for _, pos := range positions {
-		changed := pos.Checkpoint.Fingerprint != p.Fingerprint
+		ofOtherVersion := pos.Checkpoint.Fingerprint != r.Fingerprint
 		switch {
 		case pos.missesRecords:
 			beginsAt(pos.Partition, pos.Checkpoint.Replay)
-		case changed && pos.replayWithoutSnapshot <= bounds[pos.Partition].Start:
+		case ofOtherVersion && pos.replayWithoutSnapshot <= bounds[pos.Partition].Start:
+			// The takeover may have to compute the open windows again, from the beginning of the log.
 			beginsAt(pos.Partition, pos.replayWithoutSnapshot)
 		}
 	}
-	var searched []stream.Partition // they begin where a search for the time of the start ends
-	for _, ids := range fresh {
-		for _, id := range ids {
+
+	var searched []stream.Partition // They begin where a search for the time of the start ends.
+	for _, partitions := range uncommitted {
+		for _, p := range partitions {
+			// The spec's start applies only to the partitions that were present at the first start. Others begin with
+			// their first record, and so do those whose event time the broker cannot search for.
 			switch {
-			case o.Present[id] && o.Start.Kind == spec.StartLatest:
-				beginsAt(id, bounds[id].End.High)
-			case !o.Present[id] || o.Start.Kind == spec.StartEarliest || p.hasTimeField(id):
-				beginsAt(id, 0)
+			case o.Present[p] && o.Start.Kind == spec.StartLatest:
+				beginsAt(p, bounds[p].End.High)
+			case !o.Present[p] || o.Start.Kind == spec.StartEarliest || r.hasTimeField(p):
+				beginsAt(p, 0)
 			default:
-				searched = append(searched, id)
+				searched = append(searched, p)
 			}
 		}
 	}
-	if t, hasTime := startTime(o.Start, o.Now); hasTime && len(searched) > 0 {
+	start, hasTime := startTime(o.Start, o.Now)
+	if hasTime && len(searched) > 0 {
 		slices.SortFunc(searched, stream.Partition.Compare)
-		near, err := p.needingHeads(searched, p.kind().firstNeeded(t), bounds, log)
+		needed, err := r.needingHeads(searched, r.kind().firstNeeded(start), bounds, log)
 		if err != nil {
 			return nil, err
 		}
-		heads = append(heads, near...)
+		heads = append(heads, needed...)
 	}
-	if err := p.sampleHeads(heads, bounds, log); err != nil {
+
+	if err := r.sampleHeads(heads, bounds, log); err != nil {
 		return nil, err
 	}
-	return p.readSamples(unread, log)
+	return r.readSamples(unread, log)
 }
 
-// removedThrough estimates the largest event time of the records that a log has lost. firstTimestamp is what the
-// broker says of the first offset that is left, or None. It stands in for a head that could not be read. The result
-// is None if nothing is known.
+// removedThrough estimates the largest event time of the records that a log has lost. It returns None if nothing is
+// known. firstTimestamp stands in for the timestamps of the head if that could not be read, or if the log is compacted.
+// It is what the broker says about the first offset that is left, or None.
 //
 // If a field holds the event time, a removed record may have been up to max_future ahead of its timestamp. A cautious
-// estimate allows for all of that. Otherwise it goes by the fast clocks that the head shows, as it has to for
+// estimate allows for all of that. Otherwise the estimate goes by the fast clocks that the head shows, as it has to for
 // timestamps, so that a start does not skip the first max_future of every truncated log.
-func (p Rules) removedThrough(id stream.Partition, b Bounds, firstTimestamp, clock int64, cautious bool) int64 {
-	head := p.sampled.heads[id]
+func (r Rules) removedThrough(p stream.Partition, b Bounds, firstTimestamp, clock int64, cautious bool) int64 {
+	head := r.sampled.heads[p]
+	isCompacted := b.Since != 0
 	timestamp := firstTimestamp
-	if b.Since == 0 && len(head.Timestamps) > 0 {
-		timestamp = latestRemoved(head.Timestamps, clock, p.Grace)
+	if !isCompacted && len(head.Timestamps) > 0 {
+		timestamp = latestRemoved(head.Timestamps, clock, r.Grace)
 	}
-	showsClocks := b.Since == 0 && len(head.EventTimes) >= SampleSize && slices.Max(head.EventTimes) <= clock
+
+	// The head shows how fast the producers' clocks are only if it has enough event times, and none is in the future.
+	showsClocks := !isCompacted && len(head.EventTimes) >= SampleSize && slices.Max(head.EventTimes) <= clock
 	if !cautious && showsClocks {
-		return max(timestamp, latestRemoved(head.EventTimes, clock, max(p.Grace, p.MaxFuture)))
+		// Beside a fast clock, ordinary records seem to be behind. So up to max_future counts as disorder here.
+		mostDisorder := max(r.Grace, r.MaxFuture)
+		return max(timestamp, latestRemoved(head.EventTimes, clock, mostDisorder))
 	}
-	eventTime := latestRemoved(head.EventTimes, clock, p.Grace)
-	return p.maxEventTime(id, max(timestamp, eventTime), clock)
+	eventTime := latestRemoved(head.EventTimes, clock, r.Grace)
+	return r.maxEventTime(p, max(timestamp, eventTime), clock)
 }
 
-// unreadThrough estimates the largest event time of the records before the offset where reading begins.
-// stamp bounds their timestamps, or is None. If the sample exceeds that, only the clock is a bound.
-func (p Rules) unreadThrough(id stream.Partition, stamp, clock int64) int64 {
-	most := p.maxEventTime(id, stamp, clock)
-	if times := p.sampled.unread[id].EventTimes; len(times) > 0 && slices.Max(times) > most {
+// unreadThrough estimates the largest event time of the records before the offset where reading begins. timestamp is
+// an upper bound of their timestamps, or None. If the unread sample has a later event time than that bound allows, the
+// timestamps say nothing, and only the clock is a bound.
+func (r Rules) unreadThrough(p stream.Partition, timestamp, clock int64) int64 {
+	expected := r.maxEventTime(p, timestamp, clock)
+	sampled := r.sampled.unread[p].EventTimes
+	if len(sampled) > 0 && slices.Max(sampled) > expected {
 		return clock
 	}
-	return most
+	return expected
 }
 
-// maxEventTime is the largest event time that is expected of a record with a timestamp, up to the
-// clock. It is None if the timestamp is.
-func (p Rules) maxEventTime(id stream.Partition, stamp, clock int64) int64 {
-	if p.hasTimeField(id) && stamp != stream.None {
-		return min(min(stamp, clock)+p.MaxFuture, clock)
+// maxEventTime returns the largest event time that is expected of a record with a timestamp, but no more than the
+// clock. If a field holds the event time, that can be max_future after the timestamp. None stays None.
+func (r Rules) maxEventTime(p stream.Partition, timestamp, clock int64) int64 {
+	if r.hasTimeField(p) && timestamp != stream.None {
+		return min(min(timestamp, clock)+r.MaxFuture, clock)
 	}
-	return min(stamp, clock)
+	return min(timestamp, clock)
 }
