@@ -4,75 +4,92 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file asks the log where records of a time begin.
+// This file asks the log where the records of a time begin. A broker can only search Kafka's timestamps. The event time
+// of a record, which decides its windows, is either that timestamp or the value of a field. All times are in
+// nanoseconds.
 
 // hasTimeField reports whether a field holds the event time of a partition's records.
-func (p Rules) hasTimeField(id stream.Partition) bool { return p.Timed(id.Topic) }
+func (r Rules) hasTimeField(p stream.Partition) bool { return r.Timed(p.Topic) }
 
-// clocksDiffer is how far apart the clocks of producers and workers may be, ns, and still count
-// as right.
+// clocksDiffer is how far apart the clocks of producers and workers may be and still count as correct.
 const clocksDiffer = int64(5e9)
 
-// Ahead reports whether an event time comes from a producer whose clock is ahead. now is a time
-// at which its record was already there.
-func Ahead(at, now int64) bool { return at > now+clocksDiffer }
+// millisecond is the resolution of Kafka's timestamps, and of the times in results.
+const millisecond = int64(1e6)
 
-// latestClock is the latest time that a right clock can have shown when the bounds of a partition were
-// read.
+// Ahead reports whether an event time comes from a producer whose clock is ahead. now is a clock time at which the
+// record was already there.
+func Ahead(eventTime, now int64) bool { return eventTime > now+clocksDiffer }
+
+// latestClock returns the latest time that a correct clock can have shown when the bounds of a partition were read.
 func (o Origin) latestClock(b Bounds) int64 { return max(o.Now, b.End.Asked) + clocksDiffer }
 
-// startOffsets gives the first offset that the log of each partition still has.
-func startOffsets(ids []stream.Partition, bounds map[stream.Partition]Bounds) map[stream.Partition]int64 {
-	at := make(map[stream.Partition]int64, len(ids))
-	for _, id := range ids {
-		at[id] = bounds[id].Start
+// startOffsets returns the first offset that the log of each partition still has.
+func startOffsets(partitions []stream.Partition, bounds map[stream.Partition]Bounds) map[stream.Partition]int64 {
+	offsets := make(map[stream.Partition]int64, len(partitions))
+	for _, p := range partitions {
+		offsets[p] = bounds[p].Start
 	}
-	return at
+	return offsets
 }
 
-// searchStart gives the first offsets at or after a time. If a field holds event time, the broker does
-// not know it, and the first offsets of the logs are given. Records that were appended after the
-// bounds were read can be at or after t, so the answer never exceeds the end in bounds.
-func (p Rules) searchStart(ids []stream.Partition, t int64, bounds map[stream.Partition]Bounds, log Log) (map[stream.Partition]int64, error) {
-	found, err := log.AtTime(ids, t)
+// clampToBounds moves an offset that a search has found into the bounds of its log. The search can find a record that
+// was appended after the bounds were read, or one in the part of a compacted log that counts as gone.
+func clampToBounds(offset int64, b Bounds) int64 { return max(min(offset, b.End.High), b.Start) }
+
+// searchStart returns the offsets at which partitions begin for a first start at an event time. These are the first
+// offsets with a timestamp at or after that time. If a field holds the event time, the broker does not know it, so the
+// partition is read from the beginning of its log.
+func (r Rules) searchStart(
+	partitions []stream.Partition, eventTime int64, bounds map[stream.Partition]Bounds, log Log,
+) (map[stream.Partition]int64, error) {
+	found, err := log.AtTime(partitions, eventTime)
 	if err != nil {
 		return nil, err
 	}
-	at := map[stream.Partition]int64{}
-	for _, id := range ids {
-		at[id] = max(min(found[id].Offset, bounds[id].End.High), bounds[id].Start)
-		if p.hasTimeField(id) {
-			at[id] = bounds[id].Start
+	offsets := map[stream.Partition]int64{}
+	for _, p := range partitions {
+		offsets[p] = clampToBounds(found[p].Offset, bounds[p])
+		if r.hasTimeField(p) {
+			offsets[p] = bounds[p].Start
 		}
 	}
-	return at, nil
+	return offsets, nil
 }
 
-// searchEventTime gives an offset before which no record has an event time at or after t. If a field holds
-// event time, this is true of the records that are at most max_future ahead of their timestamps, and
-// of those that do not lead them.
-func (p Rules) searchEventTime(ids []stream.Partition, t int64, bounds map[stream.Partition]Bounds, log Log) (map[stream.Partition]int64, error) {
-	at := map[stream.Partition]int64{}
-	for _, timed := range []bool{false, true} {
-		since, of := t, []stream.Partition(nil)
-		for _, id := range ids {
-			if p.hasTimeField(id) == timed {
-				of = append(of, id)
+// searchEventTime returns, for each partition, an offset before which no record has an event time at or after the
+// given one.
+//
+// If a field holds the event time, the search begins earlier, by max_future or by stream.UsualLead, whichever is more.
+// It still misses records whose event time is further ahead of their timestamp than that. Callers that have a
+// checkpoint find those through its Leads.
+func (r Rules) searchEventTime(
+	partitions []stream.Partition, eventTime int64, bounds map[stream.Partition]Bounds, log Log,
+) (map[stream.Partition]int64, error) {
+	offsets := map[stream.Partition]int64{}
+	// One request searches for one timestamp, so the partitions with and without a time field are asked separately.
+	for _, withTimeField := range []bool{false, true} {
+		var asked []stream.Partition
+		for _, p := range partitions {
+			if r.hasTimeField(p) == withTimeField {
+				asked = append(asked, p)
 			}
 		}
-		if len(of) == 0 {
+		if len(asked) == 0 {
 			continue
 		}
-		if timed {
-			since -= max(p.MaxFuture, stream.UsualLead) + int64(1e6) // timestamps are compared in ms
+		timestamp := eventTime
+		if withTimeField {
+			// The further millisecond allows for the rounding of timestamps.
+			timestamp -= max(r.MaxFuture, stream.UsualLead) + millisecond
 		}
-		found, err := log.AtTime(of, max(since, 0))
+		found, err := log.AtTime(asked, max(timestamp, 0))
 		if err != nil {
 			return nil, err
 		}
-		for _, id := range of {
-			at[id] = max(min(found[id].Offset, bounds[id].End.High), bounds[id].Start)
+		for _, p := range asked {
+			offsets[p] = clampToBounds(found[p].Offset, bounds[p])
 		}
 	}
-	return at, nil
+	return offsets, nil
 }

@@ -7,151 +7,195 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file gives the positions of partitions without a commit.
+// This file finds the positions of partitions that have no commit.
+//
+// A shard is the set of partitions that are aggregated together. Its committed-through time says that all windows
+// which end by then are final, and later windows are open. A window that may lack records is incomplete. Times are in
+// nanoseconds, and None is less than every real time.
 
-// locateUncommitted gives the positions of those partitions of a shard that have no commit. What the
-// other partitions have committed counts first, then what the sink has, then the start that the
-// spec asks for.
-func (p Rules) locateUncommitted(shard string, ids []stream.Partition, closed map[string]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
-	c, joins := closed[shard]
-	if joins {
-		return p.join(ids, c, bounds, o, log)
+// locateUncommitted returns the positions of those partitions of a shard that have no commit. What the other partitions
+// of the shard have committed counts first, then what its sink has, and then the start that the spec asks for.
+// committedThrough has an entry for each shard with commits.
+func (r Rules) locateUncommitted(
+	shard string, partitions []stream.Partition, committedThrough map[string]int64,
+	bounds map[stream.Partition]Bounds, o Origin, log Log,
+) ([]Position, error) {
+	through, shardHasCommits := committedThrough[shard]
+	if shardHasCommits {
+		return r.join(partitions, through, bounds, o, log)
 	}
-	if end := p.writtenThrough(o, ids[0]); end != stream.None {
-		return p.resumeFromSink(ids, end, bounds, o, log)
+	writtenThrough := r.writtenThrough(o, partitions[0])
+	if writtenThrough != stream.None {
+		return r.resumeFromSink(partitions, writtenThrough, bounds, o, log)
 	}
-	return p.startNewShard(ids, bounds, o, log)
+	return r.startNewShard(partitions, bounds, o, log)
 }
 
-// join gives the positions of partitions without a commit in a shard that has commits. No window is skipped
-// because retention has removed records of these partitions: records of the others have been counted in it
-// already. The positions say which windows that is.
-func (p Rules) join(ids []stream.Partition, closed int64, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
-	ps, err := p.joiningPositions(ids, closed, bounds, log)
+// join returns the positions of partitions without a commit in a shard that has commits.
+//
+// If retention has removed records of these partitions, no window is skipped for that, because records of the other
+// partitions have been counted in it already. Position.Partial names these windows instead.
+func (r Rules) join(
+	partitions []stream.Partition, committedThrough int64, bounds map[stream.Partition]Bounds, o Origin, log Log,
+) ([]Position, error) {
+	positions, err := r.joiningPositions(partitions, committedThrough, bounds, log)
 	if err != nil {
 		return nil, err
 	}
-	at := map[stream.Partition]int64{}
-	for _, pos := range ps {
-		at[pos.Partition] = pos.Offset
+	offsets := map[stream.Partition]int64{}
+	for _, pos := range positions {
+		offsets[pos.Partition] = pos.Offset
 	}
-	lacking, err := p.incompleteThrough(p.gapsBefore(ids, at, stream.None, o), bounds, o, log)
-	for i := range ps {
-		if lacking > closed {
-			ps[i].Partial = lacking
+	gaps := r.gapsBefore(partitions, offsets, stream.None, o)
+	incompleteThrough, err := r.incompleteThrough(gaps, bounds, o, log)
+	if incompleteThrough > committedThrough {
+		for i := range positions {
+			positions[i].Partial = incompleteThrough
 		}
 	}
-	return ps, err
+	return positions, err
 }
 
-// joiningPositions makes partitions that join begin with their oldest record, so that each record is counted, as late if
-// its windows are written. If a topic with a long history joins, with more than max_replay records of such
-// windows, they begin with the first record that an open window needs.
-func (p Rules) joiningPositions(ids []stream.Partition, closed int64, bounds map[stream.Partition]Bounds, log Log) ([]Position, error) {
-	first := startOffsets(ids, bounds)
-	if closed == stream.None {
-		return p.newPositions(ids, first, closed, stream.None), nil
+// joiningPositions chooses where partitions begin that join a shard with commits.
+//
+// They usually begin with their oldest record, so that each record is counted, as late if its windows are final. But a
+// topic with a long history can have more than max_replay of these late records. Then the partitions begin with the
+// first record that an open window needs, and Position.Unread says how many records that leaves out.
+func (r Rules) joiningPositions(
+	partitions []stream.Partition, committedThrough int64, bounds map[stream.Partition]Bounds, log Log,
+) ([]Position, error) {
+	oldest := startOffsets(partitions, bounds)
+	if committedThrough == stream.None { // No window is final, so no record is late.
+		return r.newPositions(partitions, oldest, committedThrough, stream.None), nil
 	}
-	open, err := p.searchEventTime(ids, p.Undecided(closed), bounds, log)
+	firstOpenTime := r.Undecided(committedThrough)
+	firstNeeded, err := r.searchEventTime(partitions, firstOpenTime, bounds, log)
 	if err != nil {
 		return nil, err
 	}
-	late := int64(0)
-	for _, id := range ids {
-		if p.hasTimeField(id) { // its timestamps may say nothing, so as much is read as max_replay allows
-			open[id] = max(first[id], min(open[id], bounds[id].End.High-p.MaxReplay/int64(len(ids))))
+
+	lateRecords := int64(0)
+	for _, p := range partitions {
+		// If a field holds the event time, the timestamps that the search went by may say nothing. So the partition
+		// reads at least its share of max_replay.
+		if r.hasTimeField(p) {
+			shareBegins := bounds[p].End.High - r.MaxReplay/int64(len(partitions))
+			firstNeeded[p] = max(oldest[p], min(firstNeeded[p], shareBegins))
 		}
-		late += open[id] - first[id]
+		lateRecords += firstNeeded[p] - oldest[p]
 	}
-	if late <= p.MaxReplay {
-		return p.newPositions(ids, first, closed, stream.None), nil
+	if lateRecords <= r.MaxReplay {
+		return r.newPositions(partitions, oldest, committedThrough, stream.None), nil
 	}
-	ps := p.newPositions(ids, open, closed, stream.None)
-	for i, id := range ids {
-		ps[i].Unread = open[id] - first[id]
+
+	positions := r.newPositions(partitions, firstNeeded, committedThrough, stream.None)
+	for i, p := range partitions {
+		positions[i].Unread = firstNeeded[p] - oldest[p]
 	}
-	return ps, nil
+	return positions, nil
 }
 
-// startNewShard gives the positions of a shard without a commit. Partitions that were there at
-// the start begin where the spec says, and later ones with their first record. Committed-through is
-// the end of the last window that may lack records because of that.
-func (p Rules) startNewShard(ids []stream.Partition, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
-	var present, since []stream.Partition
-	for _, id := range ids {
-		if o.Present[id] {
-			present = append(present, id)
+// startNewShard returns the positions of a shard that has neither commits nor results. The partitions that were there
+// when the pipeline first started begin where the spec's start says, and later ones begin with their first record.
+// The shard skips all windows that may lack records because of that, or because retention has removed some.
+func (r Rules) startNewShard(
+	partitions []stream.Partition, bounds map[stream.Partition]Bounds, o Origin, log Log,
+) ([]Position, error) {
+	var present, addedLater []stream.Partition
+	for _, p := range partitions {
+		if o.Present[p] {
+			present = append(present, p)
 		} else {
-			since = append(since, id)
+			addedLater = append(addedLater, p)
 		}
 	}
-	at, skipped, err := p.offsetsAtStart(present, o.Start, bounds, o, log)
+	offsets, skippedThrough, err := r.offsetsAtStart(present, o.Start, bounds, o, log)
 	if err != nil {
 		return nil, err
 	}
-	maps.Copy(at, startOffsets(since, bounds))
-	t, hasTime := startTime(o.Start, o.Now)
-	wanted := int64(stream.None)
-	if hasTime && len(present) > 0 {
-		wanted = p.kind().firstNeeded(t)
-	} else {
-		t = stream.None
+	maps.Copy(offsets, startOffsets(addedLater, bounds))
+
+	// Both times stay None unless the start is a time, and applies to some partition.
+	startsAt := int64(stream.None)
+	wantedTime := int64(stream.None)
+	if t, hasTime := startTime(o.Start, o.Now); hasTime && len(present) > 0 {
+		startsAt = t
+		wantedTime = r.kind().firstNeeded(t)
 	}
-	gaps := p.gapsBefore(ids, at, wanted, o)
-	latest := o.Start.Kind == spec.StartLatest && len(present) > 0
+	startsAtLatest := o.Start.Kind == spec.StartLatest && len(present) > 0
+
+	gaps := r.gapsBefore(partitions, offsets, wantedTime, o)
 	for i := range gaps {
-		gaps[i].unsearched = latest
+		gaps[i].unsearched = startsAtLatest
 	}
-	if err := p.noteRecreated(gaps, bounds, o, log); err != nil {
+	if err := r.noteRecreated(gaps, bounds, o, log); err != nil {
 		return nil, err
 	}
-	cut, err := p.incompleteThrough(gaps, bounds, o, log)
+	incompleteThrough, err := r.incompleteThrough(gaps, bounds, o, log)
 	if err != nil {
 		return nil, err
 	}
-	unasked := cut > skipped && !latest
-	skipped = max(skipped, cut)
-	ps := p.newPositions(ids, at, skipped, skipped)
-	for i := range ps {
-		if unasked {
-			ps[i].Incomplete = cut
+
+	// Position.Incomplete leads to a warning, so it is set only for windows that the start itself would not leave out.
+	skipsMoreThanAsked := incompleteThrough > skippedThrough && !startsAtLatest
+	skippedThrough = max(skippedThrough, incompleteThrough)
+	positions := r.newPositions(partitions, offsets, skippedThrough, skippedThrough)
+	if skipsMoreThanAsked {
+		for i := range positions {
+			positions[i].Incomplete = incompleteThrough
 		}
 	}
-	p.kind().start(ps, t, cut)
-	return ps, nil
+	r.kind().start(positions, startsAt, incompleteThrough)
+	return positions, nil
 }
 
-// startTime is the time at which a start lies, if it has one.
-func startTime(start spec.Start, now int64) (t int64, ok bool) {
+// startTime returns the time that a start asks for. hasTime is false for earliest and latest, and t then means nothing.
+func startTime(start spec.Start, now int64) (t int64, hasTime bool) {
 	if start.Kind == spec.StartAgo {
 		return now - int64(start.Ago), true
 	}
 	return start.Time.UnixNano(), start.Kind == spec.StartTime
 }
 
-// newPositions makes the positions of partitions without a commit.
-func (p Rules) newPositions(ids []stream.Partition, at map[stream.Partition]int64, closed, skipped int64) []Position {
-	ps := make([]Position, len(ids))
-	for i, id := range ids {
-		ps[i] = Position{Partition: id, Offset: at[id], Epoch: -1, Checkpoint: Checkpoint{
-			Fingerprint: p.Fingerprint, Replay: at[id],
-			Largest: stream.None, Closed: closed, Skipped: skipped, Forgotten: stream.None,
-		}, Incomplete: stream.None}
-	}
-	return ps
-}
-
-// offsetsAtStart gives the offsets where partitions begin for a start. If that is a time, it also gives the end of
-// the last window that starts before it.
-func (p Rules) offsetsAtStart(ids []stream.Partition, start spec.Start, bounds map[stream.Partition]Bounds, o Origin, log Log) (at map[stream.Partition]int64, skipped int64, err error) {
-	if t, ok := startTime(start, o.Now); ok && len(ids) > 0 {
-		at, err = p.searchStart(ids, p.kind().firstNeeded(t), bounds, log)
-		return at, p.Lacking(t), err
-	}
-	if at = startOffsets(ids, bounds); start.Kind == spec.StartLatest {
-		for _, id := range ids {
-			at[id] = bounds[id].End.High
+// newPositions returns positions for partitions without a commit, which begin at the given offsets with nothing to
+// replay. The two times become Closed and Skipped of their checkpoints.
+func (r Rules) newPositions(
+	partitions []stream.Partition, offsets map[stream.Partition]int64, committedThrough, skippedThrough int64,
+) []Position {
+	positions := make([]Position, len(partitions))
+	for i, p := range partitions {
+		positions[i] = Position{
+			Partition:  p,
+			Offset:     offsets[p],
+			Epoch:      -1,
+			Incomplete: stream.None,
+			Checkpoint: Checkpoint{
+				Fingerprint: r.Fingerprint,
+				Replay:      offsets[p],
+				Largest:     stream.None,
+				Closed:      committedThrough,
+				Skipped:     skippedThrough,
+				Forgotten:   stream.None,
+			},
 		}
 	}
-	return at, stream.None, nil
+	return positions
+}
+
+// offsetsAtStart returns the offsets at which a start makes partitions begin. If the start is a time, skippedThrough is
+// the end of the last window that begins before that time, and so would lack records. Otherwise it is None.
+func (r Rules) offsetsAtStart(
+	partitions []stream.Partition, start spec.Start, bounds map[stream.Partition]Bounds, o Origin, log Log,
+) (offsets map[stream.Partition]int64, skippedThrough int64, err error) {
+	if t, hasTime := startTime(start, o.Now); hasTime && len(partitions) > 0 {
+		offsets, err = r.searchStart(partitions, r.kind().firstNeeded(t), bounds, log)
+		return offsets, r.Lacking(t), err
+	}
+	offsets = startOffsets(partitions, bounds)
+	if start.Kind == spec.StartLatest {
+		for _, p := range partitions {
+			offsets[p] = bounds[p].End.High
+		}
+	}
+	return offsets, stream.None, nil
 }
