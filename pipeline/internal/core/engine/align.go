@@ -53,12 +53,12 @@ func (s *shard) align(now int64, r *Request) {
 	low := s.slowestWatermark(now)
 	far, near := s.allowedLead()
 	for _, p := range s.partitions {
-		lead := p.lead(low)
+		lead := p.aheadOf(low)
 		switch {
 		case p.paused && (roomy || lead <= near):
 			p.paused, p.activeSince, s.changed = false, now, true // if it is silent, its silence begins now
 			r.Resume = append(r.Resume, p.ID)
-		case crowded && lead > far && p.resumed && !p.paused && !s.replays(p) && !s.holding(p) && !s.isIdle(p, now):
+		case crowded && lead > far && p.resumed && !p.paused && !s.replaysInAnySize(p) && !s.gateHoldsBack(p) && !s.isIdle(p, now):
 			p.paused, s.changed = true, true
 			r.Pause = append(r.Pause, p.ID)
 		}
@@ -71,7 +71,7 @@ func (s *shard) align(now int64, r *Request) {
 func (s *shard) slowestWatermark(now int64) int64 {
 	low := int64(math.MaxInt64)
 	for _, p := range s.partitions {
-		if !s.isIdle(p, now) && !s.isDry(p, now) || s.replays(p) {
+		if !s.isIdle(p, now) && !s.isDry(p, now) || s.replaysInAnySize(p) {
 			low = min(low, p.watermark)
 		}
 	}
@@ -86,12 +86,12 @@ func (s *shard) isDry(p *partition, now int64) bool {
 	if s.plan.Idle > 0 {
 		silence = min(s.plan.Idle, dryAfter)
 	}
-	return !p.paused && p.reached() >= p.ends.High && now-p.activeSince >= silence
+	return !p.paused && p.reachedOffset() >= p.latestEnd.High && now-p.activeSince >= silence
 }
 
-// lead is how far the watermark of p is ahead of an event time, ns. It is exact for all times,
+// aheadOf is how far the watermark of p is ahead of an event time, ns. It is exact for all times,
 // None included.
-func (p *partition) lead(low int64) uint64 {
+func (p *partition) aheadOf(low int64) uint64 {
 	if p.watermark <= low {
 		return 0
 	}

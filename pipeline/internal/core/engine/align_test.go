@@ -145,7 +145,7 @@ func TestSkewedPartitions(t *testing.T) {
 func TestAlign(t *testing.T) {
 	const now = int64(1e18)
 	asked := stream.End{Stable: 10, High: 10, Asked: now}
-	behind := partition{resumed: true, activeSince: now, bound: stream.None, progress: progress{ends: stream.End{Stable: 99, High: 99, Asked: stream.None}}}
+	behind := partition{resumed: true, activeSince: now, bound: stream.None, progress: progress{latestEnd: stream.End{Stable: 99, High: 99, Asked: stream.None}}}
 	far := behind
 	far.watermark = 100e9
 	with := func(p partition, change func(*partition)) partition { change(&p); return p }
@@ -173,8 +173,8 @@ func TestAlign(t *testing.T) {
 		"the slowest is paused":          {99, []partition{far, with(paused, func(p *partition) { p.watermark = 1 })}, "[1] [0]"},
 		"both are paused":                {99, []partition{with(paused, func(p *partition) { p.watermark = 1 }), paused}, "[0] []"},
 		"the other was read to its stop": {99, []partition{with(behind, func(p *partition) { p.bound = 0 }), paused}, "[1] []"},
-		"the other is idle":              {99, []partition{with(behind, func(p *partition) { p.ends, p.applied, p.activeSince = asked, 10, now-10e9 }), paused}, "[1] []"},
-		"the other has nothing, so far":  {99, []partition{with(behind, func(p *partition) { p.ends, p.applied, p.activeSince = asked, 10, now-10e9+1 }), paused}, "[] []"},
+		"the other is idle":              {99, []partition{with(behind, func(p *partition) { p.latestEnd, p.applied, p.activeSince = asked, 10, now-10e9 }), paused}, "[1] []"},
+		"the other has nothing, so far":  {99, []partition{with(behind, func(p *partition) { p.latestEnd, p.applied, p.activeSince = asked, 10, now-10e9+1 }), paused}, "[] []"},
 		"the other is only waited for":   {99, []partition{with(behind, func(p *partition) { p.applied, p.activeSince = 99, now-10e9 }), paused}, "[1] []"},
 		"the other is slow":              {99, []partition{with(behind, func(p *partition) { p.applied, p.activeSince = 98, now-3600e9 }), paused}, "[] []"},
 		"alone":                          {99, []partition{paused}, "[0] []"},
@@ -212,7 +212,7 @@ func numbers(ids []stream.Partition) []int32 {
 func TestPausedIsNotSilent(t *testing.T) {
 	sh := emptyShard(testkit.CompiledFor(t, planner.Options{}), 1)
 	p := sh.partitions[0]
-	p.largest, p.applied, p.ends = 1, 10, stream.End{Stable: 10, High: 10, Asked: 100e9}
+	p.largestTime, p.applied, p.latestEnd = 1, 10, stream.End{Stable: 10, High: 10, Asked: 100e9}
 	if !sh.isIdle(p, 100e9) {
 		t.Fatal("is not idle")
 	}

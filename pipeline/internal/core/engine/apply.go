@@ -10,37 +10,37 @@ import (
 
 // scratch is the memory that applying a batch needs. The shards of a size share it.
 type scratch struct {
-	ignored  []int32      // rows that say nothing about event time, ascending
-	view     stream.Batch // the other rows
-	record   record
-	accepted accepted
-	rows     []int32
-	now      int64 // when the batch came
+	ignoredRows []int32      // rows that say nothing about event time, ascending
+	timedView   stream.Batch // the other rows
+	record      record
+	queue       rowQueue
+	rows        []int32
+	now         int64 // when the batch came
 }
 
-// take applies the records of a batch, as far as the gate lets them pass.
-func (s *shard) take(p *partition, b *stream.Batch, now int64) error {
+// applyOrHold applies the records of a batch, as far as the gate lets them pass.
+func (s *shard) applyOrHold(p *partition, b *stream.Batch, now int64) error {
 	if s.gate != nil {
-		return s.gate.take(p, b, now)
+		return s.gate.applyOrHold(p, b, now)
 	}
-	return s.apply(p, b, now)
+	return s.applyBatch(p, b, now)
 }
 
-// apply applies a batch of p's records, in offset order, each once. Records that were applied
+// applyBatch applies a batch of p's records, in offset order, each once. Records that were applied
 // before are skipped. Records that were committed before only rebuild windows.
-func (s *shard) apply(p *partition, b *stream.Batch, now int64) error {
+func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 	s.noteFields(p, b.Fields)
 	if b.Next <= p.applied {
 		return nil
 	}
 	if p.wasIdle {
 		p.wasIdle = false
-		s.discardUncommitted() // closed-through did not wait for this partition
+		s.resetClosedThrough() // closed-through did not wait for this partition
 	}
 	s.noteSilence(p, b, now)
 	before := p.progress
 	s.scratch.now = now
-	s.scratch.ignored, s.scratch.accepted.rows = s.scratch.ignored[:0], s.scratch.accepted.rows[:0]
+	s.scratch.ignoredRows, s.scratch.queue.rows = s.scratch.ignoredRows[:0], s.scratch.queue.rows[:0]
 	from, _ := slices.BinarySearch(b.Offsets, p.applied)
 	if from < len(b.Offsets) {
 		s.store.Evaluate(p.Source, b)
@@ -58,26 +58,26 @@ func (s *shard) apply(p *partition, b *stream.Batch, now int64) error {
 		p.uncommitted.Further += rows - values
 		p.uncommitted.count(Fates{Tombstones: tombstones, Other: b.Next - start - values - tombstones})
 	}
-	timed, from := s.timed(b, from)
-	p.read(timed, from, p.end(b, now), s.plan.LastRecords())
+	timed, from := s.timedRows(b, from)
+	p.noteRecords(timed, from, p.endAtFetch(b, now), s.plan.LastRecords())
 	if b.Floor != nil {
 		p.watermark = *b.Floor
 	}
 	s.noteLeads(p, b)
-	s.progressed(p, &before, b, now)
-	s.partials.fresh = true
+	s.noteProgress(p, &before, b, now)
+	s.partials.stale = true
 	p.applied, p.epoch = b.Next, b.Epoch
 	return nil
 }
 
-// progressed notes how far a batch has moved the event time of its partition.
-func (s *shard) progressed(p *partition, before *progress, b *stream.Batch, now int64) {
-	if p.largest > before.largest {
+// noteProgress notes how far a batch has moved the event time of its partition.
+func (s *shard) noteProgress(p *partition, before *progress, b *stream.Batch, now int64) {
+	if p.largestTime > before.largestTime {
 		p.raisedAt = now
-		p.learnAge(b, now)
+		p.noteHistoryAge(b, now)
 	}
-	if p.largest > before.largest || p.watermark > before.watermark {
-		s.moved(p, now)
+	if p.largestTime > before.largestTime || p.watermark > before.watermark {
+		s.noteActivity(p, now)
 	}
 }
 
@@ -91,9 +91,9 @@ func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) er
 	for i := from; i < len(b.Offsets); {
 		live := b.Offsets[i] >= p.committed
 		if live {
-			p.tick(b.Offsets[i], now, s.plan.MaxFuture, s.plan.Snapshots.Enabled)
+			p.updateTick(b.Offsets[i], now, s.plan.MaxFuture, s.plan.Snapshots.Enabled)
 		}
-		limit, until := p.limit(b.Offsets[i], s.plan.MaxFuture)
+		limit, until := p.timeLimit(b.Offsets[i], s.plan.MaxFuture)
 		if !live {
 			until = min(until, p.committed)
 		}
@@ -125,7 +125,7 @@ func (s *shard) applyRun(p *partition, b *stream.Batch, i, end int, limit int64,
 				return err
 			}
 		case !live && p.unresolved.Refused(b.Schemas[i], b.Offsets[i]):
-			s.ignore(i, j)
+			s.ignoreTimes(i, j)
 		default:
 			if i >= until {
 				until = end
@@ -133,15 +133,15 @@ func (s *shard) applyRun(p *partition, b *stream.Batch, i, end int, limit int64,
 					until = p.unresolved.Next(b, i, end)
 				}
 			}
-			known := len(s.scratch.ignored)
+			known := len(s.scratch.ignoredRows)
 			next, largest, err := s.kind.applyRun(p, b, i, until, limit, live)
 			if j = next; err != nil {
 				return err
 			}
-			if ignored := s.scratch.ignored[known:]; len(ignored) > 0 {
+			if ignored := s.scratch.ignoredRows[known:]; len(ignored) > 0 {
 				largest = largestWithout(b.Times, i, j, ignored)
 			}
-			p.largest = max(p.largest, largest)
+			p.largestTime = max(p.largestTime, largest)
 		}
 		i = j
 	}
@@ -182,7 +182,7 @@ func (s *shard) applyPane(p *partition, b *stream.Batch, start int64, from, to i
 
 // applyPlaced applies rows of one pane, which have no open window if closed says so.
 func (s *shard) applyPlaced(p *partition, b *stream.Batch, start int64, closed bool, from, to int, live bool) error {
-	rows := s.filter(p, b, from, to, live)
+	rows := s.passingRows(p, b, from, to, live)
 	switch {
 	case rows.Length() == 0:
 		return nil
@@ -198,19 +198,19 @@ func (s *shard) applyPlaced(p *partition, b *stream.Batch, start int64, closed b
 	if live {
 		p.uncommitted.Aggregated += int64(n)
 	}
-	if live && n > 0 && s.partlyLate(p, b.Offsets[rows.At(0)], start) {
+	if live && n > 0 && s.isPartlyLate(p, b.Offsets[rows.At(0)], start) {
 		offset := b.Offsets[rows.At(0)]
 		p.uncommitted.LatePartial += int64(n)
-		if why := s.markLate(p, offset, start); why.concernsPartlyLate() {
-			s.loseLate(p, why, offset, int64(n), int64(n), start)
+		if why := s.noteLateRow(p, offset, start); why.concernsPartlyLate() {
+			s.recordLateLoss(p, why, offset, int64(n), int64(n), start)
 		}
 	}
 	return nil
 }
 
-// partlyLate reports whether a record of an open pane is late for another window of that pane, which was written
+// isPartlyLate reports whether a record of an open pane is late for another window of that pane, which was written
 // already. A window that begins before the first record that the group read is incomplete, and is never written.
-func (s *shard) partlyLate(p *partition, offset, pane int64) bool {
+func (s *shard) isPartlyLate(p *partition, offset, pane int64) bool {
 	first := s.plan.FirstEnd(pane)
-	return first <= s.committedThrough && s.missesAny(p, offset, first, min(s.plan.Pane(s.committedThrough), s.plan.LastEnd(pane)))
+	return first <= s.committedThrough && s.isLateForAny(p, offset, first, min(s.plan.Pane(s.committedThrough), s.plan.LastEnd(pane)))
 }

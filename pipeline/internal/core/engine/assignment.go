@@ -39,12 +39,12 @@ type ownership struct {
 	byName     map[string]*shard
 	shardNames map[stream.Partition]string // of the partitions seen so far
 
-	topicSizes     map[string]int32 // partitions of each topic, as the leader knows them
-	committedSizes map[string]int32 // partitions of each topic that the group has committed
-	shardSizes     map[string]int   // partitions of each shard
-	assigned       map[string]int   // how many of them the leader has assigned to this worker
-	synced         bool             // the leader has answered
-	awaitsShard    bool             // an assigned shard is not here yet
+	leaderCounts    map[string]int32 // partitions of each topic, as the leader knows them
+	committedCounts map[string]int32 // partitions of each topic that the group has committed
+	partitionCounts map[string]int   // partitions of each shard
+	assignedCounts  map[string]int   // how many of them the leader has assigned to this worker
+	synced          bool             // the leader has answered
+	awaitsShard     bool             // an assigned shard is not here yet
 }
 
 func newOwnership() ownership {
@@ -77,11 +77,11 @@ func (e Joining) apply(z *Size) { z.retain(e.Owned) }
 func (e Synced) apply(z *Size) {
 	z.retain(e.Owned)
 	z.synced = true
-	z.assigned = map[string]int{}
+	z.assignedCounts = map[string]int{}
 	for _, id := range e.Owned {
-		z.assigned[z.shardName(id)]++
+		z.assignedCounts[z.shardName(id)]++
 	}
-	z.topicSizes = e.Counts
+	z.leaderCounts = e.Counts
 	z.countShardSizes()
 }
 
@@ -90,14 +90,14 @@ func (e Synced) apply(z *Size) {
 // old. Windows must not close without the records of that partition.
 func (z *Size) countShardSizes() {
 	all := map[string]int32{}
-	maps.Copy(all, z.topicSizes)
-	for topic, n := range z.committedSizes {
+	maps.Copy(all, z.leaderCounts)
+	for topic, n := range z.committedCounts {
 		all[topic] = max(all[topic], n)
 	}
-	z.shardSizes = map[string]int{}
+	z.partitionCounts = map[string]int{}
 	for topic, n := range all {
 		for id := range n {
-			z.shardSizes[z.shardName(stream.Partition{Topic: topic, ID: id})]++
+			z.partitionCounts[z.shardName(stream.Partition{Topic: topic, ID: id})]++
 		}
 	}
 }
@@ -109,22 +109,22 @@ func (e Lost) apply(z *Size) {
 }
 
 func (e Assigned) apply(z *Size) {
-	z.committedSizes = e.Counts
+	z.committedCounts = e.Counts
 	z.countShardSizes()
 	for _, pos := range e.Positions {
 		shard := z.shardName(pos.Partition)
 		t := z.byName[shard]
 		if t == nil {
 			t = newShard(z.common, shard, z.plan.Sink(pos.Topic))
-			z.takeUp(t)
+			z.addShard(t)
 		}
 		t.restore(pos, z.now)
-		z.failure = cmp.Or(z.failure, t.restoreSnapshot(t.partition(pos.Partition), pos))
+		z.eventError = cmp.Or(z.eventError, t.restoreSnapshot(t.partition(pos.Partition), pos))
 	}
 }
 
-// takeUp adds a shard, in the order of names.
-func (z *Size) takeUp(t *shard) {
+// addShard adds a shard, in the order of names.
+func (z *Size) addShard(t *shard) {
 	z.byName[t.name] = t
 	i, _ := slices.BinarySearchFunc(z.shards, t.name, func(o *shard, shard string) int { return cmp.Compare(o.name, shard) })
 	z.shards = slices.Insert(z.shards, i, t)
@@ -159,22 +159,22 @@ func (z *Size) drop(id stream.Partition) {
 	}
 }
 
-// reassigned passes a changed assignment on to the shards.
-func (z *Size) reassigned() {
+// updateShardCounts passes a changed assignment on to the shards.
+func (z *Size) updateShardCounts() {
 	for _, t := range z.shards {
-		t.size, t.assigned, t.changed = z.shardSizes[t.name], z.assigned[t.name], true
+		t.partitionCount, t.assignedCount, t.changed = z.partitionCounts[t.name], z.assignedCounts[t.name], true
 	}
 	z.awaitsShard = false
-	for shard := range z.shardSizes {
-		z.awaitsShard = z.awaitsShard || z.byName[shard] == nil && z.assigned[shard] > 0
+	for shard := range z.partitionCounts {
+		z.awaitsShard = z.awaitsShard || z.byName[shard] == nil && z.assignedCounts[shard] > 0
 	}
 }
 
 // isSplit reports whether part of the shard belongs to another member, or to nobody.
-func (s *shard) isSplit() bool { return s.assigned != s.size }
+func (s *shard) isSplit() bool { return s.assignedCount != s.partitionCount }
 
-// isComplete reports whether the worker owns every partition of the shard, and has the state of
+// hasAllPartitions reports whether the worker owns every partition of the shard, and has the state of
 // each.
-func (s *shard) isComplete() bool {
-	return s.size > 0 && len(s.partitions) == s.size && !s.isSplit()
+func (s *shard) hasAllPartitions() bool {
+	return s.partitionCount > 0 && len(s.partitions) == s.partitionCount && !s.isSplit()
 }

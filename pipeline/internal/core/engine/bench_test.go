@@ -55,11 +55,11 @@ func benchmarkApply(b *testing.B, plan *planner.Plan, rate int64, keys int) {
 	rounds := rounds{}
 	for b.Loop() {
 		rounds.next()
-		if err := sh.apply(sh.partitions[0], batch, 1e18); err != nil {
+		if err := sh.applyBatch(sh.partitions[0], batch, 1e18); err != nil {
 			b.Fatal(err)
 		}
-		sh.advance(0)
-		sh.raiseClosed(sh.partitions[0].largest)
+		sh.advanceClosedThrough(0)
+		sh.closeByWatermark(sh.partitions[0].largestTime)
 		sh.store.ResetResults()
 		sh.commitAll()
 		for i := range batch.Offsets {
@@ -128,11 +128,11 @@ func BenchmarkGroups(b *testing.B) {
 			for b.Loop() {
 				rounds.next()
 				for _, p := range sh.partitions {
-					if err := sh.apply(p, batch, 1e18); err != nil {
+					if err := sh.applyBatch(p, batch, 1e18); err != nil {
 						b.Fatal(err)
 					}
 				}
-				sh.raiseClosed(sh.partitions[0].largest)
+				sh.closeByWatermark(sh.partitions[0].largestTime)
 				sh.store.ResetResults()
 				sh.commitAll()
 				for i := range batch.Offsets {
@@ -158,11 +158,11 @@ func BenchmarkSmall(b *testing.B) {
 	for b.Loop() {
 		rounds.next()
 		for _, p := range sh.partitions {
-			if err := sh.apply(p, batch, 1e18); err != nil {
+			if err := sh.applyBatch(p, batch, 1e18); err != nil {
 				b.Fatal(err)
 			}
 		}
-		sh.raiseClosed(sh.partitions[0].largest)
+		sh.closeByWatermark(sh.partitions[0].largestTime)
 		sh.store.ResetResults()
 		sh.commitAll()
 		for i := range batch.Offsets {

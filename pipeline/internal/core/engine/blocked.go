@@ -37,8 +37,8 @@ func (r *Refused) Error() string {
 	return strings.Join(all, "; ")
 }
 
-// of returns why a part of the commit is refused, by its sink or by the updates topic.
-func (r *Refused) of(part commitPart) (Refusal, bool) {
+// refusalOf returns why a part of the commit is refused, by its sink or by the updates topic.
+func (r *Refused) refusalOf(part commitPart) (Refusal, bool) {
 	t := part.shard
 	if why, ok := r.Sinks[t.sink]; ok && part.hasResults {
 		return why, true
@@ -58,19 +58,19 @@ type Stopped struct {
 
 // sinkBackoff is the state of a blocked shard.
 type sinkBackoff struct {
-	refused   *shard // whose results were refused; the shards of the other window sizes wait with it
-	reason    string
-	since     int64
-	wait      int64
-	next      int64
-	triedLast bool // it was tried when nothing else was left to do
-	partials  bool // it was its partial results that were refused
+	refusedShard *shard // whose results were refused; the shards of the other window sizes wait with it
+	reason       string
+	since        int64
+	wait         int64
+	retryAt      int64
+	hadLastTry   bool // it was tried when nothing else was left to do
+	ofPartials   bool // it was its partial results that were refused
 }
 
 // Stopped lists the blocked shards, in their order.
 func (w *Worker) Stopped() []Stopped {
-	z := w.first()
-	if z.pending.blocked == 0 {
+	z := w.firstSize()
+	if z.pending.blockedShards == 0 {
 		return nil
 	}
 	var all []Stopped
@@ -83,7 +83,7 @@ func (w *Worker) Stopped() []Stopped {
 }
 
 func (s *sinkBackoff) stopped() Stopped {
-	return Stopped{s.refused.name, s.refused.sink, s.reason, s.since, s.next}
+	return Stopped{s.refusedShard.name, s.refusedShard.sink, s.reason, s.since, s.retryAt}
 }
 
 // blockRefused blocks the shards whose results were refused, or blocks them for longer. A shard
@@ -91,9 +91,9 @@ func (s *sinkBackoff) stopped() Stopped {
 func (w *Worker) blockRefused(z *Size, r *Refused, otherWork bool) error {
 	found := false
 	for _, part := range z.builder.parts {
-		if why, ok := r.of(part); ok {
+		if why, ok := r.refusalOf(part); ok {
 			part.shard.block(why.Reason, w.now, otherWork)
-			found, part.shard.blocked.partials = true, part.hasPartials
+			found, part.shard.blocked.ofPartials = true, part.hasPartials
 		}
 	}
 	for sink, why := range r.Sinks {
@@ -115,26 +115,26 @@ func (w *Worker) blockRefused(z *Size, r *Refused, otherWork bool) error {
 func (z *Size) shareBackoff(sink string) {
 	wait, final := int64(0), false
 	for _, t := range z.shards {
-		if s := t.blocked; s != nil && s.refused.sink == sink {
-			wait, final = max(wait, s.wait), final || s.triedLast
+		if s := t.blocked; s != nil && s.refusedShard.sink == sink {
+			wait, final = max(wait, s.wait), final || s.hadLastTry
 		}
 	}
 	for _, t := range z.shards {
-		if s := t.blocked; s != nil && s.refused.sink == sink {
-			s.wait, s.next, s.triedLast = wait, z.now+wait, final
+		if s := t.blocked; s != nil && s.refusedShard.sink == sink {
+			s.wait, s.retryAt, s.hadLastTry = wait, z.now+wait, final
 		}
 	}
 }
 
 func (s *shard) block(reason string, now int64, otherWork bool) {
 	if s.blocked == nil {
-		s.blocked = &sinkBackoff{refused: s, since: now, wait: minBackoff / 2}
+		s.blocked = &sinkBackoff{refusedShard: s, since: now, wait: minBackoff / 2}
 	}
 	b := s.blocked
-	b.reason, b.wait, b.triedLast = reason, min(2*b.wait, maxBackoff), !otherWork
-	b.next = now + b.wait
+	b.reason, b.wait, b.hadLastTry = reason, min(2*b.wait, maxBackoff), !otherWork
+	b.retryAt = now + b.wait
 	s.pending = s.pendingWork()
-	for _, o := range s.others {
+	for _, o := range s.otherSizes {
 		o.blocked = b
 		o.pending = o.pendingWork()
 	}
@@ -144,7 +144,7 @@ func (s *shard) block(reason string, now int64, otherWork bool) {
 func (s *shard) unblock() {
 	if s.blocked != nil {
 		s.blocked, s.anyPaused, s.changed = nil, true, true
-		for _, o := range s.others {
+		for _, o := range s.otherSizes {
 			o.unblock()
 		}
 	}
@@ -163,7 +163,7 @@ func (s *shard) pauseAll(r *Request) {
 // retryBlocked tries the shard whose retry has been due for longest. If the sink accepts its
 // results again, the other blocked shards of the sink are due at once.
 func (w *Worker) retryBlocked(z *Size) error {
-	if z.pending.blocked == 0 {
+	if z.pending.blockedShards == 0 {
 		return nil
 	}
 	otherWork := !w.onlyBlockedLeft(z)
@@ -181,15 +181,15 @@ func (w *Worker) retryBlocked(z *Size) error {
 		}
 	}
 	hadResults := z.builder.parts[0].hasResults || z.builder.parts[0].hasPartials
-	if z.builder.incomplete && !hadResults { // the results follow in another commit
+	if z.builder.leftSomeOut && !hadResults { // the results follow in another commit
 		z.applyCommitted()
 		return nil
 	}
 	t.unblock()
 	z.applyCommitted()
 	for _, o := range z.shards {
-		if s := o.blocked; s != nil && s.refused.sink == t.sink && hadResults {
-			s.next = w.now
+		if s := o.blocked; s != nil && s.refusedShard.sink == t.sink && hadResults {
+			s.retryAt = w.now
 		}
 	}
 	return nil
@@ -198,7 +198,7 @@ func (w *Worker) retryBlocked(z *Size) error {
 // buildRetry makes a commit of what was refused of a blocked shard. Partial results that are outdated by now are
 // tried again when it has caught up.
 func (z *Size) buildRetry(t *shard) (*Commit, error) {
-	if t.blocked.partials && !t.inBacklog() {
+	if t.blocked.ofPartials && !t.inBacklog() {
 		if c, err := z.buildPartials(func(o *shard) bool { return o == t }); c != nil || err != nil {
 			return c, err
 		}
@@ -213,15 +213,15 @@ func (z *Size) nextRetry(otherWork bool) *shard {
 	var first *shard
 	for _, t := range z.shards {
 		s := t.blocked
-		if s == nil || s.refused != t || !t.readyToCommit() {
+		if s == nil || s.refusedShard != t || !t.readyToCommit() {
 			continue
 		}
-		s.triedLast = s.triedLast && !otherWork
-		late := z.now - s.next
-		if tried := late >= 0 && (!z.busy || late >= s.wait); !tried && (otherWork || s.triedLast) {
+		s.hadLastTry = s.hadLastTry && !otherWork
+		late := z.now - s.retryAt
+		if tried := late >= 0 && (!z.brokerBusy || late >= s.wait); !tried && (otherWork || s.hadLastTry) {
 			continue
 		}
-		if first == nil || s.next < first.blocked.next {
+		if first == nil || s.retryAt < first.blocked.retryAt {
 			first = t
 		}
 	}

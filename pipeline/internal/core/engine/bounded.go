@@ -24,7 +24,7 @@ import (
 func (p *partition) bounded() bool { return p.bound != stream.None }
 
 // atBound reports whether the partition has a bound, and is read up to it.
-func (p *partition) atBound() bool { return p.bounded() && p.reached() >= p.bound }
+func (p *partition) atBound() bool { return p.bounded() && p.reachedOffset() >= p.bound }
 
 // bounded reports whether all partitions have a bound.
 func (s *shard) bounded() bool {
@@ -34,12 +34,12 @@ func (s *shard) bounded() bool {
 // cutAtBound drops the records of a batch that came after the start.
 func (p *partition) cutAtBound(b *stream.Batch) {
 	if p.bounded() && b.Next > p.bound {
-		cut(b, p.bound)
+		cutBatch(b, p.bound)
 	}
 }
 
-// cut drops the records at or after an offset.
-func cut(b *stream.Batch, stop int64) {
+// cutBatch drops the records at or after an offset.
+func cutBatch(b *stream.Batch, stop int64) {
 	n, _ := slices.BinarySearch(b.Offsets, stop)
 	b.Offsets = b.Offsets[:n]
 	for i := range b.Bad {
@@ -55,15 +55,15 @@ func cut(b *stream.Batch, stop int64) {
 // a producer's clock is ahead: other producers may still write into these windows, and the next run would
 // find their records late.
 func (s *shard) closeOpenWindows() {
-	ahead := slices.ContainsFunc(s.partitions, func(p *partition) bool { return checkpoint.Ahead(p.largest, p.ends.Asked) })
+	ahead := slices.ContainsFunc(s.partitions, func(p *partition) bool { return checkpoint.Ahead(p.largestTime, p.latestEnd.Asked) })
 	if s.closeOpen && !ahead {
-		s.closeThrough(s.openEnd())
+		s.closeThrough(s.lastOpenEnd())
 	}
 }
 
 // Read reports whether, under --until-end, this member has read and applied everything that was
 // there at the start, except in blocked shards.
-func (w *Worker) Read() bool { return w.first().allRead() }
+func (w *Worker) Read() bool { return w.firstSize().allRead() }
 
 func (z *Size) allRead() bool { return z.joined() && z.pending.allRead }
 
@@ -91,21 +91,21 @@ func (w *Worker) onlyBlockedLeft(z *Size) bool {
 	return z.allRead() && !w.anyShard(func(t *shard) bool { return t.blocked == nil && !t.finished() })
 }
 
-// checkStopped ends the pipeline when everything else is done and sinks still
+// stopIfOnlyBlockedLeft ends the pipeline when everything else is done and sinks still
 // refuse results: nobody is there to wait for. It runs after a poll and before the commits.
 // While a commit waits, other members may give up shards that this worker then has to process.
-func (w *Worker) checkStopped(z *Size) error {
-	if z.pending.blocked == 0 || !w.onlyBlockedLeft(z) {
+func (w *Worker) stopIfOnlyBlockedLeft(z *Size) error {
+	if z.pending.blockedShards == 0 || !w.onlyBlockedLeft(z) {
 		return nil
 	}
 	var all []string
 	for _, s := range z.shards {
 		switch {
 		case s.blocked == nil:
-		case !s.blocked.triedLast:
+		case !s.blocked.hadLastTry:
 			return nil
 		default:
-			all = append(all, fmt.Sprintf("shard %s: %s", s.blocked.refused.name, s.blocked.reason))
+			all = append(all, fmt.Sprintf("shard %s: %s", s.blocked.refusedShard.name, s.blocked.reason))
 		}
 	}
 	return stream.Stopf("%s; everything else is committed, and no record is lost: solve the problem and start again", strings.Join(all, "; "))

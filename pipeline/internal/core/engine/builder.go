@@ -15,13 +15,13 @@ type commitBuilder struct {
 	commit *Commit
 	parts  []commitPart
 
-	bytes      int  // that the offsets take, about
-	incomplete bool // something was ready, and did not fit
-	unchanged  bool // an offset was left out, since the broker has it already
+	offsetBytes      int  // that the offsets take, about
+	leftSomeOut      bool // something was ready, and did not fit
+	skippedUnchanged bool // an offset was left out, since the broker has it already
 
-	chosen   []*partition // memory of parts
-	metadata []byte       // of all offsets, one after the other, so that they share one allocation
-	lengths  []int        // of the metadata of each offset
+	chosen          []*partition // memory of parts
+	metadata        []byte       // of all offsets, one after the other, so that they share one allocation
+	metadataLengths []int        // of the metadata of each offset
 }
 
 // commitPart is what a commit has of one shard.
@@ -38,8 +38,8 @@ func (b *commitBuilder) begin(poll *lastPoll) {
 	clear(b.parts) // shards that have left are not kept alive
 	clear(b.chosen)
 	*b = commitBuilder{
-		lastPoll: poll, commit: &Commit{Generation: poll.generation, Offsets: make([]Offset, 0, len(b.lengths))},
-		parts: b.parts[:0], chosen: b.chosen[:0], metadata: b.metadata[:0], lengths: b.lengths[:0],
+		lastPoll: poll, commit: &Commit{Generation: poll.generation, Offsets: make([]Offset, 0, len(b.metadataLengths))},
+		parts: b.parts[:0], chosen: b.chosen[:0], metadata: b.metadata[:0], metadataLengths: b.metadataLengths[:0],
 	}
 }
 
@@ -53,14 +53,14 @@ func (z *Size) build(only *shard) (*Commit, error) {
 		if t != only && (only != nil || !t.pending.ready) {
 			continue
 		}
-		fit := t.fit(z.offsets.bytes-b.bytes, b.bytes > 0, b.chosen)
-		if b.incomplete = b.incomplete || !fit.complete; !fit.complete && b.bytes > 0 {
+		fit := t.fitOffsets(z.offsetLimit.bytes-b.offsetBytes, b.offsetBytes > 0, b.chosen)
+		if b.leftSomeOut = b.leftSomeOut || !fit.allFit; !fit.allFit && b.offsetBytes > 0 {
 			continue
 		}
 		part := commitPart{shard: t, partitions: fit.partitions[len(b.chosen):], committingThrough: t.committedThrough}
-		b.bytes, b.chosen = b.bytes+fit.bytes, fit.partitions
-		if fit.results {
-			results, through := t.emit(z.mostResults() - len(z.store.Results()))
+		b.offsetBytes, b.chosen = b.offsetBytes+fit.bytes, fit.partitions
+		if fit.resultsFit {
+			results, through := t.emit(z.maxResults() - len(z.store.Results()))
 			part.hasResults, part.committingThrough = len(results) > 0, through
 		}
 		if err := b.addChanged(part); err != nil {
@@ -69,7 +69,7 @@ func (z *Size) build(only *shard) (*Commit, error) {
 	}
 	c := b.finish()
 	if len(c.Offsets) == 0 {
-		if b.incomplete && b.unchanged { // those that did not fit may have something to commit
+		if b.leftSomeOut && b.skippedUnchanged { // those that did not fit may have something to commit
 			return z.build(only)
 		}
 		return nil, nil
@@ -79,8 +79,8 @@ func (z *Size) build(only *shard) (*Commit, error) {
 		c.NextPage = z.store.NextPage
 	}
 	if z.plan.Spec.Updates.Enabled() {
-		z.finals = z.store.AppendVersions(z.finals[:0], 0, stream.Final)
-		c.Updates = z.finals
+		z.finalUpdates = z.store.AppendVersions(z.finalUpdates[:0], 0, stream.Final)
+		c.Updates = z.finalUpdates
 	}
 	return c, nil
 }
@@ -90,7 +90,7 @@ func (b *commitBuilder) addChanged(part commitPart) error {
 	b.addState(part)
 	changed, through := part.partitions[:0], part.committingThrough
 	for _, p := range part.partitions {
-		if !p.moved() && p.lastCommit.closedThrough == through {
+		if !p.hasUncommittedOffset() && p.lastCommit.committedThrough == through {
 			continue
 		}
 		metadata, err := b.encode(part, p)
@@ -98,8 +98,8 @@ func (b *commitBuilder) addChanged(part commitPart) error {
 			return err
 		}
 		if last := &p.lastCommit; !last.own && last.offset == p.applied && last.metadata == string(metadata) {
-			*last = knownCommit{offset: p.applied, own: true, closedThrough: through} // as good as an own one
-			b.metadata, b.unchanged = b.metadata[:len(b.metadata)-len(metadata)], true
+			*last = knownCommit{offset: p.applied, own: true, committedThrough: through} // as good as an own one
+			b.metadata, b.skippedUnchanged = b.metadata[:len(b.metadata)-len(metadata)], true
 			continue
 		}
 		b.addOffset(p, metadata)
@@ -127,7 +127,7 @@ func (b *commitBuilder) addAll(part commitPart) error {
 // addState adds what a part changes in the state topic. It comes before the checkpoints, which point there.
 func (b *commitBuilder) addState(part commitPart) {
 	if k := part.shard.keeper; k != nil {
-		b.commit.State = append(b.commit.State, k.changes(part.hasResults, b.stateLog, b.now)...)
+		b.commit.State = append(b.commit.State, k.changes(part.hasResults, b.stateTopic, b.now)...)
 	}
 }
 
@@ -146,13 +146,13 @@ func (b *commitBuilder) encode(part commitPart, p *partition) ([]byte, error) {
 
 func (b *commitBuilder) addOffset(p *partition, metadata []byte) {
 	b.commit.Offsets = append(b.commit.Offsets, Offset{Partition: p.ID, At: p.applied, Epoch: p.epoch})
-	b.lengths = append(b.lengths, len(metadata))
+	b.metadataLengths = append(b.metadataLengths, len(metadata))
 }
 
 // finish gives each offset its metadata, and hands over the commit.
 func (b *commitBuilder) finish() *Commit {
 	c, all := b.commit, string(b.metadata)
-	for i, n := range b.lengths {
+	for i, n := range b.metadataLengths {
 		c.Offsets[i].Metadata, all = all[:n], all[n:]
 	}
 	b.commit = nil

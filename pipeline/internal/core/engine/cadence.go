@@ -25,33 +25,33 @@ const (
 
 // cadence is the timing of a size's commits. Times are ns, or None.
 type cadence struct {
-	pendingSince int64 // when something began to wait for a commit
-	lastCommit   int64 // when the last commit ended, or turned out to be empty
-	commitBegan  int64 // when it was built, until the time of its end is known
-	commitWrote  bool  // it had results or dead letters
-	interval     int64
-	samplesLeft  int64 // values that exact quantiles kept after it
+	pendingSince  int64 // when something began to wait for a commit
+	lastCommitAt  int64 // when the last commit ended, or turned out to be empty
+	commitBeganAt int64 // when it was built, until the time of its end is known
+	commitWrote   bool  // it had results or dead letters
+	interval      int64
+	samplesLeft   int64 // values that exact quantiles kept after it
 }
 
 func newCadence() cadence {
-	return cadence{pendingSince: stream.None, lastCommit: stream.None, commitBegan: stream.None, interval: minInterval}
+	return cadence{pendingSince: stream.None, lastCommitAt: stream.None, commitBeganAt: stream.None, interval: minInterval}
 }
 
-// committed notes a commit that was built at began. Results that come from now on start a new wait.
-func (c *cadence) committed(began int64, wrote bool) {
-	c.pendingSince, c.lastCommit, c.commitBegan, c.commitWrote = stream.None, began, began, wrote
+// noteCommit notes a commit that was built at began. Results that come from now on start a new wait.
+func (c *cadence) noteCommit(began int64, wrote bool) {
+	c.pendingSince, c.lastCommitAt, c.commitBeganAt, c.commitWrote = stream.None, began, began, wrote
 }
 
 // startInterval starts the interval up to the next commit. It is called with the first time that
 // is known after the last commit.
 func (c *cadence) startInterval(now int64) {
-	if c.commitBegan == stream.None {
+	if c.commitBeganAt == stream.None {
 		return
 	}
 	if c.commitWrote {
-		c.interval = min(max(intervalFactor*(now-c.commitBegan), minInterval), maxInterval)
+		c.interval = min(max(intervalFactor*(now-c.commitBeganAt), minInterval), maxInterval)
 	}
-	c.lastCommit, c.commitBegan = now, stream.None
+	c.lastCommitAt, c.commitBeganAt = now, stream.None
 }
 
 // shouldCommit reports whether it is time for a transaction. While the broker completes the last
@@ -65,10 +65,10 @@ func (z *Size) shouldCommit() bool {
 	case z.cadence.pendingSince == stream.None:
 		z.cadence.pendingSince = z.now
 	}
-	if z.pending.newPartition || z.enoughPending() || z.samplesTrigger() || z.allRead() {
+	if z.pending.hasNewPartition || z.enoughPending() || z.freesEnoughSamples() || z.allRead() {
 		return true
 	}
-	return !z.busy && (z.cadence.lastCommit == stream.None || z.now-z.cadence.lastCommit >= z.commitInterval() || z.cadence.pendingSince != stream.None && z.now-z.cadence.pendingSince >= z.maxDelay())
+	return !z.brokerBusy && (z.cadence.lastCommitAt == stream.None || z.now-z.cadence.lastCommitAt >= z.commitInterval() || z.cadence.pendingSince != stream.None && z.now-z.cadence.pendingSince >= z.maxDelay())
 }
 
 // shouldCommitAgain reports whether the results that the last commit has left are worth another, before a poll.
@@ -80,11 +80,11 @@ func (z *Size) shouldCommitAgain() bool {
 // quarter of the bound or more, but less than the limit at which partitions are paused.
 func (z *Size) enoughPending() bool {
 	d, more := &z.pending, int(z.costFactor())
-	return d.results+d.deadLetters >= min(max(z.plan.Urgent()*more/z.store.Weight(), 1), z.mostResults()) || d.states > 0 && z.store.Share(d.states) >= min(z.plan.Cells/4*more, z.plan.Cells)
+	return d.results+d.deadLetters >= min(max(z.plan.Urgent()*more/z.store.Weight(), 1), z.maxResults()) || d.states > 0 && z.store.Share(d.states) >= min(z.plan.Cells/4*more, z.plan.Cells)
 }
 
-// mostResults is about how many results one commit takes.
-func (z *Size) mostResults() int {
+// maxResults is about how many results one commit takes.
+func (z *Size) maxResults() int {
 	if z.resultLimit > 0 {
 		return min(z.resultLimit, z.store.MostResults())
 	}
@@ -94,8 +94,8 @@ func (z *Size) mostResults() int {
 // costFactor is how many times more results, or time, a commit is worth. A commit costs more
 // when it writes to many sinks. The factor doubles while the last commit is not complete.
 func (z *Size) costFactor() int64 {
-	more := max(int64(z.pending.shards/8), 1)
-	if z.busy {
+	more := max(int64(z.pending.shardsWithResults/8), 1)
+	if z.brokerBusy {
 		more *= 2
 	}
 	return min(more, maxCostFactor)
@@ -106,13 +106,13 @@ func (z *Size) commitInterval() int64 {
 	return max(z.cadence.interval, minInterval*z.costFactor())
 }
 
-// samplesTrigger reports whether a commit now would free enough values of exact quantiles: 1/24
+// freesEnoughSamples reports whether a commit now would free enough values of exact quantiles: 1/24
 // of max_samples, or 1/12 while the last transaction is being completed. It assumes that all
 // groups hold the same number of values. When windows hold too many, it counts those that came
 // since the last commit instead.
-func (z *Size) samplesTrigger() bool {
+func (z *Size) freesEnoughSamples() bool {
 	cs, share := z.store, z.plan.MaxSamples/24
-	if z.busy {
+	if z.brokerBusy {
 		share *= 2
 	}
 	switch {

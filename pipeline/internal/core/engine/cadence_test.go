@@ -21,26 +21,26 @@ func TestShouldCommit(t *testing.T) {
 		"nothing waits":                     {pending{}, false, stream.None, 0.9e9, false},
 		"offsets":                           {pending{}, false, stream.None, 1e9, true},
 		"offsets, busy":                     {pending{}, true, stream.None, 9e9, false},
-		"of a backlog":                      {pending{results: 9, shards: 15, closedThrough: past}, false, 1e9, 1e9, true},
-		"of a backlog, busy":                {pending{results: 9, shards: 15, closedThrough: past}, true, 9e9, 9e9, false},
-		"of a backlog, of 100 sinks":        {pending{results: 900, shards: 100, closedThrough: past}, false, 7e9, 7e9, false},
-		"of a backlog, of 100 sinks, later": {pending{results: 900, shards: 100, closedThrough: past}, false, 7e9, 8e9, true},
+		"of a backlog":                      {pending{results: 9, shardsWithResults: 15, closedThrough: past}, false, 1e9, 1e9, true},
+		"of a backlog, busy":                {pending{results: 9, shardsWithResults: 15, closedThrough: past}, true, 9e9, 9e9, false},
+		"of a backlog, of 100 sinks":        {pending{results: 900, shardsWithResults: 100, closedThrough: past}, false, 7e9, 7e9, false},
+		"of a backlog, of 100 sinks, later": {pending{results: 900, shardsWithResults: 100, closedThrough: past}, false, 7e9, 8e9, true},
 		"live":                              {pending{results: 9, closedThrough: live}, false, 0.2e9, 0.2e9, true},
-		"live, of 100 sinks":                {pending{results: 900, shards: 100, closedThrough: live}, false, 0.2e9, 0.2e9, true},
+		"live, of 100 sinks":                {pending{results: 900, shardsWithResults: 100, closedThrough: live}, false, 0.2e9, 0.2e9, true},
 		"live, busy":                        {pending{results: 9, closedThrough: live}, true, 9e9, 9e9, false},
 		"letters, busy":                     {pending{deadLetters: 9, closedThrough: live}, true, 0.9e9, 0.9e9, false},
-		"many":                              {pending{results: 2500, shards: 1, closedThrough: past}, false, 0, 0, true},
-		"many, busy":                        {pending{results: 4999, shards: 1, closedThrough: past}, true, 0, 0, false},
-		"most, busy":                        {pending{results: 5000, shards: 1, closedThrough: past}, true, 0, 0, true},
-		"much room":                         {pending{results: 1, states: 2048, shards: 1, closedThrough: past}, false, 0, 0, true},
-		"much room, busy":                   {pending{results: 1, states: 4095, shards: 1, closedThrough: past}, true, 0, 0, false},
-		"all room, busy":                    {pending{results: 1, states: 4096, shards: 1, closedThrough: past}, true, 0, 0, true},
-		"all room, of 100 sinks":            {pending{results: 1, states: 8192, shards: 100, closedThrough: past}, false, 0, 0, true},
-		"a beginning, busy":                 {pending{newPartition: true}, true, stream.None, 0, true},
+		"many":                              {pending{results: 2500, shardsWithResults: 1, closedThrough: past}, false, 0, 0, true},
+		"many, busy":                        {pending{results: 4999, shardsWithResults: 1, closedThrough: past}, true, 0, 0, false},
+		"most, busy":                        {pending{results: 5000, shardsWithResults: 1, closedThrough: past}, true, 0, 0, true},
+		"much room":                         {pending{results: 1, states: 2048, shardsWithResults: 1, closedThrough: past}, false, 0, 0, true},
+		"much room, busy":                   {pending{results: 1, states: 4095, shardsWithResults: 1, closedThrough: past}, true, 0, 0, false},
+		"all room, busy":                    {pending{results: 1, states: 4096, shardsWithResults: 1, closedThrough: past}, true, 0, 0, true},
+		"all room, of 100 sinks":            {pending{results: 1, states: 8192, shardsWithResults: 100, closedThrough: past}, false, 0, 0, true},
+		"a beginning, busy":                 {pending{hasNewPartition: true}, true, stream.None, 0, true},
 		"all is read, busy":                 {pending{allRead: true}, true, stream.None, 0, true},
 	} {
-		w := NewWorker(testkit.Compiled(t, nil), nil, false).first()
-		w.now, w.cadence.lastCommit, w.pending, w.busy, w.synced = now, now-c.since, c.due, c.busy, true
+		w := NewWorker(testkit.Compiled(t, nil), nil, false).firstSize()
+		w.now, w.cadence.lastCommitAt, w.pending, w.brokerBusy, w.synced = now, now-c.since, c.due, c.busy, true
 		w.store.Held = c.due.states
 		if c.waited != stream.None {
 			w.cadence.pendingSince = now - c.waited
@@ -69,10 +69,10 @@ func TestSamplesTrigger(t *testing.T) {
 		"overfull, busy":  {1300, 10, 1, true, true},
 		"nothing waits":   {1300, 10, 0, false, false},
 	} {
-		w := NewWorker(testkit.Compiled(t, nil), nil, false).first()
-		w.plan.MaxSamples, w.store.Samples, w.store.Held, w.busy = most, c.samples, c.held, c.busy
-		w.pending = pending{results: c.states, states: c.states, shards: 1}
-		if got := w.samplesTrigger(); got != c.want {
+		w := NewWorker(testkit.Compiled(t, nil), nil, false).firstSize()
+		w.plan.MaxSamples, w.store.Samples, w.store.Held, w.brokerBusy = most, c.samples, c.held, c.busy
+		w.pending = pending{results: c.states, states: c.states, shardsWithResults: 1}
+		if got := w.freesEnoughSamples(); got != c.want {
 			t.Errorf("%s: heavy %v, want %v", name, got, c.want)
 		}
 		if got := w.shouldCommit(); c.want && !got {
@@ -116,14 +116,14 @@ func TestCommitMakesBusy(t *testing.T) {
 	client := &slow{plan: testkit.Compiled(t, nil), now: 1e18}
 	w := NewWorker(client.plan, client, false)
 	for len(client.commits) == 0 {
-		if w.busy {
+		if w.brokerBusy {
 			t.Fatal("busy before a commit")
 		}
 		if err := w.Step(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if !w.busy {
+	if !w.brokerBusy {
 		t.Error("not busy after a commit")
 	}
 }

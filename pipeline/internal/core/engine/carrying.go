@@ -22,16 +22,16 @@ func newCarrying(s *shard) windowing {
 
 func (k *carrying) restore(p *partition, pos checkpoint.Position) {
 	k.keeper.restore(pos)
-	k.s.noteFields(p, pos.Fields)
+	k.shard.noteFields(p, pos.Fields)
 }
 
 func (k *carrying) section(*partition, int64) (checkpoint.Section, string) {
-	return checkpoint.SectionCarry, checkpoint.CarrySection(k.s.plan.CarryMark, k.keeper.next.Pointer, k.keeper.table.First())
+	return checkpoint.SectionCarry, checkpoint.CarrySection(k.shard.plan.CarryMark, k.keeper.nextChain.Pointer, k.keeper.table.First())
 }
 
 // waiting adds the results of windows without records. Their number is an upper bound.
 func (k *carrying) waiting() (results, states int) {
-	s := k.s
+	s := k.shard
 	results, states = k.clock.waiting()
 	if !s.plan.Spec.Window.Empty || s.committedThrough == stream.None || s.committableThrough() == s.committedThrough {
 		return results, states
@@ -49,18 +49,18 @@ func (k *carrying) emit(e windows.Emission, most int) ([]stream.Result, int64, b
 	return k.clock.emit(e, most)
 }
 
-func (k *carrying) forget() {
-	k.clock.forget()
-	k.keeper.committed()
+func (k *carrying) dropCommitted() {
+	k.clock.dropCommitted()
+	k.keeper.keepChanges()
 	if k.watched != nil {
-		k.watched.Close(k.s.committedThrough)
+		k.watched.Close(k.shard.committedThrough)
 	}
 }
 
 func (k *carrying) accumulate(p *partition, b *stream.Batch, pane int64, rows windows.Selection) []windows.Refusal {
 	refused := k.clock.accumulate(p, b, pane, rows)
 	if k.watched != nil {
-		k.s.store.Show(k.watched, &p.Panes, b, rows)
+		k.shard.store.Show(k.watched, &p.Panes, b, rows)
 	}
 	return refused
 }
@@ -78,7 +78,7 @@ const longestSilence = int64(100 * 365 * 24 * 3600e9)
 // lastEnd lets closed-through follow the clock while all partitions are silent, as long as groups are known. In a
 // bounded run, results end with the last window that has a record.
 func (k *carrying) lastEnd(p *partition) int64 {
-	s, end := k.s, k.clock.lastEnd(p)
+	s, end := k.shard, k.clock.lastEnd(p)
 	if !s.plan.Spec.Window.Empty || p.bounded() {
 		return end
 	}
@@ -97,8 +97,8 @@ func (k *carrying) lastEnd(p *partition) int64 {
 // partition then stands in for the one that had this sample.
 func (k *carrying) lastHeard(p *partition) int64 {
 	newest := k.keeper.table.Newest()
-	if p == k.s.partitions[0] && newest > k.s.latest() {
+	if p == k.shard.partitions[0] && newest > k.shard.largestTime() {
 		return newest
 	}
-	return p.largest
+	return p.largestTime
 }

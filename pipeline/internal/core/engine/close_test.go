@@ -60,7 +60,7 @@ func openWindows(b *testing.B, size time.Duration, keys int) *shard {
 			}
 			events = append(events, e)
 		}
-		if err := sh.apply(p, testkit.BatchOf(plan, p.ID, 0, events, fields...), 1e18); err != nil {
+		if err := sh.applyBatch(p, testkit.BatchOf(plan, p.ID, 0, events, fields...), 1e18); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -86,7 +86,7 @@ func TestClosedThroughWholeWindows(t *testing.T) {
 				if want := max(saved, ends); through != want {
 					t.Fatalf("%+v: commits %d after %d, closed through %d: want %d", w, through, saved, closed, want)
 				}
-				if sh.closeCommitted(through); sh.committedThrough != sh.committableThrough() {
+				if sh.raiseCommittedThrough(through); sh.committedThrough != sh.committableThrough() {
 					t.Fatalf("%+v: more is closed than %d, which was all", w, sh.committedThrough)
 				}
 			}

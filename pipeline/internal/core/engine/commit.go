@@ -32,13 +32,13 @@ type Offset struct {
 	Metadata  string
 }
 
-// outcome is how a transaction ended.
-type outcome int
+// commitStatus is how a transaction ended.
+type commitStatus int
 
 const (
-	nothing  outcome = iota // there was nothing to commit
-	aborted                 // the same commit may be tried again
-	rejected                // the shards whose sinks refuse their results are now blocked
+	nothingToCommit commitStatus = iota // there was nothing to commit
+	aborted                             // the same commit may be tried again
+	refusedBySink                       // the shards whose sinks refuse their results are now blocked
 	committed
 )
 
@@ -50,34 +50,34 @@ func (w *Worker) commit(z *Size) error {
 		if err != nil || how == aborted {
 			return err
 		}
-		again = how == rejected || how == committed && (z.builder.incomplete || z.shouldCommitAgain())
+		again = how == refusedBySink || how == committed && (z.builder.leftSomeOut || z.shouldCommitAgain())
 	}
 	return w.retryBlocked(z)
 }
 
 // transact runs a transaction with everything that is ready in a size, and applies its outcome.
-func (w *Worker) transact(z *Size) (outcome, error) {
+func (w *Worker) transact(z *Size) (commitStatus, error) {
 	c, err := z.build(nil)
 	if err != nil {
-		return nothing, err
+		return nothingToCommit, err
 	}
-	z.cadence.lastCommit = w.now
+	z.cadence.lastCommitAt = w.now
 	if c == nil {
-		return nothing, nil
+		return nothingToCommit, nil
 	}
 	how, err := w.send(z, c, true)
 	if how == committed && err == nil {
 		z.applyCommitted()
-		z.cadence.committed(w.now, len(c.Results)+len(c.DeadLetters) > 0)
+		z.cadence.noteCommit(w.now, len(c.Results)+len(c.DeadLetters) > 0)
 	}
 	return how, err
 }
 
 // send completes a commit that a size has built, and has the client run it. otherWork reports whether there
 // is more to do than the shards of this transaction have.
-func (w *Worker) send(z *Size, c *Commit, otherWork bool) (outcome, error) {
-	if err := w.addOthers(z, c); err != nil {
-		return nothing, err
+func (w *Worker) send(z *Size, c *Commit, otherWork bool) (commitStatus, error) {
+	if err := w.addOtherSizes(z, c); err != nil {
+		return nothingToCommit, err
 	}
 	w.addDeadLetters(z, c)
 	c.Rollup = z != w.sizes[0]
@@ -85,16 +85,16 @@ func (w *Worker) send(z *Size, c *Commit, otherWork bool) (outcome, error) {
 	var r *Refused
 	switch {
 	case errors.Is(err, ErrOffsetsRefused):
-		z.offsets.refused(z.builder.bytes)
+		z.offsetLimit.noteRefused(z.builder.offsetBytes)
 		return aborted, nil
 	case errors.As(err, &r):
-		return rejected, w.blockRefused(z, r, otherWork)
+		return refusedBySink, w.blockRefused(z, r, otherWork)
 	case err != nil || !done:
 		return aborted, err
 	}
-	z.offsets.accepted(z.builder.bytes, z.plan.MaxOffsets)
-	w.busy = true // until a poll says otherwise
-	w.othersCommitted(z)
+	z.offsetLimit.noteAccepted(z.builder.offsetBytes, z.plan.MaxOffsets)
+	w.brokerBusy = true // until a poll says otherwise
+	w.applyCommittedToOtherSizes(z)
 	return committed, nil
 }
 
@@ -120,7 +120,7 @@ func (w *Worker) handOver(z *Size, c *Commit) (committed bool, err error) {
 func (z *Size) applyCommitted() {
 	for _, part := range z.builder.parts {
 		t := part.shard
-		t.closeCommitted(part.committingThrough)
+		t.raiseCommittedThrough(part.committingThrough)
 		for _, p := range part.partitions {
 			z.applyCommittedOffset(t, p)
 		}
@@ -138,9 +138,9 @@ func (z *Size) applyCommittedOffset(t *shard, p *partition) {
 	if p.lastCommit.offset == stream.None { // its topic may be one more that has commits
 		t.basis.counted = false
 	}
-	p.lastCommit = knownCommit{offset: p.applied, own: true, closedThrough: t.committedThrough}
+	p.lastCommit = knownCommit{offset: p.applied, own: true, committedThrough: t.committedThrough}
 	p.committed, p.deadLetters, p.snapshot.uncommitted = p.applied, nil, false
-	p.prune(t.kind.replayFrom(p, t.committedThrough))
+	p.pruneReplayState(t.kind.replayFrom(p, t.committedThrough))
 	total := z.totals[p.ID]
 	total.Add(p.uncommitted)
 	z.totals[p.ID], p.uncommitted = total, Counts{}

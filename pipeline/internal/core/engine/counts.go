@@ -46,18 +46,18 @@ type Fates struct {
 
 // Add adds other to c.
 func (c *Counts) Add(other Counts) {
-	c.count(other.fates())
+	c.count(other.outcomes())
 	c.Further += other.Further
 	c.Early += other.Early
 	c.Extra.add(other.Extra, 1)
 }
 
 // Offsets is the number of offsets that c counts.
-func (c Counts) Offsets() int64 { return c.fates().Sum() - c.Further }
+func (c Counts) Offsets() int64 { return c.outcomes().Sum() - c.Further }
 
 // Records says what happened to each offset. Its sum is Offsets.
 func (c Counts) Records() Fates {
-	f := c.fates()
+	f := c.outcomes()
 	f.add(c.Extra, -1)
 	return f
 }
@@ -65,13 +65,13 @@ func (c Counts) Records() Fates {
 // Rows says what happened to each row. A record that has a value but no objects is one row. The sum is
 // the number of records that have a value, plus Further.
 func (c Counts) Rows() Fates {
-	f := c.fates()
+	f := c.outcomes()
 	f.Tombstones, f.Other = 0, 0
 	return f
 }
 
-// fates returns the rows, and the offsets that have none.
-func (c Counts) fates() Fates {
+// outcomes returns the rows, and the offsets that have none.
+func (c Counts) outcomes() Fates {
 	return Fates{
 		Aggregated: c.Aggregated, Filtered: c.Filtered - c.Deleted - c.Outside - c.Duplicate, Deleted: c.Deleted, Outside: c.Outside, Late: c.Late, Skipped: c.Skipped, Bad: c.Bad,
 		Duplicate: c.Duplicate, Tombstones: c.Tombstones, Other: c.Other - c.Tombstones, LatePartial: c.LatePartial,

@@ -14,16 +14,16 @@ import (
 // ErrLookBack ends a membership that has passed records of a span before it knew the span.
 var ErrLookBack = errors.New("a span was declared after its records had been read: joining again to read them once more; if this is frequent, raise window.wait")
 
-// mostSpans bounds the spans that are known and not written.
-const mostSpans = 5_000_000
+// maxSpans bounds the spans that are known and not written.
+const maxSpans = 5_000_000
 
-// declared is what a size knows of spans. Its shards share it.
-type declared struct {
-	*spans.Ledger // nil: nothing is assigned yet, or windows are of another kind
-	horizon       int64
-	decided       int64 // the least committed-through of the shards
-	entries       []spans.Entry
-	over          []*stream.Span // memory
+// declaredSpans is what a size knows of spans. Its shards share it.
+type declaredSpans struct {
+	*spans.Ledger    // nil: nothing is assigned yet, or windows are of another kind
+	horizon          int64
+	committedThrough int64 // the least committed-through of the shards
+	entries          []spans.Entry
+	spansOver        []*stream.Span // memory
 }
 
 // takeSpans applies what has come from the topic of spans, after the events of the same poll.
@@ -35,7 +35,7 @@ func (z *Size) takeSpans(news spans.News) error {
 	} else if old == nil || len(news.Declared) == 0 && news.Mark == 0 {
 		return nil
 	}
-	least, most := z.spansDecided()
+	least, most := z.committedThroughRange()
 	for _, t := range z.shards {
 		if news.Ledger != nil && !t.gate.agrees(old) {
 			return ErrLookBack
@@ -44,19 +44,19 @@ func (z *Size) takeSpans(news spans.News) error {
 	added := d.Take(news, z.now, most)
 	d.horizon, d.entries = d.Horizon(), append(d.entries, d.Entries()...)
 	for _, t := range z.shards {
-		if t.changed = true; t.gate.passed(added) {
+		if t.changed = true; t.gate.hasPassed(added) {
 			return ErrLookBack
 		}
 	}
-	d.decided = least
-	if d.Forget(least); d.Len() > mostSpans {
-		return stream.Stopf("more than %d spans wait for their records: start with --start at a later time, and compute older spans with aggrun backfill", mostSpans)
+	d.committedThrough = least
+	if d.Forget(least); d.Len() > maxSpans {
+		return stream.Stopf("more than %d spans wait for their records: start with --start at a later time, and compute older spans with aggrun backfill", maxSpans)
 	}
 	return nil
 }
 
-// spansDecided returns the least committed-through of the shards, and the largest that is the end of a span.
-func (z *Size) spansDecided() (least, most int64) {
+// committedThroughRange returns the least committed-through of the shards, and the largest that is the end of a span.
+func (z *Size) committedThroughRange() (least, most int64) {
 	least, most = math.MaxInt64, stream.None
 	for _, t := range z.shards {
 		least = min(least, t.committedThrough)
@@ -69,7 +69,7 @@ func (z *Size) spansDecided() (least, most int64) {
 
 // SpanEntries returns what has become of the records of the topic of spans since the last call.
 func SpanEntries(w *Worker) (all []spans.Entry) {
-	d := &w.first().declared
+	d := &w.firstSize().declared
 	all, d.entries = d.entries, nil
 	return all
 }
@@ -77,24 +77,24 @@ func SpanEntries(w *Worker) (all []spans.Entry) {
 // agrees reports whether a new ledger has the spans by which records were applied so far, and no others
 // there. Two readers of the topic may differ in a span that has just been declared.
 func (g *gate) agrees(old *spans.Ledger) bool {
-	g.s.discardUncommitted()
+	g.shard.resetClosedThrough()
 	for _, h := range g.holds {
-		if !h.restored {
-			h.closed = g.s.committedThrough
-			h.Digest = old.Digest(h.closed, h.Settled)
+		if !h.digestIsStored {
+			h.digestThrough = g.shard.committedThrough
+			h.Digest = old.Digest(h.digestThrough, h.Settled)
 		}
-		if h.restored = false; h.Digest != g.s.declared.Digest(h.closed, h.Settled) {
+		if h.digestIsStored = false; h.Digest != g.shard.declared.Digest(h.digestThrough, h.Settled) {
 			return false
 		}
 	}
 	return true
 }
 
-// passed reports whether records were applied that one of these new spans may hold.
-func (g *gate) passed(added []*stream.Span) bool {
+// hasPassed reports whether records were applied that one of these new spans may hold.
+func (g *gate) hasPassed(added []*stream.Span) bool {
 	first := int64(math.MaxInt64)
 	for _, span := range added {
-		if span.End > g.s.committedThrough {
+		if span.End > g.shard.committedThrough {
 			first = min(first, span.Start)
 		}
 	}

@@ -15,23 +15,23 @@ import (
 // A filter sees each record once, in offset order, and from earlier on than the windows do. It remembers no row
 // that is refused for being ahead of the clock or for its schema id: when that is sent again, it may count.
 
-// finder is the memory that finding duplicates needs.
-type finder struct {
-	derivers   []*planner.Deriver // by source; nil if no source has a unique
-	partitions []*partition       // of the batch, by size
-	batch      stream.Batch       // with the times that its records have
-	passes     []float64
-	ids        []unique.ID // of some rows from idsFrom on; zero if a row has none, or does not pass
-	idsFrom    int
-	rows       []identified
-	unchecked  Unchecked
+// dedupWork is the memory that finding duplicates needs.
+type dedupWork struct {
+	derivers  []*planner.Deriver // by source; nil if no source has a unique
+	inSizes   []*partition       // of the batch, by size
+	batch     stream.Batch       // with the times that its records have
+	passes    []float64
+	ids       []unique.ID // of some rows from idsFrom on; zero if a row has none, or does not pass
+	idsFrom   int
+	rows      []identifiedRow
+	unchecked Unchecked
 }
 
-// identified is a row with its identity.
-type identified struct {
-	id  unique.ID
-	at  int64
-	row int
+// identifiedRow is a row with its identity.
+type identifiedRow struct {
+	id        unique.ID
+	eventTime int64
+	row       int
 }
 
 // Unchecked are the rows that were too far behind their partition to be checked, and may count.
@@ -41,9 +41,9 @@ type Unchecked struct {
 }
 
 // UncheckedRows returns what a worker has read of such rows.
-func UncheckedRows(w *Worker) Unchecked { return w.finder.unchecked }
+func UncheckedRows(w *Worker) Unchecked { return w.dedup.unchecked }
 
-func newFinder(plan planner.Opened) (f finder) {
+func newDedupWork(plan planner.Opened) (f dedupWork) {
 	for _, s := range plan.Sources {
 		if plan.LongestWithin() > 0 {
 			f.derivers = append(f.derivers, s.NewDeriver())
@@ -54,19 +54,19 @@ func newFinder(plan planner.Opened) (f finder) {
 
 // findDuplicates follows the events of a poll, and sets the Duplicates of its batches.
 func (w *Worker) findDuplicates(f *Fetch) error {
-	if w.finder.derivers == nil {
+	if w.dedup.derivers == nil {
 		return nil
 	}
-	w.restoreFilters(f.Events)
+	w.restoreDeduplicators(f.Events)
 	for i := range f.Batches {
 		b := &f.Batches[i]
-		all := w.inSizes(b.Partition)
+		all := w.inAllSizes(b.Partition)
 		if all == nil || all[0].filter == nil || !all[0].resumed {
 			continue
 		}
 		all[0].cutAtBound(b)
-		w.filterBatch(all[0], b)
-		all[0].filter.list(b, slices.MinFunc(all, byApplied).applied)
+		w.checkBatch(all[0], b)
+		all[0].filter.listDuplicates(b, slices.MinFunc(all, byApplied).applied)
 	}
 	if len(f.Batches) == 0 {
 		return nil
@@ -76,10 +76,10 @@ func (w *Worker) findDuplicates(f *Fetch) error {
 
 func byApplied(a, b *partition) int { return int(a.applied - b.applied) }
 
-// filterBatch shows the filter of a partition the records of a batch that it has not seen.
-func (w *Worker) filterBatch(p *partition, b *stream.Batch) {
-	d, f := &w.finder, p.filter
-	i, _ := slices.BinarySearch(b.Offsets, f.next)
+// checkBatch shows the filter of a partition the records of a batch that it has not seen.
+func (w *Worker) checkBatch(p *partition, b *stream.Batch) {
+	d, f := &w.dedup, p.filter
+	i, _ := slices.BinarySearch(b.Offsets, f.nextOffset)
 	if i < len(b.Offsets) {
 		if d.batch = *b; b.OwnTimes != nil {
 			d.batch.Times = b.OwnTimes
@@ -94,34 +94,34 @@ func (w *Worker) filterBatch(p *partition, b *stream.Batch) {
 			for to < end && b.Offsets[to] == b.Offsets[i] {
 				to++
 			}
-			w.filterRecord(p, b, i, to, limit)
+			w.checkRecord(p, b, i, to, limit)
 			i = to
 		}
 	}
-	f.next, d.batch = max(f.next, b.Next), stream.Batch{}
-	f.Advance(f.next)
+	f.nextOffset, d.batch = max(f.nextOffset, b.Next), stream.Batch{}
+	f.Advance(f.nextOffset)
 }
 
 // beginRun returns the largest event time that a size accepts in a row of the batch, and the end of the rows of which
 // that is true. It moves the ticks in place of the sizes, so that their limits do not rise after the filter has decided.
 func (w *Worker) beginRun(i int) (limit int64, end int) {
-	b, maxFuture := &w.finder.batch, w.first().plan.MaxFuture
+	b, maxFuture := &w.dedup.batch, w.firstSize().plan.MaxFuture
 	offset, until := b.Offsets[i], int64(math.MaxInt64)
 	limit = stream.None
-	for _, p := range w.finder.partitions {
+	for _, p := range w.dedup.inSizes {
 		if offset < p.committed {
 			until = min(until, p.committed)
 		} else if n := len(p.ticks); n > 0 {
-			p.tick(max(offset, p.ticks[n-1].From), w.now, maxFuture, true) // a gate may have looked further before a restart
+			p.updateTick(max(offset, p.ticks[n-1].From), w.now, maxFuture, true) // a gate may have looked further before a restart
 		} else {
-			p.tick(offset, w.now, maxFuture, true)
+			p.updateTick(offset, w.now, maxFuture, true)
 		}
-		_, next := p.limit(offset, maxFuture)
+		_, next := p.timeLimit(offset, maxFuture)
 		until = min(until, next)
 	}
 	end, _ = slices.BinarySearch(b.Offsets, until)
-	for _, p := range w.finder.partitions {
-		if own, _ := p.limit(offset, maxFuture); len(p.ticks) > 0 && p.ticks[0].From <= offset {
+	for _, p := range w.dedup.inSizes {
+		if own, _ := p.timeLimit(offset, maxFuture); len(p.ticks) > 0 && p.ticks[0].From <= offset {
 			limit = max(limit, own)
 			p.noteRefused(offset, b.Times[i:end], own)
 		}
@@ -129,40 +129,40 @@ func (w *Worker) beginRun(i int) (limit int64, end int) {
 	return limit, end
 }
 
-// filterRecord shows the filter the record in rows [from, to).
-func (w *Worker) filterRecord(p *partition, b *stream.Batch, from, to int, limit int64) {
-	d, f, offset := &w.finder, p.filter, b.Offsets[from]
-	latest, passes := d.latestOf(from, to)
-	if f.Advance(offset); latest > limit || latest == stream.None || offset < p.committed && d.unresolved(from) {
+// checkRecord shows the filter the record in rows [from, to).
+func (w *Worker) checkRecord(p *partition, b *stream.Batch, from, to int, limit int64) {
+	d, f, offset := &w.dedup, p.filter, b.Offsets[from]
+	latest, passes := d.recordTime(from, to)
+	if f.Advance(offset); latest > limit || latest == stream.None || offset < p.committed && d.refusedForSchema(from) {
 		return
 	}
 	if f.Note(latest, passes); !passes {
 		return
 	}
-	whole := w.first().plan.Sources[p.Source].Unique.OfRecord
+	whole := w.firstSize().plan.Sources[p.Source].Unique.OfRecord
 	d.rows = d.rows[:0]
 	for row := from; row < to; row++ {
 		if row >= d.idsFrom+len(d.ids) {
 			d.identify(p, row)
 		}
-		switch r := (identified{d.ids[row-d.idsFrom], d.batch.Times[row], row}); {
+		switch r := (identifiedRow{d.ids[row-d.idsFrom], d.batch.Times[row], row}); {
 		case r.id == unique.ID{}:
 		case whole: // all rows are checked before any is remembered
-			r.at = latest
-			w.judge(p, b, from, r)
+			r.eventTime = latest
+			w.checkRow(p, b, from, r)
 			d.rows = append(d.rows, r)
 		default:
-			w.judge(p, b, from, r)
-			f.Remember(r.id, r.at)
+			w.checkRow(p, b, from, r)
+			f.Remember(r.id, r.eventTime)
 		}
 	}
 	for _, r := range d.rows {
-		f.Remember(r.id, r.at)
+		f.Remember(r.id, r.eventTime)
 	}
 }
 
 // identify finds the identities of the next rows, and has the filter expect them.
-func (d *finder) identify(p *partition, from int) {
+func (d *dedupWork) identify(p *partition, from int) {
 	const ahead = 64
 	d.ids, d.idsFrom = d.ids[:0], from
 	for row := from; row < min(from+ahead, len(d.batch.Offsets)); row++ {
@@ -177,8 +177,8 @@ func (d *finder) identify(p *partition, from int) {
 	p.filter.Expect(d.ids)
 }
 
-// latestOf returns the latest time of a record's passing rows, or of all if none passes.
-func (d *finder) latestOf(from, to int) (latest int64, passes bool) {
+// recordTime returns the latest time of a record's passing rows, or of all if none passes.
+func (d *dedupWork) recordTime(from, to int) (latest int64, passes bool) {
 	latest = stream.None
 	for row := from; row < to; row++ {
 		switch at, own := d.batch.Times[row], d.passes == nil || d.passes[row] == 1; {
@@ -191,35 +191,35 @@ func (d *finder) latestOf(from, to int) (latest int64, passes bool) {
 	return latest, passes
 }
 
-// unresolved reports whether the first reading has refused the record of a row for its schema id.
-func (d *finder) unresolved(row int) bool {
-	return slices.ContainsFunc(d.partitions, func(p *partition) bool { return p.unresolved.Refused(d.batch.Schemas[row], d.batch.Offsets[row]) })
+// refusedForSchema reports whether the first reading has refused the record of a row for its schema id.
+func (d *dedupWork) refusedForSchema(row int) bool {
+	return slices.ContainsFunc(d.inSizes, func(p *partition) bool { return p.unresolved.Refused(d.batch.Schemas[row], d.batch.Offsets[row]) })
 }
 
-// judge notes the verdict on a row of the record that begins at a row.
-func (w *Worker) judge(p *partition, b *stream.Batch, from int, r identified) {
-	switch f, offset := p.filter, b.Offsets[from]; f.Check(r.id, r.at) {
+// checkRow notes the verdict on a row of the record that begins at a row.
+func (w *Worker) checkRow(p *partition, b *stream.Batch, from int, r identifiedRow) {
+	switch f, offset := p.filter, b.Offsets[from]; f.Check(r.id, r.eventTime) {
 	case unique.Duplicate:
 		f.duplicates = append(f.duplicates, rowAt{offset, r.row - from})
 	case unique.Unchecked:
-		if u := &w.finder.unchecked; offset >= p.committed && w.isOpen(p.ID, b.Times[r.row]) {
-			u.Rows, u.Behind = u.Rows+1, max(u.Behind, f.Behind(r.at))
+		if u := &w.dedup.unchecked; offset >= p.committed && w.wouldCount(p.ID, b.Times[r.row]) {
+			u.Rows, u.Behind = u.Rows+1, max(u.Behind, f.Behind(r.eventTime))
 		}
 	case unique.First:
 	}
 }
 
-// isOpen reports whether a row of a partition would count in some size, at once or by a revision.
-func (w *Worker) isOpen(id stream.Partition, at int64) bool {
+// wouldCount reports whether a row of a partition would count in some size, at once or by a revision.
+func (w *Worker) wouldCount(id stream.Partition, at int64) bool {
 	return slices.ContainsFunc(w.sizes, func(z *Size) bool {
 		t, p := z.find(id)
 		return z.plan.LastEnd(z.plan.Pane(at))+int64(z.plan.Spec.Updates.Revise) > t.kind.lateThrough(p)
 	})
 }
 
-// list sets the Duplicates of a batch. The filter keeps them until all sizes have applied their records, since
+// listDuplicates sets the Duplicates of a batch. The filter keeps them until all sizes have applied their records, since
 // a gate reads some a second time.
-func (f *filter) list(b *stream.Batch, applied int64) {
+func (f *deduplicator) listDuplicates(b *stream.Batch, applied int64) {
 	at := func(offset int64) int {
 		i, _ := slices.BinarySearchFunc(f.duplicates, offset, func(r rowAt, offset int64) int { return int(r.offset - offset) })
 		return i

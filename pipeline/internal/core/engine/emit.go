@@ -32,7 +32,7 @@ func (s *shard) committableThrough() int64 {
 	if s.closedThrough == stream.None {
 		return s.committedThrough
 	}
-	return max(s.committedThrough, s.kind.committable())
+	return max(s.committedThrough, s.kind.committableThrough())
 }
 
 // resultKey is the record key of results without a group: the name of their source topic, or the

@@ -30,11 +30,11 @@ type offsetLimit struct {
 // regainAfter is the number of commits after which more offsets are tried: a refusal may have had another cause.
 const regainAfter = 1000
 
-// refused notes that the broker has refused so many bytes of offsets.
-func (l *offsetLimit) refused(bytes int) { *l = offsetLimit{bytes: bytes / 2} }
+// noteRefused notes that the broker has refused so many bytes of offsets.
+func (l *offsetLimit) noteRefused(bytes int) { *l = offsetLimit{bytes: bytes / 2} }
 
-// accepted notes that the broker has taken so many bytes of offsets.
-func (l *offsetLimit) accepted(bytes, most int) {
+// noteAccepted notes that the broker has taken so many bytes of offsets.
+func (l *offsetLimit) noteAccepted(bytes, most int) {
 	if l.commits++; l.commits%regainAfter == 0 {
 		l.bytes = min(2*max(l.bytes, bytes), most)
 	}
@@ -52,8 +52,8 @@ func (p *partition) offsetSize() int {
 	return offsetSize + len(p.ID.Topic) + snapshotSize*int(min(p.snapshot.Offset, 1)) + tickSize*len(p.ticks) + leadSize*len(p.leads)
 }
 
-// moved reports whether the broker may not have the partition's offset yet.
-func (p *partition) moved() bool {
+// hasUncommittedOffset reports whether the broker may not have the partition's offset yet.
+func (p *partition) hasUncommittedOffset() bool {
 	return !p.lastCommit.own || p.lastCommit.offset != p.applied || p.snapshot.uncommitted
 }
 
@@ -61,14 +61,14 @@ func (p *partition) moved() bool {
 type fitting struct {
 	partitions []*partition
 	bytes      int
-	results    bool // all partitions that have moved are in it, so the shard's results may be too
-	complete   bool // all partitions that have to be committed are in it
+	resultsFit bool // all partitions that have moved are in it, so the shard's results may be too
+	allFit     bool // all partitions that have to be committed are in it
 }
 
-// fit chooses the partitions of a shard for a commit, and appends them to a list, in their order. free is how many
+// fitOffsets chooses the partitions of a shard for a commit, and appends them to a list, in their order. free is how many
 // bytes are left for offsets. Unless other shards are in the commit already, at least one partition is chosen.
-func (s *shard) fit(free int, others bool, list []*partition) fitting {
-	f := fitting{partitions: list, results: true, complete: true}
+func (s *shard) fitOffsets(free int, others bool, list []*partition) fitting {
+	f := fitting{partitions: list, resultsFit: true, allFit: true}
 	choose := func(p *partition) bool {
 		fits := !others && f.bytes == 0 || f.bytes+p.offsetSize() <= free
 		if fits {
@@ -77,14 +77,14 @@ func (s *shard) fit(free int, others bool, list []*partition) fitting {
 		return fits
 	}
 	for _, p := range s.partitions {
-		if p.moved() && !choose(p) {
-			f.results, f.complete = false, false
+		if p.hasUncommittedOffset() && !choose(p) {
+			f.resultsFit, f.allFit = false, false
 		}
 	}
 	closed := s.committableThrough()
 	for _, p := range s.partitions {
-		if f.results && !p.moved() && p.lastCommit.closedThrough != closed && !choose(p) {
-			f.complete = false
+		if f.resultsFit && !p.hasUncommittedOffset() && p.lastCommit.committedThrough != closed && !choose(p) {
+			f.allFit = false
 		}
 	}
 	slices.SortFunc(f.partitions[len(list):], func(a, b *partition) int { return a.ID.Compare(b.ID) })

@@ -58,8 +58,8 @@ func TestCommitsInParts(t *testing.T) {
 func TestRoomIsRegained(t *testing.T) {
 	c := newRefusing(testkit.Compiled(t, seconds), stream.None, azimuth, elevation)
 	w := NewWorker(c.plan, c, false)
-	w.first().offsets.bytes = 1
-	if c.steps(t, w, 20*time.Minute); w.first().offsets.bytes < 500 {
-		t.Errorf("there is room for %d bytes after %d commits", w.first().offsets.bytes, w.first().offsets.commits)
+	w.firstSize().offsetLimit.bytes = 1
+	if c.steps(t, w, 20*time.Minute); w.firstSize().offsetLimit.bytes < 500 {
+		t.Errorf("there is room for %d bytes after %d commits", w.firstSize().offsetLimit.bytes, w.firstSize().offsetLimit.commits)
 	}
 }

@@ -7,22 +7,22 @@ import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 // one. So event time goes on from the last record at the pace of the clock, as it does for delayed
 // records. History that was there when the partition was assigned counts as complete.
 
-// learnAge notes how old the largest event time was when it came. It has just risen.
-func (p *partition) learnAge(b *stream.Batch, now int64) {
+// noteHistoryAge notes how old the largest event time was when it came. It has just risen.
+func (p *partition) noteHistoryAge(b *stream.Batch, now int64) {
 	switch {
-	case p.largest >= now-longestDelay:
+	case p.largestTime >= now-longestDelay:
 		p.historyAge = 0
 	case b.Next > p.backlogEnd:
-		p.historyAge = (now/1e9 - p.largest/1e9) * 1e9
+		p.historyAge = (now/1e9 - p.largestTime/1e9) * 1e9
 	}
 }
 
 // silentWatermarkOf is the watermark of a silent partition, by the clock alone.
 func (s *shard) silentWatermarkOf(p *partition) int64 {
-	if p.seen == stream.None || p.historyAge == 0 || s.hasUnsetClock(p) {
+	if p.caughtUpAt == stream.None || p.historyAge == 0 || s.hasUnsetClock(p) {
 		return p.maxWatermark()
 	}
-	return p.seen - p.historyAge
+	return p.caughtUpAt - p.historyAge
 }
 
 // historyDue is when the last open window closes, if only a pause of history keeps it open; else 0.
@@ -33,16 +33,16 @@ func (s *shard) historyDue() int64 {
 			age = max(age, p.historyAge)
 		}
 	}
-	if !s.allIdle || age == 0 || s.openEnd() <= s.closedThrough {
+	if !s.allIdle || age == 0 || s.lastOpenEnd() <= s.closedThrough {
 		return 0
 	}
-	return s.openEnd() + age + s.plan.Idle + s.plan.Grace
+	return s.lastOpenEnd() + age + s.plan.Idle + s.plan.Grace
 }
 
 // HistoryDue returns a sink whose last window of history stays open although all its partitions are
 // idle, and when that window closes, ns. due is 0 if there is none.
 func (w *Worker) HistoryDue() (sink string, due int64) {
-	for _, s := range w.first().shards {
+	for _, s := range w.firstSize().shards {
 		if at := s.historyDue(); at > due {
 			sink, due = s.sink, at
 		}

@@ -19,7 +19,7 @@ func watching(t *testing.T, partitions int, size, idle time.Duration) *shard {
 	sh := emptyShard(testkit.Compiled(t, func(p *spec.Pipeline) {
 		p.Window, p.Idle = spec.Window{Size: size, Advance: size, Grace: time.Second}, idle
 	}), partitions)
-	sh.size, sh.assigned = partitions, partitions
+	sh.partitionCount, sh.assignedCount = partitions, partitions
 	sh.passes(today)
 	return sh
 }
@@ -28,7 +28,7 @@ func watching(t *testing.T, partitions int, size, idle time.Duration) *shard {
 func (s *shard) waits(from, to int64) {
 	for now := from + 1; now <= to; now++ {
 		s.passes(now)
-		s.closeCommitted(s.committableThrough())
+		s.raiseCommittedThrough(s.committableThrough())
 	}
 }
 

@@ -14,22 +14,24 @@ import (
 // Listing results changes the table. These changes are kept when their commit has succeeded, and are
 // discarded before the next attempt otherwise.
 type keeper struct {
-	s        *shard
-	table    *carry.Table
-	closed   int64 // the committed-through at which the table is right
-	restored bool
-	chain    state.Chain // that has the committed table
-	next     state.Chain // of the commit that is being made
-	rewrite  bool        // the next commit needs a new base
+	shard        *shard
+	table        *carry.Table
+	tableThrough int64 // the committed-through at which the table is right
+	restored     bool
+	chain        state.Chain // that has the committed table
+	nextChain    state.Chain // of the commit that is being made
+	needsBase    bool        // the next commit needs a new base
 }
 
-func newKeeper(s *shard) *keeper { return &keeper{s: s, table: carry.New(), closed: stream.None} }
+func newKeeper(s *shard) *keeper {
+	return &keeper{shard: s, table: carry.New(), tableThrough: stream.None}
+}
 
 // restore takes the stored carry, unless the worker has it already. It has if it kept a partition of the
 // shard, since nobody else could commit.
 func (k *keeper) restore(pos checkpoint.Position) {
-	if c := pos.Carry; c != nil && (!k.restored || c.Closed > k.closed) {
-		k.table, k.closed, k.restored, k.chain, k.rewrite = c.Table, c.Closed, true, c.Chain, c.Rewrite
+	if c := pos.Carry; c != nil && (!k.restored || c.Closed > k.tableThrough) {
+		k.table, k.tableThrough, k.restored, k.chain, k.needsBase = c.Table, c.Closed, true, c.Chain, c.Rewrite
 	}
 }
 
@@ -40,27 +42,27 @@ func (k *keeper) changes(hasResults bool, log state.Extent, now int64) []state.L
 		k.table.Discard()
 	}
 	var link state.Link
-	switch k.next = k.chain; {
-	case k.rewrite || k.table.Changed() && k.chain.WantsBase(log, now):
-		k.next, link = state.Begin(k.table.Base(), log, now)
+	switch k.nextChain = k.chain; {
+	case k.needsBase || k.table.Changed() && k.chain.WantsBase(log, now):
+		k.nextChain, link = state.Begin(k.table.Base(), log, now)
 	case k.table.Changed():
-		k.next, link = k.chain.Extend(k.table.Delta())
+		k.nextChain, link = k.chain.Extend(k.table.Delta())
 	default:
 		return nil
 	}
 	return []state.Link{link}
 }
 
-// committed keeps what a commit has changed, once it has succeeded.
-func (k *keeper) committed() {
+// keepChanges keeps what a commit has changed, once it has succeeded.
+func (k *keeper) keepChanges() {
 	k.table.Keep()
-	k.chain, k.closed, k.rewrite = k.next, k.s.committedThrough, false
-	k.expire(k.s.plan.MaxGap / 4)
+	k.chain, k.tableThrough, k.needsBase = k.nextChain, k.shard.committedThrough, false
+	k.expire(k.shard.plan.MaxGap / 4)
 }
 
 // expire drops the series that no window needs any more. slack saves doing so for each window.
 func (k *keeper) expire(slack int64) {
-	if s := k.s; s.committedThrough != stream.None {
+	if s := k.shard; s.committedThrough != stream.None {
 		if start := s.plan.Undecided(s.committedThrough); start > stream.None+s.plan.DifferenceGap {
 			k.table.Expire(start-s.plan.DifferenceGap, start-s.plan.MaxGap, slack)
 		}
@@ -69,11 +71,11 @@ func (k *keeper) expire(slack int64) {
 
 // renew has all partitions commit a new base, before retention removes the old one.
 func (k *keeper) renew(log state.Extent, now int64) {
-	if k.rewrite || !k.chain.Aged(log, now) {
+	if k.needsBase || !k.chain.Aged(log, now) {
 		return
 	}
-	k.rewrite = true
-	for _, p := range k.s.partitions {
+	k.needsBase = true
+	for _, p := range k.shard.partitions {
 		p.lastCommit.own, p.lastCommit.metadata = false, ""
 	}
 }
@@ -94,7 +96,7 @@ func (z *Size) checkKeepers() error {
 		return nil
 	}
 	for _, t := range z.shards {
-		t.keeper.renew(z.stateLog, z.now)
+		t.keeper.renew(z.stateTopic, z.now)
 	}
 	size, series := z.carried(false)
 	if size > z.plan.MaxSamples {

@@ -62,7 +62,7 @@ type placing interface {
 // filling is where clock puts the rows of a pane. Only a kind that keeps them elsewhere replaces it.
 type filling interface {
 	// groups is how many groups a pane has.
-	groups(p *partition, pane int64) int
+	groupCount(p *partition, pane int64) int
 	// overflow and accumulate are as in windows.Store.
 	overflow(p *partition, pane int64, rows []int32) (row int32, reason string)
 	accumulate(p *partition, b *stream.Batch, pane int64, rows windows.Selection) []windows.Refusal
@@ -71,14 +71,14 @@ type filling interface {
 // closing turns closed windows into results.
 type closing interface {
 	// committable is the committing-through of a commit that holds all closed windows.
-	committable() int64
+	committableThrough() int64
 	// waiting estimates how many results wait for a commit, and how many group states it frees. results
 	// is 0 if none waits.
 	waiting() (results, states int)
 	// emit lists the results that wait, as windows.Store.Emit does.
 	emit(e windows.Emission, most int) (results []stream.Result, through int64, all bool)
 	// forget drops what committed-through has decided.
-	forget()
+	dropCommitted()
 	// nextEnd is the end of the first window that has records of p and is not decided, or None.
 	nextEnd(p *partition) int64
 	// lastEnd is the end of the last window that holds records of p, or None.
@@ -86,7 +86,7 @@ type closing interface {
 	// reach is how much event time has to be held in any case, beside grace.
 	reach() int64
 	// samples is as windows.Store.CountSamples.
-	samples(low int64) (values int64, windows int)
+	countSamples(low int64) (values int64, windows int)
 }
 
 // replaying lets the next owner of a partition rebuild its open windows.

@@ -57,7 +57,7 @@ func runAll(t *testing.T, plan *planner.Plan, parts map[stream.Partition][]*stre
 	for _, id := range ids {
 		sh := shards[plan.Shard(id)]
 		for _, b := range parts[id] {
-			if err := sh.apply(sh.partition(id), b, 1e18); err != nil {
+			if err := sh.applyBatch(sh.partition(id), b, 1e18); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -193,7 +193,7 @@ func TestMaxGroups(t *testing.T) {
 		sh.restore(checkpoint.Position{Partition: id, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
 		for from := 0; from < len(events); {
 			to := min(len(events), from+1+r.IntN(9))
-			if err := sh.apply(sh.partitions[0], testkit.BatchOf(plan, id, int64(from), events[from:to], "k", "v"), 1e18); err != nil {
+			if err := sh.applyBatch(sh.partitions[0], testkit.BatchOf(plan, id, int64(from), events[from:to], "k", "v"), 1e18); err != nil {
 				t.Fatal(err)
 			}
 			from = to

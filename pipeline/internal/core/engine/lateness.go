@@ -25,54 +25,54 @@ type silence struct {
 
 // noteSilence is called before a batch of a partition is applied.
 func (s *shard) noteSilence(p *partition, b *stream.Batch, now int64) {
-	if p.silence.from = max(p.silence.from, s.passed(p)); s.passed(p) >= s.closedThrough {
+	if p.silence.from = max(p.silence.from, s.ownClosedThrough(p)); s.ownClosedThrough(p) >= s.closedThrough {
 		return
 	}
 	newest := p
 	for _, q := range s.partitions {
-		if q.largest > newest.largest {
+		if q.largestTime > newest.largestTime {
 			newest = q
 		}
 	}
 	of := p
-	if p.largest == stream.None { // it was never waited for, so only the silence of the others counts
+	if p.largestTime == stream.None { // it was never waited for, so only the silence of the others counts
 		of = newest
 	}
 	switch {
 	case s.plan.Idle > 0 && s.beginsBehind(p, b):
 		p.silence = silence{EmptySilence, p.silence.from, s.closedThrough}
-	case of.largest == stream.None || s.passed(of) >= s.closedThrough:
+	case of.largestTime == stream.None || s.ownClosedThrough(of) >= s.closedThrough:
 	case of.raisedAt != stream.None && s.plan.Idle > 0 && now-of.raisedAt >= s.plan.Idle && !s.hasUnsetClock(p):
-		p.silence = silence{now - of.raisedAt, s.passed(of), s.closedThrough}
+		p.silence = silence{now - of.raisedAt, s.ownClosedThrough(of), s.closedThrough}
 	case p.silence.length > 0 && p.silence.through >= s.closedThrough: // it catches up
-	case s.passed(newest) < s.closedThrough:
-		p.silence = silence{UnknownSilence, s.passed(newest), s.closedThrough}
-	case p.raisedAt == stream.None && !p.bounded() && newest.largest-p.largest < longestDelay:
+	case s.ownClosedThrough(newest) < s.closedThrough:
+		p.silence = silence{UnknownSilence, s.ownClosedThrough(newest), s.closedThrough}
+	case p.raisedAt == stream.None && !p.bounded() && newest.largestTime-p.largestTime < longestDelay:
 		// The silence began before this worker had the partition. The others show how long it was.
-		p.silence = silence{newest.largest - p.largest, s.passed(p), s.closedThrough}
+		p.silence = silence{newest.largestTime - p.largestTime, s.ownClosedThrough(p), s.closedThrough}
 	}
 }
 
 // beginsBehind reports whether these are the first records of a partition that was empty when it was
 // assigned, and are behind by more than disorder explains.
 func (s *shard) beginsBehind(p *partition, b *stream.Batch) bool {
-	if p.largest != stream.None || p.backlogEnd > 0 || p.bounded() || len(b.Offsets) == 0 {
+	if p.largestTime != stream.None || p.backlogEnd > 0 || p.bounded() || len(b.Offsets) == 0 {
 		return false
 	}
 	return b.Times[0] <= s.closedThrough-s.plan.Idle && b.Times[0] > s.closedThrough-longestDelay
 }
 
-// passed is the largest closed-through that a partition's own records allow.
-func (s *shard) passed(p *partition) int64 {
-	if p.largest == stream.None {
+// ownClosedThrough is the largest closed-through that a partition's own records allow.
+func (s *shard) ownClosedThrough(p *partition) int64 {
+	if p.largestTime == stream.None {
 		return stream.None
 	}
-	return p.largest - s.plan.Grace
+	return p.largestTime - s.plan.Grace
 }
 
-// idledFor reports whether a window of a pane was written only because p was idle. That need not be its
+// isLateDueToIdle reports whether a window of a pane was written only because p was idle. That need not be its
 // last one: a pause that is shorter than hopping windows makes no record late for all of them.
-func (s *shard) idledFor(p *partition, pane int64) bool {
+func (s *shard) isLateDueToIdle(p *partition, pane int64) bool {
 	if p.silence.length == 0 {
 		return false
 	}
@@ -83,9 +83,9 @@ func (s *shard) idledFor(p *partition, pane int64) bool {
 	return end >= s.plan.FirstEnd(pane) && end > p.silence.from && end <= p.silence.through
 }
 
-// loseLate notes late rows of a pane under the reason that markLate has found. One of them is at offset.
-func (s *shard) loseLate(p *partition, why Reason, offset, records, rows, pane int64) {
-	l := p.lose(why, records, rows, stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: lateReason})
+// recordLateLoss notes late rows of a pane under the reason that markLate has found. One of them is at offset.
+func (s *shard) recordLateLoss(p *partition, why Reason, offset, records, rows, pane int64) {
+	l := p.recordLoss(why, records, rows, stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: lateReason})
 	if why == Idle {
 		s.blameIdle(p, l, pane)
 		return
@@ -99,11 +99,11 @@ func (s *shard) loseLate(p *partition, why Reason, offset, records, rows, pane i
 // blameDisorder notes in a loss how much more grace would have saved some late rows of a pane.
 func (s *shard) blameDisorder(p *partition, l *Loss, rows, pane int64) {
 	// A restart or a pause sets closed-through back to the end of a window, so it does not say how far records have come.
-	end, closed := s.plan.LastEnd(pane), max(s.kind.lateThrough(p), min(s.passed(p), s.scratch.now-s.plan.Grace))
+	end, closed := s.plan.LastEnd(pane), max(s.kind.lateThrough(p), min(s.ownClosedThrough(p), s.scratch.now-s.plan.Grace))
 	if p.silence.length > 0 && end <= p.silence.through {
 		l.silence, closed = max(l.silence, p.silence.length), p.silence.from
 	}
-	l.miss(rows, closed-end+1)
+	l.noteGraceNeeded(rows, closed-end+1)
 }
 
 // lastWrittenWithout is the end of the last window that was written during a partition's silence.

@@ -24,7 +24,7 @@ func (o outage) play(t *testing.T, idle time.Duration) Losses {
 	sh := emptyShard(testkit.Compiled(t, func(p *spec.Pipeline) {
 		p.Window, p.Idle = spec.Window{Size: o.size, Advance: 10 * time.Second, Grace: time.Second}, idle
 	}), 2)
-	sh.size, sh.assigned = 2, 2
+	sh.partitionCount, sh.assignedCount = 2, 2
 	sh.passes(today)
 	for now := today; now < today+85; now++ {
 		for i, p := range sh.partitions {
@@ -36,7 +36,7 @@ func (o outage) play(t *testing.T, idle time.Duration) Losses {
 		if p := sh.partitions[0]; o.takeover && now == today+80 {
 			k := p.checkpoint(sh, sh.committedThrough)
 			k.Replay = p.applied
-			sh.restore(checkpoint.Position{Partition: p.ID, Offset: p.applied, Checkpoint: k, Stop: stream.None, End: p.ends}, (now+1)*1e9)
+			sh.restore(checkpoint.Position{Partition: p.ID, Offset: p.applied, Checkpoint: k, Stop: stream.None, End: p.latestEnd}, (now+1)*1e9)
 		}
 	}
 	p := sh.partitions[0]
@@ -97,14 +97,14 @@ func TestTheNamedGraceIsEnoughAfterARestart(t *testing.T) {
 		sh := emptyShard(testkit.Compiled(t, func(p *spec.Pipeline) {
 			p.Window, p.Idle = spec.Window{Size: time.Hour, Advance: time.Hour, Grace: grace}, 0
 		}), 1)
-		sh.size, sh.assigned = 1, 1
+		sh.partitionCount, sh.assignedCount = 1, 1
 		now, p := start+4*hour-60, sh.partitions[0]
 		sh.reads(t, p, now, start, now)
 		sh.waits(now, now+1)
 		k := p.checkpoint(sh, sh.committedThrough)
 		k.Replay = p.applied
-		sh.restore(checkpoint.Position{Partition: p.ID, Offset: p.applied, Checkpoint: k, Stop: stream.None, End: p.ends}, (now+1)*1e9)
-		sh.discardUncommitted()
+		sh.restore(checkpoint.Position{Partition: p.ID, Offset: p.applied, Checkpoint: k, Stop: stream.None, End: p.latestEnd}, (now+1)*1e9)
+		sh.resetClosedThrough()
 		sh.reads(t, sh.partitions[0], now+2, start+1)
 		return sh.partitions[0].lost
 	}

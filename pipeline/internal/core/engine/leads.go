@@ -8,7 +8,7 @@ func (s *shard) noteLeads(p *partition, b *stream.Batch) {
 	if len(b.Leading) == 0 {
 		return
 	}
-	limit, _ := p.limit(b.Next-1, s.plan.MaxFuture)
+	limit, _ := p.timeLimit(b.Next-1, s.plan.MaxFuture)
 	from, largest := b.Next, int64(stream.None)
 	for _, row := range b.Leading {
 		if row < len(b.Offsets) && b.Times[row] <= limit {

@@ -36,12 +36,12 @@ type Losses [reasons]Loss
 
 // Loss is what was lost for one reason.
 type Loss struct {
-	Records int64 // of which at least one row is lost
-	Rows    int64
-	Example stream.DeadLetter // one of them, without its record
-	missed  [missedSpans]int64
-	silence int64 // the longest silence of a partition in which the windows of late records were closed, ns
-	gap     Gap   // the windows that lack late records
+	Records       int64 // of which at least one row is lost
+	Rows          int64
+	Example       stream.DeadLetter // one of them, without its record
+	byGraceNeeded [graceBuckets]int64
+	silence       int64 // the longest silence of a partition in which the windows of late records were closed, ns
+	gap           Gap   // the windows that lack late records
 }
 
 // WindowsOf returns the span of the windows that lack the late records of a loss.
@@ -51,30 +51,30 @@ func WindowsOf(l *Loss) Gap { return l.gap }
 // without them, ns. It is 0 if that never happened, and can be UnknownSilence or EmptySilence.
 // alone reports whether the records have no other cause, which is so under Idle.
 func (l *Loss) Silence() (length int64, alone bool) {
-	return l.silence, l.silence > 0 && l.missed == [missedSpans]int64{}
+	return l.silence, l.silence > 0 && l.byGraceNeeded == [graceBuckets]int64{}
 }
 
 // missed counts late records by how much more grace they would have needed: i counts those that
 // needed up to 2^i times missedLeast.
 const (
-	missedLeast = int64(125e6) // ns
-	missedSpans = 24
+	smallestGraceBucket = int64(125e6) // ns
+	graceBuckets        = 24
 )
 
 // Grace is how much more grace would have let nine of ten late records be in time, ns. It is 0 if
 // they are too old for that.
 func (l *Loss) Grace() int64 {
 	n := int64(0)
-	for i, more := range l.missed[:missedSpans-1] {
+	for i, more := range l.byGraceNeeded[:graceBuckets-1] {
 		if n += more; n > 0 && 10*n >= 9*l.Rows {
-			return missedLeast << i
+			return smallestGraceBucket << i
 		}
 	}
 	return 0
 }
 
-// lose counts rows that are in no result, and their records. example is one of them.
-func (p *partition) lose(why Reason, records, rows int64, example stream.DeadLetter) *Loss {
+// recordLoss counts rows that are in no result, and their records. example is one of them.
+func (p *partition) recordLoss(why Reason, records, rows int64, example stream.DeadLetter) *Loss {
 	if p.lost == nil {
 		p.lost = &Losses{}
 	}
@@ -87,9 +87,9 @@ func (p *partition) lose(why Reason, records, rows int64, example stream.DeadLet
 	return l
 }
 
-// miss notes that n late rows would have needed more grace.
-func (l *Loss) miss(n, grace int64) {
-	l.missed[min(bits.Len64(uint64(max(grace-1, 0)/missedLeast)), missedSpans-1)] += n
+// noteGraceNeeded notes that n late rows would have needed more grace.
+func (l *Loss) noteGraceNeeded(n, grace int64) {
+	l.byGraceNeeded[min(bits.Len64(uint64(max(grace-1, 0)/smallestGraceBucket)), graceBuckets-1)] += n
 }
 
 // Add adds other to l.
@@ -100,8 +100,8 @@ func (l *Losses) Add(other *Losses) {
 		}
 		l[i].Records, l[i].Rows, l[i].Example = l[i].Records+other[i].Records, l[i].Rows+other[i].Rows, other[i].Example
 		l[i].silence, l[i].gap = max(l[i].silence, other[i].silence), l[i].gap.With(other[i].gap)
-		for k, n := range other[i].missed {
-			l[i].missed[k] += n
+		for k, n := range other[i].byGraceNeeded {
+			l[i].byGraceNeeded[k] += n
 		}
 	}
 }

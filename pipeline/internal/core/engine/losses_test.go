@@ -22,7 +22,7 @@ func TestGraceOfLateRecords(t *testing.T) {
 		var all Losses
 		for i, missed := range c.missed {
 			p := &partition{}
-			p.lose(Late, 1, 1, stream.DeadLetter{Offset: int64(i), Record: "not kept"}).miss(1, int64(missed))
+			p.recordLoss(Late, 1, 1, stream.DeadLetter{Offset: int64(i), Record: "not kept"}).noteGraceNeeded(1, int64(missed))
 			all.Add(p.lost)
 		}
 		l := &all[Late]

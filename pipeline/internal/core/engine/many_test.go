@@ -32,7 +32,7 @@ func TestManyGroupsAllocateNothing(t *testing.T) {
 				b.Offsets[i] = p.applied + int64(i)
 			}
 			b.Next = p.applied + rows
-			if err := sh.apply(p, b, 1e18); err != nil {
+			if err := sh.applyBatch(p, b, 1e18); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -21,16 +21,16 @@ import (
 // passing in this order: the refused ones, the other ones without an open window, and those that count.
 type record struct {
 	stream.MultiRow
-	from, to int       // its rows
-	passing  []paneRow // those that where passes
-	closed   int       // how many of passing, from the first on, have no open window
-	refused  int       // how many of passing, from the first on, are refused
-	why      Reason
-	reason   string
-	open     Fates         // of the rows that are neither refused nor closed, if the record is live
-	lost     [reasons]bool // for what it has late rows
-	timed    bool          // a gate has looked at it before, so it has moved event time already
-	counted  bool          // a gate has let it pass early, so it is counted already
+	from, to       int       // its rows
+	passing        []paneRow // those that where passes
+	lateEnd        int       // how many of passing, from the first on, have no open window
+	refusedEnd     int       // how many of passing, from the first on, are refused
+	why            Reason
+	reason         string
+	openRows       Fates         // of the rows that are neither refused nor closed, if the record is live
+	lostFor        [reasons]bool // for what it has late rows
+	alreadyTimed   bool          // a gate has looked at it before, so it has moved event time already
+	alreadyCounted bool          // a gate has let it pass early, so it is counted already
 }
 
 // paneRow is a row with the start of its pane.
@@ -41,8 +41,8 @@ type paneRow struct {
 
 func byRow(a, b paneRow) int { return cmp.Compare(a.row, b.row) }
 
-// accepted are rows of one pane that wait to be accumulated together, which is faster than one by one.
-type accepted struct {
+// rowQueue are rows of one pane that wait to be accumulated together, which is faster than one by one.
+type rowQueue struct {
 	pane int64
 	rows []int32
 }
@@ -53,21 +53,21 @@ func (s *shard) applyRecords(p *partition, b *stream.Batch, i, end int, limit in
 	for r := &s.scratch.record; i < end; i = r.to {
 		s.readRecord(b, r, i)
 		if !live && p.unresolved.Refused(b.Schemas[i], r.Offset) {
-			s.ignore(r.from, r.to)
+			s.ignoreTimes(r.from, r.to)
 			continue
 		}
 		s.placeRecord(p, b, r, limit, live)
-		if s.refuseFuture(b, r, limit); !r.wholly() {
+		if s.refuseFuture(b, r, limit); !r.isFullyRefused() {
 			s.kind.applyRecord(p, b, r, live)
 		}
-		if s.moveTime(p, b, r, limit, live); !live || r.counted {
+		if s.advanceEventTime(p, b, r, limit, live); !live || r.alreadyCounted {
 			continue
 		}
-		if err := s.account(p, b, r); err != nil {
+		if err := s.countRecord(p, b, r); err != nil {
 			return err
 		}
 	}
-	s.flush(p, b)
+	s.flushQueue(p, b)
 	return nil
 }
 
@@ -93,9 +93,9 @@ func (s *shard) refuseFuture(b *stream.Batch, r *record, limit int64) {
 	}
 }
 
-// admit finds the rows of a record that max_groups refuses in their panes.
-func (s *shard) admit(p *partition, b *stream.Batch, r *record) {
-	if s.plan.Keys == 0 || r.closed == len(r.passing) {
+// checkGroupLimits finds the rows of a record that max_groups refuses in their panes.
+func (s *shard) checkGroupLimits(p *partition, b *stream.Batch, r *record) {
+	if s.plan.Keys == 0 || r.lateEnd == len(r.passing) {
 		return
 	}
 	for _, at := range r.passing {
@@ -104,25 +104,25 @@ func (s *shard) admit(p *partition, b *stream.Batch, r *record) {
 			return
 		}
 	}
-	for end := len(r.passing); end > r.closed && r.refused == 0; {
+	for end := len(r.passing); end > r.lateEnd && r.refusedEnd == 0; {
 		pane, begin := r.passing[end-1].pane, end-1
 		for begin > 0 && r.passing[begin-1].pane == pane {
 			begin--
 		}
-		if row, reason := s.overflow(p, b, r.passing[begin:end]); reason != "" {
+		if row, reason := s.firstOverflow(p, b, r.passing[begin:end]); reason != "" {
 			r.refuse(end, row, Grouping, reason)
 		}
 		end = begin
 	}
 }
 
-// overflow returns the first of the rows of one pane whose group is one too many, and the reason.
-func (s *shard) overflow(p *partition, b *stream.Batch, rows []paneRow) (row int32, reason string) {
+// firstOverflow returns the first of the rows of one pane whose group is one too many, and the reason.
+func (s *shard) firstOverflow(p *partition, b *stream.Batch, rows []paneRow) (row int32, reason string) {
 	pane := rows[0].pane
-	if s.kind.groups(p, pane)+len(s.scratch.accepted.rows)+len(rows) <= s.plan.Spec.MaxGroups {
+	if s.kind.groupCount(p, pane)+len(s.scratch.queue.rows)+len(rows) <= s.plan.Spec.MaxGroups {
 		return 0, ""
 	}
-	s.flush(p, b)
+	s.flushQueue(p, b)
 	list := s.scratch.rows[:0]
 	for _, at := range rows {
 		list = append(list, at.row)
@@ -133,23 +133,23 @@ func (s *shard) overflow(p *partition, b *stream.Batch, rows []paneRow) (row int
 
 // refuse refuses the first n passing rows, because of one of them.
 func (r *record) refuse(n int, row int32, why Reason, reason string) {
-	r.refused, r.why, r.reason = n, why, reason
+	r.refusedEnd, r.why, r.reason = n, why, reason
 	if r.Numbers != nil {
 		r.reason = stream.OfObject(int(r.Numbers[int(row)-r.from]), reason)
 	}
 }
 
-// wholly reports whether the record is refused as a whole.
-func (r *record) wholly() bool { return r.refused > 0 && r.refused == len(r.passing) }
+// isFullyRefused reports whether the record is refused as a whole.
+func (r *record) isFullyRefused() bool { return r.refusedEnd > 0 && r.refusedEnd == len(r.passing) }
 
-// moveTime moves event time on by the rows of a record that are not refused.
-func (s *shard) moveTime(p *partition, b *stream.Batch, r *record, limit int64, live bool) {
-	perhapsRefused := !live && r.closed > 0 && r.closed == len(r.passing) // see applyLate
-	if r.wholly() || perhapsRefused || r.timed {
-		s.ignore(r.from, r.to)
+// advanceEventTime moves event time on by the rows of a record that are not refused.
+func (s *shard) advanceEventTime(p *partition, b *stream.Batch, r *record, limit int64, live bool) {
+	perhapsRefused := !live && r.lateEnd > 0 && r.lateEnd == len(r.passing) // see applyLate
+	if r.isFullyRefused() || perhapsRefused || r.alreadyTimed {
+		s.ignoreTimes(r.from, r.to)
 		return
 	}
-	refused := r.passing[:r.refused]
+	refused := r.passing[:r.refusedEnd]
 	slices.SortFunc(refused, byRow)
 	for i := r.from; i < r.to; i++ {
 		isRefused := len(refused) > 0 && int(refused[0].row) == i
@@ -157,50 +157,50 @@ func (s *shard) moveTime(p *partition, b *stream.Batch, r *record, limit int64, 
 			refused = refused[1:]
 		}
 		if isRefused || b.Times[i] > limit {
-			s.ignore(i, i+1)
+			s.ignoreTimes(i, i+1)
 		} else {
-			p.largest = max(p.largest, b.Times[i])
+			p.largestTime = max(p.largestTime, b.Times[i])
 		}
 	}
 }
 
-func (s *shard) accept(p *partition, b *stream.Batch, at paneRow) {
-	a := &s.scratch.accepted
+func (s *shard) queueRow(p *partition, b *stream.Batch, at paneRow) {
+	a := &s.scratch.queue
 	if at.pane != a.pane {
-		s.flush(p, b)
+		s.flushQueue(p, b)
 	}
 	a.pane, a.rows = at.pane, append(a.rows, at.row)
 }
 
-// flush accumulates the rows that wait. admit has seen to it that none is refused.
-func (s *shard) flush(p *partition, b *stream.Batch) {
-	if a := &s.scratch.accepted; len(a.rows) > 0 {
+// flushQueue accumulates the rows that wait. admit has seen to it that none is refused.
+func (s *shard) flushQueue(p *partition, b *stream.Batch) {
+	if a := &s.scratch.queue; len(a.rows) > 0 {
 		s.kind.accumulate(p, b, a.pane, windows.Listed(a.rows))
 		a.rows = a.rows[:0]
 	}
 }
 
-// account counts a live record and its rows, and makes its dead letter.
-func (s *shard) account(p *partition, b *stream.Batch, r *record) error {
+// countRecord counts a live record and its rows, and makes its dead letter.
+func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 	d := stream.DeadLetter{Partition: p.ID, Offset: r.Offset, Reason: r.reason}
-	if r.wholly() {
-		d.Record = original(b, r.from)
+	if r.isFullyRefused() {
+		d.Record = originalRecord(b, r.from)
 		return s.reject(p, r.why, d, Fates{}, r.to-r.from+r.Filtered+r.Deleted)
 	}
-	rows := r.open
+	rows := r.openRows
 	rows.Filtered, rows.Deleted = int64(r.to-r.from-len(r.passing)+r.Filtered), int64(r.Deleted)
 	rows.Duplicate = int64(len(b.DuplicatesIn(r.from, r.to)))
 	rows.Filtered -= rows.Duplicate
-	for k := r.refused; k < r.closed; k++ {
+	for k := r.refusedEnd; k < r.lateEnd; k++ {
 		s.countClosedRow(p, r, r.passing[k].pane, &rows)
 	}
-	if r.refused > 0 {
-		d.Record = s.part(b, r, r.passing[:r.refused])
-		return s.reject(p, r.why, d, rows, r.refused)
+	if r.refusedEnd > 0 {
+		d.Record = s.deadLetterRecord(b, r, r.passing[:r.refusedEnd])
+		return s.reject(p, r.why, d, rows, r.refusedEnd)
 	}
 	p.uncommitted.countRecord(rows, Fates{})
-	if late := s.lettered(p, r.Offset, r.passing[:r.closed]); rows.Late > 0 && len(late) > 0 {
-		d.Reason, d.Record = lateReason, s.part(b, r, late)
+	if late := s.deadLetterRows(p, r.Offset, r.passing[:r.lateEnd]); rows.Late > 0 && len(late) > 0 {
+		d.Reason, d.Record = lateReason, s.deadLetterRecord(b, r, late)
 		p.deadLetters = append(p.deadLetters, d)
 	}
 	return nil
@@ -208,13 +208,13 @@ func (s *shard) account(p *partition, b *stream.Batch, r *record) error {
 
 // countOpenRow counts a row of a record that is accumulated in a pane.
 func (s *shard) countOpenRow(p *partition, r *record, pane int64) {
-	r.open.Aggregated++
-	if !s.partlyLate(p, r.Offset, pane) {
+	r.openRows.Aggregated++
+	if !s.isPartlyLate(p, r.Offset, pane) {
 		return
 	}
-	r.open.LatePartial++
-	if why := s.markLate(p, r.Offset, pane); why.concernsPartlyLate() {
-		s.loseLate(p, why, r.Offset, r.once(why), 1, pane)
+	r.openRows.LatePartial++
+	if why := s.noteLateRow(p, r.Offset, pane); why.concernsPartlyLate() {
+		s.recordLateLoss(p, why, r.Offset, r.countOnce(why), 1, pane)
 	}
 }
 
@@ -225,24 +225,24 @@ func (s *shard) countClosedRow(p *partition, r *record, pane int64, rows *Fates)
 		return
 	}
 	rows.Late++
-	why := s.markLate(p, r.Offset, pane)
-	s.loseLate(p, why, r.Offset, r.once(why), 1, pane)
+	why := s.noteLateRow(p, r.Offset, pane)
+	s.recordLateLoss(p, why, r.Offset, r.countOnce(why), 1, pane)
 }
 
-// once is 1 for the first row that the record loses for a reason, and 0 for the others.
-func (r *record) once(why Reason) int64 {
-	if r.lost[why] {
+// countOnce is 1 for the first row that the record loses for a reason, and 0 for the others.
+func (r *record) countOnce(why Reason) int64 {
+	if r.lostFor[why] {
 		return 0
 	}
-	r.lost[why] = true
+	r.lostFor[why] = true
 	return 1
 }
 
-// part returns what the dead letter of some rows holds: the original if no other row counts, else a
+// deadLetterRecord returns what the dead letter of some rows holds: the original if no other row counts, else a
 // record of these rows alone.
-func (s *shard) part(b *stream.Batch, r *record, lost []paneRow) any {
+func (s *shard) deadLetterRecord(b *stream.Batch, r *record, lost []paneRow) any {
 	if len(lost) == len(r.passing) || b.Part == nil {
-		return original(b, r.from)
+		return originalRecord(b, r.from)
 	}
 	rows := make([]int, len(lost))
 	for k, at := range lost {

@@ -77,7 +77,7 @@ func (l *ledger) read() {
 		}
 		return part
 	}
-	if err := l.shard.apply(l.partition(), b, clockNow); err != nil {
+	if err := l.shard.applyBatch(l.partition(), b, clockNow); err != nil {
 		l.t.Fatal(err)
 	}
 }
@@ -92,7 +92,7 @@ func (l *ledger) commit(through int64) {
 	for _, r := range s.store.Results() {
 		l.results, l.written = append(l.results, testkit.Bits([]stream.Result{r})), l.written+r.Count
 	}
-	s.closeCommitted(committing)
+	s.raiseCommittedThrough(committing)
 	l.counts.Add(p.uncommitted)
 	l.letters = append(l.letters, p.deadLetters...)
 	p.committed, p.uncommitted, p.deadLetters = p.applied, Counts{}, nil
@@ -143,8 +143,8 @@ func TestRecordWithSeveralRows(t *testing.T) {
 		for _, d := range l.letters {
 			held += int64(len(d.Record.([]object)))
 		}
-		if held != c.held || len(l.letters) > 1 || l.partition().largest != c.largest {
-			t.Errorf("%s: %d dead letters hold %d objects, the largest time is %d; want %d and %d", name, len(l.letters), held, l.partition().largest, c.held, c.largest)
+		if held != c.held || len(l.letters) > 1 || l.partition().largestTime != c.largest {
+			t.Errorf("%s: %d dead letters hold %d objects, the largest time is %d; want %d and %d", name, len(l.letters), held, l.partition().largestTime, c.held, c.largest)
 		}
 	}
 }
@@ -158,8 +158,8 @@ func TestRefusedRecordsAreNotSampled(t *testing.T) {
 	}
 	b := testkit.BatchOf(l.plan, testkit.P0, 0, events, "x")
 	b.End = stream.End{Stable: 1e6, High: 1e6, Asked: clockNow}
-	l.partition().seen, l.partition().mark = stream.None, b.End
-	if err := l.shard.apply(l.partition(), b, clockNow); err != nil || l.partition().watermark != stream.None {
+	l.partition().caughtUpAt, l.partition().targetEnd = stream.None, b.End
+	if err := l.shard.applyBatch(l.partition(), b, clockNow); err != nil || l.partition().watermark != stream.None {
 		t.Errorf("the watermark is %d, %v; want none", l.partition().watermark, err)
 	}
 }
@@ -201,8 +201,8 @@ func TestAccountsAddUp(t *testing.T) {
 				restarted.add(record)
 			}
 			restarted.commit(now - 10*second)
-			if restarted.restart(); restarted.partition().largest != calm.partition().largest {
-				t.Fatalf("seed %d: the largest time is %d after a restart, else %d", seed, restarted.partition().largest, calm.partition().largest)
+			if restarted.restart(); restarted.partition().largestTime != calm.partition().largestTime {
+				t.Fatalf("seed %d: the largest time is %d after a restart, else %d", seed, restarted.partition().largestTime, calm.partition().largestTime)
 			}
 		}
 		calm.commit(farAhead)

@@ -16,7 +16,7 @@ func (Ended) apply(z *Size) {
 	for _, t := range z.shards {
 		for _, p := range t.partitions {
 			p.bound = p.applied
-			p.ends.Asked = max(p.ends.Asked, p.largest) // no producer is left that could be behind
+			p.latestEnd.Asked = max(p.latestEnd.Asked, p.largestTime) // no producer is left that could be behind
 		}
 	}
 }
@@ -39,13 +39,13 @@ func Flush(w *Worker) error {
 
 // Waiting returns the dead letters of a partition that wait for a commit.
 func Waiting(w *Worker, id stream.Partition) []stream.DeadLetter {
-	_, p := w.first().find(id)
+	_, p := w.firstSize().find(id)
 	return w.deadLetters(p)
 }
 
 // CommittedThrough returns the end of the last decided window of a partition's shard, or None.
 func CommittedThrough(w *Worker, id stream.Partition) int64 {
-	t, _ := w.first().find(id)
+	t, _ := w.firstSize().find(id)
 	return t.committedThrough
 }
 

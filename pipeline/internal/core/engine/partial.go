@@ -15,8 +15,8 @@ import (
 
 // partials is what a shard knows of its partial results. The zero value has written none.
 type partials struct {
-	fresh   bool     // records have come since they were last listed
-	next    int64    // when they may be listed again, ns
+	stale   bool     // records have come since they were last listed
+	nextAt  int64    // when they may be listed again, ns
 	written []uint64 // sorted: the digests of those that were last listed, which the updates topic has
 	listed  []uint64 // the same of the commit that is being made
 }
@@ -27,16 +27,16 @@ const partialsPause = int64(1e9)
 
 // owesPartials reports whether open windows may have changed, and show all that the source has.
 func (s *shard) owesPartials() bool {
-	return s.partials.fresh && s.plan.PartialEvery() > 0 && s.blocked == nil && s.readyToCommit() && !s.inBacklog()
+	return s.partials.stale && s.plan.PartialEvery() > 0 && s.blocked == nil && s.readyToCommit() && !s.inBacklog()
 }
 
 func (s *shard) inBacklog() bool {
-	return slices.ContainsFunc(s.partitions, func(p *partition) bool { return !p.atBound() && !p.live() })
+	return slices.ContainsFunc(s.partitions, func(p *partition) bool { return !p.atBound() && !p.isLive() })
 }
 
 // partialsDue reports whether it is time for them. At the end of a bounded run nobody is there to wait.
 func (s *shard) partialsDue(now int64) bool {
-	return s.partials.fresh && (now >= s.partials.next || s.bounded()) && s.owesPartials()
+	return s.partials.stale && (now >= s.partials.nextAt || s.bounded()) && s.owesPartials()
 }
 
 // commitPartials writes the partial results that are due. While the broker completes the last transaction, they wait
@@ -47,10 +47,10 @@ func (w *Worker) commitPartials(z *Size) error {
 		return nil
 	}
 	pause := min(every, partialsPause)
-	if z.busy {
+	if z.brokerBusy {
 		pause = every + partialsPause
 	}
-	if w.now-pause < z.partialsAt && !z.allRead() {
+	if w.now-pause < z.partialsListedAt && !z.allRead() {
 		return nil
 	}
 	return w.flushPartials(z)
@@ -62,7 +62,7 @@ func (w *Worker) flushPartials(z *Size) error {
 		if err != nil {
 			return err
 		}
-		if z.partialsAt = w.now; c == nil {
+		if z.partialsListedAt = w.now; c == nil {
 			continue
 		}
 		if how, err := w.send(z, c, true); how != committed || err != nil {
@@ -79,10 +79,10 @@ func (z *Size) buildPartials(wanted func(*shard) bool) (*Commit, error) {
 	b.begin(z.lastPoll)
 	z.store.ResetResults()
 	for _, t := range z.shards {
-		if len(z.store.Results()) >= z.mostResults() || !wanted(t) {
+		if len(z.store.Results()) >= z.maxResults() || !wanted(t) {
 			continue
 		}
-		if err := b.addPartials(t, z.offsets.bytes); err != nil {
+		if err := b.addPartials(t, z.offsetLimit.bytes); err != nil {
 			return nil, err
 		}
 	}
@@ -95,11 +95,11 @@ func (z *Size) buildPartials(wanted func(*shard) bool) (*Commit, error) {
 // addPartials adds the partial results of a shard that have changed. If its offsets are too many for one commit,
 // it adds only some of these, and the results follow with the last ones.
 func (b *commitBuilder) addPartials(t *shard, mostBytes int) error {
-	fit := t.fit(mostBytes-b.bytes, b.bytes > 0, b.chosen)
-	if b.incomplete = b.incomplete || !fit.complete; !fit.complete && b.bytes > 0 {
+	fit := t.fitOffsets(mostBytes-b.offsetBytes, b.offsetBytes > 0, b.chosen)
+	if b.leftSomeOut = b.leftSomeOut || !fit.allFit; !fit.allFit && b.offsetBytes > 0 {
 		return nil
 	}
-	if before := len(b.commit.Updates); fit.results {
+	if before := len(b.commit.Updates); fit.resultsFit {
 		if b.commit.Updates = t.appendPartials(b.commit.Updates); len(b.commit.Updates) == before {
 			t.wrotePartials(b.now)
 			return nil
@@ -108,8 +108,8 @@ func (b *commitBuilder) addPartials(t *shard, mostBytes int) error {
 	if p := t.partitions[0]; len(fit.partitions) == len(b.chosen) { // without an offset, the group could not refuse the commit
 		fit.partitions, fit.bytes = append(fit.partitions, p), p.offsetSize()
 	}
-	part := commitPart{shard: t, partitions: fit.partitions[len(b.chosen):], committingThrough: t.committedThrough, hasPartials: fit.results}
-	b.bytes, b.chosen = b.bytes+fit.bytes, fit.partitions
+	part := commitPart{shard: t, partitions: fit.partitions[len(b.chosen):], committingThrough: t.committedThrough, hasPartials: fit.resultsFit}
+	b.offsetBytes, b.chosen = b.offsetBytes+fit.bytes, fit.partitions
 	return b.addAll(part)
 }
 
@@ -117,7 +117,7 @@ func (b *commitBuilder) addPartials(t *shard, mostBytes int) error {
 // out, since their final results are about to follow.
 func (s *shard) appendPartials(dst []stream.Result) []stream.Result {
 	own, first, from := &s.partials, len(s.store.Results()), len(dst)
-	if latest := s.latest(); latest != stream.None {
+	if latest := s.largestTime(); latest != stream.None {
 		s.emitOpen(latest)
 	}
 	dst, own.listed = s.store.AppendVersions(dst, first, stream.Partial), own.listed[:0]
@@ -144,11 +144,11 @@ func (s *shard) emitOpen(until int64) {
 	s.store.EmitOpen(s.panes, e, s.committedThrough, until)
 }
 
-// latest is the largest event time of the shard, or None.
-func (s *shard) latest() int64 {
+// largestTime is the largest event time of the shard, or None.
+func (s *shard) largestTime() int64 {
 	latest := int64(stream.None)
 	for _, p := range s.partitions {
-		latest = max(latest, p.largest)
+		latest = max(latest, p.largestTime)
 	}
 	return latest
 }
@@ -157,9 +157,9 @@ func (s *shard) latest() int64 {
 func (s *shard) wrotePartials(now int64) {
 	own := &s.partials
 	if len(own.listed) > 0 {
-		own.next = now + s.plan.PartialEvery()
+		own.nextAt = now + s.plan.PartialEvery()
 	}
-	own.fresh, own.written, own.listed = false, own.listed, own.written
+	own.stale, own.written, own.listed = false, own.listed, own.written
 }
 
 // NextPartials returns when the next partial results are due unless more records come, or math.MaxInt64.
@@ -168,7 +168,7 @@ func NextPartials(w *Worker) int64 {
 	for _, size := range w.sizes {
 		for _, t := range size.shards {
 			if t.owesPartials() {
-				next = min(next, t.partials.next)
+				next = min(next, t.partials.nextAt)
 			}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 type partition struct {
 	windows.Panes
 	progress
-	filtering
+	partitionDedup
 	committed      int64 // the committed offset: records below it only rebuild open windows
 	applied        int64 // the next offset to apply
 	front          int64 // if it is above applied, the records up to it were looked at, and wait for their spans
@@ -34,7 +34,7 @@ type partition struct {
 	historyAge int64 // as in a checkpoint
 	raisedAt   int64 // when a record last raised the largest event time; None: not since the partition was assigned
 	silence    silence
-	marks      marks
+	unrevised  unrevisedRanges
 
 	activeSince int64       // when a record last moved event time on, or the partition became active again
 	wasIdle     bool        // closed-through did not wait for it
@@ -50,10 +50,10 @@ type partition struct {
 // committed until the offset or committed-through moves. If it was found at the broker, its metadata is kept to
 // compare with.
 type knownCommit struct {
-	offset        int64
-	metadata      string // of a commit that was found
-	own           bool
-	closedThrough int64 // committed-through of an own commit
+	offset           int64
+	metadata         string // of a commit that was found
+	own              bool
+	committedThrough int64 // committed-through of an own commit
 }
 
 // commitAgain makes the next commit include the partition, although its offset and committed-through stay the same.
@@ -62,8 +62,8 @@ func (p *partition) commitAgain() {
 	p.lastCommit.metadata = ""
 }
 
-// reached is the offset up to which the partition is read.
-func (p *partition) reached() int64 { return max(p.applied, p.front) }
+// reachedOffset is the offset up to which the partition is read.
+func (p *partition) reachedOffset() int64 { return max(p.applied, p.front) }
 
 func (p *partition) replaying() bool { return p.applied < p.committed }
 
@@ -73,8 +73,8 @@ func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
 	c := checkpoint.Checkpoint{
 		Fingerprint: plan.Fingerprint,
 		Replay:      s.kind.replayFrom(p, closed),
-		Largest:     p.largest,
-		Delay:       p.delay,
+		Largest:     p.largestTime,
+		Delay:       p.usualDelay,
 		Topic:       p.topic,
 		Closed:      closed,
 		Skipped:     p.skippedThrough,
@@ -85,13 +85,13 @@ func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
 	}
 	c.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(plan.Windows, closed)
 	c.Sections[checkpoint.SectionIdentity] = plan.Sources[p.Source].IdentitySection
-	c.Sections[checkpoint.SectionTopics] = s.topics
+	c.Sections[checkpoint.SectionTopics] = s.topicsSection
 	c.Sections[checkpoint.SectionSnapshot] = p.snapshot.section(c.Replay)
-	c.Sections[checkpoint.SectionRevise] = checkpoint.ReviseSection(p.marks.all.From, p.marks.all.To)
+	c.Sections[checkpoint.SectionRevise] = checkpoint.ReviseSection(p.unrevised.all.From, p.unrevised.all.To)
 	c.Sections[checkpoint.SectionBasis] = s.basisSection(p)
-	c.Sections[checkpoint.SectionWritten] = s.written(p).Section()
-	c.Sections[checkpoint.SectionUnique] = p.filterSection(c.Replay)
-	first := p.firstRead(c.Replay)
+	c.Sections[checkpoint.SectionWritten] = s.writtenWindows(p).Section()
+	c.Sections[checkpoint.SectionUnique] = p.dedupSection(c.Replay)
+	first := p.firstOffsetRead(c.Replay)
 	c.Ticks = checkpoint.TicksFrom(p.ticks, first)
 	c.Unknown, c.Forgotten = p.unresolved.Since(first)
 	if id, data := s.kind.section(p, closed); data != "" {
@@ -100,10 +100,10 @@ func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
 	return c
 }
 
-// prune drops what a replay of windows from an offset on does not need.
-func (p *partition) prune(replay int64) {
-	r := p.firstRead(replay)
-	p.replay, p.filterStart, p.ticks = replay, p.startOfFilter(replay), checkpoint.TicksFrom(p.ticks, r)
+// pruneReplayState drops what a replay of windows from an offset on does not need.
+func (p *partition) pruneReplayState(replay int64) {
+	r := p.firstOffsetRead(replay)
+	p.replay, p.filterStart, p.ticks = replay, p.dedupStartFor(replay), checkpoint.TicksFrom(p.ticks, r)
 	ids, forgotten := p.unresolved.Since(r)
 	p.unresolved = checkpoint.Recall(ids, forgotten)
 }

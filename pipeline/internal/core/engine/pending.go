@@ -12,22 +12,22 @@ import (
 
 // pending is what waits for a commit, in one shard or in all shards of a size.
 type pending struct {
-	ready         bool            // the shard can be part of a commit
-	newPartition  bool            // a partition has no commit yet
-	allRead       bool            // in a bounded run: all records that were there at the start are applied, or belong to a blocked shard
-	results       int             // an estimate
-	shards        int             // with results
-	states        int             // groups that the commit frees, an estimate
-	deadLetters   int             // dead letters
-	blocked       int             // shards
-	heldBlocked   windows.Holding // by blocked shards
-	closedThrough int64           // the largest closed-through of the shards in which something waits; None
+	ready             bool            // the shard can be part of a commit
+	hasNewPartition   bool            // a partition has no commit yet
+	allRead           bool            // in a bounded run: all records that were there at the start are applied, or belong to a blocked shard
+	results           int             // an estimate
+	shardsWithResults int             // with results
+	states            int             // groups that the commit frees, an estimate
+	deadLetters       int             // dead letters
+	blockedShards     int             // shards
+	heldBlocked       windows.Holding // by blocked shards
+	closedThrough     int64           // the largest closed-through of the shards in which something waits; None
 }
 
 // pendingWork counts what waits in a shard. A blocked shard has nothing for a commit.
 func (s *shard) pendingWork() pending {
 	if s.blocked != nil {
-		return pending{blocked: 1, heldBlocked: s.held(), allRead: s.bounded(), closedThrough: stream.None}
+		return pending{blockedShards: 1, heldBlocked: s.heldInWindows(), allRead: s.bounded(), closedThrough: stream.None}
 	}
 	d := pending{ready: s.readyToCommit(), closedThrough: stream.None}
 	results, states := s.kind.waiting()
@@ -40,7 +40,7 @@ func (s *shard) pendingWork() pending {
 	d.results, d.states, d.allRead = results, states, true
 	for _, p := range s.partitions {
 		d.deadLetters += len(p.deadLetters)
-		d.newPartition = d.newPartition || p.lastCommit.offset == stream.None
+		d.hasNewPartition = d.hasNewPartition || p.lastCommit.offset == stream.None
 		d.allRead = d.allRead && p.atBound()
 	}
 	if d.deadLetters > 0 {
@@ -52,7 +52,7 @@ func (s *shard) pendingWork() pending {
 // readyToCommit reports whether every partition is here, and no committed record has to be read
 // again.
 func (s *shard) readyToCommit() bool {
-	return s.wasComplete && s.isComplete() && !s.replaying() && !slices.ContainsFunc(s.others, (*shard).replaying)
+	return s.hadAllPartitions && s.hasAllPartitions() && !s.replaying() && !slices.ContainsFunc(s.otherSizes, (*shard).replaying)
 }
 
 func (s *shard) replaying() bool { return slices.ContainsFunc(s.partitions, (*partition).replaying) }
@@ -62,15 +62,15 @@ func (z *Size) sumPending() {
 	all := pending{allRead: true, closedThrough: stream.None}
 	for _, t := range z.shards {
 		d := &t.pending
-		all.newPartition = all.newPartition || d.newPartition
-		all.allRead = all.allRead && (d.allRead || t.size == 0)
+		all.hasNewPartition = all.hasNewPartition || d.hasNewPartition
+		all.allRead = all.allRead && (d.allRead || t.partitionCount == 0)
 		all.results += d.results
 		if d.results > 0 {
-			all.shards++
+			all.shardsWithResults++
 		}
 		all.states += d.states
 		all.deadLetters += d.deadLetters
-		all.blocked += d.blocked
+		all.blockedShards += d.blockedShards
 		all.heldBlocked.Cells += d.heldBlocked.Cells
 		all.heldBlocked.Values += d.heldBlocked.Values
 		all.closedThrough = max(all.closedThrough, d.closedThrough)
@@ -79,8 +79,8 @@ func (z *Size) sumPending() {
 	z.store.SetBlocked(all.heldBlocked)
 }
 
-// held is what the shard's open windows hold.
-func (s *shard) held() (h windows.Holding) {
+// heldInWindows is what the shard's open windows hold.
+func (s *shard) heldInWindows() (h windows.Holding) {
 	for _, p := range s.partitions {
 		held := p.Holds()
 		h.Cells += held.Cells

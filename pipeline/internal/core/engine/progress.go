@@ -18,10 +18,10 @@ import (
 // time at or after the watermark.
 
 const (
-	liveFor    = int64(3e9) // ns; a partition stays live for so long after it was read to its end
-	lastTimes  = 120        // the sample of event times in a backlog
-	lastDelays = 64         // the sample of delays
-	fewDelays  = 16         // fewer delays than these do not lower the delay that a commit has
+	liveFor         = int64(3e9) // ns; a partition stays live for so long after it was read to its end
+	timeSampleSize  = 120        // the sample of event times in a backlog
+	delaySampleSize = 64         // the sample of delays
+	fewDelays       = 16         // fewer delays than these do not lower the delay that a commit has
 
 	// longestDelay bounds what counts as a delay, ns. A record further behind comes from a clock
 	// that was never set, or is a copy of old data.
@@ -30,91 +30,93 @@ const (
 
 // progress is the event time of one partition. Times are ns, or None.
 type progress struct {
-	largest   int64 // event time read
-	watermark int64
-	seen      int64      // every record that is not read yet was written after this time
-	ends      stream.End // the latest answer
-	mark      stream.End // an earlier answer, up to which the partition is not read yet
-	delay     int64      // the usual delay of records, ns, in whole seconds
-	known     int64      // the delay in the commit where reading began
-	delays    sample     // of the last live records, in whole seconds
-	times     sample     // event times of some of the last records of a backlog
-	fresh     int        // how many of times came since the watermark was last computed from them
+	largestTime   int64 // event time read
+	watermark     int64
+	caughtUpAt    int64      // every record that is not read yet was written after this time
+	latestEnd     stream.End // the latest answer
+	targetEnd     stream.End // an earlier answer, up to which the partition is not read yet
+	usualDelay    int64      // the usual delay of records, ns, in whole seconds
+	restoredDelay int64      // the delay in the commit where reading began
+	delays        sample     // of the last live records, in whole seconds
+	backlogTimes  sample     // event times of some of the last records of a backlog
+	newTimes      int        // how many of times came since the watermark was last computed from them
 }
 
-// end is where the partition ended when a batch was fetched. In a bounded run it is where the
+// endAtFetch is where the partition ended when a batch was fetched. In a bounded run it is where the
 // partition ended at the start.
-func (p *partition) end(b *stream.Batch, now int64) stream.End {
+func (p *partition) endAtFetch(b *stream.Batch, now int64) stream.End {
 	switch {
 	case p.bounded():
-		return p.ends
+		return p.latestEnd
 	case b.End == stream.End{}:
 		return stream.End{Stable: b.Next, High: b.Next, Asked: now}
 	}
 	return b.End
 }
 
-// hear takes an answer about where the partition ends. next is the offset up to which it is
+// noteEnd takes an answer about where the partition ends. next is the offset up to which it is
 // read.
-func (g *progress) hear(end stream.End, next int64) {
-	for _, e := range []stream.End{g.mark, end} {
+func (g *progress) noteEnd(end stream.End, next int64) {
+	for _, e := range []stream.End{g.targetEnd, end} {
 		if next >= e.High {
-			g.seen = max(g.seen, e.Asked)
+			g.caughtUpAt = max(g.caughtUpAt, e.Asked)
 		}
 	}
-	if next >= g.mark.High {
-		g.mark = end
+	if next >= g.targetEnd.High {
+		g.targetEnd = end
 	}
-	if g.ends = end; g.live() {
-		g.times, g.fresh = sample{}, 0
-		g.watermark = max(g.watermark, min(g.largest, g.maxWatermark()))
+	if g.latestEnd = end; g.isLive() {
+		g.backlogTimes, g.newTimes = sample{}, 0
+		g.watermark = max(g.watermark, min(g.largestTime, g.maxWatermark()))
 	}
 }
 
-// live reports whether the partition was read to its end at most liveFor before the latest
+// isLive reports whether the partition was read to its end at most liveFor before the latest
 // answer.
-func (g *progress) live() bool { return g.seen != stream.None && g.ends.Asked-g.seen <= liveFor }
+func (g *progress) isLive() bool {
+	return g.caughtUpAt != stream.None && g.latestEnd.Asked-g.caughtUpAt <= liveFor
+}
 
 // age is how far the largest event time of a live partition is behind the clock. It is the
 // largest age that there is when no event time is known.
 func (g *progress) age() int64 {
-	if g.largest < 0 {
+	if g.largestTime < 0 {
 		return math.MaxInt64
 	}
-	return g.seen - g.largest
+	return g.caughtUpAt - g.largestTime
 }
 
 // maxWatermark is the largest watermark that the clock allows.
 func (g *progress) maxWatermark() int64 {
-	if g.seen == stream.None {
+	if g.caughtUpAt == stream.None {
 		return stream.None
 	}
-	return g.seen - g.delay
+	return g.caughtUpAt - g.usualDelay
 }
 
-// read takes the records of a batch from a row on. The partition ended at end when they were
+// noteRecords takes the records of a batch from a row on. The partition ended at end when they were
 // fetched. In a backlog the watermark follows from the last records, as many as last says.
-func (g *progress) read(b *stream.Batch, from int, end stream.End, last int) {
+func (g *progress) noteRecords(b *stream.Batch, from int, end stream.End, last int) {
 	offsets, times := b.Offsets[from:], b.Times[from:len(b.Offsets)]
-	if g.seen != stream.None && end.Asked-g.seen <= liveFor {
-		g.learn(times, end.Asked)
+	if g.caughtUpAt != stream.None && end.Asked-g.caughtUpAt <= liveFor {
+		g.learnDelay(times, end.Asked)
 	}
-	if g.hear(end, b.Next); g.live() {
+	if g.noteEnd(end, b.Next); g.isLive() {
 		return
 	}
-	old, n := max(0, len(times)-last), min(last, lastTimes)
-	g.remember(offsets[old:], times[old:], last/n, n)
-	if len(g.times.values) == n && 4*g.fresh >= n { // sort again once a quarter of the sample is new
-		g.fresh = 0
-		g.watermark = max(g.watermark, g.times.lowest(4))
+	old, n := max(0, len(times)-last), min(last, timeSampleSize)
+	g.sampleTimes(offsets[old:], times[old:], last/n, n)
+	if len(g.backlogTimes.values) == n && 4*g.newTimes >= n { // sort again once a quarter of the sample is new
+		g.newTimes = 0
+		g.watermark = max(g.watermark, g.backlogTimes.lowest(4))
 	}
 }
 
-// learn finds the usual delay: the median of how long after their event time records came.
-func (g *progress) learn(times []int64, now int64) {
-	for _, at := range times[max(0, len(times)-lastDelays):] {
-		if at <= g.largest && at >= now-longestDelay { // a record beyond the largest event time was refused
-			g.delays.add(max(now-at, 0)/1e9, lastDelays)
+// learnDelay finds the usual delay: the median of how long after their event time records came.
+func (g *progress) learnDelay(times []int64, now int64) {
+	for _, at := range times[max(0, len(times)-delaySampleSize):] {
+		if at <= g.largestTime && at >= now-longestDelay { // a record beyond the largest event time was refused
+			g.delays.add(max(now-at, 0)/1e9, delaySampleSize)
 		}
 	}
 	n := len(g.delays.values)
@@ -123,20 +125,20 @@ func (g *progress) learn(times []int64, now int64) {
 	}
 	usual := g.delays.lowest(2) * 1e9
 	if n < fewDelays {
-		usual = max(usual, g.known)
+		usual = max(usual, g.restoredDelay)
 	}
-	g.delay = usual
+	g.usualDelay = usual
 }
 
-// remember samples event times, of about one record in n, where n is the parameter every.
+// sampleTimes samples event times, of about one record in n, where n is the parameter every.
 // Multiples of the golden ratio choose the records, so that each producer gets its share,
 // whatever the order in which producers write.
-func (g *progress) remember(offsets, times []int64, every, most int) {
+func (g *progress) sampleTimes(offsets, times []int64, every, most int) {
 	const golden = 0x9E3779B97F4A7C15
 	for i, offset := range offsets {
-		if uint64(offset)*golden <= math.MaxUint64/uint64(every) && times[i] <= g.largest {
-			g.times.add(times[i], most)
-			g.fresh++
+		if uint64(offset)*golden <= math.MaxUint64/uint64(every) && times[i] <= g.largestTime {
+			g.backlogTimes.add(times[i], most)
+			g.newTimes++
 		}
 	}
 }
@@ -160,7 +162,7 @@ func (s *sample) add(v int64, most int) {
 // lowest is the upper end of the lowest n-th part of the values: 2 gives the median, 4 the
 // lower quartile.
 func (s *sample) lowest(n int) int64 {
-	var sorted [lastTimes]int64
+	var sorted [timeSampleSize]int64
 	all := sorted[:copy(sorted[:], s.values)]
 	slices.Sort(all)
 	return all[(len(all)-1)/n]

@@ -11,20 +11,20 @@ import (
 // fetched reads a batch of records of one partition, which was fetched at a time, s. The
 // partition ended there, or a thousand records later.
 func (g *progress) fetched(at float64, atEnd bool, times ...float64) {
-	b := &stream.Batch{Next: g.ends.Stable + int64(len(times))}
+	b := &stream.Batch{Next: g.latestEnd.Stable + int64(len(times))}
 	for i, t := range times {
-		b.Offsets, b.Times = append(b.Offsets, g.ends.Stable+int64(i)), append(b.Times, int64(t*1e9))
-		g.largest = max(g.largest, int64(t*1e9))
+		b.Offsets, b.Times = append(b.Offsets, g.latestEnd.Stable+int64(i)), append(b.Times, int64(t*1e9))
+		g.largestTime = max(g.largestTime, int64(t*1e9))
 	}
 	end := stream.End{Stable: b.Next, High: b.Next, Asked: int64(at * 1e9)}
 	if !atEnd {
 		end.High += 1000
 	}
-	g.read(b, 0, end, 64)
+	g.noteRecords(b, 0, end, 64)
 }
 
 func begun() *progress {
-	return &progress{largest: stream.None, watermark: stream.None, seen: stream.None, mark: stream.End{Asked: stream.None}}
+	return &progress{largestTime: stream.None, watermark: stream.None, caughtUpAt: stream.None, targetEnd: stream.End{Asked: stream.None}}
 }
 
 func (g *progress) reaches(t *testing.T, what string, seconds float64) {
@@ -41,11 +41,11 @@ func TestWatermarkLive(t *testing.T) {
 	g.reaches(t, "one record", 99.9)
 	g.fetched(101, true, 160, 100.9)
 	g.reaches(t, "one is a minute ahead", 101)
-	g.hear(stream.End{Stable: g.ends.Stable, High: g.ends.Stable, Asked: 103e9}, g.ends.Stable)
+	g.noteEnd(stream.End{Stable: g.latestEnd.Stable, High: g.latestEnd.Stable, Asked: 103e9}, g.latestEnd.Stable)
 	g.reaches(t, "time goes on without records", 103)
-	g.hear(stream.End{Stable: g.ends.Stable, High: g.ends.Stable, Asked: 170e9}, g.ends.Stable)
+	g.noteEnd(stream.End{Stable: g.latestEnd.Stable, High: g.latestEnd.Stable, Asked: 170e9}, g.latestEnd.Stable)
 	g.reaches(t, "no further than the largest", 160)
-	g.hear(stream.End{Stable: 0, High: g.ends.Stable + 5, Asked: 180e9}, g.ends.Stable)
+	g.noteEnd(stream.End{Stable: 0, High: g.latestEnd.Stable + 5, Asked: 180e9}, g.latestEnd.Stable)
 	g.reaches(t, "there is more to read", 160)
 }
 
@@ -56,7 +56,7 @@ func TestWatermarkLate(t *testing.T) {
 		g.fetched(s, true, s-30.5, s-30.4, s+240)
 	}
 	g.reaches(t, "behind by 30 s", 199-30)
-	next := &progress{largest: g.largest, watermark: stream.None, seen: stream.None, delay: g.delay, known: g.delay}
+	next := &progress{largestTime: g.largestTime, watermark: stream.None, caughtUpAt: stream.None, usualDelay: g.usualDelay, restoredDelay: g.usualDelay}
 	next.fetched(300, true, 269.5, 540)
 	next.fetched(301, true, 541)
 	next.reaches(t, "after a restart", 301-30)
@@ -102,8 +102,8 @@ func TestWatermarkOfOnePiece(t *testing.T) {
 		for i := range int64(1024) {
 			b.Offsets, b.Times = append(b.Offsets, first*977+i), append(b.Times, i*1e9)
 		}
-		g.largest = 1023e9
-		g.read(b, 0, stream.End{High: 1 << 60, Asked: 1e18}, 1024)
+		g.largestTime = 1023e9
+		g.noteRecords(b, 0, stream.End{High: 1 << 60, Asked: 1e18}, 1024)
 		if at := g.watermark / 1e9; at < 200 || at > 320 {
 			t.Fatalf("from offset %d: the watermark is %d s", b.Offsets[0], at)
 		}
@@ -115,8 +115,8 @@ func TestWatermarkOfTransactions(t *testing.T) {
 	g := begun()
 	for s := int64(100); s < 110; s++ { // a record a second, readable after two
 		end := stream.End{Stable: s - 2, High: s, Asked: s * 1e9}
-		g.largest = (s + 100) * 1e9
-		g.read(&stream.Batch{Next: s - 2, Offsets: []int64{s - 3}, Times: []int64{(s + 100) * 1e9}}, 0, end, 1024)
+		g.largestTime = (s + 100) * 1e9
+		g.noteRecords(&stream.Batch{Next: s - 2, Offsets: []int64{s - 3}, Times: []int64{(s + 100) * 1e9}}, 0, end, 1024)
 	}
 	g.reaches(t, "open transactions", 106)
 }
@@ -133,8 +133,8 @@ func BenchmarkWatermark(b *testing.B) {
 					batch.Offsets[i], batch.Times[i] = batch.Next, batch.Next*7919%1e9
 					batch.Next++
 				}
-				g.largest = 1e9
-				g.read(batch, 0, end, 1024)
+				g.largestTime = 1e9
+				g.noteRecords(batch, 0, end, 1024)
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*rows), "ns/record")
 		})

@@ -48,7 +48,7 @@ func (p *partition) replayBad(r *stream.BadRecord) error {
 
 // reject handles a record of which n rows are refused, as on_error says. others are its other rows.
 func (s *shard) reject(p *partition, why Reason, d stream.DeadLetter, others Fates, n int) error {
-	p.lose(why, 1, int64(n), d)
+	p.recordLoss(why, 1, int64(n), d)
 	switch s.plan.Spec.OnError {
 	case spec.OnErrorFail:
 		return stream.Stopf("topic %s, partition %d, offset %d: %s (on_error: fail)", d.Partition.Topic, d.Partition.ID, d.Offset, d.Reason)
@@ -63,11 +63,11 @@ func (s *shard) reject(p *partition, why Reason, d stream.DeadLetter, others Fat
 
 // rejectRow refuses a record that is one row.
 func (s *shard) rejectRow(p *partition, b *stream.Batch, i int, why Reason, reason string) error {
-	return s.reject(p, why, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[i], Reason: reason, Record: original(b, i)}, Fates{}, 1)
+	return s.reject(p, why, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[i], Reason: reason, Record: originalRecord(b, i)}, Fates{}, 1)
 }
 
-// filter returns the rows in [from, to) that where and unique pass, and counts the others. Each row is a record.
-func (s *shard) filter(p *partition, b *stream.Batch, from, to int, live bool) windows.Selection {
+// passingRows returns the rows in [from, to) that where and unique pass, and counts the others. Each row is a record.
+func (s *shard) passingRows(p *partition, b *stream.Batch, from, to int, live bool) windows.Selection {
 	rows := s.store.Passing(p.Source, from, to)
 	if live {
 		p.uncommitted.Filtered += int64(to - from - rows.Length())
@@ -79,7 +79,7 @@ func (s *shard) filter(p *partition, b *stream.Batch, from, to int, live bool) w
 // refuseRows handles rows that max_groups has refused, each of which is a record. They do not move event time.
 func (s *shard) refuseRows(p *partition, b *stream.Batch, refused []windows.Refusal, live bool) error {
 	for _, r := range refused {
-		if s.ignore(r.Row, r.Row+1); !live {
+		if s.ignoreTimes(r.Row, r.Row+1); !live {
 			continue
 		}
 		if err := s.rejectRow(p, b, r.Row, Grouping, r.Reason); err != nil {
@@ -97,13 +97,13 @@ func (s *shard) applyLate(p *partition, b *stream.Batch, rows windows.Selection,
 		return
 	}
 	for k := range rows.Length() {
-		s.ignore(rows.At(k), rows.At(k)+1)
+		s.ignoreTimes(rows.At(k), rows.At(k)+1)
 	}
 }
 
 // applyFuture handles a row that is too far ahead of the clock. where comes first.
 func (s *shard) applyFuture(p *partition, b *stream.Batch, i int, live bool) error {
-	s.ignore(i, i+1)
+	s.ignoreTimes(i, i+1)
 	switch {
 	case !live:
 	case s.store.Passing(p.Source, i, i+1).Length() == 0:
@@ -131,37 +131,37 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 	}
 	p.uncommitted.Late += n
 	pane := s.plan.StartOf(end)
-	why := s.markLate(p, offset, pane)
-	s.loseLate(p, why, offset, n, n, pane)
-	if !s.lettersLate(pane) {
+	why := s.noteLateRow(p, offset, pane)
+	s.recordLateLoss(p, why, offset, n, n, pane)
+	if !s.lateRowsBecomeDeadLetters(pane) {
 		return
 	}
 	for k := range rows.Length() {
 		i := rows.At(k)
-		p.deadLetters = append(p.deadLetters, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[i], Reason: lateReason, Record: original(b, i)})
+		p.deadLetters = append(p.deadLetters, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[i], Reason: lateReason, Record: originalRecord(b, i)})
 	}
 }
 
 const lateReason = "late: its window was closed"
 
-func original(b *stream.Batch, i int) any {
+func originalRecord(b *stream.Batch, i int) any {
 	if b.Record == nil {
 		return nil
 	}
 	return b.Record(i)
 }
 
-// ignore notes that the rows [from, to) say nothing about event time. Rows are noted in ascending order.
-func (s *shard) ignore(from, to int) {
+// ignoreTimes notes that the rows [from, to) say nothing about event time. Rows are noted in ascending order.
+func (s *shard) ignoreTimes(from, to int) {
 	for i := from; i < to; i++ {
-		s.scratch.ignored = append(s.scratch.ignored, int32(i))
+		s.scratch.ignoredRows = append(s.scratch.ignoredRows, int32(i))
 	}
 }
 
-// timed returns the offsets and times of a batch, from a row on, without the rows that are ignored. The
+// timedRows returns the offsets and times of a batch, from a row on, without the rows that are ignored. The
 // watermark of a backlog and the usual delay follow from these.
-func (s *shard) timed(b *stream.Batch, from int) (*stream.Batch, int) {
-	ignored, view := s.scratch.ignored, &s.scratch.view
+func (s *shard) timedRows(b *stream.Batch, from int) (*stream.Batch, int) {
+	ignored, view := s.scratch.ignoredRows, &s.scratch.timedView
 	if len(ignored) == 0 {
 		return b, from
 	}

@@ -11,19 +11,19 @@ import (
 // request returns what all sizes ask of the next poll. A partition is read at one place, so the first size
 // decides which are read: it has the most panes. The others follow it.
 func (w *Worker) request() Request {
-	r := w.first().request(w.endsAsked, true)
+	r := w.firstSize().request(w.endsAskedAt, true)
 	for _, size := range w.sizes[1:] {
-		own := size.request(w.endsAsked, false)
+		own := size.request(w.endsAskedAt, false)
 		r.Ends, r.Save = append(r.Ends, own.Ends...), append(r.Save, own.Save...)
 		for _, id := range slices.Concat(r.Resume, r.Pause) {
-			_, p := w.first().find(id)
+			_, p := w.firstSize().find(id)
 			size.setPaused(id, p.paused)
 		}
 		slices.SortFunc(r.Ends, stream.Partition.Compare)
 		r.Ends = slices.Compact(r.Ends)
 	}
 	if len(r.Ends) > 0 {
-		w.endsAsked = w.now
+		w.endsAskedAt = w.now
 	}
 	return r
 }
@@ -31,7 +31,7 @@ func (w *Worker) request() Request {
 // request asks to read the shards that became complete, and for the ends of silent partitions. If aligns is
 // set, it also asks to pause partitions that are far ahead.
 func (z *Size) request(endsAsked int64, aligns bool) Request {
-	r := Request{Decided: z.declared.decided}
+	r := Request{Decided: z.declared.committedThrough}
 	ask := z.now != stream.None && (endsAsked == stream.None || z.now-endsAsked >= z.plan.AskEvery())
 	for _, t := range z.shards {
 		if t.blocked != nil {
@@ -39,7 +39,7 @@ func (z *Size) request(endsAsked int64, aligns bool) Request {
 			continue
 		}
 		if !t.allResumed || ask {
-			t.request(z.now, ask, &r)
+			t.requestResumesAndEnds(z.now, ask, &r)
 		}
 		if t.gate != nil {
 			t.gate.request(&r)
@@ -52,16 +52,16 @@ func (z *Size) request(endsAsked int64, aligns bool) Request {
 	return r
 }
 
-// request asks to read partitions that may be read. If ask is set, it also asks for the ends
+// requestResumesAndEnds asks to read partitions that may be read. If ask is set, it also asks for the ends
 // that are needed.
 //
 // A partition is not read before the offset where it begins is committed. Until then, a partition that joins
 // may still move the committed-through at which the shard begins, and a record that was counted in a window
 // must not be skipped afterwards.
-func (s *shard) request(now int64, ask bool, r *Request) {
+func (s *shard) requestResumesAndEnds(now int64, ask bool, r *Request) {
 	s.allResumed = true
 	for _, p := range s.partitions {
-		if s.wasComplete && !p.resumed && p.lastCommit.offset != stream.None {
+		if s.hadAllPartitions && !p.resumed && p.lastCommit.offset != stream.None {
 			p.resumed = true
 			r.Resume = append(r.Resume, p.ID)
 		}

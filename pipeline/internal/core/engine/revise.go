@@ -19,31 +19,33 @@ import (
 // RevisionInterval is the least time from one round of passes to the next, ns.
 const RevisionInterval = int64(60e9)
 
-// mark is the windows that end in (From, To]. The zero mark has none.
-type mark struct {
+// unrevisedRange is the windows that end in (From, To]. The zero mark has none.
+type unrevisedRange struct {
 	Gap
 	since int64 // when the first of its records was read, or the partition was assigned
 }
 
-func (m mark) with(other mark) mark { return mark{m.With(other.Gap), earliest(m.since, other.since)} }
+func (m unrevisedRange) with(other unrevisedRange) unrevisedRange {
+	return unrevisedRange{m.With(other.Gap), earliest(m.since, other.since)}
+}
 
 // earliest returns the least of two times, of which 0 stands for none.
 func earliest(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// marks are those of one partition.
-type marks struct {
-	all   mark // that no pass has revised
-	newer mark // those of them that came after the last pass began, which may have missed their records
+// unrevisedRanges are those of one partition.
+type unrevisedRanges struct {
+	all           unrevisedRange // that no pass has revised
+	sinceRunBegan unrevisedRange // those of them that came after the last pass began, which may have missed their records
 }
 
-// restoreMarks takes the mark of a checkpoint. No pass that is under way can have begun with it.
-func (s *shard) restoreMarks(c *checkpoint.Checkpoint, now int64) marks {
+// restoreUnrevised takes the mark of a checkpoint. No pass that is under way can have begun with it.
+func (s *shard) restoreUnrevised(c *checkpoint.Checkpoint, now int64) unrevisedRanges {
 	after, through := c.Unrevised()
 	if s.plan.Spec.Updates.Revise == 0 || through <= after {
-		return marks{}
+		return unrevisedRanges{}
 	}
-	m := mark{Gap{after, through}, now}
-	return marks{m, m}
+	m := unrevisedRange{Gap{after, through}, now}
+	return unrevisedRanges{m, m}
 }
 
 // revisableAfter is the event time after which the windows end that a revision may replace. Earlier ones were skipped,
@@ -55,8 +57,8 @@ func (s *shard) hasWindow(g Gap) bool {
 	return g.From < g.To && s.plan.FirstEnd(s.plan.Pane(g.From)) <= g.To
 }
 
-// recent returns the decided windows of a pane that ended less than updates.revise ago. It has none without revise.
-func (s *shard) recent(pane int64) Gap {
+// recentWindows returns the decided windows of a pane that ended less than updates.revise ago. It has none without revise.
+func (s *shard) recentWindows(pane int64) Gap {
 	revise := int64(s.plan.Spec.Updates.Revise)
 	if revise == 0 {
 		return Gap{}
@@ -64,54 +66,54 @@ func (s *shard) recent(pane int64) Gap {
 	return Gap{max(pane, s.scratch.now-revise), min(s.plan.LastEnd(pane), s.committedThrough)}
 }
 
-// revisable returns those of the recent windows of a pane that a revision may replace.
-func (s *shard) revisable(pane int64) (g Gap, found bool) {
-	g = s.recent(pane)
+// revisableWindows returns those of the recent windows of a pane that a revision may replace.
+func (s *shard) revisableWindows(pane int64) (g Gap, found bool) {
+	g = s.recentWindows(pane)
 	g.From = max(g.From, s.revisableAfter())
 	return g, s.hasWindow(g)
 }
 
 // missesOutdated reports whether a record is late for a recent window of its pane that no revision may replace.
 func (s *shard) missesOutdated(p *partition, offset, pane int64) bool {
-	g := s.recent(pane)
+	g := s.recentWindows(pane)
 	g.To = min(g.To, s.revisableAfter())
-	return s.hasWindow(g) && s.missesAny(p, offset, s.plan.FirstEnd(s.plan.Pane(g.From)), s.plan.Pane(g.To))
+	return s.hasWindow(g) && s.isLateForAny(p, offset, s.plan.FirstEnd(s.plan.Pane(g.From)), s.plan.Pane(g.To))
 }
 
-// markLate takes a live row of a pane that decided windows lack. It marks those that will be revised, and returns
+// noteLateRow takes a live row of a pane that decided windows lack. It marks those that will be revised, and returns
 // the reason under which the row is reported.
-func (s *shard) markLate(p *partition, offset, pane int64) Reason {
-	g, revised := s.revisable(pane)
+func (s *shard) noteLateRow(p *partition, offset, pane int64) Reason {
+	g, revised := s.revisableWindows(pane)
 	if revised {
-		m := mark{g, s.scratch.now}
-		p.marks = marks{p.marks.all.with(m), p.marks.newer.with(m)}
+		m := unrevisedRange{g, s.scratch.now}
+		p.unrevised = unrevisedRanges{p.unrevised.all.with(m), p.unrevised.sinceRunBegan.with(m)}
 	}
 	switch {
 	case s.missesOutdated(p, offset, pane):
 		return Unrevisable
 	case revised:
 		return Revisable
-	case s.idledFor(p, pane):
+	case s.isLateDueToIdle(p, pane):
 		return Idle
 	}
 	return Late
 }
 
-// lettersLate reports whether the late rows of a pane become dead letters. Those that will be revised do not:
+// lateRowsBecomeDeadLetters reports whether the late rows of a pane become dead letters. Those that will be revised do not:
 // produced again, they would count twice.
-func (s *shard) lettersLate(pane int64) bool {
+func (s *shard) lateRowsBecomeDeadLetters(pane int64) bool {
 	if s.plan.Spec.Late != spec.LateDeadLetter {
 		return false
 	}
-	_, revised := s.revisable(pane)
+	_, revised := s.revisableWindows(pane)
 	return !revised || s.plan.LettersAllLate
 }
 
-// lettered returns those of a record's closed rows that its dead letter holds, or none. They are sorted by pane, so
+// deadLetterRows returns those of a record's closed rows that its dead letter holds, or none. They are sorted by pane, so
 // the last ones may be revised, and the first ones skipped.
-func (s *shard) lettered(p *partition, offset int64, closed []paneRow) []paneRow {
+func (s *shard) deadLetterRows(p *partition, offset int64, closed []paneRow) []paneRow {
 	n := len(closed)
-	for n > 0 && !s.lettersLate(closed[n-1].pane) {
+	for n > 0 && !s.lateRowsBecomeDeadLetters(closed[n-1].pane) {
 		n--
 	}
 	if n > 0 && n < len(closed) && s.isSkipped(p, offset, s.plan.LastEnd(closed[n-1].pane)) {
@@ -120,10 +122,10 @@ func (s *shard) lettered(p *partition, offset int64, closed []paneRow) []paneRow
 	return closed[:n]
 }
 
-// marked returns the marks of all partitions.
-func (s *shard) marked() (all mark) {
+// unrevised returns the marks of all partitions.
+func (s *shard) unrevised() (all unrevisedRange) {
 	for _, p := range s.partitions {
-		all = all.with(p.marks.all)
+		all = all.with(p.unrevised.all)
 	}
 	return all
 }
@@ -156,7 +158,9 @@ func Unrevised(w *Worker) (all []ShardID) {
 	return all
 }
 
-func (s *shard) needsRevision() bool { return s != nil && s.marked() != mark{} && s.readyToCommit() }
+func (s *shard) needsRevision() bool {
+	return s != nil && s.unrevised() != unrevisedRange{} && s.readyToCommit()
+}
 
 func (w *Worker) shard(id ShardID) *shard { return w.sizes[id.Size].byName[id.Name] }
 
@@ -170,14 +174,14 @@ func BeginRevision(w *Worker, id ShardID) (r Revision, needed bool) {
 	if !t.needsRevision() {
 		return r, false
 	}
-	all := t.marked()
+	all := t.unrevised()
 	r = Revision{ShardID: id, After: all.From, Through: all.To}
 	if outdated := (Gap{all.From, min(all.To, t.revisableAfter())}); outdated.From < outdated.To {
 		r.Outdated = outdated
 		r.After = outdated.To
 	}
 	for _, p := range t.partitions {
-		p.marks.newer, r.Topics = mark{}, append(r.Topics, p.ID.Topic)
+		p.unrevised.sinceRunBegan, r.Topics = unrevisedRange{}, append(r.Topics, p.ID.Topic)
 	}
 	r.Topics = slices.Compact(r.Topics)
 	return r, true
@@ -190,8 +194,8 @@ func EndRevision(w *Worker, id ShardID) {
 		return
 	}
 	for _, p := range t.partitions {
-		if p.marks.all != p.marks.newer {
-			p.marks.all = p.marks.newer
+		if p.unrevised.all != p.unrevised.sinceRunBegan {
+			p.unrevised.all = p.unrevised.sinceRunBegan
 			p.commitAgain()
 		}
 	}

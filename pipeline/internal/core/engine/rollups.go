@@ -17,9 +17,9 @@ import (
 //   - One place of reading (request.go). If the sink of one size refuses results, the shard is blocked in all.
 //   - One dead letter for a record, however many sizes refuse it.
 
-// ofSize returns an event as a size sees it. A position without rollups is that of all sizes:
+// eventForSize returns an event as a size sees it. A position without rollups is that of all sizes:
 // a client without commits has no others.
-func ofSize(e Event, size int) Event {
+func eventForSize(e Event, size int) Event {
 	all, ok := e.(Assigned)
 	if !ok || size == 0 {
 		return e
@@ -38,25 +38,25 @@ func (w *Worker) linkShards() {
 	if len(w.sizes) == 1 {
 		return
 	}
-	for _, t := range w.first().shards {
+	for _, t := range w.firstSize().shards {
 		var same []*shard
 		for _, size := range w.sizes {
 			s, _ := size.find(t.partitions[0].ID)
 			same = append(same, s)
 		}
 		for i, s := range same {
-			s.others = slices.Concat(same[:i], same[i+1:])
+			s.otherSizes = slices.Concat(same[:i], same[i+1:])
 		}
 	}
 }
 
-// replays reports whether any size still reads committed records of a partition again.
-func (s *shard) replays(p *partition) bool {
-	return p.replaying() || slices.ContainsFunc(s.others, func(o *shard) bool { return o.partition(p.ID).replaying() })
+// replaysInAnySize reports whether any size still reads committed records of a partition again.
+func (s *shard) replaysInAnySize(p *partition) bool {
+	return p.replaying() || slices.ContainsFunc(s.otherSizes, func(o *shard) bool { return o.partition(p.ID).replaying() })
 }
 
-// addOthers adds the checkpoints of the other sizes to a commit that one size has built.
-func (w *Worker) addOthers(lead *Size, c *Commit) error {
+// addOtherSizes adds the checkpoints of the other sizes to a commit that one size has built.
+func (w *Worker) addOtherSizes(lead *Size, c *Commit) error {
 	if len(w.sizes) == 1 {
 		return nil
 	}
@@ -105,24 +105,24 @@ func (z *Size) buildBeside(theirs []commitPart) (*Commit, error) {
 	return b.finish(), nil
 }
 
-// othersCommitted updates the other sizes to what the broker now has. One that has nothing left to commit
+// applyCommittedToOtherSizes updates the other sizes to what the broker now has. One that has nothing left to commit
 // begins its interval again, so that offsets alone cost one commit for all sizes.
-func (w *Worker) othersCommitted(lead *Size) {
+func (w *Worker) applyCommittedToOtherSizes(lead *Size) {
 	for _, o := range w.sizes {
 		if o == lead {
 			continue
 		}
 		o.applyCommitted()
-		if !slices.ContainsFunc(o.shards, (*shard).uncommitted) {
-			o.cadence.committed(w.now, false)
+		if !slices.ContainsFunc(o.shards, (*shard).hasUncommitted) {
+			o.cadence.noteCommit(w.now, false)
 		}
 	}
 }
 
-// uncommitted reports whether a commit of the shard would change anything.
-func (s *shard) uncommitted() bool {
+// hasUncommitted reports whether a commit of the shard would change anything.
+func (s *shard) hasUncommitted() bool {
 	closed := s.committableThrough()
-	return slices.ContainsFunc(s.partitions, func(p *partition) bool { return p.moved() || p.lastCommit.closedThrough != closed })
+	return slices.ContainsFunc(s.partitions, func(p *partition) bool { return p.hasUncommittedOffset() || p.lastCommit.committedThrough != closed })
 }
 
 // deadLetters returns the dead letters of a partition that wait in any size, one for each record. If not

@@ -67,7 +67,7 @@ func (r *replayOfRollup) poll() {
 		return
 	}
 	b := stream.Batch{Partition: testkit.P1, Next: r.next + 40}
-	testkit.Lay(r.first().plan.Plan, &b, 1)
+	testkit.Lay(r.firstSize().plan.Plan, &b, 1)
 	for ; r.next < b.Next; r.next++ {
 		b.Offsets, b.Times, b.Schemas = append(b.Offsets, r.next), append(b.Times, (41+r.next)*1e9), append(b.Schemas, 1)
 		b.Numbers[0] = append(b.Numbers[0], 1)
@@ -76,7 +76,7 @@ func (r *replayOfRollup) poll() {
 }
 
 func (r *replayOfRollup) paused(id stream.Partition) bool {
-	_, p := r.first().find(id)
+	_, p := r.firstSize().find(id)
 	return p.paused
 }
 
@@ -97,7 +97,7 @@ func TestBacklogWaitsWhileARollupReplays(t *testing.T) {
 	for range 40 {
 		r.poll()
 	}
-	if r.first().store.Held != 40 {
-		t.Errorf("%d windows are open, want those of one poll", r.first().store.Held)
+	if r.firstSize().store.Held != 40 {
+		t.Errorf("%d windows are open, want those of one poll", r.firstSize().store.Held)
 	}
 }

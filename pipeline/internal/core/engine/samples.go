@@ -26,7 +26,7 @@ func (z *Size) checkSamples() error {
 		case !t.pending.ready:
 			return nil
 		}
-		v, n := t.kind.samples(t.slowestWatermark(z.now))
+		v, n := t.kind.countSamples(t.slowestWatermark(z.now))
 		values += v
 		windows += n
 	}
@@ -34,7 +34,7 @@ func (z *Size) checkSamples() error {
 		return nil
 	}
 	err := z.tooManySamples(values, windows)
-	if z.rollup {
+	if z.isRollup {
 		return stream.Stopf("rollup %s: %v", z.plan.Spec.Window.Length(), err)
 	}
 	return err

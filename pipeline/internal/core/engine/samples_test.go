@@ -110,7 +110,7 @@ func TestSamplesReadAhead(t *testing.T) {
 				kept := int64(0)
 				for err == nil && !w.Finished() {
 					err = w.Step()
-					kept = max(kept, w.first().store.Samples)
+					kept = max(kept, w.firstSize().store.Samples)
 				}
 				if most == window && (err != nil || len(l.results) != 50) {
 					t.Errorf("polls of %d, alone: %v: %d results, %v", share, alone, len(l.results), err)

@@ -27,11 +27,11 @@ func (k *sessions) present(live bool) (closed, now int64) {
 	if !live {
 		return stream.None, stream.None
 	}
-	return k.s.committedThrough, k.s.scratch.now
+	return k.shard.committedThrough, k.shard.scratch.now
 }
 
 func (k *sessions) applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (int, int64, error) {
-	s, offset, at := k.s, b.Offsets[i], b.Times[i]
+	s, offset, at := k.shard, b.Offsets[i], b.Times[i]
 	passes := s.store.Passes(p.Source)
 	if passes != nil && passes[i] != 1 {
 		return k.skipFiltered(p, b, i, until, limit, live)
@@ -48,11 +48,11 @@ func (k *sessions) applyRun(p *partition, b *stream.Batch, i, until int, limit i
 // skipFiltered is applyRun for rows that where leaves out. They move the watermark, but make no other row late, so
 // where can keep out a producer with a wrong clock.
 func (k *sessions) skipFiltered(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (int, int64, error) {
-	passes, j, largest := k.s.store.Passes(p.Source), i, b.Times[i]
+	passes, j, largest := k.shard.store.Passes(p.Source), i, b.Times[i]
 	for ; j < until && passes[j] != 1 && b.Times[j] <= limit; j++ {
 		largest = max(largest, b.Times[j])
 	}
-	return j, largest, k.s.applyPlaced(p, b, 0, true, i, j, live)
+	return j, largest, k.shard.applyPlaced(p, b, 0, true, i, j, live)
 }
 
 // placeRecord compares all rows of a record with the records before it, so their order does not matter.
@@ -66,8 +66,8 @@ func (k *sessions) placeRecord(p *partition, b *stream.Batch, r *record, rows wi
 			largest = max(largest, at)
 			var ok bool
 			if _, row.pane, ok = p.sessions.Place(r.Offset, at, closed); !ok {
-				row.pane = k.s.plan.Pane(at)
-				r.closed++
+				row.pane = k.shard.plan.Pane(at)
+				r.lateEnd++
 			}
 		}
 		r.passing = append(r.passing, row)
@@ -77,10 +77,10 @@ func (k *sessions) placeRecord(p *partition, b *stream.Batch, r *record, rows wi
 	}
 }
 
-func (*sessions) groups(p *partition, pane int64) int { return p.sessions.Groups(pane) }
+func (*sessions) groupCount(p *partition, pane int64) int { return p.sessions.Groups(pane) }
 
 func (k *sessions) overflow(p *partition, pane int64, rows []int32) (int32, string) {
-	return k.s.store.OverflowLoose(&p.Panes, p.sessions.Groups(pane), rows, func(id string) bool { return p.sessions.Has(id, pane) })
+	return k.shard.store.OverflowLoose(&p.Panes, p.sessions.Groups(pane), rows, func(id string) bool { return p.sessions.Has(id, pane) })
 }
 
 func (*sessions) accumulate(p *partition, b *stream.Batch, pane int64, rows windows.Selection) []windows.Refusal {
@@ -93,32 +93,34 @@ func (k *sessions) lateThrough(p *partition) int64 {
 
 func (k *sessions) reach() int64 { return k.table.Gap }
 
-func (k *sessions) samples(low int64) (int64, int) { return k.table.Samples(low, k.s.committedThrough) }
+func (k *sessions) countSamples(low int64) (int64, int) {
+	return k.table.Samples(low, k.shard.committedThrough)
+}
 
-// committable moves in larger steps while floors crowd a checkpoint, except to close the last sessions of a run or
+// committableThrough moves in larger steps while floors crowd a checkpoint, except to close the last sessions of a run or
 // of a silence.
-func (k *sessions) committable() int64 {
-	s, step := k.s, sessionwindows.Grain
+func (k *sessions) committableThrough() int64 {
+	s, step := k.shard, sessionwindows.Grain
 	for _, p := range s.partitions {
 		if !p.bounded() {
 			step = max(step, p.sessions.Step())
 		}
 	}
-	if step > sessionwindows.Grain && s.closedThrough >= s.openEnd() {
+	if step > sessionwindows.Grain && s.closedThrough >= s.lastOpenEnd() {
 		step = sessionwindows.Grain
 	}
 	return stream.Windows{Size: step, Advance: step}.Pane(s.closedThrough)
 }
 
 func (k *sessions) waiting() (results, states int) {
-	n := k.table.Waiting(k.s.committedThrough, k.s.committableThrough(), k.s.plan.MaxResults)
+	n := k.table.Waiting(k.shard.committedThrough, k.shard.committableThrough(), k.shard.plan.MaxResults)
 	return n, n
 }
 
 func (k *sessions) emit(e windows.Emission, most int) ([]stream.Result, int64, bool) {
-	store := k.s.store
+	store := k.shard.store
 	first := len(store.Results())
-	closed, through := k.table.Closed(k.s.committedThrough, k.s.committableThrough(), most)
+	closed, through := k.table.Closed(k.shard.committedThrough, k.shard.committableThrough(), most)
 	store.BeginInside(e)
 	for i := range closed {
 		c := &closed[i]
@@ -128,18 +130,18 @@ func (k *sessions) emit(e windows.Emission, most int) ([]stream.Result, int64, b
 	return store.Results()[first:], through, false
 }
 
-func (k *sessions) forget() {
-	k.table.Forget(k.s.committedThrough)
-	for _, p := range k.s.partitions {
-		p.sessions.Forget(k.s.committedThrough, p.applied)
+func (k *sessions) dropCommitted() {
+	k.table.Forget(k.shard.committedThrough)
+	for _, p := range k.shard.partitions {
+		p.sessions.Forget(k.shard.committedThrough, p.applied)
 	}
 }
 
 func (k *sessions) nextEnd(p *partition) int64 {
-	if k.lastEnd(p) <= k.s.committedThrough {
+	if k.lastEnd(p) <= k.shard.committedThrough {
 		return stream.None
 	}
-	return k.table.Due(k.s.committedThrough)
+	return k.table.Due(k.shard.committedThrough)
 }
 
 func (*sessions) lastEnd(p *partition) int64 { return p.sessions.End() }
@@ -151,7 +153,7 @@ func (k *sessions) restore(p *partition, pos checkpoint.Position) {
 func (*sessions) drop(p *partition) { p.sessions.Drop() }
 
 func (k *sessions) replayFrom(p *partition, closed int64) int64 {
-	if !k.s.readyToCommit() { // sessions have records that are not here yet
+	if !k.shard.readyToCommit() { // sessions have records that are not here yet
 		return p.replay
 	}
 	offset, _ := p.sessions.Replay(closed, p.applied)

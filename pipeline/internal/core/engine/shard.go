@@ -14,32 +14,32 @@ import (
 type shard struct {
 	*common
 	windowing
-	name       string
-	sink       string
-	partitions []*partition     // those that are here, in Partition order
-	panes      []*windows.Panes // the open panes of these partitions
-	fields     [][]stream.Field // by source: the fields that batches have had so far; in results, the encoder fills in the others of the sink's schema
-	topics     string           // checkpoint.SectionTopics of these partitions
+	name          string
+	sink          string
+	partitions    []*partition     // those that are here, in Partition order
+	panes         []*windows.Panes // the open panes of these partitions
+	fields        [][]stream.Field // by source: the fields that batches have had so far; in results, the encoder fills in the others of the sink's schema
+	topicsSection string           // checkpoint.SectionTopics of these partitions
 
 	committedThrough int64 // every window that ends at or before it is decided, and this is committed
 	closedThrough    int64 // windows that end at or before it wait to be written
 	writtenThrough   int64 // windows that end at or before it were written before others were skipped; None if none were
-	wasComplete      bool  // all its partitions have been here at once, so closedThrough holds for the whole shard
+	hadAllPartitions bool  // all its partitions have been here at once, so closedThrough holds for the whole shard
 	allIdle          bool  // every partition was idle, and no record has moved event time on since
 
-	size       int     // partitions of the shard
-	assigned   int     // how many of them the leader has assigned to this worker
-	splitSince int64   // when these began to differ; None
-	allResumed bool    // the client was told to read every partition
-	anyPaused  bool    // a partition may be paused
-	changed    bool    // records, an answer about an end, or another assignment came since the last step
-	pending    pending // what waits for a commit
+	partitionCount int     // partitions of the shard
+	assignedCount  int     // how many of them the leader has assigned to this worker
+	splitSince     int64   // when these began to differ; None
+	allResumed     bool    // the client was told to read every partition
+	anyPaused      bool    // a partition may be paused
+	changed        bool    // records, an answer about an end, or another assignment came since the last step
+	pending        pending // what waits for a commit
 
 	partials partials
 	basis    basis
 
-	blocked *sinkBackoff // set while the sink refuses results, or that of another size does
-	others  []*shard     // of the same partitions in the other window sizes
+	blocked    *sinkBackoff // set while the sink refuses results, or that of another size does
+	otherSizes []*shard     // of the same partitions in the other window sizes
 }
 
 func newShard(of *common, name, sink string) *shard {
@@ -82,29 +82,29 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 		leads:      pos.Checkpoint.Leads, replay: pos.Checkpoint.Replay, historyAge: pos.Checkpoint.HistoryAge, backlogEnd: pos.End.High, raisedAt: stream.None, refused: math.MaxInt64,
 		activeSince: now,
 		silence:     silence{from: max(s.committedThrough, pos.Checkpoint.Closed)},
-		progress:    progress{largest: pos.Checkpoint.Largest, watermark: stream.None, seen: stream.None, mark: pos.End, delay: pos.Checkpoint.Delay, known: pos.Checkpoint.Delay},
+		progress:    progress{largestTime: pos.Checkpoint.Largest, watermark: stream.None, caughtUpAt: stream.None, targetEnd: pos.End, usualDelay: pos.Checkpoint.Delay, restoredDelay: pos.Checkpoint.Delay},
 	}
-	p.hear(pos.End, p.applied)
+	p.noteEnd(pos.End, p.applied)
 	written := pos.Checkpoint.Written()
 	p.lateFrom = written.From
 	s.writtenThrough = max(s.writtenThrough, written.Through)
 	s.basis.restore(pos.Checkpoint.Basis())
-	p.marks = s.restoreMarks(&pos.Checkpoint, now)
+	p.unrevised = s.restoreUnrevised(&pos.Checkpoint, now)
 	if pos.Committed {
 		p.lastCommit = knownCommit{offset: pos.Offset, metadata: pos.Metadata}
 	} else {
 		p.lastCommit.offset = stream.None
 	}
 	s.committedThrough = max(s.committedThrough, pos.Checkpoint.Closed)
-	s.discardUncommitted()
+	s.resetClosedThrough()
 	i, _ := s.search(p.ID)
 	s.partitions, s.panes = slices.Insert(s.partitions, i, p), slices.Insert(s.panes, i, &p.Panes)
-	s.countTopics()
+	s.updateTopicsSection()
 	s.kind.restore(p, pos)
 	s.allResumed = false
-	s.partials = partials{fresh: true, next: s.partials.next} // another owner may have written some, or left some unwritten
+	s.partials = partials{stale: true, nextAt: s.partials.nextAt} // another owner may have written some, or left some unwritten
 	s.unblock()
-	s.markActive(now)
+	s.restartIdleTimeouts(now)
 }
 
 // drop forgets a partition.
@@ -115,14 +115,14 @@ func (s *shard) drop(id stream.Partition) {
 	}
 	s.kind.drop(s.partitions[i])
 	s.partitions, s.panes = slices.Delete(s.partitions, i, i+1), slices.Delete(s.panes, i, i+1)
-	s.countTopics()
+	s.updateTopicsSection()
 	s.basis.counted = false
 	s.unblock()
-	s.discardUncommitted()
+	s.resetClosedThrough()
 }
 
-// countTopics follows a change of the partitions.
-func (s *shard) countTopics() {
+// updateTopicsSection follows a change of the partitions.
+func (s *shard) updateTopicsSection() {
 	if !s.plan.Snapshots.Enabled {
 		return
 	}
@@ -132,18 +132,18 @@ func (s *shard) countTopics() {
 			n++
 		}
 	}
-	s.topics = checkpoint.TopicsSection(s.sink, n)
+	s.topicsSection = checkpoint.TopicsSection(s.sink, n)
 }
 
-// discardUncommitted takes back closed-through. It was computed with a partition that
+// resetClosedThrough takes back closed-through. It was computed with a partition that
 // has left, or without one that has joined.
-func (s *shard) discardUncommitted() { s.closedThrough = s.committedThrough }
+func (s *shard) resetClosedThrough() { s.closedThrough = s.committedThrough }
 
-// closeCommitted raises committed-through after a commit, and drops the panes that it decides. If no
+// raiseCommittedThrough raises committed-through after a commit, and drops the panes that it decides. If no
 // closed window waits for a commit, there is nothing that a partition which was idle would have to take back.
-func (s *shard) closeCommitted(through int64) {
+func (s *shard) raiseCommittedThrough(through int64) {
 	s.committedThrough = through
-	s.kind.forget()
+	s.kind.dropCommitted()
 	if s.committedThrough == s.committableThrough() {
 		for _, p := range s.partitions {
 			p.wasIdle = false
@@ -151,20 +151,20 @@ func (s *shard) closeCommitted(through int64) {
 	}
 }
 
-// markActive restarts the idle timeout of every partition. So the first record after a silence does
+// restartIdleTimeouts restarts the idle timeout of every partition. So the first record after a silence does
 // not make the records of other partitions late.
-func (s *shard) markActive(now int64) {
+func (s *shard) restartIdleTimeouts(now int64) {
 	s.allIdle = false
 	for _, p := range s.partitions {
 		p.activeSince = now
 	}
 }
 
-// moved notes that event time has moved on in a partition. Records that do not move it on leave
+// noteActivity notes that event time has moved on in a partition. Records that do not move it on leave
 // the partition silent: they are bad, or their producer's clock is wrong.
-func (s *shard) moved(p *partition, now int64) {
+func (s *shard) noteActivity(p *partition, now int64) {
 	if s.allIdle {
-		s.markActive(now)
+		s.restartIdleTimeouts(now)
 	}
 	p.activeSince = now
 }
@@ -177,18 +177,18 @@ func (s *shard) skippedThrough() int64 {
 	return last
 }
 
-// written says which of the windows that a partition skips are in the sink all the same.
-func (s *shard) written(p *partition) checkpoint.Written {
+// writtenWindows says which of the windows that a partition skips are in the sink all the same.
+func (s *shard) writtenWindows(p *partition) checkpoint.Written {
 	return checkpoint.Written{Through: s.writtenThrough, From: p.lateFrom}
 }
 
 // isSkipped reports whether a record is of no use for one of its decided windows, because that window is skipped.
 // Otherwise the window was written, and the record is late.
 func (s *shard) isSkipped(p *partition, offset, windowEnd int64) bool {
-	return windowEnd <= s.skippedThrough() && !s.written(p).IsLate(offset, windowEnd)
+	return windowEnd <= s.skippedThrough() && !s.writtenWindows(p).IsLate(offset, windowEnd)
 }
 
-// missesAny reports whether a record is late for one of the decided windows that end in [first, last].
-func (s *shard) missesAny(p *partition, offset, first, last int64) bool {
+// isLateForAny reports whether a record is late for one of the decided windows that end in [first, last].
+func (s *shard) isLateForAny(p *partition, offset, first, last int64) bool {
 	return first <= last && (!s.isSkipped(p, offset, first) || !s.isSkipped(p, offset, last))
 }

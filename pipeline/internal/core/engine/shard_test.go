@@ -97,7 +97,7 @@ func feed(r *rand.Rand, t *shard, parts [][]row) {
 				}
 			}
 			next[p] += n
-			if err := t.apply(t.partitions[p], b, 1e18); err != nil {
+			if err := t.applyBatch(t.partitions[p], b, 1e18); err != nil {
 				panic(err)
 			}
 		}
@@ -228,7 +228,7 @@ func TestShardsOfUnlikeWidth(t *testing.T) {
 				for i := range b.Numbers {
 					b.Numbers[i] = []float64{5}
 				}
-				if err := sh.apply(p, b, 1e18); err != nil {
+				if err := sh.applyBatch(p, b, 1e18); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -238,18 +238,18 @@ func TestShardsOfUnlikeWidth(t *testing.T) {
 				t.Fatalf("%s: %+v, want one result of %d values", sh.sink, rs, 2*width)
 			}
 			sh.committedThrough = sh.closedThrough
-			sh.kind.forget()
+			sh.kind.dropCommitted()
 		}
 	}
 	b := &stream.Batch{Partition: narrow.partitions[0].ID, Offsets: []int64{9}, Next: 10, Times: []int64{9e9}, Schemas: []int32{1}}
 	testkit.Lay(plan, b, 1)
 	b.Numbers[0] = []float64{1}
-	if err := narrow.apply(narrow.partitions[0], b, 1e18); err != nil {
+	if err := narrow.applyBatch(narrow.partitions[0], b, 1e18); err != nil {
 		t.Fatal(err)
 	}
 	grown := &stream.Batch{Partition: narrow.partitions[1].ID, Next: 3}
 	testkit.Lay(plan, grown, 2)
-	if err := narrow.apply(narrow.partitions[1], grown, 1e18); err != nil {
+	if err := narrow.applyBatch(narrow.partitions[1], grown, 1e18); err != nil {
 		t.Fatal(err)
 	}
 	narrow.closedThrough = 10e9
@@ -272,7 +272,7 @@ func TestManyUnknownSchemas(t *testing.T) {
 	live := emptyShard(plan, 1)
 	early := &stream.Batch{Partition: stream.Partition{Topic: "mount-az", ID: 0}, Offsets: []int64{0}, Next: 1, Times: []int64{1}, Schemas: []int32{1}}
 	for _, b := range []*stream.Batch{early, bad(1, 5000)} {
-		if err := live.apply(live.partitions[0], b, 1e18); err != nil {
+		if err := live.applyBatch(live.partitions[0], b, 1e18); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -287,7 +287,7 @@ func TestManyUnknownSchemas(t *testing.T) {
 	replay := newShard(newCommon(planner.Open(plan), windows.NewStore(planner.Open(plan))), "mount-az-aggregated", "mount-az-aggregated")
 	replay.restore(checkpoint.Position{Partition: stream.Partition{Topic: "mount-az", ID: 0}, Offset: 5000, Checkpoint: again, Stop: stream.None}, 0)
 	for _, b := range []*stream.Batch{early, bad(1, 5000)} {
-		if err := replay.apply(replay.partitions[0], b, 1e18); err != nil {
+		if err := replay.applyBatch(replay.partitions[0], b, 1e18); err != nil {
 			t.Error(err)
 		}
 	}
@@ -322,7 +322,7 @@ func TestReplayLeavesOutRefused(t *testing.T) {
 				want[planner.Open(plan).Pane(b.Times[i])]++
 			}
 		}
-		if err := sh.apply(p, b, 1e18); err != nil {
+		if err := sh.applyBatch(p, b, 1e18); err != nil {
 			t.Fatal(err)
 		}
 		sh.closedThrough = 10e9
@@ -349,16 +349,16 @@ func TestWhoLeftComesBack(t *testing.T) {
 		goes, left := sh.partitions[0], sh.partitions[1]
 		read := func(p *partition, at int64) {
 			b := testkit.BatchOf(plan, p.ID, p.applied, []testkit.Event{{At: at, Numbers: map[string]float64{"v0": 1}}}, "v0")
-			if err := sh.apply(p, b, now); err != nil {
+			if err := sh.applyBatch(p, b, now); err != nil {
 				t.Fatal(err)
 			}
 		}
-		goes.ends.Asked, left.ends.Asked = stream.None, stream.None
+		goes.latestEnd.Asked, left.latestEnd.Asked = stream.None, stream.None
 		read(left, 1e9)
 		now += planner.Open(plan).Idle
-		left.ends = stream.End{Stable: left.applied, High: left.applied, Asked: now}
+		left.latestEnd = stream.End{Stable: left.applied, High: left.applied, Asked: now}
 		read(goes, 500e9)
-		sh.advance(now)
+		sh.advanceClosedThrough(now)
 		if sh.closedThrough != 500e9 {
 			t.Fatalf("closed-through is %d while a partition has left", sh.closedThrough)
 		}
@@ -367,9 +367,9 @@ func TestWhoLeftComesBack(t *testing.T) {
 		}
 		now += c.waits
 		read(goes, 500e9)
-		sh.advance(now)
+		sh.advanceClosedThrough(now)
 		read(left, 2e9)
-		sh.advance(now)
+		sh.advanceClosedThrough(now)
 		if sh.closedThrough != c.want {
 			t.Errorf("%+v: closed-through is %d", c, sh.closedThrough)
 		}
@@ -386,7 +386,7 @@ func TestDecidedIsNotTakenBack(t *testing.T) {
 		left    bool
 	}{{4e9, true}, {5e9, false}} {
 		sh.closedThrough, p.wasIdle = 5e9, true
-		sh.closeCommitted(c.through)
+		sh.raiseCommittedThrough(c.through)
 		if p.wasIdle != c.left || sh.committedThrough != c.through {
 			t.Errorf("through %d: left is %v", c.through, p.wasIdle)
 		}
@@ -397,7 +397,7 @@ func TestDecidedIsNotTakenBack(t *testing.T) {
 func (s *shard) commitAll() {
 	_, through := s.emit(math.MaxInt)
 	s.store.Compute(len(s.store.Results()))
-	s.closeCommitted(through)
+	s.raiseCommittedThrough(through)
 }
 
 // computed gives the results that emit lists, with their values.

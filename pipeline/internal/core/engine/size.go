@@ -18,7 +18,7 @@ var ErrTorn = errors.New("the partitions of a shard were split between workers f
 // has mixed up two assignments.
 var ErrEarly = errors.New("a partition was assigned again while it was read: joining the group again")
 
-const tornLimit = int64(10e9) // ns
+const splitLimit = int64(10e9) // ns
 
 // Size is the shards of one window size, with all that they have apart from those of other sizes.
 type Size struct {
@@ -26,19 +26,19 @@ type Size struct {
 	*common
 	ownership
 
-	rollup    bool    // it is not the size of window
-	pending   pending // of all shards together
-	cadence   cadence
-	offsets   offsetLimit
-	builder   commitBuilder
-	snapshots snapshots
+	isRollup    bool    // it is not the size of window
+	pending     pending // of all shards together
+	cadence     cadence
+	offsetLimit offsetLimit
+	builder     commitBuilder
+	snapshots   snapshots
 
-	partialsAt int64           // when partial results were last listed
-	finals     []stream.Result // memory of the commit's final results
+	partialsListedAt int64           // when partial results were last listed
+	finalUpdates     []stream.Result // memory of the commit's final results
 
-	totals  map[stream.Partition]Counts
-	losses  Losses
-	failure error // of an event
+	totals     map[stream.Partition]Counts
+	losses     Losses
+	eventError error // of an event
 }
 
 // common is what the shards of one size share.
@@ -47,18 +47,18 @@ type common struct {
 	store     *windows.Store
 	observer  *symptoms.Observer // nil, unless this is the first size of a plan with counters or gauges
 	scratch   scratch
-	declared  declared // the spans of window.from
-	closeOpen bool     // a bounded run ends by closing the windows that are still open
+	declared  declaredSpans // the spans of window.from
+	closeOpen bool          // a bounded run ends by closing the windows that are still open
 }
 
 func newCommon(plan planner.Opened, store *windows.Store) *common {
-	return &common{plan: plan, store: store, declared: declared{decided: stream.None}}
+	return &common{plan: plan, store: store, declared: declaredSpans{committedThrough: stream.None}}
 }
 
 func newSize(plan planner.Opened, poll *lastPoll, closeOpen bool) *Size {
 	z := &Size{
 		lastPoll: poll, common: newCommon(plan, windows.NewStore(plan)), ownership: newOwnership(), cadence: newCadence(),
-		offsets: offsetLimit{bytes: plan.MaxOffsets}, totals: map[stream.Partition]Counts{}, partialsAt: stream.None,
+		offsetLimit: offsetLimit{bytes: plan.MaxOffsets}, totals: map[stream.Partition]Counts{}, partialsListedAt: stream.None,
 	}
 	z.closeOpen = closeOpen
 	return z
@@ -70,25 +70,25 @@ func (z *Size) Totals() map[stream.Partition]Counts { return z.totals }
 // Losses are the committed records that are in no result of this size.
 func (z *Size) Losses() *Losses { return &z.losses }
 
-// take applies what a poll has brought, after its events.
-func (z *Size) take(f *Fetch) error {
-	if err := cmp.Or(z.failure, z.takeSaved(f), z.takeSpans(f.Spans)); err != nil {
+// applyFetch applies what a poll has brought, after its events.
+func (z *Size) applyFetch(f *Fetch) error {
+	if err := cmp.Or(z.eventError, z.takeSaved(f), z.takeSpans(f.Spans)); err != nil {
 		return err
 	}
 	for id, end := range f.Ends {
 		if t, p := z.find(id); p != nil {
-			p.hear(end, p.reached())
+			p.noteEnd(end, p.reachedOffset())
 			t.changed = true
 		}
 	}
-	return z.apply(f.Batches)
+	return z.applyBatches(f.Batches)
 }
 
-// apply passes the batches to their shards. Records of a partition that the size no longer has
+// applyBatches passes the batches to their shards. Records of a partition that the size no longer has
 // are dropped. Records of a partition that was not resumed yet are an error: they are of an
 // earlier assignment, or an old request resumed the partition. In the latter case the client is
 // past records that were never applied, and only a new membership reads them.
-func (z *Size) apply(batches []stream.Batch) error {
+func (z *Size) applyBatches(batches []stream.Batch) error {
 	for i := range batches {
 		b := &batches[i]
 		t, p := z.find(b.Partition)
@@ -100,17 +100,17 @@ func (z *Size) apply(batches []stream.Batch) error {
 		}
 		p.cutAtBound(b)
 		t.changed = true
-		if err := t.take(p, b, z.now); err != nil {
+		if err := t.applyOrHold(p, b, z.now); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// advance closes windows of the complete shards. A split shard closes none. If nothing came for
+// closeWindows closes windows of the complete shards. A split shard closes none. If nothing came for
 // a shard, its closed-through stays. Time alone only makes answers about ends too old to be
 // trusted; partitions then count as active again, which closes nothing.
-func (z *Size) advance() error {
+func (z *Size) closeWindows() error {
 	for _, t := range z.shards {
 		if !t.changed {
 			continue
@@ -119,16 +119,16 @@ func (z *Size) advance() error {
 			t.pending = t.pendingWork()
 			if t.splitSince == stream.None {
 				t.splitSince = z.now
-			} else if z.now-t.splitSince > tornLimit {
+			} else if z.now-t.splitSince > splitLimit {
 				return ErrTorn
 			}
 			continue
 		}
 		t.splitSince = stream.None
-		if t.isComplete() {
-			t.wasComplete = true
+		if t.hasAllPartitions() {
+			t.hadAllPartitions = true
 			t.checkTopics()
-			t.advance(z.now)
+			t.advanceClosedThrough(z.now)
 		}
 		t.changed = false
 		t.pending = t.pendingWork()

@@ -38,38 +38,38 @@ type Saved struct {
 
 // snapshots is what a size knows about its uploads.
 type snapshots struct {
-	possible bool       // the client writes them
-	upload   *Upload    // under way; nil: none
-	of       *partition // that upload is of; it may have been dropped since
-	ref      checkpoint.SnapshotRef
-	next     int64 // when to look for one that is due
-	failures int   // in a row
+	possible    bool       // the client writes them
+	upload      *Upload    // under way; nil: none
+	partition   *partition // that upload is of; it may have been dropped since
+	ref         checkpoint.SnapshotRef
+	nextCheckAt int64 // when to look for one that is due
+	failures    int   // in a row
 }
 
 // snapshot is the last one of a partition.
 type snapshot struct {
 	checkpoint.SnapshotRef
-	uncommitted bool
-	outdated    bool  // it is of another version of the spec, or has no description: a new one is due
-	retention   int64 // of the topic, if that is too short for replay, ns; else 0
+	uncommitted    bool
+	outdated       bool  // it is of another version of the spec, or has no description: a new one is due
+	shortRetention int64 // of the topic, if that is too short for replay, ns; else 0
 }
 
 // requestSnapshot adds a snapshot to a request, if one is due.
 func (z *Size) requestSnapshot(r *Request) {
 	s := &z.snapshots
-	if !s.possible || s.upload != nil || z.now < s.next && (s.failures > 0 || !z.allRead()) {
+	if !s.possible || s.upload != nil || z.now < s.nextCheckAt && (s.failures > 0 || !z.allRead()) {
 		return
 	}
 	t, p := z.dueSnapshot()
 	if p == nil {
-		s.next = z.now + z.plan.Snapshots.Gap/10
+		s.nextCheckAt = z.now + z.plan.Snapshots.Gap/10
 		return
 	}
 	to := state.Writer{Bytes: make([]byte, 0, p.snapshot.Size+p.snapshot.Size/8)}
 	checkpoint.AppendSnapshotHeader(&to, p.refused, p.Starts(), z.plan.Windows)
 	t.store.Encode(&to, &p.Panes, t.fields[p.Source])
-	filter := p.saveFilter(&to)
-	s.upload, s.of = &Upload{p.ID, to.Bytes, t.store.Describe(&p.Panes)}, p
+	filter := p.saveDedup(&to)
+	s.upload, s.partition = &Upload{p.ID, to.Bytes, t.store.Describe(&p.Panes)}, p
 	s.ref = checkpoint.SnapshotRef{Label: z.plan.SnapshotLabel(p.ID.Topic), Offset: p.applied, Size: int64(len(to.Bytes)), Described: true, Filter: filter}
 	if len(s.upload.description.Panes) > 0 {
 		s.ref.Label = ^s.ref.Label // a release that reads no descriptions would take these panes for whole ones
@@ -86,13 +86,13 @@ func (z *Size) takeSaved(f *Fetch) error {
 		if saved.Upload != s.upload {
 			continue
 		}
-		last := &s.of.snapshot
-		s.upload, s.of = nil, nil
+		last := &s.partition.snapshot
+		s.upload, s.partition = nil, nil
 		switch {
 		case saved.Err == nil:
 			last.SnapshotRef, last.uncommitted = s.ref, true
 			last.Pointer, last.outdated, s.failures = saved.Pointer, false, 0
-		case last.retention == 0:
+		case last.shortRetention == 0:
 			s.fail(z.now, z.plan.Snapshots.Gap, 8)
 		case errors.As(saved.Err, new(*stream.Stop)):
 			return saved.Err
@@ -105,7 +105,7 @@ func (z *Size) takeSaved(f *Fetch) error {
 
 // fail postpones the next upload by a wait, which doubles some times.
 func (s *snapshots) fail(now, wait int64, doublings int) {
-	s.next = now + wait<<min(s.failures, doublings)
+	s.nextCheckAt = now + wait<<min(s.failures, doublings)
 	s.failures++
 }
 
@@ -115,12 +115,12 @@ func (z *Size) awaitsSnapshot() bool {
 		return false
 	}
 	_, p := z.dueSnapshot()
-	return z.snapshots.upload != nil || p != nil && (z.snapshots.failures == 0 || p.snapshot.retention > 0)
+	return z.snapshots.upload != nil || p != nil && (z.snapshots.failures == 0 || p.snapshot.shortRetention > 0)
 }
 
 // restoreSnapshot gives a partition that has just been assigned the panes of its snapshot.
 func (s *shard) restoreSnapshot(p *partition, pos checkpoint.Position) error {
-	p.snapshot.retention = pos.Retention
+	p.snapshot.shortRetention = pos.Retention
 	from := pos.Snapshot
 	if from == nil {
 		return nil

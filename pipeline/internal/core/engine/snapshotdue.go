@@ -22,8 +22,8 @@ func (z *Size) dueSnapshot() (of *shard, oldest *partition) {
 		}
 		longest := t.longestReplay()
 		for _, p := range t.partitions {
-			due := p == longest || t.expires(p, z.now, partitions) || t.hasSnapshot(p) && (p.snapshot.outdated || p.snapshot.Aged(z.stateLog, z.now))
-			if due && !p.rebuildsFilter() && (oldest == nil || p.snapshot.Written < oldest.snapshot.Written) {
+			due := p == longest || t.retentionNeedsSnapshot(p, z.now, partitions) || t.hasSnapshot(p) && (p.snapshot.outdated || p.snapshot.Aged(z.stateTopic, z.now))
+			if due && !p.rebuildsDedup() && (oldest == nil || p.snapshot.Written < oldest.snapshot.Written) {
 				of, oldest = t, p
 			}
 		}
@@ -36,8 +36,8 @@ func (s *shard) hasSnapshot(p *partition) bool {
 	return p.snapshot.Offset > s.kind.replayFrom(p, s.committedThrough)
 }
 
-// restartFrom is the offset from which the next owner of a partition would read.
-func (s *shard) restartFrom(p *partition) int64 {
+// restartOffset is the offset from which the next owner of a partition would read.
+func (s *shard) restartOffset(p *partition) int64 {
 	return max(s.kind.replayFrom(p, s.committedThrough), p.snapshot.Offset)
 }
 
@@ -45,7 +45,7 @@ func (s *shard) restartFrom(p *partition) int64 {
 func (s *shard) longestReplay() (longest *partition) {
 	all, most, enough := int64(0), int64(0), s.plan.Snapshots.First
 	for _, p := range s.partitions {
-		n := p.applied - s.restartFrom(p)
+		n := p.applied - s.restartOffset(p)
 		if all += n; n > most {
 			longest, most = p, n
 		}
@@ -59,19 +59,19 @@ func (s *shard) longestReplay() (longest *partition) {
 	return nil
 }
 
-// expires reports whether records that only a snapshot can keep have waited long enough. Small snapshots are
+// retentionNeedsSnapshot reports whether records that only a snapshot can keep have waited long enough. Small snapshots are
 // written sooner than retention demands, since workers may be down for the rest of that time. The records
 // of a backlog may be old already, so they do not wait.
-func (s *shard) expires(p *partition, now int64, partitions int) bool {
+func (s *shard) retentionNeedsSnapshot(p *partition, now int64, partitions int) bool {
 	last := &p.snapshot
 	switch {
-	case last.retention == 0 || p.applied <= s.restartFrom(p):
+	case last.shortRetention == 0 || p.applied <= s.restartOffset(p):
 		return false
-	case last.IsZero() || last.Offset < p.backlogEnd && p.applied >= p.ends.Stable:
+	case last.IsZero() || last.Offset < p.backlogEnd && p.applied >= p.latestEnd.Stable:
 		return true
 	case p.bounded() && p.applied >= p.bound:
 		return true
 	}
-	seconds := min(last.Size*int64(partitions)/bytesPerSecond, last.retention/4e9)
+	seconds := min(last.Size*int64(partitions)/bytesPerSecond, last.shortRetention/4e9)
 	return now-last.Written >= max(seconds*1e9, s.plan.Snapshots.Gap)
 }

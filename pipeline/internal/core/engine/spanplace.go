@@ -12,15 +12,15 @@ import (
 
 // stretch is a stretch of event time in which all rows have the same fate.
 type stretch struct {
-	first, last int64
-	open        []*stream.Span // that hold it, and are to be written
-	skipped     []*stream.Span // that hold it, and lack records from before the start
-	closed      bool           // it is before committed-through
+	first, last            int64
+	open                   []*stream.Span // that hold it, and are to be written
+	skipped                []*stream.Span // that hold it, and lack records from before the start
+	beforeCommittedThrough bool           // it is before committed-through
 }
 
 func (k *spanKind) stretchAt(t int64) (at stretch) {
-	s, d := k.s, &k.s.declared
-	d.over, at.first, at.last = d.Over(d.over[:0], t)
+	s, d := k.shard, &k.shard.declared
+	d.spansOver, at.first, at.last = d.Over(d.spansOver[:0], t)
 	for _, edge := range []int64{s.committedThrough, s.skippedThrough()} {
 		if t < edge {
 			at.last = min(at.last, edge-1)
@@ -28,9 +28,9 @@ func (k *spanKind) stretchAt(t int64) (at stretch) {
 			at.first = max(at.first, edge)
 		}
 	}
-	whole := k.gate.whole()
-	at.open, at.closed = d.over[:0], t < s.committedThrough
-	for _, span := range d.over {
+	whole := k.gate.completeFrom()
+	at.open, at.beforeCommittedThrough = d.spansOver[:0], t < s.committedThrough
+	for _, span := range d.spansOver {
 		switch {
 		case span.End <= s.committedThrough:
 		case span.Start < whole:
@@ -42,8 +42,10 @@ func (k *spanKind) stretchAt(t int64) (at stretch) {
 	return at
 }
 
-// late reports whether rows are in no open span, and before the end of one that is decided.
-func (at *stretch) late() bool { return len(at.open) == 0 && len(at.skipped) == 0 && at.closed }
+// isLate reports whether rows are in no open span, and before the end of one that is decided.
+func (at *stretch) isLate() bool {
+	return len(at.open) == 0 && len(at.skipped) == 0 && at.beforeCommittedThrough
+}
 
 // count adds rows that are neither late nor refused.
 func (at *stretch) count(rows *Fates, n int) {
@@ -61,7 +63,7 @@ func (at *stretch) count(rows *Fates, n int) {
 // itself, since a replay has only those that are still open.
 func (k *spanKind) fold(p *partition, b *stream.Batch, at *stretch, rows windows.Selection, live bool) (refused []windows.Refusal) {
 	for _, span := range at.open {
-		refused = append(refused, k.s.store.AccumulateIn(&p.Panes, b, span, rows)...)
+		refused = append(refused, k.shard.store.AccumulateIn(&p.Panes, b, span, rows)...)
 	}
 	slices.SortStableFunc(refused, byRefusedRow)
 	byAll := refused[:0]
@@ -73,14 +75,14 @@ func (k *spanKind) fold(p *partition, b *stream.Batch, at *stretch, rows windows
 		if rest = rest[n:]; n == len(at.open) {
 			byAll = append(byAll, r)
 		} else if live {
-			p.lose(Grouping, 1, 1, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[r.Row], Reason: r.Reason})
+			p.recordLoss(Grouping, 1, 1, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[r.Row], Reason: r.Reason})
 		}
 	}
 	return byAll
 }
 
 func (k *spanKind) applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (j int, largest int64, err error) {
-	s, h := k.s, k.gate.holds[p]
+	s, h := k.shard, k.gate.holds[p]
 	offset, t := b.Offsets[i], b.Times[i]
 	seen := offset < p.front // its time has moved the watermark already
 	if seen {
@@ -92,20 +94,20 @@ func (k *spanKind) applyRun(p *partition, b *stream.Batch, i, until int, limit i
 	}
 	at := k.stretchAt(t)
 	j, largest = sameRange(b.Times, i, until, at.first, min(at.last, limit))
-	known := len(s.scratch.ignored)
-	if h.Settled = max(h.Settled, largest+1); !h.folded.Has(offset, t) {
+	known := len(s.scratch.ignoredRows)
+	if h.Settled = max(h.Settled, largest+1); !h.earlyInPanes.Has(offset, t) {
 		err = k.applyStretch(p, b, &at, i, j, live)
 	}
 	if seen {
-		s.scratch.ignored = s.scratch.ignored[:known]
-		s.ignore(i, j)
+		s.scratch.ignoredRows = s.scratch.ignoredRows[:known]
+		s.ignoreTimes(i, j)
 	}
 	return j, largest, err
 }
 
 // applyStretch applies rows [from, to), each of which is a record.
 func (k *spanKind) applyStretch(p *partition, b *stream.Batch, at *stretch, from, to int, live bool) error {
-	rows := k.s.filter(p, b, from, to, live)
+	rows := k.shard.passingRows(p, b, from, to, live)
 	if rows.Length() == 0 {
 		return nil
 	}
@@ -119,8 +121,8 @@ func (k *spanKind) applyStretch(p *partition, b *stream.Batch, at *stretch, from
 }
 
 func (k *spanKind) applyPart(p *partition, b *stream.Batch, at *stretch, rows windows.Selection, live bool) error {
-	s := k.s
-	if at.late() {
+	s := k.shard
+	if at.isLate() {
 		s.applyLate(p, b, rows, b.Times[rows.At(0)]+1, live)
 		return nil
 	}
@@ -135,7 +137,7 @@ func (k *spanKind) applyPart(p *partition, b *stream.Batch, at *stretch, rows wi
 
 // count also notes rows that are in an open span, and may have missed one that is written.
 func (k *spanKind) count(at *stretch, rows *Fates, n int) {
-	if at.count(rows, n); at.closed && len(at.open) > 0 && k.s.committedThrough > k.s.skippedThrough() {
+	if at.count(rows, n); at.beforeCommittedThrough && len(at.open) > 0 && k.shard.committedThrough > k.shard.skippedThrough() {
 		rows.LatePartial += int64(n)
 	}
 }
@@ -143,11 +145,11 @@ func (k *spanKind) count(at *stretch, rows *Fates, n int) {
 // applyRecord applies the rows of a record in their order, which must not depend on where stretches end. The
 // pane of a row is its time.
 func (k *spanKind) applyRecord(p *partition, b *stream.Batch, r *record, live bool) {
-	s, h := k.s, k.gate.holds[p]
+	s, h := k.shard, k.gate.holds[p]
 	last := slices.Max(b.Times[r.from:r.to])
-	r.timed, r.counted = r.Offset < p.front, h.Early.Has(r.Offset, last)
-	if h.folded.Has(r.Offset, last) {
-		r.counted = true
+	r.alreadyTimed, r.alreadyCounted = r.Offset < p.front, h.Early.Has(r.Offset, last)
+	if h.earlyInPanes.Has(r.Offset, last) {
+		r.alreadyCounted = true
 		return
 	}
 	var late []paneRow
@@ -161,12 +163,12 @@ func (k *spanKind) applyRecord(p *partition, b *stream.Batch, r *record, live bo
 		}
 		s.scratch.rows = list
 		for _, part := range k.split(p, &at, windows.Listed(list)) {
-			if part.late() {
+			if part.isLate() {
 				late = appendTimed(late, b, part.rows)
 				continue
 			}
-			lost := k.fold(p, b, &part.stretch, part.rows, live && !r.counted)
-			k.count(&part.stretch, &r.open, part.rows.Length()-len(lost))
+			lost := k.fold(p, b, &part.stretch, part.rows, live && !r.alreadyCounted)
+			k.count(&part.stretch, &r.openRows, part.rows.Length()-len(lost))
 			refused = append(refused, lost...)
 		}
 	}
@@ -187,7 +189,7 @@ func appendTimed(dst []paneRow, b *stream.Batch, rows windows.Selection) []paneR
 
 // arrange moves the refused and the late rows to the front of passing. All three ascend by row.
 func (r *record) arrange(refused []windows.Refusal, late []paneRow) {
-	if r.closed = len(refused) + len(late); r.closed == 0 {
+	if r.lateEnd = len(refused) + len(late); r.lateEnd == 0 {
 		return
 	}
 	if len(refused) > 0 {

@@ -17,36 +17,36 @@ type spanKind struct {
 
 func newSpanKind(s *shard) windowing {
 	g := &gate{s, map[*partition]*hold{}}
-	return windowing{kind: &spanKind{clock{s}, g, matcher{places: map[string]int{}}}, gate: g}
+	return windowing{kind: &spanKind{clock{s}, g, matcher{partByKey: map[string]int{}}}, gate: g}
 }
 
-func (k *spanKind) committable() int64 { return k.s.declared.LastEnd(k.s.closedThrough) }
+func (k *spanKind) committableThrough() int64 { return k.shard.declared.LastEnd(k.shard.closedThrough) }
 
-func (k *spanKind) closed() []*stream.Span {
-	return k.s.declared.Ending(k.s.committedThrough, k.s.closedThrough)
+func (k *spanKind) closedSpans() []*stream.Span {
+	return k.shard.declared.Ending(k.shard.committedThrough, k.shard.closedThrough)
 }
 
 func (k *spanKind) waiting() (results, states int) {
-	if results, states = k.clock.waiting(); k.s.plan.Spec.Window.Empty {
-		results = max(results, len(k.closed()))
+	if results, states = k.clock.waiting(); k.shard.plan.Spec.Window.Empty {
+		results = max(results, len(k.closedSpans()))
 	}
 	return results, states
 }
 
 func (k *spanKind) emit(e windows.Emission, most int) ([]stream.Result, int64, bool) {
-	s, whole := k.s, k.gate.whole()
+	s, whole := k.shard, k.gate.completeFrom()
 	empty := func(span *stream.Span) bool { return s.plan.Spec.Window.Empty && span.Start >= whole }
-	results, through, all := s.store.EmitSpans(s.panes, e, k.closed(), empty, most)
+	results, through, all := s.store.EmitSpans(s.panes, e, k.closedSpans(), empty, most)
 	return results, max(through, s.committedThrough), all
 }
 
 // lastEnd lets silence close spans without records, too, if they have results. A partition that never had a
 // record is idle at once, so its silence does not count. A span that ends after the start of a bounded run may still get records.
 func (k *spanKind) lastEnd(p *partition) int64 {
-	if !k.s.plan.Spec.Window.Empty || p.largest == stream.None && !p.bounded() {
+	if !k.shard.plan.Spec.Window.Empty || p.largestTime == stream.None && !p.bounded() {
 		return k.clock.lastEnd(p)
 	}
-	if end := max(k.s.declared.LastEnd(k.gate.holds[p].began), k.clock.lastEnd(p)); end > k.s.committedThrough {
+	if end := max(k.shard.declared.LastEnd(k.gate.holds[p].runStartedAt), k.clock.lastEnd(p)); end > k.shard.committedThrough {
 		return end
 	}
 	return stream.None
@@ -66,6 +66,6 @@ func (k *spanKind) section(p *partition, closed int64) (checkpoint.Section, stri
 		h.Front = p.front
 	}
 	state := h.State
-	state.Digest = k.s.declared.Digest(closed, h.Settled)
+	state.Digest = k.shard.declared.Digest(closed, h.Settled)
 	return checkpoint.SectionSpans, state.Encode()
 }

@@ -64,10 +64,10 @@ type PartitionStatus struct {
 
 // Status gives the state of the worker.
 func (w *Worker) Status() Status {
-	first := w.first()
-	s := Status{Now: w.now, Joined: first.joined(), Cells: w.Held(), Identities: w.identities(), Shards: make([]ShardStatus, 0, len(first.shards))}
+	first := w.firstSize()
+	s := Status{Now: w.now, Joined: first.joined(), Cells: w.Held(), Identities: w.identityCount(), Shards: make([]ShardStatus, 0, len(first.shards))}
 	for _, t := range first.shards {
-		s.Joined = s.Joined && len(t.partitions) == t.assigned
+		s.Joined = s.Joined && len(t.partitions) == t.assignedCount
 		s.Shards = append(s.Shards, t.statusOfSizes(w.now))
 	}
 	for _, size := range w.sizes {
@@ -80,7 +80,7 @@ func (w *Worker) Status() Status {
 // and its snapshots are as old as the oldest.
 func (s *shard) statusOfSizes(now int64) ShardStatus {
 	all := s.status(now)
-	for _, o := range s.others {
+	for _, o := range s.otherSizes {
 		r := o.status(now)
 		all.Rollups, all.Replaying = append(all.Rollups, r), all.Replaying || r.Replaying
 		all.Panes, all.Cells, all.Results, all.Letters = all.Panes+r.Panes, all.Cells+r.Cells, all.Results+r.Results, max(all.Letters, r.Letters)
@@ -99,8 +99,8 @@ func (s *shard) statusOfSizes(now int64) ShardStatus {
 
 func (s *shard) status(now int64) ShardStatus {
 	out := ShardStatus{
-		Shard: s.name, Sink: s.sink, Need: s.size, Owned: s.assigned, Torn: s.splitSince,
-		Closed: s.closedThrough, Decided: s.committedThrough, Watermark: s.watermark(now), Due: s.due(), HistoryDue: s.historyDue(), Unrevised: s.marked().since,
+		Shard: s.name, Sink: s.sink, Need: s.partitionCount, Owned: s.assignedCount, Torn: s.splitSince,
+		Closed: s.closedThrough, Decided: s.committedThrough, Watermark: s.watermark(now), Due: s.nextDueTime(), HistoryDue: s.historyDue(), Unrevised: s.unrevised().since,
 		Partitions: make([]PartitionStatus, 0, len(s.partitions)),
 	}
 	out.Results, _ = s.kind.waiting()
@@ -117,9 +117,9 @@ func (s *shard) status(now int64) ShardStatus {
 	return out
 }
 
-// due is when the oldest window that is not written was to close: its end plus grace. None means
+// nextDueTime is when the oldest window that is not written was to close: its end plus grace. None means
 // that no window is open.
-func (s *shard) due() int64 {
+func (s *shard) nextDueTime() int64 {
 	first := int64(math.MaxInt64)
 	for _, p := range s.partitions {
 		if end := s.kind.nextEnd(p); end != stream.None {
@@ -139,8 +139,8 @@ func (s *shard) partitionStatus(p *partition, now int64) PartitionStatus {
 	}
 	return PartitionStatus{
 		SnapshotTime: saved.Written, SnapshotBytes: saved.Size,
-		Partition: p.ID, Committed: p.lastCommit.offset, Applied: p.applied, Replay: s.restartFrom(p),
-		Largest: p.largest, Watermark: p.watermark, Delay: p.delay, Active: p.activeSince, End: p.ends, Stop: p.bound,
+		Partition: p.ID, Committed: p.lastCommit.offset, Applied: p.applied, Replay: s.restartOffset(p),
+		Largest: p.largestTime, Watermark: p.watermark, Delay: p.usualDelay, Active: p.activeSince, End: p.latestEnd, Stop: p.bound,
 		Idle: s.isIdle(p, now), Paused: p.paused, Waits: p.front > p.applied, Asks: s.needsEnd(p, now),
 	}
 }

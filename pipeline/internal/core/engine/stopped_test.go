@@ -168,9 +168,9 @@ func TestStoppedBeginsAnew(t *testing.T) {
 	if len(w.Stopped()) != 1 {
 		t.Fatalf("stopped: %+v", w.Stopped())
 	}
-	Lost{[]stream.Partition{azimuth}}.apply(w.first())
+	Lost{[]stream.Partition{azimuth}}.apply(w.firstSize())
 	for _, e := range c.assigned()[1:] {
-		e.apply(w.first())
+		e.apply(w.firstSize())
 	}
 	if len(w.Stopped()) != 0 {
 		t.Errorf("stopped: %+v", w.Stopped())
@@ -318,26 +318,26 @@ func TestStoppedCrowdsNobody(t *testing.T) {
 	w := NewWorker(c.plan, c, false)
 	c.refuses["mount-az-aggregated"] = true
 	c.steps(t, w, 10*time.Second)
-	halted, all := w.first().byName["mount-az-aggregated"].held(), windows.Holding{Cells: w.first().store.Held, Values: w.first().store.Samples}
-	if halted != w.first().pending.heldBlocked || halted.Cells == 0 || halted.Values == 0 || all.Cells < halted.Cells || all.Values < halted.Values {
-		t.Fatalf("%+v of %+v are held by the blocked shard, counted as %+v", halted, all, w.first().pending.heldBlocked)
+	halted, all := w.firstSize().byName["mount-az-aggregated"].heldInWindows(), windows.Holding{Cells: w.firstSize().store.Held, Values: w.firstSize().store.Samples}
+	if halted != w.firstSize().pending.heldBlocked || halted.Cells == 0 || halted.Values == 0 || all.Cells < halted.Cells || all.Values < halted.Values {
+		t.Fatalf("%+v of %+v are held by the blocked shard, counted as %+v", halted, all, w.firstSize().pending.heldBlocked)
 	}
 	planner.Open(plan).Cells, planner.Open(plan).MaxSamples = (all.Cells-halted.Cells)/2+1, 2*(all.Values-halted.Values)
-	if w.first().store.Crowded() || all.Cells/2 < planner.Open(plan).Cells || all.Values <= planner.Open(plan).MaxSamples/2 {
-		t.Errorf("crowded: %v, by %+v where there is room for %d states and %d values", w.first().store.Crowded(), all, planner.Open(plan).Cells, planner.Open(plan).MaxSamples)
+	if w.firstSize().store.Crowded() || all.Cells/2 < planner.Open(plan).Cells || all.Values <= planner.Open(plan).MaxSamples/2 {
+		t.Errorf("crowded: %v, by %+v where there is room for %d states and %d values", w.firstSize().store.Crowded(), all, planner.Open(plan).Cells, planner.Open(plan).MaxSamples)
 	}
 	planner.Open(plan).MaxSamples = 1000
 	clear(c.refuses)
 	c.steps(t, w, 2*time.Minute)
-	if w.first().pending.heldBlocked != (windows.Holding{}) {
-		t.Errorf("nothing is blocked, and %+v are held", w.first().pending.heldBlocked)
+	if w.firstSize().pending.heldBlocked != (windows.Holding{}) {
+		t.Errorf("nothing is blocked, and %+v are held", w.firstSize().pending.heldBlocked)
 	}
 }
 
 // It is an error if a client names a sink to which nothing was written.
 func TestRefusedOfNoShard(t *testing.T) {
 	w := NewWorker(testkit.Compiled(t, seconds), nil, false)
-	err := w.blockRefused(w.first(), &Refused{map[string]Refusal{"b": {Reason: "two"}, "a": {Reason: "one"}}}, true)
+	err := w.blockRefused(w.firstSize(), &Refused{map[string]Refusal{"b": {Reason: "two"}, "a": {Reason: "one"}}}, true)
 	if err == nil || !strings.HasSuffix(err.Error(), "one; two") {
 		t.Errorf("got %v", err)
 	}

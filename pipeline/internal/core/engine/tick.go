@@ -11,22 +11,22 @@ import (
 // the comparison. The tick moves once a minute, and a commit holds the ticks that were in force.
 // Exact times would need an entry for each second that a restart reads again, which does not fit.
 
-// tick records the tick that is in force at now, for records from offset on. A tick is the end
+// updateTick records the tick that is in force at now, for records from offset on. A tick is the end
 // of the current interval, so that max_future is never cut short. The more ticks are kept, the
 // longer the interval becomes: a partition that is replayed from days ago must still fit in a
 // commit's metadata.
 //
 // Ticks reach back to the first record of the open windows, whatever snapshot there is. So for long windows
 // the last tick is raised in place, if it then still refuses all that it has refused.
-func (p *partition) tick(offset, now, maxFuture int64, raises bool) {
-	if p.filter != nil && offset < p.filter.next { // it has decided on these records under the ticks that there are
+func (p *partition) updateTick(offset, now, maxFuture int64, raises bool) {
+	if p.filter != nil && offset < p.filter.nextOffset { // it has decided on these records under the ticks that there are
 		return
 	}
 	interval := checkpoint.Minute << min(len(p.ticks)/16, 24)
 	m := stream.Windows{Size: interval, Advance: interval}.Ceil(now) / checkpoint.Minute
 	switch n := len(p.ticks); {
 	case n > 0 && p.ticks[n-1].Minute >= m:
-	case n > 0 && raises && saturate(m, maxFuture) < p.refused:
+	case n > 0 && raises && limitOfTick(m, maxFuture) < p.refused:
 		p.ticks[n-1].Minute = m
 	default:
 		p.ticks, p.refused = append(p.ticks, checkpoint.Tick{From: offset, Minute: m}), math.MaxInt64
@@ -45,22 +45,22 @@ func (p *partition) noteRefused(offset int64, times []int64, limit int64) {
 	}
 }
 
-// limit gives the largest event time accepted at offset, and the offset up to
+// timeLimit gives the largest event time accepted at offset, and the offset up to
 // which it holds.
-func (p *partition) limit(offset, maxFuture int64) (limit, until int64) {
-	limit, until = math.MaxInt64, math.MaxInt64
+func (p *partition) timeLimit(offset, maxFuture int64) (timeLimit, until int64) {
+	timeLimit, until = math.MaxInt64, math.MaxInt64
 	for i := len(p.ticks) - 1; i >= 0; i-- {
 		if t := p.ticks[i]; t.From <= offset {
-			limit = saturate(t.Minute, maxFuture)
+			timeLimit = limitOfTick(t.Minute, maxFuture)
 			break
 		}
 		until = p.ticks[i].From
 	}
-	return limit, until
+	return timeLimit, until
 }
 
-// saturate is the time maxFuture after a minute, without overflow.
-func saturate(m, maxFuture int64) int64 {
+// limitOfTick is the time maxFuture after a minute, without overflow.
+func limitOfTick(m, maxFuture int64) int64 {
 	if at := m * checkpoint.Minute; at < math.MaxInt64-maxFuture {
 		return at + maxFuture
 	}

@@ -15,8 +15,8 @@ func TestTicksAreRaisedInPlace(t *testing.T) {
 	refused := map[int64]int64{} // event times, by offset
 	for m := range int64(days * 24 * 60) {
 		now := start + m*checkpoint.Minute
-		p.tick(m, now, hour, true)
-		limit, _ := p.limit(m, hour)
+		p.updateTick(m, now, hour, true)
+		limit, _ := p.timeLimit(m, hour)
 		if limit != now+hour {
 			t.Fatalf("minute %d: the limit is %d ns too late", m, limit-now-hour)
 		}
@@ -26,7 +26,7 @@ func TestTicksAreRaisedInPlace(t *testing.T) {
 		}
 	}
 	for offset, at := range refused {
-		if limit, _ := p.limit(offset, hour); at <= limit {
+		if limit, _ := p.timeLimit(offset, hour); at <= limit {
 			t.Errorf("a replay takes the record at %d", offset)
 		}
 	}
@@ -40,7 +40,7 @@ func TestTicksAreRaisedInPlace(t *testing.T) {
 func TestTicksFitTheMetadata(t *testing.T) {
 	p := &partition{applied: 1 << 40}
 	for m := range int64(7 * 24 * 60) {
-		p.tick(m*1_000_000, 1_700_000_000e9+m*checkpoint.Minute, 0, false)
+		p.updateTick(m*1_000_000, 1_700_000_000e9+m*checkpoint.Minute, 0, false)
 	}
 	c := checkpoint.Checkpoint{Largest: 1_700_000_000e9, Closed: 1_700_000_000e9, Skipped: stream.None, Forgotten: stream.None, Ticks: p.ticks}
 	if n := len(c.Encode(p.applied)); n > checkpoint.MaxMetadata {

@@ -13,10 +13,10 @@ import (
 // This file keeps the filters of source.unique: it restores and saves them, and limits their memory. Package
 // unique has their rules, and duplicates.go passes the batches through them.
 
-// filter is the filter of a partition. All window sizes share it.
-type filter struct {
+// deduplicator is the filter of a partition. All window sizes share it.
+type deduplicator struct {
 	*unique.Filter
-	next       int64   // the first offset that it has not seen
+	nextOffset int64   // the first offset that it has not seen
 	duplicates []rowAt // that a size has not applied yet, ascending
 }
 
@@ -26,62 +26,62 @@ type rowAt struct {
 	nth    int
 }
 
-// filtering is what one size's partition knows of the filter.
-type filtering struct {
-	filter      *filter      // nil if the source has no unique
-	filterStart unique.Start // for replay_from of the last commit
-	savedFilter []byte       // from its snapshot, until the worker has restored the filter
+// partitionDedup is what one size's partition knows of the filter.
+type partitionDedup struct {
+	filter      *deduplicator // nil if the source has no unique
+	filterStart unique.Start  // for replay_from of the last commit
+	savedFilter []byte        // from its snapshot, until the worker has restored the filter
 }
 
-// restoreFilters gives the partitions that some events have assigned their filters. If one was assigned
+// restoreDeduplicators gives the partitions that some events have assigned their filters. If one was assigned
 // twice, the last position counts.
-func (w *Worker) restoreFilters(events []Event) {
+func (w *Worker) restoreDeduplicators(events []Event) {
 	for _, e := range slices.Backward(events) {
 		assigned, _ := e.(Assigned)
 		for i := range assigned.Positions {
-			w.first().failure = cmp.Or(w.first().failure, w.restoreFilter(&assigned.Positions[i]))
+			w.firstSize().eventError = cmp.Or(w.firstSize().eventError, w.restoreDeduplicator(&assigned.Positions[i]))
 		}
 	}
 }
 
-func (w *Worker) restoreFilter(pos *checkpoint.Position) (err error) {
-	all, rules := w.inSizes(pos.Partition), w.first().plan.UniqueOf(pos.Topic)
+func (w *Worker) restoreDeduplicator(pos *checkpoint.Position) (err error) {
+	all, rules := w.inAllSizes(pos.Partition), w.firstSize().plan.UniqueOf(pos.Topic)
 	if all == nil || all[0].filter != nil || rules.Label == 0 {
 		return nil
 	}
 	sizes, earliest := pos.Sizes(), pos.Earliest()
 	start := unique.Start{Offset: pos.First(), Time: earliest.Checkpoint.UniqueStart().Time}
-	f := &filter{Filter: unique.New(rules, start, earliest.Checkpoint.Replay), next: start.Offset}
+	f := &deduplicator{Filter: unique.New(rules, start, earliest.Checkpoint.Replay), nextOffset: start.Offset}
 	if earliest.HasFilter() {
 		if f.Filter, err = unique.Decode(rules, all[slices.Index(sizes, earliest)].savedFilter); err != nil {
 			return unreadableSnapshot(pos.Partition)
 		}
 	}
 	for i, p := range all {
-		p.filtering = filtering{filterStart: sizes[min(i, len(sizes)-1)].Checkpoint.UniqueStart()}
+		p.partitionDedup = partitionDedup{filterStart: sizes[min(i, len(sizes)-1)].Checkpoint.UniqueStart()}
 		if !earliest.HasFilter() && p.filterStart.Time == stream.None && start.Offset < p.filterStart.Offset {
 			p.filterStart = start // its own was searched for, and would give other sizes other verdicts
 		}
-		p.tickFrom(p.filterStart.Offset, w.now)
+		p.extendTicksBack(p.filterStart.Offset, w.now)
 		p.filter = f
 	}
 	return nil
 }
 
-// tickFrom makes the ticks reach back to an offset. Records that no commit knows are compared with the oldest
+// extendTicksBack makes the ticks reach back to an offset. Records that no commit knows are compared with the oldest
 // tick, or with the clock.
-func (p *partition) tickFrom(offset, now int64) {
+func (p *partition) extendTicksBack(offset, now int64) {
 	switch {
 	case len(p.ticks) > 0:
 		p.ticks[0].From = min(p.ticks[0].From, offset)
 	case offset < p.committed:
-		p.tick(offset, now, 0, false)
+		p.updateTick(offset, now, 0, false)
 	}
 }
 
-// inSizes returns a partition as each size has it, or nil. It is valid until the next call.
-func (w *Worker) inSizes(id stream.Partition) []*partition {
-	all := w.finder.partitions[:0]
+// inAllSizes returns a partition as each size has it, or nil. It is valid until the next call.
+func (w *Worker) inAllSizes(id stream.Partition) []*partition {
+	all := w.dedup.inSizes[:0]
 	for _, size := range w.sizes {
 		_, p := size.find(id)
 		if p == nil {
@@ -89,39 +89,39 @@ func (w *Worker) inSizes(id stream.Partition) []*partition {
 		}
 		all = append(all, p)
 	}
-	w.finder.partitions = all
+	w.dedup.inSizes = all
 	return all
 }
 
-// startOfFilter returns where a filter has to start for a replay of windows from an offset on.
-func (p *partition) startOfFilter(replay int64) unique.Start {
+// dedupStartFor returns where a filter has to start for a replay of windows from an offset on.
+func (p *partition) dedupStartFor(replay int64) unique.Start {
 	if p.filter == nil {
 		return unique.Start{}
 	}
 	return p.filter.StartFor(replay, p.filterStart)
 }
 
-// firstRead is the first offset that a replay of windows from an offset on reads.
-func (p *partition) firstRead(replay int64) int64 {
+// firstOffsetRead is the first offset that a replay of windows from an offset on reads.
+func (p *partition) firstOffsetRead(replay int64) int64 {
 	if p.filter == nil {
 		return replay
 	}
-	return min(replay, p.startOfFilter(replay).Offset)
+	return min(replay, p.dedupStartFor(replay).Offset)
 }
 
-// filterSection is the SectionUnique of a checkpoint with a replay_from.
-func (p *partition) filterSection(replay int64) string {
+// dedupSection is the SectionUnique of a checkpoint with a replay_from.
+func (p *partition) dedupSection(replay int64) string {
 	if p.filter == nil {
 		return ""
 	}
-	return p.startOfFilter(replay).Section(p.filter.Label)
+	return p.dedupStartFor(replay).Section(p.filter.Label)
 }
 
-// rebuildsFilter reports whether the filter is still reading the rows that it has to remember.
-func (p *partition) rebuildsFilter() bool { return p.filter != nil && p.filter.next < p.applied }
+// rebuildsDedup reports whether the filter is still reading the rows that it has to remember.
+func (p *partition) rebuildsDedup() bool { return p.filter != nil && p.filter.nextOffset < p.applied }
 
-// saveFilter appends the filter to a snapshot of the partition, and returns its label; 0 if there is none.
-func (p *partition) saveFilter(to *state.Writer) uint32 {
+// saveDedup appends the filter to a snapshot of the partition, and returns its label; 0 if there is none.
+func (p *partition) saveDedup(to *state.Writer) uint32 {
 	if p.filter == nil {
 		return 0
 	}
@@ -129,9 +129,9 @@ func (p *partition) saveFilter(to *state.Writer) uint32 {
 	return p.filter.Label
 }
 
-// identities returns about how many identities the filters remember.
-func (w *Worker) identities() (n int64) {
-	for _, t := range w.first().shards {
+// identityCount returns about how many identities the filters remember.
+func (w *Worker) identityCount() (n int64) {
+	for _, t := range w.firstSize().shards {
 		for _, p := range t.partitions {
 			if p.filter != nil {
 				n += p.filter.Held()
@@ -144,7 +144,7 @@ func (w *Worker) identities() (n int64) {
 // checkIdentities ends the pipeline if the filters take more than max_samples: forgetting rows would count
 // their repeats.
 func (w *Worker) checkIdentities() error {
-	n, most := w.identities(), w.first().plan.MaxSamples
+	n, most := w.identityCount(), w.firstSize().plan.MaxSamples
 	if n*unique.Values <= most {
 		return nil
 	}

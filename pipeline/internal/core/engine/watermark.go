@@ -10,8 +10,8 @@ import (
 // This file computes the watermark of a shard, the least of its partitions' watermarks, and
 // closes windows. Closed-through is the watermark less grace.
 
-// advance raises closed-through, unless records that were committed before are still being read again.
-func (s *shard) advance(now int64) {
+// advanceClosedThrough raises closed-through, unless records that were committed before are still being read again.
+func (s *shard) advanceClosedThrough(now int64) {
 	active, bounded := false, s.bounded()
 	for _, p := range s.partitions {
 		if p.replaying() {
@@ -26,13 +26,13 @@ func (s *shard) advance(now int64) {
 	s.allIdle = s.allIdle || !active && !bounded // until a record comes, even if the ends are not known for a while
 	switch {
 	case active || bounded:
-		s.raiseClosed(s.watermark(now))
+		s.closeByWatermark(s.watermark(now))
 		if !active {
 			s.closeOpenWindows()
 		}
 	default:
 		if clock := s.silentWatermark(); clock != stream.None {
-			s.raiseClosed(min(clock-s.plan.Idle, s.openEnd()+s.plan.Grace))
+			s.closeByWatermark(min(clock-s.plan.Idle, s.lastOpenEnd()+s.plan.Grace))
 		}
 	}
 }
@@ -69,8 +69,8 @@ func (s *shard) silentWatermark() int64 {
 	return clock
 }
 
-// raiseClosed moves closed-through to a watermark less grace.
-func (s *shard) raiseClosed(watermark int64) {
+// closeByWatermark moves closed-through to a watermark less grace.
+func (s *shard) closeByWatermark(watermark int64) {
 	if watermark > stream.None+s.plan.Grace {
 		s.closeThrough(watermark - s.plan.Grace)
 	}
@@ -79,14 +79,14 @@ func (s *shard) raiseClosed(watermark int64) {
 // closeThrough closes the windows that end at or before a time, as far as the gate allows.
 func (s *shard) closeThrough(end int64) {
 	if s.gate != nil {
-		end = min(end, s.gate.closable())
+		end = min(end, s.gate.maxClosedThrough())
 	}
 	s.closedThrough = max(s.closedThrough, end)
 }
 
-// openEnd is the largest end of the open windows. Closed-through rises no further when all partitions are
+// lastOpenEnd is the largest end of the open windows. Closed-through rises no further when all partitions are
 // silent, so that records which are held up upstream are still in time when they come.
-func (s *shard) openEnd() int64 {
+func (s *shard) lastOpenEnd() int64 {
 	end := int64(stream.None)
 	for _, p := range s.partitions {
 		end = max(end, s.kind.lastEnd(p))
@@ -103,22 +103,22 @@ func (s *shard) isIdle(p *partition, now int64) bool {
 	if p.bounded() {
 		return p.atBound()
 	}
-	if p.paused || s.plan.Idle == 0 || p.ends.Asked == stream.None || now-p.ends.Asked > 3*s.plan.AskEvery() {
+	if p.paused || s.plan.Idle == 0 || p.latestEnd.Asked == stream.None || now-p.latestEnd.Asked > 3*s.plan.AskEvery() {
 		return false
 	}
-	if p.reached() < p.ends.Stable || p.ends.Stable != p.ends.High || p.reached() > p.ends.High {
+	if p.reachedOffset() < p.latestEnd.Stable || p.latestEnd.Stable != p.latestEnd.High || p.reachedOffset() > p.latestEnd.High {
 		return false // there is more to read, or more has come since the answer
 	}
-	if p.ends.High == 0 {
-		return p.ends.Asked >= p.activeSince // an older answer may miss a record that came when the shard became active
+	if p.latestEnd.High == 0 {
+		return p.latestEnd.Asked >= p.activeSince // an older answer may miss a record that came when the shard became active
 	}
-	return p.ends.Asked-p.activeSince >= s.plan.Idle || p.largest != stream.None && s.hasUnsetClock(p)
+	return p.latestEnd.Asked-p.activeSince >= s.plan.Idle || p.largestTime != stream.None && s.hasUnsetClock(p)
 }
 
 // hasUnsetClock reports whether the clocks of a partition's producers were never set: its live records
 // are older than any usual delay, and those of another partition are not.
 func (s *shard) hasUnsetClock(p *partition) bool {
-	return p.live() && p.age() > longestDelay && slices.ContainsFunc(s.partitions, func(q *partition) bool { return q.live() && q.age() <= longestDelay })
+	return p.isLive() && p.age() > longestDelay && slices.ContainsFunc(s.partitions, func(q *partition) bool { return q.isLive() && q.age() <= longestDelay })
 }
 
 // needsEnd reports whether the end of a partition has to be asked for: the partition may be
@@ -127,8 +127,8 @@ func (s *shard) needsEnd(p *partition, now int64) bool {
 	switch {
 	case p.bounded():
 		return false
-	case p.watermark < p.largest && p.reached() >= p.ends.High:
+	case p.watermark < p.largestTime && p.reachedOffset() >= p.latestEnd.High:
 		return true
 	}
-	return s.plan.Idle > 0 && (p.largest == stream.None || now-p.activeSince >= s.plan.Idle)
+	return s.plan.Idle > 0 && (p.largestTime == stream.None || now-p.activeSince >= s.plan.Idle)
 }

@@ -22,7 +22,7 @@ func (s *shard) reads(tb testing.TB, p *partition, at int64, times ...int64) {
 		}
 	}
 	b.End = stream.End{Stable: b.Next, High: b.Next, Asked: at * 1e9}
-	if err := s.apply(p, b, at*1e9); err != nil {
+	if err := s.applyBatch(p, b, at*1e9); err != nil {
 		tb.Fatal(err)
 	}
 	s.passes(at)
@@ -31,9 +31,9 @@ func (s *shard) reads(tb testing.TB, p *partition, at int64, times ...int64) {
 // passes moves the time to a second at which nothing is left to read.
 func (s *shard) passes(at int64) {
 	for _, p := range s.partitions {
-		p.hear(stream.End{Stable: p.applied, High: p.applied, Asked: at * 1e9}, p.applied)
+		p.noteEnd(stream.End{Stable: p.applied, High: p.applied, Asked: at * 1e9}, p.applied)
 	}
-	s.advance(at * 1e9)
+	s.advanceClosedThrough(at * 1e9)
 }
 
 // If few records come, and always late, silence closes a window only after the usual delay. A
@@ -44,7 +44,7 @@ func TestSilenceWaitsForTheUsualDelay(t *testing.T) {
 			p.Window = spec.Window{Size: time.Minute, Advance: time.Minute, Grace: time.Second}
 		})
 		sh := emptyShard(plan, partitions)
-		sh.size, sh.assigned = partitions, partitions
+		sh.partitionCount, sh.assignedCount = partitions, partitions
 		const behind = 7200
 		now := int64(1_000_000 * 60)
 		sh.passes(now)
@@ -81,7 +81,7 @@ func TestPartitionsWithoutARightClock(t *testing.T) {
 			p.Window = spec.Window{Size: time.Second, Advance: time.Second, Grace: time.Second}
 		})
 		sh := emptyShard(plan, 2)
-		sh.size, sh.assigned = 2, 2
+		sh.partitionCount, sh.assignedCount = 2, 2
 		const began = int64(1_700_000_000)
 		now := began
 		for sh.passes(now); now < began+120; now++ {
@@ -108,11 +108,11 @@ func TestFieldAheadOfTheClock(t *testing.T) {
 			}
 		})
 		sh := emptyShard(plan, 1)
-		sh.size, sh.assigned = 1, 1
+		sh.partitionCount, sh.assignedCount = 1, 1
 		const now = 1_700_000_000
 		sh.reads(t, sh.partitions[0], now, now, now+1e7, now+60)
-		if p := sh.partitions[0]; len(p.deadLetters) != 1 || p.largest != (now+60)*1e9 {
-			t.Errorf("time %q: %d records refused, the largest event time is %d s", field, len(p.deadLetters), p.largest/1e9)
+		if p := sh.partitions[0]; len(p.deadLetters) != 1 || p.largestTime != (now+60)*1e9 {
+			t.Errorf("time %q: %d records refused, the largest event time is %d s", field, len(p.deadLetters), p.largestTime/1e9)
 		}
 	}
 }

@@ -329,8 +329,8 @@ func TestValuesUrgeCommits(t *testing.T) {
 		s := &script{plan: plan, parts: 1}
 		c.bring(s)
 		w := s.play(t)
-		if len(s.results) < c.commits || w.first().store.Samples > int64(c.held) {
-			t.Errorf("%s: commits of %v results, %d values are held", name, s.results, w.first().store.Samples)
+		if len(s.results) < c.commits || w.firstSize().store.Samples > int64(c.held) {
+			t.Errorf("%s: commits of %v results, %d values are held", name, s.results, w.firstSize().store.Samples)
 		}
 	}
 }
