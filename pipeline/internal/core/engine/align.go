@@ -55,14 +55,14 @@ func (s *shard) align(now int64, r *Request) {
 	for _, p := range s.partitions {
 		lead := p.aheadOf(low)
 		switch {
-		case p.paused && (roomy || lead <= near):
-			p.paused, p.activeSince, s.changed = false, now, true // if it is silent, its silence begins now
+		case p.flow.paused && (roomy || lead <= near):
+			p.flow.paused, p.idle.activeSince, s.changed = false, now, true // if it is silent, its silence begins now
 			r.Resume = append(r.Resume, p.ID)
-		case crowded && lead > far && p.resumed && !p.paused && !s.replaysInAnySize(p) && !s.gateHoldsBack(p) && !s.isIdle(p, now):
-			p.paused, s.changed = true, true
+		case crowded && lead > far && p.flow.resumed && !p.flow.paused && !s.replaysInAnySize(p) && !s.gateHoldsBack(p) && !s.isIdle(p, now):
+			p.flow.paused, s.changed = true, true
 			r.Pause = append(r.Pause, p.ID)
 		}
-		s.anyPaused = s.anyPaused || p.paused
+		s.anyPaused = s.anyPaused || p.flow.paused
 	}
 }
 
@@ -72,7 +72,7 @@ func (s *shard) slowestWatermark(now int64) int64 {
 	low := int64(math.MaxInt64)
 	for _, p := range s.partitions {
 		if !s.isIdle(p, now) && !s.isDry(p, now) || s.replaysInAnySize(p) {
-			low = min(low, p.watermark)
+			low = min(low, p.progress.watermark)
 		}
 	}
 	return low
@@ -86,14 +86,14 @@ func (s *shard) isDry(p *partition, now int64) bool {
 	if s.plan.Idle > 0 {
 		silence = min(s.plan.Idle, dryAfter)
 	}
-	return !p.paused && p.reachedOffset() >= p.latestEnd.High && now-p.activeSince >= silence
+	return !p.flow.paused && p.reachedOffset() >= p.progress.latestEnd.High && now-p.idle.activeSince >= silence
 }
 
 // aheadOf is how far the watermark of p is ahead of an event time, ns. It is exact for all times,
 // None included.
 func (p *partition) aheadOf(low int64) uint64 {
-	if p.watermark <= low {
+	if p.progress.watermark <= low {
 		return 0
 	}
-	return uint64(p.watermark) - uint64(low)
+	return uint64(p.progress.watermark) - uint64(low)
 }

@@ -145,11 +145,16 @@ func TestSkewedPartitions(t *testing.T) {
 func TestAlign(t *testing.T) {
 	const now = int64(1e18)
 	asked := stream.End{Stable: 10, High: 10, Asked: now}
-	behind := partition{resumed: true, activeSince: now, bound: stream.None, progress: progress{latestEnd: stream.End{Stable: 99, High: 99, Asked: stream.None}}}
+	behind := partition{
+		flow:     flowControl{resumed: true},
+		idle:     idleness{activeSince: now},
+		offsets:  offsets{bound: stream.None},
+		progress: progress{latestEnd: stream.End{Stable: 99, High: 99, Asked: stream.None}},
+	}
 	far := behind
-	far.watermark = 100e9
+	far.progress.watermark = 100e9
 	with := func(p partition, change func(*partition)) partition { change(&p); return p }
-	paused := with(far, func(p *partition) { p.paused, p.activeSince = true, now-5e9 })
+	paused := with(far, func(p *partition) { p.flow.paused, p.idle.activeSince = true, now-5e9 })
 	for name, c := range map[string]struct {
 		held  int
 		parts []partition
@@ -157,27 +162,29 @@ func TestAlign(t *testing.T) {
 	}{
 		"far ahead":                      {20, []partition{behind, far}, "[] [1]"},
 		"not crowded":                    {19, []partition{behind, far}, "[] []"},
-		"no more than twice the bound":   {99, []partition{behind, with(far, func(p *partition) { p.watermark = 2e9 + 1 })}, "[] []"},
-		"a little more":                  {99, []partition{behind, with(far, func(p *partition) { p.watermark = 2e9 + 2 })}, "[] [1]"},
-		"never had a record":             {99, []partition{with(behind, func(p *partition) { p.watermark = stream.None }), far}, "[] [1]"},
-		"nobody had one":                 {99, []partition{with(behind, func(p *partition) { p.watermark = stream.None })}, "[] []"},
-		"the furthest times there are":   {99, []partition{with(behind, func(p *partition) { p.watermark = -1 << 62 }), with(far, func(p *partition) { p.watermark = 1 << 62 })}, "[] [1]"},
-		"not read yet":                   {99, []partition{behind, with(far, func(p *partition) { p.resumed = false })}, "[] []"},
-		"replays":                        {99, []partition{behind, with(far, func(p *partition) { p.committed = 5 })}, "[] []"},
-		"ahead of one that replays":      {99, []partition{with(behind, func(p *partition) { p.committed = 5 }), far}, "[] [1]"},
-		"read to its end":                {99, []partition{behind, with(far, func(p *partition) { p.bound = 0 })}, "[] []"},
+		"no more than twice the bound":   {99, []partition{behind, with(far, func(p *partition) { p.progress.watermark = 2e9 + 1 })}, "[] []"},
+		"a little more":                  {99, []partition{behind, with(far, func(p *partition) { p.progress.watermark = 2e9 + 2 })}, "[] [1]"},
+		"never had a record":             {99, []partition{with(behind, func(p *partition) { p.progress.watermark = stream.None }), far}, "[] [1]"},
+		"nobody had one":                 {99, []partition{with(behind, func(p *partition) { p.progress.watermark = stream.None })}, "[] []"},
+		"the furthest times there are":   {99, []partition{with(behind, func(p *partition) { p.progress.watermark = -1 << 62 }), with(far, func(p *partition) { p.progress.watermark = 1 << 62 })}, "[] [1]"},
+		"not read yet":                   {99, []partition{behind, with(far, func(p *partition) { p.flow.resumed = false })}, "[] []"},
+		"replays":                        {99, []partition{behind, with(far, func(p *partition) { p.offsets.committed = 5 })}, "[] []"},
+		"ahead of one that replays":      {99, []partition{with(behind, func(p *partition) { p.offsets.committed = 5 }), far}, "[] [1]"},
+		"read to its end":                {99, []partition{behind, with(far, func(p *partition) { p.offsets.bound = 0 })}, "[] []"},
 		"paused, crowded":                {99, []partition{behind, paused}, "[] []"},
 		"paused, neither":                {10, []partition{behind, paused}, "[] []"},
 		"paused, room":                   {5, []partition{behind, paused}, "[1] []"},
-		"the slowest is near":            {99, []partition{with(behind, func(p *partition) { p.watermark = 99.5e9 }), paused}, "[1] []"},
-		"the slowest is paused":          {99, []partition{far, with(paused, func(p *partition) { p.watermark = 1 })}, "[1] [0]"},
-		"both are paused":                {99, []partition{with(paused, func(p *partition) { p.watermark = 1 }), paused}, "[0] []"},
-		"the other was read to its stop": {99, []partition{with(behind, func(p *partition) { p.bound = 0 }), paused}, "[1] []"},
-		"the other is idle":              {99, []partition{with(behind, func(p *partition) { p.latestEnd, p.applied, p.activeSince = asked, 10, now-10e9 }), paused}, "[1] []"},
-		"the other has nothing, so far":  {99, []partition{with(behind, func(p *partition) { p.latestEnd, p.applied, p.activeSince = asked, 10, now-10e9+1 }), paused}, "[] []"},
-		"the other is only waited for":   {99, []partition{with(behind, func(p *partition) { p.applied, p.activeSince = 99, now-10e9 }), paused}, "[1] []"},
-		"the other is slow":              {99, []partition{with(behind, func(p *partition) { p.applied, p.activeSince = 98, now-3600e9 }), paused}, "[] []"},
-		"alone":                          {99, []partition{paused}, "[0] []"},
+		"the slowest is near":            {99, []partition{with(behind, func(p *partition) { p.progress.watermark = 99.5e9 }), paused}, "[1] []"},
+		"the slowest is paused":          {99, []partition{far, with(paused, func(p *partition) { p.progress.watermark = 1 })}, "[1] [0]"},
+		"both are paused":                {99, []partition{with(paused, func(p *partition) { p.progress.watermark = 1 }), paused}, "[0] []"},
+		"the other was read to its stop": {99, []partition{with(behind, func(p *partition) { p.offsets.bound = 0 }), paused}, "[1] []"},
+		"the other is idle":              {99, []partition{with(behind, func(p *partition) { p.progress.latestEnd, p.offsets.applied, p.idle.activeSince = asked, 10, now-10e9 }), paused}, "[1] []"},
+		"the other has nothing, so far": {99, []partition{with(behind, func(p *partition) {
+			p.progress.latestEnd, p.offsets.applied, p.idle.activeSince = asked, 10, now-10e9+1
+		}), paused}, "[] []"},
+		"the other is only waited for": {99, []partition{with(behind, func(p *partition) { p.offsets.applied, p.idle.activeSince = 99, now-10e9 }), paused}, "[1] []"},
+		"the other is slow":            {99, []partition{with(behind, func(p *partition) { p.offsets.applied, p.idle.activeSince = 98, now-3600e9 }), paused}, "[] []"},
+		"alone":                        {99, []partition{paused}, "[0] []"},
 	} {
 		sh := newShard(newCommon(planner.Open(testkit.CompiledFor(t, planner.Options{Cells: 10})), nil), "s", "s")
 		sh.store, sh.anyPaused = windows.NewStore(sh.plan), true
@@ -192,7 +199,7 @@ func TestAlign(t *testing.T) {
 			t.Errorf("%s: resumed and paused %s, want %s", name, got, c.want)
 		}
 		for _, id := range r.Resume {
-			if p := sh.partitions[id.ID]; p.paused || p.activeSince != now {
+			if p := sh.partitions[id.ID]; p.flow.paused || p.idle.activeSince != now {
 				t.Errorf("%s: goes on as %+v", name, p)
 			}
 		}
@@ -212,11 +219,11 @@ func numbers(ids []stream.Partition) []int32 {
 func TestPausedIsNotSilent(t *testing.T) {
 	sh := emptyShard(testkit.CompiledFor(t, planner.Options{}), 1)
 	p := sh.partitions[0]
-	p.largestTime, p.applied, p.latestEnd = 1, 10, stream.End{Stable: 10, High: 10, Asked: 100e9}
+	p.progress.largestTime, p.offsets.applied, p.progress.latestEnd = 1, 10, stream.End{Stable: 10, High: 10, Asked: 100e9}
 	if !sh.isIdle(p, 100e9) {
 		t.Fatal("is not idle")
 	}
-	p.paused = true
+	p.flow.paused = true
 	if sh.isIdle(p, 100e9) {
 		t.Error("left while it was paused")
 	}
@@ -230,9 +237,9 @@ func TestDry(t *testing.T) {
 		sh := emptyShard(testkit.Compiled(t, func(p *spec.Pipeline) { p.Idle = c.idle }), 1)
 		p := sh.partitions[0]
 		for _, early := range []int64{0, 1} {
-			p.activeSince = now - int64(c.after) + early
+			p.idle.activeSince = now - int64(c.after) + early
 			if sh.isDry(p, now) != (early == 0) {
-				t.Errorf("idle %v: dry is %v %v after the last record", c.idle, early != 0, time.Duration(now-p.activeSince))
+				t.Errorf("idle %v: dry is %v %v after the last record", c.idle, early != 0, time.Duration(now-p.idle.activeSince))
 			}
 		}
 	}

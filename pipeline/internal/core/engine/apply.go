@@ -30,18 +30,18 @@ func (s *shard) applyOrHold(p *partition, b *stream.Batch, now int64) error {
 // before are skipped. Records that were committed before only rebuild windows.
 func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 	s.noteFields(p, b.Fields)
-	if b.Next <= p.applied {
+	if b.Next <= p.offsets.applied {
 		return nil
 	}
-	if p.wasIdle {
-		p.wasIdle = false
+	if p.idle.notWaitedFor {
+		p.idle.notWaitedFor = false
 		s.resetClosedThrough() // closed-through did not wait for this partition
 	}
 	s.noteSilence(p, b, now)
 	before := p.progress
 	s.scratch.now = now
 	s.scratch.ignoredRows, s.scratch.queue.rows = s.scratch.ignoredRows[:0], s.scratch.queue.rows[:0]
-	from, _ := slices.BinarySearch(b.Offsets, p.applied)
+	from, _ := slices.BinarySearch(b.Offsets, p.offsets.applied)
 	if from < len(b.Offsets) {
 		s.store.Evaluate(p.Source, b)
 		if err := s.applyRows(p, b, from, now); err != nil {
@@ -53,30 +53,30 @@ func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 	if err := s.applyBad(p, b); err != nil {
 		return err
 	}
-	if start := max(p.applied, p.committed); b.Next > start {
+	if start := max(p.offsets.applied, p.offsets.committed); b.Next > start {
 		values, rows, tombstones := b.Count(start)
-		p.uncommitted.Further += rows - values
-		p.uncommitted.count(Fates{Tombstones: tombstones, Other: b.Next - start - values - tombstones})
+		p.uncommitted.counts.Further += rows - values
+		p.uncommitted.counts.count(Fates{Tombstones: tombstones, Other: b.Next - start - values - tombstones})
 	}
 	timed, from := s.timedRows(b, from)
-	p.noteRecords(timed, from, p.endAtFetch(b, now), s.plan.LastRecords())
+	p.progress.noteRecords(timed, from, p.endAtFetch(b, now), s.plan.LastRecords())
 	if b.Floor != nil {
-		p.watermark = *b.Floor
+		p.progress.watermark = *b.Floor
 	}
 	s.noteLeads(p, b)
 	s.noteProgress(p, &before, b, now)
 	s.partials.stale = true
-	p.applied, p.epoch = b.Next, b.Epoch
+	p.offsets.applied, p.offsets.leaderEpoch = b.Next, b.Epoch
 	return nil
 }
 
 // noteProgress notes how far a batch has moved the event time of its partition.
 func (s *shard) noteProgress(p *partition, before *progress, b *stream.Batch, now int64) {
-	if p.largestTime > before.largestTime {
-		p.raisedAt = now
+	if p.progress.largestTime > before.largestTime {
+		p.progress.raisedAt = now
 		p.noteHistoryAge(b, now)
 	}
-	if p.largestTime > before.largestTime || p.watermark > before.watermark {
+	if p.progress.largestTime > before.largestTime || p.progress.watermark > before.watermark {
 		s.noteActivity(p, now)
 	}
 }
@@ -89,16 +89,16 @@ func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) er
 		apply = s.applyRecords
 	}
 	for i := from; i < len(b.Offsets); {
-		live := b.Offsets[i] >= p.committed
+		live := b.Offsets[i] >= p.offsets.committed
 		if live {
 			p.updateTick(b.Offsets[i], now, s.plan.MaxFuture, s.plan.Snapshots.Enabled)
 		}
 		limit, until := p.timeLimit(b.Offsets[i], s.plan.MaxFuture)
 		if !live {
-			until = min(until, p.committed)
+			until = min(until, p.offsets.committed)
 		}
-		if b.Offsets[i] < p.lateFrom { // a late record is skipped before this offset, and not after it
-			until = min(until, p.lateFrom)
+		if b.Offsets[i] < p.skipped.lateFromOffset { // a late record is skipped before this offset, and not after it
+			until = min(until, p.skipped.lateFromOffset)
 		}
 		end, _ := slices.BinarySearch(b.Offsets, until)
 		if s.plan.Snapshots.Enabled {
@@ -124,13 +124,13 @@ func (s *shard) applyRun(p *partition, b *stream.Batch, i, end int, limit int64,
 			if err := s.applyFuture(p, b, i, live); err != nil {
 				return err
 			}
-		case !live && p.unresolved.Refused(b.Schemas[i], b.Offsets[i]):
+		case !live && p.replay.unknownSchemas.Refused(b.Schemas[i], b.Offsets[i]):
 			s.ignoreTimes(i, j)
 		default:
 			if i >= until {
 				until = end
 				if !live {
-					until = p.unresolved.Next(b, i, end)
+					until = p.replay.unknownSchemas.Next(b, i, end)
 				}
 			}
 			known := len(s.scratch.ignoredRows)
@@ -141,7 +141,7 @@ func (s *shard) applyRun(p *partition, b *stream.Batch, i, end int, limit int64,
 			if ignored := s.scratch.ignoredRows[known:]; len(ignored) > 0 {
 				largest = largestWithout(b.Times, i, j, ignored)
 			}
-			p.largestTime = max(p.largestTime, largest)
+			p.progress.largestTime = max(p.progress.largestTime, largest)
 		}
 		i = j
 	}
@@ -196,11 +196,11 @@ func (s *shard) applyPlaced(p *partition, b *stream.Batch, start int64, closed b
 	}
 	n := rows.Length() - len(refused)
 	if live {
-		p.uncommitted.Aggregated += int64(n)
+		p.uncommitted.counts.Aggregated += int64(n)
 	}
 	if live && n > 0 && s.isPartlyLate(p, b.Offsets[rows.At(0)], start) {
 		offset := b.Offsets[rows.At(0)]
-		p.uncommitted.LatePartial += int64(n)
+		p.uncommitted.counts.LatePartial += int64(n)
 		if why := s.noteLateRow(p, offset, start); why.concernsPartlyLate() {
 			s.recordLateLoss(p, why, offset, int64(n), int64(n), start)
 		}

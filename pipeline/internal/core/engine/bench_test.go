@@ -59,7 +59,7 @@ func benchmarkApply(b *testing.B, plan *planner.Plan, rate int64, keys int) {
 			b.Fatal(err)
 		}
 		sh.advanceClosedThrough(0)
-		sh.closeByWatermark(sh.partitions[0].largestTime)
+		sh.closeByWatermark(sh.partitions[0].progress.largestTime)
 		sh.store.ResetResults()
 		sh.commitAll()
 		for i := range batch.Offsets {
@@ -132,7 +132,7 @@ func BenchmarkGroups(b *testing.B) {
 						b.Fatal(err)
 					}
 				}
-				sh.closeByWatermark(sh.partitions[0].largestTime)
+				sh.closeByWatermark(sh.partitions[0].progress.largestTime)
 				sh.store.ResetResults()
 				sh.commitAll()
 				for i := range batch.Offsets {
@@ -162,7 +162,7 @@ func BenchmarkSmall(b *testing.B) {
 				b.Fatal(err)
 			}
 		}
-		sh.closeByWatermark(sh.partitions[0].largestTime)
+		sh.closeByWatermark(sh.partitions[0].progress.largestTime)
 		sh.store.ResetResults()
 		sh.commitAll()
 		for i := range batch.Offsets {

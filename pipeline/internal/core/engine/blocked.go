@@ -153,8 +153,8 @@ func (s *shard) unblock() {
 // pauseAll asks to pause every partition of a blocked shard.
 func (s *shard) pauseAll(r *Request) {
 	for _, p := range s.partitions {
-		if p.resumed && !p.paused {
-			p.paused = true
+		if p.flow.resumed && !p.flow.paused {
+			p.flow.paused = true
 			r.Pause = append(r.Pause, p.ID)
 		}
 	}

@@ -21,10 +21,10 @@ import (
 //   - A sink that still refuses results at the end stops the pipeline.
 
 // bounded reports whether the partition has a bound.
-func (p *partition) bounded() bool { return p.bound != stream.None }
+func (p *partition) bounded() bool { return p.offsets.bound != stream.None }
 
 // atBound reports whether the partition has a bound, and is read up to it.
-func (p *partition) atBound() bool { return p.bounded() && p.reachedOffset() >= p.bound }
+func (p *partition) atBound() bool { return p.bounded() && p.reachedOffset() >= p.offsets.bound }
 
 // bounded reports whether all partitions have a bound.
 func (s *shard) bounded() bool {
@@ -33,8 +33,8 @@ func (s *shard) bounded() bool {
 
 // cutAtBound drops the records of a batch that came after the start.
 func (p *partition) cutAtBound(b *stream.Batch) {
-	if p.bounded() && b.Next > p.bound {
-		cutBatch(b, p.bound)
+	if p.bounded() && b.Next > p.offsets.bound {
+		cutBatch(b, p.offsets.bound)
 	}
 }
 
@@ -55,7 +55,7 @@ func cutBatch(b *stream.Batch, stop int64) {
 // a producer's clock is ahead: other producers may still write into these windows, and the next run would
 // find their records late.
 func (s *shard) closeOpenWindows() {
-	ahead := slices.ContainsFunc(s.partitions, func(p *partition) bool { return checkpoint.Ahead(p.largestTime, p.latestEnd.Asked) })
+	ahead := slices.ContainsFunc(s.partitions, func(p *partition) bool { return checkpoint.Ahead(p.progress.largestTime, p.progress.latestEnd.Asked) })
 	if s.closeOpen && !ahead {
 		s.closeThrough(s.lastOpenEnd())
 	}
@@ -79,7 +79,7 @@ func (w *Worker) Finished() bool {
 func (s *shard) finished() bool {
 	results, _ := s.kind.waiting()
 	for _, p := range s.partitions {
-		if results > 0 || len(p.deadLetters) > 0 || p.committed != p.applied || p.snapshot.uncommitted || p.lastCommit.offset == stream.None {
+		if results > 0 || len(p.uncommitted.deadLetters) > 0 || p.offsets.committed != p.offsets.applied || p.snapshot.uncommitted || p.lastCommit.offset == stream.None {
 			return false
 		}
 	}

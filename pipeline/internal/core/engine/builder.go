@@ -97,8 +97,8 @@ func (b *commitBuilder) addChanged(part commitPart) error {
 		if err != nil {
 			return err
 		}
-		if last := &p.lastCommit; !last.own && last.offset == p.applied && last.metadata == string(metadata) {
-			*last = knownCommit{offset: p.applied, own: true, committedThrough: through} // as good as an own one
+		if last := &p.lastCommit; !last.own && last.offset == p.offsets.applied && last.metadata == string(metadata) {
+			*last = knownCommit{offset: p.offsets.applied, own: true, committedThrough: through} // as good as an own one
 			b.metadata, b.skippedUnchanged = b.metadata[:len(b.metadata)-len(metadata)], true
 			continue
 		}
@@ -134,18 +134,18 @@ func (b *commitBuilder) addState(part commitPart) {
 // encode appends the checkpoint of a partition to the metadata, and returns it.
 func (b *commitBuilder) encode(part commitPart, p *partition) ([]byte, error) {
 	k, from := p.checkpoint(part.shard, part.committingThrough), len(b.metadata)
-	b.metadata = checkpoint.AppendTo(b.metadata, &k, p.applied)
+	b.metadata = checkpoint.AppendTo(b.metadata, &k, p.offsets.applied)
 	metadata := b.metadata[from:]
 	if len(metadata) > checkpoint.MaxMetadata {
 		return nil, stream.Stopf("topic %s, partition %d: the commit's metadata would have %d bytes, more than %d, for %d clock readings that max_future was checked against; "+
 			"the windows of this partition have been open for too long: find out why its watermark does not advance, or use a smaller window",
-			p.ID.Topic, p.ID.ID, len(metadata), checkpoint.MaxMetadata, len(p.ticks))
+			p.ID.Topic, p.ID.ID, len(metadata), checkpoint.MaxMetadata, len(p.replay.ticks))
 	}
 	return metadata, nil
 }
 
 func (b *commitBuilder) addOffset(p *partition, metadata []byte) {
-	b.commit.Offsets = append(b.commit.Offsets, Offset{Partition: p.ID, At: p.applied, Epoch: p.epoch})
+	b.commit.Offsets = append(b.commit.Offsets, Offset{Partition: p.ID, At: p.offsets.applied, Epoch: p.offsets.leaderEpoch})
 	b.metadataLengths = append(b.metadataLengths, len(metadata))
 }
 

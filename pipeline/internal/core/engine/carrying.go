@@ -100,5 +100,5 @@ func (k *carrying) lastHeard(p *partition) int64 {
 	if p == k.shard.partitions[0] && newest > k.shard.largestTime() {
 		return newest
 	}
-	return p.largestTime
+	return p.progress.largestTime
 }

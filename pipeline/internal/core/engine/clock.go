@@ -94,7 +94,7 @@ func (clock) restore(*partition, checkpoint.Position) {}
 func (k clock) drop(p *partition) { k.shard.store.Drop(&p.Panes) }
 
 func (k clock) replayFrom(p *partition, closed int64) int64 {
-	return p.FirstNeeded(closed, p.applied, k.shard.plan.Windows)
+	return p.FirstNeeded(closed, p.offsets.applied, k.shard.plan.Windows)
 }
 
 func (clock) section(*partition, int64) (checkpoint.Section, string) { return 0, "" }

@@ -138,14 +138,14 @@ func (z *Size) applyCommittedOffset(t *shard, p *partition) {
 	if p.lastCommit.offset == stream.None { // its topic may be one more that has commits
 		t.basis.counted = false
 	}
-	p.lastCommit = knownCommit{offset: p.applied, own: true, committedThrough: t.committedThrough}
-	p.committed, p.deadLetters, p.snapshot.uncommitted = p.applied, nil, false
+	p.lastCommit = knownCommit{offset: p.offsets.applied, own: true, committedThrough: t.committedThrough}
+	p.offsets.committed, p.uncommitted.deadLetters, p.snapshot.uncommitted = p.offsets.applied, nil, false
 	p.pruneReplayState(t.kind.replayFrom(p, t.committedThrough))
 	total := z.totals[p.ID]
-	total.Add(p.uncommitted)
-	z.totals[p.ID], p.uncommitted = total, Counts{}
-	if p.lost != nil {
-		z.losses.Add(p.lost)
-		p.lost = nil
+	total.Add(p.uncommitted.counts)
+	z.totals[p.ID], p.uncommitted.counts = total, Counts{}
+	if p.uncommitted.losses != nil {
+		z.losses.Add(p.uncommitted.losses)
+		p.uncommitted.losses = nil
 	}
 }

@@ -81,9 +81,9 @@ func (g *gate) agrees(old *spans.Ledger) bool {
 	for _, h := range g.holds {
 		if !h.digestIsStored {
 			h.digestThrough = g.shard.committedThrough
-			h.Digest = old.Digest(h.digestThrough, h.Settled)
+			h.state.Digest = old.Digest(h.digestThrough, h.state.Settled)
 		}
-		if h.digestIsStored = false; h.Digest != g.shard.declared.Digest(h.digestThrough, h.Settled) {
+		if h.digestIsStored = false; h.state.Digest != g.shard.declared.Digest(h.digestThrough, h.state.Settled) {
 			return false
 		}
 	}
@@ -99,7 +99,7 @@ func (g *gate) hasPassed(added []*stream.Span) bool {
 		}
 	}
 	for _, h := range g.holds {
-		if first < h.Settled {
+		if first < h.state.Settled {
 			return true
 		}
 	}

@@ -61,12 +61,12 @@ func (w *Worker) findDuplicates(f *Fetch) error {
 	for i := range f.Batches {
 		b := &f.Batches[i]
 		all := w.inAllSizes(b.Partition)
-		if all == nil || all[0].filter == nil || !all[0].resumed {
+		if all == nil || all[0].dedup.shared == nil || !all[0].flow.resumed {
 			continue
 		}
 		all[0].cutAtBound(b)
 		w.checkBatch(all[0], b)
-		all[0].filter.listDuplicates(b, slices.MinFunc(all, byApplied).applied)
+		all[0].dedup.shared.listDuplicates(b, slices.MinFunc(all, byApplied).offsets.applied)
 	}
 	if len(f.Batches) == 0 {
 		return nil
@@ -74,11 +74,11 @@ func (w *Worker) findDuplicates(f *Fetch) error {
 	return w.checkIdentities()
 }
 
-func byApplied(a, b *partition) int { return int(a.applied - b.applied) }
+func byApplied(a, b *partition) int { return int(a.offsets.applied - b.offsets.applied) }
 
 // checkBatch shows the filter of a partition the records of a batch that it has not seen.
 func (w *Worker) checkBatch(p *partition, b *stream.Batch) {
-	d, f := &w.dedup, p.filter
+	d, f := &w.dedup, p.dedup.shared
 	i, _ := slices.BinarySearch(b.Offsets, f.nextOffset)
 	if i < len(b.Offsets) {
 		if d.batch = *b; b.OwnTimes != nil {
@@ -109,10 +109,10 @@ func (w *Worker) beginRun(i int) (limit int64, end int) {
 	offset, until := b.Offsets[i], int64(math.MaxInt64)
 	limit = stream.None
 	for _, p := range w.dedup.inSizes {
-		if offset < p.committed {
-			until = min(until, p.committed)
-		} else if n := len(p.ticks); n > 0 {
-			p.updateTick(max(offset, p.ticks[n-1].From), w.now, maxFuture, true) // a gate may have looked further before a restart
+		if offset < p.offsets.committed {
+			until = min(until, p.offsets.committed)
+		} else if n := len(p.replay.ticks); n > 0 {
+			p.updateTick(max(offset, p.replay.ticks[n-1].From), w.now, maxFuture, true) // a gate may have looked further before a restart
 		} else {
 			p.updateTick(offset, w.now, maxFuture, true)
 		}
@@ -121,7 +121,7 @@ func (w *Worker) beginRun(i int) (limit int64, end int) {
 	}
 	end, _ = slices.BinarySearch(b.Offsets, until)
 	for _, p := range w.dedup.inSizes {
-		if own, _ := p.timeLimit(offset, maxFuture); len(p.ticks) > 0 && p.ticks[0].From <= offset {
+		if own, _ := p.timeLimit(offset, maxFuture); len(p.replay.ticks) > 0 && p.replay.ticks[0].From <= offset {
 			limit = max(limit, own)
 			p.noteRefused(offset, b.Times[i:end], own)
 		}
@@ -131,9 +131,9 @@ func (w *Worker) beginRun(i int) (limit int64, end int) {
 
 // checkRecord shows the filter the record in rows [from, to).
 func (w *Worker) checkRecord(p *partition, b *stream.Batch, from, to int, limit int64) {
-	d, f, offset := &w.dedup, p.filter, b.Offsets[from]
+	d, f, offset := &w.dedup, p.dedup.shared, b.Offsets[from]
 	latest, passes := d.recordTime(from, to)
-	if f.Advance(offset); latest > limit || latest == stream.None || offset < p.committed && d.refusedForSchema(from) {
+	if f.Advance(offset); latest > limit || latest == stream.None || offset < p.offsets.committed && d.refusedForSchema(from) {
 		return
 	}
 	if f.Note(latest, passes); !passes {
@@ -174,7 +174,7 @@ func (d *dedupWork) identify(p *partition, from int) {
 		}
 		d.ids = append(d.ids, id)
 	}
-	p.filter.Expect(d.ids)
+	p.dedup.shared.Expect(d.ids)
 }
 
 // recordTime returns the latest time of a record's passing rows, or of all if none passes.
@@ -193,16 +193,18 @@ func (d *dedupWork) recordTime(from, to int) (latest int64, passes bool) {
 
 // refusedForSchema reports whether the first reading has refused the record of a row for its schema id.
 func (d *dedupWork) refusedForSchema(row int) bool {
-	return slices.ContainsFunc(d.inSizes, func(p *partition) bool { return p.unresolved.Refused(d.batch.Schemas[row], d.batch.Offsets[row]) })
+	return slices.ContainsFunc(d.inSizes, func(p *partition) bool {
+		return p.replay.unknownSchemas.Refused(d.batch.Schemas[row], d.batch.Offsets[row])
+	})
 }
 
 // checkRow notes the verdict on a row of the record that begins at a row.
 func (w *Worker) checkRow(p *partition, b *stream.Batch, from int, r identifiedRow) {
-	switch f, offset := p.filter, b.Offsets[from]; f.Check(r.id, r.eventTime) {
+	switch f, offset := p.dedup.shared, b.Offsets[from]; f.Check(r.id, r.eventTime) {
 	case unique.Duplicate:
 		f.duplicates = append(f.duplicates, rowAt{offset, r.row - from})
 	case unique.Unchecked:
-		if u := &w.dedup.unchecked; offset >= p.committed && w.wouldCount(p.ID, b.Times[r.row]) {
+		if u := &w.dedup.unchecked; offset >= p.offsets.committed && w.wouldCount(p.ID, b.Times[r.row]) {
 			u.Rows, u.Behind = u.Rows+1, max(u.Behind, f.Behind(r.eventTime))
 		}
 	case unique.First:

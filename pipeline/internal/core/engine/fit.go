@@ -49,12 +49,12 @@ const (
 )
 
 func (p *partition) offsetSize() int {
-	return offsetSize + len(p.ID.Topic) + snapshotSize*int(min(p.snapshot.Offset, 1)) + tickSize*len(p.ticks) + leadSize*len(p.leads)
+	return offsetSize + len(p.ID.Topic) + snapshotSize*int(min(p.snapshot.Offset, 1)) + tickSize*len(p.replay.ticks) + leadSize*len(p.replay.leads)
 }
 
 // hasUncommittedOffset reports whether the broker may not have the partition's offset yet.
 func (p *partition) hasUncommittedOffset() bool {
-	return !p.lastCommit.own || p.lastCommit.offset != p.applied || p.snapshot.uncommitted
+	return !p.lastCommit.own || p.lastCommit.offset != p.offsets.applied || p.snapshot.uncommitted
 }
 
 // fitting is how much of a shard goes into a commit.

@@ -25,7 +25,7 @@ type gate struct {
 
 // hold is the state of a partition whose records may have to wait.
 type hold struct {
-	spans.State
+	state          spans.State
 	digestIsStored bool  // Digest is still to be compared with the ledger
 	digestThrough  int64 // the committed-through of Digest
 	runStartedAt   int64 // in a bounded run, the clock at the start; else MaxInt64
@@ -42,13 +42,13 @@ type hold struct {
 
 func (g *gate) restore(p *partition, pos checkpoint.Position) {
 	h := &hold{
-		State: pos.Checkpoint.Spans(), digestIsStored: true, digestThrough: pos.Checkpoint.Closed,
-		nextOffset: p.applied, earliestWaiting: math.MaxInt64, wakeHorizon: math.MaxInt64, earliestRereading: math.MaxInt64, runStartedAt: math.MaxInt64,
+		state: pos.Checkpoint.Spans(), digestIsStored: true, digestThrough: pos.Checkpoint.Closed,
+		nextOffset: p.offsets.applied, earliestWaiting: math.MaxInt64, wakeHorizon: math.MaxInt64, earliestRereading: math.MaxInt64, runStartedAt: math.MaxInt64,
 	}
 	if pos.Stop != stream.None {
 		h.runStartedAt = pos.End.Asked
 	}
-	for _, run := range h.Early {
+	for _, run := range h.state.Early {
 		h.earlyEndOffset = max(h.earlyEndOffset, run.Offset)
 	}
 	g.holds[p] = h
@@ -67,7 +67,7 @@ func (g *gate) horizon(p *partition) int64 {
 func (g *gate) completeFrom() int64 {
 	whole := int64(stream.None)
 	for _, h := range g.holds {
-		whole = max(whole, h.Whole)
+		whole = max(whole, h.state.Whole)
 	}
 	return whole
 }
@@ -88,7 +88,7 @@ func (g *gate) maxClosedThrough() int64 {
 // applyOrHold applies the records before the first one that has to wait, and looks at the others.
 func (g *gate) applyOrHold(p *partition, b *stream.Batch, now int64) (err error) {
 	h := g.holds[p]
-	if h.nextOffset == p.applied {
+	if h.nextOffset == p.offsets.applied {
 		head := *b
 		if stop := g.firstHeld(p, b, now); stop < b.Next {
 			cutBatch(&head, stop)
@@ -96,12 +96,12 @@ func (g *gate) applyOrHold(p *partition, b *stream.Batch, now int64) (err error)
 		}
 		g.passEarly(p, &head)
 		err = g.shard.applyBatch(p, &head, now)
-		h.nextOffset, h.earlyInPanes = p.applied, h.earlyInPanes.From(p.applied)
+		h.nextOffset, h.earlyInPanes = p.offsets.applied, h.earlyInPanes.From(p.offsets.applied)
 	}
 	if err == nil && h.nextOffset < b.Next {
 		err = g.lookAhead(p, b, now)
 	}
-	if h.nextOffset >= p.front {
+	if h.nextOffset >= p.offsets.lookedAhead {
 		h.earliestRereading = math.MaxInt64
 	}
 	return err
@@ -111,7 +111,7 @@ func (g *gate) applyOrHold(p *partition, b *stream.Batch, now int64) (err error)
 // ahead of the clock does not.
 func (g *gate) firstHeld(p *partition, b *stream.Batch, now int64) int64 {
 	horizon := g.horizon(p)
-	from, _ := slices.BinarySearch(b.Offsets, max(p.applied, p.committed))
+	from, _ := slices.BinarySearch(b.Offsets, max(p.offsets.applied, p.offsets.committed))
 	if from == len(b.Offsets) {
 		return b.Next
 	}
@@ -130,8 +130,8 @@ func (g *gate) firstHeld(p *partition, b *stream.Batch, now int64) int64 {
 // lookAhead takes the records of a batch that follow one which waits.
 func (g *gate) lookAhead(p *partition, b *stream.Batch, now int64) error {
 	s, h := g.shard, g.holds[p]
-	if p.wasIdle && b.Next > p.front {
-		p.wasIdle = false
+	if p.idle.notWaitedFor && b.Next > p.offsets.lookedAhead {
+		p.idle.notWaitedFor = false
 		s.resetClosedThrough()
 		s.noteSilence(p, b, now)
 	}
@@ -163,9 +163,9 @@ func (g *gate) lookAhead(p *partition, b *stream.Batch, now int64) error {
 	if h.earliestWaiting < s.closedThrough {
 		s.resetClosedThrough()
 	}
-	g.readAhead(p, b, max(h.nextOffset, p.front), limit, now)
+	g.readAhead(p, b, max(h.nextOffset, p.offsets.lookedAhead), limit, now)
 	s.noteProgress(p, &before, b, now)
-	if h.nextOffset, p.front = b.Next, max(p.front, b.Next); p.bounded() {
+	if h.nextOffset, p.offsets.lookedAhead = b.Next, max(p.offsets.lookedAhead, b.Next); p.bounded() {
 		p.lastCommit.own = false // the commit says how far the partition was looked at
 	}
 	return nil
@@ -178,14 +178,14 @@ func (g *gate) earlyRun(h *hold, offset, last, horizon int64) (run spans.Run, ok
 		return run, false
 	}
 	run = spans.Run{Offset: offset + 1, Time: g.shard.declared.Gap(min(horizon, h.earliestWaiting), g.shard.committedThrough)}
-	return run, last < run.Time && h.Early.Fits(run)
+	return run, last < run.Time && h.state.Early.Fits(run)
 }
 
 // applyEarly applies the record in rows [from, to).
 func (g *gate) applyEarly(p *partition, b *stream.Batch, from, to int, run spans.Run) (err error) {
 	s, h := g.shard, g.holds[p]
 	s.noteFields(p, b.Fields)
-	if !h.Early.Has(b.Offsets[from], slices.Max(b.Times[from:to])) {
+	if !h.state.Early.Has(b.Offsets[from], slices.Max(b.Times[from:to])) {
 		p.countEarly(b, from, 1)
 	}
 	if b.Several {
@@ -193,14 +193,14 @@ func (g *gate) applyEarly(p *partition, b *stream.Batch, from, to int, run spans
 	} else {
 		_, _, err = s.kind.applyRun(p, b, from, to, math.MaxInt64, true)
 	}
-	h.Early, h.earlyInPanes, p.lastCommit.own = h.Early.With(run), h.earlyInPanes.With(run), false
+	h.state.Early, h.earlyInPanes, p.lastCommit.own = h.state.Early.With(run), h.earlyInPanes.With(run), false
 	return err
 }
 
 // passEarly notes the records of a batch that were counted early.
 func (g *gate) passEarly(p *partition, b *stream.Batch) {
-	early := g.holds[p].Early
-	from, _ := slices.BinarySearch(b.Offsets, max(p.applied, p.committed))
+	early := g.holds[p].state.Early
+	from, _ := slices.BinarySearch(b.Offsets, max(p.offsets.applied, p.offsets.committed))
 	var to int
 	for i := from; i < len(b.Offsets) && early.Has(b.Offsets[i], stream.None); i = to {
 		if _, to = b.RecordAt(i); early.Has(b.Offsets[i], slices.Max(b.Times[i:to])) {
@@ -212,8 +212,8 @@ func (g *gate) passEarly(p *partition, b *stream.Batch) {
 // countEarly keeps the accounts equal to the offsets, for the record that begins at a row.
 func (p *partition) countEarly(b *stream.Batch, from int, sign int64) {
 	m, to := b.RecordAt(from)
-	p.uncommitted.Early += sign
-	p.uncommitted.Further += sign * int64(to-from+m.Filtered+m.Deleted-1)
+	p.uncommitted.counts.Early += sign
+	p.uncommitted.counts.Further += sign * int64(to-from+m.Filtered+m.Deleted-1)
 }
 
 // readAhead moves event time on by the records from an offset on, which are seen for the first time.
@@ -225,27 +225,27 @@ func (g *gate) readAhead(p *partition, b *stream.Batch, offset, limit, now int64
 		if b.Times[i] > limit {
 			s.ignoreTimes(i, i+1)
 		} else {
-			p.largestTime = max(p.largestTime, b.Times[i])
+			p.progress.largestTime = max(p.progress.largestTime, b.Times[i])
 		}
 	}
 	timed, from := s.timedRows(b, from)
-	p.noteRecords(timed, from, p.endAtFetch(b, now), s.plan.LastRecords())
+	p.progress.noteRecords(timed, from, p.endAtFetch(b, now), s.plan.LastRecords())
 }
 
 // request has partitions read again whose records can be applied now, and pauses those of which enough is known.
 func (g *gate) request(r *Request) {
 	for _, p := range g.shard.partitions {
 		h := g.holds[p]
-		if h.nextOffset == p.applied {
+		if h.nextOffset == p.offsets.applied {
 			continue
 		}
 		horizon := g.horizon(p)
-		enough := h.nextOffset >= max(p.front, h.earlyEndOffset) && !p.bounded() && p.watermark > horizon && p.watermark-horizon >= g.shard.plan.Grace
+		enough := h.nextOffset >= max(p.offsets.lookedAhead, h.earlyEndOffset) && !p.bounded() && p.progress.watermark > horizon && p.progress.watermark-horizon >= g.shard.plan.Grace
 		switch {
 		case horizon > h.wakeHorizon:
-			r.Again = append(r.Again, Offset{Partition: p.ID, At: p.applied})
-			h.nextOffset, h.earliestRereading, h.earliestWaiting, h.wakeHorizon = p.applied, min(h.earliestRereading, h.earliestWaiting), math.MaxInt64, math.MaxInt64
-			h.hasUnknownSchema, h.paused, p.paused = false, false, false
+			r.Again = append(r.Again, Offset{Partition: p.ID, At: p.offsets.applied})
+			h.nextOffset, h.earliestRereading, h.earliestWaiting, h.wakeHorizon = p.offsets.applied, min(h.earliestRereading, h.earliestWaiting), math.MaxInt64, math.MaxInt64
+			h.hasUnknownSchema, h.paused, p.flow.paused = false, false, false
 		case enough && !h.paused:
 			h.paused, r.Pause = true, append(r.Pause, p.ID)
 		case !enough && h.paused:
@@ -256,5 +256,5 @@ func (g *gate) request(r *Request) {
 
 // gateHoldsBack reports whether closed-through waits for records of p that were read before, and are not applied.
 func (s *shard) gateHoldsBack(p *partition) bool {
-	return s.gate != nil && max(p.front, s.gate.holds[p].earlyEndOffset) > p.applied
+	return s.gate != nil && max(p.offsets.lookedAhead, s.gate.holds[p].earlyEndOffset) > p.offsets.applied
 }

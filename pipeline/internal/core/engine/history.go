@@ -10,19 +10,19 @@ import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 // noteHistoryAge notes how old the largest event time was when it came. It has just risen.
 func (p *partition) noteHistoryAge(b *stream.Batch, now int64) {
 	switch {
-	case p.largestTime >= now-longestDelay:
-		p.historyAge = 0
-	case b.Next > p.backlogEnd:
-		p.historyAge = (now/1e9 - p.largestTime/1e9) * 1e9
+	case p.progress.largestTime >= now-longestDelay:
+		p.progress.historyAge = 0
+	case b.Next > p.offsets.endAtAssignment:
+		p.progress.historyAge = (now/1e9 - p.progress.largestTime/1e9) * 1e9
 	}
 }
 
 // silentWatermarkOf is the watermark of a silent partition, by the clock alone.
 func (s *shard) silentWatermarkOf(p *partition) int64 {
-	if p.caughtUpAt == stream.None || p.historyAge == 0 || s.hasUnsetClock(p) {
-		return p.maxWatermark()
+	if p.progress.caughtUpAt == stream.None || p.progress.historyAge == 0 || s.hasUnsetClock(p) {
+		return p.progress.maxWatermark()
 	}
-	return p.caughtUpAt - p.historyAge
+	return p.progress.caughtUpAt - p.progress.historyAge
 }
 
 // historyDue is when the last open window closes, if only a pause of history keeps it open; else 0.
@@ -30,7 +30,7 @@ func (s *shard) historyDue() int64 {
 	age := int64(0)
 	for _, p := range s.partitions {
 		if s.kind.lastEnd(p) != stream.None {
-			age = max(age, p.historyAge)
+			age = max(age, p.progress.historyAge)
 		}
 	}
 	if !s.allIdle || age == 0 || s.lastOpenEnd() <= s.closedThrough {

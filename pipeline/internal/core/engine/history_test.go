@@ -42,8 +42,8 @@ func TestPauseOfHistory(t *testing.T) {
 		sh.reads(t, p, today+18, longAgo+600)
 		const due = today + 18 + 3000 + 11
 		sh.waits(today+18, due-1)
-		if p.uncommitted.Aggregated != 2 || p.Count() != 1 || sh.historyDue() != due*1e9 {
-			t.Errorf("%d partitions: %+v, %d panes, due after %d s", partitions, p.uncommitted, p.Count(), sh.historyDue()/1e9-today)
+		if p.uncommitted.counts.Aggregated != 2 || p.Count() != 1 || sh.historyDue() != due*1e9 {
+			t.Errorf("%d partitions: %+v, %d panes, due after %d s", partitions, p.uncommitted.counts, p.Count(), sh.historyDue()/1e9-today)
 		}
 		if sh.waits(due-1, due); p.Count() != 0 || sh.historyDue() != 0 {
 			t.Errorf("%d partitions: the last window is not closed", partitions)
@@ -55,7 +55,7 @@ func TestPauseOfHistory(t *testing.T) {
 func TestHistoryFromBeforeTheStart(t *testing.T) {
 	sh := watching(t, 1, time.Hour, 10*time.Second)
 	p := sh.partitions[0]
-	p.backlogEnd = 1
+	p.offsets.endAtAssignment = 1
 	sh.reads(t, p, today, longAgo)
 	if sh.waits(today, today+11); p.Count() != 0 {
 		t.Error("the last window is not closed")

@@ -203,8 +203,8 @@ func TestMaxGroups(t *testing.T) {
 		for _, res := range sh.computed(math.MaxInt) {
 			got[fmt.Sprint(res.Start/1e9, res.Group[0].Number())] = res.Count
 		}
-		if fmt.Sprint(got) != fmt.Sprint(want) || sh.partitions[0].uncommitted.Bad != refused || int64(len(sh.partitions[0].deadLetters)) != refused {
-			t.Fatalf("got %v and %d refused, want %v and %d", got, sh.partitions[0].uncommitted.Bad, want, refused)
+		if fmt.Sprint(got) != fmt.Sprint(want) || sh.partitions[0].uncommitted.counts.Bad != refused || int64(len(sh.partitions[0].uncommitted.deadLetters)) != refused {
+			t.Fatalf("got %v and %d refused, want %v and %d", got, sh.partitions[0].uncommitted.counts.Bad, want, refused)
 		}
 	}
 }

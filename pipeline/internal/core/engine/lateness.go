@@ -25,38 +25,38 @@ type silence struct {
 
 // noteSilence is called before a batch of a partition is applied.
 func (s *shard) noteSilence(p *partition, b *stream.Batch, now int64) {
-	if p.silence.from = max(p.silence.from, s.ownClosedThrough(p)); s.ownClosedThrough(p) >= s.closedThrough {
+	if p.idle.silence.from = max(p.idle.silence.from, s.ownClosedThrough(p)); s.ownClosedThrough(p) >= s.closedThrough {
 		return
 	}
 	newest := p
 	for _, q := range s.partitions {
-		if q.largestTime > newest.largestTime {
+		if q.progress.largestTime > newest.progress.largestTime {
 			newest = q
 		}
 	}
 	of := p
-	if p.largestTime == stream.None { // it was never waited for, so only the silence of the others counts
+	if p.progress.largestTime == stream.None { // it was never waited for, so only the silence of the others counts
 		of = newest
 	}
 	switch {
 	case s.plan.Idle > 0 && s.beginsBehind(p, b):
-		p.silence = silence{EmptySilence, p.silence.from, s.closedThrough}
-	case of.largestTime == stream.None || s.ownClosedThrough(of) >= s.closedThrough:
-	case of.raisedAt != stream.None && s.plan.Idle > 0 && now-of.raisedAt >= s.plan.Idle && !s.hasUnsetClock(p):
-		p.silence = silence{now - of.raisedAt, s.ownClosedThrough(of), s.closedThrough}
-	case p.silence.length > 0 && p.silence.through >= s.closedThrough: // it catches up
+		p.idle.silence = silence{EmptySilence, p.idle.silence.from, s.closedThrough}
+	case of.progress.largestTime == stream.None || s.ownClosedThrough(of) >= s.closedThrough:
+	case of.progress.raisedAt != stream.None && s.plan.Idle > 0 && now-of.progress.raisedAt >= s.plan.Idle && !s.hasUnsetClock(p):
+		p.idle.silence = silence{now - of.progress.raisedAt, s.ownClosedThrough(of), s.closedThrough}
+	case p.idle.silence.length > 0 && p.idle.silence.through >= s.closedThrough: // it catches up
 	case s.ownClosedThrough(newest) < s.closedThrough:
-		p.silence = silence{UnknownSilence, s.ownClosedThrough(newest), s.closedThrough}
-	case p.raisedAt == stream.None && !p.bounded() && newest.largestTime-p.largestTime < longestDelay:
+		p.idle.silence = silence{UnknownSilence, s.ownClosedThrough(newest), s.closedThrough}
+	case p.progress.raisedAt == stream.None && !p.bounded() && newest.progress.largestTime-p.progress.largestTime < longestDelay:
 		// The silence began before this worker had the partition. The others show how long it was.
-		p.silence = silence{newest.largestTime - p.largestTime, s.ownClosedThrough(p), s.closedThrough}
+		p.idle.silence = silence{newest.progress.largestTime - p.progress.largestTime, s.ownClosedThrough(p), s.closedThrough}
 	}
 }
 
 // beginsBehind reports whether these are the first records of a partition that was empty when it was
 // assigned, and are behind by more than disorder explains.
 func (s *shard) beginsBehind(p *partition, b *stream.Batch) bool {
-	if p.largestTime != stream.None || p.backlogEnd > 0 || p.bounded() || len(b.Offsets) == 0 {
+	if p.progress.largestTime != stream.None || p.offsets.endAtAssignment > 0 || p.bounded() || len(b.Offsets) == 0 {
 		return false
 	}
 	return b.Times[0] <= s.closedThrough-s.plan.Idle && b.Times[0] > s.closedThrough-longestDelay
@@ -64,23 +64,23 @@ func (s *shard) beginsBehind(p *partition, b *stream.Batch) bool {
 
 // ownClosedThrough is the largest closed-through that a partition's own records allow.
 func (s *shard) ownClosedThrough(p *partition) int64 {
-	if p.largestTime == stream.None {
+	if p.progress.largestTime == stream.None {
 		return stream.None
 	}
-	return p.largestTime - s.plan.Grace
+	return p.progress.largestTime - s.plan.Grace
 }
 
 // isLateDueToIdle reports whether a window of a pane was written only because p was idle. That need not be its
 // last one: a pause that is shorter than hopping windows makes no record late for all of them.
 func (s *shard) isLateDueToIdle(p *partition, pane int64) bool {
-	if p.silence.length == 0 {
+	if p.idle.silence.length == 0 {
 		return false
 	}
 	end := s.plan.LastEnd(pane)
 	if end > s.committedThrough {
 		end = s.lastWrittenWithout(p)
 	}
-	return end >= s.plan.FirstEnd(pane) && end > p.silence.from && end <= p.silence.through
+	return end >= s.plan.FirstEnd(pane) && end > p.idle.silence.from && end <= p.idle.silence.through
 }
 
 // recordLateLoss notes late rows of a pane under the reason that markLate has found. One of them is at offset.
@@ -100,21 +100,21 @@ func (s *shard) recordLateLoss(p *partition, why Reason, offset, records, rows, 
 func (s *shard) blameDisorder(p *partition, l *Loss, rows, pane int64) {
 	// A restart or a pause sets closed-through back to the end of a window, so it does not say how far records have come.
 	end, closed := s.plan.LastEnd(pane), max(s.kind.lateThrough(p), min(s.ownClosedThrough(p), s.scratch.now-s.plan.Grace))
-	if p.silence.length > 0 && end <= p.silence.through {
-		l.silence, closed = max(l.silence, p.silence.length), p.silence.from
+	if p.idle.silence.length > 0 && end <= p.idle.silence.through {
+		l.silence, closed = max(l.silence, p.idle.silence.length), p.idle.silence.from
 	}
 	l.noteGraceNeeded(rows, closed-end+1)
 }
 
 // lastWrittenWithout is the end of the last window that was written during a partition's silence.
 func (s *shard) lastWrittenWithout(p *partition) int64 {
-	return s.plan.Pane(min(p.silence.through, s.committedThrough))
+	return s.plan.Pane(min(p.idle.silence.through, s.committedThrough))
 }
 
 // blameIdle notes in a loss that windows lack rows of a pane because p was idle. The gap reaches to the end of
 // the silence, so that the first warning covers the records that are still on their way.
 func (s *shard) blameIdle(p *partition, l *Loss, pane int64) {
-	l.silence = max(l.silence, p.silence.length)
+	l.silence = max(l.silence, p.idle.silence.length)
 	l.gap = l.gap.With(Gap{s.plan.StartOf(s.plan.NextEnd(pane, s.skippedThrough())), s.lastWrittenWithout(p)})
 }
 

@@ -35,18 +35,18 @@ func (o outage) play(t *testing.T, idle time.Duration) Losses {
 		sh.waits(now, now+1)
 		if p := sh.partitions[0]; o.takeover && now == today+80 {
 			k := p.checkpoint(sh, sh.committedThrough)
-			k.Replay = p.applied
-			sh.restore(checkpoint.Position{Partition: p.ID, Offset: p.applied, Checkpoint: k, Stop: stream.None, End: p.latestEnd}, (now+1)*1e9)
+			k.Replay = p.offsets.applied
+			sh.restore(checkpoint.Position{Partition: p.ID, Offset: p.offsets.applied, Checkpoint: k, Stop: stream.None, End: p.progress.latestEnd}, (now+1)*1e9)
 		}
 	}
 	p := sh.partitions[0]
 	for at := today + 25 - o.repeats; at < today+85; at += 5 {
 		sh.reads(t, p, today+85, at, at+1, at+2, at+3, at+4)
 	}
-	if p.lost == nil {
+	if p.uncommitted.losses == nil {
 		return Losses{}
 	}
-	return *p.lost
+	return *p.uncommitted.losses
 }
 
 // Records that are late since their partition was idle ask for an idle that saves them, and never for grace.
@@ -102,11 +102,11 @@ func TestTheNamedGraceIsEnoughAfterARestart(t *testing.T) {
 		sh.reads(t, p, now, start, now)
 		sh.waits(now, now+1)
 		k := p.checkpoint(sh, sh.committedThrough)
-		k.Replay = p.applied
-		sh.restore(checkpoint.Position{Partition: p.ID, Offset: p.applied, Checkpoint: k, Stop: stream.None, End: p.latestEnd}, (now+1)*1e9)
+		k.Replay = p.offsets.applied
+		sh.restore(checkpoint.Position{Partition: p.ID, Offset: p.offsets.applied, Checkpoint: k, Stop: stream.None, End: p.progress.latestEnd}, (now+1)*1e9)
 		sh.resetClosedThrough()
 		sh.reads(t, sh.partitions[0], now+2, start+1)
-		return sh.partitions[0].lost
+		return sh.partitions[0].uncommitted.losses
 	}
 	named := time.Second + time.Duration(play(time.Second)[Late].Grace())
 	if lost := play(named); lost != nil {

@@ -16,6 +16,6 @@ func (s *shard) noteLeads(p *partition, b *stream.Batch) {
 		}
 	}
 	if largest != stream.None {
-		p.leads = p.leads.Add(from, largest, p.replay)
+		p.replay.leads = p.replay.leads.Add(from, largest, p.replay.fromOffset)
 	}
 }

@@ -75,10 +75,10 @@ func (l *Loss) Grace() int64 {
 
 // recordLoss counts rows that are in no result, and their records. example is one of them.
 func (p *partition) recordLoss(why Reason, records, rows int64, example stream.DeadLetter) *Loss {
-	if p.lost == nil {
-		p.lost = &Losses{}
+	if p.uncommitted.losses == nil {
+		p.uncommitted.losses = &Losses{}
 	}
-	l := &p.lost[why]
+	l := &p.uncommitted.losses[why]
 	if l.Records == 0 {
 		example.Record = nil
 		l.Example = example

@@ -23,7 +23,7 @@ func TestGraceOfLateRecords(t *testing.T) {
 		for i, missed := range c.missed {
 			p := &partition{}
 			p.recordLoss(Late, 1, 1, stream.DeadLetter{Offset: int64(i), Record: "not kept"}).noteGraceNeeded(1, int64(missed))
-			all.Add(p.lost)
+			all.Add(p.uncommitted.losses)
 		}
 		l := &all[Late]
 		if got := time.Duration(l.Grace()); got != c.want || l.Records != int64(len(c.missed)) || l.Example.Record != nil || l.Example.Offset != l.Records-1 {

@@ -29,9 +29,9 @@ func TestManyGroupsAllocateNothing(t *testing.T) {
 	read := func() {
 		for _, b := range batches {
 			for i := range b.Offsets {
-				b.Offsets[i] = p.applied + int64(i)
+				b.Offsets[i] = p.offsets.applied + int64(i)
 			}
-			b.Next = p.applied + rows
+			b.Next = p.offsets.applied + rows
 			if err := sh.applyBatch(p, b, 1e18); err != nil {
 				t.Fatal(err)
 			}

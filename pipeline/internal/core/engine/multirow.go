@@ -52,7 +52,7 @@ type rowQueue struct {
 func (s *shard) applyRecords(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error {
 	for r := &s.scratch.record; i < end; i = r.to {
 		s.readRecord(b, r, i)
-		if !live && p.unresolved.Refused(b.Schemas[i], r.Offset) {
+		if !live && p.replay.unknownSchemas.Refused(b.Schemas[i], r.Offset) {
 			s.ignoreTimes(r.from, r.to)
 			continue
 		}
@@ -159,7 +159,7 @@ func (s *shard) advanceEventTime(p *partition, b *stream.Batch, r *record, limit
 		if isRefused || b.Times[i] > limit {
 			s.ignoreTimes(i, i+1)
 		} else {
-			p.largestTime = max(p.largestTime, b.Times[i])
+			p.progress.largestTime = max(p.progress.largestTime, b.Times[i])
 		}
 	}
 }
@@ -198,10 +198,10 @@ func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 		d.Record = s.deadLetterRecord(b, r, r.passing[:r.refusedEnd])
 		return s.reject(p, r.why, d, rows, r.refusedEnd)
 	}
-	p.uncommitted.countRecord(rows, Fates{})
+	p.uncommitted.counts.countRecord(rows, Fates{})
 	if late := s.deadLetterRows(p, r.Offset, r.passing[:r.lateEnd]); rows.Late > 0 && len(late) > 0 {
 		d.Reason, d.Record = lateReason, s.deadLetterRecord(b, r, late)
-		p.deadLetters = append(p.deadLetters, d)
+		p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, d)
 	}
 	return nil
 }

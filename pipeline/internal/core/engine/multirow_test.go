@@ -58,7 +58,7 @@ func (l *ledger) read() {
 	var rows []object
 	var offsets, tombstones []int64
 	several := false
-	for o := l.partition().applied; o < int64(len(l.log)); o++ {
+	for o := l.partition().offsets.applied; o < int64(len(l.log)); o++ {
 		if several = several || len(l.log[o]) > 1; l.log[o] == nil {
 			tombstones = append(tombstones, o)
 		}
@@ -93,15 +93,15 @@ func (l *ledger) commit(through int64) {
 		l.results, l.written = append(l.results, testkit.Bits([]stream.Result{r})), l.written+r.Count
 	}
 	s.raiseCommittedThrough(committing)
-	l.counts.Add(p.uncommitted)
-	l.letters = append(l.letters, p.deadLetters...)
-	p.committed, p.uncommitted, p.deadLetters = p.applied, Counts{}, nil
+	l.counts.Add(p.uncommitted.counts)
+	l.letters = append(l.letters, p.uncommitted.deadLetters...)
+	p.offsets.committed, p.uncommitted.counts, p.uncommitted.deadLetters = p.offsets.applied, Counts{}, nil
 }
 
 // restart continues from the last commit in a new shard.
 func (l *ledger) restart() {
 	p := l.partition()
-	pos := checkpoint.Position{Partition: p.ID, Offset: p.committed, Stop: stream.None, Checkpoint: p.checkpoint(l.shard, l.shard.committedThrough)}
+	pos := checkpoint.Position{Partition: p.ID, Offset: p.offsets.committed, Stop: stream.None, Checkpoint: p.checkpoint(l.shard, l.shard.committedThrough)}
 	l.shard = emptyShard(l.plan, 0)
 	l.shard.restore(pos, clockNow)
 	l.read()
@@ -143,8 +143,8 @@ func TestRecordWithSeveralRows(t *testing.T) {
 		for _, d := range l.letters {
 			held += int64(len(d.Record.([]object)))
 		}
-		if held != c.held || len(l.letters) > 1 || l.partition().largestTime != c.largest {
-			t.Errorf("%s: %d dead letters hold %d objects, the largest time is %d; want %d and %d", name, len(l.letters), held, l.partition().largestTime, c.held, c.largest)
+		if held != c.held || len(l.letters) > 1 || l.partition().progress.largestTime != c.largest {
+			t.Errorf("%s: %d dead letters hold %d objects, the largest time is %d; want %d and %d", name, len(l.letters), held, l.partition().progress.largestTime, c.held, c.largest)
 		}
 	}
 }
@@ -158,9 +158,9 @@ func TestRefusedRecordsAreNotSampled(t *testing.T) {
 	}
 	b := testkit.BatchOf(l.plan, testkit.P0, 0, events, "x")
 	b.End = stream.End{Stable: 1e6, High: 1e6, Asked: clockNow}
-	l.partition().caughtUpAt, l.partition().targetEnd = stream.None, b.End
-	if err := l.shard.applyBatch(l.partition(), b, clockNow); err != nil || l.partition().watermark != stream.None {
-		t.Errorf("the watermark is %d, %v; want none", l.partition().watermark, err)
+	l.partition().progress.caughtUpAt, l.partition().progress.targetEnd = stream.None, b.End
+	if err := l.shard.applyBatch(l.partition(), b, clockNow); err != nil || l.partition().progress.watermark != stream.None {
+		t.Errorf("the watermark is %d, %v; want none", l.partition().progress.watermark, err)
 	}
 }
 
@@ -201,8 +201,8 @@ func TestAccountsAddUp(t *testing.T) {
 				restarted.add(record)
 			}
 			restarted.commit(now - 10*second)
-			if restarted.restart(); restarted.partition().largestTime != calm.partition().largestTime {
-				t.Fatalf("seed %d: the largest time is %d after a restart, else %d", seed, restarted.partition().largestTime, calm.partition().largestTime)
+			if restarted.restart(); restarted.partition().progress.largestTime != calm.partition().progress.largestTime {
+				t.Fatalf("seed %d: the largest time is %d after a restart, else %d", seed, restarted.partition().progress.largestTime, calm.partition().progress.largestTime)
 			}
 		}
 		calm.commit(farAhead)

@@ -15,8 +15,8 @@ type Ended struct{}
 func (Ended) apply(z *Size) {
 	for _, t := range z.shards {
 		for _, p := range t.partitions {
-			p.bound = p.applied
-			p.latestEnd.Asked = max(p.latestEnd.Asked, p.largestTime) // no producer is left that could be behind
+			p.offsets.bound = p.offsets.applied
+			p.progress.latestEnd.Asked = max(p.progress.latestEnd.Asked, p.progress.largestTime) // no producer is left that could be behind
 		}
 	}
 }

@@ -31,7 +31,7 @@ func (s *shard) owesPartials() bool {
 }
 
 func (s *shard) inBacklog() bool {
-	return slices.ContainsFunc(s.partitions, func(p *partition) bool { return !p.atBound() && !p.isLive() })
+	return slices.ContainsFunc(s.partitions, func(p *partition) bool { return !p.atBound() && !p.progress.isLive() })
 }
 
 // partialsDue reports whether it is time for them. At the end of a bounded run nobody is there to wait.
@@ -148,7 +148,7 @@ func (s *shard) emitOpen(until int64) {
 func (s *shard) largestTime() int64 {
 	latest := int64(stream.None)
 	for _, p := range s.partitions {
-		latest = max(latest, p.largestTime)
+		latest = max(latest, p.progress.largestTime)
 	}
 	return latest
 }

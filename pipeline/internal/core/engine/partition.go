@@ -7,43 +7,131 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/sessionwindows"
 )
 
-// partition is the state of one partition of a shard.
+// This file has the state of one partition of a shard, and makes its checkpoint.
+//
+// A shard is the set of partitions whose records are aggregated together. A pane is a stretch of event time that no
+// window boundary divides, and an open window is the sum of its panes. Open panes are not part of a commit. Instead,
+// the checkpoint, which is the metadata of the committed offset, says from which offset the next owner of the
+// partition has to read the records again. Reading them again is the replay. Committed-through is the event time by
+// which all windows of the shard are final.
+//
+// All times are in nanoseconds since the epoch. An event time comes from a record, and a clock time from Fetch.Now or
+// stream.End.Asked. stream.None is less than any other time or offset. CheckInvariants checks the relations that the
+// comments on the fields state.
+
+// partition is the state of one partition in one window size. It is made when the partition is assigned, and dropped
+// when the partition is lost or assigned again. So "never goes back" below means "within one assignment".
 type partition struct {
+	// Panes has the open panes, the partition's ID, and the index of its Source in the plan.
 	windows.Panes
-	progress
-	partitionDedup
-	committed      int64 // the committed offset: records below it only rebuild open windows
-	applied        int64 // the next offset to apply
-	front          int64 // if it is above applied, the records up to it were looked at, and wait for their spans
-	epoch          int32 // leader epoch of the last record applied
-	topic          checkpoint.TopicMark
-	skippedThrough int64 // windows that end at or before it lack records from before the start
-	lateFrom       int64 // from this offset on, records of the skipped windows that were written before are late
-	bound          int64 // in a bounded run: where the partition ended at the start; else None
+	// sessions has the open sessions, which are not kept in Panes. It is nil for other kinds of windows.
+	sessions *sessionwindows.Partition
 
-	ticks       []checkpoint.Tick
-	refused     int64 // the least event time that the last tick has refused
-	snapshot    snapshot
-	leads       checkpoint.Leads
-	replay      int64 // replay_from of the last commit
-	unresolved  checkpoint.UnknownIDs
-	sessions    *sessionwindows.Partition // nil for other kinds of windows
-	deadLetters []stream.DeadLetter       // for the next commit
+	offsets     offsets         // how far the partition is read and committed
+	progress    progress        // how far its event time has come
+	idle        idleness        // whether the shard has to wait for it
+	flow        flowControl     // whether the client fetches it
+	skipped     skippedWindows  // the windows that began before reading did
+	replay      replayState     // what the next owner needs to decide on each record as this worker did
+	snapshot    snapshot        // the last saved copy of the open panes, which shortens a replay
+	dedup       partitionDedup  // the state of source.unique
+	unrevised   unrevisedRanges // the committed windows that lack late records, under updates.revise
+	uncommitted uncommitted     // what waits for the next commit
+	lastCommit  knownCommit     // the commit that the broker has
+}
 
-	backlogEnd int64 // where the partition ended when it was assigned
-	historyAge int64 // as in a checkpoint
-	raisedAt   int64 // when a record last raised the largest event time; None: not since the partition was assigned
-	silence    silence
-	unrevised  unrevisedRanges
+// offsets says how far a partition is read and committed. As in Kafka, each offset is that of the next record, so it
+// is one more than that of the last record that it covers.
+//
+//	during a replay      replay.fromOffset <= applied < committed
+//	after the replay     replay.fromOffset <= committed <= applied
+type offsets struct {
+	// committed is the group's committed offset. Before the first commit, it is the offset where the partition
+	// begins. Records below it have been counted, so reading them again only rebuilds open windows. It never goes
+	// back, and a commit sets it to applied.
+	committed int64
+	// applied is the offset of the next record to apply. It starts at replay.fromOffset and never goes back.
+	applied int64
+	// lookedAhead is the offset up to which the gate of spans has looked at records (gate.go). If it is above
+	// applied, the records in between wait until their spans are known. It never goes back, and is 0 without a gate.
+	lookedAhead int64
+	// bound is the offset where a bounded run, such as one under --until-end, stops reading: the end of the
+	// partition when the run started. It is None in a run without an end. Neither applied nor lookedAhead passes
+	// it, unless another member of the group had committed beyond it, so that applied started there.
+	bound int64
+	// endAtAssignment is the partition's high watermark in Kafka when it was assigned. The records below it are
+	// the backlog, and the later ones were written while this worker had the partition.
+	endAtAssignment int64
 
-	activeSince int64       // when a record last moved event time on, or the partition became active again
-	wasIdle     bool        // closed-through did not wait for it
-	resumed     bool        // the client was told to read it
-	paused      bool        // it is too far ahead of the others, and is not read for a while
-	lastCommit  knownCommit // the commit that the broker has
+	// leaderEpoch is the leader epoch of the record before applied. It is committed with the offset.
+	leaderEpoch int32
+	// topic identifies the topic that these offsets belong to, since a recreated topic has the same name.
+	topic checkpoint.TopicMark
+}
 
-	uncommitted Counts  // since the last commit
-	lost        *Losses // since the last commit; nil: nothing was lost
+// idleness has what decides whether a partition is idle, and what has happened while it was. A shard closes windows
+// without waiting for its idle partitions (watermark.go).
+type idleness struct {
+	// activeSince is the clock time at which the idle timeout last began: when a record moved the partition's
+	// event time on, or when the partition became active again. It is never after the time of the last poll.
+	activeSince int64
+	// notWaitedFor is set if the shard may have closed windows without waiting for this partition, and these are
+	// not committed yet. The partition's next record then opens them again.
+	notWaitedFor bool
+	// silence is the last period in which windows were closed without this partition.
+	silence silence
+}
+
+// flowControl is what the client was told about fetching a partition. It fetches if resumed is set and paused is not.
+type flowControl struct {
+	// resumed is set once the client has been told to start reading, and then stays set. That only happens when
+	// the partition has a commit, so lastCommit.offset is not None.
+	resumed bool
+	// paused is set while the partition is too far ahead of the others, or while the sink refuses the results of
+	// its shard. Only a resumed partition is paused.
+	paused bool
+}
+
+// skippedWindows says which windows get no result because they lack records of this partition from before the
+// start of reading.
+type skippedWindows struct {
+	// through is an event time: the windows that end at or before it are skipped. It is None if no window is.
+	// Skipped windows are final, so it is at most the shard's committedThrough.
+	through int64
+	// lateFromOffset matters for the skipped windows that an earlier run has written (shard.writtenThrough). Their
+	// records below this offset are merely read again and count as skipped. From this offset on, they are late.
+	lateFromOffset int64
+}
+
+// replayState is what a checkpoint has to remember so that a replay treats each record as the first reading did.
+type replayState struct {
+	// fromOffset is the first offset that the open windows needed at the last commit, which the checkpoint calls
+	// replay_from. Until this worker commits, it is the offset where the worker began to apply records. It is at
+	// most offsets.committed and at most offsets.applied.
+	fromOffset int64
+	// ticks are the rounded clock readings against which max_future was checked (tick.go). Their offsets never
+	// decrease, and their minutes increase.
+	ticks []checkpoint.Tick
+	// leastRefusedTime is the least event time that max_future has refused under the last tick, or math.MaxInt64
+	// if it has refused none. It is kept up to date only if the plan has snapshots or the source has unique.
+	leastRefusedTime int64
+	// unknownSchemas are the schema ids that the registry did not know. A replay refuses the same records, even
+	// if the registry knows these ids by then.
+	unknownSchemas checkpoint.UnknownIDs
+	// leads locate the records that a search by timestamp would miss, for the replay of a changed spec.
+	leads checkpoint.Leads
+}
+
+// uncommitted is what has happened to the records from offsets.committed on. It is reported only when a commit has
+// succeeded, because after a crash the next owner counts the same records again.
+type uncommitted struct {
+	// counts has the outcome of each offset from offsets.committed up to offsets.applied. It also has those of the
+	// records that the gate of spans has applied early, so counts.Offsets() is that distance plus counts.Early.
+	counts Counts
+	// losses are the records that are in no result, by reason. It is nil if there are none.
+	losses *Losses
+	// deadLetters go into the same transaction as the offset that passes their records.
+	deadLetters []stream.DeadLetter
 }
 
 // knownCommit is the last commit of a partition. If this worker made it (own), nothing is to be
@@ -63,9 +151,9 @@ func (p *partition) commitAgain() {
 }
 
 // reachedOffset is the offset up to which the partition is read.
-func (p *partition) reachedOffset() int64 { return max(p.applied, p.front) }
+func (p *partition) reachedOffset() int64 { return max(p.offsets.applied, p.offsets.lookedAhead) }
 
-func (p *partition) replaying() bool { return p.applied < p.committed }
+func (p *partition) replaying() bool { return p.offsets.applied < p.offsets.committed }
 
 // checkpoint is what a commit at p.applied has to remember.
 func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
@@ -73,13 +161,13 @@ func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
 	c := checkpoint.Checkpoint{
 		Fingerprint: plan.Fingerprint,
 		Replay:      s.kind.replayFrom(p, closed),
-		Largest:     p.largestTime,
-		Delay:       p.usualDelay,
-		Topic:       p.topic,
+		Largest:     p.progress.largestTime,
+		Delay:       p.progress.usualDelay,
+		Topic:       p.offsets.topic,
 		Closed:      closed,
-		Skipped:     p.skippedThrough,
-		HistoryAge:  p.historyAge,
-		Leads:       p.leads,
+		Skipped:     p.skipped.through,
+		HistoryAge:  p.progress.historyAge,
+		Leads:       p.replay.leads,
 		Settings:    plan.Settings,
 		Start:       plan.Start,
 	}
@@ -92,8 +180,8 @@ func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
 	c.Sections[checkpoint.SectionWritten] = s.writtenWindows(p).Section()
 	c.Sections[checkpoint.SectionUnique] = p.dedupSection(c.Replay)
 	first := p.firstOffsetRead(c.Replay)
-	c.Ticks = checkpoint.TicksFrom(p.ticks, first)
-	c.Unknown, c.Forgotten = p.unresolved.Since(first)
+	c.Ticks = checkpoint.TicksFrom(p.replay.ticks, first)
+	c.Unknown, c.Forgotten = p.replay.unknownSchemas.Since(first)
 	if id, data := s.kind.section(p, closed); data != "" {
 		c.Sections[id] = data
 	}
@@ -103,7 +191,7 @@ func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
 // pruneReplayState drops what a replay of windows from an offset on does not need.
 func (p *partition) pruneReplayState(replay int64) {
 	r := p.firstOffsetRead(replay)
-	p.replay, p.filterStart, p.ticks = replay, p.dedupStartFor(replay), checkpoint.TicksFrom(p.ticks, r)
-	ids, forgotten := p.unresolved.Since(r)
-	p.unresolved = checkpoint.Recall(ids, forgotten)
+	p.replay.fromOffset, p.dedup.start, p.replay.ticks = replay, p.dedupStartFor(replay), checkpoint.TicksFrom(p.replay.ticks, r)
+	ids, forgotten := p.replay.unknownSchemas.Since(r)
+	p.replay.unknownSchemas = checkpoint.Recall(ids, forgotten)
 }

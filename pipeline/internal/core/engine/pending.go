@@ -39,7 +39,7 @@ func (s *shard) pendingWork() pending {
 	}
 	d.results, d.states, d.allRead = results, states, true
 	for _, p := range s.partitions {
-		d.deadLetters += len(p.deadLetters)
+		d.deadLetters += len(p.uncommitted.deadLetters)
 		d.hasNewPartition = d.hasNewPartition || p.lastCommit.offset == stream.None
 		d.allRead = d.allRead && p.atBound()
 	}

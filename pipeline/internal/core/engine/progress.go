@@ -39,7 +39,9 @@ type progress struct {
 	restoredDelay int64      // the delay in the commit where reading began
 	delays        sample     // of the last live records, in whole seconds
 	backlogTimes  sample     // event times of some of the last records of a backlog
-	newTimes      int        // how many of times came since the watermark was last computed from them
+	historyAge    int64
+	raisedAt      int64
+	newTimes      int // how many of times came since the watermark was last computed from them
 }
 
 // endAtFetch is where the partition ended when a batch was fetched. In a bounded run it is where the
@@ -47,7 +49,7 @@ type progress struct {
 func (p *partition) endAtFetch(b *stream.Batch, now int64) stream.End {
 	switch {
 	case p.bounded():
-		return p.latestEnd
+		return p.progress.latestEnd
 	case b.End == stream.End{}:
 		return stream.End{Stable: b.Next, High: b.Next, Asked: now}
 	}

@@ -15,14 +15,14 @@ func (s *shard) applyBad(p *partition, b *stream.Batch) error {
 	for i := range b.Bad {
 		var err error
 		switch r := &b.Bad[i]; {
-		case r.Offset < p.applied:
-		case r.Offset < p.committed:
+		case r.Offset < p.offsets.applied:
+		case r.Offset < p.offsets.committed:
 			err = p.replayBad(r)
 		case r.LeftOut:
-			p.uncommitted.countRecord(Fates{Filtered: int64(r.Rows() - r.Deleted), Deleted: int64(r.Deleted)}, Fates{})
+			p.uncommitted.counts.countRecord(Fates{Filtered: int64(r.Rows() - r.Deleted), Deleted: int64(r.Deleted)}, Fates{})
 		default:
 			if r.Unknown {
-				p.unresolved.Add(r.Schema, r.Offset)
+				p.replay.unknownSchemas.Add(r.Schema, r.Offset)
 			}
 			err = s.reject(p, Unusable, stream.DeadLetter{Partition: p.ID, Offset: r.Offset, Reason: r.Reason, Record: r.Record}, Fates{}, r.Rows())
 		}
@@ -38,11 +38,11 @@ func (p *partition) replayBad(r *stream.BadRecord) error {
 	if !r.Unknown {
 		return nil
 	}
-	if !p.unresolved.Explains(r.Schema, r.Offset) {
+	if !p.replay.unknownSchemas.Explains(r.Schema, r.Offset) {
 		return stream.Stopf("topic %s, partition %d, offset %d: the registry no longer knows schema id %d, with which this record was read before; "+
 			"restore the schema and start again", p.ID.Topic, p.ID.ID, r.Offset, r.Schema)
 	}
-	p.unresolved.Again(r.Schema, r.Offset)
+	p.replay.unknownSchemas.Again(r.Schema, r.Offset)
 	return nil
 }
 
@@ -53,10 +53,10 @@ func (s *shard) reject(p *partition, why Reason, d stream.DeadLetter, others Fat
 	case spec.OnErrorFail:
 		return stream.Stopf("topic %s, partition %d, offset %d: %s (on_error: fail)", d.Partition.Topic, d.Partition.ID, d.Offset, d.Reason)
 	case spec.OnErrorSkip:
-		p.uncommitted.countRecord(others, Fates{Skipped: int64(n)})
+		p.uncommitted.counts.countRecord(others, Fates{Skipped: int64(n)})
 	default:
-		p.uncommitted.countRecord(others, Fates{Bad: int64(n)})
-		p.deadLetters = append(p.deadLetters, d)
+		p.uncommitted.counts.countRecord(others, Fates{Bad: int64(n)})
+		p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, d)
 	}
 	return nil
 }
@@ -70,8 +70,8 @@ func (s *shard) rejectRow(p *partition, b *stream.Batch, i int, why Reason, reas
 func (s *shard) passingRows(p *partition, b *stream.Batch, from, to int, live bool) windows.Selection {
 	rows := s.store.Passing(p.Source, from, to)
 	if live {
-		p.uncommitted.Filtered += int64(to - from - rows.Length())
-		p.uncommitted.Duplicate += int64(len(b.DuplicatesIn(from, to)))
+		p.uncommitted.counts.Filtered += int64(to - from - rows.Length())
+		p.uncommitted.counts.Duplicate += int64(len(b.DuplicatesIn(from, to)))
 	}
 	return rows
 }
@@ -107,8 +107,8 @@ func (s *shard) applyFuture(p *partition, b *stream.Batch, i int, live bool) err
 	switch {
 	case !live:
 	case s.store.Passing(p.Source, i, i+1).Length() == 0:
-		p.uncommitted.Filtered++
-		p.uncommitted.Duplicate += int64(len(b.DuplicatesIn(i, i+1)))
+		p.uncommitted.counts.Filtered++
+		p.uncommitted.counts.Duplicate += int64(len(b.DuplicatesIn(i, i+1)))
 	default:
 		return s.rejectRow(p, b, i, Future, s.futureReason())
 	}
@@ -126,10 +126,10 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 	n := int64(rows.Length())
 	offset := b.Offsets[rows.At(0)]
 	if s.isSkipped(p, offset, end) {
-		p.uncommitted.Skipped += n
+		p.uncommitted.counts.Skipped += n
 		return
 	}
-	p.uncommitted.Late += n
+	p.uncommitted.counts.Late += n
 	pane := s.plan.StartOf(end)
 	why := s.noteLateRow(p, offset, pane)
 	s.recordLateLoss(p, why, offset, n, n, pane)
@@ -138,7 +138,7 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 	}
 	for k := range rows.Length() {
 		i := rows.At(k)
-		p.deadLetters = append(p.deadLetters, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[i], Reason: lateReason, Record: originalRecord(b, i)})
+		p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[i], Reason: lateReason, Record: originalRecord(b, i)})
 	}
 }
 

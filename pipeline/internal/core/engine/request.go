@@ -17,7 +17,7 @@ func (w *Worker) request() Request {
 		r.Ends, r.Save = append(r.Ends, own.Ends...), append(r.Save, own.Save...)
 		for _, id := range slices.Concat(r.Resume, r.Pause) {
 			_, p := w.firstSize().find(id)
-			size.setPaused(id, p.paused)
+			size.setPaused(id, p.flow.paused)
 		}
 		slices.SortFunc(r.Ends, stream.Partition.Compare)
 		r.Ends = slices.Compact(r.Ends)
@@ -61,11 +61,11 @@ func (z *Size) request(endsAsked int64, aligns bool) Request {
 func (s *shard) requestResumesAndEnds(now int64, ask bool, r *Request) {
 	s.allResumed = true
 	for _, p := range s.partitions {
-		if s.hadAllPartitions && !p.resumed && p.lastCommit.offset != stream.None {
-			p.resumed = true
+		if s.hadAllPartitions && !p.flow.resumed && p.lastCommit.offset != stream.None {
+			p.flow.resumed = true
 			r.Resume = append(r.Resume, p.ID)
 		}
-		s.allResumed = s.allResumed && p.resumed
+		s.allResumed = s.allResumed && p.flow.resumed
 		if ask && s.needsEnd(p, now) {
 			r.Ends = append(r.Ends, p.ID)
 		}
@@ -75,8 +75,8 @@ func (s *shard) requestResumesAndEnds(now int64, ask bool, r *Request) {
 // setPaused notes what the first size has decided about reading a partition.
 func (z *Size) setPaused(id stream.Partition, paused bool) {
 	t, p := z.find(id)
-	if p.paused && !paused {
-		p.activeSince = z.now
+	if p.flow.paused && !paused {
+		p.idle.activeSince = z.now
 	}
-	p.paused, t.changed = paused, true
+	p.flow.paused, t.changed = paused, true
 }

@@ -129,13 +129,13 @@ func (s *shard) hasUncommitted() bool {
 // all sizes have it, its reason names those that do: it is in the results of the others, or late for them.
 func (w *Worker) deadLetters(of *partition) []stream.DeadLetter {
 	if len(w.sizes) == 1 {
-		return of.deadLetters
+		return of.uncommitted.deadLetters
 	}
 	var letters []stream.DeadLetter
 	sizes, places := map[int64][]string{}, map[int64]int{} // by offset
 	for _, size := range w.sizes {
 		_, p := size.find(of.ID)
-		for _, d := range p.deadLetters {
+		for _, d := range p.uncommitted.deadLetters {
 			if i, ok := places[d.Offset]; !ok {
 				places[d.Offset], letters = len(letters), append(letters, d)
 			} else if IsLate(letters[i]) && !IsLate(d) {

@@ -77,7 +77,7 @@ func (r *replayOfRollup) poll() {
 
 func (r *replayOfRollup) paused(id stream.Partition) bool {
 	_, p := r.firstSize().find(id)
-	return p.paused
+	return p.flow.paused
 }
 
 // A new partition is read after its first commit, and no size commits while one replays. So if the first size

@@ -133,7 +133,7 @@ func (k *sessions) emit(e windows.Emission, most int) ([]stream.Result, int64, b
 func (k *sessions) dropCommitted() {
 	k.table.Forget(k.shard.committedThrough)
 	for _, p := range k.shard.partitions {
-		p.sessions.Forget(k.shard.committedThrough, p.applied)
+		p.sessions.Forget(k.shard.committedThrough, p.offsets.applied)
 	}
 }
 
@@ -154,13 +154,13 @@ func (*sessions) drop(p *partition) { p.sessions.Drop() }
 
 func (k *sessions) replayFrom(p *partition, closed int64) int64 {
 	if !k.shard.readyToCommit() { // sessions have records that are not here yet
-		return p.replay
+		return p.replay.fromOffset
 	}
-	offset, _ := p.sessions.Replay(closed, p.applied)
+	offset, _ := p.sessions.Replay(closed, p.offsets.applied)
 	return offset
 }
 
 func (*sessions) section(p *partition, closed int64) (checkpoint.Section, string) {
-	_, m := p.sessions.Replay(closed, p.applied)
+	_, m := p.sessions.Replay(closed, p.offsets.applied)
 	return checkpoint.SectionSessions, m.Encode()
 }

@@ -76,17 +76,41 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	s.drop(pos.Partition)
 	source, _ := s.plan.SourceOf(pos.Topic)
 	p := &partition{
-		Panes: windows.Panes{ID: pos.Partition, Source: source}, committed: pos.Offset, applied: pos.Checkpoint.Replay, epoch: pos.Epoch, topic: pos.Checkpoint.Topic,
-		skippedThrough: pos.Checkpoint.Skipped, bound: pos.Stop, ticks: pos.Checkpoint.Ticks,
-		unresolved: checkpoint.Recall(pos.Checkpoint.Unknown, pos.Checkpoint.Forgotten),
-		leads:      pos.Checkpoint.Leads, replay: pos.Checkpoint.Replay, historyAge: pos.Checkpoint.HistoryAge, backlogEnd: pos.End.High, raisedAt: stream.None, refused: math.MaxInt64,
-		activeSince: now,
-		silence:     silence{from: max(s.committedThrough, pos.Checkpoint.Closed)},
-		progress:    progress{largestTime: pos.Checkpoint.Largest, watermark: stream.None, caughtUpAt: stream.None, targetEnd: pos.End, usualDelay: pos.Checkpoint.Delay, restoredDelay: pos.Checkpoint.Delay},
+		Panes: windows.Panes{ID: pos.Partition, Source: source},
+		offsets: offsets{
+			committed:       pos.Offset,
+			applied:         pos.Checkpoint.Replay,
+			bound:           pos.Stop,
+			endAtAssignment: pos.End.High,
+			leaderEpoch:     pos.Epoch,
+			topic:           pos.Checkpoint.Topic,
+		},
+		progress: progress{
+			largestTime:   pos.Checkpoint.Largest,
+			raisedAt:      stream.None,
+			watermark:     stream.None,
+			caughtUpAt:    stream.None,
+			targetEnd:     pos.End,
+			usualDelay:    pos.Checkpoint.Delay,
+			restoredDelay: pos.Checkpoint.Delay,
+			historyAge:    pos.Checkpoint.HistoryAge,
+		},
+		idle: idleness{
+			activeSince: now,
+			silence:     silence{from: max(s.committedThrough, pos.Checkpoint.Closed)},
+		},
+		skipped: skippedWindows{through: pos.Checkpoint.Skipped},
+		replay: replayState{
+			fromOffset:       pos.Checkpoint.Replay,
+			ticks:            pos.Checkpoint.Ticks,
+			leastRefusedTime: math.MaxInt64,
+			unknownSchemas:   checkpoint.Recall(pos.Checkpoint.Unknown, pos.Checkpoint.Forgotten),
+			leads:            pos.Checkpoint.Leads,
+		},
 	}
-	p.noteEnd(pos.End, p.applied)
+	p.progress.noteEnd(pos.End, p.offsets.applied)
 	written := pos.Checkpoint.Written()
-	p.lateFrom = written.From
+	p.skipped.lateFromOffset = written.From
 	s.writtenThrough = max(s.writtenThrough, written.Through)
 	s.basis.restore(pos.Checkpoint.Basis())
 	p.unrevised = s.restoreUnrevised(&pos.Checkpoint, now)
@@ -146,7 +170,7 @@ func (s *shard) raiseCommittedThrough(through int64) {
 	s.kind.dropCommitted()
 	if s.committedThrough == s.committableThrough() {
 		for _, p := range s.partitions {
-			p.wasIdle = false
+			p.idle.notWaitedFor = false
 		}
 	}
 }
@@ -156,7 +180,7 @@ func (s *shard) raiseCommittedThrough(through int64) {
 func (s *shard) restartIdleTimeouts(now int64) {
 	s.allIdle = false
 	for _, p := range s.partitions {
-		p.activeSince = now
+		p.idle.activeSince = now
 	}
 }
 
@@ -166,20 +190,20 @@ func (s *shard) noteActivity(p *partition, now int64) {
 	if s.allIdle {
 		s.restartIdleTimeouts(now)
 	}
-	p.activeSince = now
+	p.idle.activeSince = now
 }
 
 func (s *shard) skippedThrough() int64 {
 	last := int64(stream.None)
 	for _, p := range s.partitions {
-		last = max(last, p.skippedThrough)
+		last = max(last, p.skipped.through)
 	}
 	return last
 }
 
 // writtenWindows says which of the windows that a partition skips are in the sink all the same.
 func (s *shard) writtenWindows(p *partition) checkpoint.Written {
-	return checkpoint.Written{Through: s.writtenThrough, From: p.lateFrom}
+	return checkpoint.Written{Through: s.writtenThrough, From: p.skipped.lateFromOffset}
 }
 
 // isSkipped reports whether a record is of no use for one of its decided windows, because that window is skipped.

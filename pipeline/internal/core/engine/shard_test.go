@@ -291,7 +291,7 @@ func TestManyUnknownSchemas(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if n := len(replay.partitions[0].deadLetters); n != 0 {
+	if n := len(replay.partitions[0].uncommitted.deadLetters); n != 0 {
 		t.Errorf("a replay made %d dead letters", n)
 	}
 }
@@ -305,9 +305,9 @@ func TestReplayLeavesOutRefused(t *testing.T) {
 	for range 50 {
 		sh := emptyShard(plan, 1)
 		p := sh.partitions[0]
-		p.committed = rows + 10
+		p.offsets.committed = rows + 10
 		last := r.Int64N(rows)
-		p.unresolved.Add(7, last)
+		p.replay.unknownSchemas.Add(7, last)
 		var events []testkit.Event
 		for range rows {
 			events = append(events, testkit.Event{At: r.Int64N(3e9), Numbers: map[string]float64{"v0": 1}})
@@ -348,15 +348,15 @@ func TestWhoLeftComesBack(t *testing.T) {
 		sh, now := emptyShard(plan, 2), int64(1000e9)
 		goes, left := sh.partitions[0], sh.partitions[1]
 		read := func(p *partition, at int64) {
-			b := testkit.BatchOf(plan, p.ID, p.applied, []testkit.Event{{At: at, Numbers: map[string]float64{"v0": 1}}}, "v0")
+			b := testkit.BatchOf(plan, p.ID, p.offsets.applied, []testkit.Event{{At: at, Numbers: map[string]float64{"v0": 1}}}, "v0")
 			if err := sh.applyBatch(p, b, now); err != nil {
 				t.Fatal(err)
 			}
 		}
-		goes.latestEnd.Asked, left.latestEnd.Asked = stream.None, stream.None
+		goes.progress.latestEnd.Asked, left.progress.latestEnd.Asked = stream.None, stream.None
 		read(left, 1e9)
 		now += planner.Open(plan).Idle
-		left.latestEnd = stream.End{Stable: left.applied, High: left.applied, Asked: now}
+		left.progress.latestEnd = stream.End{Stable: left.offsets.applied, High: left.offsets.applied, Asked: now}
 		read(goes, 500e9)
 		sh.advanceClosedThrough(now)
 		if sh.closedThrough != 500e9 {
@@ -385,10 +385,10 @@ func TestDecidedIsNotTakenBack(t *testing.T) {
 		through int64
 		left    bool
 	}{{4e9, true}, {5e9, false}} {
-		sh.closedThrough, p.wasIdle = 5e9, true
+		sh.closedThrough, p.idle.notWaitedFor = 5e9, true
 		sh.raiseCommittedThrough(c.through)
-		if p.wasIdle != c.left || sh.committedThrough != c.through {
-			t.Errorf("through %d: left is %v", c.through, p.wasIdle)
+		if p.idle.notWaitedFor != c.left || sh.committedThrough != c.through {
+			t.Errorf("through %d: left is %v", c.through, p.idle.notWaitedFor)
 		}
 	}
 }

@@ -77,7 +77,7 @@ func (z *Size) applyFetch(f *Fetch) error {
 	}
 	for id, end := range f.Ends {
 		if t, p := z.find(id); p != nil {
-			p.noteEnd(end, p.reachedOffset())
+			p.progress.noteEnd(end, p.reachedOffset())
 			t.changed = true
 		}
 	}
@@ -95,7 +95,7 @@ func (z *Size) applyBatches(batches []stream.Batch) error {
 		if p == nil {
 			continue
 		}
-		if !p.resumed {
+		if !p.flow.resumed {
 			return ErrEarly
 		}
 		p.cutAtBound(b)

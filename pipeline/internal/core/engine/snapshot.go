@@ -66,11 +66,11 @@ func (z *Size) requestSnapshot(r *Request) {
 		return
 	}
 	to := state.Writer{Bytes: make([]byte, 0, p.snapshot.Size+p.snapshot.Size/8)}
-	checkpoint.AppendSnapshotHeader(&to, p.refused, p.Starts(), z.plan.Windows)
+	checkpoint.AppendSnapshotHeader(&to, p.replay.leastRefusedTime, p.Starts(), z.plan.Windows)
 	t.store.Encode(&to, &p.Panes, t.fields[p.Source])
 	filter := p.saveDedup(&to)
 	s.upload, s.partition = &Upload{p.ID, to.Bytes, t.store.Describe(&p.Panes)}, p
-	s.ref = checkpoint.SnapshotRef{Label: z.plan.SnapshotLabel(p.ID.Topic), Offset: p.applied, Size: int64(len(to.Bytes)), Described: true, Filter: filter}
+	s.ref = checkpoint.SnapshotRef{Label: z.plan.SnapshotLabel(p.ID.Topic), Offset: p.offsets.applied, Size: int64(len(to.Bytes)), Described: true, Filter: filter}
 	if len(s.upload.description.Panes) > 0 {
 		s.ref.Label = ^s.ref.Label // a release that reads no descriptions would take these panes for whole ones
 	}
@@ -132,14 +132,14 @@ func (s *shard) restoreSnapshot(p *partition, pos checkpoint.Position) error {
 	}
 	if from.Filter != 0 {
 		if rest := r.Bytes(r.Left()); pos.HasFilter() {
-			p.savedFilter = rest
+			p.dedup.saved = rest
 		}
 	}
 	if err != nil || r.Err() != nil || r.Left() > 0 {
 		return unreadableSnapshot(p.ID)
 	}
 	s.noteFields(p, from.Fields)
-	p.snapshot.SnapshotRef, p.refused = from.SnapshotRef, from.Refused
+	p.snapshot.SnapshotRef, p.replay.leastRefusedTime = from.SnapshotRef, from.Refused
 	p.snapshot.outdated = !from.Described || pos.Takeover != nil
 	s.store.Forget(&p.Panes, s.committedThrough)
 	return nil

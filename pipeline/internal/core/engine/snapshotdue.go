@@ -45,7 +45,7 @@ func (s *shard) restartOffset(p *partition) int64 {
 func (s *shard) longestReplay() (longest *partition) {
 	all, most, enough := int64(0), int64(0), s.plan.Snapshots.First
 	for _, p := range s.partitions {
-		n := p.applied - s.restartOffset(p)
+		n := p.offsets.applied - s.restartOffset(p)
 		if all += n; n > most {
 			longest, most = p, n
 		}
@@ -65,11 +65,11 @@ func (s *shard) longestReplay() (longest *partition) {
 func (s *shard) retentionNeedsSnapshot(p *partition, now int64, partitions int) bool {
 	last := &p.snapshot
 	switch {
-	case last.shortRetention == 0 || p.applied <= s.restartOffset(p):
+	case last.shortRetention == 0 || p.offsets.applied <= s.restartOffset(p):
 		return false
-	case last.IsZero() || last.Offset < p.backlogEnd && p.applied >= p.latestEnd.Stable:
+	case last.IsZero() || last.Offset < p.offsets.endAtAssignment && p.offsets.applied >= p.progress.latestEnd.Stable:
 		return true
-	case p.bounded() && p.applied >= p.bound:
+	case p.bounded() && p.offsets.applied >= p.offsets.bound:
 		return true
 	}
 	seconds := min(last.Size*int64(partitions)/bytesPerSecond, last.shortRetention/4e9)

@@ -84,18 +84,18 @@ func (k *spanKind) fold(p *partition, b *stream.Batch, at *stretch, rows windows
 func (k *spanKind) applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (j int, largest int64, err error) {
 	s, h := k.shard, k.gate.holds[p]
 	offset, t := b.Offsets[i], b.Times[i]
-	seen := offset < p.front // its time has moved the watermark already
+	seen := offset < p.offsets.lookedAhead // its time has moved the watermark already
 	if seen {
-		front, _ := slices.BinarySearch(b.Offsets, p.front)
+		front, _ := slices.BinarySearch(b.Offsets, p.offsets.lookedAhead)
 		until = min(until, front)
 	}
-	if h.Early.Has(offset, stream.None) { // some of the following rows are early
-		until, live = i+1, live && !h.Early.Has(offset, t)
+	if h.state.Early.Has(offset, stream.None) { // some of the following rows are early
+		until, live = i+1, live && !h.state.Early.Has(offset, t)
 	}
 	at := k.stretchAt(t)
 	j, largest = sameRange(b.Times, i, until, at.first, min(at.last, limit))
 	known := len(s.scratch.ignoredRows)
-	if h.Settled = max(h.Settled, largest+1); !h.earlyInPanes.Has(offset, t) {
+	if h.state.Settled = max(h.state.Settled, largest+1); !h.earlyInPanes.Has(offset, t) {
 		err = k.applyStretch(p, b, &at, i, j, live)
 	}
 	if seen {
@@ -130,7 +130,7 @@ func (k *spanKind) applyPart(p *partition, b *stream.Batch, at *stretch, rows wi
 	if live {
 		var fates Fates
 		k.count(at, &fates, rows.Length()-len(refused))
-		p.uncommitted.count(fates)
+		p.uncommitted.counts.count(fates)
 	}
 	return s.refuseRows(p, b, refused, live)
 }
@@ -147,7 +147,7 @@ func (k *spanKind) count(at *stretch, rows *Fates, n int) {
 func (k *spanKind) applyRecord(p *partition, b *stream.Batch, r *record, live bool) {
 	s, h := k.shard, k.gate.holds[p]
 	last := slices.Max(b.Times[r.from:r.to])
-	r.alreadyTimed, r.alreadyCounted = r.Offset < p.front, h.Early.Has(r.Offset, last)
+	r.alreadyTimed, r.alreadyCounted = r.Offset < p.offsets.lookedAhead, h.state.Early.Has(r.Offset, last)
 	if h.earlyInPanes.Has(r.Offset, last) {
 		r.alreadyCounted = true
 		return
@@ -159,7 +159,7 @@ func (k *spanKind) applyRecord(p *partition, b *stream.Batch, r *record, live bo
 	for i := 0; i < len(r.passing); i = j {
 		at, list := k.stretchAt(r.passing[i].pane), s.scratch.rows[:0]
 		for j = i; j < len(r.passing) && at.first <= r.passing[j].pane && r.passing[j].pane <= at.last; j++ {
-			list, h.Settled = append(list, r.passing[j].row), max(h.Settled, r.passing[j].pane+1)
+			list, h.state.Settled = append(list, r.passing[j].row), max(h.state.Settled, r.passing[j].pane+1)
 		}
 		s.scratch.rows = list
 		for _, part := range k.split(p, &at, windows.Listed(list)) {

@@ -43,7 +43,7 @@ func (k *spanKind) emit(e windows.Emission, most int) ([]stream.Result, int64, b
 // lastEnd lets silence close spans without records, too, if they have results. A partition that never had a
 // record is idle at once, so its silence does not count. A span that ends after the start of a bounded run may still get records.
 func (k *spanKind) lastEnd(p *partition) int64 {
-	if !k.shard.plan.Spec.Window.Empty || p.largestTime == stream.None && !p.bounded() {
+	if !k.shard.plan.Spec.Window.Empty || p.progress.largestTime == stream.None && !p.bounded() {
 		return k.clock.lastEnd(p)
 	}
 	if end := max(k.shard.declared.LastEnd(k.gate.holds[p].runStartedAt), k.clock.lastEnd(p)); end > k.shard.committedThrough {
@@ -61,11 +61,11 @@ func (k *spanKind) drop(p *partition) {
 
 func (k *spanKind) section(p *partition, closed int64) (checkpoint.Section, string) {
 	h := k.gate.holds[p]
-	h.Early, h.Front = h.Early.From(p.applied), 0
+	h.state.Early, h.state.Front = h.state.Early.From(p.offsets.applied), 0
 	if p.bounded() {
-		h.Front = p.front
+		h.state.Front = p.offsets.lookedAhead
 	}
-	state := h.State
-	state.Digest = k.shard.declared.Digest(closed, h.Settled)
+	state := h.state
+	state.Digest = k.shard.declared.Digest(closed, h.state.Settled)
 	return checkpoint.SectionSpans, state.Encode()
 }

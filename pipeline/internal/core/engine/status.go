@@ -111,7 +111,7 @@ func (s *shard) status(now int64) ShardStatus {
 		out.Replaying = out.Replaying || p.replaying()
 		out.Panes += p.Count()
 		out.Cells += p.Held
-		out.Letters += len(p.deadLetters)
+		out.Letters += len(p.uncommitted.deadLetters)
 		out.Partitions = append(out.Partitions, s.partitionStatus(p, now))
 	}
 	return out
@@ -139,8 +139,8 @@ func (s *shard) partitionStatus(p *partition, now int64) PartitionStatus {
 	}
 	return PartitionStatus{
 		SnapshotTime: saved.Written, SnapshotBytes: saved.Size,
-		Partition: p.ID, Committed: p.lastCommit.offset, Applied: p.applied, Replay: s.restartOffset(p),
-		Largest: p.largestTime, Watermark: p.watermark, Delay: p.usualDelay, Active: p.activeSince, End: p.latestEnd, Stop: p.bound,
-		Idle: s.isIdle(p, now), Paused: p.paused, Waits: p.front > p.applied, Asks: s.needsEnd(p, now),
+		Partition: p.ID, Committed: p.lastCommit.offset, Applied: p.offsets.applied, Replay: s.restartOffset(p),
+		Largest: p.progress.largestTime, Watermark: p.progress.watermark, Delay: p.progress.usualDelay, Active: p.idle.activeSince, End: p.progress.latestEnd, Stop: p.offsets.bound,
+		Idle: s.isIdle(p, now), Paused: p.flow.paused, Waits: p.offsets.lookedAhead > p.offsets.applied, Asks: s.needsEnd(p, now),
 	}
 }

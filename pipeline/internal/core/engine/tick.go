@@ -19,28 +19,28 @@ import (
 // Ticks reach back to the first record of the open windows, whatever snapshot there is. So for long windows
 // the last tick is raised in place, if it then still refuses all that it has refused.
 func (p *partition) updateTick(offset, now, maxFuture int64, raises bool) {
-	if p.filter != nil && offset < p.filter.nextOffset { // it has decided on these records under the ticks that there are
+	if p.dedup.shared != nil && offset < p.dedup.shared.nextOffset { // it has decided on these records under the ticks that there are
 		return
 	}
-	interval := checkpoint.Minute << min(len(p.ticks)/16, 24)
+	interval := checkpoint.Minute << min(len(p.replay.ticks)/16, 24)
 	m := stream.Windows{Size: interval, Advance: interval}.Ceil(now) / checkpoint.Minute
-	switch n := len(p.ticks); {
-	case n > 0 && p.ticks[n-1].Minute >= m:
-	case n > 0 && raises && limitOfTick(m, maxFuture) < p.refused:
-		p.ticks[n-1].Minute = m
+	switch n := len(p.replay.ticks); {
+	case n > 0 && p.replay.ticks[n-1].Minute >= m:
+	case n > 0 && raises && limitOfTick(m, maxFuture) < p.replay.leastRefusedTime:
+		p.replay.ticks[n-1].Minute = m
 	default:
-		p.ticks, p.refused = append(p.ticks, checkpoint.Tick{From: offset, Minute: m}), math.MaxInt64
+		p.replay.ticks, p.replay.leastRefusedTime = append(p.replay.ticks, checkpoint.Tick{From: offset, Minute: m}), math.MaxInt64
 	}
 }
 
 // noteRefused notes the times beyond their limit. They are of records from an offset on, under one tick.
 func (p *partition) noteRefused(offset int64, times []int64, limit int64) {
-	if n := len(p.ticks); n == 0 || offset < p.ticks[n-1].From {
+	if n := len(p.replay.ticks); n == 0 || offset < p.replay.ticks[n-1].From {
 		return
 	}
 	for _, at := range times {
 		if at > limit {
-			p.refused = min(p.refused, at)
+			p.replay.leastRefusedTime = min(p.replay.leastRefusedTime, at)
 		}
 	}
 }
@@ -49,12 +49,12 @@ func (p *partition) noteRefused(offset int64, times []int64, limit int64) {
 // which it holds.
 func (p *partition) timeLimit(offset, maxFuture int64) (timeLimit, until int64) {
 	timeLimit, until = math.MaxInt64, math.MaxInt64
-	for i := len(p.ticks) - 1; i >= 0; i-- {
-		if t := p.ticks[i]; t.From <= offset {
+	for i := len(p.replay.ticks) - 1; i >= 0; i-- {
+		if t := p.replay.ticks[i]; t.From <= offset {
 			timeLimit = limitOfTick(t.Minute, maxFuture)
 			break
 		}
-		until = p.ticks[i].From
+		until = p.replay.ticks[i].From
 	}
 	return timeLimit, until
 }

@@ -28,9 +28,9 @@ type rowAt struct {
 
 // partitionDedup is what one size's partition knows of the filter.
 type partitionDedup struct {
-	filter      *deduplicator // nil if the source has no unique
-	filterStart unique.Start  // for replay_from of the last commit
-	savedFilter []byte        // from its snapshot, until the worker has restored the filter
+	shared *deduplicator // nil if the source has no unique
+	start  unique.Start  // for replay_from of the last commit
+	saved  []byte        // from its snapshot, until the worker has restored the filter
 }
 
 // restoreDeduplicators gives the partitions that some events have assigned their filters. If one was assigned
@@ -46,24 +46,24 @@ func (w *Worker) restoreDeduplicators(events []Event) {
 
 func (w *Worker) restoreDeduplicator(pos *checkpoint.Position) (err error) {
 	all, rules := w.inAllSizes(pos.Partition), w.firstSize().plan.UniqueOf(pos.Topic)
-	if all == nil || all[0].filter != nil || rules.Label == 0 {
+	if all == nil || all[0].dedup.shared != nil || rules.Label == 0 {
 		return nil
 	}
 	sizes, earliest := pos.Sizes(), pos.Earliest()
 	start := unique.Start{Offset: pos.First(), Time: earliest.Checkpoint.UniqueStart().Time}
 	f := &deduplicator{Filter: unique.New(rules, start, earliest.Checkpoint.Replay), nextOffset: start.Offset}
 	if earliest.HasFilter() {
-		if f.Filter, err = unique.Decode(rules, all[slices.Index(sizes, earliest)].savedFilter); err != nil {
+		if f.Filter, err = unique.Decode(rules, all[slices.Index(sizes, earliest)].dedup.saved); err != nil {
 			return unreadableSnapshot(pos.Partition)
 		}
 	}
 	for i, p := range all {
-		p.partitionDedup = partitionDedup{filterStart: sizes[min(i, len(sizes)-1)].Checkpoint.UniqueStart()}
-		if !earliest.HasFilter() && p.filterStart.Time == stream.None && start.Offset < p.filterStart.Offset {
-			p.filterStart = start // its own was searched for, and would give other sizes other verdicts
+		p.dedup = partitionDedup{start: sizes[min(i, len(sizes)-1)].Checkpoint.UniqueStart()}
+		if !earliest.HasFilter() && p.dedup.start.Time == stream.None && start.Offset < p.dedup.start.Offset {
+			p.dedup.start = start // its own was searched for, and would give other sizes other verdicts
 		}
-		p.extendTicksBack(p.filterStart.Offset, w.now)
-		p.filter = f
+		p.extendTicksBack(p.dedup.start.Offset, w.now)
+		p.dedup.shared = f
 	}
 	return nil
 }
@@ -72,9 +72,9 @@ func (w *Worker) restoreDeduplicator(pos *checkpoint.Position) (err error) {
 // tick, or with the clock.
 func (p *partition) extendTicksBack(offset, now int64) {
 	switch {
-	case len(p.ticks) > 0:
-		p.ticks[0].From = min(p.ticks[0].From, offset)
-	case offset < p.committed:
+	case len(p.replay.ticks) > 0:
+		p.replay.ticks[0].From = min(p.replay.ticks[0].From, offset)
+	case offset < p.offsets.committed:
 		p.updateTick(offset, now, 0, false)
 	}
 }
@@ -95,15 +95,15 @@ func (w *Worker) inAllSizes(id stream.Partition) []*partition {
 
 // dedupStartFor returns where a filter has to start for a replay of windows from an offset on.
 func (p *partition) dedupStartFor(replay int64) unique.Start {
-	if p.filter == nil {
+	if p.dedup.shared == nil {
 		return unique.Start{}
 	}
-	return p.filter.StartFor(replay, p.filterStart)
+	return p.dedup.shared.StartFor(replay, p.dedup.start)
 }
 
 // firstOffsetRead is the first offset that a replay of windows from an offset on reads.
 func (p *partition) firstOffsetRead(replay int64) int64 {
-	if p.filter == nil {
+	if p.dedup.shared == nil {
 		return replay
 	}
 	return min(replay, p.dedupStartFor(replay).Offset)
@@ -111,30 +111,32 @@ func (p *partition) firstOffsetRead(replay int64) int64 {
 
 // dedupSection is the SectionUnique of a checkpoint with a replay_from.
 func (p *partition) dedupSection(replay int64) string {
-	if p.filter == nil {
+	if p.dedup.shared == nil {
 		return ""
 	}
-	return p.dedupStartFor(replay).Section(p.filter.Label)
+	return p.dedupStartFor(replay).Section(p.dedup.shared.Label)
 }
 
 // rebuildsDedup reports whether the filter is still reading the rows that it has to remember.
-func (p *partition) rebuildsDedup() bool { return p.filter != nil && p.filter.nextOffset < p.applied }
+func (p *partition) rebuildsDedup() bool {
+	return p.dedup.shared != nil && p.dedup.shared.nextOffset < p.offsets.applied
+}
 
 // saveDedup appends the filter to a snapshot of the partition, and returns its label; 0 if there is none.
 func (p *partition) saveDedup(to *state.Writer) uint32 {
-	if p.filter == nil {
+	if p.dedup.shared == nil {
 		return 0
 	}
-	p.filter.Encode(to)
-	return p.filter.Label
+	p.dedup.shared.Encode(to)
+	return p.dedup.shared.Label
 }
 
 // identityCount returns about how many identities the filters remember.
 func (w *Worker) identityCount() (n int64) {
 	for _, t := range w.firstSize().shards {
 		for _, p := range t.partitions {
-			if p.filter != nil {
-				n += p.filter.Held()
+			if p.dedup.shared != nil {
+				n += p.dedup.shared.Held()
 			}
 		}
 	}

@@ -18,7 +18,7 @@ func (s *shard) advanceClosedThrough(now int64) {
 			return
 		}
 		if s.isIdle(p, now) {
-			p.wasIdle = true
+			p.idle.notWaitedFor = true
 		} else {
 			active = true
 		}
@@ -42,9 +42,9 @@ func (s *shard) advanceClosedThrough(now int64) {
 func (s *shard) watermark(now int64) int64 {
 	low, high, active := int64(math.MaxInt64), int64(stream.None), false
 	for _, p := range s.partitions {
-		high = max(high, p.watermark)
+		high = max(high, p.progress.watermark)
 		if !s.isIdle(p, now) {
-			low, active = min(low, p.watermark), true
+			low, active = min(low, p.progress.watermark), true
 		}
 	}
 	if active {
@@ -103,22 +103,22 @@ func (s *shard) isIdle(p *partition, now int64) bool {
 	if p.bounded() {
 		return p.atBound()
 	}
-	if p.paused || s.plan.Idle == 0 || p.latestEnd.Asked == stream.None || now-p.latestEnd.Asked > 3*s.plan.AskEvery() {
+	if p.flow.paused || s.plan.Idle == 0 || p.progress.latestEnd.Asked == stream.None || now-p.progress.latestEnd.Asked > 3*s.plan.AskEvery() {
 		return false
 	}
-	if p.reachedOffset() < p.latestEnd.Stable || p.latestEnd.Stable != p.latestEnd.High || p.reachedOffset() > p.latestEnd.High {
+	if p.reachedOffset() < p.progress.latestEnd.Stable || p.progress.latestEnd.Stable != p.progress.latestEnd.High || p.reachedOffset() > p.progress.latestEnd.High {
 		return false // there is more to read, or more has come since the answer
 	}
-	if p.latestEnd.High == 0 {
-		return p.latestEnd.Asked >= p.activeSince // an older answer may miss a record that came when the shard became active
+	if p.progress.latestEnd.High == 0 {
+		return p.progress.latestEnd.Asked >= p.idle.activeSince // an older answer may miss a record that came when the shard became active
 	}
-	return p.latestEnd.Asked-p.activeSince >= s.plan.Idle || p.largestTime != stream.None && s.hasUnsetClock(p)
+	return p.progress.latestEnd.Asked-p.idle.activeSince >= s.plan.Idle || p.progress.largestTime != stream.None && s.hasUnsetClock(p)
 }
 
 // hasUnsetClock reports whether the clocks of a partition's producers were never set: its live records
 // are older than any usual delay, and those of another partition are not.
 func (s *shard) hasUnsetClock(p *partition) bool {
-	return p.isLive() && p.age() > longestDelay && slices.ContainsFunc(s.partitions, func(q *partition) bool { return q.isLive() && q.age() <= longestDelay })
+	return p.progress.isLive() && p.progress.age() > longestDelay && slices.ContainsFunc(s.partitions, func(q *partition) bool { return q.progress.isLive() && q.progress.age() <= longestDelay })
 }
 
 // needsEnd reports whether the end of a partition has to be asked for: the partition may be
@@ -127,8 +127,8 @@ func (s *shard) needsEnd(p *partition, now int64) bool {
 	switch {
 	case p.bounded():
 		return false
-	case p.watermark < p.largestTime && p.reachedOffset() >= p.latestEnd.High:
+	case p.progress.watermark < p.progress.largestTime && p.reachedOffset() >= p.progress.latestEnd.High:
 		return true
 	}
-	return s.plan.Idle > 0 && (p.largestTime == stream.None || now-p.activeSince >= s.plan.Idle)
+	return s.plan.Idle > 0 && (p.progress.largestTime == stream.None || now-p.idle.activeSince >= s.plan.Idle)
 }

@@ -13,10 +13,10 @@ import (
 // later it reports the ends of all partitions.
 func (s *shard) reads(tb testing.TB, p *partition, at int64, times ...int64) {
 	tb.Helper()
-	b := &stream.Batch{Partition: p.ID, Next: p.applied + int64(len(times))}
+	b := &stream.Batch{Partition: p.ID, Next: p.offsets.applied + int64(len(times))}
 	testkit.Lay(s.plan.Plan, b, 2)
 	for i, second := range times {
-		b.Offsets, b.Times, b.Schemas = append(b.Offsets, p.applied+int64(i)), append(b.Times, second*1e9), append(b.Schemas, 1)
+		b.Offsets, b.Times, b.Schemas = append(b.Offsets, p.offsets.applied+int64(i)), append(b.Times, second*1e9), append(b.Schemas, 1)
 		for c := range b.Numbers {
 			b.Numbers[c] = append(b.Numbers[c], 1)
 		}
@@ -31,7 +31,7 @@ func (s *shard) reads(tb testing.TB, p *partition, at int64, times ...int64) {
 // passes moves the time to a second at which nothing is left to read.
 func (s *shard) passes(at int64) {
 	for _, p := range s.partitions {
-		p.noteEnd(stream.End{Stable: p.applied, High: p.applied, Asked: at * 1e9}, p.applied)
+		p.progress.noteEnd(stream.End{Stable: p.offsets.applied, High: p.offsets.applied, Asked: at * 1e9}, p.offsets.applied)
 	}
 	s.advanceClosedThrough(at * 1e9)
 }
@@ -111,8 +111,8 @@ func TestFieldAheadOfTheClock(t *testing.T) {
 		sh.partitionCount, sh.assignedCount = 1, 1
 		const now = 1_700_000_000
 		sh.reads(t, sh.partitions[0], now, now, now+1e7, now+60)
-		if p := sh.partitions[0]; len(p.deadLetters) != 1 || p.largestTime != (now+60)*1e9 {
-			t.Errorf("time %q: %d records refused, the largest event time is %d s", field, len(p.deadLetters), p.largestTime/1e9)
+		if p := sh.partitions[0]; len(p.uncommitted.deadLetters) != 1 || p.progress.largestTime != (now+60)*1e9 {
+			t.Errorf("time %q: %d records refused, the largest event time is %d s", field, len(p.uncommitted.deadLetters), p.progress.largestTime/1e9)
 		}
 	}
 }
