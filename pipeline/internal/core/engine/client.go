@@ -6,58 +6,88 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
 )
 
-// This file has all that a worker needs of the outside world.
+// This file defines everything that a worker needs from the outside world: a client that polls and commits, and the
+// data that goes back and forth.
+//
+// A membership is one stay of the worker in the consumer group, and the worker's state lasts only as long as that. A
+// shard is the set of partitions whose records are aggregated together, and its windows are final up to the event time
+// committed-through. A snapshot is a saved copy of a partition's open windows. A span is a window that a record of
+// another topic declares.
 
-// Client is the broker as a worker sees it, and the clock.
+// Client is the broker and the clock, as a worker sees them.
 type Client interface {
 	// Poll waits a moment for records of the resumed partitions. An error ends the membership.
 	Poll(Request) (Fetch, error)
-	// Commit runs one transaction: results, dead letters and offsets become visible together, or
-	// none does. It is refused if the assignment changed after the Fetch of c.Generation. false
-	// means that it was aborted, and can be tried again. The error Refused means that it was
-	// aborted because sinks refuse results for good, and ErrOffsetsRefused that its offsets may be too many.
-	// Any other error means that the outcome is
-	// unknown: the membership ends, and the worker's state is dropped. The results are valid until
-	// Commit returns: the next commit uses their memory again.
+
+	// Commit runs one transaction, in which results, dead letters and offsets become visible together or not at all.
+	// The client must refuse it if the assignment has changed since the Fetch that had c.Generation.
+	//
+	// If committed is false and there is no error, the transaction was aborted and can be tried again. The error
+	// *Refused means that it was aborted because some sinks refuse results for good. ErrOffsetsRefused means that it
+	// was aborted and may have had too many offsets. Any other error means that nobody knows whether it was
+	// committed, so the membership ends and the worker's state is dropped.
+	//
+	// The results are valid only until Commit returns, because the next commit reuses their memory.
 	Commit(c *Commit) (committed bool, err error)
 }
 
-// Gradual is a client that sends the first results of a commit before the last ones are computed,
-// so that the broker works at the same time as the worker.
+// Gradual is a client that sends the first results of a commit before the last ones are computed, so that the broker
+// and the worker are busy at the same time.
 type Gradual interface {
-	// CommitGradually is called in place of Commit. The results lack Fields and Aggregates
-	// until compute gives them to the first n.
+	// CommitGradually is called in place of Commit. The results have no Fields and Aggregates yet. The client calls
+	// compute(n) to fill them in for the first n results.
 	CommitGradually(c *Commit, compute func(n int)) (committed bool, err error)
 }
 
-// Paged is a gradual client that also writes the unlisted results of a commit, if TakesPages says so.
-// After Commit.NextPage, compute counts in that page.
+// Paged is a gradual client that can take the results of a very large window in pages (see Commit.Unlisted). After a
+// call of Commit.NextPage, the argument of compute counts from the start of the new page.
 type Paged interface {
 	Gradual
+	// TakesPages reports whether the worker may leave results unlisted.
 	TakesPages() bool
 }
 
-// Request is what a worker asks of the next poll.
+// Request is what a worker asks the client to do in the next poll.
 type Request struct {
-	Resume  []stream.Partition // to be read from now on
-	Pause   []stream.Partition // not to be read any more
-	Ends    []stream.Partition // whose ends are to be asked for
-	Save    []*Upload          // to be written in the background
-	Again   []Offset           // to be read from these offsets on, paused or not; what was fetched of them is dropped
-	Decided int64              // the least committed-through of the shards, or None: spans that end by then are not needed
+	// Resume lists the partitions to read from now on.
+	Resume []stream.Partition
+	// Pause lists the partitions to stop reading.
+	Pause []stream.Partition
+	// Ends lists the partitions whose end offsets the client should ask the broker for.
+	Ends []stream.Partition
+	// Save lists the snapshots to write in the background.
+	Save []*Upload
+	// Again lists partitions to read again from an offset on, even if they are paused. The client drops what it has
+	// already fetched of them.
+	Again []Offset
+	// Decided is the least committed-through time of the worker's shards, or None. The spans that end by then are no
+	// longer needed. The name is released, so it stays.
+	Decided int64
 }
 
-// Fetch is what a poll brings. Events happened before the poll, and are applied first.
+// Fetch is what a poll brings.
 type Fetch struct {
-	Now        int64 // ns; never goes back within a membership
-	Generation int64 // counts the changes of the assignment up to here
-	Busy       bool  // a commit would have to wait until the one before it is complete, for seconds at most
-	Most       int   // about how many results a commit may have; 0: as many as the plan says
-	Events     []Event
-	Ends       map[stream.Partition]stream.End
-	Batches    []stream.Batch
-	Saves      bool // the client writes snapshots
-	Saved      []Saved
-	Spans      spans.News   // from the topic that declares windows; a Ledger comes with each Assigned
-	State      state.Extent // of the state topic, if the plan depends on it
+	// Now is the clock time, in ns since the epoch. It never goes back within a membership.
+	Now int64
+	// Generation counts the changes of the assignment so far, including those in Events.
+	Generation int64
+	// Busy is set if a commit would have to wait until the broker has completed the previous one, which takes a few
+	// seconds at most.
+	Busy bool
+	// Most is roughly how many results a commit may have. If it is 0, only the plan's limit applies.
+	Most int
+	// Events are the changes of the assignment. They happened before the poll, so they are applied first.
+	Events []Event
+	// Ends has the answers to Request.Ends.
+	Ends map[stream.Partition]stream.End
+	// Batches has the decoded records.
+	Batches []stream.Batch
+	// Saves is set if the client is able to write snapshots.
+	Saves bool
+	// Saved reports on the uploads of Request.Save that have ended.
+	Saved []Saved
+	// Spans is what has come from the topic that declares windows. It has a Ledger whenever Events has an Assigned.
+	Spans spans.News
+	// State is the range of offsets that the state topic has. It is set only if the plan depends on that topic.
+	State state.Extent
 }

@@ -10,55 +10,80 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/symptoms"
 )
 
-// Worker runs the shards of a plan that one member of the group owns. It is used by one
-// goroutine and starts none: each Step is one round.
+// This file has the worker and its poll loop.
+//
+// A worker has one Size for each window size: first that of window, and then those of the rollups. Each size has its
+// own copy of the worker's shards. A shard is the set of partitions whose records are aggregated together.
+
+// Worker runs those shards of a plan that one member of the consumer group owns. Only one goroutine may use it, and it
+// starts none. Its owner calls Step in a loop.
 type Worker struct {
 	*lastPoll
-	client      Client
-	sizes       []*Size   // that of window, and then those of the rollups
-	dedup       dedupWork // of duplicates
-	endsAskedAt int64     // when the ends of partitions were last asked for; None
+	client Client
+	// sizes has the size of window, and then those of the rollups.
+	sizes []*Size
+	// dedup is the working memory of source.unique.
+	dedup dedupWork
+	// endsAskedAt is the clock time at which a request last asked for the end offsets of partitions, or None.
+	endsAskedAt int64
 }
 
-// lastPoll is what the client said last. A worker shares it with its sizes.
+// lastPoll is what the client reported in its last Fetch. A worker shares it with its sizes.
 type lastPoll struct {
-	now         int64
-	generation  int64
-	brokerBusy  bool // the broker still completes the last transaction
-	resultLimit int  // about how many results the client takes at once; 0: any number
-	stateTopic  state.Extent
+	now         int64        // the clock time in ns, or None before the first poll
+	generation  int64        // how often the assignment has changed
+	brokerBusy  bool         // whether the broker is still completing the last transaction
+	resultLimit int          // roughly how many results the client takes in one commit, or 0 for any number
+	stateTopic  state.Extent // the offsets that the state topic has
 }
 
-// NewWorker makes a worker that owns nothing yet. Under --until-end, closeOpen closes the
-// windows that are still open when everything is read.
+// NewWorker returns a worker that owns no partitions yet. closeOpen matters only under --until-end, where it makes the
+// worker close the windows that are still open when everything has been read.
 func NewWorker(plan *planner.Plan, client Client, closeOpen bool) *Worker {
-	w := &Worker{lastPoll: &lastPoll{now: stream.None}, client: client, endsAskedAt: stream.None, dedup: newDedupWork(planner.Open(plan))}
-	for i, of := range plan.Sizes() {
-		size := newSize(planner.Open(of), w.lastPoll, closeOpen)
+	w := &Worker{
+		lastPoll:    &lastPoll{now: stream.None},
+		client:      client,
+		endsAskedAt: stream.None,
+		dedup:       newDedupWork(planner.Open(plan)),
+	}
+	for i, planOfSize := range plan.Sizes() {
+		size := newSize(planner.Open(planOfSize), w.lastPoll, closeOpen)
 		size.isRollup = i > 0
-		if c, ok := client.(Paged); ok && c.TakesPages() {
+		if paged, ok := client.(Paged); ok && paged.TakesPages() {
 			size.store.ListInPages()
 		}
 		w.sizes = append(w.sizes, size)
 	}
-	w.firstSize().observer = symptoms.NewObserver(planner.Open(plan)) // all sizes have the same rows, and its windows close soonest
+	// One observer is enough, because all sizes get the same rows. The windows of the first size close soonest.
+	w.firstSize().observer = symptoms.NewObserver(planner.Open(plan))
 	return w
 }
 
-// Step polls once, applies what came, closes windows, and commits when a commit is due. An error
-// ends the membership; a Stop ends the pipeline.
+// Step polls once, applies what has come, closes windows, and commits if a commit is due. After an error the worker
+// must not be used again: its membership of the consumer group ends. If the error is a *stream.Stop, the whole
+// pipeline ends.
 func (w *Worker) Step() error {
-	f, err := w.client.Poll(w.request())
+	fetch, err := w.client.Poll(w.request())
 	if err != nil {
 		return err
 	}
-	w.applyEvents(&f)
-	if err := w.findDuplicates(&f); err != nil {
+	w.applyEvents(&fetch)
+	if err := w.findDuplicates(&fetch); err != nil {
 		return err
 	}
-	for _, phase := range [...]func(*Size) error{
-		func(z *Size) error { return z.applyFetch(&f) }, (*Size).closeWindows, w.stopIfOnlyBlockedLeft, w.commit, w.commitPartials, (*Size).checkSamples, (*Size).checkKeepers,
-	} {
+
+	// Each phase runs for all sizes before the next one begins, because a commit of one size also commits the
+	// offsets of the others.
+	phases := [...]func(*Size) error{
+		func(size *Size) error { return size.applyFetch(&fetch) },
+		(*Size).closeWindows,
+		w.stopIfOnlyBlockedLeft,
+		w.commit,
+		w.commitPartials,
+		(*Size).checkSamples,
+		(*Size).checkKeepers,
+	}
+	for _, phase := range phases {
 		for _, size := range w.sizes {
 			if err := phase(size); err != nil {
 				return err
@@ -68,48 +93,62 @@ func (w *Worker) Step() error {
 	return nil
 }
 
-// applyEvents takes the time of a poll, and passes its events to all sizes.
-func (w *Worker) applyEvents(f *Fetch) {
-	*w.lastPoll = lastPoll{now: f.Now, generation: f.Generation, brokerBusy: f.Busy, resultLimit: f.Most, stateTopic: f.State}
+// applyEvents stores the clock time and the other readings of a poll, and applies its changes of the assignment to all
+// sizes.
+func (w *Worker) applyEvents(fetch *Fetch) {
+	*w.lastPoll = lastPoll{
+		now:         fetch.Now,
+		generation:  fetch.Generation,
+		brokerBusy:  fetch.Busy,
+		resultLimit: fetch.Most,
+		stateTopic:  fetch.State,
+	}
+	assignmentChanged := len(fetch.Events) > 0
 	for i, size := range w.sizes {
-		size.cadence.startInterval(w.now)
-		for _, e := range f.Events {
-			eventForSize(e, i).apply(size)
+		size.cadence.startInterval(w.now) // This is the first clock time that is known after a commit.
+		for _, event := range fetch.Events {
+			eventForSize(event, i).apply(size)
 		}
-		if len(f.Events) > 0 {
+		if assignmentChanged {
 			size.updateShardCounts()
 		}
 	}
-	if len(f.Events) > 0 {
+	if assignmentChanged {
 		w.linkShards()
 	}
 }
 
-// firstSize is the size of window. The released methods of a worker report on it, unless they say otherwise.
+// firstSize returns the size of window, as opposed to those of the rollups. The exported methods of Worker report on
+// this size unless they say otherwise.
 func (w *Worker) firstSize() *Size { return w.sizes[0] }
 
-// anyShard reports whether a shard of any size is as asked.
-func (w *Worker) anyShard(is func(*shard) bool) bool {
-	return slices.ContainsFunc(w.sizes, func(size *Size) bool { return slices.ContainsFunc(size.shards, is) })
+// anyShard reports whether a shard of any size meets a condition.
+func (w *Worker) anyShard(condition func(*shard) bool) bool {
+	return slices.ContainsFunc(w.sizes, func(size *Size) bool {
+		return slices.ContainsFunc(size.shards, condition)
+	})
 }
 
-// Sizes returns the window sizes of a worker: that of window, and then those of the rollups. It is a
-// function, like some others here, since the methods of Worker are public API.
+// Sizes returns the window sizes of a worker: that of window, and then those of the rollups. Like some others in this
+// package, it is a function because the methods of Worker are public API.
 func Sizes(w *Worker) []*Size { return w.sizes }
 
-// Totals says what happened to the offsets that this worker committed.
+// Totals returns, for each partition, the outcomes of the offsets that this worker has committed.
 func (w *Worker) Totals() map[stream.Partition]Counts { return w.firstSize().Totals() }
 
-// Losses are the records that this worker committed and that are in no result.
+// Losses returns the counts of the records that this worker has committed and that are in no result.
 func (w *Worker) Losses() *Losses { return w.firstSize().Losses() }
 
-// Held is the number of group states in the open windows of all sizes, one for each group, pane and partition.
-func (w *Worker) Held() (n int) {
+// Held returns the number of group states in the open windows of all sizes. There is one for each combination of group,
+// pane and partition, where a pane is a stretch of event time that no window boundary divides.
+func (w *Worker) Held() int {
+	states := 0
 	for _, size := range w.sizes {
-		n += size.store.Held
+		states += size.store.Held
 	}
-	return n
+	return states
 }
 
-// Symptoms returns what the samples of counters and gauges have shown so far. The list only grows.
+// Symptoms returns the signs found so far that the spec does not fit the counters and gauges which it reads. The list
+// only grows.
 func Symptoms(w *Worker) []finding.Finding { return w.firstSize().observer.Findings() }
