@@ -9,15 +9,22 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file follows the assignment: which partitions are here, and whether they make whole shards.
+// This file follows the consumer group's assignment: which partitions this worker has, and whether it has all
+// partitions of each shard.
+//
+// A shard is the set of partitions whose records are aggregated together, so it can close windows and commit only while
+// one worker has all of them. A partition comes in two steps. First the group's leader assigns it (Synced). Then the
+// client reads its last commit and brings its position (Assigned), and only from then on is the partition "here". Each
+// window size (Size) follows the events by itself.
 
 // Event is a change of what the worker owns.
-type Event interface{ apply(z *Size) }
+type Event interface{ apply(size *Size) }
 
-// Joining says what the member still owns when it joins again. It has lost the rest.
+// Joining says what the member still owns when it joins the group again. It has lost all other partitions.
 type Joining struct{ Owned []stream.Partition }
 
-// Synced says what the leader assigned, and how many partitions each topic of the group has.
+// Synced says which partitions the leader has assigned to this member, and how many partitions each topic of the group
+// has according to the leader.
 type Synced struct {
 	Owned  []stream.Partition
 	Counts map[string]int32
@@ -26,155 +33,172 @@ type Synced struct {
 // Lost says which partitions were taken away.
 type Lost struct{ Partitions []stream.Partition }
 
-// Assigned brings partitions with the positions from which they are read, and the number of
-// partitions of each topic that the group has committed (Plan.Counts).
+// Assigned brings new partitions, with the positions from which they are read. Counts has, for each topic, the number
+// of partitions that the group has committed (see Plan.Counts).
 type Assigned struct {
 	Positions []checkpoint.Position
 	Counts    map[string]int32
 }
 
-// ownership is the shards of a size that are here, and what the group has said about all shards.
+// ownership has the shards of one size that are here, and what the group has said about all shards.
 type ownership struct {
-	shards     []*shard // sorted by name
-	byName     map[string]*shard
-	shardNames map[stream.Partition]string // of the partitions seen so far
+	shards     []*shard                    // those with at least one partition here, sorted by name
+	byName     map[string]*shard           // the same shards
+	shardNames map[stream.Partition]string // a cache of Plan.Shard
 
-	leaderCounts    map[string]int32 // partitions of each topic, as the leader knows them
-	committedCounts map[string]int32 // partitions of each topic that the group has committed
-	partitionCounts map[string]int   // partitions of each shard
-	assignedCounts  map[string]int   // how many of them the leader has assigned to this worker
-	synced          bool             // the leader has answered
-	awaitsShard     bool             // an assigned shard is not here yet
+	leaderCounts    map[string]int32 // by topic, how many partitions the leader knows
+	committedCounts map[string]int32 // by topic, how many partitions the group has committed
+	partitionCounts map[string]int   // by shard, how many partitions it has
+	assignedCounts  map[string]int   // by shard, how many of its partitions the leader has assigned to this worker
+	synced          bool             // whether the leader has sent an assignment
+	awaitsShard     bool             // whether an assigned shard has no partition here yet
 }
 
 func newOwnership() ownership {
-	return ownership{byName: map[string]*shard{}, shardNames: map[stream.Partition]string{}}
+	return ownership{
+		byName:     map[string]*shard{},
+		shardNames: map[stream.Partition]string{},
+	}
 }
 
-// joined reports whether the leader has assigned partitions, and each of their shards is here.
+// joined reports whether the leader has sent an assignment, and each shard in it has a partition here.
 func (o *ownership) joined() bool { return o.synced && !o.awaitsShard }
 
-// shardName names the shard of a partition.
-func (z *Size) shardName(id stream.Partition) string {
-	shard, ok := z.shardNames[id]
+// shardName returns the name of the shard that a partition belongs to, whoever owns it.
+func (size *Size) shardName(id stream.Partition) string {
+	name, ok := size.shardNames[id]
 	if !ok {
-		shard = z.plan.Shard(id)
-		z.shardNames[id] = shard
+		name = size.plan.Shard(id)
+		size.shardNames[id] = name
 	}
-	return shard
+	return name
 }
 
-// find gives a partition and its shard, or nil if the worker does not have it.
-func (z *Size) find(id stream.Partition) (*shard, *partition) {
-	if t := z.byName[z.shardName(id)]; t != nil {
-		return t, t.partition(id)
+// find returns the shard and the state of a partition. The partition is nil if it is not here, and the shard is nil
+// too if none of its partitions is.
+func (size *Size) find(id stream.Partition) (*shard, *partition) {
+	s := size.byName[size.shardName(id)]
+	if s == nil {
+		return nil, nil
 	}
-	return nil, nil
+	return s, s.partition(id)
 }
 
-func (e Joining) apply(z *Size) { z.retain(e.Owned) }
+func (e Joining) apply(size *Size) { size.retain(e.Owned) }
 
-func (e Synced) apply(z *Size) {
-	z.retain(e.Owned)
-	z.synced = true
-	z.assignedCounts = map[string]int{}
+func (e Synced) apply(size *Size) {
+	size.retain(e.Owned)
+	size.synced = true
+	size.assignedCounts = map[string]int{}
 	for _, id := range e.Owned {
-		z.assignedCounts[z.shardName(id)]++
+		size.assignedCounts[size.shardName(id)]++
 	}
-	z.leaderCounts = e.Counts
-	z.countShardSizes()
+	size.leaderCounts = e.Counts
+	size.countPartitions()
 }
 
-// countShardSizes counts the partitions of each shard. A partition that the group has committed
-// belongs to its shard even if the leader does not know it, since the leader's metadata may be
-// old. Windows must not close without the records of that partition.
-func (z *Size) countShardSizes() {
-	all := map[string]int32{}
-	maps.Copy(all, z.leaderCounts)
-	for topic, n := range z.committedCounts {
-		all[topic] = max(all[topic], n)
+// countPartitions counts the partitions of each shard. A partition that the group has committed belongs to its shard
+// even if the leader does not know it, because the leader's metadata may be old. Windows must not close without the
+// records of that partition.
+func (size *Size) countPartitions() {
+	byTopic := map[string]int32{}
+	maps.Copy(byTopic, size.leaderCounts)
+	for topic, n := range size.committedCounts {
+		byTopic[topic] = max(byTopic[topic], n)
 	}
-	z.partitionCounts = map[string]int{}
-	for topic, n := range all {
+	size.partitionCounts = map[string]int{}
+	for topic, n := range byTopic {
 		for id := range n {
-			z.partitionCounts[z.shardName(stream.Partition{Topic: topic, ID: id})]++
+			name := size.shardName(stream.Partition{Topic: topic, ID: id})
+			size.partitionCounts[name]++
 		}
 	}
 }
 
-func (e Lost) apply(z *Size) {
+func (e Lost) apply(size *Size) {
 	for _, id := range e.Partitions {
-		z.drop(id)
+		size.drop(id)
 	}
 }
 
-func (e Assigned) apply(z *Size) {
-	z.committedCounts = e.Counts
-	z.countShardSizes()
+// apply restores each partition from its position, and creates its shard if it is the first one. An unreadable snapshot
+// of open windows is reported later in the step, through eventError.
+func (e Assigned) apply(size *Size) {
+	size.committedCounts = e.Counts
+	size.countPartitions()
 	for _, pos := range e.Positions {
-		shard := z.shardName(pos.Partition)
-		t := z.byName[shard]
-		if t == nil {
-			t = newShard(z.common, shard, z.plan.Sink(pos.Topic))
-			z.addShard(t)
+		name := size.shardName(pos.Partition)
+		s := size.byName[name]
+		if s == nil {
+			s = newShard(size.common, name, size.plan.Sink(pos.Topic))
+			size.addShard(s)
 		}
-		t.restore(pos, z.now)
-		z.eventError = cmp.Or(z.eventError, t.restoreSnapshot(t.partition(pos.Partition), pos))
+		s.restore(pos, size.now)
+		err := s.restoreSnapshot(s.partition(pos.Partition), pos)
+		size.eventError = cmp.Or(size.eventError, err)
 	}
 }
 
-// addShard adds a shard, in the order of names.
-func (z *Size) addShard(t *shard) {
-	z.byName[t.name] = t
-	i, _ := slices.BinarySearchFunc(z.shards, t.name, func(o *shard, shard string) int { return cmp.Compare(o.name, shard) })
-	z.shards = slices.Insert(z.shards, i, t)
+// addShard adds a new shard, and keeps the shards sorted by name.
+func (size *Size) addShard(s *shard) {
+	size.byName[s.name] = s
+	i, _ := slices.BinarySearchFunc(size.shards, s.name, func(other *shard, name string) int {
+		return cmp.Compare(other.name, name)
+	})
+	size.shards = slices.Insert(size.shards, i, s)
 }
 
-// retain forgets every partition that is not among owned.
-func (z *Size) retain(owned []stream.Partition) {
+// retain drops every partition that is not among the owned ones.
+func (size *Size) retain(owned []stream.Partition) {
 	kept := make(map[stream.Partition]bool, len(owned))
 	for _, id := range owned {
 		kept[id] = true
 	}
-	for _, t := range slices.Clone(z.shards) {
-		for _, p := range slices.Clone(t.partitions) {
+	// The loops run over copies, because drop removes elements from both slices.
+	for _, s := range slices.Clone(size.shards) {
+		for _, p := range slices.Clone(s.partitions) {
 			if !kept[p.ID] {
-				z.drop(p.ID)
+				size.drop(p.ID)
 			}
 		}
 	}
 }
 
-// drop forgets a partition, and a shard with its last one.
-func (z *Size) drop(id stream.Partition) {
-	name := z.shardName(id)
-	t := z.byName[name]
-	if t == nil {
+// drop forgets a partition if it is here. If it was the last one of its shard, it forgets the shard too.
+func (size *Size) drop(id stream.Partition) {
+	name := size.shardName(id)
+	s := size.byName[name]
+	if s == nil {
 		return
 	}
-	t.drop(id)
-	if len(t.partitions) == 0 {
-		delete(z.byName, name)
-		z.shards = slices.DeleteFunc(z.shards, func(o *shard) bool { return o == t })
+	s.drop(id)
+	if len(s.partitions) == 0 {
+		delete(size.byName, name)
+		size.shards = slices.DeleteFunc(size.shards, func(other *shard) bool { return other == s })
 	}
 }
 
-// updateShardCounts passes a changed assignment on to the shards.
-func (z *Size) updateShardCounts() {
-	for _, t := range z.shards {
-		t.partitionCount, t.assignedCount, t.changed = z.partitionCounts[t.name], z.assignedCounts[t.name], true
+// updateShardCounts tells each shard how many partitions it has and how many of them are assigned to this worker. It is
+// called after the events of a poll.
+func (size *Size) updateShardCounts() {
+	for _, s := range size.shards {
+		s.partitionCount = size.partitionCounts[s.name]
+		s.assignedCount = size.assignedCounts[s.name]
+		s.changed = true
 	}
-	z.awaitsShard = false
-	for shard := range z.partitionCounts {
-		z.awaitsShard = z.awaitsShard || z.byName[shard] == nil && z.assignedCounts[shard] > 0
+	size.awaitsShard = false
+	for name := range size.partitionCounts {
+		if size.assignedCounts[name] > 0 && size.byName[name] == nil {
+			size.awaitsShard = true
+		}
 	}
 }
 
-// isSplit reports whether part of the shard belongs to another member, or to nobody.
+// isSplit reports whether a part of the shard is assigned to another member, or to nobody.
 func (s *shard) isSplit() bool { return s.assignedCount != s.partitionCount }
 
-// hasAllPartitions reports whether the worker owns every partition of the shard, and has the state of
-// each.
+// hasAllPartitions reports whether every partition of the shard is assigned to this worker and is here. It is false for
+// a shard whose topics neither the leader nor the group's commits know.
 func (s *shard) hasAllPartitions() bool {
 	return s.partitionCount > 0 && len(s.partitions) == s.partitionCount && !s.isSplit()
 }

@@ -6,18 +6,25 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file decides what the next poll is asked for.
+// This file decides what the worker asks of the next poll: which partitions to read or pause, whose end offsets to
+// look up, and which snapshot of open windows to save.
+//
+// A shard is the set of partitions whose records are aggregated together. Each window size (Size) has its own copy of
+// it, but the client reads a partition only once for all sizes. A shard's windows are final up to the event time
+// committed-through. It is blocked while its sink refuses results. End offsets are needed to find out that a silent
+// partition is read to its end, so that windows do not have to wait for it.
 
-// request returns what all sizes ask of the next poll. A partition is read at one place, so the first size
-// decides which are read: it has the most panes. The others follow it.
+// request returns what all sizes together ask of the next poll. The first size decides which partitions are read,
+// because it has the shortest windows and so the most of them. The rollups follow its decisions.
 func (w *Worker) request() Request {
-	r := w.firstSize().request(w.endsAskedAt, true)
-	for _, size := range w.sizes[1:] {
-		own := size.request(w.endsAskedAt, false)
-		r.Ends, r.Save = append(r.Ends, own.Ends...), append(r.Save, own.Save...)
+	r := w.firstSize().request(w.endsAskedAt)
+	for _, rollup := range w.sizes[1:] {
+		ofRollup := rollup.request(w.endsAskedAt)
+		r.Ends = append(r.Ends, ofRollup.Ends...)
+		r.Save = append(r.Save, ofRollup.Save...)
 		for _, id := range slices.Concat(r.Resume, r.Pause) {
 			_, p := w.firstSize().find(id)
-			size.setPaused(id, p.flow.paused)
+			rollup.setPaused(id, p.flow.paused)
 		}
 		slices.SortFunc(r.Ends, stream.Partition.Compare)
 		r.Ends = slices.Compact(r.Ends)
@@ -28,55 +35,61 @@ func (w *Worker) request() Request {
 	return r
 }
 
-// request asks to read the shards that became complete, and for the ends of silent partitions. If aligns is
-// set, it also asks to pause partitions that are far ahead.
-func (z *Size) request(endsAsked int64, aligns bool) Request {
-	r := Request{Decided: z.declared.committedThrough}
-	ask := z.now != stream.None && (endsAsked == stream.None || z.now-endsAsked >= z.plan.AskEvery())
-	for _, t := range z.shards {
-		if t.blocked != nil {
-			t.pauseAll(&r)
+// request returns what one size asks of the next poll. endsAskedAt is the clock time at which the worker last asked for
+// end offsets, or None.
+func (size *Size) request(endsAskedAt int64) Request {
+	r := Request{Decided: size.declared.committedThrough}
+	hasPolled := size.now != stream.None
+	askForEnds := hasPolled && (endsAskedAt == stream.None || size.now-endsAskedAt >= size.plan.AskEvery())
+	for _, s := range size.shards {
+		if s.blocked != nil {
+			s.pauseAll(&r)
 			continue
 		}
-		if !t.allResumed || ask {
-			t.requestResumesAndEnds(z.now, ask, &r)
+		if !s.allResumed || askForEnds {
+			s.requestResumesAndEnds(size.now, askForEnds, &r)
 		}
-		if t.gate != nil {
-			t.gate.request(&r)
+		if s.gate != nil {
+			s.gate.request(&r) // The gate reads records again that had to wait until their spans were declared.
 		}
-		if aligns {
-			t.align(z.now, &r)
+		if !size.isRollup {
+			s.align(size.now, &r) // This pauses the partitions that are far ahead of the others.
 		}
 	}
-	z.requestSnapshot(&r)
+	size.requestSnapshot(&r)
 	return r
 }
 
-// requestResumesAndEnds asks to read partitions that may be read. If ask is set, it also asks for the ends
-// that are needed.
+// requestResumesAndEnds adds the partitions whose reading can now start to a request. If askForEnds is set, it also
+// adds those whose end offsets are needed. now is the clock time.
 //
-// A partition is not read before the offset where it begins is committed. Until then, a partition that joins
-// may still move the committed-through at which the shard begins, and a record that was counted in a window
-// must not be skipped afterwards.
-func (s *shard) requestResumesAndEnds(now int64, ask bool, r *Request) {
+// A partition is not read before the offset where it begins is committed. Until then, a partition that joins may still
+// raise the committed-through at which the shard begins, and a record that was counted in a window must not be skipped
+// afterwards.
+func (s *shard) requestResumesAndEnds(now int64, askForEnds bool, r *Request) {
 	s.allResumed = true
 	for _, p := range s.partitions {
-		if s.hadAllPartitions && !p.flow.resumed && p.lastCommit.offset != stream.None {
+		hasCommit := p.lastCommit.offset != stream.None
+		if !p.flow.resumed && s.hadAllPartitions && hasCommit {
 			p.flow.resumed = true
 			r.Resume = append(r.Resume, p.ID)
 		}
-		s.allResumed = s.allResumed && p.flow.resumed
-		if ask && s.needsEnd(p, now) {
+		if !p.flow.resumed {
+			s.allResumed = false
+		}
+		if askForEnds && s.needsEnd(p, now) {
 			r.Ends = append(r.Ends, p.ID)
 		}
 	}
 }
 
-// setPaused notes what the first size has decided about reading a partition.
-func (z *Size) setPaused(id stream.Partition, paused bool) {
-	t, p := z.find(id)
+// setPaused tells a rollup that the first size has paused or resumed a partition. A partition cannot bring records
+// while it is paused, so its idle timeout starts again when the pause ends.
+func (size *Size) setPaused(id stream.Partition, paused bool) {
+	s, p := size.find(id)
 	if p.flow.paused && !paused {
-		p.idle.activeSince = z.now
+		p.idle.activeSince = size.now
 	}
-	p.flow.paused, t.changed = paused, true
+	p.flow.paused = paused
+	s.changed = true
 }

@@ -10,129 +10,159 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
-// ErrTorn ends a membership in which another member has had part of a shard for so long that no
-// rebalance seems to correct it.
+// This file has the state of one window size, and passes what a poll brings on to its shards.
+//
+// A shard is the set of partitions whose records are aggregated together. It is split while the consumer group has
+// assigned only some of these partitions to this worker. Its windows wait for a commit up to the event time
+// closed-through. A membership is one stay of the worker in the group. An error ends it, and the next one starts again
+// from the committed offsets.
+
+// ErrTorn ends a membership in which a shard has been split between workers for so long that no rebalance seems to
+// correct it. The name is released, so it stays.
 var ErrTorn = errors.New("the partitions of a shard were split between workers for too long: joining the group again")
 
-// ErrEarly ends a membership in which records came before their partition was resumed: its client
-// has mixed up two assignments.
+// ErrEarly ends a membership in which records came before their partition was resumed, which means that the client has
+// mixed up two assignments.
 var ErrEarly = errors.New("a partition was assigned again while it was read: joining the group again")
 
-const splitLimit = int64(10e9) // ns
+// splitLimit is how long a shard may be split before ErrTorn, in ns.
+const splitLimit = int64(10e9)
 
-// Size is the shards of one window size, with all that they have apart from those of other sizes.
+// Size has a worker's shards for one window size, and all state that they do not share with other sizes.
 type Size struct {
-	*lastPoll
-	*common
-	ownership
+	*lastPoll // the clock time and the other readings of the last poll
+	*common   // the plan, and the memory that the shards share
+	ownership // the shards
 
-	isRollup    bool    // it is not the size of window
-	pending     pending // of all shards together
-	cadence     cadence
-	offsetLimit offsetLimit
-	builder     commitBuilder
-	snapshots   snapshots
+	isRollup    bool          // whether this is the size of a rollup, and not that of window
+	pending     pending       // what waits for a commit in all shards together
+	cadence     cadence       // when the next commit is due
+	offsetLimit offsetLimit   // how many bytes of offsets a commit may have
+	builder     commitBuilder // the commit that is being made, or the last one
+	snapshots   snapshots     // the upload of open windows that is under way
 
-	partialsListedAt int64           // when partial results were last listed
-	finalUpdates     []stream.Result // memory of the commit's final results
+	// partialsListedAt is the clock time at which partial results were last listed, or None.
+	partialsListedAt int64
+	// finalUpdates is reused memory for the copies of a commit's results that go to the updates topic.
+	finalUpdates []stream.Result
 
-	totals     map[stream.Partition]Counts
-	losses     Losses
-	eventError error // of an event
+	totals map[stream.Partition]Counts // the outcomes of all offsets that this worker has committed
+	losses Losses                      // the committed records that are in no result
+
+	// eventError is the first error from restoring an assigned partition. Event.apply returns no error, so
+	// applyFetch returns it later in the same step.
+	eventError error
 }
 
 // common is what the shards of one size share.
 type common struct {
-	plan      planner.Opened
-	store     *windows.Store
-	observer  *symptoms.Observer // nil, unless this is the first size of a plan with counters or gauges
-	scratch   scratch
-	declared  declaredSpans // the spans of window.from
-	closeOpen bool          // a bounded run ends by closing the windows that are still open
+	plan  planner.Opened
+	store *windows.Store // evaluates the spec's expressions, accumulates rows, and computes results
+	// observer watches counters and gauges for signs of a wrong spec. It is nil unless the plan has such series and
+	// this is its first size.
+	observer *symptoms.Observer
+	scratch  scratch       // reused memory for the batch that is being applied
+	declared declaredSpans // the windows that the topic of window.from has declared
+	// closeOpen makes a run under --until-end close the windows that are still open when everything has been read.
+	closeOpen bool
 }
 
 func newCommon(plan planner.Opened, store *windows.Store) *common {
-	return &common{plan: plan, store: store, declared: declaredSpans{committedThrough: stream.None}}
+	return &common{
+		plan:     plan,
+		store:    store,
+		declared: declaredSpans{committedThrough: stream.None},
+	}
 }
 
 func newSize(plan planner.Opened, poll *lastPoll, closeOpen bool) *Size {
-	z := &Size{
-		lastPoll: poll, common: newCommon(plan, windows.NewStore(plan)), ownership: newOwnership(), cadence: newCadence(),
-		offsetLimit: offsetLimit{bytes: plan.MaxOffsets}, totals: map[stream.Partition]Counts{}, partialsListedAt: stream.None,
+	size := &Size{
+		lastPoll:         poll,
+		common:           newCommon(plan, windows.NewStore(plan)),
+		ownership:        newOwnership(),
+		cadence:          newCadence(),
+		offsetLimit:      offsetLimit{bytes: plan.MaxOffsets},
+		totals:           map[stream.Partition]Counts{},
+		partialsListedAt: stream.None,
 	}
-	z.closeOpen = closeOpen
-	return z
+	size.closeOpen = closeOpen
+	return size
 }
 
-// Totals says what happened to the committed offsets in this size.
-func (z *Size) Totals() map[stream.Partition]Counts { return z.totals }
+// Totals returns, for each partition, the outcomes of the committed offsets in this size.
+func (size *Size) Totals() map[stream.Partition]Counts { return size.totals }
 
-// Losses are the committed records that are in no result of this size.
-func (z *Size) Losses() *Losses { return &z.losses }
+// Losses returns the counts of the committed records that are in no result of this size.
+func (size *Size) Losses() *Losses { return &size.losses }
 
-// applyFetch applies what a poll has brought, after its events.
-func (z *Size) applyFetch(f *Fetch) error {
-	if err := cmp.Or(z.eventError, z.takeSaved(f), z.takeSpans(f.Spans)); err != nil {
+// applyFetch applies the finished snapshots, declared spans, end offsets and records that a poll has brought. The
+// poll's changes of the assignment must have been applied before.
+func (size *Size) applyFetch(fetch *Fetch) error {
+	savedErr := size.takeSaved(fetch)
+	spansErr := size.takeSpans(fetch.Spans)
+	if err := cmp.Or(size.eventError, savedErr, spansErr); err != nil {
 		return err
 	}
-	for id, end := range f.Ends {
-		if t, p := z.find(id); p != nil {
+	for id, end := range fetch.Ends {
+		if s, p := size.find(id); p != nil {
 			p.progress.noteEnd(end, p.reachedOffset())
-			t.changed = true
+			s.changed = true
 		}
 	}
-	return z.applyBatches(f.Batches)
+	return size.applyBatches(fetch.Batches)
 }
 
-// applyBatches passes the batches to their shards. Records of a partition that the size no longer has
-// are dropped. Records of a partition that was not resumed yet are an error: they are of an
-// earlier assignment, or an old request resumed the partition. In the latter case the client is
-// past records that were never applied, and only a new membership reads them.
-func (z *Size) applyBatches(batches []stream.Batch) error {
+// applyBatches passes each batch to its shard.
+func (size *Size) applyBatches(batches []stream.Batch) error {
 	for i := range batches {
 		b := &batches[i]
-		t, p := z.find(b.Partition)
+		s, p := size.find(b.Partition)
 		if p == nil {
-			continue
+			continue // The partition was taken away after these records had been fetched.
 		}
+		// Records of a partition that was not resumed yet belong to an earlier assignment, or else an old request
+		// has resumed the partition. In the second case the client is already past records that were never applied,
+		// and only a new membership reads them again.
 		if !p.flow.resumed {
 			return ErrEarly
 		}
 		p.cutAtBound(b)
-		t.changed = true
-		if err := t.applyOrHold(p, b, z.now); err != nil {
+		s.changed = true
+		if err := s.applyOrHold(p, b, size.now); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// closeWindows closes windows of the complete shards. A split shard closes none. If nothing came for
-// a shard, its closed-through stays. Time alone only makes answers about ends too old to be
-// trusted; partitions then count as active again, which closes nothing.
-func (z *Size) closeWindows() error {
-	for _, t := range z.shards {
-		if !t.changed {
+// closeWindows advances closed-through in the shards that have all their partitions, and counts what now waits for a
+// commit. It returns ErrTorn if a shard has been split for too long.
+func (size *Size) closeWindows() error {
+	for _, s := range size.shards {
+		// If nothing has come for a shard, its closed-through stays. The passing of time alone can only make an
+		// answer about an end offset too old to trust. The partition then counts as active again, which closes nothing.
+		if !s.changed {
 			continue
 		}
-		if t.isSplit() {
-			t.pending = t.pendingWork()
-			if t.splitSince == stream.None {
-				t.splitSince = z.now
-			} else if z.now-t.splitSince > splitLimit {
+		if s.isSplit() {
+			// A split shard closes no window. Its flag changed stays set, so that each step checks the time limit.
+			s.pending = s.pendingWork()
+			if s.splitSince == stream.None {
+				s.splitSince = size.now
+			} else if size.now-s.splitSince > splitLimit {
 				return ErrTorn
 			}
 			continue
 		}
-		t.splitSince = stream.None
-		if t.hasAllPartitions() {
-			t.hadAllPartitions = true
-			t.checkTopics()
-			t.advanceClosedThrough(z.now)
+		s.splitSince = stream.None
+		if s.hasAllPartitions() {
+			s.hadAllPartitions = true
+			s.checkTopics()
+			s.advanceClosedThrough(size.now)
 		}
-		t.changed = false
-		t.pending = t.pendingWork()
+		s.changed = false
+		s.pending = s.pendingWork()
 	}
-	z.sumPending()
+	size.sumPending()
 	return nil
 }
