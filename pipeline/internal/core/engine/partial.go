@@ -144,15 +144,6 @@ func (s *shard) emitOpen(until int64) {
 	s.store.EmitOpen(s.panes, e, s.committedThrough, until)
 }
 
-// largestTime is the largest event time of the shard, or None.
-func (s *shard) largestTime() int64 {
-	latest := int64(stream.None)
-	for _, p := range s.partitions {
-		latest = max(latest, p.progress.largestTime)
-	}
-	return latest
-}
-
 // wrotePartials notes that the updates topic has what was listed. If no window is open, the first one need not wait.
 func (s *shard) wrotePartials(now int64) {
 	own := &s.partials

@@ -38,6 +38,9 @@ type partition struct {
 	unrevised   unrevisedRanges // the committed windows that lack late records, under updates.revise
 	uncommitted uncommitted     // what waits for the next commit
 	lastCommit  knownCommit     // the commit that the broker has
+
+	// lastChecked is what CheckInvariants saw the last time. It is nil outside of tests.
+	lastChecked *checkedValues
 }
 
 // offsets says how far a partition is read and committed. As in Kafka, each offset is that of the next record, so it
@@ -134,44 +137,55 @@ type uncommitted struct {
 	deadLetters []stream.DeadLetter
 }
 
-// knownCommit is the last commit of a partition. If this worker made it (own), nothing is to be
-// committed until the offset or committed-through moves. If it was found at the broker, its metadata is kept to
-// compare with.
+// knownCommit is the commit that the broker has for a partition. It lets the worker leave out commits that would change
+// nothing.
 type knownCommit struct {
-	offset           int64
-	metadata         string // of a commit that was found
-	own              bool
-	committedThrough int64 // committed-through of an own commit
+	// offset is the committed offset. It is None if the partition has no commit yet, and otherwise equals
+	// offsets.committed.
+	offset int64
+	// own is set if this worker has made the commit, or has found that it would make the same one. Nothing then has
+	// to be committed until the offset or committed-through moves.
+	own bool
+	// committedThrough is the committed-through time in the commit, if own is set. It is at most that of the shard,
+	// and can be less because the offsets of a large shard are split over several commits.
+	committedThrough int64
+	// metadata is that of a commit which was found at the broker, if own is not set. It is compared with the next
+	// checkpoint.
+	metadata string
 }
 
-// commitAgain makes the next commit include the partition, although its offset and committed-through stay the same.
+// commitAgain makes the next commit include the partition, even if its offset and committed-through stay the same. It
+// is called when something else in its checkpoint has changed.
 func (p *partition) commitAgain() {
 	p.lastCommit.own = false
 	p.lastCommit.metadata = ""
 }
 
-// reachedOffset is the offset up to which the partition is read.
+// reachedOffset returns the offset up to which the partition has been read, including the records that wait at the gate
+// of spans.
 func (p *partition) reachedOffset() int64 { return max(p.offsets.applied, p.offsets.lookedAhead) }
 
+// replaying reports whether records below the committed offset still have to be read again.
 func (p *partition) replaying() bool { return p.offsets.applied < p.offsets.committed }
 
-// checkpoint is what a commit at p.applied has to remember.
-func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
+// checkpoint returns the checkpoint for a commit at offsets.applied, in which the windows of the shard s are final up
+// to the event time committingThrough.
+func (p *partition) checkpoint(s *shard, committingThrough int64) checkpoint.Checkpoint {
 	plan := s.plan
 	c := checkpoint.Checkpoint{
 		Fingerprint: plan.Fingerprint,
-		Replay:      s.kind.replayFrom(p, closed),
+		Replay:      s.kind.replayFrom(p, committingThrough),
 		Largest:     p.progress.largestTime,
 		Delay:       p.progress.usualDelay,
 		Topic:       p.offsets.topic,
-		Closed:      closed,
+		Closed:      committingThrough,
 		Skipped:     p.skipped.through,
 		HistoryAge:  p.progress.historyAge,
 		Leads:       p.replay.leads,
 		Settings:    plan.Settings,
 		Start:       plan.Start,
 	}
-	c.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(plan.Windows, closed)
+	c.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(plan.Windows, committingThrough)
 	c.Sections[checkpoint.SectionIdentity] = plan.Sources[p.Source].IdentitySection
 	c.Sections[checkpoint.SectionTopics] = s.topicsSection
 	c.Sections[checkpoint.SectionSnapshot] = p.snapshot.section(c.Replay)
@@ -179,19 +193,26 @@ func (p *partition) checkpoint(s *shard, closed int64) checkpoint.Checkpoint {
 	c.Sections[checkpoint.SectionBasis] = s.basisSection(p)
 	c.Sections[checkpoint.SectionWritten] = s.writtenWindows(p).Section()
 	c.Sections[checkpoint.SectionUnique] = p.dedupSection(c.Replay)
-	first := p.firstOffsetRead(c.Replay)
-	c.Ticks = checkpoint.TicksFrom(p.replay.ticks, first)
-	c.Unknown, c.Forgotten = p.replay.unknownSchemas.Since(first)
-	if id, data := s.kind.section(p, closed); data != "" {
+
+	// Deduplication starts to read earlier than the windows do, and needs the ticks and the unknown schema ids too.
+	firstOffset := p.firstOffsetRead(c.Replay)
+	c.Ticks = checkpoint.TicksFrom(p.replay.ticks, firstOffset)
+	c.Unknown, c.Forgotten = p.replay.unknownSchemas.Since(firstOffset)
+
+	// Sessions, spans and the last samples of counters each have a section of their own.
+	if id, data := s.kind.section(p, committingThrough); data != "" {
 		c.Sections[id] = data
 	}
 	return c
 }
 
-// pruneReplayState drops what a replay of windows from an offset on does not need.
-func (p *partition) pruneReplayState(replay int64) {
-	r := p.firstOffsetRead(replay)
-	p.replay.fromOffset, p.dedup.start, p.replay.ticks = replay, p.dedupStartFor(replay), checkpoint.TicksFrom(p.replay.ticks, r)
-	ids, forgotten := p.replay.unknownSchemas.Since(r)
+// pruneReplayState is called after a commit whose open windows need the records from the offset replayFrom on. It drops
+// what only a replay of earlier records would need.
+func (p *partition) pruneReplayState(replayFrom int64) {
+	firstOffset := p.firstOffsetRead(replayFrom)
+	p.replay.fromOffset = replayFrom
+	p.dedup.start = p.dedupStartFor(replayFrom)
+	p.replay.ticks = checkpoint.TicksFrom(p.replay.ticks, firstOffset)
+	ids, forgotten := p.replay.unknownSchemas.Since(firstOffset)
 	p.replay.unknownSchemas = checkpoint.Recall(ids, forgotten)
 }

@@ -9,174 +9,248 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
-// shard is a sink topic with all partitions that feed it, or with one of them under shard:
-// partition. One worker owns it.
+// This file has the state of a shard, and adds and removes its partitions.
+//
+// A pane is a stretch of event time that no window boundary divides. A checkpoint is the metadata of a partition's
+// committed offset. A window is skipped, and gets no result, if it began before reading did, because it may lack
+// records. A partition is idle if it has been silent for so long that windows close without waiting for it.
+//
+// All times are in nanoseconds since the epoch. An event time comes from a record, and a clock time from the client.
+// stream.None is less than any other time. CheckInvariants checks the relations that the comments on the fields state.
+
+// shard is a set of partitions whose records are aggregated together: all that feed one sink topic, or a single one
+// under shard: partition. One worker owns it, and has one copy of it for each window size.
 type shard struct {
-	*common
-	windowing
-	name          string
-	sink          string
-	partitions    []*partition     // those that are here, in Partition order
-	panes         []*windows.Panes // the open panes of these partitions
-	fields        [][]stream.Field // by source: the fields that batches have had so far; in results, the encoder fills in the others of the sink's schema
-	topicsSection string           // checkpoint.SectionTopics of these partitions
+	*common   // the plan, and the memory that the shards of one size share
+	windowing // the kind of windows: on the clock, sessions or declared spans
+	name      string
+	sink      string // the topic that gets the results
 
-	committedThrough int64 // every window that ends at or before it is decided, and this is committed
-	closedThrough    int64 // windows that end at or before it wait to be written
-	writtenThrough   int64 // windows that end at or before it were written before others were skipped; None if none were
-	hadAllPartitions bool  // all its partitions have been here at once, so closedThrough holds for the whole shard
-	allIdle          bool  // every partition was idle, and no record has moved event time on since
+	// partitions are the shard's partitions whose state the worker has. There is at least one, and they are sorted
+	// by ID, which is the order in which their accumulators are merged.
+	partitions []*partition
+	// panes[i] points to the open panes of partitions[i].
+	panes []*windows.Panes
+	// fields has, for each source of the plan, the fields that its batches have had so far. If the sink's schema has
+	// more, the encoder fills them in.
+	fields [][]stream.Field
+	// topicsSection is the checkpoint.SectionTopics of these partitions.
+	topicsSection string
 
-	partitionCount int     // partitions of the shard
-	assignedCount  int     // how many of them the leader has assigned to this worker
-	splitSince     int64   // when these began to differ; None
-	allResumed     bool    // the client was told to read every partition
-	anyPaused      bool    // a partition may be paused
-	changed        bool    // records, an answer about an end, or another assignment came since the last step
-	pending        pending // what waits for a commit
+	// The next three fields are event times, or None if there is no such window. They are in this order:
+	//
+	//	writtenThrough <= committedThrough <= closedThrough
 
-	partials partials
-	basis    basis
+	// committedThrough says that all windows which end at or before it are final: each has been written, was empty,
+	// or was skipped. A record is late if all its windows are final. It is stored in the checkpoints, and never goes
+	// back.
+	committedThrough int64
+	// closedThrough is the watermark minus grace. The results of the windows that end after committedThrough and at
+	// or before closedThrough wait for a commit. It is set back to committedThrough when it may have been computed
+	// without one of the partitions, and it stays there until hadAllPartitions is set.
+	closedThrough int64
+	// writtenThrough says that the windows which end at or before it were written before later ones were skipped,
+	// for example because the group had lost its offsets. A new record of these windows is late, not skipped.
+	writtenThrough int64
 
-	blocked    *sinkBackoff // set while the sink refuses results, or that of another size does
-	otherSizes []*shard     // of the same partitions in the other window sizes
+	// partitionCount is how many partitions the shard has in Kafka, and assignedCount is how many of them the group's
+	// leader has assigned to this worker. The shard is split while the two differ.
+	partitionCount int
+	assignedCount  int
+	// splitSince is the clock time at which the shard became split. After a step, it is None exactly if the shard is
+	// not split.
+	splitSince int64
+	// hadAllPartitions is set once all partitions have been here at the same time, so that committedThrough and
+	// closedThrough hold for the whole shard. It then stays set.
+	hadAllPartitions bool
+	// allIdle is set if every partition was idle, and no record has moved event time on since.
+	allIdle bool
+
+	// The next three flags only save work, so that a step costs almost nothing for a shard in which nothing happens.
+	allResumed bool // the client has been told to read every partition; if it is not set, that may be so all the same
+	anyPaused  bool // a partition may be paused
+	changed    bool // records, an end offset or a new assignment have come since windows were last closed
+
+	pending  pending  // what waited for a commit when the shard last changed
+	partials partials // the partial results of open windows, under updates.every
+	basis    basis    // since when windows have been written with the present spec and topics
+
+	// otherSizes are the copies of this shard in the other window sizes. They have the same partitions, with the same
+	// committed offsets.
+	otherSizes []*shard
+	// blocked is set while the sink refuses the results of this shard or of one in otherSizes, and is nil otherwise.
+	// All of them point to the same value.
+	blocked *sinkBackoff
 }
 
-func newShard(of *common, name, sink string) *shard {
+// newShard returns a shard without partitions. The caller has to add the first one with restore.
+func newShard(shared *common, name, sink string) *shard {
 	s := &shard{
-		common: of, name: name, sink: sink, fields: make([][]stream.Field, len(of.plan.Sources)),
-		closedThrough: stream.None, committedThrough: stream.None, splitSince: stream.None,
-		writtenThrough: stream.None, basis: basis{since: stream.None},
+		common:           shared,
+		name:             name,
+		sink:             sink,
+		fields:           make([][]stream.Field, len(shared.plan.Sources)),
+		committedThrough: stream.None,
+		closedThrough:    stream.None,
+		writtenThrough:   stream.None,
+		splitSince:       stream.None,
+		basis:            basis{since: stream.None},
 	}
 	s.windowing = newWindowing(s)
 	return s
 }
 
-// noteFields notes the fields that a partition's source has, by a batch or by stored state. They only grow.
+// noteFields notes the fields that the source of a partition has, according to a batch or to stored state. The list of
+// a source only grows, so the longer one is the newer one.
 func (s *shard) noteFields(p *partition, fields []stream.Field) {
 	if len(fields) > len(s.fields[p.Source]) {
 		s.fields[p.Source] = fields
 	}
 }
 
+// partition returns the state of a partition, or nil if the shard does not have it.
 func (s *shard) partition(id stream.Partition) *partition {
-	if i, ok := s.search(id); ok {
+	if i, found := s.search(id); found {
 		return s.partitions[i]
 	}
 	return nil
 }
 
-func (s *shard) search(id stream.Partition) (int, bool) {
-	return slices.BinarySearchFunc(s.partitions, id, func(p *partition, id stream.Partition) int { return p.ID.Compare(id) })
+// search returns the index in s.partitions at which a partition is, or at which it would have to be inserted.
+func (s *shard) search(id stream.Partition) (index int, found bool) {
+	return slices.BinarySearchFunc(s.partitions, id, func(p *partition, id stream.Partition) int {
+		return p.ID.Compare(id)
+	})
 }
 
-// restore sets a partition to the state of its last commit. If the shard has the partition
-// already, that state is stale: the partition was lost and assigned again.
+// restore adds a partition that has just been assigned, with the state of its last commit. now is the clock time.
 func (s *shard) restore(pos checkpoint.Position, now int64) {
+	// If the shard has the partition already, that state is stale: the partition was lost and assigned again.
 	s.drop(pos.Partition)
-	source, _ := s.plan.SourceOf(pos.Topic)
-	p := &partition{
-		Panes: windows.Panes{ID: pos.Partition, Source: source},
-		offsets: offsets{
-			committed:       pos.Offset,
-			applied:         pos.Checkpoint.Replay,
-			bound:           pos.Stop,
-			endAtAssignment: pos.End.High,
-			leaderEpoch:     pos.Epoch,
-			topic:           pos.Checkpoint.Topic,
-		},
-		progress: progress{
-			largestTime:   pos.Checkpoint.Largest,
-			raisedAt:      stream.None,
-			watermark:     stream.None,
-			caughtUpAt:    stream.None,
-			targetEnd:     pos.End,
-			usualDelay:    pos.Checkpoint.Delay,
-			restoredDelay: pos.Checkpoint.Delay,
-			historyAge:    pos.Checkpoint.HistoryAge,
-		},
-		idle: idleness{
-			activeSince: now,
-			silence:     silence{from: max(s.committedThrough, pos.Checkpoint.Closed)},
-		},
-		skipped: skippedWindows{through: pos.Checkpoint.Skipped},
-		replay: replayState{
-			fromOffset:       pos.Checkpoint.Replay,
-			ticks:            pos.Checkpoint.Ticks,
-			leastRefusedTime: math.MaxInt64,
-			unknownSchemas:   checkpoint.Recall(pos.Checkpoint.Unknown, pos.Checkpoint.Forgotten),
-			leads:            pos.Checkpoint.Leads,
-		},
-	}
-	p.progress.noteEnd(pos.End, p.offsets.applied)
-	written := pos.Checkpoint.Written()
-	p.skipped.lateFromOffset = written.From
-	s.writtenThrough = max(s.writtenThrough, written.Through)
+	p := s.newPartition(&pos, now)
+
+	// Each checkpoint has a copy of the shard's state. The copies can differ, because the offsets of a large shard are
+	// split over several commits, and a new partition has no commit at all. The latest copy counts.
+	s.writtenThrough = max(s.writtenThrough, pos.Checkpoint.Written().Through)
 	s.basis.restore(pos.Checkpoint.Basis())
-	p.unrevised = s.restoreUnrevised(&pos.Checkpoint, now)
-	if pos.Committed {
-		p.lastCommit = knownCommit{offset: pos.Offset, metadata: pos.Metadata}
-	} else {
-		p.lastCommit.offset = stream.None
-	}
 	s.committedThrough = max(s.committedThrough, pos.Checkpoint.Closed)
 	s.resetClosedThrough()
+
 	i, _ := s.search(p.ID)
-	s.partitions, s.panes = slices.Insert(s.partitions, i, p), slices.Insert(s.panes, i, &p.Panes)
+	s.partitions = slices.Insert(s.partitions, i, p)
+	s.panes = slices.Insert(s.panes, i, &p.Panes)
 	s.updateTopicsSection()
 	s.kind.restore(p, pos)
 	s.allResumed = false
-	s.partials = partials{stale: true, nextAt: s.partials.nextAt} // another owner may have written some, or left some unwritten
+	// Another owner may have written partial results in the meantime, or left some unwritten.
+	s.partials = partials{stale: true, nextAt: s.partials.nextAt}
 	s.unblock()
 	s.restartIdleTimeouts(now)
 }
 
-// drop forgets a partition.
+// newPartition returns the state of a partition at the position where reading starts. now is the clock time.
+func (s *shard) newPartition(pos *checkpoint.Position, now int64) *partition {
+	source, _ := s.plan.SourceOf(pos.Topic)
+	stored := &pos.Checkpoint
+	p := &partition{
+		Panes: windows.Panes{ID: pos.Partition, Source: source},
+		offsets: offsets{
+			committed:       pos.Offset,
+			applied:         stored.Replay,
+			bound:           pos.Stop,
+			endAtAssignment: pos.End.High,
+			leaderEpoch:     pos.Epoch,
+			topic:           stored.Topic,
+		},
+		progress: progress{
+			largestTime:   stored.Largest,
+			raisedAt:      stream.None,
+			watermark:     stream.None,
+			caughtUpAt:    stream.None,
+			targetEnd:     pos.End,
+			usualDelay:    stored.Delay,
+			restoredDelay: stored.Delay,
+			historyAge:    stored.HistoryAge,
+		},
+		idle: idleness{
+			activeSince: now,
+			silence:     silence{from: max(s.committedThrough, stored.Closed)},
+		},
+		skipped: skippedWindows{
+			through:        stored.Skipped,
+			lateFromOffset: stored.Written().From,
+		},
+		replay: replayState{
+			fromOffset:       stored.Replay,
+			ticks:            stored.Ticks,
+			leastRefusedTime: math.MaxInt64,
+			unknownSchemas:   checkpoint.Recall(stored.Unknown, stored.Forgotten),
+			leads:            stored.Leads,
+		},
+		unrevised:  s.restoreUnrevised(stored, now),
+		lastCommit: knownCommit{offset: stream.None},
+	}
+	if pos.Committed {
+		p.lastCommit = knownCommit{offset: pos.Offset, metadata: pos.Metadata}
+	}
+	p.progress.noteEnd(pos.End, p.offsets.applied)
+	return p
+}
+
+// drop forgets a partition and its open panes. It does nothing if the shard does not have the partition.
 func (s *shard) drop(id stream.Partition) {
-	i, ok := s.search(id)
-	if !ok {
+	i, found := s.search(id)
+	if !found {
 		return
 	}
 	s.kind.drop(s.partitions[i])
-	s.partitions, s.panes = slices.Delete(s.partitions, i, i+1), slices.Delete(s.panes, i, i+1)
+	s.partitions = slices.Delete(s.partitions, i, i+1)
+	s.panes = slices.Delete(s.panes, i, i+1)
 	s.updateTopicsSection()
-	s.basis.counted = false
+	s.basis.counted = false // The partition may have been the last one of its topic.
+	// The closed windows open again, so the results that a sink may have refused are no longer waiting.
 	s.unblock()
 	s.resetClosedThrough()
 }
 
-// updateTopicsSection follows a change of the partitions.
+// updateTopicsSection counts the topics of the shard after its partitions have changed. The checkpoints store this
+// number, so that a later start can tell that open windows have lost the records of a deleted topic. Only long windows
+// store it, which are those that have snapshots.
 func (s *shard) updateTopicsSection() {
 	if !s.plan.Snapshots.Enabled {
 		return
 	}
-	n := 0
+	topics := 0
 	for i, p := range s.partitions {
 		if i == 0 || p.ID.Topic != s.partitions[i-1].ID.Topic {
-			n++
+			topics++
 		}
 	}
-	s.topicsSection = checkpoint.TopicsSection(s.sink, n)
+	s.topicsSection = checkpoint.TopicsSection(s.sink, topics)
 }
 
-// resetClosedThrough takes back closed-through. It was computed with a partition that
-// has left, or without one that has joined.
+// resetClosedThrough opens the windows again that are closed but not committed. It is called when closed-through was
+// computed with a partition that has left, or without one that has joined or is no longer idle.
 func (s *shard) resetClosedThrough() { s.closedThrough = s.committedThrough }
 
-// raiseCommittedThrough raises committed-through after a commit, and drops the panes that it decides. If no
-// closed window waits for a commit, there is nothing that a partition which was idle would have to take back.
+// raiseCommittedThrough is called after a commit has made the windows final that end at or before an event time. It
+// drops the panes that only these windows needed.
 func (s *shard) raiseCommittedThrough(through int64) {
 	s.committedThrough = through
 	s.kind.dropCommitted()
-	if s.committedThrough == s.committableThrough() {
+
+	// If no closed window is left, the next record of a partition that was idle has nothing to open again.
+	allClosedAreCommitted := s.committedThrough == s.committableThrough()
+	if allClosedAreCommitted {
 		for _, p := range s.partitions {
 			p.idle.notWaitedFor = false
 		}
 	}
 }
 
-// restartIdleTimeouts restarts the idle timeout of every partition. So the first record after a silence does
-// not make the records of other partitions late.
+// restartIdleTimeouts makes the shard wait for all its partitions again, as if each had just brought a record at the
+// clock time now. Otherwise, the first record after a silence would close windows and make the records of the other
+// partitions late.
 func (s *shard) restartIdleTimeouts(now int64) {
 	s.allIdle = false
 	for _, p := range s.partitions {
@@ -184,8 +258,8 @@ func (s *shard) restartIdleTimeouts(now int64) {
 	}
 }
 
-// noteActivity notes that event time has moved on in a partition. Records that do not move it on leave
-// the partition silent: they are bad, or their producer's clock is wrong.
+// noteActivity notes that the event time of a partition has moved on at the clock time now. Records that do not move it
+// on leave the partition silent, because they are bad or their producer's clock is wrong.
 func (s *shard) noteActivity(p *partition, now int64) {
 	if s.allIdle {
 		s.restartIdleTimeouts(now)
@@ -193,26 +267,39 @@ func (s *shard) noteActivity(p *partition, now int64) {
 	p.idle.activeSince = now
 }
 
-func (s *shard) skippedThrough() int64 {
-	last := int64(stream.None)
+// largestTime returns the largest event time that any partition has had, or None.
+func (s *shard) largestTime() int64 {
+	largest := int64(stream.None)
 	for _, p := range s.partitions {
-		last = max(last, p.skipped.through)
+		largest = max(largest, p.progress.largestTime)
 	}
-	return last
+	return largest
 }
 
-// writtenWindows says which of the windows that a partition skips are in the sink all the same.
+// skippedThrough returns the event time up to which windows are skipped, or None. A window is skipped if it may lack
+// the records of any one partition.
+func (s *shard) skippedThrough() int64 {
+	through := int64(stream.None)
+	for _, p := range s.partitions {
+		through = max(through, p.skipped.through)
+	}
+	return through
+}
+
+// writtenWindows says which of the skipped windows are in the sink all the same, and from which offset of a partition
+// on their records are new.
 func (s *shard) writtenWindows(p *partition) checkpoint.Written {
 	return checkpoint.Written{Through: s.writtenThrough, From: p.skipped.lateFromOffset}
 }
 
-// isSkipped reports whether a record is of no use for one of its decided windows, because that window is skipped.
-// Otherwise the window was written, and the record is late.
+// isSkipped reports whether the record at an offset counts as skipped for the final window that ends at the event time
+// windowEnd. If it does not, that window was written without the record, which is then late.
 func (s *shard) isSkipped(p *partition, offset, windowEnd int64) bool {
 	return windowEnd <= s.skippedThrough() && !s.writtenWindows(p).IsLate(offset, windowEnd)
 }
 
-// isLateForAny reports whether a record is late for one of the decided windows that end in [first, last].
-func (s *shard) isLateForAny(p *partition, offset, first, last int64) bool {
-	return first <= last && (!s.isSkipped(p, offset, first) || !s.isSkipped(p, offset, last))
+// isLateForAny reports whether the record at an offset is late for at least one of the final windows that end in
+// [firstEnd, lastEnd]. The skipped windows follow each other without a gap, so it is enough to look at both ends.
+func (s *shard) isLateForAny(p *partition, offset, firstEnd, lastEnd int64) bool {
+	return firstEnd <= lastEnd && (!s.isSkipped(p, offset, firstEnd) || !s.isSkipped(p, offset, lastEnd))
 }
