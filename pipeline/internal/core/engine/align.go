@@ -2,98 +2,121 @@ package engine
 
 import "math"
 
-// This file aligns the reading of a shard's partitions. Closed-through follows the slowest partition, and the
-// records of the others wait in open windows. When much waits, partitions that are far ahead are
-// paused until the slowest one comes near.
+// This file keeps the reading of a shard's partitions aligned, so that memory does not grow with the length of a
+// backlog.
 //
-// Alignment decides only when records are fetched. Records of a paused partition that still
-// arrive are applied as usual. The slowest partition is never paused, so that reading never
-// stops altogether.
-
-// What open windows hold decides what happens: group states, as a share of their bound
-// (planner.Opened.Cells), and values of exact quantiles, as a share of max_samples. Blocked
-// shards are not read and do not count.
+// A shard is the set of partitions whose records are aggregated together. Its windows close by the lowest of their
+// watermarks, which say how far event time has come in each. So the records of the faster partitions wait in open
+// windows. When these hold much, the partitions that are far ahead are paused until the slowest one comes near.
 //
-//	                states       values
-//	commit          frees 1/4    frees 1/24    enoughPending, samplesTrigger
-//	resume          1/2          1/8           Store.Roomy
-//	pause           2            1/2           Store.Crowded
-//	end             -            1             checkSamples
+// Alignment only decides when records are fetched. If records of a paused partition still arrive, they are applied as
+// usual. The slowest partition is never paused, so reading never stops altogether.
+//
+// Two measures say how much the open windows hold: the number of group states, as a share of planner.Opened.Cells, and
+// the number of values that exact quantiles keep, as a share of max_samples. Shards whose sink refuses results are not
+// read, and do not count. These are the thresholds:
+//
+//	                          group states   values   decided by
+//	commit, if it would free  1/4            1/24     enoughPending, freesEnoughSamples
+//	resume, at or below       1/2            1/8      Store.Roomy
+//	pause, from               2              1/2      Store.Crowded
+//	stop the pipeline, above  -              1        checkSamples
+//
+// Each parameter now is the clock time of the last poll, in ns.
 
-// dryAfter is the longest silence, ns, after which alignment no longer waits for a partition.
+// dryAfter is the longest that alignment waits for a silent partition, in ns.
 const dryAfter = int64(10e9)
 
-// allowedLead gives how far ahead of the slowest partition, ns, the others may be while open
-// windows are crowded. A partition further ahead than far is paused, and it is read again at
-// near or less. far is twice the length of a window and its grace, since group states within that
-// distance have to be held anyway. near is half that length. If the values of exact quantiles crowd
-// the windows, far is the length itself. If these are more than max_samples, only the slowest
-// partition is read, so that the values that are read ahead are never more than max_samples and
-// one fetch of each partition.
+// allowedLead returns how far, in ns of event time, a partition may be ahead of the slowest one while the open windows
+// are crowded. It is paused if it is more than far ahead, and resumed once it is at most near ahead.
 func (s *shard) allowedLead() (far, near uint64) {
+	// The group states within the length of a window and its grace have to be held in any case.
 	length := uint64(s.kind.reach()) + uint64(s.plan.Grace)
 	switch {
 	case s.store.Full():
+		// Exact quantiles keep more than max_samples, so only the slowest partition is read. That limits the values
+		// which are read ahead to max_samples and one fetch of each partition.
 		return 0, 0
 	case s.store.Overfull():
+		// The values of exact quantiles alone crowd the windows, so the limit is tighter than usual.
 		return length, length / 2
 	}
-	return 2*min(length, math.MaxUint64/4) + 1, length / 2
+	return 2*min(length, math.MaxUint64/4) + 1, length / 2 // The min prevents an overflow.
 }
 
-// align asks to pause the partitions that are far ahead of their shard's slowest while open
-// windows are crowded. Paused partitions are read again once they are near it, or there is room.
-// A partition is never paused during its replay, in any size, since nothing is committed before that ends.
+// align adds to a request the partitions that have to be paused, and the paused ones that can be read again. A paused
+// partition is read again when the slowest one has come near, or when the open windows have room.
 func (s *shard) align(now int64, r *Request) {
-	crowded, roomy := s.store.Crowded(), s.store.Roomy()
+	crowded := s.store.Crowded()
+	roomy := s.store.Roomy()
 	if !crowded && !s.anyPaused {
 		return
 	}
 	s.anyPaused = false
-	low := s.slowestWatermark(now)
+	slowest := s.slowestWatermark(now)
 	far, near := s.allowedLead()
 	for _, p := range s.partitions {
-		lead := p.aheadOf(low)
+		lead := p.aheadOf(slowest)
 		switch {
 		case p.flow.paused && (roomy || lead <= near):
-			p.flow.paused, p.idle.activeSince, s.changed = false, now, true // if it is silent, its silence begins now
+			p.flow.paused = false
+			p.idle.activeSince = now // It could not bring records while it was paused, so any silence begins now.
+			s.changed = true
 			r.Resume = append(r.Resume, p.ID)
-		case crowded && lead > far && p.flow.resumed && !p.flow.paused && !s.replaysInAnySize(p) && !s.gateHoldsBack(p) && !s.isIdle(p, now):
-			p.flow.paused, s.changed = true, true
+		case crowded && lead > far && s.mayPause(p, now):
+			p.flow.paused = true
+			s.changed = true
 			r.Pause = append(r.Pause, p.ID)
 		}
-		s.anyPaused = s.anyPaused || p.flow.paused
-	}
-}
-
-// slowestWatermark is the least watermark of the partitions that are not idle and have something to
-// read, in any size: MaxInt64 when there is no such partition, None when one has no watermark yet.
-func (s *shard) slowestWatermark(now int64) int64 {
-	low := int64(math.MaxInt64)
-	for _, p := range s.partitions {
-		if !s.isIdle(p, now) && !s.isDry(p, now) || s.replaysInAnySize(p) {
-			low = min(low, p.progress.watermark)
+		if p.flow.paused {
+			s.anyPaused = true
 		}
 	}
-	return low
 }
 
-// isDry reports whether a partition was read to its end, as far as that is known, and has
-// brought nothing for idle, or for ten seconds if idle is longer or off. Windows may have to wait for
-// it longer than that, but pausing the others would not bring its records sooner.
-func (s *shard) isDry(p *partition, now int64) bool {
-	silence := dryAfter
-	if s.plan.Idle > 0 {
-		silence = min(s.plan.Idle, dryAfter)
+// mayPause reports whether a partition is being fetched, and can be paused without holding up its shard.
+func (s *shard) mayPause(p *partition, now int64) bool {
+	switch {
+	case !p.flow.resumed || p.flow.paused:
+		return false
+	case s.replaysInAnySize(p):
+		return false // Nothing is committed until its records below the committed offset have been read again.
+	case s.gateHoldsBack(p):
+		return false // Windows cannot close until the records that had to wait for their spans have been read again.
 	}
-	return !p.flow.paused && p.reachedOffset() >= p.progress.latestEnd.High && now-p.idle.activeSince >= silence
+	return !s.isIdle(p, now) // An idle partition brings no records, and pausing it would make the shard wait for it.
 }
 
-// aheadOf is how far the watermark of p is ahead of an event time, ns. It is exact for all times,
-// None included.
-func (p *partition) aheadOf(low int64) uint64 {
-	if p.progress.watermark <= low {
+// slowestWatermark returns the lowest watermark of the partitions that still have something to read, in this or another
+// window size. It is math.MaxInt64 if there is no such partition, and None if one of them has no watermark yet.
+func (s *shard) slowestWatermark(now int64) int64 {
+	slowest := int64(math.MaxInt64)
+	for _, p := range s.partitions {
+		bringsRecords := !s.isIdle(p, now) && !s.isDry(p, now)
+		if bringsRecords || s.replaysInAnySize(p) {
+			slowest = min(slowest, p.progress.watermark)
+		}
+	}
+	return slowest
+}
+
+// isDry reports whether a partition is read to its last known end, and has been silent for the spec's idle, or for
+// dryAfter if idle is longer or turned off. Windows may have to wait longer for it, but pausing the other partitions
+// would not bring its records any sooner.
+func (s *shard) isDry(p *partition, now int64) bool {
+	timeout := dryAfter
+	if s.plan.Idle > 0 {
+		timeout = min(s.plan.Idle, dryAfter)
+	}
+	atEnd := p.reachedOffset() >= p.progress.latestEnd.High
+	return !p.flow.paused && atEnd && now-p.idle.activeSince >= timeout
+}
+
+// aheadOf returns how far the partition's watermark is ahead of an event time, in ns, or 0 if it is not ahead. The
+// result is unsigned so that it is exact for all times, including None.
+func (p *partition) aheadOf(eventTime int64) uint64 {
+	if p.progress.watermark <= eventTime {
 		return 0
 	}
-	return uint64(p.progress.watermark) - uint64(low)
+	return uint64(p.progress.watermark) - uint64(eventTime)
 }

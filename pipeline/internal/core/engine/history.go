@@ -2,49 +2,66 @@ package engine
 
 import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 
-// This file handles history that is being written: records that come now, and are too old to have a
-// usual delay. If silence closed their windows by the clock, every pause of the import would close
-// one. So event time goes on from the last record at the pace of the clock, as it does for delayed
-// records. History that was there when the partition was assigned counts as complete.
+// This file handles history that is being imported: records that are written right now, but whose event times are more
+// than longestDelay (a week) behind the clock.
+//
+// When all partitions of a shard are silent, or idle, its windows close by the clock. The windows of history ended long
+// ago, so every pause of the import would close one, and the rest of its records would be late. Instead, event time
+// goes on from the last record at the pace of the clock, as it does for delayed records. If a record of 10:20 last year
+// comes now, the window up to 11:00 stays open for another 40 minutes, plus idle and grace.
+//
+// History that was already there when the partition was assigned counts as complete, and does not get this wait.
 
-// noteHistoryAge notes how old the largest event time was when it came. It has just risen.
+// noteHistoryAge is called when a batch has raised the largest event time of a partition at the clock time now. If that
+// event time is history which is being imported, it notes how far it is behind the clock.
 func (p *partition) noteHistoryAge(b *stream.Batch, now int64) {
+	isRecent := p.progress.largestTime >= now-longestDelay
+	writtenSinceAssignment := b.Next > p.offsets.endAtAssignment
 	switch {
-	case p.progress.largestTime >= now-longestDelay:
+	case isRecent:
 		p.progress.historyAge = 0
-	case b.Next > p.offsets.endAtAssignment:
+	case writtenSinceAssignment:
+		// The checkpoint stores whole seconds.
 		p.progress.historyAge = (now/1e9 - p.progress.largestTime/1e9) * 1e9
 	}
 }
 
-// silentWatermarkOf is the watermark of a silent partition, by the clock alone.
+// silentWatermarkOf returns the event time that a silent partition has reached by the clock alone, or None if it has
+// never been read to its end.
 func (s *shard) silentWatermarkOf(p *partition) int64 {
-	if p.progress.caughtUpAt == stream.None || p.progress.historyAge == 0 || s.hasUnsetClock(p) {
-		return p.progress.maxWatermark()
+	// Old event times are no history if other partitions get recent ones. They come from a clock that was never set.
+	importsHistory := p.progress.caughtUpAt != stream.None && p.progress.historyAge != 0 && !s.hasUnsetClock(p)
+	if importsHistory {
+		return p.progress.caughtUpAt - p.progress.historyAge
 	}
-	return p.progress.caughtUpAt - p.progress.historyAge
+	return p.progress.maxWatermark()
 }
 
-// historyDue is when the last open window closes, if only a pause of history keeps it open; else 0.
+// historyDue returns the clock time at which the last open window closes, if it is open only because an import of
+// history has paused. Otherwise it returns 0.
 func (s *shard) historyDue() int64 {
 	age := int64(0)
 	for _, p := range s.partitions {
-		if s.kind.lastEnd(p) != stream.None {
+		hasOpenWindow := s.kind.lastEnd(p) != stream.None
+		if hasOpenWindow {
 			age = max(age, p.progress.historyAge)
 		}
 	}
-	if !s.allIdle || age == 0 || s.lastOpenEnd() <= s.closedThrough {
+	importHasPaused := s.allIdle && age != 0
+	if !importHasPaused || s.lastOpenEnd() <= s.closedThrough {
 		return 0
 	}
 	return s.lastOpenEnd() + age + s.plan.Idle + s.plan.Grace
 }
 
-// HistoryDue returns a sink whose last window of history stays open although all its partitions are
-// idle, and when that window closes, ns. due is 0 if there is none.
+// HistoryDue returns a sink whose last window of history stays open although all its partitions are idle, and the clock
+// time in ns at which that window closes. If there are several, it returns the one that closes last. If there is none,
+// due is 0.
 func (w *Worker) HistoryDue() (sink string, due int64) {
 	for _, s := range w.firstSize().shards {
-		if at := s.historyDue(); at > due {
-			sink, due = s.sink, at
+		if closesAt := s.historyDue(); closesAt > due {
+			sink = s.sink
+			due = closesAt
 		}
 	}
 	return sink, due

@@ -7,76 +7,101 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file computes the watermark of a shard, the least of its partitions' watermarks, and
-// closes windows. Closed-through is the watermark less grace.
+// This file computes the watermark of a shard, and closes its windows.
+//
+// A shard is the set of partitions whose records are aggregated together. Each partition has a watermark, which is the
+// event time up to which its records are assumed to have come (progress.go). The shard uses the lowest of them, so
+// that a fast partition cannot close windows early. It leaves out the idle partitions, which are read to their end and
+// have been silent for the spec's idle. Closed-through is the shard's watermark minus grace, and the windows that end
+// by then are closed: their results wait for a commit. A bounded run, such as one under --until-end, reads each
+// partition only up to its bound, the offset where it ended at the start.
+//
+// For example, take windows of 10 s, a grace of 5 s and an idle of 10 s. Two partitions have reached 37 s and 33 s, and
+// a third is idle. The watermark is 33 s and closed-through is 28 s, so the windows up to 20 s are closed. If the other
+// two fall silent as well, the clock takes over. When it shows 47 s and records usually come 2 s after their event
+// time, closed-through is 47 - 2 - 10 - 5 = 30 s. It stops at 40 s, where the last window with records ends.
+//
+// Each parameter now is the clock time of the last poll. All times are in ns.
 
-// advanceClosedThrough raises closed-through, unless records that were committed before are still being read again.
+// advanceClosedThrough closes the windows that the watermark has passed. The shard must have all its partitions.
 func (s *shard) advanceClosedThrough(now int64) {
-	active, bounded := false, s.bounded()
+	anyActive := false
 	for _, p := range s.partitions {
 		if p.replaying() {
-			return
+			return // The open windows are still being rebuilt from the records below the committed offset.
 		}
 		if s.isIdle(p, now) {
 			p.idle.notWaitedFor = true
 		} else {
-			active = true
+			anyActive = true
 		}
 	}
-	s.allIdle = s.allIdle || !active && !bounded // until a record comes, even if the ends are not known for a while
+
 	switch {
-	case active || bounded:
+	case anyActive:
 		s.closeByWatermark(s.watermark(now))
-		if !active {
-			s.closeOpenWindows()
-		}
+	case s.bounded():
+		// Everything is read. Silence closes no window in a bounded run, but --close-open may.
+		s.closeByWatermark(s.watermark(now))
+		s.closeOpenWindows()
 	default:
-		if clock := s.silentWatermark(); clock != stream.None {
-			s.closeByWatermark(min(clock-s.plan.Idle, s.lastOpenEnd()+s.plan.Grace))
+		// allIdle stays set until a record comes, even if the end offsets are not known for a while.
+		s.allIdle = true
+		if byClock := s.silentWatermark(); byClock != stream.None {
+			// Closed-through does not go beyond the open windows, so that records which are held up upstream are
+			// still in time for the later windows when they come.
+			s.closeByWatermark(min(byClock-s.plan.Idle, s.lastOpenEnd()+s.plan.Grace))
 		}
 	}
 }
 
-// watermark is the least watermark of the partitions that are waited for. When none is waited
-// for, it is the largest of all. progress.go computes the watermark of a partition.
+// watermark returns the lowest watermark of the partitions that are not idle. If all are idle, it returns the highest
+// of all. The result is None if that partition has no watermark yet.
 func (s *shard) watermark(now int64) int64 {
-	low, high, active := int64(math.MaxInt64), int64(stream.None), false
+	lowestActive := int64(math.MaxInt64)
+	highest := int64(stream.None)
+	anyActive := false
 	for _, p := range s.partitions {
-		high = max(high, p.progress.watermark)
+		highest = max(highest, p.progress.watermark)
 		if !s.isIdle(p, now) {
-			low, active = min(low, p.progress.watermark), true
+			lowestActive = min(lowestActive, p.progress.watermark)
+			anyActive = true
 		}
 	}
-	if active {
-		return low
+	if anyActive {
+		return lowestActive
 	}
-	return high
+	return highest
 }
 
-// silentWatermark is the watermark when all partitions are silent, by the clock alone: the least
-// of the partitions that have open windows. Their usual delays, or history.go, say how late more
-// records of these windows can come. None means that no window is open.
+// silentWatermark returns the watermark by the clock alone, for a shard in which all partitions are silent. Only the
+// partitions with open windows count, because their usual delays say how late more records of these windows can come
+// (or their age does, if they hold old data that is being imported). It returns None if no window is open.
 func (s *shard) silentWatermark() int64 {
-	clock, open := int64(math.MaxInt64), false
+	lowest := int64(math.MaxInt64)
+	anyOpen := false
 	for _, p := range s.partitions {
 		if s.kind.lastEnd(p) != stream.None {
-			clock, open = min(clock, s.silentWatermarkOf(p)), true
+			lowest = min(lowest, s.silentWatermarkOf(p))
+			anyOpen = true
 		}
 	}
-	if !open {
+	if !anyOpen {
 		return stream.None
 	}
-	return clock
+	return lowest
 }
 
-// closeByWatermark moves closed-through to a watermark less grace.
+// closeByWatermark raises closed-through to a watermark minus grace. It does nothing if the watermark is None, or so
+// close to None that the subtraction would overflow.
 func (s *shard) closeByWatermark(watermark int64) {
 	if watermark > stream.None+s.plan.Grace {
 		s.closeThrough(watermark - s.plan.Grace)
 	}
 }
 
-// closeThrough closes the windows that end at or before a time, as far as the gate allows.
+// closeThrough closes the windows that end at or before an event time. If another topic declares the windows, the gate
+// keeps those open that may still get records which it holds back.
 func (s *shard) closeThrough(end int64) {
 	if s.gate != nil {
 		end = min(end, s.gate.maxClosedThrough())
@@ -84,8 +109,7 @@ func (s *shard) closeThrough(end int64) {
 	s.closedThrough = max(s.closedThrough, end)
 }
 
-// lastOpenEnd is the largest end of the open windows. Closed-through rises no further when all partitions are
-// silent, so that records which are held up upstream are still in time when they come.
+// lastOpenEnd returns the event time at which the last open window ends, or None if no window is open.
 func (s *shard) lastOpenEnd() int64 {
 	end := int64(stream.None)
 	for _, p := range s.partitions {
@@ -94,41 +118,61 @@ func (s *shard) lastOpenEnd() int64 {
 	return end
 }
 
-// isIdle reports whether a partition is idle, so that the watermark does not wait for it. A
-// partition is idle if it is read to its end, has no open transaction, and its event time had not
-// advanced for the spec's idle when the broker was last asked for its end offset. That request has to
-// be recent. A partition that never had a record is idle at once, as is one whose producers' clocks
-// were never set. A paused partition is not idle. A bounded one is idle as soon as it is at its bound.
+// isIdle reports whether the watermark does not have to wait for a partition. That is so if the partition is read to
+// its end, and its event time had not advanced for the spec's idle when the broker was last asked for that end.
 func (s *shard) isIdle(p *partition, now int64) bool {
 	if p.bounded() {
-		return p.atBound()
+		return p.atBound() // No more records will be read, so there is nothing to wait for.
 	}
-	if p.flow.paused || s.plan.Idle == 0 || p.progress.latestEnd.Asked == stream.None || now-p.progress.latestEnd.Asked > 3*s.plan.AskEvery() {
+	idleIsOff := s.plan.Idle == 0
+	if idleIsOff || p.flow.paused { // A paused partition is silent only because it is not fetched.
 		return false
 	}
-	if p.reachedOffset() < p.progress.latestEnd.Stable || p.progress.latestEnd.Stable != p.progress.latestEnd.High || p.reachedOffset() > p.progress.latestEnd.High {
-		return false // there is more to read, or more has come since the answer
-	}
-	if p.progress.latestEnd.High == 0 {
-		return p.progress.latestEnd.Asked >= p.idle.activeSince // an older answer may miss a record that came when the shard became active
-	}
-	return p.progress.latestEnd.Asked-p.idle.activeSince >= s.plan.Idle || p.progress.largestTime != stream.None && s.hasUnsetClock(p)
-}
-
-// hasUnsetClock reports whether the clocks of a partition's producers were never set: its live records
-// are older than any usual delay, and those of another partition are not.
-func (s *shard) hasUnsetClock(p *partition) bool {
-	return p.progress.isLive() && p.progress.age() > longestDelay && slices.ContainsFunc(s.partitions, func(q *partition) bool { return q.progress.isLive() && q.progress.age() <= longestDelay })
-}
-
-// needsEnd reports whether the end of a partition has to be asked for: the partition may be
-// idle, or its watermark waits for the clock.
-func (s *shard) needsEnd(p *partition, now int64) bool {
-	switch {
-	case p.bounded():
+	end := &p.progress.latestEnd
+	endIsRecent := end.Asked != stream.None && now-end.Asked <= 3*s.plan.AskEvery()
+	if !endIsRecent {
 		return false
-	case p.progress.watermark < p.progress.largestTime && p.reachedOffset() >= p.progress.latestEnd.High:
+	}
+
+	moreToRead := p.reachedOffset() < end.Stable
+	openTransaction := end.Stable != end.High
+	moreHasCome := p.reachedOffset() > end.High
+	if moreToRead || openTransaction || moreHasCome {
+		return false
+	}
+
+	if end.High == 0 {
+		// A partition that has never had a record is idle at once. But an answer from before the shard became active
+		// may miss a record that came at that time.
+		return end.Asked >= p.idle.activeSince
+	}
+	if end.Asked-p.idle.activeSince >= s.plan.Idle {
 		return true
 	}
-	return s.plan.Idle > 0 && (p.progress.largestTime == stream.None || now-p.idle.activeSince >= s.plan.Idle)
+	// Records from clocks that were never set would hold the watermark back for ever, so they are not waited for.
+	return p.progress.largestTime != stream.None && s.hasUnsetClock(p)
+}
+
+// hasUnsetClock reports whether the clocks of a partition's producers seem never to have been set: the records that it
+// gets right now are older than any delay explains, while those of another partition are not.
+func (s *shard) hasUnsetClock(p *partition) bool {
+	getsOldRecords := p.progress.isLive() && p.progress.age() > longestDelay
+	return getsOldRecords && slices.ContainsFunc(s.partitions, func(other *partition) bool {
+		return other.progress.isLive() && other.progress.age() <= longestDelay
+	})
+}
+
+// needsEnd reports whether the broker has to be asked where a partition ends. Each batch brings such an answer, so this
+// is needed only while no records come.
+func (s *shard) needsEnd(p *partition, now int64) bool {
+	if p.bounded() {
+		return false // The end at the start of the run is the only one that counts.
+	}
+	// The clock holds the watermark below the largest event time, and only a newer answer lets it move on.
+	waitsForClock := p.progress.watermark < p.progress.largestTime && p.reachedOffset() >= p.progress.latestEnd.High
+	if waitsForClock {
+		return true
+	}
+	mayBeIdle := p.progress.largestTime == stream.None || now-p.idle.activeSince >= s.plan.Idle
+	return s.plan.Idle > 0 && mayBeIdle
 }
