@@ -6,19 +6,44 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file applies batches to a shard.
+// This file applies a batch of records to the open windows of a shard. Every record passes through it, so it has to be
+// fast.
+//
+// A shard is the set of partitions whose records are aggregated together. A row is one object of a record, and most
+// records are one row. A pane is a stretch of event time that no window boundary divides. The windows that end at or
+// before the event time committed-through are final, and a row is late if all its windows are.
+//
+// After a restart, the records below the committed offset are read again to rebuild the open windows. This is the
+// replay. Its records are not counted or sent to the dead-letter topic a second time, and the parameter firstReading is
+// false for them. The parameter timeLimit is the largest event time that max_future accepts, and now is the clock time.
+//
+// Rows are applied in runs, so that most decisions are made once for many rows. For example, take windows of 10 s and a
+// partition whose committed offset is 103:
+//
+//	offset       100  101  102  103  104  105
+//	event time   18   19   21   22   24   31
+//
+// applyRows divides this batch at the offset 103, where the replay ends. applyRun then divides both parts by pane, so
+// the rows are accumulated in four calls: 100 to 101, 102, 103 to 104, and 105.
 
-// scratch is the memory that applying a batch needs. The shards of a size share it.
+// scratch is reused memory for the batch that is being applied. The shards of one window size share it.
 type scratch struct {
-	ignoredRows []int32      // rows that say nothing about event time, ascending
-	timedView   stream.Batch // the other rows
-	record      record
-	queue       rowQueue
-	rows        []int32
-	now         int64 // when the batch came
+	// ignoredRows are the indexes of the rows that must not move event time on, such as refused ones. They ascend.
+	ignoredRows []int32
+	// timedView has the offsets and times of the other rows, if any row is ignored.
+	timedView stream.Batch
+	// record is the record that is being applied, in a batch whose records have several rows (multirow.go).
+	record record
+	// queue has the rows of such records that wait to be accumulated together.
+	queue rowQueue
+	// rows is a short-lived list of row indexes.
+	rows []int32
+	// now is the clock time at which the batch is applied, in ns.
+	now int64
 }
 
-// applyOrHold applies the records of a batch, as far as the gate lets them pass.
+// applyOrHold applies the records of a batch. If another topic declares the windows, the shard has a gate, which holds
+// records back until their windows are known.
 func (s *shard) applyOrHold(p *partition, b *stream.Batch, now int64) error {
 	if s.gate != nil {
 		return s.gate.applyOrHold(p, b, now)
@@ -26,143 +51,181 @@ func (s *shard) applyOrHold(p *partition, b *stream.Batch, now int64) error {
 	return s.applyBatch(p, b, now)
 }
 
-// applyBatch applies a batch of p's records, in offset order, each once. Records that were applied
-// before are skipped. Records that were committed before only rebuild windows.
+// applyBatch applies a batch of a partition's records in offset order, and updates the partition's watermark and
+// offset. It ignores the records that it has applied before, so each one counts once even if it is fetched again.
 func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 	s.noteFields(p, b.Fields)
 	if b.Next <= p.offsets.applied {
 		return nil
 	}
 	if p.idle.notWaitedFor {
+		// Windows may have been closed without this partition while it was idle. Those that are not committed yet
+		// open again.
 		p.idle.notWaitedFor = false
-		s.resetClosedThrough() // closed-through did not wait for this partition
+		s.resetClosedThrough()
 	}
 	s.noteSilence(p, b, now)
-	before := p.progress
+
+	progressBefore := p.progress
 	s.scratch.now = now
-	s.scratch.ignoredRows, s.scratch.queue.rows = s.scratch.ignoredRows[:0], s.scratch.queue.rows[:0]
-	from, _ := slices.BinarySearch(b.Offsets, p.offsets.applied)
-	if from < len(b.Offsets) {
+	s.scratch.ignoredRows = s.scratch.ignoredRows[:0]
+	s.scratch.queue.rows = s.scratch.queue.rows[:0]
+
+	firstNewRow, _ := slices.BinarySearch(b.Offsets, p.offsets.applied)
+	if firstNewRow < len(b.Offsets) {
 		s.store.Evaluate(p.Source, b)
-		if err := s.applyRows(p, b, from, now); err != nil {
+		if err := s.applyRows(p, b, firstNewRow, now); err != nil {
 			return err
 		}
 	}
-	// Bad records come after the rows: the list of unknown schema ids is bounded, so an id that is
-	// added now could displace one that the replayed rows still need.
+	// Bad records come after the rows, because the list of unknown schema ids has a limited length. An id that a bad
+	// record adds could otherwise displace one that the replayed rows of this batch still need.
 	if err := s.applyBad(p, b); err != nil {
 		return err
 	}
-	if start := max(p.offsets.applied, p.offsets.committed); b.Next > start {
-		values, rows, tombstones := b.Count(start)
-		p.uncommitted.counts.Further += rows - values
-		p.uncommitted.counts.count(Fates{Tombstones: tombstones, Other: b.Next - start - values - tombstones})
-	}
-	timed, from := s.timedRows(b, from)
-	p.progress.noteRecords(timed, from, p.endAtFetch(b, now), s.plan.LastRecords())
+	p.countRestOfBatch(b)
+
+	// The watermark is estimated from the rows that are not ignored, unless the client knows it, as a backfill does.
+	timed, firstTimedRow := s.timedRows(b, firstNewRow)
+	p.progress.noteRecords(timed, firstTimedRow, p.endAtFetch(b, now), s.plan.LastRecords())
 	if b.Floor != nil {
 		p.progress.watermark = *b.Floor
 	}
 	s.noteLeads(p, b)
-	s.noteProgress(p, &before, b, now)
-	s.partials.stale = true
-	p.offsets.applied, p.offsets.leaderEpoch = b.Next, b.Epoch
+	s.noteProgress(p, &progressBefore, b, now)
+
+	s.partials.stale = true // The partial results of the open windows may have changed.
+	p.offsets.applied = b.Next
+	p.offsets.leaderEpoch = b.Epoch
 	return nil
 }
 
-// noteProgress notes how far a batch has moved the event time of its partition.
+// countRestOfBatch counts what is left when the rows and bad records of a batch have been counted: the tombstones, the
+// offsets without a record, and how many more rows than records there were. It leaves out the offsets that were applied
+// or committed before, so it has to be called before offsets.applied moves past the batch.
+func (p *partition) countRestOfBatch(b *stream.Batch) {
+	firstUncounted := max(p.offsets.applied, p.offsets.committed)
+	if b.Next <= firstUncounted {
+		return
+	}
+	withValue, rows, tombstones := b.Count(firstUncounted)
+	withoutRecord := b.Next - firstUncounted - withValue - tombstones
+	p.uncommitted.counts.Further += rows - withValue
+	p.uncommitted.counts.count(Fates{Tombstones: tombstones, Other: withoutRecord})
+}
+
+// noteProgress compares the event time of a partition with what it was before a batch. If the batch has moved it on,
+// the partition is active, and its idle timeout starts again.
 func (s *shard) noteProgress(p *partition, before *progress, b *stream.Batch, now int64) {
-	if p.progress.largestTime > before.largestTime {
+	largestTimeRose := p.progress.largestTime > before.largestTime
+	if largestTimeRose {
 		p.progress.raisedAt = now
 		p.noteHistoryAge(b, now)
 	}
-	if p.progress.largestTime > before.largestTime || p.progress.watermark > before.watermark {
+	if largestTimeRose || p.progress.watermark > before.watermark {
 		s.noteActivity(p, now)
 	}
 }
 
-// applyRows applies the rows in runs. The rows of a run are all live or all replayed, and have
-// the same limit of event time.
+// applyRows applies the rows of a batch from the index from on. It divides them into runs, and begins a new run at each
+// offset from which rows are treated differently.
 func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) error {
 	apply := s.applyRun
-	if b.Several {
+	if b.Several { // Some records of the batch have several rows.
 		apply = s.applyRecords
 	}
-	for i := from; i < len(b.Offsets); {
-		live := b.Offsets[i] >= p.offsets.committed
-		if live {
-			p.updateTick(b.Offsets[i], now, s.plan.MaxFuture, s.plan.Snapshots.Enabled)
+	for from < len(b.Offsets) {
+		offset := b.Offsets[from]
+		firstReading := offset >= p.offsets.committed
+
+		// max_future is checked against a stored reading of the clock, the tick, so that a replay refuses the same
+		// records (tick.go). Only a first reading moves the tick on.
+		if firstReading {
+			p.updateTick(offset, now, s.plan.MaxFuture, s.plan.Snapshots.Enabled)
 		}
-		limit, until := p.timeLimit(b.Offsets[i], s.plan.MaxFuture)
-		if !live {
-			until = min(until, p.offsets.committed)
+		timeLimit, runEndOffset := p.timeLimit(offset, s.plan.MaxFuture)
+		if !firstReading {
+			runEndOffset = min(runEndOffset, p.offsets.committed)
 		}
-		if b.Offsets[i] < p.skipped.lateFromOffset { // a late record is skipped before this offset, and not after it
-			until = min(until, p.skipped.lateFromOffset)
+		// A record of a window that an earlier run of the pipeline has written counts as skipped below this offset,
+		// and as late from it on.
+		if offset < p.skipped.lateFromOffset {
+			runEndOffset = min(runEndOffset, p.skipped.lateFromOffset)
 		}
-		end, _ := slices.BinarySearch(b.Offsets, until)
+		to, _ := slices.BinarySearch(b.Offsets, runEndOffset)
+
+		// With snapshots, updateTick raises the last tick in place, so it has to know what that tick has refused.
 		if s.plan.Snapshots.Enabled {
-			p.noteRefused(b.Offsets[i], b.Times[i:end], limit)
+			p.noteRefused(offset, b.Times[from:to], timeLimit)
 		}
-		if err := apply(p, b, i, end, limit, live); err != nil {
+		if err := apply(p, b, from, to, timeLimit, firstReading); err != nil {
 			return err
 		}
-		i = end
+		from = to
 	}
 	return nil
 }
 
-// applyRun applies rows [i, end), each of which is a record. They are all live or all replayed, under
-// one limit of event time. Only committed-through makes a record late. A closed window that waits for its
-// commit still takes records, since a replay would take them too.
-func (s *shard) applyRun(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error {
-	until := i // the rows of [i, until) are not refused
-	for i < end {
-		j := i + 1
+// applyRun applies the rows with the indexes [from, to), each of which is a record. It sets aside those that are
+// refused for their event time or their schema id, and passes the others to the shard's kind of windows.
+func (s *shard) applyRun(p *partition, b *stream.Batch, from, to int, timeLimit int64, firstReading bool) error {
+	usableEnd := from // No row in [row, usableEnd) was refused for its schema id.
+	for row := from; row < to; {
+		next := row + 1
 		switch {
-		case b.Times[i] > limit:
-			if err := s.applyFuture(p, b, i, live); err != nil {
+		case b.Times[row] > timeLimit:
+			if err := s.applyFuture(p, b, row, firstReading); err != nil {
 				return err
 			}
-		case !live && p.replay.unknownSchemas.Refused(b.Schemas[i], b.Offsets[i]):
-			s.ignoreTimes(i, j)
+
+		case !firstReading && p.replay.unknownSchemas.Refused(b.Schemas[row], b.Offsets[row]):
+			// The registry did not know this schema id at the first reading, so the record was in no window then.
+			s.ignoreTimes(row, next)
+
 		default:
-			if i >= until {
-				until = end
-				if !live {
-					until = p.replay.unknownSchemas.Next(b, i, end)
+			if row >= usableEnd {
+				usableEnd = to
+				if !firstReading {
+					usableEnd = p.replay.unknownSchemas.Next(b, row, to)
 				}
 			}
-			known := len(s.scratch.ignoredRows)
-			next, largest, err := s.kind.applyRun(p, b, i, until, limit, live)
-			if j = next; err != nil {
+			// The kind applies as many rows as lie in the same place, which is usually one pane.
+			ignoredBefore := len(s.scratch.ignoredRows)
+			end, largest, err := s.kind.applyRun(p, b, row, usableEnd, timeLimit, firstReading)
+			if err != nil {
 				return err
 			}
-			if ignored := s.scratch.ignoredRows[known:]; len(ignored) > 0 {
-				largest = largestWithout(b.Times, i, j, ignored)
+			next = end
+
+			// Rows that the kind has ignored, such as those that max_groups refuses, do not move event time on.
+			// Rows that where filters out do.
+			if ignored := s.scratch.ignoredRows[ignoredBefore:]; len(ignored) > 0 {
+				largest = largestWithout(b.Times, row, next, ignored)
 			}
 			p.progress.largestTime = max(p.progress.largestTime, largest)
 		}
-		i = j
+		row = next
 	}
 	return nil
 }
 
-// sameRange gives the end of the run of times from i on that lie in [first, last],
-// and the largest of them.
-func sameRange(times []int64, i, end int, first, last int64) (j int, largest int64) {
-	largest = times[i]
+// sameRange looks at times[from:to], and returns the index of the first time that lies outside [first, last], or to if
+// there is none. It also returns the largest time before that index. times[from] must lie inside the range.
+func sameRange(times []int64, from, to int, first, last int64) (end int, largest int64) {
+	largest = times[from]
 	width := uint64(last - first)
-	for j, at := range times[i:end] {
-		if uint64(at-first) > width {
-			return i + j, largest
+	for i, eventTime := range times[from:to] {
+		// A time before first wraps around to a large unsigned number, so one comparison checks both bounds.
+		if uint64(eventTime-first) > width {
+			return from + i, largest
 		}
-		largest = max(largest, at)
+		largest = max(largest, eventTime)
 	}
-	return end, largest
+	return to, largest
 }
 
-// largestWithout is the largest of the times [from, to) that are not ignored, or None.
+// largestWithout returns the largest of times[from:to] whose index is not in ignored, or None if all are. The ignored
+// indexes must ascend, and none may be less than from.
 func largestWithout(times []int64, from, to int, ignored []int32) int64 {
 	largest := int64(stream.None)
 	for i := from; i < to; i++ {
@@ -175,42 +238,64 @@ func largestWithout(times []int64, from, to int, ignored []int32) int64 {
 	return largest
 }
 
-// applyPane applies rows [from, to), all of one pane.
-func (s *shard) applyPane(p *partition, b *stream.Batch, start int64, from, to int, live bool) error {
-	return s.applyPlaced(p, b, start, s.plan.LastEnd(start) <= s.committedThrough, from, to, live)
+// applyPane applies the rows [from, to), which all lie in the pane that begins at the event time pane.
+//
+// Only committed-through makes a row late. A window that is closed but still waits for its commit takes more rows,
+// because a replay after a crash would take them too.
+func (s *shard) applyPane(p *partition, b *stream.Batch, pane int64, from, to int, firstReading bool) error {
+	isLate := s.plan.LastEnd(pane) <= s.committedThrough
+	return s.applyPlaced(p, b, pane, isLate, from, to, firstReading)
 }
 
-// applyPlaced applies rows of one pane, which have no open window if closed says so.
-func (s *shard) applyPlaced(p *partition, b *stream.Batch, start int64, closed bool, from, to int, live bool) error {
-	rows := s.passingRows(p, b, from, to, live)
-	switch {
-	case rows.Length() == 0:
-		return nil
-	case closed:
-		s.applyLate(p, b, rows, s.plan.LastEnd(start), live)
+// applyPlaced filters, accumulates and counts the rows [from, to), for which the caller has found the pane. pane is the
+// event time that identifies it: its start, or its end for an open pane of sessions. isLate says that the rows have no
+// open window.
+func (s *shard) applyPlaced(
+	p *partition, b *stream.Batch, pane int64, isLate bool, from, to int, firstReading bool,
+) error {
+	rows := s.passingRows(p, b, from, to, firstReading) // These pass where, and are no duplicates.
+	if rows.Length() == 0 {
 		return nil
 	}
-	refused := s.kind.accumulate(p, b, start, rows)
-	if err := s.refuseRows(p, b, refused, live); err != nil {
+	if isLate {
+		s.applyLate(p, b, rows, s.plan.LastEnd(pane), firstReading)
+		return nil
+	}
+
+	refused := s.kind.accumulate(p, b, pane, rows) // It returns the rows whose group is refused, as by max_groups.
+	if err := s.refuseRows(p, b, refused, firstReading); err != nil {
 		return err
 	}
-	n := rows.Length() - len(refused)
-	if live {
-		p.uncommitted.counts.Aggregated += int64(n)
+	accumulated := int64(rows.Length() - len(refused))
+	if firstReading {
+		p.uncommitted.counts.Aggregated += accumulated
 	}
-	if live && n > 0 && s.isPartlyLate(p, b.Offsets[rows.At(0)], start) {
+
+	// The first offset can stand for all rows, because applyRows has ended the run where the answer could change.
+	if firstReading && accumulated > 0 && s.isPartlyLate(p, b.Offsets[rows.At(0)], pane) {
 		offset := b.Offsets[rows.At(0)]
-		p.uncommitted.counts.LatePartial += int64(n)
-		if why := s.noteLateRow(p, offset, start); why.concernsPartlyLate() {
-			s.recordLateLoss(p, why, offset, int64(n), int64(n), start)
+		p.uncommitted.counts.LatePartial += accumulated
+		// This marks the final windows for a revision, if there will be one. The rows do count in other windows, so
+		// only some reasons are reported as a loss.
+		reason := s.noteLateRow(p, offset, pane)
+		if reason.concernsPartlyLate() {
+			s.recordLateLoss(p, reason, offset, accumulated, accumulated, pane)
 		}
 	}
 	return nil
 }
 
-// isPartlyLate reports whether a record of an open pane is late for another window of that pane, which was written
-// already. A window that begins before the first record that the group read is incomplete, and is never written.
+// isPartlyLate reports whether the record at an offset, whose pane still has an open window, is late for another window
+// of that pane. With hopping windows of 30 s every 10 s, the pane from 20 s to 30 s is in the windows that end at 30 s,
+// 40 s and 50 s. If committed-through is 40 s, a new record of that pane counts only in the last one.
+//
+// A window that began before the first record that the group read is skipped and never written, so no record is late
+// for it.
 func (s *shard) isPartlyLate(p *partition, offset, pane int64) bool {
-	first := s.plan.FirstEnd(pane)
-	return first <= s.committedThrough && s.isLateForAny(p, offset, first, min(s.plan.Pane(s.committedThrough), s.plan.LastEnd(pane)))
+	firstEnd := s.plan.FirstEnd(pane)
+	if firstEnd > s.committedThrough {
+		return false
+	}
+	lastFinalEnd := min(s.plan.Pane(s.committedThrough), s.plan.LastEnd(pane)) // Windows end where panes begin.
+	return s.isLateForAny(p, offset, firstEnd, lastFinalEnd)
 }

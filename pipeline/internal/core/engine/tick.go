@@ -7,62 +7,97 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// A record's event time is compared with a tick, not with the clock, so that a replay can repeat
-// the comparison. The tick moves once a minute, and a commit holds the ticks that were in force.
-// Exact times would need an entry for each second that a restart reads again, which does not fit.
-
-// updateTick records the tick that is in force at now, for records from offset on. A tick is the end
-// of the current interval, so that max_future is never cut short. The more ticks are kept, the
-// longer the interval becomes: a partition that is replayed from days ago must still fit in a
-// commit's metadata.
+// This file keeps the clock readings against which max_future is checked.
 //
-// Ticks reach back to the first record of the open windows, whatever snapshot there is. So for long windows
-// the last tick is raised in place, if it then still refuses all that it has refused.
-func (p *partition) updateTick(offset, now, maxFuture int64, raises bool) {
-	if p.dedup.shared != nil && offset < p.dedup.shared.nextOffset { // it has decided on these records under the ticks that there are
+// After a restart, the records of open windows are read again. This replay has to refuse the same records as the first
+// reading did, although the clock has moved on. So an event time is compared with a tick instead of the clock. A tick is
+// a clock time that is rounded up to a whole minute, together with the offset from which it is in force. The ticks are
+// stored in the metadata of the committed offset. Exact times would need an entry for each second of records that a
+// restart reads again, and these would not fit.
+//
+// For example, take a max_future of 1 h:
+//
+//	offset   read at    tick                         largest accepted event time
+//	500      12:00:20   12:01 from the offset 500    13:01:00
+//	640      12:00:50   the same                     13:01:00
+//	800      12:01:10   12:02 from the offset 800    13:02:00
+//
+// A record at the offset 640 with an event time of 13:01:30 is refused, and a replay at 15:00 refuses it again.
+//
+// Times and durations are in ns, except for the time of a tick, which is in minutes since the epoch.
+
+const (
+	// ticksPerDoubling is the number of ticks after which the interval between further ticks doubles.
+	ticksPerDoubling = 16
+	// maxTickDoublings limits that interval to 2^24 minutes.
+	maxTickDoublings = 24
+)
+
+// updateTick makes sure that the records from an offset on have a tick that is not before the clock time now. The clock
+// is rounded up, so that max_future is never cut short. It is rounded to a longer interval the more ticks there are,
+// because a partition that would be replayed from days ago must still fit into the metadata.
+//
+// The ticks reach back to the first record of the open windows, even if a snapshot of these windows exists. So callers
+// set mayRaise for long windows, and for deduplication. The last tick is then raised in place instead of adding a new
+// one, provided that it still refuses every record that it has refused. These callers must report the refused records
+// to noteRefused.
+func (p *partition) updateTick(offset, now, maxFuture int64, mayRaise bool) {
+	// Deduplication sees the records first, and has already decided on these under the present ticks.
+	if p.dedup.shared != nil && offset < p.dedup.shared.nextOffset {
 		return
 	}
-	interval := checkpoint.Minute << min(len(p.replay.ticks)/16, 24)
-	m := stream.Windows{Size: interval, Advance: interval}.Ceil(now) / checkpoint.Minute
-	switch n := len(p.replay.ticks); {
-	case n > 0 && p.replay.ticks[n-1].Minute >= m:
-	case n > 0 && raises && limitOfTick(m, maxFuture) < p.replay.leastRefusedTime:
-		p.replay.ticks[n-1].Minute = m
-	default:
-		p.replay.ticks, p.replay.leastRefusedTime = append(p.replay.ticks, checkpoint.Tick{From: offset, Minute: m}), math.MaxInt64
+	ticks := p.replay.ticks
+	interval := checkpoint.Minute << min(len(ticks)/ticksPerDoubling, maxTickDoublings)
+	minute := stream.Windows{Size: interval, Advance: interval}.Ceil(now) / checkpoint.Minute
+
+	if len(ticks) > 0 {
+		last := &ticks[len(ticks)-1]
+		if last.Minute >= minute {
+			return
+		}
+		if mayRaise && limitOfTick(minute, maxFuture) < p.replay.leastRefusedTime {
+			last.Minute = minute
+			return
+		}
 	}
+	p.replay.ticks = append(ticks, checkpoint.Tick{From: offset, Minute: minute})
+	p.replay.leastRefusedTime = math.MaxInt64 // The new tick has refused nothing yet.
 }
 
-// noteRefused notes the times beyond their limit. They are of records from an offset on, under one tick.
-func (p *partition) noteRefused(offset int64, times []int64, limit int64) {
-	if n := len(p.replay.ticks); n == 0 || offset < p.replay.ticks[n-1].From {
-		return
+// noteRefused remembers the least of some event times that is beyond timeLimit, so that updateTick never raises the last
+// tick far enough to accept it. The times are those of the records from an offset on, which all have the same tick.
+func (p *partition) noteRefused(offset int64, times []int64, timeLimit int64) {
+	ticks := p.replay.ticks
+	underLastTick := len(ticks) > 0 && offset >= ticks[len(ticks)-1].From
+	if !underLastTick {
+		return // Earlier ticks are never raised.
 	}
-	for _, at := range times {
-		if at > limit {
-			p.replay.leastRefusedTime = min(p.replay.leastRefusedTime, at)
+	for _, eventTime := range times {
+		if eventTime > timeLimit {
+			p.replay.leastRefusedTime = min(p.replay.leastRefusedTime, eventTime)
 		}
 	}
 }
 
-// timeLimit gives the largest event time accepted at offset, and the offset up to
-// which it holds.
-func (p *partition) timeLimit(offset, maxFuture int64) (timeLimit, until int64) {
-	timeLimit, until = math.MaxInt64, math.MaxInt64
+// timeLimit returns the largest event time that max_future accepts at an offset, which is math.MaxInt64 if no tick is in
+// force there. untilOffset is the offset where the next tick begins, or math.MaxInt64 if none follows.
+func (p *partition) timeLimit(offset, maxFuture int64) (limit, untilOffset int64) {
+	untilOffset = math.MaxInt64
 	for i := len(p.replay.ticks) - 1; i >= 0; i-- {
-		if t := p.replay.ticks[i]; t.From <= offset {
-			timeLimit = limitOfTick(t.Minute, maxFuture)
-			break
+		tick := p.replay.ticks[i]
+		if tick.From <= offset {
+			return limitOfTick(tick.Minute, maxFuture), untilOffset
 		}
-		until = p.replay.ticks[i].From
+		untilOffset = tick.From
 	}
-	return timeLimit, until
+	return math.MaxInt64, untilOffset
 }
 
-// limitOfTick is the time maxFuture after a minute, without overflow.
-func limitOfTick(m, maxFuture int64) int64 {
-	if at := m * checkpoint.Minute; at < math.MaxInt64-maxFuture {
-		return at + maxFuture
+// limitOfTick returns the time that is maxFuture after the minute of a tick, or math.MaxInt64 if that would overflow.
+func limitOfTick(minute, maxFuture int64) int64 {
+	tickTime := minute * checkpoint.Minute
+	if tickTime < math.MaxInt64-maxFuture {
+		return tickTime + maxFuture
 	}
 	return math.MaxInt64
 }
