@@ -5,49 +5,66 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file follows the basis of a shard's results: since when its windows have been written with the present topics,
-// rows, groups and window size. Only these windows may be revised. checkpoint/basis.go explains why, and finds the
-// changes of a spec. What is left for the engine is to notice that a topic has left the shard, because it was removed
-// from the spec or deleted. Brokers forget the commits of a deleted topic, so each checkpoint says how many topics
-// have commits, and the shard compares that number with its own.
+// This file keeps track of the basis of a shard's results: since when its windows have been written with the present
+// topics, rows, groups and window size. A shard is the set of partitions whose records are aggregated together.
+//
+// Under updates.revise, a window that lacks late records is computed again from the source. That is only right for
+// windows with the present basis. If a topic left the shard at 14:00, for example, a revision of the hour before would
+// lack that topic's records.
+//
+// checkpoint/basis.go finds the changes of the spec. What is left for the engine is to notice that a topic has left the
+// shard, because it was removed from the spec or deleted. Brokers forget the commits of a deleted topic. So each
+// checkpoint, which is the metadata of a committed offset, says how many topics of the shard have commits, and the shard
+// compares that number with its own count.
 
 // basis is the part of checkpoint.Basis that all partitions of a shard share.
 type basis struct {
-	since   int64 // windows that end at or before this event time have another basis, ns; None if there are none
-	topics  int   // how many topics have commits; unless counted is set, the most that a checkpoint has stated
-	counted bool  // topics was counted after the last change of the partitions or their first commits
+	// since is an event time in ns. The windows that end at or before it have another basis. It is None if none has.
+	since int64
+	// topics is how many topics of the shard have commits. Until counted is set, it is the largest number that an
+	// earlier count or a checkpoint has stated.
+	topics int
+	// counted is set if topics is up to date. It is cleared when a partition joins, leaves or gets its first commit.
+	counted bool
 }
 
-// restore takes in the basis of a partition that is assigned.
+// restore takes in the basis from the checkpoint of a partition that has just been assigned.
 func (b *basis) restore(stored checkpoint.Basis) {
 	b.since = max(b.since, stored.Since)
 	b.topics = max(b.topics, stored.Topics)
 	b.counted = false
 }
 
-// checkTopics ends the basis if a topic has left. The shard must have all its partitions.
+// checkTopics counts the topics that have commits. If there are fewer than before, a topic has left, and a new basis
+// begins after the windows that are final by now. The shard must have all its partitions.
 func (s *shard) checkTopics() {
 	if s.basis.counted {
 		return
 	}
-	topics, last := 0, ""
-	for _, p := range s.partitions { // they are sorted by topic
-		if p.lastCommit.offset != stream.None && p.ID.Topic != last {
+	topics := 0
+	lastCounted := ""
+	for _, p := range s.partitions { // They are sorted by topic.
+		hasCommit := p.lastCommit.offset != stream.None
+		if hasCommit && p.ID.Topic != lastCounted {
 			topics++
-			last = p.ID.Topic
+			lastCounted = p.ID.Topic
 		}
 	}
 	if topics < s.basis.topics {
 		s.basis.since = s.committedThrough
 		for _, p := range s.partitions {
-			p.commitAgain()
+			p.commitAgain() // Its checkpoint has to store the new basis, even if its offset stays the same.
 		}
 	}
 	s.basis.topics = topics
 	s.basis.counted = true
 }
 
-// basisSection returns the checkpoint.SectionBasis of a partition.
+// basisSection returns the encoded checkpoint.SectionBasis of a partition.
 func (s *shard) basisSection(p *partition) string {
-	return checkpoint.Basis{Hash: s.plan.Sources[p.Source].Basis, Topics: s.basis.topics, Since: s.basis.since}.Section()
+	return checkpoint.Basis{
+		Hash:   s.plan.Sources[p.Source].Basis,
+		Topics: s.basis.topics,
+		Since:  s.basis.since,
+	}.Section()
 }

@@ -5,29 +5,36 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
-// This file gives the results of a shard's closed windows.
+// This file lists the results of a shard's closed windows for a commit.
+//
+// A shard is the set of partitions whose records are aggregated together. Its windows are final up to the event time
+// committed-through. Those that end after it and by closed-through, the watermark minus grace, are closed.
+// Committing-through is what committed-through will be if the commit succeeds.
 
-// emit lists the results of the closed windows, in order. It adds no further window once there
-// are as many results as most says. through is the committing-through of the commit that
-// holds them. The rest waits for the next commit.
-func (s *shard) emit(most int) (results []stream.Result, through int64) {
-	results, through, all := s.kind.emit(s.emission(), most)
-	if all {
-		through = s.committableThrough()
+// emit lists the results of the closed windows in the order of their ends, and returns the committing-through of a
+// commit that holds them. Once it has maxResults, it begins no further window, and the rest waits for the next commit. A
+// window is never divided between commits, so there may be more results than maxResults.
+func (s *shard) emit(maxResults int) (results []stream.Result, committingThrough int64) {
+	results, listedThrough, listedAll := s.kind.emit(s.emission(), maxResults)
+	if listedAll {
+		// The closed windows after the last result have no records, and become final too.
+		return results, s.committableThrough()
 	}
-	return results, through
+	return results, listedThrough
 }
 
 // emission returns what all results of the shard have in common.
 func (s *shard) emission() windows.Emission {
 	e := windows.Emission{Sink: s.sink, Key: s.resultKey(), Fields: s.fields}
-	if s.plan.ByPartition() {
+	if s.plan.ByPartition() { // Under shard: partition, each result names the one partition that it comes from.
 		e.Shard = stream.ShardName(s.partitions[0].ID)
 	}
 	return e
 }
 
-// committableThrough is the committing-through of a commit that holds all closed windows.
+// committableThrough returns the committing-through of a commit that holds all closed windows. It is never less than
+// committed-through. It can be less than closed-through, because the kind of windows rounds that down, usually to the end
+// of a window.
 func (s *shard) committableThrough() int64 {
 	if s.closedThrough == stream.None {
 		return s.committedThrough
@@ -35,8 +42,8 @@ func (s *shard) committableThrough() int64 {
 	return max(s.committedThrough, s.kind.committableThrough())
 }
 
-// resultKey is the record key of results without a group: the name of their source topic, or the
-// id of the pipeline if several topics share the sink.
+// resultKey returns the Kafka record key of results that have no group. It is the name of their source topic, or the id
+// of the pipeline if several topics may share the sink.
 func (s *shard) resultKey() string {
 	if s.plan.OneSink() {
 		return s.plan.Spec.Identity()
