@@ -5,101 +5,155 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file builds the content of a transaction. Nothing here drops a window or moves committed-through,
-// since the transaction may be aborted.
+// This file builds the content of a transaction: the results of closed windows, and the offsets of their partitions.
+// Nothing here drops a window or makes one final, because the transaction may still be aborted.
+//
+// A shard is the set of partitions whose records are aggregated together. Its windows are final up to the event time
+// committed-through, and closed up to closed-through. Committing-through is what committed-through will be if the commit
+// succeeds. A checkpoint is the metadata of a partition's offset. It stores committing-through, and says how the next
+// owner of the partition can rebuild the open windows.
 
-// commitBuilder collects one size's share of a commit. It holds all that is valid only from the building of
-// a commit to its outcome. Each size keeps one, to use its memory again.
+// commitBuilder collects one window size's share of a commit. It holds all that is valid only from the building of a
+// commit until its outcome has been applied. Each size keeps one builder, so that its memory is reused.
 type commitBuilder struct {
 	*lastPoll
-	commit *Commit
-	parts  []commitPart
+	commit *Commit      // the commit that is being built, or nil after finish
+	parts  []commitPart // what the commit has of each shard
 
-	offsetBytes      int  // that the offsets take, about
-	leftSomeOut      bool // something was ready, and did not fit
-	skippedUnchanged bool // an offset was left out, since the broker has it already
+	offsetBytes      int  // an estimate of the bytes that the offsets of the chosen partitions take
+	leftSomeOut      bool // an offset was ready but did not fit, so another commit has to follow
+	skippedUnchanged bool // an offset was left out because its checkpoint turned out to equal the broker's
 
-	chosen          []*partition // memory of parts
-	metadata        []byte       // of all offsets, one after the other, so that they share one allocation
-	metadataLengths []int        // of the metadata of each offset
+	// chosen are the partitions that were chosen for the commit. The partitions of each part are a slice of it.
+	chosen []*partition
+	// metadata has the checkpoints of all offsets, one after the other, so that their strings share one allocation.
+	metadata []byte
+	// metadataLengths[i] is the length of the checkpoint of commit.Offsets[i].
+	metadataLengths []int
 }
 
 // commitPart is what a commit has of one shard.
 type commitPart struct {
-	shard             *shard
-	partitions        []*partition // whose offsets are in the commit
-	committingThrough int64        // less than closed-through if not all results are in the commit
-	hasResults        bool
-	hasPartials       bool // in place of results
+	shard      *shard
+	partitions []*partition // those whose offsets are in the commit
+	// committingThrough is the event time up to which the commit makes the shard's windows final. If not all waiting
+	// results fit into the commit, it stops short of the last closed window.
+	committingThrough int64
+	hasResults        bool // the commit has final results of the shard
+	hasPartials       bool // it has partial results of open windows instead
 }
 
 // begin starts an empty commit.
 func (b *commitBuilder) begin(poll *lastPoll) {
-	clear(b.parts) // shards that have left are not kept alive
+	// Old pointers in the reused slices would keep shards and partitions alive that have left the worker.
+	clear(b.parts)
 	clear(b.chosen)
+
+	offsetsLastTime := len(b.metadataLengths)
 	*b = commitBuilder{
-		lastPoll: poll, commit: &Commit{Generation: poll.generation, Offsets: make([]Offset, 0, len(b.metadataLengths))},
-		parts: b.parts[:0], chosen: b.chosen[:0], metadata: b.metadata[:0], metadataLengths: b.metadataLengths[:0],
+		lastPoll:        poll,
+		commit:          &Commit{Generation: poll.generation, Offsets: make([]Offset, 0, offsetsLastTime)},
+		parts:           b.parts[:0],
+		chosen:          b.chosen[:0],
+		metadata:        b.metadata[:0],
+		metadataLengths: b.metadataLengths[:0],
 	}
 }
 
-// build makes a commit of one shard, or of all that are ready, as far as their offsets fit. It is nil if
-// nothing has changed.
-func (z *Size) build(only *shard) (*Commit, error) {
-	b := &z.builder
-	b.begin(z.lastPoll)
-	z.store.ResetResults()
-	for _, t := range z.shards {
-		if t != only && (only != nil || !t.pending.ready) {
+// build builds a commit of all shards that are ready, as far as their offsets and results fit. If only is not nil, the
+// commit has just that shard, which is how a shard is retried whose sink has refused results. build returns nil if a
+// commit would change nothing.
+func (size *Size) build(only *shard) (*Commit, error) {
+	b := &size.builder
+	b.begin(size.lastPoll)
+	size.store.ResetResults()
+	for _, s := range size.shards {
+		wanted := s == only || (only == nil && s.pending.ready)
+		if !wanted {
 			continue
 		}
-		fit := t.fitOffsets(z.offsetLimit.bytes-b.offsetBytes, b.offsetBytes > 0, b.chosen)
-		if b.leftSomeOut = b.leftSomeOut || !fit.allFit; !fit.allFit && b.offsetBytes > 0 {
-			continue
-		}
-		part := commitPart{shard: t, partitions: fit.partitions[len(b.chosen):], committingThrough: t.committedThrough}
-		b.offsetBytes, b.chosen = b.offsetBytes+fit.bytes, fit.partitions
-		if fit.resultsFit {
-			results, through := t.emit(z.maxResults() - len(z.store.Results()))
-			part.hasResults, part.committingThrough = len(results) > 0, through
-		}
-		if err := b.addChanged(part); err != nil {
+		if err := size.addShardToCommit(s); err != nil {
 			return nil, err
 		}
 	}
+
 	c := b.finish()
 	if len(c.Offsets) == 0 {
-		if b.leftSomeOut && b.skippedUnchanged { // those that did not fit may have something to commit
-			return z.build(only)
+		if b.leftSomeOut && b.skippedUnchanged {
+			// The room went to offsets that turned out to be unchanged. They are not chosen again, so a second
+			// attempt has room for those that did not fit.
+			return size.build(only)
 		}
 		return nil, nil
 	}
-	c.Results = z.store.Results()
-	if c.Unlisted = z.store.Unlisted(); c.Unlisted > 0 {
-		c.NextPage = z.store.NextPage
+
+	c.Results = size.store.Results()
+	c.Unlisted = size.store.Unlisted()
+	if c.Unlisted > 0 {
+		c.NextPage = size.store.NextPage
 	}
-	if z.plan.Spec.Updates.Enabled() {
-		z.finalUpdates = z.store.AppendVersions(z.finalUpdates[:0], 0, stream.Final)
-		c.Updates = z.finalUpdates
+	if size.plan.Spec.Updates.Enabled() { // The updates topic gets a copy of each final result.
+		size.finalUpdates = size.store.AppendVersions(size.finalUpdates[:0], 0, stream.Final)
+		c.Updates = size.finalUpdates
 	}
 	return c, nil
 }
 
-// addChanged adds a part, without the partitions of which the broker has the same offset and checkpoint already.
+// addShardToCommit adds the offsets of a shard to the size's builder, and lists its results in the size's store.
+//
+// If the offsets do not all fit, the shard waits for the next commit. Only the first shard of a commit is added in
+// part, because it would not fit into any other commit either (fit.go).
+func (size *Size) addShardToCommit(s *shard) error {
+	b := &size.builder
+	hasOtherShards := b.offsetBytes > 0
+	fit := s.fitOffsets(size.offsetLimit.bytes-b.offsetBytes, hasOtherShards, b.chosen)
+	if !fit.allFit {
+		b.leftSomeOut = true
+		if hasOtherShards {
+			return nil
+		}
+	}
+
+	part := commitPart{
+		shard:             s,
+		partitions:        fit.partitions[len(b.chosen):],
+		committingThrough: s.committedThrough,
+	}
+	b.offsetBytes += fit.bytes
+	b.chosen = fit.partitions
+
+	// Results may only be committed if the offsets of all their records are.
+	if fit.resultsFit {
+		room := size.maxResults() - len(size.store.Results())
+		results, committingThrough := s.emit(room)
+		part.hasResults = len(results) > 0
+		part.committingThrough = committingThrough
+	}
+	return b.addChanged(part)
+}
+
+// addChanged adds a part to the commit, but leaves out the partitions for which the broker already has the same offset
+// and checkpoint.
 func (b *commitBuilder) addChanged(part commitPart) error {
 	b.addState(part)
-	changed, through := part.partitions[:0], part.committingThrough
+	changed := part.partitions[:0]
 	for _, p := range part.partitions {
-		if !p.hasUncommittedOffset() && p.lastCommit.committedThrough == through {
+		last := &p.lastCommit
+		if !p.hasUncommittedOffset() && last.committedThrough == part.committingThrough {
 			continue
 		}
 		metadata, err := b.encode(part, p)
 		if err != nil {
 			return err
 		}
-		if last := &p.lastCommit; !last.own && last.offset == p.offsets.applied && last.metadata == string(metadata) {
-			*last = knownCommit{offset: p.offsets.applied, own: true, committedThrough: through} // as good as an own one
-			b.metadata, b.skippedUnchanged = b.metadata[:len(b.metadata)-len(metadata)], true
+
+		// A commit that was found at the broker when the partition was assigned may be the very one that this worker
+		// would make. It then counts as the worker's own, and its checkpoint is taken back out of the metadata.
+		brokerHasIt := !last.own && last.offset == p.offsets.applied && last.metadata == string(metadata)
+		if brokerHasIt {
+			*last = knownCommit{offset: p.offsets.applied, own: true, committedThrough: part.committingThrough}
+			b.metadata = b.metadata[:len(b.metadata)-len(metadata)]
+			b.skippedUnchanged = true
 			continue
 		}
 		b.addOffset(p, metadata)
@@ -110,7 +164,7 @@ func (b *commitBuilder) addChanged(part commitPart) error {
 	return nil
 }
 
-// addAll adds a part with all its partitions.
+// addAll adds a part to the commit with all its partitions, whether they have changed or not.
 func (b *commitBuilder) addAll(part commitPart) error {
 	b.addState(part)
 	for _, p := range part.partitions {
@@ -124,36 +178,48 @@ func (b *commitBuilder) addAll(part commitPart) error {
 	return nil
 }
 
-// addState adds what a part changes in the state topic. It comes before the checkpoints, which point there.
+// addState adds the records that a part writes to the state topic. Only a shard with a keeper has any: they hold state
+// that the source cannot rebuild, such as the last sample of each counter. The checkpoints point to these records, so
+// addState has to be called before they are encoded.
 func (b *commitBuilder) addState(part commitPart) {
-	if k := part.shard.keeper; k != nil {
-		b.commit.State = append(b.commit.State, k.changes(part.hasResults, b.stateTopic, b.now)...)
+	if keeper := part.shard.keeper; keeper != nil {
+		changes := keeper.changes(part.hasResults, b.stateTopic, b.now)
+		b.commit.State = append(b.commit.State, changes...)
 	}
 }
 
-// encode appends the checkpoint of a partition to the metadata, and returns it.
+// encode appends the checkpoint of a partition to b.metadata, and returns the appended bytes. It stops the pipeline if
+// the checkpoint is too large for the metadata of an offset.
 func (b *commitBuilder) encode(part commitPart, p *partition) ([]byte, error) {
-	k, from := p.checkpoint(part.shard, part.committingThrough), len(b.metadata)
-	b.metadata = checkpoint.AppendTo(b.metadata, &k, p.offsets.applied)
-	metadata := b.metadata[from:]
+	cp := p.checkpoint(part.shard, part.committingThrough)
+	start := len(b.metadata)
+	b.metadata = checkpoint.AppendTo(b.metadata, &cp, p.offsets.applied)
+	metadata := b.metadata[start:]
 	if len(metadata) > checkpoint.MaxMetadata {
-		return nil, stream.Stopf("topic %s, partition %d: the commit's metadata would have %d bytes, more than %d, for %d clock readings that max_future was checked against; "+
-			"the windows of this partition have been open for too long: find out why its watermark does not advance, or use a smaller window",
+		return nil, stream.Stopf("topic %s, partition %d: the commit's metadata would have %d bytes, more than %d, "+
+			"for %d clock readings that max_future was checked against; "+
+			"the windows of this partition have been open for too long: "+
+			"find out why its watermark does not advance, or use a smaller window",
 			p.ID.Topic, p.ID.ID, len(metadata), checkpoint.MaxMetadata, len(p.replay.ticks))
 	}
 	return metadata, nil
 }
 
+// addOffset adds the offset of a partition, whose checkpoint encode has just returned. finish fills in the metadata.
 func (b *commitBuilder) addOffset(p *partition, metadata []byte) {
-	b.commit.Offsets = append(b.commit.Offsets, Offset{Partition: p.ID, At: p.offsets.applied, Epoch: p.offsets.leaderEpoch})
+	offset := Offset{Partition: p.ID, At: p.offsets.applied, Epoch: p.offsets.leaderEpoch}
+	b.commit.Offsets = append(b.commit.Offsets, offset)
 	b.metadataLengths = append(b.metadataLengths, len(metadata))
 }
 
-// finish gives each offset its metadata, and hands over the commit.
+// finish gives each offset its metadata, and returns the commit. The parts stay in the builder, because they are needed
+// to apply the outcome of the transaction.
 func (b *commitBuilder) finish() *Commit {
-	c, all := b.commit, string(b.metadata)
-	for i, n := range b.metadataLengths {
-		c.Offsets[i].Metadata, all = all[:n], all[n:]
+	c := b.commit
+	rest := string(b.metadata)
+	for i, length := range b.metadataLengths {
+		c.Offsets[i].Metadata = rest[:length]
+		rest = rest[length:]
 	}
 	b.commit = nil
 	return c

@@ -4,131 +4,201 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file decides when a commit is due.
+// This file decides when a commit is due. A transaction is expensive, so commits are spaced out and results share them.
+//
+// Each window size (Size) decides for itself, by what waits in all its shards together (Size.pending). A shard is the
+// set of partitions whose records are aggregated together. Its results wait for a commit once their windows end at or
+// before closed-through, which is the watermark minus grace. A group state is what one group holds in one part of an
+// open window.
+//
+// A commit is urgent if a partition has no commit yet, if many results wait, if it would free much memory, or if a
+// bounded run, such as one under --until-end, has read everything. Any other commit waits until the broker has completed
+// the previous transaction, while reading goes on. It is then due when live results have waited for 200 ms, or when the
+// commit interval has passed.
+//
+// For example, if the last commit with results took 300 ms, the interval is 3 s. A worker that reads a backlog, or has
+// only offsets to commit, makes its next commit 3 s after that one ended. If 40 shards have results, it waits for 5 s.
 
 const (
-	liveDelay     = int64(200e6) // ns; live results wait this long for others, so that they share a commit
-	backlogLag    = int64(30e9)  // ns; results belong to a backlog when closed-through is further behind the clock than grace, idle and this
-	maxCostFactor = 8            // the largest costFactor
+	// liveDelay is how long live results wait for others, so that they share a commit, in ns.
+	liveDelay = int64(200e6)
+	// backlogLag tells live results from those of a backlog, in ns. In a backlog, closed-through is behind the clock by
+	// at least this plus the spec's grace and idle.
+	backlogLag = int64(30e9)
+	// maxCostFactor is the largest result of Size.costFactor.
+	maxCostFactor = 8
 )
 
-// The interval between commits when nothing urges one, ns. It applies to offsets alone, and to
-// the results of a backlog. It begins when a commit has ended. It is ten times as long as the
-// last commit that wrote something took, within these bounds. That duration does not show how
-// long Kafka goes on with the transaction in the background, so the minimum is longer when there
-// are many sinks.
+// The commit interval applies to offsets alone, and to the results of a backlog. It begins when a commit has ended. It
+// is intervalFactor times as long as the last commit that wrote something took, but lies between minInterval and
+// maxInterval, which are in ns.
+//
+// That duration does not show how long Kafka goes on with the transaction in the background. So the minimum is longer
+// when there are more than fifteen sinks (Size.commitInterval).
 const (
-	minInterval    = int64(1e9) // for up to fifteen sinks (Size.costFactor)
+	minInterval    = int64(1e9)
 	maxInterval    = int64(10e9)
 	intervalFactor = 10
 )
 
-// cadence is the timing of a size's commits. Times are ns, or None.
+// cadence is the timing of a size's commits. Its times are clock times in ns.
 type cadence struct {
-	pendingSince  int64 // when something began to wait for a commit
-	lastCommitAt  int64 // when the last commit ended, or turned out to be empty
-	commitBeganAt int64 // when it was built, until the time of its end is known
-	commitWrote   bool  // it had results or dead letters
-	interval      int64
-	samplesLeft   int64 // values that exact quantiles kept after it
+	// pendingSince is when results or dead letters began to wait for a commit, or None if none wait.
+	pendingSince int64
+	// lastCommitAt is when the commit interval began: when the last commit ended, or when it was built if it was empty
+	// or failed. It is None before the first attempt.
+	lastCommitAt int64
+	// commitBeganAt is when the last successful commit was built. The engine learns the time only from a poll, so the
+	// next poll has to show when that commit ended. From then on, this field is None.
+	commitBeganAt int64
+	// commitWrote is set if that commit had results or dead letters, and not only offsets.
+	commitWrote bool
+	// interval is the commit interval in ns, before it is made longer for many sinks.
+	interval int64
+	// samplesLeft is how many values exact quantiles still kept after the last commit.
+	samplesLeft int64
 }
 
 func newCadence() cadence {
-	return cadence{pendingSince: stream.None, lastCommitAt: stream.None, commitBeganAt: stream.None, interval: minInterval}
+	return cadence{
+		pendingSince:  stream.None,
+		lastCommitAt:  stream.None,
+		commitBeganAt: stream.None,
+		interval:      minInterval,
+	}
 }
 
-// noteCommit notes a commit that was built at began. Results that come from now on start a new wait.
-func (c *cadence) noteCommit(began int64, wrote bool) {
-	c.pendingSince, c.lastCommitAt, c.commitBeganAt, c.commitWrote = stream.None, began, began, wrote
+// noteCommit notes that a commit has succeeded which was built at the clock time beganAt. wrote says whether it had
+// results or dead letters. Those that wait from now on start a new wait.
+func (c *cadence) noteCommit(beganAt int64, wrote bool) {
+	c.pendingSince = stream.None
+	c.lastCommitAt = beganAt
+	c.commitBeganAt = beganAt
+	c.commitWrote = wrote
 }
 
-// startInterval starts the interval up to the next commit. It is called with the first time that
-// is known after the last commit.
+// startInterval is called with the clock time of each poll. If it is the first poll after a commit, that time counts as
+// the end of the commit, and the interval up to the next one begins.
 func (c *cadence) startInterval(now int64) {
 	if c.commitBeganAt == stream.None {
 		return
 	}
 	if c.commitWrote {
-		c.interval = min(max(intervalFactor*(now-c.commitBeganAt), minInterval), maxInterval)
+		duration := now - c.commitBeganAt
+		c.interval = min(max(intervalFactor*duration, minInterval), maxInterval)
 	}
-	c.lastCommitAt, c.commitBeganAt = now, stream.None
+	c.lastCommitAt = now
+	c.commitBeganAt = stream.None
 }
 
-// shouldCommit reports whether it is time for a transaction. While the broker completes the last
-// one, only urgent commits are made: the first commit of a partition, a full buffer, and the end
-// of a bounded run. Others wait, and reading goes on.
-func (z *Size) shouldCommit() bool {
-	waiting := z.pending.results + z.pending.deadLetters
+// shouldCommit reports whether it is time for a transaction. It also notes since when results have been waiting.
+func (size *Size) shouldCommit() bool {
+	c := &size.cadence
+	waiting := size.pending.results + size.pending.deadLetters
 	switch {
 	case waiting == 0:
-		z.cadence.pendingSince = stream.None
-	case z.cadence.pendingSince == stream.None:
-		z.cadence.pendingSince = z.now
+		c.pendingSince = stream.None
+	case c.pendingSince == stream.None:
+		c.pendingSince = size.now
 	}
-	if z.pending.hasNewPartition || z.enoughPending() || z.freesEnoughSamples() || z.allRead() {
+
+	// A new partition is urgent because it is not read before the offset where it begins is committed.
+	urgent := size.pending.hasNewPartition || size.enoughPending() || size.freesEnoughSamples() || size.allRead()
+	if urgent {
 		return true
 	}
-	return !z.brokerBusy && (z.cadence.lastCommitAt == stream.None || z.now-z.cadence.lastCommitAt >= z.commitInterval() || z.cadence.pendingSince != stream.None && z.now-z.cadence.pendingSince >= z.maxDelay())
-}
-
-// shouldCommitAgain reports whether the results that the last commit has left are worth another, before a poll.
-func (z *Size) shouldCommitAgain() bool {
-	return (z.enoughPending() || z.allRead()) && z.pending.results > 0 && z.shouldCommit()
-}
-
-// enoughPending reports whether enough results wait, or a commit would free enough groups: a
-// quarter of the bound or more, but less than the limit at which partitions are paused.
-func (z *Size) enoughPending() bool {
-	d, more := &z.pending, int(z.costFactor())
-	return d.results+d.deadLetters >= min(max(z.plan.Urgent()*more/z.store.Weight(), 1), z.maxResults()) || d.states > 0 && z.store.Share(d.states) >= min(z.plan.Cells/4*more, z.plan.Cells)
-}
-
-// maxResults is about how many results one commit takes.
-func (z *Size) maxResults() int {
-	if z.resultLimit > 0 {
-		return min(z.resultLimit, z.store.MostResults())
+	if size.brokerBusy {
+		return false // A commit would have to wait for the broker, and reading would stop in the meantime.
 	}
-	return z.store.MostResults()
+	intervalIsOver := c.lastCommitAt == stream.None || size.now-c.lastCommitAt >= size.commitInterval()
+	waitedLongEnough := c.pendingSince != stream.None && size.now-c.pendingSince >= size.maxDelay()
+	return intervalIsOver || waitedLongEnough
 }
 
-// costFactor is how many times more results, or time, a commit is worth. A commit costs more
-// when it writes to many sinks. The factor doubles while the last commit is not complete.
-func (z *Size) costFactor() int64 {
-	more := max(int64(z.pending.shardsWithResults/8), 1)
-	if z.brokerBusy {
-		more *= 2
-	}
-	return min(more, maxCostFactor)
-}
-
-// commitInterval is the interval between commits, which is longer for many sinks.
-func (z *Size) commitInterval() int64 {
-	return max(z.cadence.interval, minInterval*z.costFactor())
-}
-
-// freesEnoughSamples reports whether a commit now would free enough values of exact quantiles: 1/24
-// of max_samples, or 1/12 while the last transaction is being completed. It assumes that all
-// groups hold the same number of values. When windows hold too many, it counts those that came
-// since the last commit instead.
-func (z *Size) freesEnoughSamples() bool {
-	cs, share := z.store, z.plan.MaxSamples/24
-	if z.brokerBusy {
-		share *= 2
-	}
-	switch {
-	case cs.Samples == 0 || z.pending.results == 0:
+// shouldCommitAgain reports whether the results that did not fit into the last commit are worth another one right away,
+// before the next poll.
+func (size *Size) shouldCommitAgain() bool {
+	urgent := size.enoughPending() || size.allRead()
+	if !urgent || size.pending.results <= 0 {
 		return false
-	case float64(cs.Samples)*float64(z.pending.states) >= float64(cs.Held)*float64(share):
-		return true
 	}
-	return cs.Overfull() && (cs.Samples-z.cadence.samplesLeft >= share || cs.Full())
+	return size.shouldCommit()
 }
 
-// maxDelay is how long results wait for others. Live results wait a moment, results of a backlog
-// a whole interval. Dead letters wait as long as results of their shard would.
-func (z *Size) maxDelay() int64 {
-	if float64(z.now)-float64(z.pending.closedThrough) < float64(backlogLag)+float64(z.plan.Grace)+float64(z.plan.Idle) {
+// enoughPending reports whether a commit is urgent because many results and dead letters wait, or because it would free
+// many group states. Both thresholds rise with the cost of a commit.
+func (size *Size) enoughPending() bool {
+	pending := &size.pending
+	cost := int(size.costFactor())
+
+	// The weight says how many times the usual memory a result takes because its records are wide.
+	worthACommit := max(size.plan.Urgent()*cost/size.store.Weight(), 1)
+	if pending.results+pending.deadLetters >= min(worthACommit, size.maxResults()) {
+		return true
+	}
+
+	// plan.Cells is the bound on group states. The threshold is a quarter of it or more, but stays below twice the
+	// bound, where partitions are paused (align.go). Store.Share weighs the states by their memory.
+	enoughStates := min(size.plan.Cells/4*cost, size.plan.Cells)
+	return pending.states > 0 && size.store.Share(pending.states) >= enoughStates
+}
+
+// maxResults returns roughly how many results one commit takes. That is the plan's limit, or the client's if it has a
+// lower one.
+func (size *Size) maxResults() int {
+	if size.resultLimit > 0 {
+		return min(size.resultLimit, size.store.MostResults())
+	}
+	return size.store.MostResults()
+}
+
+// costFactor returns how many times more results, or time, than usual it takes to make a commit worth its cost. A commit
+// costs more when it writes to many sinks, so the factor is 1 for every eight shards with results, and at least 1. It
+// doubles while the broker is completing the last transaction.
+func (size *Size) costFactor() int64 {
+	factor := max(int64(size.pending.shardsWithResults/8), 1)
+	if size.brokerBusy {
+		factor *= 2
+	}
+	return min(factor, maxCostFactor)
+}
+
+// commitInterval returns the interval between commits in ns, which is longer if there are many sinks.
+func (size *Size) commitInterval() int64 {
+	return max(size.cadence.interval, minInterval*size.costFactor())
+}
+
+// freesEnoughSamples reports whether a commit is urgent because it would free many of the values that exact quantiles
+// keep: 1/24 of max_samples, or 1/12 while the broker is completing the last transaction.
+func (size *Size) freesEnoughSamples() bool {
+	store := size.store
+	if store.Samples == 0 || size.pending.results == 0 {
+		return false
+	}
+	enough := size.plan.MaxSamples / 24
+	if size.brokerBusy {
+		enough *= 2
+	}
+
+	// If all group states keep the same number of values, a commit frees Samples * pending.states / Held of them.
+	if float64(store.Samples)*float64(size.pending.states) >= float64(store.Held)*float64(enough) {
+		return true
+	}
+
+	// That estimate may be too low. So once the windows keep more than half of max_samples, it is enough that so many
+	// values have come since the last commit. Above max_samples, any commit with results is urgent.
+	addedSinceCommit := store.Samples - size.cadence.samplesLeft
+	return store.Overfull() && (addedSinceCommit >= enough || store.Full())
+}
+
+// maxDelay returns how long results wait for others, in ns. Live results wait a moment, and those of a backlog a whole
+// commit interval. Dead letters wait as long as the results of their shard would.
+func (size *Size) maxDelay() int64 {
+	// These are floats so that they cannot overflow. If closedThrough is None, the lag is that of a backlog.
+	lag := float64(size.now) - float64(size.pending.closedThrough)
+	lagOfBacklog := float64(backlogLag) + float64(size.plan.Grace) + float64(size.plan.Idle)
+	if lag < lagOfBacklog {
 		return liveDelay
 	}
-	return z.commitInterval()
+	return size.commitInterval()
 }

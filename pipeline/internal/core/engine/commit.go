@@ -7,145 +7,189 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file runs transactions, and updates the state of a size once the broker has one.
+// This file has the client run transactions, and updates the worker's state once one has succeeded. Until then no window
+// is dropped and no count is reported, so an aborted commit can simply be built again.
+//
+// A shard is the set of partitions whose records are aggregated together. Its windows are final up to the event time
+// committed-through, and it is blocked while its sink refuses results. A transaction has the results of one window size
+// (Size), whose builder remembers which shards and partitions are in it. With rollups, the other sizes commit the same
+// offsets in that transaction. A checkpoint is the metadata of a committed offset.
 
 // Commit is the content of one transaction.
 type Commit struct {
-	Generation  int64
-	Results     []stream.Result
-	Updates     []stream.Result // for updates topics, with their values: one for each of Results, or else partial results
+	// Generation is the Fetch.Generation of the assignment for which the commit was built.
+	Generation int64
+	// Results are the final results of windows, for their sinks.
+	Results []stream.Result
+	// Updates go to the updates topics, and already have their values. There is one for each of Results, or else they
+	// are partial results of open windows.
+	Updates []stream.Result
+	// DeadLetters are the bad and late records that the offsets of this commit pass.
 	DeadLetters []stream.DeadLetter
-	Offsets     []Offset     // at least one
-	State       []state.Link // that the offsets point to: it is written first, outside the transaction
-	Rollup      bool         // the results are not those of the shortest windows
-	// Unlisted is how many more results the window of the last result has. It is 0 unless the client
-	// asks for pages (Paged). NextPage lists some of them, and the results before lose their values.
+	// Offsets has at least one element.
+	Offsets []Offset
+	// State has the records of the state topic that the checkpoints point to. They are written first, outside the
+	// transaction.
+	State []state.Link
+	// Rollup is set if the results are those of a rollup, and not those of the shortest windows.
+	Rollup bool
+	// Unlisted is how many more results the window of the last result has. It is 0 unless the client takes results in
+	// pages (see Paged).
 	Unlisted int
+	// NextPage lists some more of the unlisted results. The results that were listed before then lose their values.
 	NextPage func() []stream.Result
 }
 
 // Offset is one partition's part of a commit.
 type Offset struct {
 	Partition stream.Partition
-	At        int64
-	Epoch     int32
-	Metadata  string
+	At        int64  // the offset of the next record to read
+	Epoch     int32  // the leader epoch of the record before At
+	Metadata  string // the encoded checkpoint
 }
 
-// commitStatus is how a transaction ended.
+// commitStatus says how an attempt to commit has ended. It means nothing if the attempt also returned an error.
 type commitStatus int
 
 const (
-	nothingToCommit commitStatus = iota // there was nothing to commit
-	aborted                             // the same commit may be tried again
-	refusedBySink                       // the shards whose sinks refuse their results are now blocked
-	committed
+	nothingToCommit commitStatus = iota // a commit would have changed nothing, so there was no transaction
+	aborted                             // the transaction was aborted, and can be tried again
+	refusedBySink                       // it was aborted, and the shards whose results were refused are now blocked
+	committed                           // it has succeeded
 )
 
-// commit runs transactions with the results of a size as long as one is due, since results must not pile
-// up from poll to poll. If sinks refuse results, the other shards commit at once.
-func (w *Worker) commit(z *Size) error {
-	for again := z.shouldCommit(); again; {
-		how, err := w.transact(z)
-		if err != nil || how == aborted {
+// commit runs transactions with the results of a size for as long as one is due, because results must not pile up from
+// poll to poll. It then retries a blocked shard, if one is due. After an abort, it leaves all this to a later step.
+func (w *Worker) commit(size *Size) error {
+	due := size.shouldCommit()
+	for due {
+		status, err := w.transact(size)
+		if err != nil {
 			return err
 		}
-		again = how == refusedBySink || how == committed && (z.builder.leftSomeOut || z.shouldCommitAgain())
+		switch status {
+		case aborted:
+			return nil
+		case nothingToCommit:
+			due = false
+		case refusedBySink:
+			due = true // The other shards commit at once, without those that are now blocked.
+		case committed:
+			due = size.builder.leftSomeOut || size.shouldCommitAgain()
+		}
 	}
-	return w.retryBlocked(z)
+	return w.retryBlocked(size)
 }
 
-// transact runs a transaction with everything that is ready in a size, and applies its outcome.
-func (w *Worker) transact(z *Size) (commitStatus, error) {
-	c, err := z.build(nil)
+// transact runs one transaction with the shards of a size that are ready, and applies its outcome.
+func (w *Worker) transact(size *Size) (commitStatus, error) {
+	c, err := size.build(nil)
 	if err != nil {
 		return nothingToCommit, err
 	}
-	z.cadence.lastCommitAt = w.now
+	size.cadence.lastCommitAt = w.now // An empty or aborted commit starts the commit interval again, too.
 	if c == nil {
 		return nothingToCommit, nil
 	}
-	how, err := w.send(z, c, true)
-	if how == committed && err == nil {
-		z.applyCommitted()
-		z.cadence.noteCommit(w.now, len(c.Results)+len(c.DeadLetters) > 0)
+	const otherWork = true // Only a retry can be the last try of a blocked shard.
+	status, err := w.send(size, c, otherWork)
+	if status == committed && err == nil {
+		size.applyCommitted()
+		wrote := len(c.Results)+len(c.DeadLetters) > 0
+		size.cadence.noteCommit(w.now, wrote)
 	}
-	return how, err
+	return status, err
 }
 
-// send completes a commit that a size has built, and has the client run it. otherWork reports whether there
-// is more to do than the shards of this transaction have.
-func (w *Worker) send(z *Size, c *Commit, otherWork bool) (commitStatus, error) {
-	if err := w.addOtherSizes(z, c); err != nil {
+// send completes a commit that a size has built, and has the client run it. If it succeeds, send updates the other
+// sizes, and the caller has to call applyCommitted for this one.
+//
+// otherWork is false if the run is bounded, as under --until-end, and has nothing left to do but to retry blocked
+// shards. A refusal then counts as the shard's last try.
+func (w *Worker) send(size *Size, c *Commit, otherWork bool) (commitStatus, error) {
+	if err := w.addOtherSizes(size, c); err != nil {
 		return nothingToCommit, err
 	}
-	w.addDeadLetters(z, c)
-	c.Rollup = z != w.sizes[0]
-	done, err := w.handOver(z, c)
-	var r *Refused
+	w.addDeadLetters(size, c)
+	c.Rollup = size != w.firstSize()
+
+	succeeded, err := w.handOver(size, c)
+	var refused *Refused
 	switch {
 	case errors.Is(err, ErrOffsetsRefused):
-		z.offsetLimit.noteRefused(z.builder.offsetBytes)
+		size.offsetLimit.noteRefused(size.builder.offsetBytes) // The next attempt has fewer offsets.
 		return aborted, nil
-	case errors.As(err, &r):
-		return refusedBySink, w.blockRefused(z, r, otherWork)
-	case err != nil || !done:
+	case errors.As(err, &refused):
+		return refusedBySink, w.blockRefused(size, refused, otherWork)
+	case err != nil || !succeeded:
 		return aborted, err
 	}
-	z.offsetLimit.noteAccepted(z.builder.offsetBytes, z.plan.MaxOffsets)
-	w.brokerBusy = true // until a poll says otherwise
-	w.applyCommittedToOtherSizes(z)
+
+	size.offsetLimit.noteAccepted(size.builder.offsetBytes, size.plan.MaxOffsets)
+	w.brokerBusy = true // The broker completes the transaction in the background, until a poll says otherwise.
+	w.applyCommittedToOtherSizes(size)
 	return committed, nil
 }
 
-// addDeadLetters adds the dead letters of the partitions whose offsets are in a commit.
-func (w *Worker) addDeadLetters(z *Size, c *Commit) {
-	for _, part := range z.builder.parts {
+// addDeadLetters adds the dead letters of the partitions whose offsets are in a commit. The partitions keep them until
+// the commit has succeeded.
+func (w *Worker) addDeadLetters(size *Size, c *Commit) {
+	for _, part := range size.builder.parts {
 		for _, p := range part.partitions {
 			c.DeadLetters = append(c.DeadLetters, w.deadLetters(p)...)
 		}
 	}
 }
 
-// handOver gives a commit to the client, and computes its results when the client needs them.
-func (w *Worker) handOver(z *Size, c *Commit) (committed bool, err error) {
+// handOver gives a commit to the client, and returns what Client.Commit does.
+//
+// So far the results are only listed, and may lack their values. A Gradual client has these computed while it sends the
+// first results. That gains nothing for a commit with updates, whose values were all computed when it was built.
+func (w *Worker) handOver(size *Size, c *Commit) (succeeded bool, err error) {
 	if client, ok := w.client.(Gradual); ok && len(c.Updates) == 0 {
-		return client.CommitGradually(c, z.store.Compute)
+		return client.CommitGradually(c, size.store.Compute)
 	}
-	z.store.Compute(len(c.Results))
+	size.store.Compute(len(c.Results))
 	return w.client.Commit(c)
 }
 
-// applyCommitted updates the shards in the size's builder to what the broker now has.
-func (z *Size) applyCommitted() {
-	for _, part := range z.builder.parts {
-		t := part.shard
-		t.raiseCommittedThrough(part.committingThrough)
+// applyCommitted is called when the commit in the size's builder has succeeded. It makes the committed windows final,
+// updates the partitions, and counts again what still waits.
+func (size *Size) applyCommitted() {
+	for _, part := range size.builder.parts {
+		s := part.shard
+		s.raiseCommittedThrough(part.committingThrough)
 		for _, p := range part.partitions {
-			z.applyCommittedOffset(t, p)
+			size.applyCommittedOffset(s, p)
 		}
 		if part.hasPartials {
-			t.wrotePartials(z.now)
+			s.wrotePartials(size.now)
 		}
-		t.pending = t.pendingWork()
+		s.pending = s.pendingWork()
 	}
-	z.cadence.samplesLeft = z.store.Samples
-	z.sumPending()
+	size.cadence.samplesLeft = size.store.Samples
+	size.sumPending()
 }
 
-// applyCommittedOffset updates the state of one partition to what the broker now has.
-func (z *Size) applyCommittedOffset(t *shard, p *partition) {
-	if p.lastCommit.offset == stream.None { // its topic may be one more that has commits
-		t.basis.counted = false
+// applyCommittedOffset updates a partition of the shard s after its offset has been committed. Only now are the counts
+// of its records added to the totals, because no other owner of the partition can count these records again.
+func (size *Size) applyCommittedOffset(s *shard, p *partition) {
+	isFirstCommit := p.lastCommit.offset == stream.None
+	if isFirstCommit {
+		s.basis.counted = false // The shard may now have one more topic with commits (basis.go).
 	}
-	p.lastCommit = knownCommit{offset: p.offsets.applied, own: true, committedThrough: t.committedThrough}
-	p.offsets.committed, p.uncommitted.deadLetters, p.snapshot.uncommitted = p.offsets.applied, nil, false
-	p.pruneReplayState(t.kind.replayFrom(p, t.committedThrough))
-	total := z.totals[p.ID]
+	p.lastCommit = knownCommit{offset: p.offsets.applied, own: true, committedThrough: s.committedThrough}
+	p.offsets.committed = p.offsets.applied
+	p.uncommitted.deadLetters = nil
+	p.snapshot.uncommitted = false
+	p.pruneReplayState(s.kind.replayFrom(p, s.committedThrough))
+
+	total := size.totals[p.ID]
 	total.Add(p.uncommitted.counts)
-	z.totals[p.ID], p.uncommitted.counts = total, Counts{}
+	size.totals[p.ID] = total
+	p.uncommitted.counts = Counts{}
 	if p.uncommitted.losses != nil {
-		z.losses.Add(p.uncommitted.losses)
+		size.losses.Add(p.uncommitted.losses)
 		p.uncommitted.losses = nil
 	}
 }

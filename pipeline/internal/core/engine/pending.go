@@ -7,84 +7,120 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
-// This file counts what waits for a commit. A shard is counted again only when something came
-// for it, so that a step costs nothing for idle shards.
+// This file counts what waits for a commit, from which cadence.go decides when one is due. A shard is counted again only
+// when it has changed, so that a step costs almost nothing for shards in which nothing happens.
+//
+// A shard is the set of partitions whose records are aggregated together, and each window size (Size) has its own copy
+// of it. Its results wait once their windows end by closed-through, which is the watermark minus grace. It is blocked
+// while its sink refuses results. It replays while it reads committed records again to rebuild its open windows. A
+// bounded run, such as one under --until-end, reads each partition only up to the offset where it ended at the start.
 
-// pending is what waits for a commit, in one shard or in all shards of a size.
+// pending is what waits for a commit, in one shard or in all shards of a size together.
 type pending struct {
-	ready             bool            // the shard can be part of a commit
-	hasNewPartition   bool            // a partition has no commit yet
-	allRead           bool            // in a bounded run: all records that were there at the start are applied, or belong to a blocked shard
-	results           int             // an estimate
-	shardsWithResults int             // with results
-	states            int             // groups that the commit frees, an estimate
-	deadLetters       int             // dead letters
-	blockedShards     int             // shards
-	heldBlocked       windows.Holding // by blocked shards
-	closedThrough     int64           // the largest closed-through of the shards in which something waits; None
+	// ready is set if the shard is not blocked and can be part of a commit. It is not set in the sum of a size.
+	ready bool
+	// hasNewPartition is set if a partition has no commit yet.
+	hasNewPartition bool
+	// allRead is set if all records of a bounded run are applied, or belong to a blocked shard.
+	allRead bool
+
+	// The next four fields count only shards that are ready.
+	results           int // an estimate of the results that wait
+	shardsWithResults int // how many shards have such results; it is set only in the sum of a size
+	states            int // an estimate of the group states that a commit would free
+	deadLetters       int // the dead letters that wait
+
+	blockedShards int             // how many shards are blocked
+	heldBlocked   windows.Holding // what the windows of the blocked shards hold
+
+	// closedThrough is the largest closed-through of the shards in which results or dead letters wait, or None. Its
+	// distance from the clock shows whether they are live or belong to a backlog.
+	closedThrough int64
 }
 
-// pendingWork counts what waits in a shard. A blocked shard has nothing for a commit.
+// pendingWork counts what waits in the shard. A shard that is blocked or not ready has nothing for a commit.
 func (s *shard) pendingWork() pending {
 	if s.blocked != nil {
-		return pending{blockedShards: 1, heldBlocked: s.heldInWindows(), allRead: s.bounded(), closedThrough: stream.None}
+		return pending{
+			blockedShards: 1,
+			heldBlocked:   s.heldInWindows(),
+			allRead:       s.bounded(), // A blocked shard is not read, so a bounded run does not wait for its records.
+			closedThrough: stream.None,
+		}
 	}
-	d := pending{ready: s.readyToCommit(), closedThrough: stream.None}
+
+	work := pending{ready: s.readyToCommit(), closedThrough: stream.None}
 	results, states := s.kind.waiting()
 	if results > 0 {
-		d.closedThrough = s.closedThrough
+		work.closedThrough = s.closedThrough
 	}
-	if !d.ready {
-		return d
+	if !work.ready {
+		return work
 	}
-	d.results, d.states, d.allRead = results, states, true
+
+	work.results = results
+	work.states = states
+	work.allRead = true
 	for _, p := range s.partitions {
-		d.deadLetters += len(p.uncommitted.deadLetters)
-		d.hasNewPartition = d.hasNewPartition || p.lastCommit.offset == stream.None
-		d.allRead = d.allRead && p.atBound()
+		work.deadLetters += len(p.uncommitted.deadLetters)
+		work.hasNewPartition = work.hasNewPartition || p.lastCommit.offset == stream.None
+		work.allRead = work.allRead && p.atBound()
 	}
-	if d.deadLetters > 0 {
-		d.closedThrough = s.closedThrough
+	if work.deadLetters > 0 {
+		work.closedThrough = s.closedThrough
 	}
-	return d
+	return work
 }
 
-// readyToCommit reports whether every partition is here, and no committed record has to be read
-// again.
+// readyToCommit reports whether the shard's open windows have all their records so far: the worker has every partition,
+// and none of them replays. The other window sizes must have finished their replays too, because all sizes commit the
+// same offsets.
+//
+// Size.closeWindows sets hadAllPartitions once it has seen the shard with all its partitions. Until then, the shard's
+// closed-through has not been computed for all of them.
 func (s *shard) readyToCommit() bool {
-	return s.hadAllPartitions && s.hasAllPartitions() && !s.replaying() && !slices.ContainsFunc(s.otherSizes, (*shard).replaying)
+	if !s.hadAllPartitions || !s.hasAllPartitions() {
+		return false
+	}
+	return !s.replaying() && !slices.ContainsFunc(s.otherSizes, (*shard).replaying)
 }
 
+// replaying reports whether any partition of the shard still has to read committed records again.
 func (s *shard) replaying() bool { return slices.ContainsFunc(s.partitions, (*partition).replaying) }
 
-// sumPending adds up what waits in all shards.
-func (z *Size) sumPending() {
-	all := pending{allRead: true, closedThrough: stream.None}
-	for _, t := range z.shards {
-		d := &t.pending
-		all.hasNewPartition = all.hasNewPartition || d.hasNewPartition
-		all.allRead = all.allRead && (d.allRead || t.partitionCount == 0)
-		all.results += d.results
-		if d.results > 0 {
-			all.shardsWithResults++
+// sumPending sets size.pending to the sum of what waits in all shards. It also tells the store how much the blocked
+// shards hold, which its limits on memory leave out because no commit can free it.
+func (size *Size) sumPending() {
+	sum := pending{allRead: true, closedThrough: stream.None}
+	for _, s := range size.shards {
+		work := &s.pending
+		// If neither the group's leader nor its commits know the topics of a shard, the shard is never ready. So it
+		// does not count for allRead.
+		isUnknown := s.partitionCount == 0
+		sum.allRead = sum.allRead && (work.allRead || isUnknown)
+		sum.hasNewPartition = sum.hasNewPartition || work.hasNewPartition
+		sum.results += work.results
+		if work.results > 0 {
+			sum.shardsWithResults++
 		}
-		all.states += d.states
-		all.deadLetters += d.deadLetters
-		all.blockedShards += d.blockedShards
-		all.heldBlocked.Cells += d.heldBlocked.Cells
-		all.heldBlocked.Values += d.heldBlocked.Values
-		all.closedThrough = max(all.closedThrough, d.closedThrough)
+		sum.states += work.states
+		sum.deadLetters += work.deadLetters
+		sum.blockedShards += work.blockedShards
+		sum.heldBlocked.Cells += work.heldBlocked.Cells
+		sum.heldBlocked.Values += work.heldBlocked.Values
+		sum.closedThrough = max(sum.closedThrough, work.closedThrough)
 	}
-	z.pending = all
-	z.store.SetBlocked(all.heldBlocked)
+	size.pending = sum
+	size.store.SetBlocked(sum.heldBlocked)
 }
 
-// heldInWindows is what the shard's open windows hold.
-func (s *shard) heldInWindows() (h windows.Holding) {
+// heldInWindows returns how many group states (Cells) and values of exact quantiles the shard's open windows hold.
+func (s *shard) heldInWindows() windows.Holding {
+	var sum windows.Holding
 	for _, p := range s.partitions {
 		held := p.Holds()
-		h.Cells += held.Cells
-		h.Values += held.Values
+		sum.Cells += held.Cells
+		sum.Values += held.Values
 	}
-	return h
+	return sum
 }
