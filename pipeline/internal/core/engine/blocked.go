@@ -7,150 +7,187 @@ import (
 	"strings"
 )
 
-// This file blocks single shards whose sink refuses their results, while the others go on. A
-// blocked shard adds nothing to commits and is not read. What it holds waits. It is tried again
-// in a commit of its own, after a longer wait each time. If a sink refuses whatever is written
-// to it, one shard is tried for all.
+// This file blocks the shards whose sink refuses their results, so that the other shards can go on.
+//
+// A shard is the set of partitions whose records are aggregated together, and its sink is the topic that gets its
+// results. A blocked shard is left out of the usual commits and its partitions are paused, but it keeps its windows. It
+// is retried in a commit of its own, after a wait that doubles each time: if it is refused at 0 s, the retries come at
+// about 1 s, 3 s, 7 s, 15 s and so on. If a sink refuses whatever is written to it, one shard is retried for all.
+//
+// With rollups, each window size (Size) has its own copy of a shard. The copies share their committed offsets, so they
+// are blocked together.
+//
+// A bounded run, such as one under --until-end, cannot wait for ever. When only the work of blocked shards is left,
+// each gets a last try at once, and if that fails the pipeline stops (bounded.go). The parameter otherWork is false
+// only in that situation. All times are clock times in ns.
 
-// The wait before a blocked shard is tried again, ns. It doubles with each refusal.
+// The least and the longest wait before a blocked shard is retried, in ns.
 const (
 	minBackoff = int64(1e9)
 	maxBackoff = int64(60e9)
 )
 
-// Refused is the error of a commit that was aborted because sinks refuse results, and will do so
-// until somebody fixes the cause. It gives the reason by sink. Unlike other errors, it does not
-// end the membership.
-type Refused struct{ Sinks map[string]Refusal }
+// Refused is the error of a commit that was aborted because sinks refuse results, and will do so until somebody fixes
+// the cause. Unlike most errors, it does not end the worker's membership of the consumer group.
+type Refused struct {
+	// Sinks has the reason for each topic that refuses results. An updates topic counts as a sink here.
+	Sinks map[string]Refusal
+}
 
 // Refusal is the reason why a sink refuses results, as the client reports it.
 type Refusal struct {
 	Reason string
-	All    bool // the sink refuses whatever is written to it; else it may refuse only what one shard writes
+	// All is set if the sink refuses whatever is written to it. Otherwise it may refuse only the results of one shard.
+	All bool
 }
 
 func (r *Refused) Error() string {
-	var all []string
+	var reasons []string
 	for _, sink := range slices.Sorted(maps.Keys(r.Sinks)) {
-		all = append(all, r.Sinks[sink].Reason)
+		reasons = append(reasons, r.Sinks[sink].Reason)
 	}
-	return strings.Join(all, "; ")
+	return strings.Join(reasons, "; ")
 }
 
-// refusalOf returns why a part of the commit is refused, by its sink or by the updates topic.
+// refusalOf reports whether a shard's part of the commit wrote to a topic that refuses results, and why it does. Final
+// results go to both the sink and its updates topic, and partial results of open windows only to the updates topic.
 func (r *Refused) refusalOf(part commitPart) (Refusal, bool) {
-	t := part.shard
-	if why, ok := r.Sinks[t.sink]; ok && part.hasResults {
-		return why, true
+	s := part.shard
+	if refusal, ok := r.Sinks[s.sink]; ok && part.hasResults {
+		return refusal, true
 	}
-	why, ok := r.Sinks[t.plan.Spec.Updates.TopicOf(t.sink)]
-	return why, ok && (part.hasResults || part.hasPartials)
+	refusal, ok := r.Sinks[s.plan.Spec.Updates.TopicOf(s.sink)]
+	return refusal, ok && (part.hasResults || part.hasPartials)
 }
 
-// Stopped is a shard that is blocked until its sink accepts results.
+// Stopped describes a shard that is blocked until its sink accepts results. The name is released, so it stays.
 type Stopped struct {
 	Shard  string
-	Sink   string // the topic
-	Reason string // why the sink refuses them, as the client reported it
-	Since  int64  // ns, as Fetch.Now
-	Next   int64  // when it is tried again, ns
+	Sink   string // the topic that gets the shard's results
+	Reason string // why they are refused, as the client reported it
+	Since  int64  // the clock time at which the shard was blocked, in ns like Fetch.Now
+	Next   int64  // the clock time at which it is retried
 }
 
-// sinkBackoff is the state of a blocked shard.
+// sinkBackoff is the state of a blocked shard. The copies of the shard in all window sizes share one.
 type sinkBackoff struct {
-	refusedShard *shard // whose results were refused; the shards of the other window sizes wait with it
-	reason       string
-	since        int64
-	wait         int64
-	retryAt      int64
-	hadLastTry   bool // it was tried when nothing else was left to do
-	ofPartials   bool // it was its partial results that were refused
+	refusedShard *shard // the copy whose results were refused; the others only wait with it
+	reason       string // the client's reason for the last refusal
+	since        int64  // the clock time of the first refusal
+	wait         int64  // the time from the last refusal to the next retry, in ns
+	retryAt      int64  // the clock time at which the next retry is due
+	hadLastTry   bool   // it was refused when a bounded run had nothing else to do, and no work has come since
+	ofPartials   bool   // the last refusal was of partial results, not of final ones
 }
 
-// Stopped lists the blocked shards, in their order.
+// Stopped lists the blocked shards, sorted by name.
 func (w *Worker) Stopped() []Stopped {
-	z := w.firstSize()
-	if z.pending.blockedShards == 0 {
+	size := w.firstSize()
+	if size.pending.blockedShards == 0 {
 		return nil
 	}
 	var all []Stopped
-	for _, t := range z.shards {
-		if s := t.blocked; s != nil {
-			all = append(all, s.stopped())
+	for _, s := range size.shards {
+		if s.blocked != nil {
+			all = append(all, s.blocked.stopped())
 		}
 	}
 	return all
 }
 
-func (s *sinkBackoff) stopped() Stopped {
-	return Stopped{s.refusedShard.name, s.refusedShard.sink, s.reason, s.since, s.retryAt}
+func (b *sinkBackoff) stopped() Stopped {
+	return Stopped{
+		Shard:  b.refusedShard.name,
+		Sink:   b.refusedShard.sink,
+		Reason: b.reason,
+		Since:  b.since,
+		Next:   b.retryAt,
+	}
 }
 
-// blockRefused blocks the shards whose results were refused, or blocks them for longer. A shard
-// that had no results for the sink goes on, and loses nothing by that. otherWork is as in send.
-func (w *Worker) blockRefused(z *Size, r *Refused, otherWork bool) error {
-	found := false
-	for _, part := range z.builder.parts {
-		if why, ok := r.refusalOf(part); ok {
-			part.shard.block(why.Reason, w.now, otherWork)
-			found, part.shard.blocked.ofPartials = true, part.hasPartials
+// blockRefused is called when sinks have refused the commit that a size has just built. It blocks the shards whose
+// results were refused, or makes them wait longer if they are blocked already. A shard that had no results in the
+// commit goes on even if it has the same sink, and loses nothing by that.
+func (w *Worker) blockRefused(size *Size, refused *Refused, otherWork bool) error {
+	anyBlocked := false
+	for _, part := range size.builder.parts {
+		if refusal, ok := refused.refusalOf(part); ok {
+			part.shard.block(refusal.Reason, w.now, otherWork)
+			part.shard.blocked.ofPartials = part.hasPartials
+			anyBlocked = true
 		}
 	}
-	for sink, why := range r.Sinks {
-		if why.All {
-			z.shareBackoff(sink)
+	for sink, refusal := range refused.Sinks {
+		if refusal.All {
+			size.shareBackoff(sink)
 		}
 	}
-	if !found {
-		return errors.New("sinks refuse results that the commit did not contain: " + r.Error())
+	if !anyBlocked { // The caller would otherwise repeat the same commit without end.
+		return errors.New("sinks refuse results that the commit did not contain: " + refused.Error())
 	}
-	for _, size := range w.sizes {
-		size.sumPending()
+	for _, each := range w.sizes {
+		each.sumPending()
 	}
 	return nil
 }
 
-// shareBackoff gives all blocked shards of a sink the longest backoff among them: they share the
-// cause.
-func (z *Size) shareBackoff(sink string) {
-	wait, final := int64(0), false
-	for _, t := range z.shards {
-		if s := t.blocked; s != nil && s.refusedShard.sink == sink {
-			wait, final = max(wait, s.wait), final || s.hadLastTry
+// shareBackoff is called when a sink refuses whatever is written to it. The refusal of one shard then stands for all
+// blocked shards of that sink, so they all get the longest wait among them, and one last try counts for all.
+func (size *Size) shareBackoff(sink string) {
+	longestWait := int64(0)
+	anyHadLastTry := false
+	for _, s := range size.shards {
+		if s.isBlockedBy(sink) {
+			longestWait = max(longestWait, s.blocked.wait)
+			anyHadLastTry = anyHadLastTry || s.blocked.hadLastTry
 		}
 	}
-	for _, t := range z.shards {
-		if s := t.blocked; s != nil && s.refusedShard.sink == sink {
-			s.wait, s.retryAt, s.hadLastTry = wait, z.now+wait, final
+	for _, s := range size.shards {
+		if s.isBlockedBy(sink) {
+			s.blocked.wait = longestWait
+			s.blocked.retryAt = size.now + longestWait
+			s.blocked.hadLastTry = anyHadLastTry
 		}
 	}
 }
 
+// isBlockedBy reports whether the shard is blocked, and the copy whose results were refused has the given sink.
+func (s *shard) isBlockedBy(sink string) bool {
+	return s.blocked != nil && s.blocked.refusedShard.sink == sink
+}
+
+// block blocks the shard and its copies in the other window sizes. If it is blocked already, its wait doubles.
 func (s *shard) block(reason string, now int64, otherWork bool) {
 	if s.blocked == nil {
-		s.blocked = &sinkBackoff{refusedShard: s, since: now, wait: minBackoff / 2}
+		s.blocked = &sinkBackoff{refusedShard: s, since: now, wait: minBackoff / 2} // The wait is doubled below.
 	}
-	b := s.blocked
-	b.reason, b.wait, b.hadLastTry = reason, min(2*b.wait, maxBackoff), !otherWork
-	b.retryAt = now + b.wait
+	backoff := s.blocked
+	backoff.reason = reason
+	backoff.wait = min(2*backoff.wait, maxBackoff)
+	backoff.retryAt = now + backoff.wait
+	backoff.hadLastTry = !otherWork
+
 	s.pending = s.pendingWork()
-	for _, o := range s.otherSizes {
-		o.blocked = b
-		o.pending = o.pendingWork()
+	for _, other := range s.otherSizes {
+		other.blocked = backoff
+		other.pending = other.pendingWork()
 	}
 }
 
-// unblock lets a blocked shard go on. align then resumes its partitions.
+// unblock lets the shard and its copies in the other window sizes go on. It does nothing if they are not blocked.
 func (s *shard) unblock() {
-	if s.blocked != nil {
-		s.blocked, s.anyPaused, s.changed = nil, true, true
-		for _, o := range s.otherSizes {
-			o.unblock()
-		}
+	if s.blocked == nil {
+		return
+	}
+	s.blocked = nil
+	s.anyPaused = true // This makes shard.align resume the partitions that pauseAll has paused.
+	s.changed = true
+	for _, other := range s.otherSizes {
+		other.unblock()
 	}
 }
 
-// pauseAll asks to pause every partition of a blocked shard.
+// pauseAll asks the client to pause every partition of a blocked shard that it still fetches.
 func (s *shard) pauseAll(r *Request) {
 	for _, p := range s.partitions {
 		if p.flow.resumed && !p.flow.paused {
@@ -160,70 +197,88 @@ func (s *shard) pauseAll(r *Request) {
 	}
 }
 
-// retryBlocked tries the shard whose retry has been due for longest. If the sink accepts its
-// results again, the other blocked shards of the sink are due at once.
-func (w *Worker) retryBlocked(z *Size) error {
-	if z.pending.blockedShards == 0 {
+// retryBlocked retries at most one blocked shard of a size, in a commit of its own. If the sink accepts its results,
+// the shard goes on, and the other blocked shards of that sink become due for a retry at once.
+func (w *Worker) retryBlocked(size *Size) error {
+	if size.pending.blockedShards == 0 {
 		return nil
 	}
-	otherWork := !w.onlyBlockedLeft(z)
-	t := z.nextRetry(otherWork)
-	if t == nil {
+	otherWork := !w.onlyBlockedLeft(size)
+	s := size.nextRetry(otherWork)
+	if s == nil {
 		return nil
 	}
-	c, err := z.buildRetry(t)
+	c, err := size.buildRetry(s)
 	if err != nil {
 		return err
 	}
-	if c != nil { // else nothing is left that could be refused
-		if how, err := w.send(z, c, otherWork); how != committed || err != nil {
+	// If there is no commit, nothing is left that the sink could refuse, and the shard goes on without one.
+	if c != nil {
+		status, err := w.send(size, c, otherWork)
+		if status != committed || err != nil {
 			return err
 		}
 	}
-	hadResults := z.builder.parts[0].hasResults || z.builder.parts[0].hasPartials
-	if z.builder.leftSomeOut && !hadResults { // the results follow in another commit
-		z.applyCommitted()
+
+	part := size.builder.parts[0] // The builder has only this shard.
+	hadResults := part.hasResults || part.hasPartials
+	if size.builder.leftSomeOut && !hadResults {
+		// The shard has too many offsets for one commit, and its results follow in another one (fit.go). The sink
+		// has not been tried yet, so the shard stays blocked.
+		size.applyCommitted()
 		return nil
 	}
-	t.unblock()
-	z.applyCommitted()
-	for _, o := range z.shards {
-		if s := o.blocked; s != nil && s.refusedShard.sink == t.sink && hadResults {
-			s.retryAt = w.now
+	s.unblock()
+	size.applyCommitted()
+	if hadResults {
+		for _, other := range size.shards {
+			if other.isBlockedBy(s.sink) {
+				other.blocked.retryAt = w.now
+			}
 		}
 	}
 	return nil
 }
 
-// buildRetry makes a commit of what was refused of a blocked shard. Partial results that are outdated by now are
-// tried again when it has caught up.
-func (z *Size) buildRetry(t *shard) (*Commit, error) {
-	if t.blocked.ofPartials && !t.inBacklog() {
-		if c, err := z.buildPartials(func(o *shard) bool { return o == t }); c != nil || err != nil {
+// buildRetry builds a commit with the kind of results, partial or final, that was refused for a blocked shard. It
+// returns nil if the shard has nothing to commit.
+//
+// If the shard has fallen behind its source, its partial results are outdated. They are then left out, and are tried
+// again when the shard has caught up.
+func (size *Size) buildRetry(s *shard) (*Commit, error) {
+	if s.blocked.ofPartials && !s.inBacklog() {
+		c, err := size.buildPartials(func(other *shard) bool { return other == s })
+		if c != nil || err != nil {
 			return c, err
 		}
 	}
-	return z.build(t)
+	return size.build(s)
 }
 
-// nextRetry is the blocked shard that is to be tried now, or nil. While a commit would have to
-// wait for the one before it, a retry is put off, at most for as long as its own wait. When
-// nothing else is left to do, each shard is tried once more at once.
-func (z *Size) nextRetry(otherWork bool) *shard {
-	var first *shard
-	for _, t := range z.shards {
-		s := t.blocked
-		if s == nil || s.refusedShard != t || !t.readyToCommit() {
+// nextRetry returns the blocked shard to retry now, or nil. If several are due, it is the one with the earliest retryAt.
+func (size *Size) nextRetry(otherWork bool) *shard {
+	var earliest *shard
+	for _, s := range size.shards {
+		backoff := s.blocked
+		// A copy that only waits with another window size is left to that size.
+		if backoff == nil || backoff.refusedShard != s || !s.readyToCommit() {
 			continue
 		}
-		s.hadLastTry = s.hadLastTry && !otherWork
-		late := z.now - s.retryAt
-		if tried := late >= 0 && (!z.brokerBusy || late >= s.wait); !tried && (otherWork || s.hadLastTry) {
+		if otherWork {
+			backoff.hadLastTry = false // New work has come, so the shard gets another last try after it.
+		}
+
+		// While the broker is completing the last transaction, a retry would have to wait for it. So the retry is put
+		// off, but at most for as long again as its own wait.
+		overdue := size.now - backoff.retryAt
+		isDue := overdue >= 0 && (!size.brokerBusy || overdue >= backoff.wait)
+		getsLastTry := !otherWork && !backoff.hadLastTry
+		if !isDue && !getsLastTry {
 			continue
 		}
-		if first == nil || s.retryAt < first.blocked.retryAt {
-			first = t
+		if earliest == nil || backoff.retryAt < earliest.blocked.retryAt {
+			earliest = s
 		}
 	}
-	return first
+	return earliest
 }

@@ -9,16 +9,22 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file has the bounded run: --until-end, a backfill, or a client whose records have ended. Each partition
-// then has a bound, the offset where it ended at the start. What happens after that start must not change the
-// results, and nobody is there to wait. So a bounded run differs from a live one in this:
+// This file has the rules of a bounded run: one under --until-end, a backfill, or one whose client has run out of
+// records. Each partition then has a bound, which is the offset where it ended when the run started.
+//
+// What happens after that start must not change the results, and the run has to end instead of waiting. So it differs
+// from a live run in these ways:
 //
 //   - Records at or after the bound are not applied.
-//   - The clock stands at the start (progress.go). A partition is idle as soon as it is at its bound, and
-//     silence closes no window (watermark.go). Windows stay open for the next run, unless closeOpen is set.
-//   - At the end, all that waits is committed at once (cadence.go), and saved if retention may delete its
-//     records (snapshotdue.go).
+//   - For watermarks, the clock stands still at the start (progress.go). A partition is idle as soon as it is at its
+//     bound, so windows no longer wait for it, and silence closes no window (watermark.go). The last windows stay open
+//     for the next run, unless closeOpen (--close-open) is set.
+//   - At the end, all that waits is committed at once (cadence.go). Open windows are saved in a snapshot if retention
+//     may delete their records (snapshotdue.go).
 //   - A sink that still refuses results at the end stops the pipeline.
+//
+// A shard is the set of partitions whose records are aggregated together, and each window size (Size) has its own copy
+// of it. A shard is blocked while its sink refuses results (blocked.go).
 
 // bounded reports whether the partition has a bound.
 func (p *partition) bounded() bool { return p.offsets.bound != stream.None }
@@ -26,87 +32,104 @@ func (p *partition) bounded() bool { return p.offsets.bound != stream.None }
 // atBound reports whether the partition has a bound, and is read up to it.
 func (p *partition) atBound() bool { return p.bounded() && p.reachedOffset() >= p.offsets.bound }
 
-// bounded reports whether all partitions have a bound.
+// bounded reports whether all partitions of the shard have a bound.
 func (s *shard) bounded() bool {
 	return !slices.ContainsFunc(s.partitions, func(p *partition) bool { return !p.bounded() })
 }
 
-// cutAtBound drops the records of a batch that came after the start.
+// cutAtBound drops the records of a batch that were written after a bounded run started.
 func (p *partition) cutAtBound(b *stream.Batch) {
 	if p.bounded() && b.Next > p.offsets.bound {
 		cutBatch(b, p.offsets.bound)
 	}
 }
 
-// cutBatch drops the records at or after an offset.
-func cutBatch(b *stream.Batch, stop int64) {
-	n, _ := slices.BinarySearch(b.Offsets, stop)
-	b.Offsets = b.Offsets[:n]
+// cutBatch drops the rows and the bad records of a batch that are at or after stopOffset. The other columns, such as
+// Times, keep their length, so only len(b.Offsets) says how many rows the batch has.
+func cutBatch(b *stream.Batch, stopOffset int64) {
+	rows, _ := slices.BinarySearch(b.Offsets, stopOffset)
+	b.Offsets = b.Offsets[:rows]
 	for i := range b.Bad {
-		if b.Bad[i].Offset >= stop {
+		if b.Bad[i].Offset >= stopOffset {
 			b.Bad = b.Bad[:i]
 			break
 		}
 	}
-	b.Next = min(b.Next, stop)
+	b.Next = min(b.Next, stopOffset)
 }
 
-// closeOpenWindows closes the windows that are left when all partitions are at their bounds. It does not if
-// a producer's clock is ahead: other producers may still write into these windows, and the next run would
-// find their records late.
+// closeOpenWindows is called when all partitions of the shard are at their bounds. Under --close-open, it closes the
+// windows that are still open.
+//
+// It leaves them open if a record has an event time well after the start of the run, which shows that its producer's
+// clock is ahead. Other producers may still write into these windows, and the next run would find their records late.
 func (s *shard) closeOpenWindows() {
-	ahead := slices.ContainsFunc(s.partitions, func(p *partition) bool { return checkpoint.Ahead(p.progress.largestTime, p.progress.latestEnd.Asked) })
-	if s.closeOpen && !ahead {
+	anyClockAhead := slices.ContainsFunc(s.partitions, func(p *partition) bool {
+		startedAt := p.progress.latestEnd.Asked // A bounded run asks for the end offset only at its start.
+		return checkpoint.Ahead(p.progress.largestTime, startedAt)
+	})
+	if s.closeOpen && !anyClockAhead {
 		s.closeThrough(s.lastOpenEnd())
 	}
 }
 
-// Read reports whether, under --until-end, this member has read and applied everything that was
-// there at the start, except in blocked shards.
+// Read reports whether, under --until-end, this member has read and applied everything that was there at the start,
+// except in blocked shards.
 func (w *Worker) Read() bool { return w.firstSize().allRead() }
 
-func (z *Size) allRead() bool { return z.joined() && z.pending.allRead }
+// allRead reports whether the worker has received its assignment, and each shard of the size is either read up to its
+// bounds or blocked in a bounded run.
+func (size *Size) allRead() bool { return size.joined() && size.pending.allRead }
 
-// Finished reports whether, under --until-end, what was read is committed too.
+// Finished reports whether, under --until-end, everything is read and committed, and no snapshot is left to write.
 func (w *Worker) Finished() bool {
 	if !w.Read() || slices.ContainsFunc(w.sizes, (*Size).awaitsSnapshot) {
 		return false
 	}
-	return !w.anyShard(func(t *shard) bool { return !t.finished() })
+	return !w.anyShard(func(s *shard) bool { return !s.finished() })
 }
 
-// finished reports whether all that was read is committed.
+// finished reports whether all that the shard has read is committed, together with its results, including the partial
+// results of open windows. A blocked shard is never finished.
 func (s *shard) finished() bool {
-	results, _ := s.kind.waiting()
+	if results, _ := s.kind.waiting(); results > 0 {
+		return false
+	}
 	for _, p := range s.partitions {
-		if results > 0 || len(p.uncommitted.deadLetters) > 0 || p.offsets.committed != p.offsets.applied || p.snapshot.uncommitted || p.lastCommit.offset == stream.None {
+		neverCommitted := p.lastCommit.offset == stream.None
+		offsetDiffers := p.offsets.committed != p.offsets.applied
+		hasMoreToCommit := len(p.uncommitted.deadLetters) > 0 || p.snapshot.uncommitted
+		if neverCommitted || offsetDiffers || hasMoreToCommit {
 			return false
 		}
 	}
 	return s.blocked == nil && !s.owesPartials()
 }
 
-// onlyBlockedLeft reports whether nothing is left to do but the work of blocked shards.
-func (w *Worker) onlyBlockedLeft(z *Size) bool {
-	return z.allRead() && !w.anyShard(func(t *shard) bool { return t.blocked == nil && !t.finished() })
+// onlyBlockedLeft reports whether a bounded run has nothing left to do but the work of blocked shards.
+func (w *Worker) onlyBlockedLeft(size *Size) bool {
+	return size.allRead() && !w.anyShard(func(s *shard) bool { return s.blocked == nil && !s.finished() })
 }
 
-// stopIfOnlyBlockedLeft ends the pipeline when everything else is done and sinks still
-// refuse results: nobody is there to wait for. It runs after a poll and before the commits.
-// While a commit waits, other members may give up shards that this worker then has to process.
-func (w *Worker) stopIfOnlyBlockedLeft(z *Size) error {
-	if z.pending.blockedShards == 0 || !w.onlyBlockedLeft(z) {
+// stopIfOnlyBlockedLeft ends a bounded run with an error when everything else is done, and each blocked shard has been
+// refused once more since then.
+//
+// It runs after a poll and before the commits, so that it knows the latest assignment. While a commit waits, other
+// members may give up shards that this worker then has to process.
+func (w *Worker) stopIfOnlyBlockedLeft(size *Size) error {
+	if size.pending.blockedShards == 0 || !w.onlyBlockedLeft(size) {
 		return nil
 	}
-	var all []string
-	for _, s := range z.shards {
-		switch {
-		case s.blocked == nil:
-		case !s.blocked.hadLastTry:
-			return nil
-		default:
-			all = append(all, fmt.Sprintf("shard %s: %s", s.blocked.refusedShard.name, s.blocked.reason))
+	var problems []string
+	for _, s := range size.shards {
+		if s.blocked == nil {
+			continue
 		}
+		if !s.blocked.hadLastTry {
+			return nil
+		}
+		problems = append(problems, fmt.Sprintf("shard %s: %s", s.blocked.refusedShard.name, s.blocked.reason))
 	}
-	return stream.Stopf("%s; everything else is committed, and no record is lost: solve the problem and start again", strings.Join(all, "; "))
+	return stream.Stopf("%s; everything else is committed, and no record is lost: solve the problem and start again",
+		strings.Join(problems, "; "))
 }
