@@ -9,167 +9,269 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/unique"
 )
 
-// This file passes batches through the filters of source.unique before any window size gets them. It lists their
-// duplicates, which all kinds of windows then treat like rows that where leaves out.
+// This file finds the duplicates of source.unique in the batches of a poll, before any window size gets them. It lists
+// them in Batch.Duplicates, and all kinds of windows then treat them like rows that the filter (where) leaves out.
 //
-// A filter sees each record once, in offset order, and from earlier on than the windows do. It remembers no row
-// that is refused for being ahead of the clock or for its schema id: when that is sent again, it may count.
+// A row is one object of a record, and its identity is a hash of the values that unique names. Each partition has one
+// deduplicator, which all window sizes share (unique.go). It sees each record once, in offset order. A row is a
+// duplicate if the deduplicator remembers a row with the same identity that is at most unique.within away in event
+// time. It forgets the rows that are more than within behind its own time, which is the largest median event time of
+// any complete block of offsets. A row that is itself so far behind is unchecked, and is not treated as a duplicate.
+//
+// For example, take a within of 10 s, windows of 10 s without grace, and blocks of 4 offsets (they really have 64):
+//
+//	offset                0   1   2   3  |  4    5    6    7  |  8    9           10          11
+//	identity              a   b   c   d  |  e    f    g    h  |  i    h           a           j
+//	event time            1   2   3   4  |  16   17   18   19 |  21   21          1           22
+//	deduplicator's time   unknown        |  2                 |  17
+//	verdict                              |                    |       duplicate   unchecked
+//
+// Offset 9 repeats offset 7, which is 2 s away. Offset 10 repeats offset 0, but by then the rows before 17 - 10 = 7 s
+// are forgotten. Now the worker commits offset 12 with the windows up to 20 s, and crashes. Its successor rebuilds the
+// open window by reading the records from offset 8 again, which is called the replay. A deduplicator that also began at
+// offset 8 would not know h, and offset 9 would get into the result. So the checkpoint, which is the metadata of the
+// committed offset, has an earlier start for it: offset 4 with the time 2 s, because all rows before that block were
+// forgotten at offset 8. Offsets 4 to 7 then go to the deduplicator alone, and offset 9 is a duplicate again.
+//
+// A record is not remembered if it is refused for being too far ahead of the clock (max_future) or for an unknown
+// schema id, because it may count when it is sent again. So that a replay refuses the same records, max_future is
+// checked against ticks, which are rounded clock readings that the checkpoint stores (tick.go).
+//
+// Times and durations are in ns. "Passing" rows are here those that pass the filter, whether they are duplicates or not.
 
-// dedupWork is the memory that finding duplicates needs.
+// dedupWork is the working memory with which a worker finds duplicates. The fields from inSizes to recordRows describe
+// the batch that is being checked, and are reused for the next one.
 type dedupWork struct {
-	derivers  []*planner.Deriver // by source; nil if no source has a unique
-	inSizes   []*partition       // of the batch, by size
-	batch     stream.Batch       // with the times that its records have
-	passes    []float64
-	ids       []unique.ID // of some rows from idsFrom on; zero if a row has none, or does not pass
-	idsFrom   int
-	rows      []identifiedRow
+	// derivers compute the derived fields, the filter and the identities, for each source of the plan. The slice is
+	// nil if no source has unique.
+	derivers []*planner.Deriver
+
+	// inSizes is the partition of the batch as each window size has it. Worker.inAllSizes sets it.
+	inSizes []*partition
+	// batch is a shallow copy of the batch. It has the records' own event times, even if the client has changed
+	// Batch.Times to keep rows out of the windows.
+	batch stream.Batch
+	// passes has a 1 for each row that passes the filter. It is nil if the source has no filter.
+	passes []float64
+	// ids[k] is the identity of the row idsFrom+k. It is zero if the row has none or does not pass the filter.
+	ids     []unique.ID
+	idsFrom int
+	// recordRows are the rows of the present record that have been checked, but are not remembered yet.
+	recordRows []identifiedRow
+
+	// unchecked sums up all batches that the worker has read.
 	unchecked Unchecked
 }
 
 // identifiedRow is a row with its identity.
 type identifiedRow struct {
 	id        unique.ID
-	eventTime int64
-	row       int
+	eventTime int64 // the time under which the row is checked and remembered
+	row       int   // its index in the batch
 }
 
-// Unchecked are the rows that were too far behind their partition to be checked, and may count.
+// Unchecked describes the rows that were too far behind their partition to be checked, and that may count in a result
+// although they could be duplicates.
 type Unchecked struct {
 	Rows   int64
-	Behind int64 // the most by which one was, ns
+	Behind int64 // the most by which one of them was behind the time of its deduplicator, in ns
 }
 
-// UncheckedRows returns what a worker has read of such rows.
+// UncheckedRows returns the unchecked rows that a worker has read, whether they are committed or not.
 func UncheckedRows(w *Worker) Unchecked { return w.dedup.unchecked }
 
-func newDedupWork(plan planner.Opened) (f dedupWork) {
-	for _, s := range plan.Sources {
-		if plan.LongestWithin() > 0 {
-			f.derivers = append(f.derivers, s.NewDeriver())
+func newDedupWork(plan planner.Opened) dedupWork {
+	var work dedupWork
+	anySourceHasUnique := plan.LongestWithin() > 0
+	if anySourceHasUnique {
+		for _, source := range plan.Sources {
+			work.derivers = append(work.derivers, source.NewDeriver())
 		}
 	}
-	return f
+	return work
 }
 
-// findDuplicates follows the events of a poll, and sets the Duplicates of its batches.
-func (w *Worker) findDuplicates(f *Fetch) error {
+// findDuplicates restores the deduplicators of the partitions that a poll has assigned, and sets the Duplicates of its
+// batches. It runs after the sizes have applied the poll's events, and before they apply its batches. It returns an
+// error if the deduplicators take too much memory.
+func (w *Worker) findDuplicates(fetch *Fetch) error {
 	if w.dedup.derivers == nil {
 		return nil
 	}
-	w.restoreDeduplicators(f.Events)
-	for i := range f.Batches {
-		b := &f.Batches[i]
-		all := w.inAllSizes(b.Partition)
-		if all == nil || all[0].dedup.shared == nil || !all[0].flow.resumed {
-			continue
+	w.restoreDeduplicators(fetch.Events)
+	for i := range fetch.Batches {
+		b := &fetch.Batches[i]
+		inSizes := w.inAllSizes(b.Partition)
+		if inSizes == nil {
+			continue // The partition was taken away after these records had been fetched.
 		}
-		all[0].cutAtBound(b)
-		w.checkBatch(all[0], b)
-		all[0].dedup.shared.listDuplicates(b, slices.MinFunc(all, byApplied).offsets.applied)
+		p := inSizes[0]
+		if p.dedup.shared == nil {
+			continue // Its source has no unique.
+		}
+		if !p.flow.resumed {
+			continue // This assignment has not asked for records yet, so the sizes will refuse the batch.
+		}
+		p.cutAtBound(b)
+		w.checkBatch(p, b)
+		furthestBehind := slices.MinFunc(inSizes, byAppliedOffset)
+		p.dedup.shared.listDuplicates(b, furthestBehind.offsets.applied)
 	}
-	if len(f.Batches) == 0 {
+	if len(fetch.Batches) == 0 {
 		return nil
 	}
 	return w.checkIdentities()
 }
 
-func byApplied(a, b *partition) int { return int(a.offsets.applied - b.offsets.applied) }
+func byAppliedOffset(a, b *partition) int { return int(a.offsets.applied - b.offsets.applied) }
 
-// checkBatch shows the filter of a partition the records of a batch that it has not seen.
+// checkBatch passes the records of a batch to the partition's deduplicator, except those that it has seen before.
 func (w *Worker) checkBatch(p *partition, b *stream.Batch) {
-	d, f := &w.dedup, p.dedup.shared
-	i, _ := slices.BinarySearch(b.Offsets, f.nextOffset)
-	if i < len(b.Offsets) {
-		if d.batch = *b; b.OwnTimes != nil {
-			d.batch.Times = b.OwnTimes
-		}
-		d.derivers[p.Source].Derive(&d.batch)
-		d.passes, d.ids, d.idsFrom = d.derivers[p.Source].Pass(), d.ids[:0], 0
+	work := &w.dedup
+	dedup := p.dedup.shared
+	row, _ := slices.BinarySearch(b.Offsets, dedup.nextOffset)
+	if row < len(b.Offsets) {
+		work.beginBatch(p, b)
 	}
-	for i < len(b.Offsets) {
-		limit, end := w.beginRun(i)
-		for i < end {
-			to := i + 1
-			for to < end && b.Offsets[to] == b.Offsets[i] {
-				to++
+	for row < len(b.Offsets) {
+		timeLimit, runEnd := w.beginRun(row)
+		for row < runEnd {
+			// The rows of one record have the same offset.
+			recordEnd := row + 1
+			for recordEnd < runEnd && b.Offsets[recordEnd] == b.Offsets[row] {
+				recordEnd++
 			}
-			w.checkRecord(p, b, i, to, limit)
-			i = to
+			w.checkRecord(p, b, row, recordEnd, timeLimit)
+			row = recordEnd
 		}
 	}
-	f.nextOffset, d.batch = max(f.nextOffset, b.Next), stream.Batch{}
-	f.Advance(f.nextOffset)
+	work.batch = stream.Batch{} // The memory of the batch belongs to the client.
+	dedup.nextOffset = max(dedup.nextOffset, b.Next)
+	dedup.Advance(dedup.nextOffset)
 }
 
-// beginRun returns the largest event time that a size accepts in a row of the batch, and the end of the rows of which
-// that is true. It moves the ticks in place of the sizes, so that their limits do not rise after the filter has decided.
-func (w *Worker) beginRun(i int) (limit int64, end int) {
-	b, maxFuture := &w.dedup.batch, w.firstSize().plan.MaxFuture
-	offset, until := b.Offsets[i], int64(math.MaxInt64)
-	limit = stream.None
+// beginBatch makes b the batch that is being checked, and evaluates its derived fields and its filter.
+func (d *dedupWork) beginBatch(p *partition, b *stream.Batch) {
+	d.batch = *b
+	if b.OwnTimes != nil {
+		d.batch.Times = b.OwnTimes
+	}
+	deriver := d.derivers[p.Source]
+	deriver.Derive(&d.batch)
+	d.passes = deriver.Pass()
+	d.ids = d.ids[:0]
+	d.idsFrom = 0
+}
+
+// beginRun finds the run of rows [from, to) of the batch for which max_future has the same limit. timeLimit is the
+// largest event time that any window size accepts in these rows.
+//
+// It also moves the ticks of all sizes on to the present clock time. The sizes leave the ticks alone for records that
+// the deduplicator has seen. Otherwise a limit could rise later, and a size would count a row that was never checked.
+func (w *Worker) beginRun(from int) (timeLimit int64, to int) {
+	// The last tick may be raised in place of adding another one, provided that it still refuses the same records.
+	const raiseLastTick = true
+	b := &w.dedup.batch
+	maxFuture := w.firstSize().plan.MaxFuture
+	offset := b.Offsets[from]
+
+	untilOffset := int64(math.MaxInt64)
 	for _, p := range w.dedup.inSizes {
 		if offset < p.offsets.committed {
-			until = min(until, p.offsets.committed)
-		} else if n := len(p.replay.ticks); n > 0 {
-			p.updateTick(max(offset, p.replay.ticks[n-1].From), w.now, maxFuture, true) // a gate may have looked further before a restart
+			// A replay uses the stored ticks. The run ends with the replay, since the clock applies from there on.
+			untilOffset = min(untilOffset, p.offsets.committed)
 		} else {
-			p.updateTick(offset, w.now, maxFuture, true)
+			// Ticks stay in offset order. The last one can begin after this record, if the gate of spans had looked
+			// further ahead before a restart.
+			tickOffset := offset
+			if n := len(p.replay.ticks); n > 0 {
+				tickOffset = max(offset, p.replay.ticks[n-1].From)
+			}
+			p.updateTick(tickOffset, w.now, maxFuture, raiseLastTick)
 		}
-		_, next := p.timeLimit(offset, maxFuture)
-		until = min(until, next)
+		_, nextTickOffset := p.timeLimit(offset, maxFuture)
+		untilOffset = min(untilOffset, nextTickOffset)
 	}
-	end, _ = slices.BinarySearch(b.Offsets, until)
+	to, _ = slices.BinarySearch(b.Offsets, untilOffset)
+
+	timeLimit = stream.None
 	for _, p := range w.dedup.inSizes {
-		if own, _ := p.timeLimit(offset, maxFuture); len(p.replay.ticks) > 0 && p.replay.ticks[0].From <= offset {
-			limit = max(limit, own)
-			p.noteRefused(offset, b.Times[i:end], own)
+		// A size keeps only the ticks for the records that it needs. Before these, it would accept any time.
+		hasTick := len(p.replay.ticks) > 0 && p.replay.ticks[0].From <= offset
+		if hasTick {
+			limitOfSize, _ := p.timeLimit(offset, maxFuture)
+			timeLimit = max(timeLimit, limitOfSize)
+			p.noteRefused(offset, b.Times[from:to], limitOfSize)
 		}
 	}
-	return limit, end
+	return timeLimit, to
 }
 
-// checkRecord shows the filter the record in rows [from, to).
-func (w *Worker) checkRecord(p *partition, b *stream.Batch, from, to int, limit int64) {
-	d, f, offset := &w.dedup, p.dedup.shared, b.Offsets[from]
-	latest, passes := d.recordTime(from, to)
-	if f.Advance(offset); latest > limit || latest == stream.None || offset < p.offsets.committed && d.refusedForSchema(from) {
+// checkRecord checks and remembers the rows [from, to), which are one record. timeLimit is the largest event time that
+// max_future accepts.
+func (w *Worker) checkRecord(p *partition, b *stream.Batch, from, to int, timeLimit int64) {
+	work := &w.dedup
+	dedup := p.dedup.shared
+	offset := b.Offsets[from]
+	recordTime, anyRowPasses := work.recordTime(from, to)
+	dedup.Advance(offset)
+
+	tooFarAhead := recordTime > timeLimit
+	// A backfill takes the time away from a record that a later one replaces, so that the later one is no duplicate.
+	noEventTime := recordTime == stream.None
+	if tooFarAhead || noEventTime {
 		return
 	}
-	if f.Note(latest, passes); !passes {
+	// A replay has to skip the records that the first reading refused for an unknown schema id. Otherwise it would
+	// remember rows that the first reading never saw.
+	refusedBefore := offset < p.offsets.committed && work.refusedForSchema(from)
+	if refusedBefore {
 		return
 	}
-	whole := w.firstSize().plan.Sources[p.Source].Unique.OfRecord
-	d.rows = d.rows[:0]
+
+	// Filtered records are noted too, because the deduplicator's time has to move on even if no record passes.
+	dedup.Note(recordTime, anyRowPasses)
+	if !anyRowPasses {
+		return
+	}
+
+	// If the identity is that of the whole record, such as its key, all rows of the record have the same one. They must
+	// not be duplicates of each other, so all are checked before any is remembered.
+	identityOfRecord := w.firstSize().plan.Sources[p.Source].Unique.OfRecord
+	work.recordRows = work.recordRows[:0]
 	for row := from; row < to; row++ {
-		if row >= d.idsFrom+len(d.ids) {
-			d.identify(p, row)
+		if row >= work.idsFrom+len(work.ids) {
+			work.identify(p, row)
 		}
-		switch r := (identifiedRow{d.ids[row-d.idsFrom], d.batch.Times[row], row}); {
+		r := identifiedRow{id: work.ids[row-work.idsFrom], eventTime: work.batch.Times[row], row: row}
+		switch {
 		case r.id == unique.ID{}:
-		case whole: // all rows are checked before any is remembered
-			r.eventTime = latest
+			// The row is filtered, or lacks a value of its identity. It is never a duplicate.
+		case identityOfRecord:
+			r.eventTime = recordTime
 			w.checkRow(p, b, from, r)
-			d.rows = append(d.rows, r)
+			work.recordRows = append(work.recordRows, r)
 		default:
 			w.checkRow(p, b, from, r)
-			f.Remember(r.id, r.eventTime)
+			dedup.Remember(r.id, r.eventTime)
 		}
 	}
-	for _, r := range d.rows {
-		f.Remember(r.id, r.eventTime)
+	for _, r := range work.recordRows {
+		dedup.Remember(r.id, r.eventTime)
 	}
 }
 
-// identify finds the identities of the next rows, and has the filter expect them.
+// identify replaces d.ids with the identities of some rows, beginning with the row from. It works ahead so that the
+// deduplicator can load its memory for many rows at once, which is faster than one cache miss for each row.
 func (d *dedupWork) identify(p *partition, from int) {
-	const ahead = 64
-	d.ids, d.idsFrom = d.ids[:0], from
-	for row := from; row < min(from+ahead, len(d.batch.Offsets)); row++ {
+	const rowsAhead = 64
+	d.ids = d.ids[:0]
+	d.idsFrom = from
+	for row := from; row < min(from+rowsAhead, len(d.batch.Offsets)); row++ {
 		var id unique.ID
-		if d.passes == nil || d.passes[row] == 1 {
-			if own, ok := d.derivers[p.Source].Identity(&d.batch, row); ok {
-				id = own
+		if d.passesFilter(row) {
+			if found, ok := d.derivers[p.Source].Identity(&d.batch, row); ok {
+				id = found
 			}
 		}
 		d.ids = append(d.ids, id)
@@ -177,62 +279,89 @@ func (d *dedupWork) identify(p *partition, from int) {
 	p.dedup.shared.Expect(d.ids)
 }
 
-// recordTime returns the latest time of a record's passing rows, or of all if none passes.
-func (d *dedupWork) recordTime(from, to int) (latest int64, passes bool) {
+func (d *dedupWork) passesFilter(row int) bool { return d.passes == nil || d.passes[row] == 1 }
+
+// recordTime returns the event time that stands for the record in the rows [from, to). That is the latest time of its
+// passing rows, or of all its rows if none passes.
+func (d *dedupWork) recordTime(from, to int) (latest int64, anyRowPasses bool) {
 	latest = stream.None
 	for row := from; row < to; row++ {
-		switch at, own := d.batch.Times[row], d.passes == nil || d.passes[row] == 1; {
-		case own && !passes:
-			latest, passes = at, true
-		case own || !passes:
-			latest = max(latest, at)
+		passes := d.passesFilter(row)
+		switch {
+		case passes && !anyRowPasses: // The times of the filtered rows before this one no longer matter.
+			latest = d.batch.Times[row]
+			anyRowPasses = true
+		case passes || !anyRowPasses:
+			latest = max(latest, d.batch.Times[row])
 		}
 	}
-	return latest, passes
+	return latest, anyRowPasses
 }
 
-// refusedForSchema reports whether the first reading has refused the record of a row for its schema id.
+// refusedForSchema reports whether the first reading refused the record of a row because the registry did not know its
+// schema id. All sizes are asked, because each remembers that only for the offsets that it needs.
 func (d *dedupWork) refusedForSchema(row int) bool {
 	return slices.ContainsFunc(d.inSizes, func(p *partition) bool {
 		return p.replay.unknownSchemas.Refused(d.batch.Schemas[row], d.batch.Offsets[row])
 	})
 }
 
-// checkRow notes the verdict on a row of the record that begins at a row.
-func (w *Worker) checkRow(p *partition, b *stream.Batch, from int, r identifiedRow) {
-	switch f, offset := p.dedup.shared, b.Offsets[from]; f.Check(r.id, r.eventTime) {
+// checkRow gets the deduplicator's verdict on a row, and notes the row if it is a duplicate or unchecked. firstRow is
+// the index in the batch at which its record begins.
+func (w *Worker) checkRow(p *partition, b *stream.Batch, firstRow int, r identifiedRow) {
+	dedup := p.dedup.shared
+	offset := b.Offsets[firstRow]
+	verdict := dedup.Check(r.id, r.eventTime)
+	switch verdict {
 	case unique.Duplicate:
-		f.duplicates = append(f.duplicates, rowAt{offset, r.row - from})
+		dedup.duplicates = append(dedup.duplicates, rowAt{offset: offset, nth: r.row - firstRow})
 	case unique.Unchecked:
-		if u := &w.dedup.unchecked; offset >= p.offsets.committed && w.wouldCount(p.ID, b.Times[r.row]) {
-			u.Rows, u.Behind = u.Rows+1, max(u.Behind, f.Behind(r.eventTime))
+		// A replayed row was noted in its first reading, and a row that counts nowhere cannot make a result wrong.
+		firstReading := offset >= p.offsets.committed
+		if firstReading && w.wouldCount(p.ID, b.Times[r.row]) {
+			unchecked := &w.dedup.unchecked
+			unchecked.Rows++
+			unchecked.Behind = max(unchecked.Behind, dedup.Behind(r.eventTime))
 		}
 	case unique.First:
 	}
 }
 
-// wouldCount reports whether a row of a partition would count in some size, at once or by a revision.
-func (w *Worker) wouldCount(id stream.Partition, at int64) bool {
-	return slices.ContainsFunc(w.sizes, func(z *Size) bool {
-		t, p := z.find(id)
-		return z.plan.LastEnd(z.plan.Pane(at))+int64(z.plan.Spec.Updates.Revise) > t.kind.lateThrough(p)
+// wouldCount reports whether a row with an event time would count in some window size: because its last window is still
+// open, or because that window is recent enough to be computed again under updates.revise.
+func (w *Worker) wouldCount(id stream.Partition, eventTime int64) bool {
+	return slices.ContainsFunc(w.sizes, func(size *Size) bool {
+		s, p := size.find(id)
+		lastWindowEnd := size.plan.LastEnd(size.plan.Pane(eventTime))
+		return lastWindowEnd+int64(size.plan.Spec.Updates.Revise) > s.kind.lateThrough(p)
 	})
 }
 
-// listDuplicates sets the Duplicates of a batch. The filter keeps them until all sizes have applied their records, since
-// a gate reads some a second time.
-func (f *deduplicator) listDuplicates(b *stream.Batch, applied int64) {
-	at := func(offset int64) int {
-		i, _ := slices.BinarySearchFunc(f.duplicates, offset, func(r rowAt, offset int64) int { return int(r.offset - offset) })
-		return i
-	}
-	f.duplicates, b.Duplicates = slices.Delete(f.duplicates, 0, at(applied)), nil
+// listDuplicates sets the Duplicates of a batch. It also drops the duplicates below appliedOffset, up to which all
+// sizes have applied the records. The later ones have to be kept, because the gate of spans leaves records in Kafka and
+// has them fetched a second time, and the deduplicator does not check them again.
+func (d *deduplicator) listDuplicates(b *stream.Batch, appliedOffset int64) {
+	d.duplicates = slices.Delete(d.duplicates, 0, d.duplicatesBefore(appliedOffset))
+	b.Duplicates = nil
 	if len(b.Offsets) == 0 {
 		return
 	}
-	for _, r := range f.duplicates[at(b.Offsets[0]):at(b.Next)] {
-		if row, _ := slices.BinarySearch(b.Offsets, r.offset); row+r.nth < len(b.Offsets) && b.Offsets[row+r.nth] == r.offset {
-			b.Duplicates = append(b.Duplicates, int32(row+r.nth))
+	inRange := d.duplicates[d.duplicatesBefore(b.Offsets[0]):d.duplicatesBefore(b.Next)]
+	for _, duplicate := range inRange {
+		firstRow, _ := slices.BinarySearch(b.Offsets, duplicate.offset)
+		row := firstRow + duplicate.nth
+		// The duplicate may have been found in an earlier batch, so this one is not certain to have its row.
+		isInBatch := row < len(b.Offsets) && b.Offsets[row] == duplicate.offset
+		if isInBatch {
+			b.Duplicates = append(b.Duplicates, int32(row))
 		}
 	}
+}
+
+// duplicatesBefore returns how many of d.duplicates are in records before an offset.
+func (d *deduplicator) duplicatesBefore(offset int64) int {
+	n, _ := slices.BinarySearchFunc(d.duplicates, offset, func(r rowAt, offset int64) int {
+		return int(r.offset - offset)
+	})
+	return n
 }

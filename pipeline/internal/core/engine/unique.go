@@ -10,76 +10,114 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/unique"
 )
 
-// This file keeps the filters of source.unique: it restores and saves them, and limits their memory. Package
-// unique has their rules, and duplicates.go passes the batches through them.
+// This file restores and saves the deduplicators of source.unique, and limits their memory. duplicates.go passes the
+// batches through them, and begins with an example. Package unique has their rules. It calls a deduplicator a Filter,
+// as does package checkpoint, but that has nothing to do with where.
+//
+// A deduplicator remembers the recent rows of one partition. After a restart, the open windows are rebuilt by reading
+// their records again, which is called the replay. It begins at the offset replay_from of the checkpoint, which is the
+// metadata of the committed offset. From there on, the deduplicator has to give the same verdicts as the first time, so
+// it needs the rows that it remembered at replay_from. It gets them from a snapshot of the open windows if there is
+// one. Otherwise it begins to read earlier, at a start (unique.Start) that the checkpoint also has.
 
-// deduplicator is the filter of a partition. All window sizes share it.
+// deduplicator finds the duplicates of one partition. All window sizes share it.
 type deduplicator struct {
 	*unique.Filter
-	nextOffset int64   // the first offset that it has not seen
-	duplicates []rowAt // that a size has not applied yet, ascending
+	// nextOffset is the first offset that it has not seen.
+	nextOffset int64
+	// duplicates are those that it has found and that some size may still have to apply, in ascending order.
+	duplicates []rowAt
 }
 
-// rowAt is a row of the record at an offset, counted from 0.
+// rowAt names a row independently of any batch.
 type rowAt struct {
-	offset int64
-	nth    int
+	offset int64 // of its record
+	nth    int   // its index among the rows of that record, from 0
 }
 
-// partitionDedup is what one size's partition knows of the filter.
+// partitionDedup is what the partition of one window size knows about deduplication.
 type partitionDedup struct {
-	shared *deduplicator // nil if the source has no unique
-	start  unique.Start  // for replay_from of the last commit
-	saved  []byte        // from its snapshot, until the worker has restored the filter
+	// shared is the same in all sizes. It is nil if the source has no unique, and until it has been restored.
+	shared *deduplicator
+	// start is where a deduplicator has to begin for the replay_from of this size's last commit.
+	start unique.Start
+	// saved is the encoded deduplicator from this size's snapshot. It is kept only until shared has been restored.
+	saved []byte
 }
 
-// restoreDeduplicators gives the partitions that some events have assigned their filters. If one was assigned
-// twice, the last position counts.
+// restoreDeduplicators gives a deduplicator to each partition that the events of a poll have assigned. An error is left
+// in eventError, which ends the step before any batch is applied.
 func (w *Worker) restoreDeduplicators(events []Event) {
-	for _, e := range slices.Backward(events) {
-		assigned, _ := e.(Assigned)
+	first := w.firstSize()
+	// If a partition was assigned twice, the sizes have its last position. Going backward finds that one first.
+	for _, event := range slices.Backward(events) {
+		assigned, _ := event.(Assigned) // Any other event gives no positions.
 		for i := range assigned.Positions {
-			w.firstSize().eventError = cmp.Or(w.firstSize().eventError, w.restoreDeduplicator(&assigned.Positions[i]))
+			err := w.restoreDeduplicator(&assigned.Positions[i])
+			first.eventError = cmp.Or(first.eventError, err)
 		}
 	}
 }
 
-func (w *Worker) restoreDeduplicator(pos *checkpoint.Position) (err error) {
-	all, rules := w.inAllSizes(pos.Partition), w.firstSize().plan.UniqueOf(pos.Topic)
-	if all == nil || all[0].dedup.shared != nil || rules.Label == 0 {
+// restoreDeduplicator makes the deduplicator of a partition that the sizes have just restored from a position. It does
+// nothing if the partition has been lost again, has a deduplicator already, or needs none.
+func (w *Worker) restoreDeduplicator(pos *checkpoint.Position) error {
+	inSizes := w.inAllSizes(pos.Partition)
+	rules := w.firstSize().plan.UniqueOf(pos.Topic)
+	sourceHasUnique := rules.Label != 0
+	if inSizes == nil || inSizes[0].dedup.shared != nil || !sourceHasUnique {
 		return nil
 	}
-	sizes, earliest := pos.Sizes(), pos.Earliest()
+
+	// Each size has a position of its own. The deduplicator of the one whose replay begins first serves all of them.
+	positions := pos.Sizes()
+	earliest := pos.Earliest()
 	start := unique.Start{Offset: pos.First(), Time: earliest.Checkpoint.UniqueStart().Time}
-	f := &deduplicator{Filter: unique.New(rules, start, earliest.Checkpoint.Replay), nextOffset: start.Offset}
-	if earliest.HasFilter() {
-		if f.Filter, err = unique.Decode(rules, all[slices.Index(sizes, earliest)].dedup.saved); err != nil {
+	dedup := &deduplicator{
+		Filter:     unique.New(rules, start, earliest.Checkpoint.Replay),
+		nextOffset: start.Offset,
+	}
+	fromSnapshot := earliest.HasFilter()
+	if fromSnapshot {
+		saved := inSizes[slices.Index(positions, earliest)].dedup.saved
+		decoded, err := unique.Decode(rules, saved)
+		if err != nil {
 			return unreadableSnapshot(pos.Partition)
 		}
+		dedup.Filter = decoded
 	}
-	for i, p := range all {
-		p.dedup = partitionDedup{start: sizes[min(i, len(sizes)-1)].Checkpoint.UniqueStart()}
-		if !earliest.HasFilter() && p.dedup.start.Time == stream.None && start.Offset < p.dedup.start.Offset {
-			p.dedup.start = start // its own was searched for, and would give other sizes other verdicts
+
+	for i, p := range inSizes {
+		own := positions[min(i, len(positions)-1)] // A position without rollups is that of all sizes.
+		p.dedup = partitionDedup{start: own.Checkpoint.UniqueStart()}
+		// A start without a time was found by searching the log, and holds only for the windows of its own size. A
+		// later restart that began there would give the other sizes different verdicts, so the earlier start replaces it.
+		wasSearchedFor := p.dedup.start.Time == stream.None
+		if !fromSnapshot && wasSearchedFor && start.Offset < p.dedup.start.Offset {
+			p.dedup.start = start
 		}
+		// This comes first, because no tick is added for records that the partition's deduplicator has passed.
 		p.extendTicksBack(p.dedup.start.Offset, w.now)
-		p.dedup.shared = f
+		p.dedup.shared = dedup
 	}
 	return nil
 }
 
-// extendTicksBack makes the ticks reach back to an offset. Records that no commit knows are compared with the oldest
-// tick, or with the clock.
+// extendTicksBack makes the ticks reach back to the offset where deduplication starts. Ticks are the stored clock
+// readings against which max_future is checked, and a commit may have none for such early records. These records are
+// checked against the oldest tick, or against the clock time now if there is no tick at all. Records from the committed
+// offset on need nothing here, because they get a tick when they are read.
 func (p *partition) extendTicksBack(offset, now int64) {
 	switch {
 	case len(p.replay.ticks) > 0:
 		p.replay.ticks[0].From = min(p.replay.ticks[0].From, offset)
 	case offset < p.offsets.committed:
-		p.updateTick(offset, now, 0, false)
+		p.updateTick(offset, now, 0, false) // The last two arguments matter only if there is a tick to raise.
 	}
 }
 
-// inAllSizes returns a partition as each size has it, or nil. It is valid until the next call.
+// inAllSizes returns a partition as each window size has it, in the order of w.sizes, and also leaves that list in
+// w.dedup.inSizes. It returns nil if the worker does not have the partition. The list is valid until the next call.
 func (w *Worker) inAllSizes(id stream.Partition) []*partition {
 	all := w.dedup.inSizes[:0]
 	for _, size := range w.sizes {
@@ -93,37 +131,42 @@ func (w *Worker) inAllSizes(id stream.Partition) []*partition {
 	return all
 }
 
-// dedupStartFor returns where a filter has to start for a replay of windows from an offset on.
-func (p *partition) dedupStartFor(replay int64) unique.Start {
+// dedupStartFor returns where a deduplicator has to start if the windows are replayed from the offset replayFrom on.
+// The result is zero if the source has no unique.
+func (p *partition) dedupStartFor(replayFrom int64) unique.Start {
 	if p.dedup.shared == nil {
 		return unique.Start{}
 	}
-	return p.dedup.shared.StartFor(replay, p.dedup.start)
+	return p.dedup.shared.StartFor(replayFrom, p.dedup.start)
 }
 
-// firstOffsetRead is the first offset that a replay of windows from an offset on reads.
-func (p *partition) firstOffsetRead(replay int64) int64 {
+// firstOffsetRead returns the first offset that has to be read, for deduplication or for the windows, if the windows are
+// replayed from the offset replayFrom on.
+func (p *partition) firstOffsetRead(replayFrom int64) int64 {
 	if p.dedup.shared == nil {
-		return replay
+		return replayFrom
 	}
-	return min(replay, p.dedupStartFor(replay).Offset)
+	return min(replayFrom, p.dedupStartFor(replayFrom).Offset)
 }
 
-// dedupSection is the SectionUnique of a checkpoint with a replay_from.
-func (p *partition) dedupSection(replay int64) string {
+// dedupSection returns the checkpoint.SectionUnique of a checkpoint whose replay begins at the offset replayFrom. It is
+// empty if the source has no unique.
+func (p *partition) dedupSection(replayFrom int64) string {
 	if p.dedup.shared == nil {
 		return ""
 	}
-	return p.dedupStartFor(replay).Section(p.dedup.shared.Label)
+	return p.dedupStartFor(replayFrom).Section(p.dedup.shared.Label)
 }
 
-// rebuildsDedup reports whether the filter is still reading the rows that it has to remember.
+// rebuildsDedup reports whether the deduplicator is still reading the records before those that this size needs. A
+// snapshot has to wait until then, because it would lack rows that have to be remembered.
 func (p *partition) rebuildsDedup() bool {
 	return p.dedup.shared != nil && p.dedup.shared.nextOffset < p.offsets.applied
 }
 
-// saveDedup appends the filter to a snapshot of the partition, and returns its label; 0 if there is none.
-func (p *partition) saveDedup(to *state.Writer) uint32 {
+// saveDedup appends the deduplicator to a snapshot of the partition. It returns the label that identifies the settings
+// of unique under which the rows were remembered, or 0 if there is no deduplicator.
+func (p *partition) saveDedup(to *state.Writer) (label uint32) {
 	if p.dedup.shared == nil {
 		return 0
 	}
@@ -131,25 +174,30 @@ func (p *partition) saveDedup(to *state.Writer) uint32 {
 	return p.dedup.shared.Label
 }
 
-// identityCount returns about how many identities the filters remember.
-func (w *Worker) identityCount() (n int64) {
-	for _, t := range w.firstSize().shards {
-		for _, p := range t.partitions {
+// identityCount returns roughly how many identities of rows all deduplicators of the worker remember.
+func (w *Worker) identityCount() int64 {
+	count := int64(0)
+	for _, s := range w.firstSize().shards {
+		for _, p := range s.partitions {
 			if p.dedup.shared != nil {
-				n += p.dedup.shared.Held()
+				count += p.dedup.shared.Held()
 			}
 		}
 	}
-	return n
+	return count
 }
 
-// checkIdentities ends the pipeline if the filters take more than max_samples: forgetting rows would count
-// their repeats.
+// checkIdentities stops the pipeline if the deduplicators take more memory than max_samples allows. They cannot forget
+// rows early instead, because the duplicates of these rows would then be counted.
 func (w *Worker) checkIdentities() error {
-	n, most := w.identityCount(), w.firstSize().plan.MaxSamples
-	if n*unique.Values <= most {
+	identities := w.identityCount()
+	values := identities * unique.Values
+	maxSamples := w.firstSize().plan.MaxSamples
+	if values <= maxSamples {
 		return nil
 	}
-	return stream.Stopf("unique remembers %d identities, which take %d values, more than max_samples (%d, of 8 bytes each): raise max_samples, "+
-		"or shorten unique.within; if most records have a clock that stands still, leave them out with where", n, n*unique.Values, most)
+	return stream.Stopf("unique remembers %d identities, which take %d values, "+
+		"more than max_samples (%d, of 8 bytes each): raise max_samples, "+
+		"or shorten unique.within; if most records have a clock that stands still, leave them out with where",
+		identities, values, maxSamples)
 }
