@@ -8,94 +8,127 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
-// This file applies batches in which records have several rows. It decides on each record before any
-// of its rows is accumulated, so that a dead letter never holds a row that counts.
+// This file applies batches in which records have several rows. A row is one object of a record. The engine decides on
+// each record before it accumulates any of its rows, so that a dead letter never holds a row that counts.
 //
-// If one row is refused, the whole record is, with one exception. Say a record has rows in the panes A
-// and B, and A has no room for a group. When A is written and B is still open, a replay cannot know that
-// A was full, and takes the row in B. So max_groups refuses the rows of the full pane and of earlier
-// ones, which close no later. Rows of later panes count. Declared spans have no such order, so there
-// max_groups decides on each row by itself (spanplace.go).
+// A pane is a stretch of event time that no window boundary divides, and is named by its start. A row is passing if it
+// passes the filter (where) and is no duplicate. It is refused if it is too far ahead of the clock (max_future), or if
+// its group has too long a key or is one too many for its pane (max_groups). A replay reads committed records again
+// after a restart, with firstReading false. It has to accumulate the same rows, but counts nothing.
+//
+// If one row is refused, the whole record is, with one exception. Take windows of 10 s, and a record with rows at 5 s,
+// 15 s and 25 s, of which the second finds its pane full. After the windows up to 20 s are written, a replay cannot
+// know that this pane was full, and accumulates the row at 25 s. So the first reading has to accumulate it too:
+// max_groups refuses only the rows of the full pane and of earlier ones, which close no later. Spans that another
+// topic declares have no such order, so there max_groups decides on each row by itself (spanplace.go).
 
-// record is one record of a batch, while it is applied. Its kind of windows decides on the rows, and leaves
-// passing in this order: the refused ones, the other ones without an open window, and those that count.
+// record is one record of a batch, while it is being applied. The shard's kind of windows decides on its rows, and
+// leaves them in passing in this order:
+//
+//	passing[:refusedEnd]                  refused
+//	passing[refusedEnd:lateEnd]           not refused, but without an open window; there are none if lateEnd is less
+//	passing[max(refusedEnd, lateEnd):]    all others
 type record struct {
+	// MultiRow has the offset, and counts the objects of the record that have not become rows.
 	stream.MultiRow
-	from, to       int       // its rows
-	passing        []paneRow // those that where passes
-	lateEnd        int       // how many of passing, from the first on, have no open window
-	refusedEnd     int       // how many of passing, from the first on, are refused
-	why            Reason
-	reason         string
-	openRows       Fates         // of the rows that are neither refused nor closed, if the record is live
-	lostFor        [reasons]bool // for what it has late rows
-	alreadyTimed   bool          // a gate has looked at it before, so it has moved event time already
-	alreadyCounted bool          // a gate has let it pass early, so it is counted already
+	// The record has the rows [from, to) of the batch.
+	from, to int
+
+	passing    []paneRow
+	refusedEnd int
+	lateEnd    int
+
+	// why and reason say why rows are refused, if refusedEnd is not 0. reason is the text for the dead letter.
+	why    Reason
+	reason string
+	// openRows counts the outcomes of the passing rows that are neither refused nor before lateEnd. It is used only in
+	// the first reading.
+	openRows Fates
+	// lostFor is set for each Reason under which the record has already been counted for a late row.
+	lostFor [reasons]bool
+
+	// The last two fields are set only with spans, whose gate can see a record more than once (gate.go).
+	alreadyTimed   bool // the gate has looked at the record before, so it has already moved event time on
+	alreadyCounted bool // the gate has applied the record early, so it is already counted
 }
 
-// paneRow is a row with the start of its pane.
+// paneRow is a row of a batch with its pane.
 type paneRow struct {
+	// pane is the event time at which the pane starts. An open session has the end of its pane here instead, and with
+	// spans it is the time of the row.
 	pane int64
 	row  int32
 }
 
 func byRow(a, b paneRow) int { return cmp.Compare(a.row, b.row) }
 
-// rowQueue are rows of one pane that wait to be accumulated together, which is faster than one by one.
+// rowQueue has rows of one pane that wait to be accumulated together, which is faster than one by one.
 type rowQueue struct {
 	pane int64
 	rows []int32
 }
 
-// applyRecords applies the records in rows [i, end), all live or all replayed, under one limit of event
-// time.
-func (s *shard) applyRecords(p *partition, b *stream.Batch, i, end int, limit int64, live bool) error {
-	for r := &s.scratch.record; i < end; i = r.to {
-		s.readRecord(b, r, i)
-		if !live && p.replay.unknownSchemas.Refused(b.Schemas[i], r.Offset) {
+// applyRecords applies the records in the rows [from, to). Either all of them are read for the first time, or all are
+// replayed. timeLimit is the largest event time that max_future accepts in them.
+func (s *shard) applyRecords(p *partition, b *stream.Batch, from, to int, timeLimit int64, firstReading bool) error {
+	r := &s.scratch.record
+	for row := from; row < to; row = r.to {
+		s.readRecord(b, r, row)
+		// A replay skips what the first reading refused for an unknown schema id, even if the id is known by now.
+		refusedBefore := !firstReading && p.replay.unknownSchemas.Refused(b.Schemas[row], r.Offset)
+		if refusedBefore {
 			s.ignoreTimes(r.from, r.to)
 			continue
 		}
-		s.placeRecord(p, b, r, limit, live)
-		if s.refuseFuture(b, r, limit); !r.isFullyRefused() {
-			s.kind.applyRecord(p, b, r, live)
+
+		s.placeRecord(p, b, r, timeLimit, firstReading)
+		s.refuseFuture(b, r, timeLimit)
+		if !r.isFullyRefused() {
+			s.kind.applyRecord(p, b, r, firstReading)
 		}
-		if s.advanceEventTime(p, b, r, limit, live); !live || r.alreadyCounted {
-			continue
-		}
-		if err := s.countRecord(p, b, r); err != nil {
-			return err
+		s.advanceEventTime(p, b, r, timeLimit, firstReading)
+
+		if firstReading && !r.alreadyCounted {
+			if err := s.countRecord(p, b, r); err != nil {
+				return err
+			}
 		}
 	}
 	s.flushQueue(p, b)
 	return nil
 }
 
-// readRecord makes r the record that begins at a row.
+// readRecord resets r to the record whose first row is from. It keeps the memory of r.passing.
 func (s *shard) readRecord(b *stream.Batch, r *record, from int) {
 	*r = record{from: from, passing: r.passing[:0]}
 	r.MultiRow, r.to = b.RecordAt(from)
 }
 
-// placeRecord finds the panes of a record's passing rows.
-func (s *shard) placeRecord(p *partition, b *stream.Batch, r *record, limit int64, live bool) {
-	s.kind.placeRecord(p, b, r, s.store.Passing(p.Source, r.from, r.to), limit, live)
+// placeRecord lists the passing rows of a record in r.passing, sorted by pane. Earlier panes become final first, so that
+// puts the rows without an open window at the front. (Spans arrange the rows themselves, when they are applied.)
+func (s *shard) placeRecord(p *partition, b *stream.Batch, r *record, timeLimit int64, firstReading bool) {
+	passing := s.store.Passing(p.Source, r.from, r.to)
+	s.kind.placeRecord(p, b, r, passing, timeLimit, firstReading)
 	slices.SortStableFunc(r.passing, func(a, b paneRow) int { return cmp.Compare(a.pane, b.pane) })
 }
 
-// refuseFuture refuses a record that has a passing row too far ahead of the clock.
-func (s *shard) refuseFuture(b *stream.Batch, r *record, limit int64) {
+// refuseFuture refuses the whole record if the event time of a passing row is after timeLimit, and so too far ahead of
+// the clock.
+func (s *shard) refuseFuture(b *stream.Batch, r *record, timeLimit int64) {
 	for _, at := range r.passing {
-		if b.Times[at.row] > limit {
+		if b.Times[at.row] > timeLimit {
 			r.refuse(len(r.passing), at.row, Future, s.futureReason())
 			return
 		}
 	}
 }
 
-// checkGroupLimits finds the rows of a record that max_groups refuses in their panes.
+// checkGroupLimits refuses the whole record if a row has too long a group key. Otherwise it finds the latest open pane
+// in which max_groups leaves no room for the record's groups, and refuses the rows of that pane and of all earlier ones.
 func (s *shard) checkGroupLimits(p *partition, b *stream.Batch, r *record) {
-	if s.plan.Keys == 0 || r.lateEnd == len(r.passing) {
+	hasGroups := s.plan.Keys != 0
+	hasOpenRows := r.lateEnd != len(r.passing)
+	if !hasGroups || !hasOpenRows {
 		return
 	}
 	for _, at := range r.passing {
@@ -104,25 +137,34 @@ func (s *shard) checkGroupLimits(p *partition, b *stream.Batch, r *record) {
 			return
 		}
 	}
-	for end := len(r.passing); end > r.lateEnd && r.refusedEnd == 0; {
-		pane, begin := r.passing[end-1].pane, end-1
+
+	// Each round takes the rows r.passing[begin:end] of one pane, from the last pane backward.
+	end := len(r.passing)
+	for end > r.lateEnd && r.refusedEnd == 0 {
+		pane := r.passing[end-1].pane
+		begin := end - 1
 		for begin > 0 && r.passing[begin-1].pane == pane {
 			begin--
 		}
-		if row, reason := s.firstOverflow(p, b, r.passing[begin:end]); reason != "" {
+		row, reason := s.firstOverflow(p, b, r.passing[begin:end])
+		if reason != "" {
 			r.refuse(end, row, Grouping, reason)
 		}
 		end = begin
 	}
 }
 
-// firstOverflow returns the first of the rows of one pane whose group is one too many, and the reason.
+// firstOverflow takes some rows of one pane, and returns the first whose group would be one too many for max_groups,
+// with the reason for refusing it. The reason is "" if there is room for all.
 func (s *shard) firstOverflow(p *partition, b *stream.Batch, rows []paneRow) (row int32, reason string) {
 	pane := rows[0].pane
-	if s.kind.groupCount(p, pane)+len(s.scratch.queue.rows)+len(rows) <= s.plan.Spec.MaxGroups {
+	// Usually there is room even if each of these rows, and each row in the queue, brings a new group.
+	mostGroups := s.kind.groupCount(p, pane) + len(s.scratch.queue.rows) + len(rows)
+	if mostGroups <= s.plan.Spec.MaxGroups {
 		return 0, ""
 	}
-	s.flushQueue(p, b)
+
+	s.flushQueue(p, b) // The exact check needs the groups of all earlier records in the pane.
 	list := s.scratch.rows[:0]
 	for _, at := range rows {
 		list = append(list, at.row)
@@ -131,105 +173,131 @@ func (s *shard) firstOverflow(p *partition, b *stream.Batch, rows []paneRow) (ro
 	return s.kind.overflow(p, pane, list)
 }
 
-// refuse refuses the first n passing rows, because of one of them.
-func (r *record) refuse(n int, row int32, why Reason, reason string) {
-	r.refusedEnd, r.why, r.reason = n, why, reason
-	if r.Numbers != nil {
-		r.reason = stream.OfObject(int(r.Numbers[int(row)-r.from]), reason)
+// refuse refuses the first n rows of r.passing. causeRow is the index in the batch of the row that is to blame, and the
+// reason then says which object of the record that is.
+func (r *record) refuse(n int, causeRow int32, why Reason, reason string) {
+	r.refusedEnd = n
+	r.why = why
+	r.reason = reason
+	if r.Numbers != nil { // It is nil if the record has only one object.
+		r.reason = stream.OfObject(int(r.Numbers[int(causeRow)-r.from]), reason)
 	}
 }
 
-// isFullyRefused reports whether the record is refused as a whole.
+// isFullyRefused reports whether the record has passing rows, and all of them are refused.
 func (r *record) isFullyRefused() bool { return r.refusedEnd > 0 && r.refusedEnd == len(r.passing) }
 
-// advanceEventTime moves event time on by the rows of a record that are not refused.
-func (s *shard) advanceEventTime(p *partition, b *stream.Batch, r *record, limit int64, live bool) {
-	perhapsRefused := !live && r.lateEnd > 0 && r.lateEnd == len(r.passing) // see applyLate
+// advanceEventTime raises the largest event time of the partition by the rows of a record. It leaves out the rows that
+// are refused or after timeLimit, and lists them with ignoreTimes so that they do not move the watermark either.
+func (s *shard) advanceEventTime(p *partition, b *stream.Batch, r *record, timeLimit int64, firstReading bool) {
+	// If a replayed record has no open window left, max_groups may have refused it while it had one. And if it did
+	// count, the checkpoint has its time already.
+	perhapsRefused := !firstReading && r.lateEnd > 0 && r.lateEnd == len(r.passing)
 	if r.isFullyRefused() || perhapsRefused || r.alreadyTimed {
 		s.ignoreTimes(r.from, r.to)
 		return
 	}
+
 	refused := r.passing[:r.refusedEnd]
 	slices.SortFunc(refused, byRow)
-	for i := r.from; i < r.to; i++ {
-		isRefused := len(refused) > 0 && int(refused[0].row) == i
+	for row := r.from; row < r.to; row++ {
+		isRefused := len(refused) > 0 && int(refused[0].row) == row
 		if isRefused {
 			refused = refused[1:]
 		}
-		if isRefused || b.Times[i] > limit {
-			s.ignoreTimes(i, i+1)
+		// A row that is not passing can be after timeLimit without being refused.
+		if isRefused || b.Times[row] > timeLimit {
+			s.ignoreTimes(row, row+1)
 		} else {
-			p.progress.largestTime = max(p.progress.largestTime, b.Times[i])
+			p.progress.largestTime = max(p.progress.largestTime, b.Times[row])
 		}
 	}
 }
 
+// queueRow adds a row to those that wait to be accumulated. If these are of another pane, they are accumulated first.
 func (s *shard) queueRow(p *partition, b *stream.Batch, at paneRow) {
-	a := &s.scratch.queue
-	if at.pane != a.pane {
+	queue := &s.scratch.queue
+	if at.pane != queue.pane {
 		s.flushQueue(p, b)
 	}
-	a.pane, a.rows = at.pane, append(a.rows, at.row)
+	queue.pane = at.pane
+	queue.rows = append(queue.rows, at.row)
 }
 
-// flushQueue accumulates the rows that wait. admit has seen to it that none is refused.
+// flushQueue accumulates the rows that wait. None of them can be refused, because checkGroupLimits has let them in.
 func (s *shard) flushQueue(p *partition, b *stream.Batch) {
-	if a := &s.scratch.queue; len(a.rows) > 0 {
-		s.kind.accumulate(p, b, a.pane, windows.Listed(a.rows))
-		a.rows = a.rows[:0]
+	queue := &s.scratch.queue
+	if len(queue.rows) > 0 {
+		s.kind.accumulate(p, b, queue.pane, windows.Listed(queue.rows))
+		queue.rows = queue.rows[:0]
 	}
 }
 
-// countRecord counts a live record and its rows, and makes its dead letter.
+// countRecord counts the outcomes of a record and of its rows in the first reading, and makes at most one dead letter
+// for it. It returns an error if rows are refused under on_error: fail.
 func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
-	d := stream.DeadLetter{Partition: p.ID, Offset: r.Offset, Reason: r.reason}
+	deadLetter := stream.DeadLetter{Partition: p.ID, Offset: r.Offset, Reason: r.reason}
+	rowCount := r.to - r.from
 	if r.isFullyRefused() {
-		d.Record = originalRecord(b, r.from)
-		return s.reject(p, r.why, d, Fates{}, r.to-r.from+r.Filtered+r.Deleted)
+		// All objects of the record count as refused, even those that are filtered or deletions.
+		deadLetter.Record = originalRecord(b, r.from)
+		return s.reject(p, r.why, deadLetter, Fates{}, rowCount+r.Filtered+r.Deleted)
 	}
-	rows := r.openRows
-	rows.Filtered, rows.Deleted = int64(r.to-r.from-len(r.passing)+r.Filtered), int64(r.Deleted)
-	rows.Duplicate = int64(len(b.DuplicatesIn(r.from, r.to)))
-	rows.Filtered -= rows.Duplicate
+
+	// outcomes counts all objects that are not refused. The rows that are not passing are duplicates or filtered.
+	outcomes := r.openRows
+	outcomes.Duplicate = int64(len(b.DuplicatesIn(r.from, r.to)))
+	outcomes.Filtered = int64(rowCount-len(r.passing)+r.Filtered) - outcomes.Duplicate
+	outcomes.Deleted = int64(r.Deleted)
 	for k := r.refusedEnd; k < r.lateEnd; k++ {
-		s.countClosedRow(p, r, r.passing[k].pane, &rows)
+		s.countFinalRow(p, r, r.passing[k].pane, &outcomes)
 	}
 	if r.refusedEnd > 0 {
-		d.Record = s.deadLetterRecord(b, r, r.passing[:r.refusedEnd])
-		return s.reject(p, r.why, d, rows, r.refusedEnd)
+		deadLetter.Record = s.deadLetterRecord(b, r, r.passing[:r.refusedEnd])
+		return s.reject(p, r.why, deadLetter, outcomes, r.refusedEnd)
 	}
-	p.uncommitted.counts.countRecord(rows, Fates{})
-	if late := s.deadLetterRows(p, r.Offset, r.passing[:r.lateEnd]); rows.Late > 0 && len(late) > 0 {
-		d.Reason, d.Record = lateReason, s.deadLetterRecord(b, r, late)
-		p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, d)
+
+	p.uncommitted.counts.countRecord(outcomes, Fates{})
+	lateRows := s.deadLetterRows(p, r.Offset, r.passing[:r.lateEnd])
+	// If no row is late, the rows without an open window are skipped, and need no dead letter.
+	if outcomes.Late > 0 && len(lateRows) > 0 {
+		deadLetter.Reason = lateReason
+		deadLetter.Record = s.deadLetterRecord(b, r, lateRows)
+		p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, deadLetter)
 	}
 	return nil
 }
 
-// countOpenRow counts a row of a record that is accumulated in a pane.
+// countOpenRow counts a row of a record that is accumulated in a pane. With hopping windows, the row may still be late
+// for the earlier windows of that pane.
 func (s *shard) countOpenRow(p *partition, r *record, pane int64) {
 	r.openRows.Aggregated++
 	if !s.isPartlyLate(p, r.Offset, pane) {
 		return
 	}
 	r.openRows.LatePartial++
-	if why := s.noteLateRow(p, r.Offset, pane); why.concernsPartlyLate() {
-		s.recordLateLoss(p, why, r.Offset, r.countOnce(why), 1, pane)
+	why := s.noteLateRow(p, r.Offset, pane)
+	if why.concernsPartlyLate() {
+		records := r.countOnce(why)
+		s.recordLateLoss(p, why, r.Offset, records, 1, pane)
 	}
 }
 
-// countClosedRow adds a row of a record to rows. Its pane has no open window.
-func (s *shard) countClosedRow(p *partition, r *record, pane int64, rows *Fates) {
+// countFinalRow counts a row of a record whose pane has no open window, and adds it to outcomes. The row is skipped if
+// the last window of the pane got no result because it began before reading did. Otherwise the row is late.
+func (s *shard) countFinalRow(p *partition, r *record, pane int64, outcomes *Fates) {
 	if s.isSkipped(p, r.Offset, s.plan.LastEnd(pane)) {
-		rows.Skipped++
+		outcomes.Skipped++
 		return
 	}
-	rows.Late++
+	outcomes.Late++
 	why := s.noteLateRow(p, r.Offset, pane)
-	s.recordLateLoss(p, why, r.Offset, r.countOnce(why), 1, pane)
+	records := r.countOnce(why)
+	s.recordLateLoss(p, why, r.Offset, records, 1, pane)
 }
 
-// countOnce is 1 for the first row that the record loses for a reason, and 0 for the others.
+// countOnce returns 1 for the first row that the record loses for a reason, and 0 for the others. So a record counts
+// once in each Loss, however many of its rows do.
 func (r *record) countOnce(why Reason) int64 {
 	if r.lostFor[why] {
 		return 0
@@ -238,8 +306,9 @@ func (r *record) countOnce(why Reason) int64 {
 	return 1
 }
 
-// deadLetterRecord returns what the dead letter of some rows holds: the original if no other row counts, else a
-// record of these rows alone.
+// deadLetterRecord returns the content of the dead letter for some lost rows of a record. That is a record with only
+// these rows, so that the others do not count twice if it is produced again. It is the original record if all passing
+// rows are lost, or if the client cannot make a part of a record.
 func (s *shard) deadLetterRecord(b *stream.Batch, r *record, lost []paneRow) any {
 	if len(lost) == len(r.passing) || b.Part == nil {
 		return originalRecord(b, r.from)

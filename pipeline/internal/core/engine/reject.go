@@ -8,23 +8,38 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file handles the records that are in no window: bad, refused and late ones.
+// This file handles the records that go into no window. It counts them, and makes their dead letters.
+//
+//	bad        The record cannot be decoded, or has no usable event time. on_error says what becomes of it.
+//	refused    It is too far ahead of the clock (max_future), or exceeds a limit on groups. on_error applies too.
+//	filtered   where leaves it out. The duplicates of source.unique are treated in the same way.
+//	late       All its windows are final, and the last one was committed without it.
+//	skipped    All its windows are final, and the last one got no result because it began before reading did.
+//
+// A row is one object of a record. Unless a function says otherwise, each row here is a whole record, and multirow.go
+// handles the records with several. After a restart, the records of open windows are read again although they are below
+// the committed offset. In this replay firstReading is false, and nothing is counted or becomes a dead letter again.
 
-// applyBad sets the records of a batch aside that have no rows.
+// applyBad handles the records of a batch that have no rows, which are in b.Bad. They can have several objects.
 func (s *shard) applyBad(p *partition, b *stream.Batch) error {
 	for i := range b.Bad {
+		bad := &b.Bad[i]
 		var err error
-		switch r := &b.Bad[i]; {
-		case r.Offset < p.offsets.applied:
-		case r.Offset < p.offsets.committed:
-			err = p.replayBad(r)
-		case r.LeftOut:
-			p.uncommitted.counts.countRecord(Fates{Filtered: int64(r.Rows() - r.Deleted), Deleted: int64(r.Deleted)}, Fates{})
+		switch {
+		case bad.Offset < p.offsets.applied:
+			// This size has handled the record already, or begins to read after it.
+		case bad.Offset < p.offsets.committed:
+			err = p.replayBad(bad)
+		case bad.LeftOut:
+			// Nothing is wrong with the record: each of its objects is filtered or is a deletion.
+			outcomes := Fates{Filtered: int64(bad.Rows() - bad.Deleted), Deleted: int64(bad.Deleted)}
+			p.uncommitted.counts.countRecord(outcomes, Fates{})
 		default:
-			if r.Unknown {
-				p.replay.unknownSchemas.Add(r.Schema, r.Offset)
+			if bad.Unknown { // A replay has to refuse it too, even if the registry knows its schema id by then.
+				p.replay.unknownSchemas.Add(bad.Schema, bad.Offset)
 			}
-			err = s.reject(p, Unusable, stream.DeadLetter{Partition: p.ID, Offset: r.Offset, Reason: r.Reason, Record: r.Record}, Fates{}, r.Rows())
+			deadLetter := stream.DeadLetter{Partition: p.ID, Offset: bad.Offset, Reason: bad.Reason, Record: bad.Record}
+			err = s.reject(p, Unusable, deadLetter, Fates{}, bad.Rows())
 		}
 		if err != nil {
 			return err
@@ -33,67 +48,81 @@ func (s *shard) applyBad(p *partition, b *stream.Batch) error {
 	return nil
 }
 
-// replayBad checks that a record whose schema is unknown was refused before, too.
-func (p *partition) replayBad(r *stream.BadRecord) error {
-	if !r.Unknown {
+// replayBad handles a bad record in a replay. If the registry does not know its schema id, the first reading must have
+// refused it too. Otherwise the record has counted before, and the pipeline stops so that it is not silently lost.
+func (p *partition) replayBad(bad *stream.BadRecord) error {
+	if !bad.Unknown {
 		return nil
 	}
-	if !p.replay.unknownSchemas.Explains(r.Schema, r.Offset) {
-		return stream.Stopf("topic %s, partition %d, offset %d: the registry no longer knows schema id %d, with which this record was read before; "+
-			"restore the schema and start again", p.ID.Topic, p.ID.ID, r.Offset, r.Schema)
+	if !p.replay.unknownSchemas.Explains(bad.Schema, bad.Offset) {
+		return stream.Stopf("topic %s, partition %d, offset %d: the registry no longer knows schema id %d, "+
+			"with which this record was read before; restore the schema and start again",
+			p.ID.Topic, p.ID.ID, bad.Offset, bad.Schema)
 	}
-	p.replay.unknownSchemas.Again(r.Schema, r.Offset)
+	p.replay.unknownSchemas.Again(bad.Schema, bad.Offset)
 	return nil
 }
 
-// reject handles a record of which n rows are refused, as on_error says. others are its other rows.
-func (s *shard) reject(p *partition, why Reason, d stream.DeadLetter, others Fates, n int) error {
-	p.recordLoss(why, 1, int64(n), d)
+// reject does what on_error says with one record, of which refusedRows rows are bad or refused: it stops the pipeline,
+// skips them, or keeps the dead letter d for the next commit. otherRows has the outcomes of the record's other rows.
+func (s *shard) reject(p *partition, why Reason, d stream.DeadLetter, otherRows Fates, refusedRows int) error {
+	p.recordLoss(why, 1, int64(refusedRows), d)
 	switch s.plan.Spec.OnError {
 	case spec.OnErrorFail:
-		return stream.Stopf("topic %s, partition %d, offset %d: %s (on_error: fail)", d.Partition.Topic, d.Partition.ID, d.Offset, d.Reason)
+		return stream.Stopf("topic %s, partition %d, offset %d: %s (on_error: fail)",
+			d.Partition.Topic, d.Partition.ID, d.Offset, d.Reason)
 	case spec.OnErrorSkip:
-		p.uncommitted.counts.countRecord(others, Fates{Skipped: int64(n)})
+		p.uncommitted.counts.countRecord(otherRows, Fates{Skipped: int64(refusedRows)})
 	default:
-		p.uncommitted.counts.countRecord(others, Fates{Bad: int64(n)})
+		p.uncommitted.counts.countRecord(otherRows, Fates{Bad: int64(refusedRows)})
 		p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, d)
 	}
 	return nil
 }
 
-// rejectRow refuses a record that is one row.
-func (s *shard) rejectRow(p *partition, b *stream.Batch, i int, why Reason, reason string) error {
-	return s.reject(p, why, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[i], Reason: reason, Record: originalRecord(b, i)}, Fates{}, 1)
+// rejectRow refuses a record that is one row. reason is the text for its dead letter.
+func (s *shard) rejectRow(p *partition, b *stream.Batch, row int, why Reason, reason string) error {
+	deadLetter := stream.DeadLetter{
+		Partition: p.ID,
+		Offset:    b.Offsets[row],
+		Reason:    reason,
+		Record:    originalRecord(b, row),
+	}
+	return s.reject(p, why, deadLetter, Fates{}, 1)
 }
 
-// passingRows returns the rows in [from, to) that where and unique pass, and counts the others. Each row is a record.
-func (s *shard) passingRows(p *partition, b *stream.Batch, from, to int, live bool) windows.Selection {
+// passingRows returns the rows in [from, to) that pass the filter and are no duplicates, and counts the others.
+func (s *shard) passingRows(p *partition, b *stream.Batch, from, to int, firstReading bool) windows.Selection {
 	rows := s.store.Passing(p.Source, from, to)
-	if live {
+	if firstReading {
+		// In Counts, the duplicates are a part of Filtered.
 		p.uncommitted.counts.Filtered += int64(to - from - rows.Length())
 		p.uncommitted.counts.Duplicate += int64(len(b.DuplicatesIn(from, to)))
 	}
 	return rows
 }
 
-// refuseRows handles rows that max_groups has refused, each of which is a record. They do not move event time.
-func (s *shard) refuseRows(p *partition, b *stream.Batch, refused []windows.Refusal, live bool) error {
-	for _, r := range refused {
-		if s.ignoreTimes(r.Row, r.Row+1); !live {
+// refuseRows handles the rows that a limit on groups has kept out of their pane. They do not move event time on.
+func (s *shard) refuseRows(p *partition, b *stream.Batch, refused []windows.Refusal, firstReading bool) error {
+	for _, refusal := range refused {
+		s.ignoreTimes(refusal.Row, refusal.Row+1)
+		if !firstReading {
 			continue
 		}
-		if err := s.rejectRow(p, b, r.Row, Grouping, r.Reason); err != nil {
+		if err := s.rejectRow(p, b, refusal.Row, Grouping, refusal.Reason); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// applyLate handles records whose windows are all decided. In a replay they do not move event time:
-// max_groups may have refused them while their windows were open, and if not, the checkpoint has their times.
-func (s *shard) applyLate(p *partition, b *stream.Batch, rows windows.Selection, end int64, live bool) {
-	if live {
-		s.countLate(p, b, rows, end)
+// applyLate handles rows whose windows are all final. lastEnd is the event time at which the last of these windows ends.
+//
+// In a replay, such rows do not move event time on. max_groups may have refused them while their windows were open. And
+// if they did count, the checkpoint of the last commit has their times already.
+func (s *shard) applyLate(p *partition, b *stream.Batch, rows windows.Selection, lastEnd int64, firstReading bool) {
+	if firstReading {
+		s.countLate(p, b, rows, lastEnd)
 		return
 	}
 	for k := range rows.Length() {
@@ -101,77 +130,92 @@ func (s *shard) applyLate(p *partition, b *stream.Batch, rows windows.Selection,
 	}
 }
 
-// applyFuture handles a row that is too far ahead of the clock. where comes first.
-func (s *shard) applyFuture(p *partition, b *stream.Batch, i int, live bool) error {
-	s.ignoreTimes(i, i+1)
-	switch {
-	case !live:
-	case s.store.Passing(p.Source, i, i+1).Length() == 0:
-		p.uncommitted.counts.Filtered++
-		p.uncommitted.counts.Duplicate += int64(len(b.DuplicatesIn(i, i+1)))
-	default:
-		return s.rejectRow(p, b, i, Future, s.futureReason())
+// applyFuture handles a row that is too far ahead of the clock. It never moves event time on. The filter comes before
+// max_future, so a row that is filtered or a duplicate counts as that, and is not refused.
+func (s *shard) applyFuture(p *partition, b *stream.Batch, row int, firstReading bool) error {
+	s.ignoreTimes(row, row+1)
+	if !firstReading {
+		return nil
 	}
-	return nil
+	if s.store.Passing(p.Source, row, row+1).Length() == 0 {
+		p.uncommitted.counts.Filtered++
+		p.uncommitted.counts.Duplicate += int64(len(b.DuplicatesIn(row, row+1)))
+		return nil
+	}
+	return s.rejectRow(p, b, row, Future, s.futureReason())
 }
 
 func (s *shard) futureReason() string {
 	return fmt.Sprintf("event time is more than max_future (%v) ahead of the clock", s.plan.Spec.MaxFuture)
 }
 
-// countLate counts records whose windows are all decided. The last of these windows ended at
-// end. If that window is incomplete, since it begins before the first record that the group read,
-// it is never written, and the records count as skipped.
-func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection, end int64) {
+// countLate counts rows of one pane whose windows are all final, as skipped or as late, and makes dead letters of the
+// late ones if the spec asks for that. lastEnd is the event time at which the last of these windows ends.
+func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection, lastEnd int64) {
 	n := int64(rows.Length())
+	// The first row stands for all, because applyRows ends a run of rows at the offset where isSkipped can change.
 	offset := b.Offsets[rows.At(0)]
-	if s.isSkipped(p, offset, end) {
+	if s.isSkipped(p, offset, lastEnd) {
 		p.uncommitted.counts.Skipped += n
 		return
 	}
+
 	p.uncommitted.counts.Late += n
-	pane := s.plan.StartOf(end)
+	pane := s.plan.StartOf(lastEnd) // The last window of a pane begins with that pane.
 	why := s.noteLateRow(p, offset, pane)
 	s.recordLateLoss(p, why, offset, n, n, pane)
 	if !s.lateRowsBecomeDeadLetters(pane) {
 		return
 	}
 	for k := range rows.Length() {
-		i := rows.At(k)
-		p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[i], Reason: lateReason, Record: originalRecord(b, i)})
+		row := rows.At(k)
+		p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, stream.DeadLetter{
+			Partition: p.ID,
+			Offset:    b.Offsets[row],
+			Reason:    lateReason,
+			Record:    originalRecord(b, row),
+		})
 	}
 }
 
+// lateReason is the reason in the dead letter of a late record. IsLate recognizes such dead letters by it.
 const lateReason = "late: its window was closed"
 
-func originalRecord(b *stream.Batch, i int) any {
+// originalRecord returns the record of a row as the client has read it, or nil if the client keeps no originals.
+func originalRecord(b *stream.Batch, row int) any {
 	if b.Record == nil {
 		return nil
 	}
-	return b.Record(i)
+	return b.Record(row)
 }
 
-// ignoreTimes notes that the rows [from, to) say nothing about event time. Rows are noted in ascending order.
+// ignoreTimes notes that the rows [from, to) of the present batch must not move the event time of their partition on.
+// Rows have to be noted in ascending order.
 func (s *shard) ignoreTimes(from, to int) {
-	for i := from; i < to; i++ {
-		s.scratch.ignoredRows = append(s.scratch.ignoredRows, int32(i))
+	for row := from; row < to; row++ {
+		s.scratch.ignoredRows = append(s.scratch.ignoredRows, int32(row))
 	}
 }
 
-// timedRows returns the offsets and times of a batch, from a row on, without the rows that are ignored. The
-// watermark of a backlog and the usual delay follow from these.
-func (s *shard) timedRows(b *stream.Batch, from int) (*stream.Batch, int) {
-	ignored, view := s.scratch.ignoredRows, &s.scratch.timedView
+// timedRows returns the rows of a batch from the index from on, without those that ignoreTimes has noted. The watermark
+// of a backlog and the usual delay are computed from them. The rows are those of timed from the index timedFrom on.
+// Only Offsets, Times and Next may be used in timed, and it is valid until the next call.
+func (s *shard) timedRows(b *stream.Batch, from int) (timed *stream.Batch, timedFrom int) {
+	ignored := s.scratch.ignoredRows
 	if len(ignored) == 0 {
 		return b, from
 	}
-	view.Offsets, view.Times, view.Next = view.Offsets[:0], view.Times[:0], b.Next
-	for i := from; i < len(b.Offsets); i++ {
-		if len(ignored) > 0 && int(ignored[0]) == i {
+	timed = &s.scratch.timedView
+	timed.Offsets = timed.Offsets[:0]
+	timed.Times = timed.Times[:0]
+	timed.Next = b.Next
+	for row := from; row < len(b.Offsets); row++ {
+		if len(ignored) > 0 && int(ignored[0]) == row {
 			ignored = ignored[1:]
 		} else {
-			view.Offsets, view.Times = append(view.Offsets, b.Offsets[i]), append(view.Times, b.Times[i])
+			timed.Offsets = append(timed.Offsets, b.Offsets[row])
+			timed.Times = append(timed.Times, b.Times[row])
 		}
 	}
-	return view, 0
+	return timed, 0
 }
