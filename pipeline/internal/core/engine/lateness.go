@@ -6,63 +6,112 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file finds out which setting would have saved late records. Closed-through passes a partition's own event
-// time only while the partition is idle. Records that are late for that need a longer idle, and no
-// grace helps them.
+// This file finds out which setting would have saved late records, so that the warning about them can name it. Nothing
+// here changes a result.
+//
+// A shard is the set of partitions whose records are aggregated together. Its windows are closed up to closed-through,
+// which is the watermark minus grace, and are final up to committed-through. A partition is idle if it has been silent
+// for the spec's idle, and windows then close without it. Only then can closed-through pass the partition's own event
+// time minus grace. Records that are late for this reason need a longer idle, and no grace helps them. Records that are
+// late because they are behind the others of their own partition need more grace.
+//
+// For example, take windows of 10 s, a grace of 1 s and an idle of 10 s. A partition has reached 24 s and then pauses
+// for 61 s, while the others go on and the windows up to 80 s are committed. Its silence is {length: 61 s, from: 23 s,
+// through: 80 s}. If it now brings a record of 45 s, that record's window ends at 50 s, which is within the silence, so
+// the loss is counted under Idle. The window of a record of 15 s ends at 20 s, and would have been closed in any case.
+// That loss is counted under Late, and needs just over 3 s more grace as well as the longer idle.
+//
+// Times and durations are in ns. A pane is a stretch of event time that no window boundary divides, and each parameter
+// pane is the event time at which one starts.
 
-// Silences for which no idle is long enough.
+// These are the lengths of silences for which no idle is long enough.
 const (
-	UnknownSilence = math.MaxInt64     // its length is not known: an earlier run closed the windows
-	EmptySilence   = math.MaxInt64 - 1 // the partition had no record yet, and so was idle at once
+	// UnknownSilence means that an earlier run closed the windows, so the length is not known.
+	UnknownSilence = math.MaxInt64
+	// EmptySilence means that the partition had no record yet, and so was idle at once.
+	EmptySilence = math.MaxInt64 - 1
 )
 
-// silence is the last time that windows were closed without a partition.
+// silence is the last period in which windows were closed without a partition. The windows that end in (from, through]
+// would have stayed open if the shard had waited.
 type silence struct {
-	length  int64 // ns; 0: there was none
-	from    int64 // the closed-through that records had brought before the present batch
-	through int64 // closed-through at its end
+	// length is how long the partition was silent, UnknownSilence or EmptySilence. It is 0 if there was no silence.
+	length int64
+	// from is the closed-through that records had justified before the present batch. It rises as the partition
+	// catches up.
+	from int64
+	// through is the shard's closed-through when the silence ended.
+	through int64
 }
 
-// noteSilence is called before a batch of a partition is applied.
+// noteSilence is called before a batch of a partition is applied, at the clock time now. If windows have been closed that
+// the partition's own records would have kept open, it finds out which silence was the cause.
 func (s *shard) noteSilence(p *partition, b *stream.Batch, now int64) {
-	if p.idle.silence.from = max(p.idle.silence.from, s.ownClosedThrough(p)); s.ownClosedThrough(p) >= s.closedThrough {
+	last := &p.idle.silence
+	ownClosedThrough := s.ownClosedThrough(p)
+	last.from = max(last.from, ownClosedThrough)
+	if ownClosedThrough >= s.closedThrough {
 		return
 	}
-	newest := p
-	for _, q := range s.partitions {
-		if q.progress.largestTime > newest.progress.largestTime {
-			newest = q
+
+	newest := p // the partition with the largest event time
+	for _, other := range s.partitions {
+		if other.progress.largestTime > newest.progress.largestTime {
+			newest = other
 		}
 	}
-	of := p
-	if p.progress.largestTime == stream.None { // it was never waited for, so only the silence of the others counts
-		of = newest
+	// silent is the partition whose silence is measured. One without records was never waited for, so in that case only
+	// the silence of the others counts.
+	silent := p
+	if p.progress.largestTime == stream.None {
+		silent = newest
 	}
+
+	idleIsOn := s.plan.Idle > 0
+	silentSince := silent.progress.raisedAt // None if its event time has not risen since it was assigned
+	silentForIdle := silentSince != stream.None && idleIsOn && now-silentSince >= s.plan.Idle
 	switch {
-	case s.plan.Idle > 0 && s.beginsBehind(p, b):
-		p.idle.silence = silence{EmptySilence, p.idle.silence.from, s.closedThrough}
-	case of.progress.largestTime == stream.None || s.ownClosedThrough(of) >= s.closedThrough:
-	case of.progress.raisedAt != stream.None && s.plan.Idle > 0 && now-of.progress.raisedAt >= s.plan.Idle && !s.hasUnsetClock(p):
-		p.idle.silence = silence{now - of.progress.raisedAt, s.ownClosedThrough(of), s.closedThrough}
-	case p.idle.silence.length > 0 && p.idle.silence.through >= s.closedThrough: // it catches up
+	case idleIsOn && s.beginsBehind(p, b):
+		*last = silence{length: EmptySilence, from: last.from, through: s.closedThrough}
+
+	case silent.progress.largestTime == stream.None || s.ownClosedThrough(silent) >= s.closedThrough:
+		// p has had no records. Either no partition has, or the records of the others have closed the windows.
+
+	case silentForIdle && !s.hasUnsetClock(p):
+		// This worker has seen the whole silence. If p's clocks were never set, no idle would make the shard wait.
+		*last = silence{length: now - silentSince, from: s.ownClosedThrough(silent), through: s.closedThrough}
+
+	case last.length > 0 && last.through >= s.closedThrough:
+		// The partition is still catching up after the silence that is noted.
+
 	case s.ownClosedThrough(newest) < s.closedThrough:
-		p.idle.silence = silence{UnknownSilence, s.ownClosedThrough(newest), s.closedThrough}
-	case p.progress.raisedAt == stream.None && !p.bounded() && newest.progress.largestTime-p.progress.largestTime < longestDelay:
-		// The silence began before this worker had the partition. The others show how long it was.
-		p.idle.silence = silence{newest.progress.largestTime - p.progress.largestTime, s.ownClosedThrough(p), s.closedThrough}
+		// No partition's records explain closed-through, so an earlier run has closed windows when no more came.
+		*last = silence{length: UnknownSilence, from: s.ownClosedThrough(newest), through: s.closedThrough}
+
+	case p.progress.raisedAt == stream.None && !p.bounded():
+		// The silence began before this worker had the partition, and the lead of the others shows how long it was.
+		// But a lead of longestDelay (a week) or more means a wrong clock or old data. A bounded run, such as one under
+		// --until-end, does not go by silence at all.
+		behind := newest.progress.largestTime - p.progress.largestTime
+		if behind < longestDelay {
+			*last = silence{length: behind, from: ownClosedThrough, through: s.closedThrough}
+		}
 	}
 }
 
-// beginsBehind reports whether these are the first records of a partition that was empty when it was
-// assigned, and are behind by more than disorder explains.
+// beginsBehind reports whether a batch has the first records of a partition that was empty when it was assigned, and
+// these are further behind closed-through than disorder explains. That is taken to be so from the spec's idle on, and up
+// to longestDelay, beyond which they come from a wrong clock or are old data.
 func (s *shard) beginsBehind(p *partition, b *stream.Batch) bool {
-	if p.progress.largestTime != stream.None || p.offsets.endAtAssignment > 0 || p.bounded() || len(b.Offsets) == 0 {
+	wasEmpty := p.progress.largestTime == stream.None && p.offsets.endAtAssignment <= 0
+	if !wasEmpty || p.bounded() || len(b.Offsets) == 0 {
 		return false
 	}
-	return b.Times[0] <= s.closedThrough-s.plan.Idle && b.Times[0] > s.closedThrough-longestDelay
+	firstTime := b.Times[0]
+	return firstTime <= s.closedThrough-s.plan.Idle && firstTime > s.closedThrough-longestDelay
 }
 
-// ownClosedThrough is the largest closed-through that a partition's own records allow.
+// ownClosedThrough returns the largest closed-through that a partition's own records allow, or None if it has had none.
 func (s *shard) ownClosedThrough(p *partition) int64 {
 	if p.progress.largestTime == stream.None {
 		return stream.None
@@ -70,58 +119,76 @@ func (s *shard) ownClosedThrough(p *partition) int64 {
 	return p.progress.largestTime - s.plan.Grace
 }
 
-// isLateDueToIdle reports whether a window of a pane was written only because p was idle. That need not be its
-// last one: a pause that is shorter than hopping windows makes no record late for all of them.
+// isLateDueToIdle reports whether a window of a pane was written only because the partition was idle. That need not be
+// the pane's last window: after a pause that is shorter than hopping windows, no record is late for all of its windows.
 func (s *shard) isLateDueToIdle(p *partition, pane int64) bool {
 	if p.idle.silence.length == 0 {
 		return false
 	}
-	end := s.plan.LastEnd(pane)
-	if end > s.committedThrough {
-		end = s.lastWrittenWithout(p)
+	windowEnd := s.plan.LastEnd(pane)
+	if windowEnd > s.committedThrough {
+		windowEnd = s.lastWrittenWithout(p)
 	}
-	return end >= s.plan.FirstEnd(pane) && end > p.idle.silence.from && end <= p.idle.silence.through
+	closedInSilence := windowEnd > p.idle.silence.from && windowEnd <= p.idle.silence.through
+	return windowEnd >= s.plan.FirstEnd(pane) && closedInSilence
 }
 
-// recordLateLoss notes late rows of a pane under the reason that markLate has found. One of them is at offset.
+// recordLateLoss counts late rows of a pane, and the records that they belong to, under the reason that noteLateRow has
+// returned. It also notes which windows lack them, and which setting would have helped. One of the records is at offset.
 func (s *shard) recordLateLoss(p *partition, why Reason, offset, records, rows, pane int64) {
-	l := p.recordLoss(why, records, rows, stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: lateReason})
+	example := stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: lateReason}
+	loss := p.recordLoss(why, records, rows, example)
 	if why == Idle {
-		s.blameIdle(p, l, pane)
+		s.blameIdle(p, loss, pane)
 		return
 	}
-	l.gap = l.gap.With(Gap{s.plan.StartOf(s.plan.FirstEnd(pane)), min(s.plan.LastEnd(pane), s.committedThrough)})
+	finalWindows := Gap{
+		From: s.plan.StartOf(s.plan.FirstEnd(pane)),
+		To:   min(s.plan.LastEnd(pane), s.committedThrough),
+	}
+	loss.gap = loss.gap.With(finalWindows)
 	if why == Late {
-		s.blameDisorder(p, l, rows, pane)
+		s.blameDisorder(p, loss, rows, pane)
 	}
 }
 
-// blameDisorder notes in a loss how much more grace would have saved some late rows of a pane.
-func (s *shard) blameDisorder(p *partition, l *Loss, rows, pane int64) {
-	// A restart or a pause sets closed-through back to the end of a window, so it does not say how far records have come.
-	end, closed := s.plan.LastEnd(pane), max(s.kind.lateThrough(p), min(s.ownClosedThrough(p), s.scratch.now-s.plan.Grace))
-	if p.idle.silence.length > 0 && end <= p.idle.silence.through {
-		l.silence, closed = max(l.silence, p.idle.silence.length), p.idle.silence.from
+// blameDisorder notes in a loss how much more grace would have kept the last window of a pane open for some late rows.
+func (s *shard) blameDisorder(p *partition, loss *Loss, rows, pane int64) {
+	windowEnd := s.plan.LastEnd(pane)
+	// A restart or a pause sets closed-through back to the end of a window, so advice by that alone could be too small.
+	// The partition's own records show how far it can have been, but a watermark is not taken to pass the clock.
+	byOwnRecords := min(s.ownClosedThrough(p), s.scratch.now-s.plan.Grace)
+	closedThrough := max(s.kind.lateThrough(p), byOwnRecords)
+
+	// After a silence the rows need a longer idle too. Grace then has to cover only what records had closed.
+	closedByEndOfSilence := p.idle.silence.length > 0 && windowEnd <= p.idle.silence.through
+	if closedByEndOfSilence {
+		loss.silence = max(loss.silence, p.idle.silence.length)
+		closedThrough = p.idle.silence.from
 	}
-	l.noteGraceNeeded(rows, closed-end+1)
+	loss.noteGraceNeeded(rows, closedThrough-windowEnd+1) // A window is open only while closed-through is before its end.
 }
 
-// lastWrittenWithout is the end of the last window that was written during a partition's silence.
+// lastWrittenWithout returns the end of the last window that was closed in a partition's silence and is final by now.
 func (s *shard) lastWrittenWithout(p *partition) int64 {
 	return s.plan.Pane(min(p.idle.silence.through, s.committedThrough))
 }
 
-// blameIdle notes in a loss that windows lack rows of a pane because p was idle. The gap reaches to the end of
-// the silence, so that the first warning covers the records that are still on their way.
-func (s *shard) blameIdle(p *partition, l *Loss, pane int64) {
-	l.silence = max(l.silence, p.idle.silence.length)
-	l.gap = l.gap.With(Gap{s.plan.StartOf(s.plan.NextEnd(pane, s.skippedThrough())), s.lastWrittenWithout(p)})
+// blameIdle notes in a loss that windows lack rows of a pane because the partition was idle. The gap begins with the
+// pane's first window that is not skipped. It reaches to the end of the silence, so that the first warning also covers
+// the records that are still on their way.
+func (s *shard) blameIdle(p *partition, loss *Loss, pane int64) {
+	loss.silence = max(loss.silence, p.idle.silence.length)
+	firstWindowEnd := s.plan.NextEnd(pane, s.skippedThrough())
+	loss.gap = loss.gap.With(Gap{From: s.plan.StartOf(firstWindowEnd), To: s.lastWrittenWithout(p)})
 }
 
-// Gap is a span of event time with windows that lack records, ns. The zero Gap is empty.
+// Gap is a range of event time, in ns, with windows that lack records. The zero Gap is empty. In a Loss, it reaches from
+// the start of the first such window to the end of the last. For revisions, it stands for the windows that end in
+// (From, To].
 type Gap struct{ From, To int64 }
 
-// With returns the least gap that covers both.
+// With returns the smallest gap that covers both.
 func (g Gap) With(other Gap) Gap {
 	switch {
 	case g == Gap{}:
@@ -129,11 +196,13 @@ func (g Gap) With(other Gap) Gap {
 	case other == Gap{}:
 		return g
 	}
-	return Gap{min(g.From, other.From), max(g.To, other.To)}
+	return Gap{From: min(g.From, other.From), To: max(g.To, other.To)}
 }
 
-// TakeGap returns the windows that lack the records which were lost to Idle since the last call.
-func TakeGap(z *Size) (g Gap) {
-	g, z.losses[Idle].gap = z.losses[Idle].gap, Gap{}
-	return g
+// TakeGap returns the range of the windows that lack records because a partition was idle, and then forgets it. So it
+// covers only the records that were committed since the last call.
+func TakeGap(size *Size) Gap {
+	gap := size.losses[Idle].gap
+	size.losses[Idle].gap = Gap{}
+	return gap
 }

@@ -6,21 +6,26 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file counts the records that are in no result, by reason, so that somebody can be warned.
+// This file counts, by reason, the records that are missing from results, so that the user can be warned and told which
+// setting would help. Each partition collects the losses of its uncommitted records, and a commit adds them to those of
+// its window size.
+//
+// A row is one object of a record. A partition is idle if it has been silent for so long that windows close without it.
+// Under updates.revise, a window that was written is revised, which means computed again, when late records come.
 
-// Reason is why records are in no result.
+// Reason says why records are in no result.
 type Reason int
 
-// The reasons.
+// These are the reasons.
 const (
 	Late        Reason = iota // their windows were written before they came
 	Future                    // their event time is too far ahead of the clock
-	Grouping                  // their group is refused
+	Grouping                  // their group is refused, because it is one too many or its key is too long
 	Unusable                  // they cannot be decoded, or have no usable event time
 	Idle                      // they are late, for all of their windows or for some, because their partition was idle
 	Revisable                 // they are late for the sink, and their windows will be revised
 	Unrevisable               // they are late, and their windows are not revised although they are recent enough
-	reasons
+	reasons                   // the number of reasons
 )
 
 // IsLateness reports whether a reason is one of those of late records.
@@ -28,80 +33,100 @@ func IsLateness(why Reason) bool {
 	return why == Late || why == Idle || why == Revisable || why == Unrevisable
 }
 
-// concernsPartlyLate reports whether a reason is also reported for a row that counts in some of its windows.
+// concernsPartlyLate reports whether a loss is also recorded under this reason for a row that is late for some of its
+// hopping windows and counts in the others.
 func (why Reason) concernsPartlyLate() bool { return why == Idle || why == Unrevisable }
 
-// Losses are the records that are in no result, by Reason.
+// Losses are the records that are in no result, indexed by Reason.
 type Losses [reasons]Loss
 
 // Loss is what was lost for one reason.
 type Loss struct {
-	Records       int64 // of which at least one row is lost
-	Rows          int64
-	Example       stream.DeadLetter // one of them, without its record
+	// Records counts the records of which at least one row is lost, and Rows counts these rows.
+	Records int64
+	Rows    int64
+	// Example names one of the records, but does not have its content.
+	Example stream.DeadLetter
+
+	// byGraceNeeded is a histogram of how much more grace the rows would have needed. It is used only under Late.
+	// Bucket i counts those that needed at most smallestGraceBucket << i, and more than the bucket before allows. The
+	// last bucket has all that needed more than about six days.
 	byGraceNeeded [graceBuckets]int64
-	silence       int64 // the longest silence of a partition in which the windows of late records were closed, ns
-	gap           Gap   // the windows that lack late records
+	// silence is what Silence returns as the length.
+	silence int64
+	// gap is the range of the windows that lack the rows, if these are late.
+	gap Gap
 }
 
-// WindowsOf returns the span of the windows that lack the late records of a loss.
-func WindowsOf(l *Loss) Gap { return l.gap }
-
-// Silence is how long partitions were silent, at most, while windows of the late records were closed
-// without them, ns. It is 0 if that never happened, and can be UnknownSilence or EmptySilence.
-// alone reports whether the records have no other cause, which is so under Idle.
-func (l *Loss) Silence() (length int64, alone bool) {
-	return l.silence, l.silence > 0 && l.byGraceNeeded == [graceBuckets]int64{}
-}
-
-// missed counts late records by how much more grace they would have needed: i counts those that
-// needed up to 2^i times missedLeast.
+// These constants give the buckets of Loss.byGraceNeeded.
 const (
-	smallestGraceBucket = int64(125e6) // ns
+	smallestGraceBucket = int64(125e6) // in ns
 	graceBuckets        = 24
 )
 
-// Grace is how much more grace would have let nine of ten late records be in time, ns. It is 0 if
-// they are too old for that.
+// WindowsOf returns the range of event time with the windows that lack the late records of a loss.
+func WindowsOf(l *Loss) Gap { return l.gap }
+
+// Silence returns the longest time, in ns, that a partition was silent while the windows of the late records were closed
+// without it. The length is 0 if that never happened, and can be UnknownSilence or EmptySilence. alone reports whether
+// silence is the only cause, so that no record needs more grace as well. That is so under Idle.
+func (l *Loss) Silence() (length int64, alone bool) {
+	noneNeedsGrace := l.byGraceNeeded == [graceBuckets]int64{}
+	return l.silence, l.silence > 0 && noneNeedsGrace
+}
+
+// Grace returns how much more grace would have let nine of ten late rows be in time, in ns. It is rounded up to 125 ms
+// times a power of two. It is 0 if the rows are too old for that, or were not lost under Late.
 func (l *Loss) Grace() int64 {
-	n := int64(0)
-	for i, more := range l.byGraceNeeded[:graceBuckets-1] {
-		if n += more; n > 0 && 10*n >= 9*l.Rows {
+	savedRows := int64(0)
+	for i, rows := range l.byGraceNeeded[:graceBuckets-1] {
+		savedRows += rows
+		if savedRows > 0 && 10*savedRows >= 9*l.Rows {
 			return smallestGraceBucket << i
 		}
 	}
 	return 0
 }
 
-// recordLoss counts rows that are in no result, and their records. example is one of them.
+// recordLoss adds some lost rows, and the records that they belong to, to the uncommitted losses of the partition.
+// example is one of these records. It returns the Loss, so that the caller can add details.
 func (p *partition) recordLoss(why Reason, records, rows int64, example stream.DeadLetter) *Loss {
 	if p.uncommitted.losses == nil {
 		p.uncommitted.losses = &Losses{}
 	}
-	l := &p.uncommitted.losses[why]
-	if l.Records == 0 {
+	loss := &p.uncommitted.losses[why]
+	if loss.Records == 0 {
 		example.Record = nil
-		l.Example = example
+		loss.Example = example
 	}
-	l.Records, l.Rows = l.Records+records, l.Rows+rows
-	return l
+	loss.Records += records
+	loss.Rows += rows
+	return loss
 }
 
-// noteGraceNeeded notes that n late rows would have needed more grace.
-func (l *Loss) noteGraceNeeded(n, grace int64) {
-	l.byGraceNeeded[min(bits.Len64(uint64(max(grace-1, 0)/smallestGraceBucket)), graceBuckets-1)] += n
+// noteGraceNeeded notes that some late rows would have been in time if grace had been longer by moreGrace, in ns.
+func (l *Loss) noteGraceNeeded(rows, moreGrace int64) {
+	// Subtracting 1 ns puts a value that is exactly the limit of a bucket into that bucket.
+	multiples := max(moreGrace-1, 0) / smallestGraceBucket
+	bucket := min(bits.Len64(uint64(multiples)), graceBuckets-1)
+	l.byGraceNeeded[bucket] += rows
 }
 
-// Add adds other to l.
+// Add adds other to l. The examples of other replace those of l, so that a warning names a recent record.
 func (l *Losses) Add(other *Losses) {
-	for i := range l {
-		if other[i].Records == 0 {
+	for why := range l {
+		sum := &l[why]
+		more := &other[why]
+		if more.Records == 0 {
 			continue
 		}
-		l[i].Records, l[i].Rows, l[i].Example = l[i].Records+other[i].Records, l[i].Rows+other[i].Rows, other[i].Example
-		l[i].silence, l[i].gap = max(l[i].silence, other[i].silence), l[i].gap.With(other[i].gap)
-		for k, n := range other[i].byGraceNeeded {
-			l[i].byGraceNeeded[k] += n
+		sum.Records += more.Records
+		sum.Rows += more.Rows
+		sum.Example = more.Example
+		sum.silence = max(sum.silence, more.silence)
+		sum.gap = sum.gap.With(more.gap)
+		for bucket, rows := range more.byGraceNeeded {
+			sum.byGraceNeeded[bucket] += rows
 		}
 	}
 }

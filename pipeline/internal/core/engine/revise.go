@@ -8,90 +8,123 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file remembers which decided windows lack late records (updates.revise). It keeps nothing of these windows.
-// The owner of the worker computes them again from the log, in a pass beside it:
+// This file remembers which final windows lack late records, under updates.revise. The engine keeps no state of these
+// windows. Instead, the owner of the worker computes them again from the source topics, in a revision run that goes on
+// beside the worker:
 //
-//	a late record marks its windows -> Unrevised -> BeginRevision -> a backfill -> EndRevision
+//	a late row (noteLateRow) -> Unrevised -> BeginRevision -> a backfill of the shard -> EndRevision
 //
-// A mark is in the checkpoint from the commit that passes its record on, until a pass has ended that began after the
-// record was read. So it outlives any crash, and at worst a pass is repeated, and finds nothing that differs.
+// A shard is the set of partitions whose records are aggregated together, and its windows are final up to the event time
+// committed-through. A pane is a stretch of event time that no window boundary divides, and each parameter pane is the
+// event time at which one starts. In this file, a Gap stands for the windows that end in (From, To].
+//
+// The range of unrevised windows is in the checkpoint, which is the metadata of a partition's committed offset. It gets
+// there with the commit that passes the late record, and stays until a run has ended that began after the record was
+// read. So it survives any crash. At worst a run is repeated, and finds nothing that differs.
+//
+// For example, take windows of 10 s that are final up to 60 s, and are all recent enough to be revised:
+//
+//	what happens                   all         sinceRunBegan
+//	a late record of 24 s comes    (20, 30]    (20, 30]
+//	a run begins for (20, 30]      (20, 30]    none
+//	a late record of 47 s comes    (20, 50]    (40, 50]
+//	the run ends                   (40, 50]    (40, 50]
 
-// RevisionInterval is the least time from one round of passes to the next, ns.
+// RevisionInterval is the least time from one round of revision runs to the next, in ns.
 const RevisionInterval = int64(60e9)
 
-// unrevisedRange is the windows that end in (From, To]. The zero mark has none.
+// unrevisedRange is a range of windows that have to be revised. The zero value has none.
 type unrevisedRange struct {
 	Gap
-	since int64 // when the first of its records was read, or the partition was assigned
+	// since is the clock time at which the first of their late records was read. For a range from a checkpoint, it is
+	// the time at which the partition was assigned.
+	since int64
 }
 
-func (m unrevisedRange) with(other unrevisedRange) unrevisedRange {
-	return unrevisedRange{m.With(other.Gap), earliest(m.since, other.since)}
+// with returns the smallest range that covers both.
+func (r unrevisedRange) with(other unrevisedRange) unrevisedRange {
+	return unrevisedRange{Gap: r.With(other.Gap), since: earliest(r.since, other.since)}
 }
 
-// earliest returns the least of two times, of which 0 stands for none.
+// earliest returns the earlier of two times. A time of 0 stands for none, so the other one is returned.
 func earliest(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// unrevisedRanges are those of one partition.
+// unrevisedRanges says which windows lack late records of one partition.
 type unrevisedRanges struct {
-	all           unrevisedRange // that no pass has revised
-	sinceRunBegan unrevisedRange // those of them that came after the last pass began, which may have missed their records
+	// all covers the windows that no run has revised yet. It is stored in the checkpoint.
+	all unrevisedRange
+	// sinceRunBegan is the part of all that was added after the last run began. That run may miss these records.
+	sinceRunBegan unrevisedRange
 }
 
-// restoreUnrevised takes the mark of a checkpoint. No pass that is under way can have begun with it.
+// restoreUnrevised returns the ranges of a partition that is assigned with a checkpoint at the clock time now. A run that
+// is already under way did not begin with the stored range, so all of it counts as added since.
 func (s *shard) restoreUnrevised(c *checkpoint.Checkpoint, now int64) unrevisedRanges {
 	after, through := c.Unrevised()
 	if s.plan.Spec.Updates.Revise == 0 || through <= after {
 		return unrevisedRanges{}
 	}
-	m := unrevisedRange{Gap{after, through}, now}
-	return unrevisedRanges{m, m}
+	stored := unrevisedRange{Gap: Gap{From: after, To: through}, since: now}
+	return unrevisedRanges{all: stored, sinceRunBegan: stored}
 }
 
-// revisableAfter is the event time after which the windows end that a revision may replace. Earlier ones were skipped,
-// were written before the offsets were lost, or have another basis.
+// revisableAfter returns an event time, or None: only windows that end after it may be replaced by a revision. Earlier
+// ones were skipped, were written before the group lost its offsets, or have another basis. That means that they were
+// written with other topics, rows, groups or another window size, so a revision would not compute the same thing.
 func (s *shard) revisableAfter() int64 { return max(s.skippedThrough(), s.basis.since) }
 
-// hasWindow reports whether a window ends in (g.From, g.To].
+// hasWindow reports whether any window ends in (g.From, g.To].
 func (s *shard) hasWindow(g Gap) bool {
 	return g.From < g.To && s.plan.FirstEnd(s.plan.Pane(g.From)) <= g.To
 }
 
-// recentWindows returns the decided windows of a pane that ended less than updates.revise ago. It has none without revise.
+// recentWindows returns the final windows of a pane that ended less than updates.revise before the present batch came.
+// The range may contain no window, and never does without revise.
 func (s *shard) recentWindows(pane int64) Gap {
 	revise := int64(s.plan.Spec.Updates.Revise)
 	if revise == 0 {
 		return Gap{}
 	}
-	return Gap{max(pane, s.scratch.now-revise), min(s.plan.LastEnd(pane), s.committedThrough)}
+	return Gap{
+		From: max(pane, s.scratch.now-revise),
+		To:   min(s.plan.LastEnd(pane), s.committedThrough),
+	}
 }
 
-// revisableWindows returns those of the recent windows of a pane that a revision may replace.
-func (s *shard) revisableWindows(pane int64) (g Gap, found bool) {
-	g = s.recentWindows(pane)
-	g.From = max(g.From, s.revisableAfter())
-	return g, s.hasWindow(g)
+// revisableWindows returns those of the recent windows of a pane that a revision may replace, and whether there are any.
+func (s *shard) revisableWindows(pane int64) (revisable Gap, found bool) {
+	revisable = s.recentWindows(pane)
+	revisable.From = max(revisable.From, s.revisableAfter())
+	return revisable, s.hasWindow(revisable)
 }
 
-// missesOutdated reports whether a record is late for a recent window of its pane that no revision may replace.
-func (s *shard) missesOutdated(p *partition, offset, pane int64) bool {
-	g := s.recentWindows(pane)
-	g.To = min(g.To, s.revisableAfter())
-	return s.hasWindow(g) && s.isLateForAny(p, offset, s.plan.FirstEnd(s.plan.Pane(g.From)), s.plan.Pane(g.To))
+// isLateForUnrevisable reports whether the record at an offset is late for a window of its pane that is recent enough
+// for a revision, but must not be replaced. A window that was skipped, and so has no result, makes no record late.
+func (s *shard) isLateForUnrevisable(p *partition, offset, pane int64) bool {
+	unrevisable := s.recentWindows(pane)
+	unrevisable.To = min(unrevisable.To, s.revisableAfter())
+	if !s.hasWindow(unrevisable) {
+		return false
+	}
+	firstEnd := s.plan.FirstEnd(s.plan.Pane(unrevisable.From))
+	lastEnd := s.plan.Pane(unrevisable.To)
+	return s.isLateForAny(p, offset, firstEnd, lastEnd)
 }
 
-// noteLateRow takes a live row of a pane that decided windows lack. It marks those that will be revised, and returns
-// the reason under which the row is reported.
+// noteLateRow is called for a row that is read for the first time, and is late for some or all windows of its pane. It
+// adds the windows that may be revised to the partition's ranges. It returns the reason under which the row is reported,
+// also without updates.revise. A window that cannot be revised is reported even if others can, since it stays incomplete.
 func (s *shard) noteLateRow(p *partition, offset, pane int64) Reason {
-	g, revised := s.revisableWindows(pane)
-	if revised {
-		m := unrevisedRange{g, s.scratch.now}
-		p.unrevised = unrevisedRanges{p.unrevised.all.with(m), p.unrevised.sinceRunBegan.with(m)}
+	revisable, willBeRevised := s.revisableWindows(pane)
+	if willBeRevised {
+		added := unrevisedRange{Gap: revisable, since: s.scratch.now}
+		p.unrevised.all = p.unrevised.all.with(added)
+		p.unrevised.sinceRunBegan = p.unrevised.sinceRunBegan.with(added)
 	}
 	switch {
-	case s.missesOutdated(p, offset, pane):
+	case s.isLateForUnrevisable(p, offset, pane):
 		return Unrevisable
-	case revised:
+	case willBeRevised:
 		return Revisable
 	case s.isLateDueToIdle(p, pane):
 		return Idle
@@ -99,31 +132,35 @@ func (s *shard) noteLateRow(p *partition, offset, pane int64) Reason {
 	return Late
 }
 
-// lateRowsBecomeDeadLetters reports whether the late rows of a pane become dead letters. Those that will be revised do not:
-// produced again, they would count twice.
+// lateRowsBecomeDeadLetters reports whether the late rows of a pane become dead letters. Rows that a revision will count
+// do not, because they would count twice if somebody produced the dead letters again. The exception is an offline run
+// such as aggrun test, which sets LettersAllLate because it learns about late records from their dead letters.
 func (s *shard) lateRowsBecomeDeadLetters(pane int64) bool {
 	if s.plan.Spec.Late != spec.LateDeadLetter {
 		return false
 	}
-	_, revised := s.revisableWindows(pane)
-	return !revised || s.plan.LettersAllLate
+	_, willBeRevised := s.revisableWindows(pane)
+	return !willBeRevised || s.plan.LettersAllLate
 }
 
-// deadLetterRows returns those of a record's closed rows that its dead letter holds, or none. They are sorted by pane, so
-// the last ones may be revised, and the first ones skipped.
-func (s *shard) deadLetterRows(p *partition, offset int64, closed []paneRow) []paneRow {
-	n := len(closed)
-	for n > 0 && !s.lateRowsBecomeDeadLetters(closed[n-1].pane) {
+// deadLetterRows returns the rows of the record at an offset that belong in its dead letter. finalRows are those of its
+// rows that have no open window. They are sorted by pane, so any skipped rows come first, and any that will be revised
+// come last. The latter are left out, and if only skipped rows remain after that, there is nothing for a dead letter.
+func (s *shard) deadLetterRows(p *partition, offset int64, finalRows []paneRow) []paneRow {
+	n := len(finalRows)
+	for n > 0 && !s.lateRowsBecomeDeadLetters(finalRows[n-1].pane) {
 		n--
 	}
-	if n > 0 && n < len(closed) && s.isSkipped(p, offset, s.plan.LastEnd(closed[n-1].pane)) {
+	someLeftOut := n > 0 && n < len(finalRows)
+	if someLeftOut && s.isSkipped(p, offset, s.plan.LastEnd(finalRows[n-1].pane)) {
 		return nil
 	}
-	return closed[:n]
+	return finalRows[:n]
 }
 
-// unrevised returns the marks of all partitions.
-func (s *shard) unrevised() (all unrevisedRange) {
+// unrevised returns the range that covers the unrevised windows of all partitions of the shard.
+func (s *shard) unrevised() unrevisedRange {
+	var all unrevisedRange
 	for _, p := range s.partitions {
 		all = all.with(p.unrevised.all)
 	}
@@ -136,67 +173,77 @@ type ShardID struct {
 	Name string
 }
 
-// Revision is what a pass has to compute again: the windows of a shard that end in (After, Through].
+// Revision is what a revision run has to compute again: the windows of a shard that end in (After, Through]. Both are
+// event times in ns.
 type Revision struct {
 	ShardID
-	Topics         []string // of the shard
+	Topics         []string // the source topics of the shard
 	After, Through int64
-	// Outdated are the marked windows that must not be revised any more, since the basis of the shard has changed
-	// after their late records were read. If these are all, After equals Through.
+	// Outdated has the windows that lack late records but must not be revised any more, because the basis of the shard
+	// (its topics, rows, groups or window size) has changed since these records were read. If that is true of all
+	// windows, After equals Through.
 	Outdated Gap
 }
 
-// Unrevised returns the shards that have marks, and for which a pass may begin.
-func Unrevised(w *Worker) (all []ShardID) {
+// Unrevised returns the shards that have unrevised windows, and for which a revision run may begin.
+func Unrevised(w *Worker) []ShardID {
+	var ids []ShardID
 	for i, size := range w.sizes {
-		for _, t := range size.shards {
-			if t.needsRevision() {
-				all = append(all, ShardID{i, t.name})
+		for _, s := range size.shards {
+			if s.needsRevision() {
+				ids = append(ids, ShardID{Size: i, Name: s.name})
 			}
 		}
 	}
-	return all
+	return ids
 }
 
+// needsRevision reports whether the shard has unrevised windows, has all its partitions, and has finished rebuilding its
+// open windows. s is nil if the worker has lost the shard.
 func (s *shard) needsRevision() bool {
 	return s != nil && s.unrevised() != unrevisedRange{} && s.readyToCommit()
 }
 
+// shard returns a shard, or nil if the worker has none of its partitions.
 func (w *Worker) shard(id ShardID) *shard { return w.sizes[id.Size].byName[id.Name] }
 
 // Owns reports whether the worker has a partition of a shard.
 func Owns(w *Worker, id ShardID) bool { return w.shard(id) != nil }
 
-// BeginRevision returns the work of a pass, unless the shard needs none any more. The pass has to find the ends of the
-// logs after this call. A shard may have only one pass at a time.
+// BeginRevision returns the work of a revision run, unless the shard no longer needs one. The run has to ask for the end
+// offsets of the partitions after this call, so that it reads all late records that have come so far. A shard may have
+// only one run at a time.
 func BeginRevision(w *Worker, id ShardID) (r Revision, needed bool) {
-	t := w.shard(id)
-	if !t.needsRevision() {
-		return r, false
+	s := w.shard(id)
+	if !s.needsRevision() {
+		return Revision{}, false
 	}
-	all := t.unrevised()
+	all := s.unrevised()
 	r = Revision{ShardID: id, After: all.From, Through: all.To}
-	if outdated := (Gap{all.From, min(all.To, t.revisableAfter())}); outdated.From < outdated.To {
+	outdated := Gap{From: all.From, To: min(all.To, s.revisableAfter())}
+	if outdated.From < outdated.To {
 		r.Outdated = outdated
 		r.After = outdated.To
 	}
-	for _, p := range t.partitions {
-		p.unrevised.sinceRunBegan, r.Topics = unrevisedRange{}, append(r.Topics, p.ID.Topic)
+	for _, p := range s.partitions {
+		p.unrevised.sinceRunBegan = unrevisedRange{}
+		r.Topics = append(r.Topics, p.ID.Topic)
 	}
-	r.Topics = slices.Compact(r.Topics)
+	r.Topics = slices.Compact(r.Topics) // The partitions are sorted by topic.
 	return r, true
 }
 
-// EndRevision removes the marks that a pass has revised. It is not called for one that has failed.
+// EndRevision notes that the shard's revision run has succeeded, so that only the windows of newer late records remain
+// unrevised. It is not called for a run that has failed.
 func EndRevision(w *Worker, id ShardID) {
-	t := w.shard(id)
-	if t == nil {
+	s := w.shard(id)
+	if s == nil {
 		return
 	}
-	for _, p := range t.partitions {
+	for _, p := range s.partitions {
 		if p.unrevised.all != p.unrevised.sinceRunBegan {
 			p.unrevised.all = p.unrevised.sinceRunBegan
-			p.commitAgain()
+			p.commitAgain() // The range is a part of the checkpoint.
 		}
 	}
 }
