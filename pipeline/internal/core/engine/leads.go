@@ -2,20 +2,29 @@ package engine
 
 import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 
-// noteLeads remembers where a batch has records that lead their timestamps, for a changed spec. That
-// may need records which this one has filtered or refused, so all count but those ahead of the clock.
+// This file notes where a partition has records that lead their timestamps: their event time is in a field, and is well
+// after their Kafka timestamp, or they have none. When a changed spec computes the open windows again, it asks the
+// broker for their first record by timestamp, and that search would miss such records. So each commit stores where
+// they are (checkpoint.Leads).
+
+// noteLeads adds the leading records of a batch to the partition's leads. A changed spec may need records that the
+// present one has filtered or refused, so all of them count except those that are too far ahead of the clock.
 func (s *shard) noteLeads(p *partition, b *stream.Batch) {
 	if len(b.Leading) == 0 {
 		return
 	}
-	limit, _ := p.timeLimit(b.Next-1, s.plan.MaxFuture)
-	from, largest := b.Next, int64(stream.None)
+	// The limit of max_future only rises, so that of the last offset is the highest in the batch.
+	timeLimit, _ := p.timeLimit(b.Next-1, s.plan.MaxFuture)
+	firstOffset := b.Next
+	largestTime := int64(stream.None)
 	for _, row := range b.Leading {
-		if row < len(b.Offsets) && b.Times[row] <= limit {
-			from, largest = min(from, b.Offsets[row]), max(largest, b.Times[row])
+		isInBatch := row < len(b.Offsets) // Cutting a batch short leaves b.Leading as it is.
+		if isInBatch && b.Times[row] <= timeLimit {
+			firstOffset = min(firstOffset, b.Offsets[row])
+			largestTime = max(largestTime, b.Times[row])
 		}
 	}
-	if largest != stream.None {
-		p.replay.leads = p.replay.leads.Add(from, largest, p.replay.fromOffset)
+	if largestTime != stream.None {
+		p.replay.leads = p.replay.leads.Add(firstOffset, largestTime, p.replay.fromOffset)
 	}
 }

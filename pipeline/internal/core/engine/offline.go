@@ -6,28 +6,35 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file has what a client without a broker needs. It knows when its records end, and its
-// commits cost nothing.
+// This file has what a client without a broker needs, such as that of aggrun test. Such a client knows when its records
+// end, and its commits cost nothing, so there is no reason to wait for one.
 
-// Ended says that no partition has more records. The worker goes on as in a bounded run.
+// Ended is the Event which says that no partition has more records. The worker goes on as in a run under --until-end
+// that has read everything.
 type Ended struct{}
 
-func (Ended) apply(z *Size) {
-	for _, t := range z.shards {
-		for _, p := range t.partitions {
-			p.offsets.bound = p.offsets.applied
-			p.progress.latestEnd.Asked = max(p.progress.latestEnd.Asked, p.progress.largestTime) // no producer is left that could be behind
+func (Ended) apply(size *Size) {
+	for _, s := range size.shards {
+		for _, p := range s.partitions {
+			p.offsets.bound = p.offsets.applied // Reading stops here.
+			// Windows are not closed at the end of a run if an event time is ahead of the clock time of latestEnd,
+			// because other producers may still write into them. Here no producer is left, so that time is moved on.
+			p.progress.latestEnd.Asked = max(p.progress.latestEnd.Asked, p.progress.largestTime)
 		}
 	}
 }
 
-// Flush commits all that waits, whether a commit is due or not.
+// Flush commits all that waits in each window size, whether a commit is due or not, and then the partial results of
+// open windows that are due. One transaction may not have room for everything, so it goes on until one commits nothing.
 func Flush(w *Worker) error {
 	for _, size := range w.sizes {
-		for how := committed; how == committed; {
-			var err error
-			if how, err = w.transact(size); err != nil {
+		for {
+			status, err := w.transact(size)
+			if err != nil {
 				return err
+			}
+			if status != committed {
+				break
 			}
 		}
 		if err := w.flushPartials(size); err != nil {
@@ -37,17 +44,18 @@ func Flush(w *Worker) error {
 	return nil
 }
 
-// Waiting returns the dead letters of a partition that wait for a commit.
+// Waiting returns the dead letters of a partition that wait for a commit. The worker must have the partition.
 func Waiting(w *Worker, id stream.Partition) []stream.DeadLetter {
 	_, p := w.firstSize().find(id)
 	return w.deadLetters(p)
 }
 
-// CommittedThrough returns the end of the last decided window of a partition's shard, or None.
+// CommittedThrough returns the event time, in ns, up to which the windows that a partition feeds are final, or None if
+// no window is. It does not look at rollups. The worker must have the partition.
 func CommittedThrough(w *Worker, id stream.Partition) int64 {
-	t, _ := w.firstSize().find(id)
-	return t.committedThrough
+	s, _ := w.firstSize().find(id)
+	return s.committedThrough
 }
 
-// IsLate reports whether a dead letter is that of a late record.
+// IsLate reports whether a dead letter is that of a late record. With rollups, window sizes can follow the reason.
 func IsLate(d stream.DeadLetter) bool { return strings.HasPrefix(d.Reason, lateReason) }

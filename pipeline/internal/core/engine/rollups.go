@@ -9,145 +9,179 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file has what the sizes of a plan with rollups share. Each has its own windows, committed-through,
-// checkpoints and counts. They share only what one membership of a group forces on them:
+// This file has what the window sizes of a plan with rollups share. The first size is that of window, and the others
+// are the rollups.
 //
-//   - One committed offset. A transaction has the results of one size. The others commit the same offsets, with
-//     the committed-through that they had. So no size commits while another reads records again.
-//   - One place of reading (request.go). If the sink of one size refuses results, the shard is blocked in all.
-//   - One dead letter for a record, however many sizes refuse it.
+// Each size has its own copy of each shard, which is a set of partitions whose records are aggregated together. So it
+// has its own windows, counts and committed-through, the event time up to which its windows are final. It also has its
+// own checkpoints, which say how to rebuild the open windows by reading committed records again (the replay). The sizes
+// share only what follows from being one member of the consumer group:
+//
+//   - A partition has one committed offset, whose metadata holds the checkpoints of all sizes. A transaction has the
+//     results of one size. The others commit the same offsets in it, with the committed-through that they had before.
+//     That is why no size commits while another one replays.
+//   - A partition is read at one place (request.go). So if the sink of one size refuses results, the shard is blocked in
+//     all sizes.
+//   - A record gets one dead letter, however many sizes refuse it.
 
-// eventForSize returns an event as a size sees it. A position without rollups is that of all sizes:
-// a client without commits has no others.
-func eventForSize(e Event, size int) Event {
-	all, ok := e.(Assigned)
-	if !ok || size == 0 {
+// eventForSize returns an event as the size with an index in Worker.sizes sees it. Only Assigned differs, because a
+// rollup gets its own positions. A position without Rollups is that of all sizes: a client that has no commits gives no
+// others.
+func eventForSize(e Event, sizeIndex int) Event {
+	assigned, ok := e.(Assigned)
+	if !ok || sizeIndex == 0 {
 		return e
 	}
-	all.Positions = slices.Clone(all.Positions)
-	for i, pos := range all.Positions {
+	assigned.Positions = slices.Clone(assigned.Positions)
+	for i, pos := range assigned.Positions {
 		if len(pos.Rollups) > 0 {
-			all.Positions[i] = pos.Rollups[size-1]
+			assigned.Positions[i] = pos.Rollups[sizeIndex-1]
 		}
 	}
-	return all
+	return assigned
 }
 
-// linkShards tells each shard of those with the same partitions. All sizes have had the same events.
+// linkShards sets the otherSizes of every shard to its copies in the other sizes. All sizes must have applied the same
+// events, so that they have the same partitions.
 func (w *Worker) linkShards() {
 	if len(w.sizes) == 1 {
 		return
 	}
-	for _, t := range w.firstSize().shards {
-		var same []*shard
+	for _, first := range w.firstSize().shards {
+		var copies []*shard
 		for _, size := range w.sizes {
-			s, _ := size.find(t.partitions[0].ID)
-			same = append(same, s)
+			s, _ := size.find(first.partitions[0].ID)
+			copies = append(copies, s)
 		}
-		for i, s := range same {
-			s.otherSizes = slices.Concat(same[:i], same[i+1:])
+		for i, s := range copies {
+			s.otherSizes = slices.Concat(copies[:i], copies[i+1:])
 		}
 	}
 }
 
-// replaysInAnySize reports whether any size still reads committed records of a partition again.
+// replaysInAnySize reports whether any size still has to read committed records of a partition again.
 func (s *shard) replaysInAnySize(p *partition) bool {
-	return p.replaying() || slices.ContainsFunc(s.otherSizes, func(o *shard) bool { return o.partition(p.ID).replaying() })
+	return p.replaying() || slices.ContainsFunc(s.otherSizes, func(other *shard) bool {
+		return other.partition(p.ID).replaying()
+	})
 }
 
-// addOtherSizes adds the checkpoints of the other sizes to a commit that one size has built.
-func (w *Worker) addOtherSizes(lead *Size, c *Commit) error {
+// addOtherSizes completes a commit that the size committing has built. It replaces the metadata of each offset with the
+// nested checkpoints of all sizes, and adds what the other sizes have to write to the state topic.
+func (w *Worker) addOtherSizes(committing *Size, c *Commit) error {
 	if len(w.sizes) == 1 {
 		return nil
 	}
+
+	// offsets[i][k] has the checkpoint of the size i for the partition of c.Offsets[k].
 	offsets := make([][]Offset, len(w.sizes))
 	for i, size := range w.sizes {
-		if offsets[i] = c.Offsets; size == lead {
+		if size == committing {
+			offsets[i] = c.Offsets
 			continue
 		}
-		own, err := size.buildBeside(lead.builder.parts)
+		share, err := size.buildBeside(committing.builder.parts)
 		if err != nil {
 			return err
 		}
-		offsets[i], c.State = own.Offsets, append(c.State, own.State...)
+		offsets[i] = share.Offsets
+		c.State = append(c.State, share.State...)
 	}
-	parts := make([]checkpoint.Nested, len(w.sizes))
+
+	nested := make([]checkpoint.Nested, len(w.sizes))
 	for k := range c.Offsets {
-		o := &c.Offsets[k]
 		for i, size := range w.sizes {
-			parts[i] = checkpoint.Nested{Label: int64(size.plan.Spec.Window.Size), Metadata: offsets[i][k].Metadata}
+			nested[i] = checkpoint.Nested{Label: int64(size.plan.Spec.Window.Size), Metadata: offsets[i][k].Metadata}
 		}
-		if o.Metadata = checkpoint.Nest(parts, o.At); len(o.Metadata) > checkpoint.MaxMetadata {
-			return stream.Stopf("topic %s, partition %d: the commit's metadata would have %d bytes for %d window sizes, more than %d: "+
-				"move the longest of the rollups to a pipeline of their own", o.Partition.Topic, o.Partition.ID, len(o.Metadata), len(parts), checkpoint.MaxMetadata)
+		offset := &c.Offsets[k]
+		offset.Metadata = checkpoint.Nest(nested, offset.At)
+		if len(offset.Metadata) > checkpoint.MaxMetadata {
+			return stream.Stopf("topic %s, partition %d: the commit's metadata would have %d bytes for %d window sizes, "+
+				"more than %d: move the longest of the rollups to a pipeline of their own",
+				offset.Partition.Topic, offset.Partition.ID, len(offset.Metadata), len(nested), checkpoint.MaxMetadata)
 		}
 	}
 	return nil
 }
 
-// buildBeside makes this size's share of another size's commit: the same partitions in the same order, and no results.
-func (z *Size) buildBeside(theirs []commitPart) (*Commit, error) {
-	b := &z.builder
-	b.begin(z.lastPoll)
-	for _, part := range theirs {
-		if len(part.partitions) == 0 {
-			continue
+// buildBeside builds this size's share of a commit of another size, which consists of theirParts. The share has the
+// same partitions in the same order. It has no results, so committed-through stays as it is.
+func (size *Size) buildBeside(theirParts []commitPart) (*Commit, error) {
+	b := &size.builder
+	b.begin(size.lastPoll)
+	for _, theirs := range theirParts {
+		if len(theirs.partitions) == 0 {
+			continue // The commit has no offset of this shard.
 		}
-		t, _ := z.find(part.partitions[0].ID)
+		s, _ := size.find(theirs.partitions[0].ID)
+		// b.chosen is the memory for the partitions of all parts.
 		from := len(b.chosen)
-		for _, p := range part.partitions {
-			b.chosen = append(b.chosen, t.partition(p.ID))
+		for _, p := range theirs.partitions {
+			b.chosen = append(b.chosen, s.partition(p.ID))
 		}
-		if err := b.addAll(commitPart{shard: t, partitions: b.chosen[from:], committingThrough: t.committedThrough}); err != nil {
+		own := commitPart{shard: s, partitions: b.chosen[from:], committingThrough: s.committedThrough}
+		if err := b.addAll(own); err != nil {
 			return nil, err
 		}
 	}
 	return b.finish(), nil
 }
 
-// applyCommittedToOtherSizes updates the other sizes to what the broker now has. One that has nothing left to commit
-// begins its interval again, so that offsets alone cost one commit for all sizes.
-func (w *Worker) applyCommittedToOtherSizes(lead *Size) {
-	for _, o := range w.sizes {
-		if o == lead {
+// applyCommittedToOtherSizes is called when a commit of the size committing has succeeded, and tells the other sizes
+// that their shares are committed. A size that has nothing left to commit begins its commit interval again. So offsets
+// without results cost one commit for all sizes, and not one for each.
+func (w *Worker) applyCommittedToOtherSizes(committing *Size) {
+	for _, other := range w.sizes {
+		if other == committing {
 			continue
 		}
-		o.applyCommitted()
-		if !slices.ContainsFunc(o.shards, (*shard).hasUncommitted) {
-			o.cadence.noteCommit(w.now, false)
+		other.applyCommitted()
+		if !slices.ContainsFunc(other.shards, (*shard).hasUncommitted) {
+			const wroteRecords = false
+			other.cadence.noteCommit(w.now, wroteRecords)
 		}
 	}
 }
 
-// hasUncommitted reports whether a commit of the shard would change anything.
+// hasUncommitted reports whether a commit of the shard would change anything: an offset, or the committed-through in a
+// checkpoint.
 func (s *shard) hasUncommitted() bool {
-	closed := s.committableThrough()
-	return slices.ContainsFunc(s.partitions, func(p *partition) bool { return p.hasUncommittedOffset() || p.lastCommit.committedThrough != closed })
+	committable := s.committableThrough()
+	return slices.ContainsFunc(s.partitions, func(p *partition) bool {
+		return p.hasUncommittedOffset() || p.lastCommit.committedThrough != committable
+	})
 }
 
-// deadLetters returns the dead letters of a partition that wait in any size, one for each record. If not
-// all sizes have it, its reason names those that do: it is in the results of the others, or late for them.
+// deadLetters returns the dead letters of a partition that wait for a commit in any size, one for each record. If the
+// record is late in one size and refused in another, the refusal is kept. If only some sizes have a dead letter for it,
+// the reason names them: in the other sizes, the record is in the results or is late.
 func (w *Worker) deadLetters(of *partition) []stream.DeadLetter {
 	if len(w.sizes) == 1 {
 		return of.uncommitted.deadLetters
 	}
-	var letters []stream.DeadLetter
-	sizes, places := map[int64][]string{}, map[int64]int{} // by offset
+
+	var merged []stream.DeadLetter
+	indexByOffset := map[int64]int{}      // where in merged the dead letter of a record is
+	sizesByOffset := map[int64][]string{} // the window lengths of the sizes that have one for a record
 	for _, size := range w.sizes {
 		_, p := size.find(of.ID)
 		for _, d := range p.uncommitted.deadLetters {
-			if i, ok := places[d.Offset]; !ok {
-				places[d.Offset], letters = len(letters), append(letters, d)
-			} else if IsLate(letters[i]) && !IsLate(d) {
-				letters[i] = d
+			i, seen := indexByOffset[d.Offset]
+			if !seen {
+				indexByOffset[d.Offset] = len(merged)
+				merged = append(merged, d)
+			} else if IsLate(merged[i]) && !IsLate(d) {
+				merged[i] = d
 			}
-			sizes[d.Offset] = append(sizes[d.Offset], size.plan.Spec.Window.Length())
+			sizesByOffset[d.Offset] = append(sizesByOffset[d.Offset], size.plan.Spec.Window.Length())
 		}
 	}
-	for i, d := range letters {
-		if some := sizes[d.Offset]; len(some) < len(w.sizes) {
-			letters[i].Reason = fmt.Sprintf("%s (only in windows of %s)", d.Reason, strings.Join(some, ", "))
+
+	for i, d := range merged {
+		sizes := sizesByOffset[d.Offset]
+		if len(sizes) < len(w.sizes) {
+			merged[i].Reason = fmt.Sprintf("%s (only in windows of %s)", d.Reason, strings.Join(sizes, ", "))
 		}
 	}
-	return letters
+	return merged
 }

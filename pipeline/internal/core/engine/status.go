@@ -6,119 +6,195 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file gives the state of a worker as plain data, for metrics and health, which ask for it
-// now and then. Nothing here changes the worker.
+// This file returns the state of a worker as plain data, for the metrics and health checks that ask for it now and then.
+// Nothing here changes the worker.
+//
+// A shard is the set of partitions whose records are aggregated together. A worker has one copy of it for each window
+// size: first that of window, and then those of the rollups. A pane is a stretch of event time that no window boundary
+// divides. A replay reads committed records again to rebuild the open windows, and a snapshot is a saved copy of these
+// windows that shortens it. The names of the exported fields are released, so they stay even where the rest of the
+// package uses other words.
 
-// Status is the state of a worker. Times are ns, or None.
+// Status is the state of a worker. In it and its parts, times and durations are in ns. An event time comes from a
+// record, and a clock time from the client. Unless a field says otherwise, a time that is not known is stream.None.
 type Status struct {
-	Now     int64 // of the last poll
-	Joined  bool  // the leader has assigned partitions, and the worker has taken up all of them
-	Cells   int   // group states in open windows, one for each group, pane and partition
-	Samples int64 // values that exact quantiles keep in open windows
-	Shards  []ShardStatus
-
-	Identities int64 // that source.unique remembers, about
+	// Now is the clock time of the last poll.
+	Now int64
+	// Joined is set if the group's leader has assigned partitions, and the worker has taken up all of them.
+	Joined bool
+	// Cells counts the group states in the open windows of all sizes. There is one for each group, pane and partition.
+	Cells int
+	// Samples counts the values that exact quantiles keep in open windows, in the size that has the most.
+	Samples int64
+	// Shards has the shards of which the worker owns a partition.
+	Shards []ShardStatus
+	// Identities is roughly how many rows source.unique remembers.
+	Identities int64
 }
 
 // ShardStatus is the state of a shard of which this worker owns a partition.
 type ShardStatus struct {
+	// Shard is the name of the shard, and Sink is the topic that gets its results.
 	Shard, Sink string
-	Need, Owned int     // partitions of the shard, and how many of them the leader has assigned to this worker
-	Torn        int64   // when these began to differ; None
-	Closed      int64   // closed-through
-	Decided     int64   // committed-through
-	Watermark   int64   // the least of the partitions that are not idle; if all are idle, the largest of all
-	Due         int64   // the end of the oldest window that is not written, plus grace; None: no window is open
-	Replaying   bool    // committed records are being read again
-	Panes       int     // open panes of all partitions
-	Cells       int     // group states in them
-	Results     int     // results that wait for a commit, an estimate
-	Letters     int     // dead letters that wait for a commit
-	Stopped     Stopped // set while the shard is blocked; otherwise its Reason is empty
-	Partitions  []PartitionStatus
-	HistoryDue  int64 // when the last open window closes, if all partitions are idle and its records are history; else 0
-	Unrevised   int64 // when the first late record was read whose window is still to be revised, in any size; else 0
+	// Need is how many partitions the shard has, and Owned is how many of them the leader has assigned to this worker.
+	Need, Owned int
+	// Torn is the clock time at which Need and Owned began to differ, or None if they are equal.
+	Torn int64
 
-	// Rollups are the shards of the further window sizes. Their replay, and what they hold, is in the fields above too.
+	// Closed is closed-through, the watermark minus grace: the windows that end by this event time are closed.
+	Closed int64
+	// Decided is committed-through: the windows that end by this event time are final.
+	Decided int64
+	// Watermark is the lowest watermark of the partitions that are not idle. If all are idle, it is the highest of all.
+	Watermark int64
+	// Due is the end of the oldest window that is not written, plus grace. It is None if no window is open.
+	Due int64
+
+	// Replaying is set while committed records are being read again.
+	Replaying bool
+	// Panes counts the open panes of all partitions, and Cells counts the group states in them.
+	Panes int
+	Cells int
+	// Results estimates how many results wait for a commit.
+	Results int
+	// Letters counts the dead letters that wait for a commit.
+	Letters int
+	// Stopped is set while the shard is blocked because a sink refuses its results. Otherwise its Reason is empty.
+	Stopped Stopped
+	// Partitions has the partitions that the worker has taken up, sorted by topic and number.
+	Partitions []PartitionStatus
+	// HistoryDue is the clock time at which the last open window closes, if all partitions are idle and its records are
+	// old data that is being imported. Otherwise it is 0.
+	HistoryDue int64
+	// Unrevised is the clock time at which the first late record was read whose window is still to be revised. It is 0
+	// if there is none.
+	Unrevised int64
+
+	// Rollups has the shard's copies in the further window sizes. They are also included in the fields Replaying, Panes,
+	// Cells, Results, Letters and Unrevised above, and in the Applied, Replay and snapshot fields of Partitions.
 	Rollups []ShardStatus
 }
 
 // PartitionStatus is the state of a partition that this worker owns.
 type PartitionStatus struct {
 	stream.Partition
-	Committed                   int64 // the group's committed offset; None before the first commit
-	Applied                     int64 // the next offset to apply
-	Replay                      int64 // the first offset that open windows need, beside their snapshot
-	Largest                     int64 // the largest event time read
-	Watermark                   int64
-	Delay                       int64      // the usual delay of records, ns
-	Active                      int64      // when a record last moved event time on, or the partition became active again
-	End                         stream.End // the latest answer about its end
-	Stop                        int64      // under --until-end, the offset that counts as the end; else None
-	Idle                        bool       // the watermark does not wait for it
-	Paused                      bool       // it is too far ahead of the others, or its shard is blocked
-	SnapshotTime, SnapshotBytes int64      // when the snapshot of its open windows was saved, and its size; 0 if it has none
-	Waits                       bool       // records wait in Kafka until their spans are known
-	Asks                        bool       // its end has to be asked for (needsEnd)
+	// Committed is the group's committed offset, or None before the first commit.
+	Committed int64
+	// Applied is the offset of the next record to apply.
+	Applied int64
+	// Replay is the first offset that the open windows need in addition to their snapshot.
+	Replay int64
+
+	// Largest is the largest event time that was read.
+	Largest int64
+	// Watermark is the event time up to which the partition's records are assumed to have come.
+	Watermark int64
+	// Delay is how long after their event time records usually arrive.
+	Delay int64
+	// Active is the clock time at which a record last moved event time on, or the partition became active again.
+	Active int64
+
+	// End is the broker's latest answer to where the partition ends.
+	End stream.End
+	// Stop is the offset that counts as the end under --until-end. It is None in a run without an end.
+	Stop int64
+	// Idle is set if the shard's watermark does not wait for the partition.
+	Idle bool
+	// Paused is set if the partition is not fetched, because it is too far ahead of the others or its shard is blocked.
+	Paused bool
+	// SnapshotTime is the clock time at which the snapshot of its open windows was saved, and SnapshotBytes is the size
+	// of that snapshot. Both are 0 if it has none that shortens a replay.
+	SnapshotTime, SnapshotBytes int64
+	// Waits is set if records wait in Kafka until the spans that another topic declares for them are known.
+	Waits bool
+	// Asks is set if the broker has to be asked where the partition ends, because no records bring that answer.
+	Asks bool
 }
 
-// Status gives the state of the worker.
+// Status returns the state of the worker.
 func (w *Worker) Status() Status {
 	first := w.firstSize()
-	s := Status{Now: w.now, Joined: first.joined(), Cells: w.Held(), Identities: w.identityCount(), Shards: make([]ShardStatus, 0, len(first.shards))}
-	for _, t := range first.shards {
-		s.Joined = s.Joined && len(t.partitions) == t.assignedCount
-		s.Shards = append(s.Shards, t.statusOfSizes(w.now))
+	status := Status{
+		Now:        w.now,
+		Joined:     first.joined(),
+		Cells:      w.Held(),
+		Identities: w.identityCount(),
+		Shards:     make([]ShardStatus, 0, len(first.shards)),
+	}
+	for _, s := range first.shards {
+		allTakenUp := len(s.partitions) == s.assignedCount
+		status.Joined = status.Joined && allTakenUp
+		status.Shards = append(status.Shards, s.statusOfSizes(w.now))
 	}
 	for _, size := range w.sizes {
-		s.Samples = max(s.Samples, size.store.Samples) // max_samples is for each size
+		status.Samples = max(status.Samples, size.store.Samples) // max_samples limits each size by itself.
 	}
-	return s
+	return status
 }
 
-// statusOfSizes is the status of a shard with its rollups. It has come as far as the last of them,
-// and its snapshots are as old as the oldest.
+// statusOfSizes returns the status of a shard of the first size together with its rollups, at the clock time now.
 func (s *shard) statusOfSizes(now int64) ShardStatus {
 	all := s.status(now)
-	for _, o := range s.otherSizes {
-		r := o.status(now)
-		all.Rollups, all.Replaying = append(all.Rollups, r), all.Replaying || r.Replaying
-		all.Panes, all.Cells, all.Results, all.Letters = all.Panes+r.Panes, all.Cells+r.Cells, all.Results+r.Results, max(all.Letters, r.Letters)
-		all.Unrevised = earliest(all.Unrevised, r.Unrevised)
-		for i, p := range r.Partitions {
-			q := &all.Partitions[i]
-			q.Applied, q.Replay = min(q.Applied, p.Applied), min(q.Replay, p.Replay)
-			if p.SnapshotBytes > 0 && (q.SnapshotBytes == 0 || p.SnapshotTime < q.SnapshotTime) {
-				q.SnapshotTime = p.SnapshotTime
-			}
-			q.SnapshotBytes += p.SnapshotBytes
+	for _, other := range s.otherSizes {
+		rollup := other.status(now)
+		all.Rollups = append(all.Rollups, rollup)
+		all.Replaying = all.Replaying || rollup.Replaying
+		all.Panes += rollup.Panes
+		all.Cells += rollup.Cells
+		all.Results += rollup.Results
+		all.Letters = max(all.Letters, rollup.Letters) // A record gets one dead letter, however many sizes refuse it.
+		all.Unrevised = earliest(all.Unrevised, rollup.Unrevised)
+		for i := range rollup.Partitions { // All sizes have the same partitions in the same order.
+			all.Partitions[i].addRollup(&rollup.Partitions[i])
 		}
 	}
 	return all
 }
 
-func (s *shard) status(now int64) ShardStatus {
-	out := ShardStatus{
-		Shard: s.name, Sink: s.sink, Need: s.partitionCount, Owned: s.assignedCount, Torn: s.splitSince,
-		Closed: s.closedThrough, Decided: s.committedThrough, Watermark: s.watermark(now), Due: s.nextDueTime(), HistoryDue: s.historyDue(), Unrevised: s.unrevised().since,
-		Partitions: make([]PartitionStatus, 0, len(s.partitions)),
+// addRollup includes the status of the same partition in a rollup. The partition has come as far as the size that is
+// furthest behind, and its snapshots are as old as the oldest one.
+func (p *PartitionStatus) addRollup(rollup *PartitionStatus) {
+	p.Applied = min(p.Applied, rollup.Applied)
+	p.Replay = min(p.Replay, rollup.Replay)
+	rollupHasOldest := rollup.SnapshotBytes > 0 && (p.SnapshotBytes == 0 || rollup.SnapshotTime < p.SnapshotTime)
+	if rollupHasOldest {
+		p.SnapshotTime = rollup.SnapshotTime
 	}
-	out.Results, _ = s.kind.waiting()
-	if s.blocked != nil {
-		out.Stopped = s.blocked.stopped()
-	}
-	for _, p := range s.partitions {
-		out.Replaying = out.Replaying || p.replaying()
-		out.Panes += p.Count()
-		out.Cells += p.Held
-		out.Letters += len(p.uncommitted.deadLetters)
-		out.Partitions = append(out.Partitions, s.partitionStatus(p, now))
-	}
-	return out
+	p.SnapshotBytes += rollup.SnapshotBytes
 }
 
-// nextDueTime is when the oldest window that is not written was to close: its end plus grace. None means
-// that no window is open.
+// status returns the status of a shard in its own size alone, at the clock time now.
+func (s *shard) status(now int64) ShardStatus {
+	status := ShardStatus{
+		Shard:      s.name,
+		Sink:       s.sink,
+		Need:       s.partitionCount,
+		Owned:      s.assignedCount,
+		Torn:       s.splitSince,
+		Closed:     s.closedThrough,
+		Decided:    s.committedThrough,
+		Watermark:  s.watermark(now),
+		Due:        s.nextDueTime(),
+		HistoryDue: s.historyDue(),
+		Unrevised:  s.unrevised().since,
+		Partitions: make([]PartitionStatus, 0, len(s.partitions)),
+	}
+	status.Results, _ = s.kind.waiting()
+	if s.blocked != nil {
+		status.Stopped = s.blocked.stopped()
+	}
+	for _, p := range s.partitions {
+		status.Replaying = status.Replaying || p.replaying()
+		status.Panes += p.Count()
+		status.Cells += p.Held
+		status.Letters += len(p.uncommitted.deadLetters)
+		status.Partitions = append(status.Partitions, s.partitionStatus(p, now))
+	}
+	return status
+}
+
+// nextDueTime returns the event time that the watermark has to reach for the oldest unwritten window to close, which is
+// the end of that window plus grace. It returns None if no window is open.
 func (s *shard) nextDueTime() int64 {
 	first := int64(math.MaxInt64)
 	for _, p := range s.partitions {
@@ -132,15 +208,28 @@ func (s *shard) nextDueTime() int64 {
 	return first
 }
 
+// partitionStatus returns the status of a partition in the shard's own size, at the clock time now.
 func (s *shard) partitionStatus(p *partition, now int64) PartitionStatus {
 	saved := p.snapshot
-	if !s.hasSnapshot(p) {
+	if !s.hasSnapshot(p) { // A snapshot from before the first record of the open windows is of no use any more.
 		saved = snapshot{}
 	}
 	return PartitionStatus{
-		SnapshotTime: saved.Written, SnapshotBytes: saved.Size,
-		Partition: p.ID, Committed: p.lastCommit.offset, Applied: p.offsets.applied, Replay: s.restartOffset(p),
-		Largest: p.progress.largestTime, Watermark: p.progress.watermark, Delay: p.progress.usualDelay, Active: p.idle.activeSince, End: p.progress.latestEnd, Stop: p.offsets.bound,
-		Idle: s.isIdle(p, now), Paused: p.flow.paused, Waits: p.offsets.lookedAhead > p.offsets.applied, Asks: s.needsEnd(p, now),
+		Partition:     p.ID,
+		Committed:     p.lastCommit.offset,
+		Applied:       p.offsets.applied,
+		Replay:        s.restartOffset(p),
+		Largest:       p.progress.largestTime,
+		Watermark:     p.progress.watermark,
+		Delay:         p.progress.usualDelay,
+		Active:        p.idle.activeSince,
+		End:           p.progress.latestEnd,
+		Stop:          p.offsets.bound,
+		Idle:          s.isIdle(p, now),
+		Paused:        p.flow.paused,
+		SnapshotTime:  saved.Written,
+		SnapshotBytes: saved.Size,
+		Waits:         p.offsets.lookedAhead > p.offsets.applied,
+		Asks:          s.needsEnd(p, now),
 	}
 }
