@@ -8,98 +8,138 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
 )
 
-// This file takes in the spans that the topic of window.from declares, and checks that no record was applied
-// without one of them.
+// This file takes in the spans that the topic of window.from declares, and checks that no record was applied before
+// one of its spans was known.
+//
+// A span is a window whose start and end come from a record of that topic, and the ledger has the spans that are known.
+// The gate (gate.go) applies a source record only if its event time is before the horizon, up to which all spans should
+// be known by now. But a declaration can be held up on its way to Kafka. To notice that, the gate keeps the time
+// Settled for each partition, which is after the times of all records that it has applied.
+//
+// For example, records up to the time 28 are applied, so Settled is 29. If the span [25, 35) now arrives, it has missed
+// those from 25 to 28. ErrLookBack then ends the membership, which is the worker's stay in the consumer group, and the
+// next one reads the records again. A span [29, 35) would have missed nothing.
+//
+// A shard is the set of partitions whose records are aggregated together. Its spans are final if they end by the event
+// time committed-through.
 
-// ErrLookBack ends a membership that has passed records of a span before it knew the span.
-var ErrLookBack = errors.New("a span was declared after its records had been read: joining again to read them once more; if this is frequent, raise window.wait")
+// ErrLookBack ends a membership that has applied records of a span before it knew the span.
+var ErrLookBack = errors.New("a span was declared after its records had been read: " +
+	"joining again to read them once more; if this is frequent, raise window.wait")
 
-// maxSpans bounds the spans that are known and not written.
+// maxSpans limits the spans in the ledger, which are mostly those that are known and not written yet.
 const maxSpans = 5_000_000
 
-// declaredSpans is what a size knows of spans. Its shards share it.
+// declaredSpans is what one window size knows about spans. All its shards share it.
 type declaredSpans struct {
-	*spans.Ledger    // nil: nothing is assigned yet, or windows are of another kind
-	horizon          int64
-	committedThrough int64 // the least committed-through of the shards
-	entries          []spans.Entry
-	spansOver        []*stream.Span // memory
+	// Ledger is nil until partitions are assigned, and always with other kinds of windows.
+	*spans.Ledger
+	// horizon is the ledger's Horizon, as of the last time that it took news.
+	horizon int64
+	// committedThrough is the least committed-through of the shards, as of the same time, and None before that.
+	committedThrough int64
+	// entries has the outcomes of the declarations that SpanEntries has not returned yet.
+	entries []spans.Entry
+	// spansOver is reused memory for spanKind.stretchAt.
+	spansOver []*stream.Span
 }
 
-// takeSpans applies what has come from the topic of spans, after the events of the same poll.
-func (z *Size) takeSpans(news spans.News) error {
-	d := &z.declared
-	old := d.Ledger
-	if news.Ledger != nil {
-		d.Ledger = news.Ledger
-	} else if old == nil || len(news.Declared) == 0 && news.Mark == 0 {
+// takeSpans applies what a poll has brought from the topic of spans. The poll's changes of the assignment must have
+// been applied before. Whenever partitions are assigned, the news has a new ledger, which replaces the old one.
+func (size *Size) takeSpans(news spans.News) error {
+	declared := &size.declared
+	oldLedger := declared.Ledger
+	hasNewLedger := news.Ledger != nil
+	// A mark says that the topic has been read to its end, which moves the horizon even without a new span.
+	hasNews := len(news.Declared) > 0 || news.Mark != 0
+	if hasNewLedger {
+		declared.Ledger = news.Ledger
+	} else if oldLedger == nil || !hasNews {
 		return nil
 	}
-	least, most := z.committedThroughRange()
-	for _, t := range z.shards {
-		if news.Ledger != nil && !t.gate.agrees(old) {
+
+	leastCommitted, lastWrittenEnd := size.committedThroughRange()
+	if hasNewLedger {
+		for _, s := range size.shards {
+			if !s.gate.adoptLedger(oldLedger) {
+				return ErrLookBack
+			}
+		}
+	}
+	added := declared.Take(news, size.now, lastWrittenEnd)
+	declared.horizon = declared.Horizon()
+	declared.entries = append(declared.entries, declared.Entries()...)
+	for _, s := range size.shards {
+		s.changed = true // The horizon may now let more spans close.
+		if s.gate.hasPassed(added) {
 			return ErrLookBack
 		}
 	}
-	added := d.Take(news, z.now, most)
-	d.horizon, d.entries = d.Horizon(), append(d.entries, d.Entries()...)
-	for _, t := range z.shards {
-		if t.changed = true; t.gate.hasPassed(added) {
-			return ErrLookBack
-		}
-	}
-	d.committedThrough = least
-	if d.Forget(least); d.Len() > maxSpans {
-		return stream.Stopf("more than %d spans wait for their records: start with --start at a later time, and compute older spans with aggrun backfill", maxSpans)
+
+	declared.committedThrough = leastCommitted
+	declared.Forget(leastCommitted)
+	if declared.Len() > maxSpans {
+		return stream.Stopf("more than %d spans wait for their records: "+
+			"start with --start at a later time, and compute older spans with aggrun backfill", maxSpans)
 	}
 	return nil
 }
 
-// committedThroughRange returns the least committed-through of the shards, and the largest that is the end of a span.
-func (z *Size) committedThroughRange() (least, most int64) {
-	least, most = math.MaxInt64, stream.None
-	for _, t := range z.shards {
-		least = min(least, t.committedThrough)
-		if t.committedThrough > t.skippedThrough() {
-			most = max(most, t.committedThrough)
+// committedThroughRange returns the least committed-through of the shards, or math.MaxInt64 if there is no shard. It
+// also returns the end of the latest span that any of them has written, or None.
+func (size *Size) committedThroughRange() (least, lastWrittenEnd int64) {
+	least = math.MaxInt64
+	lastWrittenEnd = stream.None
+	for _, s := range size.shards {
+		least = min(least, s.committedThrough)
+		// Otherwise committed-through is only the time up to which spans are skipped, and not the end of one.
+		if s.committedThrough > s.skippedThrough() {
+			lastWrittenEnd = max(lastWrittenEnd, s.committedThrough)
 		}
 	}
-	return least, most
+	return least, lastWrittenEnd
 }
 
-// SpanEntries returns what has become of the records of the topic of spans since the last call.
-func SpanEntries(w *Worker) (all []spans.Entry) {
-	d := &w.firstSize().declared
-	all, d.entries = d.entries, nil
-	return all
+// SpanEntries returns the outcomes of the records that have come from the topic of spans since the last call.
+func SpanEntries(w *Worker) []spans.Entry {
+	declared := &w.firstSize().declared
+	entries := declared.entries
+	declared.entries = nil
+	return entries
 }
 
-// agrees reports whether a new ledger has the spans by which records were applied so far, and no others
-// there. Two readers of the topic may differ in a span that has just been declared.
-func (g *gate) agrees(old *spans.Ledger) bool {
-	g.shard.resetClosedThrough()
+// adoptLedger is called when a new ledger has replaced oldLedger. It reports whether the new one has exactly the open
+// spans by which the shard's records have been applied so far. That is not certain, because two readers of the topic
+// may differ in a span that has just been declared.
+//
+// The spans are compared by their digest, a checksum of those that are open and begin before Settled. A partition that
+// has just been assigned has that digest from its last commit. For the others it is computed from oldLedger.
+func (g *gate) adoptLedger(oldLedger *spans.Ledger) (agrees bool) {
+	g.shard.resetClosedThrough() // The spans that wait for a commit were closed by the horizon of the old ledger.
 	for _, h := range g.holds {
 		if !h.digestIsStored {
 			h.digestThrough = g.shard.committedThrough
-			h.state.Digest = old.Digest(h.digestThrough, h.state.Settled)
+			h.state.Digest = oldLedger.Digest(h.digestThrough, h.state.Settled)
 		}
-		if h.digestIsStored = false; h.state.Digest != g.shard.declared.Digest(h.digestThrough, h.state.Settled) {
+		h.digestIsStored = false
+		if h.state.Digest != g.shard.declared.Digest(h.digestThrough, h.state.Settled) {
 			return false
 		}
 	}
 	return true
 }
 
-// hasPassed reports whether records were applied that one of these new spans may hold.
+// hasPassed reports whether records have been applied that may belong to one of the spans that were just added. A span
+// that ends by committed-through does not count, since the shard can no longer write it.
 func (g *gate) hasPassed(added []*stream.Span) bool {
-	first := int64(math.MaxInt64)
+	earliestStart := int64(math.MaxInt64)
 	for _, span := range added {
 		if span.End > g.shard.committedThrough {
-			first = min(first, span.Start)
+			earliestStart = min(earliestStart, span.Start)
 		}
 	}
 	for _, h := range g.holds {
-		if first < h.state.Settled {
+		if earliestStart < h.state.Settled {
 			return true
 		}
 	}

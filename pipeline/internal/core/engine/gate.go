@@ -9,43 +9,101 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
 )
 
-// gate holds the records of a shard back until their spans are known. The first record at or after the horizon
-// stays in Kafka: the partition's offset stops there, and it is read again when the horizon has moved.
+// This file holds the records of a shard back until their spans are known.
 //
-// The records after it are looked at all the same, until the watermark shows that none before the horizon
-// follows. Otherwise grace would keep each span open until the next one is declared. A record among them
-// that belongs to a known span is applied early, and is passed over when it is read again:
+// A span is a window that a record of another topic declares, usually after the span's own records were written. The
+// horizon is the event time up to which spans are known. The first record of a partition at or after the horizon has to
+// wait. It is not kept in memory: the partition's applied offset stops there, and the record is read from Kafka again
+// when the horizon has passed it.
 //
-//	offset    7    8    9    10   11
-//	time      28   31   29   32   33      horizon 30, grace 2: 8 waits, 9 is early, 10 closes the span
+// The gate still looks at the records that follow. A span closes only when the watermark is grace past its end, so
+// without their event times each span would stay open until the next one is declared. One of these records may belong
+// to a known span. It is then applied early, that is, before the records that wait, and is passed over when it is read
+// again.
+//
+// For example, take one partition, a grace of 2, and a watermark that equals the largest event time. The span [20, 30)
+// is known, so the horizon is 30. Later the span [30, 40) is declared, which moves the horizon to 40.
+//
+//	offset   event time   at the horizon 30   at the horizon 40
+//	7        28           is applied          is not read again
+//	8        31           waits               is applied
+//	9        29           is applied early    is passed over
+//	10       32           waits               is applied
+//	11       33           waits               is applied
+//
+//  1. After the first reading, the partition is applied up to offset 8 and looked at up to offset 12.
+//  2. The watermark minus grace is 31, but closed-through stops at the horizon. That closes [20, 30) with the records
+//     7 and 9. Its commit has the offset 8, and says that the records below offset 10 with times before 30 are counted.
+//  3. Further records cannot close any more spans, so the partition is paused.
+//  4. The new horizon is above 31, so the partition is read again from offset 8. Until the records up to 11 are back,
+//     closed-through cannot pass 31, the earliest time of those that waited.
+//
+// Each span has to get the records of a partition in offset order, or its result would depend on when it was declared.
+// So if a span [20, 32) were also known at the horizon 30, record 9 would wait too, since it shares that span with 8.
+//
+// A shard is the set of partitions whose records are aggregated together. Its spans wait for a commit if they end by
+// closed-through, and are final if they end by committed-through. A row is one object of a record, and a pane holds the
+// accumulators of a span. max_future refuses the rows whose event time is beyond a limit that follows the clock. A
+// bounded run, such as one under --until-end, reads each partition only up to where it ended at the start. Times are in
+// ns, and are event times, except for runStartedAt and each parameter now.
+
+// gate decides when the records of one shard are applied.
 type gate struct {
 	shard *shard
-	holds map[*partition]*hold
+	holds map[*partition]*hold // has an entry for each partition of the shard
 }
 
-// hold is the state of a partition whose records may have to wait.
+// hold is the gate's state for one partition.
 type hold struct {
-	state          spans.State
-	digestIsStored bool  // Digest is still to be compared with the ledger
-	digestThrough  int64 // the committed-through of Digest
-	runStartedAt   int64 // in a bounded run, the clock at the start; else MaxInt64
+	// state is what the partition's checkpoint stores about spans. Its Early describes the early records that are
+	// counted, whether by this worker or by an earlier owner of the partition.
+	state spans.State
+	// digestIsStored is set while state.Digest, a checksum of the open spans, comes from the last commit and has not
+	// been compared with the spans that this worker knows (declared.go).
+	digestIsStored bool
+	// digestThrough is the committed-through time for which state.Digest was computed.
+	digestThrough int64
+	// runStartedAt is the clock time at which a bounded run started. It is math.MaxInt64 in a run without an end.
+	runStartedAt int64
 
-	nextOffset        int64       // the offset that comes next; if it is above the partition's applied, records wait
-	earliestWaiting   int64       // the earliest time of those that wait; MaxInt64
-	wakeHorizon       int64       // one of them can be applied when the horizon is above this; MaxInt64
-	earliestRereading int64       // what waiting was, until all that was looked at is read again; MaxInt64
-	hasUnknownSchema  bool        // one of them may have rows when it is read again
-	earlyInPanes      spans.Early // the early records that the panes have; after a restart, fewer than are counted
-	earlyEndOffset    int64       // after a restart, the panes lack early records until the partition is read to here
-	paused            bool
+	// nextOffset is the offset of the next record that the gate expects. It equals offsets.applied if no record waits,
+	// and is above it otherwise. It goes back to offsets.applied when the partition is read again.
+	nextOffset int64
+	// earliestWaiting is the earliest event time of the records that wait, or math.MaxInt64 if none does.
+	earliestWaiting int64
+	// wakeHorizon says when the partition is read again: as soon as the horizon is above it. It is math.MaxInt64 if no
+	// record waits.
+	wakeHorizon int64
+	// earliestRereading takes over the value of earliestWaiting when the partition is read again, and keeps it until
+	// all records that were looked at have come back. It is math.MaxInt64 at other times.
+	earliestRereading int64
+	// hasUnknownSchema is set if a record waits whose schema id the registry did not know. It may have rows, with any
+	// event times, when it is read again. So no later record can be applied early.
+	hasUnknownSchema bool
+	// earlyInPanes describes the early records that this worker's panes have. After a restart these are fewer than
+	// those of state.Early, which are counted but have to be added to the panes again.
+	earlyInPanes spans.Early
+	// earlyEndOffset is the offset after the last early record of the commit from which this worker started, or 0 if
+	// that had none. The panes lack early records until the partition has been read up to it.
+	earlyEndOffset int64
+	// paused is set if the gate has paused the partition. It is separate from the partition's flow.paused.
+	paused bool
 }
 
+// restore creates the hold of a partition that has just been assigned, from its last commit.
 func (g *gate) restore(p *partition, pos checkpoint.Position) {
 	h := &hold{
-		state: pos.Checkpoint.Spans(), digestIsStored: true, digestThrough: pos.Checkpoint.Closed,
-		nextOffset: p.offsets.applied, earliestWaiting: math.MaxInt64, wakeHorizon: math.MaxInt64, earliestRereading: math.MaxInt64, runStartedAt: math.MaxInt64,
+		state:             pos.Checkpoint.Spans(),
+		digestIsStored:    true,
+		digestThrough:     pos.Checkpoint.Closed,
+		runStartedAt:      math.MaxInt64,
+		nextOffset:        p.offsets.applied,
+		earliestWaiting:   math.MaxInt64,
+		wakeHorizon:       math.MaxInt64,
+		earliestRereading: math.MaxInt64,
 	}
-	if pos.Stop != stream.None {
+	isBoundedRun := pos.Stop != stream.None
+	if isBoundedRun {
 		h.runStartedAt = pos.End.Asked
 	}
 	for _, run := range h.state.Early {
@@ -54,8 +112,8 @@ func (g *gate) restore(p *partition, pos checkpoint.Position) {
 	g.holds[p] = h
 }
 
-// horizon is the time before which the records of a partition can be applied. With --close-open, no more
-// spans are waited for.
+// horizon returns the event time before which the records of a partition can be applied. A bounded run with
+// --close-open waits for no more spans, so it has no horizon.
 func (g *gate) horizon(p *partition) int64 {
 	if g.shard.closeOpen && p.bounded() {
 		return math.MaxInt64
@@ -63,20 +121,23 @@ func (g *gate) horizon(p *partition) int64 {
 	return g.shard.declared.horizon
 }
 
-// completeFrom is the time from which the shard has all records. A span that begins before it is skipped.
+// completeFrom returns the event time from which the shard has the records of all its partitions, or None if it lacks
+// none. A span that begins before that time may be incomplete, and is skipped.
 func (g *gate) completeFrom() int64 {
-	whole := int64(stream.None)
+	from := int64(stream.None)
 	for _, h := range g.holds {
-		whole = max(whole, h.state.Whole)
+		from = max(from, h.state.Whole)
 	}
-	return whole
+	return from
 }
 
-// maxClosedThrough is the largest closed-through. It lies before spans that are not known, and before records
-// that wait or are counted and not read again.
+// maxClosedThrough returns how far closed-through may advance, or None if it has to stay where it is. It must pass
+// neither the horizon, nor a record that waits or is being read again.
 func (g *gate) maxClosedThrough() int64 {
 	limit := int64(math.MaxInt64)
 	for p, h := range g.holds {
+		// An earlier owner has counted early records that the panes do not have yet. If their span closed now, it would
+		// be written without them, and they would not even count as late.
 		if p.reachedOffset() < h.earlyEndOffset {
 			return stream.None
 		}
@@ -85,142 +146,218 @@ func (g *gate) maxClosedThrough() int64 {
 	return limit
 }
 
-// applyOrHold applies the records before the first one that has to wait, and looks at the others.
-func (g *gate) applyOrHold(p *partition, b *stream.Batch, now int64) (err error) {
+// applyOrHold applies the records of a batch up to the first one that has to wait, and looks at the others. If a record
+// of an earlier batch is still waiting, it only looks at them.
+func (g *gate) applyOrHold(p *partition, b *stream.Batch, now int64) error {
 	h := g.holds[p]
-	if h.nextOffset == p.offsets.applied {
-		head := *b
-		if stop := g.firstHeld(p, b, now); stop < b.Next {
-			cutBatch(&head, stop)
-			head.End, head.Floor = p.endAtFetch(b, now), nil
-		}
-		g.passEarly(p, &head)
-		err = g.shard.applyBatch(p, &head, now)
-		h.nextOffset, h.earlyInPanes = p.offsets.applied, h.earlyInPanes.From(p.offsets.applied)
+	var err error
+	noneWaits := h.nextOffset == p.offsets.applied
+	if noneWaits {
+		err = g.applyUntilHeld(p, b, now)
 	}
 	if err == nil && h.nextOffset < b.Next {
 		err = g.lookAhead(p, b, now)
 	}
-	if h.nextOffset >= p.offsets.lookedAhead {
+	allHaveComeBack := h.nextOffset >= p.offsets.lookedAhead
+	if allHaveComeBack {
 		h.earliestRereading = math.MaxInt64
 	}
 	return err
 }
 
-// firstHeld returns the offset of the first record that has to wait. One that is refused for being
-// ahead of the clock does not.
+// applyUntilHeld applies the records of a batch that come before the first one that has to wait.
+func (g *gate) applyUntilHeld(p *partition, b *stream.Batch, now int64) error {
+	h := g.holds[p]
+	head := *b
+	heldOffset := g.firstHeld(p, b, now)
+	if heldOffset < b.Next {
+		cutBatch(&head, heldOffset)
+		head.End = p.endAtFetch(b, now) // Without an End, the partition would seem to end where the batch was cut.
+		head.Floor = nil                // That watermark holds only after the whole batch.
+	}
+	g.passEarly(p, &head)
+	err := g.shard.applyBatch(p, &head, now)
+	h.nextOffset = p.offsets.applied
+	h.earlyInPanes = h.earlyInPanes.From(p.offsets.applied)
+	return err
+}
+
+// firstHeld returns the offset of the first record in a batch that has to wait, or b.Next if none has to. Records below
+// the committed offset never wait, because they have passed the gate before.
 func (g *gate) firstHeld(p *partition, b *stream.Batch, now int64) int64 {
 	horizon := g.horizon(p)
 	from, _ := slices.BinarySearch(b.Offsets, max(p.offsets.applied, p.offsets.committed))
 	if from == len(b.Offsets) {
 		return b.Next
 	}
+	// The tick is the clock reading from which timeLimit computes the limit of max_future.
 	p.updateTick(b.Offsets[from], now, g.shard.plan.MaxFuture, false)
 	for i := from; i < len(b.Offsets); i++ {
 		if b.Times[i] < horizon {
 			continue
 		}
-		if limit, _ := p.timeLimit(b.Offsets[i], g.shard.plan.MaxFuture); b.Times[i] <= limit {
+		// A row beyond the limit goes into no span, so it has nothing to wait for.
+		limit, _ := p.timeLimit(b.Offsets[i], g.shard.plan.MaxFuture)
+		if b.Times[i] <= limit {
 			return b.Offsets[i]
 		}
 	}
 	return b.Next
 }
 
-// lookAhead takes the records of a batch that follow one which waits.
+// lookAhead takes the records of a batch that are at or after the first one that waits. It applies some of them early,
+// notes the others as waiting, and moves the partition's event time on. The applied offset stays where it is.
 func (g *gate) lookAhead(p *partition, b *stream.Batch, now int64) error {
-	s, h := g.shard, g.holds[p]
-	if p.idle.notWaitedFor && b.Next > p.offsets.lookedAhead {
+	s := g.shard
+	h := g.holds[p]
+	hasNewRecords := b.Next > p.offsets.lookedAhead
+	if p.idle.notWaitedFor && hasNewRecords {
+		// Spans may have closed without this partition while it was idle, so they open again for its records.
 		p.idle.notWaitedFor = false
 		s.resetClosedThrough()
 		s.noteSilence(p, b, now)
 	}
-	before, evaluated := p.progress, false
+	progressBefore := p.progress
 	limit, _ := p.timeLimit(b.Next-1, s.plan.MaxFuture)
-	horizon := g.horizon(p)
-	h.hasUnknownSchema = h.hasUnknownSchema || slices.ContainsFunc(b.Bad, func(r stream.BadRecord) bool { return r.Unknown && r.Offset >= h.nextOffset })
-	from, _ := slices.BinarySearch(b.Offsets, h.nextOffset)
-	var to int
-	for i := from; i < len(b.Offsets); i = to {
-		_, to = b.RecordAt(i)
-		first, last := slices.Min(b.Times[i:to]), slices.Max(b.Times[i:to])
-		if h.earlyInPanes.Has(b.Offsets[i], last) {
-			continue
-		}
-		run, early := g.earlyRun(h, b.Offsets[i], last, min(horizon, limit))
-		if !early {
-			h.earliestWaiting, h.wakeHorizon = min(h.earliestWaiting, first), min(h.wakeHorizon, max(min(last, limit), horizon))
-			continue
-		}
-		if !evaluated {
-			s.store.Evaluate(p.Source, b)
-			evaluated = true
-		}
-		if err := g.applyEarly(p, b, i, to, run); err != nil {
-			return err
-		}
+	if err := g.applyEarlyOrWait(p, b, limit); err != nil {
+		return err
 	}
 	if h.earliestWaiting < s.closedThrough {
-		s.resetClosedThrough()
+		s.resetClosedThrough() // A span that is closed but not committed may still need a record that waits.
 	}
-	g.readAhead(p, b, max(h.nextOffset, p.offsets.lookedAhead), limit, now)
-	s.noteProgress(p, &before, b, now)
-	if h.nextOffset, p.offsets.lookedAhead = b.Next, max(p.offsets.lookedAhead, b.Next); p.bounded() {
-		p.lastCommit.own = false // the commit says how far the partition was looked at
+
+	firstNewOffset := max(h.nextOffset, p.offsets.lookedAhead)
+	g.noteEventTimes(p, b, firstNewOffset, limit, now)
+	s.noteProgress(p, &progressBefore, b, now)
+	h.nextOffset = b.Next
+	p.offsets.lookedAhead = max(p.offsets.lookedAhead, b.Next)
+	if p.bounded() {
+		// The checkpoint of a bounded run says how far the partition was looked at, so it has to be committed again.
+		p.lastCommit.own = false
 	}
 	return nil
 }
 
-// earlyRun reports whether a record can be applied before those that wait. That is so if it shares no
-// span with them: each span gets its records in the order of their offsets.
-func (g *gate) earlyRun(h *hold, offset, last, horizon int64) (run spans.Run, ok bool) {
-	if last >= min(horizon, h.earliestWaiting) || h.hasUnknownSchema {
-		return run, false
+// applyEarlyOrWait decides for each record of a batch, from the hold's nextOffset on, whether it is applied early or
+// waits. limit is the largest event time that max_future accepts.
+func (g *gate) applyEarlyOrWait(p *partition, b *stream.Batch, limit int64) error {
+	h := g.holds[p]
+	horizon := g.horizon(p)
+	if !h.hasUnknownSchema {
+		h.hasUnknownSchema = slices.ContainsFunc(b.Bad, func(r stream.BadRecord) bool {
+			return r.Unknown && r.Offset >= h.nextOffset
+		})
 	}
-	run = spans.Run{Offset: offset + 1, Time: g.shard.declared.Gap(min(horizon, h.earliestWaiting), g.shard.committedThrough)}
-	return run, last < run.Time && h.state.Early.Fits(run)
+
+	evaluated := false // The spec's expressions are evaluated for the batch only if one of its records is applied.
+	firstRow, _ := slices.BinarySearch(b.Offsets, h.nextOffset)
+	var to int
+	for from := firstRow; from < len(b.Offsets); from = to {
+		_, to = b.RecordAt(from) // The record has the rows [from, to).
+		earliestTime := slices.Min(b.Times[from:to])
+		latestTime := slices.Max(b.Times[from:to])
+		if h.earlyInPanes.Has(b.Offsets[from], latestTime) {
+			continue // It was applied early the last time that it was read.
+		}
+		run, isEarly := g.earlyRun(h, b.Offsets[from], latestTime, min(horizon, limit))
+		if !isEarly {
+			// The record needs a horizon above all its rows, apart from those that max_future refuses. If it waits only
+			// because of other records, the horizon still has to move, or it would be read again for nothing.
+			neededHorizon := max(min(latestTime, limit), horizon)
+			h.wakeHorizon = min(h.wakeHorizon, neededHorizon)
+			h.earliestWaiting = min(h.earliestWaiting, earliestTime)
+			continue
+		}
+		if !evaluated {
+			g.shard.store.Evaluate(p.Source, b)
+			evaluated = true
+		}
+		if err := g.applyEarly(p, b, from, to, run); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// applyEarly applies the record in rows [from, to).
-func (g *gate) applyEarly(p *partition, b *stream.Batch, from, to int, run spans.Run) (err error) {
-	s, h := g.shard, g.holds[p]
+// earlyRun reports whether the record at an offset can be applied before those that wait. latestTime is the latest
+// event time of its rows, and has to be before horizon. The record must also share no open span with the records that
+// wait, since each span gets its records in offset order.
+//
+// If ok is set, run is how a checkpoint describes the record: as one of all those below run.Offset with times before
+// run.Time. A checkpoint has room for only a few runs, and a record whose run does not fit has to wait.
+func (g *gate) earlyRun(h *hold, offset, latestTime, horizon int64) (run spans.Run, ok bool) {
+	waitingFrom := min(horizon, h.earliestWaiting)
+	if latestTime >= waitingFrom || h.hasUnknownSchema {
+		return spans.Run{}, false
+	}
+	// Gap goes back from waitingFrom to the nearest time that no open span reaches across.
+	run = spans.Run{Offset: offset + 1, Time: g.shard.declared.Gap(waitingFrom, g.shard.committedThrough)}
+	return run, latestTime < run.Time && h.state.Early.Fits(run)
+}
+
+// applyEarly applies the record in the rows [from, to) of a batch before those that wait, and remembers it by its run.
+func (g *gate) applyEarly(p *partition, b *stream.Batch, from, to int, run spans.Run) error {
+	s := g.shard
+	h := g.holds[p]
 	s.noteFields(p, b.Fields)
-	if !h.state.Early.Has(b.Offsets[from], slices.Max(b.Times[from:to])) {
+	countedByEarlierOwner := h.state.Early.Has(b.Offsets[from], slices.Max(b.Times[from:to]))
+	if !countedByEarlierOwner {
 		p.countEarly(b, from, 1)
 	}
-	if b.Several {
-		err = s.applyRecords(p, b, from, to, math.MaxInt64, true)
+
+	const (
+		noTimeLimit  = math.MaxInt64 // The caller has checked max_future.
+		firstReading = true          // spanKind finds out by state.Early whether the record is counted already.
+	)
+	var err error
+	if b.Several { // The batch has records with several rows.
+		err = s.applyRecords(p, b, from, to, noTimeLimit, firstReading)
 	} else {
-		_, _, err = s.kind.applyRun(p, b, from, to, math.MaxInt64, true)
+		_, _, err = s.kind.applyRun(p, b, from, to, noTimeLimit, firstReading)
 	}
-	h.state.Early, h.earlyInPanes, p.lastCommit.own = h.state.Early.With(run), h.earlyInPanes.With(run), false
+	h.state.Early = h.state.Early.With(run)
+	h.earlyInPanes = h.earlyInPanes.With(run)
+	p.lastCommit.own = false // The checkpoint has changed although the offset has not, so it has to be committed again.
 	return err
 }
 
-// passEarly notes the records of a batch that were counted early.
+// passEarly is called just before the applied offset passes the records of a batch. Those that were counted early are
+// then no longer ahead of the offset, so it takes back what countEarly has added for them.
 func (g *gate) passEarly(p *partition, b *stream.Batch) {
 	early := g.holds[p].state.Early
-	from, _ := slices.BinarySearch(b.Offsets, max(p.offsets.applied, p.offsets.committed))
+	firstRow, _ := slices.BinarySearch(b.Offsets, max(p.offsets.applied, p.offsets.committed))
 	var to int
-	for i := from; i < len(b.Offsets) && early.Has(b.Offsets[i], stream.None); i = to {
-		if _, to = b.RecordAt(i); early.Has(b.Offsets[i], slices.Max(b.Times[i:to])) {
-			p.countEarly(b, i, -1)
+	for from := firstRow; from < len(b.Offsets); from = to {
+		// None is before the time of every run, so this asks only whether any run reaches as far as this offset.
+		if !early.Has(b.Offsets[from], stream.None) {
+			return
+		}
+		_, to = b.RecordAt(from)
+		if early.Has(b.Offsets[from], slices.Max(b.Times[from:to])) {
+			p.countEarly(b, from, -1)
 		}
 	}
 }
 
-// countEarly keeps the accounts equal to the offsets, for the record that begins at a row.
+// countEarly keeps the counts of a partition in step with its offsets, for the early record that begins at the row
+// from. sign is 1 when the record is applied, and -1 when the applied offset passes it.
+//
+// counts.Early is how many records are counted ahead of the offset. counts.Further is the number of rows beyond the
+// first of each record, which applyBatch adds once more when the offset passes the record.
 func (p *partition) countEarly(b *stream.Batch, from int, sign int64) {
 	m, to := b.RecordAt(from)
+	rows := to - from + m.Filtered + m.Deleted // The decoder has left the filtered and deleted rows out of the batch.
 	p.uncommitted.counts.Early += sign
-	p.uncommitted.counts.Further += sign * int64(to-from+m.Filtered+m.Deleted-1)
+	p.uncommitted.counts.Further += sign * int64(rows-1)
 }
 
-// readAhead moves event time on by the records from an offset on, which are seen for the first time.
-func (g *gate) readAhead(p *partition, b *stream.Batch, offset, limit, now int64) {
+// noteEventTimes moves the partition's largest event time and its watermark on, by the rows of a batch from fromOffset
+// on. These are the rows that the gate sees for the first time. Rows with a time beyond limit do not count, because
+// max_future refuses them.
+func (g *gate) noteEventTimes(p *partition, b *stream.Batch, fromOffset, limit, now int64) {
 	s := g.shard
 	s.scratch.ignoredRows = s.scratch.ignoredRows[:0]
-	from, _ := slices.BinarySearch(b.Offsets, offset)
+	from, _ := slices.BinarySearch(b.Offsets, fromOffset)
 	for i := from; i < len(b.Offsets); i++ {
 		if b.Times[i] > limit {
 			s.ignoreTimes(i, i+1)
@@ -232,29 +369,59 @@ func (g *gate) readAhead(p *partition, b *stream.Batch, offset, limit, now int64
 	p.progress.noteRecords(timed, from, p.endAtFetch(b, now), s.plan.LastRecords())
 }
 
-// request has partitions read again whose records can be applied now, and pauses those of which enough is known.
+// request adds to the request for the next poll what has to happen to the partitions in which records wait. Such a
+// partition is read again if the horizon has moved far enough, and is otherwise paused once the gate has seen enough.
 func (g *gate) request(r *Request) {
 	for _, p := range g.shard.partitions {
 		h := g.holds[p]
-		if h.nextOffset == p.offsets.applied {
+		noneWaits := h.nextOffset == p.offsets.applied
+		if noneWaits {
 			continue
 		}
 		horizon := g.horizon(p)
-		enough := h.nextOffset >= max(p.offsets.lookedAhead, h.earlyEndOffset) && !p.bounded() && p.progress.watermark > horizon && p.progress.watermark-horizon >= g.shard.plan.Grace
+		seenEnough := g.hasSeenEnough(p, h, horizon)
 		switch {
 		case horizon > h.wakeHorizon:
 			r.Again = append(r.Again, Offset{Partition: p.ID, At: p.offsets.applied})
-			h.nextOffset, h.earliestRereading, h.earliestWaiting, h.wakeHorizon = p.offsets.applied, min(h.earliestRereading, h.earliestWaiting), math.MaxInt64, math.MaxInt64
-			h.hasUnknownSchema, h.paused, p.flow.paused = false, false, false
-		case enough && !h.paused:
-			h.paused, r.Pause = true, append(r.Pause, p.ID)
-		case !enough && h.paused:
-			h.paused, r.Resume = false, append(r.Resume, p.ID)
+			h.rewind(p)
+		case seenEnough && !h.paused:
+			h.paused = true
+			r.Pause = append(r.Pause, p.ID)
+		case !seenEnough && h.paused:
+			h.paused = false
+			r.Resume = append(r.Resume, p.ID)
 		}
 	}
 }
 
-// gateHoldsBack reports whether closed-through waits for records of p that were read before, and are not applied.
+// hasSeenEnough reports whether looking at more records of a partition cannot close any more spans, because its
+// watermark is already grace past the horizon.
+func (g *gate) hasSeenEnough(p *partition, h *hold, horizon int64) bool {
+	if h.nextOffset < max(p.offsets.lookedAhead, h.earlyEndOffset) {
+		return false // Closed-through waits for records that have been seen before, and have not come back yet.
+	}
+	if p.bounded() {
+		return false // The run cannot end before it has read the partition up to its bound.
+	}
+	watermark := p.progress.watermark
+	return watermark > horizon && watermark-horizon >= g.shard.plan.Grace
+}
+
+// rewind prepares the hold of a partition for reading it again from its applied offset. The gate then decides afresh
+// which records wait.
+func (h *hold) rewind(p *partition) {
+	h.nextOffset = p.offsets.applied
+	h.earliestRereading = min(h.earliestRereading, h.earliestWaiting)
+	h.earliestWaiting = math.MaxInt64
+	h.wakeHorizon = math.MaxInt64
+	h.hasUnknownSchema = false
+	// Request.Again also resumes the partition, whoever has paused it.
+	h.paused = false
+	p.flow.paused = false
+}
+
+// gateHoldsBack reports whether closed-through may be waiting for records of a partition that have been seen, by this
+// worker or an earlier owner, and that the applied offset has not passed yet. It is false for a shard without a gate.
 func (s *shard) gateHoldsBack(p *partition) bool {
 	return s.gate != nil && max(p.offsets.lookedAhead, s.gate.holds[p].earlyEndOffset) > p.offsets.applied
 }
