@@ -5,65 +5,80 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
-// This file divides the rows of a stretch if each span is for one group. For a row, the spans of other groups
-// do not exist. All else goes by time alone: when a row is applied, and how far the shard is committed.
+// This file matches rows with spans by their values, for specs in which each span is for one group.
+//
+// A span is a window that a record of another topic declares. If the same name is in window.keep and in group_by, a
+// span holds only the rows that have its value: a print job holds the readings of its own printer. These values are the
+// match key. For a row, the spans with other keys do not exist. Everything else goes by time alone, such as when a row
+// is applied and how far the shard is committed.
+//
+// A stretch is a range of event time in which no span begins or ends, with the spans that cover it (spanplace.go). For
+// example, take a stretch with the jobs J1 of printer A and J2 of printer B, and four rows of the printers A, C, B and
+// A. They are split into three parts: the rows 0 and 3 with J1, row 1 with no span, and row 2 with J2.
 
-// stretchPart is rows of a stretch that are in the same spans. Its stretch has only these.
+// stretchPart has the rows of a stretch that are in the same spans. Its own stretch lists only these spans.
 type stretchPart struct {
 	stretch
 	rows windows.Selection
 }
 
-// matcher is the memory for the parts of one stretch.
+// matcher has the parts of the stretch that was split last. Its memory is reused for each stretch.
 type matcher struct {
 	parts     []stretchPart
-	lists     [][]int32 // the rows of each part
-	partByKey map[string]int
-	key       []byte
+	partRows  [][]int32      // partRows[i] has the rows of parts[i]; further entries are spare memory
+	partByKey map[string]int // the index in parts for each match key
+	key       []byte         // the match key of the row or span that is being looked up
 }
 
-// split returns the parts of some rows, of which there is at least one. They are valid until the next call.
+// split divides rows of a stretch into parts by their match keys. There must be at least one row. If the spec matches
+// nothing, all rows are one part. The parts are valid until the next call.
 func (k *spanKind) split(p *partition, at *stretch, rows windows.Selection) []stretchPart {
-	m, store := &k.matcher, k.shard.store
-	if m.parts = m.parts[:0]; len(k.shard.plan.Spans.Matched) == 0 {
-		m.parts = append(m.parts, stretchPart{*at, rows})
+	m := &k.matcher
+	store := k.shard.store
+	m.parts = m.parts[:0]
+	if len(k.shard.plan.Spans.Matched) == 0 {
+		m.parts = append(m.parts, stretchPart{stretch: *at, rows: rows})
 		return m.parts
 	}
+
 	clear(m.partByKey)
 	for n := range rows.Length() {
 		m.key = store.AppendMatch(m.key[:0], &p.Panes, rows.At(n))
 		m.add(rows.At(n), at.beforeCommittedThrough)
 	}
 	for i := range m.parts {
-		m.parts[i].rows = windows.Listed(m.lists[i])
+		m.parts[i].rows = windows.Listed(m.partRows[i])
 	}
 	for _, span := range at.open {
-		if of := m.partOf(store, span); of != nil {
-			of.open = append(of.open, span)
+		if part := m.partOf(store, span); part != nil {
+			part.open = append(part.open, span)
 		}
 	}
 	for _, span := range at.skipped {
-		if of := m.partOf(store, span); of != nil {
-			of.skipped = append(of.skipped, span)
+		if part := m.partOf(store, span); part != nil {
+			part.skipped = append(part.skipped, span)
 		}
 	}
 	return m.parts
 }
 
-// add adds a row to the part that has its key.
-func (m *matcher) add(row int, closed bool) {
+// add adds a row to the part for m.key, and creates that part if this is its first row. A new part takes
+// beforeCommittedThrough from the stretch that is being split.
+func (m *matcher) add(row int, beforeCommittedThrough bool) {
 	i, ok := m.partByKey[string(m.key)]
 	if !ok {
-		if i = len(m.parts); i == len(m.lists) {
-			m.lists = append(m.lists, nil)
+		i = len(m.parts)
+		if i == len(m.partRows) {
+			m.partRows = append(m.partRows, nil)
 		}
-		m.partByKey[string(m.key)], m.lists[i] = i, m.lists[i][:0]
-		m.parts = append(m.parts, stretchPart{stretch: stretch{beforeCommittedThrough: closed}})
+		m.partByKey[string(m.key)] = i
+		m.partRows[i] = m.partRows[i][:0]
+		m.parts = append(m.parts, stretchPart{stretch: stretch{beforeCommittedThrough: beforeCommittedThrough}})
 	}
-	m.lists[i] = append(m.lists[i], int32(row))
+	m.partRows[i] = append(m.partRows[i], int32(row))
 }
 
-// partOf returns the part whose rows belong to a span, or nil.
+// partOf returns the part whose rows belong to a span, or nil if no row has the span's match key.
 func (m *matcher) partOf(store *windows.Store, span *stream.Span) *stretchPart {
 	m.key = store.AppendMatchOf(m.key[:0], span)
 	if i, ok := m.partByKey[string(m.key)]; ok {

@@ -8,32 +8,61 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
-// This file puts rows in the spans that hold their times. A row counts once, in however many spans it is.
+// This file puts rows into the spans that hold their event times, and counts their outcomes.
+//
+// A span is a window that a record of another topic declares. Spans may overlap and leave gaps, so a row, which is one
+// object of a record, can be in any number of them. It is counted once all the same. The spans that end by the event
+// time committed-through are final. A span is skipped, and gets no result, if it began before reading did.
+//
+// Rows are placed by stretches of event time. For example, with committed-through at 20 and no skipped span:
+//
+//	spans     [10, 20)  [15, 40)  [25, 30)  [45, 50)
+//
+//	stretch   open spans            outcome of a row
+//	10 to 14  none                  late
+//	15 to 19  [15, 40)              aggregated, and partly late because [10, 20) is written
+//	20 to 24  [15, 40)              aggregated
+//	25 to 29  [25, 30), [15, 40)    aggregated
+//	30 to 39  [15, 40)              aggregated
+//	40 to 44  none                  outside
+//
+// The gate (gate.go) lets a record through only when its spans are known. It looks at the records behind one that
+// waits, and applies some of them early, so these arrive here a second time. The parameter firstReading is false for
+// rows that are counted already, such as those that a replay reads again to rebuild the open spans.
 
-// stretch is a stretch of event time in which all rows have the same fate.
+// stretch is a range of event time in which no span begins or ends, so that all its rows have the same outcome.
 type stretch struct {
-	first, last            int64
-	open                   []*stream.Span // that hold it, and are to be written
-	skipped                []*stream.Span // that hold it, and lack records from before the start
-	beforeCommittedThrough bool           // it is before committed-through
+	first, last            int64          // its first and its last event time, both inclusive
+	open                   []*stream.Span // the spans that cover it and are still to be written
+	skipped                []*stream.Span // the spans that cover it and lack records from before the start of reading
+	beforeCommittedThrough bool           // whether it lies before committed-through
 }
 
-func (k *spanKind) stretchAt(t int64) (at stretch) {
-	s, d := k.shard, &k.shard.declared
-	d.spansOver, at.first, at.last = d.Over(d.spansOver[:0], t)
+// stretchAt returns the stretch around an event time. Its list of open spans is valid until the next call.
+func (k *spanKind) stretchAt(eventTime int64) stretch {
+	s := k.shard
+	declared := &s.declared
+	var at stretch
+	declared.spansOver, at.first, at.last = declared.Over(declared.spansOver[:0], eventTime)
+
+	// A row without a span is outside, late or skipped, depending on the side of these two times that it is on. So a
+	// stretch must not reach across them.
 	for _, edge := range []int64{s.committedThrough, s.skippedThrough()} {
-		if t < edge {
+		if eventTime < edge {
 			at.last = min(at.last, edge-1)
 		} else {
 			at.first = max(at.first, edge)
 		}
 	}
-	whole := k.gate.completeFrom()
-	at.open, at.beforeCommittedThrough = d.spansOver[:0], t < s.committedThrough
-	for _, span := range d.spansOver {
+	at.beforeCommittedThrough = eventTime < s.committedThrough
+
+	completeFrom := k.gate.completeFrom()
+	at.open = declared.spansOver[:0] // The list is filtered in place.
+	for _, span := range declared.spansOver {
 		switch {
 		case span.End <= s.committedThrough:
-		case span.Start < whole:
+			// The span is final, and takes no more rows.
+		case span.Start < completeFrom:
 			at.skipped = append(at.skipped, span)
 		default:
 			at.open = append(at.open, span)
@@ -42,134 +71,185 @@ func (k *spanKind) stretchAt(t int64) (at stretch) {
 	return at
 }
 
-// isLate reports whether rows are in no open span, and before the end of one that is decided.
+// isLate reports whether the rows of the stretch come too late: they are before committed-through, and each span that
+// holds them, if there is any, is final.
 func (at *stretch) isLate() bool {
 	return len(at.open) == 0 && len(at.skipped) == 0 && at.beforeCommittedThrough
 }
 
-// count adds rows that are neither late nor refused.
-func (at *stretch) count(rows *Fates, n int) {
+// count adds n rows of the stretch to outcomes. The rows are neither late nor refused.
+func (at *stretch) count(outcomes *Fates, n int) {
 	switch {
 	case len(at.open) > 0:
-		rows.Aggregated += int64(n)
+		outcomes.Aggregated += int64(n)
 	case len(at.skipped) > 0:
-		rows.Skipped += int64(n)
+		outcomes.Skipped += int64(n)
 	default:
-		rows.Outside += int64(n)
+		outcomes.Outside += int64(n)
 	}
 }
 
-// fold adds rows to their spans, and returns those that all of them refuse, ascending. Each span decides for
-// itself, since a replay has only those that are still open.
-func (k *spanKind) fold(p *partition, b *stream.Batch, at *stretch, rows windows.Selection, live bool) (refused []windows.Refusal) {
-	for _, span := range at.open {
-		refused = append(refused, k.shard.store.AccumulateIn(&p.Panes, b, span, rows)...)
+// count is stretch.count, but also counts the rows as partly late if they are in an open span and may have missed
+// another one that is written. No span has been written if committed-through is only the time up to which spans are
+// skipped.
+func (k *spanKind) count(at *stretch, outcomes *Fates, n int) {
+	at.count(outcomes, n)
+	if at.beforeCommittedThrough && len(at.open) > 0 && k.shard.committedThrough > k.shard.skippedThrough() {
+		outcomes.LatePartial += int64(n)
 	}
-	slices.SortStableFunc(refused, byRefusedRow)
-	byAll := refused[:0]
-	for rest := refused; len(rest) > 0; {
-		r, n := rest[0], 1
-		for n < len(rest) && rest[n].Row == r.Row {
-			n++
+}
+
+// addToSpans accumulates rows in each open span of their stretch. It returns the rows that all these spans refuse, for
+// example because of max_groups, in ascending order. A row that only some of them refuse still counts as aggregated,
+// and is noted as a loss.
+//
+// Each span decides for itself, because a replay has only the spans that are still open, and has to put the same rows
+// into them.
+func (k *spanKind) addToSpans(
+	p *partition, b *stream.Batch, at *stretch, rows windows.Selection, firstReading bool,
+) []windows.Refusal {
+	var refusals []windows.Refusal
+	for _, span := range at.open {
+		refusals = append(refusals, k.shard.store.AccumulateIn(&p.Panes, b, span, rows)...)
+	}
+	slices.SortStableFunc(refusals, byRefusedRow)
+
+	refusedByAll := refusals[:0] // The list is filtered in place.
+	for rest := refusals; len(rest) > 0; {
+		r := rest[0]
+		refusingSpans := 1
+		for refusingSpans < len(rest) && rest[refusingSpans].Row == r.Row {
+			refusingSpans++
 		}
-		if rest = rest[n:]; n == len(at.open) {
-			byAll = append(byAll, r)
-		} else if live {
+		rest = rest[refusingSpans:]
+		if refusingSpans == len(at.open) {
+			refusedByAll = append(refusedByAll, r)
+		} else if firstReading {
 			p.recordLoss(Grouping, 1, 1, stream.DeadLetter{Partition: p.ID, Offset: b.Offsets[r.Row], Reason: r.Reason})
 		}
 	}
-	return byAll
+	return refusedByAll
 }
 
-func (k *spanKind) applyRun(p *partition, b *stream.Batch, i, until int, limit int64, live bool) (j int, largest int64, err error) {
-	s, h := k.shard, k.gate.holds[p]
-	offset, t := b.Offsets[i], b.Times[i]
-	seen := offset < p.offsets.lookedAhead // its time has moved the watermark already
-	if seen {
-		front, _ := slices.BinarySearch(b.Offsets, p.offsets.lookedAhead)
-		until = min(until, front)
+// applyRun applies the row from, and those after it that are in the same stretch, come before the row until, and have
+// event times of at most limit. Each row is a record. It returns the first row that it has not applied, and the largest
+// event time of those that it has.
+func (k *spanKind) applyRun(
+	p *partition, b *stream.Batch, from, until int, limit int64, firstReading bool,
+) (next int, largestTime int64, err error) {
+	s := k.shard
+	h := k.gate.holds[p]
+	offset := b.Offsets[from]
+	eventTime := b.Times[from]
+
+	// Rows that the gate has looked at have moved the watermark already, so they do not share a run with new ones.
+	lookedAt := offset < p.offsets.lookedAhead
+	if lookedAt {
+		firstNewRow, _ := slices.BinarySearch(b.Offsets, p.offsets.lookedAhead)
+		until = min(until, firstNewRow)
 	}
-	if h.state.Early.Has(offset, stream.None) { // some of the following rows are early
-		until, live = i+1, live && !h.state.Early.Has(offset, t)
+	// As long as this or a later record may have been applied early, the rows are taken one by one.
+	earlyRecordsFollow := h.state.Early.Has(offset, stream.None)
+	if earlyRecordsFollow {
+		until = from + 1
+		firstReading = firstReading && !h.state.Early.Has(offset, eventTime)
 	}
-	at := k.stretchAt(t)
-	j, largest = sameRange(b.Times, i, until, at.first, min(at.last, limit))
-	known := len(s.scratch.ignoredRows)
-	if h.state.Settled = max(h.state.Settled, largest+1); !h.earlyInPanes.Has(offset, t) {
-		err = k.applyStretch(p, b, &at, i, j, live)
+
+	at := k.stretchAt(eventTime)
+	next, largestTime = sameRange(b.Times, from, until, at.first, min(at.last, limit))
+	ignoredBefore := len(s.scratch.ignoredRows)
+	h.state.Settled = max(h.state.Settled, largestTime+1) // Settled is after the times of all applied records.
+	alreadyInPanes := h.earlyInPanes.Has(offset, eventTime)
+	if !alreadyInPanes {
+		err = k.applyStretch(p, b, &at, from, next, firstReading)
 	}
-	if seen {
-		s.scratch.ignoredRows = s.scratch.ignoredRows[:known]
-		s.ignoreTimes(i, j)
+	if lookedAt {
+		// The watermark has to ignore all these rows. applyStretch may have listed some, and none may be listed twice.
+		s.scratch.ignoredRows = s.scratch.ignoredRows[:ignoredBefore]
+		s.ignoreTimes(from, next)
 	}
-	return j, largest, err
+	return next, largestTime, err
 }
 
-// applyStretch applies rows [from, to), each of which is a record.
-func (k *spanKind) applyStretch(p *partition, b *stream.Batch, at *stretch, from, to int, live bool) error {
-	rows := k.shard.passingRows(p, b, from, to, live)
+// applyStretch applies the rows [from, to) of one stretch, each of which is a record. It leaves out those that are
+// filtered or duplicates, and splits the others by group if each span is for one group.
+func (k *spanKind) applyStretch(p *partition, b *stream.Batch, at *stretch, from, to int, firstReading bool) error {
+	rows := k.shard.passingRows(p, b, from, to, firstReading)
 	if rows.Length() == 0 {
 		return nil
 	}
 	parts := k.split(p, at, rows)
 	for i := range parts {
-		if err := k.applyPart(p, b, &parts[i].stretch, parts[i].rows, live); err != nil {
+		if err := k.applyPart(p, b, &parts[i].stretch, parts[i].rows, firstReading); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (k *spanKind) applyPart(p *partition, b *stream.Batch, at *stretch, rows windows.Selection, live bool) error {
+// applyPart applies rows that are in the same spans, each of which is a record. It returns an error if a row is refused
+// under on_error: fail.
+func (k *spanKind) applyPart(
+	p *partition, b *stream.Batch, at *stretch, rows windows.Selection, firstReading bool,
+) error {
 	s := k.shard
 	if at.isLate() {
-		s.applyLate(p, b, rows, b.Times[rows.At(0)]+1, live)
+		// applyLate tells late rows from skipped ones by the end of their window. These rows may never have had a span,
+		// so it gets the earliest end that a span with the first of them could have.
+		windowEnd := b.Times[rows.At(0)] + 1
+		s.applyLate(p, b, rows, windowEnd, firstReading)
 		return nil
 	}
-	refused := k.fold(p, b, at, rows, live)
-	if live {
-		var fates Fates
-		k.count(at, &fates, rows.Length()-len(refused))
-		p.uncommitted.counts.count(fates)
+	refused := k.addToSpans(p, b, at, rows, firstReading)
+	if firstReading {
+		var outcomes Fates
+		k.count(at, &outcomes, rows.Length()-len(refused))
+		p.uncommitted.counts.count(outcomes)
 	}
-	return s.refuseRows(p, b, refused, live)
+	return s.refuseRows(p, b, refused, firstReading)
 }
 
-// count also notes rows that are in an open span, and may have missed one that is written.
-func (k *spanKind) count(at *stretch, rows *Fates, n int) {
-	if at.count(rows, n); at.beforeCommittedThrough && len(at.open) > 0 && k.shard.committedThrough > k.shard.skippedThrough() {
-		rows.LatePartial += int64(n)
-	}
-}
-
-// applyRecord applies the rows of a record in their order, which must not depend on where stretches end. The
-// pane of a row is its time.
-func (k *spanKind) applyRecord(p *partition, b *stream.Batch, r *record, live bool) {
-	s, h := k.shard, k.gate.holds[p]
-	last := slices.Max(b.Times[r.from:r.to])
-	r.alreadyTimed, r.alreadyCounted = r.Offset < p.offsets.lookedAhead, h.state.Early.Has(r.Offset, last)
-	if h.earlyInPanes.Has(r.Offset, last) {
+// applyRecord applies one record of a batch in which records have several rows. r.passing lists its rows that are
+// neither filtered nor duplicates, and with spans the pane of each of them is simply its event time. The caller counts
+// the record afterwards, by what is noted in r.
+//
+// The rows are accumulated in the order that they have in the record, which must not depend on where stretches end.
+func (k *spanKind) applyRecord(p *partition, b *stream.Batch, r *record, firstReading bool) {
+	s := k.shard
+	h := k.gate.holds[p]
+	latestTime := slices.Max(b.Times[r.from:r.to])
+	r.alreadyTimed = r.Offset < p.offsets.lookedAhead
+	r.alreadyCounted = h.state.Early.Has(r.Offset, latestTime)
+	if h.earlyInPanes.Has(r.Offset, latestTime) { // This worker has applied the record early.
 		r.alreadyCounted = true
 		return
 	}
+
 	var late []paneRow
 	var refused []windows.Refusal
 	slices.SortFunc(r.passing, byRow)
-	var j int
-	for i := 0; i < len(r.passing); i = j {
-		at, list := k.stretchAt(r.passing[i].pane), s.scratch.rows[:0]
-		for j = i; j < len(r.passing) && at.first <= r.passing[j].pane && r.passing[j].pane <= at.last; j++ {
-			list, h.state.Settled = append(list, r.passing[j].row), max(h.state.Settled, r.passing[j].pane+1)
+	for next := 0; next < len(r.passing); {
+		// Each round takes the next row, and those that follow it in the same stretch.
+		at := k.stretchAt(r.passing[next].pane)
+		rows := s.scratch.rows[:0]
+		for ; next < len(r.passing); next++ {
+			eventTime := r.passing[next].pane
+			if eventTime < at.first || eventTime > at.last {
+				break
+			}
+			rows = append(rows, r.passing[next].row)
+			h.state.Settled = max(h.state.Settled, eventTime+1) // Settled is after the times of all applied records.
 		}
-		s.scratch.rows = list
-		for _, part := range k.split(p, &at, windows.Listed(list)) {
+		s.scratch.rows = rows
+
+		for _, part := range k.split(p, &at, windows.Listed(rows)) {
 			if part.isLate() {
 				late = appendTimed(late, b, part.rows)
 				continue
 			}
-			lost := k.fold(p, b, &part.stretch, part.rows, live && !r.alreadyCounted)
-			k.count(&part.stretch, &r.openRows, part.rows.Length()-len(lost))
-			refused = append(refused, lost...)
+			refusedInPart := k.addToSpans(p, b, &part.stretch, part.rows, firstReading && !r.alreadyCounted)
+			k.count(&part.stretch, &r.openRows, part.rows.Length()-len(refusedInPart))
+			refused = append(refused, refusedInPart...)
 		}
 	}
 	slices.SortFunc(late, byRow)
@@ -179,29 +259,35 @@ func (k *spanKind) applyRecord(p *partition, b *stream.Batch, r *record, live bo
 
 func byRefusedRow(a, b windows.Refusal) int { return cmp.Compare(a.Row, b.Row) }
 
-// appendTimed appends rows, each with its time as its pane.
+// appendTimed appends rows of a batch to dst, each with its event time as its pane.
 func appendTimed(dst []paneRow, b *stream.Batch, rows windows.Selection) []paneRow {
 	for n := range rows.Length() {
-		dst = append(dst, paneRow{b.Times[rows.At(n)], int32(rows.At(n))})
+		dst = append(dst, paneRow{pane: b.Times[rows.At(n)], row: int32(rows.At(n))})
 	}
 	return dst
 }
 
-// arrange moves the refused and the late rows to the front of passing. All three ascend by row.
+// arrange puts r.passing into the order in which a record is counted: first the refused rows, up to r.refusedEnd, then
+// the late ones, up to r.lateEnd, and then the others. refused, late and r.passing must each be sorted by row.
 func (r *record) arrange(refused []windows.Refusal, late []paneRow) {
-	if r.lateEnd = len(refused) + len(late); r.lateEnd == 0 {
+	r.lateEnd = len(refused) + len(late)
+	if r.lateEnd == 0 {
 		return
 	}
 	if len(refused) > 0 {
+		// The dead letter of the record gives the reason of its first refused row.
 		r.refuse(len(refused), int32(refused[0].Row), Grouping, refused[0].Reason)
 	}
-	var first, rest []paneRow
-	for _, at := range r.passing {
-		if len(first) < len(refused) && refused[len(first)].Row == int(at.row) {
-			first = append(first, at)
-		} else if _, isLate := slices.BinarySearchFunc(late, at, byRow); !isLate {
-			rest = append(rest, at)
+	var refusedRows, otherRows []paneRow
+	for _, passing := range r.passing {
+		nextRefused := len(refusedRows)
+		if nextRefused < len(refused) && refused[nextRefused].Row == int(passing.row) {
+			refusedRows = append(refusedRows, passing)
+			continue
+		}
+		if _, isLate := slices.BinarySearchFunc(late, passing, byRow); !isLate {
+			otherRows = append(otherRows, passing)
 		}
 	}
-	copy(r.passing, slices.Concat(first, late, rest))
+	copy(r.passing, slices.Concat(refusedRows, late, otherRows))
 }
