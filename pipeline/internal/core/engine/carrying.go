@@ -7,48 +7,83 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
-// carrying is the kind of clock windows whose results depend on earlier windows: those with counters,
-// held values or window.empty. Its keeper has what they need of these.
+// This file has the kind of windows on the clock whose results depend on earlier windows.
+//
+// Functions such as increase and integral need the last sample of each counter or gauge from before their window. With
+// window.empty, a group that has fallen silent still gets results for max_gap. Both come from the series state, or
+// carry, which one window hands to the next. The keeper stores it (keeper.go).
+//
+// A shard is the set of partitions whose records are aggregated together. Its windows are closed, and wait for a
+// commit, if they end by the event time closed-through. They are final if they end by committed-through. A checkpoint
+// is the metadata of a partition's committed offset. Times and durations are in ns.
+
+// longestSilence limits how far closed-through follows the clock while no records come, so that times do not overflow.
+const longestSilence = int64(100 * 365 * 24 * 3600e9)
+
+// carrying is the kind of windows on the clock that have a carry.
 type carrying struct {
-	clock
-	keeper  *keeper
-	watched *symptoms.Shard // nil: no series is
+	clock  // has the shard, and the methods that need no carry
+	keeper *keeper
+	// watched checks some of the series for signs that the spec does not fit them. It changes no result, and is nil if
+	// no series is watched.
+	watched *symptoms.Shard
 }
 
 func newCarrying(s *shard) windowing {
-	k := newKeeper(s)
-	return windowing{kind: &carrying{clock{s}, k, s.observer.Shard()}, keeper: k}
+	k := &carrying{
+		clock:   clock{s},
+		keeper:  newKeeper(s),
+		watched: s.observer.Shard(),
+	}
+	return windowing{kind: k, keeper: k.keeper}
 }
 
+// restore takes the stored carry that comes with an assigned partition. It also takes the fields of the source, because
+// the carry can give results before any batch has brought them.
 func (k *carrying) restore(p *partition, pos checkpoint.Position) {
 	k.keeper.restore(pos)
 	k.shard.noteFields(p, pos.Fields)
 }
 
+// section returns the part of a checkpoint that points to the carry in the state topic, as the commit that is being
+// made leaves it. It is the same for all partitions of the shard.
 func (k *carrying) section(*partition, int64) (checkpoint.Section, string) {
-	return checkpoint.SectionCarry, checkpoint.CarrySection(k.shard.plan.CarryMark, k.keeper.nextChain.Pointer, k.keeper.table.First())
+	data := checkpoint.CarrySection(k.shard.plan.CarryMark, k.keeper.nextChain.Pointer, k.keeper.table.First())
+	return checkpoint.SectionCarry, data
 }
 
-// waiting adds the results of windows without records. Their number is an upper bound.
+// waiting estimates how many results wait for a commit, and how many group states the commit frees. With window.empty,
+// windows without records have results too. Their number is an upper bound: one for each series in each closed window.
 func (k *carrying) waiting() (results, states int) {
 	s := k.shard
 	results, states = k.clock.waiting()
-	if !s.plan.Spec.Window.Empty || s.committedThrough == stream.None || s.committableThrough() == s.committedThrough {
+	if !s.plan.Spec.Window.Empty || s.committedThrough == stream.None {
 		return results, states
 	}
-	if start := s.plan.Undecided(s.committedThrough); s.plan.Lasts(k.keeper.table.Newest(), start) {
-		windows := min(uint64(s.committableThrough()-s.committedThrough)/uint64(s.plan.FirstEnd(start)-start), uint64(s.plan.MaxResults))
-		results = max(results, int(max(windows, 1))*max(len(k.keeper.table.Series()), 1))
+	committableThrough := s.committableThrough() // the end of the last closed window
+	if committableThrough == s.committedThrough {
+		return results, states
 	}
-	return results, states
+	start := s.plan.Undecided(s.committedThrough) // the start of the first window that is not final
+	anyGroupIsKnown := s.plan.Lasts(k.keeper.table.Newest(), start)
+	if !anyGroupIsKnown {
+		return results, states // Even the newest sample is at least max_gap before that window.
+	}
+	advance := uint64(s.plan.FirstEnd(start) - start) // the time from one window to the next
+	closedWindows := min(uint64(committableThrough-s.committedThrough)/advance, uint64(s.plan.MaxResults))
+	emptyResults := int(max(closedWindows, 1)) * max(len(k.keeper.table.Series()), 1)
+	return max(results, emptyResults), states
 }
 
-func (k *carrying) emit(e windows.Emission, most int) ([]stream.Result, int64, bool) {
-	k.keeper.table.Discard()
+// emit lists the results of the closed windows as clock.emit does, and provisionally moves the carry on past them.
+func (k *carrying) emit(e windows.Emission, maxResults int) (results []stream.Result, through int64, all bool) {
+	k.keeper.table.Discard() // The table may still have the changes of a commit that was aborted.
 	e.Carry = k.keeper.table
-	return k.clock.emit(e, most)
+	return k.clock.emit(e, maxResults)
 }
 
+// dropCommitted is called after a commit has succeeded. It drops the windows that are now final, and keeps what they
+// have changed in the carry.
 func (k *carrying) dropCommitted() {
 	k.clock.dropCommitted()
 	k.keeper.keepChanges()
@@ -57,6 +92,7 @@ func (k *carrying) dropCommitted() {
 	}
 }
 
+// accumulate adds rows to their pane as clock.accumulate does, and shows them to the watched series.
 func (k *carrying) accumulate(p *partition, b *stream.Batch, pane int64, rows windows.Selection) []windows.Refusal {
 	refused := k.clock.accumulate(p, b, pane, rows)
 	if k.watched != nil {
@@ -65,36 +101,41 @@ func (k *carrying) accumulate(p *partition, b *stream.Batch, pane int64, rows wi
 	return refused
 }
 
+// drop releases the open windows of a partition that has left. The carry stays, because it belongs to the whole shard.
 func (k *carrying) drop(p *partition) {
 	k.clock.drop(p)
 	if k.watched != nil {
-		k.watched.Forget()
+		k.watched.Forget() // Otherwise the samples of this partition would seem to be missing.
 	}
 }
 
-// longestSilence bounds how far closed-through follows the clock, so that times do not overflow.
-const longestSilence = int64(100 * 365 * 24 * 3600e9)
-
-// lastEnd lets closed-through follow the clock while all partitions are silent, as long as groups are known. In a
-// bounded run, results end with the last window that has a record.
+// lastEnd returns the end of the last window that has to close if a partition brings no more records, or None. Usually
+// that is the last window with records of the partition.
+//
+// With window.empty, its groups get results for max_gap longer, so closed-through follows the clock that far while all
+// partitions are silent. A bounded run (--until-end) is an exception: its results end with the last window that has a
+// record.
 func (k *carrying) lastEnd(p *partition) int64 {
-	s, end := k.shard, k.clock.lastEnd(p)
+	s := k.shard
+	endWithRecords := k.clock.lastEnd(p)
 	if !s.plan.Spec.Window.Empty || p.bounded() {
-		return end
+		return endWithRecords
 	}
-	heard := k.lastHeard(p)
-	if heard == stream.None {
-		return end
+	lastHeard := k.lastHeard(p)
+	if lastHeard == stream.None {
+		return endWithRecords
 	}
-	if last := s.plan.Lacking(heard + min(s.plan.MaxGap, longestSilence)); last > s.committedThrough {
-		return max(end, last)
+	forgottenAt := lastHeard + min(s.plan.MaxGap, longestSilence)
+	lastEmptyEnd := s.plan.Lacking(forgottenAt) // the end of the last window that starts before that time
+	if lastEmptyEnd > s.committedThrough {
+		return max(endWithRecords, lastEmptyEnd)
 	}
-	return end
+	return endWithRecords
 }
 
 // lastHeard returns the event time from which the empty windows of a partition's groups last for max_gap, or None.
-// The carry can have a later sample than any partition, for example after the topic was recreated. The first
-// partition then stands in for the one that had this sample.
+// Usually that is the largest event time of the partition. But the carry can have a later sample than any partition,
+// for example after the topic was recreated. The first partition then stands in for the one that had this sample.
 func (k *carrying) lastHeard(p *partition) int64 {
 	newest := k.keeper.table.Newest()
 	if p == k.shard.partitions[0] && newest > k.shard.largestTime() {

@@ -7,113 +7,158 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 )
 
-// keeper holds the state of a shard that no replay can rebuild: the carry, which has the last sample of each
-// series before the first undecided window. That sample may be older than anything in the source. So the carry
-// goes to the state topic with each commit that changes it, and the checkpoints point to it.
+// This file stores and restores the series state, or carry, and limits its memory.
 //
-// Listing results changes the table. These changes are kept when their commit has succeeded, and are
-// discarded before the next attempt otherwise.
+// A series is the samples of one counter or gauge. The carry of a shard, which is the set of partitions whose records
+// are aggregated together, has the last sample of each series before the first window that is not final. Windows are
+// final if they end by the event time committed-through. Such a sample may be older than anything in the source topic,
+// so reading records again cannot rebuild the carry. Instead, each commit that changes the carry first writes it to the
+// state topic, and the checkpoints in the commit point to it.
+//
+// The state topic has the carry as a chain of links: a base with the whole table, and then a delta for each commit.
+// A commit goes through these steps:
+//
+//  1. Listing its results changes the table, provisionally (carrying.go).
+//  2. changes returns the link that has to be written, and sets nextChain, to which the checkpoints point.
+//  3. If the commit succeeds, keepChanges makes all this permanent. Otherwise, the changes of the table are discarded
+//     before the next attempt.
+//
+// Each parameter stateTopic is the range of offsets that the state topic has, and now is the clock time in ns.
+
+// keeper holds the carry of one shard.
 type keeper struct {
-	shard        *shard
-	table        *carry.Table
-	tableThrough int64 // the committed-through at which the table is right
-	restored     bool
-	chain        state.Chain // that has the committed table
-	nextChain    state.Chain // of the commit that is being made
-	needsBase    bool        // the next commit needs a new base
+	shard *shard
+	table *carry.Table
+	// tableThrough is the committed-through time that the table belongs to, leaving aside its provisional changes. It
+	// is None in a new keeper.
+	tableThrough int64
+	// restored is set once the table has been taken from an assigned partition.
+	restored bool
+	// chain is where the state topic has the committed table.
+	chain state.Chain
+	// nextChain is the chain of the commit that is being made. It equals chain if that commit writes no link.
+	nextChain state.Chain
+	// needsBase is set if the next commit has to write a new base, even if the table has not changed.
+	needsBase bool
 }
 
 func newKeeper(s *shard) *keeper {
 	return &keeper{shard: s, table: carry.New(), tableThrough: stream.None}
 }
 
-// restore takes the stored carry, unless the worker has it already. It has if it kept a partition of the
-// shard, since nobody else could commit.
+// restore takes the stored carry that comes with an assigned partition, unless the keeper has one that is at least as
+// recent. That is the case if the worker has kept another partition of the shard, since nobody else could commit then.
 func (k *keeper) restore(pos checkpoint.Position) {
-	if c := pos.Carry; c != nil && (!k.restored || c.Closed > k.tableThrough) {
-		k.table, k.tableThrough, k.restored, k.chain, k.needsBase = c.Table, c.Closed, true, c.Chain, c.Rewrite
+	stored := pos.Carry
+	if stored == nil {
+		return
 	}
+	storedThrough := stored.Closed // Closed is its committed-through time.
+	if k.restored && storedThrough <= k.tableThrough {
+		return
+	}
+	k.table = stored.Table
+	k.tableThrough = storedThrough
+	k.restored = true
+	k.chain = stored.Chain
+	k.needsBase = stored.Rewrite
 }
 
-// changes returns what a commit writes to the state topic: a base, a delta or nothing. Its results are listed
-// by now. A commit without results changes nothing, though an aborted one before it may have.
-func (k *keeper) changes(hasResults bool, log state.Extent, now int64) []state.Link {
+// changes returns what the commit that is being made writes to the state topic: a base, a delta or nothing. The results
+// of the commit must have been listed by now, and hasResults says whether the shard has any in it.
+func (k *keeper) changes(hasResults bool, stateTopic state.Extent, now int64) []state.Link {
 	if !hasResults {
+		// A commit without results changes nothing, but the table may still have the changes of an aborted one.
 		k.table.Discard()
 	}
 	var link state.Link
-	switch k.nextChain = k.chain; {
-	case k.needsBase || k.table.Changed() && k.chain.WantsBase(log, now):
-		k.nextChain, link = state.Begin(k.table.Base(), log, now)
+	switch {
+	case k.needsBase || (k.table.Changed() && k.chain.WantsBase(stateTopic, now)):
+		k.nextChain, link = state.Begin(k.table.Base(), stateTopic, now)
 	case k.table.Changed():
 		k.nextChain, link = k.chain.Extend(k.table.Delta())
 	default:
+		k.nextChain = k.chain
 		return nil
 	}
 	return []state.Link{link}
 }
 
-// keepChanges keeps what a commit has changed, once it has succeeded.
+// keepChanges makes the changes of a commit permanent. It is called when the commit has succeeded, and the shard's
+// committed-through has been raised.
 func (k *keeper) keepChanges() {
 	k.table.Keep()
-	k.chain, k.tableThrough, k.needsBase = k.nextChain, k.shard.committedThrough, false
+	k.chain = k.nextChain
+	k.tableThrough = k.shard.committedThrough
+	k.needsBase = false
 	k.expire(k.shard.plan.MaxGap / 4)
 }
 
-// expire drops the series that no window needs any more. slack saves doing so for each window.
+// expire drops the series that no window needs any more, because their last sample is more than DifferenceGap before
+// the first window that is not final. Those whose last sample is more than MaxGap before it are marked as silent.
+//
+// That takes a walk through all series. To save doing so for each window, nothing happens until event time has advanced
+// by the duration slack since the last walk.
 func (k *keeper) expire(slack int64) {
-	if s := k.shard; s.committedThrough != stream.None {
-		if start := s.plan.Undecided(s.committedThrough); start > stream.None+s.plan.DifferenceGap {
-			k.table.Expire(start-s.plan.DifferenceGap, start-s.plan.MaxGap, slack)
-		}
+	s := k.shard
+	if s.committedThrough == stream.None {
+		return
 	}
+	start := s.plan.Undecided(s.committedThrough)  // the start of the first window that is not final
+	if start <= stream.None+s.plan.DifferenceGap { // The subtractions below could overflow.
+		return
+	}
+	k.table.Expire(start-s.plan.DifferenceGap, start-s.plan.MaxGap, slack)
 }
 
-// renew has all partitions commit a new base, before retention removes the old one.
-func (k *keeper) renew(log state.Extent, now int64) {
-	if k.needsBase || !k.chain.Aged(log, now) {
+// renew asks for a new base if the old one has aged, so that retention does not remove it, or if the state topic has
+// lost it. All partitions are committed again, so that their checkpoints point to the new base.
+func (k *keeper) renew(stateTopic state.Extent, now int64) {
+	if k.needsBase || !k.chain.Aged(stateTopic, now) {
 		return
 	}
 	k.needsBase = true
 	for _, p := range k.shard.partitions {
-		p.lastCommit.own, p.lastCommit.metadata = false, ""
+		p.commitAgain()
 	}
 }
 
-// carried is how many values and series are kept. If tight is set, it first drops all that no window needs.
-func (k *keeper) carried(tight bool) (int64, int) {
-	if tight {
-		k.table.Discard()
-		k.expire(0)
-	}
-	return k.table.Size(), len(k.table.Series())
+// shrink drops all that no window needs right now, without the slack that expire is normally given.
+func (k *keeper) shrink() {
+	k.table.Discard() // A table can expire series only while it has no provisional changes.
+	k.expire(0)
 }
 
-// checkKeepers renews what is old. It ends the pipeline if the series of its shards take more than
-// max_samples: forgetting some would lose their increases. Those that have long been silent have a limit of their own.
-func (z *Size) checkKeepers() error {
-	if !z.plan.Carries {
+// checkKeepers renews each stored carry that has aged. It stops the pipeline if the series of all shards together take
+// more than max_samples, because forgetting some of them would lose their increases. Series that have long been silent
+// do not count, since they have a limit of their own.
+func (size *Size) checkKeepers() error {
+	if !size.plan.Carries {
 		return nil
 	}
-	for _, t := range z.shards {
-		t.keeper.renew(z.stateTopic, z.now)
+	for _, s := range size.shards {
+		s.keeper.renew(size.stateTopic, size.now)
 	}
-	size, series := z.carried(false)
-	if size > z.plan.MaxSamples {
-		size, series = z.carried(true)
+	values, series := size.carrySize()
+	if values > size.plan.MaxSamples {
+		for _, s := range size.shards {
+			s.keeper.shrink()
+		}
+		values, series = size.carrySize()
 	}
-	if size <= z.plan.MaxSamples {
+	if values <= size.plan.MaxSamples {
 		return nil
 	}
-	return stream.Stopf("the last samples of %d series take %d values, more than max_samples (%d, of 8 bytes each): raise max_samples, "+
-		"or shorten max_gap, after which a silent series is forgotten", series, size, z.plan.MaxSamples)
+	return stream.Stopf("the last samples of %d series take %d values, more than max_samples (%d, of 8 bytes each): "+
+		"raise max_samples, or shorten max_gap, after which a silent series is forgotten",
+		series, values, size.plan.MaxSamples)
 }
 
-// carried is how many values and series the carry of all shards has.
-func (z *Size) carried(tight bool) (size int64, series int) {
-	for _, t := range z.shards {
-		values, n := t.keeper.carried(tight)
-		size, series = size+values, series+n
+// carrySize returns how many values of 8 bytes the carry of all shards takes, and how many series it has.
+func (size *Size) carrySize() (values int64, series int) {
+	for _, s := range size.shards {
+		values += s.keeper.table.Size()
+		series += len(s.keeper.table.Series())
 	}
-	return size, series
+	return values, series
 }

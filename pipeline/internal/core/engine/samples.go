@@ -6,51 +6,65 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file enforces max_samples, the limit of values that exact quantiles keep.
+// This file enforces max_samples in the open windows. It limits the values of the functions whose memory grows with the
+// number of records: exact quantiles, and functions that follow a series through time, such as integral.
+//
+// A shard is the set of partitions whose records are aggregated together, and a pane is a stretch of event time that no
+// window boundary divides. The watermark of a partition says how far its event time has come.
 
-// checkSamples ends the pipeline when the open windows keep more than max_samples values
-// although everything closed is committed, since there would only be more. It does nothing while
-// a commit, a replay or another worker can still free values. It counts the values in panes that
-// begin at or before the watermark of a shard's slowest partition. Values that are read ahead of
-// that do not count: how many there are depends on how records were fetched, and align bounds
-// them.
-func (z *Size) checkSamples() error {
-	if !z.store.Full() || z.pending.results > 0 {
+// checkSamples stops the pipeline if the open windows keep more than max_samples values although all closed windows are
+// committed, because reading on would only add more. It does nothing while a commit, the end of a replay or another
+// worker can still free values.
+//
+// Only the values in panes that begin at or before the watermark of a shard's slowest partition count. How many values
+// have been read ahead of that depends on how records were fetched, and align limits them by pausing partitions.
+func (size *Size) checkSamples() error {
+	overLimit := size.store.Full() // This includes the values that were read ahead.
+	if !overLimit || size.pending.results > 0 {
 		return nil
 	}
-	values, windows := int64(0), 0
-	for _, t := range z.shards {
+	var values int64
+	var openWindows int
+	for _, s := range size.shards {
 		switch {
-		case t.blocked != nil:
-			continue // it is not read
-		case !t.pending.ready:
-			return nil
+		case s.blocked != nil:
+			continue // Its sink refuses results, so it is not read, and its windows do not grow.
+		case !s.pending.ready:
+			return nil // It lacks a partition or is replaying, so it could not commit its closed windows yet.
 		}
-		v, n := t.kind.countSamples(t.slowestWatermark(z.now))
-		values += v
-		windows += n
+		shardValues, shardWindows := s.kind.countSamples(s.slowestWatermark(size.now))
+		values += shardValues
+		openWindows += shardWindows
 	}
-	if values <= z.plan.MaxSamples {
+	if values <= size.plan.MaxSamples {
 		return nil
 	}
-	err := z.tooManySamples(values, windows)
-	if z.isRollup {
-		return stream.Stopf("rollup %s: %v", z.plan.Spec.Window.Length(), err)
+	err := size.tooManySamples(values, openWindows)
+	if size.isRollup {
+		return stream.Stopf("rollup %s: %v", size.plan.Spec.Window.Length(), err)
 	}
 	return err
 }
 
-func (z *Size) tooManySamples(values int64, windows int) error {
-	if carried := z.plan.CarriedFunctions(); len(carried) > 0 && z.plan.ExactQuantiles() == "" {
+// tooManySamples returns the error that stops the pipeline, with advice for the functions that keep the values. If the
+// spec has both exact quantiles and functions of series, it names the quantiles.
+func (size *Size) tooManySamples(values int64, openWindows int) error {
+	plan := size.plan
+	seriesFunctions := plan.CarriedFunctions()
+	if len(seriesFunctions) > 0 && plan.ExactQuantiles() == "" {
 		advice := "raise max_samples, or make the window shorter"
-		if len(z.plan.HeldFunctions()) > 0 {
-			advice = z.plan.FewerHeldSamples()
+		keepsEverySample := len(plan.HeldFunctions()) > 0
+		if keepsEverySample {
+			advice = plan.FewerHeldSamples()
 		}
-		return stream.Stopf("the samples of %s take %d values in the open windows (%d), more than max_samples (%d, of 8 bytes each): %s. "+
-			"A sample takes two values; integral and time_weighted_mean keep every one, increase and rate those beside a drop",
-			strings.Join(carried, ", "), values, windows, z.plan.MaxSamples, advice)
+		return stream.Stopf("the samples of %s take %d values in the open windows (%d), "+
+			"more than max_samples (%d, of 8 bytes each): %s. "+
+			"A sample takes two values; integral and time_weighted_mean keep every one, "+
+			"increase and rate those beside a drop",
+			strings.Join(seriesFunctions, ", "), values, openWindows, plan.MaxSamples, advice)
 	}
-	return stream.Stopf("%s keep %d values in the open windows (%d), more than max_samples (%d, of 8 bytes each): raise max_samples, "+
-		"make the window shorter, or use approx_quantile(x, p) under aggregates, which needs only some KB for each window and group",
-		z.plan.ExactQuantiles(), values, windows, z.plan.MaxSamples)
+	return stream.Stopf("%s keep %d values in the open windows (%d), more than max_samples (%d, of 8 bytes each): "+
+		"raise max_samples, make the window shorter, or use approx_quantile(x, p) under aggregates, "+
+		"which needs only some KB for each window and group",
+		plan.ExactQuantiles(), values, openWindows, plan.MaxSamples)
 }
