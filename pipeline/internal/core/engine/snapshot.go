@@ -9,149 +9,232 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file saves the open windows of partitions, one at a time, and restores them. The panes of a partition
-// follow from its own records, so no barrier is needed. The client writes a snapshot in the background. Once
-// that is done, the next commit of the partition points to it. That commit is at or after the snapshot's
-// offset, so what the snapshot holds is committed with it or before. snapshotdue.go decides when.
+// This file saves the open windows of a partition in a snapshot, and restores them. snapshotdue.go decides when.
+//
+// After a restart, a replay normally reads all records of the open windows again. With a snapshot from the state topic,
+// it reads only those after the snapshot's offset. Open windows are held as panes, which are stretches of event time
+// that no window boundary divides. The panes of a partition follow from its own records, so partitions are saved one at
+// a time, and no barrier is needed.
+//
+// For example, take a partition whose open windows begin at offset 100:
+//
+//  1. At offset 900, requestSnapshot encodes its panes. The client writes them in the background, while reading goes on.
+//  2. At offset 950, takeSaved learns that the upload has succeeded. A crash would still mean a replay from 100.
+//  3. The next commit, at offset 960, has a checkpoint (the metadata of the offset) that points to the snapshot.
+//  4. The next owner of the partition calls restoreSnapshot, and replays only the records from 900 up to 960.
+//
+// The commit is always at or after the snapshot's offset, so a snapshot never holds a record that is not committed.
 
-// Upload is a snapshot that is to be written to the state topic.
+// After a failed upload, the wait before the next one doubles with each failure in a row, at most this many times.
+const (
+	optionalSnapshotDoublings = 8 // if the snapshot would only make a restart faster
+	requiredSnapshotDoublings = 2 // if retention may remove the records of the open windows
+)
+
+// Upload is a snapshot that the client has to write to the state topic.
 type Upload struct {
 	Partition stream.Partition
-	Data      []byte
+	// Data has a header, the panes, and the state of deduplication if the source has unique.
+	Data []byte
 
+	// description says which accumulators the panes have, so that another version of the spec can use them.
 	description shape.Description
 }
 
-// Links returns what is written for a snapshot, given the stored layout of its source.
+// Links returns the two links that the client writes for a snapshot, and the pointer by which a checkpoint finds them.
+// The first has layout, which is the encoded list of the source's fields, and the description. The second has Data. log
+// is the range of offsets that the state topic has, and now is the clock time in ns.
 func (u *Upload) Links(layout []byte, log state.Extent, now int64) (state.Pointer, []state.Link) {
 	chain, base := state.Begin(u.description.AppendTo(layout), log, now)
 	chain, panes := chain.Extend(u.Data)
 	return chain.Pointer, []state.Link{base, panes}
 }
 
-// Saved is the outcome of an Upload. Each has one.
+// Saved is the outcome of an Upload. The client reports exactly one for each.
 type Saved struct {
 	Upload  *Upload
-	Pointer state.Pointer
-	Err     error // a Stop if trying again does not help
+	Pointer state.Pointer // where the snapshot is, if Err is nil
+	Err     error         // a *stream.Stop if trying again would not help
 }
 
-// snapshots is what a size knows about its uploads.
+// snapshots has the state of the uploads of one window size. At most one is under way at a time.
 type snapshots struct {
-	possible    bool       // the client writes them
-	upload      *Upload    // under way; nil: none
-	partition   *partition // that upload is of; it may have been dropped since
-	ref         checkpoint.SnapshotRef
-	nextCheckAt int64 // when to look for one that is due
-	failures    int   // in a row
+	// possible is set if the plan has snapshots and the client is able to write them.
+	possible bool
+	// upload is the one that is under way, or nil.
+	upload *Upload
+	// partition is the one that upload was made from, or nil. It may have been dropped from its shard since.
+	partition *partition
+	// ref is how checkpoints will refer to upload. It lacks the Pointer, which is known only after the upload.
+	ref checkpoint.SnapshotRef
+	// nextCheckAt is the clock time, in ns, from which on the worker looks again for a snapshot that is due.
+	nextCheckAt int64
+	// failures is how many uploads in a row have failed.
+	failures int
 }
 
-// snapshot is the last one of a partition.
+// snapshot is what a partition knows about its last snapshot.
 type snapshot struct {
+	// SnapshotRef is zero if the partition has no snapshot. Its Offset is that of the first record which the snapshot
+	// does not hold.
 	checkpoint.SnapshotRef
-	uncommitted    bool
-	outdated       bool  // it is of another version of the spec, or has no description: a new one is due
-	shortRetention int64 // of the topic, if that is too short for replay, ns; else 0
+	// uncommitted is set if the snapshot has been written, and no commit points to it yet.
+	uncommitted bool
+	// outdated is set if the snapshot was made by another version of the spec, or has no description. A new one is
+	// then due.
+	outdated bool
+	// shortRetention is the retention of the source topic, in ns, if that is too short to rely on a replay. The open
+	// windows then depend on snapshots. Otherwise it is 0.
+	shortRetention int64
 }
 
-// requestSnapshot adds a snapshot to a request, if one is due.
-func (z *Size) requestSnapshot(r *Request) {
-	s := &z.snapshots
-	if !s.possible || s.upload != nil || z.now < s.nextCheckAt && (s.failures > 0 || !z.allRead()) {
+// requestSnapshot adds a snapshot to the request for the next poll, if one is due and no other is under way.
+func (size *Size) requestSnapshot(r *Request) {
+	uploads := &size.snapshots
+	if !uploads.possible || uploads.upload != nil {
 		return
 	}
-	t, p := z.dueSnapshot()
+	// A bounded run (--until-end) that has read everything may need a snapshot to end, so it waits only after a failure.
+	mustWait := size.now < uploads.nextCheckAt && (uploads.failures > 0 || !size.allRead())
+	if mustWait {
+		return
+	}
+	s, p := size.dueSnapshot()
 	if p == nil {
-		s.nextCheckAt = z.now + z.plan.Snapshots.Gap/10
+		// The search goes through all partitions, so it is not repeated in each step.
+		uploads.nextCheckAt = size.now + size.plan.Snapshots.Gap/10
 		return
 	}
-	to := state.Writer{Bytes: make([]byte, 0, p.snapshot.Size+p.snapshot.Size/8)}
-	checkpoint.AppendSnapshotHeader(&to, p.replay.leastRefusedTime, p.Starts(), z.plan.Windows)
-	t.store.Encode(&to, &p.Panes, t.fields[p.Source])
-	filter := p.saveDedup(&to)
-	s.upload, s.partition = &Upload{p.ID, to.Bytes, t.store.Describe(&p.Panes)}, p
-	s.ref = checkpoint.SnapshotRef{Label: z.plan.SnapshotLabel(p.ID.Topic), Offset: p.offsets.applied, Size: int64(len(to.Bytes)), Described: true, Filter: filter}
-	if len(s.upload.description.Panes) > 0 {
-		s.ref.Label = ^s.ref.Label // a release that reads no descriptions would take these panes for whole ones
-	}
-	r.Save = append(r.Save, s.upload)
+	uploads.upload, uploads.ref = s.encodeSnapshot(p)
+	uploads.partition = p
+	r.Save = append(r.Save, uploads.upload)
 }
 
-// takeSaved takes the outcome of the upload that is under way. A failure matters only if there is no other
-// way to restart.
-func (z *Size) takeSaved(f *Fetch) error {
-	s := &z.snapshots
-	s.possible = f.Saves && z.plan.Snapshots.Enabled
-	for _, saved := range f.Saved {
-		if saved.Upload != s.upload {
-			continue
+// encodeSnapshot makes a snapshot of a partition at its applied offset. It also returns how checkpoints will refer to
+// it, apart from its place in the state topic.
+func (s *shard) encodeSnapshot(p *partition) (*Upload, checkpoint.SnapshotRef) {
+	expectedSize := p.snapshot.Size + p.snapshot.Size/8 // a little more than the last one
+	w := state.Writer{Bytes: make([]byte, 0, expectedSize)}
+	checkpoint.AppendSnapshotHeader(&w, p.replay.leastRefusedTime, p.Starts(), s.plan.Windows)
+	s.store.Encode(&w, &p.Panes, s.fields[p.Source])
+	dedupLabel := p.saveDedup(&w)
+
+	upload := &Upload{
+		Partition:   p.ID,
+		Data:        w.Bytes,
+		description: s.store.Describe(&p.Panes),
+	}
+	ref := checkpoint.SnapshotRef{
+		Label:     s.plan.SnapshotLabel(p.ID.Topic),
+		Offset:    p.offsets.applied,
+		Size:      int64(len(w.Bytes)),
+		Described: true,
+		Filter:    dedupLabel,
+	}
+	// The description lists the panes that an earlier version of the spec began, and that lack something of this one.
+	// A release that reads no descriptions would take them for complete ones, so it must not recognize the label.
+	hasInheritedPanes := len(upload.description.Panes) > 0
+	if hasInheritedPanes {
+		ref.Label = ^ref.Label
+	}
+	return upload, ref
+}
+
+// takeSaved takes the outcome of the upload that is under way, if a poll has brought it. A failed upload is tried again
+// later. It stops the pipeline only if that cannot help and the open windows depend on snapshots.
+func (size *Size) takeSaved(fetch *Fetch) error {
+	uploads := &size.snapshots
+	uploads.possible = fetch.Saves && size.plan.Snapshots.Enabled
+	for _, saved := range fetch.Saved {
+		if saved.Upload != uploads.upload {
+			continue // All window sizes get the same list, and this is the upload of another one.
 		}
-		last := &s.partition.snapshot
-		s.upload, s.partition = nil, nil
+		last := &uploads.partition.snapshot
+		uploads.upload = nil
+		uploads.partition = nil
 		switch {
 		case saved.Err == nil:
-			last.SnapshotRef, last.uncommitted = s.ref, true
-			last.Pointer, last.outdated, s.failures = saved.Pointer, false, 0
+			last.SnapshotRef = uploads.ref
+			last.Pointer = saved.Pointer
+			last.uncommitted = true
+			last.outdated = false
+			uploads.failures = 0
 		case last.shortRetention == 0:
-			s.fail(z.now, z.plan.Snapshots.Gap, 8)
+			uploads.backOff(size.now, size.plan.Snapshots.Gap, optionalSnapshotDoublings)
 		case errors.As(saved.Err, new(*stream.Stop)):
 			return saved.Err
 		default:
-			s.fail(z.now, z.plan.Snapshots.Gap, 2)
+			uploads.backOff(size.now, size.plan.Snapshots.Gap, requiredSnapshotDoublings)
 		}
 	}
 	return nil
 }
 
-// fail postpones the next upload by a wait, which doubles some times.
-func (s *snapshots) fail(now, wait int64, doublings int) {
-	s.nextCheckAt = now + wait<<min(s.failures, doublings)
-	s.failures++
+// backOff notes that an upload has failed at the clock time now, and postpones the next one. The wait is firstWait, in
+// ns, and doubles with each further failure in a row, at most maxDoublings times.
+func (uploads *snapshots) backOff(now, firstWait int64, maxDoublings int) {
+	wait := firstWait << min(uploads.failures, maxDoublings)
+	uploads.nextCheckAt = now + wait
+	uploads.failures++
 }
 
-// awaitsSnapshot reports whether a bounded run has a snapshot to write before it ends.
-func (z *Size) awaitsSnapshot() bool {
-	if !z.snapshots.possible {
+// awaitsSnapshot reports whether a bounded run (--until-end) has a snapshot to write before it ends. After a failed
+// upload, the run keeps trying only if the open windows depend on the snapshot.
+func (size *Size) awaitsSnapshot() bool {
+	uploads := &size.snapshots
+	if !uploads.possible {
 		return false
 	}
-	_, p := z.dueSnapshot()
-	return z.snapshots.upload != nil || p != nil && (z.snapshots.failures == 0 || p.snapshot.shortRetention > 0)
+	if uploads.upload != nil {
+		return true
+	}
+	_, p := size.dueSnapshot()
+	return p != nil && (uploads.failures == 0 || p.snapshot.shortRetention > 0)
 }
 
-// restoreSnapshot gives a partition that has just been assigned the panes of its snapshot.
+// restoreSnapshot gives a partition that has just been assigned the panes of its snapshot, if it has one.
 func (s *shard) restoreSnapshot(p *partition, pos checkpoint.Position) error {
 	p.snapshot.shortRetention = pos.Retention
-	from := pos.Snapshot
-	if from == nil {
+	stored := pos.Snapshot
+	if stored == nil {
 		return nil
 	}
-	r := state.NewReader(from.Panes)
-	t, err := s.plan.Translate(p.Source, from.Layout, from.Fields)
+	r := state.NewReader(stored.Panes)
+	// The translation matches the stored accumulators with those of the present spec, which may have changed.
+	translation, err := s.plan.Translate(p.Source, stored.Layout, stored.Fields)
 	if err == nil {
-		s.store.Decode(r, &p.Panes, t)
+		s.store.Decode(r, &p.Panes, translation)
 	}
-	if from.Filter != 0 {
-		if rest := r.Bytes(r.Left()); pos.HasFilter() {
-			p.dedup.saved = rest
+	hasDedupState := stored.Filter != 0
+	if hasDedupState {
+		// It follows the panes. It is consumed in any case, but kept only if it has the label that the position needs.
+		dedupState := r.Bytes(r.Left())
+		if pos.HasFilter() {
+			p.dedup.saved = dedupState
 		}
 	}
 	if err != nil || r.Err() != nil || r.Left() > 0 {
 		return unreadableSnapshot(p.ID)
 	}
-	s.noteFields(p, from.Fields)
-	p.snapshot.SnapshotRef, p.replay.leastRefusedTime = from.SnapshotRef, from.Refused
-	p.snapshot.outdated = !from.Described || pos.Takeover != nil
-	s.store.Forget(&p.Panes, s.committedThrough)
+
+	s.noteFields(p, stored.Fields) // A restored window may close before any batch has brought the fields.
+	p.snapshot.SnapshotRef = stored.SnapshotRef
+	p.replay.leastRefusedTime = stored.Refused
+	p.snapshot.outdated = !stored.Described || pos.Takeover != nil
+	s.store.Forget(&p.Panes, s.committedThrough) // Some windows may have been written since the snapshot was made.
 	return nil
 }
 
+// unreadableSnapshot returns the error for a snapshot that has passed the check of its hash, but cannot be decoded.
 func unreadableSnapshot(id stream.Partition) error {
-	return stream.Stopf("topic %s, partition %d: its snapshot is intact, but this release cannot read it: run the release that wrote it", id.Topic, id.ID)
+	return stream.Stopf("topic %s, partition %d: its snapshot is intact, but this release cannot read it: "+
+		"run the release that wrote it", id.Topic, id.ID)
 }
 
-// section returns what a checkpoint says about the snapshot: nothing, if replay begins no earlier.
-func (s *snapshot) section(replay int64) string {
-	if s.Offset <= replay {
+// section returns what a checkpoint says about the snapshot, if the open windows need the records from the offset
+// replayFrom on. It is empty if the snapshot holds none of these records, and so would save no reading.
+func (s *snapshot) section(replayFrom int64) string {
+	if s.Offset <= replayFrom {
 		return ""
 	}
 	return s.Section()

@@ -1,77 +1,117 @@
 package engine
 
-// This file decides when the open windows of a partition are saved.
+// This file decides when the open windows of a partition are saved in a snapshot.
+//
+// After a restart, a replay reads the records of the open windows again, except those that a snapshot holds. A snapshot
+// is due for one of three reasons:
+//
+//   - The replay of a shard, the set of partitions whose records are aggregated together, would be long.
+//   - Retention may remove the records from the source topic while their windows are still open.
+//   - The last snapshot is still of use, but has to be written again.
+//
+// Each parameter now is the clock time, in ns.
 
 const (
-	// bytesPerRecord is the size of a snapshot that costs as much as the replay of one record.
+	// bytesPerRecord is how many bytes of a snapshot cost as much as the replay of one record.
 	bytesPerRecord = 10
-	// bytesPerSecond is about what a worker writes of snapshots that retention alone asks for: some
-	// 600 MB in the 14 days that the state topic keeps them.
+	// bytesPerSecond is roughly how much a worker writes in snapshots that only retention asks for. That comes to about
+	// 600 MB in the 14 days for which the state topic keeps them.
 	bytesPerSecond = 500
 )
 
-// dueSnapshot returns the partition whose snapshot is the oldest of those that are due, or nil.
-func (z *Size) dueSnapshot() (of *shard, oldest *partition) {
-	partitions := 0
-	for _, t := range z.shards {
-		partitions += len(t.partitions)
+// dueSnapshot returns the partition that should be saved next, with its shard, or nil if no snapshot is due. If several
+// are, it chooses the partition whose last snapshot is the oldest, or that has none.
+func (size *Size) dueSnapshot() (ofShard *shard, oldest *partition) {
+	partitionCount := 0
+	for _, s := range size.shards {
+		partitionCount += len(s.partitions)
 	}
-	for _, t := range z.shards {
-		if t.blocked != nil || !t.readyToCommit() {
-			continue
+	for _, s := range size.shards {
+		if s.blocked != nil || !s.readyToCommit() {
+			continue // A snapshot counts only once a commit points to it, and this shard cannot commit now.
 		}
-		longest := t.longestReplay()
-		for _, p := range t.partitions {
-			due := p == longest || t.retentionNeedsSnapshot(p, z.now, partitions) || t.hasSnapshot(p) && (p.snapshot.outdated || p.snapshot.Aged(z.stateTopic, z.now))
-			if due && !p.rebuildsDedup() && (oldest == nil || p.snapshot.Written < oldest.snapshot.Written) {
-				of, oldest = t, p
+		longest := s.longestReplay()
+		for _, p := range s.partitions {
+			due := p == longest || s.retentionNeedsSnapshot(p, size.now, partitionCount) || size.mustRenewSnapshot(s, p)
+			// A snapshot includes the state of deduplication, so it has to wait while that is being rebuilt.
+			if !due || p.rebuildsDedup() {
+				continue
+			}
+			if oldest == nil || p.snapshot.Written < oldest.snapshot.Written {
+				ofShard = s
+				oldest = p
 			}
 		}
 	}
-	return of, oldest
+	return ofShard, oldest
 }
 
-// hasSnapshot reports whether a partition has a snapshot that saves reading.
+// mustRenewSnapshot reports whether a partition has a useful snapshot that has to be written again: it comes from
+// another version of the spec or an older release, or the state topic has lost it or will remove it some day.
+func (size *Size) mustRenewSnapshot(s *shard, p *partition) bool {
+	return s.hasSnapshot(p) && (p.snapshot.outdated || p.snapshot.Aged(size.stateTopic, size.now))
+}
+
+// hasSnapshot reports whether a partition has a snapshot that saves reading, because it holds records that the open
+// windows need.
 func (s *shard) hasSnapshot(p *partition) bool {
 	return p.snapshot.Offset > s.kind.replayFrom(p, s.committedThrough)
 }
 
-// restartOffset is the offset from which the next owner of a partition would read.
+// restartOffset returns the offset from which the next owner of a partition would read.
 func (s *shard) restartOffset(p *partition) int64 {
 	return max(s.kind.replayFrom(p, s.committedThrough), p.snapshot.Offset)
 }
 
-// longestReplay returns the partition with the most records to read again, if the shard has too many.
-func (s *shard) longestReplay() (longest *partition) {
-	all, most, enough := int64(0), int64(0), s.plan.Snapshots.First
+// longestReplay returns the partition with the most records to read again after a restart, if the shard as a whole has
+// so many that a snapshot is due. Otherwise it returns nil.
+func (s *shard) longestReplay() *partition {
+	var longest *partition
+	var longestRecords, shardRecords int64
+	allowedRecords := s.plan.Snapshots.First
 	for _, p := range s.partitions {
-		n := p.offsets.applied - s.restartOffset(p)
-		if all += n; n > most {
-			longest, most = p, n
+		records := p.offsets.applied - s.restartOffset(p)
+		shardRecords += records
+		if records > longestRecords {
+			longest = p
+			longestRecords = records
 		}
 		if s.hasSnapshot(p) {
-			enough = s.plan.Snapshots.Next
+			allowedRecords = s.plan.Snapshots.Next // A shard that has a snapshot already gets the next one sooner.
 		}
 	}
-	if most > 0 && (all > s.plan.Spec.MaxReplay/2 || all > enough && most > longest.snapshot.Size/bytesPerRecord) {
+	if longest == nil {
+		return nil
+	}
+	// Beyond half of max_replay, a snapshot is made whatever it costs.
+	nearsMaxReplay := shardRecords > s.plan.Spec.MaxReplay/2
+	cheaperThanReplay := longestRecords > longest.snapshot.Size/bytesPerRecord
+	if nearsMaxReplay || (shardRecords > allowedRecords && cheaperThanReplay) {
 		return longest
 	}
 	return nil
 }
 
-// retentionNeedsSnapshot reports whether records that only a snapshot can keep have waited long enough. Small snapshots are
-// written sooner than retention demands, since workers may be down for the rest of that time. The records
-// of a backlog may be old already, so they do not wait.
-func (s *shard) retentionNeedsSnapshot(p *partition, now int64, partitions int) bool {
+// retentionNeedsSnapshot reports whether a partition has to be saved now because retention may remove records that its
+// open windows need. partitionCount is how many partitions the worker has, which share bytesPerSecond.
+func (s *shard) retentionNeedsSnapshot(p *partition, now int64, partitionCount int) bool {
 	last := &p.snapshot
 	switch {
-	case last.shortRetention == 0 || p.offsets.applied <= s.restartOffset(p):
-		return false
-	case last.IsZero() || last.Offset < p.offsets.endAtAssignment && p.offsets.applied >= p.progress.latestEnd.Stable:
-		return true
+	case last.shortRetention == 0:
+		return false // The topic keeps its records long enough.
+	case p.offsets.applied <= s.restartOffset(p):
+		return false // A restart would need no record that has been read.
+	case last.IsZero():
+		return true // The partition has no snapshot yet.
+	case last.Offset < p.offsets.endAtAssignment && p.offsets.applied >= p.progress.latestEnd.Stable:
+		return true // A backlog has just been read to its end. Its records may be old already, so they do not wait.
 	case p.bounded() && p.offsets.applied >= p.offsets.bound:
-		return true
+		return true // A run under --until-end has read all that it will, and the next one may be far off.
 	}
-	seconds := min(last.Size*int64(partitions)/bytesPerSecond, last.shortRetention/4e9)
-	return now-last.Written >= max(seconds*1e9, s.plan.Snapshots.Gap)
+	// A snapshot is due four times within the retention. Small ones are written sooner, as often as bytesPerSecond
+	// allows, because workers may be down for the rest of that time.
+	affordableSeconds := last.Size * int64(partitionCount) / bytesPerSecond
+	requiredSeconds := last.shortRetention / 4e9
+	interval := max(min(affordableSeconds, requiredSeconds)*1e9, s.plan.Snapshots.Gap)
+	return now-last.Written >= interval
 }
