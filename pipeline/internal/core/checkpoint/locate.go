@@ -11,41 +11,6 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// Position is where a worker continues a partition.
-type Position struct {
-	stream.Partition
-	Offset                int64 // committed, or where a new partition begins
-	Committed             bool  // the group has a commit for it
-	Metadata              string
-	Epoch                 int32
-	Checkpoint            Checkpoint     // Replay is where reading starts
-	End                   stream.End     // as it was found; under --until-end, at the start
-	Stop                  int64          // under --until-end: the end at the start; else None
-	Takeover              *Takeover      // set if the partition continues what another version of the pipeline committed, or what its sink has; else nil
-	Carry                 *Carry         // of the shard; nil if the plan has none
-	Fields                []stream.Field // of the source, if stored state needs them before a batch brings them
-	Anew                  bool           // the group's commit is of an earlier topic of this name
-	Emptied               bool           // its log has lost all records, so their times could only be guessed
-	Unread                int64          // records before Offset that are not read: a partition that joins has too many of them
-	missesRecords         bool           // records before Checkpoint.Replay that open windows need are not read
-	Incomplete            int64          // windows that end at or before it are skipped, since retention or another program's offset leaves records of them unread; None if there is none
-	Compacted             *CompactionCut // why they are skipped, if a compacted topic is the reason; else nil
-	Partial               int64          // it joins a shard whose windows up to this end lack its removed records, and are written; 0 if there is none
-	Young                 int64          // if its topic may have been recreated, the end of the last window that would lack records then; else 0 (recreated.go)
-	Snapshot              *Snapshot      // of the records before Checkpoint.Replay; nil: open windows need none of them
-	NoSnapshot            string         // why the commit's snapshot is not used; "" if it is, or if there is none
-	Retention             int64          // as in the Origin
-	Forgot                bool           // retention has removed rows that unique has to remember: their repeats count again
-	Lacks                 Lacks          // of its snapshot; found only if the log can load that
-	change                Difference     // from the version that made the commit
-	replayWithoutSnapshot int64          // what Checkpoint.Replay would be without the snapshot
-	commit                *foundCommit   // its commit as it was found; nil if there is none of aggrun
-	keptStart             bool           // its committed-through is moved to the same boundary by other time zone data
-
-	Rollups []Position // of the further window sizes, at the same Offset (rollups.go)
-	Added   bool       // it is of a rollup that the commit does not have
-}
-
 // Committed is what the group has committed for a partition. Offset is -1 if there is nothing.
 type Committed struct {
 	Offset   int64
