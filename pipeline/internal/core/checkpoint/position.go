@@ -50,8 +50,8 @@ type Position struct {
 	// commit of an earlier topic with the same name does not count.
 	Committed bool
 	// Metadata is the metadata of that commit, as far as it concerns this window size. The worker compares it with its
-	// own checkpoint to see whether there is something to commit. It is "" unless Committed, and also if the commit
-	// has other rollups than the pipeline, so that it is replaced.
+	// own checkpoint to see whether there is something to commit. It is "" unless Committed. For the first size, it is
+	// also "" if the commit has other rollups than the pipeline, so that the commit is replaced.
 	Metadata string
 	// Epoch is the leader epoch that was committed with the offset. It is -1 unless Committed.
 	Epoch int32
