@@ -7,63 +7,87 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file continues from offsets behind which records are missing: another program committed
-// them, or retention has removed records that open windows need. Only --accept-offsets allows
-// that. The pipeline then begins with the next whole window that its sink does not have.
+// This file continues from offsets before which records are missing: another program has committed the offsets, or
+// retention has removed records that open windows need. Only --accept-offsets allows that. The pipeline then begins
+// with the next complete window that its sink does not have.
+//
+// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.Closed) says
+// that all windows which end by then are final. A gap is the part of a partition's history that will not be read.
+// Times are in nanoseconds, and None is less than every real time.
 
-// skipIncomplete makes the shards of such positions skip the windows that would lack records.
-func (p Rules) skipIncomplete(positions []Position, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
+// skipIncomplete makes the positions that miss records skip all windows that may be incomplete. Those of one shard
+// skip the same windows, because a window needs the records of all partitions.
+func (r Rules) skipIncomplete(positions []Position, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
 	gaps := map[string][]gap{} // by shard
 	for _, pos := range positions {
-		if shard := p.Shard(pos.Partition); pos.missesRecords {
-			gaps[shard] = append(gaps[shard], gap{Partition: pos.Partition, endOffset: pos.Checkpoint.Replay, wantedTime: stream.None, unsearched: true, commit: pos.commit})
+		if !pos.missesRecords {
+			continue
 		}
+		shard := r.Shard(pos.Partition)
+		gaps[shard] = append(gaps[shard], gap{
+			Partition:  pos.Partition,
+			endOffset:  pos.Checkpoint.Replay,
+			wantedTime: stream.None,
+			unsearched: true,
+			commit:     pos.commit,
+		})
 	}
 	for _, shard := range slices.Sorted(maps.Keys(gaps)) {
-		if err := p.noteRecreated(gaps[shard], bounds, o, log); err != nil {
+		if err := r.noteRecreated(gaps[shard], bounds, o, log); err != nil {
 			return err
 		}
-		through, err := p.incompleteThrough(gaps[shard], bounds, o, log)
+		incompleteThrough, err := r.incompleteThrough(gaps[shard], bounds, o, log)
 		if err != nil {
 			return err
 		}
 		for i := range positions {
-			if pos := &positions[i]; pos.missesRecords && p.Shard(pos.Partition) == shard {
-				p.skipWritten(positions[i:i+1], through, o)
-				pos.skipThrough(through)
+			pos := &positions[i]
+			if pos.missesRecords && r.Shard(pos.Partition) == shard {
+				r.skipWritten(positions[i:i+1], incompleteThrough, o)
+				pos.skipThrough(incompleteThrough)
 			}
 		}
 	}
 	return nil
 }
 
-// skipWritten makes one position continue after the last window in its sink, if another program has set its offset
-// back to before that. Such a commit has no committed-through time.
-func (p Rules) skipWritten(one []Position, lacking int64, o Origin) {
+// skipWritten makes a position continue after the last window in its sink, if another program has set its offset back
+// to before that. Such a commit has no committed-through time, so these windows would be written twice. It does
+// nothing if later windows are incomplete, since the caller then skips further anyway.
+//
+// The position is passed as a slice of one, because catchUp changes the elements of a slice.
+func (r Rules) skipWritten(one []Position, incompleteThrough int64, o Origin) {
 	pos := &one[0]
-	if closed := p.writtenThrough(o, pos.Partition); pos.commit == nil && closed != stream.None && closed >= lacking {
-		pos.Checkpoint.Closed, pos.Checkpoint.Skipped = closed, closed
-		p.kind().catchUp(one, closed)
+	writtenThrough := r.writtenThrough(o, pos.Partition)
+	ofOtherProgram := pos.commit == nil
+	if ofOtherProgram && writtenThrough != stream.None && writtenThrough >= incompleteThrough {
+		pos.Checkpoint.Closed = writtenThrough
+		pos.Checkpoint.Skipped = writtenThrough
+		r.kind().catchUp(one, writtenThrough)
 	}
 }
 
-// writtenThrough returns the end of the last window that the shard of a partition has in its sink, or None. Results have
-// it rounded down to a millisecond.
-func (p Rules) writtenThrough(o Origin, id stream.Partition) int64 {
-	sink, last := p.Sink(id.Topic), int64(stream.None)
-	for _, key := range []string{sink, ShardInSink(sink, stream.ShardName(id))} {
+// writtenThrough returns the end of the last window that the shard of a partition has in its sink, or None if the
+// origin knows of no result.
+func (r Rules) writtenThrough(o Origin, p stream.Partition) int64 {
+	sink := r.Sink(p.Topic)
+	lastEnd := int64(stream.None)
+	for _, key := range []string{sink, ShardInSink(sink, stream.ShardName(p))} {
 		if end, ok := o.Written[key]; ok {
-			last = max(last, end, p.Pane(end+int64(1e6)-1))
+			// Results have their end rounded down to a millisecond. If a window boundary lies within that millisecond,
+			// it is the exact end.
+			boundary := r.Pane(end + millisecond - 1)
+			lastEnd = max(lastEnd, end, boundary)
 		}
 	}
-	return last
+	return lastEnd
 }
 
 // ShardInSink returns the key of Origin.Written for the results that one partition has in a sink under
 // shard: partition. shard is its stream.ShardName. No topic has a space in its name, so no sink has this key.
 func ShardInSink(sink, shard string) string { return sink + " " + shard }
 
-// Foreign reports whether another program made a commit.
+// Foreign reports whether another program made a commit, which is so if its metadata is not a checkpoint.
 func Foreign(c Committed) bool {
 	c = c.decodable()
 	_, err := DecodeCheckpoint(c.Metadata, c.Offset)

@@ -8,103 +8,138 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file has what is special about compacted logs. Their records count as gone once they are older than the
-// compaction lag, and that happens record by record. A partition that began with the oldest one would have lost it
-// a moment later. So Bounds.Start leaves a margin, which only those may use who need it.
+// This file has what is special about compacted logs: where a reader may begin, and how to explain skipped windows.
+//
+// The records of such a log count as gone once they are older than its lag, which is min.compaction.lag.ms. That
+// happens record by record, so a partition that began with the oldest one would have lost it a moment later. So
+// Bounds.Start leaves a margin, and only a commit that needs these records may use it. With a lag of 10 days:
+//
+//	            Bounds.Oldest()           Bounds.Start
+//	offsets ──────────┬────────────────────────┬──────────────────────────▶
+//	 older than 10    │ the margin: from 10    │ younger than 9 days:
+//	 days: gone       │ to 9 days old          │ a first start reads these
+//
+// Times and durations are in nanoseconds, and None is less than every real time.
 
-// WithMargin is the part of a lag that a first start uses. The rest is the time that it has to read these records.
+// WithMargin returns the part of a lag that a first start uses. The rest is the time that it has to read these records.
 func WithMargin(lag int64) int64 { return lag - lag/10 }
 
 // Compaction describes a compacted log that is not read from its first record.
 type Compaction struct {
-	Lag     int64 // its min.compaction.lag.ms, ns
-	First   int64 // the timestamp of the first record that it still has, ns, or None
+	Lag     int64 // its min.compaction.lag.ms, converted to nanoseconds
+	First   int64 // the timestamp of the first record that it still has, or None
 	Cleaned bool  // the cleaner is known to have removed the record before Bounds.Oldest
 }
 
-// Oldest returns the oldest offset from which a log is whole.
+// Oldest returns the oldest offset from which a log is complete.
 func (b Bounds) Oldest() int64 { return b.Start - b.Margin }
 
-// useMargins moves the starts of logs back as far as commits need it, and as the margins allow.
+// useMargins moves the start of each log back to the earliest offset in its margin that the commit may continue from.
+// These are the committed offset, the offset where a replay begins, and the end of the snapshot that shortens it.
 func useMargins(bounds map[stream.Partition]Bounds, committed map[stream.Partition]Committed) {
-	for id, b := range bounds {
-		c, ok := committed[id]
+	for p, b := range bounds {
+		c, ok := committed[p]
 		if b.Margin == 0 || !ok || c.ofEarlierTopic() {
 			continue
 		}
-		needed, oldest := []int64{c.Offset}, b.Oldest()
+		needed := []int64{c.Offset}
 		if k, err := DecodeCheckpoint(c.Metadata, c.Offset); err == nil {
-			if needed = append(needed, k.Replay); !k.Snapshot().IsZero() {
+			needed = append(needed, k.Replay)
+			if !k.Snapshot().IsZero() {
 				needed = append(needed, k.Snapshot().Offset)
 			}
 		}
-		for _, at := range needed {
-			if oldest <= at && at < b.Start {
-				b.Start, b.Margin = at, at-oldest
+		oldest := b.Oldest()
+		for _, offset := range needed {
+			if oldest <= offset && offset < b.Start {
+				b.Start = offset
+				b.Margin = offset - oldest
 			}
 		}
-		bounds[id] = b
+		bounds[p] = b
 	}
 }
 
-// Compacted is the Stop for a partition of which compaction may have removed records that are needed.
-func Compacted(id stream.Partition, gone Range) error {
-	return stream.Stopf("topic %s, partition %d: the records from offset %d, which open windows need, to %d are older than min.compaction.lag.ms, so compaction may have removed some; "+
-		"raise that setting above their age to continue if it has not, or use --accept-offsets once to continue without them, with the next whole window", id.Topic, id.ID, gone.From, gone.To)
+// Compacted returns the Stop for a partition in which compaction may have removed records that are needed.
+func Compacted(p stream.Partition, gone Range) error {
+	return stream.Stopf("topic %s, partition %d: the records from offset %d, which open windows need, to %d "+
+		"are older than min.compaction.lag.ms, so compaction may have removed some; "+
+		"raise that setting above their age to continue if it has not, "+
+		"or use --accept-offsets once to continue without them, with the next whole window",
+		p.Topic, p.ID, gone.From, gone.To)
 }
 
-// Cleaned is the Stop for a partition of which compaction has removed records that are needed.
-func Cleaned(id stream.Partition, gone Range) error {
-	return stream.Stopf("topic %s, partition %d: compaction has removed records between offset %d, which open windows need, and %d; "+
+// Cleaned returns the Stop for a partition in which compaction is known to have removed records that are needed.
+func Cleaned(p stream.Partition, gone Range) error {
+	return stream.Stopf("topic %s, partition %d: compaction has removed records between offset %d, "+
+		"which open windows need, and %d; "+
 		"they were older than min.compaction.lag.ms when the cleaner ran, and raising it cannot bring them back; "+
-		"use --accept-offsets once to continue without them, with the next whole window", id.Topic, id.ID, gone.From, gone.To)
+		"use --accept-offsets once to continue without them, with the next whole window",
+		p.Topic, p.ID, gone.From, gone.To)
 }
 
-// CompactionCut says which compacted topics make windows be skipped, and what would help.
+// CompactionCut says which compacted topics cause windows to be skipped, and what would help.
 type CompactionCut struct {
-	Topics  []string // sorted
-	Lag     int64    // the shortest min.compaction.lag.ms among them, ns
-	Needed  int64    // the lag with which the windows would be read, ns; 0 if Cleaned
-	Cleaned bool     // records of all of them are known to be removed
+	Topics  []string // their names, sorted
+	Lag     int64    // the shortest lag among them
+	Needed  int64    // the lag with which the skipped windows would be read; 0 if Cleaned
+	Cleaned bool     // the cleaner is known to have removed records of all of them, so no lag would help
 }
 
-// CompactionCut returns the cut of a log if compaction explains that the windows up to an end are skipped, or else nil.
-// wanted is the earliest event time that would otherwise be read, or None for the whole log.
-func (p Rules) CompactionCut(id stream.Partition, b Bounds, wanted, skipped int64) *CompactionCut {
-	now := b.End.Asked
-	if b.Since == 0 || skipped == stream.None || p.lastEndOf(p.maxEventTime(id, b.Since, now+clocksDiffer)) < skipped {
+// CompactionCut returns the cut of a log with the bounds b, if compaction explains why the windows that end by
+// incompleteThrough are skipped. Otherwise it returns nil. wantedTime is the earliest event time that would be read
+// without compaction, or None for the entire log.
+func (r Rules) CompactionCut(p stream.Partition, b Bounds, wantedTime, incompleteThrough int64) *CompactionCut {
+	isCompacted := b.Since != 0
+	if !isCompacted || incompleteThrough == stream.None {
 		return nil
 	}
-	if p.hasTimeField(id) && wanted != stream.None {
-		wanted -= p.MaxFuture
+	now := b.End.Asked
+	latestGone := r.maxEventTime(p, b.Since, now+clocksDiffer) // the largest event time before b.Start
+	if r.lastEndOf(latestGone) < incompleteThrough {
+		return nil // Something else makes later windows incomplete, so a longer lag would not help.
 	}
-	cut := &CompactionCut{Topics: []string{id.Topic}, Lag: b.Compaction.Lag, Cleaned: b.Compaction.Cleaned}
+
+	// The lag goes by timestamps. If a field holds the event time, the timestamp can be max_future before it.
+	wantedTimestamp := wantedTime
+	if r.hasTimeField(p) && wantedTime != stream.None {
+		wantedTimestamp -= r.MaxFuture
+	}
+	cut := &CompactionCut{Topics: []string{p.Topic}, Lag: b.Compaction.Lag, Cleaned: b.Compaction.Cleaned}
 	if !cut.Cleaned {
-		cut.Needed = lagFor(max(now-max(wanted, b.Compaction.First, 0), cut.Lag))
+		// The lag need not reach back before the first record of the log. Both times can be None.
+		oldestWanted := max(wantedTimestamp, b.Compaction.First, 0)
+		cut.Needed = lagFor(max(now-oldestWanted, cut.Lag))
 	}
 	return cut
 }
 
-// compactionCutOf returns the CompactionCut of a position. closed has the committed-through times of shards with commits.
-func (p Rules) compactionCutOf(pos *Position, closed map[string]int64, b Bounds, o Origin) *CompactionCut {
-	written, resumes := closed[p.Shard(pos.Partition)]
-	if pos.Takeover != nil {
-		written = pos.Takeover.Closed
+// compactionCutOf returns the CompactionCut of a position whose log has the bounds b, or nil. committedThrough has an
+// entry for each shard with commits: the time by which all its final windows end.
+func (r Rules) compactionCutOf(pos *Position, committedThrough map[string]int64, b Bounds, o Origin) *CompactionCut {
+	finalThrough, shardHasCommits := committedThrough[r.Shard(pos.Partition)]
+	if pos.Takeover != nil { // This includes a shard without commits that resumes from its sink.
+		finalThrough = pos.Takeover.Closed
 	}
-	wanted := int64(stream.None)
-	if start, ok := startTime(o.Start, o.Now); ok {
-		wanted = start
+
+	// A shard that continues wants the records of its open windows, and a new one those from the spec's start on.
+	wantedTime := int64(stream.None)
+	if start, hasTime := startTime(o.Start, o.Now); hasTime {
+		wantedTime = start
 	}
-	if (resumes || pos.Takeover != nil) && written != stream.None {
-		wanted = p.Undecided(written)
+	continues := shardHasCommits || pos.Takeover != nil
+	if continues && finalThrough != stream.None {
+		wantedTime = r.Undecided(finalThrough) // the start of the first open window
 	}
-	return p.CompactionCut(pos.Partition, b, wanted, pos.Incomplete)
+	return r.CompactionCut(pos.Partition, b, wantedTime, pos.Incomplete)
 }
 
-// lagFor returns a lag with which a first start reads records of some age. It is a whole number of hours or days, with
-// at least one to spare, since the records grow older until the user has changed the setting.
+// lagFor returns a lag with which a first start reads records of some age. It is a whole number of hours, or of days
+// beyond a week. It has at least one of these to spare, since the records grow older until the user has changed the
+// setting.
 func lagFor(age int64) int64 {
-	const hour, day = 60 * Minute, 24 * 60 * Minute
+	const hour = 60 * Minute
+	const day = 24 * hour
 	least := age + age/9 // the inverse of WithMargin
 	unit := hour
 	if least > 7*day {
@@ -113,7 +148,7 @@ func lagFor(age int64) int64 {
 	return (least/unit + 2) * unit
 }
 
-// Join returns what is true of two cuts together. Either may be nil.
+// Join returns what is true of two cuts together, and changes neither. Either may be nil.
 func (c *CompactionCut) Join(other *CompactionCut) *CompactionCut {
 	if c == nil {
 		return other
@@ -127,7 +162,12 @@ func (c *CompactionCut) Join(other *CompactionCut) *CompactionCut {
 			topics = slices.Insert(slices.Clone(topics), at, topic)
 		}
 	}
-	return &CompactionCut{Topics: topics, Lag: min(c.Lag, other.Lag), Needed: max(c.Needed, other.Needed), Cleaned: c.Cleaned && other.Cleaned}
+	return &CompactionCut{
+		Topics:  topics,
+		Lag:     min(c.Lag, other.Lag),
+		Needed:  max(c.Needed, other.Needed),
+		Cleaned: c.Cleaned && other.Cleaned,
+	}
 }
 
 // Cause returns why windows are skipped, as the beginning of a sentence.
@@ -136,7 +176,8 @@ func (c *CompactionCut) Cause() string {
 	if c.Cleaned {
 		return "compaction has removed records of " + topics
 	}
-	return fmt.Sprintf("compaction may have removed records of %s that are near or past the min.compaction.lag.ms of %d (%s)", topics, c.Lag/1e6, words.Nanoseconds(c.Lag))
+	return fmt.Sprintf("compaction may have removed records of %s that are near or past the "+
+		"min.compaction.lag.ms of %d (%s)", topics, c.Lag/millisecond, words.Nanoseconds(c.Lag))
 }
 
 // Cure returns what the user can do, as sentences without the last full stop.
@@ -144,6 +185,7 @@ func (c *CompactionCut) Cure() string {
 	if c.Cleaned {
 		return "Raising min.compaction.lag.ms cannot bring them back, and only protects the records that are left"
 	}
-	return fmt.Sprintf("To compute these windows, raise min.compaction.lag.ms to at least %d (%s) before the first start or a backfill. "+
-		"That cannot bring back records that the cleaner has already removed, so windows that have lost some stay skipped", c.Needed/1e6, words.Nanoseconds(c.Needed))
+	return fmt.Sprintf("To compute these windows, raise min.compaction.lag.ms to at least %d (%s) "+
+		"before the first start or a backfill. That cannot bring back records that the cleaner has already removed, "+
+		"so windows that have lost some stay skipped", c.Needed/millisecond, words.Nanoseconds(c.Needed))
 }

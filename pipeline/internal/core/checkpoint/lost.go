@@ -4,24 +4,33 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file stops a start that would lose open windows because their state cannot be found: the group has lost the
-// commits that point to it, or these are of another topic.
+// This file stops a start that would lose open windows because their state cannot be found. Either the group has lost
+// the commits that point to the state, or these commits are for another topic with the same name.
+//
+// The state is in the state topic: snapshots of long open windows, and the last sample of each series. A shard is the
+// set of partitions that are aggregated together, and a gap is the part of a partition's history that will not be read.
 
 // CheckOffsetsLost returns a Stop if the group has no offsets, although the pipeline has run and left state. Only a
-// commit says which state counts and up to which offset, so the state is of no use without it. resumable says that
-// results tell where each shard continues.
+// commit says which state counts and up to which offset, so the state is of no use without it. resumable says that the
+// results in the sinks tell where each shard continues, which changes only the advice in the message.
 func CheckOffsetsLost(o Origin, resumable bool) error {
-	if o.Present == nil || o.State == nil || o.State.End <= o.State.Start || o.StartGiven || o.AcceptOffsets {
+	groupHasOffsets := o.Present == nil
+	hasState := o.State != nil && o.State.End > o.State.Start
+	lossIsAccepted := o.StartGiven || o.AcceptOffsets
+	if groupHasOffsets || !hasState || lossIsAccepted {
 		return nil
 	}
-	ways := "--start, such as --start earliest if the sinks have no results yet"
+	flags := "--start, such as --start earliest if the sinks have no results yet"
 	if resumable {
-		ways = "--resume-from-sink to continue after the last results, or with --start"
+		flags = "--resume-from-sink to continue after the last results, or with --start"
 	}
-	return stream.Stopf("the group has no offsets, but its state topic has state: the group was deleted, or its offsets expired since no worker ran for the brokers' offsets.retention.minutes. "+
-		"Snapshots and the last samples of series cannot be found without them. Start once with %s; open windows whose first records are gone from the source are then skipped", ways)
+	return stream.Stopf("the group has no offsets, but its state topic has state: the group was deleted, "+
+		"or its offsets expired since no worker ran for the brokers' offsets.retention.minutes. "+
+		"Snapshots and the last samples of series cannot be found without them. "+
+		"Start once with %s; open windows whose first records are gone from the source are then skipped", flags)
 }
 
+// anyCommit reports whether the group has an offset for at least one partition.
 func anyCommit(committed map[stream.Partition]Committed) bool {
 	for _, c := range committed {
 		if c.Offset >= 0 {
@@ -31,30 +40,54 @@ func anyCommit(committed map[stream.Partition]Committed) bool {
 	return false
 }
 
-// checkRecreated handles the positions of a shard whose commits are of earlier topics of their names: these were
-// recreated, or the offsets were copied from another cluster. Offsets and snapshots say nothing about the logs that are
-// there now. So long windows that were open are whole only if these logs reach back before them.
-func (p Rules) checkRecreated(positions []Position, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
+// checkRecreated protects the long windows that were open in commits for earlier topics of the same names. Such topics
+// were recreated, or the offsets were copied from another cluster. Offsets and snapshots say nothing about the logs
+// that are there now, so these windows are complete only if the new logs reach back before them.
+//
+// If they do not, it returns a Stop. It skips the windows instead under --accept-offsets, or if the topic is known to
+// be recreated, since there is no old one to go back to. positions are those of one shard that continue no commit, and
+// there is at least one.
+func (r Rules) checkRecreated(
+	positions []Position, committed map[stream.Partition]Committed,
+	bounds map[stream.Partition]Bounds, o Origin, log Log,
+) error {
+	hasLongWindows := r.Snapshots // Short windows go on without the records of the old topic.
 	var gaps []gap
 	for _, pos := range positions {
 		c := committed[pos.Partition]
-		if k, _ := DecodeCheckpoint(c.Metadata, c.Offset); p.Snapshots && c.Offset >= 0 && c.ofEarlierTopic() && k.Replay < c.Offset {
+		k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // ofEarlierTopic is false if this fails.
+		hadOpenWindows := k.Replay < c.Offset
+		if hasLongWindows && c.Offset >= 0 && c.ofEarlierTopic() && hadOpenWindows {
 			b := bounds[pos.Partition]
-			gaps = append(gaps, gap{Partition: pos.Partition, endOffset: b.Start, wantedTime: stream.None, recreatedAt: o.latestClock(b)})
+			gaps = append(gaps, gap{
+				Partition:   pos.Partition,
+				endOffset:   b.Start,
+				wantedTime:  stream.None,
+				recreatedAt: o.latestClock(b), // The old topic may have had records until now.
+			})
 		}
 	}
-	lacking, err := p.incompleteThrough(gaps, bounds, o, log)
-	if err != nil || lacking <= positions[0].Checkpoint.Closed {
+	incompleteThrough, err := r.incompleteThrough(gaps, bounds, o, log) // It is None without gaps.
+	if err != nil {
 		return err
 	}
-	if id := gaps[0].Partition; !o.AcceptOffsets && o.Recreated[id.Topic] == 0 {
-		return stream.Stopf("topic %s, partition %d: the group's offset is of another topic with this name, as after a failover to another cluster, or if the topic was created again. "+
+	committedThrough := positions[0].Checkpoint.Closed // The windows that end by then are final anyway.
+	if incompleteThrough <= committedThrough {
+		return nil
+	}
+
+	p := gaps[0].Partition
+	knownRecreated := o.Recreated[p.Topic] != 0
+	if !o.AcceptOffsets && !knownRecreated {
+		return stream.Stopf("topic %s, partition %d: the group's offset is of another topic with this name, "+
+			"as after a failover to another cluster, or if the topic was created again. "+
 			"This one lacks the first records of the open windows, and their snapshots do not fit its offsets; "+
-			"go back to the first cluster until these windows are written, or use --accept-offsets once to skip them", id.Topic, id.ID)
+			"go back to the first cluster until these windows are written, or use --accept-offsets once to skip them",
+			p.Topic, p.ID)
 	}
 	for i := range positions {
-		positions[i].Partial = 0
-		positions[i].skipThrough(lacking)
+		positions[i].Partial = 0 // The incomplete windows are skipped, instead of being written with a warning.
+		positions[i].skipThrough(incompleteThrough)
 	}
 	return nil
 }

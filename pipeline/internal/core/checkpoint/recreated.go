@@ -14,114 +14,143 @@ import (
 // The sink gives them away. If it has a result of 1 April, and no log has a record from before 6 April, then the
 // records of five days are gone, and April must not be written from the rest. If only some topics of a shared sink
 // were recreated, nothing tells them from new or quiet ones. Their windows are written, and a warning names them.
+//
+// A shard is the set of partitions that are aggregated together. A gap is the part of a partition's history that will
+// not be read, and the head of a log is its first few records. Times are in nanoseconds.
 
-// ResultWindow is the window [Start, End) of a result, ns.
+// ResultWindow is the window [Start, End) of a result, in event time.
 type ResultWindow struct{ Start, End int64 }
 
-func (w ResultWindow) holds(t int64) bool { return w.Start <= t && t < w.End }
+func (w ResultWindow) holds(eventTime int64) bool { return w.Start <= eventTime && eventTime < w.End }
 
-// sinkCanShowRecreation reports whether the sinks of a partition's topic can show that its log was replaced. Only long windows
-// are skipped for that, since short ones go on without the old topic.
-func (p Rules) sinkCanShowRecreation(id stream.Partition, o Origin) bool {
-	_, hasResults := o.FirstResults[id.Topic]
-	return hasResults && p.Snapshots
+// sinkCanShowRecreation reports whether it is worth comparing a partition's log with the first result in its sinks.
+// There has to be such a result, and the windows have to be long, which are those with snapshots. Short windows go on
+// without the records of the old topic.
+func (r Rules) sinkCanShowRecreation(p stream.Partition, o Origin) bool {
+	_, hasResults := o.FirstResults[p.Topic]
+	return hasResults && r.Snapshots
 }
 
-// partitionsByShard returns the partitions that are asked for or have an entry in the group's commits, by shard.
-func (p Rules) partitionsByShard(asked []stream.Partition, committed map[stream.Partition]Committed) map[string][]stream.Partition {
+// partitionsByShard returns the partitions that are asked for or have an entry in the group's commits, by shard. Each
+// list is sorted, and has no partition twice.
+func (r Rules) partitionsByShard(
+	asked []stream.Partition, committed map[stream.Partition]Committed,
+) map[string][]stream.Partition {
 	all := slices.AppendSeq(slices.Clone(asked), maps.Keys(committed))
 	slices.SortFunc(all, stream.Partition.Compare)
 	byShard := map[string][]stream.Partition{}
-	for _, id := range slices.Compact(all) {
-		byShard[p.Shard(id)] = append(byShard[p.Shard(id)], id)
+	for _, p := range slices.Compact(all) {
+		shard := r.Shard(p)
+		byShard[shard] = append(byShard[shard], p)
 	}
 	return byShard
 }
 
-// noteRecreated marks the gaps of a shard as replaced if its sinks have results from before all its records.
-func (p Rules) noteRecreated(gaps []gap, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
-	if len(gaps) == 0 || !p.sinkCanShowRecreation(gaps[0].Partition, o) {
+// noteRecreated sets recreatedAt in the gaps of one shard, if its sinks have a result from before all its records. The
+// windows that may have had records in the old topics then count as incomplete.
+func (r Rules) noteRecreated(gaps []gap, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
+	if len(gaps) == 0 || !r.sinkCanShowRecreation(gaps[0].Partition, o) {
 		return nil
 	}
-	// A worker may be assigned only a part of the shard, and the results may be of the other part.
-	ids := p.shards[p.Shard(gaps[0].Partition)]
-	if len(ids) > len(gaps) {
+	// A worker may be assigned only a part of the shard, and the results may be of the other part. So all partitions of
+	// the shard count, and the bounds of some may not be known yet.
+	partitions := r.shards[r.Shard(gaps[0].Partition)]
+	if len(partitions) > len(gaps) {
 		var err error
-		if bounds, err = log.Bounds(ids); err != nil {
+		bounds, err = log.Bounds(partitions)
+		if err != nil {
 			return err
 		}
 	}
-	if slices.ContainsFunc(ids, func(id stream.Partition) bool { return bounds[id].Start > 0 }) {
-		return nil // retention explains the results
+	isTruncated := func(p stream.Partition) bool { return bounds[p].Start > 0 }
+	if slices.ContainsFunc(partitions, isTruncated) {
+		return nil // Retention explains why the results are older than the records.
 	}
-	if err := p.sampleHeads(ids, bounds, log); err != nil {
+	if err := r.sampleHeads(partitions, bounds, log); err != nil {
 		return err
 	}
-	if begin, young := p.beginAfter(o.FirstResults[gaps[0].Topic], ids, bounds, o); young {
+	beginTime, afterResult := r.logsBeginAfter(o.FirstResults[gaps[0].Topic], partitions, bounds, o)
+	if afterResult {
 		for i := range gaps {
-			gaps[i].recreatedAt = begin
+			gaps[i].recreatedAt = beginTime
 		}
 	}
 	return nil
 }
 
-// beginAfter returns the time at which the earliest of some logs begins, and whether that is after the window of a
-// result. Their heads must have been sampled. An empty log begins now.
-func (p Rules) beginAfter(result ResultWindow, ids []stream.Partition, bounds map[stream.Partition]Bounds, o Origin) (begin int64, after bool) {
-	clock := o.latestClock(bounds[ids[0]])
-	begin = clock
-	for _, id := range ids {
-		times := p.sampled.heads[id].Timestamps
-		if p.hasTimeField(id) {
-			times = p.sampled.heads[id].EventTimes
+// logsBeginAfter reports whether some logs all begin after the window of a result, so that they cannot have produced
+// it. If so, beginTime is the event time at which the earliest of them begins. An empty log begins now. The heads of
+// the logs must have been sampled, and there must be at least one log.
+func (r Rules) logsBeginAfter(
+	result ResultWindow, partitions []stream.Partition, bounds map[stream.Partition]Bounds, o Origin,
+) (beginTime int64, afterResult bool) {
+	clock := o.latestClock(bounds[partitions[0]])
+	beginTime = clock
+	for _, p := range partitions {
+		headTimes := r.sampled.heads[p].Timestamps
+		if r.hasTimeField(p) {
+			headTimes = r.sampled.heads[p].EventTimes
 		}
-		if len(times) == 0 && bounds[id].End.High > 0 { // its records cannot be read, and may be of any time
+		// Records that cannot be read may be of any time.
+		hasUnreadableRecords := len(headTimes) == 0 && bounds[p].End.High > 0
+		if hasUnreadableRecords {
 			return stream.None, false
 		}
-		if slices.ContainsFunc(times, result.holds) { // a record that came out of order may have been the first result
+		// A record that came out of order does not show where the log begins, but it may have made the first result.
+		if slices.ContainsFunc(headTimes, result.holds) {
 			return stream.None, false
 		}
-		if first := latestRemoved(times, clock, 0); first != stream.None {
-			begin = min(begin, first)
+		// latestRemoved returns the time of the first record that is no outlier. Without a grace period, it adds
+		// nothing for records that are out of order.
+		const noGrace = 0
+		if firstTime := latestRemoved(headTimes, clock, noGrace); firstTime != stream.None {
+			beginTime = min(beginTime, firstTime)
 		}
 	}
-	return begin, begin >= result.End
+	return beginTime, beginTime >= result.End
 }
 
-// noteYoungTopics sets Position.Young for the topics that a shard without commits reads from offset 0, and whose
-// records are all later than the first result in their sinks. closed has the committed-through time of each shard.
-func (p Rules) noteYoungTopics(positions []Position, closed map[string]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
+// noteYoungTopics sets Position.Young, which leads to a warning that a topic may have been recreated. It does so for
+// the topics that shards without commits read from offset 0, and whose records are all later than the first result in
+// their sinks. committedThrough has an entry for each shard with commits.
+func (r Rules) noteYoungTopics(
+	positions []Position, committedThrough map[string]int64, bounds map[stream.Partition]Bounds, o Origin, log Log,
+) error {
 	if o.CompleteFrom != nil {
-		return nil
+		return nil // The user has said from when on the source is complete.
 	}
-	isOld := map[string]bool{}
+	ruledOut := map[string]bool{} // by topic
 	for _, pos := range positions {
-		_, shardHasCommits := closed[p.Shard(pos.Partition)] // the partition is then new, or its commit tells
-		if shardHasCommits || pos.Offset > 0 || o.Recreated[pos.Topic] != 0 || !p.sinkCanShowRecreation(pos.Partition, o) {
-			isOld[pos.Topic] = true
+		// In a shard with commits, a partition is new, or its own commit tells whether the topic was recreated.
+		_, shardHasCommits := committedThrough[r.Shard(pos.Partition)]
+		knownRecreated := o.Recreated[pos.Topic] != 0
+		if shardHasCommits || pos.Offset > 0 || knownRecreated || !r.sinkCanShowRecreation(pos.Partition, o) {
+			ruledOut[pos.Topic] = true
 		}
 	}
-	var ids []stream.Partition
+	var suspects []stream.Partition
 	for _, pos := range positions {
-		if !isOld[pos.Topic] {
-			ids = append(ids, pos.Partition)
+		if !ruledOut[pos.Topic] {
+			suspects = append(suspects, pos.Partition)
 		}
 	}
-	if err := p.sampleHeads(ids, bounds, log); err != nil {
+	if err := r.sampleHeads(suspects, bounds, log); err != nil {
 		return err
 	}
+
 	byTopic := map[string][]stream.Partition{}
-	for _, id := range ids {
-		byTopic[id.Topic] = append(byTopic[id.Topic], id)
+	for _, p := range suspects {
+		byTopic[p.Topic] = append(byTopic[p.Topic], p)
 	}
-	through := map[string]int64{}
+	incompleteThrough := map[string]int64{} // by topic, if it was indeed recreated
 	for topic, partitions := range byTopic {
-		if begin, young := p.beginAfter(o.FirstResults[topic], partitions, bounds, o); young {
-			through[topic] = p.lastEndOf(begin)
+		beginTime, afterResult := r.logsBeginAfter(o.FirstResults[topic], partitions, bounds, o)
+		if afterResult {
+			incompleteThrough[topic] = r.lastEndOf(beginTime)
 		}
 	}
 	for i := range positions {
-		positions[i].Young = through[positions[i].Topic]
+		positions[i].Young = incompleteThrough[positions[i].Topic] // It is 0 for the other topics.
 	}
 	return nil
 }

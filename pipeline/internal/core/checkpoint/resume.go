@@ -7,118 +7,169 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file gives the positions of partitions that the group has committed.
+// This file turns the group's commits into positions, and refuses those that cannot be continued.
+//
+// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.Closed) says
+// that all windows which end by then are final, and later windows are open. A replay rebuilds the open windows by
+// reading the records from Checkpoint.Replay to the committed offset again. A snapshot in the state topic holds these
+// windows up to some offset, so that the replay can begin there.
 
-// resumeCommitted gives the positions of the partitions that the group has committed, and lists the
-// others by shard.
-func (p Rules) resumeCommitted(asked []stream.Partition, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds, o Origin) (positions []Position, fresh map[string][]stream.Partition, err error) {
-	fresh = map[string][]stream.Partition{}
-	for _, id := range asked {
-		shard := p.Shard(id)
-		c, ok := committed[id]
+// resumeCommitted returns the positions of those asked partitions that have a commit. uncommitted lists the others by
+// shard, including those whose commit is for an earlier topic with the same name.
+func (r Rules) resumeCommitted(
+	asked []stream.Partition, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds, o Origin,
+) (positions []Position, uncommitted map[string][]stream.Partition, err error) {
+	uncommitted = map[string][]stream.Partition{}
+	for _, p := range asked {
+		shard := r.Shard(p)
+		c, ok := committed[p]
 		if !ok || c.Offset < 0 || c.ofEarlierTopic() {
-			fresh[shard] = append(fresh[shard], id)
+			uncommitted[shard] = append(uncommitted[shard], p)
 			continue
 		}
-		pos, err := p.resume(id, c, bounds[id], o)
+		pos, err := r.resume(p, c, bounds[p], o)
 		if err != nil {
 			return nil, nil, err
 		}
 		positions = append(positions, pos)
 	}
-	return positions, fresh, nil
+	return positions, uncommitted, nil
 }
 
-// checkReplay refuses a shard if too many records would have to be read again.
-func (p Rules) checkReplay(positions []Position) error {
-	again := map[string]int64{}
+// checkReplay returns a Stop if the positions of a shard together would replay more than max_replay records.
+func (r Rules) checkReplay(positions []Position) error {
+	replayed := map[string]int64{} // the number of records, by shard
 	for _, pos := range positions {
-		shard := p.Shard(pos.Partition)
-		if again[shard] += pos.Offset - pos.Checkpoint.Replay; again[shard] > p.MaxReplay && !p.AnyReplay {
-			return stream.Stopf("shard %s: %d records would have to be read again, more than max_replay (%d); raise max_replay, or use a smaller %s",
-				shard, again[shard], p.MaxReplay, p.kind().bound())
+		shard := r.Shard(pos.Partition)
+		replayed[shard] += pos.Offset - pos.Checkpoint.Replay
+		if replayed[shard] > r.MaxReplay && !r.AnyReplay {
+			return stream.Stopf("shard %s: %d records would have to be read again, more than max_replay (%d); "+
+				"raise max_replay, or use a smaller %s", shard, replayed[shard], r.MaxReplay, r.kind().bound())
 		}
 	}
 	return nil
 }
 
-// committedThroughByShard is the committed-through time of each shard: the latest in the commits of its partitions.
-func (p Rules) committedThroughByShard(committed map[stream.Partition]Committed, accept bool) (map[string]int64, error) {
-	closed := map[string]int64{}
-	// In order, so that an error names the same partition each time.
-	for _, id := range slices.SortedFunc(maps.Keys(committed), stream.Partition.Compare) {
-		c := committed[id]
+// committedThroughByShard returns the committed-through time of each shard that has commits, which can be None. The
+// offsets of a shard can be split over several transactions, so the latest time in its commits counts. Commits for an
+// earlier topic count too, because the windows that they have written stay written.
+//
+// It returns a Stop for a commit that decodeCommit refuses.
+func (r Rules) committedThroughByShard(
+	committed map[stream.Partition]Committed, acceptOffsets bool,
+) (map[string]int64, error) {
+	committedThrough := map[string]int64{}
+	// The partitions are sorted so that an error names the same one each time.
+	for _, p := range slices.SortedFunc(maps.Keys(committed), stream.Partition.Compare) {
+		c := committed[p]
 		if c.Offset < 0 {
 			continue
 		}
-		k, err := p.decodeCommit(id, c, accept)
+		k, err := r.decodeCommit(p, c, acceptOffsets)
 		if err != nil {
 			return nil, err
 		}
-		shard := p.Shard(id)
-		if at, ok := closed[shard]; !ok || k.Closed > at {
-			closed[shard] = k.Closed
+		shard := r.Shard(p)
+		if latest, ok := committedThrough[shard]; !ok || k.Closed > latest {
+			committedThrough[shard] = k.Closed
 		}
 	}
-	return closed, nil
+	return committedThrough, nil
 }
 
-// decodeCommit reads a commit's metadata. It refuses metadata that is not this pipeline's.
-func (p Rules) decodeCommit(id stream.Partition, c Committed, accept bool) (Checkpoint, error) {
+// decodeCommit returns the checkpoint of a commit. It returns a Stop if the commit is from a version of the pipeline
+// with other shards, or from another program. Under --accept-offsets, the commit of another program gets a checkpoint
+// in which no window is final and nothing is replayed.
+func (r Rules) decodeCommit(p stream.Partition, c Committed, acceptOffsets bool) (Checkpoint, error) {
 	k, err := DecodeCheckpoint(c.Metadata, c.Offset)
-	if err != nil {
-		if !accept {
-			return k, stream.Stopf("topic %s, partition %d: the group's offset %d was not committed by aggrun (metadata %.40q); "+
-				"use --accept-offsets to continue from it with the next whole window, or another --group; "+
-				"windows that the sink has are not written again: aggrun backfill --overwrite computes them again", id.Topic, id.ID, c.Offset, c.Metadata)
-		}
-		return Checkpoint{Fingerprint: p.Fingerprint, Replay: c.Offset, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}, nil
+	if err == nil {
+		return k, r.mayTakeOver(k.Fingerprint)
 	}
-	return k, p.mayTakeOver(k.Fingerprint)
+	if !acceptOffsets {
+		return k, stream.Stopf("topic %s, partition %d: the group's offset %d was not committed by aggrun "+
+			"(metadata %.40q); use --accept-offsets to continue from it with the next whole window, "+
+			"or another --group; windows that the sink has are not written again: "+
+			"aggrun backfill --overwrite computes them again", p.Topic, p.ID, c.Offset, c.Metadata)
+	}
+	return Checkpoint{
+		Fingerprint: r.Fingerprint,
+		Replay:      c.Offset,
+		Largest:     stream.None,
+		Closed:      stream.None,
+		Skipped:     stream.None,
+		Forgotten:   stream.None,
+	}, nil
 }
 
-// resume gives the position where a commit left a partition.
-func (p Rules) resume(id stream.Partition, c Committed, b Bounds, o Origin) (Position, error) {
-	accept := o.AcceptOffsets
-	k, err := p.decodeCommit(id, c, accept)
+// resume returns the position at which a commit has left a partition, whose log has the bounds b. It returns a Stop if
+// the log ends before the commit, or if records that the open windows need are gone. Under --accept-offsets, the
+// position then begins with the first record that is left, and skipIncomplete later skips these windows.
+func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Position, error) {
+	k, err := r.decodeCommit(p, c, o.AcceptOffsets)
 	if err != nil {
 		return Position{}, err
 	}
-	snapshot, why := p.snapshots.usable[id], p.snapshots.unusable[id]
-	change, replay := p.changeFrom(id, &k), k.Replay
+	snapshot := r.snapshots.usable[p]
+	whyNoSnapshot := r.snapshots.unusable[p]
+	change := r.changeFrom(p, &k)
+	replayWithoutSnapshot := k.Replay
 	if snapshot != nil {
 		k.Replay = snapshot.Offset
 	}
-	switch {
-	case c.Offset > b.End.High:
-		return Position{}, stream.Stopf("topic %s, partition %d: the log ends at %d, before the committed offset %d: the topic was truncated or created again; "+
-			"use another --group to start with the records that are there", id.Topic, id.ID, b.End.High, c.Offset)
-	case k.Replay < b.Start && !accept && why != "":
-		return Position{}, lostWithSnapshot(id, k.Replay, b.Start, p.changesSinceSnapshot(id, &k, o.KeepOpen), p.reorderedKeys(k.Fingerprint)+change.waysOn(), why)
-	case k.Replay < b.Start && !accept && b.Compaction.Cleaned && k.Replay < b.Oldest():
-		return Position{}, Cleaned(id, Range{k.Replay, b.Oldest()})
-	case k.Replay < b.Start && !accept && b.Since != 0:
-		return Position{}, Compacted(id, Range{k.Replay, b.Start})
-	case k.Replay < b.Start && !accept:
-		return Position{}, lostToRetention(id, k.Replay, b.Start)
+
+	if c.Offset > b.End.High {
+		return Position{}, stream.Stopf("topic %s, partition %d: the log ends at %d, before the committed offset %d: "+
+			"the topic was truncated or created again; use another --group to start with the records that are there",
+			p.Topic, p.ID, b.End.High, c.Offset)
 	}
-	pos := Position{Partition: id, Offset: max(c.Offset, b.Start), Committed: true, Metadata: c.Metadata, Epoch: c.Epoch, Checkpoint: k, Incomplete: stream.None}
-	pos.Snapshot, pos.NoSnapshot, pos.change, pos.replayWithoutSnapshot = snapshot, why, change, replay
+	neededRecordsGone := k.Replay < b.Start
+	if neededRecordsGone && !o.AcceptOffsets {
+		switch {
+		case whyNoSnapshot != "": // The commit has a snapshot that should have replaced them.
+			changed := r.changesSinceSnapshot(p, &k, o.KeepOpen)
+			advice := r.reorderedKeys(k.Fingerprint) + change.waysOn()
+			return Position{}, lostWithSnapshot(p, k.Replay, b.Start, changed, advice, whyNoSnapshot)
+		case b.Compaction.Cleaned && k.Replay < b.Oldest(): // Compaction is known to have removed some of them.
+			return Position{}, Cleaned(p, Range{From: k.Replay, To: b.Oldest()})
+		case b.Since != 0: // They are old enough to be compacted, but may all be there.
+			return Position{}, Compacted(p, Range{From: k.Replay, To: b.Start})
+		default:
+			return Position{}, lostToRetention(p, k.Replay, b.Start)
+		}
+	}
+
+	pos := Position{
+		Partition:             p,
+		Offset:                max(c.Offset, b.Start),
+		Checkpoint:            k,
+		Committed:             true,
+		Metadata:              c.Metadata,
+		Epoch:                 c.Epoch,
+		change:                change,
+		Incomplete:            stream.None,
+		Snapshot:              snapshot,
+		NoSnapshot:            whyNoSnapshot,
+		replayWithoutSnapshot: replayWithoutSnapshot,
+	}
 	if snapshot != nil {
 		pos.Lacks = snapshot.lacks
 	}
-	if !Foreign(c) {
-		pos.commit = &foundCommit{k, c.Offset}
-		pos.commit.Replay = replay
-		pos.commit.Fingerprint = p.fingerprintFor(id, &k)
+	// The commit of another program does not say which earlier records the open windows need.
+	ofOtherProgram := Foreign(c)
+	if !ofOtherProgram {
+		pos.commit = &foundCommit{Checkpoint: k, offset: c.Offset}
+		pos.commit.Replay = replayWithoutSnapshot
+		// What the commit knows about event times still holds if only the time of another source has changed.
+		pos.commit.Fingerprint = r.fingerprintFor(p, &k)
 	}
-	pos.missesRecords = pos.commit == nil || k.Replay < b.Start
+	pos.missesRecords = ofOtherProgram || neededRecordsGone
 	pos.Checkpoint.Replay = max(k.Replay, b.Start)
 	return pos, nil
 }
 
-// lostToRetention is the Stop for a partition whose next record has been removed by retention.
-func lostToRetention(id stream.Partition, needed, start int64) error {
-	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d, which open windows need, to %d; "+
-		"use --accept-offsets once to continue without them, with the next whole window; raise the topic's retention", id.Topic, id.ID, needed, start)
+// lostToRetention returns the Stop for a partition whose log begins after the first offset that open windows need.
+func lostToRetention(p stream.Partition, neededOffset, logStart int64) error {
+	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d, "+
+		"which open windows need, to %d; use --accept-offsets once to continue without them, "+
+		"with the next whole window; raise the topic's retention", p.Topic, p.ID, neededOffset, logStart)
 }
