@@ -8,24 +8,39 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file begins a rollup that is added to a pipeline with commits. It gets the commits that it would have
-// made, had it been there. It never writes a window that its sink has or one that lacks records, and a lack
-// of records never stops the other sizes. It begins at the first of these for which the source has all
-// records, no more than max_replay:
+// This file begins a rollup, which is a further window size, that is added to a pipeline with commits. It makes up the
+// commits that the rollup would have made had it been there, and Locate then continues them like any others.
 //
-//  1. after the last result that its shard has in the sink, if that is a few windows ago: it was removed, or a pipeline of its own
-//  2. with the window that is open in the first size
-//  3. with the next whole window, which needs no record again
+// The rollup never writes a window that its sink has or one that lacks records, and a lack of records never stops the
+// other sizes. It begins at the first of these points from which the source still has all records, and no more than
+// max_replay of them have to be read again:
+//
+//  1. After the last result that its shard has in the sink, if that is only a few windows ago. The rollup was then
+//     removed for a while, or was a pipeline of its own.
+//  2. With the window that is open in the first size.
+//  3. With the next window that has no records yet, which needs no replay.
+//
+// For example, a rollup of hours is added to a pipeline of minutes that has written its windows up to 14:20 and has
+// read records up to 14:21. The rollup's sink ends at 11:00. So it continues from 11:00 if it can, else from 14:00, and
+// else from 15:00.
+//
+// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.Closed) says
+// that all windows which end by then are final. Times are in nanoseconds, and None is less than every real time.
 
-// mostMissed is how many windows a rollup catches up on. They are all open until the replay ends.
+// mostMissed is how many windows a rollup catches up on. There is a limit because they are all open until the replay
+// ends.
 const mostMissed = 48
 
-// addRollup gives own a commit of this size for each of lacking, which are commits of the size whose rules are base.
-func (p Rules) addRollup(base Rules, asked []stream.Partition, own, lacking map[stream.Partition]Committed, o Origin, log Log) error {
-	if len(lacking) == 0 {
+// addRollup makes up a commit of this window size for each commit in withoutSize, and adds it to own, which has the
+// real commits of this size. The commits in withoutSize are those of the first size, whose rules are firstSize.
+func (r Rules) addRollup(
+	firstSize Rules, asked []stream.Partition, own, withoutSize map[stream.Partition]Committed, o Origin, log Log,
+) error {
+	if len(withoutSize) == 0 {
 		return nil
 	}
-	begun, err := p.committedThroughByShard(own, o.AcceptOffsets) // a shard may be committed in parts
+	// The offsets of a shard can be split over several transactions, so some of its commits may have the rollup.
+	begunShards, err := r.committedThroughByShard(own, o.AcceptOffsets)
 	if err != nil {
 		return err
 	}
@@ -33,25 +48,36 @@ func (p Rules) addRollup(base Rules, asked []stream.Partition, own, lacking map[
 	if err != nil {
 		return err
 	}
-	shards := map[string]map[stream.Partition]Checkpoint{}
+
+	checkpoints := map[string]map[stream.Partition]Checkpoint{} // of the first size, by shard
 	sameRows := map[stream.Partition]bool{}
-	for id, c := range lacking {
-		if shards[p.Shard(id)] == nil {
-			shards[p.Shard(id)] = map[stream.Partition]Checkpoint{}
+	for p, c := range withoutSize {
+		shard := r.Shard(p)
+		if checkpoints[shard] == nil {
+			checkpoints[shard] = map[stream.Partition]Checkpoint{}
 		}
-		k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // it was read to find that it lacks the size
-		sameRows[id] = base.changeFrom(id, &k) == SameRows
-		k.Fingerprint = base.fingerprintFor(id, &k)
-		shards[p.Shard(id)][id] = k
+		k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // It was decoded before, to find that it lacks this size.
+		sameRows[p] = firstSize.changeFrom(p, &k) == SameRows
+		// What the commit knows about event times still holds if only the time of another source has changed.
+		k.Fingerprint = firstSize.fingerprintFor(p, &k)
+		checkpoints[shard][p] = k
 	}
-	for _, shard := range slices.Sorted(maps.Keys(shards)) {
-		a := addition{Rules: p, firstSize: shards[shard], commits: lacking, bounds: bounds, sameRows: sameRows}
-		tries := a.candidates(o)
-		if closed, ok := begun[shard]; ok {
-			// The commit that wrote the last result may be among those that a spec without the rollup has replaced.
-			tries = []int64{max(closed, a.lastWritten(o))}
+
+	for _, shard := range slices.Sorted(maps.Keys(checkpoints)) {
+		a := addition{
+			Rules:     r,
+			firstSize: checkpoints[shard],
+			commits:   withoutSize,
+			bounds:    bounds,
+			sameRows:  sameRows,
 		}
-		if err := a.begin(tries, o, log, own); err != nil {
+		candidates := a.candidates(o)
+		if committedThrough, begun := begunShards[shard]; begun {
+			// These partitions continue where the others are. But the commit that wrote the last result may be among
+			// those that a spec without the rollup has replaced, so the sink can be further.
+			candidates = []int64{max(committedThrough, a.lastWritten(o))}
+		}
+		if err := a.begin(candidates, o, log, own); err != nil {
 			return err
 		}
 	}
@@ -60,97 +86,136 @@ func (p Rules) addRollup(base Rules, asked []stream.Partition, own, lacking map[
 
 // addition is a rollup that begins in one shard.
 type addition struct {
-	Rules
-	firstSize map[stream.Partition]Checkpoint // of the first size
-	commits   map[stream.Partition]Committed
-	bounds    map[stream.Partition]Bounds // of the partitions that are asked for
-	sameRows  map[stream.Partition]bool   // no change of the spec concerns the rows of the partition's source
+	Rules // of the rollup
+	// firstSize has the checkpoint of the first window size for each partition of the shard whose commit lacks the
+	// rollup.
+	firstSize map[stream.Partition]Checkpoint
+	// commits has the commits that these checkpoints are from, and those of other shards.
+	commits map[stream.Partition]Committed
+	// bounds has an entry only for the partitions whose positions are asked for.
+	bounds map[stream.Partition]Bounds
+	// sameRows says for each partition that no change of the spec since its commit concerns the rows of its source.
+	sameRows map[stream.Partition]bool
 }
 
-// candidates returns each committed-through time after which the rollup may begin, the earliest first.
+// candidates returns the committed-through times with which the rollup may begin, the earliest first. They are points
+// 1 and 2 at the top of this file. There is at least one, which is None if nothing is final or written yet.
 func (a addition) candidates(o Origin) []int64 {
-	closed, written := int64(stream.None), a.lastWritten(o)
+	writtenThrough := a.lastWritten(o)
+	finalThrough := int64(stream.None) // the last boundary of the rollup that the first size has passed
 	for _, k := range a.firstSize {
-		closed = max(closed, k.Closed)
+		finalThrough = max(finalThrough, k.Closed)
 	}
-	if closed != stream.None {
-		closed = a.Pane(closed)
+	if finalThrough != stream.None {
+		finalThrough = a.Pane(finalThrough)
 	}
-	if written != stream.None && written < closed && (closed-written)/a.MaxSpan() <= mostMissed {
-		return []int64{written, closed}
+
+	sinkIsBehind := writtenThrough != stream.None && writtenThrough < finalThrough
+	if sinkIsBehind && (finalThrough-writtenThrough)/a.MaxSpan() <= mostMissed {
+		return []int64{writtenThrough, finalThrough}
 	}
-	return []int64{max(written, closed)}
+	return []int64{max(writtenThrough, finalThrough)}
 }
 
 // lastWritten returns the end of the last window that the shard has in the rollup's sink, or None.
 func (a addition) lastWritten(o Origin) int64 {
-	last := int64(stream.None)
-	for id := range a.firstSize {
-		last = max(last, a.writtenThrough(o, id))
+	lastEnd := int64(stream.None)
+	for p := range a.firstSize {
+		lastEnd = max(lastEnd, a.writtenThrough(o, p))
 	}
-	return last
+	return lastEnd
 }
 
-// begin adds the commits of the first try that is possible, or else those of the next whole window.
-func (a addition) begin(tries []int64, o Origin, log Log, into map[stream.Partition]Committed) error {
-	for _, closed := range tries {
-		from, possible, err := a.needed(closed, log)
+// begin adds the rollup's commits to into. Their committed-through time is the first of the candidates whose records
+// can be replayed. If there is none, the rollup replays nothing, and skips all windows that may have records already.
+func (a addition) begin(candidates []int64, o Origin, log Log, into map[stream.Partition]Committed) error {
+	for _, committedThrough := range candidates {
+		firstOffsets, possible, err := a.replayAfter(committedThrough, log)
 		if err != nil {
 			return err
 		}
 		if possible {
-			a.commit(closed, from, into)
+			a.addCommits(committedThrough, firstOffsets, into)
 			return nil
 		}
 	}
-	closed, window := tries[len(tries)-1], aspectOf(specfields.HashWindow)
-	for id, k := range a.firstSize {
+
+	skippedThrough := candidates[len(candidates)-1]
+	window := aspectOf(specfields.HashWindow)
+	for p, k := range a.firstSize {
+		// The windows of two sizes always differ, which is no change of the spec. k is a copy.
 		k.Fingerprint[window] = a.Fingerprint[window]
-		if a.Fingerprint.effect(k.Fingerprint) >= specfields.Records && !a.sameRows[id] { // other records may count than those that it has seen
-			k.Largest = max(k.Largest, o.latestClock(a.bounds[id]))
+		// After a change of the spec, records may count that the commit has left out of its largest event time. Only
+		// the clock bounds these.
+		otherRecordsCount := a.Fingerprint.effect(k.Fingerprint) >= specfields.Records && !a.sameRows[p]
+		if otherRecordsCount {
+			k.Largest = max(k.Largest, o.latestClock(a.bounds[p]))
 		}
-		closed = max(closed, a.lastEndOf(k.Largest))
-		if k.Closed != stream.None { // a later start has left out records without reading them
-			closed = max(closed, a.Lacking(k.Closed))
+		skippedThrough = max(skippedThrough, a.lastEndOf(k.Largest))
+		// A start such as latest leaves out records without reading them, so Largest does not cover them. They are
+		// before the committed-through time, and Lacking gives the end of the last window that starts before that.
+		if k.Closed != stream.None {
+			skippedThrough = max(skippedThrough, a.Lacking(k.Closed))
 		}
 	}
-	a.commit(closed, nil, into)
+	a.addCommits(skippedThrough, nil, into)
 	return nil
 }
 
-// needed returns the first offsets of the windows that end after closed, and whether they can be read again.
-func (a addition) needed(closed int64, log Log) (from map[stream.Partition]int64, possible bool, err error) {
-	ids := slices.DeleteFunc(slices.SortedFunc(maps.Keys(a.firstSize), stream.Partition.Compare), func(id stream.Partition) bool {
-		_, asked := a.bounds[id]
-		return !asked || a.commits[id].ofEarlierTopic()
+// replayAfter returns the first offsets that the rollup needs for the windows that end after committedThrough. possible
+// says that none of their records is gone, and that at most max_replay records have to be read again. It looks only at
+// the partitions that are asked for, and whose commits are for the present topic.
+func (a addition) replayAfter(
+	committedThrough int64, log Log,
+) (firstOffsets map[stream.Partition]int64, possible bool, err error) {
+	partitions := slices.SortedFunc(maps.Keys(a.firstSize), stream.Partition.Compare)
+	partitions = slices.DeleteFunc(partitions, func(p stream.Partition) bool {
+		_, asked := a.bounds[p]
+		return !asked || a.commits[p].ofEarlierTopic()
 	})
-	since := int64(0)
-	if closed != stream.None {
-		since = a.Undecided(closed)
+	firstOpenTime := int64(0) // If no window is final, all records are needed.
+	if committedThrough != stream.None {
+		firstOpenTime = a.Undecided(committedThrough)
 	}
-	h, err := a.History(ids, since, nil, a.firstSize, a.bounds, log)
-	again := int64(0)
-	for _, id := range ids {
-		again += max(0, a.commits[id].Offset-h.First[id])
+	history, err := a.History(partitions, firstOpenTime, nil, a.firstSize, a.bounds, log)
+
+	replayed := int64(0)
+	for _, p := range partitions {
+		replayed += max(0, a.commits[p].Offset-history.First[p])
 	}
-	return h.First, h.Lacking <= closed && again <= a.MaxReplay, err
+	openWindowsComplete := history.Lacking <= committedThrough
+	return history.First, openWindowsComplete && replayed <= a.MaxReplay, err
 }
 
-// commit adds the commits of a rollup that has skipped the windows up to closed, and needs the records from
-// some offsets on. What the first size knows about the log holds for it too.
-func (a addition) commit(closed int64, from map[stream.Partition]int64, into map[stream.Partition]Committed) {
-	for id, k := range a.firstSize {
-		c := a.commits[id]
-		if a.Fingerprint.effect(k.Fingerprint) >= specfields.Times {
-			k.Largest, k.Delay, k.HistoryAge, k.Leads = stream.None, 0, 0, nil
+// addCommits adds to into the commits of a rollup that has skipped the windows up to skippedThrough, and that needs the
+// records from firstOffsets on. A partition without such an offset replays nothing.
+//
+// Each checkpoint begins as a copy of that of the first size, because what that knows about the log holds for the
+// rollup too.
+func (a addition) addCommits(
+	skippedThrough int64, firstOffsets map[stream.Partition]int64, into map[stream.Partition]Committed,
+) {
+	for p, k := range a.firstSize {
+		c := a.commits[p]
+		hasOtherEventTimes := a.Fingerprint.effect(k.Fingerprint) >= specfields.Times
+		if hasOtherEventTimes { // What the commit knows about event times no longer holds.
+			k.Largest = stream.None
+			k.Delay = 0
+			k.HistoryAge = 0
+			k.Leads = nil
 		}
-		k.Fingerprint, k.Settings, k.Sections, k.Closed, k.Skipped = a.Fingerprint, a.Settings, Sections{}, closed, closed
-		if first, ok := from[id]; ok && first < c.Offset {
-			k.moveReplay(first, a.bounds[id].End.Asked)
+		k.Fingerprint = a.Fingerprint
+		k.Settings = a.Settings
+		k.Sections = Sections{}
+		k.Closed = skippedThrough
+		k.Skipped = skippedThrough
+		if first, ok := firstOffsets[p]; ok && first < c.Offset {
+			now := a.bounds[p].End.Asked
+			k.moveReplay(first, now)
 		} else {
 			k.Replay = c.Offset
 		}
 		c.Metadata = k.Encode(c.Offset)
-		into[id] = c
+		into[p] = c
 	}
 }

@@ -10,68 +10,83 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 )
 
-// This file stores the checkpoints of several window sizes in one commit. The metadata is that of the first
-// size, and its SectionRollups has the whole metadata of the others. So a release without rollups continues
-// the first size.
+// This file stores the checkpoints of several window sizes in one commit. The metadata of the commit is the checkpoint
+// of the first size, and its SectionRollups has the entire metadata of the others, which are the rollups. So a release
+// that does not know rollups skips the section, and continues the first size.
 //
 //	section = plain, entries | deflated, DEFLATE(entries)
-//	entry   = varint label, uvarint length, the bytes of the metadata
+//	entry   = varint label, uvarint length, the bytes of the metadata without their base64 encoding
 
 // Nested is the metadata that one window size would commit if it ran alone.
 type Nested struct {
-	Label    int64 // the nominal length of its windows, ns
+	Label    int64 // the nominal length of its windows, in nanoseconds
 	Metadata string
 }
 
-// The first byte of the section.
+// The first byte of the section says whether the entries are compressed.
 const (
 	plain = iota
 	deflated
 )
 
-// Nest returns the metadata of a commit at offset done for several sizes. Their checkpoints are much alike,
-// so they are compressed if they would not fit.
-func Nest(sizes []Nested, done int64) string {
-	first, _ := DecodeCheckpoint(sizes[0].Metadata, done) // it was just encoded
-	entries := []byte{plain}
+// Nest returns the metadata of a commit at an offset for several sizes, of which the first holds the others. Their
+// checkpoints are much alike, so they are compressed if they would not fit. The caller has to check that the result is
+// no longer than MaxMetadata.
+func Nest(sizes []Nested, offset int64) string {
+	// The caller has just encoded the metadata, so decoding it cannot fail.
+	first, _ := DecodeCheckpoint(sizes[0].Metadata, offset)
+	section := []byte{plain}
 	for _, size := range sizes[1:] {
 		b, _ := base64.StdEncoding.DecodeString(size.Metadata)
-		entries = append(binary.AppendUvarint(binary.AppendVarint(entries, size.Label), uint64(len(b))), b...)
+		section = binary.AppendVarint(section, size.Label)
+		section = binary.AppendUvarint(section, uint64(len(b)))
+		section = append(section, b...)
 	}
-	first.Sections[SectionRollups] = string(entries)
-	if metadata := first.Encode(done); len(metadata) <= MaxMetadata {
+	first.Sections[SectionRollups] = string(section)
+	if metadata := first.Encode(offset); len(metadata) <= MaxMetadata {
 		return metadata
 	}
-	packed := bytes.NewBuffer([]byte{deflated})
-	w, _ := flate.NewWriter(packed, flate.DefaultCompression) // neither the level nor a buffer can fail
-	_, _ = w.Write(entries[1:])
+
+	// The level is valid and a buffer accepts all writes, so none of these calls can fail.
+	entries := section[1:]
+	compressed := bytes.NewBuffer([]byte{deflated})
+	w, _ := flate.NewWriter(compressed, flate.DefaultCompression)
+	_, _ = w.Write(entries)
 	_ = w.Close()
-	first.Sections[SectionRollups] = packed.String()
-	return first.Encode(done)
+	first.Sections[SectionRollups] = compressed.String()
+	return first.Encode(offset)
 }
 
-// maxEntries bounds the bytes that a section is inflated to.
+// maxEntries limits the number of bytes to which the entries of a section are inflated.
 const maxEntries = 64 * MaxMetadata
 
-// Rollups returns the metadata of the further sizes in a checkpoint. A section of an unknown form has none.
-func (c *Checkpoint) Rollups() (all []Nested) {
+// Rollups returns the metadata of the further window sizes in a checkpoint. It returns nil if there are none, or if the
+// section is damaged or of an unknown form.
+func (c *Checkpoint) Rollups() []Nested {
 	section := []byte(c.Sections[SectionRollups])
 	if len(section) == 0 || section[0] > deflated {
 		return nil
 	}
 	entries := section[1:]
 	if section[0] == deflated {
-		var err error
-		if entries, err = io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(entries)), maxEntries)); err != nil {
+		inflater := flate.NewReader(bytes.NewReader(entries))
+		inflated, err := io.ReadAll(io.LimitReader(inflater, maxEntries))
+		if err != nil {
 			return nil
 		}
+		entries = inflated
 	}
+
+	var rollups []Nested
 	r := state.NewReader(entries)
 	for r.Left() > 0 {
-		all = append(all, Nested{r.Int(), base64.StdEncoding.EncodeToString(r.Bytes(r.Count()))})
+		label := r.Int()
+		length := r.Count()
+		metadata := base64.StdEncoding.EncodeToString(r.Bytes(length))
+		rollups = append(rollups, Nested{Label: label, Metadata: metadata})
 	}
 	if r.Err() != nil {
 		return nil
 	}
-	return all
+	return rollups
 }

@@ -11,23 +11,30 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file locates a pipeline with several window sizes. Each size finds its own commits in those of the
-// group (nested.go), and is located as if it ran alone. added.go begins a rollup that has none.
+// This file locates a pipeline with several window sizes. The first size is the spec's window, and the further ones are
+// its rollups. A size parameter is an index in that list, and not a duration.
+//
+// All sizes read a partition together, so they share its committed offset, but each has a checkpoint of its own. The
+// checkpoints of the rollups are nested in that of the first size (nested.go). Each size takes its own out of the
+// group's commits, and is then located as if it ran alone. added.go makes up commits for a rollup that has none.
 
-func aspectOf(name string) (i int) {
+// aspectOf returns the index in a Fingerprint of the hash with a name, such as specfields.HashWindow.
+func aspectOf(name string) int {
+	i := 0
 	for aspects[i].name != name {
 		i++
 	}
 	return i
 }
 
-// WithRollups returns f with the rollups of a spec in it. Commits do not have that, so a size goes on
-// undisturbed when others come and go.
+// WithRollups returns f with a hash of a spec's rollups in it, for workers that compare their versions. The
+// fingerprints in commits do not have that hash, so a size goes on undisturbed when others come and go.
 func (f Fingerprint) WithRollups(p spec.Pipeline) Fingerprint {
 	h := fnv.New32a()
 	for _, r := range p.Rollups {
 		// Workers of released versions hash this very text.
-		fmt.Fprintf(h, "spec.Rollup{Name:%q, Size:%d, Unit:%q, Sink:%q}%s\n", r.Name, r.Size, r.Unit, r.Sink, r.SinkName)
+		fmt.Fprintf(h, "spec.Rollup{Name:%q, Size:%d, Unit:%q, Sink:%q}%s\n",
+			r.Name, r.Size, r.Unit, r.Sink, r.SinkName)
 	}
 	f[aspectOf(specfields.HashRollups)] = h.Sum32()
 	return f
@@ -36,7 +43,7 @@ func (f Fingerprint) WithRollups(p spec.Pipeline) Fingerprint {
 // Sizes are the rules of a pipeline's first window size, and then those of its rollups.
 type Sizes []Rules
 
-// Sizes returns the positions of all window sizes.
+// Sizes returns the positions of all window sizes: pos itself, and then those of its rollups.
 func (pos *Position) Sizes() []*Position {
 	all := []*Position{pos}
 	for i := range pos.Rollups {
@@ -45,39 +52,50 @@ func (pos *Position) Sizes() []*Position {
 	return all
 }
 
-// First is the offset where reading starts: the first that a window size needs, or their filter of duplicates.
+// First returns the offset where reading starts: the first that any window size needs, or that their deduplication
+// needs.
 func (pos *Position) First() int64 { return pos.Earliest().firstOffset() }
 
-// Commits returns what the group has committed for a size, and apart from that the commits that lack it.
-func (all Sizes) Commits(size int, committed map[stream.Partition]Committed) (own, lacking map[stream.Partition]Committed) {
-	own, lacking = make(map[stream.Partition]Committed, len(committed)), map[stream.Partition]Committed{}
-	for id, c := range committed {
+// Commits divides the group's commits. own has them as one size would have made them if it ran alone, and withoutSize
+// has those that have no checkpoint of that size, which happens only to a rollup. In both, the hashes are adjusted so
+// that a source which has only moved within the spec does not count as changed.
+func (sizes Sizes) Commits(
+	size int, committed map[stream.Partition]Committed,
+) (own, withoutSize map[stream.Partition]Committed) {
+	own = make(map[stream.Partition]Committed, len(committed))
+	withoutSize = map[stream.Partition]Committed{}
+	for p, c := range committed {
 		c = c.decodable()
-		if metadata, ok := all.metadataOf(size, c); ok {
+		if metadata, ok := sizes.metadataOf(size, c); ok {
 			c.Metadata = metadata
-			own[id] = c
+			own[p] = c
 		} else {
-			lacking[id] = c
+			withoutSize[p] = c
 		}
 	}
-	all[size].alignSources(own)
-	all[size].alignSources(lacking)
-	return own, lacking
+	sizes[size].alignSources(own)
+	sizes[size].alignSources(withoutSize)
+	return own, withoutSize
 }
 
-// metadataOf finds the metadata of a size in a commit. A size keeps its own when it moves between window
-// and rollups. Otherwise the first size continues the first, whatever window that had.
-func (all Sizes) metadataOf(size int, c Committed) (metadata string, ok bool) {
+// metadataOf returns the metadata of one size in a commit, and false if the commit has none. A size keeps its own
+// checkpoint when the spec moves it between window and rollups. Otherwise the first size continues the commit's first
+// size, whatever window that had.
+func (sizes Sizes) metadataOf(size int, c Committed) (metadata string, ok bool) {
 	k, err := DecodeCheckpoint(c.Metadata, c.Offset)
-	if c.Offset < 0 || err != nil {
+	if c.Offset < 0 || err != nil { // A missing commit, or that of another program, is the same for all sizes.
 		return c.Metadata, true
 	}
 	for _, nested := range k.Rollups() {
-		if nested.Label == all[size].Label {
+		if nested.Label == sizes[size].Label {
 			return nested.Metadata, true
 		}
 	}
-	if window := aspectOf(specfields.HashWindow); size > 0 && k.Fingerprint[window] != all[size].Fingerprint[window] {
+
+	// Only the outer checkpoint is left. A rollup may have it if it was the first size when the commit was made.
+	window := aspectOf(specfields.HashWindow)
+	isRollup := size > 0
+	if isRollup && k.Fingerprint[window] != sizes[size].Fingerprint[window] {
 		return "", false
 	}
 	if k.Sections[SectionRollups] == "" {
@@ -87,49 +105,56 @@ func (all Sizes) metadataOf(size int, c Committed) (metadata string, ok bool) {
 	return k.Encode(c.Offset), true
 }
 
-// hasSizes reports whether a commit has no other rollups than these, and all of them.
-func (all Sizes) hasSizes(c Committed) bool {
-	k, _ := DecodeCheckpoint(c.Metadata, c.Offset)
-	return slices.EqualFunc(k.Rollups(), all[1:], func(n Nested, r Rules) bool { return n.Label == r.Label })
+// hasSameRollups reports whether a commit has exactly the rollups of these sizes, in the same order.
+func (sizes Sizes) hasSameRollups(c Committed) bool {
+	k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // A commit that cannot be decoded has no rollups.
+	return slices.EqualFunc(k.Rollups(), sizes[1:], func(n Nested, r Rules) bool { return n.Label == r.Label })
 }
 
-// Added returns the sinks of the rollups that some commits lack.
-func (all Sizes) Added(committed map[stream.Partition]Committed) []string {
+// Added returns the sorted names of the sinks of those rollups that some commits do not have yet.
+func (sizes Sizes) Added(committed map[stream.Partition]Committed) []string {
 	sinks := map[string]bool{}
-	for size := 1; size < len(all); size++ {
-		_, lacking := all.Commits(size, committed)
-		for id := range lacking {
-			sinks[all[size].Sink(id.Topic)] = true
+	for size := 1; size < len(sizes); size++ {
+		_, withoutSize := sizes.Commits(size, committed)
+		for p := range withoutSize {
+			sinks[sizes[size].Sink(p.Topic)] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(sinks))
 }
 
-// Locate is Rules.Locate for all sizes.
-func (all Sizes) Locate(asked []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log) ([]Position, error) {
-	all = slices.Clone(all)
+// Locate returns where a worker continues the asked partitions. It returns the positions of the first size, which have
+// those of the other sizes in their Rollups. The arguments and the error are those of Rules.Locate.
+func (sizes Sizes) Locate(
+	asked []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log,
+) ([]Position, error) {
+	// The sizes share their samples of the first records of each log, so that these are read only once.
+	sizes = slices.Clone(sizes)
 	heads := map[stream.Partition]Sample{}
-	for size := range all {
-		all[size].sampled.heads = heads
+	for size := range sizes {
+		sizes[size].sampled.heads = heads
 	}
-	positions, err := all.locate(0, asked, committed, origin, log)
+
+	positions, err := sizes.locateSize(0, asked, committed, origin, log)
 	if err != nil {
 		return nil, err
 	}
-	at := make(map[stream.Partition]*Position, len(positions))
+	firstSize := make(map[stream.Partition]*Position, len(positions))
 	for i := range positions {
 		pos := &positions[i]
-		if at[pos.Partition] = pos; !all.hasSizes(committed[pos.Partition]) {
-			pos.Metadata = "" // so it is committed again
+		firstSize[pos.Partition] = pos
+		if !sizes.hasSameRollups(committed[pos.Partition]) {
+			pos.Metadata = "" // This makes the worker commit the partition again, even if it has no new records.
 		}
 	}
-	for size := 1; size < len(all); size++ {
-		more, err := all.locate(size, asked, committed, origin, log)
+	for size := 1; size < len(sizes); size++ {
+		rollups, err := sizes.locateSize(size, asked, committed, origin, log)
 		if err != nil {
 			return nil, err
 		}
-		for _, pos := range more {
-			at[pos.Partition].Rollups = append(at[pos.Partition].Rollups, pos)
+		for _, rollup := range rollups {
+			pos := firstSize[rollup.Partition]
+			pos.Rollups = append(pos.Rollups, rollup)
 		}
 	}
 	for i := range positions {
@@ -138,46 +163,60 @@ func (all Sizes) Locate(asked []stream.Partition, committed map[stream.Partition
 	return positions, nil
 }
 
-func (all Sizes) locate(size int, asked []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log) ([]Position, error) {
-	own, lacking := all.Commits(size, committed)
-	if err := all[size].addRollup(all[0], asked, own, lacking, origin, log); err != nil {
+// locateSize returns the positions of one size, as if it ran alone.
+func (sizes Sizes) locateSize(
+	size int, asked []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log,
+) ([]Position, error) {
+	own, withoutSize := sizes.Commits(size, committed)
+	// This adds a made-up commit to own for each one in withoutSize.
+	if err := sizes[size].addRollup(sizes[0], asked, own, withoutSize, origin, log); err != nil {
 		return nil, err
 	}
-	positions, err := all[size].Locate(asked, own, origin, log)
-	all[size].nameReordering(positions)
+	positions, err := sizes[size].Locate(asked, own, origin, log)
+	sizes[size].nameReordering(positions)
 	for i := range positions {
-		_, positions[i].Added = lacking[positions[i].Partition]
+		_, added := withoutSize[positions[i].Partition]
+		positions[i].Added = added
 	}
 	return positions, err
 }
 
-// shareOffset makes all sizes of a partition without a commit begin where the earliest of them does. The
-// others skip the records before their own beginning, since their committed-through time is past them.
+// shareOffset makes all sizes of a partition begin where the earliest of them does. Their offsets differ only if the
+// partition has no commit. The other sizes ignore the records before their own beginning, since the windows of these
+// records are final for them.
 func (pos *Position) shareOffset() {
 	sizes := pos.Sizes()
-	first := *slices.MinFunc(sizes, func(a, b *Position) int { return int(a.Offset - b.Offset) })
+	earliest := *slices.MinFunc(sizes, func(a, b *Position) int { return int(a.Offset - b.Offset) })
 	for _, size := range sizes {
-		size.Offset, size.End, size.Stop, size.Unread = first.Offset, first.End, first.Stop, first.Unread
-		size.Checkpoint.Replay = min(size.Checkpoint.Replay, first.Offset)
+		size.Offset = earliest.Offset
+		size.End = earliest.End
+		size.Stop = earliest.Stop
+		size.Unread = earliest.Unread
+		size.Checkpoint.Replay = min(size.Checkpoint.Replay, earliest.Offset)
 	}
 }
 
-// CheckTakeover is Rules.CheckTakeover for the sizes that have commits.
-func (all Sizes) CheckTakeover(ids []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log) error {
-	for size, p := range all {
-		own, _ := all.Commits(size, committed)
-		if err := p.CheckTakeover(ids, own, origin, log); err != nil {
+// CheckTakeover checks that each size can continue from the commits that another version has made for it. A rollup
+// that the commits lack needs no check, because it can always begin. The error is a Stop if an operator has to act.
+func (sizes Sizes) CheckTakeover(
+	partitions []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log,
+) error {
+	for size, r := range sizes {
+		own, _ := sizes.Commits(size, committed)
+		if err := r.CheckTakeover(partitions, own, origin, log); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Reached is Rules.Reached for all sizes.
-func (all Sizes) Reached(o Origin, committed map[stream.Partition]Committed, closeOpen bool) bool {
-	for size, p := range all {
-		own, lacking := all.Commits(size, committed)
-		if maps.Copy(own, lacking); !p.Reached(o, own, closeOpen) {
+// Reached reports whether a run under --until-end is done in all sizes. closeOpen is --close-open.
+func (sizes Sizes) Reached(o Origin, committed map[stream.Partition]Committed, closeOpen bool) bool {
+	for size, r := range sizes {
+		commits, withoutSize := sizes.Commits(size, committed)
+		// A commit that lacks the size has another fingerprint, so only its offset counts.
+		maps.Copy(commits, withoutSize)
+		if !r.Reached(o, commits, closeOpen) {
 			return false
 		}
 	}
