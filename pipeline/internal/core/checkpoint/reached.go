@@ -4,55 +4,87 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// Reached reports whether, under --until-end, the group has committed every record that was there
-// at the start, and every window that these records close. Offsets do not show the windows: a
-// commit with too many results leaves some for the next one. A worker with nothing left to do
-// waits for this, since it may get shards that another member gives up or has not read as far.
-// A commit beyond the end belongs to a member that reads on. Its windows are not waited for.
-func (p Rules) Reached(o Origin, committed map[stream.Partition]Committed, closeOpen bool) bool {
-	type end struct {
-		closed, watermark   int64
-		open, ahead, beyond bool
-	}
-	shards := map[string]end{}
-	for id, stop := range o.Stops {
-		c, ok := committed[id]
+// This file tells from the group's commits when a run under --until-end is done. A worker with nothing left to do waits
+// for that, since it may still get shards that another member gives up or has not read as far.
+//
+// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.Closed) says
+// that all windows which end by then are final. A window closes when the watermark, which is how far event time has
+// come, has passed its end by the grace period. The stop of a partition is the offset at which its log ended when the
+// run started. Times are in nanoseconds, and None is less than every real time.
+
+// shardAtEnd is what the commits of a shard say once all its partitions have reached their stops.
+type shardAtEnd struct {
+	committedThrough int64 // the latest committed-through time in the commits, or None
+	watermark        int64 // the event time that its watermark must have reached, or None if it has read no record
+	hasOpenWindows   bool  // an open window has records
+	aheadOfClock     bool  // a record is ahead of the clock, which keeps --close-open from closing any window
+	readsOn          bool  // its owner has read beyond a stop, so it does not end where this run does
+}
+
+// Reached reports whether the group has committed every record that was there at the start, and every window that
+// these records close. Under closeOpen, which is --close-open, the remaining windows must be committed too.
+//
+// Offsets alone do not show that, because a commit with too many results leaves some windows for the next one.
+func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, closeOpen bool) bool {
+	shards := map[string]shardAtEnd{}
+	for p, stop := range o.Stops {
+		c, ok := committed[p]
 		k, err := DecodeCheckpoint(c.Metadata, c.Offset)
-		if !ok || c.ofEarlierTopic() || c.Offset < stop && k.Spans().Front < stop {
+		// Records that wait for a span to be declared stay uncommitted. Front says how far they were looked at.
+		beforeStop := c.Offset < stop && k.Spans().Front < stop
+		if !ok || c.ofEarlierTopic() || beforeStop {
 			return false
 		}
-		if !p.kind().followsFromCommittedThrough() { // offsets cannot show which windows there are
-			continue
+		if !r.kind().followsFromCommittedThrough() {
+			continue // Another topic declares the windows, so the commits cannot show which there are.
 		}
-		if err != nil || k.Fingerprint != p.Fingerprint {
-			continue // of another version or another program: the owner of the shard takes it over
+		if err != nil || k.Fingerprint != r.Fingerprint {
+			continue // The commit is of another program or another version. The owner of the shard takes it over.
 		}
-		// A partition can begin beyond its stop, which is before any open transaction. Then it has read nothing.
-		readsOn := c.Offset > stop && k.Largest != stream.None
-		shard := p.Shard(id)
-		e, ok := shards[shard]
-		if !ok {
-			e = end{closed: stream.None, watermark: stream.None}
+
+		name := r.Shard(p)
+		shard, seen := shards[name]
+		if !seen {
+			shard = shardAtEnd{committedThrough: stream.None, watermark: stream.None}
 		}
-		shards[shard] = end{
-			closed: max(e.closed, k.Closed), watermark: max(e.watermark, k.leastWatermark(o.Now)),
-			open: e.open || k.Replay < c.Offset, ahead: e.ahead || Ahead(k.Largest, o.Now), beyond: e.beyond || readsOn,
+		shard.committedThrough = max(shard.committedThrough, k.Closed)
+		// A partition is idle at its stop, so it does not hold back the others.
+		shard.watermark = max(shard.watermark, k.leastWatermark(o.Now))
+		if k.Replay < c.Offset {
+			shard.hasOpenWindows = true
 		}
+		if Ahead(k.Largest, o.Now) {
+			shard.aheadOfClock = true
+		}
+		// A stop lies before any open transaction, so a partition can begin beyond it. Then it has read nothing, and
+		// has no largest event time.
+		if c.Offset > stop && k.Largest != stream.None {
+			shard.readsOn = true
+		}
+		shards[name] = shard
 	}
-	for _, e := range shards {
-		if e.beyond {
-			continue
+
+	for _, shard := range shards {
+		if shard.readsOn {
+			continue // Its windows are not waited for.
 		}
-		if closeOpen && e.open && !e.ahead {
+		if closeOpen && shard.hasOpenWindows && !shard.aheadOfClock {
 			return false
 		}
-		if e.watermark != stream.None && e.closed < p.Pane(e.watermark-p.Grace) {
+		if shard.watermark == stream.None {
+			continue
+		}
+		lastClosedEnd := r.Pane(shard.watermark - r.Grace)
+		if shard.committedThrough < lastClosedEnd {
 			return false
 		}
 	}
 	return true
 }
 
-// leastWatermark is the least watermark of a partition that was read to the end it had at a time. The clock of its owner
-// may be behind. If more were expected of that worker than it closes, two workers could wait for each other forever.
-func (c *Checkpoint) leastWatermark(at int64) int64 { return min(c.Largest, at-c.Delay-clocksDiffer) }
+// leastWatermark returns the least watermark of a partition that was read to the end which it had at the clock time
+// now. That is its largest event time, but no more than the clock minus the usual delay of its records.
+//
+// The clock of the partition's owner may be behind ours, so the result allows for that. If we expected more windows of
+// that worker than it closes, two workers could wait for each other forever.
+func (c *Checkpoint) leastWatermark(now int64) int64 { return min(c.Largest, now-c.Delay-clocksDiffer) }
