@@ -8,37 +8,54 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// Workers can differ in their time zone data, and then in where a local day begins. So a commit of calendar
-// windows says where the first undecided window begins. A worker that has it begin elsewhere takes over as
-// after a change of the window: it reads that window again from its own start. If the source no longer has it,
-// the window continues from the start that it had, which is where the last written one ended.
+// This file handles workers that differ in their time zone data, and so in where a local day begins.
+//
+// A commit of calendar windows says where its first open window begins. A worker that has it begin elsewhere takes over
+// as after a change of the window: it reads that window again from its own start. If the source no longer has these
+// records, the window continues from the start that it had, which is where the last written one ended.
+//
+// The committed-through time (Checkpoint.Closed) says that all windows which end by then are final, and later ones are
+// open. It is an event time in nanoseconds, or None if no window is final.
 
-// zoneData is what Takeover.Changed names then.
+// zoneData is what Takeover.Changed names if the time zone data differ.
 const zoneData = "time zone data"
 
-// CalendarMark is the SectionCalendar of a commit whose committed-through time is closed.
-func CalendarMark(w stream.Windows, closed int64) string {
-	if w.Calendar == nil || closed == stream.None {
+// CalendarMark returns the SectionCalendar of a commit, which is the start of its first open window. It is "" unless
+// the windows are calendar windows, of which some are final.
+func CalendarMark(w stream.Windows, committedThrough int64) string {
+	if w.Calendar == nil || committedThrough == stream.None {
 		return ""
 	}
-	return string(binary.AppendVarint(nil, w.Undecided(closed)))
+	firstOpenStart := w.Undecided(committedThrough)
+	return string(binary.AppendVarint(nil, firstOpenStart))
 }
 
-// otherZoneData reports whether the worker that made c had other boundaries for the same windows.
-func (p Rules) otherZoneData(c *Checkpoint) bool {
-	mark := c.Sections[SectionCalendar]
-	return mark != "" && c.Fingerprint[aspectOf(specfields.HashWindow)] == p.Fingerprint[aspectOf(specfields.HashWindow)] && mark != CalendarMark(p.Windows, c.Closed)
+// otherZoneData reports whether the worker that made a checkpoint had the same window in its spec, but had the first
+// open window begin at another time.
+func (r Rules) otherZoneData(c *Checkpoint) bool {
+	storedStart := c.Sections[SectionCalendar]
+	if storedStart == "" {
+		return false
+	}
+	window := aspectOf(specfields.HashWindow)
+	sameWindowSpec := c.Fingerprint[window] == r.Fingerprint[window]
+	return sameWindowSpec && storedStart != CalendarMark(r.Windows, c.Closed)
 }
 
-// keepStart lets a position whose open windows continue do so across other time zone data. If the last written
-// window ends a little later by this process's data, it must not count as open again.
-func (p Rules) keepStart(pos *Position, closed int64) {
+// keepStart adjusts a takeover whose open windows continue, if the commit was made with other time zone data.
+//
+// Say that the last written day ended at 22:00 UTC, and that it ends at 23:00 by this process's data. That day must not
+// count as open again, so the committed-through time moves to 23:00. It never moves back.
+func (r Rules) keepStart(pos *Position, committedThrough int64) {
 	if !slices.Contains(pos.Takeover.Changed, zoneData) {
 		return
 	}
+	// Other time zone data count as a change of OtherLimits. After a larger change, that one is reported instead.
 	if pos.change == OtherLimits {
 		pos.Takeover.Fate = OldStart
 	}
-	pos.Takeover.Closed, pos.keptStart = max(closed, p.Nearest(closed)), true
+	ownBoundary := r.Nearest(committedThrough)
+	pos.Takeover.Closed = max(committedThrough, ownBoundary)
 	pos.Checkpoint.Closed = pos.Takeover.Closed
+	pos.keptStart = true
 }

@@ -7,30 +7,42 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// A release that corrects a rule changes what some specs compute, though their text is the same. An
-// open window must not hold records of both rules: the earlier rule may have left out its first
-// records, and a replay would begin after them. So such a spec has another fingerprint than under
-// earlier releases, and takes over like a changed spec.
+// This file tells which specs compute other results than under earlier releases, although their text is the same,
+// because a release has corrected a rule.
 //
-// The mark is in an aspect that earlier releases know, so that they see it too after a rollback.
+// An open window must not hold records of both rules. The earlier rule may have left out the window's first records,
+// and the replay that rebuilds it would begin after them. So such a spec has another Fingerprint than under earlier
+// releases, and takes over like a changed spec.
+
+// A fingerprint has one hash for each aspect of the spec. The corrections flip bits in a hash that earlier releases
+// know, so that these see the difference too after a rollback.
 const (
-	correctedAspect = 3          // fields or format: windows may have other records
-	correctedMask   = 0x9e3779b1 // is XORed with the hash of that aspect
+	// correctedAspect is the index of the hash for "fields or format", whose change means that windows may have other
+	// records.
+	correctedAspect = 3
+	// correctedMask is XORed with that hash.
+	correctedMask = 0x9e3779b1
 )
 
-// OtherRelease is what Fingerprint.Changed names if only that mark differs. It is no change of a spec.
+// OtherRelease is what Fingerprint.Changed names if only correctedMask makes two fingerprints differ. It is not a
+// change of the spec.
 const OtherRelease = "the rules of another aggrun release"
 
-// unchangedOperations give the same numbers as in earlier releases, also of few values.
-var unchangedOperations = []string{"min", "q1", "mean", "median", "stdev", "q3", "max", "count", "count_distinct", "first_time", "last_time"}
+// unchangedOperations give the same numbers as in earlier releases, even for windows with few values.
+var unchangedOperations = []string{
+	"min", "q1", "mean", "median", "stdev", "q3", "max", "count", "count_distinct", "first_time", "last_time",
+}
 
-// corrected reports whether a spec uses something whose rules were corrected. What is left are
-// these operations of Avro's fields, by the record's timestamp.
+// corrected reports whether a spec uses a feature whose rules were corrected. The specs that do not are those which
+// only apply unchangedOperations to the fields of Avro records, by the record's timestamp.
 func corrected(p spec.Pipeline) bool {
+	isCorrectedOperation := func(name string) bool { return !slices.Contains(unchangedOperations, name) }
+	isFromKey := func(name string) bool { return strings.HasPrefix(name, "$key") }
+	isCorrectedSource := func(s spec.Source) bool {
+		return s.Where != "" || len(s.Derive) > 0 || s.Time != nil || s.Format == spec.FormatJSON
+	}
 	return len(p.Aggregates) > 0 ||
-		slices.ContainsFunc(p.Operations, func(name string) bool { return !slices.Contains(unchangedOperations, name) }) ||
-		slices.ContainsFunc(p.GroupBy, func(name string) bool { return strings.HasPrefix(name, "$key") }) ||
-		slices.ContainsFunc(p.Sources, func(s spec.Source) bool {
-			return s.Where != "" || len(s.Derive) > 0 || s.Time != nil || s.Format == spec.FormatJSON
-		})
+		slices.ContainsFunc(p.Operations, isCorrectedOperation) ||
+		slices.ContainsFunc(p.GroupBy, isFromKey) ||
+		slices.ContainsFunc(p.Sources, isCorrectedSource)
 }

@@ -5,30 +5,40 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// kind is what differs between kinds of windows when positions are located.
+// This file has what differs between the kinds of windows when positions are located. The clock says where ordinary
+// windows lie. Sessions end at pauses between records (sessions.go), and spans are declared by another topic
+// (spans.go).
+//
+// A shard is the set of partitions that are aggregated together. Its committed-through time says that all windows
+// which end by then are final, and later windows are open. Times are event times in nanoseconds.
+
+// kind is the behaviour of one kind of window.
 type kind interface {
-	// bound is the setting that limits how long a window is open.
+	// bound returns the name of the setting that limits how long a window is open, for messages.
 	bound() string
-	// followsFromCommittedThrough reports whether committed-through alone says where the open windows begin.
+	// followsFromCommittedThrough reports whether the committed-through time alone says where the open windows begin.
 	followsFromCommittedThrough() bool
 	// continues reports whether another version of the spec can continue open windows without computing them again.
 	continues() bool
-	// firstNeeded is the time from which on a start at t reads.
-	firstNeeded(t int64) int64
-	// start completes the positions of a new shard, which starts at t, or elsewhere if that is None.
-	// trimmed is the end of the last window that may lack records which retention has removed.
-	start(positions []Position, t, trimmed int64)
-	// catchUp completes positions without a commit that begin early enough for all windows after a committed-through time.
-	catchUp(positions []Position, closed int64)
-	// lookBack prepares a checkpoint for a replay that another version of the spec begins earlier.
-	lookBack(c *Checkpoint, closed int64, otherTimes bool)
-	// inherit gives the first checkpoint of a recreated topic what the last one of the old topic knew about the shard.
+	// firstNeeded returns the time from which a pipeline has to read records if its start is the time startsAt.
+	firstNeeded(startsAt int64) int64
+	// start completes the positions of a new shard. startsAt is None unless the start is a time. incompleteThrough is
+	// the end of the last window that may lack records which will not be read, or None.
+	start(positions []Position, startsAt, incompleteThrough int64)
+	// catchUp completes positions without a checkpoint of their own, which begin early enough for all windows that end
+	// after committedThrough.
+	catchUp(positions []Position, committedThrough int64)
+	// lookBack prepares a checkpoint for another version of the spec, which computes the open windows again and may
+	// begin its replay earlier. otherTimes says that the records have other event times in that version.
+	lookBack(c *Checkpoint, committedThrough int64, otherTimes bool)
+	// inherit gives c, the first checkpoint of a recreated topic, what the last one of the old topic knew about the
+	// shard.
 	inherit(c, old *Checkpoint)
 }
 
-func (p Rules) kind() kind {
-	clock := clockKind{p.Windows}
-	switch p.Kind {
+func (r Rules) kind() kind {
+	clock := clockKind{r.Windows}
+	switch r.Kind {
 	case spec.KindSessions:
 		return sessionKind{clock}
 	case spec.KindSpans:
@@ -38,8 +48,8 @@ func (p Rules) kind() kind {
 	}
 }
 
-// clockKind is the kind of windows that lie where stream.Windows says. Other kinds embed it, and replace
-// what differs.
+// clockKind is the kind of windows that lie where stream.Windows says. They need nothing beyond the fields of a
+// checkpoint, so several methods are empty. The other kinds embed it, and replace the methods that differ.
 type clockKind struct{ stream.Windows }
 
 func (clockKind) bound() string { return "window" }
@@ -48,11 +58,7 @@ func (clockKind) followsFromCommittedThrough() bool { return true }
 
 func (clockKind) continues() bool { return true }
 
-func (sessionKind) continues() bool { return false }
-
-func (spanKind) continues() bool { return false }
-
-func (clockKind) firstNeeded(t int64) int64 { return t }
+func (clockKind) firstNeeded(startsAt int64) int64 { return startsAt }
 
 func (clockKind) start([]Position, int64, int64) {}
 
@@ -61,3 +67,9 @@ func (clockKind) catchUp([]Position, int64) {}
 func (clockKind) lookBack(*Checkpoint, int64, bool) {}
 
 func (clockKind) inherit(_, _ *Checkpoint) {}
+
+// Open sessions and spans are computed again after every change of the fingerprint.
+
+func (sessionKind) continues() bool { return false }
+
+func (spanKind) continues() bool { return false }

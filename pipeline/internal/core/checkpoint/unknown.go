@@ -7,17 +7,25 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// UnknownIDs holds what was refused because the registry did not know its schema id. A replay
-// refuses the same records, whatever the registry has learnt since. This is exact as long as no
-// more than maxUnknown ids were refused. Older ids are dropped, and only the last offset refused
-// for any of them is kept. If one of these ids has been registered since, a replay does not
-// notice that its records were refused.
+// This file remembers which records were refused because the registry did not know their schema id.
+//
+// A replay reads records below the committed offset again, to rebuild the open windows. It has to refuse the same
+// records as the first reading, whatever the registry has learnt since. Say that the records with id 7 were refused up
+// to offset 120, and that the id was registered then. A replay can decode them all, but still refuses those up to 120.
+
+// UnknownIDs has the schema ids for which records of one partition were refused.
+//
+// A replay is exact as long as no more than maxUnknown ids were refused. Beyond that, the oldest ids are dropped, and
+// only the last offset refused for any of them is kept. If one of these ids has been registered since, a replay does
+// not notice that its records were refused.
 type UnknownIDs struct {
-	last      map[int32]int64 // by schema id, the last offset refused
-	forgotten int64           // the last offset refused for an id that was dropped; None if there is none
+	// lastRefused has the offset of the last refused record, by schema id. It has at most maxUnknown entries.
+	lastRefused map[int32]int64
+	// forgotten is the last offset that may have been refused for an id which is not listed, or None.
+	forgotten int64
 }
 
-// Recall restores the unknown ids that a commit remembers.
+// Recall restores the unknown ids from the fields Unknown and Forgotten of a checkpoint.
 func Recall(ids []Unknown, forgotten int64) UnknownIDs {
 	u := UnknownIDs{forgotten: forgotten}
 	for _, id := range ids {
@@ -26,65 +34,69 @@ func Recall(ids []Unknown, forgotten int64) UnknownIDs {
 	return u
 }
 
-// Add notes a refusal. If there are too many ids, it drops the oldest.
+// Add notes that the record at an offset was refused for its schema id. If that makes too many ids, it drops the one
+// whose last refusal is the oldest.
 func (u *UnknownIDs) Add(schema int32, offset int64) {
-	if u.last == nil {
-		u.last = map[int32]int64{}
+	if u.lastRefused == nil {
+		u.lastRefused = map[int32]int64{}
 	}
-	u.last[schema] = offset
-	if len(u.last) <= maxUnknown {
+	u.lastRefused[schema] = offset
+	if len(u.lastRefused) <= maxUnknown {
 		return
 	}
-	oldest, at := schema, offset
-	for id, last := range u.last {
-		if last < at {
-			oldest, at = id, last
+	oldestID := schema
+	oldestOffset := offset
+	for id, last := range u.lastRefused {
+		if last < oldestOffset {
+			oldestID = id
+			oldestOffset = last
 		}
 	}
-	delete(u.last, oldest)
-	u.forgotten = max(u.forgotten, at)
+	delete(u.lastRefused, oldestID)
+	u.forgotten = max(u.forgotten, oldestOffset)
 }
 
-// Again notes a refusal during a replay that is not listed, if there is room, so that the next
-// replay refuses the record too.
+// Again notes that a replay has refused a record, so that the next replay refuses it too. It does nothing if the
+// refusal is listed already, or if the list is full.
 func (u *UnknownIDs) Again(schema int32, offset int64) {
-	if !u.Refused(schema, offset) && len(u.last) < maxUnknown {
+	if !u.Refused(schema, offset) && len(u.lastRefused) < maxUnknown {
 		u.Add(schema, offset)
 	}
 }
 
-// Refused reports whether the record at offset was refused for its schema id, even if the
-// registry knows the id by now.
+// Refused reports whether the record at an offset was refused for its schema id, even if the registry knows the id by
+// now.
 func (u *UnknownIDs) Refused(schema int32, offset int64) bool {
-	last, listed := u.last[schema]
+	last, listed := u.lastRefused[schema]
 	return listed && offset <= last
 }
 
-// Next is the first of rows [i, end) that was refused, or end.
-func (u *UnknownIDs) Next(b *stream.Batch, i, end int) int {
-	for ; len(u.last) > 0 && i < end; i++ {
-		if u.Refused(b.Schemas[i], b.Offsets[i]) {
-			return i
+// Next returns the index of the first of the rows [row, end) of a batch that was refused, or end if none was.
+func (u *UnknownIDs) Next(b *stream.Batch, row, end int) int {
+	for ; len(u.lastRefused) > 0 && row < end; row++ {
+		if u.Refused(b.Schemas[row], b.Offsets[row]) {
+			return row
 		}
 	}
 	return end
 }
 
-// Explains reports whether an id that the registry does not know during a replay may have been
-// unknown before, too.
+// Explains reports whether a record whose schema id the registry does not know during a replay may have been refused at
+// the first reading too. If not, the record was counted then, and the registry has lost its schema since.
 func (u *UnknownIDs) Explains(schema int32, offset int64) bool {
 	return u.Refused(schema, offset) || offset <= u.forgotten
 }
 
-// Since lists the ids that records at or after r need, in ascending order.
-func (u *UnknownIDs) Since(r int64) (ids []Unknown, forgotten int64) {
-	for id, last := range u.last {
-		if last >= r {
-			ids = append(ids, Unknown{id, last})
+// Since returns the fields Unknown and Forgotten for a checkpoint whose replay begins at firstOffset. They leave out
+// the refusals of earlier records. The ids are in ascending order.
+func (u *UnknownIDs) Since(firstOffset int64) (ids []Unknown, forgotten int64) {
+	for id, last := range u.lastRefused {
+		if last >= firstOffset {
+			ids = append(ids, Unknown{Schema: id, Last: last})
 		}
 	}
 	slices.SortFunc(ids, func(a, b Unknown) int { return cmp.Compare(a.Schema, b.Schema) })
-	if u.forgotten >= r {
+	if u.forgotten >= firstOffset {
 		return ids, u.forgotten
 	}
 	return ids, stream.None
