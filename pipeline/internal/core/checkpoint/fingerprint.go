@@ -14,16 +14,19 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// Fingerprint identifies what a pipeline computes. It has one hash for each aspect of the spec
-// that changes results, so that a difference can be named. Topics and sinks are in Settings.
-// Connections and descriptions are in neither.
+// This file hashes the parts of a spec that change results. Each commit stores these hashes, so that a worker can tell
+// whether another version of the pipeline has made it, and in what that version differs. Each part, called an aspect, is
+// written as a text, and the text is hashed. Nobody ever reads the texts.
+
+// Fingerprint identifies what a pipeline computes. It has one hash for each aspect of the spec that changes results, so
+// that a difference can be named. Topics and sinks are in Settings. Connections and descriptions are in neither.
 type Fingerprint [len(aspects)]uint32
 
-// aspects are the parts of a spec that change results. The table of package specfields says which fields
-// each of them covers, and so what its change does.
+// aspects are the parts of a spec that change results. The table of package specfields says which fields each of them
+// covers, and so what its change does.
 //
-// Their order and the hashes of their texts are stored in commits. So a text must stay the same, byte for
-// byte, for every spec that a release has accepted: a new field adds to it only if it is set.
+// Their order and the hashes of their texts are stored in commits. So a text must stay the same, byte for byte, for
+// every spec that a release has accepted. That is why a new field adds to a text only if it is set.
 var aspects = [...]struct {
 	name string
 	text func(spec.Pipeline) string
@@ -38,11 +41,11 @@ var aspects = [...]struct {
 	{specfields.HashMap, bySource(func(s spec.Source) string { return sortedMap(s.Map) })},
 	{specfields.HashFields, bySource(func(s spec.Source) string {
 		text := fmt.Sprintf("%q %q", s.Fields, s.ExcludeFields)
-		if !s.NeedsRegistry() {
+		if !s.NeedsRegistry() { // The formats that use a schema registry all have the same text.
 			text += " " + string(s.Format)
 		}
 		if f := s.Schema; f != nil {
-			text += fmt.Sprintf(" schema %q %q %q", f.Message, f.Content, f.Imports) // maps are printed in order
+			text += fmt.Sprintf(" schema %q %q %q", f.Message, f.Content, f.Imports) // fmt sorts the keys of maps.
 		}
 		if s.Histograms {
 			text += " histograms"
@@ -63,15 +66,23 @@ var aspects = [...]struct {
 		if s.Within != "" {
 			text += fmt.Sprintf(" within %q", s.Within)
 		}
-		if slices.ContainsFunc(s.Derive, func(n spec.Named) bool { return n.Name == s.Time.Field }) {
+		// If the time is a derived field, a change of any derived field may change event times.
+		timeIsDerived := slices.ContainsFunc(s.Derive, func(n spec.Named) bool { return n.Name == s.Time.Field })
+		if timeIsDerived {
 			text += fmt.Sprintf(" derive %q", s.Derive)
 		}
 		return text
 	})},
 	{specfields.HashGroups, func(p spec.Pipeline) string {
 		text := fmt.Sprintf("%q", p.GroupBy)
-		if slices.ContainsFunc(p.GroupBy, func(name string) bool { _, ok := stream.ObjectOf(name); return ok }) {
-			text += " entries" // earlier releases take tags.* for the name of a field
+		// A name such as tags.* stands for all entries of an object. Earlier releases take it for the name of a field,
+		// and so compute other groups from the same spec.
+		groupsByEntries := slices.ContainsFunc(p.GroupBy, func(name string) bool {
+			_, ok := stream.ObjectOf(name)
+			return ok
+		})
+		if groupsByEntries {
+			text += " entries"
 		}
 		if len(p.Without) > 0 {
 			text += fmt.Sprintf(" without %q", p.Without)
@@ -88,7 +99,8 @@ var aspects = [...]struct {
 		if p.Window.Kind() == spec.KindSessions {
 			return fmt.Sprint("session ", p.Window.Session, p.Window.Max)
 		}
-		text := fmt.Sprint(p.Window.Size, cmp.Or(p.Window.Advance, p.Window.Size), p.Window.Offset) + string(p.Window.Unit)
+		advance := cmp.Or(p.Window.Advance, p.Window.Size)
+		text := fmt.Sprint(p.Window.Size, advance, p.Window.Offset) + string(p.Window.Unit)
 		if zone := p.Window.Timezone; zone != nil {
 			text += " " + zone.String()
 		}
@@ -108,12 +120,15 @@ var aspects = [...]struct {
 	{specfields.HashMaxFuture, func(p spec.Pipeline) string { return p.MaxFuture.String() }},
 	{specfields.HashMaxGroups, func(p spec.Pipeline) string {
 		if len(p.GroupBy)+len(p.Without)+len(p.Series) == 0 {
-			return ""
+			return "" // There is only one group, so the limit changes nothing.
 		}
 		return fmt.Sprint(p.MaxGroups)
 	}},
-	{specfields.HashRollups, alone},
+	// A fingerprint is that of one window size, which other sizes do not affect. Only WithRollups fills this hash in.
+	{specfields.HashRollups, func(spec.Pipeline) string { return "" }},
 	{specfields.HashSharedSink, func(p spec.Pipeline) string {
+		// What counts is which source topics share a sink, and not what the sink is called. With {topic} in its name,
+		// each has its own. With captures such as {1}, that depends on the whole name and on the regular expressions.
 		text := fmt.Sprint(strings.Contains(p.Sink.Topic, stream.Placeholder))
 		if stream.Captures.MatchString(p.Sink.Topic) {
 			text += p.Sink.Topic + bySource(func(s spec.Source) string { return s.Regex })(p)
@@ -123,8 +138,10 @@ var aspects = [...]struct {
 	{specfields.HashShard, func(p spec.Pipeline) string { return fmt.Sprint(p.Shard, p.Partitioner) }},
 }
 
-// gapText is what a spec says about the time without records. It is empty if it says nothing.
-func gapText(p spec.Pipeline) (text string) {
+// gapText returns the text of the settings for times without records, which are window.empty and max_gap. It is empty
+// if neither is set.
+func gapText(p spec.Pipeline) string {
+	text := ""
 	if p.Window.Empty {
 		text = " empty"
 	}
@@ -134,7 +151,8 @@ func gapText(p spec.Pipeline) (text string) {
 	return text
 }
 
-// bySource gives the text of an aspect that each source has.
+// bySource turns the text of one source into that of a pipeline, which has a line for each source, in the order of the
+// spec.
 func bySource(text func(spec.Source) string) func(spec.Pipeline) string {
 	return func(p spec.Pipeline) string {
 		var all strings.Builder
@@ -145,28 +163,31 @@ func bySource(text func(spec.Source) string) func(spec.Pipeline) string {
 	}
 }
 
-// alone is the text of rollups. A fingerprint is that of one window size, which other sizes do not affect.
-func alone(spec.Pipeline) string { return "" }
-
-// FingerprintOf identifies what a spec computes.
-func FingerprintOf(p spec.Pipeline) (f Fingerprint) {
+// FingerprintOf returns the fingerprint of a spec.
+func FingerprintOf(p spec.Pipeline) Fingerprint {
+	var f Fingerprint
 	for i, a := range aspects {
 		h := fnv.New32a()
 		h.Write([]byte(a.text(p)))
 		f[i] = h.Sum32()
 	}
+	// If earlier releases compute other results from this spec, they must not have the same fingerprint. So one hash is
+	// changed by a fixed mask.
 	if corrected(p) {
 		f[correctedAspect] ^= correctedMask
 	}
 	return f
 }
 
-// Changed names the aspects in which f and other differ. The mark of corrected rules is named only if
-// nothing else differs, since it also comes and goes with the features that a spec uses.
+// Changed returns the names of the aspects in which f and other differ, or nil if they are equal.
+//
+// A hash that differs only by the mask for corrected rules is not named, because the mask also comes and goes with the
+// features that a spec uses. But if nothing else differs, the result is OtherRelease.
 func (f Fingerprint) Changed(other Fingerprint) []string {
 	var names []string
 	for i, a := range aspects {
-		if f[i] != other[i] && (i != correctedAspect || f[i]^correctedMask != other[i]) {
+		onlyMaskDiffers := i == correctedAspect && f[i]^correctedMask == other[i]
+		if f[i] != other[i] && !onlyMaskDiffers {
 			names = append(names, a.name)
 		}
 	}
@@ -176,17 +197,19 @@ func (f Fingerprint) Changed(other Fingerprint) []string {
 	return names
 }
 
-// effect is the largest of the changes from other to f.
-func (f Fingerprint) effect(other Fingerprint) (e specfields.Effect) {
+// effect returns the most drastic effect that the change from other to f can have on a running pipeline. It is
+// specfields.Nothing if they are equal.
+func (f Fingerprint) effect(other Fingerprint) specfields.Effect {
+	most := specfields.Nothing
 	for i, a := range aspects {
 		if f[i] != other[i] {
-			e = max(e, specfields.EffectOf(a.name))
+			most = max(most, specfields.EffectOf(a.name))
 		}
 	}
-	return e
+	return most
 }
 
-// String is the fingerprint in hexadecimal digits, eight for each aspect.
+// String returns the fingerprint in hexadecimal digits, eight for each aspect.
 func (f Fingerprint) String() string {
 	var b []byte
 	for _, h := range f {
@@ -195,18 +218,20 @@ func (f Fingerprint) String() string {
 	return hex.EncodeToString(b)
 }
 
-// ParseFingerprint reads what String gives. A text from another release of aggrun may have fewer
-// aspects, or more. Additional ones are left out.
-func ParseFingerprint(text string) (f Fingerprint, err error) {
+// ParseFingerprint parses the text that String returns. A text from another release of aggrun may have fewer aspects,
+// or more. Missing hashes are 0, and additional ones are left out.
+func ParseFingerprint(text string) (Fingerprint, error) {
+	var f Fingerprint
 	b, err := hex.DecodeString(text)
 	for i := range f {
-		if 4*i+4 <= len(b) {
-			f[i] = binary.BigEndian.Uint32(b[4*i:])
+		if wordSize*(i+1) <= len(b) {
+			f[i] = binary.BigEndian.Uint32(b[wordSize*i:])
 		}
 	}
 	return f, err
 }
 
+// sortedMap returns the text of a map, which does not depend on the order of its entries.
 func sortedMap(m map[string]string) string {
 	pairs := make([]string, 0, len(m))
 	for k, v := range m {

@@ -10,15 +10,20 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// Settings identify the parts of a spec that a deploy applies at once, though they change no result of a
-// shard: what is read, and where and how it is written. Like a Fingerprint, they have one hash for each
-// part, and a version with other Settings takes over at the committed-through time.
+// This file hashes the parts of a spec that say what is read, and where and how it is written. Each commit stores these
+// hashes beside the Fingerprint, which covers the parts that change results.
+
+// Settings identify the parts of a spec that change no result of a shard (the partitions that are aggregated together),
+// but that a deploy still has to apply at once. Like a Fingerprint, they have one hash for each part. A version with
+// other Settings takes over after the last window that is final.
 //
-// They are apart from the Fingerprint because the first releases compare that, and store no Settings.
-// Theirs are zero, and differ from none.
+// They are kept apart from the Fingerprint because the first releases compare that, and store no Settings. In their
+// commits all hashes are 0, which counts as equal to any other hash. A real hash is never 0.
 type Settings [len(settings)]uint32
 
-// settings are stored in commits, in this order; Sections follow, so their number is fixed. A value that is written out equals its default.
+// settings lists the parts, each with the text that is hashed. Commits store the hashes in this order, and the Sections
+// follow directly, so neither the order nor the number of parts can change. A value that is written out in the spec has
+// the same text as its default.
 var settings = [...]struct {
 	name string
 	text func(spec.Pipeline) string
@@ -26,10 +31,13 @@ var settings = [...]struct {
 	{specfields.HashSink, func(p spec.Pipeline) string { return p.Sink.Topic }},
 	{specfields.HashSinkFormat, func(p spec.Pipeline) string { return string(cmp.Or(p.Sink.Format, spec.FormatAvro)) }},
 	{specfields.HashSinkSchema, func(p spec.Pipeline) string {
-		return fmt.Sprintf("%q %q %s", p.Sink.Name, p.Sink.Namespace, cmp.Or(p.Sink.Nulls, spec.NullsUnion)) + fieldsText(p.Sink)
+		nulls := cmp.Or(p.Sink.Nulls, spec.NullsUnion)
+		return fmt.Sprintf("%q %q %s", p.Sink.Name, p.Sink.Namespace, nulls) + fieldsText(p.Sink)
 	}},
 	{specfields.HashTopics, bySource(func(s spec.Source) string {
-		return fmt.Sprintf("%q %q %q %q", slices.Sorted(slices.Values(s.Topics)), s.Regex, slices.Sorted(slices.Values(s.Exclude)), s.Registry)
+		topics := slices.Sorted(slices.Values(s.Topics))
+		excluded := slices.Sorted(slices.Values(s.Exclude))
+		return fmt.Sprintf("%q %q %q %q", topics, s.Regex, excluded, s.Registry)
 	})},
 	{specfields.HashErrors, func(p spec.Pipeline) string {
 		return fmt.Sprintf("%s %s %q", p.Late, p.OnError, cmp.Or(p.DeadLetters, p.Identity()+"-dead-letter"))
@@ -40,7 +48,10 @@ var settings = [...]struct {
 // topicsSetting is the index of specfields.HashTopics in settings.
 const topicsSetting = 3
 
-// fieldsText is empty unless sink.fields is set.
+// topicsHash returns the hash that says which topics each source reads, or 0 if the commit has none.
+func (s Settings) topicsHash() uint32 { return s[topicsSetting] }
+
+// fieldsText returns the text of sink.fields. It is empty if that is not set, so that other specs keep their hashes.
 func fieldsText(s spec.Sink) string {
 	if s.Fields == "" {
 		return ""
@@ -49,7 +60,8 @@ func fieldsText(s spec.Sink) string {
 }
 
 // SettingsOf returns the Settings of a spec.
-func SettingsOf(p spec.Pipeline) (s Settings) {
+func SettingsOf(p spec.Pipeline) Settings {
+	var s Settings
 	for i, part := range settings {
 		h := fnv.New32a()
 		h.Write([]byte(part.text(p)))
@@ -58,35 +70,40 @@ func SettingsOf(p spec.Pipeline) (s Settings) {
 	return s
 }
 
-// Changed names the parts in which s and other are known to differ. So it tells without the old spec
-// what a deploy changes:
+// Changed returns the names of the parts in which s and other are known to differ. So it tells what a deploy changes,
+// without the old spec:
 //
 //	SettingsOf(next).Changed(deployed.Settings)
 //
-// deployed has to be the checkpoint of a topic that both versions read: others may be older.
-func (s Settings) Changed(other Settings) (names []string) {
+// deployed has to be the checkpoint of a topic that both versions read, because those of other topics may be older.
+func (s Settings) Changed(other Settings) []string {
+	var names []string
 	for i, part := range settings {
-		if s[i] != other[i] && s[i] != 0 && other[i] != 0 {
+		bothKnown := s[i] != 0 && other[i] != 0
+		if bothKnown && s[i] != other[i] {
 			names = append(names, part.name)
 		}
 	}
 	return names
 }
 
-// changed names all that differs between the version that made c, and the one with f and s.
+// changed returns the names of all hashes that differ between the version that made c and the one with f and s.
 func (c *Checkpoint) changed(f Fingerprint, s Settings) []string {
 	return append(f.Changed(c.Fingerprint), s.Changed(c.Settings)...)
 }
 
-// TakesOtherRecords reports whether the version with f and s may use other records than the one that made
-// c, because of a change of its spec. An upgrade of aggrun alone is none.
+// TakesOtherRecords reports whether the version with f and s may use other records than the one that made c, because
+// its spec has changed. An upgrade of aggrun alone does not count.
 func TakesOtherRecords(c *Checkpoint, f Fingerprint, s Settings) bool {
 	changed := c.changed(f, s)
-	return f.effect(c.Fingerprint) >= specfields.Records && !slices.Contains(changed, OtherRelease) || slices.Contains(changed, specfields.HashTopics)
+	otherRecords := f.effect(c.Fingerprint) >= specfields.Records
+	onlyUpgraded := slices.Contains(changed, OtherRelease)
+	otherTopics := slices.Contains(changed, specfields.HashTopics)
+	return otherRecords && !onlyUpgraded || otherTopics
 }
 
-// ResultVersion returns a hash, which is not 0, of all in a spec that changes the record of a result: its
-// fingerprint, and the fields whose effect is specfields.Encoding. A backfill stores it in a header of each result.
+// ResultVersion returns a hash of all in a spec that changes the record of a result: its fingerprint, and the fields
+// whose effect is specfields.Encoding. The hash is never 0. A backfill stores it in a header of each result.
 func ResultVersion(f Fingerprint, sink spec.Sink) uint32 {
 	h := fnv.New32a()
 	fmt.Fprintf(h, "%s %q %q %q %q%s", f, sink.Format, sink.Name, sink.Namespace, sink.Nulls, fieldsText(sink))
