@@ -10,11 +10,12 @@ import (
 )
 
 // This file remembers since when a shard has written its windows with the present topics, rows, groups and window
-// size. Together, these are the basis of its results.
+// size. Together, these are the basis of its results. A shard is the set of partitions that are aggregated together,
+// and its committed-through time says that all windows which end by then are final.
 //
-// A revision computes a window again with the spec that runs now. If group_by changed from id to site at 14:00, a
-// revision of the hour before would write its records a second time, under other keys. If a topic left at 14:00, the
-// revision would lack its records. So only the windows that end after 14:00 may be revised.
+// A revision computes a written window again after late records, with the spec that runs now. If group_by changed from
+// id to site at 14:00, a revision of the hour before would write its records a second time, under other keys. If a
+// topic left at 14:00, the revision would lack its records. So only the windows that end after 14:00 may be revised.
 //
 // Locate notices a changed spec and a recreated topic. Only the engine knows when a shard has all its partitions, so
 // it notices that a topic has left. A topic that joins changes no basis, because it only adds rows.
@@ -24,9 +25,13 @@ import (
 // Basis is the content of SectionBasis. Every pipeline with windows by the clock stores it, since updates.revise may
 // be turned on later.
 type Basis struct {
-	Hash   uint32 // of the rows, groups and windows of the partition's source; 0 if the checkpoint has no basis
-	Topics int    // how many topics of the shard have commits
-	Since  int64  // windows that end at or before this event time have another basis, ns; None if there are none
+	// Hash is a hash of the rows, groups and windows of the partition's source. It is 0 if the checkpoint has no basis.
+	Hash uint32
+	// Topics is how many topics of the shard have commits.
+	Topics int
+	// Since is an event time, in nanoseconds. The windows that end at or before it were written with another basis. It
+	// is None if there are no such windows.
+	Since int64
 }
 
 // Section returns the encoding of a basis, or "" if it has no hash.
@@ -42,7 +47,8 @@ func (b Basis) Section() string {
 	return string(encoded)
 }
 
-// Basis returns the basis of a checkpoint. One that an earlier release has written has none, and restricts nothing.
+// Basis returns the basis of a checkpoint. If it has none, as in commits of earlier releases, Hash is 0 and Since is
+// None, which forbids no revision.
 func (c *Checkpoint) Basis() Basis {
 	basis := Basis{Since: stream.None}
 	section := c.Sections[SectionBasis]
@@ -61,62 +67,78 @@ func (c *Checkpoint) Basis() Basis {
 	return basis
 }
 
-// locateBases gives each position the basis with which its shard continues. closed has the committed-through times.
-func (p Rules) locateBases(positions []Position, committed map[stream.Partition]Committed, closed map[string]int64) {
-	if p.Basis == nil {
+// locateBases gives each position the basis with which its shard continues: the Hash of this version, and the latest
+// time at which any partition of the shard has changed its basis. committedThrough has the time of each shard.
+func (r Rules) locateBases(
+	positions []Position, committed map[stream.Partition]Committed, committedThrough map[string]int64,
+) {
+	if r.Basis == nil {
 		return
 	}
-	since := map[string]int64{}           // by shard
+	since := map[string]int64{}           // Basis.Since, by shard
 	commits := map[string][]topicCommit{} // by shard
-	for id, c := range committed {
-		k, err := DecodeCheckpoint(c.Metadata, c.Offset)
-		if err != nil || c.Offset < 0 {
+	for p, commit := range committed {
+		stored, err := DecodeCheckpoint(commit.Metadata, commit.Offset)
+		if err != nil || commit.Offset < 0 {
 			continue
 		}
-		shard := p.Shard(id)
-		raise(since, shard, k.Basis().Since)
-		if c.ofEarlierTopic() || p.hasOtherBasis(id, &k) {
-			raise(since, shard, closed[shard])
+		shard := r.Shard(p)
+		raise(since, shard, stored.Basis().Since)
+		if commit.ofEarlierTopic() || r.hasOtherBasis(p, &stored) {
+			raise(since, shard, committedThrough[shard])
 		}
-		commits[shard] = append(commits[shard], topicCommit{id.Topic, k.Closed, k.Settings.topicsHash(), k.Basis().Topics})
+		commits[shard] = append(commits[shard], topicCommit{
+			topic:            p.Topic,
+			committedThrough: stored.Closed,
+			topicsHash:       stored.Settings.topicsHash(),
+			topicCount:       stored.Basis().Topics,
+		})
 	}
-	for shard, all := range commits {
-		if returnHidesDeparture(all) {
-			raise(since, shard, closed[shard])
+	for shard, ofShard := range commits {
+		if returnHidesDeparture(ofShard) {
+			raise(since, shard, committedThrough[shard])
 		}
 	}
+	// Open windows that continue under --keep-open-windows have rows of both versions, so they have another basis too.
 	for _, pos := range positions {
-		if t := pos.Takeover; t != nil && t.Fate == Mixed {
-			raise(since, p.Shard(pos.Partition), t.OpenThrough)
+		if pos.Takeover != nil && pos.Takeover.Fate == Mixed {
+			raise(since, r.Shard(pos.Partition), pos.Takeover.OpenThrough)
 		}
 	}
+
 	for i := range positions {
-		k := &positions[i].Checkpoint
-		basis := k.Basis()
-		basis.Hash = p.Basis(positions[i].Topic)
-		if t, known := since[p.Shard(positions[i].Partition)]; known {
+		pos := &positions[i]
+		basis := pos.Checkpoint.Basis()
+		basis.Hash = r.Basis(pos.Topic)
+		if t, known := since[r.Shard(pos.Partition)]; known {
 			basis.Since = t
 		}
-		k.Sections[SectionBasis] = basis.Section()
+		pos.Checkpoint.Sections[SectionBasis] = basis.Section()
 	}
 }
 
 // topicCommit is what the commit of one partition says about the topics of its shard.
 type topicCommit struct {
 	topic            string
-	committedThrough int64  // its committed-through time, ns
+	committedThrough int64  // its committed-through time, in nanoseconds
 	topicsHash       uint32 // the hash of the topics that its spec named
 	topicCount       int    // its Basis.Topics
 }
 
-// returnHidesDeparture reports whether a topic has left a shard while another one has returned to it.
+// returnHidesDeparture reports whether a topic has left a shard while another one has returned to it. commits has an
+// entry for each partition of the shard that has a commit, and must not be empty.
 //
 // Say that a deploy replaces topic b by c, and is rolled back. The group still has the commits of b, so the shard has
 // as many topics with commits as before, but its latest windows have records of c. A topic has returned if its commits
 // are from before these windows, and from a spec that named other topics.
 func returnHidesDeparture(commits []topicCommit) bool {
+	// Ties are broken, so that the answer does not depend on the order of the commits.
 	latest := slices.MaxFunc(commits, func(a, b topicCommit) int {
-		return cmp.Or(cmp.Compare(a.committedThrough, b.committedThrough), cmp.Compare(a.topicCount, b.topicCount), cmp.Compare(a.topicsHash, b.topicsHash))
+		return cmp.Or(
+			cmp.Compare(a.committedThrough, b.committedThrough),
+			cmp.Compare(a.topicCount, b.topicCount),
+			cmp.Compare(a.topicsHash, b.topicsHash),
+		)
 	})
 	all := map[string]bool{}
 	stayed := map[string]bool{}
@@ -127,22 +149,25 @@ func returnHidesDeparture(commits []topicCommit) bool {
 		}
 	}
 	someReturned := len(stayed) < len(all)
-	return someReturned && len(stayed) < latest.topicCount
+	someLeft := len(stayed) < latest.topicCount
+	return someReturned && someLeft
 }
 
-// hasOtherBasis reports whether the version that made a commit had other rows, groups or windows.
-func (p Rules) hasOtherBasis(id stream.Partition, k *Checkpoint) bool {
-	stored := k.Basis().Hash
-	switch {
-	case p.otherZoneData(k):
+// hasOtherBasis reports whether the version that stored a partition's checkpoint had other rows, groups or windows.
+func (r Rules) hasOtherBasis(p stream.Partition, stored *Checkpoint) bool {
+	storedHash := stored.Basis().Hash
+	if r.otherZoneData(stored) { // With other time zone data, the same spec has windows with other bounds.
 		return true
-	case stored == 0: // the fingerprint cannot tell a change from another spelling, so both count
-		return p.changeFrom(id, k) >= OtherRows
 	}
-	return stored != p.Basis(id.Topic)
+	if storedHash == 0 {
+		// The commit has no basis, for example because an earlier release has made it. Its fingerprint cannot tell a
+		// real change from another spelling, so both count.
+		return r.changeFrom(p, stored) >= OtherRows
+	}
+	return storedHash != r.Basis(p.Topic)
 }
 
-// raise makes the time of a shard at least t.
+// raise makes the time of a shard at least t. A shard without an entry gets t, even if that is negative or None.
 func raise(times map[string]int64, shard string, t int64) {
 	if known, ok := times[shard]; !ok || t > known {
 		times[shard] = t

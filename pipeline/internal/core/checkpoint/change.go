@@ -9,15 +9,30 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 )
 
-// This file decides what a change of the spec costs: which open windows and series continue.
+// This file decides what a change of the spec costs: which open windows continue, and whether series (the samples of
+// one counter or gauge) keep their last samples.
+//
+// A version is a spec together with the rules of the release that runs it. When one version takes over from another,
+// it usually computes the open windows again from the source. That is impossible for a month on a topic that keeps two
+// days. Such a window exists only as a snapshot of its accumulators, which are the state from which results are read.
+// It can continue if it holds the rows that the new version would have taken. For example, on 15 April:
+//
+//	the change           Difference    the window of April
+//	max(v) is added      SameRows      continues, and max(v) has no value in it
+//	another max_groups   OtherLimits   continues, and lacks what the old limit has refused
+//	another where        OtherRows     continues only under --keep-open-windows
+//	another group_by     OtherFrame    cannot continue
 
-// Identity says which rows are in the state of a partition, whatever is computed of them. Unlike a Fingerprint, it
-// depends only on what the spec really uses, and not on names or spelling. It is zero if it is not known.
+// Identity says which rows are in the state of a partition, whatever is computed from them. Unlike a Fingerprint, it
+// depends only on what the spec really uses, and not on names or spelling. Each field is a hash. The whole Identity is
+// zero if it is not known.
 type Identity struct {
-	Frame  uint32 // groups, series, event time, windows, and the position of the source, which is no difference (moves.go)
-	Rows   uint32 // where, unique, and the format
-	Fields uint32 // which fields are taken
-	Limits uint32 // max_groups, max_future, max_gap and min_sample_size
+	// Frame covers groups, series, event time and windows. It also covers the position of the source in the spec,
+	// although a source that has only moved counts as unchanged (see moveOf).
+	Frame  uint32
+	Rows   uint32 // covers where, unique and the format
+	Fields uint32 // covers which fields are taken
+	Limits uint32 // covers max_groups, max_future, max_gap and min_sample_size
 }
 
 // Section returns the content of SectionIdentity.
@@ -29,31 +44,32 @@ func (i Identity) Section() string {
 	return string(b)
 }
 
-// Identity returns the identity of the version that made a commit. Only pipelines with state or with several
-// sources have one.
+// Identity returns the identity of the version that made a commit. Only pipelines with state or with several sources
+// store one. For the others, the result is zero.
 func (c *Checkpoint) Identity() Identity {
 	b := []byte(c.Sections[SectionIdentity])
 	if len(b) < 4*wordSize {
 		return Identity{}
 	}
 	word := func(i int) uint32 { return binary.BigEndian.Uint32(b[i*wordSize:]) }
-	return Identity{word(0), word(1), word(2), word(3)}
+	return Identity{Frame: word(0), Rows: word(1), Fields: word(2), Limits: word(3)}
 }
 
-// Difference is how much two versions of a spec differ in their state. A larger one may include the smaller ones.
+// Difference is how much two versions of a spec differ in their state. The values are ordered, and a larger one may
+// include the smaller ones.
 type Difference uint8
 
-// The differences, with what becomes of open windows whose first records are gone from the source. While the source has
-// them, open windows are computed again after all changes but the first.
+// These are the differences. While the source has all records of the open windows, these are computed again after any
+// difference but SameRows. The comments say what happens if their first records are gone.
 const (
-	SameRows    Difference = iota // they continue; an accumulator that is new has no value in them
-	OtherLimits                   // they continue, and lack what the old limits have refused
-	OtherFields                   // they continue only under --keep-open-windows
-	OtherRows                     // the same, and so do the last samples of series
-	OtherFrame                    // nothing continues
+	SameRows    Difference = iota // Open windows continue. An accumulator that is new has no value in them.
+	OtherLimits                   // Open windows continue, and lack what the old limits have refused.
+	OtherFields                   // Open windows continue only under --keep-open-windows. Series always do.
+	OtherRows                     // Open windows and series continue only under --keep-open-windows.
+	OtherFrame                    // Nothing continues.
 )
 
-// DifferenceFrom returns the change from the version with the old identity to that with i.
+// DifferenceFrom returns the difference between the version with the identity old and the one with i.
 func (i Identity) DifferenceFrom(old Identity) Difference {
 	switch {
 	case i.Frame != old.Frame:
@@ -68,73 +84,92 @@ func (i Identity) DifferenceFrom(old Identity) Difference {
 	return SameRows
 }
 
-// changeOfHash is the most that can have changed if a hash of the fingerprint differs. It serves commits without
-// an Identity. Any other hash can stand for OtherFrame: a derived field may be a group, for example.
+// changeOfHash says the most that can have changed if one hash of the fingerprint differs. It is used where identities
+// cannot be compared. A hash that is not listed can stand for OtherFrame: a derived field may be a group, for example.
 var changeOfHash = map[string]Difference{
 	specfields.HashGrace:       SameRows,
-	specfields.HashSmallSample: OtherLimits, // a snapshot lacks the first values that a larger min_sample_size needs
+	specfields.HashSmallSample: OtherLimits, // A snapshot lacks the values that a larger min_sample_size needs.
 	specfields.HashOperations:  SameRows,
 	specfields.HashAggregates:  SameRows,
 	specfields.HashMaxFuture:   OtherLimits,
 	specfields.HashMaxGroups:   OtherLimits,
-	OtherRelease:               OtherLimits, // so no upgrade costs an open window
+	OtherRelease:               OtherLimits, // No upgrade may cost an open window.
 	specfields.HashWhere:       OtherRows,
 }
 
-// changeFrom returns the change from the version that made a partition's commit to this one.
-func (p Rules) changeFrom(id stream.Partition, k *Checkpoint) Difference {
-	changed := p.Fingerprint.Changed(k.Fingerprint)
-	if changed != nil && !p.kind().continues() {
+// changeFrom returns the difference between the version that stored a partition's checkpoint and this one.
+func (r Rules) changeFrom(p stream.Partition, stored *Checkpoint) Difference {
+	changed := r.Fingerprint.Changed(stored.Fingerprint)
+	// Open sessions and spans do not continue across any change of the fingerprint.
+	if changed != nil && !r.kind().continues() {
 		return OtherFrame
 	}
+	// Other time zone data shows in no hash. Windows are computed again if they can be, and otherwise continue.
 	least := SameRows
-	if p.otherZoneData(k) {
+	if r.otherZoneData(stored) {
 		least = OtherLimits
 	}
-	// Identities can differ under the same fingerprint: the topic may be in another source now.
-	if old := k.Identity(); old != (Identity{}) && p.Identity != nil && p.Identity(id.Topic) != (Identity{}) && !slices.Contains(changed, OtherRelease) {
-		if _, sameFrame := p.moveOf(id.Topic, k); sameFrame {
-			old.Frame = p.Identity(id.Topic).Frame
-		}
-		return max(least, p.Identity(id.Topic).DifferenceFrom(old))
+
+	// Identities are more exact than the hashes of the fingerprint, but do not show that a release has other rules.
+	// They are compared even under the same fingerprint, because the topic may be in another source now.
+	old := stored.Identity()
+	bothKnown := old != (Identity{}) && r.Identity != nil && r.Identity(p.Topic) != (Identity{})
+	if !bothKnown || slices.Contains(changed, OtherRelease) {
+		return max(least, changeOfHashes(changed))
 	}
-	return max(least, changeOfHashes(changed))
+	own := r.Identity(p.Topic)
+	if _, sameFrame := r.moveOf(p.Topic, stored); sameFrame {
+		old.Frame = own.Frame // The hashes differ at most by the position of the source.
+	}
+	return max(least, own.DifferenceFrom(old))
 }
 
-// changeOfHashes is the most that can have changed if these hashes of the fingerprint differ.
-func changeOfHashes(changed []string) (change Difference) {
+// changeOfHashes returns the most that can have changed if the named hashes of the fingerprint differ.
+func changeOfHashes(changed []string) Difference {
+	most := SameRows
 	for _, name := range changed {
-		of, ok := changeOfHash[name]
-		if !ok {
+		change, listed := changeOfHash[name]
+		if !listed {
 			return OtherFrame
 		}
-		change = max(change, of)
+		most = max(most, change)
 	}
-	return change
+	return most
 }
 
-// KeepsWindows reports whether open windows may continue across the change. keep is --keep-open-windows.
-func (c Difference) KeepsWindows(keep bool) bool { return c <= OtherLimits || keep && c <= OtherRows }
+// KeepsWindows reports whether open windows may continue across the difference. keepOpen is --keep-open-windows.
+func (d Difference) KeepsWindows(keepOpen bool) bool {
+	return d <= OtherLimits || keepOpen && d <= OtherRows
+}
 
-// KeepsSeries reports whether series keep their last samples across the change.
-func (c Difference) KeepsSeries(keep bool) bool { return c <= OtherFields || c.KeepsWindows(keep) }
+// KeepsSeries reports whether series keep their last samples across the difference. keepOpen is --keep-open-windows.
+func (d Difference) KeepsSeries(keepOpen bool) bool {
+	return d <= OtherFields || d.KeepsWindows(keepOpen)
+}
 
-// Fate is what becomes of a partition's open windows when another version takes over. Those that are skipped end
-// by Position.Incomplete, and Position.Lacks names the results that have no value in those that continue.
+// Fate is what becomes of a partition's open windows when another version takes over. It does not say everything:
+// the windows that end by Position.Incomplete are skipped, and Position.Lacks names the results that have no value in
+// windows that continue.
 type Fate uint8
 
-// The fates.
+// These are the values of Fate.
 const (
-	Continued  Fate = iota // they are as if this version had computed them from their start
-	Recomputed             // from the source
-	OldLimits              // they continue, and lack what the old limits have refused
-	Mixed                  // they continue under --keep-open-windows: with the old rule up to the snapshot, and the new one from there
-	OldStart               // they continue from the start that they had under other time zone data
+	// Continued windows are as if this version had computed them from their start.
+	Continued Fate = iota
+	// Recomputed windows are computed again from the source.
+	Recomputed
+	// OldLimits says that the windows continue, and lack what the old limits have refused.
+	OldLimits
+	// Mixed windows continue under --keep-open-windows. They have the rows that the old version took up to the
+	// snapshot, and those that the new one takes from there.
+	Mixed
+	// OldStart says that the windows continue from the start that they had under other time zone data.
+	OldStart
 )
 
-// FateIfContinued is the fate of open windows that continue across the change.
-func (c Difference) FateIfContinued() Fate {
-	switch c {
+// FateIfContinued returns what becomes of open windows that continue across the difference.
+func (d Difference) FateIfContinued() Fate {
+	switch d {
 	case SameRows:
 		return Continued
 	case OtherLimits:
@@ -143,31 +178,46 @@ func (c Difference) FateIfContinued() Fate {
 	return Mixed
 }
 
-// waysOn says what an operator can do if open windows cannot be computed again after the change.
-func (c Difference) waysOn() string {
-	const keepOld, skip = "keep the old version, ", "--accept-offsets once to skip the open windows"
+// waysOn returns the advice at the end of a refusal: what an operator can do if the open windows cannot be computed
+// again after a change with this difference.
+func (d Difference) waysOn() string {
+	const (
+		keepOld = "keep the old version, "
+		skip    = "--accept-offsets once to skip the open windows"
+	)
+	continuesWithoutFlag := d.KeepsWindows(false)
+	continuesWithFlag := d.KeepsWindows(true)
 	switch {
-	case c.KeepsWindows(false): // only a snapshot that does not describe its contents can stand in the way
+	case continuesWithoutFlag:
+		// The only possible obstacle is a snapshot of an earlier release, which does not describe its contents.
 		return "let the old spec run on this release until it has saved new snapshots, and then change it; or use " + skip
-	case c.KeepsWindows(true):
-		return keepOld + "use --keep-open-windows once to continue the open windows, with the old rule for their earlier records, or use " + skip
+	case continuesWithFlag:
+		return keepOld + "use --keep-open-windows once to continue the open windows, " +
+			"with the old rule for their earlier records, or use " + skip
 	}
 	return keepOld + "or use " + skip
 }
 
-// Lacks are the results that have no value in a partition's open windows, since these were begun without their
-// accumulators.
+// Lacks describes the results that have no value in a partition's open windows, because these windows were begun
+// without the accumulators that the results need.
 type Lacks struct {
-	Results []string // sorted; an operation of all fields is named as min_*
-	Through int64    // the end of the last of these windows, ns
-	Added   bool     // the version that took the snapshot did not have all of these accumulators
+	// Results has their names, sorted. An operation on all fields is named like min_*.
+	Results []string
+	// Through is the end of the last of these windows, in nanoseconds.
+	Through int64
+	// Added says that the version which took the snapshot did not have all of these accumulators. Otherwise they were
+	// added by an earlier change, while the windows were open already.
+	Added bool
 
-	// Columns are those of the carry of which no accumulator has all samples of these windows. What the carry has
-	// in them may not be the last sample before the next window.
+	// Columns lists the columns of the series state, or carry, of which no accumulator has all samples of these windows.
+	// What the carry has in them may therefore not be the last sample before the next window.
 	Columns []carry.Name
 }
 
-// MayAddState reports whether a version that differs in an aspect can have accumulators or series that the other lacks.
+// MayAddState reports whether a version can have accumulators or series that another one lacks, if they differ in the
+// hash of the fingerprint that is named aspect.
 func MayAddState(aspect string) bool {
-	return aspect == specfields.HashOperations || aspect == specfields.HashAggregates || slices.Contains(carriedAspects, aspect)
+	return aspect == specfields.HashOperations ||
+		aspect == specfields.HashAggregates ||
+		slices.Contains(carriedAspects, aspect)
 }
