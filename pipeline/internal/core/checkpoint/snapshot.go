@@ -11,47 +11,70 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file continues a partition from the snapshot of its open windows. A snapshot is a cache: Replay
-// still says where to read without it, so a release without snapshots can take over while the records are there.
+// This file continues a partition from the snapshot of its open windows, which is in the state topic. Without one, the
+// windows are rebuilt by a replay, which reads their records again from Checkpoint.Replay.
 //
-// A snapshot is a chain of two links: the layout of the fields with a description of the accumulators, and then
-// a header, the panes, and the filter of duplicates if the source has one.
+// Take a commit at offset 9,000 with a Replay of 1,000, and a snapshot that ends at offset 8,500. A worker loads the
+// snapshot, and replays only the 500 records after it. The snapshot is a cache: Replay still says 1,000, so a worker
+// that cannot use it, such as one of a release without snapshots, can take over while the records are there.
+//
+// A snapshot is stored as a chain of two links. The first has the layout of the fields, with a description of the
+// accumulators, from which results are read. The second has a header, the panes, and the state of deduplication if the
+// source has unique. A pane is a stretch of event time that no window boundary divides. Times are in nanoseconds.
 
-// SnapshotRef is the section of a checkpoint that points to a snapshot.
+// SnapshotRef is the content of SectionSnapshot, with which a checkpoint points to a snapshot.
 type SnapshotRef struct {
+	// Pointer says where the snapshot is in the state topic. It is zero if there is no snapshot.
 	state.Pointer
-	Label  uint64 // of the format, and of all in the spec on which open panes depend
-	Offset int64  // the snapshot holds the records before it
-	Size   int64  // bytes
+	// Label is a hash of the stored format, and of all in the spec on which open panes depend.
+	Label uint64
+	// Offset is an offset of the source partition. The snapshot holds the records before it.
+	Offset int64
+	// Size is the length of the second link, in bytes.
+	Size int64
 
-	// Described is set if the snapshot says what it holds (package shape). Then each version can read it that
-	// has the rows of the commit which points to it, whatever its label.
+	// Described is set if the snapshot says what it holds (package shape), which those of earlier releases do not. Then
+	// the label does not matter: any version can read the snapshot if it takes the same rows as the one that made the
+	// commit.
 	Described bool
-	Filter    uint32 // the label of the filter of duplicates that follows the panes; 0 if there is none
+	// Filter is the unique.Rules.Label of the deduplication state that follows the panes, or 0 if there is none. It is
+	// set only if Described is.
+	Filter uint32
 }
 
-// Section returns the encoding of r.
-func (r SnapshotRef) Section() string {
-	w := state.Writer{Bytes: binary.BigEndian.AppendUint64(r.Append(nil), r.Label)}
-	w.Int(r.Offset)
-	if w.Int(r.Size); r.Described {
+// Section returns the encoding of a reference. Described and Filter come last, and are left out if they are not set.
+func (ref SnapshotRef) Section() string {
+	b := ref.Append(nil) // the Pointer
+	b = binary.BigEndian.AppendUint64(b, ref.Label)
+	w := state.Writer{Bytes: b}
+	w.Int(ref.Offset)
+	w.Int(ref.Size)
+	if ref.Described {
 		w.Bool(true)
 	}
-	if r.Filter != 0 { // such a snapshot is described
-		w.Uint(uint64(r.Filter))
+	if ref.Filter != 0 {
+		w.Uint(uint64(ref.Filter))
 	}
 	return string(w.Bytes)
 }
 
-// Snapshot returns the snapshot that c points to. It is zero if there is none that saves reading.
+// Snapshot returns the snapshot that c points to. The result is zero if there is none, or if it would save no reading
+// because it ends at or before Replay.
 func (c *Checkpoint) Snapshot() SnapshotRef {
-	const fixed = state.PointerSize + 8
+	const fixedSize = state.PointerSize + 8 // of the Pointer and the Label
 	b := []byte(c.Sections[SectionSnapshot])
-	if len(b) < fixed {
+	if len(b) < fixedSize {
 		return SnapshotRef{}
 	}
-	r := state.NewReader(b[fixed:])
-	ref := SnapshotRef{state.PointerOf(b), binary.BigEndian.Uint64(b[state.PointerSize:]), r.Int(), r.Int(), r.Left() > 0 && r.Bool(), 0}
+	var ref SnapshotRef
+	ref.Pointer = state.PointerOf(b)
+	ref.Label = binary.BigEndian.Uint64(b[state.PointerSize:])
+	r := state.NewReader(b[fixedSize:])
+	ref.Offset = r.Int()
+	ref.Size = r.Int()
+	if r.Left() > 0 {
+		ref.Described = r.Bool()
+	}
 	if r.Left() > 0 {
 		ref.Filter = uint32(r.Uint())
 	}
@@ -64,7 +87,8 @@ func (c *Checkpoint) Snapshot() SnapshotRef {
 // snapshotVersion is in every label. It changes with the encoding of panes, accumulators or layouts.
 const snapshotVersion = 1
 
-// SnapshotLabel hashes the aspects of a spec that decide what is in open windows, and whatever else shape has.
+// SnapshotLabel returns a hash of shape, which is a text that lists the accumulators of a plan, and of those hashes of
+// the fingerprint that decide which records are in open windows.
 func (f Fingerprint) SnapshotLabel(shape string) uint64 {
 	h := fnv.New64a()
 	fmt.Fprintln(h, snapshotVersion, shape)
@@ -76,171 +100,220 @@ func (f Fingerprint) SnapshotLabel(shape string) uint64 {
 	return h.Sum64()
 }
 
-// AppendSnapshotHeader begins a snapshot. refused is the least event time that the last tick has refused. The
-// bounds of the panes are stored because workers can differ in their data of time zones.
-func AppendSnapshotHeader(w *state.Writer, refused int64, starts []int64, windows stream.Windows) {
-	w.Int(refused)
-	w.Count(len(starts))
-	for _, start := range starts {
+// AppendSnapshotHeader writes the header of a snapshot. leastRefusedTime becomes Snapshot.Refused. The start and the end
+// of each pane are stored because workers can differ in their time zone data, and so in where panes lie.
+func AppendSnapshotHeader(w *state.Writer, leastRefusedTime int64, paneStarts []int64, windows stream.Windows) {
+	w.Int(leastRefusedTime)
+	w.Count(len(paneStarts))
+	for _, start := range paneStarts {
 		w.Int(start)
 		w.Int(windows.FirstEnd(start))
 	}
 }
 
-// Snapshot is a snapshot that was loaded.
+// Snapshot is a snapshot that was loaded. If the log cannot load snapshots, only SnapshotRef is set.
 type Snapshot struct {
 	SnapshotRef
-	Refused       int64 // as in the header
+	// Refused is the least event time that max_future has refused under the last Tick, or math.MaxInt64 if it has
+	// refused none.
+	Refused int64
+	// Layout is the first link, and Panes is what follows the header in the second one.
 	Layout, Panes []byte
 
-	Fields []stream.Field // the client sets them, once it has restored Layout
+	// Fields are the fields of the source. The client sets them, once it has restored Layout.
+	Fields []stream.Field
 
+	// lacks names the results of this version that have no value in the open panes.
 	lacks Lacks
 }
 
-// openSnapshot reads the header, and returns the starts of the panes that are still open. The snapshot is nil if the panes do not
-// lie where this process has them. Other data of time zones may move the bounds of a pane a little: that does not
-// matter as long as all its records lie before both ends.
-func (p Rules) openSnapshot(ref SnapshotRef, links [][]byte, k *Checkpoint) (s *Snapshot, starts []int64) {
-	r := state.NewReader(links[1])
-	s = &Snapshot{SnapshotRef: ref, Refused: r.Int(), Layout: links[0]}
-	for range r.Count() {
-		start, end := r.Int(), r.Int()
-		ownStart := p.Nearest(start)
-		ownEnd := p.FirstEnd(ownStart)
-		if ownStart != start && p.Calendar == nil || ownEnd != end && end > k.Closed && k.Largest >= min(ownEnd, end) {
+// openSnapshot reads the header of a snapshot that the stored checkpoint points to. It also returns the stored starts of
+// the panes that are still in an open window. The snapshot is nil if its panes do not lie where this process has them.
+func (r Rules) openSnapshot(ref SnapshotRef, links [][]byte, stored *Checkpoint) (s *Snapshot, openStarts []int64) {
+	committedThrough := stored.Closed
+	header := state.NewReader(links[1])
+	s = &Snapshot{SnapshotRef: ref, Layout: links[0]}
+	s.Refused = header.Int()
+	for range header.Count() {
+		start := header.Int()
+		end := header.Int()
+		ownStart := r.Nearest(start)
+		ownEnd := r.FirstEnd(ownStart)
+
+		// Other time zone data may move the bounds of a calendar pane a little. That does not matter if the pane is
+		// final, or as long as all its records lie before both ends.
+		startDiffers := ownStart != start && r.Calendar == nil
+		endCutsRecords := ownEnd != end && end > committedThrough && stored.Largest >= min(ownEnd, end)
+		if startDiffers || endCutsRecords {
 			return nil, nil
 		}
-		if p.LastEnd(ownStart) > k.Closed {
-			starts = append(starts, start)
+		if r.LastEnd(ownStart) > committedThrough {
+			openStarts = append(openStarts, start)
 		}
 	}
-	s.Panes = links[1][len(links[1])-r.Left():]
-	return s, starts
+	headerSize := len(links[1]) - header.Left()
+	s.Panes = links[1][headerSize:]
+	return s, openStarts
 }
 
-// readableSnapshot returns the reference with which this version can go on, if the commit's snapshot has its rows and can
-// be read.
-func (p Rules) readableSnapshot(id stream.Partition, k *Checkpoint, keep bool) (ref SnapshotRef, ok bool) {
-	switch ref = k.Snapshot(); {
-	case p.SnapshotLabel == nil:
+// readableSnapshot returns the reference to the snapshot of a partition's checkpoint, and whether this version can
+// continue from it. For that, the snapshot must hold the rows that this version takes, in a form that it can read.
+// keepOpen is --keep-open-windows, which also allows other rows.
+func (r Rules) readableSnapshot(p stream.Partition, stored *Checkpoint, keepOpen bool) (ref SnapshotRef, ok bool) {
+	ref = stored.Snapshot()
+	switch {
+	case r.SnapshotLabel == nil:
 		return ref, false
-	case !ref.Described && ref.Label == p.SnapshotLabel(id.Topic):
+	case !ref.Described && ref.Label == r.SnapshotLabel(p.Topic):
 		return ref, true
-	case !p.Snapshots || !p.changeFrom(id, k).KeepsWindows(keep):
+	case !r.Snapshots || !r.changeFrom(p, stored).KeepsWindows(keepOpen):
 		return ref, false
 	case ref.Described:
 		return ref, true
 	}
-	// The label has only the names of arguments, so what a name stands for must not have changed.
-	ok = ref.Label == p.LabelUnder(id.Topic, k.Fingerprint) && changeOfHashes(p.Fingerprint.Changed(k.Fingerprint)).KeepsWindows(keep)
-	ref.Label = p.SnapshotLabel(id.Topic)
-	return ref, ok
+	// This is a snapshot without a description, from another version. It has this version's accumulators if its label is
+	// what they would give under the stored fingerprint. But the label has only the names of their arguments, so what a
+	// name stands for must not have changed either.
+	sameAccumulators := ref.Label == r.LabelUnder(p.Topic, stored.Fingerprint)
+	sameMeanings := changeOfHashes(r.Fingerprint.Changed(stored.Fingerprint)).KeepsWindows(keepOpen)
+	// The next commits have this version's fingerprint, and still point to the snapshot. So it gets this version's label.
+	ref.Label = r.SnapshotLabel(p.Topic)
+	return ref, sameAccumulators && sameMeanings
 }
 
 // otherRules is why a snapshot is not used by a worker whose windows lie elsewhere.
 const otherRules = "was made with other rules of the time zone"
 
-// snapshots are what the commits of some partitions point to.
+// snapshots says what became of the snapshots that the commits of some partitions point to.
 type snapshots struct {
-	usable   map[stream.Partition]*Snapshot
-	unusable map[stream.Partition]string // why
+	// usable has the snapshot from which a partition continues, or nil.
+	usable map[stream.Partition]*Snapshot
+	// unusable says why a snapshot is not used, as the rest of a sentence that begins with "their snapshot". It is "" if
+	// the snapshot is used, or if there is none.
+	unusable map[stream.Partition]string
 }
 
-// loadSnapshots loads the snapshots of the asked partitions. If the log cannot load, as in the checks of a
-// start, it goes by their references. An error is returned only if replay is no way out.
-func (p Rules) loadSnapshots(asked []stream.Partition, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds, o Origin, log Log) (snapshots, error) {
-	s := snapshots{map[stream.Partition]*Snapshot{}, map[stream.Partition]string{}}
+// loadSnapshots loads the snapshots of the asked partitions. If the log cannot load, as in the checks before a start,
+// it goes by their references alone. A failure to read the state topic is returned only if some partition cannot be
+// replayed instead.
+func (r Rules) loadSnapshots(
+	asked []stream.Partition, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds,
+	o Origin, log Log,
+) (snapshots, error) {
+	s := snapshots{
+		usable:   map[stream.Partition]*Snapshot{},
+		unusable: map[stream.Partition]string{},
+	}
 	var pointers []state.Pointer
-	needed := false
-	for _, id := range asked {
-		c := committed[id]
-		k, _ := DecodeCheckpoint(c.Metadata, c.Offset)
-		switch ref, readable := p.readableSnapshot(id, &k, o.KeepOpen); {
-		case ref.IsZero() || ref.Offset > c.Offset || c.ofEarlierTopic():
+	replayImpossible := false
+	for _, p := range asked {
+		commit := committed[p]
+		stored, _ := DecodeCheckpoint(commit.Metadata, commit.Offset) // After an error, it points to no snapshot.
+		ref, readable := r.readableSnapshot(p, &stored, o.KeepOpen)
+		switch {
+		case ref.IsZero() || ref.Offset > commit.Offset || commit.ofEarlierTopic():
+			// There is no snapshot, or it holds records that are not committed, or those of a topic that was deleted.
 		case !readable:
-			s.unusable[id] = "is of another version of the spec, or of aggrun"
-		case ref.Offset < bounds[id].Start:
-			s.unusable[id] = fmt.Sprintf("ends at offset %d", ref.Offset)
+			s.unusable[p] = "is of another version of the spec, or of aggrun"
+		case ref.Offset < bounds[p].Start: // Retention has removed records that come after the snapshot.
+			s.unusable[p] = fmt.Sprintf("ends at offset %d", ref.Offset)
 		case o.State != nil && (ref.First < o.State.Start || ref.First >= o.State.End):
-			s.unusable[id] = "is no longer in the state topic"
+			s.unusable[p] = "is no longer in the state topic"
 		default:
-			s.usable[id], pointers, needed = &Snapshot{SnapshotRef: ref}, append(pointers, ref.Pointer), needed || k.Replay < bounds[id].Start
+			s.usable[p] = &Snapshot{SnapshotRef: ref}
+			pointers = append(pointers, ref.Pointer)
+			if stored.Replay < bounds[p].Start {
+				replayImpossible = true
+			}
 		}
 	}
-	loader, ok := log.(state.Loader)
-	if !ok || len(pointers) == 0 {
+
+	loader, canLoad := log.(state.Loader)
+	if !canLoad || len(pointers) == 0 {
 		return s, nil
 	}
 	found, err := loader.Load(pointers)
-	if err != nil && needed {
+	if err != nil && replayImpossible {
 		return s, err
 	}
-	for id, of := range s.usable {
+	for p, wanted := range s.usable {
 		if err != nil {
-			s.usable[id], s.unusable[id] = nil, "cannot be read: "+err.Error()
+			s.usable[p] = nil
+			s.unusable[p] = "cannot be read: " + err.Error()
 			continue
 		}
-		s.usable[id], s.unusable[id] = p.checkLoadedSnapshot(id, of.SnapshotRef, found[of.Pointer], committed[id], bounds[id])
+		links := found[wanted.Pointer]
+		s.usable[p], s.unusable[p] = r.checkLoadedSnapshot(p, wanted.SnapshotRef, links, committed[p], bounds[p])
 	}
 	return s, nil
 }
 
-// checkLoadedSnapshot returns a snapshot, or why it is not used.
-func (p Rules) checkLoadedSnapshot(id stream.Partition, ref SnapshotRef, links [][]byte, c Committed, b Bounds) (*Snapshot, string) {
+// checkLoadedSnapshot makes a snapshot of the links that were loaded for a partition. If the partition is not to
+// continue from it, the result is nil and the reason.
+func (r Rules) checkLoadedSnapshot(
+	p stream.Partition, ref SnapshotRef, links [][]byte, commit Committed, b Bounds,
+) (s *Snapshot, whyNot string) {
 	if len(links) != 2 {
 		return nil, "is damaged, or no longer in the state topic"
 	}
-	k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // it points to the snapshot
-	s, starts := p.openSnapshot(ref, links, &k)
+	stored, _ := DecodeCheckpoint(commit.Metadata, commit.Offset) // This cannot fail, since ref was read from it.
+	s, openStarts := r.openSnapshot(ref, links, &stored)
 	if s == nil {
 		return nil, otherRules
 	}
-	if p.Lacks == nil || !ref.Described {
+	// Only a description can say what a snapshot lacks. For one without it, the label has been checked instead.
+	if r.Lacks == nil || !ref.Described {
 		return s, ""
 	}
 	var err error
-	if s.lacks, err = p.Lacks(id.Topic, s.Layout, starts); err != nil {
+	s.lacks, err = r.Lacks(p.Topic, s.Layout, openStarts)
+	if err != nil {
 		return nil, "cannot be used: " + err.Error()
 	}
-	if s.lacks.Results != nil && k.Replay >= b.Start && (p.AnyReplay || c.Offset-k.Replay <= p.MaxReplay) {
+	// A replay gives all results a value, so it is preferred to a snapshot that lacks some.
+	recordsAreThere := stored.Replay >= b.Start
+	replayAllowed := r.AnyReplay || commit.Offset-stored.Replay <= r.MaxReplay
+	if s.lacks.Results != nil && recordsAreThere && replayAllowed {
 		return nil, "lacks what this version has added"
 	}
 	return s, ""
 }
 
-// changesSinceSnapshot names the changes of the spec, if they are why the snapshot of a checkpoint cannot be used.
-func (p Rules) changesSinceSnapshot(id stream.Partition, k *Checkpoint, keep bool) []string {
-	if _, ok := p.readableSnapshot(id, k, keep); ok {
+// changesSinceSnapshot returns the names of the changes of the spec, if they are why the snapshot of a partition's
+// checkpoint cannot be used. Otherwise it returns nil. keepOpen is --keep-open-windows.
+func (r Rules) changesSinceSnapshot(p stream.Partition, stored *Checkpoint, keepOpen bool) []string {
+	if _, ok := r.readableSnapshot(p, stored, keepOpen); ok {
 		return nil
 	}
-	return p.Fingerprint.Changed(k.Fingerprint)
+	return r.Fingerprint.Changed(stored.Fingerprint)
 }
 
-// lostWithSnapshot is the Stop for a partition whose records are gone, and whose snapshot cannot replace them.
-func lostWithSnapshot(id stream.Partition, needed, start int64, changed []string, waysOn, why string) error {
+// lostWithSnapshot returns the Stop for a partition whose records from neededOffset up to logStart are gone, and whose
+// snapshot cannot replace them. If changed names changes of the spec, the message blames these, and ends with advice.
+// Otherwise it gives whyNot, the reason from snapshots.unusable.
+func lostWithSnapshot(p stream.Partition, neededOffset, logStart int64, changed []string, advice, whyNot string) error {
 	if len(changed) > 0 {
-		return stream.Stopf("topic %s, partition %d: the open windows are in a snapshot of another version of this pipeline, which differs in %s, and retention has removed their records from offset %d to %d; %s",
-			id.Topic, id.ID, strings.Join(changed, ", "), needed, start, waysOn)
+		return stream.Stopf("topic %s, partition %d: the open windows are in a snapshot of another version of this "+
+			"pipeline, which differs in %s, and retention has removed their records from offset %d to %d; %s",
+			p.Topic, p.ID, strings.Join(changed, ", "), neededOffset, logStart, advice)
 	}
-	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d, which open windows need, to %d, and their snapshot %s; "+
-		"use --accept-offsets once to continue without them, with the next whole window", id.Topic, id.ID, needed, start, why)
+	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d, "+
+		"which open windows need, to %d, and their snapshot %s; "+
+		"use --accept-offsets once to continue without them, with the next whole window",
+		p.Topic, p.ID, neededOffset, logStart, whyNot)
 }
 
-// shortRetention returns how long a topic keeps its records if that is too short for replay, else 0.
-func (p Rules) shortRetention(o Origin, topic string) int64 {
-	if o.Retention == nil || o.Retention(topic) >= 4*(p.MaxSpan()+p.Grace)+p.dedupRules(topic).Within { // it may be too short for another window size
+// shortRetention returns how long a topic keeps its records, if that is too short to rely on a replay of this window
+// size. Otherwise it returns 0.
+func (r Rules) shortRetention(o Origin, topic string) int64 {
+	if o.Retention == nil {
 		return 0
 	}
-	return o.Retention(topic)
-}
-
-// lostByChange is the Stop for a changed spec whose open windows begin before the records that are left.
-func (p Rules) lostByChange(pos *Position, change Difference) error {
-	waysOn := change.waysOn()
-	if pos.commit != nil {
-		waysOn = p.reorderedKeys(pos.commit.Fingerprint) + waysOn
+	// The origin has a retention if it is too short for any size of the pipeline, so it may still do for this one.
+	enough := 4*(r.MaxSpan()+r.Grace) + r.dedupRules(topic).Within
+	retention := o.Retention(topic)
+	if retention >= enough {
+		return 0
 	}
-	return stream.Stopf("topic %s: this version of the pipeline differs in %s, and retention has removed records that its open windows need; %s",
-		pos.Topic, strings.Join(pos.Takeover.Changed, ", "), waysOn)
+	return retention
 }

@@ -10,264 +10,391 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file continues from what another version of the pipeline has committed, or from what is
-// left of it in its sinks. What the other version decided stays: the committed-through time, and what
-// happened to each record below the committed offset. This version computes every window that ends
-// after that time from all of its records. These are read again, as after any restart, and have no
-// other effect. change.go says when open windows continue instead.
+// This file continues from what another version of the pipeline has committed, or from what is left of it in its sinks.
+// That is called a takeover. A version is a spec together with the rules of the release that runs it.
+//
+// What the other version has decided stays. That is what happened to each record below the committed offset, and the
+// committed-through time of each shard (the partitions that are aggregated together): the windows that end by then are
+// final. This version computes all later windows from all their records. It reads these again in a replay, as after any
+// restart, which only rebuilds the open windows and has no other effect. change.go says when open windows continue
+// instead.
+//
+// For example, the old version has written the windows up to 12:05, and has committed offset 940 with a Replay of 900.
+// Its where has left out the record at offset 880, which has the time 12:05:02. The new version has another where, and
+// may need that record. So it searches the log for 12:05, and begins its replay at offset 880.
+//
+// Times are in nanoseconds, and None is less than every real time. Windows.Undecided gives the start of the first
+// window that ends after a committed-through time.
 
-// Takeover is what to report about a position that continues the work of another version, or the
-// results in a sink.
+// Takeover is what to report about a position that continues the work of another version, or the results in a sink.
 type Takeover struct {
-	Changed      []string // the aspects in which the version that committed it differs; empty if the shard resumes from its sink
-	Closed       int64    // committed-through: windows that end after it are this version's, ns; None if there is none
-	Lacking      int64    // sessions of the shard that end at or before it may lack records that retention removed, ns; None if there is none
-	Removed      int64    // if the shard resumes from its sink: retention has removed records of windows that end by then; None
-	ByTimestamps bool     // time has changed, and the log is too long to be read again: records that lead their timestamps may be missed
+	// Changed names the parts of the spec in which the version that made the commit differs. It is empty if the shard
+	// resumes from its sink.
+	Changed []string
+	// Closed is the committed-through time, or None if no window is final. The windows that end after it are this
+	// version's. The name is released, so it stays.
+	Closed int64
+	// Lacking is set only for session windows. The sessions of the shard that end at or before it may lack records that
+	// retention has removed. It is None if there are no such sessions.
+	Lacking int64
+	// Removed has a meaning only if the shard resumes from its sink. Retention may have removed records of the windows
+	// that end by then. It is None if there are no such windows.
+	Removed int64
+	// ByTimestamps says that the spec's time has changed, and that the log is too long to be read again from its start.
+	// So it was searched by timestamps, which can miss records whose event time is ahead of their timestamp.
+	ByTimestamps bool
 
-	Fate        Fate  // of the open windows
-	OpenThrough int64 // the end of the last window that has records of the partition, ns; None if there is none
+	// Fate is what becomes of the open windows.
+	Fate Fate
+	// OpenThrough is the end of the last open window that has records of the partition, or None if there is none.
+	OpenThrough int64
 
-	OtherSessions bool // sessions were open, which this version may end elsewhere
+	// OtherSessions says that sessions were open, and that this version may end them elsewhere.
+	OtherSessions bool
 }
 
-// resumeFromSink gives the positions of a shard without a commit whose sink has results. closed is the end of
-// the last written window. One commit writes all results of a window, so
-// that window is complete in the sink, and no later window has results. Records of earlier
-// windows are read again, and skipped. So are those of windows that retention has cut.
-func (p Rules) resumeFromSink(ids []stream.Partition, closed int64, bounds map[stream.Partition]Bounds, o Origin, log Log) ([]Position, error) {
-	at, err := p.searchEventTime(ids, p.Undecided(closed), bounds, log)
+// resumeFromSink returns the positions of a shard that has no commit, but whose sink has results. writtenThrough is the
+// end of the last written window. One commit writes all results of a window, so that window is complete in the sink,
+// and no later window has results.
+//
+// Records of written windows may be read again, and are skipped. So are those of windows that have lost records to
+// retention.
+func (r Rules) resumeFromSink(
+	partitions []stream.Partition, writtenThrough int64, bounds map[stream.Partition]Bounds, o Origin, log Log,
+) ([]Position, error) {
+	firstOpenTime := r.Undecided(writtenThrough)
+	offsets, err := r.searchEventTime(partitions, firstOpenTime, bounds, log)
 	if err != nil {
 		return nil, err
 	}
-	for _, id := range ids {
-		if p.hasTimeField(id) { // nothing says where records lead their timestamps
-			at[id] = bounds[id].Start
+	for _, p := range partitions {
+		// The search misses records whose event time is far ahead of their timestamp. Without a checkpoint nothing says
+		// where these are, so the whole log is read.
+		if r.hasTimeField(p) {
+			offsets[p] = bounds[p].Start
 		}
 	}
-	gaps := p.gapsBefore(ids, at, p.Undecided(closed), o)
-	if err := p.noteRecreated(gaps, bounds, o, log); err != nil {
+
+	gaps := r.gapsBefore(partitions, offsets, firstOpenTime, o)
+	if err := r.noteRecreated(gaps, bounds, o, log); err != nil {
 		return nil, err
 	}
-	lacking, err := p.incompleteThrough(gaps, bounds, o, log)
+	incompleteThrough, err := r.incompleteThrough(gaps, bounds, o, log)
 	if err != nil {
 		return nil, err
 	}
-	skipped := max(closed, lacking)
-	ps := p.newPositions(ids, at, skipped, skipped)
-	p.kind().catchUp(ps, closed)
-	for i := range ps {
-		ps[i].Takeover = &Takeover{Closed: closed, Lacking: stream.None, Removed: lacking, Fate: Recomputed, OpenThrough: stream.None}
-		if lacking > closed {
-			ps[i].Incomplete = lacking
+
+	skippedThrough := max(writtenThrough, incompleteThrough)
+	positions := r.newPositions(partitions, offsets, skippedThrough, skippedThrough)
+	r.kind().catchUp(positions, writtenThrough)
+	for i := range positions {
+		positions[i].Takeover = &Takeover{
+			Closed:      writtenThrough,
+			Lacking:     stream.None,
+			Removed:     incompleteThrough,
+			Fate:        Recomputed,
+			OpenThrough: stream.None,
+		}
+		if incompleteThrough > writtenThrough {
+			positions[i].Incomplete = incompleteThrough
 		}
 	}
-	return ps, nil
+	return positions, nil
 }
 
-// mayTakeOver refuses a change after which nobody can tell which windows of a shard are decided.
-func (p Rules) mayTakeOver(other Fingerprint) error {
-	if p.Fingerprint.effect(other) < specfields.Shards {
+// mayTakeOver returns a Stop if partitions may form other shards than under the version with the other fingerprint.
+// After such a change, nobody can tell which windows of a shard are final.
+func (r Rules) mayTakeOver(other Fingerprint) error {
+	if r.Fingerprint.effect(other) < specfields.Shards {
 		return nil
 	}
 	return stream.Stopf("the group's commits were made by another version of this pipeline, which differs in %s; "+
 		"partitions would form other shards, and windows would be written twice or not at all: "+
 		"run the new version under another name or --group, with --start, or restore the old one",
-		strings.Join(p.Fingerprint.Changed(other), ", "))
+		strings.Join(r.Fingerprint.Changed(other), ", "))
 }
 
-// MayTakeOver returns the error with which a version would refuse the commits of an older one, or nil.
+// MayTakeOver returns the error with which the version next would refuse the commits of the version old, or nil.
 func MayTakeOver(old, next Fingerprint) error { return Rules{Fingerprint: next}.mayTakeOver(old) }
 
-// CheckTakeover checks that this spec can continue from another version's commits. It runs before
-// this version joins the group. Otherwise the newest version would get all shards from members
-// that work well, and then stop. The error is a Stop if an operator has to act.
-func (p Rules) CheckTakeover(ids []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log) error {
-	var others []stream.Partition
-	known := map[stream.Partition]Committed{}
-	for _, id := range ids {
-		c, ok := committed[id]
-		if !ok || c.Offset < 0 {
+// CheckTakeover checks that this version can continue from the commits of other versions, by locating the partitions
+// that have such commits. It runs before this version joins the group. Otherwise the newest version would get all
+// shards from members that work well, and then stop. The error is a Stop if an operator has to act.
+func (r Rules) CheckTakeover(
+	partitions []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log,
+) error {
+	var ofOtherVersions []stream.Partition
+	commits := map[stream.Partition]Committed{} // only of the given partitions
+	for _, p := range partitions {
+		commit, ok := committed[p]
+		if !ok || commit.Offset < 0 {
 			continue
 		}
-		known[id] = c
-		if k, err := DecodeCheckpoint(c.Metadata, c.Offset); err == nil && k.Fingerprint != p.Fingerprint {
-			others = append(others, id)
+		commits[p] = commit
+		stored, err := DecodeCheckpoint(commit.Metadata, commit.Offset)
+		if err == nil && stored.Fingerprint != r.Fingerprint {
+			ofOtherVersions = append(ofOtherVersions, p)
 		}
 	}
-	if len(others) == 0 {
+	if len(ofOtherVersions) == 0 {
 		return nil
 	}
-	_, err := p.Locate(others, known, origin, log)
+	_, err := r.Locate(ofOtherVersions, commits, origin, log)
 	return err
 }
 
-// takeOver turns positions that another version committed into positions of this one. If the
-// windows may have other records now, the offset from which the other version would read again
-// is of no use, and the log is asked.
-func (p Rules) takeOver(positions []Position, closed map[string]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
-	again := map[string][]*Position{} // by shard
-	otherTimes := map[stream.Partition]bool{}
+// takeOver turns positions that another version has committed into positions of this one. If their windows may have
+// other records now, the offset from which the other version would replay is of no use, and the log is searched.
+// committedThrough has the time of each shard.
+func (r Rules) takeOver(
+	positions []Position, committedThrough map[string]int64, bounds map[stream.Partition]Bounds, o Origin, log Log,
+) error {
+	toSearch := map[string][]*Position{}      // by shard
+	otherTimes := map[stream.Partition]bool{} // the partitions whose records may have other event times now
 	for i := range positions {
 		pos := &positions[i]
-		before, changed := pos.Checkpoint.Fingerprint, pos.Checkpoint.changed(p.Fingerprint, p.Settings)
-		effect := p.Fingerprint.effect(before)
-		if effect == specfields.Times && p.keepsTimes(pos.Partition, &pos.Checkpoint) {
-			effect = specfields.Records // its windows may be shared with the source that has changed
-		}
-		if p.otherZoneData(&pos.Checkpoint) {
+		changed := pos.Checkpoint.changed(r.Fingerprint, r.Settings)
+		if r.otherZoneData(&pos.Checkpoint) {
 			changed = append(changed, zoneData)
-			effect = max(effect, specfields.Records)
 		}
 		if len(changed) == 0 {
 			continue
 		}
-		shard := p.Shard(pos.Partition)
-		pos.Takeover = &Takeover{Changed: changed, Closed: closed[shard], Lacking: stream.None, OpenThrough: stream.None}
-		if largest := pos.Checkpoint.Largest; largest != stream.None && p.LastEnd(p.Pane(largest)) > closed[shard] {
-			pos.Takeover.OpenThrough = p.LastEnd(p.Pane(largest))
-		}
-		if pos.NoSnapshot != "" {
-			pos.Takeover.Fate = Recomputed
-		}
-		switch {
-		case !p.Snapshots: // short windows are computed again after any change of their text
-		case pos.change == SameRows:
-			effect = specfields.Results
-		default:
-			effect = max(effect, specfields.Records)
-		}
-		pos.Checkpoint.Fingerprint = p.Fingerprint
+		shard := r.Shard(pos.Partition)
+		effect := r.takeoverEffect(pos)
+		pos.Takeover = r.newTakeover(pos, changed, committedThrough[shard])
+		pos.Checkpoint.Fingerprint = r.Fingerprint
+
 		switch effect {
 		case specfields.Times:
-			pos.Checkpoint.Largest, pos.Checkpoint.Delay = stream.None, 0 // they are of other event times
-			pos.Checkpoint.HistoryAge, pos.Checkpoint.Leads, otherTimes[pos.Partition] = 0, nil, true
-			fallthrough
+			pos.Checkpoint.forgetEventTimes()
+			otherTimes[pos.Partition] = true
+			toSearch[shard] = append(toSearch[shard], pos)
 		case specfields.Records:
-			again[shard] = append(again[shard], pos)
+			toSearch[shard] = append(toSearch[shard], pos)
 		}
 	}
-	if !p.kind().followsFromCommittedThrough() { // LookBack knows where they begin
+
+	// Where open spans begin is not known before the spans are read. The caller searches then, with LookBack.
+	if !r.kind().followsFromCommittedThrough() {
 		return nil
 	}
-	for _, shard := range slices.Sorted(maps.Keys(again)) {
-		if err := p.lookBack(again[shard], closed[shard], otherTimes, bounds, o, log); err != nil {
+	for _, shard := range slices.Sorted(maps.Keys(toSearch)) {
+		if err := r.lookBack(toSearch[shard], committedThrough[shard], otherTimes, bounds, o, log); err != nil {
 			return err
 		}
 	}
-	p.shareSkips(positions)
+	r.shareSkips(positions)
 	return nil
+}
+
+// takeoverEffect returns what the change from the version that committed a position means for its partition. Records
+// says that the open windows may have other records, and Times that these may also have other event times. With any
+// lesser effect, the replay of the other version still holds. The checkpoint must still have its stored fingerprint.
+func (r Rules) takeoverEffect(pos *Position) specfields.Effect {
+	effect := r.Fingerprint.effect(pos.Checkpoint.Fingerprint)
+	// The fingerprint has one hash for the event time of all sources. If only that of another source has changed, this
+	// partition keeps its times, but it may share its windows with that source.
+	if effect == specfields.Times && r.keepsTimes(pos.Partition, &pos.Checkpoint) {
+		effect = specfields.Records
+	}
+	if r.otherZoneData(&pos.Checkpoint) { // The windows have other bounds.
+		effect = max(effect, specfields.Records)
+	}
+
+	// Short windows, which have no snapshots, go by the fingerprint, even if only the spelling of the spec has changed.
+	// Long ones go by the rows that they really hold.
+	if !r.Snapshots {
+		return effect
+	}
+	if pos.change == SameRows {
+		return specfields.Results
+	}
+	return max(effect, specfields.Records)
+}
+
+// newTakeover returns the Takeover of a position as far as it is known without searching the log. changed names the
+// differences from the version that made its commit.
+func (r Rules) newTakeover(pos *Position, changed []string, committedThrough int64) *Takeover {
+	t := &Takeover{
+		Changed:     changed,
+		Closed:      committedThrough,
+		Lacking:     stream.None,
+		Fate:        Continued,
+		OpenThrough: stream.None,
+	}
+	if lastWindowEnd := r.lastEndOf(pos.Checkpoint.Largest); lastWindowEnd > committedThrough {
+		t.OpenThrough = lastWindowEnd
+	}
+	if pos.NoSnapshot != "" { // The commit has a snapshot that is not used.
+		t.Fate = Recomputed
+	}
+	return t
+}
+
+// forgetEventTimes resets what a checkpoint knows about event times, because the spec now takes them from elsewhere.
+func (c *Checkpoint) forgetEventTimes() {
+	c.Largest = stream.None
+	c.Delay = 0
+	c.HistoryAge = 0
+	c.Leads = nil
 }
 
 // shareSkips makes all positions of a shard skip the windows that one of them skips. Those that this version has
 // committed already do not look back themselves, and their checkpoints would show these windows as written.
-func (p Rules) shareSkips(positions []Position) {
-	skipped := map[string]int64{} // by shard
+func (r Rules) shareSkips(positions []Position) {
+	skippedThrough := map[string]int64{} // by shard
 	for i := range positions {
-		raise(skipped, p.Shard(positions[i].Partition), positions[i].Incomplete)
+		raise(skippedThrough, r.Shard(positions[i].Partition), positions[i].Incomplete)
 	}
 	for i := range positions {
-		positions[i].skipThrough(skipped[p.Shard(positions[i].Partition)])
+		positions[i].skipThrough(skippedThrough[r.Shard(positions[i].Partition)])
 	}
 }
 
-// lookBack makes the positions of one shard start at the first record that may be in a window
-// which ends after closed, the committed-through time. If retention has removed that record, and the change
-// allows it, they continue from where they are.
-func (p Rules) lookBack(positions []*Position, closed int64, otherTimes map[stream.Partition]bool, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
-	ids := partitionsOf(positions)
-	at, wanted := startOffsets(ids, bounds), int64(stream.None)
-	if closed != stream.None {
+// lookBack makes the replay of one shard's positions begin at the first record that may be in an open window.
+// otherTimes says which partitions may have other event times than under the old version.
+//
+// If retention has removed records of the open windows, these continue as they are, if the change allows it. If it does
+// not, they are skipped, but long windows only under --accept-offsets: without that flag, the error is a Stop.
+func (r Rules) lookBack(
+	positions []*Position, committedThrough int64, otherTimes map[stream.Partition]bool,
+	bounds map[stream.Partition]Bounds, o Origin, log Log,
+) error {
+	// If no window is final yet, any record may be needed.
+	partitions := partitionsOf(positions)
+	offsets := startOffsets(partitions, bounds)
+	wantedTime := int64(stream.None)
+	if committedThrough != stream.None {
+		wantedTime = r.Undecided(committedThrough)
 		var err error
-		wanted = p.Undecided(closed)
-		if at, err = p.searchEventTime(ids, wanted, bounds, log); err != nil {
+		offsets, err = r.searchEventTime(partitions, wantedTime, bounds, log)
+		if err != nil {
 			return err
 		}
-		p.includeLeads(positions, at, wanted, otherTimes, bounds)
+		r.includeLeads(positions, offsets, wantedTime, otherTimes, bounds)
 	}
-	lacking, err := p.incompleteThrough(gapsOf(positions, at, wanted), bounds, o, log)
+	incompleteThrough, err := r.incompleteThrough(gapsOf(positions, offsets, wantedTime), bounds, o, log)
 	if err != nil {
 		return err
 	}
-	change, snapshotsOnly := SameRows, false
+	canRecompute := incompleteThrough <= committedThrough
+
+	change := SameRows
+	needsSnapshots := false // The shard relies on snapshots, because its windows outlast the retention of a source.
+	missesRecords := false  // Even the old version could not continue the open windows with all their records.
 	for _, pos := range positions {
 		change = max(change, pos.change)
-		snapshotsOnly = snapshotsOnly || p.shortRetention(o, pos.Topic) > 0 || pos.Snapshot != nil && pos.replayWithoutSnapshot < bounds[pos.Partition].Start
+		onlyInSnapshot := pos.Snapshot != nil && pos.replayWithoutSnapshot < bounds[pos.Partition].Start
+		needsSnapshots = needsSnapshots || r.shortRetention(o, pos.Topic) > 0 || onlyInSnapshot
+		missesRecords = missesRecords || pos.missesRecords
 	}
-	if lacking > closed && change.KeepsWindows(o.KeepOpen) && !slices.ContainsFunc(positions, func(pos *Position) bool { return pos.missesRecords }) {
+	canContinue := change.KeepsWindows(o.KeepOpen) && !missesRecords
+	if !canRecompute && canContinue {
 		for _, pos := range positions {
 			pos.Takeover.Fate = pos.change.FateIfContinued()
-			p.keepStart(pos, closed)
+			r.keepStart(pos, committedThrough) // This matters only if the time zone data has changed.
 		}
 		return nil
 	}
+
 	for _, pos := range positions {
-		pos.Takeover.Fate, pos.Takeover.OtherSessions = Recomputed, movesOpenSessions(pos)
+		p := pos.Partition
+		pos.Takeover.Fate = Recomputed
+		pos.Takeover.OtherSessions = movesOpenSessions(pos)
 		pos.dropSnapshot()
-		p.kind().lookBack(&pos.Checkpoint, closed, otherTimes[pos.Partition])
-		pos.Checkpoint.moveReplay(min(at[pos.Partition], pos.Offset), bounds[pos.Partition].End.Asked)
+		r.kind().lookBack(&pos.Checkpoint, committedThrough, otherTimes[p])
+		pos.Checkpoint.moveReplay(min(offsets[p], pos.Offset), bounds[p].End.Asked)
 		switch {
-		case lacking <= closed:
-		case snapshotsOnly && !o.AcceptOffsets: // the old version can go on, and this one would lose a long window
-			return p.lostByChange(pos, change)
-		case p.Kind == spec.KindSessions: // nothing shows which of them had earlier records
-			pos.Takeover.Lacking = lacking
+		case canRecompute:
+			// No window is lost.
+		case needsSnapshots && !o.AcceptOffsets:
+			// The old version can go on, and this one would lose a long window.
+			return r.lostByChange(pos, change)
+		case r.Kind == spec.KindSessions:
+			// Nothing shows which sessions had earlier records, so they are reported and not skipped.
+			pos.Takeover.Lacking = incompleteThrough
 		default:
-			pos.skipThrough(lacking)
+			pos.skipThrough(incompleteThrough)
 		}
 	}
 	return nil
 }
 
-// dropSnapshot makes a position one that reads the records of its open windows again.
+// lostByChange returns the Stop for a changed spec whose open windows begin before the records that are left.
+func (r Rules) lostByChange(pos *Position, change Difference) error {
+	advice := change.waysOn()
+	if pos.commit != nil {
+		advice = r.reorderedKeys(pos.commit.Fingerprint) + advice
+	}
+	return stream.Stopf("topic %s: this version of the pipeline differs in %s, "+
+		"and retention has removed records that its open windows need; %s",
+		pos.Topic, strings.Join(pos.Takeover.Changed, ", "), advice)
+}
+
+// dropSnapshot makes a position read the records of its open windows again, instead of continuing from its snapshot.
 func (pos *Position) dropSnapshot() {
 	if pos.Snapshot != nil {
-		pos.Snapshot, pos.Lacks, pos.Checkpoint.Replay = nil, Lacks{}, pos.replayWithoutSnapshot
+		pos.Snapshot = nil
+		pos.Lacks = Lacks{}
+		pos.Checkpoint.Replay = pos.replayWithoutSnapshot
 	}
 }
 
-// shortLog is how many records of a shard are read again for the sake of those that a Strict
-// release refused.
+// shortLog is how many records of a shard are read again for the sake of those that a Strict release refused.
 const shortLog = 100_000
 
-// includeLeads lowers the offsets that earliest gave for t to the records that lead their timestamps.
-// If the checkpoints do not say where these are, whole logs are read, unless they are too long. After a
-// Strict release that is a courtesy: the search finds all that it accepted, and the rest was counted as bad.
-func (p Rules) includeLeads(positions []*Position, at map[stream.Partition]int64, t int64, otherTimes map[stream.Partition]bool, bounds map[stream.Partition]Bounds) {
-	var unknown []*Position
-	records, most := int64(0), min(shortLog, p.MaxReplay)
+// includeLeads lowers offsets, which a search has found for wantedTime, so that they also cover the records whose event
+// time leads (is far ahead of) their timestamp. A broker searches by timestamps, so it misses these.
+//
+// Checkpoint.Leads usually says where they are. It does not if otherTimes says that a partition has other event times
+// now, or if an early, Strict release has made the commit. Then the whole log is read, unless that is too long. After a
+// Strict release that is a courtesy, with a lower limit: the search finds all records that it accepted, and the others
+// were counted as bad.
+func (r Rules) includeLeads(
+	positions []*Position, offsets map[stream.Partition]int64, wantedTime int64,
+	otherTimes map[stream.Partition]bool, bounds map[stream.Partition]Bounds,
+) {
+	var unknownLeads []*Position
+	records := int64(0) // how many all positions replay, if those with unknown leads read their whole logs
+	limit := min(shortLog, r.MaxReplay)
 	for _, pos := range positions {
-		id := pos.Partition
-		at[id] = max(min(at[id], pos.Checkpoint.Leads.firstOffset(t), pos.Offset), bounds[id].Start)
-		records += pos.Offset - at[id]
-		if p.hasTimeField(id) && (otherTimes[id] || pos.Checkpoint.Strict) {
-			unknown, records = append(unknown, pos), records+at[id]-bounds[id].Start
+		p := pos.Partition
+		firstNeeded := min(offsets[p], pos.Checkpoint.Leads.firstOffset(wantedTime), pos.Offset)
+		offsets[p] = max(firstNeeded, bounds[p].Start)
+		records += pos.Offset - offsets[p]
+		if r.hasTimeField(p) && (otherTimes[p] || pos.Checkpoint.Strict) {
+			unknownLeads = append(unknownLeads, pos)
+			records += offsets[p] - bounds[p].Start
 		}
-		if otherTimes[id] {
-			most = p.MaxReplay
+		if otherTimes[p] {
+			limit = r.MaxReplay
 		}
 	}
-	for _, pos := range unknown {
-		if id := pos.Partition; records <= most {
-			at[id] = bounds[id].Start
-		} else if otherTimes[id] && at[id] > bounds[id].Start {
+	for _, pos := range unknownLeads {
+		p := pos.Partition
+		if records <= limit {
+			offsets[p] = bounds[p].Start
+		} else if otherTimes[p] && offsets[p] > bounds[p].Start {
 			pos.Takeover.ByTimestamps = true
 		}
 	}
 }
 
-// moveReplay makes r the first offset that is read again. How records before the old position were
-// decided is not known any more. Their times are compared with the oldest tick that is kept, or
-// with the clock if there is none. A schema id that the registry does not know now is assumed to
-// have been unknown when its records were first read.
-func (c *Checkpoint) moveReplay(r, now int64) {
-	if r < c.Replay {
+// moveReplay makes the replay begin at another offset. now is the time on the clock.
+//
+// The checkpoint does not know how the first reading decided about records before the old Replay. So a schema id that
+// the registry does not know now is assumed to have been unknown then, too. For max_future, their times are compared
+// with the oldest tick (a stored reading of the clock), or with the clock if there is none.
+func (c *Checkpoint) moveReplay(offset, now int64) {
+	if offset < c.Replay {
 		c.Forgotten = max(c.Forgotten, c.Replay-1)
 	}
-	c.Replay = r
+	c.Replay = offset
 	if len(c.Ticks) == 0 {
-		c.Ticks = []Tick{{From: r, Minute: stream.Windows{Size: Minute, Advance: Minute}.Ceil(now) / Minute}}
+		minutes := stream.Windows{Size: Minute, Advance: Minute}
+		c.Ticks = []Tick{{From: offset, Minute: minutes.Ceil(now) / Minute}}
 		return
 	}
-	c.Ticks[0].From = min(c.Ticks[0].From, r)
+	c.Ticks[0].From = min(c.Ticks[0].From, offset)
 }
