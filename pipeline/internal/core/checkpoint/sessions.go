@@ -10,51 +10,77 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// Sessions is what a replay of session windows needs beside the log. Times are ns, or None.
+// This file has what checkpoints and positions need for session windows. A session holds the records of a group until
+// the group pauses, so its bounds are known only from the records.
+//
+// A replay reads the records below the committed offset again, and has to find the same ones late as the first reading
+// did. A record is late if its event time is before the bar, which each record raises to its own time minus a leeway.
+// What does not follow from the log in this way is stored as a Change.
+//
+// The committed-through time says that all sessions which close by then are final. Windows.Undecided gives the earliest
+// time at which a session that closes later can begin. Times are event times in nanoseconds, and None is less than
+// every real time.
+
+// Sessions is the content of SectionSessions: what a replay of session windows needs beside the log.
 type Sessions struct {
-	Horizon int64    // no open session needs a record before it
-	Bar     int64    // at Checkpoint.Replay, records before it were late
-	CatchUp int64    // while committed-through is at most this, the records before it are read for the first time, and are not late
-	Changes []Change // those in force over [Replay, committed), ascending
+	// Horizon is a time before which no open session needs a record, or None.
+	Horizon int64
+	// Bar is the time before which records were late when the reader was at Checkpoint.Replay, or None.
+	Bar int64
+	// CatchUp is set if the shard began without a commit that says where its open sessions begin, and so reads from
+	// earlier. While the committed-through time is at most CatchUp, the records before that time are read for the first
+	// time, and are not late. It is None if there is nothing to catch up on.
+	CatchUp int64
+	// Changes are those in force from Checkpoint.Replay up to the committed offset, in ascending order of From.
+	Changes []Change
 }
 
 // Change says which records are late from an offset on.
 type Change struct {
-	From   int64 // offset
-	Floor  int64 // those before it
-	Leeway int64 // those that are more than this behind a record before them
+	From   int64 // the offset
+	Floor  int64 // a time, or None: records before it are late
+	Leeway int64 // a duration: a record that is more than this behind an earlier one is late
 }
 
-// NoneLate is the leeway of a backfill.
+// NoneLate is the leeway with which no record is too far behind. Backfills use it.
 const NoneLate = math.MaxInt64
 
-// CatchingUp is the beginning of sessions that close after a committed-through time, without a commit to tell where their records begin.
-func CatchingUp(w stream.Windows, closed int64) Sessions {
-	return Sessions{Horizon: w.Undecided(closed), Bar: stream.None, CatchUp: closed}
+// CatchingUp returns the Sessions with which a partition begins if it is to compute the sessions that close after
+// committedThrough, and no commit tells where their records begin.
+func CatchingUp(w stream.Windows, committedThrough int64) Sessions {
+	return Sessions{Horizon: w.Undecided(committedThrough), Bar: stream.None, CatchUp: committedThrough}
 }
 
 // Encode returns the bytes of the section. Each change is stored as its difference from the one before.
 func (s Sessions) Encode() string {
 	var b []byte
-	var before Change
-	for _, t := range []int64{s.Horizon, s.Bar, s.CatchUp} {
-		b = binary.AppendVarint(b, t)
-	}
-	for _, c := range s.Changes {
-		for _, n := range []int64{c.From - before.From, c.Floor - before.Floor, c.Leeway - before.Leeway} {
-			b = binary.AppendVarint(b, n)
-		}
-		before = c
+	b = binary.AppendVarint(b, s.Horizon)
+	b = binary.AppendVarint(b, s.Bar)
+	b = binary.AppendVarint(b, s.CatchUp)
+	var previous Change
+	for _, change := range s.Changes {
+		b = binary.AppendVarint(b, change.From-previous.From)
+		b = binary.AppendVarint(b, change.Floor-previous.Floor)
+		b = binary.AppendVarint(b, change.Leeway-previous.Leeway)
+		previous = change
 	}
 	return string(b)
 }
 
-// SessionsOf reads the section of a checkpoint. Without one, nothing is late yet.
+// SessionsOf decodes the section of a checkpoint. If it is missing or damaged, all times are None, so nothing is
+// late yet.
 func SessionsOf(c *Checkpoint) Sessions {
 	r := state.NewReader([]byte(c.Sections[SectionSessions]))
-	s := Sessions{Horizon: r.Int(), Bar: r.Int(), CatchUp: r.Int()}
-	for last := (Change{}); r.Left() > 0; s.Changes = append(s.Changes, last) {
-		last = Change{last.From + r.Int(), last.Floor + r.Int(), last.Leeway + r.Int()}
+	var s Sessions
+	s.Horizon = r.Int()
+	s.Bar = r.Int()
+	s.CatchUp = r.Int()
+	var change Change
+	for r.Left() > 0 {
+		change.From += r.Int()
+		change.Floor += r.Int()
+		change.Leeway += r.Int()
+		s.Changes = append(s.Changes, change)
 	}
 	if r.Err() != nil {
 		return Sessions{Horizon: stream.None, Bar: stream.None, CatchUp: stream.None}
@@ -62,51 +88,70 @@ func SessionsOf(c *Checkpoint) Sessions {
 	return s
 }
 
-// MovesSessions reports whether sessions can end elsewhere after a change of an aspect.
+// MovesSessions reports whether sessions can end elsewhere after a change of an aspect, which is the name of a hash of
+// the fingerprint.
 func MovesSessions(aspect string) bool {
-	return slices.Contains([]string{specfields.HashWindow, specfields.HashGroups, specfields.HashWhere, specfields.HashDerive, specfields.HashTime}, aspect)
+	moving := []string{
+		specfields.HashWindow, specfields.HashGroups, specfields.HashWhere, specfields.HashDerive, specfields.HashTime,
+	}
+	return slices.Contains(moving, aspect)
 }
 
-// movesOpenSessions reports whether the version that takes a position over may end its open sessions elsewhere.
+// movesOpenSessions reports whether the version that takes a position over may end its open sessions elsewhere. The
+// position must have a Takeover, and still the Replay of its commit.
 func movesOpenSessions(pos *Position) bool {
-	c := &pos.Checkpoint
-	return c.Sections[SectionSessions] != "" && c.Replay < pos.Offset && slices.ContainsFunc(pos.Takeover.Changed, MovesSessions)
+	hadSessions := pos.Checkpoint.Sections[SectionSessions] != ""
+	someAreOpen := pos.Checkpoint.Replay < pos.Offset
+	return hadSessions && someAreOpen && slices.ContainsFunc(pos.Takeover.Changed, MovesSessions)
 }
 
-// sessionKind is the kind of windows that pauses end.
+// sessionKind has the steps of Locate that differ for session windows.
 type sessionKind struct{ clockKind }
 
+// bound returns the setting that limits how long a session is open, for the advice in a message.
 func (sessionKind) bound() string { return "window.max" }
 
-// firstNeeded is earlier, so that sessions which go on at t are read whole.
-func (k sessionKind) firstNeeded(t int64) int64 { return max(k.Undecided(t), 0) }
+// firstNeeded returns the time from which a first start at startsAt has to read. It is earlier than startsAt, so that
+// the sessions which are going on then are complete.
+func (k sessionKind) firstNeeded(startsAt int64) int64 { return max(k.Undecided(startsAt), 0) }
 
-// start marks positions that begin after records. Other windows that lack records are skipped, but nothing
-// shows whether a session had any.
-func (k sessionKind) start(positions []Position, t, trimmed int64) {
-	if t != stream.None {
-		if k.catchUp(positions, t); trimmed <= k.firstNeeded(t) {
+// start completes the positions of a new shard. startsAt is the time that the spec's start asks for, or None if that is
+// not a time. incompleteThrough is the end of the last window that may lack records from before the positions, or None.
+//
+// Other kinds of windows are skipped if they lack records, but nothing shows whether a session had earlier ones. So
+// Position.Incomplete is set, which leads to a warning, unless all missing records are older than the start needs.
+func (k sessionKind) start(positions []Position, startsAt, incompleteThrough int64) {
+	if startsAt != stream.None {
+		k.catchUp(positions, startsAt)
+		if incompleteThrough <= k.firstNeeded(startsAt) {
 			return
 		}
 	}
 	for i := range positions {
-		positions[i].Incomplete = trimmed
+		positions[i].Incomplete = incompleteThrough
 	}
 }
 
-func (k sessionKind) catchUp(positions []Position, closed int64) {
+// catchUp completes positions without a commit, which begin early enough for all sessions that close after
+// committedThrough.
+func (k sessionKind) catchUp(positions []Position, committedThrough int64) {
 	for i := range positions {
-		c, s := &positions[i].Checkpoint, CatchingUp(k.Windows, closed)
-		s.CatchUp = c.Closed // retention can have made it later
+		c := &positions[i].Checkpoint
+		s := CatchingUp(k.Windows, committedThrough)
+		s.CatchUp = c.Closed // This is later than committedThrough if windows are skipped because of retention.
 		c.Sections[SectionSessions] = s.Encode()
 	}
 }
 
-// lookBack keeps the floors, unless event times are others now.
-func (k sessionKind) lookBack(c *Checkpoint, closed int64, otherTimes bool) {
+// lookBack prepares a checkpoint for a replay that another version of the spec begins at another offset. The stored
+// horizon and bar belong to the old offset, so they are reset. The changes stay, so that the records which were late
+// are late again, unless otherTimes says that the records have other event times now.
+func (k sessionKind) lookBack(c *Checkpoint, committedThrough int64, otherTimes bool) {
 	s := SessionsOf(c)
-	if s.Horizon, s.Bar = stream.None, stream.None; closed != stream.None {
-		s.Horizon = k.Undecided(closed)
+	s.Bar = stream.None
+	s.Horizon = stream.None
+	if committedThrough != stream.None {
+		s.Horizon = k.Undecided(committedThrough)
 	}
 	if otherTimes {
 		s.Changes = nil
@@ -114,7 +159,8 @@ func (k sessionKind) lookBack(c *Checkpoint, closed int64, otherTimes bool) {
 	c.Sections[SectionSessions] = s.Encode()
 }
 
-// inherit lets the shard go on catching up, even if no other partition has a commit that says so.
+// inherit copies from old, the last checkpoint of a deleted topic, to c, the first one of the recreated topic. It lets
+// the shard go on catching up, even if no other partition has a commit that says so.
 func (sessionKind) inherit(c, old *Checkpoint) {
 	if s := SessionsOf(old); s.CatchUp != stream.None {
 		c.Sections[SectionSessions] = Sessions{Horizon: s.Horizon, Bar: stream.None, CatchUp: s.CatchUp}.Encode()

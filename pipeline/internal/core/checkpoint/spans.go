@@ -11,26 +11,34 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file completes positions for windows that another topic declares. What these need depends on the
-// spans, and from where the spans are read depends on the positions.
+// This file completes positions for spans, which are windows that the records of another topic declare. That takes two
+// steps, because the records that a position needs depend on the spans, and from where the spans are read depends on
+// the positions. After Locate, the caller reads the spans that end after SpansAfter into a ledger, and calls LookBack.
+//
+// A replay reads the records below the committed offset again, from Checkpoint.Replay on. A shard is the set of
+// partitions that are aggregated together. Its committed-through time, Checkpoint.Closed, says that all spans which end
+// by then are final, and later ones are open. Times are event times in nanoseconds, and None is less than all of them.
 
-// spanKind is the kind of windows that another topic declares.
+// spanKind has the steps of Locate that differ for spans.
 type spanKind struct{ clockKind }
 
+// followsFromCommittedThrough is false, because only the ledger tells where the open spans begin.
 func (spanKind) followsFromCommittedThrough() bool { return false }
 
-// Spans is what the checkpoint remembers about spans.
+// Spans returns what the checkpoint remembers about spans.
 func (c *Checkpoint) Spans() spans.State { return spans.StateOf(c.Sections[SectionSpans], c.Skipped) }
 
-// spansText is the aspect of a window that another topic declares.
+// spansText returns the text of window.from, which the fingerprint hashes. The hash is stored in commits, so the text
+// must not change for a spec that a release has accepted.
 func spansText(p spec.Pipeline) string {
 	s := p.Window.Spans
 	bound := func(t spec.TimeField) string {
 		return fmt.Sprintf("{%s %s}%s", t.Field, t.Unit, specfields.ZoneText(t))
 	}
-	text := fmt.Sprintf("from %q %s %s %q %s %v %t %t", s.Topic(), bound(s.Start), bound(s.End), s.Keep, s.Scale, s.Wait, s.Overlap, p.Window.Empty)
+	text := fmt.Sprintf("from %q %s %s %q %s %v %t %t",
+		s.Topic(), bound(s.Start), bound(s.End), s.Keep, s.Scale, s.Wait, s.Overlap, p.Window.Empty)
 	text += fmt.Sprintf(" %q %q %s %q %s", s.From.Where, s.From.Derive, sortedMap(s.From.Map), s.From.Within, s.From.Key)
-	text += gapText(spec.Pipeline{MaxGap: p.MaxGap})
+	text += gapText(spec.Pipeline{MaxGap: p.MaxGap}) // Window.Empty is in the text already.
 	if !s.From.NeedsRegistry() {
 		text += " " + string(s.From.Format)
 	}
@@ -43,7 +51,8 @@ func spansText(p spec.Pipeline) string {
 	return text
 }
 
-// SpansAfter is the time after which the spans end that positions need.
+// SpansAfter returns the earliest committed-through time of some positions, of which there must be at least one. They
+// need the spans that end after it.
 func SpansAfter(positions []Position) int64 {
 	after := positions[0].Checkpoint.Closed
 	for i := range positions {
@@ -52,92 +61,121 @@ func SpansAfter(positions []Position) int64 {
 	return after
 }
 
-// LostSpans reports whether the last span that positions have written is gone from a ledger that begins after
-// a time. Then those that were declared next may be gone too.
-func LostSpans(positions []Position, ledger *spans.Ledger, after int64) bool {
-	return !ledger.Follows() && slices.ContainsFunc(positions, func(pos Position) bool {
-		return pos.Committed && pos.Checkpoint.Closed == after && after > pos.Checkpoint.Skipped
+// LostSpans reports whether the last span that positions have written is gone from the topic of spans. Then those that
+// were declared next may be gone too. The ledger has the spans that end after afterTime.
+func LostSpans(positions []Position, ledger *spans.Ledger, afterTime int64) bool {
+	if ledger.Follows() { // The topic still has a span that ends at afterTime.
+		return false
+	}
+	// A committed-through time is known to be the end of a span only if it comes from writing, and not from skipping.
+	return slices.ContainsFunc(positions, func(pos Position) bool {
+		return pos.Committed && pos.Checkpoint.Closed == afterTime && afterTime > pos.Checkpoint.Skipped
 	})
 }
 
-// LookBack moves positions back to the records of open spans that their commits did not keep: those of a
-// span whose record was held up, and all after a change of the spec. The ledger has read its topic to the end.
-func (p Rules) LookBack(positions []Position, ledger *spans.Ledger, o Origin, log Log) error {
-	again := map[int64][]*Position{} // by the time from which they need records
+// LookBack moves positions back to the records of open spans that their Replay does not cover. That is needed after a
+// change of the spec, and if the record that declares a span was held up until its source records had been read. The
+// ledger must have read its topic to the end.
+func (r Rules) LookBack(positions []Position, ledger *spans.Ledger, o Origin, log Log) error {
+	byNeededTime := map[int64][]*Position{} // the positions that go back, by the time from which they need records
 	for i := range positions {
 		pos := &positions[i]
-		k, state := &pos.Checkpoint, pos.Checkpoint.Spans()
-		first := ledger.FirstStart(k.Closed)
-		switch state.Whole = max(state.Whole, pos.Incomplete); {
-		case pos.Takeover != nil && !pos.Committed: // the sink has the spans that end by Skipped, not all that begin there
+		committedThrough := pos.Checkpoint.Closed
+		neededTime := ledger.FirstStart(committedThrough)
+		state := pos.Checkpoint.Spans()
+		state.Whole = max(state.Whole, pos.Incomplete) // Spans that begin before Whole are skipped.
+
+		// The digest is a checksum of the open spans in which applied records can lie.
+		digest := ledger.Digest(committedThrough, state.Settled)
+		resumesFromSink := pos.Takeover != nil && !pos.Committed
+		switch {
+		case resumesFromSink:
+			// So far Whole is at least Checkpoint.Skipped. But the sink has only the spans that end by then, and not all
+			// that begin before. These have to be computed, unless retention has removed their records.
 			state.Whole = pos.Takeover.Removed
 		case pos.Takeover != nil:
-			first = min(first, ledger.Horizon())
-			again[first] = append(again[first], pos)
-		case state.Digest != ledger.Digest(k.Closed, state.Settled):
-			again[first] = append(again[first], pos)
+			// Spans that are not declared yet can begin as early as the horizon.
+			neededTime = min(neededTime, ledger.Horizon())
+			byNeededTime[neededTime] = append(byNeededTime[neededTime], pos)
+		case state.Digest != digest:
+			// The worker that made the commit knew other spans there.
+			byNeededTime[neededTime] = append(byNeededTime[neededTime], pos)
 		}
-		state.Digest = ledger.Digest(k.Closed, state.Settled)
-		k.Sections[SectionSpans] = state.Encode()
+		state.Digest = digest
+		pos.Checkpoint.Sections[SectionSpans] = state.Encode()
 	}
-	for t, some := range again {
-		if err := p.replaySpansFrom(some, t, o, log); err != nil {
+	for neededTime, some := range byNeededTime {
+		if err := r.replaySpansFrom(some, neededTime, o, log); err != nil {
 			return err
 		}
 	}
-	return p.checkReplay(positions)
+	return r.checkReplay(positions)
 }
 
-// replaySpansFrom makes positions start no later than the first record that may have a time at or after t.
-func (p Rules) replaySpansFrom(positions []*Position, t int64, o Origin, log Log) error {
-	ids, otherTimes := make([]stream.Partition, len(positions)), map[stream.Partition]bool{}
-	for i, pos := range positions {
-		ids[i], otherTimes[pos.Partition] = pos.Partition, pos.Checkpoint.Largest == stream.None
+// replaySpansFrom makes the replay of positions begin no later than the first record that may have an event time at or
+// after neededTime.
+func (r Rules) replaySpansFrom(positions []*Position, neededTime int64, o Origin, log Log) error {
+	partitions := partitionsOf(positions)
+	// A takeover has reset the largest event time if the records have other event times now.
+	otherTimes := map[stream.Partition]bool{}
+	for _, pos := range positions {
+		otherTimes[pos.Partition] = pos.Checkpoint.Largest == stream.None
 	}
-	bounds, err := log.Bounds(ids)
+	bounds, err := log.Bounds(partitions)
 	if err != nil {
 		return err
 	}
-	at, err := p.searchEventTime(ids, t, bounds, log)
+	offsets, err := r.searchEventTime(partitions, neededTime, bounds, log)
 	if err != nil {
 		return err
 	}
-	p.includeLeads(positions, at, t, otherTimes, bounds)
+	r.includeLeads(positions, offsets, neededTime, otherTimes, bounds)
+
 	byShard := map[string][]*Position{}
 	for _, pos := range positions {
-		byShard[p.Shard(pos.Partition)] = append(byShard[p.Shard(pos.Partition)], pos)
+		shard := r.Shard(pos.Partition)
+		byShard[shard] = append(byShard[shard], pos)
 	}
 	for _, shard := range slices.Sorted(maps.Keys(byShard)) {
-		if err := p.skipIncompleteSpans(byShard[shard], t, at, bounds, o, log); err != nil {
+		if err := r.skipIncompleteSpans(byShard[shard], neededTime, offsets, bounds, o, log); err != nil {
 			return err
 		}
 	}
+
 	for _, pos := range positions {
-		pos.Checkpoint.moveReplay(min(at[pos.Partition], pos.Checkpoint.Replay), bounds[pos.Partition].End.Asked)
+		replayOffset := min(offsets[pos.Partition], pos.Checkpoint.Replay)
+		pos.Checkpoint.moveReplay(replayOffset, bounds[pos.Partition].End.Asked)
+		// The start of deduplication was chosen for the old replay, so it is searched for again.
 		pos.Checkpoint.Sections[SectionUnique] = ""
 	}
-	return p.searchDedupStarts(positions, t, bounds, log)
+	return r.searchDedupStarts(positions, neededTime, bounds, log)
 }
 
-// skipIncompleteSpans makes a new version skip those spans of one shard, from t on, that may have lost records to retention.
-// at has the offsets from which the partitions are read again.
-func (p Rules) skipIncompleteSpans(positions []*Position, t int64, at map[stream.Partition]int64, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
-	lacking, err := p.incompleteThrough(gapsOf(positions, at, t), bounds, o, log)
+// skipIncompleteSpans makes a version that takes over skip those spans of one shard, from neededTime on, that may have
+// lost records to retention. offsets says from where the partitions are read again.
+func (r Rules) skipIncompleteSpans(
+	positions []*Position, neededTime int64, offsets map[stream.Partition]int64,
+	bounds map[stream.Partition]Bounds, o Origin, log Log,
+) error {
+	incompleteThrough, err := r.incompleteThrough(gapsOf(positions, offsets, neededTime), bounds, o, log)
 	if err != nil {
 		return err
 	}
 	for _, pos := range positions {
-		if state := pos.Checkpoint.Spans(); pos.Takeover != nil && lacking > max(t, state.Whole) {
-			state.Whole = lacking
-			pos.Incomplete = lacking
+		state := pos.Checkpoint.Spans()
+		skipsMore := incompleteThrough > max(neededTime, state.Whole)
+		if pos.Takeover != nil && skipsMore {
+			state.Whole = incompleteThrough
+			pos.Incomplete = incompleteThrough
 			pos.Checkpoint.Sections[SectionSpans] = state.Encode()
 		}
 	}
 	return nil
 }
 
-// inherit keeps which spans are skipped. Skipped-through cannot stand in for that: after a resume from the sink,
-// open spans may begin before it.
+// inherit copies from old, the last checkpoint of a deleted topic, to c, the first one of the recreated topic. It keeps
+// the time before which spans are skipped. Checkpoint.Skipped cannot stand in for that time, because after a resume from
+// the sink, open spans may begin before it.
 func (spanKind) inherit(c, old *Checkpoint) {
 	if old.Sections[SectionSpans] != "" {
 		state := spans.State{Settled: stream.None, Whole: max(c.Spans().Whole, old.Spans().Whole)}

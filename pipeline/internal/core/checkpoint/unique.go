@@ -9,11 +9,20 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/unique"
 )
 
-// This file says where the filter of source.unique starts. It needs the rows that it remembers at the first
-// offset which windows read, so it starts earlier than they do, unless a snapshot has these rows. One filter
-// serves all window sizes, and each of them has a start for its own replay_from.
+// This file finds where the deduplication of source.unique starts reading. Package unique calls its state a filter, and
+// so do some names here. It has nothing to do with where.
+//
+// A replay rebuilds the open windows by reading their records again, from Checkpoint.Replay on. To find the same
+// duplicates as the first reading, it has to know the rows that were remembered at that offset. So deduplication starts
+// earlier, unless a snapshot holds these rows. If unique.within is 10 minutes and the open windows begin at 12:00, a row
+// of 12:01 can repeat one of 11:51, and the rows from 11:50 on are needed.
+//
+// All window sizes of a pipeline share the deduplication of a partition, but each stores a start for its own Replay.
+// The start is stored with a label, which is a hash of what makes a row a duplicate, and holds only under the same
+// label. A label of 0 stands for no start, or for a source without unique. Times are event times in nanoseconds.
 
-// UniqueStart returns where a filter starts whose verdicts are right from the replay_from of the commit on.
+// UniqueStart returns where deduplication has to start so that its verdicts are right from Replay on. If the checkpoint
+// has no start, that is Replay itself.
 func (c *Checkpoint) UniqueStart() unique.Start {
 	if start, label := unique.StartOf(c.Sections[SectionUnique]); label != 0 {
 		return start
@@ -21,18 +30,19 @@ func (c *Checkpoint) UniqueStart() unique.Start {
 	return unique.Start{Offset: c.Replay, Time: stream.None}
 }
 
-// FilterSection returns the SectionUnique of a filter that starts at an offset, and knows nothing of those before.
+// FilterSection returns the SectionUnique for deduplication that starts at an offset, and knows nothing of the records
+// before it.
 func FilterSection(rules unique.Rules, offset int64) string {
 	return unique.Start{Offset: offset, Time: stream.None}.Section(rules.Label)
 }
 
-// HasFilter reports whether the snapshot of a position holds the filter that it needs.
+// HasFilter reports whether the snapshot of a position holds the deduplication state that the position needs.
 func (pos *Position) HasFilter() bool {
 	_, label := unique.StartOf(pos.Checkpoint.Sections[SectionUnique])
 	return label != 0 && pos.Snapshot != nil && pos.Snapshot.Filter == label
 }
 
-// firstOffset is the first offset that a size needs, for its windows or for the filter.
+// firstOffset returns the first offset that one window size needs, for its windows or for deduplication.
 func (pos *Position) firstOffset() int64 {
 	if pos.HasFilter() || pos.Checkpoint.Sections[SectionUnique] == "" {
 		return pos.Checkpoint.Replay
@@ -40,114 +50,148 @@ func (pos *Position) firstOffset() int64 {
 	return min(pos.Checkpoint.UniqueStart().Offset, pos.Checkpoint.Replay)
 }
 
-// Earliest returns the position of the window size that reads from the earliest offset. Its filter serves the
-// others too. Of several, it is the one whose filter is the most complete.
+// Earliest returns the position of the window size whose replay begins at the earliest offset. Its deduplication serves
+// the other sizes too. Of several with the same Replay, it is the one that knows the most earlier rows.
 func (pos *Position) Earliest() *Position {
-	lacks := func(size *Position) int64 {
+	knowsRowsFrom := func(size *Position) int64 {
 		if size.HasFilter() {
-			return -1
+			return -1 // A snapshot has all rows that are needed, which is better than any offset.
 		}
 		return size.firstOffset()
 	}
 	return slices.MinFunc(pos.Sizes(), func(a, b *Position) int {
-		return cmp.Or(cmp.Compare(a.Checkpoint.Replay, b.Checkpoint.Replay), cmp.Compare(lacks(a), lacks(b)))
+		return cmp.Or(
+			cmp.Compare(a.Checkpoint.Replay, b.Checkpoint.Replay),
+			cmp.Compare(knowsRowsFrom(a), knowsRowsFrom(b)),
+		)
 	})
 }
 
-func (p Rules) dedupRules(topic string) unique.Rules {
-	if p.Unique == nil {
+// dedupRules returns the settings of unique for a topic. They are zero if it is not deduplicated.
+func (r Rules) dedupRules(topic string) unique.Rules {
+	if r.Unique == nil {
 		return unique.Rules{}
 	}
-	return p.Unique(topic)
+	return r.Unique(topic)
 }
 
-// locateDedupStarts gives each position a start for its filter. That of its commit holds, unless the commit has
-// remembered other rows, or windows now begin earlier.
-func (p Rules) locateDedupStarts(positions []Position, closed map[string]int64, bounds map[stream.Partition]Bounds, log Log) error {
-	byOpen := map[int64][]*Position{} // by the first event time of the open windows
+// locateDedupStarts gives each position with unique a start for its deduplication. The start in its commit holds, unless
+// it has another label, or the windows may need earlier rows now. committedThrough has, for each shard with commits,
+// the time up to which its windows are final.
+func (r Rules) locateDedupStarts(
+	positions []Position, committedThrough map[string]int64, bounds map[stream.Partition]Bounds, log Log,
+) error {
+	byFirstOpenTime := map[int64][]*Position{}
 	for i := range positions {
 		pos := &positions[i]
-		k, rules := &pos.Checkpoint, p.dedupRules(pos.Topic)
-		_, label := unique.StartOf(k.Sections[SectionUnique])
-		if label != rules.Label || k.Replay < pos.replayWithoutSnapshot || pos.Takeover != nil && pos.Takeover.Fate == Recomputed {
-			k.Sections[SectionUnique] = ""
+		c := &pos.Checkpoint
+		rules := r.dedupRules(pos.Topic)
+
+		_, storedLabel := unique.StartOf(c.Sections[SectionUnique])
+		replayMovedBack := c.Replay < pos.replayWithoutSnapshot
+		recomputed := pos.Takeover != nil && pos.Takeover.Fate == Recomputed
+		if storedLabel != rules.Label || replayMovedBack || recomputed {
+			c.Sections[SectionUnique] = ""
 		}
-		open := k.Closed
-		if ofShard, ok := closed[p.Shard(pos.Partition)]; ok {
-			open = max(open, ofShard)
+
+		finalThrough := c.Closed
+		if ofShard, ok := committedThrough[r.Shard(pos.Partition)]; ok {
+			finalThrough = max(finalThrough, ofShard)
 		}
-		if open != stream.None {
-			open = p.Undecided(open)
+		firstOpenTime := int64(stream.None) // where the first open window begins
+		if finalThrough != stream.None {
+			firstOpenTime = r.Undecided(finalThrough)
 		}
 		if rules.Label != 0 {
-			byOpen[open] = append(byOpen[open], pos)
+			byFirstOpenTime[firstOpenTime] = append(byFirstOpenTime[firstOpenTime], pos)
 		}
 	}
-	for _, open := range slices.Sorted(maps.Keys(byOpen)) {
-		if err := p.searchDedupStarts(byOpen[open], open, bounds, log); err != nil {
+	for _, firstOpenTime := range slices.Sorted(maps.Keys(byFirstOpenTime)) {
+		if err := r.searchDedupStarts(byFirstOpenTime[firstOpenTime], firstOpenTime, bounds, log); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// searchDedupStarts gives the positions that have no start one that is early enough for all rows with an event time
-// from open on. What their filters do not see is earlier than anything that these rows can repeat.
-func (p Rules) searchDedupStarts(positions []*Position, open int64, bounds map[stream.Partition]Bounds, log Log) error {
+// searchDedupStarts searches a start for those positions with unique that have none. It is early enough for the rows
+// with an event time from firstOpenTime on, or for all rows if that is None: the records before the start are older than
+// anything that these rows can repeat. Then it moves the starts of all positions into their logs.
+func (r Rules) searchDedupStarts(
+	positions []*Position, firstOpenTime int64, bounds map[stream.Partition]Bounds, log Log,
+) error {
 	byRules := map[unique.Rules][]*Position{}
 	for _, pos := range positions {
-		if rules := p.dedupRules(pos.Topic); rules.Label != 0 && pos.Checkpoint.Sections[SectionUnique] == "" {
+		rules := r.dedupRules(pos.Topic)
+		if rules.Label != 0 && pos.Checkpoint.Sections[SectionUnique] == "" {
 			byRules[rules] = append(byRules[rules], pos)
 		}
 	}
 	for rules, some := range byRules {
-		at, err := p.searchEventTime(partitionsOf(some), max(rules.Before(open), 0), bounds, log)
+		neededTime := rules.Before(firstOpenTime) // earlier by unique.within
+		offsets, err := r.searchEventTime(partitionsOf(some), max(neededTime, 0), bounds, log)
 		if err != nil {
 			return err
 		}
 		for _, pos := range some {
-			k := &pos.Checkpoint
-			first := min(at[pos.Partition], k.Replay, k.Leads.firstOffset(rules.Before(open)))
-			if first <= bounds[pos.Partition].Start { // a search cannot see what was removed
-				first = 0
+			c := &pos.Checkpoint
+			// The search misses records whose event time is far ahead of their timestamp. Leads says where these are.
+			startOffset := min(offsets[pos.Partition], c.Replay, c.Leads.firstOffset(neededTime))
+			// A search cannot see removed records, so any of them may be needed too. clampDedupStarts looks into that.
+			if startOffset <= bounds[pos.Partition].Start {
+				startOffset = 0
 			}
-			k.Sections[SectionUnique] = FilterSection(rules, rules.Align(first))
+			// Deduplication advances its time by whole blocks of offsets, so it starts at the beginning of one.
+			c.Sections[SectionUnique] = FilterSection(rules, rules.Align(startOffset))
 		}
 	}
-	return p.clampDedupStarts(positions, open, bounds, log)
+	return r.clampDedupStarts(positions, firstOpenTime, bounds, log)
 }
 
-// clampDedupStarts moves the starts of filters past the records that retention has removed. It notes where rows from
-// open on may repeat one of these that has counted.
-func (p Rules) clampDedupStarts(positions []*Position, open int64, bounds map[stream.Partition]Bounds, log Log) error {
-	var cut []*Position
+// clampDedupStarts moves the starts of deduplication past the records that retention has removed. It sets
+// Position.Forgot where a row from firstOpenTime on may repeat a removed row that has counted, and so count again.
+func (r Rules) clampDedupStarts(
+	positions []*Position, firstOpenTime int64, bounds map[stream.Partition]Bounds, log Log,
+) error {
+	var lostCountedRows []*Position
 	for _, pos := range positions {
-		k := &pos.Checkpoint
-		if start, label := unique.StartOf(k.Sections[SectionUnique]); label != 0 && start.Offset < bounds[pos.Partition].Start && !pos.HasFilter() {
-			start.Offset = bounds[pos.Partition].Start
-			if k.Sections[SectionUnique] = start.Section(label); pos.Committed {
-				cut = append(cut, pos)
-			}
+		c := &pos.Checkpoint
+		logStart := bounds[pos.Partition].Start
+		start, label := unique.StartOf(c.Sections[SectionUnique])
+		startIsRemoved := label != 0 && start.Offset < logStart
+		if !startIsRemoved || pos.HasFilter() { // A snapshot that holds the rows needs no earlier records.
+			continue
+		}
+		start.Offset = logStart
+		c.Sections[SectionUnique] = start.Section(label)
+		if pos.Committed { // Without a commit, the removed rows are not known to have counted.
+			lostCountedRows = append(lostCountedRows, pos)
 		}
 	}
-	if cut == nil {
+	if lostCountedRows == nil {
 		return nil
 	}
-	kept, err := log.AtTime(partitionsOf(cut), 0)
-	for _, pos := range cut {
-		removed, next := kept[pos.Partition].Time, open
-		if removed == stream.None { // the log is empty
-			removed, next = pos.Checkpoint.Largest, bounds[pos.Partition].End.Asked
+
+	// The removed rows are taken to be no later than the first record that is left.
+	firstKept, err := log.AtTime(partitionsOf(lostCountedRows), 0)
+	for _, pos := range lostCountedRows {
+		latestRemovedTime := firstKept[pos.Partition].Time
+		nextRowTime := firstOpenTime
+		if latestRemovedTime == stream.None {
+			// The log is empty. So the latest row that was read is gone, and the next one is expected now.
+			latestRemovedTime = pos.Checkpoint.Largest
+			nextRowTime = bounds[pos.Partition].End.Asked
 		}
-		pos.Forgot = removed >= p.dedupRules(pos.Topic).Before(next)
+		pos.Forgot = latestRemovedTime >= r.dedupRules(pos.Topic).Before(nextRowTime)
 	}
 	return err
 }
 
+// partitionsOf returns the partition of each position.
 func partitionsOf(positions []*Position) []stream.Partition {
-	ids := make([]stream.Partition, len(positions))
+	partitions := make([]stream.Partition, len(positions))
 	for i, pos := range positions {
-		ids[i] = pos.Partition
+		partitions[i] = pos.Partition
 	}
-	return ids
+	return partitions
 }
