@@ -22,7 +22,7 @@ type batchLimits struct {
 }
 
 // learn notes the value of a topic's max.message.bytes. It ignores a value that is not a number, and one that lies
-// between the two defaults, for which usualBatch will do.
+// between the two defaults, for which usualBatch will do. In both cases, a limit that was noted earlier stays.
 func (b *batchLimits) learn(topic, maxMessageBytes string) {
 	limit, err := strconv.Atoi(maxMessageBytes)
 	if err != nil {

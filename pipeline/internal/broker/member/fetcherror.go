@@ -21,7 +21,8 @@ import (
 func (m *Membership) fetchError(fetchErr kgo.FetchError) error {
 	// kgo reports the end of a poll's context with the context's own error, and without a topic. An error that only wraps
 	// one of these two comes from somewhere else.
-	contextEnded := fetchErr.Err == context.DeadlineExceeded || fetchErr.Err == context.Canceled //nolint:errorlint // see above
+	//nolint:errorlint // errors.Is would also match the wrapped errors.
+	contextEnded := fetchErr.Err == context.DeadlineExceeded || fetchErr.Err == context.Canceled
 	pollCutShort := fetchErr.Topic == "" && contextEnded
 	switch {
 	case pollCutShort && m.ctx.Err() == nil:

@@ -12,7 +12,7 @@ import (
 
 // This file logs two things that surprise users who aggregate old records, which are called history here.
 //
-// First, the timestamp of a result is the middle of its window, and the retention of its sink topic counts from then.
+// First, the timestamp of an old result is the middle of its window, and its sink topic's retention counts from then.
 // So a sink that keeps records for a week removes the results of last month as soon as they are written.
 //
 // Second, when an import of old records stops, its last window stays open for a while, because the import may only

@@ -19,6 +19,7 @@ import (
 // Those come in pages, and each page uses the memory of the one before. For example, a commit with 1,000 listed
 // results, 1,500 unlisted ones and 2 dead letters has 2,502 records. If the pages have up to 1,000 results, ready(0)
 // and ready(1000) return 1,000, and ready(2000) returns 502: the last page and the dead letters.
+// A commit with updates always lists all its results, so updates never come between two pages.
 
 // outbox makes the records of one commit. Only the worker's goroutine uses it.
 type outbox struct {

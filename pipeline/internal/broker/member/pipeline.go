@@ -56,8 +56,8 @@ type Timing struct {
 	Rebalance   time.Duration // how long members may take to join again
 	Transaction time.Duration // after this time, the broker aborts a transaction
 	Discover    time.Duration // between two looks for new topics and partitions
-	Schema      time.Duration // until a registry has to know the schema of a record
-	Refusal     time.Duration // until a refusal of brokers or a registry is believed
+	Schema      time.Duration // how long a registry may take to learn the schema id of a record
+	Refusal     time.Duration // how long brokers or a registry must refuse before that counts as permanent
 	MetadataMin time.Duration // the shortest time between two metadata requests
 }
 

@@ -121,7 +121,8 @@ func (p *Pipeline) warnOfGaps(plan *planner.Plan, positions []checkpoint.Positio
 		}
 	}
 	for shard, incompleteThrough := range sessionsIncompleteThrough {
-		p.Log.Warn("earlier records are not read: a session that was going on is written from its first record that is read",
+		p.Log.Warn("earlier records are not read: "+
+			"a session that was going on is written from its first record that is read",
 			"shard", shard, "not_read_through", cluster.Moment(incompleteThrough))
 	}
 }
