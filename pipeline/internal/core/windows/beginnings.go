@@ -9,197 +9,215 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file finds the results that depend on samples before the records which a backfill has scanned. The first
-// sample of a series has no difference, and the first changes of a counter may take back a glitch that is not known.
+// This file finds the results of a backfill that may depend on samples from before the records that it has scanned.
+//
+// A series is the samples of one counter or gauge, and functions such as increase and delta add up the steps from one
+// sample to the next. Without the earlier samples, two things are in doubt:
+//
+//   - The first sample of a series has nothing to be subtracted from.
+//   - The first changes of a counter may be the end of a glitch, which is a drop that the counter takes back. For
+//     example, a scan that sees 0 and then 5000 counts a growth of 5000. If the sample before the 0 was 4990, the true
+//     growth is 10.
+//
+// So the first samples of each series are collected in a trail (trail.go), which has them as plateaus: runs of samples
+// with the same value. A series has a trail for each input, which is a column of values that are aggregated. The plan's
+// own inputs, such as the arguments of aggregates, come first. They are followed by the fields that have joined at run
+// time.
+//
+// A shard is the partitions that are aggregated together. Times are event times in ns.
 
-// Beginnings has the first samples of each series. Records may come in any order. It has one owner.
+// Beginnings collects the first samples of each series. Records may come in any order. It is not safe for concurrent
+// use.
 type Beginnings struct {
-	store   *Store
-	series  map[string]map[string][]*trail // by shard and key, and then by place
-	hasRate bool                           // a step also counts in the windows without samples that follow it
-	keyBuf  []byte
+	// store only evaluates batches. It holds no windows.
+	store *Store
+	// series has the trails of each series, by the name of its shard and by its key. The key has the values of group_by
+	// and series, as a groupID does. The trails are indexed by differenceColumn.place, and are nil until they have a
+	// sample.
+	series map[string]map[string][]*trail
+	// hasRate is true if the plan uses rate. A step of a counter then also counts in the windows without samples that
+	// follow it, because a series keeps its last rate for a while.
+	hasRate bool
+	// keyBuf is the memory in which the key of a series is built.
+	keyBuf []byte
 }
 
-// Doubt says which results of a group may change with earlier samples of one of its series: those of the windows
-// that end after From, and begin by Until.
+// Doubt says which results of a group may change if earlier samples of one of its series become known: those of the
+// windows that end after From, and that begin at or before Until.
 type Doubt struct {
-	Shard, Key  string // the key of the results; "" without groups
-	First       int64  // the time of its first sample
+	// Shard is the name of the shard. Key is the record key of the group's results, or "" if the plan has no groups.
+	Shard, Key string
+	// First is the time of the first known sample of the series.
+	First int64
+	// Until is math.MaxInt64 if the doubt has no known end.
 	From, Until int64
 }
 
 // NewBeginnings returns Beginnings without samples.
 func NewBeginnings(plan planner.Opened) *Beginnings {
-	return &Beginnings{store: NewStore(plan), series: map[string]map[string][]*trail{}, hasRate: slices.Contains(plan.CarriedFunctions(), "rate")}
+	return &Beginnings{
+		store:   NewStore(plan),
+		series:  map[string]map[string][]*trail{},
+		hasRate: slices.Contains(plan.CarriedFunctions(), "rate"),
+	}
 }
 
-// Note takes the rows of a batch whose times are in [from, to).
+// Note collects the samples in those rows of a batch that have an event time in [from, to), pass the filter and are no
+// duplicates.
 func (bs *Beginnings) Note(b *stream.Batch, from, to int64) {
 	plan := bs.store.plan
 	source, _ := plan.SourceOf(b.Partition.Topic)
-	shard, r := plan.Shard(b.Partition), bs.store.programs[source]
+	prog := bs.store.programs[source]
+	shard := plan.Shard(b.Partition)
 	if bs.series[shard] == nil {
 		bs.series[shard] = map[string][]*trail{}
 	}
-	r.evaluate(b)
-	columns := bs.columnsOf(r)
+
+	prog.evaluate(b)
+	columns := bs.differenceColumns(prog)
+	if len(columns) == 0 {
+		return
+	}
+	lastPlace := columns[len(columns)-1].place
 	for row, at := range b.Times {
-		if len(columns) == 0 || at < from || at >= to || r.passes != nil && r.passes[row] != 1 {
+		if at < from || at >= to {
 			continue
 		}
-		trails := bs.trailsOf(bs.series[shard], r, row, columns[len(columns)-1].place)
+		passes := prog.passes == nil || prog.passes[row] == 1
+		if !passes {
+			continue
+		}
+		trails := bs.trailsOf(bs.series[shard], prog, row, lastPlace)
 		for _, c := range columns {
-			if v := c.values[row]; !missing(v) {
-				if trails[c.place] == nil {
-					trails[c.place] = &trail{counter: c.counter}
-				}
-				trails[c.place].add(at, v)
+			v := c.values[row]
+			if missing(v) {
+				continue
 			}
+			if trails[c.place] == nil {
+				trails[c.place] = &trail{isCounter: c.isCounter}
+			}
+			trails[c.place].add(at, v)
 		}
 	}
 }
 
-// differenceColumn is a column whose differences count.
+// differenceColumn is a column of a batch from whose values a function takes differences.
 type differenceColumn struct {
-	values  []float64
-	place   int // among the trails of a series
-	counter bool
+	values    []float64 // by row
+	place     int       // the index of the column's trail among those of a series
+	isCounter bool      // otherwise it is a gauge
 }
 
-// columnsOf returns the followed columns of the batch that r has evaluated, by place. All sources feed the
-// plan's own inputs, and each has its own fields.
-func (bs *Beginnings) columnsOf(r *program) (all []differenceColumn) {
+// differenceColumns returns those columns of the batch that prog has evaluated whose differences count, by ascending
+// place.
+//
+// All sources feed the plan's own inputs, so the place of such an input is its number. But each source numbers its own
+// fields, so these get places in turns. With one own input and two sources, the first field of each source has the
+// place 1 or 2, and the second field 3 or 4.
+func (bs *Beginnings) differenceColumns(prog *program) []differenceColumn {
 	plan := bs.store.plan
-	for input, values := range r.columns {
-		if count, counter := plan.DifferencesOf(input); count && values != nil {
-			place := input
-			if field := input - len(plan.Inputs); field >= 0 {
-				place = len(plan.Inputs) + field*len(plan.Sources) + r.sourceIndex
-			}
-			all = append(all, differenceColumn{values, place, counter})
+	var columns []differenceColumn
+	for input, values := range prog.columns {
+		takesDifferences, isCounter := plan.DifferencesOf(input)
+		if !takesDifferences || values == nil {
+			continue
 		}
+		place := input
+		if field := input - len(plan.Inputs); field >= 0 {
+			place = len(plan.Inputs) + field*len(plan.Sources) + prog.sourceIndex
+		}
+		columns = append(columns, differenceColumn{values: values, place: place, isCounter: isCounter})
 	}
-	return all
+	return columns
 }
 
-// trailsOf returns the trails of a row's series, with room for a place.
-func (bs *Beginnings) trailsOf(series map[string][]*trail, r *program, row, place int) []*trail {
+// trailsOf returns the trails of the series of a row, in the batch that prog has evaluated. series has those of the
+// row's shard, and the series is added to it if it is new. The result is long enough to have the index lastPlace.
+func (bs *Beginnings) trailsOf(series map[string][]*trail, prog *program, row, lastPlace int) []*trail {
 	key := bs.keyBuf[:0]
-	for g := range r.groups {
-		key = r.groups[g].appendPart(key, row)
+	for part := range prog.groups {
+		key = prog.groups[part].appendPart(key, row)
 	}
+	bs.keyBuf = key
+
 	trails := series[string(key)]
-	if bs.keyBuf = key; place >= len(trails) {
-		trails = append(trails, make([]*trail, place+1-len(trails))...)
+	if lastPlace >= len(trails) {
+		trails = append(trails, make([]*trail, lastPlace+1-len(trails))...)
 		series[string(key)] = trails
 	}
 	return trails
 }
 
-// Doubts returns the doubts of all series that matter, in no order.
-func (bs *Beginnings) Doubts(matters func(Doubt) bool) (all []Doubt) {
+// Doubts returns those doubts of all series for which matters returns true, in no particular order. A doubt has no Key
+// yet when matters sees it.
+func (bs *Beginnings) Doubts(matters func(Doubt) bool) []Doubt {
+	var doubts []Doubt
 	for shard, series := range bs.series {
-		for key, trails := range series {
+		for seriesKey, trails := range series {
 			for _, d := range bs.doubtsOf(trails) {
-				if d.Shard = shard; matters(d) {
-					d.Key = bs.resultKey(key)
-					all = append(all, d)
+				d.Shard = shard
+				if matters(d) {
+					d.Key = bs.resultKey(seriesKey)
+					doubts = append(doubts, d)
 				}
 			}
 		}
 	}
-	return all
+	return doubts
 }
 
-// doubtsOf returns, for each column of a series, the doubt of its first sample and that of its first changes.
-func (bs *Beginnings) doubtsOf(trails []*trail) (all []Doubt) {
+// doubtsOf returns the doubts of one series, without Shard and Key. Each trail has a doubt about its first sample, and
+// that of a counter may have another about its first changes.
+func (bs *Beginnings) doubtsOf(trails []*trail) []Doubt {
+	var doubts []Doubt
 	for _, t := range trails {
 		if t == nil {
 			continue
 		}
 		first := t.plateaus[0].first
-		all = append(all, Doubt{First: first, From: first, Until: bs.lastsUntil(t, 0)})
-		switch last, settled := functions.Unsettled(t.values()); {
-		case !t.counter:
-		case !settled && len(t.plateaus) == maxPlateaus: // it flaps
-			all = append(all, Doubt{First: first, From: t.plateaus[1].first, Until: math.MaxInt64})
-		case last > 0:
-			all = append(all, Doubt{First: first, From: t.plateaus[1].first, Until: bs.lastsUntil(t, last)})
+		doubts = append(doubts, Doubt{First: first, From: first, Until: bs.stepLastsUntil(t, 0)})
+		if !t.isCounter {
+			continue
+		}
+
+		// lastDoubtful is the last plateau whose step could count differently, or 0 if there is none. settled says that
+		// no step after these plateaus can be affected. The first change is at the start of plateau 1.
+		lastDoubtful, settled := functions.Unsettled(t.values())
+		switch {
+		case !settled && len(t.plateaus) == maxPlateaus:
+			// The counter flaps, and the trail is full, so it does not show when that ends.
+			doubts = append(doubts, Doubt{First: first, From: t.plateaus[1].first, Until: math.MaxInt64})
+		case lastDoubtful > 0:
+			until := bs.stepLastsUntil(t, lastDoubtful)
+			doubts = append(doubts, Doubt{First: first, From: t.plateaus[1].first, Until: until})
 		}
 	}
-	return all
+	return doubts
 }
 
-func (bs *Beginnings) resultKey(series string) (key string) {
-	if len(bs.store.plan.Groups) > 0 {
-		_, key = (&group{id: groupID(bs.store.groupPrefix(series))}).name()
+// resultKey returns the record key of the results that a series counts in, or "" if the plan has no groups.
+func (bs *Beginnings) resultKey(seriesKey string) string {
+	if len(bs.store.plan.Groups) == 0 {
+		return ""
 	}
+	g := group{id: groupID(bs.store.groupPrefix(seriesKey))}
+	_, key := g.name()
 	return key
 }
 
-// lastsUntil returns the time up to which the step into a run has an effect.
-func (bs *Beginnings) lastsUntil(t *trail, i int) int64 {
-	at, next := t.plateaus[i].first, t.plateaus[i].second
-	if !bs.hasRate || !t.counter {
-		return at
+// stepLastsUntil returns the last time at which the step into plateau i of a trail has an effect on results.
+//
+// Usually that is the time of the step itself, which is the first sample of the plateau. But the rate of a counter can
+// hold until just before its next sample, though for no longer than max_gap.
+func (bs *Beginnings) stepLastsUntil(t *trail, i int) int64 {
+	stepTime := t.plateaus[i].first
+	if !bs.hasRate || !t.isCounter {
+		return stepTime
 	}
+	nextSampleTime := t.plateaus[i].second // math.MaxInt64 if the plateau has only one sample
 	if i+1 < len(t.plateaus) {
-		next = min(next, t.plateaus[i+1].first)
+		nextSampleTime = min(nextSampleTime, t.plateaus[i+1].first)
 	}
-	return max(at, min(next-1, at+min(bs.store.plan.MaxGap, math.MaxInt64/4)))
-}
-
-// trail is the first samples of one column of a series.
-type trail struct {
-	plateaus []plateau // in the order of time; at most mostRuns
-	counter  bool
-}
-
-const maxPlateaus = 8
-
-// plateau is samples with the same value that follow each other. second is math.MaxInt64 if there is only one.
-type plateau struct {
-	value               float64
-	first, second, last int64
-}
-
-func newPlateau(at int64, v float64) plateau { return plateau{v, at, math.MaxInt64, at} }
-
-func (r *plateau) cover(at int64) {
-	if at != r.first {
-		r.second = min(r.second, max(r.first, at))
-	}
-	r.first, r.last = min(r.first, at), max(r.last, at)
-}
-
-func (t *trail) add(at int64, v float64) {
-	i := len(t.plateaus) // of the first run that begins later
-	for i > 0 && t.plateaus[i-1].first > at {
-		i--
-	}
-	switch {
-	case i > 0 && t.plateaus[i-1].value == v:
-		t.plateaus[i-1].cover(at)
-	case i == maxPlateaus:
-	case i > 0 && at < t.plateaus[i-1].last: // it divides a run, which is known to go on only by its end
-		r := t.plateaus[i-1]
-		t.plateaus[i-1] = newPlateau(r.first, r.value)
-		t.insert(i, newPlateau(at, v), newPlateau(r.last, r.value))
-	case i < len(t.plateaus) && t.plateaus[i].value == v:
-		t.plateaus[i].cover(at)
-	default:
-		t.insert(i, newPlateau(at, v))
-	}
-}
-
-func (t *trail) values() (all []float64) {
-	for _, r := range t.plateaus {
-		all = append(all, r.value)
-	}
-	return all
-}
-
-func (t *trail) insert(i int, runs ...plateau) {
-	t.plateaus = slices.Insert(t.plateaus, i, runs...)
-	t.plateaus = t.plateaus[:min(len(t.plateaus), maxPlateaus)]
+	maxGap := min(bs.store.plan.MaxGap, math.MaxInt64/4) // limited, so that the sum does not overflow
+	return max(stepTime, min(nextSampleTime-1, stepTime+maxGap))
 }
