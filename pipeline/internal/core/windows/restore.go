@@ -10,135 +10,216 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file reads the panes of a snapshot, which any version of the spec with the same rows may have written.
+// This file restores the open panes of a partition from a snapshot. stored.go writes it, and describes the format. A
+// pane is a stretch of event time, and has a group state for each group. A group state either keeps its few records as
+// they are, or has folded them into accumulators.
+//
+// Any version of the spec that aggregates the same rows may have written the snapshot. So its inputs, the columns of
+// values that are aggregated, can have other numbers and other accumulators than those of the plan. A shape.Translation
+// lists the targets of each stored input: the inputs of the plan that continue it. For example:
+//
+//	stored input   its accumulators   target
+//	0: x           for sum, for max   input 1, which has only an accumulator for max. That for sum is read and dropped.
+//	1: y           for sum            none, because the plan no longer computes anything of y
+//
+// A stored input can have several targets, and several stored inputs with the same values can have the same target. The
+// first translation.Fixed stored inputs were the own inputs of the plan that wrote them, such as the arguments of its
+// aggregates. The others are fields that had joined at run time.
 
-// restorer reads one snapshot.
+// restorer reads the group states of one snapshot.
 type restorer struct {
-	*Store
-	*shape.Translation
-	reader  *state.Reader
-	panes   *Panes
-	dropped map[functions.Kind]functions.Accumulator // read in place of those that the plan does not have
+	store       *Store
+	translation *shape.Translation
+	reader      *state.Reader
+	// panes is the partition that gets the states.
+	panes *Panes
+	// scratch has an accumulator of each kind that had to be skipped so far (see skipAccumulator).
+	scratch map[functions.Kind]functions.Accumulator
 }
 
-// Decode reads what Encode wrote into a partition without panes. r reports errors.
-func (cs *Store) Decode(r *state.Reader, p *Panes, t *shape.Translation) {
-	for _, in := range t.Inputs[:t.Fixed] {
-		hadNumber, hadString := r.Bool(), r.Bool()
-		for _, to := range in.To {
-			if mixed := cs.programs[p.Source].mixed; to.Input < len(mixed) {
-				m := &mixed[to.Input]
-				m.hadNumber, m.hadString = m.hadNumber || hadNumber, m.hadString || hadString
+// Decode reads what Encode wrote into a partition that has no panes. If the data is damaged, r.Err reports that
+// afterwards, and the partition may have got some of the panes.
+func (s *Store) Decode(r *state.Reader, p *Panes, translation *shape.Translation) {
+	// The snapshot begins with the types of values that each input has had. The schema of the sink can depend on them.
+	mixed := s.programs[p.Source].mixed
+	for _, stored := range translation.Inputs[:translation.Fixed] {
+		hadNumber := r.Bool()
+		hadString := r.Bool()
+		for _, target := range stored.To {
+			if target.Input < len(mixed) { // only the plan's own inputs keep track of that
+				m := &mixed[target.Input]
+				m.hadNumber = m.hadNumber || hadNumber
+				m.hadString = m.hadString || hadString
 			}
 		}
 	}
-	from := restorer{cs, t, r, p, map[functions.Kind]functions.Accumulator{}}
-	for range r.Count() {
-		start := r.Int()
-		pn := cs.getPane(cs.plan.Nearest(start), r.Int()) // other time zone data may have moved it
-		if inherited := t.Inherits(start); !inherited.IsZero() {
+
+	rs := restorer{
+		store:       s,
+		translation: translation,
+		reader:      r,
+		panes:       p,
+		scratch:     map[functions.Kind]functions.Accumulator{},
+	}
+	paneCount := r.Count()
+	for range paneCount {
+		storedStart := r.Int()
+		neededOffset := r.Int()
+		// The writer may have had other time zone data, by which the pane began at a slightly different time.
+		pn := s.getPane(s.plan.Nearest(storedStart), neededOffset)
+		if inherited := translation.Inherits(storedStart); !inherited.IsZero() {
 			pn.inherited = &inherited
 		}
 		p.open = append(p.open, pn)
-		for n := r.Count(); n > 0 && r.Err() == nil; n-- {
-			from.readState(pn)
+
+		statesLeft := r.Count()
+		for ; statesLeft > 0 && r.Err() == nil; statesLeft-- {
+			rs.readState(pn)
 		}
 	}
 }
 
-func (d *restorer) readState(pn *pane) {
-	r := d.reader
-	id, count, stored, folded := r.String(), r.Int(), r.Uint(), r.Bool()
-	if stored > uint64(len(d.Inputs)) || !folded && (count < 0 || count > maxFewRecords) || (id == "") != (pn.groups == nil) {
+// readState reads one group state, and adds it to a pane. It makes the reader fail if the state cannot be of this plan.
+func (rs *restorer) readState(pn *pane) {
+	s := rs.store
+	r := rs.reader
+	id := r.String() // "" if the spec has neither group_by nor series
+	count := r.Int()
+	storedWidth := r.Uint()
+	isFolded := r.Bool()
+
+	unknownInputs := storedWidth > uint64(len(rs.translation.Inputs))
+	impossibleCount := !isFolded && (count < 0 || count > maxFewRecords)
+	otherGrouping := (id == "") != (pn.groups == nil)
+	if unknownInputs || impossibleCount || otherGrouping {
 		r.Fail()
 		return
 	}
-	inputs, width := d.Inputs[:stored], len(d.plan.Inputs)
-	for _, in := range inputs {
-		for _, to := range in.To {
-			width = max(width, to.Input+1, d.plan.Rests(to.Input)+1)
+
+	// The state needs a place for each target, and for the input with its rests: what a float64 loses of large
+	// integers.
+	storedInputs := rs.translation.Inputs[:storedWidth]
+	width := len(s.plan.Inputs)
+	for _, stored := range storedInputs {
+		for _, target := range stored.To {
+			width = max(width, target.Input+1, s.plan.Rests(target.Input)+1)
 		}
 	}
-	c := d.getState(width)
-	pn.add(c, d.grouper.index.withID(id))
-	d.panes.Held++
-	if c.count = count; folded {
-		d.useSet(c, d.getSet(d.panes.Source, width))
-		for i, in := range inputs {
-			d.readInput(c, in, i >= d.Fixed)
+	gs := s.getState(width)
+	g := s.grouper.index.withID(id)
+	pn.add(gs, g)
+	rs.panes.Held++
+	gs.count = count
+
+	if isFolded {
+		set := s.getSet(rs.panes.Source, width)
+		s.useSet(gs, set)
+		for i, stored := range storedInputs {
+			isJoinedField := i >= rs.translation.Fixed
+			rs.readInput(gs, stored, isJoinedField)
 		}
 	} else {
-		c.few.decode(r, int(count), width, inputs)
-		if d.fewRecordCount += int(count); d.fewLimit == 0 {
-			d.foldFew(c, d.programs[d.panes.Source])
+		gs.few.decode(r, int(count), width, storedInputs)
+		s.fewRecordCount += int(count)
+		if s.fewLimit == 0 { // unlike the plan that wrote the snapshot, this one keeps no records as they are
+			s.foldFew(gs, s.programs[rs.panes.Source])
 		}
 	}
-	d.Samples += c.samples()
+	s.Samples += gs.samples()
 }
 
-// withID returns the group that has an id, or nil for that of all records.
-func (n *groupIndex) withID(id string) *group {
-	switch {
-	case id == "":
+// withID returns the group that has an id, and adds it to the index if it is new. It returns nil for the id "", which
+// stands for all records of a spec without groups.
+func (ix *groupIndex) withID(id string) *group {
+	if id == "" {
 		return nil
-	case n.singleValue:
+	}
+	if ix.singleValue {
+		// The index looks up a single value without the length that its id begins with. A damaged id may be too short
+		// to have one.
 		id = id[min(lengthBytes, len(id)):]
 	}
-	return n.groupOf([]byte(id))
+	return ix.groupOf([]byte(id))
 }
 
-func (r *fewRecords) decode(from *state.Reader, count, width int, inputs []shape.Stored) {
+// decode reads count records into r, which must be empty, and gives them width inputs. Each stored record has a value
+// for each of storedInputs, and then its event time. An input that is no target of these gets NaN, which is a missing
+// value.
+func (r *fewRecords) decode(reader *state.Reader, count, width int, storedInputs []shape.Stored) {
 	r.widen(width)
 	r.extend(count)
-	for row := range slices.Chunk(r.rows, r.stride()) {
-		for i := range row {
-			row[i] = nan
+	for record := range slices.Chunk(r.rows, r.stride()) {
+		for i := range record {
+			record[i] = nan
 		}
-		for _, in := range inputs {
-			v := from.Float()
-			for _, to := range in.To {
-				if !missing(v) { // of two stored inputs with the same values, one may have been added after this record
-					row[to.Input] = v
-				}
+		for _, stored := range storedInputs {
+			v := reader.Float()
+			// Of two stored inputs with the same target, one may have been added to the spec after this record. Its
+			// missing value must not replace that of the other.
+			if missing(v) {
+				continue
+			}
+			for _, target := range stored.To {
+				record[target.Input] = v
 			}
 		}
-		row[width] = math.Float64frombits(uint64(from.Int()))
+		eventTime := reader.Int()
+		record[width] = math.Float64frombits(uint64(eventTime))
 	}
 }
 
-// readInput reads a stored input into those that continue it.
-func (d *restorer) readInput(c *groupState, in shape.Stored, isField bool) {
-	stored := inputState{count: d.reader.Int(), firstTime: stream.None, firstValue: nan} // a higher min_sample_size finds no first value
-	if isField && stored.count == 0 {
+// readInput reads the count and the accumulators of one stored input into its targets in gs, which has accumulators.
+func (rs *restorer) readInput(gs *groupState, stored shape.Stored, isJoinedField bool) {
+	r := rs.reader
+	count := r.Int()
+	if isJoinedField && count == 0 { // a field without values is stored without accumulators
 		return
 	}
-	if stored.count > 0 && stored.count < int64(d.MinSample) {
-		stored.firstTime, stored.firstValue = d.reader.Int(), d.reader.Float()
+
+	// The first value is stored only if there were fewer values than the writer's min_sample_size. A plan with a higher
+	// one may need it all the same. It then finds a missing value, with a time so early that no later record takes its
+	// place.
+	firstTime := int64(stream.None)
+	firstValue := nan
+	if count > 0 && count < int64(rs.translation.MinSample) {
+		firstTime = r.Int()
+		firstValue = r.Float()
 	}
-	for _, to := range in.To {
-		if s := &c.folded.inputs[to.Input]; stored.count > s.count {
-			s.count, s.firstTime, s.firstValue = stored.count, stored.firstTime, stored.firstValue
+	for _, target := range stored.To {
+		// Of several stored inputs with the same target, the one that has seen the most values counts.
+		in := &gs.folded.inputs[target.Input]
+		if count > in.count {
+			in.count = count
+			in.firstTime = firstTime
+			in.firstValue = firstValue
 		}
 	}
-	for slot, kind := range in.Kinds {
-		begin, read := *d.reader, false
-		for _, to := range in.To {
-			if own := to.Slots[slot]; own >= 0 {
-				*d.reader, read = begin, true
-				functions.Decode(c.folded.inputs[to.Input].accumulators[own], d.reader)
+
+	for storedSlot, kind := range stored.Kinds {
+		// Each target that continues this accumulator reads the same bytes, so the reader is set back for each.
+		atAccumulator := *r
+		wasRead := false
+		for _, target := range stored.To {
+			slot := target.Slots[storedSlot]
+			if slot < 0 { // the target does not continue this accumulator
+				continue
 			}
+			*r = atAccumulator
+			functions.Decode(gs.folded.inputs[target.Input].accumulators[slot], r)
+			wasRead = true
 		}
-		if !read {
-			d.skip(kind)
+		if !wasRead {
+			rs.skipAccumulator(kind)
 		}
 	}
 }
 
-// skip reads an accumulator that the plan does not have.
-func (d *restorer) skip(kind functions.Kind) {
-	if d.dropped[kind] == nil {
-		d.dropped[kind] = functions.Make(kind, 1)[0]
+// skipAccumulator moves the reader past a stored accumulator that the plan does not continue. Its length is not stored,
+// so it has to be decoded.
+func (rs *restorer) skipAccumulator(kind functions.Kind) {
+	if rs.scratch[kind] == nil {
+		rs.scratch[kind] = functions.Make(kind, 1)[0]
 	}
-	functions.Decode(d.dropped[kind], d.reader)
-	d.dropped[kind].Reset()
+	functions.Decode(rs.scratch[kind], rs.reader)
+	rs.scratch[kind].Reset()
 }

@@ -9,16 +9,26 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file stores the open panes of a partition in a snapshot:
+// This file writes the open panes of a partition to a snapshot, and restore.go reads them. A pane is a stretch of event
+// time, and has a group state for each group. A group state either keeps its few records as they are, or has folded
+// them into accumulators. Few records are stored as records, because folding them earlier than usual would change the
+// bits of results.
 //
-//	panes: start, first offset needed, states
-//	state: group, records, inputs, whether it has sums; then the sums by input, or the records as they are
+// An input is a column of values that are aggregated. The plan's own inputs, such as the arguments of aggregates, come
+// first. They are followed by the fields that have joined at run time, in the order in which the writing process met
+// them. Its layout is stored too, and says which fields these are (see planner.Layout.Stored).
 //
-// Few records stay records, since folding them earlier would change bits. Inputs have the numbers of the
-// process that wrote them. Its layout is stored too, and says which fields these are (planner.Layout.Stored).
-// restore.go reads this.
+// The format is released, so later releases have to go on reading it:
+//
+//	snapshot   for each own input, whether it has had a number and whether a string; the number of panes; the panes
+//	pane       its start, the first offset that it needs, the number of states, the states
+//	state      the id of its group, its number of records, its number of inputs, whether it is folded;
+//	           then each input if it is folded, and otherwise each record
+//	input      its number of values; the time and the value of the first one, if there are some but fewer than
+//	           min_sample_size; its accumulators. A joined field without values has only the number.
+//	record     a value for each input, and its event time
 
-// Starts returns the starts of the open panes.
+// Starts returns the event times at which the open panes begin, in ascending order.
 func (p *Panes) Starts() []int64 {
 	starts := make([]int64, len(p.open))
 	for i, pn := range p.open {
@@ -27,13 +37,16 @@ func (p *Panes) Starts() []int64 {
 	return starts
 }
 
-// Encode writes the open panes of a partition, whose batches have had these fields.
-func (cs *Store) Encode(w *state.Writer, p *Panes, fields []stream.Field) {
-	width := len(cs.plan.Inputs) // a state that was used before can have more, without values
-	for _, f := range fields {
-		width = max(width, f.Input+1, cs.plan.Rests(f.Input)+1)
+// Encode writes the open panes of a partition. fields lists the fields that its batches have had.
+func (s *Store) Encode(w *state.Writer, p *Panes, fields []stream.Field) {
+	// Only the inputs of these fields are written, with those that hold their rests (what a float64 loses of large
+	// integers). A state whose memory was used before can have more inputs, but they have no values.
+	maxWidth := len(s.plan.Inputs)
+	for _, field := range fields {
+		maxWidth = max(maxWidth, field.Input+1, s.plan.Rests(field.Input)+1)
 	}
-	for _, m := range cs.programs[p.Source].mixed {
+
+	for _, m := range s.programs[p.Source].mixed {
 		w.Bool(m.hadNumber)
 		w.Bool(m.hadString)
 	}
@@ -42,48 +55,52 @@ func (cs *Store) Encode(w *state.Writer, p *Panes, fields []stream.Field) {
 		w.Int(pn.start)
 		w.Int(pn.neededOffset)
 		w.Count(len(pn.states))
-		for _, c := range pn.states {
-			cs.encodeState(w, c, min(c.width(), width))
+		for _, gs := range pn.states {
+			s.encodeState(w, gs, min(gs.width(), maxWidth))
 		}
 	}
 }
 
-func (cs *Store) encodeState(w *state.Writer, c *groupState, width int) {
-	if c.group == nil {
+// encodeState writes a group state with its first width inputs.
+func (s *Store) encodeState(w *state.Writer, gs *groupState, width int) {
+	if gs.group == nil { // the spec has neither group_by nor series
 		w.String("")
 	} else {
-		w.String(string(c.group.id))
+		w.String(string(gs.group.id))
 	}
-	w.Int(c.count)
+	w.Int(gs.count)
 	w.Uint(uint64(width))
-	if w.Bool(c.folded != nil); c.folded != nil {
-		for i := range width {
-			cs.encodeInput(w, &c.folded.inputs[i], i)
+	isFolded := gs.folded != nil
+	w.Bool(isFolded)
+	if isFolded {
+		for input := range width {
+			s.encodeInput(w, &gs.folded.inputs[input], input)
 		}
 		return
 	}
-	for row := range slices.Chunk(c.few.rows, c.few.stride()) {
-		for _, v := range row[:width] {
+	for record := range slices.Chunk(gs.few.rows, gs.few.stride()) {
+		for _, v := range record[:width] {
 			w.Float(v)
 		}
-		w.Int(int64(math.Float64bits(row[c.few.width])))
+		eventTime := int64(math.Float64bits(record[gs.few.width])) // a record ends with the bits of its time
+		w.Int(eventTime)
 	}
 }
 
-func (cs *Store) encodeInput(w *state.Writer, s *inputState, input int) {
-	if w.Int(s.count); cs.isEmpty(s, input) {
+// encodeInput writes the state in, which belongs to the input with the given number.
+func (s *Store) encodeInput(w *state.Writer, in *inputState, input int) {
+	w.Int(in.count)
+	// The accumulators of an own input are always written, because they can have texts, which the count leaves out.
+	isJoinedField := input >= len(s.plan.Inputs)
+	if isJoinedField && in.count == 0 {
 		return
 	}
-	if s.count > 0 && s.count < int64(cs.plan.Spec.MinSample) {
-		w.Int(s.firstTime)
-		w.Float(s.firstValue)
+	// Some operations give the first value for a window with too few values.
+	if in.count > 0 && in.count < int64(s.plan.Spec.MinSample) {
+		w.Int(in.firstTime)
+		w.Float(in.firstValue)
 	}
-	for _, a := range s.accumulators {
+	for _, a := range in.accumulators {
 		functions.Encode(a, w)
 	}
-}
-
-// isEmpty reports whether an input is known to have no value. Those of the plan do not count strings.
-func (cs *Store) isEmpty(s *inputState, input int) bool {
-	return s.count == 0 && input >= len(cs.plan.Inputs)
 }
