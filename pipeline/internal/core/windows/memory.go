@@ -4,144 +4,176 @@ import (
 	"github.com/aggrun/aggrun/functions"
 )
 
-// samples is how many values exact quantiles keep in a group state.
-func (c *groupState) samples() (n int64) {
-	if c.folded == nil {
+// This file measures the memory of open windows. The engine uses these measures to decide when to commit, when to pause
+// partitions that are far ahead, and when to stop the pipeline. There are two of them:
+//
+//   - The load counts group states, each of which holds the records of one group in one pane (a stretch of event time)
+//     of one partition. A state with accumulators counts as one full state. A state that keeps its few records as they
+//     are counts as 1/16 for each record. The sum is multiplied by the weight, which is above 1 if records are wide.
+//     The bound of the load is plan.Cells.
+//   - Kept values are what counts against max_samples, at 8 bytes each: every value of an exact quantile, and the
+//     samples that the accumulators of counters and gauges keep. Their bound is a quarter of max_samples.
+//
+// For example, 1,000 states with accumulators and 800 states with 4 records each are 1,000 + 3,200/16 = 1,200 full
+// states. With 100 fields and 5 operations the weight is 2, and so the load is 2,400.
+//
+// A shard is the partitions that are aggregated together. It is blocked while its sink refuses results.
+
+// samples returns how many values a group state counts against max_samples. Few records that it keeps as they are do
+// not count.
+func (gs *groupState) samples() int64 {
+	if gs.folded == nil {
 		return 0
 	}
-	for i := range c.folded.inputs {
-		n += int64(c.folded.inputs[i].keptPerValue)*c.folded.inputs[i].count + c.folded.inputs[i].trackValues()
+	var n int64
+	for i := range gs.folded.inputs {
+		in := &gs.folded.inputs[i]
+		n += int64(in.keptPerValue)*in.count + in.trackValues()
 	}
 	return n
 }
 
-// eachKeeper calls each for the accumulators that keep values of exact quantiles.
-func (s *accumulatorSet) eachKeeper(each func(functions.Keeper)) {
-	for i := range s.inputs {
-		s := &s.inputs[i]
-		if s.keptPerValue == 0 && !s.hasTrack {
+// eachKeeper calls visit for each accumulator that keeps single values: those of exact quantiles, counters and gauges.
+func (set *accumulatorSet) eachKeeper(visit func(functions.Keeper)) {
+	for i := range set.inputs {
+		in := &set.inputs[i]
+		if in.keptPerValue == 0 && !in.hasTrack { // this saves asking each accumulator of the input
 			continue
 		}
-		for _, a := range s.accumulators {
-			if k, ok := a.(functions.Keeper); ok {
-				each(k)
+		for _, a := range in.accumulators {
+			if keeper, ok := a.(functions.Keeper); ok {
+				visit(keeper)
 			}
 		}
 	}
 }
 
-// measureRoom is how many values these accumulators have room for.
-func (s *accumulatorSet) measureRoom() (n int64) {
-	s.eachKeeper(func(k functions.Keeper) { n += int64(k.Room()) })
-	return n
+// measureRoom returns the room of a set, which is the number of values for which its accumulators have allocated
+// memory.
+func (set *accumulatorSet) measureRoom() int64 {
+	var room int64
+	set.eachKeeper(func(keeper functions.Keeper) { room += int64(keeper.Room()) })
+	return room
 }
 
-// limitRoom lets free accumulators keep room for a quarter of max_samples. The room that
-// accumulators in open windows had when they were taken counts too. A quarter is enough in a
-// backlog, where the windows of one commit keep less. Beyond it, all free accumulators give up
-// their room, since those that have the most may be used least: a group that has many values in
-// one window may have few in the next.
-func (cs *Store) limitRoom() {
-	if cs.retainedRoom <= cs.plan.MaxSamples/4 {
+// limitRoom limits the memory that accumulators keep from one window to the next, to room for a quarter of max_samples.
+// That is enough in a backlog, where the windows of one commit keep fewer values. The room that the accumulators of
+// open windows had when they were taken from the free list counts too.
+//
+// Beyond the limit, all free accumulators give up their room, because those that have the most may be used least: a
+// group that has many values in one window may have few in the next.
+func (s *Store) limitRoom() {
+	if s.retainedRoom <= s.plan.MaxSamples/4 {
 		return
 	}
-	for _, free := range cs.freeSets {
-		for _, s := range free {
-			if s.countedRoom > 0 {
-				cs.retainedRoom -= s.countedRoom
-				s.freeRoom()
+	for _, setsOfSource := range s.freeSets {
+		for _, set := range setsOfSource {
+			if set.countedRoom > 0 {
+				s.retainedRoom -= set.countedRoom
+				set.freeRoom()
 			}
 		}
 	}
 }
 
-// freeRoom gives up the room of accumulators without values.
-func (s *accumulatorSet) freeRoom() {
-	s.countedRoom = 0
-	s.eachKeeper(functions.Keeper.Free)
+// freeRoom releases the memory in which the accumulators of a set keep values. The set must not be in use.
+func (set *accumulatorSet) freeRoom() {
+	set.countedRoom = 0
+	set.eachKeeper(functions.Keeper.Free)
 }
 
-// SetBlocked says how much of what the store holds belongs to blocked shards. The bounds below leave
-// it out: no commit can free it, and it does not grow.
-func (cs *Store) SetBlocked(h Holding) { cs.blocked = h }
+// SetBlocked says how much of what the store holds belongs to blocked shards. Crowded, Overfull, Full and Roomy leave
+// that out, because no commit can free it, and it does not grow.
+func (s *Store) SetBlocked(h Holding) { s.blocked = h }
 
-// The bounds on results and group states are made for up to this many inputs, with this many operations each.
+// The bounds on results and group states are made for up to usualInputs inputs, with usualOperations operations each.
+// An input is a column of values that are aggregated, and an operation is a statistic that is computed of each field.
 const (
 	usualInputs     = 50
 	usualOperations = 5
 )
 
-// Weight is how many times the usual memory a result or a group state may take, since records are
-// wide. It is at least 1.
-func (cs *Store) Weight() int { return cs.weight }
+// Weight returns how many times the usual memory a result or a group state may take, because records are wide. It is at
+// least 1.
+func (s *Store) Weight() int { return s.weight }
 
-// updateWeight follows the width of a batch that was evaluated. A result has the fields of all sources.
-func (cs *Store) updateWeight(r *program) {
-	if r.width <= r.widest {
+// updateWeight raises the weight if the batch that prog has just evaluated has more inputs than any earlier one of its
+// source.
+func (s *Store) updateWeight(prog *program) {
+	if prog.width <= prog.widest {
 		return
 	}
-	r.widest = r.width
-	inputs := len(cs.plan.Inputs)
-	for _, r := range cs.programs {
-		inputs += max(r.widest-len(cs.plan.Inputs), 0)
+	prog.widest = prog.width
+
+	// A result has the plan's own inputs once, and the further fields of all sources.
+	ownInputs := len(s.plan.Inputs)
+	inputs := ownInputs
+	for _, ofSource := range s.programs {
+		inputs += max(ofSource.widest-ownInputs, 0)
 	}
-	cs.weight = max(inputs*max(len(cs.plan.Operations), usualOperations)/(usualInputs*usualOperations), 1)
+	operations := max(len(s.plan.Operations), usualOperations)
+	s.weight = max(inputs*operations/(usualInputs*usualOperations), 1)
 }
 
-// MostResults is about how many results one commit takes.
-func (cs *Store) MostResults() int { return max(cs.plan.MaxResults/cs.weight, 1) }
+// MostResults returns about how many results one commit should take. It is lower for wide results, and at least 1.
+func (s *Store) MostResults() int { return max(s.plan.MaxResults/s.weight, 1) }
 
-// fullStates counts the held group states by their memory. One with accumulators counts as 1, and one
-// with few records as their share of mostFew.
-func (cs *Store) fullStates() int { return cs.Held - cs.fewStates + cs.fewRecordCount/maxFewRecords }
+// fullStates counts the held group states by their memory. One with accumulators counts as 1, and so do maxFewRecords
+// records that states keep as they are.
+func (s *Store) fullStates() int { return s.Held - s.fewStates + s.fewRecordCount/maxFewRecords }
 
-// Share is the part of full that this many of the held group states have on average, by their weight.
-func (cs *Store) Share(states int) int {
-	return int(float64(states*cs.weight) * float64(cs.fullStates()) / float64(max(cs.Held, 1)))
+// Share estimates how much load a number of the held group states make up, to be compared with plan.Cells. It assumes
+// that these states are as full as the average one.
+func (s *Store) Share(states int) int {
+	return int(float64(states*s.weight) * float64(s.fullStates()) / float64(max(s.Held, 1)))
 }
 
-// load is what the bound of group states applies to.
-func (cs *Store) load() int { return (cs.fullStates() - cs.blocked.Cells) * cs.weight }
+// load returns the load of the shards that are not blocked.
+func (s *Store) load() int { return (s.fullStates() - s.blocked.Cells) * s.weight }
 
-// Crowded reports whether open windows hold twice the bound or more, of group states or of the
-// values of exact quantiles. The bound of the latter is a quarter of max_samples.
-func (cs *Store) Crowded() bool {
-	return cs.load()/2 >= cs.plan.Cells || cs.Overfull()
+// unblockedValues returns the number of kept values in the shards that are not blocked.
+func (s *Store) unblockedValues() int64 { return s.Samples - s.blocked.Values }
+
+// Roomy reports whether both the load and the kept values are at most half their bounds. Paused partitions are then
+// read again.
+func (s *Store) Roomy() bool {
+	return s.load() <= s.plan.Cells/2 && s.unblockedValues() <= s.plan.MaxSamples/8
 }
 
-// Overfull reports whether the values of exact quantiles alone make open windows crowded. It
-// makes commits urgent, too.
-func (cs *Store) Overfull() bool { return cs.unblockedValues() > cs.plan.MaxSamples/2 }
-
-// Full reports whether these values are more than max_samples.
-func (cs *Store) Full() bool { return cs.unblockedValues() > cs.plan.MaxSamples }
-
-func (cs *Store) unblockedValues() int64 { return cs.Samples - cs.blocked.Values }
-
-// Roomy reports whether open windows hold no more than half the bounds.
-func (cs *Store) Roomy() bool {
-	return cs.load() <= cs.plan.Cells/2 && cs.unblockedValues() <= cs.plan.MaxSamples/8
+// Crowded reports whether the load has reached twice its bound, or the kept values have exceeded twice theirs.
+// Partitions that are far ahead are then paused.
+func (s *Store) Crowded() bool {
+	return s.load()/2 >= s.plan.Cells || s.Overfull()
 }
 
-// Holding is what open windows hold.
+// Overfull reports whether the kept values alone make the open windows crowded. That also makes commits urgent.
+func (s *Store) Overfull() bool { return s.unblockedValues() > s.plan.MaxSamples/2 }
+
+// Full reports whether the open windows keep more values than max_samples.
+func (s *Store) Full() bool { return s.unblockedValues() > s.plan.MaxSamples }
+
+// Holding says how much some open windows hold.
 type Holding struct {
-	Cells  int   // group states, as full counts them
-	Values int64 // values that exact quantiles keep
+	// Cells is the number of full group states, not multiplied by the weight.
+	Cells int
+	// Values is the number of kept values.
+	Values int64
 }
 
-// Holds is what the open panes of one partition hold.
-func (p *Panes) Holds() (h Holding) {
-	few := 0
+// Holds returns how much the open panes of one partition hold. It walks through all their group states.
+func (p *Panes) Holds() Holding {
+	var h Holding
+	fewRecordCount := 0
 	for _, pn := range p.open {
-		for _, c := range pn.states {
-			if c.folded == nil {
-				few += int(c.count)
+		for _, gs := range pn.states {
+			if gs.folded == nil {
+				fewRecordCount += int(gs.count)
 				continue
 			}
 			h.Cells++
-			h.Values += c.samples()
+			h.Values += gs.samples()
 		}
 	}
-	h.Cells += few / maxFewRecords
+	h.Cells += fewRecordCount / maxFewRecords
 	return h
 }

@@ -2,58 +2,85 @@ package windows
 
 import "slices"
 
-// sorter puts the shares of a window in the order of their groups, and those of a group in the
-// order in which they are merged. It merges runs, each of one pane.
+// This file sorts the shares of a window by group. A share is the state of one group in one pane (a stretch of event
+// time) of one partition.
+//
+// The states of each pane are sorted already, and make one run. So a merge sort only has to merge the runs. It is
+// stable: the shares of one group stay in the order in which their panes were added. They are later summed in that
+// order, on which the bits of a result can depend. With the groups A to C in the panes 1 to 3:
+//
+//	added             A1 C1 | B2 C2 | A3       runEnds = [2, 4, 5]
+//	after one round   A1 B2 C1 C2 | A3         runEnds = [4, 5]
+//	after two         A1 A3 B2 C1 C2           runEnds = [5]
+
+// sorter sorts the shares of one window after another.
 type sorter struct {
-	shares  []share
-	runEnds []int // where each run ends
-	spare   []share
+	// shares has the runs, one after the other.
+	shares []share
+	// runEnds has, for each run, the index in shares after its last share.
+	runEnds []int
+	// spare is the memory into which a round merges. It then changes places with shares.
+	spare []share
 }
 
-func (s *sorter) begin() { s.shares, s.runEnds = s.shares[:0], s.runEnds[:0] }
+// begin empties the sorter for another window.
+func (st *sorter) begin() {
+	st.shares = st.shares[:0]
+	st.runEnds = st.runEnds[:0]
+}
 
-// keptShares bounds the memory that a sorter keeps from one commit to the next.
-const keptShares = 1 << 16
+// maxSharesKept is the most shares for which a sorter keeps memory from one commit to the next.
+const maxSharesKept = 1 << 16
 
-// trim releases the memory of a large window.
-func (s *sorter) trim() {
-	if cap(s.shares) > keptShares || cap(s.spare) > keptShares {
-		*s = sorter{}
+// trim releases the sorter's memory if a large window has made it grow beyond maxSharesKept.
+func (st *sorter) trim() {
+	if cap(st.shares) > maxSharesKept || cap(st.spare) > maxSharesKept {
+		*st = sorter{}
 	}
 }
 
-// addRun adds the states of a pane, which are in the order of their groups.
-func (s *sorter) addRun(source int, states []*groupState) {
-	s.shares = slices.Grow(s.shares, len(states))
-	for _, c := range states {
-		s.shares = append(s.shares, share{source, c})
+// addRun adds the states of one pane, which must be sorted by group. source is the position of its source in the spec.
+func (st *sorter) addRun(source int, states []*groupState) {
+	st.shares = slices.Grow(st.shares, len(states))
+	for _, gs := range states {
+		st.shares = append(st.shares, share{source: source, state: gs})
 	}
-	s.runEnds = append(s.runEnds, len(s.shares))
+	st.runEnds = append(st.runEnds, len(st.shares))
 }
 
-// sorted gives all shares. It merges neighbouring runs until one is left. Of equal groups, the
-// one of the earlier run comes first.
-func (s *sorter) sorted() []share {
-	for len(s.runEnds) > 1 && s.shares[0].state.group != nil {
-		to, runs, from := slices.Grow(s.spare[:0], len(s.shares)), s.runEnds[:0], 0
-		for i := 0; i < len(s.runEnds); i += 2 {
-			middle, end := s.runEnds[i], s.runEnds[min(i+1, len(s.runEnds)-1)]
-			to = merge(to, s.shares[from:middle], s.shares[middle:end])
-			runs, from = append(runs, end), end
+// sorted returns all shares in the order of their groups. The result is valid until the sorter is used again.
+func (st *sorter) sorted() []share {
+	// Each round merges pairs of neighbouring runs. If the spec has no groups, the shares are in order already.
+	for len(st.runEnds) > 1 && st.shares[0].state.group != nil {
+		merged := slices.Grow(st.spare[:0], len(st.shares))
+		mergedEnds := st.runEnds[:0] // this overwrites only ends that have been read
+		from := 0
+		for i := 0; i < len(st.runEnds); i += 2 {
+			middle := st.runEnds[i]
+			end := st.runEnds[min(i+1, len(st.runEnds)-1)] // a last run without a partner is merged with an empty one
+			merged = appendMerged(merged, st.shares[from:middle], st.shares[middle:end])
+			mergedEnds = append(mergedEnds, end)
+			from = end
 		}
-		s.shares, s.spare, s.runEnds = to, s.shares, runs
+		st.spare = st.shares
+		st.shares = merged
+		st.runEnds = mergedEnds
 	}
-	return s.shares
+	return st.shares
 }
 
-// merge merges two runs and appends the result.
-func merge(to, a, b []share) []share {
-	for len(a) > 0 && len(b) > 0 {
-		if a[0].state.compare(b[0].state) <= 0 {
-			to, a = append(to, a[0]), a[1:]
+// appendMerged merges two runs that are sorted by group, and appends the result to dst. Of shares with the same group,
+// those of earlier come first.
+func appendMerged(dst, earlier, later []share) []share {
+	for len(earlier) > 0 && len(later) > 0 {
+		if earlier[0].state.compare(later[0].state) <= 0 {
+			dst = append(dst, earlier[0])
+			earlier = earlier[1:]
 		} else {
-			to, b = append(to, b[0]), b[1:]
+			dst = append(dst, later[0])
+			later = later[1:]
 		}
 	}
-	return append(append(to, a...), b...)
+	dst = append(dst, earlier...)
+	return append(dst, later...)
 }
