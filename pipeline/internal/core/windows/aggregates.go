@@ -9,95 +9,129 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// aggregateValues evaluates the aggregates of a window and group. It has one owner.
+// This file computes the aggregates of one result, that is, of one window and group.
+//
+// An aggregate is a named expression over calls of aggregate functions. For example, max(x) - min(x) has two calls,
+// which read accumulators of the input x. An input is a column of values that are aggregated. The value of each call is
+// put into a batch of one row, and the expressions are then evaluated over that row.
+//
+// A value that may be a number in one result and a string in the next is tagged. It is encoded as a stream.GroupValue,
+// whose first byte says its type.
+
+// aggregateValues evaluates the aggregates of one result after another. It is not safe for concurrent use.
 type aggregateValues struct {
-	plan       planner.Opened
-	in         expression.Input // one row; a call has its index as a slot
-	tagged     [][]byte         // by call: memory for its result as a group value
+	plan planner.Opened
+	// callRow is the one row that the expressions read. The index of a call in the plan is also that of its column.
+	callRow expression.Input
+	// taggedBufs has, for each call, the memory for its value as a tagged one.
+	taggedBufs [][]byte
+	// evaluators has an entry for each aggregate.
 	evaluators []*expression.Evaluator
-	carried    []float64 // by call: its value, if it is a function of series
+	// carried has, for each call, its value if it is a function of series, such as increase. These are computed when
+	// the result is listed (see follower), and the caller of compute has to put them here.
+	carried []float64
 }
 
-func newAggregateValues(p planner.Opened) *aggregateValues {
-	o := &aggregateValues{plan: p, in: expression.Input{Rows: 1}, tagged: make([][]byte, len(p.Calls))}
-	for range p.Calls {
-		o.in.Numbers, o.in.Texts = append(o.in.Numbers, make([]float64, 1)), append(o.in.Texts, make([][]byte, 1))
+func newAggregateValues(plan planner.Opened) *aggregateValues {
+	av := &aggregateValues{
+		plan:       plan,
+		callRow:    expression.Input{Rows: 1},
+		taggedBufs: make([][]byte, len(plan.Calls)),
 	}
-	for _, a := range p.Aggregates {
-		o.evaluators = append(o.evaluators, a.NewEvaluator())
+	for range plan.Calls {
+		av.callRow.Numbers = append(av.callRow.Numbers, make([]float64, 1))
+		av.callRow.Texts = append(av.callRow.Texts, make([][]byte, 1))
 	}
-	return o
+	for _, aggregate := range plan.Aggregates {
+		av.evaluators = append(av.evaluators, aggregate.NewEvaluator())
+	}
+	return av
 }
 
-// compute fills the aggregates of a result, from the accumulators of the inputs.
-func (o *aggregateValues) compute(r *stream.Result, inputs []inputState) {
-	for i := range o.plan.Calls {
-		o.read(i, r, inputs)
+// compute fills r.Aggregates, which must have a place for each aggregate. An aggregate that is a string gets NaN there,
+// and its value in r.Strings. inputs has the accumulators into which all records of the result were merged.
+func (av *aggregateValues) compute(r *stream.Result, inputs []inputState) {
+	for call := range av.plan.Calls {
+		av.readCall(call, r, inputs)
 	}
-	for i, e := range o.evaluators {
+	for i, evaluator := range av.evaluators {
 		var text []byte
-		switch o.plan.Aggregates[i].Type() {
+		switch av.plan.Aggregates[i].Type() {
 		case expression.Text:
-			r.Aggregates[i], text = nan, e.Texts(&o.in)[0]
-		case expression.Value:
-			r.Aggregates[i], text = untagged(e.Texts(&o.in)[0])
+			r.Aggregates[i] = nan
+			text = evaluator.Texts(&av.callRow)[0]
+		case expression.Value: // a tagged value
+			r.Aggregates[i], text = untagged(evaluator.Texts(&av.callRow)[0])
 		default:
-			r.Aggregates[i] = e.Numbers(&o.in)[0]
+			r.Aggregates[i] = evaluator.Numbers(&av.callRow)[0]
 		}
 		if text == nil {
 			continue
 		}
-		if r.Strings == nil {
-			r.Strings = make([][]byte, len(o.evaluators))
+		if r.Strings == nil { // it stays nil unless an aggregate is a string
+			r.Strings = make([][]byte, len(av.evaluators))
 		}
 		r.Strings[i] = truncatedCopy(text)
 	}
 }
 
-// read gives the expressions the result of a call, in the type in which they read it.
-func (o *aggregateValues) read(i int, r *stream.Result, inputs []inputState) {
-	c := &o.plan.Calls[i]
-	v, ok, text := float64(r.Count), true, []byte(nil)
+// readCall puts the value of the plan's call with the index i into callRow, in the type in which the expressions read
+// it. It also sets r.Rounded if an accumulator gives a number that may have been rounded.
+func (av *aggregateValues) readCall(i int, r *stream.Result, inputs []inputState) {
+	call := &av.plan.Calls[i]
+
+	// A call gives a number, a string, or nothing. If none of the cases applies, it is count(), which counts records.
+	number := float64(r.Count)
+	isNumber := true
+	var text []byte
 	switch {
-	case c.OfTotal != nil:
-		v = o.carried[i]
-		ok = !missing(v)
-	case c.Input >= 0:
-		a := inputs[c.Input].accumulators[c.Slot]
-		if v, ok = c.Value(a); !ok && c.Text != nil {
-			text = c.Text(a)
+	case call.OfTotal != nil: // a function of series
+		number = av.carried[i]
+		isNumber = !missing(number)
+	case call.Input >= 0: // a function that reads an accumulator
+		a := inputs[call.Input].accumulators[call.Slot]
+		number, isNumber = call.Value(a)
+		if !isNumber && call.Text != nil {
+			text = call.Text(a)
 		}
-		r.Rounded = r.Rounded || 1<<53 <= math.Abs(v) && math.Abs(v) <= 1<<64
-	case c.OfWindow != nil:
-		v = c.OfWindow(r.Start, r.End)
+		// From 2^53 on, a float64 cannot hold every integer. A number beyond 2^64 was no integer of 64 bits.
+		size := math.Abs(number)
+		if 1<<53 <= size && size <= 1<<64 {
+			r.Rounded = true
+		}
+	case call.OfWindow != nil: // a function of the window's bounds, such as window_size()
+		number = call.OfWindow(r.Start, r.End)
 	}
+
 	switch {
-	case c.As == expression.Value && ok:
-		o.tagged[i] = stream.AppendKeyNumber(o.tagged[i][:0], v)
-		text = o.tagged[i]
-	case c.As == expression.Value && text != nil:
-		o.tagged[i] = stream.AppendKeyText(o.tagged[i][:0], text)
-		text = o.tagged[i]
-	case c.As == expression.Presence && text != nil:
-		v = 1
-	case !ok:
-		v = nan
+	case call.As == expression.Value && isNumber:
+		av.taggedBufs[i] = stream.AppendKeyNumber(av.taggedBufs[i][:0], number)
+		text = av.taggedBufs[i]
+	case call.As == expression.Value && text != nil:
+		av.taggedBufs[i] = stream.AppendKeyText(av.taggedBufs[i][:0], text)
+		text = av.taggedBufs[i]
+	case call.As == expression.Presence && text != nil:
+		number = 1 // The expression only asks whether there is a value, and any number says that there is.
+	case !isNumber:
+		number = nan
 	}
-	o.in.Numbers[i][0], o.in.Texts[i][0] = v, text
+	av.callRow.Numbers[i][0] = number
+	av.callRow.Texts[i][0] = text
 }
 
-// maxString limits the bytes of a string in a result, so that brokers take the result.
-const maxString = 16 << 10
+// maxStringBytes limits the length of a string in a result, because a broker refuses records that are too large.
+const maxStringBytes = 16 << 10
 
-// truncatedCopy gives a copy of a string. If it is too long, its end is replaced by an ellipsis.
+// truncatedCopy returns a copy of a UTF-8 string, which is never nil. If the string has more than maxStringBytes, it is
+// cut between two characters, and an ellipsis takes the place of its end.
 func truncatedCopy(text []byte) []byte {
 	const ellipsis = "…"
-	if len(text) <= maxString {
+	if len(text) <= maxStringBytes {
 		return append([]byte{}, text...)
 	}
-	end := maxString - len(ellipsis)
+	end := maxStringBytes - len(ellipsis)
 	for end > 0 && !utf8.RuneStart(text[end]) {
 		end--
 	}
-	return append(text[:end:end], ellipsis...)
+	return append(text[:end:end], ellipsis...) // the limited capacity forces the copy
 }

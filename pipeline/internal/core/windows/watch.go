@@ -8,51 +8,72 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/symptoms"
 )
 
-// This file shows the samples of counters and gauges to checks, which change no result.
+// This file shows the samples of counters and gauges to checks, which can warn but never change a result. Package
+// symptoms watches a limited number of series for signs that the spec does not fit its devices. A series is the samples
+// of one counter or gauge, and is identified by the values of group_by and series.
 
-// Show gives the rows that Accumulate has just taken to the series that are watched.
-func (cs *Store) Show(to *symptoms.Shard, p *Panes, b *stream.Batch, rows Selection) {
-	r, d := cs.programs[p.Source], &cs.grouper
-	evaluated := symptoms.Batch{Batch: b, Source: p.Source, Inputs: r.columns}
-	if len(r.groups) == 0 {
-		if s := to.Series("", new(symptoms.Mark), groupValuesOf); s != nil {
-			s.Add(evaluated, rows.listedIn(&d.sortedRows))
+// Show hands the rows that Accumulate has just taken to those of their series that watcher watches. It has to be called
+// right after Accumulate, with the same partition, batch and rows, because it reads how that call has sorted the rows
+// by series.
+func (s *Store) Show(watcher *symptoms.Shard, p *Panes, b *stream.Batch, rows Selection) {
+	prog := s.programs[p.Source]
+	gr := &s.grouper
+	evaluated := symptoms.Batch{Batch: b, Source: p.Source, Inputs: prog.columns}
+
+	// Without group_by and series, all rows are of one series, whose key is "". There is no group that could remember a
+	// verdict, and the grouper is not in use, so its memory is free for the list of rows.
+	if len(prog.groups) == 0 {
+		series := watcher.Series("", new(symptoms.Mark), groupValuesOf)
+		if series != nil {
+			series.Add(evaluated, rows.listedIn(&gr.sortedRows))
 		}
 		return
 	}
+
+	// Each range has the rows of one series, which is a group of its own here.
 	from := 0
-	for i, l := range d.ranges {
-		if g := d.runGroups[i]; !to.Passes(g.watchVerdict) {
-			if s := to.Series(string(g.id), &g.watchVerdict, groupValuesOf); s != nil {
-				s.Add(evaluated, d.sortedRows[from:l.end])
+	for place, r := range gr.ranges {
+		g := gr.runGroups[place]
+		knownUnwatched := watcher.Passes(g.watchVerdict)
+		if !knownUnwatched {
+			// This begins to watch the series if there is room. It returns nil if the series is not watched.
+			series := watcher.Series(string(g.id), &g.watchVerdict, groupValuesOf)
+			if series != nil {
+				series.Add(evaluated, gr.sortedRows[from:r.end])
 			}
 		}
-		from = l.end
+		from = r.end
 	}
 }
 
+// groupValuesOf returns the values of group_by and series that the key of a series consists of.
 func groupValuesOf(key string) []stream.GroupValue { return groupID(key).values() }
 
-// listedIn lists the rows, in the memory of room.
-func (s Selection) listedIn(room *[]int32) []int32 {
-	*room = resize(*room, s.Length())
-	for k := range *room {
-		(*room)[k] = int32(s.At(k))
+// listedIn returns the selected rows as a list, even if they are a plain range. It uses the memory of *buf, which grows
+// as needed.
+func (sel Selection) listedIn(buf *[]int32) []int32 {
+	*buf = resize(*buf, sel.Length())
+	for k := range *buf {
+		(*buf)[k] = int32(sel.At(k))
 	}
-	return *room
+	return *buf
 }
 
-// HeldValues is how many values a batch would add to what integral and time_weighted_mean keep.
-func (cs *Store) HeldValues(source int, b *stream.Batch) (n int64) {
-	cs.Evaluate(source, b)
-	rows := cs.Passing(source, 0, len(b.Offsets))
-	for input, column := range cs.programs[source].columns {
-		if column == nil || !slices.Contains(cs.plan.KindsOf(input), functions.Held) {
+// HeldValues evaluates a batch of a source, and returns how many values integral and time_weighted_mean would keep of
+// it, without adding it to any window. These functions keep every sample, so a check can estimate from this whether a
+// window stays within max_samples.
+func (s *Store) HeldValues(source int, b *stream.Batch) int64 {
+	const valuesPerSample = 2 // its time and its value
+	s.Evaluate(source, b)
+	rows := s.Passing(source, 0, len(b.Offsets))
+	var n int64
+	for input, column := range s.programs[source].columns {
+		if column == nil || !slices.Contains(s.plan.KindsOf(input), functions.Held) {
 			continue
 		}
 		for k := range rows.Length() {
 			if !missing(column[rows.At(k)]) {
-				n += 2 // with its time
+				n += valuesPerSample
 			}
 		}
 	}
