@@ -9,94 +9,146 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 )
 
-// This file lists the results of plans that have a carry. A group state is then one series, and the series
-// of a group lie side by side, in the panes as in the carry. Each window reads the carry and moves it on to
-// the start of the next one, so the functions of series are computed at once, and the others later.
+// This file lists the results of plans that have a series state, or carry: the last sample of each series, which one
+// window hands to the next. A series is the samples of one counter or gauge. A plan has a carry if it uses functions of
+// series, such as increase, or window.empty, which gives results to groups that have no records in a window.
+//
+// Each group state then holds one series in one pane (a stretch of event time) of one partition. The states that make
+// up a window are its shares. The key of a series has the values of group_by, followed by those of the spec's series.
+// So the id of a group is a prefix of the keys of all its series, and these are neighbours in the sorted shares and in
+// the carry. With group_by: [site] and series: [meter], the two lists are walked side by side:
+//
+//	group    A            B      C
+//	shares   A/1   A/2           C/1
+//	carry    A/1          B/1    C/1   C/2
+//
+// A and C get a result. B gets one only with window.empty, and only if its last sample is less than max_gap old at the
+// start of the window.
+//
+// Each window reads the carry and moves it on to the start of the next one. So the functions of series are computed at
+// once, when a result is listed. All other values are computed later, by Store.Compute. Times are event times in ns.
 
-// nextEndWithEmpty corrects the end of the next window with a result: it is the very next one, if windows
-// without records have results and a group is still known.
-func (cs *Store) nextEndWithEmpty(e Emission, from, end int64, found bool) (int64, bool) {
-	if e.Carry == nil || !cs.plan.Spec.Window.Empty || from == stream.None || !cs.plan.Lasts(e.Carry.Latest(), cs.plan.Undecided(from)) {
+// nextEndWithEmpty returns the end of the first window after from that has a result, and whether there is one. end and
+// found say the same of the first window that has records. from is a window end, or None before the first window.
+//
+// The two differ only with window.empty. As long as any group is still known, the very next window has a result.
+func (s *Store) nextEndWithEmpty(e Emission, from, end int64, found bool) (int64, bool) {
+	if e.Carry == nil || !s.plan.Spec.Window.Empty || from == stream.None {
 		return end, found
 	}
-	return cs.plan.FirstEnd(cs.plan.Pane(from)), true
+	nextStart := s.plan.Undecided(from) // where the first window after from begins
+	anyGroupKnown := s.plan.Lasts(e.Carry.Latest(), nextStart)
+	if !anyGroupKnown {
+		return end, found
+	}
+	return s.plan.FirstEnd(s.plan.Pane(from)), true
 }
 
-// listCarriedWindow adds the results of a window. Its shares are in the order of their series.
-func (cs *Store) listCarriedWindow(e Emission, start, end int64, shares []share) {
-	f, empty := &cs.emitter.follower, cs.plan.Spec.Window.Empty
-	f.beginWindow(start, end, cs.emitter.inheritance.maxGap())
-	if cs.plan.DifferenceGap > cs.plan.MaxGap && start > stream.None+cs.plan.MaxGap {
-		e.Carry.LimitSilent(start-cs.plan.MaxGap-1, carry.MaxSilent)
+// listCarriedWindow adds the results of the window [start, end) by group, and moves e.Carry on to the next window.
+// shares must be sorted by the keys of their series.
+func (s *Store) listCarriedWindow(e Emission, start, end int64, shares []share) {
+	f := &s.emitter.follower
+	f.beginWindow(start, end, s.emitter.inheritance.maxGap())
+
+	// For differences, a series can be remembered for much longer than max_gap. The number of those that have been
+	// silent for longer is limited. The second condition keeps the subtraction from overflowing.
+	remembersSilentSeries := s.plan.DifferenceGap > s.plan.MaxGap
+	if remembersSilentSeries && start > stream.None+s.plan.MaxGap {
+		silentThrough := start - s.plan.MaxGap - 1
+		e.Carry.LimitSilent(silentThrough, carry.MaxSilent)
 	}
 	f.findSince(shares)
-	for known := e.Carry.Series(); len(shares) > 0 || empty && len(known) > 0; {
-		var id string // of the next group
-		if len(shares) > 0 && (!empty || len(known) == 0 || seriesKey(shares[0]) < known[0].Key) {
-			id = cs.groupPrefix(seriesKey(shares[0]))
+
+	// Each round takes one group from the front of shares and of known.
+	writesEmpty := s.plan.Spec.Window.Empty
+	known := e.Carry.Series()
+	for len(shares) > 0 || writesEmpty && len(known) > 0 {
+		// The next group is the first one that has records, unless window.empty gives a result to an earlier one.
+		mayComeFromCarry := writesEmpty && len(known) > 0
+		var id string
+		if len(shares) > 0 && (!mayComeFromCarry || seriesKey(shares[0]) < known[0].Key) {
+			id = s.groupPrefix(seriesKey(shares[0]))
 		} else {
-			id = cs.groupPrefix(known[0].Key)
+			id = s.groupPrefix(known[0].Key)
 		}
-		known = carry.From(known, id)
-		n := countLeading(shares, func(s share) bool { return strings.HasPrefix(seriesKey(s), id) })
-		k := countLeading(known, func(s *carry.Series) bool { return strings.HasPrefix(s.Key, id) })
-		if n > 0 || slices.ContainsFunc(known[:k], func(s *carry.Series) bool { return cs.plan.Lasts(s.Newest(), start) }) {
-			cs.listSeriesResult(e, start, end, groupID(id), shares[:n], known[:k])
+		known = carry.From(known, id) // without window.empty, this skips the groups that have no records
+
+		shareCount := countLeading(shares, func(sh share) bool { return strings.HasPrefix(seriesKey(sh), id) })
+		knownCount := countLeading(known, func(series *carry.Series) bool { return strings.HasPrefix(series.Key, id) })
+
+		// A group without records has a result as long as one of its series has a sample that is recent enough.
+		isRecent := func(series *carry.Series) bool { return s.plan.Lasts(series.Newest(), start) }
+		if shareCount > 0 || slices.ContainsFunc(known[:knownCount], isRecent) {
+			s.listSeriesResult(e, start, end, groupID(id), shares[:shareCount], known[:knownCount])
 		}
-		shares, known = shares[n:], known[k:]
+		shares = shares[shareCount:]
+		known = known[knownCount:]
 	}
-	e.Carry.Sort()
+	e.Carry.Sort() // the series that were added in this window join the list
 }
 
-// listSeriesResult adds the result of one group, which may have no shares.
-func (cs *Store) listSeriesResult(e Emission, start, end int64, id groupID, shares []share, known []*carry.Series) {
-	c := &cs.emitter
+// listSeriesResult adds the result of the group with an id, and computes its functions of series. shares has the
+// group's states in the window, and known has its series in the carry. Both are sorted by key, and either may be empty.
+func (s *Store) listSeriesResult(e Emission, start, end int64, id groupID, shares []share, known []*carry.Series) {
+	em := &s.emitter
 	r := stream.Result{Sink: e.Sink, Key: e.Key, Shard: e.Shard, Start: start, End: end}
 	switch {
-	case len(cs.plan.Groups) == 0:
-	case len(shares) > 0 && len(cs.plan.Groups) == cs.plan.Keys:
+	case len(s.plan.Groups) == 0:
+		// Without group_by, all results of the shard have the same key.
+	case len(shares) > 0 && len(s.plan.Groups) == s.plan.Keys:
+		// The key of a series has only the values of group_by. So the state's group is that of the result, and caches
+		// its name.
 		r.Group, r.Key = shares[0].state.group.name()
 	default:
-		r.Group, r.Key = (&group{id: id}).name()
+		g := group{id: id}
+		r.Group, r.Key = g.name()
 	}
-	carried := c.allocValues(len(c.follower.outputs))
-	c.follower.followGroup(carried, shares, known)
-	c.addResult(&r, e.Fields, shares, carried)
+	carried := em.allocValues(len(em.follower.outputs))
+	em.follower.followGroup(carried, shares, known)
+	em.addResult(&r, e.Fields, shares, carried)
 }
 
-// seriesKey is the key of a share's series.
-func seriesKey(s share) string {
-	if s.state.group == nil {
+// seriesKey returns the key of a share's series. It is "" if the spec has neither group_by nor series.
+func seriesKey(sh share) string {
+	if sh.state.group == nil {
 		return ""
 	}
-	return string(s.state.group.id)
+	return string(sh.state.group.id)
 }
 
-// groupPrefix is the start of a series' key that identifies its group.
-func (cs *Store) groupPrefix(key string) string {
+// groupPrefix returns the start of a series' key that has the values of group_by, which is the id of its group. In a
+// key, each value comes after its length.
+func (s *Store) groupPrefix(key string) string {
 	end := 0
-	for range cs.plan.Groups {
+	for range s.plan.Groups {
 		end += lengthBytes + int(binary.BigEndian.Uint32([]byte(key[end:end+lengthBytes])))
 	}
 	return key[:end]
 }
 
-// countLeading is how many items from the first one on have a property.
-func countLeading[T any](items []T, has func(T) bool) (n int) {
-	for n < len(items) && has(items[n]) {
+// countLeading returns how many items in a row match, from the first one on.
+func countLeading[T any](items []T, matches func(T) bool) int {
+	n := 0
+	for n < len(items) && matches(items[n]) {
 		n++
 	}
 	return n
 }
 
-// fillCarried puts the carried values of a result's fields among their other operations, and returns
-// those of the calls. The order is that of follower.reads.
-func (c *emitter) fillCarried(r *stream.Result, carried []float64) (ofCalls []float64) {
-	ofCalls, carried = carried[:len(c.plan.Calls)], carried[len(c.plan.Calls):]
+// fillCarried hands out the values of the functions of series, which were computed when a result was listed.
+//
+// carried is in the order of follower.outputs. It begins with a value for each call in the plan's aggregates, and these
+// are returned. The others belong to operations of fields, and are put into their places in r.Fields. That has a list
+// for each source, with all operations of one field after the other.
+func (em *emitter) fillCarried(r *stream.Result, carried []float64) []float64 {
+	ofCalls := carried[:len(em.plan.Calls)]
+	ofFields := carried[len(em.plan.Calls):]
 	for _, values := range r.Fields {
 		for i := range values {
-			if c.plan.Operations[i%len(c.plan.Operations)].OfTotal != nil {
-				values[i], carried = carried[0], carried[1:]
+			isFunctionOfSeries := em.plan.Operations[i%len(em.plan.Operations)].OfTotal != nil
+			if isFunctionOfSeries {
+				values[i] = ofFields[0]
+				ofFields = ofFields[1:]
 			}
 		}
 	}

@@ -10,46 +10,90 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 )
 
-// follower follows the series of a group through one window: from the last sample in the carry, over the
-// samples of all panes and partitions.
+// This file computes the functions of series, such as increase and integral, for one group in one window.
+//
+// A series is the samples of one counter or gauge, and a group can have many. The samples of a window are spread over
+// its shares: the group states of all its panes (stretches of event time) and partitions. The last sample from before
+// the window is in the series state, or carry. For each series, the follower puts all these in the order of time, and
+// adds them to a functions.Total of the group. Then it moves the carry on to the start of the next window.
+//
+// With windows of 60 s that advance by 30 s, increase(x) of one series in the window [60, 120) is computed from:
+//
+//	from     the carry   partition 0   partition 1   partition 0
+//	time     50          70            80            100
+//	x        10          12            15            19           the result is 19 - 10 = 9
+//
+// The next window begins at 90, so the carry gets 15 at 80. The sample at 100 is read again from its pane.
+//
+// An input is a column of values that are aggregated. A call is a function in an aggregate, and an operation is a
+// function that is computed for each field. Times are event times in ns.
+
+// follower computes the functions of series. Its methods are called in this order: beginShard for a shard (the
+// partitions that are aggregated together), beginWindow for each of its windows, findSince if the plan has a carry, and
+// followGroup for each group of the window.
 type follower struct {
-	plan        planner.Opened
-	table       *carry.Table
-	windowStart int64            // of the window
-	nextStart   int64            // the start of the next window: samples before it enter the carry
-	tracked     []trackedInput   // each once
-	outputs     []seriesFunction // one for each call, then for each carried operation of each field
+	plan planner.Opened
+	// table is the carry of the shard.
+	table *carry.Table
+	// tracked lists the accumulators that functions of series read. Functions that read the same one, such as
+	// increase(x) and rate(x), share an entry.
+	tracked []trackedInput
+	// outputs lists the values that followGroup computes. There is one for each call of the plan, and then one for each
+	// source, field and operation that is a function of series.
+	outputs []seriesFunction
 
-	current functions.Series // that is being added
-	since   functions.Since
+	// windowStart is the start of the present window, and nextStart that of the next one. The last sample before
+	// nextStart enters the carry, so none does if nextStart is None.
+	windowStart int64
+	nextStart   int64
+
+	// current has the samples of the series that is being added to a total.
+	current functions.Series
+	// since is the memory that current.Since points to, unless that is nil.
+	since functions.Since
 }
 
-// trackedInput is an accumulator of an input, and the total of its series.
+// trackedInput is one accumulator of an input that keeps the samples of a series, and what is computed from it.
 type trackedInput struct {
-	source            int // whose states have the input, or carry.Argument for all
-	input, slot       int
-	condition, starts int // the inputs with the marks of a counter, or planner.Absent
-	column            int // of the carry
-	total             functions.Total
-	last              functions.Point        // that enters the carry, if any does
-	state             functions.CounterState // at that sample
+	// source is the position of the source whose field the input is. It is carry.Argument for the argument of a call,
+	// which all sources feed.
+	source int
+	// input is the number of the input, and slot is the index of the accumulator among those of the input.
+	input, slot int
+	// conditionInput has the condition of increase_if, and startsInput has the times at which a counter was 0. Each is
+	// planner.Absent if there is no such input.
+	conditionInput, startsInput int
+	// column is the number of the column in the carry that has the last sample.
+	column int
+
+	// total adds up the series of the present group.
+	total functions.Total
+	// last is the sample of the present series that should enter the carry. Its time is None if there is none. state is
+	// the state of the counter at that sample, and is zero for a gauge.
+	last  functions.Point
+	state functions.CounterState
 }
 
-// seriesFunction is a function of one of the tracked. It has no value for a call of another function.
+// seriesFunction says how one output of a follower is computed.
 type seriesFunction struct {
-	value   func(*functions.Total) (float64, bool)
+	// value reads the output from a total. It is nil for a call of a function that does not follow series.
+	value func(*functions.Total) (float64, bool)
+	// tracked is the index in follower.tracked of the entry that has this total.
 	tracked int
 }
 
-// beginShard finds out what is tracked. The fields of a shard grow, and differ from those of others.
+// beginShard prepares the follower for the windows of a shard, and adds the columns that its carry lacks. The lists are
+// made again each time, because the fields of a shard grow, and differ from those of other shards.
 func (f *follower) beginShard(e Emission) {
-	f.table, f.tracked, f.outputs = e.Carry, f.tracked[:0], f.outputs[:0]
-	for i, c := range f.plan.Calls {
-		r := seriesFunction{value: c.OfTotal}
-		if r.value != nil {
-			r.tracked = f.track(0, f.plan.ColumnOf(i), c.Input, c.Slot)
+	f.table = e.Carry
+	f.tracked = f.tracked[:0]
+	f.outputs = f.outputs[:0]
+	for i, call := range f.plan.Calls {
+		output := seriesFunction{value: call.OfTotal}
+		if call.OfTotal != nil {
+			output.tracked = f.track(0, f.plan.ColumnOf(i), call.Input, call.Slot)
 		}
-		f.outputs = append(f.outputs, r)
+		f.outputs = append(f.outputs, output)
 	}
 	for source, fields := range e.Fields {
 		for _, field := range fields {
@@ -58,129 +102,185 @@ func (f *follower) beginShard(e Emission) {
 	}
 }
 
-func (f *follower) trackField(c carry.Column) {
-	first := len(f.tracked)
+// trackField adds an output for each operation of a field that is a function of series. column is the field's column in
+// the carry.
+func (f *follower) trackField(column carry.Column) {
+	// The operations share entries only among themselves. An earlier entry with the same input has another column: it
+	// is that of a call, or of a field of another source.
+	firstOwn := len(f.tracked)
 	for op, fn := range f.plan.Operations {
 		if fn.OfTotal != nil {
-			f.outputs = append(f.outputs, seriesFunction{fn.OfTotal, f.track(first, c, c.Field.Input, f.plan.Slots[op])})
+			tracked := f.track(firstOwn, column, column.Field.Input, f.plan.Slots[op])
+			f.outputs = append(f.outputs, seriesFunction{value: fn.OfTotal, tracked: tracked})
 		}
 	}
 }
 
-// track returns the index of an accumulator among the tracked. It adds one unless it is at from or later.
-func (f *follower) track(from int, c carry.Column, input, slot int) int {
-	if i := slices.IndexFunc(f.tracked[from:], func(t trackedInput) bool { return t.input == input && t.slot == slot }); i >= 0 {
-		return from + i
+// track returns the index in f.tracked of the entry for the accumulator at a slot of an input. It looks only at the
+// entries from the index searchFrom on. If it finds none, it adds one, whose last sample is in the given column of the
+// carry.
+func (f *follower) track(searchFrom int, column carry.Column, input, slot int) int {
+	isSame := func(t trackedInput) bool { return t.input == input && t.slot == slot }
+	if i := slices.IndexFunc(f.tracked[searchFrom:], isSame); i >= 0 {
+		return searchFrom + i
 	}
-	t := trackedInput{source: c.Source, input: input, slot: slot, column: f.table.Number(c)}
-	t.total = functions.Total{Kind: f.plan.KindsOf(input)[slot], MaxGap: f.plan.MaxGap, MaxRate: f.plan.MaxRate(input)}
-	t.condition, t.starts = f.plan.Marks(input, slot)
+	t := trackedInput{source: column.Source, input: input, slot: slot}
+	t.column = f.table.Number(column) // this adds the column if it is new
+	t.total = functions.Total{
+		Kind:    f.plan.KindsOf(input)[slot],
+		MaxGap:  f.plan.MaxGap,
+		MaxRate: f.plan.MaxRate(input),
+	}
+	t.conditionInput, t.startsInput = f.plan.Marks(input, slot)
 	f.tracked = append(f.tracked, t)
 	return len(f.tracked) - 1
 }
 
-// beginWindow begins a window whose panes have dropped samples with at most a gap of thinnedWith, or 0. With a
-// lower one, the stretches between the samples that are left would pass for gaps.
+// beginWindow prepares the follower for the window [start, end).
+//
+// thinnedWith is 0, unless an earlier version of the spec with a larger max_gap has fed panes of the window. It is then
+// that max_gap, in ns. Accumulators drop samples that are not needed, so those that are left can be that far apart.
+// With a lower limit, these stretches would pass for gaps, across which no difference counts.
 func (f *follower) beginWindow(start, end, thinnedWith int64) {
-	f.windowStart, f.nextStart = start, f.plan.FirstEnd(start)
+	f.windowStart = start
+	f.nextStart = f.plan.FirstEnd(start) // the end of the window's first pane
 	for i := range f.tracked {
-		t := &f.tracked[i].total
-		t.Start, t.End, t.DifferenceGap = start, end, max(f.plan.DifferenceGap, thinnedWith)
+		total := &f.tracked[i].total
+		total.Start = start
+		total.End = end
+		total.DifferenceGap = max(f.plan.DifferenceGap, thinnedWith)
 	}
 }
 
-// followGroup adds up the series of a group in the order of their keys, and writes a value for each of reads.
+// followGroup adds up the series of one group in the order of their keys, and writes a value for each of f.outputs to
+// dst. An output without a value gets NaN.
+//
+// shares has the group's states in the window, and known has its series in the carry. Both are sorted by key, and a
+// series can be in either or in both.
 func (f *follower) followGroup(dst []float64, shares []share, known []*carry.Series) {
 	for i := range f.tracked {
 		f.tracked[i].total.Reset()
 	}
 	for len(shares) > 0 || len(known) > 0 {
-		var before *carry.Series
 		var key string
-		if len(known) > 0 && (len(shares) == 0 || known[0].Key <= seriesKey(shares[0])) {
-			before, key, known = known[0], known[0].Key, known[1:]
+		var inCarry *carry.Series // nil if the series is new
+		nextIsKnown := len(known) > 0 && (len(shares) == 0 || known[0].Key <= seriesKey(shares[0]))
+		if nextIsKnown {
+			inCarry = known[0]
+			key = inCarry.Key
+			known = known[1:]
 		} else {
 			key = seriesKey(shares[0])
 		}
-		n := countLeading(shares, func(s share) bool { return seriesKey(s) == key })
-		if n > 0 || f.plan.Lasts(before.Newest(), f.windowStart) {
-			f.followSeries(key, before, shares[:n])
+		shareCount := countLeading(shares, func(sh share) bool { return seriesKey(sh) == key })
+		// A series without records in the window counts only if its last sample is less than max_gap old at the start.
+		if shareCount > 0 || f.plan.Lasts(inCarry.Newest(), f.windowStart) {
+			f.followSeries(key, inCarry, shares[:shareCount])
 		}
-		shares = shares[n:]
+		shares = shares[shareCount:]
 	}
-	for i, r := range f.outputs {
-		if dst[i] = nan; r.value != nil {
-			dst[i], _ = r.value(&f.tracked[r.tracked].total)
+
+	for i, output := range f.outputs {
+		dst[i] = nan
+		if output.value != nil {
+			dst[i], _ = output.value(&f.tracked[output.tracked].total)
 		}
 	}
 }
 
-// followSeries adds one series to the totals. s is nil if the carry does not have it. The carry changes only
-// when all totals have read it, since two of them may have one column.
-func (f *follower) followSeries(key string, s *carry.Series, shares []share) {
+// followSeries adds the series with a key to all totals, and moves it on in the carry. inCarry is nil if the carry does
+// not have the series yet.
+func (f *follower) followSeries(key string, inCarry *carry.Series, shares []share) {
 	for i := range f.tracked {
-		f.addToTotal(&f.tracked[i], s, shares)
+		f.addToTotal(&f.tracked[i], inCarry, shares)
 	}
+
+	// The carry changes only now that all totals have read it, because two of them may have the same column, as
+	// increase(x) and delta(x) do.
 	for i := range f.tracked {
-		if t := &f.tracked[i]; t.last.Time != stream.None {
-			if s == nil {
-				s = f.table.Add(key)
-			}
-			// Of two accumulators with one column, one may have been added after the last sample was read.
-			// And only a counter has a state.
-			if have, ok := s.Last(t.column); !ok || have.Time < t.last.Time || have.Time == t.last.Time && !t.state.IsZero() {
-				f.table.Set(s, t.column, t.last, t.state)
-			}
+		t := &f.tracked[i]
+		if t.last.Time == stream.None {
+			continue
+		}
+		if inCarry == nil {
+			inCarry = f.table.Add(key)
+		}
+		// Of two accumulators with the same column, a new version of the spec may have added one after the last sample
+		// was read, so the later sample wins. If both have that sample, the counter wins, because only it has a state.
+		stored, hasSample := inCarry.Last(t.column)
+		isLater := !hasSample || stored.Time < t.last.Time
+		if isLater || stored.Time == t.last.Time && !t.state.IsZero() {
+			f.table.Set(inCarry, t.column, t.last, t.state)
 		}
 	}
 }
 
-func (f *follower) addToTotal(t *trackedInput, s *carry.Series, shares []share) {
-	all := &f.current
-	all.Reset()
-	all.Continues, t.last.Time = false, stream.None
-	if s != nil {
-		if p, ok := f.table.Last(s, t.column); ok {
-			all.Points, all.Continues, all.State = append(all.Points, p), true, s.State(t.column)
+// addToTotal adds one series to t.total, and sets t.last and t.state to what the carry should get. inCarry is nil if
+// the carry does not have the series.
+func (f *follower) addToTotal(t *trackedInput, inCarry *carry.Series, shares []share) {
+	series := &f.current
+	series.Reset()
+	series.Continues = false
+	if inCarry != nil {
+		if sample, ok := f.table.Last(inCarry, t.column); ok {
+			series.Points = append(series.Points, sample)
+			series.Continues = true
+			series.State = inCarry.State(t.column)
 		}
 	}
-	carried := len(all.Points)
+	firstInWindow := len(series.Points) // 1 after a sample from the carry, and otherwise 0
 	f.gatherSamples(t, shares)
-	all.Sort(carried)
-	last := len(all.Points) - 1
-	for last >= carried && all.Points[last].Time >= f.nextStart {
+	series.Sort(firstInWindow)
+
+	// Find the last sample before the next window. The later ones belong to that window too, which reads them itself.
+	last := len(series.Points) - 1
+	for last >= firstInWindow && series.Points[last].Time >= f.nextStart {
 		last--
 	}
-	if t.state = t.total.Follow(all, last); last >= carried {
-		t.last = all.Points[last]
+	t.state = t.total.Follow(series, last)
+	t.last.Time = stream.None
+	if last >= firstInWindow {
+		t.last = series.Points[last]
 	}
 }
 
-// gatherSamples adds the samples that shares have of one of the tracked.
+// gatherSamples appends the samples that shares have for t to f.current, share by share and so not in the order of
+// time.
 func (f *follower) gatherSamples(t *trackedInput, shares []share) {
-	for _, share := range shares {
-		if (t.source == carry.Argument || t.source == share.source) && t.input < share.state.width() {
-			share.state.appendSamples(&f.current.Sequence, t)
+	for _, sh := range shares {
+		isOfSource := t.source == carry.Argument || t.source == sh.source
+		// A state has no place for a field that first appeared after its records.
+		if isOfSource && t.input < sh.state.width() {
+			sh.state.appendSamples(&f.current.Sequence, t)
 		}
 	}
 }
 
-// findSince says which counters of a window are new. If the carry has seen no counter yet, the window is its first.
+// findSince sets f.current.Since, which says from when on a counter that the carry does not know is really new. The
+// first sample of such a counter can count as growth from 0. Since stays nil if the plan never counts first samples, or
+// if there has been no sample of a counter so far. shares are those of the whole window.
 func (f *follower) findSince(shares []share) {
-	if f.current.Since = nil; !f.plan.CountsFirstSamples() {
+	f.current.Since = nil
+	if !f.plan.CountsFirstSamples() {
 		return
 	}
+	// If the carry has seen no counter yet, it begins with this window.
 	if f.table.First() == stream.None {
-		f.table.Begin(f.firstSample(shares))
+		f.table.Begin(f.firstCounterSampleTime(shares))
 	}
-	if first := f.table.First(); first != stream.None {
-		f.since, f.current.Since = f.plan.Since(first), &f.since
-		f.since.Starts = max(f.since.Starts, f.table.Dropped()+1)
+	first := f.table.First()
+	if first == stream.None {
+		return
 	}
+	f.since = f.plan.Since(first)
+	// A counter that started by the time of a sample which the carry has dropped may have been counted before.
+	f.since.Starts = max(f.since.Starts, f.table.Dropped()+1)
+	f.current.Since = &f.since
 }
 
-// firstSample returns the time of the first sample of any counter, or None.
-func (f *follower) firstSample(shares []share) int64 {
+// firstCounterSampleTime returns the time of the earliest sample that any counter has in shares, or None. It overwrites
+// the samples in f.current.
+func (f *follower) firstCounterSampleTime(shares []share) int64 {
 	f.current.Reset()
 	for i := range f.tracked {
 		if t := &f.tracked[i]; t.total.Kind == functions.Counter {
@@ -190,5 +290,6 @@ func (f *follower) firstSample(shares []share) int64 {
 	if len(f.current.Points) == 0 {
 		return stream.None
 	}
-	return slices.MinFunc(f.current.Points, func(a, b functions.Point) int { return cmp.Compare(a.Time, b.Time) }).Time
+	byTime := func(a, b functions.Point) int { return cmp.Compare(a.Time, b.Time) }
+	return slices.MinFunc(f.current.Points, byTime).Time
 }

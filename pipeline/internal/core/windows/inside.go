@@ -7,35 +7,45 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 )
 
-// This file computes the functions of series for sessions and spans. These do not follow each other, so each
-// sees only its own samples: its carry is empty, and nothing enters it.
+// This file computes the functions of series, such as increase, for sessions and spans. A series is the samples of one
+// counter or gauge. A session is a window that ends where its group pauses, and a span is one that another topic
+// declares.
+//
+// Windows by the clock hand the last sample of each series to the next window, in the series state, or carry. Sessions
+// and spans do not follow each other, so each sees only the samples inside it. They use the same code (see follower),
+// with a carry that is empty and that nothing enters. plan.FollowsInside is true if the plan has such windows and such
+// functions.
 
-// BeginInside comes before the sessions or spans of a shard are listed.
-func (cs *Store) BeginInside(e Emission) {
-	if cs.plan.FollowsInside {
+// BeginInside prepares the functions of series for the sessions or spans of one shard, which is the partitions that are
+// aggregated together. It has to be called before their results are listed.
+func (s *Store) BeginInside(e Emission) {
+	if s.plan.FollowsInside {
 		e.Carry = carry.New()
-		cs.emitter.follower.beginShard(e)
+		s.emitter.follower.beginShard(e)
 	}
 }
 
-// listInsideWindow adds the results of a window, by group. Its shares are in the order of their series.
-func (cs *Store) listInsideWindow(e Emission, start, end int64, shares []share) {
-	f := &cs.emitter.follower
+// listInsideWindow adds a result for each group of the session or span from start to end. shares has the group states
+// of that window, sorted by the keys of their series. The id of a group is a prefix of the keys of all its series.
+func (s *Store) listInsideWindow(e Emission, start, end int64, shares []share) {
+	f := &s.emitter.follower
 	f.beginWindow(start, end, 0)
-	f.nextStart = stream.None
+	f.nextStart = stream.None // only samples before this time enter the carry, so none does
 	for len(shares) > 0 {
-		id := cs.groupPrefix(seriesKey(shares[0]))
-		n := countLeading(shares, func(s share) bool { return strings.HasPrefix(seriesKey(s), id) })
-		cs.listSeriesResult(e, start, end, groupID(id), shares[:n], nil)
+		id := s.groupPrefix(seriesKey(shares[0]))
+		n := countLeading(shares, func(sh share) bool { return strings.HasPrefix(seriesKey(sh), id) })
+		s.listSeriesResult(e, start, end, groupID(id), shares[:n], nil)
 		shares = shares[n:]
 	}
 }
 
-// emptySeriesValues returns the values of the functions of series in a span without records, or nil if there are none.
-func (c *emitter) emptySeriesValues() (carried []float64) {
-	if c.plan.FollowsInside {
-		carried = c.allocValues(len(c.follower.outputs))
-		c.follower.followGroup(carried, nil, nil)
+// emptySeriesValues returns the values that the functions of series have in a span without records, in the order of
+// follower.outputs. It returns nil if the plan has no such functions.
+func (em *emitter) emptySeriesValues() []float64 {
+	if !em.plan.FollowsInside {
+		return nil
 	}
-	return carried
+	values := em.allocValues(len(em.follower.outputs))
+	em.follower.followGroup(values, nil, nil)
+	return values
 }

@@ -7,45 +7,56 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
-// This file has what group states do for the accumulators of series. These drop samples, so what they
-// count against max_samples does not follow from the number of values.
+// This file has the helpers for tracks. A track is the accumulator of a function of series, such as increase, and keeps
+// the samples of one counter or gauge. It can drop the samples that no result depends on. So what it counts against
+// max_samples does not follow from the number of values that it was given.
+//
+// A sample of a counter can have a mark, which says two more things: whether the condition of increase_if holds at it,
+// and the start time at which the counter was 0, as OTLP reports it. Each comes from an input of its own. An input is a
+// column of values that are aggregated.
 
-// appendSamples appends the samples of one of the tracked, as its track has them or would have.
-func (c *groupState) appendSamples(to *functions.Sequence, t *trackedInput) {
-	if c.folded != nil {
-		to.AppendTrack(c.folded.inputs[t.input].accumulators[t.slot])
+// appendSamples appends the samples that a group state has for the track that t describes, with their marks. A state
+// that keeps its few records as they are has no tracks, so the samples are then taken from these records.
+func (gs *groupState) appendSamples(dst *functions.Sequence, t *trackedInput) {
+	if gs.folded != nil {
+		dst.AppendTrack(gs.folded.inputs[t.input].accumulators[t.slot])
 		return
 	}
-	for rows := c.few.rows; len(rows) > 0; rows = rows[c.few.stride():] {
-		var one functions.Rows
-		if t.condition != planner.Absent {
-			one.Y = rows[t.condition:]
+	// rest begins with the present record, which has a value for each input, followed by the bits of its event time.
+	for rest := gs.few.rows; len(rest) > 0; rest = rest[gs.few.stride():] {
+		// The record is presented as row 0 of functions.Rows, so that its mark follows the same rules as in a track.
+		var row functions.Rows
+		if t.conditionInput != planner.Absent {
+			row.Y = rest[t.conditionInput:]
 		}
-		if t.starts != planner.Absent {
-			one.Starts = rows[t.starts:]
+		if t.startsInput != planner.Absent {
+			row.Starts = rest[t.startsInput:]
 		}
-		if v := rows[t.input]; !missing(v) {
-			to.Append(functions.Point{Time: int64(math.Float64bits(rows[c.few.width])), Value: v}, one.Mark(0))
+		if v := rest[t.input]; !missing(v) {
+			eventTime := int64(math.Float64bits(rest[gs.few.width]))
+			dst.Append(functions.Point{Time: eventTime, Value: v}, row.Mark(0))
 		}
 	}
 }
 
-// findStarts fills the input with the start times of counters, if the source has any.
-func (r *program) findStarts() {
-	slots := r.source.Starts
+// findStarts fills prog.starts, and the input with the start times, for the batch that is being evaluated. It does
+// nothing if the source has no start times.
+func (prog *program) findStarts() {
+	slots := prog.source.Starts
 	if slots == nil {
 		return
 	}
-	r.starts = append(r.starts[:0], r.In.Numbers[slots.Time]...)
-	for i, monotonic := range r.In.Numbers[slots.Monotonic] {
-		if missing(monotonic) {
-			r.starts[i] = nan
+	prog.starts = append(prog.starts[:0], prog.In.Numbers[slots.Time]...)
+	for row, monotonic := range prog.In.Numbers[slots.Monotonic] {
+		if missing(monotonic) { // the row is of a gauge, whose start time means nothing
+			prog.starts[row] = nan
 		}
 	}
-	r.numbers[r.plan.Starts] = r.starts
+	prog.numbers[prog.plan.Starts] = prog.starts
 }
 
-// presentStarts returns the start times of the values that are not missing, or nil if there are no start times.
+// presentStarts returns the entries of starts whose entry in values is not missing. It returns nil if starts is nil.
+// The result is valid until the next call.
 func (f *foldBuffer) presentStarts(starts, values []float64) []float64 {
 	if starts == nil {
 		return nil
@@ -59,18 +70,19 @@ func (f *foldBuffer) presentStarts(starts, values []float64) []float64 {
 	return f.presentStartsBuf
 }
 
-// trackValues is how many values the tracks of a state count against max_samples.
-func (s *inputState) trackValues() int64 {
-	if !s.hasTrack { // this much is inlined
+// trackValues returns how many values the tracks of an input count against max_samples. The loop is in a function of
+// its own, so that this one is inlined, and an input without tracks costs no call.
+func (in *inputState) trackValues() int64 {
+	if !in.hasTrack {
 		return 0
 	}
-	return s.countTrackValues()
+	return in.countTrackValues()
 }
 
-func (s *inputState) countTrackValues() (n int64) {
-	for _, a := range s.accumulators {
-		if t, ok := a.(functions.Track); ok {
-			n += t.Kept()
+func (in *inputState) countTrackValues() (n int64) {
+	for _, a := range in.accumulators {
+		if track, ok := a.(functions.Track); ok {
+			n += track.Kept()
 		}
 	}
 	return n
