@@ -298,7 +298,7 @@ func (f *foldBuffer) present(times []int64, values, rests []float64) ([]int64, [
 	f.presentValues = f.presentValues[:0]
 	f.presentRests = f.presentRests[:0]
 	for i, v := range values {
-		if !missing(v) {
+		if v == v { // This is !missing(v), whose call would make the function too large to be inlined.
 			f.presentTimes = append(f.presentTimes, times[i])
 			f.presentValues = append(f.presentValues, v)
 			if rests != nil {
