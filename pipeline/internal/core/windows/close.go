@@ -56,34 +56,48 @@ type operationReader struct {
 }
 
 func newEmitter(plan planner.Opened) emitter {
-	states, few := newInputStates(plan, len(plan.Inputs), len(plan.Inputs)+1, 2), functions.NewFew(plan.Operations)
-	c := emitter{
-		plan: plan, cutoffTime: math.MaxInt64, merged: newMerged(plan, few != nil), aggregates: newAggregateValues(plan),
-		emptyInput: states[0], scratchInput: states[1], few: few, untyped: plan.Untyped() != nil, follower: follower{plan: plan},
+	// These are two states with the accumulators of a field that has joined at run time.
+	states := newInputStates(plan, len(plan.Inputs), len(plan.Inputs)+1, 2)
+	few := functions.NewFew(plan.Operations)
+	canComputeFew := few != nil
+	em := emitter{
+		plan:         plan,
+		merged:       newMerged(plan, canComputeFew),
+		emptyInput:   states[0],
+		scratchInput: states[1],
+		few:          few,
+		aggregates:   newAggregateValues(plan),
+		untyped:      plan.Untyped() != nil,
+		follower:     follower{plan: plan},
+		cutoffTime:   math.MaxInt64,
 	}
 	for op, fn := range plan.Operations {
-		c.readers = append(c.readers, operationReader{fn.Value, plan.Slots[op]})
+		em.readers = append(em.readers, operationReader{fn.Value, plan.Slots[op]})
 	}
-	return c
+	return em
 }
 
-func (c *emitter) begin() {
-	c.unlisted = unlistedGroups{}
-	c.sorter.trim()
-	c.beginPage()
+func (em *emitter) begin() {
+	em.unlisted = unlistedGroups{}
+	em.sorter.trim()
+	em.beginPage()
 }
 
-func (c *emitter) beginPage() {
-	c.names.reset()
-	c.results, c.fields, c.values = c.results[:0], c.fields[:0], c.values[:0]
-	c.origins, c.shares, c.computedCount = c.origins[:0], c.shares[:0], 0
+func (em *emitter) beginPage() {
+	em.names.reset()
+	em.results = em.results[:0]
+	em.fields = em.fields[:0]
+	em.values = em.values[:0]
+	em.origins = em.origins[:0]
+	em.shares = em.shares[:0]
+	em.computedCount = 0
 }
 
 // ResetResults drops the results of the last commit.
-func (cs *Store) ResetResults() { cs.emitter.begin() }
+func (s *Store) ResetResults() { s.emitter.begin() }
 
 // Results are those of the commit that is being built.
-func (cs *Store) Results() []stream.Result { return cs.emitter.results }
+func (s *Store) Results() []stream.Result { return s.emitter.results }
 
 // Emission is what results of a shard have in common.
 type Emission struct {
@@ -102,176 +116,184 @@ type Emission struct {
 //
 // The schema of a sink is registered before Compute is called. So results have their values at once
 // if the schema depends on them: if an aggregate without a type may be anything but a number.
-func (cs *Store) Emit(of []*Panes, e Emission, from, to int64, most int) (results []stream.Result, through int64, all bool) {
-	c := &cs.emitter
-	if cs.schemaNeedsValues() {
-		defer func() { cs.Compute(len(c.results)) }()
+func (s *Store) Emit(of []*Panes, e Emission, from, to int64, most int) (results []stream.Result, through int64, all bool) {
+	em := &s.emitter
+	if s.schemaNeedsValues() {
+		defer func() { s.Compute(len(em.results)) }()
 	}
 	if e.Carry != nil {
-		c.follower.beginShard(e)
+		em.follower.beginShard(e)
 	}
-	first := len(c.results)
-	c.nextPane = c.nextPane[:0]
+	first := len(em.results)
+	em.nextPane = em.nextPane[:0]
 	for _, p := range of {
-		c.nextPane = append(c.nextPane, p.firstOpenAfter(from, cs.plan.Windows))
+		em.nextPane = append(em.nextPane, p.firstOpenAfter(from, s.plan.Windows))
 	}
 	through = from
 	for {
-		end, found := c.nextWindowEnd(of, through)
-		end, found = cs.nextEndWithEmpty(e, through, end, found)
+		end, found := em.nextWindowEnd(of, through)
+		end, found = s.nextEndWithEmpty(e, through, end, found)
 		if !found || end > to {
-			return c.results[first:], through, true
+			return em.results[first:], through, true
 		}
-		if len(c.results)-first >= most || cs.Unlisted() > 0 {
-			return c.results[first:], through, false
+		if len(em.results)-first >= most || s.Unlisted() > 0 {
+			return em.results[first:], through, false
 		}
-		cs.listWindow(of, e, end)
+		s.listWindow(of, e, end)
 		through = end
 	}
 }
 
 // nextWindowEnd gives the end of the first window after from that holds a record, and finds its
 // first pane in each partition.
-func (c *emitter) nextWindowEnd(of []*Panes, from int64) (end int64, found bool) {
-	w := c.plan.Windows
+func (em *emitter) nextWindowEnd(of []*Panes, from int64) (end int64, found bool) {
+	w := em.plan.Windows
 	for i, p := range of {
-		for c.nextPane[i] < len(p.open) && w.LastEnd(p.open[c.nextPane[i]].start) <= from {
-			c.nextPane[i]++
+		for em.nextPane[i] < len(p.open) && w.LastEnd(p.open[em.nextPane[i]].start) <= from {
+			em.nextPane[i]++
 		}
-		if c.nextPane[i] == len(p.open) {
+		if em.nextPane[i] == len(p.open) {
 			continue
 		}
-		if own := w.NextEnd(p.open[c.nextPane[i]].start, from); !found || own < end {
-			end, found = own, true
+		if own := w.NextEnd(p.open[em.nextPane[i]].start, from); !found || own < end {
+			end = own
+			found = true
 		}
 	}
 	return end, found
 }
 
 // listWindow adds the results of the window that ends at end, by group.
-func (cs *Store) listWindow(of []*Panes, e Emission, end int64) {
-	s, start := &cs.emitter.sorter, cs.plan.StartOf(end)
-	s.begin()
-	cs.emitter.inheritance = inheritance{}
+func (s *Store) listWindow(of []*Panes, e Emission, end int64) {
+	start := s.plan.StartOf(end)
+	st := &s.emitter.sorter
+	st.begin()
+	s.emitter.inheritance = inheritance{}
 	for i, p := range of {
-		for _, pn := range p.open[cs.emitter.nextPane[i]:] {
+		for _, pn := range p.open[s.emitter.nextPane[i]:] {
 			if pn.start >= end {
 				break
 			}
-			s.addRun(p.Source, pn.byGroup())
-			cs.emitter.inheritance.add(cs.plan, p.Source, pn)
+			st.addRun(p.Source, pn.byGroup())
+			s.emitter.inheritance.add(s.plan, p.Source, pn)
 		}
 	}
-	if end = min(end, cs.emitter.cutoffTime); e.Carry != nil {
-		cs.listCarriedWindow(e, start, end, s.sorted())
+	end = min(end, s.emitter.cutoffTime) // a partial result covers only the time so far (see EmitOpen)
+	if e.Carry != nil {
+		s.listCarriedWindow(e, start, end, st.sorted())
 		return
 	}
-	if len(cs.plan.Groups) == 0 {
-		cs.listResult(e, start, end, s.shares)
+	if len(s.plan.Groups) == 0 {
+		s.listResult(e, start, end, st.shares)
 		return
 	}
-	cs.listFirstPage(e, start, end, s.sorted())
+	s.listFirstPage(e, start, end, st.sorted())
 }
 
 // listResult adds the result of one group of a window.
-func (cs *Store) listResult(e Emission, start, end int64, shares []share) {
+func (s *Store) listResult(e Emission, start, end int64, shares []share) {
 	r := stream.Result{Sink: e.Sink, Key: e.Key, Shard: e.Shard, Start: start, End: end}
-	if len(cs.plan.Groups) > 0 {
-		r.Group, r.Key = cs.emitter.names.of(shares[0].state.group)
+	if len(s.plan.Groups) > 0 {
+		r.Group, r.Key = s.emitter.names.of(shares[0].state.group)
 	}
-	cs.emitter.addResult(&r, e.Fields, shares, nil)
+	s.emitter.addResult(&r, e.Fields, shares, nil)
 }
 
-func (c *emitter) addResult(r *stream.Result, fields [][]stream.Field, shares []share, carried []float64) {
-	for _, s := range shares {
-		r.Count += s.state.count
+func (em *emitter) addResult(r *stream.Result, fields [][]stream.Field, shares []share, carried []float64) {
+	for _, sh := range shares {
+		r.Count += sh.state.count
 	}
-	c.results = append(c.results, *r)
-	c.origins = append(c.origins, resultOrigin{len(c.shares), len(c.shares) + len(shares), fields, carried, c.inheritance.blanks})
-	c.shares = append(c.shares, shares...)
+	em.results = append(em.results, *r)
+	em.origins = append(em.origins, resultOrigin{len(em.shares), len(em.shares) + len(shares), fields, carried, em.inheritance.blanks})
+	em.shares = append(em.shares, shares...)
 }
 
 // Compute gives the first n results their values. Their windows must not have changed
 // since Emit.
-func (cs *Store) Compute(n int) {
-	for c := &cs.emitter; c.computedCount < n; c.computedCount++ {
-		c.compute(&c.results[c.computedCount], &c.origins[c.computedCount])
+func (s *Store) Compute(n int) {
+	for em := &s.emitter; em.computedCount < n; em.computedCount++ {
+		em.compute(&em.results[em.computedCount], &em.origins[em.computedCount])
 	}
 }
 
-func (c *emitter) compute(r *stream.Result, o *resultOrigin) {
-	c.merged.combine(c.plan, c.shares[o.from:o.to])
-	from := len(c.fields)
-	for s, fields := range o.fields {
-		c.fields = append(c.fields, c.operations(s, fields))
+func (em *emitter) compute(r *stream.Result, o *resultOrigin) {
+	em.merged.combine(em.plan, em.shares[o.from:o.to])
+	from := len(em.fields)
+	for source, fields := range o.fields {
+		em.fields = append(em.fields, em.operations(source, fields))
 	}
-	r.Fields, r.Aggregates = slices.Clip(c.fields[from:]), c.allocValues(len(c.plan.Aggregates))
+	r.Fields = slices.Clip(em.fields[from:])
+	r.Aggregates = em.allocValues(len(em.plan.Aggregates))
 	if o.carried != nil {
-		c.aggregates.carried = c.fillCarried(r, o.carried)
+		em.aggregates.carried = em.fillCarried(r, o.carried)
 	}
-	c.aggregates.compute(r, c.merged.inputs)
+	em.aggregates.compute(r, em.merged.inputs)
 	if o.blanks != nil {
-		c.blankLacking(r, o)
+		em.blankIncomplete(r, o)
 	}
 }
 
 // operations gives the operations of a source's fields. A field that the window does not have is
 // one without values.
-func (c *emitter) operations(source int, fields []stream.Field) []float64 {
-	all := c.allocValues(len(fields) * len(c.readers))
+func (em *emitter) operations(source int, fields []stream.Field) []float64 {
+	all := em.allocValues(len(fields) * len(em.readers))
 	for dst := all; len(fields) > 0; {
 		n := 1
-		if f := &fields[0]; source == c.merged.fewSource && f.Input >= len(c.plan.Inputs) && f.Input < c.merged.gathered.width {
-			n = c.readFew(dst, fields)
-		} else if s := c.merged.state(source, f); s != nil {
-			c.read(dst, s)
+		if f := &fields[0]; source == em.merged.fewSource && f.Input >= len(em.plan.Inputs) && f.Input < em.merged.gathered.width {
+			n = em.readFew(dst, fields)
+		} else if in := em.merged.fieldState(source, f); in != nil {
+			em.read(dst, in)
 		} else {
-			c.read(dst, &c.emptyInput)
+			em.read(dst, &em.emptyInput)
 		}
-		dst, fields = dst[n*len(c.readers):], fields[n:]
+		dst = dst[n*len(em.readers):]
+		fields = fields[n:]
 	}
 	return all
 }
 
 // allocValues gives memory for n values. If it has to make more, earlier results stay where they are.
-func (c *emitter) allocValues(n int) []float64 {
-	if len(c.values)+n > cap(c.values) {
-		c.values = make([]float64, 0, max(2*cap(c.values), n))
+func (em *emitter) allocValues(n int) []float64 {
+	if len(em.values)+n > cap(em.values) {
+		em.values = make([]float64, 0, max(2*cap(em.values), n))
 	}
-	from, to := len(c.values), len(c.values)+n
-	c.values = c.values[:to]
-	return c.values[from:to:to]
+	from := len(em.values)
+	to := from + n
+	em.values = em.values[:to]
+	return em.values[from:to:to]
 }
 
 // readFew computes the operations of the first fields from the gathered records, as far as their
 // inputs lie side by side. It gives how many fields these are.
-func (c *emitter) readFew(dst []float64, fields []stream.Field) int {
-	g, first, n := &c.merged.gathered, fields[0].Input, 1
+func (em *emitter) readFew(dst []float64, fields []stream.Field) int {
+	g := &em.merged.gathered
+	first := fields[0].Input
+	n := 1
 	for most := min(len(fields), g.width-first, functions.FewColumns); n < most && fields[n].Input == first+n; {
 		n++
 	}
-	c.few.Compute(dst, g.rows[first:], int(c.merged.count), g.stride(), n)
-	enough := max(c.plan.Spec.MinSample, 1)
+	em.few.Compute(dst, g.rows[first:], int(em.merged.count), g.stride(), n)
+	enough := max(em.plan.Spec.MinSample, 1)
 	for i := range n {
-		if c.few.Count(i) < enough { // too few values, or an infinite or extreme one
-			c.scratchInput.reset()
-			g.fold(&c.scratchInput, first+i, c.plan)
-			c.read(dst[i*len(c.readers):], &c.scratchInput)
+		if em.few.Count(i) < enough { // too few values, or an infinite or extreme one
+			em.scratchInput.reset()
+			g.fold(&em.scratchInput, first+i, em.plan)
+			em.read(dst[i*len(em.readers):], &em.scratchInput)
 		}
 	}
 	return n
 }
 
 // read reads the operations of a field from its state.
-func (c *emitter) read(dst []float64, s *inputState) {
-	if s.count < int64(c.plan.Spec.MinSample) {
-		for op := range c.readers {
-			dst[op] = operationValue(c.plan, s, op)
+func (em *emitter) read(dst []float64, in *inputState) {
+	if in.count < int64(em.plan.Spec.MinSample) {
+		for op := range em.readers {
+			dst[op] = operationValue(em.plan, in, op)
 		}
 		return
 	}
-	for op, r := range c.readers {
-		v, ok := r.value(s.accumulators[r.slot])
+	for op, r := range em.readers {
+		v, ok := r.value(in.accumulators[r.slot])
 		if !ok {
 			v = nan
 		}
@@ -280,35 +302,35 @@ func (c *emitter) read(dst []float64, s *inputState) {
 }
 
 // Forget drops the panes whose windows have all ended by closed.
-func (cs *Store) Forget(p *Panes, closed int64) {
+func (s *Store) Forget(p *Panes, closed int64) {
 	n := 0
-	for n < len(p.open) && cs.plan.LastEnd(p.open[n].start) <= closed {
+	for n < len(p.open) && s.plan.LastEnd(p.open[n].start) <= closed {
 		p.Held -= len(p.open[n].states)
-		cs.putPane(p.Source, p.open[n])
+		s.putPane(p.Source, p.open[n])
 		n++
 	}
 	p.open = slices.Delete(p.open, 0, n)
 }
 
 // Drop releases all panes of a partition.
-func (cs *Store) Drop(p *Panes) {
+func (s *Store) Drop(p *Panes) {
 	for _, pn := range p.open {
-		cs.putPane(p.Source, pn)
+		s.putPane(p.Source, pn)
 	}
 }
 
 // CountSamples gives how many values exact quantiles keep in the panes that begin no later than low,
 // and how many windows that end after closed have such a pane.
-func (cs *Store) CountSamples(of []*Panes, low, closed int64) (values int64, windows int) {
+func (s *Store) CountSamples(of []*Panes, low, closed int64) (values int64, windows int) {
 	var ends []int64
-	w := cs.plan.Windows
+	w := s.plan.Windows
 	for _, p := range of {
 		for _, pn := range p.open {
 			if pn.start > low {
 				break
 			}
-			for _, c := range pn.states {
-				values += c.samples()
+			for _, gs := range pn.states {
+				values += gs.samples()
 			}
 			for end := w.NextEnd(pn.start, closed); end <= w.LastEnd(pn.start); end = w.FirstEnd(end) {
 				ends = append(ends, end)

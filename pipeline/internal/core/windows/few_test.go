@@ -93,7 +93,7 @@ func TestFewRecordsGiveTheSameBits(t *testing.T) {
 	}
 }
 
-// bitsOf gives the bits of the results of all open windows.
+// filledBits gives the bits of the results of all open windows.
 func filledBits(f *filled, fields []stream.Field) string {
 	f.states.ResetResults()
 	results, _, _ := f.states.Emit(f.panes, Emission{Fields: [][]stream.Field{fields}}, stream.None, slices.Max(f.largest)+10e9, math.MaxInt)

@@ -6,55 +6,71 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file handles windows whose panes another version of the spec has begun (package shape).
+// This file handles windows with panes that an earlier version of the spec has begun. A pane is a stretch of event time
+// in one partition, and such panes come from a snapshot, which saves the open panes of a partition (see package shape).
+//
+// For example, a version that adds max(x) is deployed at 10:20, and continues the window from 10:00 to 11:00. The
+// restored pane has no accumulator for max(x), so that function sees only the records from 10:20 on. Its value would be
+// wrong for the window, and is left blank. The other values of the result are written as usual.
 
-// inheritance is what the panes of one window have inherited. It is zero for nearly all windows.
+// inheritance is what the panes of one window have inherited from earlier versions. It is zero for nearly all windows.
 type inheritance struct {
+	// bySource combines what the panes of each source have inherited. It is indexed by the position of the source.
 	bySource []shape.Inherited
-	blanks   *planner.Blanks
+	// blanks says which values of the window's results have to be left blank.
+	blanks *planner.Blanks
 }
 
-func (w *inheritance) add(plan planner.Opened, source int, pn *pane) {
+// add takes in what one pane of the window has inherited. source is the position of the source of its partition.
+func (inh *inheritance) add(plan planner.Opened, source int, pn *pane) {
 	if pn.inherited == nil {
 		return
 	}
-	if w.bySource == nil {
-		w.bySource = make([]shape.Inherited, len(plan.Sources))
+	if inh.bySource == nil {
+		inh.bySource = make([]shape.Inherited, len(plan.Sources))
 	}
-	w.bySource[source] = w.bySource[source].With(*pn.inherited)
-	w.blanks = plan.Blanks(w.bySource)
+	inh.bySource[source] = inh.bySource[source].With(*pn.inherited)
+	inh.blanks = plan.Blanks(inh.bySource)
 }
 
-func (w *inheritance) maxGap() (gap int64) {
-	for _, inherited := range w.bySource {
+// maxGap returns the largest max_gap, in ns, with which an earlier version has dropped samples of counters and gauges
+// in these panes. It returns 0 if none was larger than the plan's own.
+func (inh *inheritance) maxGap() int64 {
+	var gap int64
+	for _, inherited := range inh.bySource {
 		gap = max(gap, inherited.MaxGap)
 	}
 	return gap
 }
 
-// blankLacking removes the values of a result that would be of a part of its window.
-func (c *emitter) blankLacking(r *stream.Result, o *resultOrigin) {
-	ops := len(c.plan.Operations)
+// blankIncomplete removes the values of a result that would cover only a part of the records of its window.
+// origin.blanks says which these are, and must not be nil.
+func (em *emitter) blankIncomplete(r *stream.Result, origin *resultOrigin) {
+	// r.Fields has a list for each source, with all operations of one field after the other.
+	operations := len(em.plan.Operations)
 	for source, values := range r.Fields {
 		for i := range values {
-			if o.blanks.Operation(source, &o.fields[source][i/ops], i%ops) {
+			field := &origin.fields[source][i/operations]
+			if origin.blanks.Operation(source, field, i%operations) {
 				values[i] = nan
 			}
 		}
 	}
 	for i := range r.Aggregates {
-		if !o.blanks.Aggregate(i) {
+		if !origin.blanks.Aggregate(i) {
 			continue
 		}
-		if r.Aggregates[i] = nan; r.Strings != nil {
+		r.Aggregates[i] = nan
+		if r.Strings != nil {
 			r.Strings[i] = nil
 		}
 	}
 }
 
-// Describe returns the description for a snapshot of a partition.
-func (cs *Store) Describe(p *Panes) shape.Description {
-	d := shape.Description{Shape: cs.plan.Shape(p.Source), Panes: map[int64]shape.Inherited{}}
+// Describe returns the description that is stored with a snapshot of a partition. It says which accumulators the group
+// states have, and what each pane has inherited, so that this is still known after the next restart.
+func (s *Store) Describe(p *Panes) shape.Description {
+	d := shape.Description{Shape: s.plan.Shape(p.Source), Panes: map[int64]shape.Inherited{}}
 	for _, pn := range p.open {
 		if pn.inherited != nil {
 			d.Panes[pn.start] = *pn.inherited

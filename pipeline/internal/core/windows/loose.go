@@ -27,108 +27,116 @@ func (l *Loose) Held() bool { return l.state != nil }
 // Samples is how many values it counts against max_samples.
 func (l *Loose) Samples() int64 {
 	n := l.state.samples()
-	for _, c := range l.others {
-		n += seriesOverhead + c.samples()
+	for _, gs := range l.others {
+		n += seriesOverhead + gs.samples()
 	}
 	return n
 }
 
 // AccumulateLoose is like Accumulate. stateOf is asked once for each series, with the id of its group and the time
 // of its first row. It returns nil if max_groups refuses the group. Without group_by the id is "".
-func (cs *Store) AccumulateLoose(p *Panes, b *stream.Batch, rows Selection, stateOf func(id string, at int64) *Loose) []Refusal {
-	r, d := cs.programs[p.Source], &cs.grouper
-	if len(r.groups) == 0 {
+func (s *Store) AccumulateLoose(p *Panes, b *stream.Batch, rows Selection, stateOf func(id string, at int64) *Loose) []Refusal {
+	prog := s.programs[p.Source]
+	gr := &s.grouper
+	if len(prog.groups) == 0 {
 		at := b.Times[rows.At(0)]
 		l := stateOf("", at)
-		cs.stateInLoose(p, l, nil, at)
+		s.stateInLoose(p, l, nil, at)
 		for k := range rows.Length() {
 			l.cover(b.Times[rows.At(k)])
 		}
-		cs.foldIntoState(l.state, r, b, rows)
+		s.foldIntoState(l.state, prog, b, rows)
 		return nil
 	}
-	d.begin(rows.Length(), cs.Held)
-	for k := range d.placeOfRow {
+	gr.begin(rows.Length(), s.Held)
+	for k := range gr.placeOfRow {
 		i := rows.At(k)
-		at, reason := cs.loosePlaceOf(p, r.groupKey(&d.keyBuf, i), b.Times[i], stateOf)
-		if d.placeOfRow[k] = at; at == noGroup {
-			d.refused = append(d.refused, Refusal{i, reason})
+		place, reason := s.loosePlaceOf(p, prog.groupKey(&gr.keyBuf, i), b.Times[i], stateOf)
+		gr.placeOfRow[k] = place
+		if place == noGroup {
+			gr.refused = append(gr.refused, Refusal{i, reason})
 			continue
 		}
-		d.counts[at]++
-		cs.looseByPlace[at].cover(b.Times[i])
+		gr.counts[place]++
+		s.looseByPlace[place].cover(b.Times[i])
 	}
-	if len(d.ranges) > 0 {
-		cs.fold(d.ranges, r, b, d.sort(rows))
+	if len(gr.ranges) > 0 {
+		s.fold(gr.ranges, prog, b, gr.sort(rows))
 	}
-	clear(cs.looseByPlace)
-	cs.looseByPlace = cs.looseByPlace[:0]
-	return d.refused
+	clear(s.looseByPlace)
+	s.looseByPlace = s.looseByPlace[:0]
+	return gr.refused
 }
 
 // loosePlaceOf is like groupOf.
-func (cs *Store) loosePlaceOf(p *Panes, key []byte, at int64, stateOf func(string, int64) *Loose) (int32, string) {
-	d := &cs.grouper
-	if len(key) > d.maxKeyLength {
-		return noGroup, d.tooLongReason
+func (s *Store) loosePlaceOf(p *Panes, key []byte, at int64, stateOf func(string, int64) *Loose) (int32, string) {
+	gr := &s.grouper
+	if len(key) > gr.maxKeyLength {
+		return noGroup, gr.tooLongReason
 	}
-	g := d.index.groupOf(key)
-	if !d.hasPlace(g) {
-		l := stateOf(cs.groupPrefix(string(g.id)), at)
+	g := gr.index.groupOf(key)
+	if !gr.hasPlace(g) {
+		l := stateOf(s.groupPrefix(string(g.id)), at)
 		if l == nil {
-			return noGroup, d.tooManyReason
+			return noGroup, gr.tooManyReason
 		}
-		d.givePlace(g)
-		cs.looseByPlace = append(cs.looseByPlace, l)
-		d.ranges, d.counts = append(d.ranges, groupRows{state: cs.stateInLoose(p, l, g, at)}), append(d.counts, 0)
+		gr.givePlace(g)
+		s.looseByPlace = append(s.looseByPlace, l)
+		gs := s.stateInLoose(p, l, g, at)
+		gr.ranges = append(gr.ranges, groupRows{state: gs})
+		gr.counts = append(gr.counts, 0)
 	}
 	return g.place, ""
 }
 
 // stateInLoose returns the state of a series in l, and makes it if there is none. at is the time of its first record.
-func (cs *Store) stateInLoose(p *Panes, l *Loose, g *group, at int64) *groupState {
+func (s *Store) stateInLoose(p *Panes, l *Loose, g *group, at int64) *groupState {
 	if !l.Held() {
-		*l = Loose{First: at, Last: at, share: share{p.Source, cs.newLooseState(p, g)}}
+		*l = Loose{First: at, Last: at, share: share{p.Source, s.newLooseState(p, g)}}
 	}
 	if l.state.group.is(g) {
 		return l.state
 	}
-	i, found := slices.BinarySearchFunc(l.others, g.id, func(c *groupState, id groupID) int { return cmp.Compare(c.group.id, id) })
+	i, found := slices.BinarySearchFunc(l.others, g.id, func(gs *groupState, id groupID) int { return cmp.Compare(gs.group.id, id) })
 	if !found {
-		l.others = slices.Insert(l.others, i, cs.newLooseState(p, g))
-		cs.Samples += seriesOverhead
+		l.others = slices.Insert(l.others, i, s.newLooseState(p, g))
+		s.Samples += seriesOverhead
 	}
 	return l.others[i]
 }
 
-func (cs *Store) newLooseState(p *Panes, g *group) *groupState {
-	c := cs.getState(cs.programs[p.Source].width)
-	c.group = g
+func (s *Store) newLooseState(p *Panes, g *group) *groupState {
+	gs := s.getState(s.programs[p.Source].width)
+	gs.group = g
 	p.Held++
-	return c
+	return gs
 }
 
-func (l *Loose) cover(at int64) { l.First, l.Last = min(l.First, at), max(l.Last, at) }
+func (l *Loose) cover(at int64) {
+	l.First = min(l.First, at)
+	l.Last = max(l.Last, at)
+}
 
 // Release takes the group states back, if there are any. The times stay.
-func (cs *Store) Release(p *Panes, l *Loose) {
+func (s *Store) Release(p *Panes, l *Loose) {
 	if !l.Held() {
 		return
 	}
-	cs.putState(l.source, l.state)
-	for _, c := range l.others {
-		cs.putState(l.source, c)
+	s.putState(l.source, l.state)
+	for _, gs := range l.others {
+		s.putState(l.source, gs)
 	}
-	cs.Samples -= seriesOverhead * int64(len(l.others))
+	s.Samples -= seriesOverhead * int64(len(l.others))
 	p.Held -= 1 + len(l.others)
-	l.state, l.others = nil, nil
+	l.state = nil
+	l.others = nil
 }
 
 // OverflowLoose is like Overflow, for a pane that has so many groups. has reports whether a group is among them.
-func (cs *Store) OverflowLoose(p *Panes, groups int, rows []int32, has func(id string) bool) (row int32, reason string) {
+func (s *Store) OverflowLoose(p *Panes, groups int, rows []int32, has func(id string) bool) (row int32, reason string) {
 	counted := map[string]bool{} // several series may have one new group
-	return cs.overflow(p, groups, rows, func(g *group) bool {
-		id := cs.groupPrefix(string(g.id))
+	return s.overflow(p, groups, rows, func(g *group) bool {
+		id := s.groupPrefix(string(g.id))
 		known := counted[id] || has(id)
 		if !known {
 			counted[id] = true
@@ -138,23 +146,23 @@ func (cs *Store) OverflowLoose(p *Panes, groups int, rows []int32, has func(id s
 }
 
 // EmitLoose adds the result of some states of one group, as Emit does, and returns it. BeginInside comes first.
-func (cs *Store) EmitLoose(e Emission, start, end int64, states []*Loose) *stream.Result {
-	c := &cs.emitter
-	c.sorter.begin()
+func (s *Store) EmitLoose(e Emission, start, end int64, states []*Loose) *stream.Result {
+	em := &s.emitter
+	em.sorter.begin()
 	for _, l := range states {
-		c.sorter.shares = append(c.sorter.shares, l.share)
+		em.sorter.shares = append(em.sorter.shares, l.share)
 		for _, other := range l.others {
-			c.sorter.shares = append(c.sorter.shares, share{l.source, other})
+			em.sorter.shares = append(em.sorter.shares, share{l.source, other})
 		}
 	}
-	if cs.plan.FollowsInside {
-		slices.SortStableFunc(c.sorter.shares, func(a, b share) int { return a.state.compare(b.state) })
-		cs.listInsideWindow(e, start, end, c.sorter.shares)
+	if s.plan.FollowsInside {
+		slices.SortStableFunc(em.sorter.shares, func(a, b share) int { return a.state.compare(b.state) })
+		s.listInsideWindow(e, start, end, em.sorter.shares)
 	} else {
-		cs.listResult(e, start, end, c.sorter.shares)
+		s.listResult(e, start, end, em.sorter.shares)
 	}
-	if cs.schemaNeedsValues() {
-		cs.Compute(len(c.results))
+	if s.schemaNeedsValues() {
+		s.Compute(len(em.results))
 	}
-	return &c.results[len(c.results)-1]
+	return &em.results[len(em.results)-1]
 }

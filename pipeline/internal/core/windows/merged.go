@@ -5,136 +5,174 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// mergedGroup is one group of one window: the sum of its states in all panes and partitions. If all
-// of its records are few, and of one source, the fields of that source have no states: their
-// operations are computed of the gathered records.
-type mergedGroup struct {
-	count         int64
-	fewSource     int            // the source of the gathered records; none if fields have states
-	canComputeFew bool           // operations can be computed of gathered records
-	inputs        []inputState   // the inputs of the plan, with the records of all sources
-	joined        [][]inputState // of fields that joined, by source
-	joinedBuf     [][]inputState // the memory of joined
-	inputsBuf     []inputState   // the memory of inputs
+// This file merges the shares of one result: the states that its group has in all panes (stretches of event time) of
+// the window, and in all partitions. A group state either keeps its few records as they are, or has folded them into
+// accumulators. Merging never changes a state, because overlapping windows and an aborted commit read it again.
+//
+// An input is a column of values that are aggregated. The plan's own inputs, such as the arguments of aggregates, come
+// first, and all sources feed them. They are followed by the fields that have joined at run time, when a schema or a
+// record showed them. Each source numbers its own fields, so these are merged source by source. The width of a state is
+// its number of inputs. An operation is a statistic that the spec asks for of each field, such as mean.
 
-	gathered gatheredRecords
-}
-
-func newMerged(p planner.Opened, direct bool) mergedGroup {
-	return mergedGroup{
-		canComputeFew: direct,
-		joined:        make([][]inputState, len(p.Sources)), joinedBuf: make([][]inputState, len(p.Sources)),
-		inputsBuf: newInputStates(p, 0, len(p.Inputs), 1), gathered: gatheredRecords{hasRests: p.HasRests()},
-	}
-}
-
-// share is a group state and the source of its partition.
+// share is a group state that counts in a result, and the position of its partition's source in the spec.
 type share struct {
 	source int
 	state  *groupState
 }
 
-// noSource is a source that no record has.
+// noSource is the position of no source.
 const noSource = -1
 
-// combine makes t the total of shares, in their order. The total is valid until the next call.
-func (t *mergedGroup) combine(plan planner.Opened, shares []share) {
-	if t.fewSource = noSource; len(shares) == 0 { // a window without records
-		t.reset()
+// mergedGroup is the sum of the shares of one result. It is used again for each result.
+type mergedGroup struct {
+	// count is the number of records in all shares.
+	count int64
+	// inputs has the states of the plan's own inputs. joined has those of the fields that have joined, by source and
+	// then by input - len(inputs). They are in inputsBuf and joinedBuf, or else they are the accumulators of the only
+	// share.
+	inputs    []inputState
+	joined    [][]inputState
+	inputsBuf []inputState
+	joinedBuf [][]inputState
+
+	// canComputeFew is true if all operations of the plan can be computed directly from few records (see
+	// functions.Few).
+	canComputeFew bool
+	// fewSource is noSource, unless that shortcut applies, because all shares have few records and the same source. It
+	// is then that source. Its fields have no states in joined, and the caller computes their operations from gathered.
+	fewSource int
+	// gathered has a copy of the few records of several shares.
+	gathered gatheredRecords
+}
+
+func newMerged(plan planner.Opened, canComputeFew bool) mergedGroup {
+	return mergedGroup{
+		joined:        make([][]inputState, len(plan.Sources)),
+		inputsBuf:     newInputStates(plan, 0, len(plan.Inputs), 1),
+		joinedBuf:     make([][]inputState, len(plan.Sources)),
+		canComputeFew: canComputeFew,
+		gathered:      gatheredRecords{hasRests: plan.HasRests()},
+	}
+}
+
+// combine makes m the sum of shares, which is valid until the next call. The shares are merged in the given order, on
+// which the bits of the result can depend.
+func (m *mergedGroup) combine(plan planner.Opened, shares []share) {
+	m.fewSource = noSource
+	if len(shares) == 0 { // a window without records
+		m.reset()
 		return
 	}
-	fixed, c := len(plan.Inputs), shares[0].state
-	if len(shares) == 1 && c.folded != nil { // a single one is used as it is
-		clear(t.joined)
-		t.count, t.inputs, t.joined[shares[0].source] = c.count, c.folded.inputs[:fixed], c.folded.inputs[fixed:]
+
+	// The accumulators of a single share are read where they are, without a copy.
+	first := shares[0].state
+	if len(shares) == 1 && first.folded != nil {
+		ownInputs := len(plan.Inputs)
+		clear(m.joined)
+		m.count = first.count
+		m.inputs = first.folded.inputs[:ownInputs]
+		m.joined[shares[0].source] = first.folded.inputs[ownInputs:]
 		return
 	}
-	if t.canComputeFew && c.folded == nil && countAlike(shares) == len(shares) {
-		t.gather(plan, shares)
+
+	if m.canComputeFew && first.folded == nil && countAlike(shares) == len(shares) {
+		m.gatherFew(plan, shares)
 		return
 	}
-	t.reset()
+
+	m.reset()
 	for len(shares) > 0 {
 		n := countAlike(shares)
-		t.add(plan, shares[0].source, shares[:n])
+		m.addAlike(plan, shares[0].source, shares[:n])
 		shares = shares[n:]
 	}
 }
 
-// gather gathers the records of shares that are alike. Only the plan's own inputs get states.
-func (t *mergedGroup) gather(plan planner.Opened, shares []share) {
-	clear(t.joined)
-	t.count, t.inputs, t.fewSource = 0, t.inputsBuf, shares[0].source
+// gatherFew makes m the sum of shares that all have few records and the same source. It copies their records to
+// m.gathered, and folds only the plan's own inputs into accumulators.
+func (m *mergedGroup) gatherFew(plan planner.Opened, shares []share) {
+	clear(m.joined)
+	m.count = 0
+	m.inputs = m.inputsBuf
+	m.fewSource = shares[0].source
 	width := 0
 	for i := range shares {
-		t.count += shares[i].state.count
+		m.count += shares[i].state.count
 		width = max(width, shares[i].state.few.width)
 	}
-	t.gathered.load(width, shares)
-	for i := range t.inputs {
-		t.inputs[i].reset()
-		t.gathered.fold(&t.inputs[i], i, plan)
+	m.gathered.load(width, shares)
+	for input := range m.inputs {
+		m.inputs[input].reset()
+		m.gathered.fold(&m.inputs[input], input, plan)
 	}
 }
 
-// countAlike is how many shares from the first on can be added together: those of the same source
-// that have few records. It is 1 if the first one has sums.
+// countAlike returns how many shares in a row, from the first one on, can be added in one step. These are the shares
+// that have few records and the source of the first. If the first one has accumulators, it is added alone.
 func countAlike(shares []share) int {
+	first := shares[0]
+	if first.state.folded != nil {
+		return 1
+	}
 	n := 1
-	for shares[0].state.folded == nil && n < len(shares) && shares[n].state.folded == nil && shares[n].source == shares[0].source {
+	for n < len(shares) && shares[n].state.folded == nil && shares[n].source == first.source {
 		n++
 	}
 	return n
 }
 
-// add adds shares that are alike: the records of all, or the sums of one.
-func (t *mergedGroup) add(plan planner.Opened, source int, shares []share) {
+// addAlike adds shares of one source to m: either a single one with accumulators, or any number with few records.
+func (m *mergedGroup) addAlike(plan planner.Opened, source int, shares []share) {
 	width := 0
-	for _, s := range shares {
-		t.count += s.state.count
-		width = max(width, s.state.width())
+	for _, sh := range shares {
+		m.count += sh.state.count
+		width = max(width, sh.state.width())
 	}
-	if have := len(t.inputs) + len(t.joinedBuf[source]); have < width {
-		t.joinedBuf[source] = append(t.joinedBuf[source], newInputStates(plan, have, width, 1)...)
+	// The shares may have fields that no earlier result had.
+	if have := len(m.inputs) + len(m.joinedBuf[source]); have < width {
+		m.joinedBuf[source] = append(m.joinedBuf[source], newInputStates(plan, have, width, 1)...)
 	}
-	t.joined[source] = t.joinedBuf[source]
-	if c := shares[0].state; c.folded != nil {
-		for i := range width {
-			t.input(source, i).merge(&c.folded.inputs[i])
+	m.joined[source] = m.joinedBuf[source]
+
+	if folded := shares[0].state.folded; folded != nil {
+		for input := range width {
+			m.input(source, input).merge(&folded.inputs[input])
 		}
 		return
 	}
-	t.gathered.load(width, shares)
-	for i := range width {
-		t.gathered.fold(t.input(source, i), i, plan)
+	m.gathered.load(width, shares)
+	for input := range width {
+		m.gathered.fold(m.input(source, input), input, plan)
 	}
 }
 
-func (t *mergedGroup) reset() {
-	t.count, t.inputs = 0, t.inputsBuf
-	for i := range t.inputsBuf {
-		t.inputsBuf[i].reset()
+// reset empties m, and points inputs and joined to its own accumulators.
+func (m *mergedGroup) reset() {
+	m.count = 0
+	m.inputs = m.inputsBuf
+	for i := range m.inputsBuf {
+		m.inputsBuf[i].reset()
 	}
-	for s, states := range t.joinedBuf {
+	for source, states := range m.joinedBuf {
 		for i := range states {
 			states[i].reset()
 		}
-		t.joined[s] = states
+		m.joined[source] = states
 	}
 }
 
-// state is the state of a field of a source; nil if no group state had the field.
-func (t *mergedGroup) state(source int, f *stream.Field) *inputState {
-	if f.Input >= len(t.inputs)+len(t.joined[source]) {
+// fieldState returns the state of a field of a source. It returns nil if m has none, because no share had the field.
+func (m *mergedGroup) fieldState(source int, field *stream.Field) *inputState {
+	if field.Input >= len(m.inputs)+len(m.joined[source]) {
 		return nil
 	}
-	return t.input(source, f.Input)
+	return m.input(source, field.Input)
 }
 
-// input is the state of an input of a source.
-func (t *mergedGroup) input(source, i int) *inputState {
-	if fixed := len(t.inputs); i >= fixed {
-		return &t.joined[source][i-fixed]
+// input returns the state of an input of a source, which m must have.
+func (m *mergedGroup) input(source, input int) *inputState {
+	if ownInputs := len(m.inputs); input >= ownInputs {
+		return &m.joined[source][input-ownInputs]
 	}
-	return &t.inputs[i]
+	return &m.inputs[input]
 }

@@ -17,48 +17,51 @@ type unlistedGroups struct {
 // ListInPages lets Emit stop in a window that has more than MostResults groups. The caller has to get
 // the others from NextPage. Plans with exact quantiles go on listing all: computing these can
 // take longer than a transaction may. So do plans with updates, which list each result twice.
-func (cs *Store) ListInPages() {
-	cs.inPages = cs.plan.ExactQuantiles() == "" && !cs.plan.Spec.Updates.Enabled()
+func (s *Store) ListInPages() {
+	s.inPages = s.plan.ExactQuantiles() == "" && !s.plan.Spec.Updates.Enabled()
 }
 
 // Unlisted is how many results follow those that were listed. They have the window and the sink of
 // the last one.
-func (cs *Store) Unlisted() int { return cs.emitter.unlisted.results }
+func (s *Store) Unlisted() int { return s.emitter.unlisted.results }
 
 // NextPage lists more of the unlisted results, and Compute counts from the first of them. Earlier results
 // must have been used by now: those that Emit listed lose their values, and those of the last page are gone.
-func (cs *Store) NextPage() []stream.Result {
-	c := &cs.emitter
-	u := &c.unlisted
+func (s *Store) NextPage() []stream.Result {
+	em := &s.emitter
+	u := &em.unlisted
 	if !u.paged {
-		u.paged, c.results = true, make([]stream.Result, 0, min(u.results, cs.MostResults()))
+		u.paged = true
+		em.results = make([]stream.Result, 0, min(u.results, s.MostResults()))
 	}
-	c.beginPage()
-	u.shares = cs.listGroups(u.Emission, u.start, u.end, u.shares, cs.MostResults())
-	u.results -= len(c.results)
-	return c.results
+	em.beginPage()
+	u.shares = s.listGroups(u.Emission, u.start, u.end, u.shares, s.MostResults())
+	u.results -= len(em.results)
+	return em.results
 }
 
 // listFirstPage adds the results of a window, or its first page. The shares are in the order of their groups.
-func (cs *Store) listFirstPage(e Emission, start, end int64, shares []share) {
-	c, most := &cs.emitter, len(shares)
-	if cs.inPages && !cs.schemaNeedsValues() { // else the schema of the sink depends on all of them
-		most = cs.MostResults()
+func (s *Store) listFirstPage(e Emission, start, end int64, shares []share) {
+	em := &s.emitter
+	most := len(shares)
+	if s.inPages && !s.schemaNeedsValues() { // else the schema of the sink depends on all of them
+		most = s.MostResults()
 	}
-	if shares = cs.listGroups(e, start, end, shares, most); len(shares) == 0 {
+	shares = s.listGroups(e, start, end, shares, most)
+	if len(shares) == 0 {
 		return
 	}
-	c.unlisted = unlistedGroups{Emission: e, start: start, end: end, shares: shares}
+	em.unlisted = unlistedGroups{Emission: e, start: start, end: end, shares: shares}
 	for ; len(shares) > 0; shares = shares[countFirstGroup(shares):] {
-		c.unlisted.results++
+		em.unlisted.results++
 	}
 }
 
 // listGroups adds the results of the first groups, and returns the shares of the others.
-func (cs *Store) listGroups(e Emission, start, end int64, shares []share, most int) []share {
+func (s *Store) listGroups(e Emission, start, end int64, shares []share, most int) []share {
 	for ; len(shares) > 0 && most > 0; most-- {
 		n := countFirstGroup(shares)
-		cs.listResult(e, start, end, shares[:n])
+		s.listResult(e, start, end, shares[:n])
 		shares = shares[n:]
 	}
 	return shares

@@ -24,7 +24,7 @@ func (p *Panes) findSpan(span *stream.Span) (*pane, int) {
 
 // spanPane returns the pane of a span, which needs the records from an offset on. Those of different
 // spans may come out of the order of their offsets.
-func (cs *Store) spanPane(p *Panes, span *stream.Span, offset int64) *pane {
+func (s *Store) spanPane(p *Panes, span *stream.Span, offset int64) *pane {
 	pn, i := p.findSpan(span)
 	if pn != nil {
 		return pn
@@ -32,7 +32,7 @@ func (cs *Store) spanPane(p *Panes, span *stream.Span, offset int64) *pane {
 	if i < len(p.open) {
 		offset = min(offset, p.open[i].neededOffset)
 	}
-	pn = cs.getPane(span.End-1, offset)
+	pn = s.getPane(span.End-1, offset)
 	pn.span = span
 	p.open = slices.Insert(p.open, i, pn)
 	for i--; i >= 0 && p.open[i].neededOffset > offset; i-- {
@@ -42,27 +42,27 @@ func (cs *Store) spanPane(p *Panes, span *stream.Span, offset int64) *pane {
 }
 
 // AccumulateIn is Accumulate for rows of one span.
-func (cs *Store) AccumulateIn(p *Panes, b *stream.Batch, span *stream.Span, rows Selection) []Refusal {
-	pn := cs.spanPane(p, span, b.Offsets[rows.At(0)])
-	alone := &cs.spanPanes
+func (s *Store) AccumulateIn(p *Panes, b *stream.Batch, span *stream.Span, rows Selection) []Refusal {
+	pn := s.spanPane(p, span, b.Offsets[rows.At(0)])
+	alone := &s.spanPanes
 	*alone = Panes{ID: p.ID, Source: p.Source, open: append(alone.open[:0], pn)}
-	refused := cs.Accumulate(alone, b, pn.start, rows)
+	refused := s.Accumulate(alone, b, pn.start, rows)
 	p.Held += alone.Held
 	return refused
 }
 
 // AppendMatch appends the values by which a row of the batch that was evaluated last is matched with spans.
-func (cs *Store) AppendMatch(dst []byte, p *Panes, row int) []byte {
-	r := cs.programs[p.Source]
-	for _, g := range r.source.Matches {
-		dst = appendPart(dst, r.GroupValue(g, p.ID, row))
+func (s *Store) AppendMatch(dst []byte, p *Panes, row int) []byte {
+	prog := s.programs[p.Source]
+	for _, g := range prog.source.Matches {
+		dst = appendPart(dst, prog.GroupValue(g, p.ID, row))
 	}
 	return dst
 }
 
 // AppendMatchOf appends what AppendMatch does for the rows that belong to a span.
-func (cs *Store) AppendMatchOf(dst []byte, span *stream.Span) []byte {
-	for _, kept := range cs.plan.Spans.Matched {
+func (s *Store) AppendMatchOf(dst []byte, span *stream.Span) []byte {
+	for _, kept := range s.plan.Spans.Matched {
 		dst = appendPart(dst, span.Kept[kept])
 	}
 	return dst
@@ -75,59 +75,66 @@ func appendPart(dst, value []byte) []byte {
 
 // EmitSpans is Emit for spans, which are in their order. Those without records have a result if empty is
 // set. through is None if it stops before the first.
-func (cs *Store) EmitSpans(of []*Panes, e Emission, spans []*stream.Span, empty func(*stream.Span) bool, most int) (results []stream.Result, through int64, all bool) {
-	c := &cs.emitter
-	if cs.schemaNeedsValues() {
-		defer func() { cs.Compute(len(c.results)) }()
+func (s *Store) EmitSpans(
+	of []*Panes, e Emission, spans []*stream.Span, empty func(*stream.Span) bool, most int,
+) (results []stream.Result, through int64, all bool) {
+	em := &s.emitter
+	if s.schemaNeedsValues() {
+		defer func() { s.Compute(len(em.results)) }()
 	}
-	cs.BeginInside(e)
-	first, through := len(c.results), int64(stream.None)
+	s.BeginInside(e)
+	first := len(em.results)
+	through = stream.None
 	for _, span := range spans {
-		if span.End > through && len(c.results)-first >= most {
-			return c.results[first:], through, false
+		if span.End > through && len(em.results)-first >= most {
+			return em.results[first:], through, false
 		}
-		from := len(c.results)
-		if cs.listSpan(of, e, span); len(c.results) == from && empty(span) {
-			cs.listEmptySpan(e, span)
+		from := len(em.results)
+		s.listSpan(of, e, span)
+		hasRecords := len(em.results) > from
+		if !hasRecords && empty(span) {
+			s.listEmptySpan(e, span)
 		}
-		for i := from; i < len(c.results) && len(span.Kept) > 0; i++ {
-			r := &c.results[i]
+		for i := from; i < len(em.results) && len(span.Kept) > 0; i++ {
+			r := &em.results[i]
 			r.Group = slices.Concat(span.Kept, r.Group)
 			r.Key = string(stream.GroupKey(r.Group))
 		}
 		through = span.End
 	}
-	return c.results[first:], through, true
+	return em.results[first:], through, true
 }
 
 // listSpan adds the results of a span, by group.
-func (cs *Store) listSpan(of []*Panes, e Emission, span *stream.Span) {
-	s := &cs.emitter.sorter
-	s.begin()
+func (s *Store) listSpan(of []*Panes, e Emission, span *stream.Span) {
+	st := &s.emitter.sorter
+	st.begin()
 	for _, p := range of {
 		if pn, _ := p.findSpan(span); pn != nil && len(pn.states) > 0 {
-			s.addRun(p.Source, pn.byGroup())
+			st.addRun(p.Source, pn.byGroup())
 		}
 	}
 	switch {
-	case len(s.shares) == 0:
-	case cs.plan.FollowsInside:
-		cs.listInsideWindow(e, span.Start, span.End, s.sorted())
-	case len(cs.plan.Groups) == 0:
-		cs.listResult(e, span.Start, span.End, s.shares)
+	case len(st.shares) == 0:
+	case s.plan.FollowsInside:
+		s.listInsideWindow(e, span.Start, span.End, st.sorted())
+	case len(s.plan.Groups) == 0:
+		s.listResult(e, span.Start, span.End, st.shares)
 	default:
-		cs.listGroups(e, span.Start, span.End, s.sorted(), len(s.shares))
+		s.listGroups(e, span.Start, span.End, st.sorted(), len(st.shares))
 	}
 }
 
 // listEmptySpan adds a result without records. Its group values are null.
-func (cs *Store) listEmptySpan(e Emission, span *stream.Span) {
-	c := &cs.emitter
+func (s *Store) listEmptySpan(e Emission, span *stream.Span) {
+	em := &s.emitter
 	r := stream.Result{Sink: e.Sink, Key: e.Key, Shard: e.Shard, Start: span.Start, End: span.End}
-	if n := len(cs.plan.Groups); n > 0 {
+	if n := len(s.plan.Groups); n > 0 {
 		r.Group = make([]stream.GroupValue, n)
 		r.Key = string(stream.GroupKey(r.Group))
 	}
-	c.results = append(c.results, r)
-	c.origins = append(c.origins, resultOrigin{from: len(c.shares), to: len(c.shares), fields: e.Fields, carried: c.emptySeriesValues()})
+	em.results = append(em.results, r)
+	carried := em.emptySeriesValues()
+	origin := resultOrigin{from: len(em.shares), to: len(em.shares), fields: e.Fields, carried: carried}
+	em.origins = append(em.origins, origin)
 }
