@@ -10,49 +10,77 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
 )
 
-// This file computes the results of closed windows, and releases their panes. The engine decides
-// when a window closes (engine/watermark.go).
+// This file lists the results of closed windows, and releases their panes after the commit. The engine decides when a
+// window closes (see engine/watermark.go). The values of the results are filled in later (see compute.go).
+//
+// A pane is a stretch of event time that no window boundary divides, and a shard is the partitions that are aggregated
+// together. A result is made of shares: the states that its group has in all panes of the window, in all partitions of
+// the shard. Committed-through is the time up to which windows are final. Times are event times in ns.
+//
+// For example, take windows of 20 s that advance by 10 s, with records in the panes [10, 20), [20, 30) and [60, 70).
+// Committed-through is 20, and the windows that end by 70 have closed. Emit lists these:
+//
+//	window     panes
+//	[10, 30)   [10, 20) and [20, 30)
+//	[20, 40)   [20, 30)
+//	[50, 70)   [60, 70)
+//
+// The windows that end at 50 and 60 have no records, and are passed over. Once committed-through is 70, Forget releases
+// the first two panes. The third stays, because it also belongs to the window [60, 80).
 
-// emitter holds the results of a commit, and the memory to compute them. The next commit uses
-// all of it again.
+// emitter holds the results of a commit, and the memory in which they are computed. The next commit uses all of it
+// again.
 type emitter struct {
-	plan         planner.Opened
-	merged       mergedGroup // of one window and group
-	emptyInput   inputState  // an input without values
-	scratchInput inputState  // of a field that has few values
-	few          *functions.Few
-	aggregates   *aggregateValues
-	untyped      bool // the schema of the sink depends on results
-	readers      []operationReader
-	nextPane     []int // by partition: the first open pane of the windows that follow
-	sorter       sorter
-	unlisted     unlistedGroups
-	names        nameBuffer
-	follower     follower
+	plan planner.Opened
+	// untyped is true if the schema of the sink has to learn the type of some aggregate from the results.
+	untyped bool
 
-	inheritance inheritance // of the window that is being listed
-	cutoffTime  int64       // no window lasts beyond it: see EmitOpen
+	// nextPane has, for each partition of the shard that is being listed, the index in Panes.open of the first pane
+	// that the current window or a later one needs.
+	nextPane []int
+	// cutoffTime is the event time at which windows are cut short for partial results (see EmitOpen). It is MaxInt64
+	// while final results are listed.
+	cutoffTime int64
 
-	results       []stream.Result
-	origins       []resultOrigin // by result
-	shares        []share        // of all results, one after the other
-	computedCount int            // results that have their values
-	fields        [][]float64
-	values        []float64
+	// These are used to list one window after the other.
+	sorter      sorter         // sorts the shares of the window by group
+	inheritance inheritance    // what its panes have inherited from earlier versions of the spec
+	follower    follower       // computes the functions of series, such as increase
+	names       nameBuffer     // holds the group values of results
+	unlisted    unlistedGroups // the rest of a window that is listed in pages
+
+	// results has the results of the commit, or of its current page. origins has an entry for each of them, and shares
+	// has the shares of one result after the other.
+	results []stream.Result
+	origins []resultOrigin
+	shares  []share
+	// computedCount is the number of results, from the first one on, that have their values.
+	computedCount int
+	// fields and values are the memory into which the Fields and Aggregates of the results point.
+	fields [][]float64
+	values []float64
+
+	// These are used to compute one result after the other.
+	merged       mergedGroup       // the sum of the result's shares
+	aggregates   *aggregateValues  // evaluates the aggregates of the spec
+	readers      []operationReader // one for each operation of the plan, such as mean
+	few          *functions.Few    // computes operations without accumulators; nil if the plan's do not allow that
+	emptyInput   inputState        // stays empty, and stands in for a field that the window does not have
+	scratchInput inputState        // takes the values of a field for which few has no valid results
 }
 
-// resultOrigin says what the values of a result are computed of.
+// resultOrigin says what the values of a result are computed from.
 type resultOrigin struct {
-	from, to int              // of the emitter's shares
-	fields   [][]stream.Field // by source
-	carried  []float64        // the values of functions of series; nil without a carry
-	blanks   *planner.Blanks  // nil: nothing
-}
-
-// operationReader reads an operation from the accumulator that is at its slot.
-type operationReader struct {
-	value func(functions.Accumulator) (float64, bool)
-	slot  int
+	// The shares of the result are emitter.shares[from:to].
+	from, to int
+	// fields lists, for each source, the fields whose operations the result has.
+	fields [][]stream.Field
+	// carried has the values of the functions of series, which are computed when the result is listed. It is nil if the
+	// plan has neither such functions nor a carry (see Emission).
+	carried []float64
+	// blanks says which values have to be left blank, because an earlier version of the spec has begun the window
+	// without them. It is nil if there are none.
+	blanks *planner.Blanks
 }
 
 func newEmitter(plan planner.Opened) emitter {
@@ -72,17 +100,19 @@ func newEmitter(plan planner.Opened) emitter {
 		cutoffTime:   math.MaxInt64,
 	}
 	for op, fn := range plan.Operations {
-		em.readers = append(em.readers, operationReader{fn.Value, plan.Slots[op]})
+		em.readers = append(em.readers, operationReader{value: fn.Value, slot: plan.Slots[op]})
 	}
 	return em
 }
 
+// begin empties the emitter for another commit.
 func (em *emitter) begin() {
 	em.unlisted = unlistedGroups{}
 	em.sorter.trim()
 	em.beginPage()
 }
 
+// beginPage drops the listed results, so that the next ones can use their memory.
 func (em *emitter) beginPage() {
 	em.names.reset()
 	em.results = em.results[:0]
@@ -96,27 +126,37 @@ func (em *emitter) beginPage() {
 // ResetResults drops the results of the last commit.
 func (s *Store) ResetResults() { s.emitter.begin() }
 
-// Results are those of the commit that is being built.
+// Results returns the results that all shards have listed for the commit that is being built.
 func (s *Store) Results() []stream.Result { return s.emitter.results }
 
-// Emission is what results of a shard have in common.
+// Emission is what the results of one shard have in common.
 type Emission struct {
+	// Sink is the topic of the results. Key is their record key, unless they have group values.
 	Sink, Key string
-	Shard     string           // as in stream.Result
-	Fields    [][]stream.Field // by source
-	Carry     *carry.Table     // nil, unless the plan carries. Emit moves it on to the window after through
+	// Shard is the name of the source partition under shard: partition, and otherwise "".
+	Shard string
+	// Fields lists, for each source, the fields whose operations are computed.
+	Fields [][]stream.Field
+	// Carry is the series state: the last sample of each series, which one window hands to the next. It is nil if the
+	// plan needs none. Emit moves it on to the window after the last one that it lists.
+	Carry *carry.Table
 }
 
-// Emit lists the results of the closed windows that end in (from, to], in the order of their
-// end and group. They lack their values until Compute is called. Once there are most
-// results or more, it stops before the next window, so that a window is never divided between
-// commits. through is the end of the last window whose results it gives. all reports whether
-// none is left. The windows stay as they are, since an aborted commit asks again. The results
-// are valid until ResetResults is called.
+// Emit lists the results of a shard's windows that end in (from, to], in the order of their ends and then of their
+// groups. partitions has the open panes of the shard. from is None if no window has been committed yet. The results
+// are valid until ResetResults is called. Emit leaves the panes as they are, because it is asked for the same windows
+// again if the commit is aborted.
 //
-// The schema of a sink is registered before Compute is called. So results have their values at once
-// if the schema depends on them: if an aggregate without a type may be anything but a number.
-func (s *Store) Emit(of []*Panes, e Emission, from, to int64, most int) (results []stream.Result, through int64, all bool) {
+// A window is never divided between commits, so limit is not exact: Emit stops before the next window once it has
+// listed limit results or more. It also stops after a window that has more pages (see ListInPages). through is the end
+// of the last window that it has listed, or from if there was none. all reports whether no window is left.
+//
+// The results usually have no values until Compute is called, which is after the schema of the sink is registered. But
+// that schema depends on the values if an aggregate without a fixed type may be something other than a number. In that
+// case, Emit computes them at once.
+func (s *Store) Emit(
+	partitions []*Panes, e Emission, from, to int64, limit int,
+) (results []stream.Result, through int64, all bool) {
 	em := &s.emitter
 	if s.schemaNeedsValues() {
 		defer func() { s.Compute(len(em.results)) }()
@@ -124,52 +164,59 @@ func (s *Store) Emit(of []*Panes, e Emission, from, to int64, most int) (results
 	if e.Carry != nil {
 		em.follower.beginShard(e)
 	}
-	first := len(em.results)
+	first := len(em.results) // earlier results belong to other shards
 	em.nextPane = em.nextPane[:0]
-	for _, p := range of {
+	for _, p := range partitions {
 		em.nextPane = append(em.nextPane, p.firstOpenAfter(from, s.plan.Windows))
 	}
 	through = from
 	for {
-		end, found := em.nextWindowEnd(of, through)
-		end, found = s.nextEndWithEmpty(e, through, end, found)
+		end, found := em.nextWindowEnd(partitions, through)
+		end, found = s.nextEndWithEmpty(e, through, end, found) // with window.empty, an earlier one may have results
 		if !found || end > to {
 			return em.results[first:], through, true
 		}
-		if len(em.results)-first >= most || s.Unlisted() > 0 {
+		hasEnough := len(em.results)-first >= limit
+		hasMorePages := s.Unlisted() > 0 // only the last window of a commit can have them
+		if hasEnough || hasMorePages {
 			return em.results[first:], through, false
 		}
-		s.listWindow(of, e, end)
+		s.listWindow(partitions, e, end)
 		through = end
 	}
 }
 
-// nextWindowEnd gives the end of the first window after from that holds a record, and finds its
-// first pane in each partition.
-func (em *emitter) nextWindowEnd(of []*Panes, from int64) (end int64, found bool) {
+// nextWindowEnd returns the end of the first window that ends after from and has a record in any of the partitions, and
+// whether there is one. It moves em.nextPane past the panes whose windows all end by from.
+func (em *emitter) nextWindowEnd(partitions []*Panes, from int64) (end int64, found bool) {
 	w := em.plan.Windows
-	for i, p := range of {
+	for i, p := range partitions {
 		for em.nextPane[i] < len(p.open) && w.LastEnd(p.open[em.nextPane[i]].start) <= from {
 			em.nextPane[i]++
 		}
 		if em.nextPane[i] == len(p.open) {
 			continue
 		}
-		if own := w.NextEnd(p.open[em.nextPane[i]].start, from); !found || own < end {
-			end = own
+		partitionEnd := w.NextEnd(p.open[em.nextPane[i]].start, from)
+		if !found || partitionEnd < end {
+			end = partitionEnd
 			found = true
 		}
 	}
 	return end, found
 }
 
-// listWindow adds the results of the window that ends at end, by group.
-func (s *Store) listWindow(of []*Panes, e Emission, end int64) {
+// listWindow adds a result for each group of the window that ends at end. nextWindowEnd must have moved nextPane past
+// the panes before this window.
+func (s *Store) listWindow(partitions []*Panes, e Emission, end int64) {
 	start := s.plan.StartOf(end)
+
+	// The shares are collected by partition and then by pane. They are later merged in this order, on which the bits of
+	// a result can depend.
 	st := &s.emitter.sorter
 	st.begin()
 	s.emitter.inheritance = inheritance{}
-	for i, p := range of {
+	for i, p := range partitions {
 		for _, pn := range p.open[s.emitter.nextPane[i]:] {
 			if pn.start >= end {
 				break
@@ -178,19 +225,20 @@ func (s *Store) listWindow(of []*Panes, e Emission, end int64) {
 			s.emitter.inheritance.add(s.plan, p.Source, pn)
 		}
 	}
+
 	end = min(end, s.emitter.cutoffTime) // a partial result covers only the time so far (see EmitOpen)
 	if e.Carry != nil {
 		s.listCarriedWindow(e, start, end, st.sorted())
 		return
 	}
-	if len(s.plan.Groups) == 0 {
+	if len(s.plan.Groups) == 0 { // without group_by, all shares make one result
 		s.listResult(e, start, end, st.shares)
 		return
 	}
 	s.listFirstPage(e, start, end, st.sorted())
 }
 
-// listResult adds the result of one group of a window.
+// listResult adds the result of one group in the window from start to end. shares has the states of that group.
 func (s *Store) listResult(e Emission, start, end int64, shares []share) {
 	r := stream.Result{Sink: e.Sink, Key: e.Key, Shard: e.Shard, Start: start, End: end}
 	if len(s.plan.Groups) > 0 {
@@ -199,112 +247,27 @@ func (s *Store) listResult(e Emission, start, end int64, shares []share) {
 	s.emitter.addResult(&r, e.Fields, shares, nil)
 }
 
+// addResult counts the records of a result, and adds a copy of it to the list. It also notes what Compute needs for the
+// values: the shares, and the fields and carried values that resultOrigin describes.
 func (em *emitter) addResult(r *stream.Result, fields [][]stream.Field, shares []share, carried []float64) {
 	for _, sh := range shares {
 		r.Count += sh.state.count
 	}
 	em.results = append(em.results, *r)
-	em.origins = append(em.origins, resultOrigin{len(em.shares), len(em.shares) + len(shares), fields, carried, em.inheritance.blanks})
+	em.origins = append(em.origins, resultOrigin{
+		from:    len(em.shares),
+		to:      len(em.shares) + len(shares),
+		fields:  fields,
+		carried: carried,
+		blanks:  em.inheritance.blanks,
+	})
 	em.shares = append(em.shares, shares...)
 }
 
-// Compute gives the first n results their values. Their windows must not have changed
-// since Emit.
-func (s *Store) Compute(n int) {
-	for em := &s.emitter; em.computedCount < n; em.computedCount++ {
-		em.compute(&em.results[em.computedCount], &em.origins[em.computedCount])
-	}
-}
-
-func (em *emitter) compute(r *stream.Result, o *resultOrigin) {
-	em.merged.combine(em.plan, em.shares[o.from:o.to])
-	from := len(em.fields)
-	for source, fields := range o.fields {
-		em.fields = append(em.fields, em.operations(source, fields))
-	}
-	r.Fields = slices.Clip(em.fields[from:])
-	r.Aggregates = em.allocValues(len(em.plan.Aggregates))
-	if o.carried != nil {
-		em.aggregates.carried = em.fillCarried(r, o.carried)
-	}
-	em.aggregates.compute(r, em.merged.inputs)
-	if o.blanks != nil {
-		em.blankIncomplete(r, o)
-	}
-}
-
-// operations gives the operations of a source's fields. A field that the window does not have is
-// one without values.
-func (em *emitter) operations(source int, fields []stream.Field) []float64 {
-	all := em.allocValues(len(fields) * len(em.readers))
-	for dst := all; len(fields) > 0; {
-		n := 1
-		if f := &fields[0]; source == em.merged.fewSource && f.Input >= len(em.plan.Inputs) && f.Input < em.merged.gathered.width {
-			n = em.readFew(dst, fields)
-		} else if in := em.merged.fieldState(source, f); in != nil {
-			em.read(dst, in)
-		} else {
-			em.read(dst, &em.emptyInput)
-		}
-		dst = dst[n*len(em.readers):]
-		fields = fields[n:]
-	}
-	return all
-}
-
-// allocValues gives memory for n values. If it has to make more, earlier results stay where they are.
-func (em *emitter) allocValues(n int) []float64 {
-	if len(em.values)+n > cap(em.values) {
-		em.values = make([]float64, 0, max(2*cap(em.values), n))
-	}
-	from := len(em.values)
-	to := from + n
-	em.values = em.values[:to]
-	return em.values[from:to:to]
-}
-
-// readFew computes the operations of the first fields from the gathered records, as far as their
-// inputs lie side by side. It gives how many fields these are.
-func (em *emitter) readFew(dst []float64, fields []stream.Field) int {
-	g := &em.merged.gathered
-	first := fields[0].Input
-	n := 1
-	for most := min(len(fields), g.width-first, functions.FewColumns); n < most && fields[n].Input == first+n; {
-		n++
-	}
-	em.few.Compute(dst, g.rows[first:], int(em.merged.count), g.stride(), n)
-	enough := max(em.plan.Spec.MinSample, 1)
-	for i := range n {
-		if em.few.Count(i) < enough { // too few values, or an infinite or extreme one
-			em.scratchInput.reset()
-			g.fold(&em.scratchInput, first+i, em.plan)
-			em.read(dst[i*len(em.readers):], &em.scratchInput)
-		}
-	}
-	return n
-}
-
-// read reads the operations of a field from its state.
-func (em *emitter) read(dst []float64, in *inputState) {
-	if in.count < int64(em.plan.Spec.MinSample) {
-		for op := range em.readers {
-			dst[op] = operationValue(em.plan, in, op)
-		}
-		return
-	}
-	for op, r := range em.readers {
-		v, ok := r.value(in.accumulators[r.slot])
-		if !ok {
-			v = nan
-		}
-		dst[op] = v
-	}
-}
-
-// Forget drops the panes whose windows have all ended by closed.
-func (s *Store) Forget(p *Panes, closed int64) {
+// Forget releases the panes of a partition whose windows all end by committedThrough.
+func (s *Store) Forget(p *Panes, committedThrough int64) {
 	n := 0
-	for n < len(p.open) && s.plan.LastEnd(p.open[n].start) <= closed {
+	for n < len(p.open) && s.plan.LastEnd(p.open[n].start) <= committedThrough {
 		p.Held -= len(p.open[n].states)
 		s.putPane(p.Source, p.open[n])
 		n++
@@ -312,27 +275,31 @@ func (s *Store) Forget(p *Panes, closed int64) {
 	p.open = slices.Delete(p.open, 0, n)
 }
 
-// Drop releases all panes of a partition.
+// Drop releases all panes of a partition. p still lists them afterwards, so the caller has to discard or reset it.
 func (s *Store) Drop(p *Panes) {
 	for _, pn := range p.open {
 		s.putPane(p.Source, pn)
 	}
 }
 
-// CountSamples gives how many values exact quantiles keep in the panes that begin no later than low,
-// and how many windows that end after closed have such a pane.
-func (s *Store) CountSamples(of []*Panes, low, closed int64) (values int64, windows int) {
-	var ends []int64
+// CountSamples returns how many values count against max_samples in those panes of a shard that begin at or before
+// watermark. It also returns how many windows that end after committedThrough have such a pane.
+//
+// The engine passes the watermark of the shard's slowest partition. Later panes are left out, because how far the other
+// partitions have been read ahead depends on how records were fetched.
+func (s *Store) CountSamples(partitions []*Panes, watermark, committedThrough int64) (values int64, windows int) {
+	var ends []int64 // a window is in here once for each of its panes
 	w := s.plan.Windows
-	for _, p := range of {
+	for _, p := range partitions {
 		for _, pn := range p.open {
-			if pn.start > low {
+			if pn.start > watermark {
 				break
 			}
 			for _, gs := range pn.states {
 				values += gs.samples()
 			}
-			for end := w.NextEnd(pn.start, closed); end <= w.LastEnd(pn.start); end = w.FirstEnd(end) {
+			// The end of a window is the start of a pane, so FirstEnd steps from it to the end of the next window.
+			for end := w.NextEnd(pn.start, committedThrough); end <= w.LastEnd(pn.start); end = w.FirstEnd(end) {
 				ends = append(ends, end)
 			}
 		}

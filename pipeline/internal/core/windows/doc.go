@@ -7,7 +7,7 @@
 //	               Passing      selects the rows that are neither filtered out nor duplicates       selection.go
 //	               Accumulate   sorts the rows of one pane by group, and folds them into its state  grouper.go, fold.go
 //	for a commit   Emit         lists a result for each closed window and group                     close.go
-//	               Compute      merges the states of each result, and reads its values              close.go, merged.go
+//	               Compute      merges the states of each result, and reads its values              compute.go, merged.go
 //	               Forget       releases the panes, once the commit has succeeded                   close.go
 //
 // # What is stored

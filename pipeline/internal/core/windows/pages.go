@@ -2,64 +2,82 @@ package windows
 
 import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 
-// This file lists the results of a large window in pages, each in the memory of the one before. All
-// of them are in one commit, but as a list they would take more memory than the window itself.
+// This file lists the results of a very large window in pages, each of which uses the memory of the one before. All
+// pages are written in the same commit, but as one list they would take more memory than the window itself.
+//
+// A window has a result for each group. The result is made of shares: the states that the group has in all panes
+// (stretches of event time) of the window, and in all partitions.
+//
+// For example, suppose that MostResults is 1,000 and a window has 2,500 groups. Emit lists the first 1,000, and
+// Unlisted is then 1,500. Once the client has sent those, NextPage lists another 1,000, and after that the last 500.
 
-// unlistedGroups are the groups that a window has beyond its first page.
+// unlistedGroups is the rest of a window whose results are listed in pages. It is zero if there is no such window.
 type unlistedGroups struct {
 	Emission
+	// start and end are the bounds of the window, as event times in ns.
 	start, end int64
-	shares     []share // in the order of their groups
-	results    int
-	paged      bool // the first page is no longer the emitter's
+	// shares has the shares that are not listed yet, sorted by group. groupCount is the number of their groups.
+	shares     []share
+	groupCount int
+	// pastFirstPage is true once NextPage has been called. emitter.results is then no longer the list that Emit made.
+	pastFirstPage bool
 }
 
-// ListInPages lets Emit stop in a window that has more than MostResults groups. The caller has to get
-// the others from NextPage. Plans with exact quantiles go on listing all: computing these can
-// take longer than a transaction may. So do plans with updates, which list each result twice.
+// ListInPages lets Emit stop within a window that has more than MostResults groups. The caller then has to get the
+// other results from NextPage.
+//
+// It has no effect on a plan with exact quantiles, because computing these can take longer than a transaction may last.
+// Nor has it on a plan with an updates topic, which lists each result twice.
 func (s *Store) ListInPages() {
 	s.inPages = s.plan.ExactQuantiles() == "" && !s.plan.Spec.Updates.Enabled()
 }
 
-// Unlisted is how many results follow those that were listed. They have the window and the sink of
-// the last one.
-func (s *Store) Unlisted() int { return s.emitter.unlisted.results }
+// Unlisted returns how many results are left for NextPage. They have the window and the sink of the last listed one.
+func (s *Store) Unlisted() int { return s.emitter.unlisted.groupCount }
 
-// NextPage lists more of the unlisted results, and Compute counts from the first of them. Earlier results
-// must have been used by now: those that Emit listed lose their values, and those of the last page are gone.
+// NextPage lists up to MostResults of the unlisted results. From then on, the argument of Compute counts from the first
+// of these.
+//
+// The caller must be done with all earlier results. Those that Emit has listed stay in their list, but lose their
+// values. Those of an earlier call of NextPage are overwritten.
 func (s *Store) NextPage() []stream.Result {
 	em := &s.emitter
-	u := &em.unlisted
-	if !u.paged {
-		u.paged = true
-		em.results = make([]stream.Result, 0, min(u.results, s.MostResults()))
+	rest := &em.unlisted
+	if !rest.pastFirstPage {
+		// The commit still holds the list that Emit made, so the further pages get one of their own.
+		rest.pastFirstPage = true
+		em.results = make([]stream.Result, 0, min(rest.groupCount, s.MostResults()))
 	}
 	em.beginPage()
-	u.shares = s.listGroups(u.Emission, u.start, u.end, u.shares, s.MostResults())
-	u.results -= len(em.results)
+	rest.shares = s.listGroups(rest.Emission, rest.start, rest.end, rest.shares, s.MostResults())
+	rest.groupCount -= len(em.results)
 	return em.results
 }
 
-// listFirstPage adds the results of a window, or its first page. The shares are in the order of their groups.
+// listFirstPage adds the results of the window from start to end. If pages are allowed, it adds at most MostResults,
+// and leaves the others to NextPage. shares must be sorted by group.
 func (s *Store) listFirstPage(e Emission, start, end int64, shares []share) {
 	em := &s.emitter
-	most := len(shares)
-	if s.inPages && !s.schemaNeedsValues() { // else the schema of the sink depends on all of them
-		most = s.MostResults()
+	limit := len(shares) // enough for all groups, since each has at least one share
+	// If the schema of the sink depends on the values of results, all of them are needed before the first is written.
+	if s.inPages && !s.schemaNeedsValues() {
+		limit = s.MostResults()
 	}
-	shares = s.listGroups(e, start, end, shares, most)
-	if len(shares) == 0 {
+	rest := s.listGroups(e, start, end, shares, limit)
+	if len(rest) == 0 {
 		return
 	}
-	em.unlisted = unlistedGroups{Emission: e, start: start, end: end, shares: shares}
-	for ; len(shares) > 0; shares = shares[countFirstGroup(shares):] {
-		em.unlisted.results++
+	em.unlisted = unlistedGroups{Emission: e, start: start, end: end, shares: rest}
+	for len(rest) > 0 {
+		em.unlisted.groupCount++
+		rest = rest[countFirstGroup(rest):]
 	}
 }
 
-// listGroups adds the results of the first groups, and returns the shares of the others.
-func (s *Store) listGroups(e Emission, start, end int64, shares []share, most int) []share {
-	for ; len(shares) > 0 && most > 0; most-- {
+// listGroups adds a result for each of the first groups in shares, but for no more than limit. It returns the shares of
+// the remaining groups. shares must be sorted by group.
+func (s *Store) listGroups(e Emission, start, end int64, shares []share, limit int) []share {
+	for ; len(shares) > 0 && limit > 0; limit-- {
 		n := countFirstGroup(shares)
 		s.listResult(e, start, end, shares[:n])
 		shares = shares[n:]
@@ -67,7 +85,7 @@ func (s *Store) listGroups(e Emission, start, end int64, shares []share, most in
 	return shares
 }
 
-// countFirstGroup is how many of the shares have the group of the first.
+// countFirstGroup returns how many shares in a row have the group of the first one. shares must not be empty.
 func countFirstGroup(shares []share) int {
 	n := 1
 	for n < len(shares) && shares[n].state.group.is(shares[0].state.group) {

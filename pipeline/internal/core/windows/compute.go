@@ -1,0 +1,138 @@
+package windows
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file computes the values of the results that have been listed for a commit. For each result, the states of its
+// group in all panes (stretches of event time) and partitions are merged in emitter.merged, and then read.
+//
+// An operation is a statistic that the spec asks for of each field. A result has a list for each source, with all
+// operations of one field after the other. With the fields a and b, and the operations min and max, that is
+//
+//	min(a)  max(a)  min(b)  max(b)
+//
+// An input is a column of values that are aggregated. The plan's own inputs come first, followed by the fields that
+// have joined at run time. An input usually has accumulators. But if all states of a result have kept their few records
+// as they are, the operations of the joined fields can be computed directly from these records (see functions.Few).
+// NaN stands for a missing value.
+
+// operationReader reads one operation from the accumulators of a field.
+type operationReader struct {
+	// value returns the value of the operation, and whether it has one.
+	value func(functions.Accumulator) (float64, bool)
+	// slot is the index in inputState.accumulators of the accumulator that value needs.
+	slot int
+}
+
+// Compute fills in the values of the first n listed results, as far as they do not have them yet. The windows of these
+// results must not have changed since they were listed.
+func (s *Store) Compute(n int) {
+	for em := &s.emitter; em.computedCount < n; em.computedCount++ {
+		em.compute(&em.results[em.computedCount], &em.origins[em.computedCount])
+	}
+}
+
+// compute fills in the operations and the aggregates of one result.
+func (em *emitter) compute(r *stream.Result, origin *resultOrigin) {
+	em.merged.combine(em.plan, em.shares[origin.from:origin.to])
+
+	firstList := len(em.fields)
+	for source, fields := range origin.fields {
+		em.fields = append(em.fields, em.operations(source, fields))
+	}
+	r.Fields = slices.Clip(em.fields[firstList:])
+
+	r.Aggregates = em.allocValues(len(em.plan.Aggregates))
+	if origin.carried != nil { // the functions of series were computed when the result was listed
+		em.aggregates.carried = em.fillCarried(r, origin.carried)
+	}
+	em.aggregates.compute(r, em.merged.inputs)
+
+	if origin.blanks != nil { // an earlier version of the spec has begun the window without some of the values
+		em.blankIncomplete(r, origin)
+	}
+}
+
+// operations returns the operations of the fields of a source, from em.merged. A field that the window does not have
+// counts as a field without values.
+func (em *emitter) operations(source int, fields []stream.Field) []float64 {
+	all := em.allocValues(len(fields) * len(em.readers))
+	// Each round takes one or more fields from the front of fields, and fills the front of dst.
+	dst := all
+	for len(fields) > 0 {
+		field := &fields[0]
+		fieldsRead := 1
+		// If the source has only few records, its joined fields are in the gathered records and have no accumulators.
+		hasJoined := field.Input >= len(em.plan.Inputs)
+		if source == em.merged.fewSource && hasJoined && field.Input < em.merged.gathered.width {
+			fieldsRead = em.readFew(dst, fields)
+		} else if in := em.merged.fieldState(source, field); in != nil {
+			em.read(dst, in)
+		} else {
+			em.read(dst, &em.emptyInput)
+		}
+		dst = dst[fieldsRead*len(em.readers):]
+		fields = fields[fieldsRead:]
+	}
+	return all
+}
+
+// allocValues returns memory for n values, which is not cleared. If the buffer is full, it starts a larger one without
+// copying, and earlier results keep pointing into the old one.
+func (em *emitter) allocValues(n int) []float64 {
+	if len(em.values)+n > cap(em.values) {
+		em.values = make([]float64, 0, max(2*cap(em.values), n))
+	}
+	from := len(em.values)
+	to := from + n
+	em.values = em.values[:to]
+	return em.values[from:to:to]
+}
+
+// readFew computes the operations of one or more fields directly from the gathered records, and writes them to dst. It
+// returns how many fields it has taken from the front of fields. These are the first one and those whose inputs follow
+// it without a gap, because functions.Few computes neighbouring columns together, up to FewColumns of them.
+func (em *emitter) readFew(dst []float64, fields []stream.Field) int {
+	g := &em.merged.gathered
+	firstInput := fields[0].Input
+	limit := min(len(fields), g.width-firstInput, functions.FewColumns)
+	n := 1
+	for n < limit && fields[n].Input == firstInput+n {
+		n++
+	}
+	em.few.Compute(dst, g.rows[firstInput:], int(em.merged.count), g.stride(), n)
+
+	// A field needs accumulators after all if it has no values, or fewer than min_sample_size. So does one with an
+	// infinite or extreme value, for which Count returns 0.
+	enough := max(em.plan.Spec.MinSample, 1)
+	for i := range n {
+		if em.few.Count(i) < enough {
+			em.scratchInput.reset()
+			g.fold(&em.scratchInput, firstInput+i, em.plan)
+			em.read(dst[i*len(em.readers):], &em.scratchInput)
+		}
+	}
+	return n
+}
+
+// read writes the operations of one field to the front of dst. in is the state of that field.
+func (em *emitter) read(dst []float64, in *inputState) {
+	// The plan decides what a field with fewer values than min_sample_size gives.
+	if in.count < int64(em.plan.Spec.MinSample) {
+		for op := range em.readers {
+			dst[op] = operationValue(em.plan, in, op)
+		}
+		return
+	}
+	for op, reader := range em.readers {
+		v, ok := reader.value(in.accumulators[reader.slot])
+		if !ok {
+			v = nan
+		}
+		dst[op] = v
+	}
+}
