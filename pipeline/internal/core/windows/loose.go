@@ -7,24 +7,39 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file has group states that are in no pane, for windows that each group has for itself. The caller keeps
-// them, and says which of them make a result.
+// This file has the group states of sessions, which are windows that end where their group pauses. Other group states
+// belong to a pane, a stretch of event time that all groups of a partition share. But each group has sessions of its
+// own, so their states are loose: the caller (package sessionwindows) keeps them, and says which of them make a result.
+//
+// A group is the records with the same values of group_by. If the spec also has series, each series (the samples of one
+// counter or gauge) needs a state of its own, but the session belongs to the group. With group_by: [site] and
+// series: [meter], records of site A from the meters 2, 3 and 1, in that order, make one Loose:
+//
+//	state    A/2
+//	others   A/1  A/3
+//
+// In this file, a *group identifies a series such as A/2, while a string id identifies the group A. Without series, the
+// two are the same. Times are event times in ns.
 
-// Loose is the state of some records of one group and partition. The zero Loose has none.
+// Loose holds some records of one group in one partition. The zero value has none.
 type Loose struct {
-	First, Last int64         // the least and the largest of their times
-	share                     // of the series of its first record
-	others      []*groupState // of the other series of the group, sorted
+	// First and Last are the earliest and the latest event time of the records.
+	First, Last int64
+	// share has the position of the partition's source in the spec, and the state of the first record's series. That
+	// state is nil before the first record, and after Release.
+	share
+	// others has the states of the group's other series, sorted by their ids.
+	others []*groupState
 }
 
-// seriesOverhead is what each of the others counts against max_samples, beside its samples. Nothing else bounds
-// them: max_groups counts groups.
+// seriesOverhead is the number of values that each state in Loose.others counts against max_samples, in addition to its
+// samples. Nothing else limits the number of these states, because max_groups counts only the groups of sessions.
 const seriesOverhead = 64
 
-// Held reports whether it has records, and is not released.
+// Held reports whether l has records, and has not been released.
 func (l *Loose) Held() bool { return l.state != nil }
 
-// Samples is how many values it counts against max_samples.
+// Samples returns how many values l counts against max_samples. l must be held.
 func (l *Loose) Samples() int64 {
 	n := l.state.samples()
 	for _, gs := range l.others {
@@ -33,91 +48,113 @@ func (l *Loose) Samples() int64 {
 	return n
 }
 
-// AccumulateLoose is like Accumulate. stateOf is asked once for each series, with the id of its group and the time
-// of its first row. It returns nil if max_groups refuses the group. Without group_by the id is "".
-func (s *Store) AccumulateLoose(p *Panes, b *stream.Batch, rows Selection, stateOf func(id string, at int64) *Loose) []Refusal {
+// AccumulateLoose adds rows of the partition p to the Loose of their groups. There must be at least one row, and b must
+// be the batch that was evaluated last. It returns the rows that are refused, because their group values are too long
+// or their group is one too many. That slice is valid until the next call.
+//
+// looseOf returns the Loose for the id of a group, or nil if max_groups refuses the group. It is called once for each
+// series that it accepts, with the event time of the series' first row. Without group_by, the id is "", and the one
+// group must not be refused.
+func (s *Store) AccumulateLoose(
+	p *Panes, b *stream.Batch, rows Selection, looseOf func(id string, firstTime int64) *Loose,
+) []Refusal {
 	prog := s.programs[p.Source]
 	gr := &s.grouper
-	if len(prog.groups) == 0 {
-		at := b.Times[rows.At(0)]
-		l := stateOf("", at)
-		s.stateInLoose(p, l, nil, at)
+	if len(prog.groups) == 0 { // the spec has neither group_by nor series, so all rows go to one state
+		firstTime := b.Times[rows.At(0)]
+		l := looseOf("", firstTime)
+		s.stateInLoose(p, l, nil, firstTime)
 		for k := range rows.Length() {
 			l.cover(b.Times[rows.At(k)])
 		}
 		s.foldIntoState(l.state, prog, b, rows)
 		return nil
 	}
+
+	// Each series gets a place, in the order in which they appear. The rows are then sorted by place (see grouper).
 	gr.begin(rows.Length(), s.Held)
 	for k := range gr.placeOfRow {
-		i := rows.At(k)
-		place, reason := s.loosePlaceOf(p, prog.groupKey(&gr.keyBuf, i), b.Times[i], stateOf)
+		row := rows.At(k)
+		key := prog.groupKey(&gr.keyBuf, row)
+		place, reason := s.loosePlaceOf(p, key, b.Times[row], looseOf)
 		gr.placeOfRow[k] = place
 		if place == noGroup {
-			gr.refused = append(gr.refused, Refusal{i, reason})
+			gr.refused = append(gr.refused, Refusal{Row: row, Reason: reason})
 			continue
 		}
 		gr.counts[place]++
-		s.looseByPlace[place].cover(b.Times[i])
+		s.looseByPlace[place].cover(b.Times[row])
 	}
-	if len(gr.ranges) > 0 {
-		s.fold(gr.ranges, prog, b, gr.sort(rows))
+	if len(gr.ranges) > 0 { // otherwise all rows are refused
+		sorted := gr.sort(rows)
+		s.fold(gr.ranges, prog, b, sorted)
 	}
-	clear(s.looseByPlace)
+	clear(s.looseByPlace) // the list is used again, and must not keep the caller's sessions in memory
 	s.looseByPlace = s.looseByPlace[:0]
 	return gr.refused
 }
 
-// loosePlaceOf is like groupOf.
-func (s *Store) loosePlaceOf(p *Panes, key []byte, at int64, stateOf func(string, int64) *Loose) (int32, string) {
+// loosePlaceOf returns the place of a row's series among the rows that AccumulateLoose is adding. key has the row's
+// encoded values of group_by and series. A series that appears for the first time gets the next place, and a state in
+// the Loose of its group. If the row is refused, loosePlaceOf returns noGroup and the reason.
+func (s *Store) loosePlaceOf(
+	p *Panes, key []byte, eventTime int64, looseOf func(id string, firstTime int64) *Loose,
+) (place int32, reason string) {
 	gr := &s.grouper
 	if len(key) > gr.maxKeyLength {
 		return noGroup, gr.tooLongReason
 	}
-	g := gr.index.groupOf(key)
-	if !gr.hasPlace(g) {
-		l := stateOf(s.groupPrefix(string(g.id)), at)
+	series := gr.index.groupOf(key)
+	if !gr.hasPlace(series) {
+		id := s.groupPrefix(string(series.id))
+		l := looseOf(id, eventTime)
 		if l == nil {
 			return noGroup, gr.tooManyReason
 		}
-		gr.givePlace(g)
+		gr.givePlace(series)
 		s.looseByPlace = append(s.looseByPlace, l)
-		gs := s.stateInLoose(p, l, g, at)
+		gs := s.stateInLoose(p, l, series, eventTime)
 		gr.ranges = append(gr.ranges, groupRows{state: gs})
 		gr.counts = append(gr.counts, 0)
 	}
-	return g.place, ""
+	return series.place, ""
 }
 
-// stateInLoose returns the state of a series in l, and makes it if there is none. at is the time of its first record.
-func (s *Store) stateInLoose(p *Panes, l *Loose, g *group, at int64) *groupState {
+// stateInLoose returns the state of a series in l, and makes it if there is none. series is nil if the spec has neither
+// group_by nor series. If l holds no records, it starts at eventTime, the time of the row that is about to be added.
+func (s *Store) stateInLoose(p *Panes, l *Loose, series *group, eventTime int64) *groupState {
 	if !l.Held() {
-		*l = Loose{First: at, Last: at, share: share{p.Source, s.newLooseState(p, g)}}
+		gs := s.newLooseState(p, series)
+		*l = Loose{First: eventTime, Last: eventTime, share: share{source: p.Source, state: gs}}
 	}
-	if l.state.group.is(g) {
+	if l.state.group.is(series) {
 		return l.state
 	}
-	i, found := slices.BinarySearchFunc(l.others, g.id, func(gs *groupState, id groupID) int { return cmp.Compare(gs.group.id, id) })
+	compareID := func(gs *groupState, id groupID) int { return cmp.Compare(gs.group.id, id) }
+	i, found := slices.BinarySearchFunc(l.others, series.id, compareID)
 	if !found {
-		l.others = slices.Insert(l.others, i, s.newLooseState(p, g))
+		gs := s.newLooseState(p, series)
+		l.others = slices.Insert(l.others, i, gs)
 		s.Samples += seriesOverhead
 	}
 	return l.others[i]
 }
 
-func (s *Store) newLooseState(p *Panes, g *group) *groupState {
+// newLooseState returns an empty state for a series, and counts it as held by the partition p.
+func (s *Store) newLooseState(p *Panes, series *group) *groupState {
 	gs := s.getState(s.programs[p.Source].width)
-	gs.group = g
+	gs.group = series
 	p.Held++
 	return gs
 }
 
-func (l *Loose) cover(at int64) {
-	l.First = min(l.First, at)
-	l.Last = max(l.Last, at)
+// cover extends the time from l.First to l.Last so that it includes eventTime.
+func (l *Loose) cover(eventTime int64) {
+	l.First = min(l.First, eventTime)
+	l.Last = max(l.Last, eventTime)
 }
 
-// Release takes the group states back, if there are any. The times stay.
+// Release takes back the group states of l, if it has any. p is the partition of its records. l keeps First and Last.
 func (s *Store) Release(p *Panes, l *Loose) {
 	if !l.Held() {
 		return
@@ -132,12 +169,19 @@ func (s *Store) Release(p *Panes, l *Loose) {
 	l.others = nil
 }
 
-// OverflowLoose is like Overflow, for a pane that has so many groups. has reports whether a group is among them.
-func (s *Store) OverflowLoose(p *Panes, groups int, rows []int32, has func(id string) bool) (row int32, reason string) {
-	counted := map[string]bool{} // several series may have one new group
-	return s.overflow(p, groups, rows, func(g *group) bool {
-		id := s.groupPrefix(string(g.id))
-		known := counted[id] || has(id)
+// OverflowLoose checks whether a pane of sessions has room for the groups of some rows, without adding them. The caller
+// keeps track of that pane: it has groupCount groups so far, and inPane reports whether a group is one of them.
+//
+// OverflowLoose returns the first row whose group max_groups would refuse, and the reason. The reason is "" if all fit.
+func (s *Store) OverflowLoose(
+	p *Panes, groupCount int, rows []int32, inPane func(id string) bool,
+) (row int32, reason string) {
+	// overflow counts each series that is reported as unknown. Several series can belong to the same new group, so only
+	// the first of them is reported that way.
+	counted := map[string]bool{}
+	return s.overflow(p, groupCount, rows, func(series *group) bool {
+		id := s.groupPrefix(string(series.id))
+		known := counted[id] || inPane(id)
 		if !known {
 			counted[id] = true
 		}
@@ -145,17 +189,22 @@ func (s *Store) OverflowLoose(p *Panes, groups int, rows []int32, has func(id st
 	})
 }
 
-// EmitLoose adds the result of some states of one group, as Emit does, and returns it. BeginInside comes first.
+// EmitLoose lists the result of one session, from start to end. states has its records, which are all of one group. The
+// returned pointer is valid until the next result is listed. BeginInside must have been called for the shard.
+//
+// As with Emit, the result has no values until Compute is called, unless the schema of the sink depends on them.
 func (s *Store) EmitLoose(e Emission, start, end int64, states []*Loose) *stream.Result {
 	em := &s.emitter
-	em.sorter.begin()
+	em.sorter.begin() // the sorter only lends its memory here
 	for _, l := range states {
 		em.sorter.shares = append(em.sorter.shares, l.share)
 		for _, other := range l.others {
-			em.sorter.shares = append(em.sorter.shares, share{l.source, other})
+			em.sorter.shares = append(em.sorter.shares, share{source: l.source, state: other})
 		}
 	}
 	if s.plan.FollowsInside {
+		// Functions of series, such as increase, need the states sorted by series. The sort is stable, because the bits
+		// of a result can depend on the order in which states are merged.
 		slices.SortStableFunc(em.sorter.shares, func(a, b share) int { return a.state.compare(b.state) })
 		s.listInsideWindow(e, start, end, em.sorter.shares)
 	} else {
