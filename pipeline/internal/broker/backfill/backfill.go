@@ -23,7 +23,8 @@ const (
 	Elsewhere Mode = iota
 	// OnlyMissing writes the results that the live sink lacks, and keeps those that it has (--only-missing).
 	OnlyMissing
-	// Overwrite also writes the results that the live sink has again (--overwrite).
+	// Overwrite also replaces the results that the live sink has, unless a backfill of the same spec has computed them
+	// from at least the same records (--overwrite).
 	Overwrite
 	// revising is the mode of a revision run (revise.go). It writes only to the updates topics, and not to the sink.
 	revising
@@ -36,7 +37,7 @@ type Request struct {
 	From, To time.Time
 	Mode     Mode
 	// Lateness limits the search for late records: the scan ends at the first record whose timestamp is this long
-	// after To. If it is 0, the scan continues to the ends of the logs.
+	// after the end of the last window, which is usually To. If it is 0, the scan continues to the ends of the logs.
 	Lateness time.Duration
 	// Progress is called often, always by one goroutine. It may be nil.
 	Progress func(Progress)

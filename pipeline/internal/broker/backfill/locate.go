@@ -128,7 +128,7 @@ func (j *Job) locateShard(
 		}
 	}
 
-	// Under shard: partition, several shards share a sink, and the latest of their times applies to it.
+	// Under shard: partition, several shards share a sink. The latest of their times then ends the lead-in of all.
 	sink := plan.Sink(ids[0].Topic)
 	if writeAfter, ok := j.writeAfterBySink[sink]; !ok || windows.writeAfter > writeAfter {
 		j.writeAfterBySink[sink] = windows.writeAfter
