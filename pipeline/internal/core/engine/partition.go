@@ -38,9 +38,6 @@ type partition struct {
 	unrevised   unrevisedRanges // the committed windows that lack late records, under updates.revise
 	uncommitted uncommitted     // what waits for the next commit
 	lastCommit  knownCommit     // the commit that the broker has
-
-	// lastChecked is what CheckInvariants saw the last time. It is nil outside of tests.
-	lastChecked *checkedValues
 }
 
 // offsets says how far a partition is read and committed. As in Kafka, each offset is that of the next record, so it
@@ -59,8 +56,9 @@ type offsets struct {
 	// applied, the records in between wait until their spans are known. It never goes back, and is 0 without a gate.
 	lookedAhead int64
 	// bound is the offset where a bounded run, such as one under --until-end, stops reading: the end of the
-	// partition when the run started. It is None in a run without an end. Neither applied nor lookedAhead passes
-	// it, unless another member of the group had committed beyond it, so that applied started there.
+	// partition when the run started, or the committed offset if another member of the group has got further. It is
+	// None in a run without an end. None of the three offsets above passes it, except that Ended sets it to applied
+	// even if the gate has looked further.
 	bound int64
 	// endAtAssignment is the partition's high watermark in Kafka when it was assigned. The records below it are
 	// the backlog, and the later ones were written while this worker had the partition.
@@ -112,8 +110,8 @@ type replayState struct {
 	// replay_from. Until this worker commits, it is the offset where the worker began to apply records. It is at
 	// most offsets.committed and at most offsets.applied.
 	fromOffset int64
-	// ticks are the rounded clock readings against which max_future was checked (tick.go). Their offsets never
-	// decrease, and their minutes increase.
+	// ticks are the rounded clock readings against which max_future was checked (tick.go). Their minutes
+	// increase, and their offsets never decrease, with the exception for spans that Checkpoint.Ticks describes.
 	ticks []checkpoint.Tick
 	// leastRefusedTime is the least event time that max_future has refused under the last tick, or math.MaxInt64
 	// if it has refused none. It is kept up to date only if the plan has snapshots or the source has unique.
@@ -133,7 +131,8 @@ type uncommitted struct {
 	counts Counts
 	// losses are the records that are in no result, by reason. It is nil if there are none.
 	losses *Losses
-	// deadLetters go into the same transaction as the offset that passes their records.
+	// deadLetters go into the partition's next commit. Their records lie from offsets.committed up to
+	// offsets.applied, or up to offsets.lookedAhead if the gate of spans has applied them early.
 	deadLetters []stream.DeadLetter
 }
 
@@ -149,8 +148,8 @@ type knownCommit struct {
 	// committedThrough is the committed-through time in the commit, if own is set. It is at most that of the shard,
 	// and can be less because the offsets of a large shard are split over several commits.
 	committedThrough int64
-	// metadata is that of a commit which was found at the broker, if own is not set. It is compared with the next
-	// checkpoint.
+	// metadata is that of a commit which was found at the broker. It is compared with the next checkpoint, and is
+	// empty if own is set.
 	metadata string
 }
 

@@ -48,8 +48,8 @@ type progress struct {
 
 	// caughtUpAt is the latest clock time at which the partition is known to have had no records beyond those that
 	// have been read by now. So every unread record was written after it. It is None until the partition has been
-	// read to its end once. It never goes back, and is never after the time of the last poll, except in a run that
-	// has an end (see Ended).
+	// read to its end once. It never goes back, and is never after the time of the last poll, except in a run whose
+	// records have ended (see Ended).
 	caughtUpAt int64
 	// latestEnd is the broker's latest answer to where the partition ends.
 	latestEnd stream.End
@@ -63,7 +63,7 @@ type progress struct {
 	// restoredDelay is the usualDelay of the commit at which this worker began to read.
 	restoredDelay int64
 	// historyAge is how far largestTime was behind the clock when its record came, if old data is being imported
-	// right now (history.go). It is then at least longestDelay, and otherwise 0.
+	// right now (history.go). It is then a whole number of seconds and at least longestDelay, and otherwise 0.
 	historyAge int64
 
 	delays       sample // the delays of the last live records, in seconds

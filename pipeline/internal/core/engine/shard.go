@@ -40,6 +40,9 @@ type shard struct {
 	// The next three fields are event times, or None if there is no such window. They are in this order:
 	//
 	//	writtenThrough <= committedThrough <= closedThrough
+	//
+	// The first relation holds only while all partitions are here. A position can know of written windows whose
+	// committed-through time is stored only in the checkpoint of another partition.
 
 	// committedThrough says that all windows which end at or before it are final: each has been written, was empty,
 	// or was skipped. A record is late if all its windows are final. It is stored in the checkpoints, and never goes
@@ -68,7 +71,7 @@ type shard struct {
 
 	// The next three flags only save work, so that a step costs almost nothing for a shard in which nothing happens.
 	allResumed bool // the client has been told to read every partition; if it is not set, that may be so all the same
-	anyPaused  bool // a partition may be paused
+	anyPaused  bool // align may have to resume a partition; rollups and blocked shards do not keep this up to date
 	changed    bool // records, an end offset or a new assignment have come since windows were last closed
 
 	pending  pending  // what waited for a commit when the shard last changed
