@@ -12,7 +12,7 @@ import "encoding/binary"
 //
 // Times and durations are in nanoseconds. None is the smallest int64, so it is less than every real time or offset.
 // "The committed offset" is the offset that is committed together with the checkpoint: that of the first record which
-// has not been applied. CheckCheckpoint asserts the invariants below.
+// has not been applied. CheckCommit and CheckPosition assert the invariants below.
 type Checkpoint struct {
 	// Which version of the pipeline made the commit, and for which topic.
 
@@ -50,16 +50,22 @@ type Checkpoint struct {
 	// Ticks are the clock readings against which max_future was checked, from the first record that a replay reads.
 	// That record is before Replay if the source is deduplicated.
 	//
-	// Invariant: from each tick to the next, Minute rises and From does not fall.
+	// Deduplication also adds ticks for records that wait for their spans, so a From can be beyond the committed
+	// offset. If the next version of the spec has no unique, it can then add a tick with a lower From.
+	//
+	// Invariant: from each tick to the next, Minute rises. From does not fall, unless the windows are spans.
 	// Invariant: if Replay is below the committed offset, there is a tick with From <= Replay.
 	Ticks []Tick
 	// Unknown lists the schema ids for which a replay has to refuse records, because the registry did not know them
 	// at the first reading. If there were too many, it has those that were refused last.
 	//
 	// Invariant: it has at most maxUnknown entries, in ascending order of Schema.
+	// Invariant: each Last is below the committed offset.
 	Unknown []Unknown
 	// Forgotten is the last offset that may have been refused for a schema id which Unknown does not list, or None.
 	// It is set when Unknown has no room, and when a takeover moves Replay back to records of which nothing is known.
+	//
+	// Invariant: Forgotten is below the committed offset.
 	Forgotten int64
 
 	// What is known about the event times of the partition's records.
@@ -79,6 +85,7 @@ type Checkpoint struct {
 	// Leads says where the records are whose event time is ahead of their timestamp, which a search by time can miss.
 	//
 	// Invariant: it has at most maxLeads entries. From each to the next, Largest rises and From does not fall.
+	// Invariant: each From is below the committed offset.
 	Leads Leads
 	// Strict is set if the commit was made by an early release, which refused records that were more than max_future
 	// ahead of their timestamps, and kept no Leads.
@@ -89,7 +96,8 @@ type Checkpoint struct {
 	// Sections holds encoded parts, which methods such as Snapshot, Written and Rollups decode.
 	//
 	// Invariant: a snapshot ends at or before the committed offset.
-	// Invariant: Written().Through <= Skipped, because it says which of the skipped windows are in the sink.
+	// Invariant: in a commit, Written().Through <= Closed. It can be after Skipped, because it is a value of the whole
+	// shard, and a partition that has joined later skips nothing itself.
 	// Invariant: the windows that wait for a revision end at or before Closed.
 	// Invariant: each of Rollups() is a checkpoint of the same offset and Topic, without rollups of its own.
 	Sections Sections
