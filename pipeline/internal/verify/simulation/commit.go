@@ -20,6 +20,7 @@ func (s *session) Commit(c *engine.Commit) (bool, error) {
 	s.unpolled = true
 	s.w.logf("%s: tries a commit", s)
 	trace.Commit(s.w.trace, c)
+	s.w.invariants.CheckCommit(c)
 	s.w.noteAttempt(s, c)
 	s.checkAlone(c)
 	s.awaitComplete()

@@ -13,6 +13,9 @@
 // Package seeds runs the seeds of the tests here and in the folders below, and its comment lists the environment
 // variables that select them, such as AGGRUN_SEED.
 //
+// The judge sees only what users would see. In addition, package invariants checks the state of a worker after each
+// step, and each position and checkpoint.
+//
 // Where it can, the model is harsher than a real broker. Rebalance events reach the worker between any two calls, and
 // in the middle of a commit. Batches from an earlier assignment are still delivered. Callbacks for lost partitions are
 // dropped. A group leader may split a shard between members.

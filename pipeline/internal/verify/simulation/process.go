@@ -142,6 +142,7 @@ func (p *process) steps() error {
 			p.refused = s.gaveUp(err)
 			return err
 		}
+		p.w.invariants.CheckWorker(s.worker)
 		if s.unchecked {
 			p.w.judge.stands(s, s.worker)
 		}

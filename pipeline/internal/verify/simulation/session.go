@@ -152,6 +152,7 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 		return
 	}
 	trace.Positions(s.w.trace, positions)
+	s.w.invariants.CheckPositions(positions)
 	s.recall(positions)
 	s.restoreLayouts(positions)
 	s.w.noteFilters(s, positions)

@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/invariants"
 )
 
 // Outcome is the result of one schedule.
@@ -40,6 +41,7 @@ type world struct {
 	state         state.Memory        // the state topic
 	judge         *judge
 	referee       referee
+	invariants    *invariants.Monitor
 	reached       Tally
 	late          int            // late records
 	partial       int            // records that were late for some of their windows only
@@ -90,6 +92,7 @@ func makeWorld(s *script, plans [2]*planner.Plan, trace io.Writer) *world {
 	w.group = group{w: w, offsets: map[stream.Partition]checkpoint.Committed{}, pending: map[stream.Partition]int{}}
 	w.judge = newJudge(w)
 	w.referee = w.judge
+	w.invariants = invariants.NewMonitor(trace)
 	return w
 }
 
@@ -102,6 +105,9 @@ func (w *world) play() {
 		w.over = true
 		for _, p := range w.processes {
 			p.end()
+		}
+		if err := w.invariants.Err(); err != nil {
+			w.judge.violations = append(w.judge.violations, err.Error())
 		}
 	}()
 	for _, l := range w.script.lives {

@@ -13,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/invariants"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/trace"
 )
 
@@ -35,6 +36,8 @@ type broker struct {
 	doubted   int64                                     // spans that start by then may be skipped because of a truncated log that is gone
 	disturbed bool                                      // a mishap has happened, so records may be read twice or never
 	trace     io.Writer                                 // nil if nobody reads it
+
+	invariants *invariants.Monitor
 }
 
 func (b *broker) logf(format string, args ...any) {
@@ -227,11 +230,23 @@ func (s *session) assign(owned []stream.Partition) error {
 	err = plan.LookBack(positions, s.ledger, s.origin, s.broker)
 	s.logf("a worker is assigned %v", added)
 	trace.Positions(s.trace, positions)
+	if err == nil {
+		s.invariants.CheckPositions(positions)
+	}
 	for _, pos := range positions {
 		s.next[pos.Partition] = pos.First()
 	}
 	s.events = append(s.events, engine.Assigned{Positions: positions})
 	return err
+}
+
+// step runs one step of the worker, and checks its invariants unless the step has failed.
+func (s *session) step() error {
+	if err := s.worker.Step(); err != nil {
+		return err
+	}
+	s.invariants.CheckWorker(s.worker)
+	return nil
 }
 
 func (s *session) Poll(r engine.Request) (engine.Fetch, error) {
@@ -282,6 +297,7 @@ func (s *session) follow(r engine.Request) {
 func (s *session) Commit(c *engine.Commit) (bool, error) {
 	s.logf("a worker tries a commit")
 	trace.Commit(s.trace, c)
+	s.invariants.CheckCommit(c)
 	switch {
 	case c.Generation != s.generation, s.faulty && s.oneIn(12):
 		return false, nil

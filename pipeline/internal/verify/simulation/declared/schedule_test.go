@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/invariants"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 )
 
@@ -35,6 +36,7 @@ func play(run *seeds.Schedule) error {
 	s := &schedule{seen: run.Counts, broker: &broker{
 		world: newWorld(d), dice: d, now: epoch, trace: run.Trace, marks: map[stream.Partition]checkpoint.TopicMark{},
 		committed: map[stream.Partition]checkpoint.Committed{}, totals: map[stream.Partition]engine.Counts{},
+		invariants: invariants.NewMonitor(run.Trace),
 	}}
 	if run.Seed%4 == 0 {
 		s.repeat(dice{rand.New(rand.NewPCG(run.Seed, 20))})
@@ -44,6 +46,7 @@ func play(run *seeds.Schedule) error {
 	if err == nil {
 		err = judge(s.broker, run.Counts)
 	}
+	err = errors.Join(err, s.invariants.Err())
 	if err != nil {
 		return fmt.Errorf("%w (%+v)", err, s.settings)
 	}
@@ -106,7 +109,7 @@ func (s *schedule) settled(calm int64) bool {
 }
 
 func (s *schedule) step(i int) error {
-	err := s.sessions[i].worker.Step()
+	err := s.sessions[i].step()
 	if !errors.Is(err, errKilled) && !errors.Is(err, engine.ErrLookBack) {
 		return err
 	}
@@ -179,7 +182,8 @@ func (s *schedule) runToEnd() error {
 	s.faulty, s.ranToEnd = false, true
 	err := run.assign(s.ids)
 	for steps := 0; err == nil && !run.worker.Finished(); steps++ {
-		if err = run.worker.Step(); steps > 1000 {
+		err = run.step()
+		if steps > 1000 {
 			return errors.New("a run under --until-end does not end")
 		}
 	}

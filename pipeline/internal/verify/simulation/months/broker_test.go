@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/invariants"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/trace"
 )
 
@@ -31,6 +32,8 @@ type broker struct {
 	used      map[string]int64 // when a worker last ran with each topic
 	state.Memory
 	stateEnds []stateEnd
+
+	invariants *invariants.Monitor
 }
 
 // stateEnd is where the state topic ended at a time.
@@ -107,8 +110,12 @@ func (p *process) check() error {
 		return err
 	}
 	ids = slices.DeleteFunc(ids, func(id stream.Partition) bool { _, ok := p.commits[id]; return !ok })
-	_, err := p.plan.Locate(ids, p.committed(ids), origin, p.source)
-	return err
+	positions, err := p.plan.Locate(ids, p.committed(ids), origin, p.source)
+	if err != nil {
+		return err
+	}
+	p.invariants.CheckPositions(positions)
+	return nil
 }
 
 // assign gives the worker the partitions that it does not have yet, and returns their positions.
@@ -122,6 +129,7 @@ func (p *process) assign() ([]checkpoint.Position, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.invariants.CheckPositions(positions)
 	for i := range positions {
 		p.next[positions[i].Partition] = positions[i].First()
 		for _, pos := range positions[i].Sizes() {
@@ -242,6 +250,7 @@ func (p *process) batch(id stream.Partition, from, to int64) stream.Batch {
 func (p *process) Commit(c *engine.Commit) (bool, error) {
 	p.note("tries a commit")
 	trace.Commit(p.trace, c)
+	p.invariants.CheckCommit(c)
 	p.Append(c.State...)
 	switch p.active = true; {
 	case p.faulty && p.oneIn(6):

@@ -203,6 +203,9 @@ func (o *operator) work() error {
 		p := o.running
 		o.now += 6 * second
 		err := p.worker.Step()
+		if err == nil {
+			o.invariants.CheckWorker(p.worker)
+		}
 		if quiet++; p.active || err != nil {
 			quiet = 0
 		}

@@ -1,6 +1,7 @@
 package months
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -12,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/invariants"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 )
 
@@ -25,7 +27,10 @@ func TestOperator(t *testing.T) {
 		Play: func(run *seeds.Schedule) error {
 			compiled := caches.Get().(plans)
 			defer caches.Put(compiled)
-			return play(int(run.Seed), compiled, &diary{seen: run.Counts, verbose: run.Trace != nil, trace: run.Trace})
+			log := &diary{seen: run.Counts, verbose: run.Trace != nil, trace: run.Trace}
+			monitor := invariants.NewMonitor(run.Trace)
+			verdict := play(int(run.Seed), compiled, log, monitor)
+			return errors.Join(verdict, monitor.Err())
 		},
 	})
 }
@@ -51,13 +56,13 @@ func events(n int) []string {
 }
 
 // play plays a schedule. It begins late in a month, and ends when one or two more have been written.
-func play(seed int, compiled plans, log *diary) error {
+func play(seed int, compiled plans, log *diary, monitor *invariants.Monitor) error {
 	d := dice{rand.New(rand.NewPCG(uint64(seed), 21))}
 	s := newSource(d, dice{rand.New(rand.NewPCG(uint64(seed), 22))}, time.Date(2025, time.Month(1+d.IntN(12)), 22+d.IntN(6), 0, 0, d.IntN(86400), 0, time.UTC).UnixNano())
 	log.clock = &s.now
 	o := &operator{plans: compiled, broker: &broker{
 		source: s, dice: d, diary: log, judge: &judge{source: s, diary: log}, mark: 1, retention: []int64{2 * day, 2 * day, 2 * day, 20 * day}[d.IntN(4)],
-		commits: map[stream.Partition]checkpoint.Committed{}, used: map[string]int64{},
+		commits: map[stream.Partition]checkpoint.Committed{}, used: map[string]int64{}, invariants: monitor,
 	}}
 	if err := o.deploy(firstVersion(seed)); err != nil {
 		return err

@@ -10,6 +10,7 @@
 //	AGGRUN_SEED=S         play only seed S, and print its trace
 //	AGGRUN_STOP=1         stop at the first schedule that fails, and do not check which events were reached
 //	AGGRUN_TRACES=DIR     write DIR/TEST.txt, which has one line for each seed, with a hash of its trace
+//	AGGRUN_JUDGES_ONLY=1  do not check the invariants of workers and checkpoints (see package invariants)
 //
 // A trace has every commit with its results, dead letters, offsets and metadata. To show that a refactoring
 // changes nothing, run the tests with AGGRUN_TRACES before and after it, and compare the two folders with
