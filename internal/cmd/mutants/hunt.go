@@ -26,7 +26,8 @@ func (h hunt) catch(ctx context.Context, m mutant, timeout time.Duration) (strin
 	for _, a := range h.attempts {
 		cmd := exec.CommandContext(ctx, program, "-test.failfast", "-test.timeout="+timeout.String(), "-test.run=^("+a.tests+")$")
 		cmd.Dir = h.pkg
-		cmd.Env = append(append(os.Environ(), "AGGRUN_TEST_LONG=1", "TMPDIR="+dir), a.env...)
+		cmd.Env = append(os.Environ(), "AGGRUN_TEST_LONG=1", "AGGRUN_JUDGES_ONLY=1", "TMPDIR="+dir)
+		cmd.Env = append(cmd.Env, a.env...)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return a.verdict(out, err)
 		}

@@ -9,6 +9,9 @@
 //
 // A mutant counts as caught only if a test reports the kind of failure that its suite expects. A compile error, a
 // timeout or a crash does not count, because it would hide a gap in the tests.
+//
+// For the same reason, the simulators run with AGGRUN_JUDGES_ONLY=1, so that they do not check the invariants of the
+// engine's state. Their judges have to see the wrong results that a mutant causes.
 package main
 
 import (
