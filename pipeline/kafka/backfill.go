@@ -26,7 +26,7 @@ type (
 	//     means the beginning of the source topics. To must be set.
 	//   - Mode is [BackfillElsewhere], which is the default, [BackfillOnlyMissing] or [BackfillOverwrite].
 	//   - Lateness (time.Duration) shortens the scan of the source, which then ends at the first record whose timestamp
-	//     is that long after To. Zero scans to the end of the topics.
+	//     is that long after the end of the last window. Zero scans to the end of the topics.
 	//   - Progress, if it is not nil, is called often with a [BackfillProgress], from one goroutine.
 	BackfillRequest = backfill.Request
 	// BackfillProgress says how far the backfill of a Pipeline has come. Step describes the current step, such as "1/3

@@ -37,10 +37,10 @@ func timedPlan(t *testing.T, name string) *planner.Plan {
 func TestPanicStopsOnlyItsPipeline(t *testing.T) {
 	for goroutine, c := range map[string]struct{ line, frame string }{
 		"start":      {"no topic matches", "awaitTopics"},
-		"assignment": {"partitions assigned", "assign"},
+		"assignment": {"partitions assigned", "onAssigned"},
 		"reader":     {"decades in the past", "dispatch"},
 		"worker":     {"retention.ms is shorter", "Step"},
-		"discovery":  {"new topics", "discovering"},
+		"discovery":  {"new topics", "discoverTopics"},
 	} {
 		t.Run(goroutine, func(t *testing.T) {
 			w := newWorld(t, 1, map[string]int32{"good": 1})

@@ -83,9 +83,9 @@ func (r Rules) locateBases(
 			continue
 		}
 		shard := r.Shard(p)
-		raise(since, shard, stored.Basis().Since)
+		raiseShardTime(since, shard, stored.Basis().Since)
 		if commit.ofEarlierTopic() || r.hasOtherBasis(p, &stored) {
-			raise(since, shard, committedThrough[shard])
+			raiseShardTime(since, shard, committedThrough[shard])
 		}
 		commits[shard] = append(commits[shard], topicCommit{
 			topic:            p.Topic,
@@ -96,13 +96,13 @@ func (r Rules) locateBases(
 	}
 	for shard, ofShard := range commits {
 		if returnHidesDeparture(ofShard) {
-			raise(since, shard, committedThrough[shard])
+			raiseShardTime(since, shard, committedThrough[shard])
 		}
 	}
 	// Open windows that continue under --keep-open-windows have rows of both versions, so they have another basis too.
 	for _, pos := range positions {
 		if pos.Takeover != nil && pos.Takeover.Fate == Mixed {
-			raise(since, r.Shard(pos.Partition), pos.Takeover.OpenThrough)
+			raiseShardTime(since, r.Shard(pos.Partition), pos.Takeover.OpenThrough)
 		}
 	}
 
@@ -167,8 +167,8 @@ func (r Rules) hasOtherBasis(p stream.Partition, stored *Checkpoint) bool {
 	return storedHash != r.Basis(p.Topic)
 }
 
-// raise makes the time of a shard at least t. A shard without an entry gets t, even if that is negative or None.
-func raise(times map[string]int64, shard string, t int64) {
+// raiseShardTime makes the time of a shard at least t. A shard without an entry gets t, even if that is negative or None.
+func raiseShardTime(times map[string]int64, shard string, t int64) {
 	if known, ok := times[shard]; !ok || t > known {
 		times[shard] = t
 	}

@@ -178,9 +178,9 @@ func (d Difference) FateIfContinued() Fate {
 	return Mixed
 }
 
-// waysOn returns the advice at the end of a refusal: what an operator can do if the open windows cannot be computed
+// advice returns the advice at the end of a refusal: what an operator can do if the open windows cannot be computed
 // again after a change with this difference.
-func (d Difference) waysOn() string {
+func (d Difference) advice() string {
 	const (
 		keepOld = "keep the old version, "
 		skip    = "--accept-offsets once to skip the open windows"

@@ -14,8 +14,8 @@ import (
 
 // kind is the behaviour of one kind of window.
 type kind interface {
-	// bound returns the name of the setting that limits how long a window is open, for messages.
-	bound() string
+	// limitSetting returns the name of the setting that limits how long a window is open, for messages.
+	limitSetting() string
 	// followsFromCommittedThrough reports whether the committed-through time alone says where the open windows begin.
 	followsFromCommittedThrough() bool
 	// continues reports whether another version of the spec can continue open windows without computing them again.
@@ -52,7 +52,7 @@ func (r Rules) kind() kind {
 // checkpoint, so several methods are empty. The other kinds embed it, and replace the methods that differ.
 type clockKind struct{ stream.Windows }
 
-func (clockKind) bound() string { return "window" }
+func (clockKind) limitSetting() string { return "window" }
 
 func (clockKind) followsFromCommittedThrough() bool { return true }
 

@@ -44,7 +44,7 @@ func (r Rules) checkReplay(positions []Position) error {
 		replayed[shard] += pos.Offset - pos.Checkpoint.Replay
 		if replayed[shard] > r.MaxReplay && !r.AnyReplay {
 			return stream.Stopf("shard %s: %d records would have to be read again, more than max_replay (%d); "+
-				"raise max_replay, or use a smaller %s", shard, replayed[shard], r.MaxReplay, r.kind().bound())
+				"raise max_replay, or use a smaller %s", shard, replayed[shard], r.MaxReplay, r.kind().limitSetting())
 		}
 	}
 	return nil
@@ -127,7 +127,7 @@ func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Posi
 		switch {
 		case whyNoSnapshot != "": // The commit has a snapshot that should have replaced them.
 			changed := r.changesSinceSnapshot(p, &k, o.KeepOpen)
-			advice := r.reorderedKeys(k.Fingerprint) + change.waysOn()
+			advice := r.reorderedKeys(k.Fingerprint) + change.advice()
 			return Position{}, lostWithSnapshot(p, k.Replay, b.Start, changed, advice, whyNoSnapshot)
 		case b.Compaction.Cleaned && k.Replay < b.Oldest(): // Compaction is known to have removed some of them.
 			return Position{}, Cleaned(p, Range{From: k.Replay, To: b.Oldest()})

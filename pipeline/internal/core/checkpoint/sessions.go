@@ -108,8 +108,8 @@ func movesOpenSessions(pos *Position) bool {
 // sessionKind has the steps of Locate that differ for session windows.
 type sessionKind struct{ clockKind }
 
-// bound returns the setting that limits how long a session is open, for the advice in a message.
-func (sessionKind) bound() string { return "window.max" }
+// limitSetting returns the setting that limits how long a session is open, for the advice in a message.
+func (sessionKind) limitSetting() string { return "window.max" }
 
 // firstNeeded returns the time from which a first start at startsAt has to read. It is earlier than startsAt, so that
 // the sessions which are going on then are complete.

@@ -87,15 +87,15 @@ func (s Settings) Changed(other Settings) []string {
 	return names
 }
 
-// changed returns the names of all hashes that differ between the version that made c and the one with f and s.
-func (c *Checkpoint) changed(f Fingerprint, s Settings) []string {
+// changedHashes returns the names of all hashes that differ between the version that made c and the one with f and s.
+func (c *Checkpoint) changedHashes(f Fingerprint, s Settings) []string {
 	return append(f.Changed(c.Fingerprint), s.Changed(c.Settings)...)
 }
 
 // TakesOtherRecords reports whether the version with f and s may use other records than the one that made c, because
 // its spec has changed. An upgrade of aggrun alone does not count.
 func TakesOtherRecords(c *Checkpoint, f Fingerprint, s Settings) bool {
-	changed := c.changed(f, s)
+	changed := c.changedHashes(f, s)
 	otherRecords := f.effect(c.Fingerprint) >= specfields.Records
 	onlyUpgraded := slices.Contains(changed, OtherRelease)
 	otherTopics := slices.Contains(changed, specfields.HashTopics)

@@ -153,7 +153,7 @@ func (r Rules) takeOver(
 	otherTimes := map[stream.Partition]bool{} // the partitions whose records may have other event times now
 	for i := range positions {
 		pos := &positions[i]
-		changed := pos.Checkpoint.changed(r.Fingerprint, r.Settings)
+		changed := pos.Checkpoint.changedHashes(r.Fingerprint, r.Settings)
 		if r.otherZoneData(&pos.Checkpoint) {
 			changed = append(changed, zoneData)
 		}
@@ -180,7 +180,7 @@ func (r Rules) takeOver(
 		return nil
 	}
 	for _, shard := range slices.Sorted(maps.Keys(toSearch)) {
-		if err := r.lookBack(toSearch[shard], committedThrough[shard], otherTimes, bounds, o, log); err != nil {
+		if err := r.replayOpenWindows(toSearch[shard], committedThrough[shard], otherTimes, bounds, o, log); err != nil {
 			return err
 		}
 	}
@@ -245,19 +245,19 @@ func (c *Checkpoint) forgetEventTimes() {
 func (r Rules) shareSkips(positions []Position) {
 	skippedThrough := map[string]int64{} // by shard
 	for i := range positions {
-		raise(skippedThrough, r.Shard(positions[i].Partition), positions[i].Incomplete)
+		raiseShardTime(skippedThrough, r.Shard(positions[i].Partition), positions[i].Incomplete)
 	}
 	for i := range positions {
 		positions[i].skipThrough(skippedThrough[r.Shard(positions[i].Partition)])
 	}
 }
 
-// lookBack makes the replay of one shard's positions begin at the first record that may be in an open window.
+// replayOpenWindows makes the replay of one shard's positions begin at the first record that may be in an open window.
 // otherTimes says which partitions may have other event times than under the old version.
 //
 // If retention has removed records of the open windows, these continue as they are, if the change allows it. If it does
 // not, they are skipped, but long windows only under --accept-offsets: without that flag, the error is a Stop.
-func (r Rules) lookBack(
+func (r Rules) replayOpenWindows(
 	positions []*Position, committedThrough int64, otherTimes map[stream.Partition]bool,
 	bounds map[stream.Partition]Bounds, o Origin, log Log,
 ) error {
@@ -323,7 +323,7 @@ func (r Rules) lookBack(
 
 // lostByChange returns the Stop for a changed spec whose open windows begin before the records that are left.
 func (r Rules) lostByChange(pos *Position, change Difference) error {
-	advice := change.waysOn()
+	advice := change.advice()
 	if pos.commit != nil {
 		advice = r.reorderedKeys(pos.commit.Fingerprint) + advice
 	}

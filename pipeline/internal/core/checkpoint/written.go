@@ -66,8 +66,8 @@ func (r Rules) locateWritten(
 	for p, c := range committed {
 		k, err := DecodeCheckpoint(c.Metadata, c.Offset)
 		if err == nil && c.Offset >= 0 {
-			raise(writtenThrough, r.Shard(p), k.Written().Through)
-			raise(skippedThrough, r.Shard(p), k.Skipped)
+			raiseShardTime(writtenThrough, r.Shard(p), k.Written().Through)
+			raiseShardTime(skippedThrough, r.Shard(p), k.Skipped)
 		}
 	}
 

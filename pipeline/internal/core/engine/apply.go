@@ -111,7 +111,7 @@ func (p *partition) countRestOfBatch(b *stream.Batch) {
 	withValue, rows, tombstones := b.Count(firstUncounted)
 	withoutRecord := b.Next - firstUncounted - withValue - tombstones
 	p.uncommitted.counts.Further += rows - withValue
-	p.uncommitted.counts.count(Fates{Tombstones: tombstones, Other: withoutRecord})
+	p.uncommitted.counts.addOutcomes(Fates{Tombstones: tombstones, Other: withoutRecord})
 }
 
 // noteProgress compares the event time of a partition with what it was before a batch. If the batch has moved it on,
@@ -156,7 +156,7 @@ func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) er
 
 		// With snapshots, updateTick raises the last tick in place, so it has to know what that tick has refused.
 		if s.plan.Snapshots.Enabled {
-			p.noteRefused(offset, b.Times[from:to], timeLimit)
+			p.noteRefusedTimes(offset, b.Times[from:to], timeLimit)
 		}
 		if err := apply(p, b, from, to, timeLimit, firstReading); err != nil {
 			return err

@@ -22,8 +22,8 @@ const longestSilence = int64(100 * 365 * 24 * 3600e9)
 
 // carrying is the kind of windows on the clock that have a carry.
 type carrying struct {
-	clock  // has the shard, and the methods that need no carry
-	keeper *keeper
+	clockKind // has the shard, and the methods that need no carry
+	keeper    *keeper
 	// watched checks some of the series for signs that the spec does not fit them. It changes no result, and is nil if
 	// no series is watched.
 	watched *symptoms.Shard
@@ -31,9 +31,9 @@ type carrying struct {
 
 func newCarrying(s *shard) windowing {
 	k := &carrying{
-		clock:   clock{s},
-		keeper:  newKeeper(s),
-		watched: s.observer.Shard(),
+		clockKind: clockKind{s},
+		keeper:    newKeeper(s),
+		watched:   s.observer.Shard(),
 	}
 	return windowing{kind: k, keeper: k.keeper}
 }
@@ -56,7 +56,7 @@ func (k *carrying) section(*partition, int64) (checkpoint.Section, string) {
 // windows without records have results too. Their number is an upper bound: one for each series in each closed window.
 func (k *carrying) waiting() (results, states int) {
 	s := k.shard
-	results, states = k.clock.waiting()
+	results, states = k.clockKind.waiting()
 	if !s.plan.Spec.Window.Empty || s.committedThrough == stream.None {
 		return results, states
 	}
@@ -79,13 +79,13 @@ func (k *carrying) waiting() (results, states int) {
 func (k *carrying) emit(e windows.Emission, maxResults int) (results []stream.Result, through int64, all bool) {
 	k.keeper.table.Discard() // The table may still have the changes of a commit that was aborted.
 	e.Carry = k.keeper.table
-	return k.clock.emit(e, maxResults)
+	return k.clockKind.emit(e, maxResults)
 }
 
 // dropCommitted is called after a commit has succeeded. It drops the windows that are now final, and keeps what they
 // have changed in the carry.
 func (k *carrying) dropCommitted() {
-	k.clock.dropCommitted()
+	k.clockKind.dropCommitted()
 	k.keeper.keepChanges()
 	if k.watched != nil {
 		k.watched.Close(k.shard.committedThrough)
@@ -94,7 +94,7 @@ func (k *carrying) dropCommitted() {
 
 // accumulate adds rows to their pane as clock.accumulate does, and shows them to the watched series.
 func (k *carrying) accumulate(p *partition, b *stream.Batch, pane int64, rows windows.Selection) []windows.Refusal {
-	refused := k.clock.accumulate(p, b, pane, rows)
+	refused := k.clockKind.accumulate(p, b, pane, rows)
 	if k.watched != nil {
 		k.shard.store.Show(k.watched, &p.Panes, b, rows)
 	}
@@ -103,7 +103,7 @@ func (k *carrying) accumulate(p *partition, b *stream.Batch, pane int64, rows wi
 
 // drop releases the open windows of a partition that has left. The carry stays, because it belongs to the whole shard.
 func (k *carrying) drop(p *partition) {
-	k.clock.drop(p)
+	k.clockKind.drop(p)
 	if k.watched != nil {
 		k.watched.Forget() // Otherwise the samples of this partition would seem to be missing.
 	}
@@ -117,7 +117,7 @@ func (k *carrying) drop(p *partition) {
 // record.
 func (k *carrying) lastEnd(p *partition) int64 {
 	s := k.shard
-	endWithRecords := k.clock.lastEnd(p)
+	endWithRecords := k.clockKind.lastEnd(p)
 	if !s.plan.Spec.Window.Empty || p.bounded() {
 		return endWithRecords
 	}

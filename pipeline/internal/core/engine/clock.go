@@ -14,13 +14,13 @@ import (
 // committed-through are final. Those that end after it and by closed-through are closed, and their results wait for a
 // commit. The parameter firstReading is false for records that are only read again to rebuild the open windows.
 
-// clock is the kind of windows whose boundaries are fixed in advance by stream.Windows, whatever the records are. It does
+// clockKind is the kind of windows whose boundaries are fixed in advance by stream.Windows, whatever the records are. It does
 // not read a clock. The other kinds embed it, and replace the methods that differ.
-type clock struct{ shard *shard }
+type clockKind struct{ shard *shard }
 
 // applyRun applies the row from, and the following ones before to, for as long as they lie in the same pane and have
 // event times of at most timeLimit. It returns the index of the next row, and the largest event time of those before.
-func (k clock) applyRun(
+func (k clockKind) applyRun(
 	p *partition, b *stream.Batch, from, to int, timeLimit int64, firstReading bool,
 ) (next int, largest int64, err error) {
 	s := k.shard
@@ -31,26 +31,26 @@ func (k clock) applyRun(
 	return next, largest, err
 }
 
-// placeRecord lists the given rows of a record with their panes in r.passing, and counts the late ones in r.lateEnd. The
+// placeRecord lists the given rows of a record with their panes in r.passing, and counts the late ones in r.finalEnd. The
 // caller then sorts the list by pane, which puts the late rows first.
-func (k clock) placeRecord(_ *partition, b *stream.Batch, r *record, rows windows.Selection, _ int64, _ bool) {
+func (k clockKind) placeRecord(_ *partition, b *stream.Batch, r *record, rows windows.Selection, _ int64, _ bool) {
 	s := k.shard
 	for i := range rows.Length() {
 		row := rows.At(i)
 		pane := s.plan.Pane(b.Times[row])
 		r.passing = append(r.passing, paneRow{pane: pane, row: int32(row)})
 		if s.plan.LastEnd(pane) <= s.committedThrough {
-			r.lateEnd++
+			r.finalEnd++
 		}
 	}
 }
 
 // applyRecord checks a placed record against max_groups, and queues the rows that count to be accumulated. These come
 // after the late and the refused ones in r.passing.
-func (k clock) applyRecord(p *partition, b *stream.Batch, r *record, firstReading bool) {
+func (k clockKind) applyRecord(p *partition, b *stream.Batch, r *record, firstReading bool) {
 	s := k.shard
 	s.checkGroupLimits(p, b, r)
-	firstCounting := max(r.lateEnd, r.refusedEnd)
+	firstCounting := max(r.finalEnd, r.refusedEnd)
 	for _, row := range r.passing[firstCounting:] {
 		s.queueRow(p, b, row)
 		if firstReading {
@@ -60,21 +60,21 @@ func (k clock) applyRecord(p *partition, b *stream.Batch, r *record, firstReadin
 }
 
 // groupCount returns how many groups have records of the partition in a pane.
-func (clock) groupCount(p *partition, pane int64) int { return p.Groups(pane) }
+func (clockKind) groupCount(p *partition, pane int64) int { return p.Groups(pane) }
 
 // overflow returns the first of some rows whose group max_groups would refuse in a pane, and the reason. The reason is
 // "" if there is room for all.
-func (k clock) overflow(p *partition, pane int64, rows []int32) (row int32, reason string) {
+func (k clockKind) overflow(p *partition, pane int64, rows []int32) (row int32, reason string) {
 	return k.shard.store.Overflow(&p.Panes, pane, rows)
 }
 
 // accumulate adds rows to their groups in a pane, and returns those whose group is refused.
-func (k clock) accumulate(p *partition, b *stream.Batch, pane int64, rows windows.Selection) []windows.Refusal {
+func (k clockKind) accumulate(p *partition, b *stream.Batch, pane int64, rows windows.Selection) []windows.Refusal {
 	return k.shard.store.Accumulate(&p.Panes, b, pane, rows)
 }
 
 // lateThrough returns the event time up to which windows are closed or final. It is the same for all partitions.
-func (k clock) lateThrough(*partition) int64 {
+func (k clockKind) lateThrough(*partition) int64 {
 	return max(k.shard.closedThrough, k.shard.committedThrough)
 }
 
@@ -83,13 +83,13 @@ func (k clock) lateThrough(*partition) int64 {
 // Closed-through itself must not be committed, although no window of this spec ends between the two. Take windows of
 // 60 s and a closed-through of 95 s, so the result is 60 s. If 95 s were committed, a changed spec with windows of 10 s
 // would take those up to 90 s for final, although no result has their records.
-func (k clock) committableThrough() int64 { return k.shard.plan.Pane(k.shard.closedThrough) }
+func (k clockKind) committableThrough() int64 { return k.shard.plan.Pane(k.shard.closedThrough) }
 
 // waiting estimates how many results wait for a commit, and how many group states that commit would free.
 //
 // It assumes that every group has records in every partition. If each group is in only one partition, the estimate of
 // the results is too low by a factor of the number of partitions. The number of group states then triggers the commit.
-func (k clock) waiting() (results, states int) {
+func (k clockKind) waiting() (results, states int) {
 	s := k.shard
 	for _, p := range s.partitions {
 		partitionResults, partitionStates := p.Waits(s.committedThrough, s.closedThrough, s.plan.Windows)
@@ -101,46 +101,46 @@ func (k clock) waiting() (results, states int) {
 
 // emit lists the results of the closed windows, and begins no further window once it has maxResults. through is the end
 // of the last window that it has listed, and all reports whether none is left.
-func (k clock) emit(e windows.Emission, maxResults int) (results []stream.Result, through int64, all bool) {
+func (k clockKind) emit(e windows.Emission, maxResults int) (results []stream.Result, through int64, all bool) {
 	s := k.shard
 	return s.store.Emit(s.panes, e, s.committedThrough, s.closedThrough, maxResults)
 }
 
 // dropCommitted drops the panes whose windows are all final.
-func (k clock) dropCommitted() {
+func (k clockKind) dropCommitted() {
 	for _, p := range k.shard.partitions {
 		k.shard.store.Forget(&p.Panes, k.shard.committedThrough)
 	}
 }
 
 // nextEnd returns the end of the first window that has records of the partition and is not final, or None.
-func (k clock) nextEnd(p *partition) int64 {
+func (k clockKind) nextEnd(p *partition) int64 {
 	return p.NextEnd(k.shard.committedThrough, k.shard.plan.Windows)
 }
 
 // lastEnd returns the end of the last window that holds records of the partition, or None.
-func (k clock) lastEnd(p *partition) int64 { return p.End(k.shard.plan.Windows) }
+func (k clockKind) lastEnd(p *partition) int64 { return p.End(k.shard.plan.Windows) }
 
 // reach returns the length of the longest window, in ns.
-func (k clock) reach() int64 { return k.shard.plan.MaxSpan() }
+func (k clockKind) reach() int64 { return k.shard.plan.MaxSpan() }
 
 // countSamples returns how many values exact quantiles keep in the panes that begin at or before the event time
 // watermark, and how many windows that are not final have such a pane.
-func (k clock) countSamples(watermark int64) (values int64, windowCount int) {
+func (k clockKind) countSamples(watermark int64) (values int64, windowCount int) {
 	return k.shard.store.CountSamples(k.shard.panes, watermark, k.shard.committedThrough)
 }
 
 // restore has nothing to prepare for a newly assigned partition, because these windows have no state besides panes.
-func (clock) restore(*partition, checkpoint.Position) {}
+func (clockKind) restore(*partition, checkpoint.Position) {}
 
 // drop releases the open panes of a partition that leaves the shard.
-func (k clock) drop(p *partition) { k.shard.store.Drop(&p.Panes) }
+func (k clockKind) drop(p *partition) { k.shard.store.Drop(&p.Panes) }
 
 // replayFrom returns the offset of the partition's first record in any window that ends after the event time through.
 // If there is none, it returns the offset of the next record to apply.
-func (k clock) replayFrom(p *partition, through int64) int64 {
+func (k clockKind) replayFrom(p *partition, through int64) int64 {
 	return p.FirstNeeded(through, p.offsets.applied, k.shard.plan.Windows)
 }
 
 // section returns no data, because these windows need no section of their own in a checkpoint.
-func (clock) section(*partition, int64) (checkpoint.Section, string) { return 0, "" }
+func (clockKind) section(*partition, int64) (checkpoint.Section, string) { return 0, "" }

@@ -55,7 +55,7 @@ type Fates struct {
 
 // Add adds other to c.
 func (c *Counts) Add(other Counts) {
-	c.count(other.outcomes())
+	c.addOutcomes(other.outcomes())
 	c.Further += other.Further
 	c.Early += other.Early
 	c.Extra.add(other.Extra, 1)
@@ -98,8 +98,8 @@ func (c Counts) outcomes() Fates {
 	}
 }
 
-// count adds the outcomes of some rows, or of offsets without a row, to c. It is the inverse of outcomes.
-func (c *Counts) count(f Fates) {
+// addOutcomes adds the outcomes of some rows, or of offsets without a row, to c. It is the inverse of outcomes.
+func (c *Counts) addOutcomes(f Fates) {
 	c.Aggregated += f.Aggregated
 	c.Filtered += f.Filtered + f.Deleted + f.Outside + f.Duplicate
 	c.Duplicate += f.Duplicate
@@ -144,7 +144,7 @@ func (c *Counts) countRecord(rows, refused Fates) {
 
 	// All rows are counted, and Extra gets the rows minus the record.
 	rows.add(refused, 1)
-	c.count(rows)
+	c.addOutcomes(rows)
 	rows.add(record, -1)
 	c.Extra.add(rows, 1)
 }

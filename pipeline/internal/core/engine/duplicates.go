@@ -201,7 +201,7 @@ func (w *Worker) beginRun(from int) (timeLimit int64, to int) {
 		if hasTick {
 			limitOfSize, _ := p.timeLimit(offset, maxFuture)
 			timeLimit = max(timeLimit, limitOfSize)
-			p.noteRefused(offset, b.Times[from:to], limitOfSize)
+			p.noteRefusedTimes(offset, b.Times[from:to], limitOfSize)
 		}
 	}
 	return timeLimit, to

@@ -38,7 +38,7 @@ var kinds = []struct {
 	},
 	{ // All other tumbling, hopping and calendar windows.
 		matches: func(planner.Opened) bool { return true },
-		make:    func(s *shard) windowing { return windowing{kind: clock{s}} },
+		make:    func(s *shard) windowing { return windowing{kind: clockKind{s}} },
 	},
 }
 
@@ -81,7 +81,7 @@ type placing interface {
 	) (next int, largest int64, err error)
 
 	// placeRecord gets the rows of a record that pass where and unique. It lists them with their panes in r.passing, and
-	// counts those that have no open window in r.lateEnd.
+	// counts those that have no open window in r.finalEnd.
 	placeRecord(p *partition, b *stream.Batch, r *record, rows windows.Selection, timeLimit int64, firstReading bool)
 
 	// applyRecord notes which rows of a placed record max_groups refuses, and accumulates those that count.

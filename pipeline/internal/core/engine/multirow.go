@@ -26,8 +26,8 @@ import (
 // leaves them in passing in this order:
 //
 //	passing[:refusedEnd]                  refused
-//	passing[refusedEnd:lateEnd]           not refused, but without an open window; there are none if lateEnd is less
-//	passing[max(refusedEnd, lateEnd):]    all others
+//	passing[refusedEnd:finalEnd]           not refused, but without an open window; there are none if finalEnd is less
+//	passing[max(refusedEnd, finalEnd):]    all others
 type record struct {
 	// MultiRow has the offset, and counts the objects of the record that have not become rows.
 	stream.MultiRow
@@ -36,12 +36,12 @@ type record struct {
 
 	passing    []paneRow
 	refusedEnd int
-	lateEnd    int
+	finalEnd   int
 
 	// why and reason say why rows are refused, if refusedEnd is not 0. reason is the text for the dead letter.
 	why    Reason
 	reason string
-	// openRows counts the outcomes of the passing rows that are neither refused nor before lateEnd. It is used only in
+	// openRows counts the outcomes of the passing rows that are neither refused nor before finalEnd. It is used only in
 	// the first reading.
 	openRows Fates
 	// lostFor is set for each Reason under which the record has already been counted for a late row.
@@ -127,7 +127,7 @@ func (s *shard) refuseFuture(b *stream.Batch, r *record, timeLimit int64) {
 // in which max_groups leaves no room for the record's groups, and refuses the rows of that pane and of all earlier ones.
 func (s *shard) checkGroupLimits(p *partition, b *stream.Batch, r *record) {
 	hasGroups := s.plan.Keys != 0
-	hasOpenRows := r.lateEnd != len(r.passing)
+	hasOpenRows := r.finalEnd != len(r.passing)
 	if !hasGroups || !hasOpenRows {
 		return
 	}
@@ -140,7 +140,7 @@ func (s *shard) checkGroupLimits(p *partition, b *stream.Batch, r *record) {
 
 	// Each round takes the rows r.passing[begin:end] of one pane, from the last pane backward.
 	end := len(r.passing)
-	for end > r.lateEnd && r.refusedEnd == 0 {
+	for end > r.finalEnd && r.refusedEnd == 0 {
 		pane := r.passing[end-1].pane
 		begin := end - 1
 		for begin > 0 && r.passing[begin-1].pane == pane {
@@ -192,7 +192,7 @@ func (r *record) isFullyRefused() bool { return r.refusedEnd > 0 && r.refusedEnd
 func (s *shard) advanceEventTime(p *partition, b *stream.Batch, r *record, timeLimit int64, firstReading bool) {
 	// If a replayed record has no open window left, max_groups may have refused it while it had one. And if it did
 	// count, the checkpoint has its time already.
-	perhapsRefused := !firstReading && r.lateEnd > 0 && r.lateEnd == len(r.passing)
+	perhapsRefused := !firstReading && r.finalEnd > 0 && r.finalEnd == len(r.passing)
 	if r.isFullyRefused() || perhapsRefused || r.alreadyTimed {
 		s.ignoreTimes(r.from, r.to)
 		return
@@ -249,7 +249,7 @@ func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 	outcomes.Duplicate = int64(len(b.DuplicatesIn(r.from, r.to)))
 	outcomes.Filtered = int64(rowCount-len(r.passing)+r.Filtered) - outcomes.Duplicate
 	outcomes.Deleted = int64(r.Deleted)
-	for k := r.refusedEnd; k < r.lateEnd; k++ {
+	for k := r.refusedEnd; k < r.finalEnd; k++ {
 		s.countFinalRow(p, r, r.passing[k].pane, &outcomes)
 	}
 	if r.refusedEnd > 0 {
@@ -258,7 +258,7 @@ func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 	}
 
 	p.uncommitted.counts.countRecord(outcomes, Fates{})
-	lateRows := s.deadLetterRows(p, r.Offset, r.passing[:r.lateEnd])
+	lateRows := s.deadLetterRows(p, r.Offset, r.passing[:r.finalEnd])
 	// If no row is late, the rows without an open window are skipped, and need no dead letter.
 	if outcomes.Late > 0 && len(lateRows) > 0 {
 		deadLetter.Reason = lateReason

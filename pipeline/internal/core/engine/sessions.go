@@ -22,9 +22,9 @@ import (
 
 // sessions is the kind of windows that end where their group pauses.
 type sessions struct {
-	clock                        // has the shard, and the methods that are the same as for windows on the clock
-	table  *sessionwindows.Table // the open sessions of all partitions
-	states []*windows.Loose      // reused memory for the accumulators of the session that is being listed
+	clockKind                       // has the shard, and the methods that are the same as for windows on the clock
+	table     *sessionwindows.Table // the open sessions of all partitions
+	states    []*windows.Loose      // reused memory for the accumulators of the session that is being listed
 }
 
 func newSessions(s *shard) windowing {
@@ -35,7 +35,7 @@ func newSessions(s *shard) windowing {
 		Grace:     s.plan.Grace,
 		MaxGroups: s.plan.Spec.MaxGroups,
 	}
-	return windowing{kind: &sessions{clock: clock{s}, table: sessionwindows.NewTable(rules, s.store)}}
+	return windowing{kind: &sessions{clockKind: clockKind{s}, table: sessionwindows.NewTable(rules, s.store)}}
 }
 
 // timesAtReading returns committed-through and the clock time, which help to decide whether a record is late. In a
@@ -91,7 +91,7 @@ func (k *sessions) skipFiltered(
 	return next, largestTime, err
 }
 
-// placeRecord lists rows of one record in r.passing, each with its pane, and counts the late ones in r.lateEnd. limit
+// placeRecord lists rows of one record in r.passing, each with its pane, and counts the late ones in r.finalEnd. limit
 // is the largest event time that max_future accepts.
 //
 // The bar is raised only after the last row. So all rows are compared with the records before this one, and their order
@@ -112,7 +112,7 @@ func (k *sessions) placeRecord(
 				pane = paneEnd
 			} else {
 				pane = k.shard.plan.Pane(eventTime)
-				r.lateEnd++
+				r.finalEnd++
 			}
 		}
 		r.passing = append(r.passing, paneRow{pane: pane, row: int32(row)})
@@ -140,7 +140,7 @@ func (*sessions) accumulate(p *partition, b *stream.Batch, paneEnd int64, rows w
 // lateThrough returns the event time that a partition's next record has to reach in order to be in time. That is the
 // later of closed-through and the partition's own bar.
 func (k *sessions) lateThrough(p *partition) int64 {
-	return max(k.clock.lateThrough(p), p.sessions.Bar())
+	return max(k.clockKind.lateThrough(p), p.sessions.Bar())
 }
 
 // reach returns how much event time has to be held in any case, beside grace. For sessions that is the gap.

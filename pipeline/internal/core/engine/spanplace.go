@@ -204,7 +204,7 @@ func (k *spanKind) applyPart(
 	if firstReading {
 		var outcomes Fates
 		k.count(at, &outcomes, rows.Length()-len(refused))
-		p.uncommitted.counts.count(outcomes)
+		p.uncommitted.counts.addOutcomes(outcomes)
 	}
 	return s.refuseRows(p, b, refused, firstReading)
 }
@@ -268,10 +268,10 @@ func appendTimed(dst []paneRow, b *stream.Batch, rows windows.Selection) []paneR
 }
 
 // arrange puts r.passing into the order in which a record is counted: first the refused rows, up to r.refusedEnd, then
-// the late ones, up to r.lateEnd, and then the others. refused, late and r.passing must each be sorted by row.
+// the late ones, up to r.finalEnd, and then the others. refused, late and r.passing must each be sorted by row.
 func (r *record) arrange(refused []windows.Refusal, late []paneRow) {
-	r.lateEnd = len(refused) + len(late)
-	if r.lateEnd == 0 {
+	r.finalEnd = len(refused) + len(late)
+	if r.finalEnd == 0 {
 		return
 	}
 	if len(refused) > 0 {

@@ -18,17 +18,17 @@ import (
 
 // spanKind is the kind of windows that another topic declares.
 type spanKind struct {
-	clock           // has the shard, and the methods that are the same as for windows on the clock
-	gate    *gate   // holds records back until their spans are known
-	matcher matcher // matches rows with spans if each span is for one group
+	clockKind         // has the shard, and the methods that are the same as for windows on the clock
+	gate      *gate   // holds records back until their spans are known
+	matcher   matcher // matches rows with spans if each span is for one group
 }
 
 func newSpanKind(s *shard) windowing {
 	g := &gate{shard: s, holds: map[*partition]*hold{}}
 	k := &spanKind{
-		clock:   clock{s},
-		gate:    g,
-		matcher: matcher{partByKey: map[string]int{}},
+		clockKind: clockKind{s},
+		gate:      g,
+		matcher:   matcher{partByKey: map[string]int{}},
 	}
 	return windowing{kind: k, gate: g}
 }
@@ -45,7 +45,7 @@ func (k *spanKind) closedSpans() []*stream.Span {
 // waiting estimates how many results wait for a commit, and how many group states the commit frees. With window.empty,
 // spans without records have results too.
 func (k *spanKind) waiting() (results, states int) {
-	results, states = k.clock.waiting()
+	results, states = k.clockKind.waiting()
 	if k.shard.plan.Spec.Window.Empty {
 		results = max(results, len(k.closedSpans()))
 	}
@@ -72,12 +72,12 @@ func (k *spanKind) lastEnd(p *partition) int64 {
 	// A partition that has never had a record is idle at once, so its silence does not show that a span is empty.
 	awaitsFirstRecord := p.progress.largestTime == stream.None && !p.bounded()
 	if !k.shard.plan.Spec.Window.Empty || awaitsFirstRecord {
-		return k.clock.lastEnd(p)
+		return k.clockKind.lastEnd(p)
 	}
 	// A span that ends after the start of a bounded run may still get records, so it is not written as empty. In a run
 	// without an end, runStartedAt is math.MaxInt64.
 	lastDeclaredEnd := k.shard.declared.LastEnd(k.gate.holds[p].runStartedAt)
-	end := max(lastDeclaredEnd, k.clock.lastEnd(p))
+	end := max(lastDeclaredEnd, k.clockKind.lastEnd(p))
 	if end > k.shard.committedThrough {
 		return end
 	}
@@ -88,7 +88,7 @@ func (k *spanKind) restore(p *partition, pos checkpoint.Position) { k.gate.resto
 
 func (k *spanKind) drop(p *partition) {
 	delete(k.gate.holds, p)
-	k.clock.drop(p)
+	k.clockKind.drop(p)
 }
 
 // section returns what the checkpoint of a partition stores about spans, in a commit that makes the spans final up to

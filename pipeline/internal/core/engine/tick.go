@@ -40,7 +40,7 @@ const (
 // The ticks reach back to the first record of the open windows, even if a snapshot of these windows exists. So callers
 // set mayRaise for long windows, and for deduplication. The last tick is then raised in place instead of adding a new
 // one, provided that it still refuses every record that it has refused. These callers must report the refused records
-// to noteRefused.
+// to noteRefusedTimes.
 func (p *partition) updateTick(offset, now, maxFuture int64, mayRaise bool) {
 	// Deduplication sees the records first, and has already decided on these under the present ticks.
 	if p.dedup.shared != nil && offset < p.dedup.shared.nextOffset {
@@ -64,9 +64,9 @@ func (p *partition) updateTick(offset, now, maxFuture int64, mayRaise bool) {
 	p.replay.leastRefusedTime = math.MaxInt64 // The new tick has refused nothing yet.
 }
 
-// noteRefused remembers the least of some event times that is beyond timeLimit, so that updateTick never raises the last
+// noteRefusedTimes remembers the least of some event times that is beyond timeLimit, so that updateTick never raises the last
 // tick far enough to accept it. The times are those of the records from an offset on, which all have the same tick.
-func (p *partition) noteRefused(offset int64, times []int64, timeLimit int64) {
+func (p *partition) noteRefusedTimes(offset int64, times []int64, timeLimit int64) {
 	ticks := p.replay.ticks
 	underLastTick := len(ticks) > 0 && offset >= ticks[len(ticks)-1].From
 	if !underLastTick {

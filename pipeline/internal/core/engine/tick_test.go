@@ -22,7 +22,7 @@ func TestTicksAreRaisedInPlace(t *testing.T) {
 		}
 		if m%(7*24*60) == 9 {
 			refused[m] = now + 2*hour
-			p.noteRefused(m, []int64{now, refused[m], now + 1000*hour}, limit)
+			p.noteRefusedTimes(m, []int64{now, refused[m], now + 1000*hour}, limit)
 		}
 	}
 	for offset, at := range refused {
