@@ -7,159 +7,218 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file writes the partial results of open windows (updates.every).
+// This file writes partial results, which show the current values of windows that are still open. They go to the
+// updates topic, at most once per updates.every for each shard. A shard is the set of partitions whose records are
+// aggregated together, and a Size holds the shards of one window size. All times are in nanoseconds.
 //
-// They have transactions of their own, which decide no window and leave the carry as it is. Such a transaction has
-// the offsets of all records in its results. So the next owner of the shard rebuilds at least these, and no partial
-// result has less than the one before. And since the group fences it, none comes after a final one.
+// Partial results have transactions of their own. These make no window final, and they leave the series state, or
+// carry, as it is. Such a transaction commits the offsets of all records in its results, which gives two guarantees:
+//
+//   - The next owner of the shard replays at least these records, so a partial result never has fewer records than the
+//     one before it.
+//   - The consumer group refuses the offsets of a worker that has lost the shard, so no partial result follows the
+//     final one that the new owner writes.
+//
+// A result is only written if it has changed. To tell that, the shard remembers a digest (a hash) of each.
 
-// partials is what a shard knows of its partial results. The zero value has written none.
+// partials is what a shard remembers about its partial results. The zero value has written none.
 type partials struct {
-	stale   bool     // records have come since they were last listed
-	nextAt  int64    // when they may be listed again, ns
-	written []uint64 // sorted: the digests of those that were last listed, which the updates topic has
-	listed  []uint64 // the same of the commit that is being made
+	stale   bool     // the open windows may have changed since their results were last written
+	nextAt  int64    // the clock time from which they may be written again
+	written []uint64 // the sorted digests of the open windows' results that the updates topic has
+	listed  []uint64 // what written will be if the commit that is being built succeeds
 }
 
-// partialsPause is the least time between a size's transactions with partial results, ns. Shards whose records come
-// at different times would else have one each.
+// partialsPause is the least time between two transactions with partial results of one size, unless updates.every is
+// shorter. Without it, shards whose records arrive at different times would each get a transaction of their own.
 const partialsPause = int64(1e9)
 
-// owesPartials reports whether open windows may have changed, and show all that the source has.
+// owesPartials reports whether the shard has partial results to write, now or after a wait. It has none during a replay
+// or a backlog, because its open windows then lack records that the source already has.
 func (s *shard) owesPartials() bool {
-	return s.partials.stale && s.plan.PartialEvery() > 0 && s.blocked == nil && s.readyToCommit() && !s.inBacklog()
+	mayHaveChanged := s.partials.stale && s.plan.PartialEvery() > 0
+	return mayHaveChanged && s.blocked == nil && s.readyToCommit() && !s.inBacklog()
 }
 
+// inBacklog reports whether a partition is behind: it has neither been read to its end lately, nor reached the offset
+// at which a bounded run, such as one under --until-end, stops.
 func (s *shard) inBacklog() bool {
 	return slices.ContainsFunc(s.partitions, func(p *partition) bool { return !p.atBound() && !p.progress.isLive() })
 }
 
-// partialsDue reports whether it is time for them. At the end of a bounded run nobody is there to wait.
+// partialsDue reports whether the shard should write its partial results at the clock time now. A bounded run does not
+// wait for updates.every, because it is about to end.
 func (s *shard) partialsDue(now int64) bool {
-	return s.partials.stale && (now >= s.partials.nextAt || s.bounded()) && s.owesPartials()
+	if !s.partials.stale {
+		return false
+	}
+	waitIsOver := now >= s.partials.nextAt || s.bounded()
+	return waitIsOver && s.owesPartials()
 }
 
-// commitPartials writes the partial results that are due. While the broker completes the last transaction, they wait
-// for a moment.
-func (w *Worker) commitPartials(z *Size) error {
-	every := z.plan.PartialEvery()
+// commitPartials writes the partial results of a size that are due, unless it has only just written some. It waits
+// longer while the broker is still completing the last transaction, and not at all at the end of a bounded run.
+func (w *Worker) commitPartials(size *Size) error {
+	every := size.plan.PartialEvery()
 	if every == 0 {
 		return nil
 	}
 	pause := min(every, partialsPause)
-	if z.brokerBusy {
+	if size.brokerBusy {
 		pause = every + partialsPause
 	}
-	if w.now-pause < z.partialsListedAt && !z.allRead() {
+	listedLately := w.now-pause < size.partialsListedAt
+	if listedLately && !size.allRead() {
 		return nil
 	}
-	return w.flushPartials(z)
+	return w.flushPartials(size)
 }
 
-func (w *Worker) flushPartials(z *Size) error {
-	for due := func(t *shard) bool { return t.partialsDue(w.now) }; slices.ContainsFunc(z.shards, due); {
-		c, err := z.buildPartials(due)
+// flushPartials commits partial results until no shard of the size has any that are due, which takes several
+// transactions if they do not fit into one. If a transaction does not succeed, the rest waits for a later poll.
+func (w *Worker) flushPartials(size *Size) error {
+	due := func(s *shard) bool { return s.partialsDue(w.now) }
+	for slices.ContainsFunc(size.shards, due) {
+		c, err := size.buildPartials(due)
 		if err != nil {
 			return err
 		}
-		if z.partialsListedAt = w.now; c == nil {
-			continue
+		size.partialsListedAt = w.now
+		if c == nil {
+			continue // These shards had no changes, and are no longer due.
 		}
-		if how, err := w.send(z, c, true); how != committed || err != nil {
+		const otherWork = true // A refused partial result never uses up the last try of a blocked shard.
+		status, err := w.send(size, c, otherWork)
+		if status != committed || err != nil {
 			return err
 		}
-		z.applyCommitted()
+		size.applyCommitted()
 	}
 	return nil
 }
 
-// buildPartials makes a commit of the wanted shards, as far as they fit. It is nil if none of those has changed.
-func (z *Size) buildPartials(wanted func(*shard) bool) (*Commit, error) {
-	b := &z.builder
-	b.begin(z.lastPoll)
-	z.store.ResetResults()
-	for _, t := range z.shards {
-		if len(z.store.Results()) >= z.maxResults() || !wanted(t) {
+// buildPartials builds a commit with the partial results of as many wanted shards as fit. It returns nil if none of
+// their results has changed.
+func (size *Size) buildPartials(wanted func(*shard) bool) (*Commit, error) {
+	b := &size.builder
+	b.begin(size.lastPoll)
+	size.store.ResetResults()
+	for _, s := range size.shards {
+		commitIsFull := len(size.store.Results()) >= size.maxResults()
+		if commitIsFull || !wanted(s) {
 			continue
 		}
-		if err := b.addPartials(t, z.offsetLimit.bytes); err != nil {
+		if err := b.addPartials(s, size.offsetLimit.bytes); err != nil {
 			return nil, err
 		}
 	}
-	if c := b.finish(); len(c.Offsets) > 0 {
-		return c, nil
+	c := b.finish()
+	if len(c.Offsets) == 0 {
+		return nil, nil
 	}
-	return nil, nil
+	return c, nil
 }
 
-// addPartials adds the partial results of a shard that have changed. If its offsets are too many for one commit,
-// it adds only some of these, and the results follow with the last ones.
-func (b *commitBuilder) addPartials(t *shard, mostBytes int) error {
-	fit := t.fitOffsets(mostBytes-b.offsetBytes, b.offsetBytes > 0, b.chosen)
-	if b.leftSomeOut = b.leftSomeOut || !fit.allFit; !fit.allFit && b.offsetBytes > 0 {
-		return nil
+// addPartials adds a shard's changed partial results and its offsets to the commit. maxBytes limits the size of all
+// offsets in the commit. If the shard has too many offsets even for a commit of its own, only some of them are added,
+// and the results follow in the commit that has the last ones.
+func (b *commitBuilder) addPartials(s *shard, maxBytes int) error {
+	hasOtherShards := b.offsetBytes > 0
+	fit := s.fitOffsets(maxBytes-b.offsetBytes, hasOtherShards, b.chosen)
+	if !fit.allFit {
+		b.leftSomeOut = true
+		if hasOtherShards {
+			return nil // The shard gets more room in the next commit.
+		}
 	}
-	if before := len(b.commit.Updates); fit.resultsFit {
-		if b.commit.Updates = t.appendPartials(b.commit.Updates); len(b.commit.Updates) == before {
-			t.wrotePartials(b.now)
+
+	if fit.resultsFit {
+		before := len(b.commit.Updates)
+		b.commit.Updates = s.appendPartials(b.commit.Updates)
+		nothingChanged := len(b.commit.Updates) == before
+		if nothingChanged {
+			s.wrotePartials(b.now)
 			return nil
 		}
 	}
-	if p := t.partitions[0]; len(fit.partitions) == len(b.chosen) { // without an offset, the group could not refuse the commit
-		fit.partitions, fit.bytes = append(fit.partitions, p), p.offsetSize()
+
+	// The consumer group can only refuse a former owner's transaction if it has an offset, so at least one is added.
+	hasNoOffset := len(fit.partitions) == len(b.chosen)
+	if hasNoOffset {
+		p := s.partitions[0]
+		fit.partitions = append(fit.partitions, p)
+		fit.bytes = p.offsetSize()
 	}
-	part := commitPart{shard: t, partitions: fit.partitions[len(b.chosen):], committingThrough: t.committedThrough, hasPartials: fit.resultsFit}
-	b.offsetBytes, b.chosen = b.offsetBytes+fit.bytes, fit.partitions
+	part := commitPart{
+		shard:             s,
+		partitions:        fit.partitions[len(b.chosen):],
+		committingThrough: s.committedThrough, // no window becomes final
+		hasPartials:       fit.resultsFit,
+	}
+	b.offsetBytes += fit.bytes
+	b.chosen = fit.partitions
 	return b.addAll(part)
 }
 
-// appendPartials appends the results of open windows that differ from those last written. Closed windows are left
-// out, since their final results are about to follow.
+// appendPartials appends to dst the results of open windows that the updates topic does not have yet, and notes the
+// digests of the changed and the unchanged ones in partials.listed. A changed result of a window that is already closed
+// is left out, because its final result is about to follow.
 func (s *shard) appendPartials(dst []stream.Result) []stream.Result {
-	own, first, from := &s.partials, len(s.store.Results()), len(dst)
+	firstResult := len(s.store.Results())
 	if latest := s.largestTime(); latest != stream.None {
 		s.emitOpen(latest)
 	}
-	dst, own.listed = s.store.AppendVersions(dst, first, stream.Partial), own.listed[:0]
-	changed := dst[:from]
-	for _, r := range dst[from:] {
-		if _, same := slices.BinarySearch(own.written, r.Digest); same {
+	firstAppended := len(dst)
+	dst = s.store.AppendVersions(dst, firstResult, stream.Partial)
+
+	own := &s.partials
+	own.listed = own.listed[:0]
+	changed := dst[:firstAppended] // filters dst in place
+	for _, r := range dst[firstAppended:] {
+		_, unchanged := slices.BinarySearch(own.written, r.Digest)
+		switch {
+		case unchanged:
 			own.listed = append(own.listed, r.Digest)
-		} else if r.End > s.closedThrough {
-			own.listed, changed = append(own.listed, r.Digest), append(changed, r)
+		case r.End > s.closedThrough:
+			own.listed = append(own.listed, r.Digest)
+			changed = append(changed, r)
 		}
 	}
 	slices.Sort(own.listed)
 	return changed
 }
 
-// emitOpen lists the undecided windows as of an event time.
+// emitOpen adds the results of all windows that are not final to the store's list, as they are at the event time until.
+// Listing a window moves the carry on, and only a final result may do that, so these changes are discarded.
 func (s *shard) emitOpen(until int64) {
 	e := s.emission()
 	if s.keeper != nil {
 		e.Carry = s.keeper.table
-		e.Carry.Discard() // what an aborted commit has set
+		e.Carry.Discard() // An aborted commit may have left changes behind.
 		defer e.Carry.Discard()
 	}
 	s.store.EmitOpen(s.panes, e, s.committedThrough, until)
 }
 
-// wrotePartials notes that the updates topic has what was listed. If no window is open, the first one need not wait.
+// wrotePartials notes that the updates topic has all the listed results at the clock time now. If none were listed, the
+// first result of the next window does not have to wait for updates.every.
 func (s *shard) wrotePartials(now int64) {
 	own := &s.partials
 	if len(own.listed) > 0 {
 		own.nextAt = now + s.plan.PartialEvery()
 	}
-	own.stale, own.written, own.listed = false, own.listed, own.written
+	own.stale = false
+	own.written, own.listed = own.listed, own.written // a swap, so that the memory is reused
 }
 
-// NextPartials returns when the next partial results are due unless more records come, or math.MaxInt64.
+// NextPartials returns the clock time at which the worker's next partial results are due if no more records arrive, or
+// math.MaxInt64 if it owes none.
 func NextPartials(w *Worker) int64 {
 	next := int64(math.MaxInt64)
 	for _, size := range w.sizes {
-		for _, t := range size.shards {
-			if t.owesPartials() {
-				next = min(next, t.partials.nextAt)
+		for _, s := range size.shards {
+			if s.owesPartials() {
+				next = min(next, s.partials.nextAt)
 			}
 		}
 	}
