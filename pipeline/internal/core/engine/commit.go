@@ -117,7 +117,7 @@ func (w *Worker) send(size *Size, c *Commit, otherWork bool) (commitStatus, erro
 	var refused *Refused
 	switch {
 	case errors.Is(err, ErrOffsetsRefused):
-		size.offsetLimit.noteRefusedTimes(size.builder.offsetBytes) // The next attempt has fewer offsets.
+		size.offsetLimit.noteRefused(size.builder.offsetBytes) // The next attempt has fewer offsets.
 		return aborted, nil
 	case errors.As(err, &refused):
 		return refusedBySink, w.blockRefused(size, refused, otherWork)

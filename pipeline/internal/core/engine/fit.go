@@ -38,8 +38,8 @@ type offsetLimit struct {
 // another cause than the size.
 const regainAfter = 1000
 
-// noteRefusedTimes sets the limit to half of the bytes of offsets that the broker has refused.
-func (l *offsetLimit) noteRefusedTimes(bytes int) { *l = offsetLimit{bytes: bytes / 2} }
+// noteRefused sets the limit to half of the bytes of offsets that the broker has refused.
+func (l *offsetLimit) noteRefused(bytes int) { *l = offsetLimit{bytes: bytes / 2} }
 
 // noteAccepted notes that the broker has accepted so many bytes of offsets. That can be more than the limit, since a
 // commit has at least one offset. The limit never grows beyond maxBytes.
