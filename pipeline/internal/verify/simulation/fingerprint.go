@@ -125,7 +125,7 @@ func (f *fingerprint) worker(w reflect.Value) {
 	f.value(w)
 	for _, size := range w.FieldByName("sizes").Seq2() {
 		cadence := size.Elem().FieldByName("cadence")
-		if last := cadence.FieldByName("lastCommit").Int(); last != stream.None {
+		if last := cadence.FieldByName("lastCommitAt").Int(); last != stream.None {
 			f.add(uint64(min(f.now-last, cadence.FieldByName("interval").Int())))
 		}
 	}

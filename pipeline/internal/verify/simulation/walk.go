@@ -20,35 +20,37 @@ type field struct {
 // times lists the fields that hold a time. Those of timesOfSilence matter only if the
 // spec has idle.
 var times = map[string][]string{
-	"Worker":      {"endsAsked"},
+	"Worker":      {"endsAskedAt"},
 	"lastPoll":    {"now"},
-	"cadence":     {"commitBegan", "pendingSince"},
+	"cadence":     {"commitBeganAt", "pendingSince"},
 	"shard":       {"splitSince"},
-	"sinkBackoff": {"since", "next"},
-	"progress":    {"seen"},
+	"sinkBackoff": {"since", "retryAt"},
+	"progress":    {"caughtUpAt"},
 	"End":         {"Asked"},
 }
 
 var timesOfSilence = map[string][]string{
-	"partition": {"activeSince"},
+	"idleness": {"activeSince"},
 }
 
 // skippedFields lists the fields that decide nothing: shared values that never change,
 // memory that is written before it is read, mere counters, and what only chooses advice.
 var skippedFields = map[string][]string{
-	"Worker":         {"finder", "client"},
+	"Worker":         {"dedup", "client"},
 	"lastPoll":       {"generation"},
-	"Size":           {"lastPoll", "totals", "snapshots", "partialsAt", "finals"},
+	"Size":           {"lastPoll", "totals", "snapshots", "partialsListedAt", "finalUpdates"},
 	"common":         {"plan", "scratch", "observer"},
-	"group":          {"mark"},
+	"group":          {"watchVerdict"},
 	"ownership":      {"byName", "shardNames"},
-	"cadence":        {"lastCommit"},
-	"commitBuilder":  {"lastPoll", "commit", "chosen", "metadata", "lengths"},
+	"cadence":        {"lastCommitAt"},
+	"commitBuilder":  {"lastPoll", "commit", "chosen", "metadata", "metadataLengths"},
 	"commitPart":     {"shard"},
-	"partition":      {"raisedAt", "silence", "marks"},
-	"shard":          {"others", "common", "fields", "panes", "windowing", "partials"},
-	"Store":          {"plan", "states", "records", "free", "slab", "panes", "paneSlab", "programs", "folder", "gathering", "grouper", "emitter", "room"},
-	"sinkBackoff":    {"refused"},
+	"partition":      {"unrevised"},
+	"progress":       {"raisedAt"},
+	"idleness":       {"silence"},
+	"shard":          {"otherSizes", "common", "fields", "panes", "windowing", "partials"},
+	"Store":          {"plan", "freeStates", "freeRecords", "freeSets", "lastSetSlab", "freePanes", "lastPaneSlab", "programs", "buffer", "gathered", "grouper", "emitter", "retainedRoom"},
+	"sinkBackoff":    {"refusedShard"},
 	"pane":           {"groups"},
 	"partitionModel": {"source"},
 	"sample":         {"e"},
