@@ -277,9 +277,9 @@ func (s *shard) applyPlaced(
 		p.uncommitted.counts.LatePartial += accumulated
 		// This marks the final windows for a revision, if there will be one. The rows do count in other windows, so
 		// only some reasons are reported as a loss.
-		reason := s.noteLateRow(p, offset, pane)
-		if reason.concernsPartlyLate() {
-			s.recordLateLoss(p, reason, offset, accumulated, accumulated, pane)
+		why := s.noteLateRow(p, offset, pane)
+		if why.concernsPartlyLate() {
+			s.recordLateLoss(p, why, offset, accumulated, accumulated, pane)
 		}
 	}
 	return nil

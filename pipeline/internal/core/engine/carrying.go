@@ -75,7 +75,7 @@ func (k *carrying) waiting() (results, states int) {
 	return max(results, emptyResults), states
 }
 
-// emit lists the results of the closed windows as clock.emit does, and provisionally moves the carry on past them.
+// emit lists the results of the closed windows as clockKind.emit does, and provisionally moves the carry past them.
 func (k *carrying) emit(e windows.Emission, maxResults int) (results []stream.Result, through int64, all bool) {
 	k.keeper.table.Discard() // The table may still have the changes of a commit that was aborted.
 	e.Carry = k.keeper.table
@@ -92,7 +92,7 @@ func (k *carrying) dropCommitted() {
 	}
 }
 
-// accumulate adds rows to their pane as clock.accumulate does, and shows them to the watched series.
+// accumulate adds rows to their pane as clockKind.accumulate does, and shows them to the watched series.
 func (k *carrying) accumulate(p *partition, b *stream.Batch, pane int64, rows windows.Selection) []windows.Refusal {
 	refused := k.clockKind.accumulate(p, b, pane, rows)
 	if k.watched != nil {

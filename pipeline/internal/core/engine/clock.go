@@ -14,8 +14,8 @@ import (
 // committed-through are final. Those that end after it and by closed-through are closed, and their results wait for a
 // commit. The parameter firstReading is false for records that are only read again to rebuild the open windows.
 
-// clockKind is the kind of windows whose boundaries are fixed in advance by stream.Windows, whatever the records are. It does
-// not read a clock. The other kinds embed it, and replace the methods that differ.
+// clockKind is the kind of windows whose boundaries are fixed in advance by stream.Windows, whatever the records are.
+// It does not read a clock. The other kinds embed it, and replace the methods that differ.
 type clockKind struct{ shard *shard }
 
 // applyRun applies the row from, and the following ones before to, for as long as they lie in the same pane and have

@@ -197,8 +197,8 @@ func (g *gate) firstHeld(p *partition, b *stream.Batch, now int64) int64 {
 			continue
 		}
 		// A row beyond the limit goes into no span, so it has nothing to wait for.
-		limit, _ := p.timeLimit(b.Offsets[i], g.shard.plan.MaxFuture)
-		if b.Times[i] <= limit {
+		timeLimit, _ := p.timeLimit(b.Offsets[i], g.shard.plan.MaxFuture)
+		if b.Times[i] <= timeLimit {
 			return b.Offsets[i]
 		}
 	}
@@ -218,8 +218,8 @@ func (g *gate) lookAhead(p *partition, b *stream.Batch, now int64) error {
 		s.noteSilence(p, b, now)
 	}
 	progressBefore := p.progress
-	limit, _ := p.timeLimit(b.Next-1, s.plan.MaxFuture)
-	if err := g.applyEarlyOrWait(p, b, limit); err != nil {
+	timeLimit, _ := p.timeLimit(b.Next-1, s.plan.MaxFuture)
+	if err := g.applyEarlyOrWait(p, b, timeLimit); err != nil {
 		return err
 	}
 	if h.earliestWaiting < s.closedThrough {
@@ -227,7 +227,7 @@ func (g *gate) lookAhead(p *partition, b *stream.Batch, now int64) error {
 	}
 
 	firstNewOffset := max(h.nextOffset, p.offsets.lookedAhead)
-	g.noteEventTimes(p, b, firstNewOffset, limit, now)
+	g.noteEventTimes(p, b, firstNewOffset, timeLimit, now)
 	s.noteProgress(p, &progressBefore, b, now)
 	h.nextOffset = b.Next
 	p.offsets.lookedAhead = max(p.offsets.lookedAhead, b.Next)
@@ -239,8 +239,8 @@ func (g *gate) lookAhead(p *partition, b *stream.Batch, now int64) error {
 }
 
 // applyEarlyOrWait decides for each record of a batch, from the hold's nextOffset on, whether it is applied early or
-// waits. limit is the largest event time that max_future accepts.
-func (g *gate) applyEarlyOrWait(p *partition, b *stream.Batch, limit int64) error {
+// waits. timeLimit is the largest event time that max_future accepts.
+func (g *gate) applyEarlyOrWait(p *partition, b *stream.Batch, timeLimit int64) error {
 	h := g.holds[p]
 	horizon := g.horizon(p)
 	if !h.hasUnknownSchema {
@@ -259,11 +259,11 @@ func (g *gate) applyEarlyOrWait(p *partition, b *stream.Batch, limit int64) erro
 		if h.earlyInPanes.Has(b.Offsets[from], latestTime) {
 			continue // It was applied early the last time that it was read.
 		}
-		run, isEarly := g.earlyRun(h, b.Offsets[from], latestTime, min(horizon, limit))
+		run, isEarly := g.earlyRun(h, b.Offsets[from], latestTime, min(horizon, timeLimit))
 		if !isEarly {
 			// The record needs a horizon above all its rows, apart from those that max_future refuses. If it waits only
 			// because of other records, the horizon still has to move, or it would be read again for nothing.
-			neededHorizon := max(min(latestTime, limit), horizon)
+			neededHorizon := max(min(latestTime, timeLimit), horizon)
 			h.wakeHorizon = min(h.wakeHorizon, neededHorizon)
 			h.earliestWaiting = min(h.earliestWaiting, earliestTime)
 			continue
@@ -352,14 +352,14 @@ func (p *partition) countEarly(b *stream.Batch, from int, sign int64) {
 }
 
 // noteEventTimes moves the partition's largest event time and its watermark on, by the rows of a batch from fromOffset
-// on. These are the rows that the gate sees for the first time. Rows with a time beyond limit do not count, because
-// max_future refuses them.
-func (g *gate) noteEventTimes(p *partition, b *stream.Batch, fromOffset, limit, now int64) {
+// on. These are the rows that the gate sees for the first time. Rows with a time beyond timeLimit do not count,
+// because max_future refuses them.
+func (g *gate) noteEventTimes(p *partition, b *stream.Batch, fromOffset, timeLimit, now int64) {
 	s := g.shard
 	s.scratch.ignoredRows = s.scratch.ignoredRows[:0]
 	from, _ := slices.BinarySearch(b.Offsets, fromOffset)
 	for i := from; i < len(b.Offsets); i++ {
-		if b.Times[i] > limit {
+		if b.Times[i] > timeLimit {
 			s.ignoreTimes(i, i+1)
 		} else {
 			p.progress.largestTime = max(p.progress.largestTime, b.Times[i])

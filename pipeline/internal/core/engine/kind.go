@@ -9,7 +9,7 @@ import (
 )
 
 // This file has the table of the kinds of windows, and the interface that they implement. To add a kind, write a file
-// with a type that embeds clock and replaces the methods that differ, and add its row to the table.
+// with a type that embeds clockKind and replaces the methods that differ, and add its row to the table.
 //
 // A shard is the set of partitions whose records are aggregated together. A row is one object of a record. A pane is a
 // stretch of event time that no window boundary divides, and is identified by an event time. The windows that end at or
@@ -92,8 +92,8 @@ type placing interface {
 	lateThrough(p *partition) int64
 }
 
-// filling stores the rows of a pane. Only a kind that keeps them elsewhere than clock does, or that has to watch them,
-// replaces these methods.
+// filling stores the rows of a pane. Only a kind that keeps them elsewhere than clockKind does, or that has to watch
+// them, replaces these methods.
 type filling interface {
 	// groupCount returns how many groups have records of the partition in a pane.
 	groupCount(p *partition, pane int64) int

@@ -25,7 +25,7 @@ import (
 // record is one record of a batch, while it is being applied. The shard's kind of windows decides on its rows, and
 // leaves them in passing in this order:
 //
-//	passing[:refusedEnd]                  refused
+//	passing[:refusedEnd]                   refused
 //	passing[refusedEnd:finalEnd]           not refused, but without an open window; there are none if finalEnd is less
 //	passing[max(refusedEnd, finalEnd):]    all others
 type record struct {

@@ -48,18 +48,18 @@ func (k *sessions) timesAtReading(firstReading bool) (committedThrough, now int6
 	return k.shard.committedThrough, k.shard.scratch.now
 }
 
-// applyRun applies the row from, and those after it that go into the same pane, come before the row until, and have
-// event times of at most limit. Each row is a record. It returns the first row that it has not applied, and the largest
-// event time of those that it has.
+// applyRun applies the row from, and those after it that go into the same pane, come before the index to, and have
+// event times of at most timeLimit. Each row is a record. It returns the first row that it has not applied, and the
+// largest event time of those that it has.
 func (k *sessions) applyRun(
-	p *partition, b *stream.Batch, from, until int, limit int64, firstReading bool,
+	p *partition, b *stream.Batch, from, to int, timeLimit int64, firstReading bool,
 ) (next int, largestTime int64, err error) {
 	s := k.shard
 	offset := b.Offsets[from]
 	eventTime := b.Times[from]
 	passes := s.store.Passes(p.Source) // 1 for each row that is neither filtered nor a duplicate; nil if no row is either
 	if passes != nil && passes[from] != 1 {
-		return k.skipFiltered(p, b, from, until, limit, firstReading)
+		return k.skipFiltered(p, b, from, to, timeLimit, firstReading)
 	}
 
 	committedThrough, now := k.timesAtReading(firstReading)
@@ -70,7 +70,7 @@ func (k *sessions) applyRun(
 		err = s.applyPlaced(p, b, s.plan.Pane(eventTime), isLate, from, from+1, firstReading)
 		return from + 1, eventTime, err
 	}
-	next, largestTime = p.sessions.PassRun(b, passes, from+1, until, firstTime, min(paneEnd-1, limit), now)
+	next, largestTime = p.sessions.PassRun(b, passes, from+1, to, firstTime, min(paneEnd-1, timeLimit), now)
 	err = s.applyPlaced(p, b, paneEnd, isLate, from, next, firstReading)
 	return next, max(largestTime, eventTime), err
 }
@@ -78,11 +78,11 @@ func (k *sessions) applyRun(
 // skipFiltered is applyRun for a run of rows that are filtered or duplicates. They move the watermark, but do not raise
 // the bar. So they make no other row late, and where can keep out a producer whose clock is wrong.
 func (k *sessions) skipFiltered(
-	p *partition, b *stream.Batch, from, until int, limit int64, firstReading bool,
+	p *partition, b *stream.Batch, from, to int, timeLimit int64, firstReading bool,
 ) (next int, largestTime int64, err error) {
 	passes := k.shard.store.Passes(p.Source)
 	largestTime = b.Times[from]
-	for next = from; next < until && passes[next] != 1 && b.Times[next] <= limit; next++ {
+	for next = from; next < to && passes[next] != 1 && b.Times[next] <= timeLimit; next++ {
 		largestTime = max(largestTime, b.Times[next])
 	}
 	// None of the rows passes, so applyPlaced only counts them, and does not look at their place.
@@ -91,13 +91,13 @@ func (k *sessions) skipFiltered(
 	return next, largestTime, err
 }
 
-// placeRecord lists rows of one record in r.passing, each with its pane, and counts the late ones in r.finalEnd. limit
-// is the largest event time that max_future accepts.
+// placeRecord lists rows of one record in r.passing, each with its pane, and counts the late ones in r.finalEnd.
+// timeLimit is the largest event time that max_future accepts.
 //
 // The bar is raised only after the last row. So all rows are compared with the records before this one, and their order
 // within the record does not matter.
 func (k *sessions) placeRecord(
-	p *partition, b *stream.Batch, r *record, rows windows.Selection, limit int64, firstReading bool,
+	p *partition, b *stream.Batch, r *record, rows windows.Selection, timeLimit int64, firstReading bool,
 ) {
 	committedThrough, now := k.timesAtReading(firstReading)
 	largestTime := int64(stream.None)
@@ -105,7 +105,7 @@ func (k *sessions) placeRecord(
 		row := rows.At(n)
 		eventTime := b.Times[row]
 		pane := eventTime // A row beyond the limit needs no real pane, because the caller refuses its whole record.
-		if eventTime <= limit {
+		if eventTime <= timeLimit {
 			largestTime = max(largestTime, eventTime)
 			_, paneEnd, inTime := p.sessions.Place(r.Offset, eventTime, committedThrough)
 			if inTime {

@@ -42,10 +42,10 @@ type Upload struct {
 }
 
 // Links returns the two links that the client writes for a snapshot, and the pointer by which a checkpoint finds them.
-// The first has layout, which is the encoded list of the source's fields, and the description. The second has Data. log
-// is the range of offsets that the state topic has, and now is the clock time in ns.
-func (u *Upload) Links(layout []byte, log state.Extent, now int64) (state.Pointer, []state.Link) {
-	chain, base := state.Begin(u.description.AppendTo(layout), log, now)
+// The first has layout, which is the encoded list of the source's fields, and the description. The second has Data.
+// stateTopic is the range of offsets that the state topic has, and now is the clock time in ns.
+func (u *Upload) Links(layout []byte, stateTopic state.Extent, now int64) (state.Pointer, []state.Link) {
+	chain, base := state.Begin(u.description.AppendTo(layout), stateTopic, now)
 	chain, panes := chain.Extend(u.Data)
 	return chain.Pointer, []state.Link{base, panes}
 }

@@ -131,11 +131,11 @@ func (k *spanKind) addToSpans(
 	return refusedByAll
 }
 
-// applyRun applies the row from, and those after it that are in the same stretch, come before the row until, and have
-// event times of at most limit. Each row is a record. It returns the first row that it has not applied, and the largest
-// event time of those that it has.
+// applyRun applies the row from, and those after it that are in the same stretch, come before the index to, and have
+// event times of at most timeLimit. Each row is a record. It returns the first row that it has not applied, and the
+// largest event time of those that it has.
 func (k *spanKind) applyRun(
-	p *partition, b *stream.Batch, from, until int, limit int64, firstReading bool,
+	p *partition, b *stream.Batch, from, to int, timeLimit int64, firstReading bool,
 ) (next int, largestTime int64, err error) {
 	s := k.shard
 	h := k.gate.holds[p]
@@ -146,17 +146,17 @@ func (k *spanKind) applyRun(
 	lookedAt := offset < p.offsets.lookedAhead
 	if lookedAt {
 		firstNewRow, _ := slices.BinarySearch(b.Offsets, p.offsets.lookedAhead)
-		until = min(until, firstNewRow)
+		to = min(to, firstNewRow)
 	}
 	// As long as this or a later record may have been applied early, the rows are taken one by one.
 	earlyRecordsFollow := h.state.Early.Has(offset, stream.None)
 	if earlyRecordsFollow {
-		until = from + 1
+		to = from + 1
 		firstReading = firstReading && !h.state.Early.Has(offset, eventTime)
 	}
 
 	at := k.stretchAt(eventTime)
-	next, largestTime = sameRange(b.Times, from, until, at.first, min(at.last, limit))
+	next, largestTime = sameRange(b.Times, from, to, at.first, min(at.last, timeLimit))
 	ignoredBefore := len(s.scratch.ignoredRows)
 	h.state.Settled = max(h.state.Settled, largestTime+1) // Settled is after the times of all applied records.
 	alreadyInPanes := h.earlyInPanes.Has(offset, eventTime)

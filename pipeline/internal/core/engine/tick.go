@@ -64,8 +64,9 @@ func (p *partition) updateTick(offset, now, maxFuture int64, mayRaise bool) {
 	p.replay.leastRefusedTime = math.MaxInt64 // The new tick has refused nothing yet.
 }
 
-// noteRefusedTimes remembers the least of some event times that is beyond timeLimit, so that updateTick never raises the last
-// tick far enough to accept it. The times are those of the records from an offset on, which all have the same tick.
+// noteRefusedTimes remembers the least of some event times that is beyond timeLimit, so that updateTick never raises
+// the last tick far enough to accept it. The times are those of the records from an offset on, which all have the same
+// tick.
 func (p *partition) noteRefusedTimes(offset int64, times []int64, timeLimit int64) {
 	ticks := p.replay.ticks
 	underLastTick := len(ticks) > 0 && offset >= ticks[len(ticks)-1].From

@@ -18,8 +18,9 @@ import (
 //
 // For example, take windows of 10 s, a grace of 5 s and an idle of 10 s. Two partitions have reached 37 s and 33 s, and
 // a third is idle. The watermark is 33 s and closed-through is 28 s, so the windows up to 20 s are closed. If the other
-// two fall silent as well, the clock takes over. When it shows 47 s and records usually come 2 s after their event
-// time, closed-through is 47 - 2 - 10 - 5 = 30 s. It stops at 40 s, where the last window with records ends.
+// two fall silent as well, the clock takes over. If records usually come 2 s after their event time, the last one came
+// at 39 s, so all partitions are idle from 49 s on. When the clock shows 52 s, closed-through is 52 - 2 - 10 - 5 = 35 s.
+// It stops at 40 s, where the last window with records ends.
 //
 // Each parameter now is the clock time of the last poll. All times are in ns.
 
