@@ -226,8 +226,8 @@ var partitionInvariants = []struct {
 		return p.uncommitted.counts.Offsets() == uncommittedOffsets+p.uncommitted.counts.Early
 	}},
 	{"each dead letter is of a record that is read but not committed", func(_ *Size, _ *shard, p *partition) bool {
-		return !slices.ContainsFunc(p.uncommitted.deadLetters, func(letter stream.DeadLetter) bool {
-			return letter.Offset < p.offsets.committed || letter.Offset >= p.reachedOffset()
+		return !slices.ContainsFunc(p.uncommitted.deadLetters, func(deadLetter stream.DeadLetter) bool {
+			return deadLetter.Offset < p.offsets.committed || deadLetter.Offset >= p.reachedOffset()
 		})
 	}},
 
