@@ -264,7 +264,7 @@ func (e *evidence) byOpenWindows(p stream.Partition, k *foundCommit) int64 {
 }
 
 // byLargest returns the end of the last window that has a record which the commit has read or skipped. That is no
-// limitSetting if records after the committed offset are gone too, or if event times come from another place now. Then it
+// bound if records after the committed offset are gone too, or if event times come from another place now. Then it
 // returns fallback.
 func (e *evidence) byLargest(p stream.Partition, k *foundCommit, fallback int64, sameWindows bool) int64 {
 	lostUnreadRecords := e.bounds[p].Start > k.offset

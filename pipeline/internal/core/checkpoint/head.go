@@ -22,7 +22,7 @@ const (
 	// mostStragglers is how many leading records can be ignored. A longer run of old records cannot be told from
 	// a producer that has paused.
 	mostStragglers = 16
-	// standsOut is a factor: the pause after a single straggler is at least so many times as long as the usual ones.
+	// standsOut is a factor: the pause after a single straggler is more than so many times as long as the usual ones.
 	standsOut = 4
 	// recordsCompared is how many records after a pause show which pauses are usual.
 	recordsCompared = 32

@@ -82,8 +82,8 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 	return true
 }
 
-// leastWatermark returns the least watermark of a partition that was read to the end which it had at the clock time
-// now. That is its largest event time, but no more than the clock minus the usual delay of its records.
+// leastWatermark returns a lower bound of the watermark that a partition has at the clock time now, once it is read to
+// its end. That is its largest event time, but no more than the clock minus the usual delay of its records.
 //
 // The clock of the partition's owner may be behind ours, so the result allows for that. If we expected more windows of
 // that worker than it closes, two workers could wait for each other forever.
