@@ -85,12 +85,12 @@ func (r *fewRecords) append(other *fewRecords) {
 		r.rows = append(r.rows, other.rows...)
 		return
 	}
-	for rest := other.rows; len(rest) > 0; rest = rest[other.stride():] {
-		r.rows = append(r.rows, rest[:other.width]...)
+	for remaining := other.rows; len(remaining) > 0; remaining = remaining[other.stride():] {
+		r.rows = append(r.rows, remaining[:other.width]...)
 		for range r.width - other.width {
 			r.rows = append(r.rows, nan)
 		}
-		r.rows = append(r.rows, rest[other.width]) // the time
+		r.rows = append(r.rows, remaining[other.width]) // the time
 	}
 }
 

@@ -106,7 +106,7 @@ func fillUp[T any](columns [][]T, origins []planner.SpreadColumn, batchColumns [
 type elementRows struct {
 	list   []int32     // the rows in the spreader's columns
 	times  []int64     // the event time of each entry of list
-	groups []groupRows // which part of list belongs to which group state
+	ranges []groupRows // which part of list belongs to which group state
 }
 
 // foldElements folds an input that has a spreader. records selects records of the batch, sorted by group. ranges says
@@ -115,7 +115,7 @@ type elementRows struct {
 func (s *Store) foldElements(ranges []groupRows, prog *program, input int, times []int64, records Selection) {
 	sp := prog.spreaders[input]
 	e := &s.buffer.elements
-	e.groups = e.groups[:0]
+	e.ranges = e.ranges[:0]
 	e.times = e.times[:0]
 	e.list = e.list[:0]
 	position := 0
@@ -129,12 +129,12 @@ func (s *Store) foldElements(ranges []groupRows, prog *program, input int, times
 				e.list = append(e.list, row)
 			}
 		}
-		e.groups = append(e.groups, groupRows{state: r.state, end: len(e.list)})
+		e.ranges = append(e.ranges, groupRows{state: r.state, end: len(e.list)})
 	}
 	if len(e.list) > 0 {
-		s.foldInput(e.groups, prog, input, e.times, Selection{list: e.list})
+		s.foldInput(e.ranges, prog, input, e.times, Selection{list: e.list})
 		// foldInput may only have gathered the values. They must not wait for the next input, which has other rows.
-		s.foldNumbers(e.groups, e.times, foldAll)
+		s.foldNumbers(e.ranges, e.times, foldAll)
 	}
 }
 

@@ -22,18 +22,18 @@ func (gs *groupState) appendSamples(dst *functions.Sequence, t *trackedInput) {
 		dst.AppendTrack(gs.folded.inputs[t.input].accumulators[t.slot])
 		return
 	}
-	// rest begins with the present record, which has a value for each input, followed by the bits of its event time.
-	for rest := gs.few.rows; len(rest) > 0; rest = rest[gs.few.stride():] {
+	// remaining begins with the present record: a value for each input, followed by the bits of its event time.
+	for remaining := gs.few.rows; len(remaining) > 0; remaining = remaining[gs.few.stride():] {
 		// The record is presented as row 0 of functions.Rows, so that its mark follows the same rules as in a track.
 		var row functions.Rows
 		if t.conditionInput != planner.Absent {
-			row.Y = rest[t.conditionInput:]
+			row.Y = remaining[t.conditionInput:]
 		}
 		if t.startsInput != planner.Absent {
-			row.Starts = rest[t.startsInput:]
+			row.Starts = remaining[t.startsInput:]
 		}
-		if v := rest[t.input]; !missing(v) {
-			eventTime := int64(math.Float64bits(rest[gs.few.width]))
+		if v := remaining[t.input]; !missing(v) {
+			eventTime := int64(math.Float64bits(remaining[gs.few.width]))
 			dst.Append(functions.Point{Time: eventTime, Value: v}, row.Mark(0))
 		}
 	}

@@ -87,8 +87,8 @@ func (p *Partition) Drop() {
 // other methods identify it. All times in [from, end) are in that pane too, and are neither before committedThrough nor
 // before the horizon.
 func (p *Partition) Place(offset, eventTime, committedThrough int64) (from, end int64, ok bool) {
-	writtenThrough := p.table.writtenThrough(committedThrough) // None while the table catches up
-	late := p.isLate(offset, eventTime, writtenThrough)
+	finalThrough := p.table.finalThrough(committedThrough) // None while the table catches up
+	late := p.isLate(offset, eventTime, finalThrough)
 	// A replay reads the panes before the horizon only in part. It must leave them out, or it could take records that
 	// max_groups had refused.
 	if late || eventTime < p.horizon {
@@ -102,7 +102,7 @@ func (p *Partition) Place(offset, eventTime, committedThrough int64) (from, end 
 		}
 		p.open = slices.Insert(p.open, i, &pane{start: start, end: end, replayFrom: replayFrom})
 	}
-	return max(start, p.horizon, writtenThrough), end, true
+	return max(start, p.horizon, finalThrough), end, true
 }
 
 // searchPanes returns the index in p.open of the pane that ends at end, or where it belongs, and whether it is there.
@@ -265,15 +265,15 @@ func (p *Partition) Replay(committedThrough, nextOffset int64) (offset int64, st
 	from := replayStart{offset: nextOffset, bar: p.bar}
 	stored = checkpoint.Sessions{Horizon: p.horizon, CatchUp: t.catchUpThrough}
 
-	writtenThrough := t.writtenThrough(committedThrough)
-	if writtenThrough != stream.None {
-		// The table has caught up. Records before writtenThrough are late from now on, but its own pane can get more.
-		stored.Horizon, _ = t.paneOf(writtenThrough)
+	finalThrough := t.finalThrough(committedThrough)
+	if finalThrough != stream.None {
+		// The table has caught up. Records before finalThrough are late from now on, but its own pane can get more.
+		stored.Horizon, _ = t.paneOf(finalThrough)
 		stored.CatchUp = stream.None
 	}
 
 	// The replay begins with the first pane in which a piece begins that an open session needs.
-	isNeeded := func(pc *piece) bool { return pc.Last >= t.neededFrom(pc.group, writtenThrough) }
+	isNeeded := func(pc *piece) bool { return pc.Last >= t.neededFrom(pc.group, finalThrough) }
 	for _, pn := range p.open {
 		if slices.ContainsFunc(pn.pieces, isNeeded) {
 			from = pn.replayFrom
@@ -295,10 +295,10 @@ func (p *Partition) Forget(committedThrough, nextOffset int64) {
 	p.horizon = stored.Horizon
 	p.keepChanges(stored.Changes)
 
-	writtenThrough := p.table.writtenThrough(committedThrough)
+	finalThrough := p.table.finalThrough(committedThrough)
 	p.open = slices.DeleteFunc(p.open, func(pn *pane) bool {
 		// A pane that can still get records keeps its number of groups for max_groups, even if no piece begins in it.
-		countMatters := pn.end > writtenThrough && pn.groups != 0
+		countMatters := pn.end > finalThrough && pn.groups != 0
 		return len(pn.pieces) == 0 && !countMatters
 	})
 }

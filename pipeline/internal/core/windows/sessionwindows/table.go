@@ -209,9 +209,9 @@ func (t *Table) Due(committedThrough int64) int64 {
 	return max(dueTime, committedThrough+Grain)
 }
 
-// writtenThrough returns the time up to which sessions are known to be final. That is committedThrough, except while
+// finalThrough returns the time up to which sessions are known to be final. That is committedThrough, except while
 // the table catches up: a session that seems to have closed by then may still go on, so the result is None.
-func (t *Table) writtenThrough(committedThrough int64) int64 {
+func (t *Table) finalThrough(committedThrough int64) int64 {
 	if committedThrough <= t.catchUpThrough {
 		return stream.None
 	}
@@ -219,18 +219,18 @@ func (t *Table) writtenThrough(committedThrough int64) int64 {
 }
 
 // neededFrom returns the time from which a replay needs the records of a group, once the sessions that close by
-// writtenThrough are written. None means that it needs all pieces of the group, and MaxInt64 that it needs none.
-func (t *Table) neededFrom(g *group, writtenThrough int64) int64 {
-	if g.dueTime > writtenThrough {
+// finalThrough are written. None means that it needs all pieces of the group, and MaxInt64 that it needs none.
+func (t *Table) neededFrom(g *group, finalThrough int64) int64 {
+	if g.dueTime > finalThrough {
 		return stream.None // no session has closed since the group's needless pieces were last dropped
 	}
 	// The answer is asked for with each piece in each partition, so the group caches it.
-	if g.neededFor != writtenThrough {
-		g.neededFor = writtenThrough
+	if g.neededFor != finalThrough {
+		g.neededFor = finalThrough
 		g.neededFrom = math.MaxInt64
 		t.piecesBuf = t.piecesBuf[:0]
 		for s := range t.sessionsOf(g) {
-			if s.Closes > writtenThrough {
+			if s.Closes > finalThrough {
 				g.neededFrom = s.neededFrom
 				break
 			}
@@ -242,18 +242,18 @@ func (t *Table) neededFrom(g *group, writtenThrough int64) int64 {
 // Forget drops the sessions that close by committedThrough, after their commit has succeeded. The ripe groups return to
 // the queue, unless nothing is left of them. The caller then has to call Forget on each Partition.
 func (t *Table) Forget(committedThrough int64) {
-	writtenThrough := t.writtenThrough(committedThrough)
-	if writtenThrough == stream.None {
+	finalThrough := t.finalThrough(committedThrough)
+	if finalThrough == stream.None {
 		return
 	}
-	t.ripen(writtenThrough, writtenThrough, 0) // all groups that are due, without a limit
+	t.ripen(finalThrough, finalThrough, 0) // all groups that are due, without a limit
 	for _, g := range t.ripe {
-		t.release(g, writtenThrough)
+		t.release(g, finalThrough)
 		if len(g.byPartition) == 0 {
 			delete(t.groups, g.id)
 			continue
 		}
-		g.dueTime, _ = t.dueOf(g, writtenThrough, 0)
+		g.dueTime, _ = t.dueOf(g, finalThrough, 0)
 		heap.Push(&t.queue, g)
 	}
 	// The buffers must not keep the deleted groups in memory.
@@ -264,13 +264,13 @@ func (t *Table) Forget(committedThrough int64) {
 	t.lastRipeDue = stream.None
 }
 
-// release frees the accumulators of a group's sessions that close by writtenThrough. It drops their pieces too, except
+// release frees the accumulators of a group's sessions that close by finalThrough. It drops their pieces too, except
 // those that a replay needs to find the cut at which the first open session begins.
-func (t *Table) release(g *group, writtenThrough int64) {
+func (t *Table) release(g *group, finalThrough int64) {
 	neededFrom := int64(math.MaxInt64)
 	t.piecesBuf = t.piecesBuf[:0]
 	for s := range t.sessionsOf(g) {
-		if s.Closes > writtenThrough {
+		if s.Closes > finalThrough {
 			neededFrom = s.neededFrom
 			break
 		}
