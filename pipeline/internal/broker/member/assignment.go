@@ -35,8 +35,8 @@ type startOffset struct {
 	unread int64
 }
 
-// resume has partitions read. A paused partition continues where it was, and any other gets a reader and begins at its
-// start offset.
+// resume has the partitions read that the worker asks for in a poll. One that is in m.assignments was only paused, and
+// continues where it was. Any other gets a reader, and begins at the offset that followEvent has noted.
 func (m *Membership) resume(ids []stream.Partition) {
 	readerLimit := 1
 	if len(ids) > 0 { // Each poll comes here, mostly with nothing to resume.
@@ -73,7 +73,7 @@ func (m *Membership) readAgain(offsets []engine.Offset) {
 	changes := map[*reader][]change{}
 	for _, o := range offsets {
 		a, ok := m.assignments[o.Partition]
-		if !ok {
+		if !ok { // The partition has no reader: it was lost, or was never resumed.
 			continue
 		}
 		m.lastAssignmentNumber++
@@ -121,7 +121,8 @@ func (m *Membership) unreadRecords() int64 {
 }
 
 // followEvent ends the reading of partitions that an event takes away, and notes where newly assigned ones begin. They
-// are not read until the worker resumes them.
+// are not read until the worker resumes them. Joining and Synced come at the start and at the end of a rebalance, and
+// list all partitions that this member owns then. Assigned follows when the positions of the new ones are known.
 func (m *Membership) followEvent(e engine.Event) {
 	switch e := e.(type) {
 	case engine.Joining:
@@ -136,6 +137,7 @@ func (m *Membership) followEvent(e engine.Event) {
 		for _, pos := range e.Positions {
 			m.lose(pos.Partition) // If the partition is still being read, it has to start over at the new position.
 			// Reading starts before the committed offset if open windows have to be rebuilt from earlier records.
+			// End.Stable is the partition's last stable offset.
 			first := pos.First()
 			m.startOffsets[pos.Partition] = startOffset{offset: first, unread: pos.End.Stable - first}
 		}

@@ -75,6 +75,7 @@ func (b *balancer) JoinGroupMetadata(interests []string, current map[string][]in
 	metadata.Version = 3 // It has the owned partitions and the generation, which version 0 lacks.
 	metadata.Topics = slices.Sorted(slices.Values(interests))
 	metadata.Generation = generation
+	// Many counts are sent compressed. A leader of the first release cannot read those, and goes without them.
 	metadata.UserData = data.encodePacked()
 	for _, id := range owned { // They are sorted, so the partitions of a topic come in a row.
 		last := len(metadata.OwnedPartitions) - 1
@@ -168,6 +169,8 @@ func (b *balancer) decide(group *kgo.ConsumerBalancer, counts map[string]int32) 
 		group.SetError(fmt.Errorf("a member's user data: %w", err))
 	}
 
+	// nameVersions and Rank fill in the members' Version and Rank. The lowest rank comes first if the load cannot be
+	// even. Ranks differ between pipelines, so that the same process does not come first for all of them.
 	versionsByName := nameVersions(members, versions)
 	assign.Rank(members, b.pipeline, b.pipelines)
 	decided := assign.Balance(b.shardOf, members, counts)
@@ -196,12 +199,13 @@ const maxGroupBytes = 900_000
 // IntoSyncAssignment encodes a message for each member, with its partitions, the counts and the active version.
 func (d *leaderDecision) IntoSyncAssignment() []kmsg.SyncGroupRequestGroupAssignment {
 	data := userData{Counts: d.Counts, version: d.activeVersion}
+	// The packed form compresses the counts if there are many. Members of the first release read only the plain one.
 	plain := data.encodePlain()
 	packed := data.encodePacked()
 
 	groupBytes := d.joinBytes
 	var messages []kmsg.SyncGroupRequestGroupAssignment
-	for memberID, ids := range d.Members {
+	for memberID, ids := range d.Members { // ids are the partitions that the member gets.
 		assigned := kmsg.NewConsumerMemberAssignment()
 		assigned.Version = 1
 		assigned.UserData = plain

@@ -16,6 +16,8 @@ func (m *Membership) restoreCarryFields(positions []checkpoint.Position) error {
 			if pos.Carry == nil { // The plan keeps no series state.
 				continue
 			}
+			// The carry's table has the fields of all sources of the spec, and this topic needs those of its own.
+			// Remember returns all fields that the Serde now knows for that source.
 			source, _ := m.Plan.SourceOf(pos.Topic)
 			var err error
 			pos.Fields, err = m.Serde.Remember(pos.Topic, pos.Carry.Table.Fields(source))

@@ -41,14 +41,15 @@ type chunkPool struct {
 func newChunkPool() *chunkPool {
 	p := &chunkPool{tokens: make(chan struct{}, maxChunks)}
 	n := usualChunks
-	if hasLittleMemory() {
+	if hasLittleMemory() { // Go's memory limit is below 128 MiB.
 		n = fewChunks
 	}
 	p.grow(n)
 	return p
 }
 
-// grow adds n new chunks. The pool must not get more than maxChunks in all.
+// grow adds n new chunks, at first and for each reader beyond the usual ones. The pool must not get more than
+// maxChunks in all.
 func (p *chunkPool) grow(n int) {
 	for range n {
 		p.put(&chunk{})

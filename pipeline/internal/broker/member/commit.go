@@ -67,6 +67,8 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (com
 		resultsAndUpdates = slices.Concat(c.Results, c.Updates)
 	}
 
+	// On older brokers, one topic that we may not write to breaks the whole producer. So no transaction begins while
+	// it would include a topic that was denied before, and still is.
 	forbidden, err := m.checkForbidden(c, resultsAndUpdates)
 	if forbidden || err != nil {
 		return false, err
@@ -84,7 +86,7 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (com
 	}
 	m.warnOfOldResults(c.Results)
 
-	box := m.outboxOf(c, resultsAndUpdates, compute)
+	box := m.outboxOf(c, resultsAndUpdates, compute) // It makes the commit's Kafka records as they are needed.
 	beganAt := time.Now()
 	// Prepare registers schemas. It is the only part of encoding that can fail, so it comes before the transaction.
 	if err := m.Serde.Prepare(m.ctx, resultsAndUpdates, &m.outgoing); err != nil {
@@ -92,7 +94,8 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (com
 	}
 	committed, err = m.transact(c, box)
 
-	// A client keeps the transaction timeout that it began with, so a longer timeout needs a new membership.
+	// The transaction timeout grows if transactions time out while brokers are still accepting their records. A client
+	// keeps the timeout that it began with, so a longer one needs a new membership.
 	timeoutGrew := m.overrun.ended(committed, time.Now())
 	if timeoutGrew && err == nil {
 		err = errOverrun
@@ -101,7 +104,7 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (com
 	if committed {
 		m.backoff.Reset()
 		m.unexplainedAborts = 0
-		m.Results += int64(len(c.Results) + c.Unlisted) // Unlisted counts the results that came in further pages.
+		m.Results += int64(len(c.Results) + c.Unlisted) // A very large window has results beyond c.Results.
 		m.LastCommit = time.Now()
 	}
 	return committed, err
@@ -119,7 +122,7 @@ func (m *Membership) transact(c *engine.Commit, box *outbox) (committed bool, er
 	m.lastTransaction.await()
 	m.throttle.await(m.ctx) // Brokers may have asked for a pause, because of a quota.
 
-	m.overrun.beganAt = time.Now()
+	m.overrun.beganAt = time.Now() // overrun.ended tells from this whether the transaction has timed out.
 	if err := m.tx.Begin(); err != nil {
 		return false, cluster.Denied(err, "begin a transaction")
 	}
@@ -148,8 +151,9 @@ func (m *Membership) produce(c *engine.Commit, box *outbox) *produceOutcomes {
 	total := box.count()
 	portionLimit := m.throttle.begin(total)
 	for next < total {
+		// The results of a very large window come in pages that share their memory, so a portion ends with its page.
 		portion := min(portionLimit, box.ready(next))
-		if !m.mayProduce(c) {
+		if !m.mayProduce(c) { // The coordinator has not confirmed our membership, or the assignment has changed.
 			return &produceOutcomes{err: errUnconfirmed}
 		}
 		outcomes.pending.Add(portion)
@@ -176,7 +180,7 @@ func (m *Membership) produce(c *engine.Commit, box *outbox) *produceOutcomes {
 				return &produceOutcomes{err: errTooFast}
 			}
 			m.throttle.await(m.ctx)
-			portionLimit = (m.throttle.limit() + 1) / 2
+			portionLimit = (m.throttle.limit() + 1) / 2 // The limit is at least 1 after a long pause.
 		}
 		portionLimit = min(2*portionLimit, total)
 	}
@@ -194,9 +198,9 @@ func (m *Membership) abort(failed *produceOutcomes) error {
 	switch {
 	case m.ctx.Err() != nil:
 		return m.ctx.Err()
-	case errors.Is(failed.err, errTooFast):
+	case errors.Is(failed.err, errTooFast): // produce has given up because of a quota.
 		return nil // The next poll tells the worker how large a commit may be, and the next transaction waits.
-	case errors.Is(failed.err, errUnconfirmed):
+	case errors.Is(failed.err, errUnconfirmed): // We may no longer own the partitions.
 		m.backoff.Sleep(m.ctx) // Meanwhile kgo's own heartbeat finds out what has become of the membership.
 		return nil
 	case retry.Fenced.Has(failed.err):
@@ -204,7 +208,7 @@ func (m *Membership) abort(failed *produceOutcomes) error {
 	case !m.uncompressed && isCompression(failed.err):
 		m.uncompressed = true // The client of the next membership does not compress.
 		return errCompressed
-	case isPermanent(failed.err):
+	case isPermanent(failed.err): // We lack a permission on the transactional id or on the cluster.
 		return cluster.StopFor(failed.err, "results cannot be written: %v", failed.err)
 	}
 
@@ -238,7 +242,7 @@ func (m *Membership) commitWithOffsets(c *engine.Commit) (committed bool, err er
 		return false, cluster.StopFor(err, "the broker refuses the metadata of our commits (up to %d bytes): "+
 			"raise its offset.metadata.max.bytes to 4096 or more", longestMetadata(c.Offsets))
 	case err != nil:
-		m.Watch.Doubts()
+		m.Watch.Doubts() // The pipeline's status notes that the outcome is unknown.
 		return false, cluster.Denied(err, "end a transaction that reads the source and writes the sinks")
 	case committed:
 		return true, nil
@@ -254,10 +258,11 @@ func (m *Membership) commitWithOffsets(c *engine.Commit) (committed bool, err er
 // without our learning of it.
 //
 // It uses only the values of ctx, and is not cancelled when the membership ends, because a transaction that is half
-// ended is worse than a wait. But kgo asks until the coordinator answers, so the wait is limited to the time after
-// which the broker aborts the transaction anyway.
+// ended is worse than a wait. But kgo asks until the coordinator answers, so the wait is limited to
+// Timing.Transaction. After that time the broker aborts the transaction anyway, unless the timeout has grown.
 func (m *Membership) endTransaction(ctx context.Context, how kgo.TransactionEndTry) (committed bool, err error) {
-	// The status Ending promises a time limit, which the requests that follow this function do not have.
+	// The health check puts a time limit on the status Ending, which must not apply to the requests that follow this
+	// function.
 	m.Watch.Works(status.Ending)
 	defer m.Watch.Works(status.Committing)
 
@@ -326,14 +331,14 @@ func (m *Membership) encodeOffsets(offsets []engine.Offset) []kmsg.TxnOffsetComm
 			indexOf[name] = i
 			topic := kmsg.NewTxnOffsetCommitRequestTopic()
 			topic.Topic = name
-			topic.TopicID = m.topicIDs[name]
+			topic.TopicID = m.topicIDs[name] // Newer brokers need the id. It is zero if the brokers send none.
 			topics = append(topics, topic)
 		}
 		p := kmsg.NewTxnOffsetCommitRequestTopicPartition()
 		p.Partition = o.Partition.ID
 		p.Offset = o.At
 		p.LeaderEpoch = o.Epoch
-		p.Metadata = &o.Metadata
+		p.Metadata = &o.Metadata // This is the partition's encoded checkpoint.
 		topics[i].Partitions = append(topics[i].Partitions, p)
 	}
 	return topics

@@ -40,7 +40,8 @@ func (c *compressor) adoptCodecs(client *kgo.Client) error {
 func (c *compressor) Compress(
 	dst *bytes.Buffer, batch []byte, flags ...kgo.CompressFlag,
 ) ([]byte, kgo.CompressionCodecType) {
-	// kgo compresses a batch when it writes the request, and has no earlier hook that would tell us so.
+	// kgo compresses a batch when it writes the request, and has no earlier hook that would tell us so. take
+	// resets the count of unsent bytes, and so lets the worker produce more.
 	c.unsent.take()
 	switch {
 	case c.standard == nil:

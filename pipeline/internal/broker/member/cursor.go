@@ -26,14 +26,16 @@ type cursor struct {
 // between them may be missing.
 func (r *reader) advance(id stream.Partition, cur *cursor, f kgo.FetchPartition) error {
 	if !cur.began && cur.beganElsewhere(f) {
-		// This is the error that the broker would have returned if kgo had fetched from our offset.
+		// This is the error that the broker would have returned if kgo had fetched from our offset. fetchError makes
+		// it stop the pipeline, unless the topic was deleted or recreated.
 		return r.fetchError(kgo.FetchError{Topic: id.Topic, Partition: id.ID, Err: kerr.OffsetOutOfRange})
 	}
 	expectedOffset := cur.nextOffset
 	cur.nextOffset = f.Records[len(f.Records)-1].Offset + 1
 	cur.began = true
 
-	// Aborted transactions leave gaps in the offsets too, and CheckGaps tells those from the holes of compaction.
+	// Aborted transactions leave gaps in the offsets too, and CheckGaps tells those from the holes of compaction. For a
+	// hole, it returns an error of the kind retry.Gone, and notes the hole for later memberships.
 	err := r.Cluster.CheckGaps(r.ctx, id, expectedOffset, f.Records)
 	if retry.Gone.Has(err) {
 		// CheckGaps would stop the pipeline, but we only end the membership. The next one knows of the hole when it

@@ -35,7 +35,7 @@ func (m *Membership) prepareDeadLetterTopic() (ready bool, err error) {
 	// is wrong. The next commit asks for them again, unless we lack the permission to read them.
 	settings := m.Cluster.Settings(m.ctx, []string{name})[name]
 	m.Learn(name, settings)
-	m.Serde.LetterLimit = int(m.batchLimits.of(name))
+	m.Serde.LetterLimit = int(m.batchLimits.of(name)) // Dead letters with more bytes than this are truncated.
 	m.deadLetterReady = settings.Err == nil || retry.Denied.Has(settings.Err)
 	return true, nil
 }

@@ -29,7 +29,7 @@ func (m *Membership) fetchError(fetchErr kgo.FetchError) error {
 		return nil
 	case m.ctx.Err() != nil:
 		return m.ctx.Err()
-	case retry.Session.Has(fetchErr.Err):
+	case retry.Session.Has(fetchErr.Err): // The error is INVALID_SESSION_TIMEOUT.
 		return cluster.StopFor(fetchErr.Err, "the brokers refuse a session timeout of %v: "+
 			"set --session-timeout between their group.min.session.timeout.ms "+
 			"and group.max.session.timeout.ms, which are 6s and 30m by default", m.Timing.Session)
@@ -55,7 +55,7 @@ func (m *Membership) fetchError(fetchErr kgo.FetchError) error {
 	if fetchErr.Topic != "" {
 		attempted = fmt.Sprintf("fetch topic %s, partition %d", fetchErr.Topic, fetchErr.Partition)
 	}
-	if retry.Denied.Has(fetchErr.Err) {
+	if retry.Denied.Has(fetchErr.Err) { // We lack a permission.
 		m.ReadDenied.Store(true) // This makes the next start check which topics we may read.
 	}
 	// cluster.Denied adds what was attempted to any error, and makes it a Stop only if brokers refuse the request.

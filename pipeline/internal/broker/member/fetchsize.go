@@ -30,7 +30,8 @@ func hasLittleMemory() bool {
 	return debug.SetMemoryLimit(-1) < littleMemory // A negative argument only reads the limit.
 }
 
-// largestFetch returns the limit of a fetch that a reader's client is made with, in bytes.
+// largestFetch returns the limit of a fetch that a reader's client is made with, in bytes. cluster.FetchBytes is about
+// 2.6 MiB.
 func largestFetch() int32 {
 	if hasLittleMemory() {
 		return smallFetch / 2

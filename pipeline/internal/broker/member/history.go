@@ -29,7 +29,8 @@ type history struct {
 	loggedDueAt  int64     // the closing time that TellHistoryDue last logged, in ns since the epoch; 0 if there is none
 }
 
-// learn notes the retention of a topic that the pipeline writes to.
+// learn notes the retention of a topic that the pipeline writes to. It counts as limited only if the topic deletes
+// records by the timestamps that we give them, so not under LogAppendTime, and not if the topic is only compacted.
 func (h *history) learn(topic string, s cluster.Settings) {
 	retention, limited := s.Expiry()
 	if limited {
@@ -42,7 +43,8 @@ func (h *history) learn(topic string, s cluster.Settings) {
 // warnOfOldResults warns of results that their sinks will remove at once.
 //
 // The results of a commit come in runs, one for each shard (a set of partitions that are aggregated together), and each
-// run is in the order of its windows. So it is enough to check the first result of each run, which is its oldest.
+// run is in the order of its windows. So it is enough to check the first result of each run, which is its oldest. A
+// result's Start and End are those of its window, in ns since the epoch.
 func (p *Pipeline) warnOfOldResults(results []stream.Result) {
 	for i := range results {
 		r := &results[i]
@@ -90,6 +92,7 @@ func (p *Pipeline) TellHistoryDue(w *engine.Worker) {
 	h.dueCheckedAt = time.Now()
 
 	sink, dueAt := w.HistoryDue() // dueAt is when the window closes, in ns since the epoch, or 0 if no window is waiting.
+	// A closing time within a minute of the logged one counts as the same.
 	alreadyLogged := dueAt-h.loggedDueAt < int64(time.Minute) && h.loggedDueAt-dueAt < int64(time.Minute)
 	// A wait of a few seconds needs no explanation. This also covers a dueAt of 0.
 	dueSoon := time.Until(time.Unix(0, dueAt)) < 5*time.Second

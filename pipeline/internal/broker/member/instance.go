@@ -59,6 +59,7 @@ func (m *Membership) removePredecessors() {
 
 // HasDuplicate reports whether another process with our instance name is a member of the group. That cannot be seen
 // during a rebalance, so it keeps asking for as long as one may take. If it gets no answer by then, it returns false.
+// The pipeline asks when it has been fenced twice within a minute, and stops if the answer is true.
 func (p *Pipeline) HasDuplicate(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, p.Timing.Request()+p.Timing.Rebalance)
 	defer cancel()
@@ -85,6 +86,7 @@ func (p *Pipeline) membersOfInstance(ctx context.Context) (memberIDs []string, k
 
 // isOtherProcessOfInstance reports whether a member has joined with our instance name, but from another process. Each
 // member sends the time at which it loaded its spec, and that tells the memberships of this process from the others.
+// A reload gives a restarted pipeline another time, but only after the old pipeline has left the group.
 func (p *Pipeline) isOtherProcessOfInstance(described kadm.DescribedGroupMember) bool {
 	join, ok := described.Join.AsConsumer()
 	if !ok {

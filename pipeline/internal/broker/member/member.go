@@ -25,7 +25,8 @@ import (
 // The worker is the engine's loop, which polls, aggregates and commits in one goroutine. Readers fetch and decode
 // records for it, and hand them over in chunks. The group's client is the kgo client that is the member of the group
 // and runs the transactions; it reads no records itself. The state topic holds snapshots of open windows, and the
-// series state, or carry.
+// series state, or carry. queue.fail ends the membership: it keeps the first error that it gets, and the worker's next
+// poll returns that error.
 
 // Membership lasts from joining the consumer group to leaving it. It is the engine.Client of one worker (see poll.go
 // and commit.go), and only the worker's goroutine may call its exported methods. All other goroutines report to the
@@ -116,6 +117,7 @@ func (p *Pipeline) Join(ctx context.Context) (*Membership, error) {
 	m.stateTopic = m.newStateTopic()
 	m.lease = newLease(p.Timing, m.clock.Now)
 	m.ctx, m.cancel = context.WithCancel(ctx)
+	// If the pipeline depends on the state topic, the worker needs that topic's offsets from its first poll on.
 	if err := m.refreshState(); err != nil {
 		m.cancel()
 		return nil, err
@@ -177,16 +179,19 @@ func (m *Membership) groupClientOptions() []kgo.Opt {
 		kgo.ConsumerGroup(m.Group),
 		kgo.ConsumeTopics(m.Topics.Names()...),
 		kgo.Balancers(m.balancer),
+		// kgo must not choose offsets by itself. onAssigned finds out where each partition continues.
 		kgo.ConsumeStartOffset(kgo.NewOffset().AtCommitted()),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.SessionTimeout(m.Timing.Session),
 		kgo.HeartbeatInterval(m.Timing.Heartbeat),
 		kgo.RebalanceTimeout(m.Timing.Rebalance),
+		// This timeout begins as Timing.Transaction, and grows if results take longer to write.
 		kgo.TransactionTimeout(m.overrun.timeout),
 		kgo.MetadataMaxAge(m.Timing.Discover),
 		kgo.MetadataMinAge(min(m.Timing.MetadataMin, m.Timing.Discover)),
 		kgo.OnOffsetsFetched(m.onOffsetsFetched),
 		kgo.AdjustFetchOffsetsFn(m.onAssigned),
+		// The hooks report the pauses that brokers ask for under a quota, and when they last accepted a batch.
 		kgo.WithHooks(m.throttle, &m.overrun),
 		kgo.OnPartitionsRevoked(onLost),
 		kgo.OnPartitionsLost(onLost),
@@ -282,7 +287,9 @@ func (m *Membership) Close() {
 // subscription, and ends the membership if a source topic was deleted.
 func (m *Membership) discoverTopics() {
 	for cluster.Pause(m.ctx, m.Timing.Discover) == nil {
-		_ = m.refreshState() // If something is wrong with the state topic, the next write to it reports that.
+		// This notices a state topic that was deleted or truncated. If something else is wrong with that topic, the
+		// next write to it reports that.
+		_ = m.refreshState()
 		added, err := m.Owner.Discover(m.ctx)
 		if m.ctx.Err() != nil {
 			return
@@ -292,7 +299,8 @@ func (m *Membership) discoverTopics() {
 			m.tx.Client().AddConsumeTopics(added...)
 		}
 		if err == nil {
-			err = m.Owner.CheckDeleted(m.ctx, m.Timing.Discover/2)
+			maxAnswerAge := m.Timing.Discover / 2
+			err = m.Owner.CheckDeleted(m.ctx, maxAnswerAge)
 		}
 		if err != nil {
 			m.queue.fail(err)

@@ -28,6 +28,7 @@ func (p *Pipeline) checkNewPartitions(asked []stream.Partition) error {
 			continue
 		}
 		hasAtLeast := int(id.ID) + 1 // Partitions are numbered from 0.
+		// CheckPartitions objects only if the topic has grown, and the record's key alone decides the shard.
 		if err := planner.Open(p.Plan).CheckPartitions(id.Topic, checked.(int), hasAtLeast); err != nil {
 			return err
 		}

@@ -82,7 +82,7 @@ func (o *outbox) ready(i int) int {
 	if pageUsedUp && i < o.resultCount() {
 		o.page = o.commit.NextPage()
 		o.pageStart = i
-		o.encoded.Continue(o.page)
+		o.encoded.Continue(o.page) // This empties encoded.All, and keeps the schema for the new page.
 	}
 	pageEnd := o.pageStart + len(o.page)
 	if pageEnd < o.resultCount() {

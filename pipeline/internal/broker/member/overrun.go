@@ -52,7 +52,8 @@ func (o *overrun) OnProduceBatchWritten(kgo.BrokerMetadata, string, int32, kgo.P
 // ended notes the outcome of a transaction, and reports whether the timeout has grown because of it.
 //
 // The timeout doubles once two transactions have timed out while brokers were accepting their records. A frozen process
-// or a broker that is down also makes transactions time out, but more time would not help with those.
+// or a broker that is down also makes transactions time out, but more time would not help with those. If the timeout
+// has grown, the caller ends the membership with errOverrun.
 func (o *overrun) ended(committed bool, now time.Time) (timeoutGrew bool) {
 	lastWriteAt := o.lastWriteAt.Load()
 	if committed {

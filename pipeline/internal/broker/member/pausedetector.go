@@ -66,7 +66,7 @@ func (d *PauseDetector) noteBeat(now time.Time) {
 }
 
 // earliestAnswer returns the earliest time at which brokers can have given an answer that a waiting reader gets now.
-// That is now itself, unless the process has just been frozen.
+// That is now itself, unless the process has just been frozen. The reader dates the ends of its partitions by it.
 func (d *PauseDetector) earliestAnswer(now time.Time) time.Time {
 	d.mu.Lock()
 	defer d.mu.Unlock()

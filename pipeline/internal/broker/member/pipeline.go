@@ -155,8 +155,9 @@ func NewPipeline(cfg Config) *Pipeline {
 	}
 }
 
-// Learn notes the size limit and the retention of a topic that the pipeline writes to. If the settings could not be
-// read, it keeps what was known before.
+// Learn notes the size limit and the retention of a topic that the pipeline writes to. The first limits the batches
+// that are produced, and the second serves to warn of results that would be removed at once. If the settings could not
+// be read, Learn keeps what was known before.
 func (p *Pipeline) Learn(topic string, s cluster.Settings) {
 	if s.Err == nil {
 		p.batchLimits.learn(topic, s.Value[cluster.MaxMessage])

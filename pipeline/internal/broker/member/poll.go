@@ -30,14 +30,14 @@ const idleAfterPolls = 10
 // Poll implements engine.Client. It returns at most one chunk, whose batches are valid until the next call.
 func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 	m.resume(req.Resume)
-	m.readAgain(req.Again)
+	m.readAgain(req.Again) // These partitions continue at other offsets.
 	for _, id := range req.Pause {
 		if a, ok := m.assignments[id]; ok {
 			a.reader.send(change{kind: pauseReading, id: id})
 		}
 	}
 	m.askForEnds(req.Ends)
-	m.upload(req.Save)
+	m.upload(req.Save)        // These snapshots of open windows are written in the background.
 	if m.workerChunk != nil { // The worker is done with the chunk of the previous poll.
 		m.chunkPool.put(m.workerChunk)
 		m.workerChunk = nil
@@ -54,6 +54,7 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 		m.Watch.Follow(e)
 		m.followEvent(e)
 	}
+	// Spans are windows that another topic declares. The worker no longer needs those that end by req.Decided.
 	fetch.Spans = m.spans.take(fetch.Events, req.Decided)
 	if m.workerChunk != nil {
 		fetch.Batches = m.stillAssigned(m.workerChunk)
@@ -63,13 +64,13 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 		}
 	}
 
-	fetch.State = m.followState()
+	fetch.State = m.followState()   // the offsets that the state topic has
 	fetch.Saves = m.Backfill == nil // A backfill saves no snapshots, because nobody continues from its commits.
-	fetch.Saved = m.uploads.take()
+	fetch.Saved = m.uploads.take()  // the uploads of snapshots that have ended
 	fetch.Now = m.clock.Now()
 	// A commit would have to wait if the previous transaction is not complete yet, or if brokers have asked for a pause.
 	fetch.Busy = m.lastTransaction.busy() || m.throttle.paused()
-	fetch.Most = m.throttle.limit() // how many results a commit may have under a quota
+	fetch.Most = m.throttle.limit() // how many results a commit may have under a quota, or 0 for any number
 
 	// If the membership was cancelled, other errors are only consequences of that.
 	return fetch, cmp.Or(m.ctx.Err(), err)
@@ -84,6 +85,7 @@ func (m *Membership) awaitInput() map[stream.Partition]stream.End {
 		wait = pollIdle
 	case m.emptyPolls == 0 && !m.UntilEnd && m.pacer.paces():
 		// The previous poll brought records, and the fetch for the next ones is being held back, so we wait for that.
+		// The pacer spaces out fetches while there is no backlog, but readers do not use it under --until-end.
 		wait = pollPaced
 	}
 
@@ -130,7 +132,9 @@ func (m *Membership) askForEnds(ids []stream.Partition) {
 	m.spawn(func() {
 		ctx, cancel := context.WithTimeout(m.ctx, m.Timing.Request())
 		defer cancel()
-		maxAge := cluster.EndsAge(m.Plan.Spec.Idle) // The pipelines of a process share answers that are recent enough.
+		// The pipelines of a process share answers that are recent enough. That is an eighth of the time after which a
+		// partition counts as idle, but between 25 and 500 ms.
+		maxAge := cluster.EndsAge(m.Plan.Spec.Idle)
 		ends, err := m.Cluster.Ends(ctx, ids, maxAge, m.clock)
 		failed := err != nil && m.ctx.Err() == nil
 		if failed && time.Since(m.endsWarnedAt) > cluster.WarnEvery {

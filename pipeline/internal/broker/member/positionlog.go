@@ -22,7 +22,8 @@ import (
 // time. A takeover continues the work of another version of the spec, or continues after the results in a sink. A
 // rollup is a further window size. All times are event times in ns, and stream.None means that there is none.
 
-// logPositions logs the positions of each window size in turn.
+// logPositions logs the positions of each window size in turn. Plan.Sizes and Position.Sizes have the same order: the
+// spec's own window size, and then its rollups.
 func (p *Pipeline) logPositions(positions []checkpoint.Position) {
 	for size, sizePlan := range p.Plan.Sizes() {
 		sizePositions := make([]checkpoint.Position, len(positions))
@@ -49,7 +50,7 @@ func (p *Pipeline) logTakeover(plan *planner.Plan, positions []checkpoint.Positi
 		switch {
 		case p.Expired[plan.Sink(pos.Topic)]:
 			// Retention has removed the sink's results, and the start has already logged where the shard begins.
-		case len(takeover.Changed) > 0:
+		case len(takeover.Changed) > 0: // It names the parts of the spec in which the other version differs.
 			p.Log.Info("taking over from another version of this pipeline: "+
 				"this one writes the windows that end after closed_through",
 				"shard", shard,
@@ -79,7 +80,7 @@ func (p *Pipeline) logTakeover(plan *planner.Plan, positions []checkpoint.Positi
 }
 
 // incompleteThroughByShard returns the time up to which windows may lack records after a takeover, because retention
-// has removed those records. Shards without such windows are left out.
+// has removed those records. Only session windows have such a time, and shards without one are left out.
 func incompleteThroughByShard(plan *planner.Plan, positions []checkpoint.Position) map[string]int64 {
 	byShard := map[string]int64{}
 	for _, pos := range positions {
@@ -96,12 +97,14 @@ func (p *Pipeline) warnOfGaps(plan *planner.Plan, positions []checkpoint.Positio
 	sessionsIncompleteThrough := map[string]int64{} // by shard
 	warnedOfRecreated := map[string]bool{}          // by topic
 	for _, pos := range positions {
+		// The spec now takes the event time from elsewhere, and the log is too long to be read again from its start.
 		if pos.Takeover != nil && pos.Takeover.ByTimestamps {
 			p.Log.Warn("time has changed, and the shard has more records than max_replay: "+
 				"those of the open windows are looked up by their timestamps, "+
 				"which misses earlier records whose event time is more than max_future ahead of their timestamp",
 				"topic", pos.Topic, "partition", pos.ID)
 		}
+		// Unread counts the records that a partition without a commit skips, because all of them would be late.
 		if pos.Unread > 0 {
 			p.Log.Warn("a partition that joins has more records of written windows than max_replay: "+
 				"it is read from the first open window on",
@@ -132,7 +135,7 @@ func (p *Pipeline) warnOfGaps(plan *planner.Plan, positions []checkpoint.Positio
 func (p *Pipeline) logAddedRollup(plan *planner.Plan, positions []checkpoint.Position) {
 	committedThrough := map[string]int64{} // by shard
 	for _, pos := range positions {
-		if !pos.Added {
+		if !pos.Added { // The partition's commit already has this window size.
 			continue
 		}
 		shard := plan.Shard(pos.Partition)
@@ -150,8 +153,8 @@ func (p *Pipeline) logAddedRollup(plan *planner.Plan, positions []checkpoint.Pos
 	}
 }
 
-// logCosts logs what becomes of the open windows, such as which of them are skipped. A line that has the code of a
-// finding is a warning, and the others are for information.
+// logCosts logs what becomes of the open windows, such as which of them are skipped. A cost has the code of a
+// finding if the results of those windows suffer, and is then a warning. The others are for information.
 func (p *Pipeline) logCosts(start cost.Start) {
 	for _, c := range cost.Of(p.Plan, start) {
 		level := slog.LevelInfo

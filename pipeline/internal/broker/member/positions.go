@@ -71,6 +71,7 @@ func (m *Membership) prepareAssignment(ctx context.Context, offsets fetchOffsets
 	start, counts, err := m.locate(ctx, cluster.Sorted(asked))
 	positions := start.Positions
 	if err == nil {
+		// If another topic declares the windows, this reads that topic, and may move the positions back.
 		err = m.readSpans(ctx, positions)
 	}
 	if err != nil {
@@ -108,11 +109,13 @@ func (m *Membership) locate(ctx context.Context, asked []stream.Partition) (cost
 		m.keepTopicIDs(m.offsetFetch)
 		return cost.Start{Positions: m.Backfill.Positions(asked)}, nil, nil
 	}
+	// The pipeline stops if a topic has got more partitions, and keys have moved between shards because of that.
 	if err := m.checkNewPartitions(asked); err != nil {
 		return cost.Start{}, nil, err
 	}
 
 	// A partition's position also depends on the commits of the rest of its shard, which kgo has not fetched.
+	// StableCommits waits until none of them is pending in a transaction.
 	shardPartitions, err := m.partitionsOfShards(ctx, asked)
 	if err != nil {
 		return cost.Start{}, nil, err
@@ -124,6 +127,7 @@ func (m *Membership) locate(ctx context.Context, asked []stream.Partition) (cost
 	_ = committed.Add(m.offsetFetch) // kgo has already dealt with the errors in this answer.
 	m.keepTopicIDs(m.offsetFetch)
 
+	// The origin is what the pipeline's start has found out, such as its flags and the last windows in the sinks.
 	origin, err := m.originFor(ctx, committed)
 	if err != nil {
 		return cost.Start{}, nil, err
@@ -138,12 +142,14 @@ func (m *Membership) locate(ctx context.Context, asked []stream.Partition) (cost
 		return cost.Start{}, nil, fmt.Errorf("located %d of %d partitions", len(positions), len(asked))
 	}
 
+	// The state that Locate has loaded may have fields that no record has brought to this process yet.
 	carryErr := m.restoreCarryFields(positions)
 	layoutErr := m.restoreLayouts(positions)
 	if err := cmp.Or(carryErr, layoutErr); err != nil {
 		return cost.Start{}, nil, err
 	}
 
+	// The commits of the whole group show which topics were read before, and are no longer sources.
 	groupCommits, err := m.Cluster.Commits(ctx, m.Group)
 	if err != nil {
 		return cost.Start{}, nil, err
@@ -171,6 +177,7 @@ func (p *Pipeline) Kept(ctx context.Context) (map[string]int32, error) {
 // committedPartitionCounts computes the result of Kept from all commits of the group. A topic that stays in the result
 // although this process does not read it makes its shard wait.
 func (p *Pipeline) committedPartitionCounts(ctx context.Context, commits cluster.Commits) (map[string]int32, error) {
+	// Counts has the highest committed partition plus 1, for each topic that matches the plan's sources.
 	counts := p.Plan.Counts(commits, p.Writers)
 	notRead := slices.DeleteFunc(slices.Sorted(maps.Keys(counts)), p.Topics.Has)
 	// missing has the topics that do not exist, and errs those for which the brokers could not tell.

@@ -82,7 +82,7 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) error {
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(r.Brokers...),
 		kgo.ConsumePartitions(offsets),
-		kgo.WithPools(&r.recordPool),
+		kgo.WithPools(&r.recordPool), // The memory of fetched records is used again.
 		kgo.FetchMaxWait(maxWait),
 		kgo.FetchMaxPartitionBytes(largestFetch()),
 		kgo.FetchMaxBytes(largestFetch()),
@@ -103,7 +103,8 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) error {
 	return nil
 }
 
-// run is the reader's goroutine. It polls and decodes until the membership ends, or until an error ends it.
+// run is the reader's goroutine. It polls and decodes until the membership ends, or until an error ends it. queue.fail
+// keeps only the first error, and the worker's next poll returns it.
 func (r *reader) run() {
 	// There is no client to poll until the worker has sent the first partitions.
 	select {
@@ -112,6 +113,8 @@ func (r *reader) run() {
 		return
 	}
 	for {
+		// This applies the worker's changes, of which the first makes the client. The next change cancels ctx, and
+		// dispatch does not count that as an error.
 		ctx, cancel, err := r.prepareNextPoll()
 		if err != nil {
 			r.queue.fail(err)
@@ -134,6 +137,7 @@ func (r *reader) run() {
 // answered just now, unless the process was frozen meanwhile. Otherwise the answer came at some time after the previous
 // poll, while the reader was decoding or waiting for the worker.
 func (r *reader) poll(ctx context.Context) *pollResult {
+	// Fetches are smaller at first, and while results aggregate only a few records each.
 	totalBytes, partitionBytes := r.fetchSize.next(r.smallResults.Load())
 	r.client.UpdateFetchMaxBytes(totalBytes, partitionBytes)
 
@@ -190,8 +194,8 @@ func (r *reader) dispatchPartition(f kgo.FetchTopicPartition, progress *dispatch
 		delete(r.cursors, id)
 		return err
 	}
-	r.showRecent(cur, f)
-	r.pacer.polled(f.FetchPartition)
+	r.showRecent(cur, f)             // A check warns once if the partition's newest records do not fit the spec.
+	r.pacer.polled(f.FetchPartition) // If the partition has a backlog, the next fetches are not held back.
 	r.Watch.Fetched(id, status.Log{Start: f.LogStartOffset, End: f.LastStableOffset})
 
 	// Each batch tells the worker where the partition ended when it was fetched.
@@ -205,7 +209,7 @@ func (r *reader) dispatchPartition(f kgo.FetchTopicPartition, progress *dispatch
 			progress.chunk = taken
 		}
 		c := progress.chunk
-		n := min(len(rest), c.Room())
+		n := min(len(rest), c.Room()) // Room is how many more records fit into the chunk.
 		c.assignmentNumbers = append(c.assignmentNumbers, cur.assignmentNumber)
 		err := r.decoder.Decode(r.ctx, id, rest[:n], &c.Buffer) // This adds one batch to the chunk.
 		c.Batches[len(c.Batches)-1].End = end

@@ -28,7 +28,7 @@ func (r *reader) showRecent(cur *cursor, f kgo.FetchTopicPartition) {
 	check, _ := stored.(RecentCheck) // It is nil if the topic has none.
 
 	// The records are filtered in a copy of the slice, because the reader has yet to decode the original.
-	from := max(len(f.Records)-cluster.TailLeast, 0)
+	from := max(len(f.Records)-cluster.TailLeast, 0) // TailLeast is 16.
 	last := slices.Clone(f.Records[from:])
 	last = slices.DeleteFunc(last, func(rec *kgo.Record) bool { return rec.Attrs.IsControl() })
 	if len(last) == 0 {

@@ -38,7 +38,7 @@ func (p *Pipeline) Expires(topic string, retention time.Duration) {
 // withRetention takes an origin, which is what the pipeline's start has found out, and returns a copy that is fit for a
 // later assignment. The copy also knows the retention of source topics that were added since the start.
 func (p *Pipeline) withRetention(origin checkpoint.Origin) checkpoint.Origin {
-	origin.State = nil // The offsets that the state topic had at the start are out of date.
+	origin.State = nil // The offsets that the state topic had at the start are out of date, and nil means unknown.
 	origin.Retention = func(topic string) int64 {
 		stored, _ := p.snapshots.retention.Load(topic)
 		retention, _ := stored.(int64) // It is 0 for a topic that is not in the map.
@@ -74,7 +74,9 @@ func (m *Membership) upload(uploads []*engine.Upload) {
 	for _, u := range uploads {
 		m.spawn(func() {
 			layout := records.StoredLayout(m.Serde, u.Partition.Topic)
-			pointer, links := u.Links(layout, m.stateTopic.Extent(), m.clock.Now()) // links are the parts to be written.
+			// The two links are what is written: the layout, and the open windows. The extent is the topic's range of
+			// offsets, and gives only a lower bound of where they begin. Write returns the true offset.
+			pointer, links := u.Links(layout, m.stateTopic.Extent(), m.clock.Now())
 			firstOffset, err := m.stateTopic.Write(m.ctx, links)
 			pointer.First = firstOffset
 			m.logUpload(u, err)
@@ -124,7 +126,7 @@ func (m *Membership) restoreLayouts(positions []checkpoint.Position) error {
 	for _, pos := range ofAllSizes {
 		m.logUnusedSnapshot(pos)
 		snapshot := pos.Snapshot
-		if snapshot == nil {
+		if snapshot == nil { // The open windows of this size are rebuilt by replay alone.
 			continue
 		}
 		var err error
@@ -145,13 +147,13 @@ func (m *Membership) restoreLayouts(positions []checkpoint.Position) error {
 func (m *Membership) logUnusedSnapshot(pos *checkpoint.Position) {
 	reason := pos.NoSnapshot // It is empty if the snapshot is used, or if there is none.
 	// If records of the open windows are gone too, they are not read again. logCosts names the windows that are skipped.
-	recordsAreGone := pos.Incomplete != stream.None
+	recordsAreGone := pos.Incomplete != stream.None // Incomplete is the end of the last window that may lack records.
 	if reason == "" || recordsAreGone {
 		return
 	}
 	level := slog.LevelWarn
 	if pos.Takeover != nil {
-		// This is to be expected when another version of the spec has made the snapshot, and logCosts names the windows.
+		// Another version of the spec has made the snapshot, so this is to be expected, and logCosts names the windows.
 		level = slog.LevelInfo
 	}
 	m.Log.Log(m.ctx, level, "a snapshot "+reason+": the records of the open windows are read again",

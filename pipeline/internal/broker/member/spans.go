@@ -53,12 +53,14 @@ func (m *Membership) readSpans(ctx context.Context, positions []checkpoint.Posit
 	if plan.Spans == nil {
 		return nil
 	}
+	// SpansAfter is the earliest committed-through time of the positions.
 	endsAfter := m.spans.neededAfter(checkpoint.SpansAfter(positions))
 	spanReader, ledger, err := m.Cluster.ReadSpans(ctx, plan.Spans, m.Serde, endsAfter, m.clock)
 	if err != nil {
 		return err
 	}
-	// Trimmed says that reading began where retention or compaction has cut the topic.
+	// Trimmed says that reading began where retention or compaction has cut the topic. LostSpans says that the last
+	// span that was written is no longer there, so those that were declared next may be gone too.
 	if spanReader.Trimmed && checkpoint.LostSpans(positions, ledger, endsAfter) {
 		m.Log.Warn("retention has removed the last written span from its topic: "+
 			"later spans that it has removed get no result, and their records count as outside every span",
@@ -68,6 +70,7 @@ func (m *Membership) readSpans(ctx context.Context, positions []checkpoint.Posit
 	if m.Backfill != nil {
 		ledger.Complete() // A backfill has chosen its positions itself, and waits for no further spans.
 	} else {
+		// LookBack is what moves the positions. It searches the source topics, and may decode records for their times.
 		sourceLogs := m.Cluster.Logs(ctx, m.clock).Decoding(m.Schemas.Trial)
 		if err := plan.LookBack(positions, ledger, m.Origin, sourceLogs); err != nil {
 			spanReader.Close()

@@ -55,7 +55,8 @@ func (m *Membership) followState() state.Extent {
 }
 
 // logsForLocate returns what Plan.Locate may read to find out where partitions continue: the offsets and records of the
-// source topics, and the state topic.
+// source topics, and the state topic. Records are decoded only to learn their event times, and with a trial serde, so
+// that this leaves no trace in the one that the worker uses.
 func (m *Membership) logsForLocate(ctx context.Context) checkpoint.Log {
 	return struct {
 		cluster.Sampler

@@ -91,7 +91,7 @@ func (t *throttle) await(ctx context.Context) {
 	}
 }
 
-// limit returns about how many records a commit may have, or 0 for any number.
+// limit returns about how many records a commit may have, or 0 for any number. Each poll passes it to the worker.
 func (t *throttle) limit() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -127,7 +127,7 @@ func (t *throttle) worthAborting(total int) bool {
 	return true
 }
 
-// wroteAll notes that all records of a transaction were written.
+// wroteAll notes that all records of a transaction were written, so that the next long pause is worth an abort again.
 func (t *throttle) wroteAll() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

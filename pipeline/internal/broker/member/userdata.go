@@ -7,8 +7,9 @@ import (
 )
 
 // This file encodes what the members of a group and its leader tell each other in a rebalance, in the user data of
-// Kafka's consumer protocol. Workers of different releases share a group during an upgrade, so the JSON must stay
-// readable for all of them.
+// Kafka's consumer protocol. Workers of different releases share a group during an upgrade, so all of them must be
+// able to parse the JSON. The first release ignores compressed counts. A joining member sends them all the same, since
+// it does not know who will lead, while the leader sends them only to members that have set Unpacks.
 
 // userData is sent in both directions. A member sends all fields when it joins. The leader answers each member with
 // the counts, and with the version of the pipeline that gets the partitions.

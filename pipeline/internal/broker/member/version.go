@@ -37,7 +37,8 @@ func (v version) settings() checkpoint.Settings {
 }
 
 // nameVersions sets the Version of each member to a name that is the same for members with the same version, and
-// returns the versions by name. versions[i] is what members[i] has sent.
+// returns the versions by name. versions[i] is what members[i] has sent. The leader calls it before assign.Balance,
+// which compares versions only by these names.
 //
 // A member that sends no settings is assumed to have those of the most recently loaded member with the same
 // fingerprint. That way, workers of two releases share the work during an upgrade.
@@ -71,6 +72,7 @@ func nameVersions(members []assign.Member, versions []version) map[string]versio
 // to stand by, and once when it no longer does. kgo's goroutine calls it.
 func (p *Pipeline) onActiveVersion(active version) {
 	own := p.version()
+	// Changed returns the names of the parts of the spec that differ, for settings as for fingerprints.
 	changedSettings := own.settings().Changed(active.settings())
 	otherFingerprint := active.Version != "" && active.Version != own.Version
 	standsBy := otherFingerprint || len(changedSettings) > 0

@@ -26,7 +26,7 @@ import (
 //  3. A worker whose spec lacks the rollup takes over, and its commits no longer say how far the rollup had come.
 func (m *Membership) originFor(ctx context.Context, committed cluster.Commits) (checkpoint.Origin, error) {
 	origin := m.Origin
-	rollupSinks := planner.Open(m.Plan).Added(committed)
+	rollupSinks := planner.Open(m.Plan).Added(committed) // of the rollups that some commit lacks
 	if len(rollupSinks) == 0 {
 		return origin, nil
 	}
@@ -46,6 +46,9 @@ func (m *Membership) originFor(ctx context.Context, committed cluster.Commits) (
 // warnOfLaggingShards warns that a shard continues after the latest result in its sink, although several shards with
 // their own pace may have written the results there. latestEnd is the end of that result's window. If this plan has
 // shard: partition itself, cluster.ByShard has already warned where needed.
+//
+// MayBeUnordered is true if the plan groups by the record's partition or key, because an earlier version with those
+// groups may have had shard: partition.
 func (p *Pipeline) warnOfLaggingShards(sink string, latestEnd int64) {
 	if cluster.MayBeUnordered(p.Plan) && !planner.Open(p.Plan).ByPartition() {
 		p.Log.Warn("all partitions continue after the latest result in the sink: if they wrote there under "+
@@ -85,11 +88,14 @@ func (p *Pipeline) writtenWith(ctx context.Context, sinks []string, scope writte
 	existing := slices.DeleteFunc(slices.Clone(sinks), func(sink string) bool {
 		return errors.Is(missing[sink], kerr.UnknownTopicOrPartition)
 	})
+	// ends has the end of the latest window by sink, and no entry for a sink without results of this pipeline.
+	// SinkLimit is how long the search may take.
 	ends, _, err := p.Cluster.LastWindows(ctx, p.Plan, existing, cluster.SinkLimit, p.Log)
 	if err != nil {
 		return nil, err
 	}
 	if scope == perShard {
+		// Under shard: partition, this traces the results to their shards. Otherwise it changes nothing.
 		ends, err = p.Cluster.ByShard(ctx, p.Plan, ends, p.Log)
 		if err != nil {
 			return nil, err
