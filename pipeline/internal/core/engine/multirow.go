@@ -52,7 +52,7 @@ type record struct {
 	alreadyCounted bool // the gate has applied the record early, so it is already counted
 }
 
-// paneRow is a row of a batch with its pane.
+// paneRow is a row of a batch with its pane. The row is given by its index in the batch.
 type paneRow struct {
 	// pane is the event time at which the pane starts. An open session has the end of its pane here instead, and with
 	// spans it is the time of the row.
@@ -69,7 +69,8 @@ type rowQueue struct {
 }
 
 // applyRecords applies the records in the rows [from, to). Either all of them are read for the first time, or all are
-// replayed. timeLimit is the largest event time that max_future accepts in them.
+// replayed. timeLimit is the largest event time that max_future accepts in them. An error means that a record was
+// refused under on_error: fail.
 func (s *shard) applyRecords(p *partition, b *stream.Batch, from, to int, timeLimit int64, firstReading bool) error {
 	r := &s.scratch.record
 	for row := from; row < to; row = r.to {
@@ -107,6 +108,7 @@ func (s *shard) readRecord(b *stream.Batch, r *record, from int) {
 // placeRecord lists the passing rows of a record in r.passing, sorted by pane. Earlier panes become final first, so that
 // puts the rows without an open window at the front. (Spans arrange the rows themselves, when they are applied.)
 func (s *shard) placeRecord(p *partition, b *stream.Batch, r *record, timeLimit int64, firstReading bool) {
+	// The store has already evaluated the filter for the whole batch.
 	passing := s.store.Passing(p.Source, r.from, r.to)
 	s.kind.placeRecord(p, b, r, passing, timeLimit, firstReading)
 	slices.SortStableFunc(r.passing, func(a, b paneRow) int { return cmp.Compare(a.pane, b.pane) })
@@ -124,9 +126,10 @@ func (s *shard) refuseFuture(b *stream.Batch, r *record, timeLimit int64) {
 }
 
 // checkGroupLimits refuses the whole record if a row has too long a group key. Otherwise it finds the latest open pane
-// in which max_groups leaves no room for the record's groups, and refuses the rows of that pane and of all earlier ones.
+// in which max_groups leaves no room for the record's groups, and refuses the rows of that pane and of all earlier
+// ones.
 func (s *shard) checkGroupLimits(p *partition, b *stream.Batch, r *record) {
-	hasGroups := s.plan.Keys != 0
+	hasGroups := s.plan.Keys != 0 // Keys is the number of values that identify a group or a series.
 	hasOpenRows := r.finalEnd != len(r.passing)
 	if !hasGroups || !hasOpenRows {
 		return
@@ -179,7 +182,8 @@ func (r *record) refuse(n int, causeRow int32, why Reason, reason string) {
 	r.refusedEnd = n
 	r.why = why
 	r.reason = reason
-	if r.Numbers != nil { // It is nil if the record has only one object.
+	// Numbers has, for each row, the position of its object in the record. It is nil if there is only one object.
+	if r.Numbers != nil {
 		r.reason = stream.OfObject(int(r.Numbers[int(causeRow)-r.from]), reason)
 	}
 }
@@ -237,6 +241,8 @@ func (s *shard) flushQueue(p *partition, b *stream.Batch) {
 // for it. It returns an error if rows are refused under on_error: fail.
 func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 	deadLetter := stream.DeadLetter{Partition: p.ID, Offset: r.Offset, Reason: r.reason}
+	// r.Filtered and r.Deleted count further objects, which the decoder has left out of the batch: those that the
+	// filter drops and that cannot be decoded, and those that are null at the path of source.within.
 	rowCount := r.to - r.from
 	if r.isFullyRefused() {
 		// All objects of the record count as refused, even those that are filtered or deletions.
@@ -257,6 +263,8 @@ func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 		return s.reject(p, r.why, deadLetter, outcomes, r.refusedEnd)
 	}
 
+	// Nothing is refused. Late rows get a dead letter only if the spec asks for that, and normally not if a revision
+	// (updates.revise) will count them.
 	p.uncommitted.counts.countRecord(outcomes, Fates{})
 	lateRows := s.deadLetterRows(p, r.Offset, r.passing[:r.finalEnd])
 	// If no row is late, the rows without an open window are skipped, and need no dead letter.
@@ -276,6 +284,8 @@ func (s *shard) countOpenRow(p *partition, r *record, pane int64) {
 		return
 	}
 	r.openRows.LatePartial++
+	// This marks the written windows for a revision, if there will be one. The row does count in other windows, so it
+	// is reported as a loss only if its partition was idle, or if a recent window cannot be revised.
 	why := s.noteLateRow(p, r.Offset, pane)
 	if why.concernsPartlyLate() {
 		records := r.countOnce(why)
@@ -291,13 +301,13 @@ func (s *shard) countFinalRow(p *partition, r *record, pane int64, outcomes *Fat
 		return
 	}
 	outcomes.Late++
-	why := s.noteLateRow(p, r.Offset, pane)
+	why := s.noteLateRow(p, r.Offset, pane) // This also marks the windows for a revision, if there will be one.
 	records := r.countOnce(why)
 	s.recordLateLoss(p, why, r.Offset, records, 1, pane)
 }
 
 // countOnce returns 1 for the first row that the record loses for a reason, and 0 for the others. So a record counts
-// once in each Loss, however many of its rows do.
+// once in each Loss, which is the total that is reported to the user for one Reason.
 func (r *record) countOnce(why Reason) int64 {
 	if r.lostFor[why] {
 		return 0

@@ -10,9 +10,11 @@ import (
 // end, and its commits cost nothing, so there is no reason to wait for one.
 
 // Ended is the Event which says that no partition has more records. The worker goes on as in a run under --until-end
-// that has read everything.
+// that has read everything. A shard is the set of partitions whose records are aggregated together, and a Size has the
+// shards of one window size.
 type Ended struct{}
 
+// apply gives each partition a bound, the offset at which such a run stops reading.
 func (Ended) apply(size *Size) {
 	for _, s := range size.shards {
 		for _, p := range s.partitions {
@@ -34,7 +36,7 @@ func Flush(w *Worker) error {
 				return err
 			}
 			if status != committed {
-				break
+				break // Nothing was left, or the transaction was aborted or refused.
 			}
 		}
 		if err := w.flushPartials(size); err != nil {

@@ -12,7 +12,8 @@ import (
 // aggregated together, and a Size holds the shards of one window size. All times are in nanoseconds.
 //
 // Partial results have transactions of their own. These make no window final, and they leave the series state, or
-// carry, as it is. Such a transaction commits the offsets of all records in its results, which gives two guarantees:
+// carry, as it is: that is the last sample of each counter or gauge, which one window hands to the next. Such a
+// transaction commits the offsets of all records in its results, which gives two guarantees:
 //
 //   - The next owner of the shard replays at least these records, so a partial result never has fewer records than the
 //     one before it.
@@ -20,6 +21,10 @@ import (
 //     final one that the new owner writes.
 //
 // A result is only written if it has changed. To tell that, the shard remembers a digest (a hash) of each.
+//
+// A shard's windows are final up to the event time committed-through. Up to closed-through, they are closed and wait
+// for a commit. plan.PartialEvery is updates.every, or 0 if that is not set or the size's windows are no longer than
+// it.
 
 // partials is what a shard remembers about its partial results. The zero value has written none.
 type partials struct {
@@ -34,7 +39,8 @@ type partials struct {
 const partialsPause = int64(1e9)
 
 // owesPartials reports whether the shard has partial results to write, now or after a wait. It has none during a replay
-// or a backlog, because its open windows then lack records that the source already has.
+// or a backlog, because its open windows then lack records that the source already has. Nor has it any while it is
+// blocked, which means that its sink refuses results.
 func (s *shard) owesPartials() bool {
 	mayHaveChanged := s.partials.stale && s.plan.PartialEvery() > 0
 	return mayHaveChanged && s.blocked == nil && s.readyToCommit() && !s.inBacklog()
@@ -64,7 +70,7 @@ func (w *Worker) commitPartials(size *Size) error {
 		return nil
 	}
 	pause := min(every, partialsPause)
-	if size.brokerBusy {
+	if size.brokerBusy { // A commit would have to wait for the broker, and reading would stop in the meantime.
 		pause = every + partialsPause
 	}
 	listedLately := w.now-pause < size.partialsListedAt
@@ -87,7 +93,9 @@ func (w *Worker) flushPartials(size *Size) error {
 		if c == nil {
 			continue // These shards had no changes, and are no longer due.
 		}
-		const otherWork = true // A refused partial result never uses up the last try of a blocked shard.
+		// If a sink refuses, send blocks the shard. A bounded run that has no other work gives a blocked shard one last
+		// try, which a refused partial result must not use up.
+		const otherWork = true
 		status, err := w.send(size, c, otherWork)
 		if status != committed || err != nil {
 			return err
@@ -98,7 +106,8 @@ func (w *Worker) flushPartials(size *Size) error {
 }
 
 // buildPartials builds a commit with the partial results of as many wanted shards as fit. It returns nil if none of
-// their results has changed.
+// their results has changed. The limit on results is checked only between shards, so the results of one shard stay
+// together.
 func (size *Size) buildPartials(wanted func(*shard) bool) (*Commit, error) {
 	b := &size.builder
 	b.begin(size.lastPoll)
@@ -124,6 +133,9 @@ func (size *Size) buildPartials(wanted func(*shard) bool) (*Commit, error) {
 // and the results follow in the commit that has the last ones.
 func (b *commitBuilder) addPartials(s *shard, maxBytes int) error {
 	hasOtherShards := b.offsetBytes > 0
+	// fit.partitions is b.chosen, the partitions of the earlier shards, followed by those of this shard that fit.
+	// resultsFit says that these include all with an uncommitted offset. allFit says that they also include all whose
+	// last commit only lacks the shard's latest committed-through.
 	fit := s.fitOffsets(maxBytes-b.offsetBytes, hasOtherShards, b.chosen)
 	if !fit.allFit {
 		b.leftSomeOut = true
@@ -164,11 +176,12 @@ func (b *commitBuilder) addPartials(s *shard, maxBytes int) error {
 // digests of the changed and the unchanged ones in partials.listed. A changed result of a window that is already closed
 // is left out, because its final result is about to follow.
 func (s *shard) appendPartials(dst []stream.Result) []stream.Result {
-	firstResult := len(s.store.Results())
+	firstResult := len(s.store.Results()) // The store also has the results of the other shards in this commit.
 	if latest := s.largestTime(); latest != stream.None {
 		s.emitOpen(latest)
 	}
 	firstAppended := len(dst)
+	// A version is a copy of a result for the updates topic, with its digest.
 	dst = s.store.AppendVersions(dst, firstResult, stream.Partial)
 
 	own := &s.partials
@@ -192,7 +205,7 @@ func (s *shard) appendPartials(dst []stream.Result) []stream.Result {
 // Listing a window moves the carry on, and only a final result may do that, so these changes are discarded.
 func (s *shard) emitOpen(until int64) {
 	e := s.emission()
-	if s.keeper != nil {
+	if s.keeper != nil { // The keeper holds the carry, if the plan needs one.
 		e.Carry = s.keeper.table
 		e.Carry.Discard() // An aborted commit may have left changes behind.
 		defer e.Carry.Discard()
@@ -212,7 +225,8 @@ func (s *shard) wrotePartials(now int64) {
 }
 
 // NextPartials returns the clock time at which the worker's next partial results are due if no more records arrive, or
-// math.MaxInt64 if it owes none.
+// math.MaxInt64 if it owes none. An offline run, whose clock is simulated, uses it to find the next time at which there
+// is something to do.
 func NextPartials(w *Worker) int64 {
 	next := int64(math.MaxInt64)
 	for _, size := range w.sizes {

@@ -184,6 +184,7 @@ func (p *partition) checkpoint(s *shard, committingThrough int64) checkpoint.Che
 		Settings:    plan.Settings,
 		Start:       plan.Start,
 	}
+	// Sections are encoded parts that only some pipelines need. One that is "" is not stored.
 	c.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(plan.Windows, committingThrough)
 	c.Sections[checkpoint.SectionIdentity] = plan.Sources[p.Source].IdentitySection
 	c.Sections[checkpoint.SectionTopics] = s.topicsSection
@@ -196,6 +197,7 @@ func (p *partition) checkpoint(s *shard, committingThrough int64) checkpoint.Che
 	// Deduplication starts to read earlier than the windows do, and needs the ticks and the unknown schema ids too.
 	firstOffset := p.firstOffsetRead(c.Replay)
 	c.Ticks = checkpoint.TicksFrom(p.replay.ticks, firstOffset)
+	// Forgotten is the last offset that may have been refused for an id which Unknown does not list, or None.
 	c.Unknown, c.Forgotten = p.replay.unknownSchemas.Since(firstOffset)
 
 	// Sessions, spans and the last samples of counters each have a section of their own.
@@ -208,10 +210,11 @@ func (p *partition) checkpoint(s *shard, committingThrough int64) checkpoint.Che
 // pruneReplayState is called after a commit whose open windows need the records from the offset replayFrom on. It drops
 // what only a replay of earlier records would need.
 func (p *partition) pruneReplayState(replayFrom int64) {
-	firstOffset := p.firstOffsetRead(replayFrom)
+	firstOffset := p.firstOffsetRead(replayFrom) // Deduplication can make this earlier than replayFrom.
 	p.replay.fromOffset = replayFrom
-	p.dedup.start = p.dedupStartFor(replayFrom)
+	p.dedup.start = p.dedupStartFor(replayFrom) // where deduplication has to begin for such a replay
 	p.replay.ticks = checkpoint.TicksFrom(p.replay.ticks, firstOffset)
+	// forgotten is the last offset that may have been refused for an id which is not among ids, or None.
 	ids, forgotten := p.replay.unknownSchemas.Since(firstOffset)
 	p.replay.unknownSchemas = checkpoint.Recall(ids, forgotten)
 }

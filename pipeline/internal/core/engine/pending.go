@@ -14,6 +14,7 @@ import (
 // of it. Its results wait once their windows end by closed-through, which is the watermark minus grace. It is blocked
 // while its sink refuses results. It replays while it reads committed records again to rebuild its open windows. A
 // bounded run, such as one under --until-end, reads each partition only up to the offset where it ended at the start.
+// A group state is what one group holds in one part of an open window, and each partition has its own.
 
 // pending is what waits for a commit, in one shard or in all shards of a size together.
 type pending struct {
@@ -50,7 +51,7 @@ func (s *shard) pendingWork() pending {
 	}
 
 	work := pending{ready: s.readyToCommit(), closedThrough: stream.None}
-	results, states := s.kind.waiting()
+	results, states := s.kind.waiting() // Both are estimates, but results is 0 only if none waits.
 	if results > 0 {
 		work.closedThrough = s.closedThrough
 	}
@@ -63,6 +64,7 @@ func (s *shard) pendingWork() pending {
 	work.allRead = true
 	for _, p := range s.partitions {
 		work.deadLetters += len(p.uncommitted.deadLetters)
+		// A partition is not read before its first commit, so that commit is urgent.
 		work.hasNewPartition = work.hasNewPartition || p.lastCommit.offset == stream.None
 		work.allRead = work.allRead && p.atBound()
 	}
@@ -114,7 +116,8 @@ func (size *Size) sumPending() {
 	size.store.SetBlocked(sum.heldBlocked)
 }
 
-// heldInWindows returns how many group states (Cells) and values of exact quantiles the shard's open windows hold.
+// heldInWindows returns how much the shard's open windows hold. Cells counts their group states. Values counts what
+// max_samples limits: the values of exact quantiles, and the samples that the functions of counters and gauges keep.
 func (s *shard) heldInWindows() windows.Holding {
 	var sum windows.Holding
 	for _, p := range s.partitions {

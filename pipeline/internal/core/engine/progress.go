@@ -18,6 +18,10 @@ import (
 //
 // In a backlog the clock says nothing about the records. There, the watermark is the lower quartile of a sample of the
 // last records, so three quarters of them have an event time at or after it.
+//
+// A stream.End is the broker's answer to where a partition ends. High is the offset after its last record, Stable is
+// the last stable offset, and Asked is the clock time of the question. Batch.Next is the offset after a batch's last
+// record.
 
 const (
 	// liveFor is how long a partition stays live after it was read to its end, in ns.
@@ -109,7 +113,8 @@ func (pr *progress) isLive() bool {
 }
 
 // age returns how far the largest event time of a live partition is behind the clock, in ns. If no event time is known,
-// or it is before 1970, the age is as large as possible.
+// or it is before 1970, the age is as large as possible. The shard compares the ages of its partitions to find one
+// whose producers' clocks were never set.
 func (pr *progress) age() int64 {
 	if pr.largestTime < 0 {
 		return math.MaxInt64
@@ -131,7 +136,7 @@ func (pr *progress) maxWatermark() int64 {
 // is computed from the last lastRecords records.
 func (pr *progress) noteRecords(b *stream.Batch, from int, end stream.End, lastRecords int) {
 	offsets := b.Offsets[from:]
-	times := b.Times[from:len(b.Offsets)]
+	times := b.Times[from:len(b.Offsets)] // Times is longer than Offsets if the batch has been cut short.
 
 	// Only live records show the delay. In a backlog, the time since their event time is mostly our own lag.
 	fetchedLive := pr.caughtUpAt != stream.None && end.Asked-pr.caughtUpAt <= liveFor
@@ -162,7 +167,7 @@ func (pr *progress) learnDelay(times []int64, fetchedAt int64) {
 		wasRefused := eventTime > pr.largestTime // Otherwise it would have raised largestTime.
 		tooOld := eventTime < fetchedAt-longestDelay
 		if !wasRefused && !tooOld {
-			seconds := max(fetchedAt-eventTime, 0) / 1e9
+			seconds := max(fetchedAt-eventTime, 0) / 1e9 // A record that is ahead of the clock has no delay.
 			pr.delays.add(seconds, delaySampleSize)
 		}
 	}
@@ -178,7 +183,7 @@ func (pr *progress) learnDelay(times []int64, fetchedAt int64) {
 }
 
 // sampleTimes adds the event times of about one record in oneIn to the sample of a backlog, which holds sampleSize of
-// them. It leaves out the records beyond largestTime, since these were refused.
+// them. It leaves out the records beyond largestTime, since these were refused, for example by max_future.
 //
 // Taking every n-th record could always hit the same producer. So the records are chosen by multiplying their offsets
 // by the golden ratio, which gives each producer its share, whatever the order in which the producers write.

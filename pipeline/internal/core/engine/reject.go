@@ -19,6 +19,9 @@ import (
 // A row is one object of a record. Unless a function says otherwise, each row here is a whole record, and multirow.go
 // handles the records with several. After a restart, the records of open windows are read again although they are below
 // the committed offset. In this replay firstReading is false, and nothing is counted or becomes a dead letter again.
+//
+// A pane is a stretch of event time that no window boundary divides. Fates counts rows by their outcome, and
+// Counts.countRecord takes two of them for one record: first the rows that are not refused, and then those that are.
 
 // applyBad handles the records of a batch that have no rows, which are in b.Bad. They can have several objects.
 func (s *shard) applyBad(p *partition, b *stream.Batch) error {
@@ -31,11 +34,14 @@ func (s *shard) applyBad(p *partition, b *stream.Batch) error {
 		case bad.Offset < p.offsets.committed:
 			err = p.replayBad(bad)
 		case bad.LeftOut:
-			// Nothing is wrong with the record: each of its objects is filtered or is a deletion.
+			// The decoder has made no row of it, because each of its objects is a deletion or is left out by where. An
+			// object that where leaves out does not count as bad, even if the rest of it cannot be decoded.
 			outcomes := Fates{Filtered: int64(bad.Rows() - bad.Deleted), Deleted: int64(bad.Deleted)}
 			p.uncommitted.counts.countRecord(outcomes, Fates{})
 		default:
-			if bad.Unknown { // A replay has to refuse it too, even if the registry knows its schema id by then.
+			// If the registry did not know the schema id, the commit stores that. A replay then refuses the record too,
+			// even if the registry knows the id by then.
+			if bad.Unknown {
 				p.replay.unknownSchemas.Add(bad.Schema, bad.Offset)
 			}
 			deadLetter := stream.DeadLetter{Partition: p.ID, Offset: bad.Offset, Reason: bad.Reason, Record: bad.Record}
@@ -54,19 +60,20 @@ func (p *partition) replayBad(bad *stream.BadRecord) error {
 	if !bad.Unknown {
 		return nil
 	}
+	// Explains is true if the last commit lists the refusal, or may have left it out, for example for lack of room.
 	if !p.replay.unknownSchemas.Explains(bad.Schema, bad.Offset) {
 		return stream.Stopf("topic %s, partition %d, offset %d: the registry no longer knows schema id %d, "+
 			"with which this record was read before; restore the schema and start again",
 			p.ID.Topic, p.ID.ID, bad.Offset, bad.Schema)
 	}
-	p.replay.unknownSchemas.Again(bad.Schema, bad.Offset)
+	p.replay.unknownSchemas.Again(bad.Schema, bad.Offset) // This lists it for the next replay, if there is room.
 	return nil
 }
 
 // reject does what on_error says with one record, of which refusedRows rows are bad or refused: it stops the pipeline,
 // skips them, or keeps the dead letter d for the next commit. otherRows has the outcomes of the record's other rows.
 func (s *shard) reject(p *partition, why Reason, d stream.DeadLetter, otherRows Fates, refusedRows int) error {
-	p.recordLoss(why, 1, int64(refusedRows), d)
+	p.recordLoss(why, 1, int64(refusedRows), d) // The user is warned of losses, whatever on_error says.
 	switch s.plan.Spec.OnError {
 	case spec.OnErrorFail:
 		return stream.Stopf("topic %s, partition %d, offset %d: %s (on_error: fail)",
@@ -162,8 +169,10 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 
 	p.uncommitted.counts.Late += n
 	pane := s.plan.StartOf(lastEnd) // The last window of a pane begins with that pane.
+	// This marks the windows for a revision if updates.revise allows one, and finds the reason to report.
 	why := s.noteLateRow(p, offset, pane)
 	s.recordLateLoss(p, why, offset, n, n, pane)
+	// Rows that a revision will count normally get no dead letter either.
 	if !s.lateRowsBecomeDeadLetters(pane) {
 		return
 	}

@@ -22,12 +22,13 @@ func (w *Worker) request() Request {
 		ofRollup := rollup.request(w.endsAskedAt)
 		r.Ends = append(r.Ends, ofRollup.Ends...)
 		r.Save = append(r.Save, ofRollup.Save...)
+		// The rollup's own Resume and Pause are dropped. It is told instead what the first size has decided.
 		for _, id := range slices.Concat(r.Resume, r.Pause) {
 			_, p := w.firstSize().find(id)
 			rollup.setPaused(id, p.flow.paused)
 		}
 		slices.SortFunc(r.Ends, stream.Partition.Compare)
-		r.Ends = slices.Compact(r.Ends)
+		r.Ends = slices.Compact(r.Ends) // Several sizes may ask for the same partition.
 	}
 	if len(r.Ends) > 0 {
 		w.endsAskedAt = w.now
@@ -38,8 +39,10 @@ func (w *Worker) request() Request {
 // request returns what one size asks of the next poll. endsAskedAt is the clock time at which the worker last asked for
 // end offsets, or None.
 func (size *Size) request(endsAskedAt int64) Request {
+	// Decided lets the client forget the spans (windows that another topic declares) which are final in all shards.
 	r := Request{Decided: size.declared.committedThrough}
 	hasPolled := size.now != stream.None
+	// AskEvery is the time between two questions for end offsets, which is a second at most.
 	askForEnds := hasPolled && (endsAskedAt == stream.None || size.now-endsAskedAt >= size.plan.AskEvery())
 	for _, s := range size.shards {
 		if s.blocked != nil {
@@ -67,9 +70,10 @@ func (size *Size) request(endsAskedAt int64) Request {
 // raise the committed-through at which the shard begins, and a record that was counted in a window must not be skipped
 // afterwards.
 func (s *shard) requestResumesAndEnds(now int64, askForEnds bool, r *Request) {
-	s.allResumed = true
+	s.allResumed = true // This lets later requests skip the shard, unless they ask for end offsets.
 	for _, p := range s.partitions {
 		hasCommit := p.lastCommit.offset != stream.None
+		// hadAllPartitions is set once the worker has had all partitions of the shard at the same time.
 		if !p.flow.resumed && s.hadAllPartitions && hasCommit {
 			p.flow.resumed = true
 			r.Resume = append(r.Resume, p.ID)
@@ -91,5 +95,5 @@ func (size *Size) setPaused(id stream.Partition, paused bool) {
 		p.idle.activeSince = size.now
 	}
 	p.flow.paused = paused
-	s.changed = true
+	s.changed = true // A paused partition is never idle, so the shard's watermark has to be computed again.
 }

@@ -17,6 +17,8 @@ import (
 // A shard is the set of partitions whose records are aggregated together, and its windows are final up to the event time
 // committed-through. A pane is a stretch of event time that no window boundary divides, and each parameter pane is the
 // event time at which one starts. In this file, a Gap stands for the windows that end in (From, To].
+// plan.Pane rounds a time down to the start of its pane, which is also where a window ends. plan.FirstEnd and
+// plan.LastEnd give the ends of the first and the last window that contain a pane.
 //
 // The range of unrevised windows is in the checkpoint, which is the metadata of a partition's committed offset. It gets
 // there with the commit that passes the late record, and stays until a run has ended that began after the record was
@@ -60,7 +62,8 @@ type unrevisedRanges struct {
 // restoreUnrevised returns the ranges of a partition that is assigned with a checkpoint at the clock time now. A run that
 // is already under way did not begin with the stored range, so all of it counts as added since.
 func (s *shard) restoreUnrevised(c *checkpoint.Checkpoint, now int64) unrevisedRanges {
-	after, through := c.Unrevised()
+	after, through := c.Unrevised() // Both are 0 if the checkpoint has no range.
+	// A stored range is dropped if the spec no longer has updates.revise.
 	if s.plan.Spec.Updates.Revise == 0 || through <= after {
 		return unrevisedRanges{}
 	}
@@ -86,7 +89,7 @@ func (s *shard) recentWindows(pane int64) Gap {
 		return Gap{}
 	}
 	return Gap{
-		From: max(pane, s.scratch.now-revise),
+		From: max(pane, s.scratch.now-revise), // scratch.now is the clock time of the present batch.
 		To:   min(s.plan.LastEnd(pane), s.committedThrough),
 	}
 }
@@ -106,6 +109,7 @@ func (s *shard) isLateForUnrevisable(p *partition, offset, pane int64) bool {
 	if !s.hasWindow(unrevisable) {
 		return false
 	}
+	// These are the ends of the first and the last window in that range.
 	firstEnd := s.plan.FirstEnd(s.plan.Pane(unrevisable.From))
 	lastEnd := s.plan.Pane(unrevisable.To)
 	return s.isLateForAny(p, offset, firstEnd, lastEnd)
@@ -126,7 +130,7 @@ func (s *shard) noteLateRow(p *partition, offset, pane int64) Reason {
 		return Unrevisable
 	case willBeRevised:
 		return Revisable
-	case s.isLateDueToIdle(p, pane):
+	case s.isLateDueToIdle(p, pane): // A window has closed without this partition because it was silent.
 		return Idle
 	}
 	return Late
@@ -145,7 +149,8 @@ func (s *shard) lateRowsBecomeDeadLetters(pane int64) bool {
 
 // deadLetterRows returns the rows of the record at an offset that belong in its dead letter. finalRows are those of its
 // rows that have no open window. They are sorted by pane, so any skipped rows come first, and any that will be revised
-// come last. The latter are left out, and if only skipped rows remain after that, there is nothing for a dead letter.
+// come last. The latter are left out, and if only skipped rows remain after that, there is nothing for a dead letter. A
+// row is skipped if its last window began before reading did, and so got no result.
 func (s *shard) deadLetterRows(p *partition, offset int64, finalRows []paneRow) []paneRow {
 	n := len(finalRows)
 	for n > 0 && !s.lateRowsBecomeDeadLetters(finalRows[n-1].pane) {

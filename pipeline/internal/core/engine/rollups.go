@@ -59,7 +59,8 @@ func (w *Worker) linkShards() {
 	}
 }
 
-// replaysInAnySize reports whether any size still has to read committed records of a partition again.
+// replaysInAnySize reports whether any size still has to read committed records of a partition again. Such a partition
+// must not be paused, since no size can commit until then.
 func (s *shard) replaysInAnySize(p *partition) bool {
 	return p.replaying() || slices.ContainsFunc(s.otherSizes, func(other *shard) bool {
 		return other.partition(p.ID).replaying()
@@ -91,9 +92,12 @@ func (w *Worker) addOtherSizes(committing *Size, c *Commit) error {
 	nested := make([]checkpoint.Nested, len(w.sizes))
 	for k := range c.Offsets {
 		for i, size := range w.sizes {
+			// The label, which is the length of the windows in ns, says which size a checkpoint belongs to.
 			nested[i] = checkpoint.Nested{Label: int64(size.plan.Spec.Window.Size), Metadata: offsets[i][k].Metadata}
 		}
 		offset := &c.Offsets[k]
+		// A checkpoint stores its offsets relative to the committed one, which is offset.At. MaxMetadata stays below
+		// the broker's default for offset.metadata.max.bytes.
 		offset.Metadata = checkpoint.Nest(nested, offset.At)
 		if len(offset.Metadata) > checkpoint.MaxMetadata {
 			return stream.Stopf("topic %s, partition %d: the commit's metadata would have %d bytes for %d window sizes, "+
@@ -104,8 +108,8 @@ func (w *Worker) addOtherSizes(committing *Size, c *Commit) error {
 	return nil
 }
 
-// buildBeside builds this size's share of a commit of another size, which consists of theirParts. The share has the
-// same partitions in the same order. It has no results, so committed-through stays as it is.
+// buildBeside builds this size's share of a commit of another size. theirParts has one part for each shard in that
+// commit. The share has the same partitions in the same order. It has no results, so committed-through stays as it is.
 func (size *Size) buildBeside(theirParts []commitPart) (*Commit, error) {
 	b := &size.builder
 	b.begin(size.lastPoll)
@@ -120,7 +124,7 @@ func (size *Size) buildBeside(theirParts []commitPart) (*Commit, error) {
 			b.chosen = append(b.chosen, s.partition(p.ID))
 		}
 		own := commitPart{shard: s, partitions: b.chosen[from:], committingThrough: s.committedThrough}
-		if err := b.addAll(own); err != nil {
+		if err := b.addAll(own); err != nil { // This encodes the checkpoints, even those that have not changed.
 			return nil, err
 		}
 	}
@@ -137,7 +141,7 @@ func (w *Worker) applyCommittedToOtherSizes(committing *Size) {
 		}
 		other.applyCommitted()
 		if !slices.ContainsFunc(other.shards, (*shard).hasUncommitted) {
-			const wroteRecords = false
+			const wroteRecords = false // So the duration of this commit does not change the length of the interval.
 			other.cadence.noteCommit(w.now, wroteRecords)
 		}
 	}
@@ -146,7 +150,7 @@ func (w *Worker) applyCommittedToOtherSizes(committing *Size) {
 // hasUncommitted reports whether a commit of the shard would change anything: an offset, or the committed-through in a
 // checkpoint.
 func (s *shard) hasUncommitted() bool {
-	committable := s.committableThrough()
+	committable := s.committableThrough() // what committed-through would be after a commit of all closed windows
 	return slices.ContainsFunc(s.partitions, func(p *partition) bool {
 		return p.hasUncommittedOffset() || p.lastCommit.committedThrough != committable
 	})

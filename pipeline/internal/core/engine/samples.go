@@ -19,8 +19,8 @@ import (
 // Only the values in panes that begin at or before the watermark of a shard's slowest partition count. How many values
 // have been read ahead of that depends on how records were fetched, and align limits them by pausing partitions.
 func (size *Size) checkSamples() error {
-	overLimit := size.store.Full() // This includes the values that were read ahead.
-	if !overLimit || size.pending.results > 0 {
+	overLimit := size.store.Full()              // This includes the values that were read ahead.
+	if !overLimit || size.pending.results > 0 { // Results that wait belong to closed windows, which a commit frees.
 		return nil
 	}
 	var values int64
@@ -50,12 +50,13 @@ func (size *Size) checkSamples() error {
 // spec has both exact quantiles and functions of series, it names the quantiles.
 func (size *Size) tooManySamples(values int64, openWindows int) error {
 	plan := size.plan
+	// These are the names of the spec's functions of counters and gauges. ExactQuantiles has names too, as one string.
 	seriesFunctions := plan.CarriedFunctions()
 	if len(seriesFunctions) > 0 && plan.ExactQuantiles() == "" {
 		advice := "raise max_samples, or make the window shorter"
 		keepsEverySample := len(plan.HeldFunctions()) > 0
 		if keepsEverySample {
-			advice = plan.FewerHeldSamples()
+			advice = plan.FewerHeldSamples() // For windows above an hour, it suggests adding up hourly results.
 		}
 		return stream.Stopf("the samples of %s take %d values in the open windows (%d), "+
 			"more than max_samples (%d, of 8 bytes each): %s. "+

@@ -19,6 +19,7 @@ import (
 // no such pane. To count it, the engine uses plan.Pane, whose windows are the milliseconds at which sessions can close.
 //
 // After a restart, a replay reads the records of the open sessions again. The parameter firstReading is false for them.
+// A checkpoint is the metadata of a committed offset, and tells that replay where to begin. Times are in ns.
 
 // sessions is the kind of windows that end where their group pauses.
 type sessions struct {
@@ -70,6 +71,9 @@ func (k *sessions) applyRun(
 		err = s.applyPlaced(p, b, s.plan.Pane(eventTime), isLate, from, from+1, firstReading)
 		return from + 1, eventTime, err
 	}
+	// Place has found that the times in [firstTime, paneEnd) share this pane. PassRun raises the bar for the following
+	// rows with such times, and stops at the first that needs Place again. applyPlaced then accumulates and counts
+	// them.
 	next, largestTime = p.sessions.PassRun(b, passes, from+1, to, firstTime, min(paneEnd-1, timeLimit), now)
 	err = s.applyPlaced(p, b, paneEnd, isLate, from, next, firstReading)
 	return next, max(largestTime, eventTime), err
@@ -138,12 +142,14 @@ func (*sessions) accumulate(p *partition, b *stream.Batch, paneEnd int64, rows w
 }
 
 // lateThrough returns the event time that a partition's next record has to reach in order to be in time. That is the
-// later of closed-through and the partition's own bar.
+// later of closed-through and the partition's own bar. It serves only to estimate how much more grace a late record
+// would have needed.
 func (k *sessions) lateThrough(p *partition) int64 {
 	return max(k.clockKind.lateThrough(p), p.sessions.Bar())
 }
 
-// reach returns how much event time has to be held in any case, beside grace. For sessions that is the gap.
+// reach returns how much event time has to be held in any case, beside grace. For sessions that is the gap. It limits
+// how far a partition may be read ahead of the others when memory is short.
 func (k *sessions) reach() int64 { return k.table.Gap }
 
 // countSamples counts the sessions that are not final and begin by the event time startThrough, and the values that
@@ -160,7 +166,7 @@ func (k *sessions) countSamples(startThrough int64) (values int64, sessionCount 
 // are exempt: closed-through goes no further then, so a larger step would keep them open.
 func (k *sessions) committableThrough() int64 {
 	s := k.shard
-	step := sessionwindows.Grain
+	step := sessionwindows.Grain // one millisecond
 	for _, p := range s.partitions {
 		if !p.bounded() {
 			step = max(step, p.sessions.Step())
@@ -169,11 +175,12 @@ func (k *sessions) committableThrough() int64 {
 	if step > sessionwindows.Grain && s.closedThrough >= s.lastOpenEnd() { // All sessions are closed.
 		step = sessionwindows.Grain
 	}
+	// Pane rounds down to a multiple of step.
 	return stream.Windows{Size: step, Advance: step}.Pane(s.closedThrough)
 }
 
 // waiting estimates how many results wait for a commit, and how many group states the commit frees. Each closed session
-// counts as one of both.
+// counts as one of both. Counting stops at about plan.MaxResults, since one commit takes no more.
 func (k *sessions) waiting() (results, states int) {
 	closed := k.table.Waiting(k.shard.committedThrough, k.shard.committableThrough(), k.shard.plan.MaxResults)
 	return closed, closed
@@ -185,7 +192,7 @@ func (k *sessions) emit(e windows.Emission, maxResults int) (results []stream.Re
 	store := k.shard.store
 	firstResult := len(store.Results()) // The store also has the results of the other shards in this commit.
 	closed, through := k.table.Closed(k.shard.committedThrough, k.shard.committableThrough(), maxResults)
-	store.BeginInside(e)
+	store.BeginInside(e) // This prepares the functions of series, such as increase, for the shard's sessions.
 	for i := range closed {
 		session := &closed[i]
 		k.states = session.States(k.states[:0])
@@ -204,9 +211,9 @@ func (k *sessions) dropCommitted() {
 }
 
 // nextEnd returns the earliest closed-through at which a session of the shard can close. It returns None if the
-// partition has no records in open sessions.
+// partition has no records in open sessions. The status reports from it when the next result is due.
 func (k *sessions) nextEnd(p *partition) int64 {
-	if k.lastEnd(p) <= k.shard.committedThrough {
+	if k.lastEnd(p) <= k.shard.committedThrough { // None is less than any other time.
 		return stream.None
 	}
 	return k.table.Due(k.shard.committedThrough)
@@ -216,6 +223,7 @@ func (k *sessions) nextEnd(p *partition) int64 {
 // no such session.
 func (*sessions) lastEnd(p *partition) int64 { return p.sessions.End() }
 
+// restore adds a newly assigned partition to the table, with what section has stored in its last checkpoint.
 func (k *sessions) restore(p *partition, pos checkpoint.Position) {
 	p.sessions = k.table.Add(&p.Panes, checkpoint.SessionsOf(&pos.Checkpoint))
 }

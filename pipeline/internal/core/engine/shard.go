@@ -133,7 +133,8 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	p := s.newPartition(&pos, now)
 
 	// Each checkpoint has a copy of the shard's state. The copies can differ, because the offsets of a large shard are
-	// split over several commits, and a new partition has no commit at all. The latest copy counts.
+	// split over several commits, and a new partition has no commit at all. The latest copy counts. A checkpoint's name
+	// for committed-through is Closed.
 	s.writtenThrough = max(s.writtenThrough, pos.Checkpoint.Written().Through)
 	s.basis.restore(pos.Checkpoint.Basis())
 	s.committedThrough = max(s.committedThrough, pos.Checkpoint.Closed)
@@ -147,13 +148,16 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	s.allResumed = false
 	// Another owner may have written partial results in the meantime, or left some unwritten.
 	s.partials = partials{stale: true, nextAt: s.partials.nextAt}
-	s.unblock()
+	s.unblock() // Closed windows have opened again, so the results that a sink may have refused are no longer waiting.
 	s.restartIdleTimeouts(now)
 }
 
 // newPartition returns the state of a partition at the position where reading starts. now is the clock time.
 func (s *shard) newPartition(pos *checkpoint.Position, now int64) *partition {
-	source, _ := s.plan.SourceOf(pos.Topic)
+	source, _ := s.plan.SourceOf(pos.Topic) // the index of the spec's source that the topic belongs to
+	// The records from stored.Replay up to pos.Offset have been counted, and are read again to rebuild the open
+	// windows. pos.Stop is the offset where a run under --until-end stops, or None. pos.End is where the partition ends
+	// now.
 	stored := &pos.Checkpoint
 	p := &partition{
 		Panes: windows.Panes{ID: pos.Partition, Source: source},
@@ -193,9 +197,10 @@ func (s *shard) newPartition(pos *checkpoint.Position, now int64) *partition {
 		unrevised:  s.restoreUnrevised(stored, now),
 		lastCommit: knownCommit{offset: stream.None},
 	}
-	if pos.Committed {
+	if pos.Committed { // Otherwise the group has no commit, and pos.Offset is only where the partition begins.
 		p.lastCommit = knownCommit{offset: pos.Offset, metadata: pos.Metadata}
 	}
+	// If there is nothing to read, the partition is caught up from the start.
 	p.progress.noteEnd(pos.End, p.offsets.applied)
 	return p
 }

@@ -103,6 +103,7 @@ func (size *Size) applyFetch(fetch *Fetch) error {
 	if err := cmp.Or(size.eventError, savedErr, spansErr); err != nil {
 		return err
 	}
+	// A new end offset can raise the watermark of a partition, or show that it is idle, so windows may close.
 	for id, end := range fetch.Ends {
 		if s, p := size.find(id); p != nil {
 			p.progress.noteEnd(end, p.reachedOffset())
@@ -126,8 +127,9 @@ func (size *Size) applyBatches(batches []stream.Batch) error {
 		if !p.flow.resumed {
 			return ErrEarly
 		}
-		p.cutAtBound(b)
-		s.changed = true
+		p.cutAtBound(b)  // Under --until-end, this drops the records that were written after the run started.
+		s.changed = true // This makes closeWindows look at the shard.
+		// If another topic declares the windows, records are held back until their windows are known.
 		if err := s.applyOrHold(p, b, size.now); err != nil {
 			return err
 		}
@@ -155,9 +157,10 @@ func (size *Size) closeWindows() error {
 			continue
 		}
 		s.splitSince = stream.None
+		// A shard that is not split still lacks the partitions whose last commits the client has not read yet.
 		if s.hasAllPartitions() {
 			s.hadAllPartitions = true
-			s.checkTopics()
+			s.checkTopics() // If a topic has left the shard, the windows that are final can no longer be revised.
 			s.advanceClosedThrough(size.now)
 		}
 		s.changed = false

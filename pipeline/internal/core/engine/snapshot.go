@@ -42,8 +42,9 @@ type Upload struct {
 }
 
 // Links returns the two links that the client writes for a snapshot, and the pointer by which a checkpoint finds them.
-// The first has layout, which is the encoded list of the source's fields, and the description. The second has Data.
-// stateTopic is the range of offsets that the state topic has, and now is the clock time in ns.
+// A link is one piece of stored state, which names the piece before it. The first has layout, which is the encoded list
+// of the source's fields, and the description. The second has Data. stateTopic is the range of offsets that the state
+// topic has, and now is the clock time in ns.
 func (u *Upload) Links(layout []byte, stateTopic state.Extent, now int64) (state.Pointer, []state.Link) {
 	chain, base := state.Begin(u.description.AppendTo(layout), stateTopic, now)
 	chain, panes := chain.Extend(u.Data)
@@ -101,7 +102,8 @@ func (size *Size) requestSnapshot(r *Request) {
 	}
 	s, p := size.dueSnapshot()
 	if p == nil {
-		// The search goes through all partitions, so it is not repeated in each step.
+		// The search goes through all partitions, so it is not repeated in each step. Gap (10 s) is the least time
+		// between the snapshots that retention asks for.
 		uploads.nextCheckAt = size.now + size.plan.Snapshots.Gap/10
 		return
 	}
@@ -115,8 +117,11 @@ func (size *Size) requestSnapshot(r *Request) {
 func (s *shard) encodeSnapshot(p *partition) (*Upload, checkpoint.SnapshotRef) {
 	expectedSize := p.snapshot.Size + p.snapshot.Size/8 // a little more than the last one
 	w := state.Writer{Bytes: make([]byte, 0, expectedSize)}
+	// The header has the least event time that max_future has refused lately, so that the next owner does not come to
+	// accept it (tick.go). It also has the bounds of the panes, because workers can differ in their time zone data.
 	checkpoint.AppendSnapshotHeader(&w, p.replay.leastRefusedTime, p.Starts(), s.plan.Windows)
 	s.store.Encode(&w, &p.Panes, s.fields[p.Source])
+	// This label identifies the settings of source.unique, and is 0 without it.
 	dedupLabel := p.saveDedup(&w)
 
 	upload := &Upload{
@@ -124,6 +129,7 @@ func (s *shard) encodeSnapshot(p *partition) (*Upload, checkpoint.SnapshotRef) {
 		Data:        w.Bytes,
 		description: s.store.Describe(&p.Panes),
 	}
+	// Label is a hash of all in the spec on which the panes depend.
 	ref := checkpoint.SnapshotRef{
 		Label:     s.plan.SnapshotLabel(p.ID.Topic),
 		Offset:    p.offsets.applied,
@@ -192,10 +198,11 @@ func (size *Size) awaitsSnapshot() bool {
 	return p != nil && (uploads.failures == 0 || p.snapshot.shortRetention > 0)
 }
 
-// restoreSnapshot gives a partition that has just been assigned the panes of its snapshot, if it has one.
+// restoreSnapshot gives a partition that has just been assigned the panes of its snapshot, if it has one. It also notes
+// whether the topic's retention makes the partition depend on snapshots.
 func (s *shard) restoreSnapshot(p *partition, pos checkpoint.Position) error {
 	p.snapshot.shortRetention = pos.Retention
-	stored := pos.Snapshot
+	stored := pos.Snapshot // The client has already loaded it from the state topic.
 	if stored == nil {
 		return nil
 	}
@@ -205,7 +212,7 @@ func (s *shard) restoreSnapshot(p *partition, pos checkpoint.Position) error {
 	if err == nil {
 		s.store.Decode(r, &p.Panes, translation)
 	}
-	hasDedupState := stored.Filter != 0
+	hasDedupState := stored.Filter != 0 // Filter is the label of the settings of source.unique.
 	if hasDedupState {
 		// It follows the panes. It is consumed in any case, but kept only if it has the label that the position needs.
 		dedupState := r.Bytes(r.Left())
@@ -220,6 +227,7 @@ func (s *shard) restoreSnapshot(p *partition, pos checkpoint.Position) error {
 	s.noteFields(p, stored.Fields) // A restored window may close before any batch has brought the fields.
 	p.snapshot.SnapshotRef = stored.SnapshotRef
 	p.replay.leastRefusedTime = stored.Refused
+	// Takeover is set if another version of the pipeline has made the commit.
 	p.snapshot.outdated = !stored.Described || pos.Takeover != nil
 	s.store.Forget(&p.Panes, s.committedThrough) // Some windows may have been written since the snapshot was made.
 	return nil

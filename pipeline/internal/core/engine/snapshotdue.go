@@ -9,7 +9,9 @@ package engine
 //   - Retention may remove the records from the source topic while their windows are still open.
 //   - The last snapshot is still of use, but has to be written again.
 //
-// Each parameter now is the clock time, in ns.
+// Of a partition's last snapshot, Offset is that of the first record which it does not hold, Size is in bytes, and
+// Written is the clock time at which it was saved. All are 0 if there is none. kind.replayFrom returns the offset of
+// the first record that the open windows need. Each parameter now is the clock time. Times and durations are in ns.
 
 const (
 	// bytesPerRecord is how many bytes of a snapshot cost as much as the replay of one record.
@@ -68,6 +70,7 @@ func (s *shard) restartOffset(p *partition) int64 {
 func (s *shard) longestReplay() *partition {
 	var longest *partition
 	var longestRecords, shardRecords int64
+	// First and Next are how many records a shard may have to read again, without and with a snapshot.
 	allowedRecords := s.plan.Snapshots.First
 	for _, p := range s.partitions {
 		records := p.offsets.applied - s.restartOffset(p)
@@ -83,7 +86,7 @@ func (s *shard) longestReplay() *partition {
 	if longest == nil {
 		return nil
 	}
-	// Beyond half of max_replay, a snapshot is made whatever it costs.
+	// max_replay is the most records that a restart may read again. Beyond half of it, a snapshot is made at any cost.
 	nearsMaxReplay := shardRecords > s.plan.Spec.MaxReplay/2
 	cheaperThanReplay := longestRecords > longest.snapshot.Size/bytesPerRecord
 	if nearsMaxReplay || (shardRecords > allowedRecords && cheaperThanReplay) {
@@ -104,12 +107,15 @@ func (s *shard) retentionNeedsSnapshot(p *partition, now int64, partitionCount i
 	case last.IsZero():
 		return true // The partition has no snapshot yet.
 	case last.Offset < p.offsets.endAtAssignment && p.offsets.applied >= p.progress.latestEnd.Stable:
-		return true // A backlog has just been read to its end. Its records may be old already, so they do not wait.
+		// The snapshot lacks records that were there when the partition was assigned, and this backlog has now been
+		// read to its end. Its records may be old already, so they do not wait.
+		return true
 	case p.bounded() && p.offsets.applied >= p.offsets.bound:
 		return true // A run under --until-end has read all that it will, and the next one may be far off.
 	}
-	// A snapshot is due four times within the retention. Small ones are written sooner, as often as bytesPerSecond
-	// allows, because workers may be down for the rest of that time.
+	// A snapshot is due four times within the retention, which is shortRetention. Small ones are written sooner, as
+	// often as bytesPerSecond allows, because workers may be down for the rest of that time. Gap (10 s) is the least
+	// interval.
 	affordableSeconds := last.Size * int64(partitionCount) / bytesPerSecond
 	requiredSeconds := last.shortRetention / 4e9
 	interval := max(min(affordableSeconds, requiredSeconds)*1e9, s.plan.Snapshots.Gap)

@@ -36,7 +36,7 @@ func (k *spanKind) split(p *partition, at *stretch, rows windows.Selection) []st
 	m := &k.matcher
 	store := k.shard.store
 	m.parts = m.parts[:0]
-	if len(k.shard.plan.Spans.Matched) == 0 {
+	if len(k.shard.plan.Spans.Matched) == 0 { // No name is in both window.keep and group_by.
 		m.parts = append(m.parts, stretchPart{stretch: *at, rows: rows})
 		return m.parts
 	}
@@ -49,6 +49,7 @@ func (k *spanKind) split(p *partition, at *stretch, rows windows.Selection) []st
 	for i := range m.parts {
 		m.parts[i].rows = windows.Listed(m.partRows[i])
 	}
+	// Open spans are still to be written. Skipped ones began before reading did, and get no result.
 	for _, span := range at.open {
 		if part := m.partOf(store, span); part != nil {
 			part.open = append(part.open, span)
@@ -63,7 +64,7 @@ func (k *spanKind) split(p *partition, at *stretch, rows windows.Selection) []st
 }
 
 // add adds a row to the part for m.key, and creates that part if this is its first row. A new part takes
-// beforeCommittedThrough from the stretch that is being split.
+// beforeCommittedThrough from the stretch that is being split. That flag makes the rows late if the part gets no span.
 func (m *matcher) add(row int, beforeCommittedThrough bool) {
 	i, ok := m.partByKey[string(m.key)]
 	if !ok {

@@ -29,6 +29,11 @@ import (
 // The gate (gate.go) lets a record through only when its spans are known. It looks at the records behind one that
 // waits, and applies some of them early, so these arrive here a second time. The parameter firstReading is false for
 // rows that are counted already, such as those that a replay reads again to rebuild the open spans.
+//
+// The gate has seen a partition's records up to offsets.lookedAhead, and keeps a hold for each partition. In a hold,
+// state.Early describes the early records that are counted, perhaps by an earlier owner, and earlyInPanes those that
+// this worker has accumulated. Both know a record by its offset and its latest event time. state.Settled is after the
+// times of all applied records, which reveals a span that is declared too late for them.
 
 // stretch is a range of event time in which no span begins or ends, so that all its rows have the same outcome.
 type stretch struct {
@@ -43,6 +48,7 @@ func (k *spanKind) stretchAt(eventTime int64) stretch {
 	s := k.shard
 	declared := &s.declared
 	var at stretch
+	// Over lists the known spans that hold the time, and the range around it in which no span begins or ends.
 	declared.spansOver, at.first, at.last = declared.Over(declared.spansOver[:0], eventTime)
 
 	// A row without a span is outside, late or skipped, depending on the side of these two times that it is on. So a
@@ -56,8 +62,8 @@ func (k *spanKind) stretchAt(eventTime int64) stretch {
 	}
 	at.beforeCommittedThrough = eventTime < s.committedThrough
 
-	completeFrom := k.gate.completeFrom()
-	at.open = declared.spansOver[:0] // The list is filtered in place.
+	completeFrom := k.gate.completeFrom() // From this event time on, the shard has the records of all its partitions.
+	at.open = declared.spansOver[:0]      // The list is filtered in place.
 	for _, span := range declared.spansOver {
 		switch {
 		case span.End <= s.committedThrough:
@@ -148,7 +154,8 @@ func (k *spanKind) applyRun(
 		firstNewRow, _ := slices.BinarySearch(b.Offsets, p.offsets.lookedAhead)
 		to = min(to, firstNewRow)
 	}
-	// As long as this or a later record may have been applied early, the rows are taken one by one.
+	// As long as this or a later record may have been applied early, the rows are taken one by one. None is less than
+	// any event time, so the first question goes by the offset alone.
 	earlyRecordsFollow := h.state.Early.Has(offset, stream.None)
 	if earlyRecordsFollow {
 		to = from + 1
@@ -158,13 +165,14 @@ func (k *spanKind) applyRun(
 	at := k.stretchAt(eventTime)
 	next, largestTime = sameRange(b.Times, from, to, at.first, min(at.last, timeLimit))
 	ignoredBefore := len(s.scratch.ignoredRows)
-	h.state.Settled = max(h.state.Settled, largestTime+1) // Settled is after the times of all applied records.
+	h.state.Settled = max(h.state.Settled, largestTime+1)
 	alreadyInPanes := h.earlyInPanes.Has(offset, eventTime)
 	if !alreadyInPanes {
 		err = k.applyStretch(p, b, &at, from, next, firstReading)
 	}
 	if lookedAt {
-		// The watermark has to ignore all these rows. applyStretch may have listed some, and none may be listed twice.
+		// All these rows go into ignoredRows, which the watermark leaves out. applyStretch may have listed some, and
+		// none may be listed twice.
 		s.scratch.ignoredRows = s.scratch.ignoredRows[:ignoredBefore]
 		s.ignoreTimes(from, next)
 	}
@@ -218,7 +226,7 @@ func (k *spanKind) applyRecord(p *partition, b *stream.Batch, r *record, firstRe
 	s := k.shard
 	h := k.gate.holds[p]
 	latestTime := slices.Max(b.Times[r.from:r.to])
-	r.alreadyTimed = r.Offset < p.offsets.lookedAhead
+	r.alreadyTimed = r.Offset < p.offsets.lookedAhead // Its rows have moved event time on when the gate saw them.
 	r.alreadyCounted = h.state.Early.Has(r.Offset, latestTime)
 	if h.earlyInPanes.Has(r.Offset, latestTime) { // This worker has applied the record early.
 		r.alreadyCounted = true
@@ -238,7 +246,7 @@ func (k *spanKind) applyRecord(p *partition, b *stream.Batch, r *record, firstRe
 				break
 			}
 			rows = append(rows, r.passing[next].row)
-			h.state.Settled = max(h.state.Settled, eventTime+1) // Settled is after the times of all applied records.
+			h.state.Settled = max(h.state.Settled, eventTime+1)
 		}
 		s.scratch.rows = rows
 

@@ -15,6 +15,9 @@ import (
 // if they end by the event time closed-through. They are final if they end by committed-through. A checkpoint is the
 // metadata of a partition's committed offset. A bounded run, such as one under --until-end, reads each partition only
 // up to where it ended at the start.
+//
+// shard.declared has the spans that are known, and its LastEnd returns the latest end at or before a time, or None. The
+// methods of clockKind know only the spans that have records.
 
 // spanKind is the kind of windows that another topic declares.
 type spanKind struct {
@@ -95,15 +98,18 @@ func (k *spanKind) drop(p *partition) {
 // the event time committingThrough.
 func (k *spanKind) section(p *partition, committingThrough int64) (checkpoint.Section, string) {
 	h := k.gate.holds[p]
-	// Records that were applied early need no mention once the offset has passed them.
+	// Early lists the records that the gate has applied ahead of earlier ones, which still wait for their spans. They
+	// need no mention once the offset has passed them.
 	h.state.Early = h.state.Early.From(p.offsets.applied)
-	// If records wait, the offset of a bounded run stays below its bound. Front then shows the other members of the
-	// group that the partition has been read to the bound all the same.
+	// If records wait, the offset of a bounded run stays below its bound, the offset where the run stops. Front, the
+	// offset up to which the gate has looked, then shows the other members of the group that the partition has been
+	// read to the bound all the same.
 	h.state.Front = 0
 	if p.bounded() {
 		h.state.Front = p.offsets.lookedAhead
 	}
-	// The digest lets the next owner check that it knows the same open spans as this worker did (declared.go).
+	// The digest lets the next owner check that it knows the same open spans as this worker did (declared.go). It
+	// covers those that begin before Settled, a time after those of all applied records.
 	state := h.state
 	state.Digest = k.shard.declared.Digest(committingThrough, h.state.Settled)
 	return checkpoint.SectionSpans, state.Encode()

@@ -24,7 +24,8 @@ type Status struct {
 	Joined bool
 	// Cells counts the group states in the open windows of all sizes. There is one for each group, pane and partition.
 	Cells int
-	// Samples counts the values that exact quantiles keep in open windows, in the size that has the most.
+	// Samples counts the values that max_samples limits in open windows, in the size that has the most. These are the
+	// values of exact quantiles, and the samples that the functions of counters and gauges keep.
 	Samples int64
 	// Shards has the shards of which the worker owns a partition.
 	Shards []ShardStatus
@@ -47,7 +48,8 @@ type ShardStatus struct {
 	Decided int64
 	// Watermark is the lowest watermark of the partitions that are not idle. If all are idle, it is the highest of all.
 	Watermark int64
-	// Due is the end of the oldest window that is not written, plus grace. It is None if no window is open.
+	// Due is the end of the oldest window that has records and is not written, plus grace. That window may be closed
+	// already. Due is None if there is no such window.
 	Due int64
 
 	// Replaying is set while committed records are being read again.
@@ -122,6 +124,7 @@ func (w *Worker) Status() Status {
 		Shards:     make([]ShardStatus, 0, len(first.shards)),
 	}
 	for _, s := range first.shards {
+		// A partition is taken up, and is in s.partitions, only once the client has read its last commit.
 		allTakenUp := len(s.partitions) == s.assignedCount
 		status.Joined = status.Joined && allTakenUp
 		status.Shards = append(status.Shards, s.statusOfSizes(w.now))
@@ -143,6 +146,7 @@ func (s *shard) statusOfSizes(now int64) ShardStatus {
 		all.Cells += rollup.Cells
 		all.Results += rollup.Results
 		all.Letters = max(all.Letters, rollup.Letters) // A record gets one dead letter, however many sizes refuse it.
+		// Unrevised is 0 if there is nothing to revise, and earliest ignores a 0.
 		all.Unrevised = earliest(all.Unrevised, rollup.Unrevised)
 		for i := range rollup.Partitions { // All sizes have the same partitions in the same order.
 			all.Partitions[i].addRollup(&rollup.Partitions[i])
@@ -193,8 +197,9 @@ func (s *shard) status(now int64) ShardStatus {
 	return status
 }
 
-// nextDueTime returns the event time that the watermark has to reach for the oldest unwritten window to close, which is
-// the end of that window plus grace. It returns None if no window is open.
+// nextDueTime returns the event time that the watermark has to reach for the oldest unwritten window with records to
+// close, which is the end of that window plus grace. A closed window counts until it is committed, so the metrics can
+// show how long it is overdue. The result is None if there is no such window.
 func (s *shard) nextDueTime() int64 {
 	first := int64(math.MaxInt64)
 	for _, p := range s.partitions {

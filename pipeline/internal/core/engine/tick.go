@@ -42,12 +42,14 @@ const (
 // one, provided that it still refuses every record that it has refused. These callers must report the refused records
 // to noteRefusedTimes.
 func (p *partition) updateTick(offset, now, maxFuture int64, mayRaise bool) {
-	// Deduplication sees the records first, and has already decided on these under the present ticks.
+	// Deduplication (source.unique) sees the records first. It has already decided on those below its nextOffset, under
+	// the present ticks.
 	if p.dedup.shared != nil && offset < p.dedup.shared.nextOffset {
 		return
 	}
 	ticks := p.replay.ticks
 	interval := checkpoint.Minute << min(len(ticks)/ticksPerDoubling, maxTickDoublings)
+	// Ceil rounds up to a multiple of the interval. checkpoint.Minute is a minute in ns.
 	minute := stream.Windows{Size: interval, Advance: interval}.Ceil(now) / checkpoint.Minute
 
 	if len(ticks) > 0 {

@@ -18,7 +18,8 @@ import (
 // their records again, which is called the replay. It begins at the offset replay_from of the checkpoint, which is the
 // metadata of the committed offset. From there on, the deduplicator has to give the same verdicts as the first time, so
 // it needs the rows that it remembered at replay_from. It gets them from a snapshot of the open windows if there is
-// one. Otherwise it begins to read earlier, at a start (unique.Start) that the checkpoint also has.
+// one. Otherwise it begins to read earlier, at a start (unique.Start) that the checkpoint also has. A start is an
+// offset, with the time that the deduplicator had reached there, or None if that is not known.
 
 // deduplicator finds the duplicates of one partition. All window sizes share it.
 type deduplicator struct {
@@ -45,8 +46,9 @@ type partitionDedup struct {
 	saved []byte
 }
 
-// restoreDeduplicators gives a deduplicator to each partition that the events of a poll have assigned. An error is left
-// in eventError, which ends the step before any batch is applied.
+// restoreDeduplicators gives a deduplicator to each partition that the events of a poll have assigned. All window sizes
+// must have applied the events. An error is left in the eventError of the first size. That size is the first to check
+// it, so the step ends before any size applies a batch.
 func (w *Worker) restoreDeduplicators(events []Event) {
 	first := w.firstSize()
 	// If a partition was assigned twice, the sizes have its last position. Going backward finds that one first.
@@ -64,12 +66,13 @@ func (w *Worker) restoreDeduplicators(events []Event) {
 func (w *Worker) restoreDeduplicator(pos *checkpoint.Position) error {
 	inSizes := w.inAllSizes(pos.Partition)
 	rules := w.firstSize().plan.UniqueOf(pos.Topic)
-	sourceHasUnique := rules.Label != 0
+	sourceHasUnique := rules.Label != 0 // The label identifies the settings of unique.
 	if inSizes == nil || inSizes[0].dedup.shared != nil || !sourceHasUnique {
 		return nil
 	}
 
-	// Each size has a position of its own. The deduplicator of the one whose replay begins first serves all of them.
+	// Each size has a position of its own. The deduplicator of the one whose replay begins first serves all of them. It
+	// reads from pos.First on, and its verdicts have to be right from that size's replay_from on.
 	positions := pos.Sizes()
 	earliest := pos.Earliest()
 	start := unique.Start{Offset: pos.First(), Time: earliest.Checkpoint.UniqueStart().Time}
@@ -132,7 +135,8 @@ func (w *Worker) inAllSizes(id stream.Partition) []*partition {
 }
 
 // dedupStartFor returns where a deduplicator has to start if the windows are replayed from the offset replayFrom on.
-// The result is zero if the source has no unique.
+// The result is zero if the source has no unique. If the deduplicator knows no later start, it is that of the last
+// commit.
 func (p *partition) dedupStartFor(replayFrom int64) unique.Start {
 	if p.dedup.shared == nil {
 		return unique.Start{}
@@ -140,12 +144,14 @@ func (p *partition) dedupStartFor(replayFrom int64) unique.Start {
 	return p.dedup.shared.StartFor(replayFrom, p.dedup.start)
 }
 
-// firstOffsetRead returns the first offset that has to be read, for deduplication or for the windows, if the windows are
-// replayed from the offset replayFrom on.
+// firstOffsetRead returns the first offset that has to be read, for deduplication or for the windows, if the windows
+// are replayed from the offset replayFrom on. The clock readings of max_future and the unknown schema ids have to be
+// kept from there on.
 func (p *partition) firstOffsetRead(replayFrom int64) int64 {
 	if p.dedup.shared == nil {
 		return replayFrom
 	}
+	// The start may be that of the last commit, and the min keeps it from passing replayFrom.
 	return min(replayFrom, p.dedupStartFor(replayFrom).Offset)
 }
 
@@ -174,7 +180,8 @@ func (p *partition) saveDedup(to *state.Writer) (label uint32) {
 	return p.dedup.shared.Label
 }
 
-// identityCount returns roughly how many identities of rows all deduplicators of the worker remember.
+// identityCount returns roughly how many identities of rows all deduplicators of the worker remember. The sizes share
+// them, so only the first size is counted.
 func (w *Worker) identityCount() int64 {
 	count := int64(0)
 	for _, s := range w.firstSize().shards {
@@ -191,7 +198,7 @@ func (w *Worker) identityCount() int64 {
 // rows early instead, because the duplicates of these rows would then be counted.
 func (w *Worker) checkIdentities() error {
 	identities := w.identityCount()
-	values := identities * unique.Values
+	values := identities * unique.Values // Each identity counts as this many values of 8 bytes.
 	maxSamples := w.firstSize().plan.MaxSamples
 	if values <= maxSamples {
 		return nil

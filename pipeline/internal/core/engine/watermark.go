@@ -22,7 +22,11 @@ import (
 // at 39 s, so all partitions are idle from 49 s on. When the clock shows 52 s, closed-through is 52 - 2 - 10 - 5 = 35 s.
 // It stops at 40 s, where the last window with records ends.
 //
-// Each parameter now is the clock time of the last poll. All times are in ns.
+// progress.latestEnd is the broker's latest answer to where a partition ends. High is the offset after its last record,
+// Stable is the last stable offset, and Asked is the clock time of the question. idle.activeSince is the clock time at
+// which the partition's idle timeout last began, usually because a record moved its event time on.
+//
+// Each parameter now is the clock time of the last poll. All times are in ns. None is less than any other time.
 
 // advanceClosedThrough closes the windows that the watermark has passed. The shard must have all its partitions.
 func (s *shard) advanceClosedThrough(now int64) {
@@ -32,7 +36,7 @@ func (s *shard) advanceClosedThrough(now int64) {
 			return // The open windows are still being rebuilt from the records below the committed offset.
 		}
 		if s.isIdle(p, now) {
-			p.idle.notWaitedFor = true
+			p.idle.notWaitedFor = true // Its next record opens the windows again that are closed but not committed.
 		} else {
 			anyActive = true
 		}
@@ -46,7 +50,8 @@ func (s *shard) advanceClosedThrough(now int64) {
 		s.closeByWatermark(s.watermark(now))
 		s.closeOpenWindows()
 	default:
-		// allIdle stays set until a record comes, even if the end offsets are not known for a while.
+		// allIdle stays set until a record comes, even if the end offsets are not known for a while. That record then
+		// restarts the idle timeouts of all partitions.
 		s.allIdle = true
 		if byClock := s.silentWatermark(); byClock != stream.None {
 			// Closed-through does not go beyond the open windows, so that records which are held up upstream are
@@ -77,7 +82,8 @@ func (s *shard) watermark(now int64) int64 {
 
 // silentWatermark returns the watermark by the clock alone, for a shard in which all partitions are silent. Only the
 // partitions with open windows count, because their usual delays say how late more records of these windows can come
-// (or their age does, if they hold old data that is being imported). It returns None if no window is open.
+// (or their age does, if they hold old data that is being imported). It returns None if all their windows are
+// committed.
 func (s *shard) silentWatermark() int64 {
 	lowest := int64(math.MaxInt64)
 	anyOpen := false
@@ -110,7 +116,9 @@ func (s *shard) closeThrough(end int64) {
 	s.closedThrough = max(s.closedThrough, end)
 }
 
-// lastOpenEnd returns the event time at which the last open window ends, or None if no window is open.
+// lastOpenEnd returns the end of the last window that is not committed yet, even if it is closed, or None. That is the
+// last one with records, or under window.empty a later one that gets an empty result. Silence and --close-open close
+// windows up to this event time, and no further.
 func (s *shard) lastOpenEnd() int64 {
 	end := int64(stream.None)
 	for _, p := range s.partitions {
@@ -130,6 +138,7 @@ func (s *shard) isIdle(p *partition, now int64) bool {
 		return false
 	}
 	end := &p.progress.latestEnd
+	// The end of a silent partition is asked for once per AskEvery, which is a second at most.
 	endIsRecent := end.Asked != stream.None && now-end.Asked <= 3*s.plan.AskEvery()
 	if !endIsRecent {
 		return false
@@ -157,6 +166,8 @@ func (s *shard) isIdle(p *partition, now int64) bool {
 // hasUnsetClock reports whether the clocks of a partition's producers seem never to have been set: the records that it
 // gets right now are older than any delay explains, while those of another partition are not.
 func (s *shard) hasUnsetClock(p *partition) bool {
+	// A live partition has just been read to its end. Its age is how far its largest event time is behind the clock,
+	// and longestDelay is a week.
 	getsOldRecords := p.progress.isLive() && p.progress.age() > longestDelay
 	return getsOldRecords && slices.ContainsFunc(s.partitions, func(other *partition) bool {
 		return other.progress.isLive() && other.progress.age() <= longestDelay
@@ -175,5 +186,5 @@ func (s *shard) needsEnd(p *partition, now int64) bool {
 		return true
 	}
 	mayBeIdle := p.progress.largestTime == stream.None || now-p.idle.activeSince >= s.plan.Idle
-	return s.plan.Idle > 0 && mayBeIdle
+	return s.plan.Idle > 0 && mayBeIdle // isIdle needs a recent answer.
 }

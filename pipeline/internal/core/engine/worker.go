@@ -49,12 +49,15 @@ func NewWorker(plan *planner.Plan, client Client, closeOpen bool) *Worker {
 	for i, planOfSize := range plan.Sizes() {
 		size := newSize(planner.Open(planOfSize), w.lastPoll, closeOpen)
 		size.isRollup = i > 0
+		// Such a client takes the results of a very large window in several pages, so they need not all be listed at
+		// once.
 		if paged, ok := client.(Paged); ok && paged.TakesPages() {
 			size.store.ListInPages()
 		}
 		w.sizes = append(w.sizes, size)
 	}
-	// One observer is enough, because all sizes get the same rows. The windows of the first size close soonest.
+	// The observer looks for signs that the spec does not fit its counters and gauges. One is enough, because all sizes
+	// get the same rows. The windows of the first size close soonest.
 	w.firstSize().observer = symptoms.NewObserver(planner.Open(plan))
 	return w
 }
@@ -77,11 +80,12 @@ func (w *Worker) Step() error {
 	phases := [...]func(*Size) error{
 		func(size *Size) error { return size.applyFetch(&fetch) },
 		(*Size).closeWindows,
+		// This ends a run under --until-end that has only shards left whose sinks refuse results.
 		w.stopIfOnlyBlockedLeft,
 		w.commit,
-		w.commitPartials,
-		(*Size).checkSamples,
-		(*Size).checkKeepers,
+		w.commitPartials,     // writes the current values of open windows, under updates.every
+		(*Size).checkSamples, // enforces max_samples in the open windows
+		(*Size).checkKeepers, // enforces it for the last samples of counters and gauges
 	}
 	for _, phase := range phases {
 		for _, size := range w.sizes {
@@ -105,16 +109,16 @@ func (w *Worker) applyEvents(fetch *Fetch) {
 	}
 	assignmentChanged := len(fetch.Events) > 0
 	for i, size := range w.sizes {
-		size.cadence.startInterval(w.now) // This is the first clock time that is known after a commit.
+		size.cadence.startInterval(w.now) // If the last step has committed, the wait for the next commit begins now.
 		for _, event := range fetch.Events {
-			eventForSize(event, i).apply(size)
+			eventForSize(event, i).apply(size) // Each size resumes from its own checkpoints.
 		}
 		if assignmentChanged {
 			size.updateShardCounts()
 		}
 	}
 	if assignmentChanged {
-		w.linkShards()
+		w.linkShards() // This tells each shard where its copies in the other sizes are.
 	}
 }
 
