@@ -7,7 +7,8 @@ package windows
 // max_groups other groups. Rows are those of the batch that was evaluated last. The key of a row is its encoded group
 // values.
 
-// Groups returns how many groups have records in the pane that begins at the event time paneStart.
+// Groups returns how many groups have records in the pane that begins at the event time paneStart. The engine compares
+// that with max_groups.
 func (p *Panes) Groups(paneStart int64) int {
 	if pn := p.find(paneStart); pn != nil {
 		return len(pn.states)
@@ -34,6 +35,8 @@ func (s *Store) TooLong(source, row int) (reason string) {
 func (prog *program) keyBound(row int) int {
 	const numberBytes = 9 // a type byte and 8 bytes
 	bound := 0
+	// There is a part for each name in group_by and series. It has a text for each row in keys, or one constant for all
+	// rows (the topic or the partition), or else a number. lengthBytes is the size of the length before each value.
 	for part := range prog.groups {
 		c := &prog.groups[part]
 		bound += lengthBytes + numberBytes + len(c.constant)
@@ -57,6 +60,7 @@ func (s *Store) overflow(p *Panes, groupCount int, rows []int32, inPane func(*gr
 	gr := &s.grouper
 	prog := s.programs[p.Source]
 	// The grouper serves as a set here: a new group gets a place in it, so that its next row is not counted again.
+	// s.Held, the number of group states in open windows, only tells it when to clear its index of groups.
 	gr.begin(0, s.Held)
 	for _, row := range rows {
 		key := prog.groupKey(&gr.keyBuf, int(row))

@@ -89,7 +89,7 @@ func (av *aggregateValues) readCall(i int, r *stream.Result, inputs []inputState
 		number = av.carried[i]
 		isNumber = !missing(number)
 	case call.Input >= 0: // a function that reads an accumulator
-		a := inputs[call.Input].accumulators[call.Slot]
+		a := inputs[call.Input].accumulators[call.Slot] // an input has one for each kind of statistic
 		number, isNumber = call.Value(a)
 		if !isNumber && call.Text != nil {
 			text = call.Text(a)
@@ -103,6 +103,7 @@ func (av *aggregateValues) readCall(i int, r *stream.Result, inputs []inputState
 		number = call.OfWindow(r.Start, r.End)
 	}
 
+	// call.As is the type in which the expressions read the call. Value is a tagged value, and NaN is a missing number.
 	switch {
 	case call.As == expression.Value && isNumber:
 		av.taggedBufs[i] = stream.AppendKeyNumber(av.taggedBufs[i][:0], number)

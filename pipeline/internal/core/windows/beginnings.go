@@ -24,7 +24,8 @@ import (
 // own inputs, such as the arguments of aggregates, come first. They are followed by the fields that have joined at run
 // time.
 //
-// A shard is the partitions that are aggregated together. Times are event times in ns.
+// A shard is the partitions that are aggregated together. Times are event times in ns. A program evaluates the
+// expressions of one source for a batch, and gives a column for each input, in which NaN is a missing value.
 
 // Beginnings collects the first samples of each series. Records may come in any order. It is not safe for concurrent
 // use.
@@ -83,7 +84,7 @@ func (bs *Beginnings) Note(b *stream.Batch, from, to int64) {
 		if at < from || at >= to {
 			continue
 		}
-		passes := prog.passes == nil || prog.passes[row] == 1
+		passes := prog.passes == nil || prog.passes[row] == 1 // passes is nil if all rows pass
 		if !passes {
 			continue
 		}
@@ -119,7 +120,7 @@ func (bs *Beginnings) differenceColumns(prog *program) []differenceColumn {
 	var columns []differenceColumn
 	for input, values := range prog.columns {
 		takesDifferences, isCounter := plan.DifferencesOf(input)
-		if !takesDifferences || values == nil {
+		if !takesDifferences || values == nil { // values is nil if the batch has no numbers for the input
 			continue
 		}
 		place := input
@@ -134,6 +135,7 @@ func (bs *Beginnings) differenceColumns(prog *program) []differenceColumn {
 // trailsOf returns the trails of the series of a row, in the batch that prog has evaluated. series has those of the
 // row's shard, and the series is added to it if it is new. The result is long enough to have the index lastPlace.
 func (bs *Beginnings) trailsOf(series map[string][]*trail, prog *program, row, lastPlace int) []*trail {
+	// prog.groups has a column for each name in group_by and series. In the key, each value comes after its length.
 	key := bs.keyBuf[:0]
 	for part := range prog.groups {
 		key = prog.groups[part].appendPart(key, row)
@@ -149,7 +151,7 @@ func (bs *Beginnings) trailsOf(series map[string][]*trail, prog *program, row, l
 }
 
 // Doubts returns those doubts of all series for which matters returns true, in no particular order. A doubt has no Key
-// yet when matters sees it.
+// yet when matters sees it. The backfill decides from them whether to scan again from an earlier time.
 func (bs *Beginnings) Doubts(matters func(Doubt) bool) []Doubt {
 	var doubts []Doubt
 	for shard, series := range bs.series {
@@ -174,7 +176,7 @@ func (bs *Beginnings) doubtsOf(trails []*trail) []Doubt {
 		if t == nil {
 			continue
 		}
-		first := t.plateaus[0].first
+		first := t.plateaus[0].first // a trail is made with its first sample, so it is never empty
 		doubts = append(doubts, Doubt{First: first, From: first, Until: bs.stepLastsUntil(t, 0)})
 		if !t.isCounter {
 			continue
@@ -200,6 +202,7 @@ func (bs *Beginnings) resultKey(seriesKey string) string {
 	if len(bs.store.plan.Groups) == 0 {
 		return ""
 	}
+	// The key of a series begins with the values of group_by. The record key has these values as a JSON array.
 	g := group{id: groupID(bs.store.groupPrefix(seriesKey))}
 	_, key := g.name()
 	return key
@@ -214,10 +217,12 @@ func (bs *Beginnings) stepLastsUntil(t *trail, i int) int64 {
 	if !bs.hasRate || !t.isCounter {
 		return stepTime
 	}
-	nextSampleTime := t.plateaus[i].second // math.MaxInt64 if the plateau has only one sample
+	nextSampleTime := t.plateaus[i].second // the time of the plateau's second sample, or math.MaxInt64 if it has none
 	if i+1 < len(t.plateaus) {
 		nextSampleTime = min(nextSampleTime, t.plateaus[i+1].first)
 	}
+	// MaxGap is always positive, because the planner fills in a default.
 	maxGap := min(bs.store.plan.MaxGap, math.MaxInt64/4) // limited, so that the sum does not overflow
+	// Two samples with different values can have the same time. The max keeps the result from falling before the step.
 	return max(stepTime, min(nextSampleTime-1, stepTime+maxGap))
 }

@@ -27,6 +27,9 @@ import (
 //
 // Each window reads the carry and moves it on to the start of the next one. So the functions of series are computed at
 // once, when a result is listed. All other values are computed later, by Store.Compute. Times are event times in ns.
+//
+// plan.Lasts(sampleTime, start) reports whether a sample is less than max_gap old at the start of a window. A group is
+// known for as long as that holds for one of its samples. Emission.Carry is nil if the plan has no carry.
 
 // nextEndWithEmpty returns the end of the first window after from that has a result, and whether there is one. end and
 // found say the same of the first window that has records. from is a window end, or None before the first window.
@@ -41,23 +44,25 @@ func (s *Store) nextEndWithEmpty(e Emission, from, end int64, found bool) (int64
 	if !anyGroupKnown {
 		return end, found
 	}
-	return s.plan.FirstEnd(s.plan.Pane(from)), true
+	return s.plan.FirstEnd(s.plan.Pane(from)), true // the end of the very next window
 }
 
 // listCarriedWindow adds the results of the window [start, end) by group, and moves e.Carry on to the next window.
 // shares must be sorted by the keys of their series.
 func (s *Store) listCarriedWindow(e Emission, start, end int64, shares []share) {
 	f := &s.emitter.follower
+	// The last argument is 0, unless an earlier version of the spec has fed panes of the window under a larger max_gap.
 	f.beginWindow(start, end, s.emitter.inheritance.maxGap())
 
-	// For differences, a series can be remembered for much longer than max_gap. The number of those that have been
-	// silent for longer is limited. The second condition keeps the subtraction from overflowing.
+	// A series is remembered for DifferenceGap, which for differences can be much longer than max_gap. The number of
+	// those that have been silent for longer than max_gap is limited. The second condition keeps the subtraction from
+	// overflowing, since None is the lowest int64.
 	remembersSilentSeries := s.plan.DifferenceGap > s.plan.MaxGap
 	if remembersSilentSeries && start > stream.None+s.plan.MaxGap {
 		silentThrough := start - s.plan.MaxGap - 1
 		e.Carry.LimitSilent(silentThrough, carry.MaxSilent)
 	}
-	f.findSince(shares)
+	f.findSince(shares) // from when on a counter that the carry lacks is really new, and may count from 0
 
 	// Each round takes one group from the front of shares and of known.
 	writesEmpty := s.plan.Spec.Window.Empty
@@ -96,13 +101,14 @@ func (s *Store) listSeriesResult(e Emission, start, end int64, id groupID, share
 	case len(s.plan.Groups) == 0:
 		// Without group_by, all results of the shard have the same key.
 	case len(shares) > 0 && len(s.plan.Groups) == s.plan.Keys:
-		// The key of a series has only the values of group_by. So the state's group is that of the result, and caches
-		// its name.
+		// plan.Keys counts the names in group_by and series, so the key of a series has only the values of group_by.
+		// The state's group is then that of the result, and caches its name.
 		r.Group, r.Key = shares[0].state.group.name()
 	default:
 		g := group{id: id}
 		r.Group, r.Key = g.name()
 	}
+	// The follower adds up the group's series, and moves them on in the carry. Compute hands out these values later.
 	carried := em.allocValues(len(em.follower.outputs))
 	em.follower.followGroup(carried, shares, known)
 	em.addResult(&r, e.Fields, shares, carried)

@@ -27,6 +27,10 @@ import (
 //
 // The windows that end at 50 and 60 have no records, and are passed over. Once committed-through is 70, Forget releases
 // the first two panes. The third stays, because it also belongs to the window [60, 80).
+//
+// Panes.open has the panes of a partition by ascending start. For the start of a pane, FirstEnd and LastEnd give the
+// ends of the first and the last window that contain it: 30 and 40 for the pane at 20. NextEnd(start, from) gives the
+// end of the first of these windows that ends after from. None is lower than any time.
 
 // emitter holds the results of a commit, and the memory in which they are computed. The next commit uses all of it
 // again.
@@ -84,7 +88,8 @@ type resultOrigin struct {
 }
 
 func newEmitter(plan planner.Opened) emitter {
-	// These are two states with the accumulators of a field that has joined at run time.
+	// These are two states with the accumulators of a field that has joined at run time. Such fields are numbered after
+	// the plan's own inputs, and the first of them stands in for all.
 	states := newInputStates(plan, len(plan.Inputs), len(plan.Inputs)+1, 2)
 	few := functions.NewFew(plan.Operations)
 	canComputeFew := few != nil
@@ -99,6 +104,7 @@ func newEmitter(plan planner.Opened) emitter {
 		follower:     follower{plan: plan},
 		cutoffTime:   math.MaxInt64,
 	}
+	// An operation is computed for each field. Its slot says which of the field's accumulators it reads.
 	for op, fn := range plan.Operations {
 		em.readers = append(em.readers, operationReader{value: fn.Value, slot: plan.Slots[op]})
 	}
@@ -108,11 +114,12 @@ func newEmitter(plan planner.Opened) emitter {
 // begin empties the emitter for another commit.
 func (em *emitter) begin() {
 	em.unlisted = unlistedGroups{}
-	em.sorter.trim()
+	em.sorter.trim() // releases its memory if a large window has made it grow
 	em.beginPage()
 }
 
-// beginPage drops the listed results, so that the next ones can use their memory.
+// beginPage drops the listed results, so that the next ones can use their memory. It is called for each commit, and by
+// NextPage once the client is done with a page. It leaves the sorter alone, because unlisted points into it.
 func (em *emitter) beginPage() {
 	em.names.reset()
 	em.results = em.results[:0]
@@ -162,7 +169,7 @@ func (s *Store) Emit(
 		defer func() { s.Compute(len(em.results)) }()
 	}
 	if e.Carry != nil {
-		em.follower.beginShard(e)
+		em.follower.beginShard(e) // finds the accumulators and the columns of the carry that functions of series read
 	}
 	first := len(em.results) // earlier results belong to other shards
 	em.nextPane = em.nextPane[:0]
@@ -227,7 +234,7 @@ func (s *Store) listWindow(partitions []*Panes, e Emission, end int64) {
 	}
 
 	end = min(end, s.emitter.cutoffTime) // a partial result covers only the time so far (see EmitOpen)
-	if e.Carry != nil {
+	if e.Carry != nil {                  // the window also reads the series state, and moves it on
 		s.listCarriedWindow(e, start, end, st.sorted())
 		return
 	}
@@ -235,7 +242,7 @@ func (s *Store) listWindow(partitions []*Panes, e Emission, end int64) {
 		s.listResult(e, start, end, st.shares)
 		return
 	}
-	s.listFirstPage(e, start, end, st.sorted())
+	s.listFirstPage(e, start, end, st.sorted()) // all groups, unless there are so many that NextPage gets the rest
 }
 
 // listResult adds the result of one group in the window from start to end. shares has the states of that group.
@@ -268,7 +275,7 @@ func (em *emitter) addResult(r *stream.Result, fields [][]stream.Field, shares [
 func (s *Store) Forget(p *Panes, committedThrough int64) {
 	n := 0
 	for n < len(p.open) && s.plan.LastEnd(p.open[n].start) <= committedThrough {
-		p.Held -= len(p.open[n].states)
+		p.Held -= len(p.open[n].states) // Held counts the group states of the partition
 		s.putPane(p.Source, p.open[n])
 		n++
 	}
@@ -286,7 +293,8 @@ func (s *Store) Drop(p *Panes) {
 // watermark. It also returns how many windows that end after committedThrough have such a pane.
 //
 // The engine passes the watermark of the shard's slowest partition. Later panes are left out, because how far the other
-// partitions have been read ahead depends on how records were fetched.
+// partitions have been read ahead depends on how records were fetched. It stops the pipeline if too many values remain
+// although all closed windows are committed.
 func (s *Store) CountSamples(partitions []*Panes, watermark, committedThrough int64) (values int64, windows int) {
 	var ends []int64 // a window is in here once for each of its panes
 	w := s.plan.Windows
@@ -296,7 +304,7 @@ func (s *Store) CountSamples(partitions []*Panes, watermark, committedThrough in
 				break
 			}
 			for _, gs := range pn.states {
-				values += gs.samples()
+				values += gs.samples() // what exact quantiles, counters and gauges keep
 			}
 			// The end of a window is the start of a pane, so FirstEnd steps from it to the end of the next window.
 			for end := w.NextEnd(pn.start, committedThrough); end <= w.LastEnd(pn.start); end = w.FirstEnd(end) {

@@ -66,7 +66,8 @@ func (em *emitter) operations(source int, fields []stream.Field) []float64 {
 	for len(fields) > 0 {
 		field := &fields[0]
 		fieldsRead := 1
-		// If the source has only few records, its joined fields are in the gathered records and have no accumulators.
+		// fewSource is a source only if all states of the result are of that source and have few records. Its joined
+		// fields are then in the gathered records, which have width inputs each, and have no accumulators.
 		hasJoined := field.Input >= len(em.plan.Inputs)
 		if source == em.merged.fewSource && hasJoined && field.Input < em.merged.gathered.width {
 			fieldsRead = em.readFew(dst, fields)
@@ -104,6 +105,7 @@ func (em *emitter) readFew(dst []float64, fields []stream.Field) int {
 	for n < limit && fields[n].Input == firstInput+n {
 		n++
 	}
+	// g.rows has one record after the other, each of stride values. So a field's values are that far apart.
 	em.few.Compute(dst, g.rows[firstInput:], int(em.merged.count), g.stride(), n)
 
 	// A field needs accumulators after all if it has no values, or fewer than min_sample_size. So does one with an
@@ -121,7 +123,8 @@ func (em *emitter) readFew(dst []float64, fields []stream.Field) int {
 
 // read writes the operations of one field to the front of dst. in is the state of that field.
 func (em *emitter) read(dst []float64, in *inputState) {
-	// The plan decides what a field with fewer values than min_sample_size gives.
+	// With fewer values than min_sample_size, the spec's small_sample can replace an operation by the field's first
+	// value, or leave it without one.
 	if in.count < int64(em.plan.Spec.MinSample) {
 		for op := range em.readers {
 			dst[op] = operationValue(em.plan, in, op)

@@ -17,6 +17,10 @@ import (
 //
 // Whether a state has few records depends on its records alone, and not on how they were cut into batches. So reading
 // them again after a restart gives the same bits.
+//
+// An input is a column of values that are aggregated, and a width is a number of inputs. A state has its records in
+// few for as long as folded, its set of accumulators, is nil. The store counts such states in fewStates and their
+// records in fewRecordCount, to estimate its memory. Its fewLimit is the result of fewLimitOf.
 
 const (
 	// maxFewRecords is the most records that a group state keeps as they are.
@@ -31,6 +35,8 @@ const (
 //   - An input has a value for each element of an array, and a kept record has one value for each input.
 //   - The plan has exact quantiles, which keep every value anyway, and count it against max_samples.
 func fewLimitOf(plan planner.Opened) int {
+	// Samples is the accumulator of exact quantiles. plan.Kinds lists the accumulators that each field has for the
+	// spec's operations, and in.Kinds those of one of the plan's own inputs, such as the argument of an aggregate.
 	if slices.Contains(plan.Kinds, functions.Samples) {
 		return 0
 	}
@@ -73,6 +79,7 @@ func (s *Store) tryKeepFew(gs *groupState, prog *program, b *stream.Batch, rows 
 		return false
 	}
 	staysFew := int(gs.count)+to-from <= s.fewLimit
+	// anyString says whether the batch has a string at all, which saves looking through the rows.
 	if !staysFew || prog.anyString && prog.hasString(rows, from, to) {
 		s.foldFew(gs, prog)
 		return false

@@ -24,7 +24,10 @@ import (
 // The accumulators of A then get 1.5 and 2.5, because NaN is a missing value, and those of B get 7 and 8.
 //
 // Two more columns can come with the values. A rest is what a float64 has lost of a large integer. A start is the time at
-// which a counter was 0, as OTLP reports it.
+// which a counter was 0, as OTLP reports it. It is in ns, and a new one reveals a reset of the counter.
+//
+// A program has evaluated the expressions of one source for the batch. Its columns are indexed by input and then by
+// row, and are nil if the source has no such values. An input has an accumulator for each of its Kinds.
 
 // groupRows is the range of positions in a selection whose rows belong to one group state. It begins where the previous
 // range ends, or at 0, and does not include end.
@@ -96,7 +99,7 @@ func (s *Store) fold(ranges []groupRows, prog *program, b *stream.Batch, rows Se
 	for _, r := range ranges {
 		kept := s.tryKeepFew(r.state, prog, b, rows, from, r.end)
 		if !kept {
-			r.state.folded.widen(s.plan, prog.width)
+			r.state.folded.widen(s.plan, prog.width) // the batch may have fields that the state has not seen yet
 			allKept = false
 		}
 		r.state.count += int64(r.end - from)
@@ -126,11 +129,11 @@ func (s *Store) fold(ranges []groupRows, prog *program, b *stream.Batch, rows Se
 	ownInputs := len(s.plan.Inputs)
 	for i := range b.Fields {
 		field := &b.Fields[i]
-		if field.Input < ownInputs {
+		if field.Input < ownInputs { // it is also an own input, and was handled above
 			continue
 		}
 		f.gather(field.Input, b.Numbers[field.Slot], rows)
-		if field.Rests > 0 {
+		if field.Rests > 0 { // the index of the column with its rests, or 0 if it has none
 			f.gatherRests(b.Numbers[field.Rests], rows)
 		}
 		s.foldNumbers(ranges, times, maxGathered)
@@ -146,7 +149,7 @@ func (s *Store) foldInput(ranges []groupRows, prog *program, input int, times []
 	f := &s.buffer
 	in := &s.plan.Inputs[input]
 	switch {
-	case in.Text && prog.texts[input] != nil:
+	case in.Text && prog.texts[input] != nil: // its values are counted as texts, as for count_distinct
 		f.foldTexts(ranges, input, prog.texts[input], rows)
 	case in.Paired || prog.strings[input] != nil: // it has a second argument, or strings among its numbers
 		keptValues := f.foldRows(ranges, prog, input, times, rows)
@@ -200,7 +203,7 @@ func (s *Store) foldNumbers(ranges []groupRows, times []int64, threshold int) {
 			}
 			if len(values) > 0 {
 				// Exact quantiles keep each value, and the tracks of counters and gauges keep some. Both count against
-				// max_samples.
+				// max_samples, in s.Samples. keptPerValue is 1 if the input has exact quantiles, and otherwise 0.
 				in := &r.state.folded.inputs[column.input]
 				inTracksBefore := in.trackValues()
 				in.add(groupTimes, values, rests, starts, minSample)

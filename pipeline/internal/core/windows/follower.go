@@ -26,7 +26,8 @@ import (
 // The next window begins at 90, so the carry gets 15 at 80. The sample at 100 is read again from its pane.
 //
 // An input is a column of values that are aggregated. A call is a function in an aggregate, and an operation is a
-// function that is computed for each field. Times are event times in ns.
+// function that is computed for each field. Either is a function of series if it has an OfTotal, which reads its value
+// from a total. Times are event times in ns, and None is lower than any time.
 
 // follower computes the functions of series. Its methods are called in this order: beginShard for a shard (the
 // partitions that are aggregated together), beginWindow for each of its windows, findSince if the plan has a carry, and
@@ -126,6 +127,8 @@ func (f *follower) track(searchFrom int, column carry.Column, input, slot int) i
 	}
 	t := trackedInput{source: column.Source, input: input, slot: slot}
 	t.column = f.table.Number(column) // this adds the column if it is new
+	// Kind says whether the samples are those of a counter, of a gauge, or values that hold until the next sample.
+	// MaxGap is how long a sample stays valid. MaxRate is the most that a counter can grow per second, or 0 if unknown.
 	t.total = functions.Total{
 		Kind:    f.plan.KindsOf(input)[slot],
 		MaxGap:  f.plan.MaxGap,
@@ -148,6 +151,7 @@ func (f *follower) beginWindow(start, end, thinnedWith int64) {
 		total := &f.tracked[i].total
 		total.Start = start
 		total.End = end
+		// Two samples that are further apart than this give no difference.
 		total.DifferenceGap = max(f.plan.DifferenceGap, thinnedWith)
 	}
 }
@@ -224,7 +228,7 @@ func (f *follower) addToTotal(t *trackedInput, inCarry *carry.Series, shares []s
 	if inCarry != nil {
 		if sample, ok := f.table.Last(inCarry, t.column); ok {
 			series.Points = append(series.Points, sample)
-			series.Continues = true
+			series.Continues = true // the first point is from before the window
 			series.State = inCarry.State(t.column)
 		}
 	}
@@ -237,6 +241,8 @@ func (f *follower) addToTotal(t *trackedInput, inCarry *carry.Series, shares []s
 	for last >= firstInWindow && series.Points[last].Time >= f.nextStart {
 		last--
 	}
+	// Follow adds all points. It returns the state that a counter has at the index last, by which the next window tells
+	// a reset from a glitch.
 	t.state = t.total.Follow(series, last)
 	t.last.Time = stream.None
 	if last >= firstInWindow {
@@ -264,7 +270,8 @@ func (f *follower) findSince(shares []share) {
 	if !f.plan.CountsFirstSamples() {
 		return
 	}
-	// If the carry has seen no counter yet, it begins with this window.
+	// First is the time of the first sample of any counter that the carry has seen. If there is none yet, the carry
+	// begins with this window.
 	if f.table.First() == stream.None {
 		f.table.Begin(f.firstCounterSampleTime(shares))
 	}
@@ -272,8 +279,11 @@ func (f *follower) findSince(shares []share) {
 	if first == stream.None {
 		return
 	}
+	// A counter that reports its start time is new if that is at or after Since.Starts, which is the start of the first
+	// sample's pane in the shortest window size.
 	f.since = f.plan.Since(first)
-	// A counter that started by the time of a sample which the carry has dropped may have been counted before.
+	// A counter that started by the time of a sample which the carry has dropped may have been counted before. Dropped
+	// is the time of the latest such sample, or None.
 	f.since.Starts = max(f.since.Starts, f.table.Dropped()+1)
 	f.current.Since = &f.since
 }

@@ -44,7 +44,8 @@ func (g *gatheredRecords) load(width int, shares []share) {
 	g.rows = slices.Grow(g.rows, 3)
 }
 
-// fold folds the values that the records have for an input into its state.
+// fold folds the values that the records have for an input into its state. load must have been called first. Missing
+// values, which are NaN, are left out.
 func (g *gatheredRecords) fold(into *inputState, input int, plan planner.Opened) {
 	// Rests, starts and second arguments have no accumulators. They are folded with the input that they belong to.
 	if len(into.accumulators) == 0 {
@@ -54,9 +55,11 @@ func (g *gatheredRecords) fold(into *inputState, input int, plan planner.Opened)
 		g.times = g.appendTimes(g.times)
 	}
 	g.column = g.appendColumn(g.column[:0], input)
-	if plan.Starts != planner.Absent {
+	if plan.Starts != planner.Absent { // the number of the input with the start times
 		g.starts = g.appendColumn(g.starts[:0], plan.Starts)
 	}
+	// Only the plan's own inputs, which come before the fields that have joined at run time, can have a second
+	// argument, as x has in corr(x, y).
 	hasSecondArgument := input < len(plan.Inputs) && plan.Inputs[input].Paired
 	if hasSecondArgument {
 		g.foldPair(into, input, plan)

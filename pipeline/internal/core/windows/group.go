@@ -55,6 +55,7 @@ func (n *nameBuffer) of(g *group) ([]stream.GroupValue, string) {
 	if !g.skipNameCache {
 		return g.name()
 	}
+	// Values point into the bytes of an id, and g.id is a string, so it is copied first.
 	firstValue := len(n.values)
 	idStart := len(n.ids)
 	n.ids = append(n.ids, g.id...)

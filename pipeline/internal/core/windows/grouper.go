@@ -133,9 +133,10 @@ type Refusal struct {
 // only on the records of the pane in the order of their offsets, so reading them again refuses the same ones.
 func (s *Store) Accumulate(p *Panes, b *stream.Batch, paneStart int64, rows Selection) []Refusal {
 	prog := s.programs[p.Source]
-	if len(prog.groups) > 0 {
+	if len(prog.groups) > 0 { // it has a column for each name in group_by and series
 		return s.accumulateGroups(p, prog, b, paneStart, rows)
 	}
+	// One state has all records of the pane. A new pane notes the offset of its first record, for a replay.
 	pn := p.findOrAdd(s, paneStart, b.Offsets[rows.At(0)])
 	gs := pn.ungrouped()
 	if gs == nil {
@@ -151,7 +152,7 @@ func (s *Store) accumulateGroups(p *Panes, prog *program, b *stream.Batch, paneS
 	gr.begin(rows.Length(), s.Held)
 	for k := range gr.placeOfRow {
 		row := rows.At(k)
-		key := prog.groupKey(&gr.keyBuf, row)
+		key := prog.groupKey(&gr.keyBuf, row) // the row's encoded values of group_by and series
 		place, reason := s.placeOf(p, prog, paneStart, b.Offsets[row], key)
 		gr.placeOfRow[k] = place
 		if place != noGroup {
@@ -208,8 +209,8 @@ func (s *Store) findOrAddState(p *Panes, prog *program, paneStart, offset int64,
 
 // newState adds an empty state for a group to a pane of the partition p. g is nil if the spec has no groups.
 func (s *Store) newState(p *Panes, prog *program, pn *pane, g *group) *groupState {
-	gs := s.getState(prog.width)
+	gs := s.getState(prog.width) // with memory for the inputs (columns of values) of the present batch
 	pn.add(gs, g)
-	p.Held++
+	p.Held++ // the number of the partition's group states
 	return gs
 }

@@ -26,6 +26,8 @@ const lengthBytes = 4
 
 // groupColumn has the values of one part for all rows of a batch. Which of its fields are used depends on the kind.
 type groupColumn struct {
+	// kind is GroupKey for values that are encoded already, such as those of a field, and GroupTopic or GroupPartition
+	// for $topic or $partition. The other kinds are derived fields of one type.
 	kind planner.GroupKind
 	// keys has encoded group values for GroupKey, and plain texts for GroupText. nil is null.
 	keys [][]byte
@@ -40,7 +42,7 @@ type groupColumn struct {
 }
 
 // bindGroupColumn points the column of one part to its values in the batch that is being evaluated. from says where these
-// are, and id is the partition of the batch.
+// are among the columns of prog.In, and id is the partition of the batch.
 func (prog *program) bindGroupColumn(part int, from planner.GroupColumn, id stream.Partition) {
 	c := &prog.groups[part]
 	c.kind = from.Kind
@@ -50,7 +52,7 @@ func (prog *program) bindGroupColumn(part int, from planner.GroupColumn, id stre
 		c.keys = prog.In.Texts[from.Slot]
 	case planner.GroupNumber, planner.GroupBoolean:
 		c.numbers = prog.In.Numbers[from.Slot]
-		if from.Rest != planner.Absent {
+		if from.Rest != planner.Absent { // like Slot, it is the index of a column
 			c.rests = prog.In.Numbers[from.Rest]
 		}
 	case planner.GroupTopic:

@@ -101,9 +101,9 @@ func newInputStates(plan planner.Opened, from, to, copies int) []inputState {
 				a := unused[kind][0]
 				unused[kind] = unused[kind][1:]
 				accumulators = append(accumulators, a)
-				if kind == functions.Samples {
+				if kind == functions.Samples { // the accumulator of exact quantiles
 					in.keptPerValue = 1
-				} else if kind.Carried() {
+				} else if kind.Carried() { // that of a counter or a gauge, which is a track
 					// A track drops the samples that no result depends on, and needs these settings to tell which.
 					in.hasTrack = true
 					track := a.(functions.Track)
@@ -132,6 +132,7 @@ func (in *inputState) reset() {
 // accumulators that tell such integers apart take it. A start is the time at which a counter was 0, and only the
 // accumulators of counters take it. minSample is the spec's min_sample_size.
 func (in *inputState) add(times []int64, values, rests, starts []float64, minSample int64) {
+	// The first value is needed only as long as there are too few values.
 	if in.count+int64(len(values)) < minSample {
 		in.keepEarliest(times, values)
 	}
@@ -180,7 +181,8 @@ func (in *inputState) merge(other *inputState) {
 }
 
 // operationValue returns the result of the plan's operation with the index op for a field, or NaN if it has none. The
-// plan decides what a field with fewer values than min_sample_size gives.
+// plan decides what a field with fewer values than min_sample_size gives. plan.Slots says which of the field's
+// accumulators the operation reads.
 func operationValue(plan planner.Opened, in *inputState, op int) float64 {
 	return plan.Value(op, in.count, in.firstValue, in.accumulators[plan.Slots[op]])
 }

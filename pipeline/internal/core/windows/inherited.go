@@ -29,12 +29,14 @@ func (inh *inheritance) add(plan planner.Opened, source int, pn *pane) {
 	if inh.bySource == nil {
 		inh.bySource = make([]shape.Inherited, len(plan.Sources))
 	}
+	// With unites the lists of accumulators that have missed records, and takes the larger max_gap.
 	inh.bySource[source] = inh.bySource[source].With(*pn.inherited)
 	inh.blanks = plan.Blanks(inh.bySource)
 }
 
 // maxGap returns the largest max_gap, in ns, with which an earlier version has dropped samples of counters and gauges
-// in these panes. It returns 0 if none was larger than the plan's own.
+// in these panes. It returns 0 if none was larger than the plan's own. The samples that are left can be that far apart,
+// so the window has to allow differences across such a stretch.
 func (inh *inheritance) maxGap() int64 {
 	var gap int64
 	for _, inherited := range inh.bySource {

@@ -29,12 +29,12 @@ func (s *Store) BeginInside(e Emission) {
 // of that window, sorted by the keys of their series. The id of a group is a prefix of the keys of all its series.
 func (s *Store) listInsideWindow(e Emission, start, end int64, shares []share) {
 	f := &s.emitter.follower
-	f.beginWindow(start, end, 0)
-	f.nextStart = stream.None // only samples before this time enter the carry, so none does
+	f.beginWindow(start, end, 0) // 0: no samples were dropped under the larger max_gap of an earlier spec
+	f.nextStart = stream.None    // only samples before this time enter the carry, so none does
 	for len(shares) > 0 {
 		id := s.groupPrefix(seriesKey(shares[0]))
 		n := countLeading(shares, func(sh share) bool { return strings.HasPrefix(seriesKey(sh), id) })
-		s.listSeriesResult(e, start, end, groupID(id), shares[:n], nil)
+		s.listSeriesResult(e, start, end, groupID(id), shares[:n], nil) // nil: no series is known from earlier
 		shares = shares[n:]
 	}
 }

@@ -20,6 +20,9 @@ import (
 //
 // In this file, a *group identifies a series such as A/2, while a string id identifies the group A. Without series, the
 // two are the same. Times are event times in ns.
+//
+// A Panes stands for the partition here. It has no panes, but counts the partition's group states in Held. The store
+// counts those of all partitions in its own Held, and the values that they keep against max_samples in Samples.
 
 // Loose holds some records of one group in one partition. The zero value has none.
 type Loose struct {
@@ -72,6 +75,7 @@ func (s *Store) AccumulateLoose(
 	}
 
 	// Each series gets a place, in the order in which they appear. The rows are then sorted by place (see grouper).
+	// gr.counts, gr.ranges and s.looseByPlace have the number of rows, the state and the Loose for each place.
 	gr.begin(rows.Length(), s.Held)
 	for k := range gr.placeOfRow {
 		row := rows.At(k)
@@ -127,7 +131,7 @@ func (s *Store) stateInLoose(p *Panes, l *Loose, series *group, eventTime int64)
 		gs := s.newLooseState(p, series)
 		*l = Loose{First: eventTime, Last: eventTime, share: share{source: p.Source, state: gs}}
 	}
-	if l.state.group.is(series) {
+	if l.state.group.is(series) { // this is also true if both are nil
 		return l.state
 	}
 	compareID := func(gs *groupState, id groupID) int { return cmp.Compare(gs.group.id, id) }

@@ -9,8 +9,8 @@ import (
 //
 //   - The load counts group states, each of which holds the records of one group in one pane (a stretch of event time)
 //     of one partition. A state with accumulators counts as one full state. A state that keeps its few records as they
-//     are counts as 1/16 for each record. The sum is multiplied by the weight, which is above 1 if records are wide.
-//     The bound of the load is plan.Cells.
+//     are counts as 1/maxFewRecords (1/16) for each record. The sum is multiplied by the weight, which is above 1 if
+//     records are wide. The bound of the load is plan.Cells.
 //   - Kept values are what counts against max_samples, at 8 bytes each: every value of an exact quantile, and the
 //     samples that the accumulators of counters and gauges keep. Their bound is a quarter of max_samples.
 //
@@ -28,6 +28,7 @@ func (gs *groupState) samples() int64 {
 	var n int64
 	for i := range gs.folded.inputs {
 		in := &gs.folded.inputs[i]
+		// keptPerValue is 1 if the input has exact quantiles, and otherwise 0. Tracks are of counters and gauges.
 		n += int64(in.keptPerValue)*in.count + in.trackValues()
 	}
 	return n
@@ -63,6 +64,7 @@ func (set *accumulatorSet) measureRoom() int64 {
 // Beyond the limit, all free accumulators give up their room, because those that have the most may be used least: a
 // group that has many values in one window may have few in the next.
 func (s *Store) limitRoom() {
+	// retainedRoom is the sum of countedRoom, the room that each set had when it was last put on the free list.
 	if s.retainedRoom <= s.plan.MaxSamples/4 {
 		return
 	}
@@ -100,6 +102,7 @@ func (s *Store) Weight() int { return s.weight }
 // updateWeight raises the weight if the batch that prog has just evaluated has more inputs than any earlier one of its
 // source.
 func (s *Store) updateWeight(prog *program) {
+	// width is the number of inputs in the batch: the plan's own, followed by the fields that have joined at run time.
 	if prog.width <= prog.widest {
 		return
 	}
@@ -123,7 +126,8 @@ func (s *Store) MostResults() int { return max(s.plan.MaxResults/s.weight, 1) }
 func (s *Store) fullStates() int { return s.Held - s.fewStates + s.fewRecordCount/maxFewRecords }
 
 // Share estimates how much load a number of the held group states make up, to be compared with plan.Cells. It assumes
-// that these states are as full as the average one.
+// that these states are as full as the average one. The engine uses it to decide whether a commit would free enough
+// memory to be urgent.
 func (s *Store) Share(states int) int {
 	return int(float64(states*s.weight) * float64(s.fullStates()) / float64(max(s.Held, 1)))
 }
@@ -160,13 +164,14 @@ type Holding struct {
 	Values int64
 }
 
-// Holds returns how much the open panes of one partition hold. It walks through all their group states.
+// Holds returns how much the open panes of one partition hold. It walks through all their group states. The engine sums
+// it over the partitions of blocked shards, for SetBlocked.
 func (p *Panes) Holds() Holding {
 	var h Holding
 	fewRecordCount := 0
 	for _, pn := range p.open {
 		for _, gs := range pn.states {
-			if gs.folded == nil {
+			if gs.folded == nil { // it has no accumulators
 				fewRecordCount += int(gs.count)
 				continue
 			}

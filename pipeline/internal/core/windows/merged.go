@@ -13,6 +13,8 @@ import (
 // first, and all sources feed them. They are followed by the fields that have joined at run time, when a schema or a
 // record showed them. Each source numbers its own fields, so these are merged source by source. The width of a state is
 // its number of inputs. An operation is a statistic that the spec asks for of each field, such as mean.
+//
+// A state has its accumulators in folded. That is nil while it has its records in few.
 
 // share is a group state that counts in a result, and the position of its partition's source in the spec.
 type share struct {

@@ -46,12 +46,12 @@ func (prog *program) splitMixed(input int) {
 		}
 	}
 	prog.numbers[input] = m.numbers
-	if restsInput := prog.plan.Rests(input); restsInput > 0 {
+	if restsInput := prog.plan.Rests(input); restsInput > 0 { // 0 means that no function needs the rests
 		prog.numbers[restsInput] = m.rests
 	}
 
 	if prog.strings[input] != nil {
-		prog.anyString = true
+		prog.anyString = true // group states cannot keep a record with a string as it is, and check this first
 		m.hadString = true
 	}
 	if !m.hadNumber {
@@ -74,7 +74,7 @@ func (m *mixedColumns) untag(tagged [][]byte) [][]byte {
 			m.numbers[row] = v.Number()
 		case stream.KeyInteger:
 			m.numbers[row] = v.Number()
-			m.rests[row] = functions.Rest(v.Integer())
+			m.rests[row] = functions.Rest(v.Integer()) // not 0 only beyond 2^53
 		case stream.KeyBoolean:
 			m.numbers[row] = float64(v[1]) // the byte after the type
 		default:
@@ -118,9 +118,11 @@ func untagged(v stream.GroupValue) (number float64, text []byte) {
 // registered. That is so if an aggregate has no fixed type, and may turn out to be something other than a number.
 func (s *Store) schemaNeedsValues() bool { return s.emitter.untyped && !s.onlyNumbers() }
 
-// onlyNumbers reports whether each tagged input has had a number in some source, and a string in none.
+// onlyNumbers reports whether each tagged input has had a number in some source, and a string in none. An input that
+// has had no value yet could still be of any type.
 func (s *Store) onlyNumbers() bool {
 	for input := range s.plan.Inputs {
+		// All sources agree on whether an input is tagged, so it is enough to ask the first.
 		tagged := s.plan.Inputs[input].Mixed && s.programs[0].source.Inputs[input].Tagged
 		if !tagged {
 			continue

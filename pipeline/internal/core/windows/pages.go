@@ -10,6 +10,7 @@ import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 //
 // For example, suppose that MostResults is 1,000 and a window has 2,500 groups. Emit lists the first 1,000, and
 // Unlisted is then 1,500. Once the client has sent those, NextPage lists another 1,000, and after that the last 500.
+// MostResults is the number of results that a commit usually takes.
 
 // unlistedGroups is the rest of a window whose results are listed in pages. It is zero if there is no such window.
 type unlistedGroups struct {
@@ -48,7 +49,7 @@ func (s *Store) NextPage() []stream.Result {
 		rest.pastFirstPage = true
 		em.results = make([]stream.Result, 0, min(rest.groupCount, s.MostResults()))
 	}
-	em.beginPage()
+	em.beginPage() // empties em.results, and reuses the memory of their values
 	rest.shares = s.listGroups(rest.Emission, rest.start, rest.end, rest.shares, s.MostResults())
 	rest.groupCount -= len(em.results)
 	return em.results

@@ -77,8 +77,8 @@ func (s *Store) makePanes() {
 	}
 }
 
-// putPane takes back a pane of a source, and its group states. The pane goes to the free list, unless it has had many
-// groups or the list is full.
+// putPane takes back a pane and its group states. source is the position in the spec of the pane's source, which has
+// its own free accumulators. The pane goes to the free list, unless it has had many groups or the list is full.
 func (s *Store) putPane(source int, pn *pane) {
 	for _, gs := range pn.states {
 		s.putState(source, gs)
@@ -99,7 +99,7 @@ func (s *Store) putPane(source int, pn *pane) {
 }
 
 // freeLimit returns how many panes like this one the free list may have. A pane without groups is small, and there is
-// one for each group state, so the bound of group states applies.
+// one for each group state, so the bound of group states applies, which is larger than maxFree.
 func (pn *pane) freeLimit() int {
 	if pn.groups == nil {
 		return maxFreeStates
@@ -120,7 +120,7 @@ func (pn *pane) add(gs *groupState, g *group) {
 	pn.states = append(pn.states, gs)
 	if g != nil {
 		gs.group = g
-		pn.groups.add(pn.groups.hash(g), len(pn.states))
+		pn.groups.add(pn.groups.hash(g), len(pn.states)) // the hash table counts its items from 1
 	}
 }
 

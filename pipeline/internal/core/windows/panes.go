@@ -52,7 +52,7 @@ func (p *Panes) firstOpenAfter(committedThrough int64, w stream.Windows) int {
 	if committedThrough == stream.None {
 		return 0
 	}
-	i, _ := p.search(w.FirstOpen(committedThrough))
+	i, _ := p.search(w.FirstOpen(committedThrough)) // FirstOpen is the start of the first such window
 	return i
 }
 
@@ -63,7 +63,8 @@ func (p *Panes) findOrAdd(s *Store, start, offset int64) *pane {
 	}
 	i, found := p.search(start)
 	if !found {
-		// The needed offset of a pane also covers all later panes. If one is open already, its records came earlier.
+		// The needed offset of a pane is where a replay has to begin to rebuild it and all later panes. If a later one
+		// is open already, its records came earlier.
 		neededOffset := offset
 		if i < len(p.open) {
 			neededOffset = p.open[i].neededOffset
@@ -106,12 +107,13 @@ func (p *Panes) Count() int { return len(p.open) }
 // closedThrough], and the group states that their commit would free. closedThrough is the watermark minus grace, or None.
 //
 // It assumes that each window has as many groups as a pane has on average. The number of windows follows from the ends
-// of the first and the last one, but is at most the number of windows that the panes belong to.
+// of the first and the last one, but is at most the number of windows that the panes belong to. The engine uses the
+// estimate to decide when to commit.
 func (p *Panes) Waits(committedThrough, closedThrough int64, w stream.Windows) (results, states int) {
 	if closedThrough == stream.None {
 		return 0, 0
 	}
-	lastClosedEnd := w.Pane(closedThrough) // windows end where panes begin
+	lastClosedEnd := w.Pane(closedThrough) // Pane rounds down to the start of a pane, and windows end where panes begin
 	noWindowClosed := committedThrough != stream.None && w.Pane(committedThrough) == lastClosedEnd
 	if noWindowClosed {
 		return 0, 0
@@ -123,7 +125,8 @@ func (p *Panes) Waits(committedThrough, closedThrough int64, w stream.Windows) (
 	if first >= end {
 		return 0, 0
 	}
-	// The panes before firstStillNeeded belong to no later window, so the commit frees them.
+	// Undecided is the start of the first window that has not closed. The panes before it belong to no later window, so
+	// the commit frees them.
 	firstStillNeeded, _ := p.search(w.Undecided(lastClosedEnd))
 	freedPanes := max(firstStillNeeded-first, 0)
 

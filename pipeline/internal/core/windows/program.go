@@ -86,14 +86,14 @@ func newProgram(source *planner.Source) *program {
 func (s *Store) Evaluate(source int, b *stream.Batch) {
 	prog := s.programs[source]
 	prog.evaluate(b)
-	s.updateWeight(prog)
+	s.updateWeight(prog) // wider records make each group state count for more memory
 }
 
 // evaluate fills all columns of the program for the rows of b.
 func (prog *program) evaluate(b *stream.Batch) {
 	prog.Derive(b)
 	prog.width = prog.widthOf(b)
-	filter := prog.Pass()
+	filter := prog.Pass() // 1 for each row in which where is true, or nil if the source has no where
 	prog.passes = prog.withoutDuplicates(filter, b)
 
 	for input, arg := range prog.source.Inputs {
@@ -113,7 +113,8 @@ func (prog *program) evaluate(b *stream.Batch) {
 	}
 }
 
-// widthOf returns the number of inputs that a batch can have values of. A field with rests takes two inputs.
+// widthOf returns the number of inputs that a batch can have values of. A field with rests takes two inputs: its own
+// and the next. Field.Rests is the index of their column in the batch, or 0 if the field has none.
 func (prog *program) widthOf(b *stream.Batch) int {
 	width := len(prog.source.Inputs)
 	for i := range b.Fields {
@@ -142,14 +143,15 @@ func (prog *program) listColumns(b *stream.Batch) {
 	}
 }
 
-// evaluateInput fills the column of one of the plan's own inputs. arg says where this source gets its values from.
+// evaluateInput fills the column of one of the plan's own inputs. arg says where this source gets its values from. That
+// is an expression, or else the column with the index arg.Slot. arg.Text says that they are texts, not numbers.
 func (prog *program) evaluateInput(input int, arg planner.Argument) {
 	in := &prog.In
 	if sp := prog.spreaders[input]; sp != nil {
 		// Inputs can share a spreader, as x and y of a function of two arguments do. The first of them makes its rows.
 		isFirstUser := slices.Index(prog.spreaders, sp) == input
 		if isFirstUser {
-			sp.spread(in, prog.passes)
+			sp.spread(in, prog.passes) // one row for each element, in place of one for each record
 		}
 		in = &sp.in
 	}

@@ -42,6 +42,8 @@ func (r *fewRecords) reset() { r.rows = r.rows[:0] }
 
 // add copies the rows at the positions [from, to) of a selection. prog has evaluated the batch b.
 func (r *fewRecords) add(prog *program, b *stream.Batch, rows Selection, from, to int) {
+	// prog.width is the number of inputs in this batch. Records that are wider already stay so, and copyRow fills the
+	// further inputs with NaN.
 	if r.width != prog.width {
 		r.widen(prog.width)
 	}

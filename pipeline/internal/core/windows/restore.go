@@ -25,6 +25,9 @@ import (
 // A stored input can have several targets, and several stored inputs with the same values can have the same target. The
 // first translation.Fixed stored inputs were the own inputs of the plan that wrote them, such as the arguments of its
 // aggregates. The others are fields that had joined at run time.
+//
+// Once a state.Reader has failed, it has no bytes left, and Err reports that. A count that is larger than the bytes
+// left makes it fail and reads as 0, so damaged data cannot cause a long loop.
 
 // restorer reads the group states of one snapshot.
 type restorer struct {
@@ -63,10 +66,12 @@ func (s *Store) Decode(r *state.Reader, p *Panes, translation *shape.Translation
 	}
 	paneCount := r.Count()
 	for range paneCount {
-		storedStart := r.Int()
-		neededOffset := r.Int()
+		storedStart := r.Int()  // an event time in ns
+		neededOffset := r.Int() // where a replay has to begin to rebuild this pane and the later ones
 		// The writer may have had other time zone data, by which the pane began at a slightly different time.
 		pn := s.getPane(s.plan.Nearest(storedStart), neededOffset)
+		// A pane that an earlier version of the spec has begun remembers which accumulators have missed some of its
+		// records, and any larger max_gap under which it has dropped samples. The snapshot lists that by storedStart.
 		if inherited := translation.Inherits(storedStart); !inherited.IsZero() {
 			pn.inherited = &inherited
 		}
@@ -90,14 +95,14 @@ func (rs *restorer) readState(pn *pane) {
 
 	unknownInputs := storedWidth > uint64(len(rs.translation.Inputs))
 	impossibleCount := !isFolded && (count < 0 || count > maxFewRecords)
-	otherGrouping := (id == "") != (pn.groups == nil)
+	otherGrouping := (id == "") != (pn.groups == nil) // pn.groups is nil if this plan has no groups
 	if unknownInputs || impossibleCount || otherGrouping {
 		r.Fail()
 		return
 	}
 
 	// The state needs a place for each target, and for the input with its rests: what a float64 loses of large
-	// integers.
+	// integers. plan.Rests is the number of that input, or 0 if there is none.
 	storedInputs := rs.translation.Inputs[:storedWidth]
 	width := len(s.plan.Inputs)
 	for _, stored := range storedInputs {
@@ -125,7 +130,7 @@ func (rs *restorer) readState(pn *pane) {
 			s.foldFew(gs, s.programs[rs.panes.Source])
 		}
 	}
-	s.Samples += gs.samples()
+	s.Samples += gs.samples() // the values that count against max_samples
 }
 
 // withID returns the group that has an id, and adds it to the index if it is new. It returns nil for the id "", which

@@ -14,7 +14,12 @@ import (
 // A row is left out if x or y is missing. The exception is a y that is the condition of a counter, as in
 // increase_if(x, y). That sample has to stay, or the step after it would count by the condition of an earlier sample.
 //
-// A rest is what a float64 has lost of a large integer. The rests of an input are in an input of their own.
+// A rest is what a float64 has lost of a large integer. The rests of an input are in an input of their own, whose
+// number plan.Rests gives, or 0 if there is none. A start is the time in ns at which a counter was 0, and a new one
+// reveals a reset. A missing number is NaN.
+//
+// A program has the columns that one source, which is an entry of the spec's sources, gives for a batch. They are
+// indexed by input and then by row, and are nil if the source has no such values.
 
 // rowsOf returns the columns of an input for all rows of the batch, without their times. X is nil if this source has
 // nothing to fold.
@@ -26,7 +31,7 @@ func (prog *program) rowsOf(input int) functions.Rows {
 		Starts:  prog.starts,
 	}
 	in := &prog.plan.Inputs[input]
-	if !in.Paired {
+	if !in.Paired { // it has no second argument; if it has one, in.Y is the number of the input with y
 		return all
 	}
 	all.Y = prog.numbers[in.Y]
@@ -78,6 +83,7 @@ func (f *foldBuffer) foldRows(ranges []groupRows, prog *program, input int, time
 func (g *gatheredRecords) foldPair(into *inputState, input int, plan planner.Opened) {
 	y := plan.Inputs[input].Y
 	g.secondColumn = g.appendColumn(g.secondColumn[:0], y)
+	// XRests is left out. Only functions that count distinct values read it, and they have no second argument.
 	all := functions.Rows{
 		X:      g.column,
 		Y:      g.secondColumn,

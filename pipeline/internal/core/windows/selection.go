@@ -44,7 +44,7 @@ func (prog *program) withoutDuplicates(filter []float64, b *stream.Batch) []floa
 	for len(prog.passesBuf) < len(b.Offsets) { // there is no filter
 		prog.passesBuf = append(prog.passesBuf, 1)
 	}
-	for _, row := range b.DuplicatesIn(0, len(b.Offsets)) {
+	for _, row := range b.DuplicatesIn(0, len(b.Offsets)) { // b.Offsets has an entry for each row
 		prog.passesBuf[row] = 0
 	}
 	return prog.passesBuf

@@ -39,7 +39,8 @@ func (st *sorter) trim() {
 	}
 }
 
-// addRun adds the states of one pane, which must be sorted by group. source is the position of its source in the spec.
+// addRun adds the states of one pane. There must be at least one, and they must be sorted by group. source is the
+// position of the pane's source in the spec.
 func (st *sorter) addRun(source int, states []*groupState) {
 	st.shares = slices.Grow(st.shares, len(states))
 	for _, gs := range states {

@@ -23,9 +23,9 @@ import (
 // findSpan returns the pane of a span, and its index in p.open. If there is none, it returns nil and the index at which
 // that pane has to be inserted.
 func (p *Panes) findSpan(span *stream.Span) (*pane, int) {
-	i, _ := p.search(span.End - 1)
+	i, _ := p.search(span.End - 1) // the first pane with this start or a later one
 	for ; i < len(p.open) && p.open[i].start == span.End-1; i++ {
-		if p.open[i].span.Compare(span) == 0 {
+		if p.open[i].span.Compare(span) == 0 { // the same end, start and kept values
 			return p.open[i], i
 		}
 	}
@@ -82,6 +82,7 @@ func (s *Store) AppendMatch(dst []byte, p *Panes, row int) []byte {
 
 // AppendMatchOf appends the key that AppendMatch gives for the rows that belong to a span.
 func (s *Store) AppendMatchOf(dst []byte, span *stream.Span) []byte {
+	// Matched has the index in span.Kept of each such name, in the order in which AppendMatch takes them.
 	for _, keptIndex := range s.plan.Spans.Matched {
 		dst = appendPart(dst, span.Kept[keptIndex])
 	}
@@ -107,7 +108,7 @@ func (s *Store) EmitSpans(
 	if s.schemaNeedsValues() {
 		defer func() { s.Compute(len(em.results)) }()
 	}
-	s.BeginInside(e)
+	s.BeginInside(e)         // prepares the functions of series, such as increase, if the plan has any
 	first := len(em.results) // earlier results belong to other shards
 	through = stream.None
 	for _, span := range spans {
@@ -170,7 +171,7 @@ func (s *Store) listEmptySpan(e Emission, span *stream.Span) {
 		r.Key = string(stream.GroupKey(r.Group))
 	}
 	em.results = append(em.results, r)
-	carried := em.emptySeriesValues()
+	carried := em.emptySeriesValues() // of the functions of series, such as increase; nil if the plan has none
 	// The range of shares is empty, so Compute finds no records.
 	origin := resultOrigin{from: len(em.shares), to: len(em.shares), fields: e.Fields, carried: carried}
 	em.origins = append(em.origins, origin)

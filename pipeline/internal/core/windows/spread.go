@@ -19,7 +19,8 @@ import (
 //	                                   1     2   NaN   10
 //	1        [3]      [6]   20    ->   2     3   6     20       ends = [2, 3]
 //
-// In this file, a record is a row of the batch.
+// In this file, a record is a row of the batch. A planner.SpreadColumn says where a column comes from: Slot is its
+// index in the batch, and Every is true if it is an array.
 
 // spreader makes the rows of the elements for the columns that a planner.Spread lists.
 type spreader struct {
@@ -112,6 +113,9 @@ type elementRows struct {
 // foldElements folds an input that has a spreader. records selects records of the batch, sorted by group. ranges says
 // which positions of that selection belong to which group state, and times has the event times by position. All three are
 // translated to the rows of the elements, which are then folded like any other input.
+//
+// prog has evaluated the input for each element. No gathered column may be waiting to be folded, because it would have
+// the rows of records.
 func (s *Store) foldElements(ranges []groupRows, prog *program, input int, times []int64, records Selection) {
 	sp := prog.spreaders[input]
 	e := &s.buffer.elements
@@ -131,7 +135,7 @@ func (s *Store) foldElements(ranges []groupRows, prog *program, input int, times
 		}
 		e.ranges = append(e.ranges, groupRows{state: r.state, end: len(e.list)})
 	}
-	if len(e.list) > 0 {
+	if len(e.list) > 0 { // if no record has an element, there is nothing to fold
 		s.foldInput(e.ranges, prog, input, e.times, Selection{list: e.list})
 		// foldInput may only have gathered the values. They must not wait for the next input, which has other rows.
 		s.foldNumbers(e.ranges, e.times, foldAll)

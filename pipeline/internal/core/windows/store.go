@@ -132,7 +132,7 @@ func makeSlab[T any](n int) []T {
 func (s *Store) putState(source int, gs *groupState) {
 	s.Held--
 	s.Samples -= gs.samples()
-	if gs.folded != nil {
+	if gs.folded != nil { // it has accumulators
 		s.putSet(source, gs.folded)
 	} else {
 		s.fewStates--

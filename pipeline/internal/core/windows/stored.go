@@ -28,7 +28,8 @@ import (
 //	           min_sample_size; its accumulators. A joined field without values has only the number.
 //	record     a value for each input, and its event time
 
-// Starts returns the event times at which the open panes begin, in ascending order.
+// Starts returns the event times at which the open panes begin, in ascending order. The header of a snapshot lists
+// them, because workers with other time zone data may place the panes differently.
 func (p *Panes) Starts() []int64 {
 	starts := make([]int64, len(p.open))
 	for i, pn := range p.open {
@@ -40,13 +41,14 @@ func (p *Panes) Starts() []int64 {
 // Encode writes the open panes of a partition. fields lists the fields that its batches have had.
 func (s *Store) Encode(w *state.Writer, p *Panes, fields []stream.Field) {
 	// Only the inputs of these fields are written, with those that hold their rests (what a float64 loses of large
-	// integers). A state whose memory was used before can have more inputs, but they have no values.
+	// integers). plan.Rests is the number of such an input, or 0 if there is none. A state whose memory was used before
+	// can have more inputs, but they have no values.
 	maxWidth := len(s.plan.Inputs)
 	for _, field := range fields {
 		maxWidth = max(maxWidth, field.Input+1, s.plan.Rests(field.Input)+1)
 	}
 
-	for _, m := range s.programs[p.Source].mixed {
+	for _, m := range s.programs[p.Source].mixed { // it has an entry for each own input
 		w.Bool(m.hadNumber)
 		w.Bool(m.hadString)
 	}

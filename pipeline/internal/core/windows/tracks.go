@@ -25,6 +25,7 @@ func (gs *groupState) appendSamples(dst *functions.Sequence, t *trackedInput) {
 	// remaining begins with the present record: a value for each input, followed by the bits of its event time.
 	for remaining := gs.few.rows; len(remaining) > 0; remaining = remaining[gs.few.stride():] {
 		// The record is presented as row 0 of functions.Rows, so that its mark follows the same rules as in a track.
+		// conditionInput and startsInput are the numbers of these inputs, or Absent if the track has none.
 		var row functions.Rows
 		if t.conditionInput != planner.Absent {
 			row.Y = remaining[t.conditionInput:]
@@ -42,7 +43,7 @@ func (gs *groupState) appendSamples(dst *functions.Sequence, t *trackedInput) {
 // findStarts fills prog.starts, and the input with the start times, for the batch that is being evaluated. It does
 // nothing if the source has no start times.
 func (prog *program) findStarts() {
-	slots := prog.source.Starts
+	slots := prog.source.Starts // the indexes of two columns in prog.In.Numbers
 	if slots == nil {
 		return
 	}
@@ -52,7 +53,7 @@ func (prog *program) findStarts() {
 			prog.starts[row] = nan
 		}
 	}
-	prog.numbers[prog.plan.Starts] = prog.starts
+	prog.numbers[prog.plan.Starts] = prog.starts // as an input, they stay with records that are kept as they are
 }
 
 // presentStarts returns the entries of starts whose entry in values is not missing. It returns nil if starts is nil.

@@ -23,12 +23,13 @@ import (
 func (s *Store) EmitOpen(partitions []*Panes, e Emission, from, until int64) {
 	em := &s.emitter
 	lastEnd := s.plan.LastEnd(s.plan.Pane(until)) // of the last window that contains until
-	em.cutoffTime = until
+	em.cutoffTime = until                         // Emit cuts the ends of windows short at this time
 	results, _, _ := s.Emit(partitions, e, from, lastEnd, math.MaxInt)
 	s.Compute(len(em.results))
 	em.cutoffTime = math.MaxInt64
 
-	// The values are computed, so the results get the real ends of their windows back.
+	// The values are computed, so the results get the real ends of their windows back. LastEnd gives the end of the
+	// last window that contains a pane, which is the window that begins with it.
 	for i := range results {
 		results[i].End = s.plan.LastEnd(results[i].Start)
 	}

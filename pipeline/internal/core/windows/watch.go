@@ -30,7 +30,8 @@ func (s *Store) Show(watcher *symptoms.Shard, p *Panes, b *stream.Batch, rows Se
 		return
 	}
 
-	// Each range has the rows of one series, which is a group of its own here.
+	// Each range has the rows of one series, which is a group of its own here. They are in gr.sortedRows, from the end
+	// of the previous range on. The index of a range is also that of its group in gr.runGroups.
 	from := 0
 	for place, r := range gr.ranges {
 		g := gr.runGroups[place]
@@ -68,6 +69,7 @@ func (s *Store) HeldValues(source int, b *stream.Batch) int64 {
 	rows := s.Passing(source, 0, len(b.Offsets))
 	var n int64
 	for input, column := range s.programs[source].columns {
+		// A column is nil if the batch has no numbers for that input. Held is the accumulator of the two functions.
 		if column == nil || !slices.Contains(s.plan.KindsOf(input), functions.Held) {
 			continue
 		}

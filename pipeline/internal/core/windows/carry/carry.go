@@ -253,7 +253,7 @@ func (t *Table) Discard() {
 	}
 	t.latestTime = t.committedTime
 	t.encodedColumns = t.committedColumns
-	t.horizon = t.committedHorizon
+	t.horizon = t.committedHorizon // this brings the dropped samples back, since dropping only moves the horizon
 	t.forgetChanges()
 }
 

@@ -57,7 +57,8 @@ func (t *Table) Has(name Name) bool {
 }
 
 // Fields returns those fields of a source that have a column. Their Slot and Input must not be used, because these
-// numbers are not stored.
+// numbers are not stored. A worker that loads the carry needs them, because the carry can give results before any batch
+// has brought these fields.
 func (t *Table) Fields(source int) []stream.Field {
 	var fields []stream.Field
 	for _, c := range t.columns {

@@ -121,7 +121,9 @@ func (t *Table) eachSilent(silentThrough int64, visit func(sampleAge)) {
 func (t *Table) Size() int64 { return t.size }
 
 // Expire removes each series whose latest sample is dropped or is before removeBefore. It marks a series as silent if
-// its latest sample is before silentBefore. The table must have no uncommitted changes.
+// its latest sample is before silentBefore, and counts Size anew without these. The table must have no uncommitted
+// changes. The engine counts back from the start of the first window that is not final. silentBefore is max_gap before
+// it, and removeBefore is as far before it as series are remembered.
 //
 // Expire walks through all series. To save that work, it does nothing until removeBefore has advanced by the duration
 // slack since the last walk. No result depends on when it runs, because readers check the times of samples themselves.
@@ -134,7 +136,7 @@ func (t *Table) Expire(removeBefore, silentBefore, slack int64) {
 	t.size = 0
 	t.series = slices.DeleteFunc(t.series, func(s *Series) bool {
 		newest := s.Newest()
-		s.silent = newest < silentBefore
+		s.silent = newest < silentBefore // a series without samples has None, which is before any time
 		if !s.silent {
 			t.size += s.size()
 		}

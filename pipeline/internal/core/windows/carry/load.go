@@ -17,6 +17,10 @@ import (
 // Another version of the spec may have written the chain. So there are two sets of columns: the stored ones, and those
 // of the new table, which are what the present plan follows. A stored column can be continued by one column of the
 // table, by several, or by none.
+//
+// A column is for a field of a source, or for the argument of an aggregate, and its Source is then Argument. Its rule
+// is its condition (increase_if) and its max_rate. A Meaning is a digest of what a column computes, whatever it is
+// called, and Values is the same without the rule. Times are event times in ns.
 
 // Continuation is a column of the present plan that can continue a stored column.
 type Continuation struct {
@@ -55,6 +59,7 @@ func Load(links [][]byte, continues func(Column) []Continuation) (t *Table, exte
 
 	t = l.table
 	t.series = slices.SortedFunc(maps.Values(l.byKey), func(a, b *Series) int { return strings.Compare(a.Key, b.Key) })
+	// All that was loaded is committed, so this is also what Discard returns to.
 	t.latestTime = t.committedTime
 	t.committedColumns = len(t.columns)
 	t.encodedColumns = len(t.columns)
@@ -170,7 +175,8 @@ func (l *loader) findTargets(stored []Column, continues func(Column) []Continuat
 	return unchanged
 }
 
-// sameIdentity reports whether two columns agree in what a later version of the spec recognizes a column by.
+// sameIdentity reports whether two columns agree in what a later version of the spec recognizes a column by. Retired
+// has the digests of sources that were removed from the spec.
 func sameIdentity(a, b Column) bool {
 	return a.Name == b.Name &&
 		a.Meaning == b.Meaning &&
@@ -228,9 +234,9 @@ func (l *loader) readSamples(r *state.Reader, key string, targets [][]target) {
 			if s == nil {
 				s = &Series{Key: key}
 				l.byKey[key] = s
-				t.size += s.size()
+				t.size += s.size() // the estimate of memory that counts against max_samples
 			}
-			t.widen(s, to.column)
+			t.widen(s, to.column) // a new column has the time None, which is before any sample
 			// Several stored columns can feed one column of the table, and the latest sample counts. Its state, if it
 			// has one, follows in an extension.
 			if p.Time >= s.last[to.column].Time {
@@ -248,12 +254,12 @@ func (l *loader) readExtension(key string, targets [][]target) bool {
 	kind := key[:min(len(key), len(statesExtension))] // the prefixes of all kinds have this length
 	r := state.NewReader([]byte(key[len(kind):]))
 	switch kind {
-	case ageExtension:
+	case ageExtension: // the latest sample that was dropped because too many series were silent
 		var dropped sampleAge
 		dropped.time = r.Int()
 		dropped.key = r.String()
 		l.table.horizon.droppedThrough = dropped
-	case statesExtension:
+	case statesExtension: // the states of the counters in the series that was read last
 		for r.Left() > 0 && r.Err() == nil {
 			storedColumn := r.Uint() - 1 // an invalid 0 wraps around, and is refused below
 			counter := functions.DecodeCounterState(r)

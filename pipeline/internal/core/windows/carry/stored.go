@@ -60,7 +60,8 @@ func (t *Table) encode(firstColumn int, series []*Series) []byte {
 		encodeColumn(&w, c)
 	}
 
-	// Extensions count as entries too.
+	// Extensions count as entries too. A series gets one if it has states of counters. The link gets one if samples
+	// were dropped because too many series were silent.
 	entries := len(series)
 	for _, s := range series {
 		if len(s.states) > 0 {
@@ -89,7 +90,8 @@ func (t *Table) encode(firstColumn int, series []*Series) []byte {
 }
 
 // encodeColumn writes the description of a column. What version 1 has no place for goes into those strings of the
-// field that this kind of column does not use.
+// field that this kind of column does not use. Meaning is a digest of what the column computes, and Values is the same
+// without a condition or max_rate. Each is 0 if the column has none.
 func encodeColumn(w *state.Writer, c Column) {
 	field := c.Field
 	if c.Meaning != 0 {
@@ -98,7 +100,7 @@ func encodeColumn(w *state.Writer, c Column) {
 	if c.Values != 0 {
 		field.Description += encodeWord(c.Values)
 	}
-	if c.Source == Argument {
+	if c.Source == Argument { // the column is for the argument of an aggregate, and has no field
 		field.Name = encodeWords(c.Retired)
 		field.Doc = encodeWords(c.MeaningBySource)
 		field.Units = encodeWords(c.ValuesBySource)
@@ -152,7 +154,7 @@ func (a sampleAge) encode(w *state.Writer) {
 func (s *Series) encode(w *state.Writer) {
 	w.String(s.Key)
 	for column, p := range s.last {
-		if p.Time != stream.None {
+		if p.Time != stream.None { // otherwise the column has no sample
 			w.Uint(uint64(column) + 1)
 			w.Int(p.Time)
 			w.Float(p.Value)

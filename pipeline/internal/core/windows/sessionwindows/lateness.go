@@ -27,6 +27,8 @@ import (
 //	12      96    130    98                 late     98   a change: the floor is 98
 //	13      190   130    98                 in time  98   a change: the leeway is 5 + 2 * (60 + 1) = 127
 //	14      131   131    98                 in time  98   with a leeway of 5, the bar would have been 185
+//
+// None is the lowest int64, so no time is before it.
 
 // Lateness decides which records of one partition are late. Times and durations are in ns.
 type Lateness struct {
@@ -119,6 +121,8 @@ func (l *Lateness) raise(eventTime int64) {
 
 // adapt chooses the leeway for a record that is read for the first time, at the time now on the clock.
 func (l *Lateness) adapt(offset, eventTime, now int64) {
+	// Any record that is more than half of grace ahead of the clock postpones the return to grace. The wait also begins
+	// with the first record, because commits store a longer leeway, but not since when it has been calm.
 	aheadOfClock := eventTime-l.grace/2 > now
 	if aheadOfClock || l.calmAt == stream.None {
 		l.calmAt = now + calmAfter
@@ -137,7 +141,7 @@ func (l *Lateness) adapt(offset, eventTime, now int64) {
 
 	// The first leeway is always noted, because the version of the spec that replays the record may have another grace.
 	nothingNoted := len(l.changes) == 0
-	graceWasRaised := l.leeway < l.grace
+	graceWasRaised := l.leeway < l.grace // the leeway was stored by a version of the spec with a shorter grace
 	canReturnToGrace := l.leeway > l.grace && now > l.calmAt && len(l.changes) < fewChanges
 	if nothingNoted || graceWasRaised || canReturnToGrace {
 		l.addChange(offset, stream.None, l.grace)

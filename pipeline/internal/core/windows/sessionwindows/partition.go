@@ -14,7 +14,12 @@ import (
 // A pane is a stretch of event time as wide as the gap that ends a session. A piece holds the records of one group in
 // neighbouring panes, as long as they have no pause and cross no multiple of Max, where sessions can be cut. A session
 // is one or more pieces. A replay reads the records of the open sessions again after a restart. Committed-through is
-// the time up to which sessions are final: those that close by then are written. Times are event times in ns.
+// the time up to which sessions are final: those that close by then are written. Times are event times in ns, and None
+// is before any time. First and Last of a piece are the times of its earliest and its latest record.
+//
+// A table catches up if the pipeline began without a commit that tells where the open sessions begin. It then reads
+// from earlier, and takes no session for final until committed-through has passed catchUpThrough. That is None if
+// there is nothing to catch up on.
 
 // Partition has the pieces that one source partition contributes to a Table.
 type Partition struct {
@@ -210,7 +215,8 @@ func (p *Partition) pieceOf(g *group, pn *pane, eventTime int64) *piece {
 	created := &piece{group: g, partition: p, lastPaneEnd: pn.end}
 	created.enter(pn)
 	g.insert(created, i)
-	// A group outside the queue has had its closed sessions counted already, and the new piece may be one more.
+	// A group leaves the table's queue when one of its sessions has closed. Its closed sessions were then added to
+	// ripeSessions, the estimate of what waits for a commit, and the new piece may be one more.
 	if g.queueIndex == notQueued {
 		t.ripeSessions++
 	}
@@ -251,7 +257,8 @@ func (p *Partition) End() int64 {
 	if p.panes.Held == 0 {
 		return stream.None
 	}
-	// No session is dropped until committed-through has passed the time up to which the table catches up.
+	// No session is dropped until committed-through has passed the time up to which the table catches up. Grain, one
+	// millisecond, is the step in which sessions close.
 	return max(p.table.closingTime(p.lastTime), p.table.catchUpThrough+Grain)
 }
 
@@ -272,7 +279,8 @@ func (p *Partition) Replay(committedThrough, nextOffset int64) (offset int64, st
 		stored.CatchUp = stream.None
 	}
 
-	// The replay begins with the first pane in which a piece begins that an open session needs.
+	// The replay begins with the first pane in which a piece begins that an open session needs. neededFrom is None if
+	// all pieces of the group are needed, and MaxInt64 if none is.
 	isNeeded := func(pc *piece) bool { return pc.Last >= t.neededFrom(pc.group, finalThrough) }
 	for _, pn := range p.open {
 		if slices.ContainsFunc(pn.pieces, isNeeded) {
@@ -284,7 +292,7 @@ func (p *Partition) Replay(committedThrough, nextOffset int64) (offset int64, st
 
 	stored.Horizon = max(stored.Horizon, p.horizon) // the horizon never goes back
 	stored.Bar = from.bar
-	stored.Changes = p.changesFrom(from.offset)
+	stored.Changes = p.changesFrom(from.offset) // the decisions on lateness that do not follow from the log
 	return from.offset, stored
 }
 

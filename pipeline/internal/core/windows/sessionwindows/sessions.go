@@ -174,6 +174,7 @@ func (r Rules) joinPieces(pieces []*piece, activeSince int64) (count int, end in
 		}
 		block := floorTo(next.First, r.Max)
 		crossesMultiple := end < block
+		// The group has been active since less than the gap after the previous multiple, or since earlier.
 		longEnoughToCut := activeSince < block-r.Max+r.Gap
 		if crossesMultiple && longEnoughToCut {
 			break

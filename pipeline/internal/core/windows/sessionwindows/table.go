@@ -20,6 +20,10 @@ import (
 // Groups wait in a queue by their dueTime, the earliest time at which one of their sessions can close. A record that
 // prolongs a session does not change the queue. The group is looked at only when closed-through reaches its dueTime. It
 // then either gets a later dueTime, or leaves the queue and is ripe until the next commit.
+//
+// sessionsOf yields the sessions of a group in the order of time, each with the closed-through time at which it Closes.
+// A session that never pauses is cut at multiples of Max. A session's neededFrom is the time from which a replay needs
+// the group's records to find it again: its start, or earlier if it begins at a cut. None is before any time.
 
 // Table has the sessions of one shard, the partitions that one worker aggregates together.
 type Table struct {
@@ -68,7 +72,7 @@ func (t *Table) groupOf(id string, dueTime int64) *group {
 		t.groups[id] = g
 		heap.Push(&t.queue, g)
 	}
-	g.neededFor = notCached
+	g.neededFor = notCached // the cached result of neededFrom may no longer hold
 	if dueTime < g.dueTime {
 		g.dueTime = dueTime
 		if g.queueIndex != notQueued {
@@ -131,7 +135,7 @@ func (t *Table) dueOf(g *group, closedThrough int64, limit int) (dueTime int64, 
 }
 
 // Waiting estimates how many sessions close in (committedThrough, closedThrough], and so wait for a commit. It counts up
-// to about limit, and returns 0 only if no session waits.
+// to about limit, and returns 0 only if no session waits. The engine uses that to decide when to commit.
 func (t *Table) Waiting(committedThrough, closedThrough int64, limit int) int {
 	if closedThrough <= committedThrough {
 		return 0
@@ -160,7 +164,7 @@ func (t *Table) Closed(committedThrough, closedThrough int64, limit int) (sessio
 	sessions = t.closedBuf[:0]
 	t.piecesBuf = t.piecesBuf[:0]
 	// In a backlog, the ripe groups can have the sessions of many commits. So the list is trimmed whenever it has doubled.
-	trimAt := 2 * min(limit, math.MaxInt/4)
+	trimAt := 2 * min(limit, math.MaxInt/4) // the min prevents an overflow
 	for _, g := range t.ripe {
 		for s := range t.sessionsOf(g) {
 			if s.Closes > through {
@@ -298,7 +302,8 @@ func (g *group) drop(shouldDrop func(*piece) bool) {
 }
 
 // Samples counts the sessions that begin by startThrough and close after committedThrough, and the values that they
-// count against max_samples, such as those of exact quantiles.
+// count against max_samples, such as those of exact quantiles. The engine stops the pipeline if too many remain
+// although all closed sessions are committed.
 func (t *Table) Samples(startThrough, committedThrough int64) (values int64, sessions int) {
 	for _, g := range t.groups {
 		t.piecesBuf = t.piecesBuf[:0]

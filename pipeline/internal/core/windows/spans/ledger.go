@@ -117,7 +117,7 @@ type partitionLog struct {
 }
 
 // NewLedger returns an empty ledger for the spans that end after afterTime. The caller has to read the topic from
-// rules.Since(afterTime) on.
+// rules.Since(afterTime) on. The ledger has at least one partition, since Horizon would otherwise set no limit.
 func NewLedger(rules Rules, partitions int, afterTime int64) *Ledger {
 	return &Ledger{
 		rules:     rules,
@@ -126,7 +126,8 @@ func NewLedger(rules Rules, partitions int, afterTime int64) *Ledger {
 	}
 }
 
-// Of returns a ledger that has one span, and expects no more.
+// Of returns a ledger that has one span, and expects no more. It serves to try a spec on sample records, without the
+// topic of spans.
 func Of(span *stream.Span) *Ledger {
 	l := &Ledger{complete: true}
 	l.add(span)
@@ -194,7 +195,8 @@ func (l *Ledger) Take(news News, now, committedThrough int64) []*stream.Span {
 }
 
 // judge returns the outcome of a record, which follows from the record itself and from the earlier ones of its
-// partition. It also notes the record in the log of that partition. now is the time on the clock.
+// partition. It also notes the record in the log of that partition. now is the time on the clock. Only the outcome
+// Counted gives a new window.
 func (l *Ledger) judge(d Declared, now int64) Fate {
 	log := &l.logs[d.Partition]
 	log.largestStamp = max(log.largestStamp, min(d.Stamp, now))
@@ -259,7 +261,7 @@ func (l *Ledger) Horizon() int64 {
 		log := &l.logs[i]
 		// The partition has been read up to readThrough, and a later record cannot begin more than Wait before that.
 		readThrough := max(log.largestStamp, l.caughtUpAt)
-		byWait := readThrough/step*step - l.rules.Wait
+		byWait := readThrough/step*step - l.rules.Wait // rounded down to a whole step
 		// Spans that must not overlap cannot begin before the ends that are known, either. Otherwise both values are 0.
 		byOrder := max(log.latestEnd, l.endAtMarkBefore)
 		horizon = min(horizon, max(byWait, byOrder))

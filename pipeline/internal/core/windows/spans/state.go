@@ -52,7 +52,8 @@ func (e Early) Has(offset, latestTime int64) bool {
 	return slices.ContainsFunc(e, func(r Run) bool { return offset < r.Offset && latestTime < r.Time })
 }
 
-// Fits reports whether With(r) stays within maxRuns, because there is a free place or because r replaces a run.
+// Fits reports whether With(r) stays within maxRuns, because there is a free place or because r replaces a run. A
+// record whose run does not fit cannot be applied early, and has to wait.
 func (e Early) Fits(r Run) bool { return len(e) < maxRuns || slices.ContainsFunc(e, r.covers) }
 
 // covers reports whether r has all records of another run.

@@ -30,7 +30,7 @@ type Table struct {
 // Len returns the number of spans.
 func (t *Table) Len() int { return len(t.spans) }
 
-// has reports whether the table has a span that is equal to s.
+// has reports whether the table has a span that is equal to s: with the same end, start and values of window.keep.
 func (t *Table) has(s *stream.Span) bool {
 	_, found := slices.BinarySearchFunc(t.spans, s, (*stream.Span).Compare)
 	return found
@@ -109,7 +109,8 @@ func (t *Table) Over(dst []*stream.Span, at int64) (over []*stream.Span, first, 
 }
 
 // Gap returns the latest time, at or before at, that no open span reaches across. So the records before that time share
-// no open span with those from that time on. A span is open if it ends after committedThrough.
+// no open span with those from that time on. A span is open if it ends after committedThrough. The engine may apply
+// the earlier records ahead of those that wait, and each span still gets its records in offset order.
 func (t *Table) Gap(at, committedThrough int64) int64 {
 	for {
 		start := t.FirstStart(max(at, committedThrough))
@@ -130,7 +131,7 @@ func (t *Table) Digest(committedThrough, startBefore int64) uint32 {
 		if s.Start < startBefore {
 			b = binary.AppendVarint(b[:0], s.Start)
 			b = binary.AppendVarint(b, s.End)
-			b = append(b, s.Key...)
+			b = append(b, s.Key...) // its values of the fields that window.keep names
 			sum = crc32.Update(sum, crc32.IEEETable, b)
 		}
 	}
