@@ -13,8 +13,9 @@ import "math"
 // usual. The slowest partition is never paused, so reading never stops altogether.
 //
 // Two measures say how much the open windows hold: the number of group states, as a share of planner.Opened.Cells, and
-// the number of values that exact quantiles keep, as a share of max_samples. Shards whose sink refuses results are not
-// read, and do not count. These are the thresholds:
+// the number of values that exact quantiles, counters and gauges keep, as a share of max_samples. A group state is what
+// one group holds in one part of a window. Shards whose sink refuses results are not read, and do not count. These are
+// the thresholds:
 //
 //	                          group states   values   decided by
 //	commit, if it would free  1/4            1/24     enoughPending, freesEnoughSamples
@@ -22,7 +23,8 @@ import "math"
 //	pause, from               2              1/2      Store.Crowded
 //	stop the pipeline, above  -              1        checkSamples
 //
-// Each parameter now is the clock time of the last poll, in ns.
+// A partition is idle if it is read to its end and has been silent for the spec's idle, so that windows close without
+// it. plan.Idle is 0 if that is turned off. Each parameter now is the clock time of the last poll, in ns.
 
 // dryAfter is the longest that alignment waits for a silent partition, in ns.
 const dryAfter = int64(10e9)
@@ -30,22 +32,25 @@ const dryAfter = int64(10e9)
 // allowedLead returns how far, in ns of event time, a partition may be ahead of the slowest one while the open windows
 // are crowded. It is paused if it is more than far ahead, and resumed once it is at most near ahead.
 func (s *shard) allowedLead() (far, near uint64) {
-	// The group states within the length of a window and its grace have to be held in any case.
+	// The group states within the length of a window and its grace have to be held in any case. reach is that length,
+	// or the gap for sessions.
 	length := uint64(s.kind.reach()) + uint64(s.plan.Grace)
 	switch {
 	case s.store.Full():
-		// Exact quantiles keep more than max_samples, so only the slowest partition is read. That limits the values
+		// The windows keep more values than max_samples, so only the slowest partition is read. That limits the values
 		// which are read ahead to max_samples and one fetch of each partition.
 		return 0, 0
 	case s.store.Overfull():
-		// The values of exact quantiles alone crowd the windows, so the limit is tighter than usual.
+		// The kept values alone crowd the windows, with more than half of max_samples, so the limit is tighter than
+		// usual.
 		return length, length / 2
 	}
 	return 2*min(length, math.MaxUint64/4) + 1, length / 2 // The min prevents an overflow.
 }
 
 // align adds to a request the partitions that have to be paused, and the paused ones that can be read again. A paused
-// partition is read again when the slowest one has come near, or when the open windows have room.
+// partition is read again when the slowest one has come near, or when the open windows have room. Pausing or resuming
+// marks the shard as changed, so that the next step computes again which windows are closed.
 func (s *shard) align(now int64, r *Request) {
 	crowded := s.store.Crowded()
 	roomy := s.store.Roomy()
@@ -77,7 +82,7 @@ func (s *shard) align(now int64, r *Request) {
 // mayPause reports whether a partition is being fetched, and can be paused without holding up its shard.
 func (s *shard) mayPause(p *partition, now int64) bool {
 	switch {
-	case !p.flow.resumed || p.flow.paused:
+	case !p.flow.resumed || p.flow.paused: // resumed says that reading has started, and stays set during a pause.
 		return false
 	case s.replaysInAnySize(p):
 		return false // Nothing is committed until its records below the committed offset have been read again.
@@ -108,6 +113,8 @@ func (s *shard) isDry(p *partition, now int64) bool {
 	if s.plan.Idle > 0 {
 		timeout = min(s.plan.Idle, dryAfter)
 	}
+	// High is the high watermark that the broker last reported. activeSince is the clock time at which a record last
+	// moved the partition's event time on, or its idle timeout was restarted.
 	atEnd := p.reachedOffset() >= p.progress.latestEnd.High
 	return !p.flow.paused && atEnd && now-p.idle.activeSince >= timeout
 }

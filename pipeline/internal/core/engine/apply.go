@@ -16,6 +16,8 @@ import (
 // After a restart, the records below the committed offset are read again to rebuild the open windows. This is the
 // replay. Its records are not counted or sent to the dead-letter topic a second time, and the parameter firstReading is
 // false for them. The parameter timeLimit is the largest event time that max_future accepts, and now is the clock time.
+// offsets.applied is the offset of the partition's next record to apply. The outcomes of records are collected in
+// p.uncommitted until a commit reports them.
 //
 // Rows are applied in runs, so that most decisions are made once for many rows. For example, take windows of 10 s and a
 // partition whose committed offset is 103:
@@ -54,7 +56,7 @@ func (s *shard) applyOrHold(p *partition, b *stream.Batch, now int64) error {
 // applyBatch applies a batch of a partition's records in offset order, and updates the partition's watermark and
 // offset. It ignores the records that it has applied before, so each one counts once even if it is fetched again.
 func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
-	s.noteFields(p, b.Fields)
+	s.noteFields(p, b.Fields) // The shard's results need the fields that its sources have had so far.
 	if b.Next <= p.offsets.applied {
 		return nil
 	}
@@ -64,7 +66,7 @@ func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 		p.idle.notWaitedFor = false
 		s.resetClosedThrough()
 	}
-	s.noteSilence(p, b, now)
+	s.noteSilence(p, b, now) // This only serves the advice in warnings about late records.
 
 	progressBefore := p.progress
 	s.scratch.now = now
@@ -73,7 +75,7 @@ func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 
 	firstNewRow, _ := slices.BinarySearch(b.Offsets, p.offsets.applied)
 	if firstNewRow < len(b.Offsets) {
-		s.store.Evaluate(p.Source, b)
+		s.store.Evaluate(p.Source, b) // It evaluates the spec's expressions for all rows at once.
 		if err := s.applyRows(p, b, firstNewRow, now); err != nil {
 			return err
 		}
@@ -85,13 +87,14 @@ func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
 	}
 	p.countRestOfBatch(b)
 
-	// The watermark is estimated from the rows that are not ignored, unless the client knows it, as a backfill does.
+	// The watermark is estimated from the rows that are not ignored, unless the client knows it, as a backfill does. In
+	// a backlog, the estimate goes by the last LastRecords of them.
 	timed, firstTimedRow := s.timedRows(b, firstNewRow)
 	p.progress.noteRecords(timed, firstTimedRow, p.endAtFetch(b, now), s.plan.LastRecords())
 	if b.Floor != nil {
 		p.progress.watermark = *b.Floor
 	}
-	s.noteLeads(p, b)
+	s.noteLeads(p, b) // These are the records that a search by Kafka timestamp would miss.
 	s.noteProgress(p, &progressBefore, b, now)
 
 	s.partials.stale = true // The partial results of the open windows may have changed.
@@ -108,6 +111,8 @@ func (p *partition) countRestOfBatch(b *stream.Batch) {
 	if b.Next <= firstUncounted {
 		return
 	}
+	// withValue and rows include the bad records. Offsets without a record are transaction markers, or records that
+	// were aborted or compacted away.
 	withValue, rows, tombstones := b.Count(firstUncounted)
 	withoutRecord := b.Next - firstUncounted - withValue - tombstones
 	p.uncommitted.counts.Further += rows - withValue
@@ -120,7 +125,7 @@ func (s *shard) noteProgress(p *partition, before *progress, b *stream.Batch, no
 	largestTimeRose := p.progress.largestTime > before.largestTime
 	if largestTimeRose {
 		p.progress.raisedAt = now
-		p.noteHistoryAge(b, now)
+		p.noteHistoryAge(b, now) // An import of old data keeps its last window open longer (history.go).
 	}
 	if largestTimeRose || p.progress.watermark > before.watermark {
 		s.noteActivity(p, now)
@@ -143,7 +148,7 @@ func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) er
 		if firstReading {
 			p.updateTick(offset, now, s.plan.MaxFuture, s.plan.Snapshots.Enabled)
 		}
-		timeLimit, runEndOffset := p.timeLimit(offset, s.plan.MaxFuture)
+		timeLimit, runEndOffset := p.timeLimit(offset, s.plan.MaxFuture) // The limit holds until the next tick.
 		if !firstReading {
 			runEndOffset = min(runEndOffset, p.offsets.committed)
 		}
@@ -167,7 +172,8 @@ func (s *shard) applyRows(p *partition, b *stream.Batch, from int, now int64) er
 }
 
 // applyRun applies the rows with the indexes [from, to), each of which is a record. It sets aside those that are
-// refused for their event time or their schema id, and passes the others to the shard's kind of windows.
+// refused for their event time or their schema id, and passes the others to the shard's kind of windows. Rows that must
+// not move event time on are listed in scratch.ignoredRows, by ignoreTimes.
 func (s *shard) applyRun(p *partition, b *stream.Batch, from, to int, timeLimit int64, firstReading bool) error {
 	usableEnd := from // No row in [row, usableEnd) was refused for its schema id.
 	for row := from; row < to; {
@@ -186,7 +192,7 @@ func (s *shard) applyRun(p *partition, b *stream.Batch, from, to int, timeLimit 
 			if row >= usableEnd {
 				usableEnd = to
 				if !firstReading {
-					usableEnd = p.replay.unknownSchemas.Next(b, row, to)
+					usableEnd = p.replay.unknownSchemas.Next(b, row, to) // the next refused row, or to
 				}
 			}
 			// The kind applies as many rows as lie in the same place, which is usually one pane.
@@ -210,7 +216,8 @@ func (s *shard) applyRun(p *partition, b *stream.Batch, from, to int, timeLimit 
 }
 
 // sameRange looks at times[from:to], and returns the index of the first time that lies outside [first, last], or to if
-// there is none. It also returns the largest time before that index. times[from] must lie inside the range.
+// there is none. It also returns the largest time before that index. times[from] must lie inside the range. The kinds
+// of windows use it to find the rows that go to the same place, such as one pane.
 func sameRange(times []int64, from, to int, first, last int64) (end int, largest int64) {
 	largest = times[from]
 	width := uint64(last - first)
@@ -243,7 +250,7 @@ func largestWithout(times []int64, from, to int, ignored []int32) int64 {
 // Only committed-through makes a row late. A window that is closed but still waits for its commit takes more rows,
 // because a replay after a crash would take them too.
 func (s *shard) applyPane(p *partition, b *stream.Batch, pane int64, from, to int, firstReading bool) error {
-	isLate := s.plan.LastEnd(pane) <= s.committedThrough
+	isLate := s.plan.LastEnd(pane) <= s.committedThrough // LastEnd is the end of the pane's last window.
 	return s.applyPlaced(p, b, pane, isLate, from, to, firstReading)
 }
 
@@ -287,7 +294,8 @@ func (s *shard) applyPlaced(
 
 // isPartlyLate reports whether the record at an offset, whose pane still has an open window, is late for another window
 // of that pane. With hopping windows of 30 s every 10 s, the pane from 20 s to 30 s is in the windows that end at 30 s,
-// 40 s and 50 s. If committed-through is 40 s, a new record of that pane counts only in the last one.
+// 40 s and 50 s. If committed-through is 40 s, a new record of that pane counts only in the last one. The pane's
+// FirstEnd is 30 s, and its LastEnd is 50 s.
 //
 // A window that began before the first record that the group read is skipped and never written, so no record is late
 // for it.

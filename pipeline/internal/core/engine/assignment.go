@@ -15,7 +15,8 @@ import (
 // A shard is the set of partitions whose records are aggregated together, so it can close windows and commit only while
 // one worker has all of them. A partition comes in two steps. First the group's leader assigns it (Synced). Then the
 // client reads its last commit and brings its position (Assigned), and only from then on is the partition "here". Each
-// window size (Size) follows the events by itself.
+// window size (Size) follows the events by itself. A position has the offset at which a partition is read on, and the
+// state of its last commit.
 
 // Event is a change of what the worker owns.
 type Event interface{ apply(size *Size) }
@@ -86,6 +87,8 @@ func (size *Size) find(id stream.Partition) (*shard, *partition) {
 
 func (e Joining) apply(size *Size) { size.retain(e.Owned) }
 
+// apply drops the partitions that the leader has taken away, and counts the assigned ones by shard. New partitions are
+// not here until Assigned brings them.
 func (e Synced) apply(size *Size) {
 	size.retain(e.Owned)
 	size.synced = true
@@ -135,7 +138,7 @@ func (e Assigned) apply(size *Size) {
 		}
 		s.restore(pos, size.now)
 		err := s.restoreSnapshot(s.partition(pos.Partition), pos)
-		size.eventError = cmp.Or(size.eventError, err)
+		size.eventError = cmp.Or(size.eventError, err) // The first error is kept.
 	}
 }
 
@@ -184,7 +187,7 @@ func (size *Size) updateShardCounts() {
 	for _, s := range size.shards {
 		s.partitionCount = size.partitionCounts[s.name]
 		s.assignedCount = size.assignedCounts[s.name]
-		s.changed = true
+		s.changed = true // This makes closeWindows look at the shard, which may now be complete or split.
 	}
 	size.awaitsShard = false
 	for name := range size.partitionCounts {

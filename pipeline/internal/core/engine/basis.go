@@ -14,8 +14,8 @@ import (
 //
 // checkpoint/basis.go finds the changes of the spec. What is left for the engine is to notice that a topic has left the
 // shard, because it was removed from the spec or deleted. Brokers forget the commits of a deleted topic. So each
-// checkpoint, which is the metadata of a committed offset, says how many topics of the shard have commits, and the shard
-// compares that number with its own count.
+// checkpoint, which is the metadata of a committed offset, says how many topics of the shard have commits, and the
+// shard compares that number with its own count.
 
 // basis is the part of checkpoint.Basis that all partitions of a shard share.
 type basis struct {
@@ -28,7 +28,8 @@ type basis struct {
 	counted bool
 }
 
-// restore takes in the basis from the checkpoint of a partition that has just been assigned.
+// restore takes in the basis from the checkpoint of a partition that has just been assigned. The checkpoints of a shard
+// need not be from the same commit, so the largest values count.
 func (b *basis) restore(stored checkpoint.Basis) {
 	b.since = max(b.since, stored.Since)
 	b.topics = max(b.topics, stored.Topics)
@@ -36,7 +37,8 @@ func (b *basis) restore(stored checkpoint.Basis) {
 }
 
 // checkTopics counts the topics that have commits. If there are fewer than before, a topic has left, and a new basis
-// begins after the windows that are final by now. The shard must have all its partitions.
+// begins after the windows that are final by now. The shard must have all its partitions. It is called before windows
+// are closed.
 func (s *shard) checkTopics() {
 	if s.basis.counted {
 		return
@@ -60,7 +62,8 @@ func (s *shard) checkTopics() {
 	s.basis.counted = true
 }
 
-// basisSection returns the encoded checkpoint.SectionBasis of a partition.
+// basisSection returns the encoded checkpoint.SectionBasis of a partition. Its hash covers the rows, groups and windows
+// of the partition's source, so that a later start can tell whether the spec has changed them.
 func (s *shard) basisSection(p *partition) string {
 	return checkpoint.Basis{
 		Hash:   s.plan.Sources[p.Source].Basis,

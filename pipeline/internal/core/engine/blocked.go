@@ -20,6 +20,9 @@ import (
 // A bounded run, such as one under --until-end, cannot wait for ever. When only the work of blocked shards is left,
 // each gets a last try at once, and if that fails the pipeline stops (bounded.go). The parameter otherWork is false
 // only in that situation. All times are clock times in ns.
+//
+// A shard's field pending caches what it has waiting for a commit, and that of a size is the sum over its shards. Both
+// depend on which shards are blocked. The builder of a size has one part for each shard in its last commit.
 
 // The least and the longest wait before a blocked shard is retried, in ns.
 const (
@@ -56,7 +59,8 @@ func (r *Refused) refusalOf(part commitPart) (Refusal, bool) {
 	if refusal, ok := r.Sinks[s.sink]; ok && part.hasResults {
 		return refusal, true
 	}
-	refusal, ok := r.Sinks[s.plan.Spec.Updates.TopicOf(s.sink)]
+	updatesTopic := s.plan.Spec.Updates.TopicOf(s.sink) // It is "" without updates, which is never in Sinks.
+	refusal, ok := r.Sinks[updatesTopic]
 	return refusal, ok && (part.hasResults || part.hasPartials)
 }
 
@@ -82,7 +86,7 @@ type sinkBackoff struct {
 
 // Stopped lists the blocked shards, sorted by name.
 func (w *Worker) Stopped() []Stopped {
-	size := w.firstSize()
+	size := w.firstSize() // All sizes are blocked together, so one of them is enough.
 	if size.pending.blockedShards == 0 {
 		return nil
 	}
@@ -181,7 +185,7 @@ func (s *shard) unblock() {
 	}
 	s.blocked = nil
 	s.anyPaused = true // This makes shard.align resume the partitions that pauseAll has paused.
-	s.changed = true
+	s.changed = true   // This makes the next step count again what the shard has waiting.
 	for _, other := range s.otherSizes {
 		other.unblock()
 	}
@@ -190,7 +194,7 @@ func (s *shard) unblock() {
 // pauseAll asks the client to pause every partition of a blocked shard that it still fetches.
 func (s *shard) pauseAll(r *Request) {
 	for _, p := range s.partitions {
-		if p.flow.resumed && !p.flow.paused {
+		if p.flow.resumed && !p.flow.paused { // resumed says that reading has started, and stays set during a pause.
 			p.flow.paused = true
 			r.Pause = append(r.Pause, p.ID)
 		}
@@ -214,6 +218,7 @@ func (w *Worker) retryBlocked(size *Size) error {
 	}
 	// If there is no commit, nothing is left that the sink could refuse, and the shard goes on without one.
 	if c != nil {
+		// If the sink refuses again, send doubles the shard's wait.
 		status, err := w.send(size, c, otherWork)
 		if status != committed || err != nil {
 			return err
@@ -228,6 +233,8 @@ func (w *Worker) retryBlocked(size *Size) error {
 		size.applyCommitted()
 		return nil
 	}
+	// applyCommitted makes the committed windows final, and counts what still waits. It has to follow unblock, because
+	// a blocked shard counts as having nothing to commit.
 	s.unblock()
 	size.applyCommitted()
 	if hadResults {
@@ -255,12 +262,14 @@ func (size *Size) buildRetry(s *shard) (*Commit, error) {
 	return size.build(s)
 }
 
-// nextRetry returns the blocked shard to retry now, or nil. If several are due, it is the one with the earliest retryAt.
+// nextRetry returns the blocked shard to retry now, or nil. If several are due, it is the one with the earliest
+// retryAt.
 func (size *Size) nextRetry(otherWork bool) *shard {
 	var earliest *shard
 	for _, s := range size.shards {
 		backoff := s.blocked
-		// A copy that only waits with another window size is left to that size.
+		// A copy that only waits with another window size is left to that size. A shard is not ready to commit while it
+		// lacks a partition or is rebuilding its open windows.
 		if backoff == nil || backoff.refusedShard != s || !s.readyToCommit() {
 			continue
 		}

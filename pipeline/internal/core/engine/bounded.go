@@ -24,7 +24,8 @@ import (
 //   - A sink that still refuses results at the end stops the pipeline.
 //
 // A shard is the set of partitions whose records are aggregated together, and each window size (Size) has its own copy
-// of it. A shard is blocked while its sink refuses results (blocked.go).
+// of it. A shard is blocked while its sink refuses results (blocked.go). A snapshot is a saved copy of a partition's
+// open windows.
 
 // bounded reports whether the partition has a bound.
 func (p *partition) bounded() bool { return p.offsets.bound != stream.None }
@@ -55,21 +56,22 @@ func cutBatch(b *stream.Batch, stopOffset int64) {
 			break
 		}
 	}
-	b.Next = min(b.Next, stopOffset)
+	b.Next = min(b.Next, stopOffset) // Next is the offset after the batch.
 }
 
 // closeOpenWindows is called when all partitions of the shard are at their bounds. Under --close-open, it closes the
 // windows that are still open.
 //
-// It leaves them open if a record has an event time well after the start of the run, which shows that its producer's
-// clock is ahead. Other producers may still write into these windows, and the next run would find their records late.
+// It leaves them open if a record has an event time more than 5 s after the start of the run, which shows that its
+// producer's clock is ahead. Other producers may still write into these windows, and the next run would find their
+// records late.
 func (s *shard) closeOpenWindows() {
 	anyClockAhead := slices.ContainsFunc(s.partitions, func(p *partition) bool {
 		startedAt := p.progress.latestEnd.Asked // A bounded run asks for the end offset only at its start.
 		return checkpoint.Ahead(p.progress.largestTime, startedAt)
 	})
 	if s.closeOpen && !anyClockAhead {
-		s.closeThrough(s.lastOpenEnd())
+		s.closeThrough(s.lastOpenEnd()) // This is the end of the last window that is not committed yet.
 	}
 }
 
@@ -81,7 +83,8 @@ func (w *Worker) Read() bool { return w.firstSize().allRead() }
 // bounds or blocked in a bounded run.
 func (size *Size) allRead() bool { return size.joined() && size.pending.allRead }
 
-// Finished reports whether, under --until-end, everything is read and committed, and no snapshot is left to write.
+// Finished reports whether, under --until-end, everything is read and committed, and no snapshot is left to write. The
+// worker's owner calls Step until then.
 func (w *Worker) Finished() bool {
 	if !w.Read() || slices.ContainsFunc(w.sizes, (*Size).awaitsSnapshot) {
 		return false
@@ -92,12 +95,13 @@ func (w *Worker) Finished() bool {
 // finished reports whether all that the shard has read is committed, together with its results, including the partial
 // results of open windows. A blocked shard is never finished.
 func (s *shard) finished() bool {
-	if results, _ := s.kind.waiting(); results > 0 {
+	if results, _ := s.kind.waiting(); results > 0 { // These are the results of closed windows.
 		return false
 	}
 	for _, p := range s.partitions {
 		neverCommitted := p.lastCommit.offset == stream.None
 		offsetDiffers := p.offsets.committed != p.offsets.applied
+		// A snapshot is uncommitted if it has been written, but no commit points to it yet.
 		hasMoreToCommit := len(p.uncommitted.deadLetters) > 0 || p.snapshot.uncommitted
 		if neverCommitted || offsetDiffers || hasMoreToCommit {
 			return false
@@ -125,9 +129,11 @@ func (w *Worker) stopIfOnlyBlockedLeft(size *Size) error {
 		if s.blocked == nil {
 			continue
 		}
+		// retryBlocked gives each shard that last try, later in the step.
 		if !s.blocked.hadLastTry {
 			return nil
 		}
+		// refusedShard is the copy of the shard, in this or another size, whose results were refused.
 		problems = append(problems, fmt.Sprintf("shard %s: %s", s.blocked.refusedShard.name, s.blocked.reason))
 	}
 	return stream.Stopf("%s; everything else is committed, and no record is lost: solve the problem and start again",

@@ -9,9 +9,10 @@ import (
 // Nothing here drops a window or makes one final, because the transaction may still be aborted.
 //
 // A shard is the set of partitions whose records are aggregated together. Its windows are final up to the event time
-// committed-through, and closed up to closed-through. Committing-through is what committed-through will be if the commit
-// succeeds. A checkpoint is the metadata of a partition's offset. It stores committing-through, and says how the next
-// owner of the partition can rebuild the open windows.
+// committed-through, and closed up to closed-through. Committing-through is what committed-through will be if the
+// commit succeeds. A checkpoint is the metadata of a partition's offset. It stores committing-through, and says how the
+// next owner of the partition can rebuild the open windows. The offset that is committed is offsets.applied, that of
+// the partition's next record to apply.
 
 // commitBuilder collects one window size's share of a commit. It holds all that is valid only from the building of a
 // commit until its outcome has been applied. Each size keeps one builder, so that its memory is reused.
@@ -68,6 +69,7 @@ func (size *Size) build(only *shard) (*Commit, error) {
 	b.begin(size.lastPoll)
 	size.store.ResetResults()
 	for _, s := range size.shards {
+		// A shard is ready if it has all its partitions, has rebuilt its open windows, and is not refused by its sink.
 		wanted := s == only || (only == nil && s.pending.ready)
 		if !wanted {
 			continue
@@ -87,6 +89,7 @@ func (size *Size) build(only *shard) (*Commit, error) {
 		return nil, nil
 	}
 
+	// The results of a very large window may be unlisted so far. The client then gets them in pages.
 	c.Results = size.store.Results()
 	c.Unlisted = size.store.Unlisted()
 	if c.Unlisted > 0 {
@@ -106,6 +109,7 @@ func (size *Size) build(only *shard) (*Commit, error) {
 func (size *Size) addShardToCommit(s *shard) error {
 	b := &size.builder
 	hasOtherShards := b.offsetBytes > 0
+	// fit.partitions is b.chosen, followed by those partitions of the shard that need a commit and still fit.
 	fit := s.fitOffsets(size.offsetLimit.bytes-b.offsetBytes, hasOtherShards, b.chosen)
 	if !fit.allFit {
 		b.leftSomeOut = true
@@ -138,6 +142,7 @@ func (b *commitBuilder) addChanged(part commitPart) error {
 	b.addState(part)
 	changed := part.partitions[:0]
 	for _, p := range part.partitions {
+		// last is the commit that the broker has. It is own if this worker has made it, or would make the same one.
 		last := &p.lastCommit
 		if !p.hasUncommittedOffset() && last.committedThrough == part.committingThrough {
 			continue
@@ -189,10 +194,12 @@ func (b *commitBuilder) addState(part commitPart) {
 }
 
 // encode appends the checkpoint of a partition to b.metadata, and returns the appended bytes. It stops the pipeline if
-// the checkpoint is too large for the metadata of an offset.
+// the checkpoint is too large for the metadata of an offset. The likely cause is its ticks, the clock readings that let
+// a restart repeat the verdicts of max_future, because they pile up while windows stay open.
 func (b *commitBuilder) encode(part commitPart, p *partition) ([]byte, error) {
 	cp := p.checkpoint(part.shard, part.committingThrough)
 	start := len(b.metadata)
+	// The offsets in a checkpoint are stored relative to the committed one.
 	b.metadata = checkpoint.AppendTo(b.metadata, &cp, p.offsets.applied)
 	metadata := b.metadata[start:]
 	if len(metadata) > checkpoint.MaxMetadata {

@@ -9,12 +9,13 @@ import (
 // Each window size (Size) decides for itself, by what waits in all its shards together (Size.pending). A shard is the
 // set of partitions whose records are aggregated together. Its results wait for a commit once their windows end at or
 // before closed-through, which is the watermark minus grace. A group state is what one group holds in one part of an
-// open window.
+// open window. Samples are the values that count against max_samples: those that exact quantiles, counters and gauges
+// keep.
 //
 // A commit is urgent if a partition has no commit yet, if many results wait, if it would free much memory, or if a
-// bounded run, such as one under --until-end, has read everything. Any other commit waits until the broker has completed
-// the previous transaction, while reading goes on. It is then due when live results have waited for 200 ms, or when the
-// commit interval has passed.
+// bounded run, such as one under --until-end, has read everything. Any other commit waits until the broker has
+// completed the previous transaction, while reading goes on. It is then due when live results have waited for 200 ms,
+// or when the commit interval has passed.
 //
 // For example, if the last commit with results took 300 ms, the interval is 3 s. A worker that reads a backlog, or has
 // only offsets to commit, makes its next commit 3 s after that one ended. If 40 shards have results, it waits for 5 s.
@@ -55,7 +56,7 @@ type cadence struct {
 	commitWrote bool
 	// interval is the commit interval in ns, before it is made longer for many sinks.
 	interval int64
-	// samplesLeft is how many values exact quantiles still kept after the last commit.
+	// samplesLeft is how many samples the open windows still kept after the last commit.
 	samplesLeft int64
 }
 
@@ -83,8 +84,9 @@ func (c *cadence) startInterval(now int64) {
 	if c.commitBeganAt == stream.None {
 		return
 	}
+	// A commit of offsets alone does not show what one with results costs.
 	if c.commitWrote {
-		duration := now - c.commitBeganAt
+		duration := now - c.commitBeganAt // This includes the wait of the poll, so it errs on the long side.
 		c.interval = min(max(intervalFactor*duration, minInterval), maxInterval)
 	}
 	c.lastCommitAt = now
@@ -102,7 +104,8 @@ func (size *Size) shouldCommit() bool {
 		c.pendingSince = size.now
 	}
 
-	// A new partition is urgent because it is not read before the offset where it begins is committed.
+	// A new partition is urgent because it is not read before the offset where it begins is committed. allRead says
+	// that a bounded run has read everything.
 	urgent := size.pending.hasNewPartition || size.enoughPending() || size.freesEnoughSamples() || size.allRead()
 	if urgent {
 		return true
@@ -131,7 +134,8 @@ func (size *Size) enoughPending() bool {
 	pending := &size.pending
 	cost := int(size.costFactor())
 
-	// The weight says how many times the usual memory a result takes because its records are wide.
+	// Urgent is a quarter of the results that a commit usually takes. The weight says how many times the usual memory a
+	// result takes because its records are wide.
 	worthACommit := max(size.plan.Urgent()*cost/size.store.Weight(), 1)
 	if pending.results+pending.deadLetters >= min(worthACommit, size.maxResults()) {
 		return true
@@ -143,8 +147,8 @@ func (size *Size) enoughPending() bool {
 	return pending.states > 0 && size.store.Share(pending.states) >= enoughStates
 }
 
-// maxResults returns roughly how many results one commit takes. That is the plan's limit, or the client's if it has a
-// lower one.
+// maxResults returns roughly how many results one commit takes. That is the plan's limit, which is lower for wide
+// results. Under a broker quota the client may report a lower one in resultLimit, where 0 means none.
 func (size *Size) maxResults() int {
 	if size.resultLimit > 0 {
 		return min(size.resultLimit, size.store.MostResults())
@@ -152,9 +156,9 @@ func (size *Size) maxResults() int {
 	return size.store.MostResults()
 }
 
-// costFactor returns how many times more results, or time, than usual it takes to make a commit worth its cost. A commit
-// costs more when it writes to many sinks, so the factor is 1 for every eight shards with results, and at least 1. It
-// doubles while the broker is completing the last transaction.
+// costFactor returns how many times more results, or time, than usual it takes to make a commit worth its cost. A
+// commit costs more when it writes to many sinks, so the factor is 1 for every eight shards with results, and at
+// least 1. It doubles while the broker is completing the last transaction.
 func (size *Size) costFactor() int64 {
 	factor := max(int64(size.pending.shardsWithResults/8), 1)
 	if size.brokerBusy {
@@ -168,8 +172,8 @@ func (size *Size) commitInterval() int64 {
 	return max(size.cadence.interval, minInterval*size.costFactor())
 }
 
-// freesEnoughSamples reports whether a commit is urgent because it would free many of the values that exact quantiles
-// keep: 1/24 of max_samples, or 1/12 while the broker is completing the last transaction.
+// freesEnoughSamples reports whether a commit is urgent because it would free many samples: 1/24 of max_samples, or
+// 1/12 while the broker is completing the last transaction.
 func (size *Size) freesEnoughSamples() bool {
 	store := size.store
 	if store.Samples == 0 || size.pending.results == 0 {
@@ -180,7 +184,8 @@ func (size *Size) freesEnoughSamples() bool {
 		enough *= 2
 	}
 
-	// If all group states keep the same number of values, a commit frees Samples * pending.states / Held of them.
+	// If all group states keep the same number of values, a commit frees Samples * pending.states / Held of them. Held
+	// counts the group states of all open windows.
 	if float64(store.Samples)*float64(size.pending.states) >= float64(store.Held)*float64(enough) {
 		return true
 	}
@@ -194,7 +199,8 @@ func (size *Size) freesEnoughSamples() bool {
 // maxDelay returns how long results wait for others, in ns. Live results wait a moment, and those of a backlog a whole
 // commit interval. Dead letters wait as long as the results of their shard would.
 func (size *Size) maxDelay() int64 {
-	// These are floats so that they cannot overflow. If closedThrough is None, the lag is that of a backlog.
+	// These are floats so that they cannot overflow. closedThrough is the latest of the shards in which something
+	// waits. If it is None, the lag is that of a backlog.
 	lag := float64(size.now) - float64(size.pending.closedThrough)
 	lagOfBacklog := float64(backlogLag) + float64(size.plan.Grace) + float64(size.plan.Idle)
 	if lag < lagOfBacklog {

@@ -11,7 +11,8 @@ import (
 //
 // Functions such as increase and integral need the last sample of each counter or gauge from before their window. With
 // window.empty, a group that has fallen silent still gets results for max_gap. Both come from the series state, or
-// carry, which one window hands to the next. The keeper stores it (keeper.go).
+// carry, which one window hands to the next. The keeper stores it (keeper.go). Its table has the last samples, and
+// changes to it are provisional until their commit has succeeded.
 //
 // A shard is the set of partitions whose records are aggregated together. Its windows are closed, and wait for a
 // commit, if they end by the event time closed-through. They are final if they end by committed-through. A checkpoint
@@ -48,12 +49,15 @@ func (k *carrying) restore(p *partition, pos checkpoint.Position) {
 // section returns the part of a checkpoint that points to the carry in the state topic, as the commit that is being
 // made leaves it. It is the same for all partitions of the shard.
 func (k *carrying) section(*partition, int64) (checkpoint.Section, string) {
+	// The mark identifies the spec that the carry belongs to. First is the event time since which the table has seen
+	// all samples of counters, which a backfill needs too.
 	data := checkpoint.CarrySection(k.shard.plan.CarryMark, k.keeper.nextChain.Pointer, k.keeper.table.First())
 	return checkpoint.SectionCarry, data
 }
 
 // waiting estimates how many results wait for a commit, and how many group states the commit frees. With window.empty,
 // windows without records have results too. Their number is an upper bound: one for each series in each closed window.
+// The estimate serves to decide when a commit is due.
 func (k *carrying) waiting() (results, states int) {
 	s := k.shard
 	results, states = k.clockKind.waiting()
@@ -70,6 +74,7 @@ func (k *carrying) waiting() (results, states int) {
 		return results, states // Even the newest sample is at least max_gap before that window.
 	}
 	advance := uint64(s.plan.FirstEnd(start) - start) // the time from one window to the next
+	// One commit takes about MaxResults results, so further windows need not be counted.
 	closedWindows := min(uint64(committableThrough-s.committedThrough)/advance, uint64(s.plan.MaxResults))
 	emptyResults := int(max(closedWindows, 1)) * max(len(k.keeper.table.Series()), 1)
 	return max(results, emptyResults), states
@@ -78,7 +83,7 @@ func (k *carrying) waiting() (results, states int) {
 // emit lists the results of the closed windows as clockKind.emit does, and provisionally moves the carry past them.
 func (k *carrying) emit(e windows.Emission, maxResults int) (results []stream.Result, through int64, all bool) {
 	k.keeper.table.Discard() // The table may still have the changes of a commit that was aborted.
-	e.Carry = k.keeper.table
+	e.Carry = k.keeper.table // Listing a window reads the last samples from here, and replaces them.
 	return k.clockKind.emit(e, maxResults)
 }
 
@@ -110,7 +115,8 @@ func (k *carrying) drop(p *partition) {
 }
 
 // lastEnd returns the end of the last window that has to close if a partition brings no more records, or None. Usually
-// that is the last window with records of the partition.
+// that is the last window with records of the partition. Silence and --close-open close windows up to there, and no
+// further.
 //
 // With window.empty, its groups get results for max_gap longer, so closed-through follows the clock that far while all
 // partitions are silent. A bounded run (--until-end) is an exception: its results end with the last window that has a

@@ -74,7 +74,8 @@ type Fetch struct {
 	// Busy is set if a commit would have to wait until the broker has completed the previous one, which takes a few
 	// seconds at most.
 	Busy bool
-	// Most is roughly how many results a commit may have. If it is 0, only the plan's limit applies.
+	// Most is roughly how many results a commit may have. The client sets it under a broker quota. If it is 0, only the
+	// plan's limit applies.
 	Most int
 	// Events are the changes of the assignment. They happened before the poll, so they are applied first.
 	Events []Event

@@ -10,9 +10,11 @@ import (
 // kind, whose comments in kind.go say more about their parameters.
 //
 // A shard is the set of partitions whose records are aggregated together. A pane is a stretch of event time that no
-// window boundary divides, and is identified by its start. The windows that end at or before the event time
-// committed-through are final. Those that end after it and by closed-through are closed, and their results wait for a
-// commit. The parameter firstReading is false for records that are only read again to rebuild the open windows.
+// window boundary divides, and is identified by its start. plan.Pane gives the pane of an event time, and FirstEnd and
+// LastEnd give the ends of the first and the last window of a pane. A row is one object of a record. A group state is
+// what one group holds in one pane of one partition. The windows that end at or before the event time committed-through
+// are final. Those that end after it and by closed-through are closed, and their results wait for a commit. The
+// parameter firstReading is false for records that are only read again to rebuild the open windows.
 
 // clockKind is the kind of windows whose boundaries are fixed in advance by stream.Windows, whatever the records are.
 // It does not read a clock. The other kinds embed it, and replace the methods that differ.
@@ -31,8 +33,8 @@ func (k clockKind) applyRun(
 	return next, largest, err
 }
 
-// placeRecord lists the given rows of a record with their panes in r.passing, and counts the late ones in r.finalEnd. The
-// caller then sorts the list by pane, which puts the late rows first.
+// placeRecord lists the given rows of a record with their panes in r.passing, and counts the late ones in r.finalEnd.
+// The caller then sorts the list by pane, which puts the late rows first.
 func (k clockKind) placeRecord(_ *partition, b *stream.Batch, r *record, rows windows.Selection, _ int64, _ bool) {
 	s := k.shard
 	for i := range rows.Length() {
@@ -45,8 +47,9 @@ func (k clockKind) placeRecord(_ *partition, b *stream.Batch, r *record, rows wi
 	}
 }
 
-// applyRecord checks a placed record against max_groups, and queues the rows that count to be accumulated. These come
-// after the late and the refused ones in r.passing.
+// applyRecord checks a placed record against max_groups, and queues the rows that count to be accumulated. r.passing
+// begins with the late rows, up to finalEnd, and with the refused ones, up to refusedEnd. The rows that count come
+// after both.
 func (k clockKind) applyRecord(p *partition, b *stream.Batch, r *record, firstReading bool) {
 	s := k.shard
 	s.checkGroupLimits(p, b, r)
@@ -124,7 +127,7 @@ func (k clockKind) lastEnd(p *partition) int64 { return p.End(k.shard.plan.Windo
 // reach returns the length of the longest window, in ns.
 func (k clockKind) reach() int64 { return k.shard.plan.MaxSpan() }
 
-// countSamples returns how many values exact quantiles keep in the panes that begin at or before the event time
+// countSamples returns how many values count against max_samples in the panes that begin at or before the event time
 // watermark, and how many windows that are not final have such a pane.
 func (k clockKind) countSamples(watermark int64) (values int64, windowCount int) {
 	return k.shard.store.CountSamples(k.shard.panes, watermark, k.shard.committedThrough)

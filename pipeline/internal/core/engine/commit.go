@@ -7,8 +7,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
-// This file has the client run transactions, and updates the worker's state once one has succeeded. Until then no window
-// is dropped and no count is reported, so an aborted commit can simply be built again.
+// This file has the client run transactions, and updates the worker's state once one has succeeded. Until then no
+// window is dropped and no count is reported, so an aborted commit can simply be built again.
 //
 // A shard is the set of partitions whose records are aggregated together. Its windows are final up to the event time
 // committed-through, and it is blocked while its sink refuses results. A transaction has the results of one window size
@@ -74,7 +74,7 @@ func (w *Worker) commit(size *Size) error {
 			due = false
 		case refusedBySink:
 			due = true // The other shards commit at once, without those that are now blocked.
-		case committed:
+		case committed: // leftSomeOut says that some offsets did not fit into the transaction.
 			due = size.builder.leftSomeOut || size.shouldCommitAgain()
 		}
 	}
@@ -83,7 +83,7 @@ func (w *Worker) commit(size *Size) error {
 
 // transact runs one transaction with the shards of a size that are ready, and applies its outcome.
 func (w *Worker) transact(size *Size) (commitStatus, error) {
-	c, err := size.build(nil)
+	c, err := size.build(nil) // nil stands for all shards that are ready.
 	if err != nil {
 		return nothingToCommit, err
 	}
@@ -102,22 +102,26 @@ func (w *Worker) transact(size *Size) (commitStatus, error) {
 }
 
 // send completes a commit that a size has built, and has the client run it. If it succeeds, send updates the other
-// sizes, and the caller has to call applyCommitted for this one.
+// sizes, and the caller has to call applyCommitted for this one. That is left to the caller because a retry has to
+// unblock its shard first.
 //
 // otherWork is false if the run is bounded, as under --until-end, and has nothing left to do but to retry blocked
 // shards. A refusal then counts as the shard's last try.
 func (w *Worker) send(size *Size, c *Commit, otherWork bool) (commitStatus, error) {
+	// With rollups, the metadata of each offset has to hold the checkpoints of all sizes.
 	if err := w.addOtherSizes(size, c); err != nil {
 		return nothingToCommit, err
 	}
 	w.addDeadLetters(size, c)
-	c.Rollup = size != w.firstSize()
+	c.Rollup = size != w.firstSize() // Such commits are left out of the delay that the status shows.
 
 	succeeded, err := w.handOver(size, c)
 	var refused *Refused
 	switch {
 	case errors.Is(err, ErrOffsetsRefused):
-		size.offsetLimit.noteRefused(size.builder.offsetBytes) // The next attempt has fewer offsets.
+		// The offsets may be too large for one batch of __consumer_offsets, so the next attempt takes half as many
+		// bytes.
+		size.offsetLimit.noteRefused(size.builder.offsetBytes)
 		return aborted, nil
 	case errors.As(err, &refused):
 		return refusedBySink, w.blockRefused(size, refused, otherWork)
@@ -125,8 +129,11 @@ func (w *Worker) send(size *Size, c *Commit, otherWork bool) (commitStatus, erro
 		return aborted, err
 	}
 
+	// A lowered limit slowly grows back to MaxOffsets, which is in bytes.
 	size.offsetLimit.noteAccepted(size.builder.offsetBytes, size.plan.MaxOffsets)
-	w.brokerBusy = true // The broker completes the transaction in the background, until a poll says otherwise.
+	// The broker completes the transaction in the background, until a poll says otherwise. Commits that are not urgent
+	// wait for that.
+	w.brokerBusy = true
 	w.applyCommittedToOtherSizes(size)
 	return committed, nil
 }
@@ -136,7 +143,7 @@ func (w *Worker) send(size *Size, c *Commit, otherWork bool) (commitStatus, erro
 func (w *Worker) addDeadLetters(size *Size, c *Commit) {
 	for _, part := range size.builder.parts {
 		for _, p := range part.partitions {
-			c.DeadLetters = append(c.DeadLetters, w.deadLetters(p)...)
+			c.DeadLetters = append(c.DeadLetters, w.deadLetters(p)...) // A record gets one for all sizes.
 		}
 	}
 }
@@ -158,15 +165,17 @@ func (w *Worker) handOver(size *Size, c *Commit) (succeeded bool, err error) {
 func (size *Size) applyCommitted() {
 	for _, part := range size.builder.parts {
 		s := part.shard
-		s.raiseCommittedThrough(part.committingThrough)
+		s.raiseCommittedThrough(part.committingThrough) // This also drops the windows that are now final.
 		for _, p := range part.partitions {
 			size.applyCommittedOffset(s, p)
 		}
 		if part.hasPartials {
+			// The commit had partial results of open windows, which need not be written again.
 			s.wrotePartials(size.now)
 		}
 		s.pending = s.pendingWork()
 	}
+	// The growth of the values that count against max_samples is measured from here, and can make a commit urgent.
 	size.cadence.samplesLeft = size.store.Samples
 	size.sumPending()
 }
@@ -176,19 +185,23 @@ func (size *Size) applyCommitted() {
 func (size *Size) applyCommittedOffset(s *shard, p *partition) {
 	isFirstCommit := p.lastCommit.offset == stream.None
 	if isFirstCommit {
-		s.basis.counted = false // The shard may now have one more topic with commits (basis.go).
+		// The shard counts its topics with commits, to notice when one has left (basis.go). It may now have one more.
+		s.basis.counted = false
 	}
+	// An own commit is not repeated until the offset, committed-through or something else in the checkpoint changes.
 	p.lastCommit = knownCommit{offset: p.offsets.applied, own: true, committedThrough: s.committedThrough}
 	p.offsets.committed = p.offsets.applied
 	p.uncommitted.deadLetters = nil
-	p.snapshot.uncommitted = false
-	p.pruneReplayState(s.kind.replayFrom(p, s.committedThrough))
+	p.snapshot.uncommitted = false // A commit now covers the latest snapshot of the open windows.
+	// The next owner rebuilds the open windows from this offset on, so what only earlier records needed can go.
+	replayOffset := s.kind.replayFrom(p, s.committedThrough)
+	p.pruneReplayState(replayOffset)
 
-	total := size.totals[p.ID]
+	total := size.totals[p.ID] // The ID has both the topic and the number of the partition.
 	total.Add(p.uncommitted.counts)
 	size.totals[p.ID] = total
 	p.uncommitted.counts = Counts{}
-	if p.uncommitted.losses != nil {
+	if p.uncommitted.losses != nil { // Losses are the records that are in no result, by reason.
 		size.losses.Add(p.uncommitted.losses)
 		p.uncommitted.losses = nil
 	}

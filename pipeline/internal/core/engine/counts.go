@@ -2,12 +2,12 @@ package engine
 
 // This file counts the outcomes of records and of their rows.
 //
-// A row is one object of a record. Most records are one row, so only rows are counted as they are applied. A record with
-// several rows also notes how the two counts differ, and the counts of records are derived from that.
+// A row is one object of a record. Most records are one row, so only rows are counted as they are applied. A record
+// with several rows also notes how the two counts differ, and the counts of records are derived from that.
 //
 // For example, take a record with three objects, of which two are aggregated and where filters one out. It adds 2 to
-// Aggregated, 1 to Filtered, and 2 to Further. The record as a whole counts as aggregated, so Extra gets 1 aggregated and
-// 1 filtered. Then Rows has 2 aggregated and 1 filtered, Records has 1 aggregated, and Offsets is 1.
+// Aggregated, 1 to Filtered, and 2 to Further. The record as a whole counts as aggregated, so Extra gets 1 aggregated
+// and 1 filtered. Then Rows has 2 aggregated and 1 filtered, Records has 1 aggregated, and Offsets is 1.
 //
 // A window is final once it has been committed. A span is a window that a record of another topic declares.
 
@@ -29,15 +29,16 @@ type Counts struct {
 	Tombstones  int64 // the part of Other that is records without a value
 
 	// Early is how many records are counted although the offset has not passed them, because an earlier record still
-	// waits for its span. It falls when the offset passes them, which may happen in another process.
+	// waits for its span. It gets +1 when such a record is applied, and -1 when the offset passes it. That may happen
+	// in a later commit or in another process, so Early can be negative. The offset has moved by Offsets() - Early.
 	Early int64
 
 	// Extra says, for each outcome, how many more rows than records have it.
 	Extra Fates
 }
 
-// Fates counts the outcomes of records or of rows. Each of them is in exactly one field, apart from LatePartial. The name
-// is released, so it stays.
+// Fates counts the outcomes of records or of rows. Each of them is in exactly one field, apart from LatePartial. The
+// name is released, so it stays.
 type Fates struct {
 	Aggregated int64 // it is in at least one window
 	Filtered   int64 // where was false or missing
@@ -53,7 +54,7 @@ type Fates struct {
 	LatePartial int64 // the part of Aggregated that was late for some of its windows
 }
 
-// Add adds other to c.
+// Add adds other to c, such as the counts of a commit to the totals of its partition.
 func (c *Counts) Add(other Counts) {
 	c.addOutcomes(other.outcomes())
 	c.Further += other.Further
@@ -116,8 +117,8 @@ func (c *Counts) addOutcomes(f Fates) {
 // countRecord counts one record and its rows. refused has the rows that were refused, which are Bad or Skipped as
 // on_error says, and rows has all others. It does not change Further, which is counted once for each batch.
 //
-// A record with refused rows has their outcome. Any other record has the outcome of the row that got furthest on its way
-// into a window.
+// A record with refused rows has their outcome. Any other record has the outcome of the row that got furthest on its
+// way into a window.
 func (c *Counts) countRecord(rows, refused Fates) {
 	var record Fates
 	switch {

@@ -21,7 +21,8 @@ import (
 // next one reads the records again. A span [29, 35) would have missed nothing.
 //
 // A shard is the set of partitions whose records are aggregated together. Its spans are final if they end by the event
-// time committed-through.
+// time committed-through. The gate of a shard has a hold for each partition, whose state has Settled and is stored with
+// the partition's commit.
 
 // ErrLookBack ends a membership that has applied records of a span before it knew the span.
 var ErrLookBack = errors.New("a span was declared after its records had been read: " +
@@ -66,6 +67,8 @@ func (size *Size) takeSpans(news spans.News) error {
 			}
 		}
 	}
+	// Take gives each declaration an outcome, its entry. It reports those that end by lastWrittenEnd as too late, since
+	// spans are written in the order of their ends.
 	added := declared.Take(news, size.now, lastWrittenEnd)
 	declared.horizon = declared.Horizon()
 	declared.entries = append(declared.entries, declared.Entries()...)
@@ -77,6 +80,8 @@ func (size *Size) takeSpans(news spans.News) error {
 	}
 
 	declared.committedThrough = leastCommitted
+	// Forget drops the spans that end more than window.wait before this time. Later ones are kept to tell a repeated
+	// declaration from a late one.
 	declared.Forget(leastCommitted)
 	if declared.Len() > maxSpans {
 		return stream.Stopf("more than %d spans wait for their records: "+
@@ -92,7 +97,8 @@ func (size *Size) committedThroughRange() (least, lastWrittenEnd int64) {
 	lastWrittenEnd = stream.None
 	for _, s := range size.shards {
 		least = min(least, s.committedThrough)
-		// Otherwise committed-through is only the time up to which spans are skipped, and not the end of one.
+		// A shard skips the spans that began before reading did. Until it has written one, its committed-through is
+		// only the time up to which they are skipped, and not the end of a span.
 		if s.committedThrough > s.skippedThrough() {
 			lastWrittenEnd = max(lastWrittenEnd, s.committedThrough)
 		}
@@ -100,7 +106,8 @@ func (size *Size) committedThroughRange() (least, lastWrittenEnd int64) {
 	return least, lastWrittenEnd
 }
 
-// SpanEntries returns the outcomes of the records that have come from the topic of spans since the last call.
+// SpanEntries returns the outcomes of the records that have come from the topic of spans since the last call. The
+// worker's owner counts them, and warns of the spans that are lost.
 func SpanEntries(w *Worker) []spans.Entry {
 	declared := &w.firstSize().declared
 	entries := declared.entries
@@ -113,7 +120,8 @@ func SpanEntries(w *Worker) []spans.Entry {
 // may differ in a span that has just been declared.
 //
 // The spans are compared by their digest, a checksum of those that are open and begin before Settled. A partition that
-// has just been assigned has that digest from its last commit. For the others it is computed from oldLedger.
+// has just been assigned has that digest from its last commit. For the others it is computed from oldLedger. oldLedger
+// is nil at the first assignment, when all partitions are new.
 func (g *gate) adoptLedger(oldLedger *spans.Ledger) (agrees bool) {
 	g.shard.resetClosedThrough() // The spans that wait for a commit were closed by the horizon of the old ledger.
 	for _, h := range g.holds {

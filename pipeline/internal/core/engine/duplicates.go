@@ -37,7 +37,9 @@ import (
 // schema id, because it may count when it is sent again. So that a replay refuses the same records, max_future is
 // checked against ticks, which are rounded clock readings that the checkpoint stores (tick.go).
 //
-// Times and durations are in ns. "Passing" rows are here those that pass the filter, whether they are duplicates or not.
+// Times and durations are in ns. "Passing" rows are here those that pass the filter, whether they are duplicates or
+// not. Records below offsets.committed are replayed, and offsets.applied is the offset of the next record that a size
+// applies. The gate of spans holds records back until another topic has declared their windows (gate.go).
 
 // dedupWork is the working memory with which a worker finds duplicates. The fields from inSizes to recordRows describe
 // the batch that is being checked, and are reused for the next one.
@@ -105,14 +107,14 @@ func (w *Worker) findDuplicates(fetch *Fetch) error {
 		if inSizes == nil {
 			continue // The partition was taken away after these records had been fetched.
 		}
-		p := inSizes[0]
+		p := inSizes[0] // Any size would do, since they share the deduplicator.
 		if p.dedup.shared == nil {
 			continue // Its source has no unique.
 		}
 		if !p.flow.resumed {
 			continue // This assignment has not asked for records yet, so the sizes will refuse the batch.
 		}
-		p.cutAtBound(b)
+		p.cutAtBound(b) // A run under --until-end ignores the records that were written after its start.
 		w.checkBatch(p, b)
 		furthestBehind := slices.MinFunc(inSizes, byAppliedOffset)
 		p.dedup.shared.listDuplicates(b, furthestBehind.offsets.applied)
@@ -147,7 +149,7 @@ func (w *Worker) checkBatch(p *partition, b *stream.Batch) {
 	}
 	work.batch = stream.Batch{} // The memory of the batch belongs to the client.
 	dedup.nextOffset = max(dedup.nextOffset, b.Next)
-	dedup.Advance(dedup.nextOffset)
+	dedup.Advance(dedup.nextOffset) // If that completes a block, the deduplicator's time moves on.
 }
 
 // beginBatch makes b the batch that is being checked, and evaluates its derived fields and its filter.
@@ -214,7 +216,7 @@ func (w *Worker) checkRecord(p *partition, b *stream.Batch, from, to int, timeLi
 	dedup := p.dedup.shared
 	offset := b.Offsets[from]
 	recordTime, anyRowPasses := work.recordTime(from, to)
-	dedup.Advance(offset)
+	dedup.Advance(offset) // If the record begins a new block, the deduplicator's time moves on first.
 
 	tooFarAhead := recordTime > timeLimit
 	// A backfill takes the time away from a record that a later one replaces, so that the later one is no duplicate.
@@ -229,7 +231,8 @@ func (w *Worker) checkRecord(p *partition, b *stream.Batch, from, to int, timeLi
 		return
 	}
 
-	// Filtered records are noted too, because the deduplicator's time has to move on even if no record passes.
+	// Filtered records are noted too, because the deduplicator's time has to move on even if no record passes. If
+	// enough records of a block pass, only these decide on it.
 	dedup.Note(recordTime, anyRowPasses)
 	if !anyRowPasses {
 		return
@@ -307,7 +310,7 @@ func (d *dedupWork) refusedForSchema(row int) bool {
 }
 
 // checkRow gets the deduplicator's verdict on a row, and notes the row if it is a duplicate or unchecked. firstRow is
-// the index in the batch at which its record begins.
+// the index in the batch at which its record begins. The unchecked rows are only counted, for a warning.
 func (w *Worker) checkRow(p *partition, b *stream.Batch, firstRow int, r identifiedRow) {
 	dedup := p.dedup.shared
 	offset := b.Offsets[firstRow]
@@ -332,6 +335,7 @@ func (w *Worker) checkRow(p *partition, b *stream.Batch, firstRow int, r identif
 func (w *Worker) wouldCount(id stream.Partition, eventTime int64) bool {
 	return slices.ContainsFunc(w.sizes, func(size *Size) bool {
 		s, p := size.find(id)
+		// Revise is a duration, and 0 without updates.revise. The windows that end by lateThrough are closed.
 		lastWindowEnd := size.plan.LastEnd(size.plan.Pane(eventTime))
 		return lastWindowEnd+int64(size.plan.Spec.Updates.Revise) > s.kind.lateThrough(p)
 	})
@@ -349,7 +353,7 @@ func (d *deduplicator) listDuplicates(b *stream.Batch, appliedOffset int64) {
 	inRange := d.duplicates[d.duplicatesBefore(b.Offsets[0]):d.duplicatesBefore(b.Next)]
 	for _, duplicate := range inRange {
 		firstRow, _ := slices.BinarySearch(b.Offsets, duplicate.offset)
-		row := firstRow + duplicate.nth
+		row := firstRow + duplicate.nth // nth is the index of the row within its record.
 		// The duplicate may have been found in an earlier batch, so this one is not certain to have its row.
 		isInBatch := row < len(b.Offsets) && b.Offsets[row] == duplicate.offset
 		if isInBatch {

@@ -12,8 +12,8 @@ import (
 // Committing-through is what committed-through will be if the commit succeeds.
 
 // emit lists the results of the closed windows in the order of their ends, and returns the committing-through of a
-// commit that holds them. Once it has maxResults, it begins no further window, and the rest waits for the next commit. A
-// window is never divided between commits, so there may be more results than maxResults.
+// commit that holds them. Once it has maxResults, it begins no further window, and the rest waits for the next commit.
+// A window is never divided between commits, so there may be more results than maxResults.
 func (s *shard) emit(maxResults int) (results []stream.Result, committingThrough int64) {
 	results, listedThrough, listedAll := s.kind.emit(s.emission(), maxResults)
 	if listedAll {
@@ -23,7 +23,8 @@ func (s *shard) emit(maxResults int) (results []stream.Result, committingThrough
 	return results, listedThrough
 }
 
-// emission returns what all results of the shard have in common.
+// emission returns what all results of the shard have in common: the sink topic, the record key of results without a
+// group, and the fields that each source has had so far.
 func (s *shard) emission() windows.Emission {
 	e := windows.Emission{Sink: s.sink, Key: s.resultKey(), Fields: s.fields}
 	if s.plan.ByPartition() { // Under shard: partition, each result names the one partition that it comes from.
@@ -33,10 +34,10 @@ func (s *shard) emission() windows.Emission {
 }
 
 // committableThrough returns the committing-through of a commit that holds all closed windows. It is never less than
-// committed-through. It can be less than closed-through, because the kind of windows rounds that down, usually to the end
-// of a window.
+// committed-through. It can be less than closed-through, because the kind of windows rounds that down, usually to the
+// end of a window.
 func (s *shard) committableThrough() int64 {
-	if s.closedThrough == stream.None {
+	if s.closedThrough == stream.None { // No window is closed or final yet.
 		return s.committedThrough
 	}
 	return max(s.committedThrough, s.kind.committableThrough())
@@ -45,7 +46,7 @@ func (s *shard) committableThrough() int64 {
 // resultKey returns the Kafka record key of results that have no group. It is the name of their source topic, or the id
 // of the pipeline if several topics may share the sink.
 func (s *shard) resultKey() string {
-	if s.plan.OneSink() {
+	if s.plan.OneSink() { // sink.topic has no {topic} in it.
 		return s.plan.Spec.Identity()
 	}
 	return s.partitions[0].ID.Topic

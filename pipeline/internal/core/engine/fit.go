@@ -28,14 +28,15 @@ import (
 // may have had too many offsets, so the next commits have fewer.
 var ErrOffsetsRefused = errors.New("the broker refuses the offsets of a commit, and does not say why")
 
-// offsetLimit limits the size of a commit's offsets. It starts at the plan's limit, and adapts to what the broker takes.
+// offsetLimit limits the size of a commit's offsets. It starts at the plan's limit, and adapts to what the broker
+// takes.
 type offsetLimit struct {
 	bytes   int // the limit, as partition.offsetSize estimates sizes
 	commits int // how many commits have succeeded since offsets were last refused
 }
 
-// regainAfter is the number of successful commits after which the limit is doubled again, because a refusal may have had
-// another cause than the size.
+// regainAfter is the number of successful commits after which the limit is doubled again, because a refusal may have
+// had another cause than the size.
 const regainAfter = 1000
 
 // noteRefused sets the limit to half of the bytes of offsets that the broker has refused.
@@ -65,9 +66,9 @@ func (p *partition) offsetSize() int {
 		snapshotSize*snapshots + tickSize*len(p.replay.ticks) + leadSize*len(p.replay.leads)
 }
 
-// hasUncommittedOffset reports whether the partition needs a commit even if committed-through stays the same. That is so
-// if its offset has moved, if it has a new snapshot, or if the broker's commit is not known to be the one that this
-// worker would make.
+// hasUncommittedOffset reports whether the partition needs a commit even if committed-through stays the same. That is
+// so if its offset has moved, if it has a new snapshot of its open windows, or if the broker's commit is not known to
+// be the one that this worker would make (own).
 func (p *partition) hasUncommittedOffset() bool {
 	return !p.lastCommit.own || p.lastCommit.offset != p.offsets.applied || p.snapshot.uncommitted
 }
@@ -108,7 +109,8 @@ func (s *shard) fitOffsets(freeBytes int, hasOtherShards bool, chosen []*partiti
 		}
 	}
 
-	// The other partitions need a commit only if their checkpoints lack the new committed-through.
+	// The other partitions need a commit only if their checkpoints lack the new committed-through, which is that of a
+	// commit with all closed windows.
 	committable := s.committableThrough()
 	for _, p := range s.partitions {
 		needsOnlyTime := !p.hasUncommittedOffset() && p.lastCommit.committedThrough != committable

@@ -46,6 +46,10 @@ import (
 // accumulators of a span. max_future refuses the rows whose event time is beyond a limit that follows the clock. A
 // bounded run, such as one under --until-end, reads each partition only up to where it ended at the start. Times are in
 // ns, and are event times, except for runStartedAt and each parameter now.
+//
+// A partition has three offsets, each of which is that of the next record: offsets.committed, offsets.applied, and
+// offsets.lookedAhead, the furthest that the gate has looked. reachedOffset is the larger of the last two. A checkpoint
+// is the metadata of the committed offset.
 
 // gate decides when the records of one shard are applied.
 type gate struct {
@@ -90,7 +94,8 @@ type hold struct {
 	paused bool
 }
 
-// restore creates the hold of a partition that has just been assigned, from its last commit.
+// restore creates the hold of a partition that has just been assigned, from its last commit. In the checkpoint, Closed
+// is committed-through.
 func (g *gate) restore(p *partition, pos checkpoint.Position) {
 	h := &hold{
 		state:             pos.Checkpoint.Spans(),
@@ -104,10 +109,10 @@ func (g *gate) restore(p *partition, pos checkpoint.Position) {
 	}
 	isBoundedRun := pos.Stop != stream.None
 	if isBoundedRun {
-		h.runStartedAt = pos.End.Asked
+		h.runStartedAt = pos.End.Asked // The run asked for the end of the partition when it started.
 	}
 	for _, run := range h.state.Early {
-		h.earlyEndOffset = max(h.earlyEndOffset, run.Offset)
+		h.earlyEndOffset = max(h.earlyEndOffset, run.Offset) // A run has only records below its Offset.
 	}
 	g.holds[p] = h
 }
@@ -126,7 +131,7 @@ func (g *gate) horizon(p *partition) int64 {
 func (g *gate) completeFrom() int64 {
 	from := int64(stream.None)
 	for _, h := range g.holds {
-		from = max(from, h.state.Whole)
+		from = max(from, h.state.Whole) // Whole is that time for one partition.
 	}
 	return from
 }
@@ -178,7 +183,7 @@ func (g *gate) applyUntilHeld(p *partition, b *stream.Batch, now int64) error {
 	g.passEarly(p, &head)
 	err := g.shard.applyBatch(p, &head, now)
 	h.nextOffset = p.offsets.applied
-	h.earlyInPanes = h.earlyInPanes.From(p.offsets.applied)
+	h.earlyInPanes = h.earlyInPanes.From(p.offsets.applied) // From drops the early records that the offset has passed.
 	return err
 }
 
@@ -190,7 +195,8 @@ func (g *gate) firstHeld(p *partition, b *stream.Batch, now int64) int64 {
 	if from == len(b.Offsets) {
 		return b.Next
 	}
-	// The tick is the clock reading from which timeLimit computes the limit of max_future.
+	// The tick is the clock reading from which timeLimit computes the limit of max_future. The argument false forbids
+	// raising the last tick in place of adding a new one.
 	p.updateTick(b.Offsets[from], now, g.shard.plan.MaxFuture, false)
 	for i := from; i < len(b.Offsets); i++ {
 		if b.Times[i] < horizon {
@@ -215,9 +221,10 @@ func (g *gate) lookAhead(p *partition, b *stream.Batch, now int64) error {
 		// Spans may have closed without this partition while it was idle, so they open again for its records.
 		p.idle.notWaitedFor = false
 		s.resetClosedThrough()
-		s.noteSilence(p, b, now)
+		s.noteSilence(p, b, now) // This only serves the advice in warnings about late records.
 	}
 	progressBefore := p.progress
+	// The limit of max_future only rises, so that of the last offset is the highest in the batch.
 	timeLimit, _ := p.timeLimit(b.Next-1, s.plan.MaxFuture)
 	if err := g.applyEarlyOrWait(p, b, timeLimit); err != nil {
 		return err
@@ -228,7 +235,7 @@ func (g *gate) lookAhead(p *partition, b *stream.Batch, now int64) error {
 
 	firstNewOffset := max(h.nextOffset, p.offsets.lookedAhead)
 	g.noteEventTimes(p, b, firstNewOffset, timeLimit, now)
-	s.noteProgress(p, &progressBefore, b, now)
+	s.noteProgress(p, &progressBefore, b, now) // If event time has moved on, the idle timeout starts again.
 	h.nextOffset = b.Next
 	p.offsets.lookedAhead = max(p.offsets.lookedAhead, b.Next)
 	if p.bounded() {
@@ -243,6 +250,7 @@ func (g *gate) lookAhead(p *partition, b *stream.Batch, now int64) error {
 func (g *gate) applyEarlyOrWait(p *partition, b *stream.Batch, timeLimit int64) error {
 	h := g.holds[p]
 	horizon := g.horizon(p)
+	// b.Bad has the records without rows. Unknown marks those whose schema id the registry does not know.
 	if !h.hasUnknownSchema {
 		h.hasUnknownSchema = slices.ContainsFunc(b.Bad, func(r stream.BadRecord) bool {
 			return r.Unknown && r.Offset >= h.nextOffset
@@ -299,7 +307,7 @@ func (g *gate) earlyRun(h *hold, offset, latestTime, horizon int64) (run spans.R
 func (g *gate) applyEarly(p *partition, b *stream.Batch, from, to int, run spans.Run) error {
 	s := g.shard
 	h := g.holds[p]
-	s.noteFields(p, b.Fields)
+	s.noteFields(p, b.Fields) // The shard's results need the fields that its sources have had so far.
 	countedByEarlierOwner := h.state.Early.Has(b.Offsets[from], slices.Max(b.Times[from:to]))
 	if !countedByEarlierOwner {
 		p.countEarly(b, from, 1)
@@ -322,7 +330,8 @@ func (g *gate) applyEarly(p *partition, b *stream.Batch, from, to int, run spans
 }
 
 // passEarly is called just before the applied offset passes the records of a batch. Those that were counted early are
-// then no longer ahead of the offset, so it takes back what countEarly has added for them.
+// then no longer ahead of the offset, so it takes back what countEarly has added for them. That has been done before
+// for the records below the applied or the committed offset.
 func (g *gate) passEarly(p *partition, b *stream.Batch) {
 	early := g.holds[p].state.Early
 	firstRow, _ := slices.BinarySearch(b.Offsets, max(p.offsets.applied, p.offsets.committed))
@@ -365,6 +374,7 @@ func (g *gate) noteEventTimes(p *partition, b *stream.Batch, fromOffset, timeLim
 			p.progress.largestTime = max(p.progress.largestTime, b.Times[i])
 		}
 	}
+	// timedRows leaves out the rows that ignoreTimes has listed, and noteRecords estimates the watermark from the rest.
 	timed, from := s.timedRows(b, from)
 	p.progress.noteRecords(timed, from, p.endAtFetch(b, now), s.plan.LastRecords())
 }

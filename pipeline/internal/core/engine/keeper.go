@@ -24,6 +24,8 @@ import (
 //     before the next attempt.
 //
 // Each parameter stateTopic is the range of offsets that the state topic has, and now is the clock time in ns.
+// plan.MaxGap is max_gap, for which a value holds and a group is known. plan.DifferenceGap is how long a series is
+// remembered, and is at least as long. Both are in ns.
 
 // keeper holds the carry of one shard.
 type keeper struct {
@@ -61,7 +63,7 @@ func (k *keeper) restore(pos checkpoint.Position) {
 	k.tableThrough = storedThrough
 	k.restored = true
 	k.chain = stored.Chain
-	k.needsBase = stored.Rewrite
+	k.needsBase = stored.Rewrite // It is set if no delta can be added to the stored chain.
 }
 
 // changes returns what the commit that is being made writes to the state topic: a base, a delta or nothing. The results
@@ -71,6 +73,8 @@ func (k *keeper) changes(hasResults bool, stateTopic state.Extent, now int64) []
 		// A commit without results changes nothing, but the table may still have the changes of an aborted one.
 		k.table.Discard()
 	}
+	// A chain wants a new base if it has none, if its deltas have outgrown the base, if its links are spread over too
+	// many offsets, or if it has aged (see renew).
 	var link state.Link
 	switch {
 	case k.needsBase || (k.table.Changed() && k.chain.WantsBase(stateTopic, now)):
@@ -111,8 +115,8 @@ func (k *keeper) expire(slack int64) {
 	k.table.Expire(start-s.plan.DifferenceGap, start-s.plan.MaxGap, slack)
 }
 
-// renew asks for a new base if the old one has aged, so that retention does not remove it, or if the state topic has
-// lost it. All partitions are committed again, so that their checkpoints point to the new base.
+// renew asks for a new base if the old one is a day old, so that retention does not remove it, or if the state topic
+// has lost it. All partitions are committed again, so that their checkpoints point to the new base.
 func (k *keeper) renew(stateTopic state.Extent, now int64) {
 	if k.needsBase || !k.chain.Aged(stateTopic, now) {
 		return
@@ -134,7 +138,7 @@ func (k *keeper) shrink() {
 // do not count, since they have a limit of their own.
 func (size *Size) checkKeepers() error {
 	if !size.plan.Carries {
-		return nil
+		return nil // Its shards have no keepers.
 	}
 	for _, s := range size.shards {
 		s.keeper.renew(size.stateTopic, size.now)

@@ -70,8 +70,8 @@ type kind interface {
 	replaying
 }
 
-// placing puts rows into windows, and decides which are late or refused. applyRun is for batches in which each record is
-// one row. In the other batches, placeRecord and then applyRecord are called for each record.
+// placing puts rows into windows, and decides which are late or refused. applyRun is for batches in which each record
+// is one row. In the other batches, placeRecord and then applyRecord are called for each record.
 type placing interface {
 	// applyRun applies the row with the index from, and any following ones that go to the same place, such as one pane.
 	// It stops before the index to, and before an event time beyond timeLimit. It returns the index of the next row, and
@@ -133,8 +133,9 @@ type closing interface {
 	// reach returns the length of event time that open windows have to hold in any case, not counting grace.
 	reach() int64
 
-	// countSamples returns how many values exact quantiles keep in the panes that begin at or before the event time
-	// watermark, and how many windows that are not final have such a pane.
+	// countSamples returns how many values count against max_samples in the panes that begin at or before the event
+	// time watermark, and how many windows that are not final have such a pane. Exact quantiles, counters and gauges
+	// keep such values.
 	countSamples(watermark int64) (values int64, windowCount int)
 }
 

@@ -22,7 +22,9 @@ import (
 // That loss is counted under Late, and needs just over 3 s more grace as well as the longer idle.
 //
 // Times and durations are in ns. A pane is a stretch of event time that no window boundary divides, and each parameter
-// pane is the event time at which one starts.
+// pane is the event time at which one starts. plan.FirstEnd and LastEnd give the ends of its first and its last window,
+// and plan.Pane rounds a time down to the start of a pane, which is also the end of a window. A partition's largestTime
+// is its largest event time, or None if it has had no record. plan.Idle is 0 if idle is turned off.
 
 // These are the lengths of silences for which no idle is long enough.
 const (
@@ -44,8 +46,9 @@ type silence struct {
 	through int64
 }
 
-// noteSilence is called before a batch of a partition is applied, at the clock time now. If windows have been closed that
-// the partition's own records would have kept open, it finds out which silence was the cause.
+// noteSilence is called before a batch of a partition is applied, at the clock time now. If windows have been closed
+// that the partition's own records would have kept open, it finds out which silence was the cause. It leaves that in
+// p.idle.silence, for the records that then turn out to be late.
 func (s *shard) noteSilence(p *partition, b *stream.Batch, now int64) {
 	last := &p.idle.silence
 	ownClosedThrough := s.ownClosedThrough(p)
@@ -78,7 +81,8 @@ func (s *shard) noteSilence(p *partition, b *stream.Batch, now int64) {
 		// p has had no records. Either no partition has, or the records of the others have closed the windows.
 
 	case silentForIdle && !s.hasUnsetClock(p):
-		// This worker has seen the whole silence. If p's clocks were never set, no idle would make the shard wait.
+		// This worker has seen the whole silence. If p's clocks were never set, so that only its records are over a
+		// week old, no idle would make the shard wait.
 		*last = silence{length: now - silentSince, from: s.ownClosedThrough(silent), through: s.closedThrough}
 
 	case last.length > 0 && last.through >= s.closedThrough:
@@ -100,9 +104,10 @@ func (s *shard) noteSilence(p *partition, b *stream.Batch, now int64) {
 }
 
 // beginsBehind reports whether a batch has the first records of a partition that was empty when it was assigned, and
-// these are further behind closed-through than disorder explains. That is taken to be so from the spec's idle on, and up
-// to longestDelay, beyond which they come from a wrong clock or are old data.
+// these are further behind closed-through than disorder explains. That is taken to be so from the spec's idle on, and
+// up to longestDelay (a week), beyond which they come from a wrong clock or are old data.
 func (s *shard) beginsBehind(p *partition, b *stream.Batch) bool {
+	// endAtAssignment is the high watermark that the partition had then.
 	wasEmpty := p.progress.largestTime == stream.None && p.offsets.endAtAssignment <= 0
 	if !wasEmpty || p.bounded() || len(b.Offsets) == 0 {
 		return false
@@ -134,7 +139,8 @@ func (s *shard) isLateDueToIdle(p *partition, pane int64) bool {
 }
 
 // recordLateLoss counts late rows of a pane, and the records that they belong to, under the reason that noteLateRow has
-// returned. It also notes which windows lack them, and which setting would have helped. One of the records is at offset.
+// returned. It also notes which windows lack them, and which setting would have helped. One of the records is at
+// offset. Only the reasons Idle and Late have such a setting: idle and grace.
 func (s *shard) recordLateLoss(p *partition, why Reason, offset, records, rows, pane int64) {
 	example := stream.DeadLetter{Partition: p.ID, Offset: offset, Reason: lateReason}
 	loss := p.recordLoss(why, records, rows, example)
@@ -157,7 +163,8 @@ func (s *shard) blameDisorder(p *partition, loss *Loss, rows, pane int64) {
 	windowEnd := s.plan.LastEnd(pane)
 	// A restart or a pause sets closed-through back to the end of a window, so advice by that alone could be too small.
 	// The partition's own records show how far it can have been, but a watermark is not taken to pass the clock.
-	byOwnRecords := min(s.ownClosedThrough(p), s.scratch.now-s.plan.Grace)
+	byOwnRecords := min(s.ownClosedThrough(p), s.scratch.now-s.plan.Grace) // scratch.now is the clock time.
+	// The windows that end by lateThrough are closed at present.
 	closedThrough := max(s.kind.lateThrough(p), byOwnRecords)
 
 	// After a silence the rows need a longer idle too. Grace then has to cover only what records had closed.
@@ -175,16 +182,16 @@ func (s *shard) lastWrittenWithout(p *partition) int64 {
 }
 
 // blameIdle notes in a loss that windows lack rows of a pane because the partition was idle. The gap begins with the
-// pane's first window that is not skipped. It reaches to the end of the silence, so that the first warning also covers
-// the records that are still on their way.
+// pane's first window that is not skipped for having begun before reading did. It reaches to the end of the silence, so
+// that the first warning also covers the records that are still on their way.
 func (s *shard) blameIdle(p *partition, loss *Loss, pane int64) {
 	loss.silence = max(loss.silence, p.idle.silence.length)
 	firstWindowEnd := s.plan.NextEnd(pane, s.skippedThrough())
 	loss.gap = loss.gap.With(Gap{From: s.plan.StartOf(firstWindowEnd), To: s.lastWrittenWithout(p)})
 }
 
-// Gap is a range of event time, in ns, with windows that lack records. The zero Gap is empty. In a Loss, it reaches from
-// the start of the first such window to the end of the last. For revisions, it stands for the windows that end in
+// Gap is a range of event time, in ns, with windows that lack records. The zero Gap is empty. In a Loss, it reaches
+// from the start of the first such window to the end of the last. For revisions, it stands for the windows that end in
 // (From, To].
 type Gap struct{ From, To int64 }
 
@@ -200,7 +207,8 @@ func (g Gap) With(other Gap) Gap {
 }
 
 // TakeGap returns the range of the windows that lack records because a partition was idle, and then forgets it. So it
-// covers only the records that were committed since the last call.
+// covers only the records that were committed since the last call. The worker's owner uses it to suggest a repair of
+// these windows.
 func TakeGap(size *Size) Gap {
 	gap := size.losses[Idle].gap
 	size.losses[Idle].gap = Gap{}

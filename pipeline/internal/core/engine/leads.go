@@ -2,13 +2,14 @@ package engine
 
 import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
 
-// This file notes where a partition has records that lead their timestamps: their event time is in a field, and is well
-// after their Kafka timestamp, or they have none. When a changed spec computes the open windows again, it asks the
-// broker for their first record by timestamp, and that search would miss such records. So each commit stores where
+// This file notes where a partition has records that lead their timestamps: their event time is in a field, and is more
+// than 5 s after their Kafka timestamp, or they have none. When a changed spec computes the open windows again, it asks
+// the broker for their first record by timestamp, and that search would miss such records. So each commit stores where
 // they are (checkpoint.Leads).
 
 // noteLeads adds the leading records of a batch to the partition's leads. A changed spec may need records that the
-// present one has filtered or refused, so all of them count except those that are too far ahead of the clock.
+// present one has filtered or refused, so all of them count except those that are too far ahead of the clock. The
+// decoder has listed their rows in b.Leading.
 func (s *shard) noteLeads(p *partition, b *stream.Batch) {
 	if len(b.Leading) == 0 {
 		return
@@ -25,6 +26,7 @@ func (s *shard) noteLeads(p *partition, b *stream.Batch) {
 		}
 	}
 	if largestTime != stream.None {
+		// fromOffset, where the open windows begin, only decides which entries are merged if there are too many.
 		p.replay.leads = p.replay.leads.Add(firstOffset, largestTime, p.replay.fromOffset)
 	}
 }

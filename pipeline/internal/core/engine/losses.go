@@ -67,16 +67,17 @@ const (
 // WindowsOf returns the range of event time with the windows that lack the late records of a loss.
 func WindowsOf(l *Loss) Gap { return l.gap }
 
-// Silence returns the longest time, in ns, that a partition was silent while the windows of the late records were closed
-// without it. The length is 0 if that never happened, and can be UnknownSilence or EmptySilence. alone reports whether
-// silence is the only cause, so that no record needs more grace as well. That is so under Idle.
+// Silence returns the longest time, in ns, that a partition was silent while the windows of the late records were
+// closed without it. The length is 0 if that never happened, and can be UnknownSilence or EmptySilence. alone reports
+// whether silence is the only cause, so that no record needs more grace as well. That is so under Idle.
 func (l *Loss) Silence() (length int64, alone bool) {
 	noneNeedsGrace := l.byGraceNeeded == [graceBuckets]int64{}
 	return l.silence, l.silence > 0 && noneNeedsGrace
 }
 
 // Grace returns how much more grace would have let nine of ten late rows be in time, in ns. It is rounded up to 125 ms
-// times a power of two. It is 0 if the rows are too old for that, or were not lost under Late.
+// times a power of two. It is 0 if the rows are too old for that, or were not lost under Late. The warning about late
+// records advises this much more.
 func (l *Loss) Grace() int64 {
 	savedRows := int64(0)
 	for i, rows := range l.byGraceNeeded[:graceBuckets-1] {
@@ -108,6 +109,7 @@ func (p *partition) recordLoss(why Reason, records, rows int64, example stream.D
 func (l *Loss) noteGraceNeeded(rows, moreGrace int64) {
 	// Subtracting 1 ns puts a value that is exactly the limit of a bucket into that bucket.
 	multiples := max(moreGrace-1, 0) / smallestGraceBucket
+	// Each bucket reaches twice as far as the one before, so the number of bits gives its index.
 	bucket := min(bits.Len64(uint64(multiples)), graceBuckets-1)
 	l.byGraceNeeded[bucket] += rows
 }

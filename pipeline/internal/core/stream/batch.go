@@ -77,7 +77,7 @@ func Leads(at, stamp int64) bool { return stamp == None || at-UsualLead > stamp 
 // BadRecord is a record that cannot be used, or that is left out.
 type BadRecord struct {
 	Offset  int64
-	LeftOut bool // nothing is wrong with it: its objects are deletions, or where leaves them out
+	LeftOut bool // it is no error: its objects are deletions, or where leaves them out even if they cannot be decoded
 	Kind    BadKind
 	Reason  string
 	Unknown bool  // the registry answered that it does not know Schema
