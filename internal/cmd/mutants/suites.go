@@ -69,8 +69,12 @@ func huntSpans(mutant) (hunt, error) {
 	return hunt{pkg: "pipeline/internal/verify/simulation/declared", attempts: []attempt{{"TestSchedules", []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=3000"}, violation}}}, nil
 }
 
-// huntMonths plays schedules with an operator. Only a violation counts, and not an event that has failed to occur.
-func huntMonths(mutant) (hunt, error) {
+// huntMonths plays schedules with an operator. Only a violation counts, and not an event that has failed to occur. For a
+// case that these schedules draw too rarely, the hints In and Test name another package and its test.
+func huntMonths(m mutant) (hunt, error) {
+	if test := m.hints["Test"]; test != "" {
+		return hunt{pkg: m.hints["In"], attempts: []attempt{{test, nil, violation}}}, nil
+	}
 	env, evidence := []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=3000"}, regexp.MustCompile(`(?m)seed \d+: .*$`)
 	return hunt{pkg: "pipeline/internal/verify/simulation/months", attempts: []attempt{{"TestOperator", env, evidence}}}, nil
 }

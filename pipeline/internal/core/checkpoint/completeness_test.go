@@ -118,6 +118,7 @@ func TestTakeoverOnTrimmedLogs(t *testing.T) {
 		"only written windows are deleted":      {halves, keepingLog{FakeLog: today}, 18, noon - 1, "whole"},
 		"a longer window has deleted records":   {longer, keepingLog{FakeLog: today, days: 90}, 18, noon - 1, "skips to 104"},
 		"a longer window, and nothing is left":  {longer, keepingLog{FakeLog: logFrom(20)}, 20, 97 * day, "skips to 104"},
+		"purged long before they would expire":  {longer, keepingLog{FakeLog: logFrom(20), days: 90}, 20, 97 * day, "skips to 104"},
 		"a longer window after the last record": {longer, keepingLog{FakeLog: logFrom(20)}, 20, 95 * day, "whole"},
 	} {
 		plan := testkit.Compiled(t, func(p *spec.Pipeline) { daily(p); c.change(p) })
