@@ -15,8 +15,9 @@ import (
 // that all windows which end by then are final. A gap is the part of a partition's history that will not be read.
 // Times are in nanoseconds, and None is less than every real time.
 
-// skipIncomplete makes the positions that miss records skip all windows that may be incomplete. Those of one shard
-// skip the same windows, because a window needs the records of all partitions.
+// skipIncomplete makes the positions that miss records skip all windows that may be incomplete. Those of one shard skip
+// the same windows, because a window needs the records of all partitions. The replay offset of such a position is where
+// it begins to read: the other program's offset, or the first one that the log still has.
 func (r Rules) skipIncomplete(positions []Position, bounds map[stream.Partition]Bounds, o Origin, log Log) error {
 	gaps := map[string][]gap{} // by shard
 	for _, pos := range positions {
@@ -33,6 +34,7 @@ func (r Rules) skipIncomplete(positions []Position, bounds map[stream.Partition]
 		})
 	}
 	for _, shard := range slices.Sorted(maps.Keys(gaps)) {
+		// The sink may show that the topics were recreated. Then the records of the old ones are missing too.
 		if err := r.noteRecreated(gaps[shard], bounds, o, log); err != nil {
 			return err
 		}
@@ -63,6 +65,7 @@ func (r Rules) skipWritten(one []Position, incompleteThrough int64, o Origin) {
 	if ofOtherProgram && writtenThrough != stream.None && writtenThrough >= incompleteThrough {
 		pos.Checkpoint.Closed = writtenThrough
 		pos.Checkpoint.Skipped = writtenThrough
+		// Only sessions need this, so that the records of open sessions from before that time are not late.
 		r.kind().catchUp(one, writtenThrough)
 	}
 }
@@ -72,10 +75,12 @@ func (r Rules) skipWritten(one []Position, incompleteThrough int64, o Origin) {
 func (r Rules) writtenThrough(o Origin, p stream.Partition) int64 {
 	sink := r.Sink(p.Topic)
 	lastEnd := int64(stream.None)
+	// Origin.Written has the ends by sink and, where each partition is a shard, by partition. The later one counts.
 	for _, key := range []string{sink, ShardInSink(sink, stream.ShardName(p))} {
 		if end, ok := o.Written[key]; ok {
 			// Results have their end rounded down to a millisecond. If a window boundary lies within that millisecond,
 			// it is the exact end.
+			// Pane rounds down to a boundary.
 			boundary := r.Pane(end + millisecond - 1)
 			lastEnd = max(lastEnd, end, boundary)
 		}
@@ -87,9 +92,10 @@ func (r Rules) writtenThrough(o Origin, p stream.Partition) int64 {
 // shard: partition. shard is its stream.ShardName. No topic has a space in its name, so no sink has this key.
 func ShardInSink(sink, shard string) string { return sink + " " + shard }
 
-// Foreign reports whether another program made a commit, which is so if its metadata is not a checkpoint.
+// Foreign reports whether another program made a commit, which is so if its metadata is not a checkpoint. It is false
+// for a negative offset, which stands for no commit.
 func Foreign(c Committed) bool {
-	c = c.decodable()
+	c = c.decodable() // A commit of ours is not foreign just because a mirror has translated its offset.
 	_, err := DecodeCheckpoint(c.Metadata, c.Offset)
 	return c.Offset >= 0 && err != nil
 }

@@ -26,6 +26,9 @@ import (
 //
 // A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.Closed) says
 // that all windows which end by then are final. Times are in nanoseconds, and None is less than every real time.
+//
+// The effect of a change of the spec is on a scale. From specfields.Records on, windows may have other records, and
+// from specfields.Times on, records may have other event times.
 
 // mostMissed is how many windows a rollup catches up on. There is a limit because they are all open until the replay
 // ends.
@@ -107,10 +110,11 @@ func (a addition) candidates(o Origin) []int64 {
 		finalThrough = max(finalThrough, k.Closed)
 	}
 	if finalThrough != stream.None {
-		finalThrough = a.Pane(finalThrough)
+		finalThrough = a.Pane(finalThrough) // This rounds down.
 	}
 
 	sinkIsBehind := writtenThrough != stream.None && writtenThrough < finalThrough
+	// MaxSpan is the length of the rollup's longest window.
 	if sinkIsBehind && (finalThrough-writtenThrough)/a.MaxSpan() <= mostMissed {
 		return []int64{writtenThrough, finalThrough}
 	}
@@ -151,6 +155,7 @@ func (a addition) begin(candidates []int64, o Origin, log Log, into map[stream.P
 		if otherRecordsCount {
 			k.Largest = max(k.Largest, o.latestClock(a.bounds[p]))
 		}
+		// Skip through the last window that holds the largest event time that the first size has read.
 		skippedThrough = max(skippedThrough, a.lastEndOf(k.Largest))
 		// A start such as latest leaves out records without reading them, so Largest does not cover them. They are
 		// before the committed-through time, and Lacking gives the end of the last window that starts before that.
@@ -175,8 +180,10 @@ func (a addition) replayAfter(
 	})
 	firstOpenTime := int64(0) // If no window is final, all records are needed.
 	if committedThrough != stream.None {
-		firstOpenTime = a.Undecided(committedThrough)
+		firstOpenTime = a.Undecided(committedThrough) // the start of the first window that ends later
 	}
+	// In the result, Lacking is the end of the last window that may have lost records, or None. First can be after the
+	// committed offset, and then the partition replays nothing.
 	history, err := a.History(partitions, firstOpenTime, nil, a.firstSize, a.bounds, log)
 
 	replayed := int64(0)
@@ -206,10 +213,11 @@ func (a addition) addCommits(
 		}
 		k.Fingerprint = a.Fingerprint
 		k.Settings = a.Settings
-		k.Sections = Sections{}
+		k.Sections = Sections{} // These describe the state of the first size, such as its snapshot.
 		k.Closed = skippedThrough
 		k.Skipped = skippedThrough
 		if first, ok := firstOffsets[p]; ok && first < c.Offset {
+			// moveReplay needs the clock time in case the checkpoint has no reading of it for max_future.
 			now := a.bounds[p].End.Asked
 			k.moveReplay(first, now)
 		} else {

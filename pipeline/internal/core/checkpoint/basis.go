@@ -72,7 +72,7 @@ func (c *Checkpoint) Basis() Basis {
 func (r Rules) locateBases(
 	positions []Position, committed map[stream.Partition]Committed, committedThrough map[string]int64,
 ) {
-	if r.Basis == nil {
+	if r.Basis == nil { // The plan stores no basis.
 		return
 	}
 	since := map[string]int64{}           // Basis.Since, by shard
@@ -84,6 +84,7 @@ func (r Rules) locateBases(
 		}
 		shard := r.Shard(p)
 		raiseShardTime(since, shard, stored.Basis().Since)
+		// If the topic was recreated or the spec has changed, all windows that are final so far have another basis.
 		if commit.ofEarlierTopic() || r.hasOtherBasis(p, &stored) {
 			raiseShardTime(since, shard, committedThrough[shard])
 		}
@@ -100,6 +101,7 @@ func (r Rules) locateBases(
 		}
 	}
 	// Open windows that continue under --keep-open-windows have rows of both versions, so they have another basis too.
+	// OpenThrough is the end of the last of them.
 	for _, pos := range positions {
 		if pos.Takeover != nil && pos.Takeover.Fate == Mixed {
 			raiseShardTime(since, r.Shard(pos.Partition), pos.Takeover.OpenThrough)
@@ -162,6 +164,7 @@ func (r Rules) hasOtherBasis(p stream.Partition, stored *Checkpoint) bool {
 	if storedHash == 0 {
 		// The commit has no basis, for example because an earlier release has made it. Its fingerprint cannot tell a
 		// real change from another spelling, so both count.
+		// Differences from OtherRows on concern rows, groups, event times or windows.
 		return r.changeFrom(p, stored) >= OtherRows
 	}
 	return storedHash != r.Basis(p.Topic)

@@ -50,12 +50,13 @@ func (r Rules) keepStart(pos *Position, committedThrough int64) {
 	if !slices.Contains(pos.Takeover.Changed, zoneData) {
 		return
 	}
-	// Other time zone data count as a change of OtherLimits. After a larger change, that one is reported instead.
+	// Fate tells the user what becomes of the open windows. pos.change is the difference from the version that made the
+	// commit, which is OtherLimits for other time zone data. After a larger change, that one is reported instead.
 	if pos.change == OtherLimits {
 		pos.Takeover.Fate = OldStart
 	}
 	ownBoundary := r.Nearest(committedThrough)
 	pos.Takeover.Closed = max(committedThrough, ownBoundary)
 	pos.Checkpoint.Closed = pos.Takeover.Closed
-	pos.keptStart = true
+	pos.keptStart = true // The move skips no window, so series keep their last samples (carry.go).
 }

@@ -137,7 +137,7 @@ func CarryAfter(committedThrough, firstSampleTime int64) *Carry {
 // restoreFirstSample tells the table since when all samples of counters were seen. The time counts as committed, so an
 // aborted commit does not take it back.
 func (c *Carry) restoreFirstSample(t int64) {
-	c.Table.Begin(t)
+	c.Table.Begin(t) // This sets the time provisionally, and Keep makes it permanent.
 	c.Table.Keep()
 }
 
@@ -177,7 +177,8 @@ func (r Rules) locateCarry(positions []Position, committed map[stream.Partition]
 }
 
 // noteStaleColumns notes the columns for which the snapshot of a partition lacks samples. Windows that end by c.Closed
-// are final, so what they lack does not matter.
+// are final, so what they lack does not matter. lacks.Through is the end of the last window that lacks samples, and
+// lacks is zero if the partition has no snapshot.
 func (c *Carry) noteStaleColumns(lacks Lacks) {
 	if lacks.Through <= c.Closed {
 		return
@@ -193,6 +194,7 @@ func (c *Carry) noteStaleColumns(lacks Lacks) {
 // checkCarry returns a Stop if a carry that is needed lies beyond the end of the state topic, which has then been
 // recreated or truncated. It does not load anything. Under --accept-offsets, a lost carry is no error.
 func (r Rules) checkCarry(committed map[stream.Partition]Committed, o Origin) error {
+	// o.State has the offsets of the state topic, if they are known. A pointer's First is where its chain begins there.
 	if o.State == nil || o.AcceptOffsets {
 		return nil
 	}
@@ -239,6 +241,7 @@ func (r Rules) lastCheckpoints(committed map[stream.Partition]Committed) map[str
 func laterCarry(a, b *Checkpoint) bool {
 	_, pointerA := a.Carried()
 	_, pointerB := b.Carried()
+	// Written is the clock time at which the base of a chain was written.
 	return cmp.Or(cmp.Compare(a.Closed, b.Closed), cmp.Compare(pointerA.Written, pointerB.Written)) > 0
 }
 
@@ -258,8 +261,10 @@ func (r Rules) carryChanges(
 		lastMark, _ := last[shard].Carried()
 		commitMark, _ := stored.Carried()
 
-		// The mark does not cover topics. So under the same mark, a topic can be in a source with other settings now.
-		// Only a commit with an Identity can show that, and only one that has the topics of the last carry counts.
+		// topicsHash covers which topics each source reads, and an Identity has the hashes of the partition's own
+		// source. The mark does not cover topics. So under the same mark, a topic can be in a source with other
+		// settings now. Only a commit with an Identity can show that, and only one that has the topics of the last
+		// carry counts.
 		topics := stored.Settings.topicsHash()
 		topicsChanged := topics == last[shard].Settings.topicsHash() && topics != r.Settings.topicsHash()
 		mayHaveMoved := r.Sources.several() && stored.Identity() != (Identity{}) && topicsChanged
@@ -337,7 +342,8 @@ func (r Rules) loadCarries(byShard map[string]*Carry, acceptLoss bool, loader st
 }
 
 // restoreCarry gives c the samples in links, which are the base and the deltas of its chain. It reports false, and
-// leaves c as it is, if there are no links or they cannot be decoded.
+// leaves c as it is, if there are no links or they cannot be decoded. After a change of the spec, the table gets only
+// those columns of this version that continue a stored one and are not stale.
 func (r Rules) restoreCarry(c *Carry, links [][]byte) bool {
 	isStale := func(own carry.Continuation) bool { return slices.Contains(c.staleColumns, own.Name) }
 	otherFields := c.change >= OtherFields
@@ -350,6 +356,7 @@ func (r Rules) restoreCarry(c *Carry, links [][]byte) bool {
 	}
 	c.Table = table
 	c.Chain = state.Resume(c.Chain.Pointer, links)
+	// A chain can take further deltas only if each stored column is continued by itself, and by nothing else.
 	c.Rewrite = c.Rewrite || !extendable
 
 	// The stored first-sample time holds only if this version follows no counter that the other one did not. Otherwise

@@ -97,7 +97,9 @@ var changeOfHash = map[string]Difference{
 	specfields.HashWhere:       OtherRows,
 }
 
-// changeFrom returns the difference between the version that stored a partition's checkpoint and this one.
+// changeFrom returns the difference between the version that stored a partition's checkpoint and this one. It decides
+// whether snapshots and series continue. The Fingerprint has one hash for each part of the spec that changes results.
+// Changed names those that differ, or gives OtherRelease if only the rules of the release do.
 func (r Rules) changeFrom(p stream.Partition, stored *Checkpoint) Difference {
 	changed := r.Fingerprint.Changed(stored.Fingerprint)
 	// Open sessions and spans do not continue across any change of the fingerprint.
@@ -215,7 +217,8 @@ type Lacks struct {
 }
 
 // MayAddState reports whether a version can have accumulators or series that another one lacks, if they differ in the
-// hash of the fingerprint that is named aspect.
+// hash of the fingerprint that is named aspect. The checks of a deploy use it to warn of results without a value.
+// carriedAspects are those that decide what a series is, and which sample is its last.
 func MayAddState(aspect string) bool {
 	return aspect == specfields.HashOperations ||
 		aspect == specfields.HashAggregates ||

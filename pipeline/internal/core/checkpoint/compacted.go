@@ -31,7 +31,8 @@ type Compaction struct {
 	Cleaned bool  // the cleaner is known to have removed the record before Bounds.Oldest
 }
 
-// Oldest returns the oldest offset from which a log is complete.
+// Oldest returns the oldest offset from which a log is complete. Margin is a number of offsets, and 0 without
+// compaction.
 func (b Bounds) Oldest() int64 { return b.Start - b.Margin }
 
 // useMargins moves the start of each log back to the earliest offset in its margin that the commit may continue from.
@@ -90,11 +91,13 @@ type CompactionCut struct {
 // incompleteThrough are skipped. Otherwise it returns nil. wantedTime is the earliest event time that would be read
 // without compaction, or None for the entire log.
 func (r Rules) CompactionCut(p stream.Partition, b Bounds, wantedTime, incompleteThrough int64) *CompactionCut {
-	isCompacted := b.Since != 0
+	isCompacted := b.Since != 0 // Since is then the timestamp before which records count as gone.
 	if !isCompacted || incompleteThrough == stream.None {
 		return nil
 	}
-	now := b.End.Asked
+	now := b.End.Asked // the clock time at which the bounds were read
+	// The clock bounds the estimate, with a tolerance of clocksDiffer (5 s). lastEndOf gives the end of the last window
+	// that holds an event time.
 	latestGone := r.maxEventTime(p, b.Since, now+clocksDiffer) // the largest event time before b.Start
 	if r.lastEndOf(latestGone) < incompleteThrough {
 		return nil // Something else makes later windows incomplete, so a longer lag would not help.
@@ -109,13 +112,15 @@ func (r Rules) CompactionCut(p stream.Partition, b Bounds, wantedTime, incomplet
 	if !cut.Cleaned {
 		// The lag need not reach back before the first record of the log. Both times can be None.
 		oldestWanted := max(wantedTimestamp, b.Compaction.First, 0)
+		// The advice is to raise the lag, so it must not be less than the present one.
 		cut.Needed = lagFor(max(now-oldestWanted, cut.Lag))
 	}
 	return cut
 }
 
 // compactionCutOf returns the CompactionCut of a position whose log has the bounds b, or nil. committedThrough has an
-// entry for each shard with commits: the time by which all its final windows end.
+// entry for each shard with commits: the time by which all its final windows end. pos.Incomplete is the end of the last
+// window that is skipped because it may lack records, or None.
 func (r Rules) compactionCutOf(pos *Position, committedThrough map[string]int64, b Bounds, o Origin) *CompactionCut {
 	finalThrough, shardHasCommits := committedThrough[r.Shard(pos.Partition)]
 	if pos.Takeover != nil { // This includes a shard without commits that resumes from its sink.
@@ -172,7 +177,7 @@ func (c *CompactionCut) Join(other *CompactionCut) *CompactionCut {
 
 // Cause returns why windows are skipped, as the beginning of a sentence.
 func (c *CompactionCut) Cause() string {
-	topics := words.List(c.Topics, 8)
+	topics := words.List(c.Topics, 8) // It names the first 8, and counts the others.
 	if c.Cleaned {
 		return "compaction has removed records of " + topics
 	}

@@ -79,6 +79,7 @@ func (r Rules) gapsBefore(
 		gaps[i] = gap{Partition: p, endOffset: offsets[p], wantedTime: wantedTime, completeFrom: o.CompleteFrom}
 		// Only long windows, which are those with snapshots, are skipped because a topic was recreated. Short ones go
 		// on without the records of the old topic.
+		// Recreated has the time by which the old topic was gone, or 0 for a topic that is not known to be recreated.
 		if r.Snapshots {
 			gaps[i].recreatedAt = o.Recreated[p.Topic]
 		}
@@ -115,14 +116,16 @@ func (r Rules) incompleteThrough(gaps []gap, bounds map[stream.Partition]Bounds,
 	var unread []gap  // Their missing records include some that the log still has.
 	for _, g := range gaps {
 		hasLeads := g.commit != nil && len(g.commit.Leads) > 0
+		// Leads are records whose event time was ahead of their timestamp. A cautious estimate assumes that removed
+		// records were ahead too, by all of max_future.
 		if g.replacesResults || hasLeads {
 			e.cautious = true
 		}
 
 		logStart := bounds[g.Partition].Start
 		hasLostRecords := logStart > 0 || g.recreatedAt != 0
-		// A search that has passed many older records proves that the removed ones are older still. One that has
-		// passed only a few proves little, since these may be stragglers.
+		// A search that has passed many older records proves that the removed ones are older still. One that has passed
+		// only a few, which is less than headSize (64) offsets, proves little, since these may be stragglers.
 		endsInHead := g.endOffset < logStart+headSize
 		switch {
 		case g.endOffset > logStart && g.unsearched:
@@ -131,6 +134,7 @@ func (r Rules) incompleteThrough(gaps []gap, bounds map[stream.Partition]Bounds,
 			removed = append(removed, g)
 		}
 	}
+	// This asks the broker about all these logs together. The other gaps have no record that a window needs.
 	if err := e.ask(removed, unread); err != nil {
 		return stream.None, err
 	}
@@ -149,8 +153,8 @@ func (r Rules) lastEndOf(eventTime int64) int64 {
 	return r.LastEnd(r.Pane(eventTime))
 }
 
-// skipThrough makes a position skip the windows that end at or before end, because they are incomplete. It does
-// nothing if these windows are final already.
+// skipThrough makes a position skip the windows that end at or before end, because they are incomplete. It does nothing
+// if these windows are final already, which are those that end by Closed. Incomplete leads to a warning.
 func (pos *Position) skipThrough(end int64) {
 	if end > pos.Checkpoint.Closed {
 		pos.Incomplete = end

@@ -23,6 +23,7 @@ import (
 //	Unknown    their number, and then Schema and Last of each
 //	checksum   the CRC-32 of all that comes before
 //
+// A word has 4 bytes (wordSize), and each of the Leads takes 4 words (leadWords). checkpoint.go explains the fields.
 // Replay, Tick.From and Unknown.Last are stored as their distance back from the committed offset. So both directions
 // need that offset.
 
@@ -142,8 +143,8 @@ func DecodeCheckpoint(metadata string, offset int64) (Checkpoint, error) {
 	return c, nil
 }
 
-// reader decodes the parts of a checkpoint. A read that fails returns zero and sets Err, so callers check only once,
-// at the end.
+// reader decodes the parts of a checkpoint. A read that fails returns zero and sets Err, so callers check only once, at
+// the end. Count reads a number of items, and fails if it exceeds the bytes left, which bounds the loops.
 type reader struct{ *state.Reader }
 
 // checkpoint reads all that follows the version. offset is the committed offset.
@@ -196,6 +197,7 @@ func (r reader) words(c *Checkpoint) {
 		case i == historyAgeWord:
 			c.HistoryAge = int64(word) * 1e9
 		case i == leadCountWord:
+			// A wrong number must not make the leads reach beyond the words.
 			leadCount := int(min(word&^strictBit, uint32(wordsLeft/leadWords)))
 			c.Leads = r.leads(leadCount)
 			c.Strict = word&strictBit != 0
@@ -206,6 +208,7 @@ func (r reader) words(c *Checkpoint) {
 			c.Settings[settingsRead] = word
 			settingsRead++
 		default:
+			// The word is the header of a section. The result is the number of words that its content took.
 			i += r.section(&c.Sections, word, wordsLeft)
 		}
 	}

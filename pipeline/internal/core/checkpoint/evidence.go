@@ -15,6 +15,11 @@ import (
 // windows that end by then are final), Skipped the time up to which windows were skipped, Largest the largest event
 // time that was read, and Replay the first offset that the open windows need. Times are in nanoseconds. None is less
 // than every real time.
+//
+// Bounds.Start is the oldest offset that a log still has, and End.High is its high watermark. Bounds.Since is 0 unless
+// the log is compacted, and is then the timestamp before which its records count as gone. lastEndOf gives the end of
+// the last window that holds an event time. maxEventTime turns a timestamp into the latest event time that its record
+// is expected to have: it adds max_future if a field holds the event time, and never passes the clock.
 
 // Retainer is a Log that knows the settings of its topics.
 type Retainer interface {
@@ -54,7 +59,7 @@ func (e *evidence) ask(removed, unread []gap) error {
 		}
 	}
 	for _, g := range unread {
-		if g.endOffset >= e.bounds[g.Partition].End.High {
+		if g.endOffset >= e.bounds[g.Partition].End.High { // The gap is the entire log.
 			needNewest = append(needNewest, g.Partition)
 		}
 	}
@@ -89,7 +94,7 @@ func (e *evidence) askFirst(partitions []stream.Partition) error {
 	if len(withoutHead) == 0 {
 		return nil
 	}
-	found, err := e.log.AtTime(withoutHead, 0)
+	found, err := e.log.AtTime(withoutHead, 0) // A search for the time 0 finds the first record.
 	for p, first := range found {
 		e.firstTimestamps[p] = first.Time
 	}
@@ -116,6 +121,8 @@ func (e *evidence) ofRemoved(g gap) int64 {
 	b := e.bounds[g.Partition]
 	latest := e.byLog(g) // the latest event time that a removed record can have
 
+	// recreatedAt is the latest time at which an earlier topic of this name can have been deleted, or 0 if none
+	// matters.
 	onlyOldTopicIsMissing := g.recreatedAt != 0 && b.Start == 0
 	if onlyOldTopicIsMissing {
 		latest = min(latest, g.recreatedAt)
@@ -130,13 +137,15 @@ func (e *evidence) ofRemoved(g gap) int64 {
 	if g.commit != nil && e.isEmpty(g.Partition) && e.sameTimes(g.commit) {
 		latest = max(latest, g.commit.Largest)
 	}
-	// The older records of a compacted log are not read, whatever the user says.
+	// With --complete-from, the user says that no record from that event time on was removed. But the older records of
+	// a compacted log are not read, whatever the user says.
 	isCompacted := b.Since != 0
 	if g.completeFrom != nil && !isCompacted {
 		latest = min(latest, justBefore(*g.completeFrom))
 	}
 
-	// If the search has passed records before the wanted time, and the estimate agrees, nothing wanted is missing.
+	// The end of the gap was found by a search for wantedTime, unless that is None. If the search has passed older
+	// records, and the estimate agrees, nothing wanted is missing.
 	foundOlder := g.endOffset > b.Start
 	if foundOlder && latest < g.wantedTime {
 		return stream.None
@@ -205,6 +214,7 @@ func (e *evidence) byFirst(p stream.Partition) int64 {
 // retention, that is the clock. Expiry cannot be told from a deletion by hand, so this bound serves only where the log
 // has no better one.
 func (e *evidence) byRetention(p stream.Partition) int64 {
+	// Both the log and the origin give 0 for a retention that they do not know.
 	retention, known := e.retentions[p.Topic]
 	if !known {
 		if retainer, ok := e.log.(Retainer); ok {
@@ -218,8 +228,9 @@ func (e *evidence) byRetention(p stream.Partition) int64 {
 	return e.maxEventTime(p, latestExpired, e.clock(p))
 }
 
-// byCommit corrects an estimate by what the partition's commit k knows. Both end and the result are the end of the
-// last window that may have a removed record. end goes by the log alone.
+// byCommit corrects an estimate by what the partition's commit k knows. Both end and the result are the end of the last
+// window that may have a removed record. end goes by the log alone. k.offset is the committed offset, from which on the
+// pipeline has read nothing.
 func (e *evidence) byCommit(p stream.Partition, k *foundCommit, end int64) int64 {
 	sameWindows, sameRows := e.compareWithCommit(p, &k.Checkpoint)
 	lostNeededRecords := e.bounds[p].Start > k.Replay
@@ -302,6 +313,7 @@ func (r Rules) compareWithCommit(p stream.Partition, k *Checkpoint) (sameWindows
 	change := r.changeFrom(p, k)
 	changeBesideWindow := r.changeFrom(p, &withOwnWindow)
 
+	// The differences are ordered: SameRows, OtherLimits, OtherFields, OtherRows, OtherFrame.
 	sameWindowSpec := change < OtherFrame || withOwnWindow.Fingerprint == k.Fingerprint
 	sameWindows = sameWindowSpec && !r.otherZoneData(k)
 	sameRows = min(change, changeBesideWindow) <= OtherLimits
@@ -309,7 +321,8 @@ func (r Rules) compareWithCommit(p stream.Partition, k *Checkpoint) (sameWindows
 }
 
 // ofUnread returns the end of the last window that may have records which the logs of some gaps still have, but which
-// will not be read. It returns None if there is no such window.
+// will not be read. It returns None if there is no such window. unreadThrough turns a bound of their timestamps into
+// one of their event times, and checks it against a sample of these records.
 func (e *evidence) ofUnread(gaps []gap) (int64, error) {
 	end := int64(stream.None)
 	midLog := map[stream.Partition]int64{} // the end offsets of the gaps that records follow
@@ -339,7 +352,8 @@ func (e *evidence) ofUnread(gaps []gap) (int64, error) {
 
 // boundaryAfter returns the first boundary of panes that is later than all timestamps before the given offsets. A pane
 // is a stretch of time that no window divides. A log can tell the first offset of a time, but not the time of an
-// offset, so this is a binary search between the epoch and the end of the pane that holds the clock.
+// offset, so this is a binary search between the epoch and the end of the pane that holds the clock. Pane rounds a time
+// down to a boundary, and Ceil rounds it up.
 func (e *evidence) boundaryAfter(offsets map[stream.Partition]int64) (int64, error) {
 	var partitions []stream.Partition
 	low := e.Ceil(0)

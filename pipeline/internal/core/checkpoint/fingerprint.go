@@ -172,7 +172,7 @@ func FingerprintOf(p spec.Pipeline) Fingerprint {
 		f[i] = h.Sum32()
 	}
 	// If earlier releases compute other results from this spec, they must not have the same fingerprint. So one hash is
-	// changed by a fixed mask.
+	// changed by a fixed mask. corrections.go says which features have rules that a release has corrected.
 	if corrected(p) {
 		f[correctedAspect] ^= correctedMask
 	}
@@ -198,7 +198,8 @@ func (f Fingerprint) Changed(other Fingerprint) []string {
 }
 
 // effect returns the most drastic effect that the change from other to f can have on a running pipeline. It is
-// specfields.Nothing if they are equal.
+// specfields.Nothing if they are equal. Callers compare it with the upper end of the scale: Results (the same records
+// give other results), Records (windows have other records), Times (other event times) and Shards (other shards).
 func (f Fingerprint) effect(other Fingerprint) specfields.Effect {
 	most := specfields.Nothing
 	for i, a := range aspects {
@@ -219,7 +220,7 @@ func (f Fingerprint) String() string {
 }
 
 // ParseFingerprint parses the text that String returns. A text from another release of aggrun may have fewer aspects,
-// or more. Missing hashes are 0, and additional ones are left out.
+// or more. Missing hashes are 0, and additional ones are left out. Each hash has wordSize (4) bytes.
 func ParseFingerprint(text string) (Fingerprint, error) {
 	var f Fingerprint
 	b, err := hex.DecodeString(text)

@@ -42,10 +42,11 @@ func (r Rules) History(
 		if r.hasTimeField(p) {
 			logStart := bounds[p].Start
 			// A Strict release kept no leads. A pipeline that has skipped windows after fromTime may not have read all
-			// their records, and so cannot know their leads.
+			// their records, and so cannot know their leads. Skipped is the end of the last skipped window, or None.
 			knowsLeads := usable && !k.Strict && k.Skipped <= fromTime
 			if knowsLeads {
 				// The leads do not cover the records that the pipeline has yet to read, none of which is before Replay.
+				// firstOffset is math.MaxInt64 if no lead reaches fromTime. A lead can be before the start of the log.
 				earliest := min(firstOffsets[p], k.Leads.firstOffset(fromTime), k.Replay)
 				firstOffsets[p] = max(earliest, logStart)
 			} else {
@@ -53,6 +54,7 @@ func (r Rules) History(
 			}
 		}
 
+		// These windows may have results already, so replacesResults asks for a cautious estimate of what is gone.
 		gaps[i] = gap{
 			Partition:       p,
 			endOffset:       firstOffsets[p],

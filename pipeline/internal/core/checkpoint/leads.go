@@ -67,6 +67,7 @@ func (l Leads) cheapest(replayOffset int64) int {
 	for i := range len(l) - 2 {
 		from := l[i].From
 		to := l[i+2].From
+		// The distance is 0 if the merged part holds replayOffset.
 		distance := max(replayOffset-to, from-replayOffset, 0)
 		cost := float64(to-from) / float64(1+distance)
 		if cost < leastCost {

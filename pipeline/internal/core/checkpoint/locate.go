@@ -21,6 +21,8 @@ import (
 func (r Rules) Locate(
 	asked []stream.Partition, committed map[stream.Partition]Committed, origin Origin, log Log,
 ) ([]Position, error) {
+	// This stops a group that has state but no offsets. Under shard: partition, the message does not advise
+	// --resume-from-sink.
 	canResumeFromSink := !r.ByPartition
 	if err := CheckOffsetsLost(origin, canResumeFromSink); err != nil && !anyCommit(committed) {
 		return nil, err
@@ -47,7 +49,7 @@ func (r Rules) Locate(
 
 	// Prepare what the next steps need in order to tell which windows may lack records.
 	r = r.withHeads()
-	if origin.FirstResults != nil {
+	if origin.FirstResults != nil { // The first results in the sinks can show that topics were recreated.
 		r.shards = r.partitionsByShard(asked, committed)
 	}
 	r.sampled.unread, err = r.sampleAhead(positions, uncommitted, bounds, origin, log)
@@ -104,10 +106,11 @@ func (r Rules) describeLog(pos *Position, committedThrough map[string]int64, b B
 	if pos.Stop != stream.None { // Under --until-end, later records are for the next run.
 		pos.End = stream.End{Stable: pos.Stop, High: pos.Stop, Asked: o.Now}
 	}
-	pos.Retention = r.shortRetention(o, pos.Topic)
-	// With --complete-from, the user has said how recent the removed records are, so that needs no guess.
+	pos.Retention = r.shortRetention(o, pos.Topic) // It is 0 unless the retention is too short for a replay.
+	// Emptied tells the user that the log has lost all its records, whose times had to be guessed. With
+	// --complete-from, the user has said how recent they are, so that needs no guess.
 	pos.Emptied = b.Emptied() && o.CompleteFrom == nil
-	pos.Compacted = r.compactionCutOf(pos, committedThrough, b, o)
+	pos.Compacted = r.compactionCutOf(pos, committedThrough, b, o) // It is nil unless compaction explains a skip.
 }
 
 // adoptTopic marks the checkpoint of a position as one for the topic that has its name today. c is the group's entry
@@ -116,12 +119,14 @@ func (r Rules) describeLog(pos *Position, committedThrough map[string]int64, b B
 func (r Rules) adoptTopic(pos *Position, c Committed) {
 	pos.Checkpoint.Topic = cmp.Or(c.Topic, pos.Checkpoint.Topic) // c.Topic is 0 if the topic's id is not known.
 
-	// The only commits that a position does not continue are those for an earlier topic.
+	// Anew says that the topic was recreated. The only commits that a position does not continue are those for an
+	// earlier topic, and a negative offset stands for no commit.
 	pos.Anew = !pos.Committed && c.Offset >= 0 && c.Topic != 0
 	if !pos.Anew {
 		return
 	}
 	old, _ := DecodeCheckpoint(c.Metadata, c.Offset) // It was decoded before, to find that the topic is another one.
+	// Sessions and spans keep parts of their sections. Skipped is the end of the last window that was skipped.
 	r.kind().inherit(&pos.Checkpoint, &old)
 	pos.Checkpoint.Skipped = max(pos.Checkpoint.Skipped, old.Skipped)
 }

@@ -14,6 +14,8 @@ import (
 // commit says which state counts and up to which offset, so the state is of no use without it. resumable says that the
 // results in the sinks tell where each shard continues, which changes only the advice in the message.
 func CheckOffsetsLost(o Origin, resumable bool) error {
+	// Present lists the partitions only at a first start. State has the offsets of the state topic, if they are known.
+	// StartGiven usually stands for --start or --resume-from-sink.
 	groupHasOffsets := o.Present == nil
 	hasState := o.State != nil && o.State.End > o.State.Start
 	lossIsAccepted := o.StartGiven || o.AcceptOffsets
@@ -56,7 +58,7 @@ func (r Rules) checkRecreated(
 	for _, pos := range positions {
 		c := committed[pos.Partition]
 		k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // ofEarlierTopic is false if this fails.
-		hadOpenWindows := k.Replay < c.Offset
+		hadOpenWindows := k.Replay < c.Offset          // Replay is the first offset that an open window needs.
 		if hasLongWindows && c.Offset >= 0 && c.ofEarlierTopic() && hadOpenWindows {
 			b := bounds[pos.Partition]
 			gaps = append(gaps, gap{
@@ -67,7 +69,8 @@ func (r Rules) checkRecreated(
 			})
 		}
 	}
-	incompleteThrough, err := r.incompleteThrough(gaps, bounds, o, log) // It is None without gaps.
+	// This is the end of the last window that may have had records in the old topics. It is None without gaps.
+	incompleteThrough, err := r.incompleteThrough(gaps, bounds, o, log)
 	if err != nil {
 		return err
 	}

@@ -29,12 +29,13 @@ const (
 	deflated
 )
 
-// Nest returns the metadata of a commit at an offset for several sizes, of which the first holds the others. Their
-// checkpoints are much alike, so they are compressed if they would not fit. The caller has to check that the result is
-// no longer than MaxMetadata.
-func Nest(sizes []Nested, offset int64) string {
+// Nest returns the metadata of a commit for several sizes, of which the first holds the others. It needs the committed
+// offset because a checkpoint stores its offsets as distances from that one. The checkpoints are much alike, so they
+// are compressed if they would exceed MaxMetadata, which is 3,500 bytes and stays below the broker's default limit. The
+// caller has to check that the result is short enough.
+func Nest(sizes []Nested, committedOffset int64) string {
 	// The caller has just encoded the metadata, so decoding it cannot fail.
-	first, _ := DecodeCheckpoint(sizes[0].Metadata, offset)
+	first, _ := DecodeCheckpoint(sizes[0].Metadata, committedOffset)
 	section := []byte{plain}
 	for _, size := range sizes[1:] {
 		b, _ := base64.StdEncoding.DecodeString(size.Metadata)
@@ -43,7 +44,7 @@ func Nest(sizes []Nested, offset int64) string {
 		section = append(section, b...)
 	}
 	first.Sections[SectionRollups] = string(section)
-	if metadata := first.Encode(offset); len(metadata) <= MaxMetadata {
+	if metadata := first.Encode(committedOffset); len(metadata) <= MaxMetadata {
 		return metadata
 	}
 
@@ -54,7 +55,7 @@ func Nest(sizes []Nested, offset int64) string {
 	_, _ = w.Write(entries)
 	_ = w.Close()
 	first.Sections[SectionRollups] = compressed.String()
-	return first.Encode(offset)
+	return first.Encode(committedOffset)
 }
 
 // maxEntries limits the number of bytes to which the entries of a section are inflated.
@@ -81,7 +82,7 @@ func (c *Checkpoint) Rollups() []Nested {
 	r := state.NewReader(entries)
 	for r.Left() > 0 {
 		label := r.Int()
-		length := r.Count()
+		length := r.Count() // It fails if that exceeds the bytes left.
 		metadata := base64.StdEncoding.EncodeToString(r.Bytes(length))
 		rollups = append(rollups, Nested{Label: label, Metadata: metadata})
 	}

@@ -13,6 +13,7 @@ import (
 
 // This file recognizes a version of the spec that lists the same things in another order. A commit stores only hashes
 // of the spec that made it: the Fingerprint for the parts that change results, and the Settings for topics and sinks.
+// Among the Settings, topicsHash covers which topics each source reads.
 //
 // The order of sources changes no result, but it is in the hashes that commits store: each hash lists the sources from
 // first to last. Those hashes cannot change, because workers of different releases compare them during a rolling
@@ -88,8 +89,9 @@ func storedOrder(p *spec.Pipeline, stored Settings) []int {
 	return nil
 }
 
-// InOrderOf returns p with its sources in the order of the version that stored some settings, and true, if that
-// version has the same topics in the same sources but in another order. Otherwise it returns p as it is.
+// InOrderOf returns p with its sources in the order of the version that stored some settings, and true, if that version
+// has the same topics in the same sources but in another order. Otherwise it returns p as it is. The hashes of the
+// result can be compared with those of that version.
 func InOrderOf(p spec.Pipeline, stored Settings) (spec.Pipeline, bool) {
 	if len(p.Sources) < 2 || SettingsOf(p).topicsHash() == stored.topicsHash() {
 		return p, false
@@ -150,8 +152,8 @@ func (r Rules) alignSources(commits map[stream.Partition]Committed) {
 				stored.Fingerprint[i] ^= inStoredOrder[i] ^ r.Fingerprint[i]
 			}
 		}
-		// The state of a source that was split into several cannot continue. Its frame is made to match no source, as
-		// if the groups had changed.
+		// The state of a source that was split into several cannot continue. Its frame, which is the hash of its
+		// groups, series, event time and windows, is made to match no source, as if the groups had changed.
 		if split[p] {
 			identity := stored.Identity()
 			identity.Frame = ^identity.Frame

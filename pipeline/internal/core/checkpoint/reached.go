@@ -30,7 +30,8 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 	for p, stop := range o.Stops {
 		c, ok := committed[p]
 		k, err := DecodeCheckpoint(c.Metadata, c.Offset)
-		// Records that wait for a span to be declared stay uncommitted. Front says how far they were looked at.
+		// Records that wait for a span to be declared stay uncommitted. Front is the offset up to which they were
+		// looked at, and is 0 for other kinds of windows.
 		beforeStop := c.Offset < stop && k.Spans().Front < stop
 		if !ok || c.ofEarlierTopic() || beforeStop {
 			return false
@@ -50,7 +51,7 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		shard.committedThrough = max(shard.committedThrough, k.Closed)
 		// A partition is idle at its stop, so it does not hold back the others.
 		shard.watermark = max(shard.watermark, k.leastWatermark(o.Now))
-		if k.Replay < c.Offset {
+		if k.Replay < c.Offset { // Replay is the first offset that an open window needs.
 			shard.hasOpenWindows = true
 		}
 		if Ahead(k.Largest, o.Now) {
@@ -74,7 +75,7 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		if shard.watermark == stream.None {
 			continue
 		}
-		lastClosedEnd := r.Pane(shard.watermark - r.Grace)
+		lastClosedEnd := r.Pane(shard.watermark - r.Grace) // Pane rounds down to a window boundary.
 		if shard.committedThrough < lastClosedEnd {
 			return false
 		}
@@ -85,6 +86,6 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 // leastWatermark returns a lower bound of the watermark that a partition has at the clock time now, once it is read to
 // its end. That is its largest event time, but no more than the clock minus the usual delay of its records.
 //
-// The clock of the partition's owner may be behind ours, so the result allows for that. If we expected more windows of
-// that worker than it closes, two workers could wait for each other forever.
+// The clock of the partition's owner may be behind ours, so the result allows clocksDiffer (5 s) for that. If we
+// expected more windows of that worker than it closes, two workers could wait for each other forever.
 func (c *Checkpoint) leastWatermark(now int64) int64 { return min(c.Largest, now-c.Delay-clocksDiffer) }

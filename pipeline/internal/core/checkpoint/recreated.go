@@ -16,7 +16,8 @@ import (
 // were recreated, nothing tells them from new or quiet ones. Their windows are written, and a warning names them.
 //
 // A shard is the set of partitions that are aggregated together. A gap is the part of a partition's history that will
-// not be read, and the head of a log is its first few records. Times are in nanoseconds.
+// not be read, and the head of a log is its first few records, whose times sampleHeads reads into r.sampled.heads.
+// Origin.FirstResults has, by source topic, the earliest window in its sinks. Times are in nanoseconds.
 
 // ResultWindow is the window [Start, End) of a result, in event time.
 type ResultWindow struct{ Start, End int64 }
@@ -32,7 +33,7 @@ func (r Rules) sinkCanShowRecreation(p stream.Partition, o Origin) bool {
 }
 
 // partitionsByShard returns the partitions that are asked for or have an entry in the group's commits, by shard. Each
-// list is sorted, and has no partition twice.
+// list is sorted, and has no partition twice. Locate keeps the result in r.shards, for noteRecreated.
 func (r Rules) partitionsByShard(
 	asked []stream.Partition, committed map[stream.Partition]Committed,
 ) map[string][]stream.Partition {
@@ -142,7 +143,8 @@ func (r Rules) noteYoungTopics(
 	for _, p := range suspects {
 		byTopic[p.Topic] = append(byTopic[p.Topic], p)
 	}
-	incompleteThrough := map[string]int64{} // by topic, if it was indeed recreated
+	// This has, by topic, the end of the last window that lacks records if the topic was indeed recreated.
+	incompleteThrough := map[string]int64{}
 	for topic, partitions := range byTopic {
 		beginTime, afterResult := r.logsBeginAfter(o.FirstResults[topic], partitions, bounds, o)
 		if afterResult {

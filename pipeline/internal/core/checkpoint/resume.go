@@ -13,6 +13,9 @@ import (
 // that all windows which end by then are final, and later windows are open. A replay rebuilds the open windows by
 // reading the records from Checkpoint.Replay to the committed offset again. A snapshot in the state topic holds these
 // windows up to some offset, so that the replay can begin there.
+//
+// A negative committed offset stands for no commit. Bounds.Start is the oldest offset that a log still has. A Stop is
+// an error on which an operator has to act.
 
 // resumeCommitted returns the positions of those asked partitions that have a commit. uncommitted lists the others by
 // shard, including those whose commit is for an earlier topic with the same name.
@@ -36,7 +39,8 @@ func (r Rules) resumeCommitted(
 	return positions, uncommitted, nil
 }
 
-// checkReplay returns a Stop if the positions of a shard together would replay more than max_replay records.
+// checkReplay returns a Stop if the positions of a shard together would replay more than max_replay records. AnyReplay
+// lifts the limit, as the way out if a snapshot is lost.
 func (r Rules) checkReplay(positions []Position) error {
 	replayed := map[string]int64{} // the number of records, by shard
 	for _, pos := range positions {
@@ -109,6 +113,8 @@ func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Posi
 	if err != nil {
 		return Position{}, err
 	}
+	// Locate has loaded the snapshots. These are nil and "" if the commit has none, and only the reason is set if its
+	// snapshot cannot be used.
 	snapshot := r.snapshots.usable[p]
 	whyNoSnapshot := r.snapshots.unusable[p]
 	change := r.changeFrom(p, &k)
@@ -152,11 +158,12 @@ func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Posi
 		replayWithoutSnapshot: replayWithoutSnapshot,
 	}
 	if snapshot != nil {
-		pos.Lacks = snapshot.lacks
+		pos.Lacks = snapshot.lacks // the results whose accumulators the snapshot does not have
 	}
 	// The commit of another program does not say which earlier records the open windows need.
 	ofOtherProgram := Foreign(c)
 	if !ofOtherProgram {
+		// Later steps change the checkpoint, and use this copy to tell which windows may have lost records.
 		pos.commit = &foundCommit{Checkpoint: k, offset: c.Offset}
 		pos.commit.Replay = replayWithoutSnapshot
 		// What the commit knows about event times still holds if only the time of another source has changed.

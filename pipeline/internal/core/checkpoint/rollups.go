@@ -87,7 +87,7 @@ func (sizes Sizes) metadataOf(size int, c Committed) (metadata string, ok bool) 
 		return c.Metadata, true
 	}
 	for _, nested := range k.Rollups() {
-		if nested.Label == sizes[size].Label {
+		if nested.Label == sizes[size].Label { // A label is the nominal length of the windows.
 			return nested.Metadata, true
 		}
 	}
@@ -98,6 +98,7 @@ func (sizes Sizes) metadataOf(size int, c Committed) (metadata string, ok bool) 
 	if isRollup && k.Fingerprint[window] != sizes[size].Fingerprint[window] {
 		return "", false
 	}
+	// A size that runs alone has no nested checkpoints, so they are taken out.
 	if k.Sections[SectionRollups] == "" {
 		return c.Metadata, true
 	}
@@ -111,7 +112,8 @@ func (sizes Sizes) hasSameRollups(c Committed) bool {
 	return slices.EqualFunc(k.Rollups(), sizes[1:], func(n Nested, r Rules) bool { return n.Label == r.Label })
 }
 
-// Added returns the sorted names of the sinks of those rollups that some commits do not have yet.
+// Added returns the sorted names of the sinks of those rollups that some commits do not have yet. Callers look up the
+// last results in these sinks, so that the rollups do not write them again.
 func (sizes Sizes) Added(committed map[stream.Partition]Committed) []string {
 	sinks := map[string]bool{}
 	for size := 1; size < len(sizes); size++ {
@@ -183,7 +185,8 @@ func (sizes Sizes) locateSize(
 
 // shareOffset makes all sizes of a partition begin where the earliest of them does. Their offsets differ only if the
 // partition has no commit. The other sizes ignore the records before their own beginning, since the windows of these
-// records are final for them.
+// records are final for them. End, Stop (for --until-end) and Unread (the records left out before Offset) depend on the
+// offset, so they are shared too.
 func (pos *Position) shareOffset() {
 	sizes := pos.Sizes()
 	earliest := *slices.MinFunc(sizes, func(a, b *Position) int { return int(a.Offset - b.Offset) })

@@ -15,6 +15,11 @@ import (
 //
 // If a field holds the event time, Kafka's timestamps may say nothing about it, so the sample is decoded. All times are
 // in nanoseconds. A clock parameter is the latest time that a correct clock can show, and bounds every estimate.
+//
+// Bounds.Start is the oldest offset that a log still has, and End.Stable is its last stable offset. Bounds.Since is 0
+// unless the log is compacted. A head spans headSize (64) offsets. From the times in a head, latestRemoved estimates
+// the latest one before it. It ignores stragglers, allows for disorder up to its last argument, and gives None if the
+// head has no usable time. None is less than every real time.
 
 // Sampler is a Log that can read records.
 type Sampler interface {
@@ -134,7 +139,7 @@ func (r Rules) sampleAhead(
 	for _, pos := range positions {
 		ofOtherVersion := pos.Checkpoint.Fingerprint != r.Fingerprint
 		switch {
-		case pos.missesRecords:
+		case pos.missesRecords: // Under --accept-offsets, it does without the records before Replay.
 			beginsAt(pos.Partition, pos.Checkpoint.Replay)
 		case ofOtherVersion && pos.replayWithoutSnapshot <= bounds[pos.Partition].Start:
 			// The takeover may have to compute the open windows again, from the beginning of the log.

@@ -7,6 +7,9 @@ import (
 // This file asks the log where the records of a time begin. A broker can only search Kafka's timestamps. The event time
 // of a record, which decides its windows, is either that timestamp or the value of a field. All times are in
 // nanoseconds.
+//
+// Log.AtTime gives the first offset with a timestamp at or after a time, or the end of the log if no record is that
+// late.
 
 // hasTimeField reports whether a field holds the event time of a partition's records.
 func (r Rules) hasTimeField(p stream.Partition) bool { return r.Timed(p.Topic) }
@@ -22,6 +25,7 @@ const millisecond = int64(1e6)
 func Ahead(eventTime, now int64) bool { return eventTime > now+clocksDiffer }
 
 // latestClock returns the latest time that a correct clock can have shown when the bounds of a partition were read.
+// End.Asked is our clock at that moment, or None, and Now is our clock when reading was prepared.
 func (o Origin) latestClock(b Bounds) int64 { return max(o.Now, b.End.Asked) + clocksDiffer }
 
 // startOffsets returns the first offset that the log of each partition still has.
@@ -62,7 +66,8 @@ func (r Rules) searchStart(
 //
 // If a field holds the event time, the search begins earlier, by max_future or by stream.UsualLead, whichever is more.
 // It still misses records whose event time is further ahead of their timestamp than that. Callers that have a
-// checkpoint find those through its Leads.
+// checkpoint find those through its Leads. These note only records that are more than UsualLead (5 s) ahead, which is
+// why the search has to cover at least that.
 func (r Rules) searchEventTime(
 	partitions []stream.Partition, eventTime int64, bounds map[stream.Partition]Bounds, log Log,
 ) (map[stream.Partition]int64, error) {
@@ -83,6 +88,7 @@ func (r Rules) searchEventTime(
 			// The further millisecond allows for the rounding of timestamps.
 			timestamp -= max(r.MaxFuture, stream.UsualLead) + millisecond
 		}
+		// Negative timestamps have special meanings in Kafka.
 		found, err := log.AtTime(asked, max(timestamp, 0))
 		if err != nil {
 			return nil, err

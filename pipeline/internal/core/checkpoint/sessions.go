@@ -89,7 +89,7 @@ func SessionsOf(c *Checkpoint) Sessions {
 }
 
 // MovesSessions reports whether sessions can end elsewhere after a change of an aspect, which is the name of a hash of
-// the fingerprint.
+// the fingerprint. That leads to a warning about the sessions that are open during a deploy.
 func MovesSessions(aspect string) bool {
 	moving := []string{
 		specfields.HashWindow, specfields.HashGroups, specfields.HashWhere, specfields.HashDerive, specfields.HashTime,
@@ -98,7 +98,8 @@ func MovesSessions(aspect string) bool {
 }
 
 // movesOpenSessions reports whether the version that takes a position over may end its open sessions elsewhere. The
-// position must have a Takeover, and still the Replay of its commit.
+// position must have a Takeover, and still the Replay of its commit, which is the first offset that open sessions need.
+// The answer is only reported to the user.
 func movesOpenSessions(pos *Position) bool {
 	hadSessions := pos.Checkpoint.Sections[SectionSessions] != ""
 	someAreOpen := pos.Checkpoint.Replay < pos.Offset

@@ -93,9 +93,12 @@ func (c *Checkpoint) changedHashes(f Fingerprint, s Settings) []string {
 }
 
 // TakesOtherRecords reports whether the version with f and s may use other records than the one that made c, because
-// its spec has changed. An upgrade of aggrun alone does not count.
+// its spec has changed. An upgrade of aggrun alone does not count. The checks before a start use it to keep a version
+// that cannot use its records from replacing one that works.
 func TakesOtherRecords(c *Checkpoint, f Fingerprint, s Settings) bool {
 	changed := c.changedHashes(f, s)
+	// Effects from Records on can change which records are in a window. OtherRelease is named only if the fingerprints
+	// differ in nothing but the rules of the release.
 	otherRecords := f.effect(c.Fingerprint) >= specfields.Records
 	onlyUpgraded := slices.Contains(changed, OtherRelease)
 	otherTopics := slices.Contains(changed, specfields.HashTopics)

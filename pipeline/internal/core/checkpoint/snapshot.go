@@ -20,7 +20,8 @@ import (
 //
 // A snapshot is stored as a chain of two links. The first has the layout of the fields, with a description of the
 // accumulators, from which results are read. The second has a header, the panes, and the state of deduplication if the
-// source has unique. A pane is a stretch of event time that no window boundary divides. Times are in nanoseconds.
+// source has unique. A pane is a stretch of event time that no window boundary divides. Nearest gives the closest
+// boundary of panes, FirstEnd the end of a pane, and LastEnd the end of its last window. Times are in nanoseconds.
 
 // SnapshotRef is the content of SectionSnapshot, with which a checkpoint points to a snapshot.
 type SnapshotRef struct {
@@ -88,11 +89,12 @@ func (c *Checkpoint) Snapshot() SnapshotRef {
 const snapshotVersion = 1
 
 // SnapshotLabel returns a hash of shape, which is a text that lists the accumulators of a plan, and of those hashes of
-// the fingerprint that decide which records are in open windows.
+// the fingerprint that decide which records are in open windows. A snapshot without a description is recognized by it.
 func (f Fingerprint) SnapshotLabel(shape string) uint64 {
 	h := fnv.New64a()
 	fmt.Fprintln(h, snapshotVersion, shape)
 	for i, a := range aspects {
+		// f[i] is the hash of aspects[i]. Effects from Records on mean other records, event times or shards.
 		if specfields.EffectOf(a.name) >= specfields.Records {
 			fmt.Fprintln(h, f[i])
 		}
@@ -130,7 +132,7 @@ type Snapshot struct {
 // openSnapshot reads the header of a snapshot that the stored checkpoint points to. It also returns the stored starts of
 // the panes that are still in an open window. The snapshot is nil if its panes do not lie where this process has them.
 func (r Rules) openSnapshot(ref SnapshotRef, links [][]byte, stored *Checkpoint) (s *Snapshot, openStarts []int64) {
-	committedThrough := stored.Closed
+	committedThrough := stored.Closed // The windows that end by then are final.
 	header := state.NewReader(links[1])
 	s = &Snapshot{SnapshotRef: ref, Layout: links[0]}
 	s.Refused = header.Int()
@@ -141,7 +143,7 @@ func (r Rules) openSnapshot(ref SnapshotRef, links [][]byte, stored *Checkpoint)
 		ownEnd := r.FirstEnd(ownStart)
 
 		// Other time zone data may move the bounds of a calendar pane a little. That does not matter if the pane is
-		// final, or as long as all its records lie before both ends.
+		// final, or as long as all its records lie before both ends. Largest is the largest event time that was read.
 		startDiffers := ownStart != start && r.Calendar == nil
 		endCutsRecords := ownEnd != end && end > committedThrough && stored.Largest >= min(ownEnd, end)
 		if startDiffers || endCutsRecords {
@@ -159,6 +161,9 @@ func (r Rules) openSnapshot(ref SnapshotRef, links [][]byte, stored *Checkpoint)
 // readableSnapshot returns the reference to the snapshot of a partition's checkpoint, and whether this version can
 // continue from it. For that, the snapshot must hold the rows that this version takes, in a form that it can read.
 // keepOpen is --keep-open-windows, which also allows other rows.
+//
+// r.SnapshotLabel gives the label of this version, and is nil if no snapshot can be used. r.Snapshots says that this
+// version saves snapshots itself. Even if it does not, it can use one that matches its label and has no description.
 func (r Rules) readableSnapshot(p stream.Partition, stored *Checkpoint, keepOpen bool) (ref SnapshotRef, ok bool) {
 	ref = stored.Snapshot()
 	switch {
@@ -218,6 +223,7 @@ func (r Rules) loadSnapshots(
 		case ref.Offset < bounds[p].Start: // Retention has removed records that come after the snapshot.
 			s.unusable[p] = fmt.Sprintf("ends at offset %d", ref.Offset)
 		case o.State != nil && (ref.First < o.State.Start || ref.First >= o.State.End):
+			// The chain begins at the offset First of the state topic, whose bounds are in o.State if they are known.
 			s.unusable[p] = "is no longer in the state topic"
 		default:
 			s.usable[p] = &Snapshot{SnapshotRef: ref}
@@ -270,7 +276,7 @@ func (r Rules) checkLoadedSnapshot(
 	if err != nil {
 		return nil, "cannot be used: " + err.Error()
 	}
-	// A replay gives all results a value, so it is preferred to a snapshot that lacks some.
+	// A replay gives all results a value, so it is preferred to a snapshot that lacks some. AnyReplay lifts max_replay.
 	recordsAreThere := stored.Replay >= b.Start
 	replayAllowed := r.AnyReplay || commit.Offset-stored.Replay <= r.MaxReplay
 	if s.lacks.Results != nil && recordsAreThere && replayAllowed {
@@ -310,6 +316,7 @@ func (r Rules) shortRetention(o Origin, topic string) int64 {
 		return 0
 	}
 	// The origin has a retention if it is too short for any size of the pipeline, so it may still do for this one.
+	// A replay asks for four times the longest window with its grace period, plus unique.within (planner/state.go).
 	enough := 4*(r.MaxSpan()+r.Grace) + r.dedupRules(topic).Within
 	retention := o.Retention(topic)
 	if retention >= enough {

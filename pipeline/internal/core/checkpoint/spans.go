@@ -18,6 +18,10 @@ import (
 // A replay reads the records below the committed offset again, from Checkpoint.Replay on. A shard is the set of
 // partitions that are aggregated together. Its committed-through time, Checkpoint.Closed, says that all spans which end
 // by then are final, and later ones are open. Times are event times in nanoseconds, and None is less than all of them.
+//
+// A position has a Takeover if it continues the commit of another version of the spec, or the results in a sink. Its
+// Incomplete is the time before which records may be missing, or None. In its spans.State, Whole is the time from which
+// the pipeline has all records, and Settled is a time after those of all records that were applied.
 
 // spanKind has the steps of Locate that differ for spans.
 type spanKind struct{ clockKind }
@@ -29,7 +33,8 @@ func (spanKind) followsFromCommittedThrough() bool { return false }
 func (c *Checkpoint) Spans() spans.State { return spans.StateOf(c.Sections[SectionSpans], c.Skipped) }
 
 // spansText returns the text of window.from, which the fingerprint hashes. The hash is stored in commits, so the text
-// must not change for a spec that a release has accepted.
+// must not change for a spec that a release has accepted. That is why later options add to the text only if they are
+// set. spec.Spans explains the fields.
 func spansText(p spec.Pipeline) string {
 	s := p.Window.Spans
 	bound := func(t spec.TimeField) string {
@@ -39,7 +44,7 @@ func spansText(p spec.Pipeline) string {
 		s.Topic(), bound(s.Start), bound(s.End), s.Keep, s.Scale, s.Wait, s.Overlap, p.Window.Empty)
 	text += fmt.Sprintf(" %q %q %s %q %s", s.From.Where, s.From.Derive, sortedMap(s.From.Map), s.From.Within, s.From.Key)
 	text += gapText(spec.Pipeline{MaxGap: p.MaxGap}) // Window.Empty is in the text already.
-	if !s.From.NeedsRegistry() {
+	if !s.From.NeedsRegistry() {                     // The formats that use a schema registry all have the same text.
 		text += " " + string(s.From.Format)
 	}
 	if s.From.Histograms {
@@ -62,7 +67,7 @@ func SpansAfter(positions []Position) int64 {
 }
 
 // LostSpans reports whether the last span that positions have written is gone from the topic of spans. Then those that
-// were declared next may be gone too. The ledger has the spans that end after afterTime.
+// were declared next may be gone too, and the caller warns of that. The ledger has the spans that end after afterTime.
 func LostSpans(positions []Position, ledger *spans.Ledger, afterTime int64) bool {
 	if ledger.Follows() { // The topic still has a span that ends at afterTime.
 		return false
@@ -81,7 +86,7 @@ func (r Rules) LookBack(positions []Position, ledger *spans.Ledger, o Origin, lo
 	for i := range positions {
 		pos := &positions[i]
 		committedThrough := pos.Checkpoint.Closed
-		neededTime := ledger.FirstStart(committedThrough)
+		neededTime := ledger.FirstStart(committedThrough) // the earliest start of an open span, or math.MaxInt64
 		state := pos.Checkpoint.Spans()
 		state.Whole = max(state.Whole, pos.Incomplete) // Spans that begin before Whole are skipped.
 
@@ -113,10 +118,11 @@ func (r Rules) LookBack(positions []Position, ledger *spans.Ledger, o Origin, lo
 }
 
 // replaySpansFrom makes the replay of positions begin no later than the first record that may have an event time at or
-// after neededTime.
+// after neededTime. o only serves to estimate what retention has removed.
 func (r Rules) replaySpansFrom(positions []*Position, neededTime int64, o Origin, log Log) error {
 	partitions := partitionsOf(positions)
-	// A takeover has reset the largest event time if the records have other event times now.
+	// A takeover resets the largest event time if the records have other event times now, so None is taken for a sign
+	// of that. It is also None for a partition that has not accepted a record yet.
 	otherTimes := map[stream.Partition]bool{}
 	for _, pos := range positions {
 		otherTimes[pos.Partition] = pos.Checkpoint.Largest == stream.None
@@ -129,6 +135,8 @@ func (r Rules) replaySpansFrom(positions []*Position, neededTime int64, o Origin
 	if err != nil {
 		return err
 	}
+	// The search goes by Kafka's timestamps. This lowers offsets to cover the records whose event time is far ahead of
+	// their timestamp. Under otherTimes nothing says where these are, so the whole log is read if max_replay allows.
 	r.includeLeads(positions, offsets, neededTime, otherTimes, bounds)
 
 	byShard := map[string][]*Position{}
@@ -144,6 +152,7 @@ func (r Rules) replaySpansFrom(positions []*Position, neededTime int64, o Origin
 
 	for _, pos := range positions {
 		replayOffset := min(offsets[pos.Partition], pos.Checkpoint.Replay)
+		// End.Asked is the clock time, which moveReplay needs if the checkpoint has no reading of it for max_future.
 		pos.Checkpoint.moveReplay(replayOffset, bounds[pos.Partition].End.Asked)
 		// The start of deduplication was chosen for the old replay, so it is searched for again.
 		pos.Checkpoint.Sections[SectionUnique] = ""
@@ -163,6 +172,7 @@ func (r Rules) skipIncompleteSpans(
 	}
 	for _, pos := range positions {
 		state := pos.Checkpoint.Spans()
+		// No needed span begins before neededTime, and those that begin before Whole are skipped already.
 		skipsMore := incompleteThrough > max(neededTime, state.Whole)
 		if pos.Takeover != nil && skipsMore {
 			state.Whole = incompleteThrough

@@ -12,6 +12,9 @@ import (
 // A shard is the set of partitions that are aggregated together. Its committed-through time says that all windows
 // which end by then are final, and later windows are open. A window that may lack records is incomplete. Times are in
 // nanoseconds, and None is less than every real time.
+//
+// A gap is the part of a partition's history that will not be read. From the gaps of a shard, incompleteThrough
+// estimates the end of its last incomplete window, which is None if there is no such window.
 
 // locateUncommitted returns the positions of those partitions of a shard that have no commit. What the other partitions
 // of the shard have committed counts first, then what its sink has, and then the start that the spec asks for.
@@ -24,7 +27,7 @@ func (r Rules) locateUncommitted(
 	if shardHasCommits {
 		return r.join(partitions, through, bounds, o, log)
 	}
-	writtenThrough := r.writtenThrough(o, partitions[0])
+	writtenThrough := r.writtenThrough(o, partitions[0]) // the end of the shard's last window in its sink
 	if writtenThrough != stream.None {
 		return r.resumeFromSink(partitions, writtenThrough, bounds, o, log)
 	}
@@ -68,7 +71,7 @@ func (r Rules) joiningPositions(
 	if committedThrough == stream.None { // No window is final, so no record is late.
 		return r.newPositions(partitions, oldest, committedThrough, stream.None), nil
 	}
-	firstOpenTime := r.Undecided(committedThrough)
+	firstOpenTime := r.Undecided(committedThrough) // the start of the first open window
 	firstNeeded, err := r.searchEventTime(partitions, firstOpenTime, bounds, log)
 	if err != nil {
 		return nil, err
@@ -120,14 +123,16 @@ func (r Rules) startNewShard(
 	wantedTime := int64(stream.None)
 	if t, hasTime := startTime(o.Start, o.Now); hasTime && len(present) > 0 {
 		startsAt = t
-		wantedTime = r.kind().firstNeeded(t)
+		wantedTime = r.kind().firstNeeded(t) // This is t, or for sessions an earlier time.
 	}
 	startsAtLatest := o.Start.Kind == spec.StartLatest && len(present) > 0
 
 	gaps := r.gapsBefore(partitions, offsets, wantedTime, o)
 	for i := range gaps {
+		// Unlike the other starts, latest passes over records of open windows that are still in the log.
 		gaps[i].unsearched = startsAtLatest
 	}
+	// If the sinks show that the topics were recreated, the records of the old ones count as missing too.
 	if err := r.noteRecreated(gaps, bounds, o, log); err != nil {
 		return nil, err
 	}
@@ -145,7 +150,7 @@ func (r Rules) startNewShard(
 			positions[i].Incomplete = incompleteThrough
 		}
 	}
-	r.kind().start(positions, startsAt, incompleteThrough)
+	r.kind().start(positions, startsAt, incompleteThrough) // Only sessions have something to add.
 	return positions, nil
 }
 
@@ -158,7 +163,8 @@ func startTime(start spec.Start, now int64) (t int64, hasTime bool) {
 }
 
 // newPositions returns positions for partitions without a commit, which begin at the given offsets with nothing to
-// replay. The two times become Closed and Skipped of their checkpoints.
+// replay. The two times become Closed and Skipped of their checkpoints. The windows that end by skippedThrough are not
+// written from the records of these partitions.
 func (r Rules) newPositions(
 	partitions []stream.Partition, offsets map[stream.Partition]int64, committedThrough, skippedThrough int64,
 ) []Position {

@@ -24,7 +24,12 @@ import (
 // may need that record. So it searches the log for 12:05, and begins its replay at offset 880.
 //
 // Times are in nanoseconds, and None is less than every real time. Windows.Undecided gives the start of the first
-// window that ends after a committed-through time.
+// window that ends after a committed-through time. incompleteThrough gives the end of the last window that may have
+// records before the offsets where reading begins, or None. Position.Incomplete is that time if windows are skipped.
+//
+// Position.change says how much the state of the two versions differs, on a scale that begins with SameRows, which is
+// no difference. Position.replayWithoutSnapshot is the Replay that the commit has stored, while the position's own is
+// the end of its snapshot if it uses one.
 
 // Takeover is what to report about a position that continues the work of another version, or the results in a sink.
 type Takeover struct {
@@ -86,7 +91,7 @@ func (r Rules) resumeFromSink(
 
 	skippedThrough := max(writtenThrough, incompleteThrough)
 	positions := r.newPositions(partitions, offsets, skippedThrough, skippedThrough)
-	r.kind().catchUp(positions, writtenThrough)
+	r.kind().catchUp(positions, writtenThrough) // Only sessions need this, so that their earlier records are not late.
 	for i := range positions {
 		positions[i].Takeover = &Takeover{
 			Closed:      writtenThrough,
@@ -154,7 +159,7 @@ func (r Rules) takeOver(
 	for i := range positions {
 		pos := &positions[i]
 		changed := pos.Checkpoint.changedHashes(r.Fingerprint, r.Settings)
-		if r.otherZoneData(&pos.Checkpoint) {
+		if r.otherZoneData(&pos.Checkpoint) { // No hash shows that calendar windows have other bounds here.
 			changed = append(changed, zoneData)
 		}
 		if len(changed) == 0 {
@@ -223,6 +228,7 @@ func (r Rules) newTakeover(pos *Position, changed []string, committedThrough int
 		Fate:        Continued,
 		OpenThrough: stream.None,
 	}
+	// This is the last window that holds the largest event time that the partition has read.
 	if lastWindowEnd := r.lastEndOf(pos.Checkpoint.Largest); lastWindowEnd > committedThrough {
 		t.OpenThrough = lastWindowEnd
 	}
@@ -303,6 +309,7 @@ func (r Rules) replayOpenWindows(
 		pos.Takeover.Fate = Recomputed
 		pos.Takeover.OtherSessions = movesOpenSessions(pos)
 		pos.dropSnapshot()
+		// Sessions reset what they have stored about the old replay offset.
 		r.kind().lookBack(&pos.Checkpoint, committedThrough, otherTimes[p])
 		pos.Checkpoint.moveReplay(min(offsets[p], pos.Offset), bounds[p].End.Asked)
 		switch {
@@ -325,6 +332,7 @@ func (r Rules) replayOpenWindows(
 func (r Rules) lostByChange(pos *Position, change Difference) error {
 	advice := change.advice()
 	if pos.commit != nil {
+		// This adds a clause if group_by or series lists the same names in another order.
 		advice = r.reorderedKeys(pos.commit.Fingerprint) + advice
 	}
 	return stream.Stopf("topic %s: this version of the pipeline differs in %s, "+
@@ -360,6 +368,7 @@ func (r Rules) includeLeads(
 	limit := min(shortLog, r.MaxReplay)
 	for _, pos := range positions {
 		p := pos.Partition
+		// firstOffset is math.MaxInt64 if no lead reaches wantedTime. A replay cannot begin after the committed offset.
 		firstNeeded := min(offsets[p], pos.Checkpoint.Leads.firstOffset(wantedTime), pos.Offset)
 		offsets[p] = max(firstNeeded, bounds[p].Start)
 		records += pos.Offset - offsets[p]
@@ -388,10 +397,12 @@ func (r Rules) includeLeads(
 // with the oldest tick (a stored reading of the clock), or with the clock if there is none.
 func (c *Checkpoint) moveReplay(offset, now int64) {
 	if offset < c.Replay {
+		// Forgotten is the last offset that may have been refused for a schema id which the checkpoint does not list.
 		c.Forgotten = max(c.Forgotten, c.Replay-1)
 	}
 	c.Replay = offset
 	if len(c.Ticks) == 0 {
+		// A tick has the clock in minutes since the epoch, rounded up, and is in force from the offset From on.
 		minutes := stream.Windows{Size: Minute, Advance: Minute}
 		c.Ticks = []Tick{{From: offset, Minute: minutes.Ceil(now) / Minute}}
 		return

@@ -20,6 +20,9 @@ import (
 // All window sizes of a pipeline share the deduplication of a partition, but each stores a start for its own Replay.
 // The start is stored with a label, which is a hash of what makes a row a duplicate, and holds only under the same
 // label. A label of 0 stands for no start, or for a source without unique. Times are event times in nanoseconds.
+//
+// A unique.Start has an offset, and the time that deduplication had reached before it, which is None if it is not
+// known.
 
 // UniqueStart returns where deduplication has to start so that its verdicts are right from Replay on. If the checkpoint
 // has no start, that is Replay itself.
@@ -37,6 +40,7 @@ func FilterSection(rules unique.Rules, offset int64) string {
 }
 
 // HasFilter reports whether the snapshot of a position holds the deduplication state that the position needs.
+// Snapshot.Filter is the label of that state, or 0 if the snapshot has none.
 func (pos *Position) HasFilter() bool {
 	_, label := unique.StartOf(pos.Checkpoint.Sections[SectionUnique])
 	return label != 0 && pos.Snapshot != nil && pos.Snapshot.Filter == label
@@ -88,12 +92,15 @@ func (r Rules) locateDedupStarts(
 		rules := r.dedupRules(pos.Topic)
 
 		_, storedLabel := unique.StartOf(c.Sections[SectionUnique])
+		// replayWithoutSnapshot is the Replay in the commit, for which the start was stored. Recomputed says that the
+		// open windows are computed again from the source, as after a change of the spec.
 		replayMovedBack := c.Replay < pos.replayWithoutSnapshot
 		recomputed := pos.Takeover != nil && pos.Takeover.Fate == Recomputed
 		if storedLabel != rules.Label || replayMovedBack || recomputed {
 			c.Sections[SectionUnique] = ""
 		}
 
+		// The commit of one partition can be behind those of the others in its shard.
 		finalThrough := c.Closed
 		if ofShard, ok := committedThrough[r.Shard(pos.Partition)]; ok {
 			finalThrough = max(finalThrough, ofShard)
@@ -180,8 +187,9 @@ func (r Rules) clampDedupStarts(
 		if latestRemovedTime == stream.None {
 			// The log is empty. So the latest row that was read is gone, and the next one is expected now.
 			latestRemovedTime = pos.Checkpoint.Largest
-			nextRowTime = bounds[pos.Partition].End.Asked
+			nextRowTime = bounds[pos.Partition].End.Asked // the clock time at which the bounds were read
 		}
+		// Before subtracts unique.within.
 		pos.Forgot = latestRemovedTime >= r.dedupRules(pos.Topic).Before(nextRowTime)
 	}
 	return err

@@ -15,9 +15,9 @@ import (
 
 // UnknownIDs has the schema ids for which records of one partition were refused.
 //
-// A replay is exact as long as no more than maxUnknown ids were refused. Beyond that, the oldest ids are dropped, and
-// only the last offset refused for any of them is kept. If one of these ids has been registered since, a replay does
-// not notice that its records were refused.
+// A replay is exact as long as no more than maxUnknown (32) ids were refused. Beyond that, the oldest ids are dropped,
+// and only the last offset refused for any of them is kept. If one of these ids has been registered since, a replay
+// does not notice that its records were refused.
 type UnknownIDs struct {
 	// lastRefused has the offset of the last refused record, by schema id. It has at most maxUnknown entries.
 	lastRefused map[int32]int64
@@ -71,7 +71,8 @@ func (u *UnknownIDs) Refused(schema int32, offset int64) bool {
 	return listed && offset <= last
 }
 
-// Next returns the index of the first of the rows [row, end) of a batch that was refused, or end if none was.
+// Next returns the index of the first of the rows [row, end) of a batch that was refused, or end if none was. A replay
+// can apply the rows before it without checking each of them.
 func (u *UnknownIDs) Next(b *stream.Batch, row, end int) int {
 	for ; len(u.lastRefused) > 0 && row < end; row++ {
 		if u.Refused(b.Schemas[row], b.Offsets[row]) {

@@ -57,6 +57,8 @@ func (c *Checkpoint) Written() Written {
 
 // locateWritten sets SectionWritten in the checkpoint of each position. The positions must have their End already.
 // committedThrough has an entry for each shard with commits, as it was before Locate skipped any window.
+//
+// The offsets of a large shard take several transactions, so after a crash only some partitions may have a commit.
 func (r Rules) locateWritten(
 	positions []Position, committed map[stream.Partition]Committed, committedThrough map[string]int64, o Origin,
 ) {
@@ -76,8 +78,12 @@ func (r Rules) locateWritten(
 		shard := r.Shard(pos.Partition)
 		_, shardHasCheckpoints := writtenThrough[shard]
 		closedSinceSkip := committedThrough[shard] > skippedThrough[shard]
+		// Incomplete is set if Locate skips windows that may lack records, for example because of retention.
 		skipsOpenWindows := pos.Incomplete != stream.None
 
+		// Only the first two cases can be a resume from the sink, and set From to the high watermark. The others keep
+		// it. Without a section it is 0, so that all records of the written windows are late, as those of a recreated
+		// topic are.
 		w := pos.Checkpoint.Written()
 		switch {
 		case !shardHasCheckpoints:
