@@ -83,6 +83,7 @@
 //	scan.go         the scan; read.go has its loop over records, which also reads the sinks
 //	sink.go         the results that the sinks have; resultid.go and provenance.go identify and compare them
 //	client.go       what goes into the engine, and which results are written; report.go accounts for them
+//	leftovers.go    the existing results for which --overwrite has found no records
 //	updates.go      the versions in the updates topics
 //	counts.go       the protection against results with fewer records
 //	revise.go       a revision run; standalone.go is its replacement for a consumer group

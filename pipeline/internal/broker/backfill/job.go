@@ -35,6 +35,8 @@ type Job struct {
 	incompleteThrough int64
 	// partitions has what the scan has found in each source partition.
 	partitions map[stream.Partition]*scannedPartition
+	// rangesByOrigin has the windows of the shards from which a result may come (leftovers.go).
+	rangesByOrigin map[resultOrigin][]*windowRange
 	// unscanned has the offsets at the ends of the logs that Request.Lateness has excluded from the scan.
 	unscanned cluster.Ranges
 	// replacedTimes has, for each sink, the event times of the source records that later records replace, in ascending
@@ -82,6 +84,7 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		startedAt:         startedAt,
 		incompleteThrough: stream.None,
 		partitions:        map[stream.Partition]*scannedPartition{},
+		rangesByOrigin:    map[resultOrigin][]*windowRange{},
 		unscanned:         cluster.Ranges{},
 		replacedTimes:     map[string][]int64{},
 		writeAfterBySink:  map[string]int64{},

@@ -133,6 +133,7 @@ func (j *Job) locateShard(
 	if writeAfter, ok := j.writeAfterBySink[sink]; !ok || windows.writeAfter > writeAfter {
 		j.writeAfterBySink[sink] = windows.writeAfter
 	}
+	j.noteShard(sink, ids, windows)
 
 	for _, id := range ids {
 		firstOffset := history.First[id]

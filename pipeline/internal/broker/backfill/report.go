@@ -138,12 +138,7 @@ func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
 			"for new ones, give another --sink",
 			"results", c.outdatedResults)
 	}
-	// What is left in c.inSink has not been replaced, although the user of --overwrite expects that.
-	if len(c.inSink) > 0 && j.request.Mode == Overwrite {
-		j.Log.Warn("the sink has results of windows or groups for which this spec has no records: "+
-			"they stay, so remove them from its consumers",
-			"results", len(c.inSink))
-	}
+	c.warnOfLeftovers()
 	hasChangedLiveSink := c.report.Written > 0 && j.request.Mode != Elsewhere
 	if hasChangedLiveSink {
 		j.warnOfStages()

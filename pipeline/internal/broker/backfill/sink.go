@@ -57,18 +57,22 @@ func (j *Job) checkElsewhere(ctx context.Context) error {
 }
 
 // readSinks returns the results that the sinks have of the job's windows, each with the provenance of its last record.
-// In the mode Elsewhere, it fails unless a backfill of this very spec has written all of them.
-func (j *Job) readSinks(ctx context.Context) (map[resultID]provenance, error) {
+// In the mode Elsewhere, it fails unless a backfill of this very spec has written all of them. In the mode
+// Overwrite, notRecomputed marks those whose own shard does not compute their window again.
+func (j *Job) readSinks(
+	ctx context.Context,
+) (inSink map[resultID]provenance, notRecomputed map[resultID]bool, err error) {
 	windowsBySink := j.windowsBySink()
 	toRead, err := j.offsetsOfResults(ctx, windowsBySink)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
 	// The judge returns the end of a record's window if the record counts as a result of this plan, and otherwise None,
 	// which is in no range. It also recognizes the same results from another writer, but has to decode them for that.
 	judge := preflight.NewJudge(j.Plan, j.Cluster, j.Schemas, j.Known, j.Topics)
-	inSink := map[resultID]provenance{}
+	inSink = map[resultID]provenance{}
+	notRecomputed = map[resultID]bool{}
 	err = j.readRanges(ctx, stepSink, toRead, func(r *kgo.Record) error {
 		windows := windowsBySink[r.Topic]
 		writer := cluster.WriterOf(r)
@@ -97,9 +101,12 @@ func (j *Job) readSinks(ctx context.Context) (map[resultID]provenance, error) {
 		_, sizeSeconds := cluster.WindowOf(r)
 		id := j.idOf(stream.NewResultID(r.Topic, string(r.Key), windowEnd, sizeSeconds))
 		inSink[id] = existing
+		if j.request.Mode == Overwrite && !j.recomputes(r, windowEnd) {
+			notRecomputed[id] = true
+		}
 		return nil
 	})
-	return inSink, err
+	return inSink, notRecomputed, err
 }
 
 // windowsBySink returns, for each sink, a range that covers the windows of all source partitions that feed it. A sink

@@ -1,0 +1,84 @@
+package backfill
+
+import (
+	"math"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file finds the leftovers of a backfill with --overwrite: existing results for which the spec has no records, for
+// example because its where has changed. The user is advised to remove them, so a result is a leftover only if its
+// window was computed again and did not yield it.
+//
+// Not every result that is read from the sink has such a window. Under shard: partition, each source partition is a
+// shard with its own range of windows. If retention has left partition 0 complete from 10:00 and partition 1 from 08:00,
+// the sink is read from 08:00, but the results of partition 0 before 10:00 are not computed again, and are still right.
+
+// resultOrigin says where a result comes from, in the terms of stream.Result. shard is "" if the result does not name
+// a partition, and the origin then stands for all shards of the sink.
+type resultOrigin struct{ sink, shard string }
+
+// noteShard makes the range of a shard, whose partitions are ids, known under each origin that its results can have.
+func (j *Job) noteShard(sink string, ids []stream.Partition, windows *windowRange) {
+	anyShard := resultOrigin{sink: sink}
+	j.rangesByOrigin[anyShard] = append(j.rangesByOrigin[anyShard], windows)
+	for _, id := range ids {
+		j.rangesByOrigin[resultOrigin{sink: sink, shard: stream.ShardName(id)}] = []*windowRange{windows}
+	}
+}
+
+// rangesOf returns the ranges of the shards that a result may belong to. There are several only for an existing result
+// without the header aggrun-shard, and none if the header names a partition that the job does not read.
+func (j *Job) rangesOf(r *stream.Result) []*windowRange {
+	return j.rangesByOrigin[resultOrigin{sink: r.Sink, shard: r.Shard}]
+}
+
+// recomputes reports whether the job computes the window of an existing result, in every shard that may have written
+// it, and would write the result if it has records. windowEnd is the event time at which the window closes.
+func (j *Job) recomputes(record *kgo.Record, windowEnd int64) bool {
+	// The record has its times in seconds, as floating-point numbers that are precise to a microsecond.
+	middle, size := cluster.WindowOf(record)
+	startMicros := int64(math.Round((middle - size/2) * 1e6))
+	r := &stream.Result{Sink: record.Topic, Shard: records.ShardOf(record), Start: startMicros * 1e3, End: windowEnd}
+
+	leavesOut := func(windows *windowRange) bool {
+		// The engine skips a span that begins before the range, even if it ends within it.
+		isSkippedSpan := j.Plan.Spec.Window.Spans != nil && r.Start < windows.computeAfter
+		return !windows.hasWindowEnd(windowEnd) || isSkippedSpan
+	}
+	ranges := j.rangesOf(r)
+	if len(ranges) == 0 || slices.ContainsFunc(ranges, leavesOut) {
+		return false
+	}
+	return !j.isLeadIn(r) && j.isRequested(r)
+}
+
+// warnOfLeftovers warns of the existing results that have not been replaced, although the user of --overwrite expects
+// that.
+func (c *Client) warnOfLeftovers() {
+	if c.job.request.Mode != Overwrite {
+		return
+	}
+	leftovers := 0
+	for id := range c.inSink {
+		if !c.notRecomputed[id] {
+			leftovers++
+		}
+	}
+	if leftovers == 0 {
+		return
+	}
+	if len(c.job.unscanned) > 0 {
+		c.job.Log.Warn("the sink has results of windows or groups for which no record came before --max-lateness: "+
+			"they stay and may be right; to be sure, run the backfill again without that flag",
+			"results", leftovers)
+		return
+	}
+	c.job.Log.Warn("the sink has results of windows or groups for which this spec has no records: "+
+		"they stay, so remove them from its consumers",
+		"results", leftovers)
+}
