@@ -119,6 +119,7 @@ func (j *Job) locateShard(
 	}
 
 	windows := left.rangeOfShard(plan.Windows, incompleteThrough, j.liveCommittedThrough(ids, live))
+	windows.incompleteThrough = history.Lacking
 	windows.addLeadIn(plan, j.leadInOf(ids[0]))
 	if plan.TakesDifferences() && !windows.isEmpty() {
 		// The lead-in of such a plan may be longer than the least one, so the first offsets are looked up again.

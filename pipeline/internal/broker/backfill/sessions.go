@@ -1,6 +1,8 @@
 package backfill
 
 import (
+	"slices"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -46,11 +48,12 @@ func (j *Job) isRequested(r *stream.Result) bool {
 }
 
 // sessionMayBeIncomplete reports whether retention may have removed the first records of a session. Removed records can
-// be as recent as j.incompleteThrough, so a session that begins within one pause of that time may really have begun
-// with one of them. That time is the latest of all source partitions, whichever of them the session belongs to. If
-// nothing was removed, it is None, the least int64, and the answer is false.
+// be as recent as the incompleteThrough of the session's shard, so a session that begins within one pause of that time
+// may really have begun with one of them. If nothing was removed, that time is None, the least int64, and the answer is
+// false.
 func (j *Job) sessionMayBeIncomplete(r *stream.Result) bool {
-	return r.Start < j.incompleteThrough+int64(j.Plan.Spec.Window.Session)
+	pause := int64(j.Plan.Spec.Window.Session)
+	return slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.Start < w.incompleteThrough+pause })
 }
 
 // sessionSections returns the optional parts of the checkpoint from which the engine starts on a range. They are empty

@@ -31,6 +31,9 @@ type windowRange struct {
 	writeAfter int64
 	// endTime is the end of the last window. All records of the windows are before it.
 	endTime int64
+	// incompleteThrough is the end of the shard's last window of which retention or compaction may have removed records,
+	// or None. It is set by locateShard.
+	incompleteThrough int64
 }
 
 // isEmpty reports whether the range has no window to be written.
