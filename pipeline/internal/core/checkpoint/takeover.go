@@ -382,9 +382,11 @@ func (r Rules) includeLeads(
 	}
 	for _, pos := range unknownLeads {
 		p := pos.Partition
+		// Spans also look back without a takeover (spans.go). The spec is then the same, so there is no change to report.
+		timeHasChanged := pos.Takeover != nil && otherTimes[p]
 		if records <= limit {
 			offsets[p] = bounds[p].Start
-		} else if otherTimes[p] && offsets[p] > bounds[p].Start {
+		} else if timeHasChanged && offsets[p] > bounds[p].Start {
 			pos.Takeover.ByTimestamps = true
 		}
 	}
