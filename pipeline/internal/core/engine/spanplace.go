@@ -277,14 +277,17 @@ func appendTimed(dst []paneRow, b *stream.Batch, rows windows.Selection) []paneR
 
 // arrange puts r.passing into the order in which a record is counted: first the refused rows, up to r.refusedEnd, then
 // the late ones, up to r.finalEnd, and then the others. refused, late and r.passing must each be sorted by row.
+//
+// If any row is refused, the late ones are refused with it, as they are with windows on the clock. A record has only
+// one dead letter, and that has to hold both.
 func (r *record) arrange(refused []windows.Refusal, late []paneRow) {
 	r.finalEnd = len(refused) + len(late)
 	if r.finalEnd == 0 {
 		return
 	}
 	if len(refused) > 0 {
-		// The dead letter of the record gives the reason of its first refused row.
-		r.refuse(len(refused), int32(refused[0].Row), Grouping, refused[0].Reason)
+		// The dead letter of the record gives the reason of the first row that the spans have refused.
+		r.refuse(r.finalEnd, int32(refused[0].Row), Grouping, refused[0].Reason)
 	}
 	var refusedRows, otherRows []paneRow
 	for _, passing := range r.passing {
