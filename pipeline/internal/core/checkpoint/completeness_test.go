@@ -163,6 +163,60 @@ func TestLostOffsetsAndTopics(t *testing.T) {
 	}
 }
 
+// headLog is a log whose first records can be read.
+type headLog struct{ FakeLog }
+
+func (l headLog) Sample(
+	ranges map[stream.Partition]checkpoint.Range, _ func(stream.Partition) bool,
+) (map[stream.Partition]checkpoint.Sample, error) {
+	samples := map[stream.Partition]checkpoint.Sample{}
+	for p, offsets := range ranges {
+		var sample checkpoint.Sample
+		for _, seconds := range l.Times[p][offsets.From-l.Start[p] : offsets.To-l.Start[p]] {
+			sample.Timestamps = append(sample.Timestamps, seconds*1e9)
+		}
+		samples[p] = sample
+	}
+	return samples, nil
+}
+
+// A skip makes windows final before their time, so a log that begins in one of them need not begin with late records.
+// Each commit has skipped the windows before day 98, and the records from its offset 20 to offset 25 are gone.
+func TestUnreadRecordsAreRemovedAfterASkip(t *testing.T) {
+	plan := testkit.Compiled(t, daily)
+	const hour = day / 24
+	for name, c := range map[string]struct {
+		largest, written int64 // the commit's largest event time and the end of its last written window; 0: none
+		log              FakeLog
+		want             int64 // the day on which the first window that is not skipped begins
+	}{
+		"the log goes on in the last skipped window": {97 * day, 0, logFrom(25, 97*day+hour, 98*day), 98},
+		"and has no record of an open window":        {97 * day, 0, logFrom(25, 97*day+hour), 98},
+		"and the commit has read no record":          {0, 0, logFrom(25, 97*day+hour, 98*day), 98},
+		"it goes on in an earlier skipped window":    {95 * day, 0, logFrom(25, 96*day, 97*day, 98*day), 98},
+		"it goes on after a straggler":               {97 * day, 0, logFrom(25, 90*day, 97*day+hour), 98},
+		"a straggler hides the cut":                  {97 * day, 0, logFrom(25, 96*day, 99*day), 100},
+		"also from a commit that has read no record": {0, 0, logFrom(25, 96*day, 99*day), 100},
+		"the commit has read an open window":         {98 * day, 0, logFrom(25, 97*day+hour, 99*day), 100},
+		"the skipped windows are in the sink":        {97 * day, 98 * day, logFrom(25, 97*day+hour, 99*day), 100},
+	} {
+		k := checkpoint.Checkpoint{
+			Fingerprint: plan.Fingerprint, Replay: 20, Largest: OrNever(c.largest),
+			Closed: 98 * day * 1e9, Skipped: 98 * day * 1e9, Forgotten: stream.None,
+		}
+		k.Sections[checkpoint.SectionWritten] = checkpoint.Written{Through: OrNever(c.written)}.Section()
+		committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 20, Metadata: k.Encode(20)}}
+		origin := checkpoint.Origin{Now: noon * 1e9, AcceptOffsets: true}
+		ps, err := plan.Locate([]stream.Partition{testkit.P0}, committed, origin, headLog{c.log})
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if got := ps[0].Checkpoint.Closed / 1e9 / day; got != c.want {
+			t.Errorf("%s: skips to day %d, want %d", name, got, c.want)
+		}
+	}
+}
+
 // The open windows have records of other partitions, so they are written. What they lack is said.
 func TestTrimmedPartitionJoins(t *testing.T) {
 	plan := testkit.Compiled(t, daily)

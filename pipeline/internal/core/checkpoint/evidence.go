@@ -235,12 +235,12 @@ func (e *evidence) byCommit(p stream.Partition, k *foundCommit, end int64) int64
 	sameWindows, sameRows := e.compareWithCommit(p, &k.Checkpoint)
 	lostNeededRecords := e.bounds[p].Start > k.Replay
 
-	// The offsets prove that open windows have lost records, although the timestamps suggest that they have not.
-	if lostNeededRecords && sameWindows && end <= k.Closed {
+	// The offsets show that open windows may have lost records, and the log begins with late ones, which hide that.
+	if lostNeededRecords && sameWindows && e.isLateAfter(k, end) {
 		end = max(end, e.lastEndOf(k.Largest))
 		lostUnreadRecords := e.bounds[p].Start > k.offset
 		if lostUnreadRecords {
-			end = max(end, e.lastEndOf(e.byOpenWindows(p, k)))
+			end = max(end, e.lastEndOf(e.byTimelyRecord(p, k)))
 		}
 	}
 	end = min(end, e.byLargest(p, k, end, sameWindows))
@@ -261,13 +261,33 @@ func (e *evidence) byCommit(p stream.Partition, k *foundCommit, end int64) int64
 	return end
 }
 
-// byOpenWindows returns the latest event time that a removed record can have if the log begins with late records,
-// which prove nothing. It goes by the first record of the head that belongs to a window which the commit had open, and
-// that is not ahead of the clock.
-func (e *evidence) byOpenWindows(p stream.Partition, k *foundCommit) int64 {
+// isLateAfter reports whether a record that follows the commit k is late, so that its time says nothing about the
+// records before it. end is the end of the last window that holds the record.
+//
+// A record is usually late if its windows are final. But a skip makes windows final before their time: if a start on
+// 13 August skips that month, the records of 31 August are still in order. So a record of a window that was skipped and
+// never written is late only if the commit had reached a later window.
+func (r Rules) isLateAfter(k *foundCommit, end int64) bool {
+	if end > k.Closed {
+		return false
+	}
+	closedSinceSkip := k.Closed > k.Skipped
+	isWritten := end <= k.Written().Through
+	if closedSinceSkip || isWritten {
+		return true
+	}
+	if k.Largest == stream.None { // The commit has read nothing, so it is taken to be in the last skipped window.
+		return end < k.Closed
+	}
+	return end < r.lastEndOf(k.Largest)
+}
+
+// byTimelyRecord returns the latest event time that a removed record can have if the log begins with late records,
+// which prove nothing. It goes by the first record of the head that is neither late nor ahead of the clock.
+func (e *evidence) byTimelyRecord(p stream.Partition, k *foundCommit) int64 {
 	clock := e.clock(p)
 	for _, timestamp := range e.sampled.heads[p].Timestamps {
-		if timestamp <= clock && e.lastEndOf(timestamp) > k.Closed {
+		if timestamp <= clock && !e.isLateAfter(k, e.lastEndOf(timestamp)) {
 			return e.maxEventTime(p, timestamp, clock)
 		}
 	}

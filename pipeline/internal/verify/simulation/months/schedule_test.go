@@ -22,7 +22,7 @@ func TestOperator(t *testing.T) {
 	caches := sync.Pool{New: func() any { return plans{} }}
 	seeds.Run(t, seeds.Kind{
 		Count:  testsize.Rounds(20, 1000),
-		Failed: []uint64{144, 1091, 1326, 5590, 7740, 12202},
+		Failed: []uint64{144, 1091, 1326, 5590, 7740, 10281, 12202},
 		Events: events,
 		Play: func(run *seeds.Schedule) error {
 			compiled := caches.Get().(plans)
