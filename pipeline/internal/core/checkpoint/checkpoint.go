@@ -51,9 +51,10 @@ type Checkpoint struct {
 	// That record is before Replay if the source is deduplicated.
 	//
 	// Deduplication also adds ticks for records that wait for their spans, so a From can be beyond the committed
-	// offset. If the next version of the spec has no unique, it can then add a tick with a lower From.
+	// offset. Earlier releases could then add a tick with a lower From, once unique was removed. Their commits are
+	// still read, and the last tick whose From is at or before an offset is in force there.
 	//
-	// Invariant: from each tick to the next, Minute rises. From does not fall, unless the windows are spans.
+	// Invariant: from each tick to the next, Minute rises. From does not fall in the ticks that this release adds.
 	// Invariant: if Replay is below the committed offset, there is a tick with From <= Replay.
 	Ticks []Tick
 	// Unknown lists the schema ids for which a replay has to refuse records, because the registry did not know them

@@ -113,9 +113,8 @@ var checkpointInvariants = []struct {
 	{"the minutes of the ticks rise", func(c *Checkpoint, _ int64) bool {
 		return allNeighbors(c.Ticks, func(a, b Tick) bool { return a.Minute < b.Minute })
 	}},
-	{"the offsets of the ticks do not fall, unless the windows are spans", func(c *Checkpoint, _ int64) bool {
-		hasSpans := c.Sections[SectionSpans] != ""
-		return hasSpans || allNeighbors(c.Ticks, func(a, b Tick) bool { return a.From <= b.From })
+	{"the offsets of the ticks do not fall", func(c *Checkpoint, _ int64) bool {
+		return allNeighbors(c.Ticks, func(a, b Tick) bool { return a.From <= b.From })
 	}},
 	{"a tick is in force where a replay begins", func(c *Checkpoint, offset int64) bool {
 		inForce := func(tick Tick) bool { return tick.From <= c.Replay }

@@ -73,9 +73,7 @@ func TestEachInvariantOfACheckpointCanFail(t *testing.T) {
 		c.Sections[SectionSnapshot] = SnapshotRef{Offset: 101}.Section()
 	})
 	f("the minutes of the ticks rise", func(c *Checkpoint) { c.Ticks[1].Minute = 1 })
-	f("the offsets of the ticks do not fall, unless the windows are spans", func(c *Checkpoint) {
-		c.Ticks[1].From = 34
-	})
+	f("the offsets of the ticks do not fall", func(c *Checkpoint) { c.Ticks[1].From = 34 })
 	f("a tick is in force where a replay begins", func(c *Checkpoint) { c.Ticks[0].From = 41 })
 	f("there are at most maxUnknown unknown schema ids, in ascending order", func(c *Checkpoint) {
 		c.Unknown[1].Schema = 3

@@ -183,13 +183,7 @@ func (w *Worker) beginRun(from int) (timeLimit int64, to int) {
 			// A replay uses the stored ticks. The run ends with the replay, since the clock applies from there on.
 			untilOffset = min(untilOffset, p.offsets.committed)
 		} else {
-			// Ticks stay in offset order. The last one can begin after this record, if the gate of spans had looked
-			// further ahead before a restart.
-			tickOffset := offset
-			if n := len(p.replay.ticks); n > 0 {
-				tickOffset = max(offset, p.replay.ticks[n-1].From)
-			}
-			p.updateTick(tickOffset, w.now, maxFuture, raiseLastTick)
+			p.updateTick(offset, w.now, maxFuture, raiseLastTick)
 		}
 		_, nextTickOffset := p.timeLimit(offset, maxFuture)
 		untilOffset = min(untilOffset, nextTickOffset)

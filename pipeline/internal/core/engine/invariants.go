@@ -205,9 +205,8 @@ var partitionInvariants = []struct {
 	{"the minutes of the ticks rise", func(_ *Size, _ *shard, p *partition) bool {
 		return allNeighbors(p.replay.ticks, func(a, b checkpoint.Tick) bool { return a.Minute < b.Minute })
 	}},
-	{"the offsets of the ticks do not fall, unless there is a gate", func(_ *Size, s *shard, p *partition) bool {
-		inOrder := func(a, b checkpoint.Tick) bool { return a.From <= b.From }
-		return s.gate != nil || allNeighbors(p.replay.ticks, inOrder)
+	{"the offsets of the ticks do not fall", func(_ *Size, _ *shard, p *partition) bool {
+		return allNeighbors(p.replay.ticks, func(a, b checkpoint.Tick) bool { return a.From <= b.From })
 	}},
 
 	// The last commit, and what waits for the next one.

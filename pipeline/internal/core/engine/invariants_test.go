@@ -140,7 +140,7 @@ func TestEachInvariantCanFail(t *testing.T) {
 	f("the minutes of the ticks rise", func(_ *shard, p *partition) {
 		p.replay.ticks = []checkpoint.Tick{{From: 40, Minute: 2}, {From: 50, Minute: 2}}
 	})
-	f("the offsets of the ticks do not fall, unless there is a gate", func(_ *shard, p *partition) {
+	f("the offsets of the ticks do not fall", func(_ *shard, p *partition) {
 		p.replay.ticks = []checkpoint.Tick{{From: 50, Minute: 1}, {From: 40, Minute: 2}}
 	})
 

@@ -111,7 +111,7 @@ type replayState struct {
 	// most offsets.committed and at most offsets.applied.
 	fromOffset int64
 	// ticks are the rounded clock readings against which max_future was checked (tick.go). Their minutes
-	// increase, and their offsets never decrease, with the exception for spans that Checkpoint.Ticks describes.
+	// increase, and their offsets never decrease.
 	ticks []checkpoint.Tick
 	// leastRefusedTime is the least event time that max_future has refused under the last tick, or math.MaxInt64
 	// if it has refused none. It is kept up to date only if the plan has snapshots or the source has unique.

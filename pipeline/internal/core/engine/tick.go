@@ -35,7 +35,8 @@ const (
 
 // updateTick makes sure that the records from an offset on have a tick that is not before the clock time now. The clock
 // is rounded up, so that max_future is never cut short. It is rounded to a longer interval the more ticks there are,
-// because a partition that would be replayed from days ago must still fit into the metadata.
+// because a partition that would be replayed from days ago must still fit into the metadata. A new tick never begins
+// before the last one.
 //
 // The ticks reach back to the first record of the open windows, even if a snapshot of these windows exists. So callers
 // set mayRaise for long windows, and for deduplication. The last tick is then raised in place instead of adding a new
@@ -61,6 +62,9 @@ func (p *partition) updateTick(offset, now, maxFuture int64, mayRaise bool) {
 			last.Minute = minute
 			return
 		}
+		// Ticks stay in offset order. The last one can begin after this record, if deduplication had seen records that
+		// waited for their spans before a restart. The records before it keep the tick that they had then.
+		offset = max(offset, last.From)
 	}
 	p.replay.ticks = append(ticks, checkpoint.Tick{From: offset, Minute: minute})
 	p.replay.leastRefusedTime = math.MaxInt64 // The new tick has refused nothing yet.
@@ -91,7 +95,8 @@ func (p *partition) timeLimit(offset, maxFuture int64) (limit, untilOffset int64
 		if tick.From <= offset {
 			return limitOfTick(tick.Minute, maxFuture), untilOffset
 		}
-		untilOffset = tick.From
+		// The commit of an earlier release can have ticks out of order (see Checkpoint.Ticks).
+		untilOffset = min(untilOffset, tick.From)
 	}
 	return math.MaxInt64, untilOffset
 }
