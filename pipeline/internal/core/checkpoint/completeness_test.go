@@ -164,7 +164,7 @@ func TestLostOffsetsAndTopics(t *testing.T) {
 }
 
 // headLog is a log whose first records can be read.
-type headLog struct{ FakeLog }
+type headLog struct{ keepingLog }
 
 func (l headLog) Sample(
 	ranges map[stream.Partition]checkpoint.Range, _ func(stream.Partition) bool,
@@ -207,12 +207,34 @@ func TestUnreadRecordsAreRemovedAfterASkip(t *testing.T) {
 		k.Sections[checkpoint.SectionWritten] = checkpoint.Written{Through: OrNever(c.written)}.Section()
 		committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 20, Metadata: k.Encode(20)}}
 		origin := checkpoint.Origin{Now: noon * 1e9, AcceptOffsets: true}
-		ps, err := plan.Locate([]stream.Partition{testkit.P0}, committed, origin, headLog{c.log})
+		ps, err := plan.Locate([]stream.Partition{testkit.P0}, committed, origin, headLog{keepingLog{FakeLog: c.log}})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 		if got := ps[0].Checkpoint.Closed / 1e9 / day; got != c.want {
 			t.Errorf("%s: skips to day %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+// A partition that has just joined its shard, or whose offset was set back, still has to read the records of final
+// windows. Each commit has written the days before today, and the records from its offset 20 to offset 25 are gone.
+func TestUnreadHistoryIsRemoved(t *testing.T) {
+	plan := testkit.Compiled(t, daily)
+	history := logFrom(25, 93*day, 95*day, 97*day, 99*day, noon)
+	for name, c := range map[string]struct {
+		largest, retentionDays int64
+		want                   string
+	}{
+		"the commit has read no record":     {0, 7, "whole"},
+		"it has read a part of the history": {92 * day, 7, "whole"},
+		"it has read later records":         {99 * day, 7, "skips to 101"},
+		"the records cannot have expired":   {0, 0, "skips to 101"},
+	} {
+		origin := checkpoint.Origin{Now: noon * 1e9, AcceptOffsets: true}
+		log := headLog{keepingLog{FakeLog: history, days: c.retentionDays}}
+		if got := outcome(plan.Locate([]stream.Partition{testkit.P0}, commitOf(t, 20, c.largest, 1), origin, log)); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
 	}
 }

@@ -237,11 +237,11 @@ func (e *evidence) byCommit(p stream.Partition, k *foundCommit, end int64) int64
 
 	// The offsets show that open windows may have lost records, and the log begins with late ones, which hide that.
 	if lostNeededRecords && sameWindows && e.isLateAfter(k, end) {
-		end = max(end, e.lastEndOf(k.Largest))
 		lostUnreadRecords := e.bounds[p].Start > k.offset
 		if lostUnreadRecords {
-			end = max(end, e.lastEndOf(e.byTimelyRecord(p, k)))
+			end = max(end, e.lastEndOf(e.behindLateRecords(p, k, end)))
 		}
+		end = max(end, e.lastEndOf(k.Largest))
 	}
 	end = min(end, e.byLargest(p, k, end, sameWindows))
 	if lostNeededRecords || end <= k.Closed {
@@ -280,6 +280,21 @@ func (r Rules) isLateAfter(k *foundCommit, end int64) bool {
 		return end < k.Closed
 	}
 	return end < r.lastEndOf(k.Largest)
+}
+
+// behindLateRecords returns the latest event time that a removed record can have if the commit k has not read it, and
+// the log begins with late records. end is the end of the last window that holds these.
+//
+// Late records that are not behind those which the commit has read may simply be history, in order. A partition has to
+// read that first if it has joined its shard, or if its offset was set back. The removed records are then taken to have
+// expired, so that the open windows are not skipped for the loss of records that are weeks older.
+func (e *evidence) behindLateRecords(p stream.Partition, k *foundCommit, end int64) int64 {
+	latest := e.byTimelyRecord(p, k)
+	mayBeHistory := end >= e.lastEndOf(k.Largest)
+	if mayBeHistory {
+		return min(latest, e.byRetention(p))
+	}
+	return latest
 }
 
 // byTimelyRecord returns the latest event time that a removed record can have if the log begins with late records,

@@ -22,7 +22,11 @@ func TestOperator(t *testing.T) {
 	caches := sync.Pool{New: func() any { return plans{} }}
 	seeds.Run(t, seeds.Kind{
 		Count:  testsize.Rounds(20, 1000),
-		Failed: []uint64{144, 1091, 1326, 5590, 7740, 10281, 12202},
+		Failed: []uint64{
+			144, 1091, 1326, 4179, 5590, 7740, 7756, 8025, 9179, 9321,
+			10281, 11674, 12202, 14291, 14756, 16035, 16133,
+			2026122700163, 2026122700393, 2026122700891, 2026122701207, 2026122701981,
+		},
 		Events: events,
 		Play: func(run *seeds.Schedule) error {
 			compiled := caches.Get().(plans)
