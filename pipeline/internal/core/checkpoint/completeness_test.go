@@ -115,6 +115,7 @@ func TestTakeoverOnTrimmedLogs(t *testing.T) {
 		"quiet since before the first start":    {where, keepingLog{FakeLog: logFrom(20)}, 20, 0, "whole"},
 		"quiet until today":                     {where, keepingLog{FakeLog: today, days: 7}, 18, noon - 1, "whole"},
 		"filtered records may be deleted":       {where, keepingLog{FakeLog: today}, 18, noon - 1, "skips to 101"},
+		"a filtered record of today is deleted": {where, keepingLog{FakeLog: logFrom(20, noon-1), days: 7}, 20, noon - 2, "skips to 101"},
 		"only written windows are deleted":      {halves, keepingLog{FakeLog: today}, 18, noon - 1, "whole"},
 		"a longer window has deleted records":   {longer, keepingLog{FakeLog: today, days: 90}, 18, noon - 1, "skips to 104"},
 		"a longer window, and nothing is left":  {longer, keepingLog{FakeLog: logFrom(20)}, 20, 97 * day, "skips to 104"},

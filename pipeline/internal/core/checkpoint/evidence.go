@@ -256,7 +256,12 @@ func (e *evidence) byCommit(p stream.Partition, k *foundCommit, end int64) int64
 	case sameWindows || !e.kind().continues():
 		// Only rows that were in no window can be missing, such as those that the old version filtered out. They
 		// are taken to have expired. The second condition stands for sessions and spans.
-		return max(k.Closed, min(end, e.lastEndOf(e.byRetention(p))))
+		latest := e.byRetention(p)
+		// If all records that the commit has read are gone, so is the latest of them, whether it has expired or not.
+		if e.bounds[p].Start >= k.offset && e.sameTimes(k) {
+			latest = max(latest, k.Largest)
+		}
+		return max(k.Closed, min(end, e.lastEndOf(latest)))
 	}
 	return end
 }

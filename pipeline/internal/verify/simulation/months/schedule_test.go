@@ -21,10 +21,10 @@ func TestOperator(t *testing.T) {
 	// Schedules share their compiled plans, but each core needs a cache of its own.
 	caches := sync.Pool{New: func() any { return plans{} }}
 	seeds.Run(t, seeds.Kind{
-		Count:  testsize.Rounds(20, 1000),
+		Count: testsize.Rounds(20, 1000),
 		Failed: []uint64{
 			144, 1091, 1326, 4179, 5590, 7740, 7756, 8025, 9179, 9321,
-			10281, 11674, 12202, 14291, 14756, 16035, 16133,
+			10281, 11674, 12202, 14291, 14756, 16035, 16133, 19582,
 			2026122700163, 2026122700393, 2026122700891, 2026122701207, 2026122701981,
 		},
 		Events: events,
