@@ -148,9 +148,21 @@ func (o *operator) pass(span int64) {
 }
 
 func (o *operator) remove(before int64) {
-	if slices.ContainsFunc(o.trim(before), func(r *record) bool { return r.owed > o.unsaved }) {
+	isUnread := func(r *record) bool { return r.owed > o.unsaved || o.hasToReadAgain(r) }
+	if slices.ContainsFunc(o.trim(before), isUnread) {
 		o.suffer("unread records are removed")
 	}
+}
+
+// hasToReadAgain reports whether a record was read once, but is ahead of its partition's commit now. That happens when
+// a topic returns to the spec after its offsets have expired.
+func (o *operator) hasToReadAgain(r *record) bool {
+	c, committed := o.commits[r.partition]
+	inSpec := slices.Contains(o.judge.history[len(o.judge.history)-1].topics(), r.partition.Topic)
+	if !r.read || !committed || !inSpec || checkpoint.Foreign(c) {
+		return false
+	}
+	return int64(slices.Index(o.logs[r.partition].records, r)) >= c.Offset
 }
 
 func (o *operator) suffer(what string) {

@@ -85,7 +85,10 @@ func (o *operator) launch() error {
 		return err
 	}
 	o.running = p
-	o.judge.deployed(o.wanted, p.origin.Present != nil)
+	// Offsets without a checkpoint say as little about a topic that has left as no offsets do.
+	isOwn := func(c checkpoint.Committed) bool { return !checkpoint.Foreign(c) }
+	hasCheckpoints := slices.ContainsFunc(slices.Collect(maps.Values(o.commits)), isOwn)
+	o.judge.deployed(o.wanted, p.origin.Present != nil || !hasCheckpoints)
 	if start := p.origin.Start; start.Kind == spec.StartTime && p.origin.Present != nil {
 		o.judge.startsAt(start.Time.UnixNano())
 	}
