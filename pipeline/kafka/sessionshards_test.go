@@ -2,6 +2,8 @@ package kafka
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 )
@@ -30,4 +32,24 @@ func TestBackfillWritesTheSessionsOfAnIntactShard(t *testing.T) {
 		w.wantCounts("out-t1", 1)
 		w.wantCounts("out-t2", 6, 1)
 	}))
+}
+
+// The same holds for counters: the lead-in of a truncated partition does not cost the other one any window.
+func TestBackfillWritesTheCountersOfAnIntactShard(t *testing.T) {
+	virtually(func(t *testing.T) {
+		w := twoPartitions(t, afterApril(day, 0, 1, 2, 3, 4, 5, 6, 7)...)
+		w.deleteBefore("t1", 3)
+		text := fmt.Sprintf(perPartition, "x > 0", "1d", "increase(x)", ", max_gap: 2d")
+		if _, log, err := w.backfill(text, BackfillRequest{Mode: BackfillOnlyMissing}); err != nil {
+			t.Fatalf("%v\n%s", err, log)
+		}
+		days := map[string]int{}
+		for r := range w.table("out") {
+			days[r.key]++
+		}
+		// Partition 0 is complete from the fifth day, and needs two days before its first window.
+		if got := slices.Sorted(maps.Values(days)); !slices.Equal(got, []int{2, 8}) {
+			t.Errorf("the partitions have results of %v days, want 2 and 8", days)
+		}
+	})(t)
 }

@@ -1,6 +1,8 @@
 package backfill
 
 import (
+	"slices"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -55,9 +57,13 @@ func incompleteWithLeadIn(plan planner.Opened, incompleteThrough int64) int64 {
 	return plan.Lacking(firstCompleteStart + minLeadIn(plan))
 }
 
-// isLeadIn reports whether a result belongs to the lead-in, and so is computed but not written.
+// isLeadIn reports whether a result belongs to the lead-in, and so is computed but not written. Each shard, or set of
+// partitions that are aggregated together, has its own lead-in, and rangesOf gives the range of the result's shard.
 func (j *Job) isLeadIn(r *stream.Result) bool {
-	return planner.Open(j.Plan).Carries && r.End <= j.writeAfterBySink[r.Sink]
+	if !planner.Open(j.Plan).Carries {
+		return false
+	}
+	return slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.End <= w.writeAfter })
 }
 
 // warnOfCarry warns of what a backfill cannot repair in the live sink. If the live pipeline missed the last samples of

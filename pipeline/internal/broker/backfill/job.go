@@ -46,9 +46,6 @@ type Job struct {
 	// firstSamples has, for each shard of the live pipeline, the event time from which on it has seen all samples of
 	// counters, or None (firstsample.go).
 	firstSamples map[string]int64
-	// writeAfterBySink has, for each sink, the latest windowRange.writeAfter of its shards. If the plan has a carry, the
-	// windows that end by then count as lead-in in all these shards, and are not written. Other plans do not use it.
-	writeAfterBySink map[string]int64
 
 	// rules are the plan's rules for finding old records. They hold the first records of the truncated logs, so that
 	// these are fetched only once.
@@ -87,7 +84,6 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		rangesByOrigin:    map[resultOrigin][]*windowRange{},
 		unscanned:         cluster.Ranges{},
 		replacedTimes:     map[string][]int64{},
-		writeAfterBySink:  map[string]int64{},
 		firstWindowTimes:  map[string][]int64{},
 		longerLeadIns:     longerLeadIns,
 		lookBacks:         map[string]*lookBack{},

@@ -54,7 +54,7 @@ func (j *Job) recomputes(record *kgo.Record, windowEnd int64) bool {
 	if len(ranges) == 0 || slices.ContainsFunc(ranges, leavesOut) {
 		return false
 	}
-	return !j.isLeadIn(r) && j.isRequested(r)
+	return j.isRequested(r)
 }
 
 // warnOfLeftovers warns of the existing results that have not been replaced, although the user of --overwrite expects

@@ -129,12 +129,7 @@ func (j *Job) locateShard(
 		}
 	}
 
-	// Under shard: partition, several shards share a sink. The latest of their times then ends the lead-in of all.
-	sink := plan.Sink(ids[0].Topic)
-	if writeAfter, ok := j.writeAfterBySink[sink]; !ok || windows.writeAfter > writeAfter {
-		j.writeAfterBySink[sink] = windows.writeAfter
-	}
-	j.noteShard(sink, ids, windows)
+	j.noteShard(plan.Sink(ids[0].Topic), ids, windows)
 
 	for _, id := range ids {
 		firstOffset := history.First[id]
