@@ -35,8 +35,9 @@ func afterApril(step time.Duration, multiples ...int) []time.Time {
 
 var removalAdvice = regexp.MustCompile(`remove them from its consumers.* results=(\d+)`)
 
-// wantRemovals runs a backfill with --overwrite, and checks how many results it advises to remove.
-func (w *world) wantRemovals(text string, request BackfillRequest, want int) {
+// wantRemovals runs a backfill with --overwrite, and checks how many results it advises to remove. It returns
+// the log.
+func (w *world) wantRemovals(text string, request BackfillRequest, want int) string {
 	w.t.Helper()
 	request.Mode = BackfillOverwrite
 	_, log, err := w.backfill(text, request)
@@ -50,6 +51,7 @@ func (w *world) wantRemovals(text string, request BackfillRequest, want int) {
 	if got != fmt.Sprint(want) {
 		w.t.Errorf("the backfill advises removing %s results, want %d:\n%s", got, want, log)
 	}
+	return log
 }
 
 func TestBackfillAdvisesRemovingOnlyWhatItRecomputed(t *testing.T) {
@@ -64,7 +66,7 @@ func TestBackfillAdvisesRemovingOnlyWhatItRecomputed(t *testing.T) {
 		// The new where leaves out the second and the sixth day. Only partition 1 still has records of the second.
 		w.wantRemovals(fmt.Sprintf(perPartition, "x != 2 && x != 6", "1d", "sum(x)", ""), BackfillRequest{}, 3)
 	}))
-	t.Run("the truncated partition prolongs the lead-in of the other", virtually(func(t *testing.T) {
+	t.Run("the truncated partition has a later lead-in than the other", virtually(func(t *testing.T) {
 		w := twoPartitions(t, days...)
 		text := fmt.Sprintf(perPartition, "x > 0", "1d", "increase(x)", ", max_gap: 2d")
 		w.mustRun(text)
@@ -92,5 +94,33 @@ func TestBackfillAdvisesRemovingOnlyWhatItRecomputed(t *testing.T) {
 		text := fmt.Sprintf(perPartition, "x > 0", "1d", "sum(x)", "")
 		w.wantRemovals(text, BackfillRequest{}, 0)
 		w.wantRemovals(text, BackfillRequest{To: april.Add(3 * day), Lateness: time.Hour}, 0)
+	}))
+}
+
+// A result that is not computed again may still be right, if what it was computed from has been removed unnoticed.
+func TestBackfillDoesNotAdviseRemovingWhatRetentionMayHaveCut(t *testing.T) {
+	t.Run("a group had its records at the beginning of the first window", virtually(func(t *testing.T) {
+		const text = `pipelines: {p: {source: {topics: t1, format: json}, window: 1d, group_by: id,
+  min_sample_size: 1, aggregates: {v: "sum(x)"}, sink: {topic: out, partitions: 1}}}`
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		w.putTexts("t1", 0, april.Add(2*day), `{"id":"early","x":1}`)
+		w.putTexts("t1", 0, april, `{"id":"straggler","x":1}`)
+		w.putTexts("t1", 0, april.Add(2*day+time.Hour), `{"id":"a","x":1}`)
+		w.putTexts("t1", 0, april.Add(3*day), `{"id":"a","x":1}`)
+		w.wantRemovals(text, BackfillRequest{}, 0)
+
+		w.deleteBefore("t1", 1)
+		log := w.wantRemovals(text, BackfillRequest{}, 0)
+		w.wantLog(log, "they stay and may be right", "--complete-from")
+	}))
+	t.Run("the declaration of a span is gone", virtually(func(t *testing.T) {
+		w := newSpanWorld(t, time.Hour)
+		w.declare("a", 0, 50, 60)
+		w.declare("b", 60, 80, 90)
+		text := fmt.Sprintf(spansSpec, "1m")
+		w.mustRun(text)
+		w.deleteBefore("reports", 1)
+		log := w.wantRemovals(text, BackfillRequest{}, 0)
+		w.wantLog(log, "they stay and may be right", "window.from")
 	}))
 }

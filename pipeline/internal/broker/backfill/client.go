@@ -30,9 +30,9 @@ type Client struct {
 	// inSink has the results of the job's windows that the sinks had at the start. A result is removed once it has been
 	// computed and its commit has succeeded. So those that are left at the end have no counterpart in this run.
 	inSink map[resultID]provenance
-	// notRecomputed marks the results in inSink of which this run cannot say whether they have records (leftovers.go).
-	// It is empty unless the mode is Overwrite.
-	notRecomputed map[resultID]bool
+	// excuses has the results in inSink that may be right even if this run does not yield them (leftovers.go). It is
+	// empty unless the mode is Overwrite.
+	excuses map[resultID]excuse
 	// versions has the last version of each result in the updates topics.
 	versions *versions
 
@@ -69,7 +69,7 @@ type Client struct {
 // taken over the transactional id, so that no earlier run can still add results. The Client adds what it commits to
 // report.
 func (j *Job) Client(ctx context.Context, membership engine.Client, report *Report) (*Client, error) {
-	inSink, notRecomputed, err := j.readSinks(ctx)
+	inSink, excuses, err := j.readSinks(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ func (j *Job) Client(ctx context.Context, membership engine.Client, report *Repo
 		inner:           membership,
 		report:          report,
 		inSink:          inSink,
-		notRecomputed:   notRecomputed,
+		excuses:         excuses,
 		versions:        versions,
 		doneByPartition: map[stream.Partition]int64{},
 		totalOffsets:    j.offsetsToRead(),

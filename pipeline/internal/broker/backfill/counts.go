@@ -156,11 +156,14 @@ func (j *Job) watchFirstWindows(
 	completeFromTime := planner.Open(j.Plan).Undecided(entire.Lacking)
 
 	complete, err := j.rules.History(ids, completeFromTime, nil, live, bounds, logs)
+	windows := j.partitions[ids[0]].windows // All partitions of a shard have the same windows.
+	windows.firstWindowTimes = map[stream.Partition]int64{}
 	for _, id := range ids {
 		// If the first complete window begins before the scan does, it is not among the requested windows.
 		scanReachesWindow := scanFrom[id] <= complete.First[id]
 		if isTruncated(id) && scanReachesWindow {
 			j.partitions[id].watchFromTime = &completeFromTime
+			windows.firstWindowTimes[id] = farthestTime
 		}
 	}
 	return err
@@ -177,15 +180,33 @@ func (j *Job) noteFirstWindow(p *scannedPartition, b *stream.Batch) {
 	if row < 0 {
 		return
 	}
-	sink := j.Plan.Sink(b.Partition.Topic)
-	j.firstWindowTimes[sink] = append(j.firstWindowTimes[sink], b.Times[row])
+	p.windows.firstWindowTimes[b.Partition] = b.Times[row]
 	p.watchFromTime = nil
 }
 
 // isInFirstWindow reports whether a result belongs to the first complete window of a truncated log. It compares with
 // Closes rather than End, because the End of a session is the time of its last record.
 func (j *Job) isInFirstWindow(r *stream.Result) bool {
-	return slices.ContainsFunc(j.firstWindowTimes[r.Sink], func(t int64) bool { return r.Start <= t && t < r.Closes() })
+	return j.anyFirstWindowTime(r, func(t int64) bool { return r.Start <= t && t < r.Closes() })
+}
+
+// isInOrBeforeFirstWindow reports whether a result's window begins by the first record that a truncated log has in a
+// complete window. If the estimate is wrong, all records of such a result may have been removed.
+func (j *Job) isInOrBeforeFirstWindow(r *stream.Result) bool {
+	return j.anyFirstWindowTime(r, func(t int64) bool { return r.Start <= t })
+}
+
+// anyFirstWindowTime reports whether, in the shard of a result, the first record that some truncated log has in a
+// complete window has a time that matches.
+func (j *Job) anyFirstWindowTime(r *stream.Result, matches func(eventTime int64) bool) bool {
+	for _, windows := range j.rangesOf(r) {
+		for _, t := range windows.firstWindowTimes {
+			if matches(t) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // warnOfFewer warns of the windows in which a backfill has kept existing results, and says how to replace them anyway.

@@ -50,8 +50,6 @@ type Job struct {
 	// rules are the plan's rules for finding old records. They hold the first records of the truncated logs, so that
 	// these are fetched only once.
 	rules checkpoint.Rules
-	// firstWindowTimes has, for each sink, an event time in the first complete window of each truncated log (counts.go).
-	firstWindowTimes map[string][]int64
 
 	// longerLeadIns has the lead-in of each shard that needs a longer one than usual, as a duration in nanoseconds. It
 	// is the only thing that one scan hands to the next (lookback.go).
@@ -84,7 +82,6 @@ func newJob(src Source, request Request, startedAt int64, longerLeadIns map[stri
 		rangesByOrigin:    map[resultOrigin][]*windowRange{},
 		unscanned:         cluster.Ranges{},
 		replacedTimes:     map[string][]int64{},
-		firstWindowTimes:  map[string][]int64{},
 		longerLeadIns:     longerLeadIns,
 		lookBacks:         map[string]*lookBack{},
 		beginnings:        windows.NewBeginnings(planner.Open(src.Plan)),

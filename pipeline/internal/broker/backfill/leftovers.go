@@ -37,48 +37,79 @@ func (j *Job) rangesOf(r *stream.Result) []*windowRange {
 	return j.rangesByOrigin[resultOrigin{sink: r.Sink, shard: r.Shard}]
 }
 
-// recomputes reports whether the job computes the window of an existing result, in every shard that may have written
-// it, and would write the result if it has records. windowEnd is the event time at which the window closes.
-func (j *Job) recomputes(record *kgo.Record, windowEnd int64) bool {
+// excuse says why an existing result may be right although the job does not yield it.
+type excuse uint8
+
+const (
+	noExcuse excuse = iota
+	// notRecomputed means that some shard which may have written the result does not compute its window, or would not
+	// write it.
+	notRecomputed
+	// perhapsRemoved means that the window is at the beginning of a truncated log, where only an estimate says that it
+	// still has all its records (counts.go).
+	perhapsRemoved
+)
+
+// excuseFor returns the excuse of an existing result. windowEnd is the event time at which its window closes.
+func (j *Job) excuseFor(record *kgo.Record, windowEnd int64) excuse {
 	// The record has its times in seconds, as floating-point numbers that are precise to a microsecond.
 	middle, size := cluster.WindowOf(record)
 	startMicros := int64(math.Round((middle - size/2) * 1e6))
 	r := &stream.Result{Sink: record.Topic, Shard: records.ShardOf(record), Start: startMicros * 1e3, End: windowEnd}
 
 	leavesOut := func(windows *windowRange) bool {
-		// The engine skips a span that begins before the range, even if it ends within it.
+		// A span is a window that a record of another topic declares. The engine skips one that begins before the range,
+		// even if it ends within it.
 		isSkippedSpan := j.Plan.Spec.Window.Spans != nil && r.Start < windows.computeAfter
 		return !windows.hasWindowEnd(windowEnd) || isSkippedSpan
 	}
 	ranges := j.rangesOf(r)
-	if len(ranges) == 0 || slices.ContainsFunc(ranges, leavesOut) {
-		return false
+	// isRequested is false only for a session that begins after the request, or may have lost its first records.
+	if len(ranges) == 0 || slices.ContainsFunc(ranges, leavesOut) || !j.isRequested(r) {
+		return notRecomputed
 	}
-	return j.isRequested(r)
+	if j.isInOrBeforeFirstWindow(r) {
+		return perhapsRemoved
+	}
+	return noExcuse
 }
 
 // warnOfLeftovers warns of the existing results that have not been replaced, although the user of --overwrite expects
-// that.
+// that. It is called at the end, when c.inSink has only the results that the run has not yielded.
 func (c *Client) warnOfLeftovers() {
-	if c.job.request.Mode != Overwrite {
+	j := c.job
+	if j.request.Mode != Overwrite {
 		return
 	}
-	leftovers := 0
+	byExcuse := map[excuse]int{}
 	for id := range c.inSink {
-		if !c.notRecomputed[id] {
-			leftovers++
-		}
+		byExcuse[c.excuses[id]]++
 	}
+	if byExcuse[perhapsRemoved] > 0 {
+		j.Log.Warn("the sink has results of the first windows of the source for which no record is left, "+
+			"perhaps because retention has removed them: they stay and may be right; "+
+			"if you know from when the source is complete, run the backfill again with --complete-from",
+			"results", byExcuse[perhapsRemoved])
+	}
+
+	leftovers := byExcuse[noExcuse]
 	if leftovers == 0 {
 		return
 	}
-	if len(c.job.unscanned) > 0 {
-		c.job.Log.Warn("the sink has results of windows or groups for which no record came before --max-lateness: "+
+	switch {
+	case len(j.unscanned) > 0: // --max-lateness has kept the ends of the logs from being read.
+		j.Log.Warn("the sink has results of windows or groups for which no record came before --max-lateness: "+
 			"they stay and may be right; to be sure, run the backfill again without that flag",
 			"results", leftovers)
-		return
+	case j.Plan.Spec.Window.Spans != nil:
+		// The job does not know how far back the topic of window.from is complete.
+		j.Log.Warn("the sink has results of spans or groups that were not computed again: "+
+			"they stay and may be right, if the topic of window.from has lost the records that declared them; "+
+			"otherwise this spec has no records for them, and its consumers should drop them",
+			"results", leftovers)
+	default:
+		j.Log.Warn("the sink has results of windows or groups for which this spec has no records: "+
+			"they stay, so remove them from its consumers",
+			"results", leftovers)
 	}
-	c.job.Log.Warn("the sink has results of windows or groups for which this spec has no records: "+
-		"they stay, so remove them from its consumers",
-		"results", leftovers)
 }

@@ -58,10 +58,8 @@ func (j *Job) checkElsewhere(ctx context.Context) error {
 
 // readSinks returns the results that the sinks have of the job's windows, each with the provenance of its last record.
 // In the mode Elsewhere, it fails unless a backfill of this very spec has written all of them. In the mode
-// Overwrite, notRecomputed marks those whose own shard does not compute their window again.
-func (j *Job) readSinks(
-	ctx context.Context,
-) (inSink map[resultID]provenance, notRecomputed map[resultID]bool, err error) {
+// Overwrite, excuses has those that may be right even if the job does not yield them (leftovers.go).
+func (j *Job) readSinks(ctx context.Context) (inSink map[resultID]provenance, excuses map[resultID]excuse, err error) {
 	windowsBySink := j.windowsBySink()
 	toRead, err := j.offsetsOfResults(ctx, windowsBySink)
 	if err != nil {
@@ -72,7 +70,7 @@ func (j *Job) readSinks(
 	// which is in no range. It also recognizes the same results from another writer, but has to decode them for that.
 	judge := preflight.NewJudge(j.Plan, j.Cluster, j.Schemas, j.Known, j.Topics)
 	inSink = map[resultID]provenance{}
-	notRecomputed = map[resultID]bool{}
+	excuses = map[resultID]excuse{}
 	err = j.readRanges(ctx, stepSink, toRead, func(r *kgo.Record) error {
 		windows := windowsBySink[r.Topic]
 		writer := cluster.WriterOf(r)
@@ -101,12 +99,14 @@ func (j *Job) readSinks(
 		_, sizeSeconds := cluster.WindowOf(r)
 		id := j.idOf(stream.NewResultID(r.Topic, string(r.Key), windowEnd, sizeSeconds))
 		inSink[id] = existing
-		if j.request.Mode == Overwrite && !j.recomputes(r, windowEnd) {
-			notRecomputed[id] = true
+		if j.request.Mode == Overwrite {
+			if reason := j.excuseFor(r, windowEnd); reason != noExcuse {
+				excuses[id] = reason
+			}
 		}
 		return nil
 	})
-	return inSink, notRecomputed, err
+	return inSink, excuses, err
 }
 
 // windowsBySink returns, for each sink, a range that covers the windows of all source partitions that feed it. A sink

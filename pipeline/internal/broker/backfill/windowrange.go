@@ -34,6 +34,9 @@ type windowRange struct {
 	// incompleteThrough is the end of the shard's last window of which retention or compaction may have removed records,
 	// or None. It is set by locateShard.
 	incompleteThrough int64
+	// firstWindowTimes has, for each truncated log of the shard that is watched (counts.go), the time of its first record
+	// in a complete window. That time is farthestTime as long as the scan has found no such record.
+	firstWindowTimes map[stream.Partition]int64
 }
 
 // isEmpty reports whether the range has no window to be written.
