@@ -18,7 +18,8 @@ import (
 // rounded down to 10:00. The hours that end at 11:00 and 12:00 are only computed, and the one that ends at 13:00 is the
 // first to be written.
 //
-// Times are nanoseconds since the epoch, and durations are nanoseconds.
+// A windowRange writes the windows that end after its writeAfter, and needs the records from its startTime on. Times
+// are nanoseconds since the epoch, and durations are nanoseconds.
 
 // maxLeadIn bounds how long before its windows a backfill begins, so that times do not overflow. It is about 36 years.
 const maxLeadIn = farthestTime / 4
@@ -53,7 +54,7 @@ func incompleteWithLeadIn(plan planner.Opened, incompleteThrough int64) int64 {
 	if incompleteThrough == stream.None || !plan.Carries {
 		return incompleteThrough
 	}
-	firstCompleteStart := plan.Undecided(incompleteThrough)
+	firstCompleteStart := plan.Undecided(incompleteThrough) // the start of the first window that ends later
 	return plan.Lacking(firstCompleteStart + minLeadIn(plan))
 }
 
@@ -68,8 +69,10 @@ func (j *Job) isLeadIn(r *stream.Result) bool {
 
 // warnOfCarry warns of what a backfill cannot repair in the live sink. If the live pipeline missed the last samples of
 // the range, it has put their growth into its next result, which the backfill does not replace. That growth is then
-// in two results. A backfill into another sink has no such next result.
+// in two results. A backfill into another sink, in the mode Elsewhere, has no such next result.
 func (j *Job) warnOfCarry() {
+	// plan.Carries is also set for window.empty alone, which has no growth to warn of. The carried functions are those
+	// that depend on earlier windows. They include gauges and held values, though only growth can count twice.
 	followsSeries := len(planner.Open(j.Plan).CarriedFunctions()) > 0
 	if followsSeries && j.request.Mode != Elsewhere {
 		j.Log.Warn("if the live pipeline has missed the last samples of a counter in these windows, " +

@@ -56,7 +56,7 @@ type Client struct {
 	computedRecords           int64           // the sum of the counts of the requested results
 	outdatedResults           int64           // the results in a --sink that stay, although they are no longer current
 	skippedIncompleteSessions bool            // sessions were left out because retention may have removed records
-	withheld                  doubtfulResults // results that may lack earlier samples of a counter, and were not written
+	withheld                  doubtfulResults // results that may lack earlier samples of a counter, and were left out
 	guessed                   doubtfulResults // results that may lack such samples, and were written all the same
 	windowsWithTooFew         engine.Gap      // the times from the first window with too few records to the last one
 	firstBadReason            string          // why the first bad record cannot be used
@@ -90,7 +90,7 @@ func (j *Job) Client(ctx context.Context, membership engine.Client, report *Repo
 		firstBadReason:  j.firstBadReason,
 	}
 	if j.request.Mode == revising {
-		c.countGroups()
+		c.countGroups() // A group that is no longer found will show that the source has lost records.
 	}
 	return c, nil
 }
@@ -123,7 +123,8 @@ func (c *Client) Poll(request engine.Request) (engine.Fetch, error) {
 func (c *Client) checkAssignment(event engine.Event) error {
 	switch event := event.(type) {
 	case engine.Synced:
-		// Owning more partitions than were scanned is fine: those that were added since have nothing to be read.
+		// Owned is all that the member has after a rebalance, and job.partitions is what was scanned.
+		// Owning more is fine: the partitions that were added since have nothing to be read.
 		if len(event.Owned) < len(c.job.partitions) {
 			return errShared
 		}
@@ -147,8 +148,8 @@ func (c *Client) prepareBatch(b *stream.Batch) {
 		return // The partition was added after the scan.
 	}
 
-	// A row must not count if it is outside the windows, or if a later record replaces it (stages.go). Such a row gets a
-	// time before the first window, where the engine skips it. Deduplication still needs the real times.
+	// A row must not count if it is outside the windows, or if a later record replaces it (stages.go). Such a row gets
+	// a time before the first window, where the engine skips it. Deduplication still needs the real times.
 	p.keepTimesForDedup(b)
 	for row, eventTime := range b.Times {
 		if !p.windows.holdsTime(eventTime) || p.isReplaced(b.Offsets[row]) {
@@ -160,9 +161,10 @@ func (c *Client) prepareBatch(b *stream.Batch) {
 	// subtracts that period from the watermark, which is why it is added here. After the last record, the floor is the
 	// end of the last window, so exactly the job's windows close.
 	watermark := p.floorAt(b.Next) + int64(c.job.Plan.Spec.Window.Grace)
-	b.Floor = &watermark
+	b.Floor = &watermark // The engine takes this in place of its own estimate.
 
-	// A batch can end beyond the partition's range, or before it if deduplication reads earlier offsets.
+	// A batch can end beyond the partition's range, or before it if deduplication reads earlier offsets. b.Next is
+	// the offset after the batch, and p.offsets go from the first record of the windows to just after the last one.
 	done := max(min(b.Next, p.offsets.To)-p.offsets.From, 0)
 	c.doneOffsets += done - c.doneByPartition[b.Partition]
 	c.doneByPartition[b.Partition] = done
@@ -216,7 +218,7 @@ func (c *Client) chooseResults(commit *engine.Commit) {
 			c.forSinks = append(c.forSinks, *r)
 		}
 	}
-	c.chooseRevisions(commit)
+	c.chooseRevisions(commit) // This sets c.forUpdates.
 }
 
 // mayWrite reports whether the i-th result of a commit may go to any topic: it was asked for, and its count shows no
@@ -235,7 +237,7 @@ func (c *Client) writesToSink(r *stream.Result) bool {
 }
 
 // sinkNeeds reports whether the mode of the request wants a result in the sink. isInSink says whether the sink has a
-// version of the result, and existing is then the provenance of that version.
+// version of the result, and existing is then the provenance of that version. Only Overwrite replaces anything.
 func (c *Client) sinkNeeds(r *stream.Result, existing provenance, isInSink bool) bool {
 	switch c.job.request.Mode {
 	case revising:

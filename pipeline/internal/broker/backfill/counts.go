@@ -64,7 +64,8 @@ func leadingWindow(results []stream.Result) []stream.Result {
 
 // lastCount returns the number of records in the last complete version of a result, and whether there is such a
 // version. It looks in the updates topic first, since that has the revisions. The sink is the fallback, for example
-// for a window that was written before updates were turned on.
+// for a window that was written before updates were turned on. A version is complete unless it is a partial result,
+// which was written while the window was open. c.inSink has what the sinks had at the start of the run.
 func (c *Client) lastCount(r *stream.Result) (count int64, found bool) {
 	last := c.versions.lastOf(r)
 	if last.isComplete() {
@@ -84,8 +85,8 @@ func (c *Client) hasFewerRecords(r *stream.Result) bool {
 // results of all its groups. A loss shows as a group with fewer records, or as a group that has disappeared.
 func (c *Client) hasLostRecords(window []stream.Result) bool {
 	if c.job.replacedRecordsIn(&window[0]) > 0 {
-		// The source is the sink of another pipeline, which has replaced some of its results. The where filter may leave
-		// out the new ones, so a lower count proves nothing.
+		// The source is the sink of another pipeline, which has replaced some of its results. The where filter may
+		// leave out the new ones, so a lower count proves nothing.
 		return false
 	}
 
@@ -142,19 +143,20 @@ func (j *Job) watchFirstWindows(
 	bounds map[stream.Partition]checkpoint.Bounds,
 	logs checkpoint.Log,
 ) error {
-	isTruncated := func(id stream.Partition) bool { return bounds[id].Start > 0 }
+	isTruncated := func(id stream.Partition) bool { return bounds[id].Start > 0 } // Start is the log's first offset.
 	if !j.watchesFirstWindows() || !slices.ContainsFunc(ids, isTruncated) {
 		return nil
 	}
 
-	// The history from the time 0 is that of the entire logs. Its Lacking is the end of the last window of which records
-	// may have been removed, or None, and Undecided gives the start of the next window.
+	// The history from the time 0 is that of the entire logs. Its Lacking is the end of the last window of which
+	// records may have been removed, or None, and Undecided gives the start of the next window.
 	entire, err := j.rules.History(ids, 0, nil, live, bounds, logs)
 	if err != nil || entire.Lacking == stream.None {
 		return err
 	}
 	completeFromTime := planner.Open(j.Plan).Undecided(entire.Lacking)
 
+	// complete.First has the offsets from which on records can be of a complete window.
 	complete, err := j.rules.History(ids, completeFromTime, nil, live, bounds, logs)
 	windows := j.partitions[ids[0]].windows // All partitions of a shard have the same windows.
 	windows.firstWindowTimes = map[stream.Partition]int64{}
@@ -175,7 +177,8 @@ func (j *Job) noteFirstWindow(p *scannedPartition, b *stream.Batch) {
 	if p.watchFromTime == nil {
 		return
 	}
-	// A row that is ahead of the clock has a wrong time, and says nothing about where the log begins.
+	// A row that is ahead of the clock has a wrong time, and says nothing about where the log begins. startedAt is
+	// the clock time at which the scan began.
 	row := slices.IndexFunc(b.Times, func(t int64) bool { return t >= *p.watchFromTime && t <= j.startedAt })
 	if row < 0 {
 		return
@@ -211,7 +214,7 @@ func (j *Job) anyFirstWindowTime(r *stream.Result, matches func(eventTime int64)
 
 // warnOfFewer warns of the windows in which a backfill has kept existing results, and says how to replace them anyway.
 func (c *Client) warnOfFewer() {
-	kept := c.windowsWithTooFew
+	kept := c.windowsWithTooFew // from the start of the first such window to the end of the last; zero if there is none
 	if kept == (engine.Gap{}) {
 		return
 	}

@@ -45,15 +45,18 @@ func (j *Job) initialCarry(id stream.Partition, windows *windowRange) *checkpoin
 		return nil // The backfill begins before the live pipeline did, so it has a first window of its own.
 	}
 
+	// A shard has a lookBack if it takes differences of samples. Its completeFrom is None if the scan misses nothing.
 	if back := j.lookBacks[shard]; back != nil {
 		// Retention may have removed the records before completeFrom. A counter that started before then may have had
 		// samples that are gone, so it must not be taken for a new one.
 		firstSampleTime = max(firstSampleTime, back.completeFrom)
 	}
+	// The windows that end after computeAfter are computed, including those that only provide earlier samples.
 	return checkpoint.CarryAfter(windows.computeAfter, firstSampleTime)
 }
 
-// firstWrittenEnd returns the end of the first window of a range that is written, rather than only computed.
+// firstWrittenEnd returns the end of the first window of a range that is written, rather than only computed. That is
+// the first one that ends after writeAfter.
 func (j *Job) firstWrittenEnd(windows *windowRange) int64 {
 	return planner.Open(j.Plan).FirstEnd(windows.writeAfter)
 }

@@ -102,13 +102,13 @@ func Scan(ctx context.Context, src Source, request Request) (*Job, error) {
 func scanShard(ctx context.Context, src Source, request Request, shard string) (*Job, error) {
 	j := newJob(src, request, time.Now().UnixNano(), map[string]int64{})
 	j.onlyShard = shard
-	if err := j.checkElsewhere(ctx); err != nil {
+	if err := j.checkElsewhere(ctx); err != nil { // This refuses a --sink that is the live sink of another pipeline.
 		return j, err
 	}
 
 	err := j.scanOnce(ctx)
 	for err == nil {
-		needsLongerLeadIn := j.collectDoubts()
+		needsLongerLeadIn := j.collectDoubts() // If so, it has put at least one lead-in into j.longerLeadIns.
 		if !needsLongerLeadIn {
 			break
 		}
@@ -126,7 +126,7 @@ func scanShard(ctx context.Context, src Source, request Request, shard string) (
 }
 
 // scanOnce decides which offsets may hold records of the windows, and scans them. A backfill fails if it finds no
-// record of the windows, and bad records are the likely reason.
+// record of the windows, and bad records are the likely reason. A revision run, whose mode is revising, does not.
 func (j *Job) scanOnce(ctx context.Context) error {
 	toScan, err := j.locate(ctx)
 	if err != nil {
@@ -153,7 +153,7 @@ func (j *Job) scanOnce(ctx context.Context) error {
 func (j *Job) offsetsToRead() int64 {
 	var total int64
 	for _, p := range j.partitions {
-		total += p.offsets.To - p.offsets.From
+		total += p.offsets.To - p.offsets.From // from the first record of the windows to just after the last one
 	}
 	return total
 }
@@ -174,15 +174,16 @@ func (j *Job) Positions(asked []stream.Partition) []checkpoint.Position {
 
 // positionOf makes up the position from which the engine computes just the job's windows. The engine reads from the
 // first record of these windows, and stops after the last one. The checkpoint says that all earlier windows are
-// committed and skipped, so the engine writes none of them, and does not count their records as late.
+// committed and skipped, so the engine writes none of them, and does not count their records as late. The earlier
+// windows are those that end by computeAfter. The end of the range stands in for the end of the log.
 func (j *Job) positionOf(id stream.Partition, p *scannedPartition) checkpoint.Position {
 	position := checkpoint.Position{
 		Carry:      j.initialCarry(id, p.windows),
 		Partition:  id,
 		Offset:     p.offsets.From,
 		Stop:       p.offsets.To,
-		Epoch:      -1, // The leader epoch is not known.
-		Incomplete: stream.None,
+		Epoch:      -1,          // The leader epoch is not known.
+		Incomplete: stream.None, // There is no skipped window to warn of.
 		End:        stream.End{Stable: p.offsets.To, High: p.offsets.To, Asked: j.startedAt},
 		Checkpoint: checkpoint.Checkpoint{
 			Fingerprint: j.Plan.Fingerprint,
@@ -190,14 +191,14 @@ func (j *Job) positionOf(id stream.Partition, p *scannedPartition) checkpoint.Po
 			Largest:     stream.None,
 			Closed:      p.windows.computeAfter, // This is the committed-through time.
 			Skipped:     p.windows.computeAfter,
-			Forgotten:   stream.None,
+			Forgotten:   stream.None, // No record was refused for an unknown schema id.
 			Sections:    j.sessionSections(p.windows),
 		},
 	}
 	// Deduplication reads earlier offsets too, which is of no use in a partition without records of the windows.
 	hasRecords := p.offsets.From < p.offsets.To
 	if hasRecords {
-		position.Checkpoint.Sections[checkpoint.SectionUnique] = p.dedupSection
+		position.Checkpoint.Sections[checkpoint.SectionUnique] = p.dedupSection // where it starts; "" without unique
 	}
 	return position
 }

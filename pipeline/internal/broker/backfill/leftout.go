@@ -17,7 +17,8 @@ import (
 // For example, hours are requested from 08:00 to 16:00. Retention has removed records up to 09:30, so the windows are
 // incomplete through 10:00. The live pipeline has committed through 15:00. Then the hours from 10:00 to 15:00 remain.
 //
-// All times are event times, in nanoseconds since the epoch.
+// A windowRange has the windows that end in (writeAfter, endTime], and needs the records from its startTime on. All
+// times are event times, in nanoseconds since the epoch.
 
 // leftOut sums up, over all shards, which of the requested windows are not computed, and why.
 type leftOut struct {
@@ -53,13 +54,14 @@ func (l *leftOut) rangeOfShard(windows stream.Windows, incompleteThrough, commit
 			l.shardsWithoutWindows++
 		}
 	}
-	remaining.endTime = min(remaining.endTime, windows.Pane(committedThrough))
+	remaining.endTime = min(remaining.endTime, windows.Pane(committedThrough)) // Pane rounds down to a window boundary.
 	l.earliestEnd = min(l.earliestEnd, remaining.endTime)
 	return &remaining
 }
 
 // reportLeftOut warns of the requested windows that are not computed. It returns a NoWindow error instead if removed
-// records have cost all windows of all the job's shards, whose number is shardCount.
+// records have cost all windows of all the job's shards, whose number is shardCount. Cause and Cure are the texts
+// that say what compaction has done and what the user can do. ExplainEmptied gives "" if there is no emptied topic.
 func (j *Job) reportLeftOut(left leftOut, shardCount int) error {
 	if left.shardsWithoutWindows == shardCount {
 		return j.noCompleteWindowError(left)

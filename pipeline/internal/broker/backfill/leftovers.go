@@ -15,8 +15,12 @@ import (
 // window was computed again and did not yield it.
 //
 // Not every result that is read from the sink has such a window. Under shard: partition, each source partition is a
-// shard with its own range of windows. If retention has left partition 0 complete from 10:00 and partition 1 from 08:00,
-// the sink is read from 08:00, but the results of partition 0 before 10:00 are not computed again, and are still right.
+// shard with its own range of windows. If retention has left partition 0 complete from 10:00 and partition 1 from
+// 08:00, the sink is read from 08:00, but the results of partition 0 before 10:00 are not computed again, and are still
+// right.
+
+// A windowRange has the windows of one shard. Those that end after its computeAfter are computed, and hasWindowEnd
+// says which of them may be written. The origins also let other files look up the range of a computed result.
 
 // resultOrigin says where a result comes from, in the terms of stream.Result. shard is "" if the result does not name
 // a partition, and the origin then stands for all shards of the sink.
@@ -58,8 +62,8 @@ func (j *Job) excuseFor(record *kgo.Record, windowEnd int64) excuse {
 	r := &stream.Result{Sink: record.Topic, Shard: records.ShardOf(record), Start: startMicros * 1e3, End: windowEnd}
 
 	leavesOut := func(windows *windowRange) bool {
-		// A span is a window that a record of another topic declares. The engine skips one that begins before the range,
-		// even if it ends within it.
+		// A span is a window that a record of another topic declares. The engine skips one that begins before the
+		// range, even if it ends within it.
 		isSkippedSpan := j.Plan.Spec.Window.Spans != nil && r.Start < windows.computeAfter
 		return !windows.hasWindowEnd(windowEnd) || isSkippedSpan
 	}

@@ -18,6 +18,10 @@ import (
 // the backfill. It commits a checkpoint with each offset, which has its committed-through time: all windows that end by
 // then are final. Plans with counters or held values also need the samples of some time before the first window, and
 // that time is the lead-in (carry.go). All times are nanoseconds since the epoch.
+//
+// A windowRange has the windows that end in (writeAfter, endTime], and needs the records from its startTime on. The
+// mode Elsewhere is a backfill with --sink, and revising is a live worker's own run after late records. farthestTime,
+// in the year 2116, stands for no limit.
 
 // locate finds the windows of each shard, fills in j.partitions, and returns the offsets to be scanned. It warns of
 // requested windows that are left out, and returns a NoWindow error if none can be computed.
@@ -33,8 +37,9 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 	if err != nil {
 		return nil, err
 	}
-	j.noteFirstSamples(live)
+	j.noteFirstSamples(live) // This lets the backfill tell new counters from old ones as the live pipeline did.
 
+	// These logs can also decode records for their event times, with a decoder that leaves no trace.
 	logs := j.Cluster.Logs(ctx, cluster.NewClock()).Decoding(j.Schemas.Trial)
 	allPartitions, err := j.Cluster.Partitions(ctx, j.Topics.Names())
 	if err != nil {
@@ -50,7 +55,7 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 	// of all shards are fetched together, since each shard would otherwise open a connection for its own.
 	plan := planner.Open(j.Plan)
 	headsFromTime := requested.startTime - minLeadIn(plan)
-	if j.watchesFirstWindows() {
+	if j.watchesFirstWindows() { // --overwrite distrusts the first complete window of a truncated log (counts.go).
 		headsFromTime = 0 // watchFirstWindows asks about the beginning of every log, however recent the request is.
 	}
 	j.rules, err = plan.ReadHeads(slices.Concat(slices.Collect(maps.Values(shards))...), headsFromTime, bounds, logs)
@@ -106,6 +111,7 @@ func (j *Job) locateShard(
 	}
 	j.incompleteThrough = max(j.incompleteThrough, history.Lacking)
 
+	// A window also counts as incomplete if records of its lead-in may have been removed.
 	incompleteThrough := incompleteWithLeadIn(plan, history.Lacking)
 	losesRequestedWindows := incompleteThrough > left.requested.writeAfter
 	if losesRequestedWindows {
@@ -114,6 +120,7 @@ func (j *Job) locateShard(
 			if bounds[id].Emptied() && j.Known.CompleteFrom == nil {
 				left.emptiedTopics = append(left.emptiedTopics, id.Topic)
 			}
+			// CompactionCut is nil unless compaction of this log explains the loss.
 			left.compaction = left.compaction.Join(plan.CompactionCut(id, bounds[id], neededFromTime, history.Lacking))
 		}
 	}
@@ -133,7 +140,7 @@ func (j *Job) locateShard(
 
 	for _, id := range ids {
 		firstOffset := history.First[id]
-		endOffset := bounds[id].End.Stable
+		endOffset := bounds[id].End.Stable // the last stable offset, before any open transaction
 		// The partition's offsets stay empty until the scan finds a record of the windows.
 		j.partitions[id] = &scannedPartition{
 			windows: windows,
@@ -201,7 +208,7 @@ func (j *Job) liveCommittedThrough(ids []stream.Partition, live map[stream.Parti
 	hasLivePipeline := false
 	for _, id := range ids {
 		if committed, ok := live[id]; ok {
-			committedThrough = max(committedThrough, committed.Closed)
+			committedThrough = max(committedThrough, committed.Closed) // Closed is that time, or None.
 			hasLivePipeline = true
 		}
 	}
@@ -218,6 +225,7 @@ func (j *Job) limitLateness(toScan cluster.Ranges, endTime int64, logs cluster.L
 		return nil
 	}
 	limitTime := endTime + min(int64(j.request.Lateness), farthestTime)
+	// AtTime gives the end of the log if no record is that late. A range in toScan must not be empty.
 	limits, err := logs.AtTime(slices.Collect(maps.Keys(toScan)), limitTime)
 	for id, limit := range limits {
 		offsets := toScan[id]

@@ -17,9 +17,9 @@ import (
 // before the first window. That margin is the lead-in. Each shard, or set of partitions that are aggregated together,
 // has its own.
 //
-// A doubt (windows.Doubt) says that some results of a group may depend on samples from before the scan, because a series
-// begins or first changes there. While there are doubts, the scan is repeated with a longer lead-in, as far as the logs
-// reach. A doubt that remains means that retention may have removed the samples.
+// A doubt (windows.Doubt) says that some results of a group may depend on samples from before the scan, because a
+// series begins or first changes there. While there are doubts, the scan is repeated with a longer lead-in, as far as
+// the logs reach. A doubt that remains means that retention may have removed the samples.
 //
 // For example, the first lead-in is one day, and a meter was offline for five days before the range. Its first sample
 // in the range has nothing to be subtracted from, which is a doubt. The second scan, with 8 days, finds the sample that
@@ -51,7 +51,8 @@ func (l *lookBack) seenFrom() int64 {
 	return l.completeFrom
 }
 
-// groupID identifies the results of one group, in all windows. key is their record key, or "" if the plan has no groups.
+// groupID identifies the results of one group, in all windows. key is their record key, or "" if the plan has no
+// groups.
 type groupID struct{ sink, key string }
 
 // beginLookBack creates the lookBack of the shard whose partitions are ids, and returns the offsets at which its scan
@@ -79,13 +80,14 @@ func (j *Job) beginLookBack(
 		back.completeFrom = plan.Undecided(history.Lacking)
 	}
 	back.hasEarlierRecords = slices.ContainsFunc(ids, func(id stream.Partition) bool {
-		return history.First[id] > bounds[id].Start
+		return history.First[id] > bounds[id].Start // The scan begins after the first offset of the log.
 	})
 	j.lookBacks[plan.Shard(ids[0])] = back
 	return history, err
 }
 
-// leadInOf returns how long before its first window the shard of a partition is scanned.
+// leadInOf returns how long before its first window the shard of a partition is scanned. That is max_gap, or 0 if the
+// plan needs no earlier samples, unless an earlier scan has asked for more.
 func (j *Job) leadInOf(id stream.Partition) int64 {
 	return max(minLeadIn(planner.Open(j.Plan)), j.longerLeadIns[j.Plan.Shard(id)])
 }
@@ -98,7 +100,8 @@ func (j *Job) noteBeginnings(b *stream.Batch) {
 	}
 	j.beginnings.Note(b, back.windows.startTime, back.windows.endTime)
 
-	// Earlier records need not be at earlier offsets: a scan from the start of the log reads them too, and ignores them.
+	// Earlier records need not be at earlier offsets: a scan from the start of the log reads them too, and ignores
+	// them.
 	if !back.hasEarlierRecords {
 		back.hasEarlierRecords = slices.Min(b.Times) < back.windows.startTime
 	}
@@ -114,7 +117,7 @@ func (j *Job) collectDoubts() bool {
 		group := groupID{sink: back.sink, key: doubt.Key}
 		j.doubts[group] = append(j.doubts[group], doubt)
 
-		canLookFurther := back.hasEarlierRecords && back.leadIn < maxLeadIn
+		canLookFurther := back.hasEarlierRecords && back.leadIn < maxLeadIn // about 36 years
 		if canLookFurther {
 			// The limit is applied before the multiplication, which could otherwise overflow.
 			j.longerLeadIns[doubt.Shard] = min(back.leadIn, maxLeadIn/lookBackFactor) * lookBackFactor
@@ -125,8 +128,8 @@ func (j *Job) collectDoubts() bool {
 	return scanAgain
 }
 
-// doubtMatters reports whether a doubt's series can have unseen samples that count, and the doubt concerns a window that
-// is written. doubt.First is the time of the first sample that the scan has seen of the series.
+// doubtMatters reports whether a doubt's series can have unseen samples that count, and the doubt concerns a window
+// that is written. doubt.First is the time of the first sample that the scan has seen of the series.
 func (j *Job) doubtMatters(doubt windows.Doubt) bool {
 	plan := planner.Open(j.Plan)
 	back := j.lookBacks[doubt.Shard]
@@ -140,7 +143,7 @@ func (j *Job) doubtMatters(doubt windows.Doubt) bool {
 		return false
 	}
 	// The doubt concerns no window that starts after doubt.Until, so it may be confined to the lead-in.
-	firstWrittenStart := plan.Undecided(back.windows.writeAfter)
+	firstWrittenStart := plan.Undecided(back.windows.writeAfter) // The windows that end after writeAfter are written.
 	return doubt.Until >= firstWrittenStart
 }
 

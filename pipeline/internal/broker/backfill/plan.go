@@ -5,8 +5,8 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file adapts the plan of a live pipeline for a backfill, or for a revision run, whose mode is revising. An updates
-// topic is the companion of a sink that gets every version of a result.
+// This file adapts the plan of a live pipeline for a backfill, or for a revision run, whose mode is revising. An
+// updates topic is the companion of a sink that gets every version of a result.
 
 // PlanOf returns the plan that a run uses in place of a live plan, which must have only one window size. The new plan
 // computes the same results, and differs in what it does with late records, bad records and updates.
@@ -16,9 +16,9 @@ func PlanOf(live *planner.Plan, mode Mode) *planner.Plan {
 	// Only the live pipeline writes dead letters.
 	plan.Spec.Late = spec.LateDrop
 
-	// The engine counts a record as bad only if it makes a dead letter of it. Under on_error: skip, bad records would be
-	// counted together with those that are skipped for being outside the windows. The Client drops all dead letters, so
-	// none is written. A revision run also overrides on_error: fail, so a bad record never stops it.
+	// The engine counts a record as bad only if it makes a dead letter of it. Under on_error: skip, bad records would
+	// be counted together with those that are skipped for being outside the windows. The Client drops all dead letters,
+	// so none is written. A revision run also overrides on_error: fail, so a bad record never stops it.
 	if plan.Spec.OnError == spec.OnErrorSkip || mode == revising {
 		plan.Spec.OnError = spec.OnErrorDeadLetter
 	}

@@ -37,7 +37,7 @@ type provenance struct {
 // source is the sink of another pipeline (stages.go). The other is a late sample in an earlier window, if the plan
 // hands the last sample of each series from window to window, as a plan with counters does.
 func (j *Job) provenanceFor(r *stream.Result) provenance {
-	changes := uint32(j.replacedRecordsIn(r))
+	changes := uint32(j.replacedRecordsIn(r)) // how many records of the window were replaced, in any group
 	if planner.Open(j.Plan).Carries {
 		changes += hashOfValues(r)
 	}
@@ -45,7 +45,8 @@ func (j *Job) provenanceFor(r *stream.Result) provenance {
 }
 
 // hashOfValues returns a hash of the numbers in a result. It is a sum, so that the order of the numbers does not
-// matter. A NaN means no value, and is left out.
+// matter. A NaN means no value, and is left out. r.Aggregates has the values of the named aggregates, and r.Fields
+// those of the operations, for each source.
 func hashOfValues(r *stream.Result) uint32 {
 	const multiplier = 0x9E3779B97F4A7C15 // 2^64 divided by the golden ratio, as in Fibonacci hashing
 	var sum uint32

@@ -42,9 +42,10 @@ func (j *Job) readRanges(ctx context.Context, step string, ranges cluster.Ranges
 		}
 		done++
 		if done%recordsPerBatch == 0 {
-			j.reportProgress(step, done, total)
+			j.reportProgress(step, done, total) // done counts records, so it lags where offsets are not records.
 		}
 	})
+	// ReadWhole gives up on a topic that it cannot read, and reports that apart from its own error.
 	for _, topicErr := range topicErrs {
 		readErr = cmp.Or(readErr, topicErr)
 	}

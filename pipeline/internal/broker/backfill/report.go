@@ -37,6 +37,8 @@ func (c *Client) accountFor(r *stream.Result, hasTooFewRecords bool) {
 	c.computedResults++
 	c.computedRecords += r.Count
 
+	// existing says what the version in the sink was computed from. sinkNeeds says whether the mode wants the result
+	// there, and writesToSink also requires that it is not withheld.
 	existing, isInSink := c.inSink[id]
 	switch {
 	case hasTooFewRecords:
@@ -84,7 +86,7 @@ func (c *Client) Finish(w *engine.Worker) {
 	for _, counts := range w.Totals() {
 		totals.Add(counts)
 	}
-	outcomes := totals.Records()
+	outcomes := totals.Records() // These count records, rather than the rows of which a record can have several.
 
 	c.report.Sinks = j.Sinks()
 	c.report.Records = outcomes.Aggregated
@@ -97,7 +99,8 @@ func (c *Client) Finish(w *engine.Worker) {
 	}
 
 	// With sessions or a lead-in, the engine's number includes records of windows that were not requested. The sum of
-	// the results' counts does not. But that sum is of no use for hopping windows, where a record is in several results.
+	// the results' counts does not. But that sum is of no use for hopping windows, where a record is in several
+	// results.
 	window := j.Plan.Spec.Window
 	isTumblingWithLeadIn := planner.Open(j.Plan).Carries && window.Advance == window.Size
 	if j.hasSessionWindows() || isTumblingWithLeadIn {
@@ -129,6 +132,7 @@ func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
 			"run the backfill again"+j.overwriteHint(),
 			"records", lateRecords)
 	}
+	// j.unscanned has the ends of the logs that --max-lateness has cut off.
 	if len(j.unscanned) > 0 && c.report.Replaced > 0 {
 		j.Log.Warn("records that came after --max-lateness are missing in the new results, " +
 			"even if the old ones had them: to be sure, run the backfill again without that flag")
@@ -169,7 +173,7 @@ func (j *Job) overwriteHint() string {
 // itself. It finds only sources that name a sink exactly, not those that match it by a pattern.
 func (j *Job) warnOfStages() {
 	isOurSink := func(topic string) bool { return slices.Contains(j.Sinks(), topic) }
-	for _, other := range j.Known.Writers {
+	for _, other := range j.Known.Writers { // Writers are the plans of all loaded pipelines.
 		if slices.ContainsFunc(other.Exact(), isOurSink) {
 			j.Log.Warn("another pipeline reads these results: they are late for its closed windows, "+
 				"and its open ones count them beside those that they replace; "+

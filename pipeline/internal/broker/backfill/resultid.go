@@ -28,7 +28,7 @@ func compactID(id stream.ResultID) resultID {
 // result look missing.
 func (j *Job) idOf(id stream.ResultID) resultID {
 	// The key of a result without groups can be the name of the pipeline, which may have been renamed since.
-	hasGroups := len(j.Plan.Spec.Keys()) > 0
+	hasGroups := len(j.Plan.Spec.Keys()) > 0 // The keys are the names in group_by and window.keep.
 	if !hasGroups {
 		id.Key = ""
 	}

@@ -22,9 +22,9 @@ import (
 // of a result.
 //
 // The revision runs of a shard share a transactional id, and each takes it over before it reads the updates topic. So
-// no other revision run can add to what it has found there. A worker that has lost the shard may still take the id back,
-// with a scan of the source that is older than the last revision. Its results then have fewer records, and are not
-// written (Client.updatesTopicNeeds).
+// no other revision run can add to what it has found there. A worker that has lost the shard may still take the id
+// back, with a scan of the source that is older than the last revision. Its results then have fewer records, and are
+// not written (Client.updatesTopicNeeds).
 
 // Pass is one revision run, with what it needs of the live pipeline.
 type Pass struct {
@@ -47,8 +47,8 @@ type Revised struct {
 	// have missed duplicates.
 	Forgot bool
 
-	// The windows that were left out, by reason. Each Gap goes from the start of the first such window to the end of the
-	// last, and is zero if there is none.
+	// The windows that were left out, by reason. Each Gap goes from the start of the first such window to the end of
+	// the last, and is zero if there is none.
 	Cut     engine.Gap // retention or compaction has removed some of their records
 	Fewer   engine.Gap // they would have fewer records than their last versions
 	Refused engine.Gap // the updates topic refuses their results
@@ -60,9 +60,11 @@ type Revised struct {
 func (p *Pass) Run(ctx context.Context) (Revised, error) {
 	var outcome Revised
 	if p.After >= p.Through {
-		return outcome, nil // The windows with late records were all written under other settings, and stay as they are.
+		// The windows with late records were all written under other settings, and stay as they are.
+		return outcome, nil
 	}
 
+	// PlanOf keeps what is computed, but drops late records and turns off partial results.
 	plan := planner.Open(PlanOf(p.Plan, revising))
 	src := Source{
 		Plan:    plan.Plan,
@@ -81,7 +83,8 @@ func (p *Pass) Run(ctx context.Context) (Revised, error) {
 
 	request := Request{From: time.Unix(0, firstStart), To: time.Unix(0, p.Through), Mode: revising}
 	j, err := scanShard(ctx, src, request, p.Name)
-	// The job is valid after an error too, and says up to which end the windows may have lost records.
+	// The job is valid after an error too, and says up to which end the windows may have lost records. If none
+	// has, that is None, which is before any time.
 	if j.incompleteThrough >= firstEnd {
 		outcome.Cut = engine.Gap{From: firstStart, To: min(j.incompleteThrough, p.Through)}
 	}
@@ -117,6 +120,7 @@ func (p *Pass) compute(ctx context.Context, j *Job, outcome *Revised) error {
 		return err
 	}
 	defer standalone.consumer.Close()
+	// The standalone client reads and writes Kafka. This one, around it, sets the watermarks and chooses the results.
 	client, err := j.Client(ctx, standalone, &Report{}) // Nobody reads the Report of a revision run.
 	if err != nil {
 		return err

@@ -112,6 +112,8 @@ const recordsPerBatch = 1024
 func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 	// The scan has a decoder of its own, because records outside the windows must add no field to the sink's schema.
 	serde := j.Schemas.Trial(slog.New(slog.DiscardHandler))
+	// If a key is not in the partition that the spec's partitioner expects, the decoder asks whether the topic has
+	// grown.
 	serde.Count = j.Cluster.CountPartitions
 	s := &scanner{
 		Job:         j,
@@ -128,7 +130,7 @@ func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 		err = s.scanRanges(ctx, restOfStages)
 	}
 	for _, times := range j.replacedTimes {
-		slices.Sort(times)
+		slices.Sort(times) // replacedRecordsIn searches these times of replaced records.
 	}
 	return err
 }
@@ -158,7 +160,7 @@ func (s *scanner) flush(ctx context.Context) error {
 	if err := s.decoder.Decode(ctx, id, s.pending, &s.buffer); err != nil {
 		return err
 	}
-	b := &s.buffer.Batches[0]
+	b := &s.buffer.Batches[0] // Its rows leave out the records that cannot be used, which are in b.Bad.
 	p := s.partitions[id]
 
 	p.noteBatch(b)
@@ -177,7 +179,7 @@ func (s *scanner) flush(ctx context.Context) error {
 func (s *scanner) noteBadRecords(p *scannedPartition, b *stream.Batch) {
 	for _, bad := range b.Bad {
 		if bad.LeftOut {
-			continue // Nothing is wrong with this record: it is a deletion, or the where filter leaves it out.
+			continue // It is a deletion, or the where filter leaves it out, whatever else is wrong with it.
 		}
 		s.badRecords++
 		s.firstBadReason = cmp.Or(s.firstBadReason, bad.Reason)
@@ -187,7 +189,7 @@ func (s *scanner) noteBadRecords(p *scannedPartition, b *stream.Batch) {
 			return cmp.Compare(r.Offset, offset)
 		})
 		if found && p.windows.holdsTime(s.pending[i].Timestamp.UnixNano()) {
-			s.hasBadRecordInRange = true
+			s.hasBadRecordInRange = true // A backfill then fails if the windows have no usable record.
 		}
 	}
 }

@@ -21,16 +21,16 @@ import (
 func (j *Job) hasSessionWindows() bool { return j.Plan.Spec.Window.Kind() == spec.KindSessions }
 
 // sessionRange returns a range that has all sessions which overlap the times [from, to). For sessions, the writeAfter
-// and endTime of a range refer to the times at which they close. These are whole milliseconds, to which plan.Pane rounds
-// down and plan.Ceil rounds up.
+// and endTime of a range refer to the times at which they close. These are whole milliseconds, to which plan.Pane
+// rounds down and plan.Ceil rounds up.
 func (j *Job) sessionRange(from, to int64) windowRange {
 	plan := planner.Open(j.Plan)
 	pause := int64(j.Plan.Spec.Window.Session)
 
 	// A session with a record at or after from closes at from+pause at the earliest.
 	writeAfter := plan.Pane(from + pause - 1)
-	// A session closes at most plan.Reach after it begins. So the range goes that far beyond to, and Undecided goes that
-	// far back to find the first records.
+	// A session closes at most plan.Reach after it begins. So the range goes that far beyond to, and Undecided goes
+	// that far back to find the first records.
 	return windowRange{
 		startTime:  plan.Undecided(writeAfter),
 		writeAfter: writeAfter,
@@ -50,7 +50,7 @@ func (j *Job) isRequested(r *stream.Result) bool {
 // sessionMayBeIncomplete reports whether retention may have removed the first records of a session. Removed records can
 // be as recent as the incompleteThrough of the session's shard, so a session that begins within one pause of that time
 // may really have begun with one of them. If nothing was removed, that time is None, the least int64, and the answer is
-// false.
+// false. rangesOf gives the range of that shard, or of all shards that an existing result may have come from.
 func (j *Job) sessionMayBeIncomplete(r *stream.Result) bool {
 	pause := int64(j.Plan.Spec.Window.Session)
 	return slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.Start < w.incompleteThrough+pause })

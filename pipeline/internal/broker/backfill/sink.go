@@ -19,6 +19,9 @@ import (
 // has a header with its provenance: the version of the spec, and how many records it was computed from (provenance.go).
 // The mode Elsewhere is a backfill with --sink, whose sink must not be a live one. The mode revising is a revision run,
 // in which a live worker computes windows again after late records. Times are nanoseconds since the epoch.
+//
+// A windowRange has the windows that end in (writeAfter, endTime], and needs the source records from its startTime on.
+// That can be before the first of these windows, if counters need earlier samples.
 
 // Sinks returns the topics that results go to.
 func (j *Job) Sinks() []string {
@@ -39,13 +42,14 @@ func (j *Job) checkElsewhere(ctx context.Context) error {
 	if j.request.Mode != Elsewhere {
 		return nil
 	}
+	// StableBounds waits for the transactions that are open in the sinks, for at most SinkLimit (2 minutes).
 	bounds, err := j.Cluster.StableBounds(ctx, j.Sinks(), cluster.SinkLimit, j.Log)
 	if err != nil {
 		return err
 	}
 	lastOffsets := cluster.LastOf(bounds, func(string) int64 { return writerSampleOffsets })
 	return j.readRanges(ctx, "", lastOffsets, func(r *kgo.Record) error {
-		writer := cluster.WriterOf(r)
+		writer := cluster.WriterOf(r) // the id of a pipeline, or "" if another program has written the record
 		isOfOtherPipeline := writer != "" && writer != j.Plan.Spec.Identity()
 		// The results of another pipeline's backfill do not make the topic a live sink.
 		if isOfOtherPipeline && records.BackfillMark(r) == nil {
@@ -110,7 +114,8 @@ func (j *Job) readSinks(ctx context.Context) (inSink map[resultID]provenance, ex
 }
 
 // windowsBySink returns, for each sink, a range that covers the windows of all source partitions that feed it. A sink
-// for which there is no window to compute is left out.
+// for which there is no window to compute is left out. The ranges only serve to read results, so their other fields
+// are not set.
 func (j *Job) windowsBySink() map[string]*windowRange {
 	bySink := map[string]*windowRange{}
 	for id, p := range j.partitions {
@@ -137,8 +142,8 @@ func (j *Job) windowsBySink() map[string]*windowRange {
 // offsetsOfResults returns the offsets that may hold results of the given windows, in sinks or in updates topics. It
 // first waits for the transactions that are open in these topics.
 //
-// No result has a timestamp before its window, so each range begins at the start of the first window. It goes to the
-// end of the log, because an earlier backfill may have written a result at any time since.
+// No result has a timestamp before its window, so each range begins at the first timestamp from startTime on. It goes
+// to the last stable offset, because an earlier backfill may have written a result at any time since.
 func (j *Job) offsetsOfResults(ctx context.Context, windowsByTopic map[string]*windowRange) (cluster.Ranges, error) {
 	topics := slices.Sorted(maps.Keys(windowsByTopic))
 	bounds, err := j.Cluster.StableBounds(ctx, topics, cluster.SinkLimit, j.Log)
@@ -146,7 +151,8 @@ func (j *Job) offsetsOfResults(ctx context.Context, windowsByTopic map[string]*w
 		return nil, err
 	}
 
-	// Kafka's timestamps are whole milliseconds, and AtTimes rounds up, so the search begins a millisecond early.
+	// Kafka's timestamps are whole milliseconds, and AtTimes rounds up, so the search begins a millisecond early. It
+	// gives the end of the log if no record is that late.
 	const millisecond = 1e6
 	fromTimes := map[stream.Partition]int64{}
 	for id := range bounds {

@@ -34,7 +34,7 @@ func (s *scanner) noteReplacedResults(p *scannedPartition, b *stream.Batch) {
 			continue // No pipeline has written this record.
 		}
 		if _, isResult := records.WindowEnd(r, writer); !isResult {
-			continue
+			continue // Each result has a header with the end of its window.
 		}
 		s.stageTopics[r.Topic] = true
 
@@ -47,7 +47,8 @@ func (s *scanner) noteReplacedResults(p *scannedPartition, b *stream.Batch) {
 		}
 		id := compactID(fullID)
 
-		// Only a backfill replaces results, and it gives them a header that says so.
+		// Only a backfill replaces results, and it gives them a header that says so. s.lastResults has the place of the
+		// latest version of each result that the scan has seen.
 		if earlier, ok := s.lastResults[id]; ok && records.BackfillMark(r) != nil {
 			s.noteReplaced(earlier, s.Plan.Sink(r.Topic))
 			delete(s.lastResults, id)
@@ -82,7 +83,7 @@ func (p *scannedPartition) isReplaced(offset int64) bool {
 // sorts j.replacedTimes at its end.
 func (j *Job) replacedRecordsIn(r *stream.Result) int {
 	sink := r.Sink
-	isForUpdatesTopic := r.Status != 0
+	isForUpdatesTopic := r.Status != 0 // Only these are marked as partial, final or revised.
 	if isForUpdatesTopic {
 		// r.Sink then names the updates topic, while the times are kept under the sink that this topic accompanies.
 		sink, _ = j.Plan.Spec.Updates.SinkOf(sink)

@@ -64,7 +64,7 @@ func (j *Job) newStandaloneClient(
 	}
 	c.positions = j.Positions(slices.SortedFunc(maps.Keys(j.partitions), stream.Partition.Compare))
 	for _, pos := range c.positions {
-		if pos.Offset < pos.Stop {
+		if pos.Offset < pos.Stop { // These are equal if the partition has no record of the windows.
 			// First is before Offset if deduplication has to see earlier records.
 			c.unread[pos.Partition] = checkpoint.Range{From: pos.First(), To: pos.Stop}
 		}
@@ -151,8 +151,8 @@ func (c *standaloneClient) fetch() error {
 }
 
 // enqueue adds the fetched records of a partition to c.pending, and pauses the partition for good once its range has
-// been fetched. The last records may lie beyond the range, and the engine drops those. It returns an error if compaction
-// has removed records among the fetched ones.
+// been fetched. The last records may lie beyond the range, and the engine drops those. It returns an error if
+// compaction has removed records among the fetched ones.
 func (c *standaloneClient) enqueue(id stream.Partition, fetched []*kgo.Record) error {
 	remaining, isUnfinished := c.unread[id]
 	if !isUnfinished || len(fetched) == 0 {
@@ -213,7 +213,7 @@ func (c *standaloneClient) write(results []stream.Result) error {
 	if err := c.serde.Encode(c.ctx, results, &c.out); err != nil {
 		return err
 	}
-	for i, record := range c.out.All {
+	for i, record := range c.out.All { // There is one record for each result, in the same order.
 		record.Headers = append(record.Headers, c.job.Mark(&results[i]))
 	}
 	if err := c.producer.BeginTransaction(); err != nil {

@@ -27,12 +27,13 @@ func (j *Job) locateDedup(
 ) error {
 	plan := planner.Open(j.Plan)
 	windows := j.partitions[ids[0]].windows // All partitions of a shard have the same windows.
-	hasDedup := plan.LongestWithin() != 0
+	hasDedup := plan.LongestWithin() != 0   // That is the longest unique.within of any source, in nanoseconds.
 	if !hasDedup || windows.isEmpty() {
 		return nil
 	}
 
-	// maxLeadIn only keeps the time from overflowing.
+	// startTime is the earliest event time that the windows need. maxLeadIn only keeps the time from overflowing.
+	// history.First has the offsets from which on records can be as late as dedupFromTime.
 	dedupFromTime := windows.startTime - min(plan.LongestWithin(), maxLeadIn)
 	history, err := j.rules.History(ids, dedupFromTime, j.Known.CompleteFrom, live, bounds, logs)
 	if err != nil {
@@ -54,7 +55,7 @@ func (j *Job) locateDedup(
 	mayLackEarlierRows := history.Lacking > dedupFromTime
 	asksForWholeLog := j.request.From.IsZero()
 	if mayLackEarlierRows && !asksForWholeLog {
-		j.dedupIncomplete = true
+		j.dedupIncomplete = true // This only leads to a warning, and the windows are computed all the same.
 	}
 	return nil
 }

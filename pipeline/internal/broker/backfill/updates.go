@@ -11,16 +11,20 @@ import (
 )
 
 // This file decides which results go to the updates topics. An updates topic is the companion of a sink that gets every
-// version of a result: partial ones while the window is open, the final one when it closes, and revised ones after that.
-// A result is written there as revised if it differs from its last version. Two things describe a version: its digest is
-// a hash of its values, and its provenance says from which spec and how many records it was computed (provenance.go).
+// version of a result: partial ones while the window is open, the final one when it closes, and revised ones after
+// that. A result is written there as revised if it differs from its last version. Two things describe a version: its
+// digest is a hash of its values, and its provenance says from which spec and how many records it was computed
+// (provenance.go).
 //
 // Both backfills and revision runs, which a live worker starts after late records, write to these topics. They have
-// different transactional ids, so neither keeps the other out. Say that a backfill scans an hour with 11 records, and is
-// slow. A hundred late records arrive, and a revision run writes 111. The backfill must not write its 11 after that, so
-// it reads the topics up to their ends before each commit. The 111 can still get in between that read and the commit.
-// So the backfill reads the topics once more at its end, and if it finds that 11 has followed 111, it has been
-// overtaken, and begins again.
+// different transactional ids, so neither keeps the other out. Say that a backfill scans an hour with 11 records, and
+// is slow. A hundred late records arrive, and a revision run writes 111. The backfill must not write its 11 after that,
+// so it reads the topics up to their ends before each commit that has revisions. The 111 can still get in between that
+// read and the commit. So the backfill reads the topics once more at its end, and if it finds that 11 has followed 111,
+// it has been overtaken, and begins again.
+//
+// One provenance covers another if it is of the same spec, has at least as many records, and nothing else is known to
+// have changed. Client.inSink has the results that the sinks had at the start of the run.
 
 // version describes the last record of a result in an updates topic. It is zero if there is no such record.
 type version struct {
@@ -68,8 +72,10 @@ func (j *Job) readVersions(ctx context.Context) (*versions, error) {
 }
 
 // catchUp reads the updates topics from where the last call ended up to their present ends. It reports its progress
-// under the name step, unless that is "".
+// under the name step, unless that is "". After an error, v must not be used again, since nextOffsets may have moved.
 func (v *versions) catchUp(ctx context.Context, step string) error {
+	// Each range goes from the first offset that can hold a result of the windows to the last stable offset, after the
+	// open transactions have ended.
 	toRead, err := v.job.offsetsOfResults(ctx, v.windowsByTopic)
 	if err != nil {
 		return err
@@ -97,8 +103,8 @@ func (v *versions) noteRecord(r *kgo.Record) error {
 	previous := v.last[id]
 	next := version{digest: records.Digest(r), provenance: provenanceOfRecord(r)}
 
-	// Only the results of backfills and revision runs have a spec version. If such a result follows one of the same spec
-	// with more records, it comes from an older scan of the source.
+	// Only the results of backfills and revision runs have a spec version. If such a result follows one of the same
+	// spec with more records, it comes from an older scan of the source.
 	isRevision := next.specVersion != 0
 	if isRevision && previous.covers(next.provenance) && previous.count > next.count {
 		v.overtaken = true
@@ -139,8 +145,9 @@ func (c *Client) CheckOvertaken() error {
 }
 
 // chooseRevisions sets c.forUpdates to the results of a commit that the updates topics need. commit.Updates is empty if
-// the job has no updates topics. Otherwise it has a copy of each of commit.Results at the same index, which is addressed
-// to the updates topic and has a digest.
+// the job has no updates topics. Otherwise it has a copy of each of commit.Results at the same index, which is
+// addressed to the updates topic and has a digest. mayWrite rejects the results that were not asked for, or whose count
+// shows that the source has lost records.
 func (c *Client) chooseRevisions(commit *engine.Commit) {
 	c.forUpdates = c.forUpdates[:0]
 	for i, update := range commit.Updates {
@@ -153,8 +160,8 @@ func (c *Client) chooseRevisions(commit *engine.Commit) {
 }
 
 // mayRevise reports whether the request is about a result, and the run can be trusted with it. A request for missing
-// results is only about those that it writes to the sink. The run cannot be trusted with a result that it withholds from
-// the sink because retention may have removed earlier samples of a counter (lookback.go).
+// results is only about those that it writes to the sink. The run cannot be trusted with a result that it withholds
+// from the sink because retention may have removed earlier samples of a counter (lookback.go).
 func (c *Client) mayRevise(r *stream.Result) bool {
 	if c.job.request.Mode == OnlyMissing {
 		return c.writesToSink(r)

@@ -31,11 +31,11 @@ type windowRange struct {
 	writeAfter int64
 	// endTime is the end of the last window. All records of the windows are before it.
 	endTime int64
-	// incompleteThrough is the end of the shard's last window of which retention or compaction may have removed records,
-	// or None. It is set by locateShard.
+	// incompleteThrough is the end of the shard's last window of which retention or compaction may have removed
+	// records, or None. It is set by locateShard.
 	incompleteThrough int64
-	// firstWindowTimes has, for each truncated log of the shard that is watched (counts.go), the time of its first record
-	// in a complete window. That time is farthestTime as long as the scan has found no such record.
+	// firstWindowTimes has, for each truncated log of the shard that is watched (counts.go), the time of its first
+	// record in a complete window. That time is farthestTime as long as the scan has found no such record.
 	firstWindowTimes map[stream.Partition]int64
 }
 
@@ -80,18 +80,19 @@ func (j *Job) requestedRange() (windowRange, error) {
 	}
 	if requested.isEmpty() {
 		nearestStart := plan.Pane(from)
-		nearestEnd := plan.LastEnd(nearestStart)
+		nearestEnd := plan.LastEnd(nearestStart) // the end of the window that starts there
 		return requested, noWindowf(
 			"no window of %v lies entirely between --from and --to: the nearest is from %s to %s%s",
 			j.Plan.Spec.Window.Length(), cluster.Moment(nearestStart), cluster.Moment(nearestEnd),
 			j.timeZoneHint(from, to))
 	}
 	if j.request.Mode == revising {
-		// The worker has written these windows, so they have ended, whatever the clock says.
+		// A live worker revises only windows that it has written, so they have ended, whatever the clock says.
 		return requested, nil
 	}
 
 	// A window has ended once the clock has passed its end and the grace period, in which it still waits for records.
+	// startedAt is the clock time at which the job began.
 	endedThrough := plan.Pane(j.startedAt - plan.Grace)
 	requested.endTime = min(requested.endTime, endedThrough)
 	if requested.isEmpty() {
