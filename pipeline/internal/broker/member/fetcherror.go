@@ -41,7 +41,7 @@ func (m *Membership) fetchError(fetchErr kgo.FetchError) error {
 		}
 		return cluster.StopFor(fetchErr.Err, "topic %s, partition %d: "+
 			"the records to be read next are gone from the broker (%v): retention removed them, or the log was truncated; "+
-			"start once with --accept-offsets to continue with the next whole window, and raise the topic's retention",
+			"start once with --accept-offsets to continue with the next whole window, and then raise the topic's retention",
 			fetchErr.Topic, fetchErr.Partition, fetchErr.Err)
 	}
 

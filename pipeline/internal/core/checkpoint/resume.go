@@ -178,5 +178,5 @@ func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Posi
 func lostToRetention(p stream.Partition, neededOffset, logStart int64) error {
 	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d, "+
 		"which open windows need, to %d; use --accept-offsets once to continue without them, "+
-		"with the next whole window; raise the topic's retention", p.Topic, p.ID, neededOffset, logStart)
+		"with the next whole window; then raise the topic's retention", p.Topic, p.ID, neededOffset, logStart)
 }
