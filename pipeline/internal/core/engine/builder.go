@@ -12,7 +12,7 @@ import (
 // committed-through, and closed up to closed-through. Committing-through is what committed-through will be if the
 // commit succeeds. A checkpoint is the metadata of a partition's offset. It stores committing-through, and says how the
 // next owner of the partition can rebuild the open windows. The offset that is committed is offsets.applied, that of
-// the partition's next record to apply.
+// the partition's next record to apply. Times are in ns.
 
 // commitBuilder collects one window size's share of a commit. It holds all that is valid only from the building of a
 // commit until its outcome has been applied. Each size keeps one builder, so that its memory is reused.
@@ -44,7 +44,9 @@ type commitPart struct {
 	hasPartials       bool // it has partial results of open windows instead
 }
 
-// begin starts an empty commit.
+// begin starts an empty commit. poll is what the client reported last: the clock time, the offsets of the state topic,
+// and the generation. That is not Kafka's, but counts how often the assignment has changed. The client does not send a
+// commit that was built under an earlier one.
 func (b *commitBuilder) begin(poll *lastPoll) {
 	// Old pointers in the reused slices would keep shards and partitions alive that have left the worker.
 	clear(b.parts)
@@ -170,6 +172,10 @@ func (b *commitBuilder) addChanged(part commitPart) error {
 }
 
 // addAll adds a part to the commit with all its partitions, whether they have changed or not.
+//
+// Two kinds of commits need unchanged offsets. Partial results need one, because the group can refuse a former owner's
+// transaction only if it has an offset. And with rollups, the metadata of each offset holds the checkpoints of all
+// window sizes. The caller has already decided which partitions fit into the commit.
 func (b *commitBuilder) addAll(part commitPart) error {
 	b.addState(part)
 	for _, p := range part.partitions {

@@ -56,8 +56,9 @@ func (k *carrying) section(*partition, int64) (checkpoint.Section, string) {
 }
 
 // waiting estimates how many results wait for a commit, and how many group states the commit frees. With window.empty,
-// windows without records have results too. Their number is an upper bound: one for each series in each closed window.
-// The estimate serves to decide when a commit is due.
+// windows without records have results too. It assumes one for each series of the table in each closed window. That is
+// too many if a group has several series or has expired, and it misses series that are new in these windows. The
+// estimate serves to decide when a commit is due.
 func (k *carrying) waiting() (results, states int) {
 	s := k.shard
 	results, states = k.clockKind.waiting()
@@ -75,7 +76,10 @@ func (k *carrying) waiting() (results, states int) {
 	}
 	advance := uint64(s.plan.FirstEnd(start) - start) // the time from one window to the next
 	// One commit takes about MaxResults results, so further windows need not be counted.
+	// The difference of two times might not fit into an int64.
 	closedWindows := min(uint64(committableThrough-s.committedThrough)/advance, uint64(s.plan.MaxResults))
+	// The division can give 0 although a window has closed, since calendar windows differ in length. Neither factor may
+	// bring the estimate down to nothing.
 	emptyResults := int(max(closedWindows, 1)) * max(len(k.keeper.table.Series()), 1)
 	return max(results, emptyResults), states
 }

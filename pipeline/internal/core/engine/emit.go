@@ -9,12 +9,14 @@ import (
 //
 // A shard is the set of partitions whose records are aggregated together. Its windows are final up to the event time
 // committed-through. Those that end after it and by closed-through, the watermark minus grace, are closed.
-// Committing-through is what committed-through will be if the commit succeeds.
+// Committing-through is what committed-through will be if the commit succeeds. Times are in ns.
 
 // emit lists the results of the closed windows in the order of their ends, and returns the committing-through of a
 // commit that holds them. Once it has maxResults, it begins no further window, and the rest waits for the next commit.
 // A window is never divided between commits, so there may be more results than maxResults.
 func (s *shard) emit(maxResults int) (results []stream.Result, committingThrough int64) {
+	// A commit of these results makes the windows final up to listedThrough. Windows that close together are listed
+	// together. Nothing is dropped yet, because the commit may be aborted.
 	results, listedThrough, listedAll := s.kind.emit(s.emission(), maxResults)
 	if listedAll {
 		// The closed windows after the last result have no records, and become final too.

@@ -160,6 +160,7 @@ func (g *gate) applyOrHold(p *partition, b *stream.Batch, now int64) error {
 	if noneWaits {
 		err = g.applyUntilHeld(p, b, now)
 	}
+	// b.Next is the offset after the batch. applyUntilHeld moves offsets.applied and nextOffset past what it applies.
 	if err == nil && h.nextOffset < b.Next {
 		err = g.lookAhead(p, b, now)
 	}

@@ -115,7 +115,8 @@ func (s *shard) placeRecord(p *partition, b *stream.Batch, r *record, timeLimit 
 }
 
 // refuseFuture refuses the whole record if the event time of a passing row is after timeLimit, and so too far ahead of
-// the clock.
+// the clock. Both times are in ns. timeLimit follows from a reading of the clock that the checkpoint stores (tick.go),
+// so a replay refuses the same records.
 func (s *shard) refuseFuture(b *stream.Batch, r *record, timeLimit int64) {
 	for _, at := range r.passing {
 		if b.Times[at.row] > timeLimit {

@@ -134,6 +134,9 @@ func (pr *progress) maxWatermark() int64 {
 // noteRecords updates the usual delay and the watermark with the rows of a batch from the index from on. largestTime
 // must already include them. end is where the partition ended when the batch was fetched. In a backlog, the watermark
 // is computed from the last lastRecords records.
+//
+// The rows before from have been seen before, and are only read again. lastRecords is counted in rows, and is at
+// least 1. It comes from the plan's limits on memory, because the windows of these rows stay open.
 func (pr *progress) noteRecords(b *stream.Batch, from int, end stream.End, lastRecords int) {
 	offsets := b.Offsets[from:]
 	times := b.Times[from:len(b.Offsets)] // Times is longer than Offsets if the batch has been cut short.

@@ -45,6 +45,9 @@ type Upload struct {
 // A link is one piece of stored state, which names the piece before it. The first has layout, which is the encoded list
 // of the source's fields, and the description. The second has Data. stateTopic is the range of offsets that the state
 // topic has, and now is the clock time in ns.
+//
+// The pointer notes the end of stateTopic, since no record of the links can come before that offset. It also notes now,
+// from which the age of the snapshot is told. AppendTo leaves layout as it is.
 func (u *Upload) Links(layout []byte, stateTopic state.Extent, now int64) (state.Pointer, []state.Link) {
 	chain, base := state.Begin(u.description.AppendTo(layout), stateTopic, now)
 	chain, panes := chain.Extend(u.Data)
