@@ -31,7 +31,8 @@ const (
 
 // fewLimitOf returns how many records a group state of a plan keeps as they are. That is 0 in three cases:
 //
-//   - An input is counted as texts, which would have to be copied.
+//   - An input is counted as texts, as for count_distinct. A kept record has only numbers, and the texts would have to
+//     be copied out of their batch.
 //   - An input has a value for each element of an array, and a kept record has one value for each input.
 //   - The plan has exact quantiles, which keep every value anyway, and count it against max_samples.
 func fewLimitOf(plan planner.Opened) int {
@@ -52,6 +53,7 @@ func fewLimitOf(plan planner.Opened) int {
 // with width inputs. Memory from the free list is adjusted to the width when the first record is added.
 func (s *Store) getRecords(width int) fewRecords {
 	if len(s.freeRecords) == 0 {
+		// One allocation serves at least largestSlab (64) group states.
 		s.freeRecords = append(s.freeRecords, makeFewRecords(largestSlab, initialFewRecords, width)...)
 	}
 	records := s.freeRecords[len(s.freeRecords)-1]

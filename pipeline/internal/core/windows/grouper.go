@@ -127,7 +127,8 @@ type Refusal struct {
 }
 
 // Accumulate adds rows to the states of their groups, in the pane of a partition that begins at the event time paneStart.
-// There must be at least one row, and b must be the batch that was evaluated last.
+// That time is in ns. There must be at least one row, and the rows must ascend. b must be the batch that was evaluated
+// last, because the values to fold are in the program of the source, where Evaluate has left them.
 //
 // It returns the rows whose group is refused, in a slice that is valid until the next call. Which rows these are depends
 // only on the records of the pane in the order of their offsets, so reading them again refuses the same ones.

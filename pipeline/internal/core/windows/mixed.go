@@ -78,6 +78,7 @@ func (m *mixedColumns) untag(tagged [][]byte) [][]byte {
 		case stream.KeyBoolean:
 			m.numbers[row] = float64(v[1]) // the byte after the type
 		default:
+			// The value is a string. Text gives its bytes without copying them, and is not nil even for an empty one.
 			if strings == nil { // the column is prepared only when the first string appears
 				m.strings = resize(m.strings, len(tagged))
 				strings = m.strings

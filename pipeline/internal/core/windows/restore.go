@@ -181,6 +181,7 @@ func (rs *restorer) readInput(gs *groupState, stored shape.Stored, isJoinedField
 		return
 	}
 
+	// The first value has the earliest event time. Some operations give it for a window with too few values.
 	// The first value is stored only if there were fewer values than the writer's min_sample_size. A plan with a higher
 	// one may need it all the same. It then finds a missing value, with a time so early that no later record takes its
 	// place.
@@ -202,6 +203,7 @@ func (rs *restorer) readInput(gs *groupState, stored shape.Stored, isJoinedField
 
 	for storedSlot, kind := range stored.Kinds {
 		// Each target that continues this accumulator reads the same bytes, so the reader is set back for each.
+		// Decode fills an empty accumulator, and does not merge.
 		atAccumulator := *r
 		wasRead := false
 		for _, target := range stored.To {

@@ -187,6 +187,8 @@ func (t *Table) Closed(committedThrough, closedThrough int64, limit int) (sessio
 // that close together with the last of these. through is closedThrough if none is left out, and otherwise the time at
 // which the last returned session closes.
 func earliest(sessions []Session, limit int, closedThrough int64) (first []Session, through int64) {
+	// The group and the start make the order independent of that in which the groups became ripe. The start
+	// matters only if two sessions of one group close together.
 	slices.SortFunc(sessions, func(a, b Session) int {
 		if a.Closes != b.Closes {
 			return cmp.Compare(a.Closes, b.Closes)
