@@ -71,16 +71,18 @@ func (r Rules) skipWritten(one []Position, incompleteThrough int64, o Origin) {
 }
 
 // writtenThrough returns the end of the last window that the shard of a partition has in its sink, or None if the
-// origin knows of no result.
+// origin knows of no result. A shard continues from there if it has no commits, or those of another program.
 func (r Rules) writtenThrough(o Origin, p stream.Partition) int64 {
 	sink := r.Sink(p.Topic)
 	lastEnd := int64(stream.None)
 	// Origin.Written has the ends by sink and, where each partition is a shard, by partition. The later one counts.
+	// There are both if some results cannot be traced to a partition. A partition that was behind then skips windows,
+	// but it writes none twice.
 	for _, key := range []string{sink, ShardInSink(sink, stream.ShardName(p))} {
 		if end, ok := o.Written[key]; ok {
 			// Results have their end rounded down to a millisecond. If a window boundary lies within that millisecond,
 			// it is the exact end.
-			// Pane rounds down to a boundary.
+			// Pane rounds down to a boundary, and millisecond is 1e6 ns.
 			boundary := r.Pane(end + millisecond - 1)
 			lastEnd = max(lastEnd, end, boundary)
 		}

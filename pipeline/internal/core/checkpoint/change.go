@@ -219,6 +219,8 @@ type Lacks struct {
 // MayAddState reports whether a version can have accumulators or series that another one lacks, if they differ in the
 // hash of the fingerprint that is named aspect. The checks of a deploy use it to warn of results without a value.
 // carriedAspects are those that decide what a series is, and which sample is its last.
+// They are where, derive, map, fields, time, groups and window. After a change of one, a series may be new, and have no
+// last sample to continue from. Operations are computed of every field, and aggregates are named expressions.
 func MayAddState(aspect string) bool {
 	return aspect == specfields.HashOperations ||
 		aspect == specfields.HashAggregates ||

@@ -15,7 +15,8 @@ import (
 // results in the sinks tell where each shard continues, which changes only the advice in the message.
 func CheckOffsetsLost(o Origin, resumable bool) error {
 	// Present lists the partitions only at a first start. State has the offsets of the state topic, if they are known.
-	// StartGiven usually stands for --start or --resume-from-sink.
+	// StartGiven stands for --start or --resume-from-sink. It is also set if the state is explained otherwise: this
+	// process has run the pipeline before, or the group has commits for topics that have left the spec.
 	groupHasOffsets := o.Present == nil
 	hasState := o.State != nil && o.State.End > o.State.Start
 	lossIsAccepted := o.StartGiven || o.AcceptOffsets

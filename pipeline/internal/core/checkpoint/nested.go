@@ -80,6 +80,7 @@ func (c *Checkpoint) Rollups() []Nested {
 
 	var rollups []Nested
 	r := state.NewReader(entries)
+	// A reader that has failed has no bytes left, so damaged data ends the loop.
 	for r.Left() > 0 {
 		label := r.Int()
 		length := r.Count() // It fails if that exceeds the bytes left.

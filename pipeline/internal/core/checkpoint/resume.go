@@ -19,6 +19,10 @@ import (
 
 // resumeCommitted returns the positions of those asked partitions that have a commit. uncommitted lists the others by
 // shard, including those whose commit is for an earlier topic with the same name.
+//
+// They are listed by shard because Locate places those of one shard together: after the shard's other commits, or else
+// after the last result in its sink, or else at the spec's start. A commit is known to be for an earlier topic if the
+// mark of the topic in its checkpoint differs from that of the present one.
 func (r Rules) resumeCommitted(
 	asked []stream.Partition, committed map[stream.Partition]Committed, bounds map[stream.Partition]Bounds, o Origin,
 ) (positions []Position, uncommitted map[string][]stream.Partition, err error) {

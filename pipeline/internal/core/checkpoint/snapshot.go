@@ -164,6 +164,8 @@ func (r Rules) openSnapshot(ref SnapshotRef, links [][]byte, stored *Checkpoint)
 //
 // r.SnapshotLabel gives the label of this version, and is nil if no snapshot can be used. r.Snapshots says that this
 // version saves snapshots itself. Even if it does not, it can use one that matches its label and has no description.
+// It has no use for any other, because it computes its open windows again from the source. If the checkpoint has no
+// snapshot, ref is zero, which the caller has to check.
 func (r Rules) readableSnapshot(p stream.Partition, stored *Checkpoint, keepOpen bool) (ref SnapshotRef, ok bool) {
 	ref = stored.Snapshot()
 	switch {
@@ -179,6 +181,7 @@ func (r Rules) readableSnapshot(p stream.Partition, stored *Checkpoint, keepOpen
 	// This is a snapshot without a description, from another version. It has this version's accumulators if its label is
 	// what they would give under the stored fingerprint. But the label has only the names of their arguments, so what a
 	// name stands for must not have changed either.
+	// changeFrom can miss such a change, because it compares only which rows the versions take, if that is known.
 	sameAccumulators := ref.Label == r.LabelUnder(p.Topic, stored.Fingerprint)
 	sameMeanings := changeOfHashes(r.Fingerprint.Changed(stored.Fingerprint)).KeepsWindows(keepOpen)
 	// The next commits have this version's fingerprint, and still point to the snapshot. So it gets this version's label.
