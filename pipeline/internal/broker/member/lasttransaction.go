@@ -33,6 +33,9 @@ type lastTransaction struct {
 
 // watch is called when a transaction has ended. It starts a goroutine that asks whether the transaction is complete,
 // for at most half of the time that a request may take.
+//
+// That is 5 s or less. The limit is needed because the next transaction waits for the answer. Giving up is safe: at
+// worst, the broker refuses that transaction's records at first, and the client sends them again.
 func (t *lastTransaction) watch(m *Membership) {
 	if t.cannotAsk {
 		return // complete stays closed, so nobody waits.

@@ -47,7 +47,8 @@ func (*Membership) TakesPages() bool { return true }
 //
 // Only small results, which aggregate few records each, are left to be computed during the transaction. Others are
 // computed here, because the quantiles of long windows can take more time than a transaction may. The readers are also
-// told whether the results are small, since they then fetch less at once.
+// told whether the results are small, since they then fetch less at once. The worker is the slower side in that case,
+// so more records would only wait in memory (fetchsize.go). The transaction has not begun yet.
 func (m *Membership) outboxOf(c *engine.Commit, firstPage []stream.Result, compute func(n int)) *outbox {
 	small := areSmall(c.Results)
 	if !small {

@@ -135,6 +135,7 @@ func (m *Membership) askForEnds(ids []stream.Partition) {
 		// The pipelines of a process share answers that are recent enough. That is an eighth of the time after which a
 		// partition counts as idle, but between 25 and 500 ms.
 		maxAge := cluster.EndsAge(m.Plan.Spec.Idle)
+		// Each answer says when it was asked for, by m.clock.
 		ends, err := m.Cluster.Ends(ctx, ids, maxAge, m.clock)
 		failed := err != nil && m.ctx.Err() == nil
 		if failed && time.Since(m.endsWarnedAt) > cluster.WarnEvery {

@@ -84,6 +84,7 @@ func (p *recordPool) GetRecords(n int) []kgo.Record {
 // them. The caller holds the lock.
 func (p *recordPool) freeSlab(n int) *slab {
 	recentPeak := max(p.previousPeak, p.period.peak)
+	// A single record that is out holds up its whole slab, and maxSlabRecords limits how much memory that is.
 	size := max(n, minSlabRecords, min(maxSlabRecords, recentPeak))
 	for _, s := range p.slabs {
 		// A slab that is much too large is left alone, so that it is given up when little is read.
