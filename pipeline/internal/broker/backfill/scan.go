@@ -111,6 +111,7 @@ const recordsPerBatch = 1024
 // scanSource scans the given offsets of the source partitions.
 func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 	// The scan has a decoder of its own, because records outside the windows must add no field to the sink's schema.
+	// It logs nothing, and the records of the windows are decoded again when these are computed.
 	serde := j.Schemas.Trial(slog.New(slog.DiscardHandler))
 	// If a key is not in the partition that the spec's partitioner expects, the decoder asks whether the topic has
 	// grown.
@@ -124,13 +125,15 @@ func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 	s.buffer.Reserve(recordsPerBatch)
 
 	err := s.scanRanges(ctx, toScan)
-	// Request.Lateness does not apply to the sinks of earlier stages, and only the scan shows which topics these are.
+	// Request.Lateness ends toScan where the timestamps are that long after the last window. It does not apply to the
+	// sinks of earlier stages, which are other pipelines: their backfills append results that replace old ones. Only
+	// the scan shows which topics these are, so what was cut off from them is scanned now.
 	restOfStages := s.takeUnscannedStages()
 	if err == nil && len(restOfStages) > 0 {
 		err = s.scanRanges(ctx, restOfStages)
 	}
 	for _, times := range j.replacedTimes {
-		slices.Sort(times) // replacedRecordsIn searches these times of replaced records.
+		slices.Sort(times) // replacedRecordsIn searches these event times of one sink's replaced records.
 	}
 	return err
 }

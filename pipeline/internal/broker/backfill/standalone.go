@@ -209,6 +209,8 @@ func (c *standaloneClient) writeEachWindow(results []stream.Result) error {
 }
 
 // write commits revised results in one transaction. Each gets the header that says what it was computed from.
+// That is a hash of the spec and the number of records, from which a later run can tell whether the result is still
+// current (provenance.go). results must not be empty.
 func (c *standaloneClient) write(results []stream.Result) error {
 	if err := c.serde.Encode(c.ctx, results, &c.out); err != nil {
 		return err
@@ -221,6 +223,7 @@ func (c *standaloneClient) write(results []stream.Result) error {
 	}
 	if err := c.producer.ProduceSync(c.ctx, c.out.All...).FirstErr(); err != nil {
 		c.abort()
+		// Denied turns a missing permission into a Stop. It keeps err as the cause, so callers can recognize a limit.
 		return cluster.Denied(err, "write to topic "+results[0].Sink)
 	}
 	if err := c.producer.EndTransaction(c.ctx, kgo.TryCommit); err != nil {
