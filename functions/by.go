@@ -28,7 +28,7 @@ type extentBy struct {
 	any             bool
 }
 
-// ranked is a record of extentBy.
+// ranked is a record that extentBy keeps. Records are ranked by y, and then by the rest of y (see Rest).
 type ranked struct {
 	y, rest float64
 	instant        // its value is x, or NaN if x is a string
@@ -67,7 +67,8 @@ func (e *extentBy) fold(least, greatest *ranked) {
 	e.any = true
 }
 
-// beats reports whether r is further in a direction than other, or as far and earlier.
+// beats reports whether r should replace other as the record with the smallest y (direction -1) or the largest y
+// (direction +1). If their y is equal, the earlier record wins.
 func (r *ranked) beats(other *ranked, direction int) bool {
 	order := cmp.Or(cmp.Compare(r.y, other.y), cmp.Compare(r.rest, other.rest))
 	return order == direction || order == 0 && r.time < other.time

@@ -27,8 +27,11 @@ const (
 // the registers of HyperLogLog beyond that. Both forms depend only on the set of values, and not on their order. The
 // hash functions are the same in every process and must never change, because results depend on them.
 type cardinality struct {
-	hashes []uint64 // sorted; empty once there are ranks
-	ranks  []uint8  // by register: the most leading zeros after a hash's index, plus 1
+	// hashes has the distinct hashes in ascending order. It is empty after the switch to registers.
+	hashes []uint64
+	// ranks has the registers, and is empty before the switch. The first bits of a hash choose a register, which keeps
+	// the largest number of leading zeros seen in the remaining bits, plus 1.
+	ranks []uint8
 }
 
 func (c *cardinality) Add(_ []int64, values []float64) {

@@ -102,7 +102,7 @@ func (t *Total) beganAtZero(p Point, mark Mark, since *Since) (from int64, ok bo
 	return p.Time, p.Time >= since.Zero && (t.MaxRate == 0 || p.Value <= mostIn(apart(since.Starts, p.Time), t.MaxRate))
 }
 
-// next takes a sample that follows the last one.
+// next counts the step from the last sample to p, which is the next sample of the series.
 func (c *counter) next(p Point, mark Mark) {
 	before, off := c.last.Value, c.mark.Off
 	var s counterStep

@@ -32,11 +32,14 @@ var distinctValues = []Function{
 // depends on the hashes.
 type distinct struct {
 	entries []entry
-	keys    []byte   // the keys of the entries, one after the other
-	slots   []uint32 // a hash table of places in entries, from 1; 0 is free; empty before the first value
+	keys    []byte // the keys of the entries, one after the other
+	// slots is a hash table for finding an entry by its key. A slot holds an index into entries plus 1, or 0 if it is
+	// free. The table is empty until the first value is added.
+	slots []uint32
 }
 
-// entry is a distinct value. Its key ends at end, where the next one begins.
+// entry is a distinct value that has occurred n times. Its key ends at the index end of distinct.keys, where the key of
+// the next entry begins.
 type entry struct {
 	hash uint64
 	n    int64
@@ -114,7 +117,7 @@ func (d *distinct) Reset() {
 	d.entries, d.keys = d.entries[:0], d.keys[:0]
 }
 
-// count adds key n times.
+// count records n more occurrences of the value with the given key.
 func (d *distinct) count(key []byte, hash uint64, n int64) {
 	if len(d.slots) == 0 {
 		d.grow(fewestSlots)
@@ -182,7 +185,7 @@ func (d *distinct) modeText() []byte {
 	return chosen(d.number(i), d.key(i))
 }
 
-// mostFrequent gives the place of the mode in entries.
+// mostFrequent returns the index in entries of the most frequent value.
 func (d *distinct) mostFrequent() (mode int) {
 	for i, e := range d.entries {
 		if most := d.entries[mode].n; e.n > most || e.n == most && d.less(i, mode) {

@@ -31,7 +31,7 @@ var firstAndLast = []Function{
 	},
 }
 
-// anyEnds is ends or textEnds.
+// anyEnds is what the accumulators ends and textEnds have in common, so that a function can read either.
 type anyEnds interface {
 	firstValue() (float64, bool)
 	lastValue() (float64, bool)

@@ -5,18 +5,19 @@ import "math"
 // This file has the inner loops of moments.Add, where that accumulator spends most of its time. They are limited by
 // floating-point additions, so every addition that is saved makes them faster.
 
-// The bits of tiny and huge: their exponents, with the bias.
+// tinyBits and hugeBits are the float64 bit patterns of tiny and huge. Both are powers of two, so only the exponent is
+// set, which is stored with a bias of 1023.
 const (
 	tinyBits = (1023 - 400) << 52
 	hugeBits = (1023 + 450) << 52
 )
 
-// ordinary reports whether |d| is in [tiny, huge].
+// ordinary reports whether |d| is in [tiny, huge], the range in which d can be squared without scaling.
 func ordinary(d float64) bool {
 	return math.Float64bits(d)<<1-tinyBits<<1 <= (hugeBits-tinyBits)<<1
 }
 
-// addAny adds values that are already counted in n.
+// addAny adds values of any magnitude to the sums. The caller has already counted them in m.n.
 func (m *moments) addAny(values []float64) {
 	k, s1, s2 := m.k, m.near.s1, m.near.s2
 	for _, x := range values {
@@ -52,7 +53,7 @@ func (m *moments) addClose(values []float64) (n int) {
 	return n
 }
 
-// twoExponents is the difference between the bits of a number and those of four times as much.
+// twoExponents is how much the bit pattern of a float64 grows when the number is multiplied by four, as from k/2 to 2k.
 const twoExponents = 2 << 52
 
 // lowerBound returns the bits of k/2. ok is false if k is too small or too large for addClose. From the constant least

@@ -11,20 +11,23 @@ import "math"
 // FewColumns is the largest number of columns that one call of [Few.Compute] accepts.
 const FewColumns = 16
 
-// lanes has a number for each column.
+// lanes holds one number for each column. Lane i belongs to column i.
 type lanes [FewColumns]float64
 
-// pairs has a pair for each column.
+// pairs holds one double-double number (see pair) for each column.
 type pairs struct{ hi, lo lanes }
 
 func (p *pairs) at(i int) pair { return pair{p.hi[i], p.lo[i]} }
 
 func (p *pairs) set(i int, v pair) { p.hi[i], p.lo[i] = v.hi, v.lo }
 
-// summary has what moments and extent keep, for each column.
+// summary holds, for each column, the same state as the accumulators moments and extent.
 type summary struct {
-	n, k            pairs // lo is 0; n is 0 if a value is not moderate
-	s1, s2          pairs // their halves do not overlap
+	// n is the number of values, and k is the first value. Both fit in a float64, so their lo halves are 0. If a column
+	// has a value that is not moderate, its n is 0 and its sums must not be used.
+	n, k pairs
+	// s1 and s2 are the sums of x - k and of its square. They are normalized, so hi and lo do not overlap.
+	s1, s2          pairs
 	least, greatest lanes
 }
 
@@ -32,12 +35,12 @@ type summary struct {
 // to may be a or b.
 type step func(to, a, b *pairs, n int)
 
-// arithmetic has the loops of one kind of processor.
+// arithmetic is a set of operations on lanes, implemented either in portable Go or for one kind of processor.
 type arithmetic struct {
 	fold               func(to *summary, values []float64, rows, stride, columns int)
 	plus, minus, times step
-	over               step // divides by b.hi
-	sqrt               step // of a
+	over               step // divides a by b.hi, and ignores b.lo
+	sqrt               step // takes the square root of a, and ignores b
 }
 
 var portable = arithmetic{
@@ -73,7 +76,8 @@ var portable = arithmetic{
 	},
 }
 
-// The bits of the least and the greatest size of a moderate value: 2^-340 and 2^449.
+// These are the float64 bit patterns of 2^-340 and 2^449, the smallest and the largest magnitude of a moderate value
+// other than 0.
 const (
 	leastModerate    = (1023 - 340) << 52
 	greatestModerate = (1023 + 449) << 52

@@ -14,14 +14,15 @@ import "math"
 // to sums of their own, which are scaled by a power of two (Blue 1978). Which sums a value goes
 // to depends on it and on k alone.
 type moments struct {
-	n    int64 // finite values
+	n    int64 // the number of finite values
 	k    float64
 	near sums
 	far  *far // allocated for the first value that needs it, and kept by Reset
 	wide bool // far is in use
 }
 
-// sums are the sums of d and d^2. The halves of each may overlap.
+// sums holds the sum of the differences d in s1, and the sum of d^2 in s2. They are running sums, whose hi and lo may
+// overlap until pair.normal is applied.
 type sums struct{ s1, s2 pair }
 
 func (m *moments) Add(_ []int64, values []float64) {
@@ -34,7 +35,7 @@ func (m *moments) Add(_ []int64, values []float64) {
 	}
 }
 
-// start sets k, and gives the values after it.
+// start adds the values up to the first finite one, which becomes k. It returns the values that remain to be added.
 func (m *moments) start(values []float64) []float64 {
 	for i, x := range values {
 		m.n++

@@ -34,7 +34,7 @@ func twoProd(a, b float64) pair {
 	return pair{p, math.FMA(a, b, -p)}
 }
 
-// pairOf gives v exactly.
+// pairOf converts v to a pair without rounding.
 func pairOf(v int64) pair {
 	const low = 1 << 32
 	return fastSum(float64(v&^(low-1)), float64(v&(low-1)))

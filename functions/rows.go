@@ -28,7 +28,7 @@ type RowAccumulator interface {
 	AddRows(rows *Rows)
 }
 
-// text is x of a row if that is a string, else nil.
+// text returns the argument x of row i if it is a string, and nil otherwise.
 func (r *Rows) text(i int) []byte {
 	if r.Strings == nil {
 		return nil

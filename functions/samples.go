@@ -10,9 +10,11 @@ import (
 // a few positions of that sequence. To find them, the keys are distributed to buckets of equal width, and only the
 // buckets that contain such a position are sorted.
 type samples struct {
-	keys    []uint64
-	starts  []uint32 // where each bucket starts in keys, and the end; empty before a place is asked for
-	settled int      // the bucket that was sorted last; -1: none
+	keys []uint64
+	// starts has the index in keys at which each bucket starts, followed by the end of the last bucket. It is empty
+	// until a position in the sorted sequence is asked for.
+	starts  []uint32
+	settled int // the bucket that was sorted last, or -1 if none was
 	shared  *sharedRoom
 }
 
@@ -31,7 +33,7 @@ func makeSamples(n int) []Accumulator {
 	return all
 }
 
-// mostChunk bounds, in keys, what is allocated for several samples at once.
+// mostChunk limits the size, in keys, of a block of memory that several samples accumulators share.
 const mostChunk = 1 << 10
 
 // first cuts memory for n keys from a shared block. The block is sized for the samples that are
@@ -88,7 +90,7 @@ func (s *samples) Free() {
 	s.shared.sorting, s.shared.chunk = nil, nil
 }
 
-// at gives the i-th least value, from 0.
+// at returns the value that has the index i when all values are sorted in ascending order.
 func (s *samples) at(i int) float64 {
 	if len(s.starts) == 0 {
 		s.part()
@@ -100,7 +102,7 @@ func (s *samples) at(i int) float64 {
 	return valueOf(s.keys[i])
 }
 
-// bucketWith finds the bucket that the place i is in.
+// bucketWith finds the bucket that contains the index i of the sorted sequence.
 func (s *samples) bucketWith(i int) int {
 	if len(s.starts) == 2 {
 		return 0
@@ -148,7 +150,7 @@ func (s *samples) part() {
 	}
 }
 
-// ruler finds the bucket of a key.
+// ruler divides a range of values into buckets of equal width, and so maps each key to its bucket.
 type ruler struct {
 	least, scale float64 // the value at which the first bucket begins, and the number of buckets per unit
 	buckets      int
@@ -168,10 +170,11 @@ func (s *samples) ruler(buckets int) ruler {
 	return ruler{least, float64(buckets-1) / (valueOf(high) - least), buckets}
 }
 
-// usable is false if the values are equal, infinite or too far apart.
+// usable reports whether the ruler can tell values apart. It cannot if the values from which it was made are equal,
+// infinite or too far apart.
 func (r ruler) usable() bool { return r.scale > 0 && r.scale <= math.MaxFloat64 }
 
-// bucket never decreases as values grow, whatever is rounded.
+// bucket returns the index of the bucket for a key. Despite rounding, a larger value never gets an earlier bucket.
 func (r ruler) bucket(key uint64) int {
 	at, last := (valueOf(key)-r.least)*r.scale, r.buckets-1
 	switch {
@@ -234,7 +237,8 @@ func deal(to, from []uint64, tally *[256]uint32, shift int) {
 
 const signBit = 1 << 63
 
-// keyOf flips the sign bit of positive values, and every bit of negative ones.
+// keyOf converts a value to an integer that sorts in the same order. It flips the sign bit of positive values, and
+// every bit of negative ones.
 func keyOf(x float64) uint64 {
 	b := math.Float64bits(x)
 	return b ^ (uint64(int64(b)>>63) | signBit)

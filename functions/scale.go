@@ -12,7 +12,9 @@ const (
 
 // far holds the sums of differences outside the ordinary range, and counts infinities.
 type far struct {
-	big, small sums // of d * 2^-shift and d * 2^shift
+	// big has the sums for the differences above huge, which are first multiplied by 2^-shift. small has the sums for
+	// the differences below tiny, which are first multiplied by 2^shift.
+	big, small sums
 	up, down   int64
 }
 
@@ -41,7 +43,8 @@ func (m *moments) widen() *far {
 	return m.far
 }
 
-// scale gives the e for which the sums times 2^e hold every difference that matters.
+// scale returns the exponent e by which the differences should be scaled, as d * 2^e, when all sums are combined. The
+// largest differences decide, because any that underflow at their scale are too small to affect the result.
 func (m *moments) scale() int {
 	switch {
 	case m.wide && m.far.big.s2.hi != 0:
@@ -62,7 +65,8 @@ func scaleOf(d float64) int {
 	return shift
 }
 
-// at gives the sums of d * 2^e, for an e at most that of scale.
+// at combines the near and the far sums into the sums of d * 2^e and of its square. e must not exceed m.scale(), or the
+// sums could overflow.
 func (m *moments) at(e int) sums {
 	if e == 0 && !m.wide { // nearly always
 		return sums{m.near.s1.normal(), m.near.s2.normal()}
@@ -76,7 +80,7 @@ func (m *moments) at(e int) sums {
 	return s
 }
 
-// keep makes s, which has the sums of d * 2^e, the only sums.
+// keep replaces all sums of m with s, in which the differences are scaled by 2^e.
 func (m *moments) keep(s sums, e int) {
 	m.near = sums{}
 	if m.wide {
@@ -93,7 +97,7 @@ func (m *moments) keep(s sums, e int) {
 	}
 }
 
-// gather adds the difference d + e.
+// gather returns the sums with one more difference added. d is the rounded difference, and e is its rounding error.
 func (s sums) gather(d, e float64) sums {
 	return sums{s.s1.gather(d, e), s.s2.gather(square(d, e))}
 }

@@ -50,7 +50,7 @@ func (s *Sequence) Append(p Point, mark Mark) {
 	s.Points = append(s.Points, p)
 }
 
-// padMarks gives each point a mark.
+// padMarks appends zero marks until there are as many marks as points.
 func (s *Sequence) padMarks() { s.Marks = append(s.Marks, make([]Mark, len(s.Points)-len(s.Marks))...) }
 
 // AppendTrack adds the samples that a has kept, with their marks, at the end of s. a must be a [Track].

@@ -18,7 +18,7 @@ import (
 type sketch struct {
 	sides  [2]side // the values above 0, and those below
 	zeros  int64
-	extent extent // results are kept within it
+	extent extent // the minimum and the maximum, to which results are clamped
 }
 
 // side counts the values of one sign, by bucket. from is the number of the first bucket in
@@ -26,7 +26,7 @@ type sketch struct {
 type side struct {
 	from   int
 	counts []int64
-	n      int64 // includes infinite values, which have no bucket
+	n      int64 // the number of values, including infinite ones, which have no bucket
 }
 
 func (s *sketch) Add(_ []int64, values []float64) {

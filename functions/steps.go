@@ -26,8 +26,10 @@ type CounterState struct {
 	interval int64   // the duration of the last step in nanoseconds, or 0 if there was none
 	counted  float64 // the growth that the last step counted
 
-	mark      Mark // of the last sample
-	glitchOff bool // the condition did not hold for the step that a return to the level takes back
+	mark Mark // the mark of the last sample
+	// glitchOff is set if the condition did not hold for the step that may have begun a glitch. That step was not
+	// counted, so a return to the level has nothing to take back.
+	glitchOff bool
 }
 
 // counterStep says how much growth to count between two samples: from the earlier value up to end, plus from begin up
@@ -40,10 +42,10 @@ type counterStep struct {
 
 func resetAfter(before float64) counterStep { return counterStep{end: before} }
 
-// The bounds of the rule without max_rate, as shares of the level.
+// These are the thresholds of guess, the rule for counters without max_rate. The first two are fractions of the level.
 const (
-	smallChange = 0.02 // a rise or a dip
-	nearAbove   = 0.1  // of a return to the level
+	smallChange = 0.02 // the limit for a rise or a dip to count as small
+	nearAbove   = 0.1  // how far above the level a value may be and still count as a return to it
 	leastLevel  = 1 / smallChange
 )
 

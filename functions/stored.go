@@ -74,7 +74,8 @@ func (c coder) bytes(v *[]byte) {
 	}
 }
 
-// count writes n, or returns the number that it reads.
+// count encodes or decodes a length. When encoding, it writes and returns n. When decoding, it ignores n and returns
+// the stored length.
 func (c coder) count(n int) int {
 	if c.from != nil {
 		return c.from.Count()
@@ -108,7 +109,7 @@ func (c coder) word(v *uint64) {
 	*v = math.Float64bits(f)
 }
 
-// storeList codes the items of a list.
+// storeList encodes or decodes a list: first its length, and then each element by calling item.
 func storeList[T any](c coder, list *[]T, item func(*T)) {
 	if n := c.count(len(*list)); c.from != nil {
 		*list = append((*list)[:0], make([]T, n)...)
@@ -159,7 +160,8 @@ func (s *samples) store(c coder) {
 	}
 }
 
-// store leaves out the hashes: those of strings differ between processes.
+// store encodes or decodes the values and their counts. The hashes are computed again when decoding, because the hash
+// of a string differs between processes.
 func (d *distinct) store(c coder) {
 	var key []byte
 	for i := range c.count(len(d.entries)) {

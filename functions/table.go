@@ -97,7 +97,7 @@ func New(kind Kind) Accumulator { return Make(kind, 1)[0] }
 // added. The accumulators may share working memory, so they must not be used concurrently with each other.
 func Make(kind Kind, n int) []Accumulator { return accumulators[kind](n) }
 
-// slab makes n accumulators, *T, in one array.
+// slab allocates n accumulators of type *T in a single array.
 func slab[T any, A interface {
 	*T
 	Accumulator
@@ -128,13 +128,13 @@ func textOf[A Accumulator](read func(A) []byte) func(Accumulator) []byte {
 	return func(a Accumulator) []byte { return read(a.(A)) }
 }
 
-// none is the result if there is no value.
+// none returns the result of a function that has no value for a window.
 func none() (float64, bool) { return math.NaN(), false }
 
 // some returns v as a result. If v is NaN, as it is for Inf - Inf, there is no result.
 func some(v float64) (float64, bool) { return v, !math.IsNaN(v) }
 
-// Texts that rows of several families share.
+// These texts are shared by the table entries of several families of functions.
 const (
 	pythonStatistics = "Python statistics"
 	shiftedSums      = "sums about the first value (Chan, Golub & LeVeque 1983), in double-double (Dekker 1971; Ogita, Rump & Oishi 2005)"

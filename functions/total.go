@@ -23,10 +23,13 @@ type Total struct {
 	// if a new start time announces the restart.
 	Resets int64
 
-	known bool     // a series has a sample in the window, or one that lasts into it
-	sum   extended // of differences, or of values times ns
-	held  pair     // for how many ns values have held, over all series
-	rated bool     // a series has a rate
+	// known is set once a series has a sample in the window, or an earlier sample that lasts into it.
+	known bool
+	// sum is the total over all series. For counters and gauges, it adds up the differences between samples. Otherwise
+	// it adds up each value multiplied by the nanoseconds for which the value held.
+	sum   extended
+	held  pair // for how many ns values have held, over all series
+	rated bool // at least one series has added a rate to rates
 	rates extended
 }
 
@@ -122,12 +125,13 @@ func (t *Total) Follow(s *Series, at int) CounterState {
 	return CounterState{}
 }
 
-// isGap reports whether two samples are too far apart for a difference.
+// isGap reports whether two sample times are so far apart that the change between the samples is not counted.
 func (t *Total) isGap(from, to int64) bool {
 	return apart(from, to) > uint64(max(t.MaxGap, t.DifferenceGap))
 }
 
-// addGauge adds the samples between two gaps as one difference. So it does not matter which of them a track has dropped.
+// addGauge adds the change of a gauge. Each run of samples without a gap is added as one difference, its last value
+// minus its first, so the result is the same whichever samples in between a track has dropped.
 func (t *Total) addGauge(points []Point) {
 	from, before := points[0].Value, points[0]
 	for _, p := range points[1:] {

@@ -38,7 +38,7 @@ type track struct {
 	limit   int
 	maxRate float64
 	kept    Sequence
-	needed  *[]bool // working memory of thin, which the tracks of a slab share
+	needed  *[]bool // scratch memory for thin, shared by the tracks that were allocated together
 }
 
 func makeTracks(kind Kind) func(n int) []Accumulator {

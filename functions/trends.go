@@ -29,12 +29,13 @@ var trends = []Function{
 type comoments struct {
 	n        int64
 	x, y     axis
-	xy       pair // scaled like x and like y
+	xy       pair // the sum of the products of the differences, scaled by 2^(x.e + y.e)
 	infinite bool // a value was infinite, so there is no result
 }
 
-// axis has the sums of d = (v - k) * 2^e and of d^2. k is the first v. The largest difference so
-// far decides e, so that squares neither overflow nor lose bits.
+// axis holds the sums for one of the two variables: those of d = (v - k) * 2^e and of d^2, where v is a value and k is
+// the first value. The exponent e follows the largest difference so far, so that squares neither overflow nor lose
+// bits.
 type axis struct {
 	k pair
 	e int
@@ -69,7 +70,7 @@ func (c *comoments) add(x, y pair) {
 	c.xy = c.xy.plus(dx.times(dy))
 }
 
-// scaleFor gives the e that the axis needs to take v too.
+// scaleFor returns the exponent e that suits both v and the values that the axis already has.
 func (a *axis) scaleFor(v pair) int {
 	return min(a.e, scaleOf(math.Abs((v.hi-a.k.hi)+(v.lo-a.k.lo))))
 }
@@ -116,7 +117,7 @@ func (c *comoments) join(o *comoments) {
 	c.n += o.n
 }
 
-// join adds the sums of n differences from k + d.
+// join adds the sums of n other values, whose differences were taken from k + d instead of from k.
 func (a *axis) join(from sums, d, n pair) {
 	moved := from.s1.plus(d.times(n))
 	a.s1, a.s2 = a.s1.plus(moved), a.s2.plus(from.s2).plus(d.times(from.s1.plus(moved)))

@@ -38,7 +38,8 @@ func Unsettled(values []float64) (last int, settled bool) {
 	return last, len(states) == 1
 }
 
-// possibleStates returns the states that a counter can have after a change.
+// possibleStates returns the states that a counter with an unknown history can have after changing from before to
+// value.
 func possibleStates(before, value float64) []CounterState {
 	if rise := value - before; 0 < rise && rise < smallChange*value {
 		return []CounterState{{changed: true, level: value}}
@@ -52,7 +53,8 @@ func possibleStates(before, value float64) []CounterState {
 	return states
 }
 
-// mayBeLevel reports whether small changes lead to a value, or near it. Whole numbers need to be large for that.
+// mayBeLevel reports whether v could be at or near the level of a counter, which is a value reached by a small relative
+// change. A counter of integers changes by at least 1, so an integer qualifies only if it is large enough.
 func mayBeLevel(v float64) bool { return v >= (1-2*smallChange)*leastLevel || v != math.Trunc(v) }
 
 func distinctLevels(states []CounterState) (distinct []CounterState) {
