@@ -149,7 +149,7 @@ func inStages(plans []*planner.Plan) (ordered []*planner.Plan) {
 	return ordered
 }
 
-// backfiller is the run of a backfill.
+// backfiller is a run that computes a backfill instead of the live pipeline.
 type backfiller struct {
 	*run
 	request BackfillRequest

@@ -141,7 +141,7 @@ type snapshot struct {
 	*cluster.Client
 	sample int64
 	topics kadm.TopicDetails
-	tails  map[string]*cluster.Tail // of all topics that the plans match
+	tails  map[string]*cluster.Tail // the last records of each topic that the plans match
 }
 
 func (in *Inspector) snapshot(ctx context.Context, plans []*planner.Plan, sample int64) (*snapshot, error) {

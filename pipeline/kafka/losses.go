@@ -17,15 +17,19 @@ import (
 // have been logged.
 type losses struct {
 	plan   *planner.Plan
-	rollup string                             // the size of the rollup, or "" for the pipeline's own window
-	counts map[stream.Partition]engine.Counts // of earlier memberships
-	before engine.Losses                      // of earlier memberships
+	rollup string // the size of the rollup, or "" for the pipeline's own window
+	// counts and before have the outcomes and the losses of the memberships that have ended. Each membership has a new
+	// worker that counts from zero, so the totals of the process are these plus the current worker's.
+	counts map[stream.Partition]engine.Counts
+	before engine.Losses
 	outage outage
+	// warned has, for each reason, the time of the last warning and the totals at that time, so that the next warning
+	// reports only what has happened since.
 	warned [len(engine.Losses{})]struct {
 		at   time.Time
-		lost int64         // records lost by then
-		rows int64         // rows lost by then
-		read engine.Counts // by then
+		lost int64         // the number of records that had been lost
+		rows int64         // the number of rows that had been lost
+		read engine.Counts // the outcomes of all records that had been read
 	}
 }
 
@@ -63,7 +67,7 @@ func (r *run) warnOfLosses(w *engine.Worker, last bool) {
 
 // unchecked tracks the warnings about rows that deduplication (source.unique) could not check.
 type unchecked struct {
-	rows int64 // of the current membership
+	rows int64 // how many unchecked rows of the current membership have been reported
 	at   time.Time
 }
 
@@ -158,5 +162,5 @@ func sumOf(counts ...map[stream.Partition]engine.Counts) (sum engine.Counts) {
 	return sum
 }
 
-// withValue is the number of records that have a value.
+// withValue returns how many of the counted offsets held a record with a value.
 func withValue(c engine.Counts) int64 { return c.Offsets() - c.Other }

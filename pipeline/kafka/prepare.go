@@ -78,7 +78,7 @@ func (cfg Config) completeFrom() *int64 {
 	return new(int64(cfg.CompleteFrom.Sub(time.Unix(0, 0)))) // the difference saturates, so the zero time gives None
 }
 
-// logOf returns the log of a plan's pipeline.
+// logOf returns the logger for a plan's pipeline.
 func (cfg Config) logOf(plan *planner.Plan) *slog.Logger {
 	return cfg.Log.With("pipeline", plan.Spec.Name)
 }
@@ -94,7 +94,7 @@ func (r *run) logLines(ctx context.Context, lines []preflight.Line) {
 	}
 }
 
-// admit applies the report of a start, unless the start is refused or has to wait.
+// admit acts on the report of the preflight checks, unless they refuse the start or require the pipeline to wait.
 func (r *run) admit(ctx context.Context, report *preflight.Report) error {
 	awaits := func() error { return r.awaitsTransient(report.Topics.Transient().Err(), len(report.Topics.Usable())) }
 	if err := awaits(); err != nil {

@@ -18,11 +18,11 @@ import (
 
 // changes is what a reload would do.
 type changes struct {
-	ids                     []string        // of all pipelines that run afterwards
+	ids                     []string        // the ids of all pipelines that run after the reload
 	writers                 []*planner.Plan // the new Writers, in which unchanged pipelines keep their running plans
 	ending, starting        []*planner.Plan
 	fresh                   []*planner.Plan // the plans in starting that are added or changed
-	added, changed, removed []string        // names, for the log
+	added, changed, removed []string        // the names of these pipelines, for the log
 	restarted               []string        // names of unchanged pipelines that had ended, and start again
 }
 

@@ -20,7 +20,7 @@ const outageOver = time.Hour
 // outage is the range of windows that the most recent outage has left incomplete.
 type outage struct {
 	engine.Gap
-	last time.Time // when records were last late for them
+	last time.Time // the clock time at which late records were last added to the outage
 }
 
 func (o *outage) add(g engine.Gap, now time.Time) {

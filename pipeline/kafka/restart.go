@@ -109,10 +109,10 @@ func (r *run) actionFor(err error) retry.Action {
 	return action
 }
 
-// streak has the time at which each kind of error was first met, since the pipeline last made progress.
+// streak records when each kind of error first occurred since the pipeline last made progress.
 type streak map[*retry.Kind]time.Time
 
-// lasts notes an error, and reports whether its kind was first met more than limit ago.
+// lasts records an error of the given kind, and reports whether that kind first occurred more than limit ago.
 func (s streak) lasts(kind *retry.Kind, limit time.Duration) bool {
 	since, met := s[kind]
 	if !met {
@@ -121,7 +121,7 @@ func (s streak) lasts(kind *retry.Kind, limit time.Duration) bool {
 	return met && time.Since(since) > limit
 }
 
-// waitsFor reports why the pipeline cannot work yet.
+// waitsFor publishes the reason why the pipeline cannot work yet, and logs it if a reminder is due.
 func (r *run) waitsFor(err error) {
 	err = r.cfg.explain(err)
 	r.watch.waits(err)

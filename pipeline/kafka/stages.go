@@ -11,7 +11,7 @@ import (
 // This file orders the pipelines of a run with --until-end. A pipeline that reads the results of others starts only
 // when those have finished, so that it finds all their results.
 
-// stages are the pipelines of a Run.
+// stages lists the pipelines of one call of Run, some of which may read the results of others.
 type stages []*running
 
 // await waits until the pipelines whose results m reads have ended. Pipelines that read each other's results do not

@@ -23,13 +23,13 @@ const (
 	OnStopContinue OnStop = "continue"
 )
 
-// stoppages has the pipelines of a Run that have stopped.
+// stoppages tracks which pipelines of one call of Run have stopped with an error.
 type stoppages struct {
 	cfg Config
 	end context.CancelFunc // ends all pipelines
 
 	mu  sync.Mutex
-	why map[string]string // by pipeline
+	why map[string]string // the error message of each stopped pipeline, by the pipeline's name
 }
 
 // note records that a pipeline has stopped with err or, if err is nil, that it is running again. It ends all pipelines
