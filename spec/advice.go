@@ -56,7 +56,7 @@ func (o *origins) noteMappings(path string, x ast.Expr) {
 	}
 }
 
-// shortValue returns the string or the strings of a short form.
+// shortValue returns what the user wrote as a short form: a string for a single value, and otherwise a []string.
 func shortValue(x ast.Expr) any {
 	list, ok := x.(*ast.ListLit)
 	if !ok {

@@ -19,7 +19,8 @@ const (
 	dots        = "..."
 )
 
-// shown is a line as it is printed, and below it the line with the caret.
+// shown is a line of a spec as an error message prints it, together with the line below it, whose caret points at the
+// mistake.
 type shown struct{ line, caret string }
 
 func (s shown) String() string { return s.line + "\n" + s.caret }

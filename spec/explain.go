@@ -51,7 +51,7 @@ var plain = []struct {
 	{regexp.MustCompile(`^invalid interpolation: non-concrete value.*`), "has no definite value: " + notSet},
 }
 
-// notSet explains why a value may not be definite.
+// notSet is the hint in messages about a value that CUE cannot evaluate to concrete data.
 const notSet = "a tag or a field that it depends on is not set"
 
 // shared returns the positions that all errors with the path of header have in common. When a value fits no branch of a

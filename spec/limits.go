@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// limits are the bounds of an evaluation.
+// limits says how much time and memory the evaluation of a spec may take.
 type limits struct {
 	time   time.Duration
 	memory uint64 // bytes
@@ -21,7 +21,7 @@ type limits struct {
 // allocates some MB. A measurement takes microseconds.
 const watchEvery = 5 * time.Millisecond
 
-// manyValues explains what makes an evaluation expensive.
+// manyValues is the advice for a user whose spec exceeds the limits.
 const manyValues = "look for a comprehension, a list.Range or lists of lists over very many values; " +
 	"if there is none, run the specs in several processes"
 

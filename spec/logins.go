@@ -113,7 +113,7 @@ func (d decoder) sasl() *SASL {
 	return s
 }
 
-// fieldsOf reports the fields that only other mechanisms take.
+// fieldsOf reports a mistake for each field that belongs to another SASL mechanism than the chosen one.
 func (d decoder) fieldsOf(m Mechanism) {
 	own := m.fields()
 	if own == nil {
@@ -133,7 +133,7 @@ func (d decoder) fieldsOf(m Mechanism) {
 	}
 }
 
-// oneOf reports field if other is given too.
+// oneOf reports a mistake at field if the spec sets both field and other, which exclude each other.
 func (d decoder) oneOf(field, other string) {
 	if path := d.path + "." + field; lookup(d.v, field).Exists() && lookup(d.v, other).Exists() {
 		d.r.add(d.at.at[path], path, "cannot be combined with %s: want one or the other", other)

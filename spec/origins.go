@@ -9,7 +9,7 @@ import (
 // origins maps the paths of a pipeline's values to where the user wrote them.
 type origins struct {
 	at       map[string]Position // "pipelines.p.window.size" -> its position
-	excerpts map[string]excerpt  // of expressions, by the same paths
+	excerpts map[string]excerpt  // the lines on which each expression is written, by its path
 	written  map[string]string   // the lines of each pipeline, by its name
 
 	// mappings has an entry for the path of each mapping. The value is the short form that the user wrote, or nil if

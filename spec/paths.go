@@ -94,8 +94,8 @@ func walk(root string, deep bool, without exclusions) (found []string, err error
 type walker struct {
 	deep    bool
 	without exclusions
-	seen    map[string]bool // folders, by their real paths
-	links   []string        // to folders
+	seen    map[string]bool // the folders not to enter again, by their paths with links resolved
+	links   []string        // the symbolic links to folders, which are followed last
 	found   []string
 }
 

@@ -17,12 +17,12 @@ import (
 	"github.com/aggrun/aggrun/internal/protoschema"
 )
 
-// schemaFile is a file that was read, once for all sources that name it.
+// schemaFile holds the contents of a schema file. Each file is read only once, even if several sources name it.
 type schemaFile struct {
 	content []byte
 	imports map[string][]byte
 	proto   *protoschema.File
-	failed  error // it cannot be read
+	failed  error // why the file could not be read, or nil
 	errs    Errors
 }
 
@@ -92,7 +92,7 @@ func (f *schemaFile) fill(p Pipeline, src Source, name string, r *report) {
 	}
 }
 
-// readSchemaFile reads a file, which a spec in the folder from names.
+// readSchemaFile reads the schema file called name. from is the folder of the spec that refers to it.
 func readSchemaFile(name, from string, format Format) *schemaFile {
 	f := &schemaFile{}
 	switch f.content, f.failed = readSchema(name); {

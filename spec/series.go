@@ -73,10 +73,11 @@ func (d decoder) groups(sources []Source) (names []string) {
 	return f.Series()
 }
 
-// series returns the names of series, in the spelling of group_by.
+// series decodes the names in the field series, spelled as in group_by.
 func (d decoder) series() []string { return d.groupNames("series") }
 
-// groupNames returns a list of names in the spelling of group_by.
+// groupNames decodes the list of names in field, and spells them as group_by does. For example, attributes["a.b"]
+// becomes attributes.a.b.
 func (d decoder) groupNames(field string) (names []string) {
 	d.into(&names, field)
 	for i, name := range names {

@@ -49,14 +49,15 @@ var shorthands = []shorthand{
 	{path: "kafka.brokers", list: true, want: "a broker"},
 }
 
-// expand writes out every short form in f.
+// expand replaces every short form in f with its long form.
 func expand(f *ast.File) {
 	for _, s := range shorthands {
 		s.apply(f.Decls, strings.Split(s.path, "."))
 	}
 }
 
-// apply follows steps down from decls.
+// apply expands the short forms below decls. steps is the part of the rule's path that remains to be followed, in which
+// * matches any field.
 func (s shorthand) apply(decls []ast.Decl, steps []string) {
 	for _, f := range fieldsOf(decls) {
 		items, isList := f.Value.(*ast.ListLit)
@@ -71,7 +72,7 @@ func (s shorthand) apply(decls []ast.Decl, steps []string) {
 	}
 }
 
-// value follows steps down from x. At their end it writes x out.
+// value expands the short forms that steps lead to from x. If no steps remain, it replaces x itself with its long form.
 func (s shorthand) value(x *ast.Expr, steps []string) {
 	if len(steps) == 0 {
 		*x = s.long(*x)
@@ -82,8 +83,7 @@ func (s shorthand) value(x *ast.Expr, steps []string) {
 	}
 }
 
-// long returns x written out, or x itself if it is not a short form. Every new node
-// has the position of x.
+// long returns the long form of x, or x itself if it is not a short form. Every new node has the position of x.
 func (s shorthand) long(x ast.Expr) ast.Expr {
 	pos := x.Pos()
 	switch x := x.(type) {

@@ -42,14 +42,15 @@ func checkTags(files []file, tags []string, r *report) (unused []string) {
 	return unused
 }
 
-// tag is a declaration: @tag(name) on a field, or a word of @if.
+// tag is a CUE tag that a file declares, and that the user can set with -t. It comes from @tag(name) on a field, or
+// from a name in the condition of an @if.
 type tag struct {
 	name   string
-	shorts []string // the bare words that set it
+	shorts []string // the words that set the tag without "name=", as in -t prod
 	pos    Position
-	field  *ast.Field // nil for @if
-	path   string     // of field
-	kind   string     // of its values: int, number or bool; "" or string for strings
+	field  *ast.Field // the field that the tag sets, or nil for a tag of an @if
+	path   string     // the path of that field, with its labels joined by dots
+	kind   string     // the type of the tag's values: int, number, bool or string; "" also means string
 }
 
 // takes reports whether a given tag, "name=value" or a bare word, sets t.
@@ -60,7 +61,8 @@ func (t tag) takes(given string) bool {
 	return slices.Contains(t.shorts, given)
 }
 
-// meantBy returns how to set t, if a given tag that no file declares seems to be meant for it.
+// meantBy suggests a correction for a given tag that no file declares. If the user seems to have meant t, it returns
+// the argument of -t that sets t, and otherwise "".
 func (t tag) meantBy(given string) string {
 	name, value, valued := strings.Cut(given, "=")
 	near := Suggest(name, []string{t.name}) != "" || Suggest(t.name, []string{name}) != ""
@@ -96,7 +98,7 @@ func (in instance) own(given []string) []string {
 
 var word = regexp.MustCompile(`[A-Za-z_][A-Za-z0-9_]*`)
 
-// tags returns the declarations in the files.
+// tags returns all tags that the CUE files of the instance declare.
 func (in instance) tags() (all []tag) {
 	var fields []*ast.Field // those around the node that is visited
 	enter := func(n ast.Node) bool {
@@ -121,7 +123,8 @@ func (in instance) tags() (all []tag) {
 	return all
 }
 
-// tagsOf returns what an attribute declares. It is that of the last of fields, or of a file.
+// tagsOf returns the tags that an attribute declares. fields are the fields that enclose the attribute, outermost
+// first, so the attribute belongs to the last one. An attribute of the file itself has none.
 func tagsOf(a *ast.Attribute, fields []*ast.Field) (all []tag) {
 	switch key, body := a.Split(); {
 	case key == "if":

@@ -14,11 +14,11 @@ import (
 	"cuelang.org/go/cue/format"
 )
 
-// tagged is a field that tags set.
+// tagged is a field whose value is set by tags on the command line.
 type tagged struct {
 	tag
-	given   []string // as on the command line, each once
-	allowed string   // the field's own value, as it is written
+	given   []string // the arguments of -t that set the field, without repetitions
+	allowed string   // the field's value as written in the file, which constrains the tag
 }
 
 // tagged returns the fields of the files that the given tags set.
@@ -44,7 +44,7 @@ func syntaxOf(x ast.Node) string {
 	return strings.Join(strings.Fields(string(text)), " ")
 }
 
-// explainTags reports the fields whose tags have caused err, and whether there are any.
+// explainTags reports a mistake for each field whose tags have caused err. It returns true if there was such a field.
 func explainTags(err error, set []tagged, r *report) (found bool) {
 	for _, t := range set {
 		if want := t.want(err); want != "" {

@@ -55,7 +55,7 @@ func testsOf(all cue.Value, r *report) []Data {
 	return d.Parts
 }
 
-// dataOf returns v with its parts, down to a depth.
+// dataOf converts v to Data. Mappings and lists are split into their Parts, down to depth levels below v.
 func dataOf(name string, v cue.Value, path string, depth int, r *report) Data {
 	v, _ = v.Default()
 	key, value := places(v)

@@ -10,9 +10,9 @@ import "strings"
 // trace is the state of the walk through one literal.
 type trace struct {
 	src  string // the file, from the start of the line on which the literal begins
-	text string // the expected meaning of the literal
+	text string // the string that the literal is expected to evaluate to
 	from []int  // for each byte of text so far, the offset in src of the character that stands for it
-	lost bool   // the literal has another meaning
+	lost bool   // the literal has turned out not to evaluate to text
 }
 
 // follow follows the literal at src[at:] in a file of kind k. It returns the offset

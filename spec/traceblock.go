@@ -83,7 +83,7 @@ func (t *trace) join(breaks []int, fold bool) {
 	t.rest(breaks)
 }
 
-// rest follows as many of breaks as the text has.
+// rest matches the line breaks at the offsets in breaks with the end of the text, and stops once the text is complete.
 func (t *trace) rest(breaks []int) {
 	for _, b := range breaks {
 		if t.done() {

@@ -12,8 +12,8 @@ import (
 	"cuelang.org/go/cue/token"
 )
 
-// declarations returns the first position of each pipeline by "pipelines.NAME". It
-// covers all names that are written out.
+// declarations returns where each pipeline and test is first declared, keyed by a path such as "pipelines.NAME". It
+// sees only names that are written literally, and not those that CUE computes.
 func declarations(files []file, r *report) map[string]Position {
 	declared := map[string]Position{}
 	for _, f := range files {

@@ -20,7 +20,8 @@ type Unique struct {
 
 const defaultUniqueWithin = 10 * time.Minute
 
-// unique returns the unique of a source, or nil. Its Within is 0 if the spec gives none.
+// unique decodes the deduplication settings of a source, or returns nil if it has none. If the spec does not set
+// unique.within, Within stays 0 until defaultUnique fills it in.
 func (d decoder) unique() *Unique {
 	if !lookup(d.v, "unique").Exists() {
 		return nil

@@ -27,7 +27,8 @@ func reportUnset(v cue.Value, declared map[string]Position, r *report) {
 	}
 }
 
-// unsetIn returns the definitions of a pipeline that have no value, unless it does without them.
+// unsetIn returns the CUE definitions in a pipeline, such as #env, that have no concrete value. It returns nil if all
+// regular fields of the pipeline are concrete anyway, because then nothing needs these definitions.
 func unsetIn(pipeline cue.Value) map[string]cue.Value {
 	unset := map[string]cue.Value{}
 	fields, err := pipeline.Fields(cue.Definitions(true))

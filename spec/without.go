@@ -8,7 +8,8 @@ import (
 
 // This file decodes without, which leaves names out of the grouping, like "without" in PromQL.
 
-// without returns the parts of group_by that stay, and the names of without.
+// without decodes the field without, and applies it to groups, the entries of group_by. It returns the entries that
+// remain, and the names listed in without, sorted and without repetitions.
 func (d decoder) without(groups []string) (kept, names []string) {
 	names = d.groupNames("without")
 	for i, name := range names {
