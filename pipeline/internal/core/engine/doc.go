@@ -1,10 +1,11 @@
 // Package engine decides what one member of a pipeline's consumer group does with its records: which windows they go
 // into, when these windows close, and what each Kafka transaction contains.
 //
-// The engine is a state machine that reads no clock and starts no goroutine. It learns everything from Client.Poll,
-// and all its effects go through Client.Commit. In production the client is Kafka (package broker/member). In the
-// simulator it is a model that can crash at any point, and in aggrun test it is a list of records. So all three run
-// the same rules.
+// The engine is a state machine that reads no clock and starts no goroutine. It learns everything from Client.Poll.
+// Results, dead letters and offsets go out through Client.Commit. Its other effects, such as pausing a partition or
+// uploading a snapshot, are in the Request that it passes to Poll. In production the client is Kafka (package
+// broker/member). In the simulator it is a model that can crash at any point, and in aggrun test it is a list of
+// records. So all three run the same rules.
 //
 // # Terms
 //
@@ -46,9 +47,11 @@
 //     (partial.go).
 //  6. Check the limits on memory (samples.go, keeper.go).
 //
-// # The three times of a shard
+// # From closed to committed
 //
-// A shard has three event times. Each of them says how far the windows that end at or before it have come:
+// A shard's windows become final in three stages, each with an event time. The shard itself keeps closed-through and
+// committed-through, while committing-through belongs to the commit under way (commitPart in builder.go). Each time
+// says how far the windows that end at or before it have come:
 //
 //	closed-through       The watermark minus grace has passed them, so their results wait for a commit.
 //	committing-through   Their results are in the transaction that is under way.

@@ -82,7 +82,7 @@ func (s *source) begin(now int64) int64 {
 	return begin
 }
 
-// look answers the look-ups of pipeline.Locate for one session, which has its own clock.
+// look answers the look-ups of Plan.Locate for one session, which has its own clock.
 type look struct {
 	w    *world
 	skew int64
