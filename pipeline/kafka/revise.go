@@ -140,7 +140,7 @@ func (r *run) tellRevised(p *pass) {
 		}
 	}
 	if p.Outdated != (engine.Gap{}) {
-		warn(engine.Gap{From: min(plan.Undecided(p.Outdated.From), p.Outdated.From), To: p.Outdated.To},
+		warn(engine.Gap{From: min(plan.EarliestOpenStart(p.Outdated.From), p.Outdated.From), To: p.Outdated.To},
 			"windows with late records are not revised, because "+status.ExplainOutdated())
 	}
 	warn(p.revised.Cut, "retention or compaction has removed records of windows that late records belong to: these are not revised; "+
@@ -153,7 +153,7 @@ func (r *run) tellRevised(p *pass) {
 	if p.After >= p.Through {
 		return
 	}
-	marked := engine.Gap{From: plan.Undecided(p.After), To: p.Through}
+	marked := engine.Gap{From: plan.EarliestOpenStart(p.After), To: p.Through}
 	if p.revised.Forgot && p.revised.Cut == (engine.Gap{}) {
 		warn(marked, "retention may have removed records of the unique.within before these windows: their repeats count in revised results; "+
 			"raise retention.ms of the source above updates.revise plus the window and unique.within")

@@ -41,7 +41,7 @@ func (w *windowRange) addLeadIn(plan planner.Opened, leadIn int64) {
 		return
 	}
 	w.startTime = plan.Pane(w.startTime - leadIn) // Pane rounds down to a boundary of windows.
-	w.computeAfter = plan.Lacking(w.startTime)    // Lacking is the end of the last window that starts earlier.
+	w.computeAfter = plan.EndOfLastStartedBefore(w.startTime)
 }
 
 // incompleteWithLeadIn returns the end of the last window that may lack a record of its own or a sample of its lead-in.
@@ -54,8 +54,8 @@ func incompleteWithLeadIn(plan planner.Opened, incompleteThrough int64) int64 {
 	if incompleteThrough == stream.None || !plan.Carries {
 		return incompleteThrough
 	}
-	firstCompleteStart := plan.Undecided(incompleteThrough) // the start of the first window that ends later
-	return plan.Lacking(firstCompleteStart + minLeadIn(plan))
+	firstCompleteStart := plan.EarliestOpenStart(incompleteThrough)
+	return plan.EndOfLastStartedBefore(firstCompleteStart + minLeadIn(plan))
 }
 
 // isLeadIn reports whether a result belongs to the lead-in, and so is computed but not written. Each shard, or set of

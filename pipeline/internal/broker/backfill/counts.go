@@ -148,13 +148,12 @@ func (j *Job) watchFirstWindows(
 		return nil
 	}
 
-	// The history from the time 0 is that of the entire logs. Its Lacking is the end of the last window of which
-	// records may have been removed, or None, and Undecided gives the start of the next window.
+	// The history from the time 0 is that of the entire logs.
 	entire, err := j.rules.History(ids, 0, nil, live, bounds, logs)
-	if err != nil || entire.Lacking == stream.None {
+	if err != nil || entire.IncompleteThrough == stream.None {
 		return err
 	}
-	completeFromTime := planner.Open(j.Plan).Undecided(entire.Lacking)
+	completeFromTime := planner.Open(j.Plan).EarliestOpenStart(entire.IncompleteThrough)
 
 	// complete.First has the offsets from which on records can be of a complete window.
 	complete, err := j.rules.History(ids, completeFromTime, nil, live, bounds, logs)

@@ -45,10 +45,10 @@ type leftOut struct {
 func (l *leftOut) rangeOfShard(windows stream.Windows, incompleteThrough, committedThrough int64) *windowRange {
 	remaining := l.requested
 	if incompleteThrough > remaining.writeAfter {
-		remaining.startTime = windows.Undecided(incompleteThrough) // This is where the first complete window starts.
+		remaining.startTime = windows.EarliestOpenStart(incompleteThrough) // the first complete window
 		remaining.writeAfter = incompleteThrough
-		// For sessions and spans, whose starts are not known in advance, Undecided goes back by Reach, the greatest
-		// length of a window. Messages give the time without that margin. For other windows, Reach is 0.
+		// For sessions and spans, whose starts are not known in advance, EarliestOpenStart goes back by Reach, the
+		// greatest length of a window. Messages give the time without that margin. For other windows, Reach is 0.
 		l.completeFrom = max(l.completeFrom, remaining.startTime+windows.Reach)
 		if remaining.isEmpty() {
 			l.shardsWithoutWindows++

@@ -103,16 +103,15 @@ func (j *Job) locateShard(
 	plan := planner.Open(j.Plan)
 	neededFromTime := left.requested.startTime - minLeadIn(plan)
 
-	// history.First has the offsets from which on records can have such an event time. history.Lacking is the end of
-	// the last window of which records may have been removed, or None.
+	// history.First has the offsets from which on records can have such an event time.
 	history, err := j.rules.History(ids, neededFromTime, j.Known.CompleteFrom, live, bounds, logs)
 	if err != nil {
 		return err
 	}
-	j.incompleteThrough = max(j.incompleteThrough, history.Lacking)
+	j.incompleteThrough = max(j.incompleteThrough, history.IncompleteThrough)
 
 	// A window also counts as incomplete if records of its lead-in may have been removed.
-	incompleteThrough := incompleteWithLeadIn(plan, history.Lacking)
+	incompleteThrough := incompleteWithLeadIn(plan, history.IncompleteThrough)
 	losesRequestedWindows := incompleteThrough > left.requested.writeAfter
 	if losesRequestedWindows {
 		for _, id := range ids {
@@ -121,12 +120,12 @@ func (j *Job) locateShard(
 				left.emptiedTopics = append(left.emptiedTopics, id.Topic)
 			}
 			// CompactionCut is nil unless compaction of this log explains the loss.
-			left.compaction = left.compaction.Join(plan.CompactionCut(id, bounds[id], neededFromTime, history.Lacking))
+			left.compaction = left.compaction.Join(plan.CompactionCut(id, bounds[id], neededFromTime, history.IncompleteThrough))
 		}
 	}
 
 	windows := left.rangeOfShard(plan.Windows, incompleteThrough, j.liveCommittedThrough(ids, live))
-	windows.incompleteThrough = history.Lacking
+	windows.incompleteThrough = history.IncompleteThrough
 	windows.addLeadIn(plan, j.leadInOf(ids[0]))
 	if plan.TakesDifferences() && !windows.isEmpty() {
 		// The lead-in of such a plan may be longer than the least one, so the first offsets are looked up again.

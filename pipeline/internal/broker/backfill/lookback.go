@@ -74,10 +74,8 @@ func (j *Job) beginLookBack(
 		leadIn:       j.leadInOf(ids[0]),
 		completeFrom: stream.None,
 	}
-	// history.Lacking is the end of the last window of which records may have been removed, and Undecided gives the
-	// start of the next window.
-	if history.Lacking != stream.None {
-		back.completeFrom = plan.Undecided(history.Lacking)
+	if history.IncompleteThrough != stream.None {
+		back.completeFrom = plan.EarliestOpenStart(history.IncompleteThrough)
 	}
 	back.hasEarlierRecords = slices.ContainsFunc(ids, func(id stream.Partition) bool {
 		return history.First[id] > bounds[id].Start // The scan begins after the first offset of the log.
@@ -143,7 +141,7 @@ func (j *Job) doubtMatters(doubt windows.Doubt) bool {
 		return false
 	}
 	// The doubt concerns no window that starts after doubt.Until, so it may be confined to the lead-in.
-	firstWrittenStart := plan.Undecided(back.windows.writeAfter) // The windows that end after writeAfter are written.
+	firstWrittenStart := plan.EarliestOpenStart(back.windows.writeAfter)
 	return doubt.Until >= firstWrittenStart
 }
 

@@ -78,7 +78,7 @@ func (p *Pass) Run(ctx context.Context) (Revised, error) {
 	}
 
 	// These are the bounds of the first window that ends after p.After.
-	firstStart := plan.Undecided(p.After)
+	firstStart := plan.EarliestOpenStart(p.After)
 	firstEnd := plan.FirstEnd(plan.Pane(p.After))
 
 	request := Request{From: time.Unix(0, firstStart), To: time.Unix(0, p.Through), Mode: revising}

@@ -29,10 +29,10 @@ func (j *Job) sessionRange(from, to int64) windowRange {
 
 	// A session with a record at or after from closes at from+pause at the earliest.
 	writeAfter := plan.Pane(from + pause - 1)
-	// A session closes at most plan.Reach after it begins. So the range goes that far beyond to, and Undecided goes
-	// that far back to find the first records.
+	// A session closes at most plan.Reach after it begins. So the range goes that far beyond to, and EarliestOpenStart
+	// goes that far back to find the first records.
 	return windowRange{
-		startTime:  plan.Undecided(writeAfter),
+		startTime:  plan.EarliestOpenStart(writeAfter),
 		writeAfter: writeAfter,
 		endTime:    plan.Ceil(to + plan.Reach),
 	}

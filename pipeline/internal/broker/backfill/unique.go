@@ -50,9 +50,8 @@ func (j *Job) locateDedup(
 		j.partitions[id].dedupSection = checkpoint.FilterSection(dedup, startOffset)
 	}
 
-	// history.Lacking is the end of the last window of which records may have been removed. A request from the
-	// beginning of the logs asks only for what retention has left, so it gets no warning.
-	mayLackEarlierRows := history.Lacking > dedupFromTime
+	// A request from the beginning of the logs asks only for what retention has left, so it gets no warning.
+	mayLackEarlierRows := history.IncompleteThrough > dedupFromTime
 	asksForWholeLog := j.request.From.IsZero()
 	if mayLackEarlierRows && !asksForWholeLog {
 		j.dedupIncomplete = true // This only leads to a warning, and the windows are computed all the same.

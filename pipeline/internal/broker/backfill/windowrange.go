@@ -15,7 +15,7 @@ import (
 // window that lies within it is 12:05 to 12:15, and the last is 12:20 to 12:30. So the range has:
 //
 //	startTime   12:05  plan.Ceil(from), the first boundary at or after 12:02
-//	writeAfter  12:10  plan.Lacking(from), the end of the last window that starts before 12:02
+//	writeAfter  12:10  plan.EndOfLastStartedBefore(from), the end of the last window that starts before 12:02
 //	endTime     12:30  plan.Pane(to), the last boundary at or before 12:33
 
 // windowRange is the windows that a run computes for one shard, which is a set of partitions that are aggregated
@@ -74,7 +74,7 @@ func (j *Job) requestedRange() (windowRange, error) {
 	from := boundedNanos(j.request.From)
 	to := boundedNanos(j.request.To)
 
-	requested := windowRange{startTime: plan.Ceil(from), writeAfter: plan.Lacking(from), endTime: plan.Pane(to)}
+	requested := windowRange{startTime: plan.Ceil(from), writeAfter: plan.EndOfLastStartedBefore(from), endTime: plan.Pane(to)}
 	if j.hasSessionWindows() {
 		requested = j.sessionRange(from, to)
 	}

@@ -192,7 +192,7 @@ func (s *search) narrow(logs Logs) error {
 	for id := range s.left {
 		if end, found := s.latest[id.Topic]; found && s.unordered != nil {
 			windows := planner.Open(s.unordered.SizeOf(id.Topic)).Windows
-			since[id] = max(0, windows.Undecided(end)-int64(time.Millisecond)) // timestamps are rounded down
+			since[id] = max(0, windows.EarliestOpenStart(end)-int64(time.Millisecond)) // timestamps are rounded down
 		}
 	}
 	if len(since) == 0 {

@@ -78,7 +78,7 @@ func (i *Item) losesResults() bool {
 
 func (i *Item) inheritLoss(earlier *Item) {
 	windows := planner.Open(i.Plan.SizeOf(i.Name)).Windows
-	through := windows.Lacking(min(earlier.loss.through, earlier.seen.newest))
+	through := windows.EndOfLastStartedBefore(min(earlier.loss.through, earlier.seen.newest))
 	if i.loss.why == "" || through > i.loss.through {
 		i.loss = loss{why: "they come from results in " + earlier.Name + " that are lost too", through: through}
 	}
@@ -124,7 +124,7 @@ func (l *List) lossOfSink(ctx context.Context, item *Item, sources []string) (lo
 	// The next run has no checkpoints, so they cannot show that a window is complete.
 	size := planner.Open(item.Plan.SizeOf(item.Name))
 	history, err := size.History(ids, 0, nil, nil, bounds, log)
-	through := max(history.Lacking, l.purgedThrough(item, bounds))
+	through := max(history.IncompleteThrough, l.purgedThrough(item, bounds))
 	return loss{why: "retention or compaction has removed source records that they may need", through: through}, err
 }
 

@@ -51,7 +51,7 @@ func (z size) dates(w windows) string {
 	if w.closed == stream.None {
 		return "up to " + z.moment(w.through)
 	}
-	from, to := z.local(z.FirstOpen(w.closed)), z.local(w.through)
+	from, to := z.local(z.FirstOpenPane(w.closed)), z.local(w.through)
 	layout := layoutFor(from, to)
 	return fmt.Sprintf("from %s to %s %s", from.Format(layout), to.Format(layout), to.Location())
 }

@@ -57,7 +57,7 @@ func repeated(c *check, sinks map[string]*written) error {
 	if len(names) > 1 {
 		more = fmt.Sprintf(" (so do %s)", strings.Join(words.Few(names[1:]), ", "))
 	}
-	after := planner.Open(c.plan).Undecided(last + int64(time.Millisecond) - 1)
+	after := planner.Open(c.plan).EarliestOpenStart(last + int64(time.Millisecond) - 1)
 	flags := fmt.Sprintf("--start with a time after its last result, such as --start %s", time.Unix(0, after).UTC().Format(time.RFC3339Nano))
 	if c.plan.Spec.Shard != spec.ShardPartition {
 		flags = "--resume-from-sink to continue after its results, or " + flags

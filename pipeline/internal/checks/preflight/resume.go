@@ -209,7 +209,7 @@ func (c *check) noteFirstResults(ctx context.Context, found map[string]*written,
 		}
 		for _, topic := range found[sink].topics {
 			if known, ok := o.FirstResults[topic.Name]; !ok || end < known.End { // another window size may have an earlier one
-				o.FirstResults[topic.Name] = checkpoint.ResultWindow{Start: planner.Open(c.plan).Undecided(end - 1), End: end}
+				o.FirstResults[topic.Name] = checkpoint.ResultWindow{Start: planner.Open(c.plan).EarliestOpenStart(end - 1), End: end}
 			}
 		}
 	}

@@ -158,9 +158,9 @@ func (a addition) begin(candidates []int64, o Origin, log Log, into map[stream.P
 		// Skip through the last window that holds the largest event time that the first size has read.
 		skippedThrough = max(skippedThrough, a.lastEndOf(k.Largest))
 		// A start such as latest leaves out records without reading them, so Largest does not cover them. They are
-		// before the committed-through time, and Lacking gives the end of the last window that starts before that.
+		// before the committed-through time, so every window that starts before that time is skipped.
 		if k.Closed != stream.None {
-			skippedThrough = max(skippedThrough, a.Lacking(k.Closed))
+			skippedThrough = max(skippedThrough, a.EndOfLastStartedBefore(k.Closed))
 		}
 	}
 	a.addCommits(skippedThrough, nil, into)
@@ -180,17 +180,16 @@ func (a addition) replayAfter(
 	})
 	firstOpenTime := int64(0) // If no window is final, all records are needed.
 	if committedThrough != stream.None {
-		firstOpenTime = a.Undecided(committedThrough) // the start of the first window that ends later
+		firstOpenTime = a.EarliestOpenStart(committedThrough)
 	}
-	// In the result, Lacking is the end of the last window that may have lost records, or None. First can be after the
-	// committed offset, and then the partition replays nothing.
+	// history.First can be after the committed offset, and then the partition replays nothing.
 	history, err := a.History(partitions, firstOpenTime, nil, a.firstSize, a.bounds, log)
 
 	replayed := int64(0)
 	for _, p := range partitions {
 		replayed += max(0, a.commits[p].Offset-history.First[p])
 	}
-	openWindowsComplete := history.Lacking <= committedThrough
+	openWindowsComplete := history.IncompleteThrough <= committedThrough
 	return history.First, openWindowsComplete && replayed <= a.MaxReplay, err
 }
 

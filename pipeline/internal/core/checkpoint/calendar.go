@@ -26,7 +26,7 @@ func CalendarMark(w stream.Windows, committedThrough int64) string {
 	if w.Calendar == nil || committedThrough == stream.None {
 		return ""
 	}
-	firstOpenStart := w.Undecided(committedThrough)
+	firstOpenStart := w.EarliestOpenStart(committedThrough)
 	return string(binary.AppendVarint(nil, firstOpenStart))
 }
 

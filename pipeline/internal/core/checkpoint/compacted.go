@@ -137,7 +137,7 @@ func (r Rules) compactionCutOf(pos *Position, committedThrough map[string]int64,
 	}
 	continues := shardHasCommits || pos.Takeover != nil
 	if continues && finalThrough != stream.None {
-		wantedTime = r.Undecided(finalThrough) // the start of the first open window
+		wantedTime = r.EarliestOpenStart(finalThrough)
 	}
 	return r.CompactionCut(pos.Partition, b, wantedTime, pos.Incomplete)
 }

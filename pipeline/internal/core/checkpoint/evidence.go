@@ -332,7 +332,7 @@ func (r Rules) translateEnd(end int64, sameWindows bool) int64 {
 	if sameWindows || end == stream.None {
 		return end
 	}
-	return r.Lacking(end)
+	return r.EndOfLastStartedBefore(end)
 }
 
 // compareWithCommit reports whether the version that made a commit has the same windows as this one, and whether it
@@ -381,11 +381,10 @@ func (e *evidence) ofUnread(gaps []gap) (int64, error) {
 	}
 
 	// The timestamps in these gaps are before the boundary. Their event times can be later, if a field holds them.
-	// Lacking gives the end of the last window that starts before a time.
 	boundary, err := e.boundaryAfter(midLog)
 	for p := range midLog {
 		eventTimeBound := e.unreadThrough(p, boundary, e.clock(p))
-		end = max(end, e.Lacking(boundary), e.Lacking(eventTimeBound))
+		end = max(end, e.EndOfLastStartedBefore(boundary), e.EndOfLastStartedBefore(eventTimeBound))
 	}
 	return end, err
 }

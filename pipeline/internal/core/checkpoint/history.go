@@ -15,9 +15,9 @@ import (
 type History struct {
 	// First has the offset at which to begin reading each partition. No earlier record in the log has such a time.
 	First map[stream.Partition]int64
-	// Lacking is the incomplete-through time: the windows that end at or before it may lack records that are gone from
+	// IncompleteThrough says that the windows that end at or before it may lack records that are gone from
 	// the logs. It is None if there is no such window.
-	Lacking int64
+	IncompleteThrough int64
 }
 
 // History finds the records of a shard's partitions whose event time is at or after fromTime.
@@ -68,5 +68,5 @@ func (r Rules) History(
 		}
 	}
 	incompleteThrough, err := r.incompleteThrough(gaps, bounds, Origin{}, log)
-	return History{First: firstOffsets, Lacking: incompleteThrough}, err
+	return History{First: firstOffsets, IncompleteThrough: incompleteThrough}, err
 }

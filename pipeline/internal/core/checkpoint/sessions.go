@@ -17,9 +17,9 @@ import (
 // did. A record is late if its event time is before the bar, which each record raises to its own time minus a leeway.
 // What does not follow from the log in this way is stored as a Change.
 //
-// The committed-through time says that all sessions which close by then are final. Windows.Undecided gives the earliest
-// time at which a session that closes later can begin. Times are event times in nanoseconds, and None is less than
-// every real time.
+// The committed-through time says that all sessions which close by then are final. Windows.EarliestOpenStart gives the
+// earliest time at which a session that closes later can begin. Times are event times in nanoseconds, and None is less
+// than every real time.
 
 // Sessions is the content of SectionSessions: what a replay of session windows needs beside the log.
 type Sessions struct {
@@ -48,7 +48,7 @@ const NoneLate = math.MaxInt64
 // CatchingUp returns the Sessions with which a partition begins if it is to compute the sessions that close after
 // committedThrough, and no commit tells where their records begin.
 func CatchingUp(w stream.Windows, committedThrough int64) Sessions {
-	return Sessions{Horizon: w.Undecided(committedThrough), Bar: stream.None, CatchUp: committedThrough}
+	return Sessions{Horizon: w.EarliestOpenStart(committedThrough), Bar: stream.None, CatchUp: committedThrough}
 }
 
 // Encode returns the bytes of the section. Each change is stored as its difference from the one before.
@@ -114,7 +114,7 @@ func (sessionKind) limitSetting() string { return "window.max" }
 
 // firstNeeded returns the time from which a first start at startsAt has to read. It is earlier than startsAt, so that
 // the sessions which are going on then are complete.
-func (k sessionKind) firstNeeded(startsAt int64) int64 { return max(k.Undecided(startsAt), 0) }
+func (k sessionKind) firstNeeded(startsAt int64) int64 { return max(k.EarliestOpenStart(startsAt), 0) }
 
 // start completes the positions of a new shard. startsAt is the time that the spec's start asks for, or None if that is
 // not a time. incompleteThrough is the end of the last window that may lack records from before the positions, or None.
@@ -152,7 +152,7 @@ func (k sessionKind) lookBack(c *Checkpoint, committedThrough int64, otherTimes 
 	s.Bar = stream.None
 	s.Horizon = stream.None
 	if committedThrough != stream.None {
-		s.Horizon = k.Undecided(committedThrough)
+		s.Horizon = k.EarliestOpenStart(committedThrough)
 	}
 	if otherTimes {
 		s.Changes = nil

@@ -71,7 +71,7 @@ func (r Rules) joiningPositions(
 	if committedThrough == stream.None { // No window is final, so no record is late.
 		return r.newPositions(partitions, oldest, committedThrough, stream.None), nil
 	}
-	firstOpenTime := r.Undecided(committedThrough) // the start of the first open window
+	firstOpenTime := r.EarliestOpenStart(committedThrough)
 	firstNeeded, err := r.searchEventTime(partitions, firstOpenTime, bounds, log)
 	if err != nil {
 		return nil, err
@@ -195,7 +195,7 @@ func (r Rules) offsetsAtStart(
 ) (offsets map[stream.Partition]int64, skippedThrough int64, err error) {
 	if t, hasTime := startTime(start, o.Now); hasTime && len(partitions) > 0 {
 		offsets, err = r.searchStart(partitions, r.kind().firstNeeded(t), bounds, log)
-		return offsets, r.Lacking(t), err
+		return offsets, r.EndOfLastStartedBefore(t), err
 	}
 	offsets = startOffsets(partitions, bounds)
 	if start.Kind == spec.StartLatest {

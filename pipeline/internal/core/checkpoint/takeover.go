@@ -23,9 +23,9 @@ import (
 // Its where has left out the record at offset 880, which has the time 12:05:02. The new version has another where, and
 // may need that record. So it searches the log for 12:05, and begins its replay at offset 880.
 //
-// Times are in nanoseconds, and None is less than every real time. Windows.Undecided gives the start of the first
-// window that ends after a committed-through time. incompleteThrough gives the end of the last window that may have
-// records before the offsets where reading begins, or None. Position.Incomplete is that time if windows are skipped.
+// Times are in nanoseconds, and None is less than every real time. incompleteThrough gives the end of the last window
+// that may have records before the offsets where reading begins, or None. Position.Incomplete is that time if windows
+// are skipped.
 //
 // Position.change says how much the state of the two versions differs, on a scale that begins with SameRows, which is
 // no difference. Position.replayWithoutSnapshot is the Replay that the commit has stored, while the position's own is
@@ -40,7 +40,8 @@ type Takeover struct {
 	// version's. The name is released, so it stays.
 	Closed int64
 	// Lacking is set only for session windows. The sessions of the shard that end at or before it may lack records that
-	// retention has removed. It is None if there are no such sessions.
+	// retention has removed. It is None if there are no such sessions. This is an incomplete-through time, but the name
+	// is released, so it stays.
 	Lacking int64
 	// Removed has a meaning only if the shard resumes from its sink. Retention may have removed records of the windows
 	// that end by then. It is None if there are no such windows.
@@ -49,7 +50,7 @@ type Takeover struct {
 	// So it was searched by timestamps, which can miss records whose event time is ahead of their timestamp.
 	ByTimestamps bool
 
-	// Fate is what becomes of the open windows.
+	// Fate is the outcome for the open windows. The name is released, so it stays.
 	Fate Fate
 	// OpenThrough is the end of the last open window that has records of the partition, or None if there is none.
 	OpenThrough int64
@@ -67,7 +68,7 @@ type Takeover struct {
 func (r Rules) resumeFromSink(
 	partitions []stream.Partition, writtenThrough int64, bounds map[stream.Partition]Bounds, o Origin, log Log,
 ) ([]Position, error) {
-	firstOpenTime := r.Undecided(writtenThrough)
+	firstOpenTime := r.EarliestOpenStart(writtenThrough)
 	offsets, err := r.searchEventTime(partitions, firstOpenTime, bounds, log)
 	if err != nil {
 		return nil, err
@@ -275,7 +276,7 @@ func (r Rules) replayOpenWindows(
 	offsets := startOffsets(partitions, bounds)
 	wantedTime := int64(stream.None)
 	if committedThrough != stream.None {
-		wantedTime = r.Undecided(committedThrough)
+		wantedTime = r.EarliestOpenStart(committedThrough)
 		var err error
 		offsets, err = r.searchEventTime(partitions, wantedTime, bounds, log)
 		if err != nil {

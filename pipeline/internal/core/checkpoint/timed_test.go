@@ -139,7 +139,7 @@ func TestFastClocksAtTheCut(t *testing.T) {
 		}
 		bounds := map[stream.Partition]checkpoint.Bounds{testkit.P0: {Start: 7, End: stream.End{Stable: 39, High: 39, Asked: 5000e9}}}
 		history, err := planner.Open(plan).History(ids, 0, nil, nil, bounds, log)
-		if err != nil || history.Lacking < 1070e9 {
+		if err != nil || history.IncompleteThrough < 1070e9 {
 			t.Errorf("a clock is %d s ahead: %+v, %v; want a backfill to leave out all of max_future", ahead, history, err)
 		}
 	}

@@ -107,7 +107,7 @@ func (r Rules) locateDedupStarts(
 		}
 		firstOpenTime := int64(stream.None) // where the first open window begins
 		if finalThrough != stream.None {
-			firstOpenTime = r.Undecided(finalThrough)
+			firstOpenTime = r.EarliestOpenStart(finalThrough)
 		}
 		if rules.Label != 0 {
 			byFirstOpenTime[firstOpenTime] = append(byFirstOpenTime[firstOpenTime], pos)

@@ -69,7 +69,7 @@ func (k *carrying) waiting() (results, states int) {
 	if committableThrough == s.committedThrough {
 		return results, states
 	}
-	start := s.plan.Undecided(s.committedThrough) // the start of the first window that is not final
+	start := s.plan.EarliestOpenStart(s.committedThrough)
 	anyGroupIsKnown := s.plan.Lasts(k.keeper.table.Newest(), start)
 	if !anyGroupIsKnown {
 		return results, states // Even the newest sample is at least max_gap before that window.
@@ -136,7 +136,7 @@ func (k *carrying) lastEnd(p *partition) int64 {
 		return endWithRecords
 	}
 	forgottenAt := lastHeard + min(s.plan.MaxGap, longestSilence)
-	lastEmptyEnd := s.plan.Lacking(forgottenAt) // the end of the last window that starts before that time
+	lastEmptyEnd := s.plan.EndOfLastStartedBefore(forgottenAt)
 	if lastEmptyEnd > s.committedThrough {
 		return max(endWithRecords, lastEmptyEnd)
 	}

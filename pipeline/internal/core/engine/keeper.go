@@ -108,7 +108,7 @@ func (k *keeper) expire(slack int64) {
 	if s.committedThrough == stream.None {
 		return
 	}
-	start := s.plan.Undecided(s.committedThrough)  // the start of the first window that is not final
+	start := s.plan.EarliestOpenStart(s.committedThrough)
 	if start <= stream.None+s.plan.DifferenceGap { // The subtractions below could overflow.
 		return
 	}

@@ -32,5 +32,5 @@ func windowsOf(s spec.Window) stream.Windows {
 // WindowAfter returns the first window that ends after t. All are in ns since the epoch.
 func (p *Plan) WindowAfter(t int64) (start, end int64) {
 	w := p.parts.Windows
-	return w.Undecided(t), w.FirstEnd(w.Pane(t))
+	return w.EarliestOpenStart(t), w.FirstEnd(w.Pane(t))
 }

@@ -92,12 +92,13 @@ func (w Windows) NextEnd(pane, from int64) int64 {
 	return w.FirstEnd(w.Pane(from))
 }
 
-// Undecided is the start of the first window that ends after closed, at the earliest.
-func (w Windows) Undecided(closed int64) int64 { return w.FirstOpen(closed) - w.Reach }
+// EarliestOpenStart returns the earliest time at which a window that ends after through can start. For windows on the
+// clock, this equals FirstOpenPane. Sessions and spans can start up to Reach earlier.
+func (w Windows) EarliestOpenStart(through int64) int64 { return w.FirstOpenPane(through) - w.Reach }
 
-// FirstOpen is the start of the first pane of which a window ends after closed.
-func (w Windows) FirstOpen(closed int64) int64 { return w.StartOf(w.FirstEnd(w.Pane(closed))) }
+// FirstOpenPane returns the start of the first pane that belongs to a window which ends after through.
+func (w Windows) FirstOpenPane(through int64) int64 { return w.StartOf(w.FirstEnd(w.Pane(through))) }
 
-// Lacking is the end of the last window that starts before t. Reading from t on leaves that
-// window incomplete.
-func (w Windows) Lacking(t int64) int64 { return w.LastEnd(w.Pane(t - 1)) }
+// EndOfLastStartedBefore returns the end of the last window that starts before t. Reading from t on leaves that window
+// incomplete.
+func (w Windows) EndOfLastStartedBefore(t int64) int64 { return w.LastEnd(w.Pane(t - 1)) }

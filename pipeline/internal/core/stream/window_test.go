@@ -18,7 +18,7 @@ func TestWindowsTwin(t *testing.T) {
 		for start := w.Offset - 200*advance; start < 400; start += advance {
 			ends = append(ends, start+w.Size)
 		}
-		first, last, undecided, lacking := int64(None), int64(None), int64(None), int64(None)
+		first, last, openStart, startedEnd := int64(None), int64(None), int64(None), int64(None)
 		for _, end := range ends {
 			if end-w.Size <= at && at < end {
 				if first == None {
@@ -26,20 +26,20 @@ func TestWindowsTwin(t *testing.T) {
 				}
 				last = end
 			}
-			if end > at && undecided == None {
-				undecided = end - w.Size
+			if end > at && openStart == None {
+				openStart = end - w.Size
 			}
 			if end-w.Size < at {
-				lacking = end
+				startedEnd = end
 			}
 		}
 		pane := w.Pane(at)
 		if pane > at || at >= pane+advance {
 			t.Fatalf("%+v: pane of %d is %d", w, at, pane)
 		}
-		if w.FirstEnd(pane) != first || w.LastEnd(pane) != last || w.Undecided(at) != undecided || w.Lacking(at) != lacking {
-			t.Fatalf("%+v at %d: first %d last %d undecided %d lacking %d, want %d %d %d %d", w, at,
-				w.FirstEnd(pane), w.LastEnd(pane), w.Undecided(at), w.Lacking(at), first, last, undecided, lacking)
+		if w.FirstEnd(pane) != first || w.LastEnd(pane) != last || w.EarliestOpenStart(at) != openStart || w.EndOfLastStartedBefore(at) != startedEnd {
+			t.Fatalf("%+v at %d: first %d last %d openStart %d startedEnd %d, want %d %d %d %d", w, at,
+				w.FirstEnd(pane), w.LastEnd(pane), w.EarliestOpenStart(at), w.EndOfLastStartedBefore(at), first, last, openStart, startedEnd)
 		}
 	}
 }
@@ -101,13 +101,13 @@ func FuzzWindows(f *testing.F) {
 			got  int64
 			want *big.Int
 		}{
-			"pane":      {pane, start},
-			"ceil":      {w.Ceil(at), ceil},
-			"first":     {w.FirstEnd(pane), first},
-			"last":      {w.LastEnd(pane), plus(start, size)},
-			"next":      {w.NextEnd(pane, from), next},
-			"undecided": {w.Undecided(at), plus(start, step, less)},
-			"lacking":   {w.Lacking(at), plus(ceil, new(big.Int).Neg(step), size)},
+			"pane":       {pane, start},
+			"ceil":       {w.Ceil(at), ceil},
+			"first":      {w.FirstEnd(pane), first},
+			"last":       {w.LastEnd(pane), plus(start, size)},
+			"next":       {w.NextEnd(pane, from), next},
+			"openStart":  {w.EarliestOpenStart(at), plus(start, step, less)},
+			"startedEnd": {w.EndOfLastStartedBefore(at), plus(ceil, new(big.Int).Neg(step), size)},
 		} {
 			if c.want.Cmp(big.NewInt(c.got)) != 0 {
 				t.Errorf("%+v: %s of %d, from %d, is %d, want %v", w, name, at, from, c.got, c.want)

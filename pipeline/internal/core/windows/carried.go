@@ -39,7 +39,7 @@ func (s *Store) nextEndWithEmpty(e Emission, from, end int64, found bool) (int64
 	if e.Carry == nil || !s.plan.Spec.Window.Empty || from == stream.None {
 		return end, found
 	}
-	nextStart := s.plan.Undecided(from) // where the first window after from begins
+	nextStart := s.plan.EarliestOpenStart(from)
 	anyGroupKnown := s.plan.Lasts(e.Carry.Latest(), nextStart)
 	if !anyGroupKnown {
 		return end, found

@@ -52,7 +52,7 @@ func (p *Panes) firstOpenAfter(committedThrough int64, w stream.Windows) int {
 	if committedThrough == stream.None {
 		return 0
 	}
-	i, _ := p.search(w.FirstOpen(committedThrough)) // FirstOpen is the start of the first such window
+	i, _ := p.search(w.FirstOpenPane(committedThrough))
 	return i
 }
 
@@ -125,9 +125,8 @@ func (p *Panes) Waits(committedThrough, closedThrough int64, w stream.Windows) (
 	if first >= end {
 		return 0, 0
 	}
-	// Undecided is the start of the first window that has not closed. The panes before it belong to no later window, so
-	// the commit frees them.
-	firstStillNeeded, _ := p.search(w.Undecided(lastClosedEnd))
+	// The panes before the first window that has not closed belong to no later window, so the commit frees them.
+	firstStillNeeded, _ := p.search(w.EarliestOpenStart(lastClosedEnd))
 	freedPanes := max(firstStillNeeded-first, 0)
 
 	firstEnd := w.NextEnd(p.open[first].start, committedThrough)

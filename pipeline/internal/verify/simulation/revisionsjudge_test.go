@@ -172,14 +172,14 @@ func (r *revisionsJudge) checkHistory(j *sizeJudge, l *shardModel, s *session, r
 	}
 	logs := look{r.w, s.life.skew, false}
 	bounds, _ := logs.Bounds(ids)
-	history, err := plan.History(ids, plan.Undecided(revision.After), nil, live, bounds, logs)
-	if err != nil || min(history.Lacking, revision.Through) > max(most, revision.After) {
-		j.violate("%s: a pass leaves out windows to %s, and only those to %s may lack records: %v", l.sink, r.w.clockTime(history.Lacking), r.w.clockTime(most), err)
+	history, err := plan.History(ids, plan.EarliestOpenStart(revision.After), nil, live, bounds, logs)
+	if err != nil || min(history.IncompleteThrough, revision.Through) > max(most, revision.After) {
+		j.violate("%s: a pass leaves out windows to %s, and only those to %s may lack records: %v", l.sink, r.w.clockTime(history.IncompleteThrough), r.w.clockTime(most), err)
 	}
-	if history.Lacking > revision.After {
+	if history.IncompleteThrough > revision.After {
 		r.note(passesCut, 1)
 	}
-	c.skipped = history.Lacking
+	c.skipped = history.IncompleteThrough
 	j.checkCut(view, c)
 }
 
