@@ -35,13 +35,13 @@ type reviser struct {
 	began   time.Time        // when the last round began
 	worked  time.Duration    // how long its revision runs took, without any wait for a membership
 	next    time.Time        // the earliest time for the next round
-	running *pass
+	running *revisionRun
 	failing cluster.Reminder
 }
 
-// pass is a revision run in progress. Its fields revised and err are valid once done is closed.
-type pass struct {
-	backfill.Pass
+// revisionRun is a revision run in progress. Its fields revised and err are valid once done is closed.
+type revisionRun struct {
+	backfill.RevisionRun
 	began   time.Time
 	cancel  context.CancelFunc
 	done    chan struct{}
@@ -58,70 +58,70 @@ func (r *run) revise(ctx context.Context, w *engine.Worker) (busy bool, err erro
 		return false, nil
 	}
 	if v.running != nil {
-		return true, r.attendPass(w)
+		return true, r.attendRevisionRun(w)
 	}
 	if len(v.round) == 0 && (r.cfg.UntilEnd && w.Finished() || !r.cfg.UntilEnd && !time.Now().Before(v.next)) {
 		v.round, v.began, v.worked, v.next = engine.Unrevised(w), time.Now(), 0, time.Now().Add(lookEvery)
 	}
 	for ; len(v.round) > 0 && v.running == nil; v.round = v.round[1:] {
 		if revision, needed := engine.BeginRevision(w, v.round[0]); needed {
-			v.running = r.beginPass(ctx, revision)
+			v.running = r.beginRevisionRun(ctx, revision)
 		}
 	}
 	return v.running != nil, nil
 }
 
-func (r *run) beginPass(ctx context.Context, revision engine.Revision) *pass {
-	p := &pass{began: time.Now(), done: make(chan struct{}), Pass: backfill.Pass{
+func (r *run) beginRevisionRun(ctx context.Context, revision engine.Revision) *revisionRun {
+	rev := &revisionRun{began: time.Now(), done: make(chan struct{}), RevisionRun: backfill.RevisionRun{
 		Revision: revision, Plan: planner.Open(r.plan).Alone()[revision.Size], Group: r.group, Cluster: r.cluster, Schemas: r.work.Schemas, Serde: r.work.Serde,
 		Producer: r.work.ProducerOptions(reviseIDs(r.group) + inIDs.Replace(revision.Name)),
 	}}
-	ctx, p.cancel = context.WithCancel(ctx)
+	ctx, rev.cancel = context.WithCancel(ctx)
 	go func() {
-		defer close(p.done)
-		defer guard.Recover(r.log, &p.err)
-		p.revised, p.err = p.Run(ctx)
+		defer close(rev.done)
+		defer guard.Recover(r.log, &rev.err)
+		rev.revised, rev.err = rev.Run(ctx)
 	}()
-	return p
+	return rev
 }
 
-// attendPass handles the outcome of the current revision run if it has ended. It cancels a revision run whose shard has
-// moved to another worker, because that run would only fence the revision runs of the new owner.
-func (r *run) attendPass(w *engine.Worker) error {
-	p := r.reviser.running
+// attendRevisionRun handles the outcome of the current revision run if it has ended. It cancels a revision run whose
+// shard has moved to another worker, because that run would only fence the revision runs of the new owner.
+func (r *run) attendRevisionRun(w *engine.Worker) error {
+	rev := r.reviser.running
 	select {
-	case <-p.done:
+	case <-rev.done:
 	default:
-		if !engine.Owns(w, p.ShardID) {
-			p.cancel()
+		if !engine.Owns(w, rev.ShardID) {
+			rev.cancel()
 		}
 		return nil
 	}
-	switch r.endPass(); {
-	case p.err == nil:
-		engine.EndRevision(w, p.ShardID)
-		r.tellRevised(p)
-	case errors.Is(p.err, context.Canceled):
+	switch r.endRevisionRun(); {
+	case rev.err == nil:
+		engine.EndRevision(w, rev.ShardID)
+		r.tellRevised(rev)
+	case errors.Is(rev.err, context.Canceled):
 	case r.cfg.UntilEnd:
-		return p.err
-	case r.reviser.failing.Due(p.err.Error()):
-		r.log.Warn("windows cannot be revised; trying again in a minute or more", "shard", p.Name, "error", r.cfg.explain(p.err))
+		return rev.err
+	case r.reviser.failing.Due(rev.err.Error()):
+		r.log.Warn("windows cannot be revised; trying again in a minute or more", "shard", rev.Name, "error", r.cfg.explain(rev.err))
 	}
 	return nil
 }
 
-// endPass cancels the current revision run, if there is one, and waits until it has ended.
-func (r *run) endPass() {
+// endRevisionRun cancels the current revision run, if there is one, and waits until it has ended.
+func (r *run) endRevisionRun() {
 	v := &r.reviser
-	p := v.running
-	if p == nil {
+	rev := v.running
+	if rev == nil {
 		return
 	}
-	p.cancel()
-	<-p.done
+	rev.cancel()
+	<-rev.done
 	v.running = nil
-	v.rest(time.Since(p.began), time.Now())
-	r.watch.update(func(is *status.Pipeline) { is.Updates.Revised += p.revised.Results })
+	v.rest(time.Since(rev.began), time.Now())
+	r.watch.update(func(is *status.Pipeline) { is.Updates.Revised += rev.revised.Results })
 }
 
 // rest schedules the next round, after a revision run that ended at now and lasted for took.
@@ -131,32 +131,32 @@ func (v *reviser) rest(took time.Duration, now time.Time) {
 }
 
 // tellRevised logs what a revision run has written, and each reason for which it has left windows out.
-func (r *run) tellRevised(p *pass) {
-	plan := planner.Open(p.Plan)
-	log := r.log.With("shard", p.Name, "window", p.Plan.Spec.Window.Length())
+func (r *run) tellRevised(rev *revisionRun) {
+	plan := planner.Open(rev.Plan)
+	log := r.log.With("shard", rev.Name, "window", rev.Plan.Spec.Window.Length())
 	warn := func(windows engine.Gap, why string, attrs ...any) {
 		if windows != (engine.Gap{}) {
 			log.Warn(why, append([]any{"from", cluster.Moment(windows.From), "to", cluster.Moment(windows.To)}, attrs...)...)
 		}
 	}
-	if p.Outdated != (engine.Gap{}) {
-		warn(engine.Gap{From: min(plan.EarliestOpenStart(p.Outdated.From), p.Outdated.From), To: p.Outdated.To},
+	if rev.Outdated != (engine.Gap{}) {
+		warn(engine.Gap{From: min(plan.EarliestOpenStart(rev.Outdated.From), rev.Outdated.From), To: rev.Outdated.To},
 			"windows with late records are not revised, because "+status.ExplainOutdated())
 	}
-	warn(p.revised.Cut, "retention or compaction has removed records of windows that late records belong to: these are not revised; "+
+	warn(rev.revised.Cut, "retention or compaction has removed records of windows that late records belong to: these are not revised; "+
 		"raise retention.ms of the source, or min.compaction.lag.ms if it is compacted, above updates.revise plus the window")
-	warn(p.revised.Fewer, "windows are not revised, because they would have fewer records than their last results; "+
+	warn(rev.revised.Fewer, "windows are not revised, because they would have fewer records than their last results; "+
 		"they keep these results, and lack any late records. Usually the source has lost records of them. "+
 		"If the spec now leaves out more on purpose, for example with a longer unique.within, write them with aggrun backfill --overwrite")
-	warn(p.revised.Refused, "windows with late records are not revised, because the updates topic refuses their results; "+
-		"once it accepts them, write them with aggrun backfill --overwrite", "error", p.revised.Refusal)
-	if p.After >= p.Through {
+	warn(rev.revised.Refused, "windows with late records are not revised, because the updates topic refuses their results; "+
+		"once it accepts them, write them with aggrun backfill --overwrite", "error", rev.revised.Refusal)
+	if rev.After >= rev.Through {
 		return
 	}
-	marked := engine.Gap{From: plan.EarliestOpenStart(p.After), To: p.Through}
-	if p.revised.Forgot && p.revised.Cut == (engine.Gap{}) {
+	marked := engine.Gap{From: plan.EarliestOpenStart(rev.After), To: rev.Through}
+	if rev.revised.Forgot && rev.revised.Cut == (engine.Gap{}) {
 		warn(marked, "retention may have removed records of the unique.within before these windows: their repeats count in revised results; "+
 			"raise retention.ms of the source above updates.revise plus the window and unique.within")
 	}
-	log.Info("revised windows after late records", "from", cluster.Moment(marked.From), "to", cluster.Moment(marked.To), "results", p.revised.Results)
+	log.Info("revised windows after late records", "from", cluster.Moment(marked.From), "to", cluster.Moment(marked.To), "results", rev.revised.Results)
 }

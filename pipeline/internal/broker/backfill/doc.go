@@ -57,8 +57,8 @@
 //
 // # Running a revision
 //
-// Pass.Run takes all three steps in one call (revise.go). It joins no consumer group: a standaloneClient reads the
-// source and writes the results, with a transactional id of the shard (standalone.go). It logs nothing, and returns
+// RevisionRun.Run takes all three steps in one call (revise.go). It joins no consumer group: a standaloneClient reads
+// the source and writes the results, with a transactional id of the shard (standalone.go). It logs nothing, and returns
 // what the worker should report.
 //
 // Backfills and revision runs have different transactional ids, so they do not exclude each other. A run that has

@@ -12,7 +12,7 @@ import (
 // this process.
 type resultID struct {
 	// closesMillis is the event time at which the window closes, in milliseconds since the epoch. That is the end of
-	// the window, or for a session the end of the pause that follows it.
+	// the window, or for a session the end of the gap that follows it.
 	closesMillis int64
 	// hash covers the topic, the key and the window. Only results that close at the same time can collide.
 	hash uint64

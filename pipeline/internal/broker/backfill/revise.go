@@ -26,8 +26,8 @@ import (
 // back, with a scan of the source that is older than the last revision. Its results then have fewer records, and are
 // not written (Client.updatesTopicNeeds).
 
-// Pass is one revision run, with what it needs of the live pipeline.
-type Pass struct {
+// RevisionRun is one revision run, with what it needs of the live pipeline.
+type RevisionRun struct {
 	// Revision has the Name and the Topics of the shard, and says which windows to compute: those that end in
 	// (After, Through]. These two are event times, in nanoseconds since the epoch.
 	engine.Revision
@@ -57,36 +57,36 @@ type Revised struct {
 
 // Run computes the windows again, and writes the results that differ from their last versions. Windows that cannot be
 // revised are no error, and are listed in the outcome.
-func (p *Pass) Run(ctx context.Context) (Revised, error) {
+func (rev *RevisionRun) Run(ctx context.Context) (Revised, error) {
 	var outcome Revised
-	if p.After >= p.Through {
+	if rev.After >= rev.Through {
 		// The windows with late records were all written under other settings, and stay as they are.
 		return outcome, nil
 	}
 
 	// PlanOf keeps what is computed, but drops late records and turns off partial results.
-	plan := planner.Open(PlanOf(p.Plan, revising))
+	plan := planner.Open(PlanOf(rev.Plan, revising))
 	src := Source{
 		Plan:    plan.Plan,
-		Known:   preflight.Known{Group: p.Group},
-		Cluster: p.Cluster,
-		Schemas: p.Schemas,
+		Known:   preflight.Known{Group: rev.Group},
+		Cluster: rev.Cluster,
+		Schemas: rev.Schemas,
 		Log:     slog.New(slog.DiscardHandler), // The worker logs the outcome in its own words.
 	}
-	for _, name := range p.Topics {
+	for _, name := range rev.Topics {
 		src.Topics = append(src.Topics, &preflight.Topic{Name: name, Sink: plan.Sink(name)})
 	}
 
-	// These are the bounds of the first window that ends after p.After.
-	firstStart := plan.EarliestOpenStart(p.After)
-	firstEnd := plan.FirstEnd(plan.Pane(p.After))
+	// These are the bounds of the first window that ends after rev.After.
+	firstStart := plan.EarliestOpenStart(rev.After)
+	firstEnd := plan.FirstEnd(plan.Pane(rev.After))
 
-	request := Request{From: time.Unix(0, firstStart), To: time.Unix(0, p.Through), Mode: revising}
-	j, err := scanShard(ctx, src, request, p.Name)
+	request := Request{From: time.Unix(0, firstStart), To: time.Unix(0, rev.Through), Mode: revising}
+	j, err := scanShard(ctx, src, request, rev.Name)
 	// The job is valid after an error too, and says up to which end the windows may have lost records. If none
 	// has, that is None, which is before any time.
 	if j.incompleteThrough >= firstEnd {
-		outcome.Cut = engine.Gap{From: firstStart, To: min(j.incompleteThrough, p.Through)}
+		outcome.Cut = engine.Gap{From: firstStart, To: min(j.incompleteThrough, rev.Through)}
 	}
 	outcome.Forgot = j.dedupIncomplete
 	if errors.As(err, new(NoWindow)) {
@@ -95,14 +95,14 @@ func (p *Pass) Run(ctx context.Context) (Revised, error) {
 	if err != nil {
 		return outcome, err
 	}
-	err = p.compute(ctx, j, &outcome)
+	err = rev.compute(ctx, j, &outcome)
 	return outcome, err
 }
 
 // compute runs an engine.Worker over the records that the scan of j has found, until all windows are committed. It adds
 // what is written and what is left out to outcome. It returns ErrOvertaken if it has written over a newer revision.
-func (p *Pass) compute(ctx context.Context, j *Job, outcome *Revised) error {
-	producer, err := kgo.NewClient(p.Producer...)
+func (rev *RevisionRun) compute(ctx context.Context, j *Job, outcome *Revised) error {
+	producer, err := kgo.NewClient(rev.Producer...)
 	if err != nil {
 		return fmt.Errorf("kafka client: %w", err)
 	}
@@ -115,7 +115,7 @@ func (p *Pass) compute(ctx context.Context, j *Job, outcome *Revised) error {
 		return cluster.Denied(err, "take over the transactional id of revisions")
 	}
 
-	standalone, err := j.newStandaloneClient(ctx, p.Serde, producer, outcome)
+	standalone, err := j.newStandaloneClient(ctx, rev.Serde, producer, outcome)
 	if err != nil {
 		return err
 	}

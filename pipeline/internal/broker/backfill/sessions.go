@@ -10,10 +10,10 @@ import (
 )
 
 // This file has what differs for session windows. A session lasts from the first record of a group to the last one
-// before a pause of window.session, and it closes at the end of that pause. Where a session lies is known only when it
+// before a gap of window.session, and it closes at the end of that gap. Where a session lies is known only when it
 // has been computed. So a backfill computes all sessions that could overlap the request, and writes those that do.
 //
-// For example, take a pause of 10 minutes and a request from 12:00 to 13:00. A session from 11:40 to 12:05 is written,
+// For example, take a gap of 10 minutes and a request from 12:00 to 13:00. A session from 11:40 to 12:05 is written,
 // and so is one from 12:50 to 13:20. One from 13:05 to 13:15 is computed, but not written.
 //
 // Times are event times in nanoseconds since the epoch.
@@ -25,10 +25,10 @@ func (j *Job) hasSessionWindows() bool { return j.Plan.Spec.Window.Kind() == spe
 // rounds down and plan.Ceil rounds up.
 func (j *Job) sessionRange(from, to int64) windowRange {
 	plan := planner.Open(j.Plan)
-	pause := int64(j.Plan.Spec.Window.Session)
+	gap := int64(j.Plan.Spec.Window.Session)
 
-	// A session with a record at or after from closes at from+pause at the earliest.
-	writeAfter := plan.Pane(from + pause - 1)
+	// A session with a record at or after from closes at from+gap at the earliest.
+	writeAfter := plan.Pane(from + gap - 1)
 	// A session closes at most plan.Reach after it begins. So the range goes that far beyond to, and EarliestOpenStart
 	// goes that far back to find the first records.
 	return windowRange{
@@ -48,12 +48,12 @@ func (j *Job) isRequested(r *stream.Result) bool {
 }
 
 // sessionMayBeIncomplete reports whether retention may have removed the first records of a session. Removed records can
-// be as recent as the incompleteThrough of the session's shard, so a session that begins within one pause of that time
+// be as recent as the incompleteThrough of the session's shard, so a session that begins within one gap of that time
 // may really have begun with one of them. If nothing was removed, that time is None, the least int64, and the answer is
 // false. rangesOf gives the range of that shard, or of all shards that an existing result may have come from.
 func (j *Job) sessionMayBeIncomplete(r *stream.Result) bool {
-	pause := int64(j.Plan.Spec.Window.Session)
-	return slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.Start < w.incompleteThrough+pause })
+	gap := int64(j.Plan.Spec.Window.Session)
+	return slices.ContainsFunc(j.rangesOf(r), func(w *windowRange) bool { return r.Start < w.incompleteThrough+gap })
 }
 
 // sessionSections returns the optional parts of the checkpoint from which the engine starts on a range. They are empty
