@@ -15,9 +15,9 @@ import (
 
 // spanAccount counts the records of the window.from topic in this process, by outcome.
 type spanAccount struct {
-	next   map[int32]int64 // the first uncounted offset of each partition; each assignment reads earlier ones again
-	byFate [spans.Fates]status.Spans
-	warned [spans.Fates]struct {
+	next      map[int32]int64 // the first uncounted offset of each partition; each assignment reads earlier ones again
+	byOutcome [spans.NumOutcomes]status.Spans
+	warned    [spans.NumOutcomes]struct {
 		at    time.Time
 		count int64
 	}
@@ -36,7 +36,7 @@ func (r *run) accountSpans(w *engine.Worker, last bool) {
 	a, entries := &r.spans, engine.SpanEntries(w)
 	entries = slices.DeleteFunc(entries, func(e spans.Entry) bool { return e.Offset < a.next[e.Partition] })
 	for _, e := range entries {
-		of := &a.byFate[e.Fate]
+		of := &a.byOutcome[e.Fate]
 		if e.Fate.Lost() {
 			explained := status.ExplainSpan(e)
 			explained.Records, explained.Last = of.Records, time.Now()
@@ -50,21 +50,21 @@ func (r *run) accountSpans(w *engine.Worker, last bool) {
 		}
 		a.next[e.Partition] = e.Offset + 1
 	}
-	for fate := range spans.Fates {
-		a.byFate[fate].Fate = fate.String()
-		if warned := a.warned[fate]; fate.Lost() && a.byFate[fate].Records > warned.count && (last || time.Since(warned.at) >= cluster.WarnEvery) {
-			r.warnOfSpans(fate)
+	for outcome := range spans.NumOutcomes {
+		a.byOutcome[outcome].Fate = outcome.String()
+		if warned := a.warned[outcome]; outcome.Lost() && a.byOutcome[outcome].Records > warned.count && (last || time.Since(warned.at) >= cluster.WarnEvery) {
+			r.warnOfSpans(outcome)
 		}
 	}
 	r.watch.update(func(is *status.Pipeline) {
 		if len(entries) > 0 || is.Spans == nil {
-			is.Spans = slices.Clone(a.byFate[:])
+			is.Spans = slices.Clone(a.byOutcome[:])
 		}
 	})
 }
 
-func (r *run) warnOfSpans(fate spans.Fate) {
-	of, warned := &r.spans.byFate[fate], &r.spans.warned[fate]
+func (r *run) warnOfSpans(outcome spans.Outcome) {
+	of, warned := &r.spans.byOutcome[outcome], &r.spans.warned[outcome]
 	r.log.Warn(of.What, "spans", of.Records-warned.count, "topic", r.plan.Spec.Window.Spans.Topic(), "last", of.Example, "advice", of.Advice)
 	warned.at, warned.count = time.Now(), of.Records
 }

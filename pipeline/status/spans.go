@@ -21,7 +21,7 @@ type Spans struct {
 
 func (s Spans) String() string { return fmt.Sprintf("%s (%s); %s", s.What, s.Example, s.Advice) }
 
-var lostSpans = [spans.Fates]struct{ what, advice string }{
+var lostSpans = [spans.NumOutcomes]struct{ what, advice string }{
 	spans.Unusable:    {"their records cannot be read", "check window.start, window.end and window.from.format; leave out other records with window.from.where"},
 	spans.Backwards:   {"they do not end after they start", "check window.start and window.end; leave out such records with window.from.where"},
 	spans.Overdue:     {"they were declared more than window.wait after they began", "check the units of window.start and window.end; records of old spans need the timestamps that they had then"},

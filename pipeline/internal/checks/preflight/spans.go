@@ -138,23 +138,23 @@ func (c *check) warnOfSpans(ctx context.Context, plan *planner.Spans, topic *Top
 	}
 	ledger := spans.NewLedger(plan.Rules, len(topic.Partitions), stream.None)
 	ledger.Take(spans.News{Declared: declared}, time.Now().UnixNano(), stream.None)
-	byFate, inTAI := [spans.Fates][]spans.Entry{}, 0
+	byOutcome, inTAI := [spans.NumOutcomes][]spans.Entry{}, 0
 	for _, e := range ledger.Entries() {
-		byFate[e.Fate] = append(byFate[e.Fate], e)
+		byOutcome[e.Fate] = append(byOutcome[e.Fate], e)
 		if e.Span != nil && e.Span.End-e.Stamp >= leastTAILead && e.Span.End-e.Stamp <= mostTAILead {
 			inTAI++
 		}
 	}
-	for fate, entries := range byFate {
-		if n := len(entries); n > 0 && spans.Fate(fate).Lost() {
+	for outcome, entries := range byOutcome {
+		if n := len(entries); n > 0 && spans.Outcome(outcome).Lost() {
 			var cure advice.Advice
 			lost := status.ExplainSpan(entries[n-1])
-			if spans.Fate(fate) == spans.Overlapping {
+			if spans.Outcome(outcome) == spans.Overlapping {
 				cure = c.set("window.overlap", true)
 				lost.Advice = "if spans may overlap or come out of order, write " + cure.String()
 			}
 			f := finding.New(finding.SpansLost, "%d of the last %d %v", n, len(declared), lost).Advising(cure)
-			c.report.Findings = append(c.report.Findings, f.Keyed(fate, n).At(c.plan.Spec, "window.from"))
+			c.report.Findings = append(c.report.Findings, f.Keyed(outcome, n).At(c.plan.Spec, "window.from"))
 		}
 	}
 	if !plan.TAI && 2*inTAI > len(declared) {

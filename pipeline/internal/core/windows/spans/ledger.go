@@ -197,7 +197,7 @@ func (l *Ledger) Take(news News, now, committedThrough int64) []*stream.Span {
 // judge returns the outcome of a record, which follows from the record itself and from the earlier ones of its
 // partition. It also notes the record in the log of that partition. now is the time on the clock. Only the outcome
 // Counted gives a new window.
-func (l *Ledger) judge(d Declared, now int64) Fate {
+func (l *Ledger) judge(d Declared, now int64) Outcome {
 	log := &l.logs[d.Partition]
 	log.largestStamp = max(log.largestStamp, min(d.Stamp, now))
 
