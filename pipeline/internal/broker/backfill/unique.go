@@ -47,7 +47,7 @@ func (j *Job) locateDedup(
 		// Deduplication measures time in aligned blocks of offsets, so it starts at the beginning of a block if the log
 		// still has that.
 		startOffset := max(dedup.Align(history.First[id]), bounds[id].Start)
-		j.partitions[id].dedupSection = checkpoint.FilterSection(dedup, startOffset)
+		j.partitions[id].dedupSection = checkpoint.DedupSection(dedup, startOffset)
 	}
 
 	// A request from the beginning of the logs asks only for what retention has left, so it gets no warning.

@@ -9,8 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/unique"
 )
 
-// This file finds where the deduplication of source.unique starts reading. Package unique calls its state a filter, and
-// so do some names here. It has nothing to do with where.
+// This file finds where the deduplication of source.unique starts reading.
 //
 // A replay rebuilds the open windows by reading their records again, from Checkpoint.Replay on. To find the same
 // duplicates as the first reading, it has to know the rows that were remembered at that offset. So deduplication starts
@@ -33,14 +32,15 @@ func (c *Checkpoint) UniqueStart() unique.Start {
 	return unique.Start{Offset: c.Replay, Time: stream.None}
 }
 
-// FilterSection returns the SectionUnique for deduplication that starts at an offset, and knows nothing of the records
+// DedupSection returns the SectionUnique for deduplication that starts at an offset, and knows nothing of the records
 // before it.
-func FilterSection(rules unique.Rules, offset int64) string {
+func DedupSection(rules unique.Rules, offset int64) string {
 	return unique.Start{Offset: offset, Time: stream.None}.Section(rules.Label)
 }
 
 // HasFilter reports whether the snapshot of a position holds the deduplication state that the position needs.
-// Snapshot.Filter is the label of that state, or 0 if the snapshot has none.
+// Snapshot.Filter is the label of that state, or 0 if the snapshot has none. Both names are released, so they stay,
+// although they have nothing to do with where.
 func (pos *Position) HasFilter() bool {
 	_, label := unique.StartOf(pos.Checkpoint.Sections[SectionUnique])
 	return label != 0 && pos.Snapshot != nil && pos.Snapshot.Filter == label
@@ -149,7 +149,7 @@ func (r Rules) searchDedupStarts(
 				startOffset = 0
 			}
 			// Deduplication advances its time by whole blocks of offsets, so it starts at the beginning of one.
-			c.Sections[SectionUnique] = FilterSection(rules, rules.Align(startOffset))
+			c.Sections[SectionUnique] = DedupSection(rules, rules.Align(startOffset))
 		}
 	}
 	return r.clampDedupStarts(positions, firstOpenTime, bounds, log)

@@ -11,8 +11,7 @@ import (
 )
 
 // This file restores and saves the deduplicators of source.unique, and limits their memory. duplicates.go passes the
-// batches through them, and begins with an example. Package unique has their rules. It calls a deduplicator a Filter,
-// as does package checkpoint, but that has nothing to do with where.
+// batches through them, and begins with an example. Package unique has their rules.
 //
 // A deduplicator remembers the recent rows of one partition. After a restart, the open windows are rebuilt by reading
 // their records again, which is called the replay. It begins at the offset replay_from of the checkpoint, which is the
@@ -23,7 +22,7 @@ import (
 
 // deduplicator finds the duplicates of one partition. All window sizes share it.
 type deduplicator struct {
-	*unique.Filter
+	*unique.Deduplicator
 	// nextOffset is the first offset that it has not seen.
 	nextOffset int64
 	// duplicates are those that it has found and that some size may still have to apply, in ascending order.
@@ -77,8 +76,8 @@ func (w *Worker) restoreDeduplicator(pos *checkpoint.Position) error {
 	earliest := pos.Earliest()
 	start := unique.Start{Offset: pos.First(), Time: earliest.Checkpoint.UniqueStart().Time}
 	dedup := &deduplicator{
-		Filter:     unique.New(rules, start, earliest.Checkpoint.Replay),
-		nextOffset: start.Offset,
+		Deduplicator: unique.New(rules, start, earliest.Checkpoint.Replay),
+		nextOffset:   start.Offset,
 	}
 	fromSnapshot := earliest.HasFilter()
 	if fromSnapshot {
@@ -87,7 +86,7 @@ func (w *Worker) restoreDeduplicator(pos *checkpoint.Position) error {
 		if err != nil {
 			return unreadableSnapshot(pos.Partition)
 		}
-		dedup.Filter = decoded
+		dedup.Deduplicator = decoded
 	}
 
 	for i, p := range inSizes {

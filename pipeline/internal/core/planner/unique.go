@@ -29,7 +29,7 @@ type Unique struct {
 func (u *Unique) Enabled() bool { return u.Within > 0 }
 
 // identityVersion is in the label of every unique. It changes with the hash of identities, and with the
-// encoding of filters.
+// encoding of deduplicators.
 const identityVersion = 1
 
 // compileUnique gives the names of unique their columns. Their order in the spec does not matter.

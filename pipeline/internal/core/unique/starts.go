@@ -2,9 +2,9 @@ package unique
 
 import "sort"
 
-// This file finds where a filter can be rebuilt from.
+// This file finds where a deduplicator can be rebuilt from.
 
-// Start is an offset, and the filter's time before the record there.
+// Start is an offset, and the deduplicator's time before the record there.
 type Start struct {
 	Offset int64
 	Time   int64 // ns; None if it is not known

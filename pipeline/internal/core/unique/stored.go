@@ -6,7 +6,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 )
 
-// This file has the stored forms. Rules.Label says which filter can read them.
+// This file has the stored forms. Rules.Label says which deduplicator can read them.
 
 // Section returns a start as a checkpoint has it.
 func (s Start) Section(label uint32) string {
@@ -27,54 +27,54 @@ func StartOf(section string) (s Start, label uint32) {
 	return s, label
 }
 
-// Encode appends the filter to a snapshot.
-func (f *Filter) Encode(w *state.Writer) {
-	f.sweep()
-	for _, n := range []int64{f.time, f.latest, f.blockEnd, f.starts.exact} {
+// Encode appends the deduplicator to a snapshot.
+func (d *Deduplicator) Encode(w *state.Writer) {
+	d.sweep()
+	for _, n := range []int64{d.time, d.latest, d.blockEnd, d.starts.exact} {
 		w.Int(n)
 	}
-	for _, times := range [][]int64{f.all, f.passed} {
+	for _, times := range [][]int64{d.all, d.passed} {
 		w.Count(len(times))
 		for _, at := range times {
 			w.Int(at)
 		}
 	}
-	w.Count(len(f.starts.marks))
-	for _, m := range f.starts.marks {
+	w.Count(len(d.starts.marks))
+	for _, m := range d.starts.marks {
 		w.Int(m.Offset)
 		w.Int(m.Time)
 		w.Int(m.latest)
 	}
-	w.Count(f.table.used)
-	for _, e := range f.table.slots {
+	w.Count(d.table.used)
+	for _, e := range d.table.slots {
 		if !e.free() {
 			w.Bytes = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(w.Bytes, e.id[0]), e.id[1])
-			w.Int(f.latest - e.at)
+			w.Int(d.latest - e.at)
 		}
 	}
 }
 
 // Decode reads what Encode wrote.
-func Decode(rules Rules, stored []byte) (*Filter, error) {
+func Decode(rules Rules, stored []byte) (*Deduplicator, error) {
 	r := state.NewReader(stored)
-	f := &Filter{Rules: rules, time: r.Int(), latest: r.Int(), blockEnd: r.Int(), starts: starts{exact: r.Int()}}
-	for _, times := range []*[]int64{&f.all, &f.passed} {
+	d := &Deduplicator{Rules: rules, time: r.Int(), latest: r.Int(), blockEnd: r.Int(), starts: starts{exact: r.Int()}}
+	for _, times := range []*[]int64{&d.all, &d.passed} {
 		for range r.Count() {
 			*times = append(*times, r.Int())
 		}
 	}
 	for range r.Count() {
-		f.starts.marks = append(f.starts.marks, mark{Start{r.Int(), r.Int()}, r.Int()})
+		d.starts.marks = append(d.starts.marks, mark{Start{r.Int(), r.Int()}, r.Int()})
 	}
-	f.swept, f.table.kept = f.time, r.Count()
-	f.table.slots = make([]entry, slotsFor(f.table.kept))
-	for range f.table.kept {
+	d.swept, d.table.kept = d.time, r.Count()
+	d.table.slots = make([]entry, slotsFor(d.table.kept))
+	for range d.table.kept {
 		if id := r.Bytes(16); id != nil {
-			f.table.put(entry{ID{binary.LittleEndian.Uint64(id), binary.LittleEndian.Uint64(id[8:])}, f.latest - r.Int()})
+			d.table.put(entry{ID{binary.LittleEndian.Uint64(id), binary.LittleEndian.Uint64(id[8:])}, d.latest - r.Int()})
 		}
 	}
 	if r.Left() > 0 {
 		r.Fail()
 	}
-	return f, r.Err()
+	return d, r.Err()
 }
