@@ -153,7 +153,8 @@ func (m *Membership) produce(c *engine.Commit, box *outbox) *produceOutcomes {
 	for next < total {
 		// The results of a very large window come in pages that share their memory, so a portion ends with its page.
 		portion := min(portionLimit, box.ready(next))
-		if !m.mayProduce(c) { // The coordinator has not confirmed our membership, or the assignment has changed.
+		stillOwner := m.confirmOwnership(c) // This may send a heartbeat, and wait for its answer.
+		if !stillOwner {                    // The coordinator has not confirmed our membership, or the assignment has changed.
 			return &produceOutcomes{err: errUnconfirmed}
 		}
 		outcomes.pending.Add(portion)
@@ -176,7 +177,8 @@ func (m *Membership) produce(c *engine.Commit, box *outbox) *produceOutcomes {
 		if !mayContinue && next < total {
 			// Brokers have asked for a long pause. We abort if the worker can make the commit smaller. Otherwise we wait,
 			// and continue with as many records as cause only a short pause: half the limit, which is doubled below.
-			if m.throttle.worthAborting(total) {
+			shouldAbort := m.throttle.decideAbort(total) // The throttle remembers its decision.
+			if shouldAbort {
 				return &produceOutcomes{err: errTooFast}
 			}
 			m.throttle.await(m.ctx)

@@ -60,9 +60,9 @@ func (l *lease) hold(heartbeat func() bool) bool {
 	return true
 }
 
-// mayProduce reports whether the worker still owns the shards of a commit, as far as it can know. It is asked before
-// each portion of the commit's records, and false aborts the transaction.
-func (m *Membership) mayProduce(c *engine.Commit) bool {
+// confirmOwnership reports whether the worker still owns the shards of a commit, as far as it can know. It is asked
+// before each portion of the commit's records, and false aborts the transaction.
+func (m *Membership) confirmOwnership(c *engine.Commit) bool {
 	confirmed := m.lease.hold(m.heartbeat)
 	if !confirmed {
 		return false

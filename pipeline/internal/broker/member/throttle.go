@@ -110,10 +110,10 @@ func (t *throttle) begin(total int) int {
 	return firstPortion
 }
 
-// worthAborting reports whether to abort a transaction of total records that has caused a long pause, so that the
-// worker can build a smaller commit. That is of no use if the previous transaction was aborted for the same reason and
-// this one is no smaller, because it shows that the records are the results of one window, which cannot be divided.
-func (t *throttle) worthAborting(total int) bool {
+// decideAbort decides and records whether to abort a transaction of total records that has caused a long pause, so that
+// the worker can build a smaller commit. That is of no use if the previous transaction was aborted for the same reason
+// and this one is no smaller, because it shows that the records are the results of one window, which cannot be divided.
+func (t *throttle) decideAbort(total int) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	noSmaller := t.abortedRecords > 0 && total >= t.abortedRecords

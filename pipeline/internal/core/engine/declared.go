@@ -62,7 +62,8 @@ func (size *Size) takeSpans(news spans.News) error {
 	leastCommitted, lastWrittenEnd := size.committedThroughRange()
 	if hasNewLedger {
 		for _, s := range size.shards {
-			if !s.gate.adoptLedger(oldLedger) {
+			ledgersAgree := s.gate.adoptLedger(oldLedger) // This also sets closed-through back.
+			if !ledgersAgree {
 				return ErrLookBack
 			}
 		}
