@@ -24,16 +24,23 @@ type starts struct {
 	thinned int // how many marks were left the last time
 }
 
-// slack is how many times the age of a mark is larger than its distance from the next, at least.
+// slack limits the extra reading that thinning causes. A mark is dropped only if the distance between its neighbours is
+// at most 1/slack of their age, both measured in offsets.
 const slack = 16
 
+// add appends a mark, and thins out the older ones whenever their number has about doubled. The first and the last mark
+// are always kept.
 func (s *starts) add(m mark) {
-	if s.marks = append(s.marks, m); len(s.marks) < 2*s.thinned+slack {
+	s.marks = append(s.marks, m)
+	if len(s.marks) < 2*s.thinned+slack {
 		return
 	}
 	kept := s.marks[:1]
 	for i := 1; i < len(s.marks)-1; i++ {
-		if next := s.marks[i+1].Offset; slack*(next-kept[len(kept)-1].Offset) > m.Offset-next {
+		next := s.marks[i+1].Offset
+		distanceIfDropped := next - kept[len(kept)-1].Offset
+		age := m.Offset - next
+		if slack*distanceIfDropped > age {
 			kept = append(kept, s.marks[i])
 		}
 	}
@@ -41,7 +48,8 @@ func (s *starts) add(m mark) {
 	s.thinned = len(s.marks)
 }
 
-// find returns the last mark before which all rows are forgotten at an offset.
+// find returns where to start reading in order to get the right verdicts from offset on. That is the last mark whose
+// earlier rows have all been forgotten by that offset. It returns false if the marks do not reach back far enough.
 func (s *starts) find(offset int64, r Rules) (Start, bool) {
 	n := sort.Search(len(s.marks), func(i int) bool { return s.marks[i].Offset > offset })
 	if n == 0 || offset < s.exact {

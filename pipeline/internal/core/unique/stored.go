@@ -8,7 +8,7 @@ import (
 
 // This file has the stored forms. Rules.Label says which deduplicator can read them.
 
-// Section returns a start as a checkpoint has it.
+// Section encodes a start for a checkpoint, together with the Rules.Label under which it is valid.
 func (s Start) Section(label uint32) string {
 	var w state.Writer
 	w.Uint(uint64(label))
@@ -21,7 +21,9 @@ func (s Start) Section(label uint32) string {
 func StartOf(section string) (s Start, label uint32) {
 	r := state.NewReader([]byte(section))
 	label = uint32(r.Uint())
-	if s = (Start{r.Int(), r.Int()}); r.Err() != nil {
+	s.Offset = r.Int()
+	s.Time = r.Int()
+	if r.Err() != nil {
 		return s, 0
 	}
 	return s, label
@@ -48,7 +50,8 @@ func (d *Deduplicator) Encode(w *state.Writer) {
 	w.Count(d.table.used)
 	for _, e := range d.table.slots {
 		if !e.free() {
-			w.Bytes = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(w.Bytes, e.id[0]), e.id[1])
+			w.Bytes = binary.LittleEndian.AppendUint64(w.Bytes, e.id[0])
+			w.Bytes = binary.LittleEndian.AppendUint64(w.Bytes, e.id[1])
 			w.Int(d.latest - e.at)
 		}
 	}
@@ -57,20 +60,32 @@ func (d *Deduplicator) Encode(w *state.Writer) {
 // Decode reads what Encode wrote.
 func Decode(rules Rules, stored []byte) (*Deduplicator, error) {
 	r := state.NewReader(stored)
-	d := &Deduplicator{Rules: rules, time: r.Int(), latest: r.Int(), blockEnd: r.Int(), starts: starts{exact: r.Int()}}
+	d := &Deduplicator{Rules: rules}
+	d.time = r.Int()
+	d.latest = r.Int()
+	d.blockEnd = r.Int()
+	d.starts.exact = r.Int()
 	for _, times := range []*[]int64{&d.all, &d.passed} {
 		for range r.Count() {
 			*times = append(*times, r.Int())
 		}
 	}
 	for range r.Count() {
-		d.starts.marks = append(d.starts.marks, mark{Start{r.Int(), r.Int()}, r.Int()})
+		var m mark
+		m.Offset = r.Int()
+		m.Time = r.Int()
+		m.latest = r.Int()
+		d.starts.marks = append(d.starts.marks, m)
 	}
-	d.swept, d.table.kept = d.time, r.Count()
+	d.swept = d.time
+	d.table.kept = r.Count()
 	d.table.slots = make([]entry, slotsFor(d.table.kept))
 	for range d.table.kept {
-		if id := r.Bytes(16); id != nil {
-			d.table.put(entry{ID{binary.LittleEndian.Uint64(id), binary.LittleEndian.Uint64(id[8:])}, d.latest - r.Int()})
+		raw := r.Bytes(16)
+		if raw != nil {
+			id := ID{binary.LittleEndian.Uint64(raw), binary.LittleEndian.Uint64(raw[8:])}
+			age := r.Int()
+			d.table.put(entry{id: id, at: d.latest - age})
 		}
 	}
 	if r.Left() > 0 {

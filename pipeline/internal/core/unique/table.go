@@ -18,14 +18,15 @@ type entry struct {
 type table struct {
 	slots []entry
 	used  int
-	kept  int // by the last sweep
+	kept  int // how many entries the last sweep has kept
 
 	loaded uint64 // what prefetch has read, so that the compiler keeps it
 }
 
 const leastSlots = 16
 
-// slotsFor is as many as 64 bytes for each entry allow. Fewer would be swept more often.
+// slotsFor returns the size of the table for a number of entries. It uses most of a budget of 64 bytes per entry,
+// because a smaller table would have to be swept more often.
 func slotsFor(entries int) int { return max(12*entries/5, leastSlots) }
 
 func (e *entry) free() bool { return e.id[1] == 0 }
@@ -52,7 +53,8 @@ func (t *table) prefetch(ids []ID) {
 	if t.used == 0 {
 		return
 	}
-	last, sum := len(t.slots)-1, uint64(0)
+	last := len(t.slots) - 1
+	var sum uint64
 	for _, id := range ids {
 		i := t.home(id)
 		sum += t.slots[i].id[1] + t.slots[min(i+2, last)].id[1] + t.slots[min(i+5, last)].id[1]
@@ -60,10 +62,15 @@ func (t *table) prefetch(ids []ID) {
 	t.loaded = sum
 }
 
-// has reports whether there is an entry of an id with a time from first to within after at.
+// has reports whether there is an entry for id with a time in [first, at+within].
 func (t *table) has(id ID, first, at, within int64) bool {
 	for i := t.home(id); t.used > 0 && !t.slots[i].free(); i = t.next(i) {
-		if e := &t.slots[i]; e.id == id && e.at >= first && (e.at <= at || uint64(e.at-at) <= uint64(within)) {
+		e := &t.slots[i]
+		if e.id != id || e.at < first {
+			continue
+		}
+		// The distance is compared as an unsigned number, because at+within could overflow.
+		if e.at <= at || uint64(e.at-at) <= uint64(within) {
 			return true
 		}
 	}
@@ -75,13 +82,15 @@ func (t *table) has(id ID, first, at, within int64) bool {
 // comes all the time takes a few entries.
 func (t *table) add(id ID, at, within int64) {
 	var before, after *entry // the nearest on each side, in the period
-	i, n := t.home(id), 0
+	inPeriod := 0            // how many entries the id has in the period
+	i := t.home(id)
 	for ; !t.slots[i].free(); i = t.next(i) {
 		e := &t.slots[i]
 		if e.id != id || period(e.at, within) != period(at, within) {
 			continue
 		}
-		if n++; e.at == at {
+		inPeriod++
+		if e.at == at {
 			return
 		}
 		if e.at < at && (before == nil || e.at > before.at) {
@@ -91,15 +100,17 @@ func (t *table) add(id ID, at, within int64) {
 		}
 	}
 	switch {
-	case n < 2:
-		t.slots[i], t.used = entry{id, at}, t.used+1
-	case after == nil:
+	case inPeriod < 2:
+		t.slots[i] = entry{id, at}
+		t.used++
+	case after == nil: // The row is the latest of its period.
 		before.at = at
-	case before == nil:
+	case before == nil: // The row is the earliest of its period.
 		after.at = at
 	}
 }
 
+// period returns the number of the period that contains at. Adding 2^63 keeps negative times in order.
 func period(at, length int64) uint64 { return (uint64(at) + 1<<63) / uint64(length) }
 
 // sweep drops the entries before a time. It keeps its memory if that has about the right size.
@@ -109,11 +120,17 @@ func (t *table) sweep(oldest int64) {
 		e := &t.slots[i]
 		t.kept += oneIf(!e.free()) & oneIf(e.at >= oldest) // a branch would be mispredicted half the time
 	}
-	old, first := t.slots, 0
-	if want := slotsFor(t.kept); 20*len(old) < 17*want || 10*len(old) > 11*want {
+	old := t.slots
+	want := slotsFor(t.kept)
+	tooSmall := 20*len(old) < 17*want // below 85%
+	tooLarge := 10*len(old) > 11*want // above 110%
+	if tooSmall || tooLarge {
 		t.slots = make([]entry, want)
 	}
-	for first < len(old) && !old[first].free() { // from a free slot on, each entry moves to a slot that was visited
+	// Moving begins at a free slot. Each entry then lands in a slot that has already been visited, so the table can be
+	// rebuilt in place.
+	first := 0
+	for first < len(old) && !old[first].free() {
 		first++
 	}
 	t.used = 0
@@ -128,7 +145,7 @@ func oneIf(b bool) int {
 	return 0
 }
 
-// move takes the entries from a time on out of some slots, which may be the table's own, and puts them in again.
+// move empties slots, which may be the table's own, and inserts those entries again whose time is at least oldest.
 func (t *table) move(slots []entry, oldest int64) {
 	var kept [64]entry
 	for some := range slices.Chunk(slots, len(kept)) {
@@ -149,5 +166,6 @@ func (t *table) put(e entry) {
 	for !t.slots[i].free() {
 		i = t.next(i)
 	}
-	t.slots[i], t.used = e, t.used+1
+	t.slots[i] = e
+	t.used++
 }

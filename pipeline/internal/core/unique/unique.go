@@ -35,9 +35,9 @@ import (
 
 // Rules are the settings of a deduplicator. They are zero for a source without one.
 type Rules struct {
-	Within int64  // ns
-	Block  int64  // offsets
-	Label  uint32 // of all that decides what an identity means; stored state is used only under the same one
+	Within int64  // how far apart in event time a row and its duplicate may be, in ns
+	Block  int64  // the number of offsets in a block
+	Label  uint32 // stands for all that defines an identity; stored state is used only under the same label
 }
 
 // Block is the Rules.Block of all but simulations. A larger one outvotes longer runs of a wrong clock, but
@@ -73,19 +73,24 @@ type Deduplicator struct {
 	table  table
 	starts starts
 
-	time   int64 // None until a block is complete
-	latest int64 // the largest event time that was ever remembered; None
-	swept  int64 // time when forgotten rows were last dropped
+	time   int64 // the current event time in ns, or None until a block is complete
+	latest int64 // the largest event time that was ever remembered, or None
+	swept  int64 // the value of time when forgotten rows were last dropped
 
-	blockEnd    int64
+	blockEnd    int64   // the first offset after the current block
 	all, passed []int64 // event times of the block's records, and of those that where passes
 }
 
 // New returns a deduplicator that reads from a start on. Its verdicts are right from the offset exact on.
 func New(r Rules, from Start, exact int64) *Deduplicator {
-	d := &Deduplicator{Rules: r, time: from.Time, latest: stream.None, swept: from.Time, blockEnd: r.Align(from.Offset) + r.Block}
-	d.starts = starts{exact: exact, marks: []mark{{from, stream.None}}}
-	return d
+	return &Deduplicator{
+		Rules:    r,
+		starts:   starts{exact: exact, marks: []mark{{Start: from, latest: stream.None}}},
+		time:     from.Time,
+		latest:   stream.None,
+		swept:    from.Time,
+		blockEnd: r.Align(from.Offset) + r.Block,
+	}
 }
 
 // Align returns the beginning of an offset's block.
@@ -101,24 +106,33 @@ func (d *Deduplicator) Advance(offset int64) {
 	}
 }
 
-// Note takes the event time of the next record, with an identity or without.
+// Note records the event time of the next record for the median of its block, whether or not the record has an
+// identity. passes says whether it passes where.
 func (d *Deduplicator) Note(at int64, passes bool) {
-	if d.all = append(d.all, at); passes {
+	d.all = append(d.all, at)
+	if passes {
 		d.passed = append(d.passed, at)
 	}
 }
 
-// endBlock moves the deduplicator's time on. The records that where passes decide, so where can keep out a majority
-// of wrong clocks. If they are few, all do: one of them alone might be wrong, and time has to pass without any.
+// endBlock raises the deduplicator's time to the median of the block that has ended, and begins the block at the offset
+// next. The median is taken over the records that pass where, so that where can exclude wrong clocks even if they are
+// the majority. If few records pass, all records count: otherwise a single wrong clock could decide, and time would
+// stand still while none pass.
 func (d *Deduplicator) endBlock(next int64) {
 	times := d.passed
-	if 8*int64(len(times)) < d.Block {
+	tooFewPassed := 8*int64(len(times)) < d.Block
+	if tooFewPassed {
 		times = d.all
 	}
-	if slices.Sort(times); len(times) > 0 {
-		d.time = max(d.time, times[(len(times)-1)/2])
+	slices.Sort(times)
+	if len(times) > 0 {
+		median := times[(len(times)-1)/2]
+		d.time = max(d.time, median)
 	}
-	d.all, d.passed, d.blockEnd = d.all[:0], d.passed[:0], next+d.Block
+	d.all = d.all[:0]
+	d.passed = d.passed[:0]
+	d.blockEnd = next + d.Block
 	d.starts.add(mark{Start{next, d.time}, d.latest})
 	if d.Before(d.time) > d.swept { // so memory also shrinks when the rate falls
 		d.sweep()
@@ -130,7 +144,8 @@ func (d *Deduplicator) Expect(ids []ID) { d.table.prefetch(ids) }
 
 // Check returns the verdict on a row.
 func (d *Deduplicator) Check(id ID, at int64) Verdict {
-	switch oldest := d.Before(d.time); {
+	oldest := d.Before(d.time) // Rows before this time are forgotten.
+	switch {
 	case at < oldest:
 		return Unchecked
 	case d.table.has(id, max(oldest, d.Before(at)), at, d.Within):
@@ -166,7 +181,8 @@ func (d *Deduplicator) Held() int64 { return int64(d.table.kept) }
 // StartFor returns where a deduplicator has to start whose verdicts are to be right from an offset on. known is a
 // start for an earlier offset, and is returned if this deduplicator has no later one.
 func (d *Deduplicator) StartFor(offset int64, known Start) Start {
-	if s, ok := d.starts.find(offset, d.Rules); ok && s.Offset > known.Offset {
+	s, ok := d.starts.find(offset, d.Rules)
+	if ok && s.Offset > known.Offset {
 		return s
 	}
 	return known
