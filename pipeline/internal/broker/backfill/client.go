@@ -27,12 +27,8 @@ type Client struct {
 	inner  engine.Client // the membership, or the standaloneClient of a revision run
 	report *Report       // the caller's, which can outlast this Client
 
-	// inSink has the results of the job's windows that the sinks had at the start. A result is removed once it has been
-	// computed and its commit has succeeded. So those that are left at the end have no counterpart in this run.
-	inSink map[resultID]provenance
-	// excuses has the results in inSink that may be right even if this run does not yield them (leftovers.go). It is
-	// empty unless the mode is Overwrite.
-	excuses map[resultID]excuse
+	// sinkContents is what the sinks had at the start. Its inSink has the results that this run has not computed yet.
+	sinkContents
 	// versions has the last version of each result in the updates topics.
 	versions *versions
 
@@ -47,9 +43,9 @@ type Client struct {
 	// These describe the commit that is under way. Their memory is used again for the next one.
 	forSinks   []stream.Result // the results that go to the sinks
 	forUpdates []stream.Result // the results that go to the updates topics
-	// hasTooFewRecords has an entry for each of the commit's Results. It is true if the result is not written because a
-	// lower count shows that the source has lost records (counts.go).
-	hasTooFewRecords []bool
+	// wouldHarm has an entry for each of the commit's Results. It is true if the result is not written because a lower
+	// count shows that the source has lost records (counts.go), or other results have its records (conflicts.go).
+	wouldHarm []bool
 
 	// These add up the commits that have succeeded, for the report and the warnings (report.go).
 	computedResults           int64           // the requested results, whether they were written or in the sink already
@@ -59,6 +55,7 @@ type Client struct {
 	withheld                  doubtfulResults // results that may lack earlier samples of a counter, and were left out
 	guessed                   doubtfulResults // results that may lack such samples, and were written all the same
 	windowsWithTooFew         engine.Gap      // the times from the first window with too few records to the last one
+	windowsInConflict         engine.Gap      // the same for the windows whose records may be in other results
 	firstBadReason            string          // why the first bad record cannot be used
 
 	// In a revision run, these say how many groups each window had at the start, by resultID.closesMillis.
@@ -69,7 +66,7 @@ type Client struct {
 // taken over the transactional id, so that no earlier run can still add results. The Client adds what it commits to
 // report.
 func (j *Job) Client(ctx context.Context, membership engine.Client, report *Report) (*Client, error) {
-	inSink, excuses, err := j.readSinks(ctx)
+	contents, err := j.readSinks(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -82,8 +79,7 @@ func (j *Job) Client(ctx context.Context, membership engine.Client, report *Repo
 		job:             j,
 		inner:           membership,
 		report:          report,
-		inSink:          inSink,
-		excuses:         excuses,
+		sinkContents:    contents,
 		versions:        versions,
 		doneByPartition: map[stream.Partition]int64{},
 		totalOffsets:    j.offsetsToRead(),
@@ -203,14 +199,14 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 		c.hasRevised = true
 	}
 	for i := range commit.Results {
-		c.accountFor(&commit.Results[i], c.hasTooFewRecords[i])
+		c.accountFor(&commit.Results[i], c.wouldHarm[i])
 	}
 	return true, err
 }
 
 // chooseResults sets c.forSinks and c.forUpdates to the results of a commit that these topics need.
 func (c *Client) chooseResults(commit *engine.Commit) {
-	c.checkCounts(commit) // This sets c.hasTooFewRecords, which mayWrite reads.
+	c.findHarmful(commit) // This sets c.wouldHarm, which mayWrite reads.
 	c.forSinks = c.forSinks[:0]
 	for i := range commit.Results {
 		r := &commit.Results[i]
@@ -221,12 +217,12 @@ func (c *Client) chooseResults(commit *engine.Commit) {
 	c.chooseRevisions(commit) // This sets c.forUpdates.
 }
 
-// mayWrite reports whether the i-th result of a commit may go to any topic: it was asked for, and its count shows no
-// loss of records. The engine also computes results that were not asked for, namely the lead-in, which gives counters
+// mayWrite reports whether the i-th result of a commit may go to any topic: it was asked for, and it makes no existing
+// result worse. The engine also computes results that were not asked for, namely the lead-in, which gives counters
 // their samples from before the range (carry.go), and sessions near the range (sessions.go).
 func (c *Client) mayWrite(commit *engine.Commit, i int) bool {
 	r := &commit.Results[i]
-	return !c.job.isLeadIn(r) && c.job.isRequested(r) && !c.hasTooFewRecords[i]
+	return !c.job.isLeadIn(r) && c.job.isRequested(r) && !c.wouldHarm[i]
 }
 
 // writesToSink reports whether the sink needs a result, and the result is not withheld because it may lack earlier
@@ -245,7 +241,7 @@ func (c *Client) sinkNeeds(r *stream.Result, existing provenance, isInSink bool)
 	case Overwrite:
 		// A version that a backfill of this spec has computed from at least the same records is current. Leaving it
 		// alone lets an interrupted backfill be repeated without writing anything twice.
-		return !isInSink || !existing.covers(c.job.provenanceFor(r))
+		return !isInSink || !c.job.isCoveredBy(r, existing)
 	default:
 		return !isInSink
 	}

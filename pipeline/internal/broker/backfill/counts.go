@@ -30,33 +30,45 @@ import (
 // An updates topic is the companion of a sink that gets every version of a result. A shard is the set of partitions
 // that are aggregated together. The scan is the first reading of the source. Times are nanoseconds since the epoch.
 
-// checkCounts sets c.hasTooFewRecords, which says for each result of a commit whether the rules above keep it from
-// being written. The modes that have no rule replace no result in the sink.
-func (c *Client) checkCounts(commit *engine.Commit) {
-	c.hasTooFewRecords = append(c.hasTooFewRecords[:0], make([]bool, len(commit.Results))...)
+// findHarmful sets c.wouldHarm, which says for each result of a commit whether the rules above keep it from being
+// written. A backfill with --only-missing replaces nothing, but it must not count records twice (conflicts.go).
+func (c *Client) findHarmful(commit *engine.Commit) {
+	c.wouldHarm = append(c.wouldHarm[:0], make([]bool, len(commit.Results))...)
 	switch c.job.request.Mode {
 	case Overwrite:
 		for i := range commit.Results {
 			r := &commit.Results[i]
-			c.hasTooFewRecords[i] = c.job.isInFirstWindow(r) && c.hasFewerRecords(r)
+			c.wouldHarm[i] = c.job.isInFirstWindow(r) && c.hasFewerRecords(r)
 		}
-	case revising:
+	case revising, OnlyMissing:
 		for first := 0; first < len(commit.Results); {
 			window := leadingWindow(commit.Results[first:])
-			lost := c.hasLostRecords(window)
+			harmful := c.isHarmfulWindow(window)
 			for i := range window {
-				c.hasTooFewRecords[first+i] = lost
+				c.wouldHarm[first+i] = harmful
 			}
 			first += len(window)
 		}
 	}
 }
 
-// leadingWindow returns the results at the beginning of a list that belong to the same window and topic as the first.
+// isHarmfulWindow reports whether a revision run, or a backfill with --only-missing, leaves a whole window alone.
+func (c *Client) isHarmfulWindow(window []stream.Result) bool {
+	if c.job.request.Mode == revising {
+		return c.hasLostRecords(window)
+	}
+	return c.conflicts.hasConflict(c.job, window)
+}
+
+// leadingWindow returns the results at the beginning of a list that have the same window, topic and shard as the first.
 // A commit has all results of a window next to each other. The list must not be empty.
 func leadingWindow(results []stream.Result) []stream.Result {
+	first := &results[0]
+	isInWindow := func(r *stream.Result) bool {
+		return r.End == first.End && r.Sink == first.Sink && r.Shard == first.Shard
+	}
 	n := 1
-	for n < len(results) && results[n].End == results[0].End && results[n].Sink == results[0].Sink {
+	for n < len(results) && isInWindow(&results[n]) {
 		n++
 	}
 	return results[:n]

@@ -1,6 +1,9 @@
 package backfill
 
 import (
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -37,6 +40,19 @@ type leftOut struct {
 	// emptiedTopics names the topics, in the shards that have lost windows, with a partition that has lost all its
 	// records. How recent these records were can only be guessed, so the messages say how to overrule the guess.
 	emptiedTopics []string
+	// recreatedTopics names the topics, in the shards that have lost windows, that seem to be recreated or mirrored.
+	recreatedTopics []string
+}
+
+// explainRecreated returns the end of a message about windows that are left out, or "" without recreated topics.
+func (l *leftOut) explainRecreated() string {
+	if l.recreatedTopics == nil {
+		return ""
+	}
+	names := words.List(slices.Compact(slices.Sorted(slices.Values(l.recreatedTopics))), 8)
+	return ". The pipeline has results from before the first records of " + names +
+		", so aggrun assumes that the source was recreated or mirrored. " +
+		"If it has lost no record, run the backfill again with --complete-from earliest"
 }
 
 // rangeOfShard returns the requested windows that one shard can compute, and notes what it has left out. The windows
@@ -74,7 +90,12 @@ func (j *Job) reportLeftOut(left leftOut, shardCount int) error {
 	isGuess := left.emptiedTopics != nil
 	switch {
 	case left.compaction != nil:
-		j.Log.Warn(left.compaction.Cause()+", so the first windows are left out. "+left.compaction.Cure(),
+		j.Log.Warn(left.compaction.Cause()+", so the first windows are left out. "+left.compaction.Cure()+
+			left.explainRecreated(),
+			"complete_from", cluster.Moment(left.completeFrom))
+	case left.recreatedTopics != nil:
+		j.Log.Warn("the first windows may lack records, and are left out"+
+			left.explainRecreated()+checkpoint.ExplainEmptied(left.emptiedTopics),
 			"complete_from", cluster.Moment(left.completeFrom))
 	case hasLostWindows && (!asksForWholeLog || isGuess):
 		j.Log.Warn("retention has removed records of the first windows: these are left out"+
@@ -96,6 +117,10 @@ func (j *Job) noCompleteWindowError(left leftOut) error {
 		return noWindowf("%s, so no window between --from and --to is known to be complete: "+
 			"windows can be computed from %s. %s",
 			left.compaction.Cause(), completeFrom, left.compaction.Cure())
+	}
+	if left.recreatedTopics != nil {
+		return noWindowf("all windows between --from and --to may lack records: windows can be computed from %s%s",
+			completeFrom, left.explainRecreated())
 	}
 	if planner.Open(j.Plan).Carries {
 		// Such a plan hands the last sample of each series from window to window, so it needs earlier records too.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -62,6 +63,10 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 	if err != nil {
 		return nil, err
 	}
+	j.rules.RecreatedEarlier, err = j.findRecreated(ctx, bounds, logs)
+	if err != nil {
+		return nil, err
+	}
 
 	toScan := cluster.Ranges{}
 	left := leftOut{requested: requested, completeFrom: stream.None, earliestEnd: requested.endTime}
@@ -75,6 +80,27 @@ func (j *Job) locate(ctx context.Context) (cluster.Ranges, error) {
 	}
 	err = j.limitLateness(toScan, requested.endTime, logs.Logs)
 	return toScan, err
+}
+
+// findRecreated returns the source topics that begin at offset 0, but later than the results in the live sinks, each
+// with the event time at which it begins. They were probably recreated or mirrored, so their first window is cut.
+//
+// A backfill with --sink does not read the live sinks. A revision run has other evidence: the checkpoints say which
+// windows were written from the present topics.
+func (j *Job) findRecreated(
+	ctx context.Context, bounds map[stream.Partition]checkpoint.Bounds, logs checkpoint.Log,
+) (map[string]int64, error) {
+	if j.request.Mode == Elsewhere || j.request.Mode == revising {
+		return nil, nil
+	}
+	sizes := []*planner.Plan{j.Plan}
+	for _, other := range j.Known.Writers { // Writers has a plan for each window size of each loaded pipeline.
+		isOfPipeline := other.Spec.Identity() == j.Plan.Spec.Identity()
+		if isOfPipeline && other.Spec.Window.Length() != j.Plan.Spec.Window.Length() {
+			sizes = append(sizes, other)
+		}
+	}
+	return preflight.FindRecreated(ctx, j.Cluster, sizes, bounds, logs)
 }
 
 // partitionsByShard groups the partitions in bounds by the name of their shard. If the job is limited to one shard,
@@ -118,6 +144,9 @@ func (j *Job) locateShard(
 			// The message about a log that has lost all its records advises --complete-from, unless that was given.
 			if bounds[id].Emptied() && j.Known.CompleteFrom == nil {
 				left.emptiedTopics = append(left.emptiedTopics, id.Topic)
+			}
+			if j.rules.RecreatedEarlier[id.Topic] != 0 {
+				left.recreatedTopics = append(left.recreatedTopics, id.Topic)
 			}
 			// CompactionCut is nil unless compaction of this log explains the loss.
 			left.compaction = left.compaction.Join(plan.CompactionCut(id, bounds[id], neededFromTime, history.IncompleteThrough))

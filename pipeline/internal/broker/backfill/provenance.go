@@ -68,6 +68,18 @@ func (p provenance) covers(other provenance) bool {
 	return p.specVersion == other.specVersion && p.changes == other.changes && p.count >= other.count
 }
 
+// isCoveredBy reports whether an existing version has everything that a newly computed result has.
+//
+// With counters, a version with more records usually has other values, and so other changes. It is still the better
+// one, unless source records were replaced, since only that can rightly lower a count under the same spec.
+func (j *Job) isCoveredBy(r *stream.Result, existing provenance) bool {
+	hasMoreRecords := existing.specVersion == j.specVersion && existing.count > r.Count
+	if hasMoreRecords && j.replacedRecordsIn(r) == 0 {
+		return true
+	}
+	return existing.covers(j.provenanceFor(r))
+}
+
 // Mark implements member.Backfill. It returns the header with the provenance of a result that is about to be written.
 func (j *Job) Mark(r *stream.Result) kgo.RecordHeader {
 	p := j.provenanceFor(r)

@@ -19,10 +19,11 @@ import (
 // readings of the source. The mode Elsewhere is a backfill with --sink, which does not write to the live sink.
 
 // accountFor notes what became of one result of a commit that has succeeded, whether it was written or left out.
-// hasTooFewRecords says that it was left out because a lower count shows that the source has lost records.
+// wouldHarm says that it was left out because a lower count shows that the source has lost records. Under --only-missing,
+// it says that the sink may have the records of its window in other results.
 //
 // It also removes the result from c.inSink, where only the results remain that this run has not computed.
-func (c *Client) accountFor(r *stream.Result, hasTooFewRecords bool) {
+func (c *Client) accountFor(r *stream.Result, wouldHarm bool) {
 	if c.job.isLeadIn(r) {
 		return
 	}
@@ -41,7 +42,12 @@ func (c *Client) accountFor(r *stream.Result, hasTooFewRecords bool) {
 	// there, and writesToSink also requires that it is not withheld.
 	existing, isInSink := c.inSink[id]
 	switch {
-	case hasTooFewRecords:
+	case wouldHarm && c.job.request.Mode == OnlyMissing:
+		if !isInSink {
+			c.windowsInConflict = c.windowsInConflict.With(engine.Gap{From: r.Start, To: r.End})
+			c.computedResults-- // Otherwise the report would take the result as present in the sink.
+		}
+	case wouldHarm:
 		c.windowsWithTooFew = c.windowsWithTooFew.With(engine.Gap{From: r.Start, To: r.End})
 	case c.sinkNeeds(r, existing, isInSink) && c.job.withholds(r, isInSink):
 		c.withheld.add(r)
@@ -56,10 +62,10 @@ func (c *Client) accountFor(r *stream.Result, hasTooFewRecords bool) {
 		}
 	case c.writesToSink(r):
 		c.report.Replaced++
-		if r.Count < existing.count {
+		if r.Count < existing.count || c.hasFewerRecords(r) { // A revision can have more records than the sink's version.
 			c.report.Fewer++
 		}
-	case c.job.request.Mode == Elsewhere && !existing.covers(c.job.provenanceFor(r)):
+	case c.job.request.Mode == Elsewhere && !c.job.isCoveredBy(r, existing):
 		// An earlier backfill wrote this result before some of its records came, and this mode replaces nothing.
 		c.outdatedResults++
 	}
@@ -121,6 +127,7 @@ func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
 	}
 	c.warnOfDoubts()
 	c.warnOfFewer()
+	c.warnOfConflicts()
 	j.warnOfMissedDuplicates(w)
 	if c.skippedIncompleteSessions {
 		j.Log.Warn("retention may have removed the first records of some sessions: these are left out")

@@ -60,24 +60,46 @@ func (j *Job) checkElsewhere(ctx context.Context) error {
 	})
 }
 
+// sinkContents is what a run knows about the results that the sinks had at its start.
+type sinkContents struct {
+	// inSink has the results of the job's windows that the sinks had at the start. A result is removed once it has been
+	// computed and its commit has succeeded. So those that are left at the end have no counterpart in this run.
+	inSink map[resultID]provenance
+	// excuses has the results in inSink that may be right even if this run does not yield them (leftovers.go). It is
+	// empty unless the mode is Overwrite.
+	excuses map[resultID]excuse
+	// conflicts shows which windows have results with other groups or sizes. It is empty unless the mode is OnlyMissing.
+	conflicts conflicts
+}
+
+// precedingOffsets is how many offsets are read before the job's windows in order to find a conflict. The timestamp of a
+// result is the middle of its window, so an earlier and longer window can reach into the range from before it.
+const precedingOffsets = 100
+
 // readSinks returns the results that the sinks have of the job's windows, each with the provenance of its last record.
-// In the mode Elsewhere, it fails unless a backfill of this very spec has written all of them. In the mode
-// Overwrite, excuses has those that may be right even if the job does not yield them (leftovers.go).
-func (j *Job) readSinks(ctx context.Context) (inSink map[resultID]provenance, excuses map[resultID]excuse, err error) {
+// In the mode Elsewhere, it fails unless a backfill of this very spec has written all of them.
+func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
+	contents := sinkContents{inSink: map[resultID]provenance{}, excuses: map[resultID]excuse{}, conflicts: newConflicts()}
+	avoidsConflicts := j.avoidsConflicts()
+	offsetsBefore := int64(0)
+	if avoidsConflicts {
+		offsetsBefore = precedingOffsets
+	}
 	windowsBySink := j.windowsBySink()
-	toRead, err := j.offsetsOfResults(ctx, windowsBySink)
+	toRead, err := j.offsetsOfResults(ctx, windowsBySink, offsetsBefore)
 	if err != nil {
-		return nil, nil, err
+		return contents, err
 	}
 
 	// The judge returns the end of a record's window if the record counts as a result of this plan, and otherwise None,
 	// which is in no range. It also recognizes the same results from another writer, but has to decode them for that.
 	judge := preflight.NewJudge(j.Plan, j.Cluster, j.Schemas, j.Known, j.Topics)
-	inSink = map[resultID]provenance{}
-	excuses = map[resultID]excuse{}
 	err = j.readRanges(ctx, stepSink, toRead, func(r *kgo.Record) error {
 		windows := windowsBySink[r.Topic]
 		writer := cluster.WriterOf(r)
+		if avoidsConflicts {
+			contents.conflicts.noteRecord(j, r, windows)
+		}
 
 		// Tombstones, and records whose headers name another window, are skipped without decoding.
 		headerEnd, hasHeaderEnd := records.WindowEnd(r, writer)
@@ -102,15 +124,16 @@ func (j *Job) readSinks(ctx context.Context) (inSink map[resultID]provenance, ex
 		}
 		_, sizeSeconds := cluster.WindowOf(r)
 		id := j.idOf(stream.NewResultID(r.Topic, string(r.Key), windowEnd, sizeSeconds))
-		inSink[id] = existing
+		contents.inSink[id] = existing
 		if j.request.Mode == Overwrite {
 			if reason := j.excuseFor(r, windowEnd); reason != noExcuse {
-				excuses[id] = reason
+				contents.excuses[id] = reason
 			}
 		}
 		return nil
 	})
-	return inSink, excuses, err
+	contents.conflicts.mergeOtherSizes()
+	return contents, err
 }
 
 // windowsBySink returns, for each sink, a range that covers the windows of all source partitions that feed it. A sink
@@ -144,7 +167,10 @@ func (j *Job) windowsBySink() map[string]*windowRange {
 //
 // No result has a timestamp before its window, so each range begins at the first timestamp from startTime on. It goes
 // to the last stable offset, because an earlier backfill may have written a result at any time since.
-func (j *Job) offsetsOfResults(ctx context.Context, windowsByTopic map[string]*windowRange) (cluster.Ranges, error) {
+// offsetsBefore makes each range begin that much earlier.
+func (j *Job) offsetsOfResults(
+	ctx context.Context, windowsByTopic map[string]*windowRange, offsetsBefore int64,
+) (cluster.Ranges, error) {
 	topics := slices.Sorted(maps.Keys(windowsByTopic))
 	bounds, err := j.Cluster.StableBounds(ctx, topics, cluster.SinkLimit, j.Log)
 	if err != nil {
@@ -162,7 +188,7 @@ func (j *Job) offsetsOfResults(ctx context.Context, windowsByTopic map[string]*w
 
 	ranges := cluster.Ranges{}
 	for id, first := range found {
-		firstOffset := max(first.Offset, bounds[id].Start)
+		firstOffset := max(first.Offset-offsetsBefore, bounds[id].Start)
 		endOffset := bounds[id].End.Stable
 		if firstOffset < endOffset {
 			ranges[id] = checkpoint.Range{From: firstOffset, To: endOffset}

@@ -76,7 +76,7 @@ func (j *Job) readVersions(ctx context.Context) (*versions, error) {
 func (v *versions) catchUp(ctx context.Context, step string) error {
 	// Each range goes from the first offset that can hold a result of the windows to the last stable offset, after the
 	// open transactions have ended.
-	toRead, err := v.job.offsetsOfResults(ctx, v.windowsByTopic)
+	toRead, err := v.job.offsetsOfResults(ctx, v.windowsByTopic, 0)
 	if err != nil {
 		return err
 	}
@@ -178,5 +178,5 @@ func (c *Client) updatesTopicNeeds(r *stream.Result, digest uint64) bool {
 	}
 	// A revision of the same spec with at least as many records stays. If it has more, its run has scanned the source
 	// later than this one.
-	return !last.covers(c.job.provenanceFor(r))
+	return !c.job.isCoveredBy(r, last.provenance)
 }

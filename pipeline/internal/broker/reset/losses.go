@@ -52,6 +52,7 @@ func (l *List) findLosses(ctx context.Context) error {
 			item.loss, err = l.lossOfLetters(limited, item)
 		} else {
 			item.loss, err = l.lossOfSink(limited, item, sources[item.Plan][item.Name])
+			item.otherBasisThrough = l.otherBasisThrough(item, sources[item.Plan][item.Name])
 		}
 		if err != nil {
 			item.loss = loss{unknown: err}
@@ -142,6 +143,45 @@ func (l *List) purgedThrough(item *Item, bounds map[stream.Partition]checkpoint.
 		}
 	}
 	return through
+}
+
+// otherBasisThrough returns the time up to which the windows of a sink were written from other topics or with other
+// settings than the pipeline has now, or None. If a shared sink has lost one of its topics, the logs of the others do not
+// show that, but their checkpoints do. A checkpoint does not say which of the two has changed.
+func (l *List) otherBasisThrough(item *Item, sources []string) int64 {
+	isSource := map[string]bool{}
+	for _, topic := range sources {
+		isSource[topic] = true
+	}
+	through := int64(stream.None)
+	topicsThen := 0
+	topicsNow := map[string]bool{} // Kafka deletes the commits of a topic together with the topic.
+	for id, commit := range l.commits[l.groupsOf(item.Plan)[0]] {
+		if !isSource[id.Topic] {
+			continue
+		}
+		k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
+		if err != nil {
+			continue
+		}
+		through = max(through, k.Basis().Since)
+		topicsThen = max(topicsThen, k.Basis().Topics)
+		topicsNow[id.Topic] = true
+	}
+	if len(topicsNow) < topicsThen { // No worker has run since a topic has left.
+		return item.seen.newest
+	}
+	if through == stream.None {
+		return through
+	}
+	windows := planner.Open(item.Plan.SizeOf(item.Name)).Windows
+	return min(windows.EndOfLastStartedBefore(through), item.seen.newest)
+}
+
+// mayLoseMore reports whether a sink has results with another basis that its loss does not cover.
+func (i *Item) mayLoseMore() bool {
+	isCovered := i.loss.unknown != nil || i.losesResults() && i.loss.through >= i.otherBasisThrough
+	return i.Kind == Sink && i.Records > 0 && i.otherBasisThrough >= i.seen.oldest && !isCovered
 }
 
 func isTruncated(bounds map[stream.Partition]checkpoint.Bounds) bool {

@@ -25,6 +25,11 @@ func (l *List) Warnings() (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("the results in %s whose windows end from %s to %s cannot be computed again, because %s",
 				i.Name, cluster.Moment(i.seen.oldest), cluster.Moment(i.loss.through), i.loss.why))
 		}
+		if i.mayLoseMore() {
+			warnings = append(warnings, fmt.Sprintf("the results in %s whose windows end by %s were computed from other topics or with other settings; "+
+				"if a topic has left the spec, or was deleted or recreated, the next run writes them without its records",
+				i.Name, cluster.Moment(i.otherBasisThrough)))
+		}
 	}
 	return warnings
 }

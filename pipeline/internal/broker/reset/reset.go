@@ -77,6 +77,8 @@ type Item struct {
 	empty   bool     // the topic has no committed record, and no spec or group shows another use of it
 	sources []string // for Offsets: the topics whose offsets are deleted
 	loss    loss     // of a sink or a dead-letter topic
+	// otherBasisThrough is the end of the last window that a sink got from other topics or settings, or None.
+	otherBasisThrough int64
 }
 
 func (i *Item) isTopic() bool { return !i.isGroup() && i.Kind != Subject }

@@ -209,7 +209,7 @@ func (z size) skipped() []Cost {
 	c.Text += checkpoint.ExplainEmptied(z.emptied())
 	if topics := z.takenForRecreated(); len(topics) > 0 {
 		c.Text += fmt.Sprintf(". The sink has results from before the first records of %s, so aggrun assumes that the source was recreated or mirrored. "+
-			"If it has lost no record, write these windows with aggrun backfill --only-missing, or give --complete-from earliest to the resume", list(topics))
+			"If it has lost no record, give --complete-from earliest to the resume, or later to aggrun backfill --only-missing", list(topics))
 	}
 	if !slices.ContainsFunc(z.positions, func(pos *checkpoint.Position) bool {
 		return pos.Incomplete != stream.None && (pos.Committed || pos.Takeover != nil)

@@ -9,7 +9,6 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -208,9 +207,7 @@ func (c *check) noteFirstResults(ctx context.Context, found map[string]*written,
 			end = min(end, earlier)
 		}
 		for _, topic := range found[sink].topics {
-			if known, ok := o.FirstResults[topic.Name]; !ok || end < known.End { // another window size may have an earlier one
-				o.FirstResults[topic.Name] = checkpoint.ResultWindow{Start: planner.Open(c.plan).EarliestOpenStart(end - 1), End: end}
-			}
+			noteFirstResult(o.FirstResults, topic.Name, c.plan, end)
 		}
 	}
 	return nil

@@ -65,6 +65,12 @@ func ofRollup(name string, errs, known []error) (named []error) {
 // A pipeline that has computed the same windows must have stopped, or both would write them.
 func (c *check) checkAdded(ctx context.Context, all Topics) error {
 	added := planner.Open(c.plan).Added(c.commitsOf(all))
+	if len(added) == 0 {
+		return nil
+	}
+	if err := c.noteRecreatedEarlier(ctx, all.Usable()); err != nil {
+		return err
+	}
 	return c.eachSize(all, func(usable Topics) error {
 		sinks := c.existing(slices.DeleteFunc(slices.Clone(added), func(sink string) bool {
 			return !slices.ContainsFunc(usable, func(a *Topic) bool { return a.Sink == sink })

@@ -42,6 +42,8 @@ func (r Rules) addRollup(
 	if len(withoutSize) == 0 {
 		return nil
 	}
+	r.RecreatedEarlier = o.RecreatedEarlier // The rollup must not begin with a window that had records in an old topic.
+
 	// The offsets of a shard can be split over several transactions, so some of its commits may have the rollup.
 	begunShards, err := r.committedThroughByShard(own, o.AcceptOffsets)
 	if err != nil {

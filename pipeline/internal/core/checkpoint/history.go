@@ -60,6 +60,7 @@ func (r Rules) History(
 			endOffset:       firstOffsets[p],
 			wantedTime:      fromTime,
 			replacesResults: true,
+			recreatedAt:     r.RecreatedEarlier[p.Topic],
 			completeFrom:    completeFrom,
 		}
 		if usable {

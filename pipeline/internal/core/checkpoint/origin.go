@@ -42,6 +42,9 @@ type Origin struct {
 	// FirstResults has, by source topic, the earliest window that one of its sinks has. It is needed only for the sinks
 	// in Written, in order to notice topics that were recreated (recreated.go).
 	FirstResults map[string]ResultWindow
+	// RecreatedEarlier has the topics that Rules.FindRecreated has found, with the event time at which their logs begin.
+	// It is needed only if a rollup is added.
+	RecreatedEarlier map[string]int64
 	// CompleteFrom is --complete-from: no record with this event time or a later one was removed. It is nil without
 	// that flag, and points to None if no removed record matters. It counts only for partitions without a commit, so
 	// that a flag which stays in a deployment does no harm once retention has passed its time.

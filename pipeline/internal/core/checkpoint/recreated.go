@@ -79,6 +79,47 @@ func (r Rules) noteRecreated(gaps []gap, bounds map[stream.Partition]Bounds, o O
 	return nil
 }
 
+// FindRecreated applies the same evidence to a pipeline that has long continued on the new logs. It returns the topics
+// whose sinks have a result from before all records, each with the event time at which these begin. firstResults is
+// like Origin.FirstResults, and bounds has all partitions of the sources.
+//
+// All partitions of a sink are judged together, even if each is a shard, because the first result may be of any of them.
+func (r Rules) FindRecreated(
+	firstResults map[string]ResultWindow, bounds map[stream.Partition]Bounds, log Log,
+) (map[string]int64, error) {
+	bySink := map[string][]stream.Partition{}
+	for _, p := range slices.SortedFunc(maps.Keys(bounds), stream.Partition.Compare) {
+		if _, hasResults := firstResults[p.Topic]; hasResults {
+			sink := r.Sink(p.Topic)
+			bySink[sink] = append(bySink[sink], p)
+		}
+	}
+	// If a log is truncated, retention explains why the results are older than the records.
+	isTruncated := func(p stream.Partition) bool { return bounds[p].Start > 0 }
+	maps.DeleteFunc(bySink, func(_ string, partitions []stream.Partition) bool {
+		return slices.ContainsFunc(partitions, isTruncated)
+	})
+
+	r = r.withHeads()
+	if err := r.sampleHeads(slices.Concat(slices.Collect(maps.Values(bySink))...), bounds, log); err != nil {
+		return nil, err
+	}
+	beginTimes := map[string]int64{}
+	for _, partitions := range bySink {
+		// A record that follows the head can be older than the head by the grace period, and still have made a result.
+		result := firstResults[partitions[0].Topic]
+		result.End += r.Grace
+		beginTime, afterResult := r.logsBeginAfter(result, partitions, bounds, Origin{})
+		if !afterResult {
+			continue
+		}
+		for _, p := range partitions {
+			beginTimes[p.Topic] = beginTime
+		}
+	}
+	return beginTimes, nil
+}
+
 // logsBeginAfter reports whether some logs all begin after the window of a result, so that they cannot have produced
 // it. If so, beginTime is the event time at which the earliest of them begins. An empty log begins now. The heads of
 // the logs must have been sampled, and there must be at least one log.

@@ -56,6 +56,9 @@ type Rules struct {
 	Lacks func(topic string, layout []byte, starts []int64) (Lacks, error)
 	// AnyReplay allows a replay of more than MaxReplay records, which is the way out if a snapshot is lost.
 	AnyReplay bool
+	// RecreatedEarlier has the topics that FindRecreated has found, with the event time at which their logs begin.
+	// History takes their earlier records for lost. It may be nil.
+	RecreatedEarlier map[string]int64
 
 	// What Locate has found out so far. It sets these fields in its own copy of the rules.
 

@@ -92,3 +92,8 @@ func (p Opened) ReadHeads(ids []stream.Partition, from int64, bounds map[stream.
 func (p Opened) History(ids []stream.Partition, from int64, completeFrom *int64, live map[stream.Partition]checkpoint.Checkpoint, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (checkpoint.History, error) {
 	return p.rules().History(ids, from, completeFrom, live, bounds, log)
 }
+
+// FindRecreated returns the source topics that begin later than the first results in their sinks, and when they begin.
+func (p Opened) FindRecreated(firstResults map[string]checkpoint.ResultWindow, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (map[string]int64, error) {
+	return p.rules().FindRecreated(firstResults, bounds, log)
+}
