@@ -122,7 +122,8 @@ func (r *reader) run() {
 		}
 		poll := r.poll(ctx)
 		cancel()
-		// When the membership ends, the poll brings the error of its context, and dispatch returns that.
+		// The end of the membership cancels ctx too, and the poll brings the same error as after a change. fetchError
+		// tells the two apart by r.ctx, the membership's own context: dispatch returns the error only if that has ended.
 		if err := r.dispatch(poll); err != nil {
 			r.queue.fail(err)
 			return

@@ -34,7 +34,8 @@ var unchangedOperations = []string{
 }
 
 // corrected reports whether a spec uses a feature whose rules were corrected. The specs that do not are those which
-// only apply unchangedOperations to the fields of Avro records, by the record's timestamp.
+// only apply unchangedOperations to the fields of records, by the record's timestamp, in any format but JSON. Avro's
+// rules stayed the same, and Influx, OTLP and Protobuf came after these corrections, so they never had the old rules.
 func corrected(p spec.Pipeline) bool {
 	isCorrectedOperation := func(name string) bool { return !slices.Contains(unchangedOperations, name) }
 	isFromKey := func(name string) bool { return strings.HasPrefix(name, "$key") }

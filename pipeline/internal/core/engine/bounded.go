@@ -71,7 +71,9 @@ func (s *shard) closeOpenWindows() {
 		return checkpoint.Ahead(p.progress.largestTime, startedAt)
 	})
 	if s.closeOpen && !anyClockAhead {
-		s.closeThrough(s.lastOpenEnd()) // This is the end of the last window that is not committed yet.
+		// lastOpenEnd is the end of the last window that is not committed yet, or None if there is no such window. None
+		// changes nothing, because it is less than every time, and closeThrough never moves closed-through back.
+		s.closeThrough(s.lastOpenEnd())
 	}
 }
 

@@ -151,6 +151,9 @@ func (s *shard) lateRowsBecomeDeadLetters(pane int64) bool {
 // rows that have no open window. They are sorted by pane, so any skipped rows come first, and any that will be revised
 // come last. The latter are left out, and if only skipped rows remain after that, there is nothing for a dead letter. A
 // row is skipped if its last window began before reading did, and so got no result.
+//
+// If all of finalRows are skipped and none is left out, they are returned all the same. The caller, countRecord, covers
+// that case: it makes a dead letter only if it has counted at least one row of the record as late.
 func (s *shard) deadLetterRows(p *partition, offset int64, finalRows []paneRow) []paneRow {
 	n := len(finalRows)
 	for n > 0 && !s.lateRowsBecomeDeadLetters(finalRows[n-1].pane) {

@@ -61,6 +61,7 @@ func (s *Store) overflow(p *Panes, groupCount int, rows []int32, inPane func(*gr
 	prog := s.programs[p.Source]
 	// The grouper serves as a set here: a new group gets a place in it, so that its next row is not counted again.
 	// s.Held, the number of group states in open windows, only tells it when to clear its index of groups.
+	// The 0 is the number of rows for which it has to remember a place. Only groups are counted here, so none needs one.
 	gr.begin(0, s.Held)
 	for _, row := range rows {
 		key := prog.groupKey(&gr.keyBuf, int(row))

@@ -21,6 +21,8 @@ import (
 func (s *Store) BeginInside(e Emission) {
 	if s.plan.FollowsInside {
 		e.Carry = carry.New()
+		// beginShard lists the aggregates and the fields of this shard that have functions of series, and adds their
+		// columns to the new carry. It adds no samples.
 		s.emitter.follower.beginShard(e)
 	}
 }

@@ -149,6 +149,10 @@ func (m *mergedGroup) addAlike(plan planner.Opened, source int, shares []share) 
 }
 
 // reset empties m, and points inputs and joined to its own accumulators.
+//
+// joined keeps the states of fields that only earlier results had. They do no harm, because they are emptied here, and
+// a field without a state is read from an empty state too. gathered keeps its old records, but these are not read:
+// combine has set fewSource to noSource, and addAlike loads gathered before it folds from there.
 func (m *mergedGroup) reset() {
 	m.count = 0
 	m.inputs = m.inputsBuf

@@ -41,6 +41,9 @@ func (r *fewRecords) stride() int { return r.width + 1 }
 func (r *fewRecords) reset() { r.rows = r.rows[:0] }
 
 // add copies the rows at the positions [from, to) of a selection. prog has evaluated the batch b.
+//
+// The caller, tryKeepFew, has checked that the records are still few with these rows, and that none of the rows has a
+// string. So add needs no limit of its own, and copies only numbers.
 func (r *fewRecords) add(prog *program, b *stream.Batch, rows Selection, from, to int) {
 	// prog.width is the number of inputs in this batch. Records that are wider already stay so, and copyRow fills the
 	// further inputs with NaN.
