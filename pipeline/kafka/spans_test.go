@@ -137,3 +137,57 @@ func TestCloseOpenLeavesEmptySpansThatAreStillToCome(t *testing.T) {
 	}
 	w.want(`["a"] 6`, `["over"] null`)
 }
+
+// The readings count as outside, and some are deleted before their spans are declared. The span a has those at the
+// offsets 2 to 4, and b those at 7 and 8.
+func TestSpanThatWasHeldUpIsSkippedIfRecordsAreGone(t *testing.T) {
+	runBeside(t)
+	f := func(name string, ago time.Duration, logStart int64, sums ...string) {
+		t.Run(name, func(t *testing.T) {
+			w := newSpanWorld(t, ago)
+			text := fmt.Sprintf(spansSpec, "1m")
+			if counts, err := w.runPlain(text, false); err != nil || counts.Records().Outside != 12 {
+				t.Fatalf("the first run: %+v, %v", counts, err)
+			}
+			if err := w.fake.DeleteRecords("bench", 0, logStart); err != nil {
+				t.Fatal(err)
+			}
+			w.declare("a", 20, 50, 60)
+			w.declare("b", 70, 90, 100)
+			log, stop := w.start(testkit.Parsed(t, text))
+			w.await("the result of b", func() bool { return slices.Contains(w.sums(), `["b"] 384`) })
+			stop()
+			w.want(sums...)
+			wantWarning := len(sums) == 1
+			if warned := strings.Contains(log.String(), "the spans that begin before"); warned != wantWarning {
+				t.Errorf("the log names skipped spans: %t, want %t:\n%s", warned, wantWarning, log)
+			}
+		})
+	}
+	f("expired", 30*day, 3, `["b"] 384`)
+	f("deleted by hand", time.Hour, 3, `["b"] 384`)
+	f("only older records are gone", time.Hour, 1, `["a"] 28`, `["b"] 384`)
+}
+
+// All removed records are older than the end of the written span a, but the long span needs one of them.
+func TestSkippedSpanThatOverlapsAWrittenOneIsNamed(t *testing.T) {
+	runBeside(t)
+	w := newSpanWorld(t, time.Hour)
+	text := fmt.Sprintf(spansSpec, "1m, overlap: true")
+	w.declare("a", 40, 60, 70)
+	if _, err := w.runPlain(text, false); err != nil {
+		t.Fatal(err)
+	}
+	if err := w.fake.DeleteRecords("bench", 0, 2); err != nil {
+		t.Fatal(err)
+	}
+	w.declare("long", 10, 80, 90)
+	w.declare("b", 70, 90, 100)
+	log, stop := w.start(testkit.Parsed(t, text))
+	w.await("the result of b", func() bool { return slices.Contains(w.sums(), `["b"] 384`) })
+	stop()
+	w.want(`["a"] 48`, `["b"] 384`)
+	if !strings.Contains(log.String(), "the spans that begin before") {
+		t.Errorf("the log does not name the skipped spans:\n%s", log)
+	}
+}

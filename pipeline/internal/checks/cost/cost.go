@@ -188,6 +188,9 @@ func (z size) incomplete() (w windows) {
 		} else if k, err := checkpoint.DecodeCheckpoint(pos.Metadata, pos.Offset); err == nil {
 			written = k.Closed
 		}
+		if spans := z.Spec.Window.Spans; spans != nil && spans.Overlap {
+			written = stream.None // An open span can begin, and lack records, before the end of a written one.
+		}
 		w.add(z.Sink(pos.Topic), written, pos.Incomplete)
 	}
 	return w
@@ -198,11 +201,15 @@ func (z size) skipped() []Cost {
 	if !w.exist() || z.Spec.Window.Kind() == spec.KindSessions {
 		return nil
 	}
+	name := z.name(w)
+	if z.Spec.Window.Spans != nil { // A span is skipped because of its start, however late it ends.
+		name = "the spans that begin before " + z.moment(w.through)
+	}
 	c := z.cost(finding.RecordsMissing, w, "records are missing before the offsets at which reading continues, so %s %s skipped, and never written",
-		z.name(w), verb(z.isOne(w), "is", "are"))
+		name, verb(z.isOne(w), "is", "are"))
 	switch cut, alone := z.compacted(); {
 	case alone:
-		c.Text = fmt.Sprintf("%s, so %s %s skipped. %s", cut.Cause(), z.name(w), verb(z.isOne(w), "is", "are"), cut.Cure())
+		c.Text = fmt.Sprintf("%s, so %s %s skipped. %s", cut.Cause(), name, verb(z.isOne(w), "is", "are"), cut.Cure())
 	case cut != nil:
 		c.Text += fmt.Sprintf(". For some of them, %s. %s", cut.Cause(), cut.Cure())
 	}

@@ -92,6 +92,9 @@ func (r Rules) LookBack(positions []Position, ledger *spans.Ledger, o Origin, lo
 
 		// The digest is a checksum of the open spans in which applied records can lie.
 		digest := ledger.Digest(committedThrough, state.Settled)
+		if pos.commit != nil {
+			pos.commit.knewOtherSpans = state.Digest != digest
+		}
 		resumesFromSink := pos.Takeover != nil && !pos.Committed
 		switch {
 		case resumesFromSink:
@@ -160,8 +163,9 @@ func (r Rules) replaySpansFrom(positions []*Position, neededTime int64, o Origin
 	return r.searchDedupStarts(positions, neededTime, bounds, log)
 }
 
-// skipIncompleteSpans makes a version that takes over skip those spans of one shard, from neededTime on, that may have
-// lost records to retention. offsets says from where the partitions are read again.
+// skipIncompleteSpans skips those spans of one shard, from neededTime on, of which records may have been removed. That
+// can happen after a takeover and to a span that was declared late, since both need records that the commits did not
+// keep. offsets says from where the partitions are read again.
 func (r Rules) skipIncompleteSpans(
 	positions []*Position, neededTime int64, offsets map[stream.Partition]int64,
 	bounds map[stream.Partition]Bounds, o Origin, log Log,
@@ -174,7 +178,7 @@ func (r Rules) skipIncompleteSpans(
 		state := pos.Checkpoint.Spans()
 		// No needed span begins before neededTime, and those that begin before Whole are skipped already.
 		skipsMore := incompleteThrough > max(neededTime, state.Whole)
-		if pos.Takeover != nil && skipsMore {
+		if skipsMore {
 			state.Whole = incompleteThrough
 			pos.Incomplete = incompleteThrough
 			pos.Checkpoint.Sections[SectionSpans] = state.Encode()
