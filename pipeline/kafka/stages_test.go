@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
@@ -39,6 +40,33 @@ func TestStagesUntilEnd(t *testing.T) {
 	if err := run(second, first); err != nil {
 		t.Errorf("both stages: %v", err)
 	}
+	if got := w.texts("tens"); len(got) != 1 || !strings.Contains(got[0], `"max_max_n":7`) {
+		t.Errorf("the second stage wrote %q", got)
+	}
+}
+
+// The sink of the first stage begins with a recent result, and its history was backfilled after that. So the limit of
+// --max-lateness lies at its very first offset.
+func TestMaxLatenessCutsOffNoStage(t *testing.T) {
+	runBeside(t)
+	w := newWorld(t, 1, map[string]int32{"wells": 1})
+	old := time.Now().Add(-5 * time.Hour).Truncate(time.Minute)
+	recent := old.Add(3 * time.Hour)
+	w.putTexts("wells", 0, old, `{"n":7}`)
+	w.putTexts("wells", 0, recent, `{"n":1}`)
+	backfillMinute := func(text string, from time.Time) {
+		t.Helper()
+		ctx, cancel := context.WithTimeout(context.Background(), patient)
+		defer cancel()
+		request := BackfillRequest{From: from, To: from.Add(time.Minute), Mode: BackfillOnlyMissing, Lateness: time.Hour}
+		reports, err := Backfill(ctx, w.config("w"), []*planner.Plan{testkit.Parsed(t, text)}, request)
+		if err != nil || reports[0].Written != 1 {
+			t.Fatalf("%+v, %v; want one result", reports, err)
+		}
+	}
+	backfillMinute(firstStage, recent)
+	backfillMinute(firstStage, old)
+	backfillMinute(secondStage, old)
 	if got := w.texts("tens"); len(got) != 1 || !strings.Contains(got[0], `"max_max_n":7`) {
 		t.Errorf("the second stage wrote %q", got)
 	}

@@ -127,7 +127,11 @@ func (j *Job) scanSource(ctx context.Context, toScan cluster.Ranges) error {
 	err := s.scanRanges(ctx, toScan)
 	// Request.Lateness ends toScan where the timestamps are that long after the last window. It does not apply to the
 	// sinks of earlier stages, which are other pipelines: their backfills append results that replace old ones. Only
-	// the scan shows which topics these are, so what was cut off from them is scanned now.
+	// their records show which topics these are: those that were scanned, or else the first ones after the limit. So
+	// what was cut off from these topics is scanned now.
+	if err == nil {
+		err = s.findUnscannedStages(ctx)
+	}
 	restOfStages := s.takeUnscannedStages()
 	if err == nil && len(restOfStages) > 0 {
 		err = s.scanRanges(ctx, restOfStages)

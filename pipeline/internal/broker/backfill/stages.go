@@ -1,11 +1,13 @@
 package backfill
 
 import (
+	"context"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file handles sources that are the sinks of another pipeline, which is called an earlier stage. A backfill of
@@ -22,6 +24,16 @@ type resultPlace struct {
 	eventTime int64 // the time by which this pipeline puts the record into a window, in nanoseconds since the epoch
 }
 
+// stageOf returns the pipeline that has written a record, and whether the record is one of its results.
+func stageOf(r *kgo.Record) (writer string, isResult bool) {
+	writer = cluster.WriterOf(r)
+	if writer == "" {
+		return "", false // No pipeline has written this record.
+	}
+	_, isResult = records.WindowEnd(r, writer) // Each result has a header with the end of its window.
+	return writer, isResult
+}
+
 // noteReplacedResults finds the results of an earlier stage that the records in s.pending replace. b is the decoded
 // form of these records, and p is their partition.
 //
@@ -29,12 +41,9 @@ type resultPlace struct {
 // filter leaves it out.
 func (s *scanner) noteReplacedResults(p *scannedPartition, b *stream.Batch) {
 	for _, r := range s.pending {
-		writer := cluster.WriterOf(r)
-		if writer == "" {
-			continue // No pipeline has written this record.
-		}
-		if _, isResult := records.WindowEnd(r, writer); !isResult {
-			continue // Each result has a header with the end of its window.
+		writer, isResult := stageOf(r)
+		if !isResult {
+			continue
 		}
 		s.stageTopics[r.Topic] = true
 
@@ -91,6 +100,32 @@ func (j *Job) replacedRecordsIn(r *stream.Result) int {
 	first, _ := slices.BinarySearch(j.replacedTimes[sink], r.Start)
 	end, _ := slices.BinarySearch(j.replacedTimes[sink], r.End)
 	return end - first
+}
+
+// probedOffsets is how many offsets of a partition findUnscannedStages reads. One would not be enough, because it may
+// hold the marker of a transaction or an aborted record.
+const probedOffsets = 1024
+
+// findUnscannedStages adds to s.stageTopics the topics that have a result among the first records which
+// Request.Lateness has excluded from the scan. These records are not decoded, and do not count.
+//
+// The scan alone can miss such a topic. If a stage started at 15:00, and its morning was backfilled afterwards, then its
+// sink begins with a timestamp of 15:00. A limit of 13:00 cuts off the entire log, including the morning's results.
+func (s *scanner) findUnscannedStages(ctx context.Context) error {
+	toProbe := cluster.Ranges{}
+	for id, offsets := range s.unscanned {
+		if !s.stageTopics[id.Topic] {
+			offsets.To = min(offsets.To, offsets.From+probedOffsets)
+			toProbe[id] = offsets
+		}
+	}
+	const noProgress = ""
+	return s.readRanges(ctx, noProgress, toProbe, func(r *kgo.Record) error {
+		if _, isResult := stageOf(r); isResult {
+			s.stageTopics[r.Topic] = true
+		}
+		return nil
+	})
 }
 
 // takeUnscannedStages returns the offsets that Request.Lateness has excluded from the scan in the sinks of earlier
