@@ -113,6 +113,19 @@ func TestPartitionThatBeginsLaterIsNotTakenForRecreated(t *testing.T) {
 	})
 }
 
+// History is imported behind newer records, so the first backfill writes results from before the head of the log.
+func TestBackfilledHistoryIsNoSignOfARecreatedTopic(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		w.putEvery("t1", april.Add(40*day), time.Hour, 100)
+		w.mustRun(daysAndMonths)
+		w.putEvery("t1", april, day, 30)
+		w.mustBackfill(daysAndMonths, BackfillRequest{Mode: BackfillOnlyMissing, To: april.Add(10 * day)})
+		w.wantNoLog(w.mustBackfill(daysAndMonths, BackfillRequest{Mode: BackfillOnlyMissing}), "recreated")
+		w.wantCounts("out-1mo", 30, 100)
+	})
+}
+
 // The three hours have their results, in another form. Only the window of an earlier, late record is really missing.
 func TestOnlyMissingCountsNoRecordTwice(t *testing.T) {
 	for name, c := range map[string]struct{ before, after string }{
@@ -137,6 +150,18 @@ func TestOnlyMissingCountsNoRecordTwice(t *testing.T) {
 		text := strings.Replace(revisedHours, "window: 1h", "window: 10m", 1)
 		w.mustBackfill(text, BackfillRequest{Mode: BackfillOnlyMissing, From: start.Add(39 * time.Minute), To: start.Add(51 * time.Minute)})
 		w.wantCounts("hours", 11, 11, 11)
+	}))
+	t.Run("one topic has gone and another has come", virtually(func(t *testing.T) {
+		text := strings.Replace(revisedHours, "group_by: id", "group_by: $topic", 1)
+		w := newWorld(t, 1, map[string]int32{"t1": 1, "t2": 1})
+		w.putEvery("t1", april, 0, 1)
+		w.putEvery("t2", april, 0, 2)
+		w.mustRun(text)
+		w.deleteTopic("t2")
+		w.create("t3", nil)
+		w.putEvery("t3", april, 0, 3)
+		w.mustBackfill(text, BackfillRequest{Mode: BackfillOnlyMissing})
+		w.wantCounts("hours", 1, 2, 3)
 	}))
 	t.Run("a group that is really missing", virtually(func(t *testing.T) {
 		w, start := threeHours(t)

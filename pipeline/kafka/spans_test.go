@@ -10,6 +10,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/twmb/franz-go/pkg/kadm"
 )
 
 const spansSpec = `
@@ -145,6 +146,9 @@ func TestSpanThatWasHeldUpIsSkippedIfRecordsAreGone(t *testing.T) {
 	f := func(name string, ago time.Duration, logStart int64, sums ...string) {
 		t.Run(name, func(t *testing.T) {
 			w := newSpanWorld(t, ago)
+			if ago < day {
+				w.keepForEver()
+			}
 			text := fmt.Sprintf(spansSpec, "1m")
 			if counts, err := w.runPlain(text, false); err != nil || counts.Records().Outside != 12 {
 				t.Fatalf("the first run: %+v, %v", counts, err)
@@ -165,14 +169,14 @@ func TestSpanThatWasHeldUpIsSkippedIfRecordsAreGone(t *testing.T) {
 		})
 	}
 	f("expired", 30*day, 3, `["b"] 384`)
-	f("deleted by hand", time.Hour, 3, `["b"] 384`)
+	f("deleted by hand from a topic without retention", time.Hour, 3, `["b"] 384`)
 	f("only older records are gone", time.Hour, 1, `["a"] 28`, `["b"] 384`)
 }
 
 // All removed records are older than the end of the written span a, but the long span needs one of them.
 func TestSkippedSpanThatOverlapsAWrittenOneIsNamed(t *testing.T) {
 	runBeside(t)
-	w := newSpanWorld(t, time.Hour)
+	w := newSpanWorld(t, 30*day)
 	text := fmt.Sprintf(spansSpec, "1m, overlap: true")
 	w.declare("a", 40, 60, 70)
 	if _, err := w.runPlain(text, false); err != nil {
@@ -190,4 +194,44 @@ func TestSkippedSpanThatOverlapsAWrittenOneIsNamed(t *testing.T) {
 	if !strings.Contains(log.String(), "the spans that begin before") {
 		t.Errorf("the log does not name the skipped spans:\n%s", log)
 	}
+}
+
+// keepForEver turns the retention of the readings off, so that expiry cannot explain why some are gone.
+func (w spanWorld) keepForEver() {
+	w.t.Helper()
+	change := []kadm.AlterConfig{{Name: "retention.ms", Value: new("-1")}}
+	if _, err := kadm.NewClient(w.client).AlterTopicConfigs(w.t.Context(), change, "bench"); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// The source was quiet for two months, and its first remaining record lies within the span.
+func TestSpanThatWasHeldUpIsWrittenAfterOldRecordsHaveExpired(t *testing.T) {
+	runBeside(t)
+	w := spanWorld{newWorld(t, 1, map[string]int32{"bench": 1, "reports": 1}), time.Now().Add(-time.Hour).Truncate(time.Second)}
+	w.putTexts("bench", 0, w.first.Add(-60*day), `{"x": 1}`)
+	w.putTexts("bench", 0, w.at(30), `{"x": 2}`)
+	w.putTexts("bench", 0, w.at(80), `{"x": 4}`)
+	text := fmt.Sprintf(spansSpec, "1m")
+	if _, err := w.runPlain(text, false); err != nil {
+		t.Fatal(err)
+	}
+	w.deleteBefore("bench", 1)
+	w.declare("a", 20, 50, 60)
+	w.declare("b", 70, 90, 100)
+	w.mustRun(text)
+	w.want(`["a"] 2`, `["b"] 4`)
+}
+
+// The result of the first span is older than all readings, but it has none, so it shows no loss.
+func TestEmptySpanIsNoSignOfARecreatedTopic(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newSpanWorld(t, time.Hour)
+		text := fmt.Sprintf(spansSpec, "1m, empty: true")
+		w.declare("dry", -9000, -8000, -7000)
+		w.declare("a", -10, 30, 40)
+		w.mustRun(text)
+		w.mustBackfill(strings.Replace(text, "sum(x)", "max(x)", 1), BackfillRequest{Mode: BackfillOverwrite})
+		w.want(`["a"] 4`, `["a"] 7`, `["dry"] null`, `["dry"] null`)
+	})
 }

@@ -18,8 +18,9 @@ import (
 // This file keeps --only-missing from writing records a second time, in results that only look missing because the spec
 // has changed. A computed window conflicts with the sink in two cases, and then none of its results is written:
 //
-//   - The sink has a group in this window that the run does not yield. If group_by has changed from id to site, the
-//     hour from 12:00 has no result for any site, but its records are all in the results by id.
+//   - The sink has a group in this window that the run does not yield, and none that it yields with the same count. If
+//     group_by has changed from id to site, the hour from 12:00 has no result for any site, but its records are all in
+//     the results by id. One unchanged group shows that the others are gone for another reason, such as a deleted topic.
 //   - The sink has a window of another size that overlaps it. If window has changed from 1h to 10m, there is no result
 //     from 12:00 to 12:10, but its records are in that from 12:00 to 13:00.
 //
@@ -104,8 +105,8 @@ func (c conflicts) mergeOtherSizes() {
 }
 
 // hasConflict reports whether the sink may have the records of a window in other results. window has the newly computed
-// results of all its groups.
-func (c conflicts) hasConflict(j *Job, window []stream.Result) bool {
+// results of all its groups, and inSink has the counts of the existing ones.
+func (c conflicts) hasConflict(j *Job, window []stream.Result, inSink map[resultID]provenance) bool {
 	first := &window[0]
 	origin := resultOrigin{sink: first.Sink, shard: first.Shard}
 	anyShard := resultOrigin{sink: first.Sink} // The results of earlier releases do not name their partition.
@@ -119,7 +120,13 @@ func (c conflicts) hasConflict(j *Job, window []stream.Result) bool {
 	}
 	computed := make(map[resultID]bool, len(window))
 	for i := range window {
-		computed[j.idOf(stream.IDOf(&window[i]))] = true
+		r := &window[i]
+		id := j.idOf(stream.IDOf(r))
+		isUnchanged := r.Count > 0 && r.Count == inSink[id].count
+		if isUnchanged {
+			return false
+		}
+		computed[id] = true
 	}
 	return slices.ContainsFunc(existing, func(id resultID) bool { return !computed[id] })
 }

@@ -57,7 +57,7 @@ func (c *Client) isHarmfulWindow(window []stream.Result) bool {
 	if c.job.request.Mode == revising {
 		return c.hasLostRecords(window)
 	}
-	return c.conflicts.hasConflict(c.job, window)
+	return c.conflicts.hasConflict(c.job, window, c.inSink)
 }
 
 // leadingWindow returns the results at the beginning of a list that have the same window, topic and shard as the first.

@@ -45,8 +45,8 @@ func (c *Client) LastWindows(ctx context.Context, plan *planner.Plan, sinks []st
 }
 
 // FirstWindows returns the end of the earliest window among the first results of the plan's pipeline that each sink
-// still has, ns. Sinks without one are left out.
-func (c *Client) FirstWindows(ctx context.Context, plan *planner.Plan, sinks []string) (map[string]int64, error) {
+// still has, ns. Only wanted results count, and sinks without one are left out.
+func (c *Client) FirstWindows(ctx context.Context, plan *planner.Plan, sinks []string, wanted func(*kgo.Record) bool) (map[string]int64, error) {
 	bounds, err := c.Bounds(ctx, sinks)
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (c *Client) FirstWindows(ctx context.Context, plan *planner.Plan, sinks []s
 	first := map[string]int64{}
 	_, err = c.Read(ctx, SinkLimit, heads, func(r *kgo.Record) {
 		end, ours := records.WindowEnd(r, plan.Spec.Identity())
-		if known, found := first[r.Topic]; ours && (!found || end < known) {
+		if known, found := first[r.Topic]; ours && wanted(r) && (!found || end < known) {
 			first[r.Topic] = end
 		}
 	})

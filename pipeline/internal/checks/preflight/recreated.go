@@ -9,6 +9,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file finds the source topics that were recreated or mirrored at some time in the past. The commits no longer
@@ -27,7 +29,7 @@ func FindRecreated(
 		if err != nil {
 			return nil, err
 		}
-		firstEnds, err := c.FirstWindows(ctx, size, sinks)
+		firstEnds, err := c.FirstWindows(ctx, size, sinks, showsWhereLogsBegan)
 		if err != nil {
 			return nil, err
 		}
@@ -38,6 +40,12 @@ func FindRecreated(
 		}
 	}
 	return planner.Open(sizes[0]).FindRecreated(firstResults, bounds, log)
+}
+
+// showsWhereLogsBegan reports whether a result proves that the source once began no later than its window. An empty
+// result does not. Nor does that of a backfill, whose records may have been imported behind newer ones.
+func showsWhereLogsBegan(r *kgo.Record) bool {
+	return records.BackfillMark(r) == nil && cluster.CountOf(r) > 0
 }
 
 // existingSinks returns the sinks of some source topics in one window size, without those that are not created yet.

@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file decides where a pipeline begins if its group has no offsets, so that no window is written
@@ -193,7 +194,8 @@ func resume(ctx context.Context, c *check, found map[string]*written, others boo
 // noteFirstResults notes since when the topics of some sinks have had records, as the first results there show. If
 // their logs begin later, they have replaced the logs from which these results were computed.
 func (c *check) noteFirstResults(ctx context.Context, found map[string]*written, last map[string]int64) error {
-	first, err := c.cluster.FirstWindows(ctx, c.plan, slices.Sorted(maps.Keys(last)))
+	anyResult := func(*kgo.Record) bool { return true }
+	first, err := c.cluster.FirstWindows(ctx, c.plan, slices.Sorted(maps.Keys(last)), anyResult)
 	if err != nil {
 		return err
 	}

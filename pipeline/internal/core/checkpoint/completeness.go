@@ -67,9 +67,6 @@ type gap struct {
 type foundCommit struct {
 	Checkpoint
 	offset int64 // the committed offset
-	// knewOtherSpans says that the open spans are not those for which the commit was made, as when one was declared
-	// late. They may then need records before Replay. LookBack sets it.
-	knewOtherSpans bool
 }
 
 // gapsBefore returns the gaps of partitions without commits, which will be read from the given offsets. wantedTime is

@@ -248,11 +248,6 @@ func (e *evidence) byCommit(p stream.Partition, k *foundCommit, end int64) int64
 		return end
 	}
 
-	// The commit needed none of the removed records, but that says nothing about a span which it did not know.
-	if k.knewOtherSpans {
-		return end
-	}
-
 	// The timestamps suggest that open windows have lost records, but the commit needed none of the removed ones.
 	switch {
 	case sameRows:

@@ -92,9 +92,6 @@ func (r Rules) LookBack(positions []Position, ledger *spans.Ledger, o Origin, lo
 
 		// The digest is a checksum of the open spans in which applied records can lie.
 		digest := ledger.Digest(committedThrough, state.Settled)
-		if pos.commit != nil {
-			pos.commit.knewOtherSpans = state.Digest != digest
-		}
 		resumesFromSink := pos.Takeover != nil && !pos.Committed
 		switch {
 		case resumesFromSink:
