@@ -18,7 +18,8 @@ func TestSimulate(t *testing.T) {
 			6878, 9931, // the mutant join-without-c
 			1361686, 1054100, // ended under --until-end, although a full commit had left windows over
 			1328628, 1243404, // gave up because a sink refused results, although a commit had waited while another member released a shard
-			46, 51, 117, 229, // skipped windows for a first record that was ahead of the clock, trusted a straggler, or skipped late records
+			46, 51, 117, 229, // skipped windows for a first record that was ahead of the clock, or trusted a straggler
+			303,                                 // a late record after a resume counted as skipped
 			11, 360, 438, 53861, 58779, 1205860, // failed under earlier draws
 		},
 		Events: seeds.From(5000, names[:]...),
