@@ -54,7 +54,7 @@ func (j *judge) refused(b *partitionModel, e *entry, letter bool) bool {
 	return false
 }
 
-func (j *judge) skips() bool { return j.s.spec.OnError == spec.OnErrorSkip }
+func (j *judge) skips() bool { return j.settings.OnError == spec.OnErrorSkip }
 
 func (j *judge) bad(b *partitionModel, o int64, letters *letterBox, n *engine.Counts) {
 	j.aside(b, o, letters, n, unusable, badSkipped, badRecord, "is bad")
@@ -78,7 +78,7 @@ func (j *judge) late(b *partitionModel, o int64, letters *letterBox, n *engine.C
 	j.w.reached[lateRecord]++
 	j.w.late++
 	n.Late++
-	if j.s.spec.Late != spec.LateDeadLetter || revised {
+	if j.settings.Late != spec.LateDeadLetter || revised {
 		return
 	}
 	j.w.reached[lateLetter]++

@@ -24,6 +24,10 @@ type judge struct {
 	ledgers    []*shardModel
 	results    int
 	violations []string
+
+	// settings is the spec of the process whose commit is being judged. It has to be asked for late, on_error and
+	// updates, because s stands for all specs of one version, and these may differ in them.
+	settings *spec.Pipeline
 }
 
 // shardModel is the judge's model of one shard.
@@ -150,6 +154,7 @@ func (j *judge) violate(format string, args ...any) {
 // commit judges a committed transaction. It returns the fates of the offsets that the
 // transaction passed.
 func (j *judge) commit(s *session, c *engine.Commit) map[stream.Partition]engine.Counts {
+	j.settings = &j.w.scripts[s.version].spec
 	counts := map[stream.Partition]engine.Counts{}
 	letters := letterBox{letters: slices.Clone(c.DeadLetters), shared: len(s.plan.Spec.Rollups) > 0}
 	if len(c.Offsets) == 0 {

@@ -14,17 +14,9 @@ import (
 // The other kinds concentrate on one feature, and have at most one mishap.
 func TestMixes(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
-		Count: testsize.Rounds(20, 300),
-		Failed: []uint64{
-			2103, 3569, // empty windows stopped when the topic was recreated
-			4317,         // under --until-end, the offset of an earlier topic passed for the end of the new one
-			7465,         // two workers under --until-end waited for each other, because their clocks differed
-			17483, 30139, // a rollup that was added after a later start began with a window that lacked records
-			31434, // in a topic that was recreated after a resume, late records counted as skipped
-			// These were faults of the judges.
-			205, 322, 387, 602, 2374, 2739, 3803, 6898, 6993, 8092, 13777, 14618, 16684, 17514, 19466, 19814, 20728, 29011,
-		},
-		Events: seeds.From(900, mixEvents()...),
+		Count:  testsize.Rounds(20, 300),
+		Failed: earlyFailures,
+		Events: seeds.From(900, slices.Concat(mixEvents(), settingEvents)...),
 		Play: func(run *seeds.Schedule) error {
 			w := mixedWorld(run)
 			err := w.verdict()
@@ -32,6 +24,25 @@ func TestMixes(t *testing.T) {
 			return err
 		},
 	})
+}
+
+// earlyFailures are the seeds that failed before the draws with laterDice existed.
+var earlyFailures = []uint64{
+	2103, 3569, // empty windows stopped when the topic was recreated
+	4317,         // under --until-end, the offset of an earlier topic passed for the end of the new one
+	7465,         // two workers under --until-end waited for each other, because their clocks differed
+	17483, 30139, // a rollup that was added after a later start began with a window that lacked records
+	31434, // in a topic that was recreated after a resume, late records counted as skipped
+	// These were faults of the judges.
+	205, 322, 387, 602, 2374, 2739, 3803, 6898, 6993, 8092, 13777, 14618, 16684, 17514, 19466, 19814, 20728, 29011,
+}
+
+// laterDice returns the dice of a mix, and whether a seed has that mix, which percent of all seeds do. The seeds in
+// earlyFailures never have it, because another schedule would no longer reach the bug for which they are kept.
+func laterDice(seed, stream uint64, percent int) (d dice, drawn bool) {
+	d = newDice(seed, stream)
+	drawn = d.chance(percent)
+	return d, drawn && !slices.Contains(earlyFailures, seed)
 }
 
 func mixedWorld(run *seeds.Schedule) *world {
@@ -63,11 +74,14 @@ func mixedWorld(run *seeds.Schedule) *world {
 	} else {
 		s.drawTruncation(newDice(run.Seed, 79))
 	}
+	if changing, drawn := laterDice(run.Seed, 80, 60); drawn && s.next != nil {
+		s.changeSettings(changing)
+	}
 	if d.chance(40) {
 		s.drawUnique(newDice(run.Seed, 74), run.Counts)
 	}
 	w := newWorld(s, run.Seed, run.Trace)
-	if revises {
+	if s.spec.Updates.Revise > 0 || s.rolledOut().spec.Updates.Revise > 0 {
 		w.referee = newRevisionsJudge(newUpdatesJudge(w, false, run.Counts))
 	} else {
 		w.referee = newUpdatesJudge(w, d.chance(10), run.Counts)

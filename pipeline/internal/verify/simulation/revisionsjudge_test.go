@@ -32,8 +32,8 @@ type playedPass struct {
 type lack struct {
 	l             *shardModel
 	end, readable int64
-	topic         string // of the late record
-	topics        int    // how often that had been made anew
+	partition     stream.Partition // of the late record
+	topics        int              // how often its topic had been made anew
 }
 
 const (
@@ -56,9 +56,12 @@ func newRevisionsJudge(u *updatesJudge) referee {
 
 // lacks finds the windows of a record that have to be revised, whenever it was read between its arrival and now.
 func (r *revisionsJudge) lacks(j *judge, l *shardModel, b *partitionModel, pane int64, lettered bool) bool {
-	revise, readable, last := int64(j.s.spec.Updates.Revise), b.readable(b.done), pane+j.size()
+	if j.settings.Updates.Revise == 0 {
+		return false
+	}
+	revise, readable, last := int64(j.settings.Updates.Revise), b.readable(b.done), pane+j.size()
 	surely := j.w.now + slack - revise
-	excused := last <= l.closed && j.s.spec.Late == spec.LateDeadLetter && !lettered
+	excused := last <= l.closed && j.settings.Late == spec.LateDeadLetter && !lettered
 	floor := max(l.skipped, l.otherBasis()) // no window that ends by then may be revised
 	if lettered && last > max(surely, floor) || excused && last <= max(readable-slack-revise, floor) {
 		j.violate("%v offset %d: the window ended at %s, and its dead letter is %v", b.id, b.done, j.w.clockTime(last), lettered)
@@ -73,7 +76,7 @@ func (r *revisionsJudge) lacks(j *judge, l *shardModel, b *partitionModel, pane 
 	}
 	for end := pane + j.s.advance(); end <= min(last, l.closed); end += j.s.advance() {
 		if end > floor && end > surely || end == last && excused {
-			r.lacking = append(r.lacking, lack{l, end, readable, b.id.Topic, r.w.anew[b.id.Topic]})
+			r.lacking = append(r.lacking, lack{l, end, readable, b.id, r.w.anew[b.id.Topic]})
 			r.note(windowsRevised, 1)
 		}
 	}
@@ -107,6 +110,9 @@ func (r *revisionsJudge) start(s *session, id engine.ShardID) {
 	revision, _ := engine.BeginRevision(s.worker, id)
 	j := r.sizes[slices.IndexFunc(r.sizes, func(j *sizeJudge) bool { return j.place(s) == id.Size })]
 	l := j.ledgers[slices.IndexFunc(j.ledgers, func(l *shardModel) bool { return s.plan.Sizes()[id.Size].Shard(l.books[0].id) == id.Name })]
+	if s.script.spec.Updates.Revise == 0 {
+		j.violate("%s: a pass without updates.revise", l.sink)
+	}
 	if revision.Through > l.closed {
 		j.violate("%s: a pass through %s, and final results through %s", l.sink, r.w.clockTime(revision.Through), r.w.clockTime(l.closed))
 	}
@@ -204,22 +210,41 @@ func (r *revisionsJudge) end(s *session, p *playedPass) {
 
 func (r *revisionsJudge) commit(s *session, c *engine.Commit) map[stream.Partition]engine.Counts {
 	counts := r.updatesJudge.commit(s, c)
+	if s.script.spec.Updates.Revise == 0 {
+		r.giveUp(c)
+	}
 	for _, j := range r.sizes { // a rollup that is removed takes its marks with it
 		r.lacking = slices.DeleteFunc(r.lacking, func(k lack) bool { return j.absent[k.l] })
 	}
 	return counts
 }
 
-// unrevised names a window that no pass has revised.
-func (r *revisionsJudge) unrevised() string {
+// giveUp forgets the waiting revisions of the partitions that a spec without updates.revise has committed. The
+// guarantees allow that. The marks of all other partitions have to survive, in case revise is turned on again.
+func (r *revisionsJudge) giveUp(c *engine.Commit) {
+	r.dropRevised()
+	waiting := len(r.lacking)
+	for _, o := range c.Offsets {
+		r.lacking = slices.DeleteFunc(r.lacking, func(k lack) bool { return k.partition == o.Partition })
+	}
+	r.note(revisionsGivenUp, waiting-len(r.lacking))
+}
+
+// dropRevised forgets the windows that need no further pass.
+func (r *revisionsJudge) dropRevised() {
 	r.lacking = slices.DeleteFunc(r.lacking, func(k lack) bool {
-		markIsGone := k.topics != r.w.anew[k.topic]
+		markIsGone := k.topics != r.w.anew[k.partition.Topic]
 		return markIsGone || slices.ContainsFunc(r.done, func(p playedPass) bool {
 			revised := p.After < k.end && k.end <= p.Through && p.began >= k.readable
 			named := p.Outdated.From < k.end && k.end <= p.Outdated.To
 			return p.l == k.l && (revised || named)
 		})
 	})
+}
+
+// unrevised names a window that no pass has revised.
+func (r *revisionsJudge) unrevised() string {
+	r.dropRevised()
 	if len(r.lacking) == 0 {
 		return ""
 	}

@@ -92,7 +92,11 @@ func (s *script) changesOnlyRollups() bool {
 	return s.next != nil && !slices.Equal(s.spec.Rollups, s.next.Rollups) && sameButForRollups(s.spec, *s.next)
 }
 
+// sameButForRollups also ignores updates, late and on_error, which are no part of a version and must not change any sink.
 func sameButForRollups(a, b spec.Pipeline) bool {
+	b.Updates = a.Updates
+	b.Late = a.Late
+	b.OnError = a.OnError
 	b.Rollups = a.Rollups
 	return reflect.DeepEqual(a, b)
 }

@@ -79,6 +79,7 @@ func (j *sessionJudge) lose() {
 
 func (j *sessionJudge) commit(s *session, c *engine.Commit) map[stream.Partition]engine.Counts {
 	j.s = s.script
+	j.settings = &s.script.spec
 	counts, letters, results := map[stream.Partition]engine.Counts{}, letterBox{letters: slices.Clone(c.DeadLetters)}, 0
 	for _, l := range j.ledgers {
 		share := j.shareOf(l, c)

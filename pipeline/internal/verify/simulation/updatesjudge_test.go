@@ -21,6 +21,9 @@ type updatesJudge struct {
 	*rollupJudge
 	mixed  bool // some sessions run without updates
 	tables map[*shardModel]*upserted
+	// specs has the spec that made the last commit of each shard. The shard's own script does not tell, because specs
+	// that differ only in updates are one version to the judges of the sinks.
+	specs map[*shardModel]*spec.Pipeline
 }
 
 // upserted has the last partial results of a shard, of one version of the spec.
@@ -47,7 +50,12 @@ const (
 var partialEvents = []string{partialResults, finalResults, partialCarried, partialResumed, partialLeft, updatesOff}
 
 func newUpdatesJudge(w *world, mixed bool, seen map[string]int) *updatesJudge {
-	return &updatesJudge{rollupJudge: newRollupJudge(w, seen), mixed: mixed, tables: map[*shardModel]*upserted{}}
+	return &updatesJudge{
+		rollupJudge: newRollupJudge(w, seen),
+		mixed:       mixed,
+		tables:      map[*shardModel]*upserted{},
+		specs:       map[*shardModel]*spec.Pipeline{},
+	}
 }
 
 func (u *updatesJudge) begin(s *session) {
@@ -68,6 +76,9 @@ func (u *updatesJudge) commit(s *session, c *engine.Commit) map[stream.Partition
 	}
 	for _, j := range u.sizes {
 		for _, l := range j.ledgers {
+			if len(j.shareOf(l, c).offsets) > 0 {
+				u.noteSettings(l, &s.script.spec)
+			}
 			if t := u.tables[l]; t == nil || t.script != l.script || j.absent[l] || t.anew != len(u.w.anew) {
 				u.tables[l] = &upserted{script: l.script, anew: len(u.w.anew), rows: map[kept]stream.Result{}}
 			}
@@ -108,7 +119,10 @@ func (j *sizeJudge) partialsOf(l *shardModel, c *engine.Commit) (all []stream.Re
 }
 
 func (u *updatesJudge) checkPartials(j *sizeJudge, l *shardModel, s *session, c *engine.Commit, partials []stream.Result) {
-	t, status, every := u.tables[l], s.worker.Status(), int64(j.s.spec.Updates.Every)
+	t, status, every := u.tables[l], s.worker.Status(), int64(s.script.spec.Updates.Every)
+	if every == 0 {
+		j.violate("%s: partial results without updates.every", l.sink)
+	}
 	again := t.by == s && t.generation == c.Generation
 	if len(j.shareOf(l, c).offsets) == 0 {
 		j.violate("%s: partial results without offsets", l.sink)
@@ -234,6 +248,9 @@ func (u *updatesJudge) stale() (left string) {
 	for _, j := range u.sizes {
 		for _, l := range j.ledgers {
 			t, p := u.tables[l], l.script.spec
+			if last := u.specs[l]; last != nil {
+				p.Updates = last.Updates
+			}
 			if u.mixed || t == nil || j.absent[l] || p.Updates.Every == 0 || p.Window.Size <= p.Updates.Every || u.w.script.denies(l.sink, u.w.now, never) {
 				continue
 			}
