@@ -28,6 +28,8 @@ type judge struct {
 	// settings is the spec of the process whose commit is being judged. It has to be asked for late, on_error and
 	// updates, because s stands for all specs of one version, and these may differ in them.
 	settings *spec.Pipeline
+	// readings are those of the same process.
+	readings map[stream.Partition]readings
 }
 
 // shardModel is the judge's model of one shard.

@@ -10,13 +10,17 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// TestMixes plays schedules of windows by the clock in which every feature and every mishap is drawn by itself.
+// TestMixes plays schedules of clock windows and sessions in which every feature and every mishap is drawn by itself.
 // The other kinds concentrate on one feature, and have at most one mishap.
 func TestMixes(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Count:  testsize.Rounds(20, 300),
 		Failed: earlyFailures,
-		Events: seeds.From(900, slices.Concat(mixEvents(), settingEvents)...),
+		Events: func(n int) []string {
+			usual := seeds.From(900, slices.Concat(mixEvents(), settingEvents)...)
+			rare := seeds.From(5000, revisionsGivenUp)
+			return slices.Concat(usual(n), rare(n))
+		},
 		Play: func(run *seeds.Schedule) error {
 			w := mixedWorld(run)
 			err := w.verdict()
@@ -46,6 +50,9 @@ func laterDice(seed, stream uint64, percent int) (d dice, drawn bool) {
 }
 
 func mixedWorld(run *seeds.Schedule) *world {
+	if d, drawn := laterDice(run.Seed, 81, 25); drawn {
+		return mixedSessionWorld(run, d)
+	}
 	d := newDice(run.Seed, 70)
 	s := draw(run.Seed)
 	if s.next != nil && newDice(run.Seed, 77).chance(15) {
@@ -125,11 +132,14 @@ func (s *script) drawMishaps(d dice) {
 	s.settleQuiet()
 }
 
-// ingredients are what the schedules of TestMixes are made of. A mishap counts only if it has really happened.
-var ingredients = []struct {
+// ingredient is a feature or a mishap. A mishap counts only if it has really happened.
+type ingredient struct {
 	name string
 	in   func(*world) bool
-}{
+}
+
+// ingredients are what the schedules of clock windows are made of.
+var ingredients = []ingredient{
 	{"a carry", func(w *world) bool { return len(w.script.columns()) > 0 }},
 	{"snapshots", func(w *world) bool { return w.script.snapshots != nil }},
 	{"rollups", func(w *world) bool { return len(w.script.spec.Rollups) > 0 }},
@@ -150,29 +160,38 @@ var ingredients = []struct {
 }
 
 // mixEvents lists every pair of ingredients that can occur, so that no draw can exclude one unnoticed.
-func mixEvents() (pairs []string) {
+func mixEvents() []string {
 	impossible := []string{
 		"a carry with revisions",                // the spec refuses it
 		"shard: partition with several sources", // the spec refuses it
 		"shard: partition with lost offsets",    // --resume-from-sink refuses it
 		"shard: partition with split commits",   // such a shard has only one offset
 	}
-	for i, a := range ingredients {
-		for _, b := range ingredients[i+1:] {
-			if pair := a.name + " with " + b.name; !slices.Contains(impossible, pair) {
-				pairs = append(pairs, pair)
-			}
+	pairs := slices.Concat(pairsOf("", ingredients), pairsOf(ofSessions, sessionIngredients()))
+	return slices.DeleteFunc(pairs, func(pair string) bool { return slices.Contains(impossible, pair) })
+}
+
+// ofSessions begins the name of a pair in a schedule of sessions.
+const ofSessions = "sessions: "
+
+func pairsOf(prefix string, all []ingredient) (pairs []string) {
+	for i, a := range all {
+		for _, b := range all[i+1:] {
+			pairs = append(pairs, prefix+a.name+" with "+b.name)
 		}
 	}
 	return pairs
 }
 
 func (w *world) countPairs(counts map[string]int) {
-	for i, a := range ingredients {
-		for _, b := range ingredients[i+1:] {
-			if a.in(w) && b.in(w) {
-				counts[a.name+" with "+b.name]++
-			}
-		}
+	prefix := ""
+	all := slices.Clone(ingredients)
+	if w.script.spec.Window.Session > 0 {
+		prefix = ofSessions
+		all = sessionIngredients()
+	}
+	present := slices.DeleteFunc(all, func(i ingredient) bool { return !i.in(w) })
+	for _, pair := range pairsOf(prefix, present) {
+		counts[pair]++
 	}
 }

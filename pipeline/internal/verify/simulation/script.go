@@ -46,6 +46,8 @@ type script struct {
 	repeating *repeating    // nil: no source has a unique
 	suffix    string        // of the sinks, if the spec is that of a rollup
 	lag       int64         // how long a transaction may take to complete after its end was answered
+
+	notesReadings bool // the judge is told when each record was read (readings.go)
 }
 
 const firstUnknown = 100

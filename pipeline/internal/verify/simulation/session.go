@@ -47,6 +47,8 @@ type session struct {
 	layouts map[layoutOf]*planner.Layout
 	lent    []stream.Batch // batches of the last poll, whose memory is used again
 
+	readings map[stream.Partition]readings // since each partition was last assigned
+
 	saved     []engine.Saved // since the last poll
 	worker    *engine.Worker
 	open      *pendingCommit          // the open transaction, or the last one
@@ -76,6 +78,7 @@ func (p *process) join() *session {
 		process: p, script: p.w.scripts[p.version], plan: p.w.plans[p.version], id: p.w.sessions, view: p.w.now, attempts: map[*shardModel]attempt{}, stopped: map[*shardModel]*stop{},
 		layouts: map[layoutOf]*planner.Layout{}, paused: map[stream.Partition]int{}, carries: map[*shardModel]history{},
 		totals: map[stream.Partition]engine.Counts{}, taken: map[stream.Partition]checkpoint.Position{},
+		readings: map[stream.Partition]readings{},
 	}
 	p.w.sessions++
 	if p.w.chance(30) { // the broker that answered lags behind
@@ -162,6 +165,7 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 	for _, pos := range judged {
 		s.w.logf("%s: assigned %v at %d, done %d, committed-through %s", s, pos.Partition, pos.Checkpoint.Replay, pos.Offset, s.w.clockTime(pos.Checkpoint.Closed))
 		s.taken[pos.Partition] = pos
+		delete(s.readings, pos.Partition)
 		s.cursors = append(s.cursors, &cursor{
 			source: s.w.source(pos.Partition), position: pos,
 			next: pos.First(), believed: pos.First(),

@@ -18,9 +18,12 @@ import (
 // divides them at pauses and cuts.
 type sessionJudge struct {
 	*judge
-	exact  bool // as of drawSessions
+	exact  bool // the logs and any readings tell which records are late by their own partition
 	shards map[*shardModel]*sessionShard
 	seen   map[string]int
+
+	sawFastClock bool // a record was so far ahead of the clock that the leeway had to grow
+	sawTakeover  bool // a shard was committed by both specs
 }
 
 func newSessionJudge(w *world, exact bool, seen map[string]int) *sessionJudge {
@@ -40,6 +43,7 @@ type sessionShard struct {
 	leftOut  map[int]int64 // by partition: the offset before which no record was ever in a session
 	// lateByClosed has the records that were before committed-through when they were first read.
 	lateByClosed map[*entry]bool
+	bars         map[int]*sessionBar // by partition
 }
 
 // wanted is one session.
@@ -51,7 +55,7 @@ type wanted struct {
 
 func (j *sessionJudge) shard(l *shardModel) *sessionShard {
 	if j.shards[l] == nil {
-		j.shards[l] = &sessionShard{catchUp: none, unread: map[int]int64{}, leftOut: map[int]int64{}, lateByClosed: map[*entry]bool{}}
+		j.shards[l] = &sessionShard{catchUp: none, unread: map[int]int64{}, leftOut: map[int]int64{}, lateByClosed: map[*entry]bool{}, bars: map[int]*sessionBar{}}
 	}
 	return j.shards[l]
 }
@@ -80,14 +84,18 @@ func (j *sessionJudge) lose() {
 func (j *sessionJudge) commit(s *session, c *engine.Commit) map[stream.Partition]engine.Counts {
 	j.s = s.script
 	j.settings = &s.script.spec
+	j.readings = s.readings
 	counts, letters, results := map[stream.Partition]engine.Counts{}, letterBox{letters: slices.Clone(c.DeadLetters)}, 0
 	for _, l := range j.ledgers {
 		share := j.shareOf(l, c)
 		if len(share.offsets) == 0 {
 			continue
 		}
-		if l.begun() && l.script != s.script && j.exact {
-			j.findAgain(s, l)
+		if l.begun() && l.script != s.script {
+			j.sawTakeover = true
+			if j.exact && !sameSessions(l.script.spec, s.script.spec) {
+				j.findAgain(s, l)
+			}
 		}
 		l.script = s.script
 		for _, o := range share.offsets {
@@ -117,6 +125,7 @@ func (j *sessionJudge) makeAnew(topic string) {
 	j.judge.makeAnew(topic)
 	for l, sh := range j.shards {
 		sh.samples = slices.DeleteFunc(sh.samples, func(s sample) bool { return l.books[s.from].id.Topic == topic })
+		maps.DeleteFunc(sh.bars, func(index int, _ *sessionBar) bool { return l.books[index].id.Topic == topic })
 		maps.DeleteFunc(sh.unread, func(index int, _ int64) bool { return l.books[index].id.Topic == topic })
 	}
 }
@@ -138,16 +147,22 @@ func (j *sessionJudge) findAgain(s *session, l *shardModel) {
 		stored := checkpoint.SessionsOf(&pos.Checkpoint)
 		sh.unread[b.index] = stored.Horizon // only for the counts
 		b.largest = none
+		bar := sh.bar(b)
+		bar.time = none
 		clear(b.groups)
 		// What start: latest has left out stays out, unless the new spec has to look further back.
 		for o := max(b.begin(j.w.now), min(sh.leftOut[b.index], pos.Checkpoint.Replay)); o < b.done; o++ {
 			e := &b.entries[o]
+			if o < old.replay {
+				delete(sh.lateByClosed, e) // What one takeover has forgotten, the next one cannot know either.
+			}
 			if !j.usable(b, o) || !j.passes(b.id.Topic, e) || j.repeats(b, o) {
 				continue
 			}
 			remembered := slices.ContainsFunc(stored.Changes, func(c checkpoint.Change) bool { return c.From <= o && e.time < min(c.Floor, l.closed) })
-			late := b.largest != none && e.time < b.largest-grace || remembered || sh.lateByClosed[e] && o >= old.replay
+			late := e.time < bar.time || remembered || sh.lateByClosed[e]
 			b.largest = max(b.largest, e.time)
+			bar.raiseAgain(o, e.time, grace, old.replay, stored.Changes)
 			if group := j.group(b.id, e); !late && j.admit(b, e.time-e.time%most%gap, group) {
 				sh.samples = append(sh.samples, sample{e, e.time, b.index, j.s.of(b.id.Topic), o, group})
 			}
@@ -162,6 +177,7 @@ func (j *sessionJudge) begin(s *session, l *shardModel, b *partitionModel) {
 		return
 	}
 	pos := s.taken[b.id]
+	b.first = pos.Offset
 	b.later = l.arrivals(pos)
 	k, start := &pos.Checkpoint, j.s.spec.Start.Kind
 	if !slices.ContainsFunc(l.books, func(b *partitionModel) bool { return s.origin.Present[b.id] }) {
@@ -203,6 +219,8 @@ func (j *sessionJudge) readTo(l *shardModel, b *partitionModel, to int64, letter
 		case e.what == control || e.what == aborted:
 			n.Other++
 		case letters == nil && (!j.usable(b, b.done) || e.schema >= firstUnknown):
+		case e.what == record && e.schema < firstUnknown && !j.usable(b, b.done) && !j.passes(b.id.Topic, e):
+			n.Filtered++ // where is applied before max_future.
 		case j.skips() && !j.usable(b, b.done):
 			n.Skipped++
 		case letters != nil && letters.take(b.id, b.done, unusable):
@@ -226,9 +244,10 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 		j.shard(l).filtered = max(j.shard(l).filtered, e.time)
 		return
 	}
-	gap, most, grace := j.window()
+	gap, most, _ := j.window()
 	sh, at, o := j.shard(l), e.time, b.done
-	own := b.largest != none && at < b.largest-grace
+	own := at < sh.bar(b).time
+	j.raiseBar(sh.bar(b), b, at)
 	byC := at < l.closed && l.closed > sh.catchUp
 	b.largest = max(b.largest, at)
 	told := letters != nil && letters.take(b.id, o, tooLate)

@@ -28,7 +28,6 @@ const (
 
 var settingEvents = []string{
 	reviseOn, reviseOff, reviseChanged, everyOn, everyOff, everyChanged, onlyUpdates, lateChanged, onErrorChanged,
-	revisionsGivenUp,
 }
 
 // changeSettings gives the two specs of a rollout other settings, beside their other differences or in place of them.

@@ -76,8 +76,9 @@ func (s *script) drawUnique(d dice, seen map[string]int) {
 		return &spec.Unique{By: by, Within: max(within, s.spec.Updates.Revise, s.rolledOut().spec.Updates.Revise)}
 	}
 	rules := [2]*spec.Unique{rule()}
-	// The judge of sessions cannot tell which records are late when they are read again under another grace.
-	otherGrace := s.spec.Window.Session > 0 && s.spec.Window.Grace != s.rolledOut().spec.Window.Grace
+	// Without readings, the judge of sessions cannot tell which records are late when they are read again under
+	// another grace.
+	otherGrace := !s.notesReadings && s.spec.Window.Session > 0 && s.spec.Window.Grace != s.rolledOut().spec.Window.Grace
 	if rules[1] = rules[0]; s.next != nil && !s.changesOnlyRollups() && !otherGrace && d.chance(60) {
 		rules[d.IntN(2)] = pick(d, nil, rule())
 	}

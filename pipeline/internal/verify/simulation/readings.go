@@ -1,0 +1,46 @@
+package simulation
+
+import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
+
+// This file notes what the model of the client has handed to a worker. Some outcomes depend on the moment at which a
+// record is read: whether the registry knows its schema, and how far it is ahead of the worker's clock. A dead letter
+// can tell the judge about that moment, but records that are dropped, skipped or read again have none.
+
+// reading is the moment at which a worker first got a record after its partition had been assigned.
+type reading struct {
+	clock   int64 // the time on the worker's clock, in ns
+	unknown bool  // the registry did not know the record's schema id
+}
+
+// readings has the readings of one partition, by offset.
+type readings map[int64]reading
+
+// noteReadings notes the records of a poll, if the script asks for that.
+func (s *session) noteReadings(batches []stream.Batch, clock int64) {
+	if !s.script.notesReadings {
+		return
+	}
+	for i := range batches {
+		b := &batches[i]
+		if s.strange(batches[i : i+1]) {
+			continue // The worker has to ignore a batch of an earlier assignment.
+		}
+		if s.readings[b.Partition] == nil {
+			s.readings[b.Partition] = readings{}
+		}
+		all := s.readings[b.Partition]
+		for _, offset := range b.Offsets {
+			all.add(offset, reading{clock: clock})
+		}
+		for _, bad := range b.Bad {
+			all.add(bad.Offset, reading{clock: clock, unknown: bad.Unknown})
+		}
+	}
+}
+
+// add keeps only the first reading. A record comes again after an aborted transaction, and the worker ignores it then.
+func (all readings) add(offset int64, r reading) {
+	if _, readBefore := all[offset]; !readBefore {
+		all[offset] = r
+	}
+}
