@@ -304,6 +304,11 @@ func (s *shard) isPartlyLate(p *partition, offset, pane int64) bool {
 	if firstEnd > s.committedThrough {
 		return false
 	}
+	// A record has only one session. Its pane can still be before committed-through, while the shard catches up after
+	// --resume-from-sink.
+	if p.sessions != nil {
+		return false
+	}
 	lastFinalEnd := min(s.plan.Pane(s.committedThrough), s.plan.LastEnd(pane)) // Windows end where panes begin.
 	return s.isLateForAny(p, offset, firstEnd, lastFinalEnd)
 }

@@ -14,8 +14,10 @@ import (
 // The other kinds concentrate on one feature, and have at most one mishap.
 func TestMixes(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
-		Count:  testsize.Rounds(20, 300),
-		Failed: earlyFailures,
+		Count: testsize.Rounds(20, 300),
+		Failed: append([]uint64{
+			19932, // records of sessions counted as partly late after a resume
+		}, earlyFailures...),
 		Events: func(n int) []string {
 			usual := seeds.From(900, slices.Concat(mixEvents(), settingEvents)...)
 			rare := seeds.From(5000, revisionsGivenUp)
