@@ -15,7 +15,7 @@ const slack = 3 * sec
 func (j *judge) filteredAhead(b *partitionModel, e *entry) bool {
 	at := j.s.when(b.id.Topic, e)
 	ahead := at - int64(j.s.spec.MaxFuture)
-	if e.schema >= firstUnknown || j.passes(b.id.Topic, e) {
+	if j.s.mayLackSchema(e) || j.passes(b.id.Topic, e) {
 		return false
 	}
 	return ahead > j.w.now+60*sec+slack || ahead > e.at-slack && at > b.claimed
@@ -28,9 +28,10 @@ func (j *judge) refused(b *partitionModel, e *entry, letter bool) bool {
 	at := j.s.when(b.id.Topic, e)
 	ahead := at - int64(j.s.spec.MaxFuture)
 	switch {
-	case e.schema >= firstUnknown:
+	case j.s.mayLackSchema(e):
 		learned := j.s.learned[e.schema-firstUnknown]
-		must, can := j.w.now < learned, e.at < learned
+		must := j.w.now < learned || j.s.notesReadings
+		can := e.at < learned
 		if must && !letter && !j.skips() || letter && !can {
 			j.violate("%v offset %d: schema id %d, known from %s: refused is %v", b.id, b.done, e.schema, j.w.clockTime(learned), letter)
 		}

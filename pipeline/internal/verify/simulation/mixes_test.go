@@ -89,6 +89,9 @@ func mixedWorld(run *seeds.Schedule) *world {
 	if d.chance(40) {
 		s.drawUnique(newDice(run.Seed, 74), run.Counts)
 	}
+	if learning, drawn := laterDice(run.Seed, 82, 40); drawn && s.searches() {
+		s.learnLater(learning)
+	}
 	w := newWorld(s, run.Seed, run.Trace)
 	if s.spec.Updates.Revise > 0 || s.rolledOut().spec.Updates.Revise > 0 {
 		w.referee = newRevisionsJudge(newUpdatesJudge(w, false, run.Counts))
@@ -158,6 +161,8 @@ var ingredients = []ingredient{
 	{"a rollout", func(w *world) bool { return w.reached[rolledOut] > 0 }},
 	{"lost offsets", func(w *world) bool { return w.reached[followed] > 0 }},
 	{"a recreated topic", func(w *world) bool { return w.reached[madeAnew] > 0 }},
+	{"a learned schema", (*world).learnedSchema},
+	{"a learned schema under unique", func(w *world) bool { return w.script.repeating != nil && w.learnedSchema() }},
 	{"a halt", func(w *world) bool { return w.halted }},
 }
 

@@ -218,14 +218,14 @@ func (j *sessionJudge) readTo(l *shardModel, b *partitionModel, to int64, letter
 		switch e := &b.entries[b.done]; {
 		case e.what == control || e.what == aborted:
 			n.Other++
-		case letters == nil && (!j.usable(b, b.done) || e.schema >= firstUnknown):
-		case e.what == record && e.schema < firstUnknown && !j.usable(b, b.done) && !j.passes(b.id.Topic, e):
+		case letters == nil && (!j.usable(b, b.done) || j.s.mayLackSchema(e)):
+		case e.what == record && !j.s.mayLackSchema(e) && !j.usable(b, b.done) && !j.passes(b.id.Topic, e):
 			n.Filtered++ // where is applied before max_future.
 		case j.skips() && !j.usable(b, b.done):
 			n.Skipped++
 		case letters != nil && letters.take(b.id, b.done, unusable):
 			j.noteLetter(b, b.done)
-			if n.Bad++; e.what != garbage && e.schema < firstUnknown && e.time < e.at+int64(j.s.spec.MaxFuture) {
+			if n.Bad++; e.what != garbage && !j.s.mayLackSchema(e) && e.time < e.at+int64(j.s.spec.MaxFuture) {
 				j.violate("%v: offset %d is refused", b.id, b.done)
 			}
 		default:

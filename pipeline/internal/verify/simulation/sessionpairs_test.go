@@ -42,6 +42,9 @@ func mixedSessionWorld(run *seeds.Schedule, d dice) *world {
 	if d.chance(40) {
 		s.drawUnique(d, run.Counts)
 	}
+	if learning, drawn := laterDice(run.Seed, 82, 40); drawn && s.searches() {
+		s.learnLater(learning)
+	}
 	w := newWorld(s, run.Seed, run.Trace)
 	w.referee = newSessionJudge(w, true, run.Counts)
 	return w
@@ -87,7 +90,7 @@ func sessionIngredients() []ingredient {
 		changeOf("gap, where or groups", func(p *spec.Pipeline) any { return []any{p.Window.Session, p.Sources[0].Where, p.GroupBy} }),
 	}
 	for _, shared := range ingredients {
-		if slices.Contains([]string{"a later start", "--until-end", "lost offsets"}, shared.name) {
+		if slices.Contains([]string{"a later start", "--until-end", "lost offsets", "a learned schema"}, shared.name) {
 			all = append(all, shared)
 		}
 	}

@@ -151,11 +151,11 @@ func (j *judge) between(l *shardModel, b *partitionModel, o int64, before *scrip
 }
 
 // refusedAgain reports whether a record is refused under the new spec. In schedules with
-// two specs, nobody ever knows an unknown schema id, and event times are either good or a
-// day ahead.
+// two specs, the registry learns a schema only if readings are noted, and event times are
+// either good or a day ahead.
 func (j *judge) refusedAgain(b *partitionModel, e *entry) bool {
 	ahead := j.s.when(b.id.Topic, e) - int64(j.s.spec.MaxFuture)
-	return e.schema >= firstUnknown || ahead > e.at+3600*sec
+	return j.s.mayLackSchema(e) || ahead > e.at+3600*sec
 }
 
 // checkPrint checks that the metadata of commits distinguishes the two specs.

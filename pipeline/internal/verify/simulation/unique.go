@@ -275,6 +275,9 @@ func (j *judge) filterTime(b *partitionModel, o int64) int64 {
 // noteLetter notes that a record was refused for its time or its schema id. If a spec is rolled out, the record
 // itself says whether it is refused, and that can differ between the specs.
 func (j *judge) noteLetter(b *partitionModel, o int64) {
+	if b.entries[o].decided {
+		return // The readings have told already.
+	}
 	if j.s.repeating != nil && j.s.next == nil {
 		b.entries[o].lettered = true
 	}
