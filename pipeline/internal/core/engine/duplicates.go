@@ -147,9 +147,27 @@ func (w *Worker) checkBatch(p *partition, b *stream.Batch) {
 			row = recordEnd
 		}
 	}
+	work.noteUnknownSchemas(b, dedup.nextOffset)
 	work.batch = stream.Batch{} // The memory of the batch belongs to the client.
 	dedup.nextOffset = max(dedup.nextOffset, b.Next)
 	dedup.Advance(dedup.nextOffset) // If that completes a block, the deduplicator's time moves on.
+}
+
+// noteUnknownSchemas lists the records of a batch, from fromOffset on, that are read only for the deduplicator and have
+// a schema id that the registry does not know. If its start was found by searching the log, no checkpoint lists them
+// yet. After a restart, the registry may know the id, and rows that have counted would become duplicates of these records.
+func (d *dedupWork) noteUnknownSchemas(b *stream.Batch, fromOffset int64) {
+	for i := range b.Bad {
+		bad := &b.Bad[i]
+		if !bad.Unknown || bad.Offset < fromOffset {
+			continue
+		}
+		for _, p := range d.inSizes {
+			if bad.Offset < p.offsets.applied { // A size lists the later records itself, when it applies them.
+				p.replay.unknownSchemas.Again(bad.Schema, bad.Offset)
+			}
+		}
+	}
 }
 
 // beginBatch makes b the batch that is being checked, and evaluates its derived fields and its filter.

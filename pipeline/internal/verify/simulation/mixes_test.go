@@ -17,6 +17,7 @@ func TestMixes(t *testing.T) {
 		Count: testsize.Rounds(20, 300),
 		Failed: append([]uint64{
 			19932, // records of sessions counted as partly late after a resume
+			15120, // a restart found other duplicates, because the registry had learned a schema
 		}, earlyFailures...),
 		Events: func(n int) []string {
 			usual := seeds.From(900, slices.Concat(mixEvents(), settingEvents)...)
