@@ -161,6 +161,7 @@ func (sizes Sizes) Locate(
 	}
 	for i := range positions {
 		positions[i].shareOffset()
+		positions[i].shareRefusals()
 	}
 	return positions, nil
 }
@@ -196,6 +197,31 @@ func (pos *Position) shareOffset() {
 		size.Stop = earliest.Stop
 		size.Unread = earliest.Unread
 		size.Checkpoint.Replay = min(size.Checkpoint.Replay, earliest.Offset)
+	}
+}
+
+// shareRefusals tells the sizes that are taken over or added which records the other sizes have refused for an unknown
+// schema id. Such a size may read further back than its own checkpoint remembers. It would then count a record that the
+// other sizes refuse, and that their shared deduplication does not check.
+func (pos *Position) shareRefusals() {
+	if len(pos.Rollups) == 0 {
+		return
+	}
+	sizes := pos.Sizes()
+	for _, size := range sizes {
+		if size.Takeover == nil && !size.Added {
+			continue
+		}
+		c := &size.Checkpoint
+		refusals := Recall(c.Unknown, c.Forgotten)
+		for _, other := range sizes {
+			for _, id := range other.Checkpoint.Unknown {
+				if id.Last >= size.firstOffset() {
+					refusals.Again(id.Schema, id.Last)
+				}
+			}
+		}
+		c.Unknown, c.Forgotten = refusals.Since(0)
 	}
 }
 

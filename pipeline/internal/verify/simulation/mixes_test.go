@@ -18,6 +18,7 @@ func TestMixes(t *testing.T) {
 		Failed: append([]uint64{
 			19932, // records of sessions counted as partly late after a resume
 			15120, // a restart found other duplicates, because the registry had learned a schema
+			11195, // after a rollout, one window size counted a record that the others refused for its schema
 		}, earlyFailures...),
 		Events: func(n int) []string {
 			usual := seeds.From(900, slices.Concat(mixEvents(), settingEvents)...)
