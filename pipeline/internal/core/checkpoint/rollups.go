@@ -192,6 +192,12 @@ func (pos *Position) shareOffset() {
 	sizes := pos.Sizes()
 	earliest := *slices.MinFunc(sizes, func(a, b *Position) int { return int(a.Offset - b.Offset) })
 	for _, size := range sizes {
+		// Under --until-end, a size that would begin beyond the stop has a later End. The records in between arrived after
+		// the run had started, so they are late for the windows in its sink.
+		if written := size.Checkpoint.Written(); !size.Committed && written.From > earliest.End.High {
+			written.From = earliest.End.High
+			size.Checkpoint.Sections[SectionWritten] = written.Section()
+		}
 		size.Offset = earliest.Offset
 		size.End = earliest.End
 		size.Stop = earliest.Stop

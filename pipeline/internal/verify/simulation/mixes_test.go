@@ -19,6 +19,7 @@ func TestMixes(t *testing.T) {
 			19932, // records of sessions counted as partly late after a resume
 			15120, // a restart found other duplicates, because the registry had learned a schema
 			11195, // after a rollout, one window size counted a record that the others refused for its schema
+			38978, // after a resume under --until-end, a late record of a rollup counted as skipped
 		}, earlyFailures...),
 		Events: func(n int) []string {
 			usual := seeds.From(900, slices.Concat(mixEvents(), settingEvents)...)
