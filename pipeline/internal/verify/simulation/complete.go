@@ -177,6 +177,14 @@ func (j *judge) checkCuts(s *session, positions []checkpoint.Position) {
 			switch {
 			case b == nil:
 				continue
+			case !l.begun() && j.hasOffsets(l):
+				// All committed topics of the shard were recreated, but it goes on. The partition joins it, so the
+				// windows that may lack records have to be named, and are not skipped.
+				c.wanted = max(c.wanted, j.unwanted(s, l, b))
+				c.skipped = max(c.skipped, pos.Checkpoint.Closed)
+				if pos.Partial != 0 {
+					c.skipped = max(c.skipped, pos.Partial)
+				}
 			case !l.begun():
 				c.wanted = max(c.wanted, j.unwanted(s, l, b))
 				c.skipped = max(c.skipped, pos.Checkpoint.Closed)
@@ -194,4 +202,12 @@ func (j *judge) checkCuts(s *session, positions []checkpoint.Position) {
 		}
 		j.checkCut(s, c)
 	}
+}
+
+// hasOffsets reports whether the group has an offset of a shard, which may be that of an earlier topic.
+func (j *judge) hasOffsets(l *shardModel) bool {
+	return slices.ContainsFunc(l.books, func(b *partitionModel) bool {
+		_, has := j.w.group.offsets[b.id]
+		return has
+	})
 }

@@ -20,6 +20,7 @@ func TestMixes(t *testing.T) {
 			15120, // a restart found other duplicates, because the registry had learned a schema
 			11195, // after a rollout, one window size counted a record that the others refused for its schema
 			38978, // after a resume under --until-end, a late record of a rollup counted as skipped
+			20209, // the judge took a shard for a new one, because its only committed topic was recreated
 		}, earlyFailures...),
 		Events: func(n int) []string {
 			usual := seeds.From(900, slices.Concat(mixEvents(), settingEvents)...)
