@@ -88,6 +88,8 @@ type partitionModel struct {
 	raised    []int64                   // offsets of the records that raised largest
 	refused   []int64                   // refused for their time, schema or group, and possibly read again
 	groups    map[int64]map[string]bool // groups that max_groups admitted, by the start of their pane
+
+	lostOriginals bool // under sessions: the next replay counts records that were duplicates when they were committed
 }
 
 func newJudge(w *world) *judge { return judgeOf(w, w.scripts) }

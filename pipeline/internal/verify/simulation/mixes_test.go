@@ -23,7 +23,7 @@ func TestMixes(t *testing.T) {
 			20209, // the judge took a shard for a new one, because its only committed topic was recreated
 		}, earlyFailures...),
 		Events: func(n int) []string {
-			usual := seeds.From(900, slices.Concat(mixEvents(), settingEvents)...)
+			usual := seeds.From(900, slices.Concat(mixEvents(), settingEvents, []string{sessionStraggler})...)
 			rare := seeds.From(5000, revisionsGivenUp)
 			return slices.Concat(usual(n), rare(n))
 		},

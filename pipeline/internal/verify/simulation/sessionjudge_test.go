@@ -98,6 +98,11 @@ func (j *sessionJudge) commit(s *session, c *engine.Commit) map[stream.Partition
 			}
 		}
 		l.script = s.script
+		for _, b := range l.books {
+			if b.lostOriginals && b.begun {
+				j.replayRepeats(l, b, s.taken[b.id])
+			}
+		}
 		for _, o := range share.offsets {
 			j.begin(s, l, l.book(o.Partition))
 		}
@@ -135,7 +140,6 @@ func (j *sessionJudge) makeAnew(topic string) {
 // may have forgotten it.
 func (j *sessionJudge) findAgain(s *session, l *shardModel) {
 	j.seen["sessions found again by a new spec"]++
-	gap, most, grace := j.window()
 	sh := j.shard(l)
 	sh.samples = nil
 	for _, b := range l.books {
@@ -143,29 +147,50 @@ func (j *sessionJudge) findAgain(s *session, l *shardModel) {
 			continue
 		}
 		pos := s.taken[b.id]
-		old, _ := readMetadata(pos.Metadata, pos.Offset)
 		stored := checkpoint.SessionsOf(&pos.Checkpoint)
 		sh.unread[b.index] = stored.Horizon // only for the counts
 		b.largest = none
-		bar := sh.bar(b)
-		bar.time = none
-		clear(b.groups)
+		sh.bar(b).time = none
 		// What start: latest has left out stays out, unless the new spec has to look further back.
-		for o := max(b.begin(j.w.now), min(sh.leftOut[b.index], pos.Checkpoint.Replay)); o < b.done; o++ {
-			e := &b.entries[o]
-			if o < old.replay {
-				delete(sh.lateByClosed, e) // What one takeover has forgotten, the next one cannot know either.
-			}
-			if !j.usable(b, o) || !j.passes(b.id.Topic, e) || j.repeats(b, o) {
-				continue
-			}
-			remembered := slices.ContainsFunc(stored.Changes, func(c checkpoint.Change) bool { return c.From <= o && e.time < min(c.Floor, l.closed) })
-			late := e.time < bar.time || remembered || sh.lateByClosed[e]
-			b.largest = max(b.largest, e.time)
-			bar.raiseAgain(o, e.time, grace, old.replay, stored.Changes)
-			if group := j.group(b.id, e); !late && j.admit(b, e.time-e.time%most%gap, group) {
-				sh.samples = append(sh.samples, sample{e, e.time, b.index, j.s.of(b.id.Topic), o, group})
-			}
+		j.readAgain(l, b, pos, max(b.begin(j.w.now), min(sh.leftOut[b.index], pos.Checkpoint.Replay)), none)
+	}
+}
+
+// replayRepeats follows the replay of a partition whose duplicates count now, because retention has removed their
+// originals.
+func (j *sessionJudge) replayRepeats(l *shardModel, b *partitionModel, pos checkpoint.Position) {
+	sh := j.shard(l)
+	stored := checkpoint.SessionsOf(&pos.Checkpoint)
+	sh.samples = slices.DeleteFunc(sh.samples, func(s sample) bool {
+		return s.from == b.index && s.offset >= pos.Checkpoint.Replay && s.at >= stored.Horizon
+	})
+	sh.bar(b).time = stored.Bar
+	j.readAgain(l, b, pos, pos.Checkpoint.Replay, stored.Horizon)
+}
+
+// readAgain adds the committed records from an offset on to the sessions, unless they are late or before the horizon.
+func (j *sessionJudge) readAgain(l *shardModel, b *partitionModel, pos checkpoint.Position, from, horizon int64) {
+	gap, most, grace := j.window()
+	sh := j.shard(l)
+	bar := sh.bar(b)
+	old, _ := readMetadata(pos.Metadata, pos.Offset)
+	stored := checkpoint.SessionsOf(&pos.Checkpoint)
+	clear(b.groups)
+	b.lostOriginals = false
+	for o := from; o < b.done; o++ {
+		e := &b.entries[o]
+		if o < old.replay {
+			delete(sh.lateByClosed, e) // What one takeover has forgotten, the next one cannot know either.
+		}
+		if !j.usable(b, o) || !j.passes(b.id.Topic, e) || j.repeats(b, o) {
+			continue
+		}
+		remembered := slices.ContainsFunc(stored.Changes, func(c checkpoint.Change) bool { return c.From <= o && e.time < min(c.Floor, l.closed) })
+		late := e.time < bar.time || remembered || sh.lateByClosed[e]
+		b.largest = max(b.largest, e.time)
+		bar.raiseAgain(o, e.time, grace, old.replay, stored.Changes)
+		if group := j.group(b.id, e); !late && e.time >= horizon && j.admit(b, e.time-e.time%most%gap, group) {
+			sh.samples = append(sh.samples, sample{e, e.time, b.index, j.s.of(b.id.Topic), o, group})
 		}
 	}
 }
@@ -178,6 +203,7 @@ func (j *sessionJudge) begin(s *session, l *shardModel, b *partitionModel) {
 	}
 	pos := s.taken[b.id]
 	b.first = pos.Offset
+	b.lostOriginals = false
 	b.later = l.arrivals(pos)
 	k, start := &pos.Checkpoint, j.s.spec.Start.Kind
 	if !slices.ContainsFunc(l.books, func(b *partitionModel) bool { return s.origin.Present[b.id] }) {

@@ -12,6 +12,8 @@ import (
 // This file draws the schedules of sessions for TestMixes. It adds what TestSessions keeps apart. The judge can follow
 // that because these schedules note when each record was read (readings.go).
 
+const sessionStraggler = ofSessions + "a straggler at the cut"
+
 func mixedSessionWorld(run *seeds.Schedule, d dice) *world {
 	s, _ := drawSessions(run.Seed)
 	s.notesReadings = true
@@ -37,6 +39,9 @@ func mixedSessionWorld(run *seeds.Schedule, d dice) *world {
 		s.runToEnd()
 	}
 	s.drawMishaps(d)
+	if cutting, drawn := laterDice(run.Seed, 83, 30); drawn {
+		s.cutSessionLogs(cutting)
+	}
 	s.learnNothing()
 	s.settleFuture()
 	if d.chance(40) {
@@ -46,6 +51,9 @@ func mixedSessionWorld(run *seeds.Schedule, d dice) *world {
 		s.learnLater(learning)
 	}
 	w := newWorld(s, run.Seed, run.Trace)
+	if w.hasStraggler() {
+		run.Counts[sessionStraggler]++
+	}
 	w.referee = newSessionJudge(w, true, run.Counts)
 	return w
 }
@@ -63,6 +71,25 @@ func (s *script) drawSessionSettings(d dice) {
 		other.drawSpec(d)
 		s.eachSpec(func(p *spec.Pipeline) { p.Start = other.spec.Start })
 	}
+}
+
+// cutSessionLogs lets retention remove records before the start, with outliers at the cut, and while the pipeline runs.
+func (s *script) cutSessionLogs(d dice) {
+	for _, src := range s.sources {
+		if len(src.trims) == 0 && d.chance(15) {
+			s.retain(d, src)
+		}
+	}
+	s.drawOutliers(d)
+	s.truncates = s.t0 + d.between(sec, 15*sec)
+	s.clippers = d
+}
+
+// hasStraggler reports whether an outlier was planted that is dated long before its neighbours.
+func (w *world) hasStraggler() bool {
+	return slices.ContainsFunc(w.script.sources, func(src *source) bool {
+		return slices.ContainsFunc(src.entries, func(e entry) bool { return e.time <= e.at-stragglerAge })
+	})
 }
 
 // settleFuture puts the records that are beyond max_future a whole day ahead, so that they are refused whenever they
@@ -90,7 +117,7 @@ func sessionIngredients() []ingredient {
 		changeOf("gap, where or groups", func(p *spec.Pipeline) any { return []any{p.Window.Session, p.Sources[0].Where, p.GroupBy} }),
 	}
 	for _, shared := range ingredients {
-		if slices.Contains([]string{"a later start", "--until-end", "lost offsets", "a learned schema"}, shared.name) {
+		if slices.Contains([]string{"a later start", "--until-end", "lost offsets", "a learned schema", "retention during the run"}, shared.name) {
 			all = append(all, shared)
 		}
 	}
