@@ -109,6 +109,11 @@ func (r Rules) locateDedupStarts(
 		if finalThrough != stream.None {
 			firstOpenTime = r.EarliestOpenStart(finalThrough)
 		}
+		// Sessions that resume from their sink count all records from their horizon on. That is earlier than the open
+		// sessions need if some sessions are skipped because of retention.
+		if horizon := SessionsOf(c).Horizon; !pos.Committed && horizon != stream.None {
+			firstOpenTime = min(firstOpenTime, horizon)
+		}
 		if rules.Label != 0 {
 			byFirstOpenTime[firstOpenTime] = append(byFirstOpenTime[firstOpenTime], pos)
 		}

@@ -21,6 +21,7 @@ func TestMixes(t *testing.T) {
 			11195, // after a rollout, one window size counted a record that the others refused for its schema
 			38978, // after a resume under --until-end, a late record of a rollup counted as skipped
 			20209, // the judge took a shard for a new one, because its only committed topic was recreated
+			23971, // after a resume on a truncated log, a duplicate in a skipped session counted as aggregated
 		}, earlyFailures...),
 		Events: func(n int) []string {
 			usual := seeds.From(900, slices.Concat(mixEvents(), settingEvents, []string{sessionStraggler})...)
