@@ -177,17 +177,15 @@ func (j *judge) checkCuts(s *session, positions []checkpoint.Position) {
 			switch {
 			case b == nil:
 				continue
-			case !l.begun() && j.hasOffsets(l):
-				// All committed topics of the shard were recreated, but it goes on. The partition joins it, so the
-				// windows that may lack records have to be named, and are not skipped.
-				c.wanted = max(c.wanted, j.unwanted(s, l, b))
-				c.skipped = max(c.skipped, pos.Checkpoint.Closed)
-				if pos.Partial != 0 {
-					c.skipped = max(c.skipped, pos.Partial)
-				}
 			case !l.begun():
 				c.wanted = max(c.wanted, j.unwanted(s, l, b))
-				c.skipped = max(c.skipped, pos.Checkpoint.Closed)
+				// rollupJudge lowers Closed if it has judged a skip itself, and only Skipped shows that skip then.
+				c.skipped = max(c.skipped, pos.Checkpoint.Closed, pos.Checkpoint.Skipped)
+				// A shard goes on even if all its committed topics were recreated. A partition then joins it, so the
+				// windows that may lack records are named, and not skipped.
+				if j.hasOffsets(l) && pos.Partial != 0 {
+					c.skipped = max(c.skipped, pos.Partial)
+				}
 			case pos.Committed && pos.Takeover != nil && pos.Snapshot == nil:
 				c.earlier = l
 				c.skipped = max(c.skipped, pos.Incomplete)

@@ -34,6 +34,8 @@
 //   - complete.go judges which windows are skipped when a log has lost records, and unique.go judges deduplication.
 //   - carry.go judges counters, held values and windows without records. splitcarry.go finds the series state, or
 //     carry, of a shard whose commits come from two versions of a spec.
+//   - readings.go notes when a worker got each record, and schemas.go judges by that the schemas that the registry
+//     learns later.
 //   - tally.go lists the situations that the schedules have to reach.
 //
 // # The exhaustive mode

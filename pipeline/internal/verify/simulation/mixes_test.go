@@ -22,11 +22,14 @@ func TestMixes(t *testing.T) {
 			38978, // after a resume under --until-end, a late record of a rollup counted as skipped
 			20209, // the judge took a shard for a new one, because its only committed topic was recreated
 			23971, // after a resume on a truncated log, a duplicate in a skipped session counted as aggregated
+			2421,  // the judge overlooked a skip that a recreated topic had caused
+			19811, // the judge counted a duplicate again whose original had expired
 		}, earlyFailures...),
 		Events: func(n int) []string {
-			usual := seeds.From(900, slices.Concat(mixEvents(), settingEvents, []string{sessionStraggler})...)
-			rare := seeds.From(5000, revisionsGivenUp)
-			return slices.Concat(usual(n), rare(n))
+			rare := []string{revisionsGivenUp, "a learned schema under unique with a halt"}
+			usual := slices.Concat(mixEvents(), settingEvents, []string{sessionStraggler})
+			usual = slices.DeleteFunc(usual, func(event string) bool { return slices.Contains(rare, event) })
+			return slices.Concat(seeds.From(900, usual...)(n), seeds.From(5000, rare...)(n))
 		},
 		Play: func(run *seeds.Schedule) error {
 			w := mixedWorld(run)
@@ -94,6 +97,9 @@ func mixedWorld(run *seeds.Schedule) *world {
 	if d.chance(40) {
 		s.drawUnique(newDice(run.Seed, 74), run.Counts)
 	}
+	if expiring, drawn := laterDice(run.Seed, 85, 30); drawn && s.snapshots != nil {
+		s.expireInAnyCase(expiring)
+	}
 	if learning, drawn := laterDice(run.Seed, 82, 40); drawn && s.searches() {
 		s.learnLater(learning)
 	}
@@ -104,6 +110,22 @@ func mixedWorld(run *seeds.Schedule) *world {
 		w.referee = newUpdatesJudge(w, d.chance(10), run.Counts)
 	}
 	return w
+}
+
+// expireInAnyCase lets the sources lose the records that snapshots hold, even if there is a mishap or a rollout.
+//
+// The exception is a rollout that changes what the open windows hold. Without their records, it either stops until an
+// operator decides, or leaves those values null that the snapshots lack, such as new aggregates or the first values
+// for a higher min_sample_size. Only the judge of package months follows that.
+func (s *script) expireInAnyCase(d dice) {
+	if s.next != nil && d.chance(50) {
+		*s.next = s.spec
+		s.next.Window.Grace += time.Second
+	}
+	next := s.rolledOut().spec
+	if sameContent(s.spec, next) && s.spec.MinSample == next.MinSample {
+		s.snapshots.expires = true
+	}
 }
 
 // runToEnd turns a schedule with a rollout into runs under --until-end. These are short, so the rollout comes early.
@@ -152,6 +174,7 @@ type ingredient struct {
 var ingredients = []ingredient{
 	{"a carry", func(w *world) bool { return len(w.script.columns()) > 0 }},
 	{"snapshots", func(w *world) bool { return w.script.snapshots != nil }},
+	{"expiry behind snapshots", func(w *world) bool { return w.script.snapshots != nil && w.script.snapshots.expired > 0 }},
 	{"rollups", func(w *world) bool { return len(w.script.spec.Rollups) > 0 }},
 	{"partial results", func(w *world) bool { return w.script.spec.Updates.Every > 0 }},
 	{"revisions", func(w *world) bool { return w.script.spec.Updates.Revise > 0 }},

@@ -93,7 +93,7 @@ func (j *sessionJudge) commit(s *session, c *engine.Commit) map[stream.Partition
 		}
 		if l.begun() && l.script != s.script {
 			j.sawTakeover = true
-			if j.exact && !sameSessions(l.script.spec, s.script.spec) {
+			if j.exact && !sameContent(l.script.spec, s.script.spec) {
 				j.findAgain(s, l)
 			}
 		}

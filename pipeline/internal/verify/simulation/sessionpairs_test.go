@@ -131,8 +131,9 @@ func changeOf(name string, part func(*spec.Pipeline) any) ingredient {
 	}}
 }
 
-// sameSessions reports whether two specs put the records that were read before into the same sessions.
-func sameSessions(a, b spec.Pipeline) bool {
+// sameContent reports whether two specs put the records that were read before into the same windows, and compute
+// the same aggregates.
+func sameContent(a, b spec.Pipeline) bool {
 	b.Window.Grace = a.Window.Grace
 	b.MinSample = a.MinSample
 	return sameButForRollups(a, b)

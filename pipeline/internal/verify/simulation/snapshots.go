@@ -23,6 +23,7 @@ type snapshotting struct {
 	expires bool  // sources lose their records; else the state topic does
 
 	restored, unusable, beyondLog int
+	expired                       int // how often a source has lost records that a snapshot holds
 }
 
 // drawSnapshots makes the pipeline of a schedule take snapshots.
@@ -147,6 +148,7 @@ func (w *world) expire(c *engine.Commit) {
 		}
 		if src := w.source(o.Partition); held > src.begin(w.now) {
 			src.trims = append(src.trims, trim{at: w.now, offset: held})
+			w.script.snapshots.expired++
 		}
 	}
 }

@@ -34,9 +34,10 @@ type entry struct {
 	what   content
 	g, h   uint8 // values to group by, as indexes into keys
 
-	copied   bool // under unique: it was given the identity of an earlier record
-	lettered bool // under unique, or with readings: it was refused for its time or its schema id
-	decided  bool // with readings: a commit has decided whether it is refused for its schema id (schemas.go)
+	copied       bool // under unique: it was given the identity of an earlier record
+	lettered     bool // under unique, or with readings: it was refused for its time or its schema id
+	wasDuplicate bool // under unique: it was a duplicate until retention removed its originals
+	decided      bool // with readings: a commit has decided whether it is refused for its schema id (schemas.go)
 }
 
 // content is what a reader of committed records finds at an offset.

@@ -22,6 +22,13 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 	if j.basis(l, j.s) != j.basis(l, before) {
 		l.eras = append(l.eras, era{l.closed, before})
 	}
+	continues := j.s.snapshots != nil && j.s.snapshots.expires // Such a rollout keeps the rows of the windows.
+	counted := map[*entry]bool{}
+	for _, w := range l.windows {
+		for _, one := range w.samples {
+			counted[one.e] = true
+		}
+	}
 	l.windows = nil
 	l.searched = l.closed
 	for _, b := range l.books {
@@ -37,6 +44,11 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 		clear(b.groups)
 		from := rebuiltFrom(s.taken[b.id]) // a snapshot has records that the log may have lost
 		for o := min(b.begin(j.w.now), from); o < b.done; o++ {
+			// If the windows continue, a duplicate that is not read again stays out, although its originals are gone.
+			notReadAgain := continues && o < s.taken[b.id].Checkpoint.Replay
+			if notReadAgain && b.entries[o].wasDuplicate && !counted[&b.entries[o]] {
+				continue
+			}
 			j.again(l, b, o, from)
 			j.between(l, b, o, before)
 		}

@@ -123,6 +123,11 @@ func (w *world) forgetRemoved(s *session, pos *checkpoint.Position) {
 			repeats = append(repeats, o)
 		}
 	}
+	for o := range first.done {
+		if o < int64(len(src.entries)) && wasDuplicate(o) {
+			src.entries[o].wasDuplicate = true
+		}
+	}
 	for o := range begin {
 		src.entries[o].n = 0
 	}
