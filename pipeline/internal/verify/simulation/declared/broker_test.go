@@ -21,6 +21,7 @@ import (
 type broker struct {
 	*world
 	dice
+	retention
 	now       int64
 	ranToEnd  bool // a run under --until-end has closed windows without waiting for any partition
 	faulty    bool
@@ -62,7 +63,7 @@ func (b *broker) end(id stream.Partition) stream.End {
 func (b *broker) Bounds(ids []stream.Partition) (map[stream.Partition]checkpoint.Bounds, error) {
 	all := map[stream.Partition]checkpoint.Bounds{}
 	for _, id := range ids {
-		all[id] = checkpoint.Bounds{Start: b.removed[id], End: b.end(id)}
+		all[id] = checkpoint.Bounds{Start: b.logStart(id), End: b.end(id)}
 	}
 	return all, nil
 }
@@ -80,7 +81,7 @@ func (b *broker) AtTime(ids []stream.Partition, t int64) (map[stream.Partition]c
 	for _, id := range ids {
 		log := b.logs[id][:b.end(id).High]
 		all[id] = checkpoint.TimedOffset{Offset: int64(len(log)), Time: stream.None}
-		for offset := b.removed[id]; offset < int64(len(log)); offset++ {
+		for offset := b.logStart(id); offset < int64(len(log)); offset++ {
 			if stamp := log[offset].timestamp(); stamp >= t {
 				all[id] = checkpoint.TimedOffset{Offset: offset, Time: stamp}
 				break
@@ -94,7 +95,7 @@ func (b *broker) Newest(ids []stream.Partition) (map[stream.Partition]int64, err
 	all := map[stream.Partition]int64{}
 	for _, id := range ids {
 		all[id] = stream.None
-		for _, r := range b.logs[id][b.removed[id]:b.end(id).High] {
+		for _, r := range b.logs[id][b.logStart(id):b.end(id).High] {
 			all[id] = max(all[id], r.timestamp())
 		}
 	}
@@ -188,6 +189,7 @@ type session struct {
 	next       map[stream.Partition]int64
 	reading    map[stream.Partition]bool
 	stalled    map[stream.Partition]int64 // until when fetches bring nothing
+	firstRead  map[stream.Partition]int64 // where reading began, until the session commits the partition
 }
 
 var errKilled = errors.New("killed")
@@ -197,6 +199,7 @@ func (b *broker) newSession(untilEnd bool) *session {
 		broker: b, origin: checkpoint.Origin{Now: b.now, UntilEnd: untilEnd, Stops: map[stream.Partition]int64{}}, after: 1 << 62,
 		next: map[stream.Partition]int64{}, reading: map[stream.Partition]bool{}, stalled: map[stream.Partition]int64{},
 	}
+	s.firstRead = map[stream.Partition]int64{}
 	s.origin.Start = b.plan.Spec.Start
 	s.origin.Written = b.written
 	s.origin.Present = map[stream.Partition]bool{}
@@ -235,6 +238,8 @@ func (s *session) assign(owned []stream.Partition) error {
 	}
 	for _, pos := range positions {
 		s.next[pos.Partition] = pos.First()
+		s.firstRead[pos.Partition] = pos.First()
+		s.noteSearch(pos)
 	}
 	s.events = append(s.events, engine.Assigned{Positions: positions})
 	return err
@@ -308,6 +313,7 @@ func (s *session) Commit(c *engine.Commit) (bool, error) {
 		if o.At < s.offsetOf(o.Partition) {
 			return false, fmt.Errorf("the offset of %v goes back to %d", o.Partition, o.At)
 		}
+		delete(s.firstRead, o.Partition)
 		s.committed[o.Partition] = checkpoint.Committed{Offset: o.At, Metadata: o.Metadata, Topic: 1 + s.marks[o.Partition]}
 	}
 	offsets := map[stream.Partition]int64{}

@@ -123,7 +123,7 @@ func (v *verdict) spans(all bool) error {
 			case absent && v.mayLack(shards[shard], s):
 				v.seen[truncated]++
 			default:
-				if err := v.span(shards[shard], s, results); err != nil {
+				if err := v.spanAfterAnyCut(shards[shard], s, results); err != nil {
 					return fmt.Errorf("span %v in %s: %w", s, shard, err)
 				}
 			}

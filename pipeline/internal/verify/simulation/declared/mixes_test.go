@@ -134,6 +134,8 @@ func (s *schedule) recreate(topic string) error {
 			s.logs[id] = s.logs[id][s.broker.end(id).High:]
 			s.marks[id]++
 			delete(s.removed, id)
+			delete(s.expired, id)
+			delete(s.searched, id)
 		}
 	}
 	s.markDuplicates()
@@ -166,6 +168,9 @@ func (b *broker) offsetOf(id stream.Partition) int64 {
 // knows them only by the first records that are left, or by the clock while there are none.
 func (b *broker) doubtedBy(id stream.Partition) (latest int64) {
 	log, n := b.logs[id], b.removed[id]
+	for _, first := range b.searched[id] {
+		n = max(n, first)
+	}
 	if n == 0 {
 		return 0
 	}

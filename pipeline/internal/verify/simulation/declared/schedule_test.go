@@ -27,11 +27,11 @@ func TestSchedules(t *testing.T) {
 		},
 		Events: seeds.From(2000, "kills", "moves", "deploys", "runs to the end", "look-backs", "results", "late records",
 			"duplicates", "records outside", "spans that may have come too late", offsetsLost, recreated, truncated, beforeStart, deltas),
-		Play: play,
+		Play: func(run *seeds.Schedule) error { return play(run, false) },
 	})
 }
 
-func play(run *seeds.Schedule) error {
+func play(run *seeds.Schedule, expires bool) error {
 	d := dice{rand.New(rand.NewPCG(run.Seed, 19))}
 	s := &schedule{seen: run.Counts, broker: &broker{
 		world: newWorld(d), dice: d, now: epoch, trace: run.Trace, marks: map[stream.Partition]checkpoint.TopicMark{},
@@ -42,7 +42,15 @@ func play(run *seeds.Schedule) error {
 		s.repeat(dice{rand.New(rand.NewPCG(run.Seed, 20))})
 	}
 	s.mix(dice{rand.New(rand.NewPCG(run.Seed, 21))})
+	if expires {
+		s.cutter = dice{rand.New(rand.NewPCG(run.Seed, 22))}
+		s.expired = map[stream.Partition]int64{}
+		s.searched = map[stream.Partition][]int64{}
+	}
 	err := s.play()
+	for _, starts := range s.searched {
+		run.Counts[searchesOfCut] += len(starts)
+	}
 	if err == nil {
 		err = judge(s.broker, run.Counts)
 	}
@@ -81,6 +89,7 @@ func (s *schedule) play() error {
 		if s.faulty = faults && s.now < calm; s.now > calm+1000*second {
 			return errors.New("the records are never all committed")
 		}
+		s.expire()
 		if err := errors.Join(s.suffer(), s.disturb(), s.step(0), s.step(1)); err != nil {
 			return err
 		}
