@@ -19,8 +19,6 @@ func TestMixes(t *testing.T) {
 			19932, // records of sessions counted as partly late after a resume
 			15120, // a restart found other duplicates, because the registry had learned a schema
 			11195, // after a rollout, one window size counted a record that the others refused for its schema
-			38978, // after a resume under --until-end, a late record of a rollup counted as skipped
-			20209, // the judge took a shard for a new one, because its only committed topic was recreated
 			23971, // after a resume on a truncated log, a duplicate in a skipped session counted as aggregated
 			2421,  // the judge overlooked a skip that a recreated topic had caused
 			19811, // the judge counted a duplicate again whose original had expired
@@ -40,15 +38,16 @@ func TestMixes(t *testing.T) {
 	})
 }
 
-// earlyFailures are the seeds that failed before the draws with laterDice existed.
+// earlyFailures are the seeds that have failed without any of the mixes that laterDice draws.
 var earlyFailures = []uint64{
 	2103, 3569, // empty windows stopped when the topic was recreated
 	4317,         // under --until-end, the offset of an earlier topic passed for the end of the new one
 	7465,         // two workers under --until-end waited for each other, because their clocks differed
 	17483, 30139, // a rollup that was added after a later start began with a window that lacked records
 	31434, // in a topic that was recreated after a resume, late records counted as skipped
+	38978, // after a resume under --until-end, a late record of a rollup counted as skipped
 	// These were faults of the judges.
-	205, 322, 387, 602, 2374, 2739, 3803, 6898, 6993, 8092, 13777, 14618, 16684, 17514, 19466, 19814, 20728, 29011,
+	205, 322, 387, 602, 2374, 2739, 3803, 6898, 6993, 8092, 13777, 14618, 16684, 17514, 19466, 19814, 20209, 20728, 29011,
 }
 
 // laterDice returns the dice of a mix, and whether a seed has that mix, which percent of all seeds do. The seeds in
