@@ -22,6 +22,7 @@ func TestMixes(t *testing.T) {
 			23971, // after a resume on a truncated log, a duplicate in a skipped session counted as aggregated
 			2421,  // the judge overlooked a skip that a recreated topic had caused
 			19811, // the judge counted a duplicate again whose original had expired
+			60578, // the judge of sessions expected that old records are skipped, although they had arrived after a resume
 		}, earlyFailures...),
 		Events: func(n int) []string {
 			rare := []string{revisionsGivenUp, "a learned schema under unique with a halt"}

@@ -274,7 +274,9 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 	sh, at, o := j.shard(l), e.time, b.done
 	own := at < sh.bar(b).time
 	j.raiseBar(sh.bar(b), b, at)
-	byC := at < l.closed && l.closed > sh.catchUp
+	// While a shard catches up, a record is still late if it has arrived since the resume and no open session needs it.
+	missedWritten := at < sh.unread[b.index] && at < l.written && o >= b.later
+	byC := at < l.closed && l.closed > sh.catchUp || missedWritten
 	b.largest = max(b.largest, at)
 	told := letters != nil && letters.take(b.id, o, tooLate)
 	if !j.exact {
