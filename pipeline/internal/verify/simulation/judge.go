@@ -26,7 +26,7 @@ type judge struct {
 	violations []string
 
 	// settings is the spec of the process whose commit is being judged. It has to be asked for late, on_error and
-	// updates, because s stands for all specs of one version, and these may differ in them.
+	// updates, because s stands for all specs with one fingerprint, and these may differ in them.
 	settings *spec.Pipeline
 	// readings are those of the same process.
 	readings map[stream.Partition]readings

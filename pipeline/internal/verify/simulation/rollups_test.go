@@ -92,7 +92,7 @@ func (s *script) changesOnlyRollups() bool {
 	return s.next != nil && !slices.Equal(s.spec.Rollups, s.next.Rollups) && sameButForRollups(s.spec, *s.next)
 }
 
-// sameButForRollups also ignores updates, late and on_error, which are no part of a version and must not change any sink.
+// sameButForRollups also ignores updates, late and on_error, which are not in the fingerprint and must not change any sink.
 func sameButForRollups(a, b spec.Pipeline) bool {
 	b.Updates = a.Updates
 	b.Late = a.Late

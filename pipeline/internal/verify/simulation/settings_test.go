@@ -9,8 +9,8 @@ import (
 
 // This file lets a rollout change the settings that leave the sinks as they are: updates, late and on_error.
 //
-// If nothing else differs, both specs are the same version. No worker stands by then, and a shard can move back and
-// forth between workers that revise and workers that do not.
+// If nothing else differs, both specs have the same fingerprint. No worker of the model stands by then, and a shard can
+// move back and forth between the specs. That is harsher than production, where late and on_error make a new version.
 
 // These events are counted when a shard is committed under other settings than before.
 const (
