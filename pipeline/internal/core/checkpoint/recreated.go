@@ -142,6 +142,10 @@ func (r Rules) logsBeginAfter(
 		if slices.ContainsFunc(headTimes, result.holds) {
 			return stream.None, false
 		}
+		// The result may be of an earlier version of the spec, which had no time field and went by the timestamps.
+		if slices.ContainsFunc(r.sampled.heads[p].Timestamps, result.holds) {
+			return stream.None, false
+		}
 		// latestRemoved returns the time of the first record that is no outlier. Without a grace period, it adds
 		// nothing for records that are out of order.
 		const noGrace = 0

@@ -105,6 +105,28 @@ func TestGapsBeforeLeadingRecords(t *testing.T) {
 	}
 }
 
+// The log begins with a record whose timestamp is in day 97, and whose event time is in day 98. A version of the spec
+// without the time field has counted it in day 97, so only an earlier result shows that the topic was recreated.
+func TestResumeWithNewTimeField(t *testing.T) {
+	plan := testkit.Compiled(t, func(p *spec.Pipeline) {
+		byField(p)
+		daily(p)
+	})
+	log := sampledLog{logFrom(0, 98*day-50, 98*day+50)}
+	topic := testkit.P0.Topic
+	for firstDay, want := range map[int64]string{97: "begins at 98", 96: "skips to 99"} {
+		first := checkpoint.ResultWindow{Start: firstDay * day * 1e9, End: (firstDay + 1) * day * 1e9}
+		origin := checkpoint.Origin{
+			Now:          noon * 1e9,
+			Written:      map[string]int64{plan.Sink(topic): 98 * day * 1e9},
+			FirstResults: map[string]checkpoint.ResultWindow{topic: first},
+		}
+		if got := outcome(plan.Locate([]stream.Partition{testkit.P0}, nil, origin, log)); got != want {
+			t.Errorf("first result in day %d: %s, want %s", firstDay, got, want)
+		}
+	}
+}
+
 // fastLog has a record every second, whose event time is its timestamp. One in eight is from a clock that is ahead.
 type fastLog struct {
 	FakeLog

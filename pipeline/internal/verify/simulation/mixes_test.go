@@ -20,6 +20,7 @@ func TestMixes(t *testing.T) {
 			15120, // a restart found other duplicates, because the registry had learned a schema
 			11195, // after a rollout, one window size counted a record that the others refused for its schema
 			23971, // after a resume on a truncated log, a duplicate in a skipped session counted as aggregated
+			63981, // a resume took intact topics for recreated ones, because the spec had gained a time field
 			2421,  // the judge overlooked a skip that a recreated topic had caused
 			19811, // the judge counted a duplicate again whose original had expired
 			60578, // the judge of sessions expected that old records are skipped, although they had arrived after a resume
@@ -47,6 +48,10 @@ var earlyFailures = []uint64{
 	17483, 30139, // a rollup that was added after a later start began with a window that lacked records
 	31434, // in a topic that was recreated after a resume, late records counted as skipped
 	38978, // after a resume under --until-end, a late record of a rollup counted as skipped
+	// A resume took intact topics for recreated ones, because the spec had gained a time field.
+	3041, 7774, 9106, 12146, 15885, 2026122700317,
+	// The judge took a shard whose committed topics were all recreated for a new one.
+	17563, 17912,
 	// These were faults of the judges.
 	205, 322, 387, 602, 2374, 2739, 3803, 6898, 6993, 8092, 13777, 14618, 16684, 17514, 19466, 19814, 20209, 20728, 29011,
 }
