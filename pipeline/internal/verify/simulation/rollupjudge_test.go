@@ -51,11 +51,20 @@ func newRollupJudge(w *world, seen map[string]int) *rollupJudge {
 	}
 	for _, j := range r.sizes {
 		j.absent, j.totals = map[*shardModel]bool{}, map[*session]map[stream.Partition]engine.Counts{}
-		if sameButForRollups(j.scripts[0].spec, j.scripts[1].spec) {
+		if sameVersion(j.scripts[0].spec, j.scripts[1].spec) {
 			j.scripts[1] = j.scripts[0] // no size may notice
 		}
 	}
 	return r
+}
+
+// sameVersion reports whether two specs of one window size must have the same fingerprint. Without groups and series,
+// max_groups limits nothing, so a change of it does not count.
+func sameVersion(a, b spec.Pipeline) bool {
+	if len(a.GroupBy)+len(a.Without)+len(a.Series) == 0 {
+		b.MaxGroups = a.MaxGroups
+	}
+	return sameButForRollups(a, b)
 }
 
 // place returns which of a session's sizes this is, or -1.

@@ -17,6 +17,8 @@ func TestRollups(t *testing.T) {
 		Count: testsize.Rounds(25, 300),
 		Failed: []uint64{
 			14798, // setting time in one source stopped the empty windows of another source
+			// The judge expected that max_groups changes the fingerprint of a rollup without groups.
+			2026122701610, 2026122701650,
 		},
 		Events: seeds.From(300, rollupEvents...),
 		Play: func(run *seeds.Schedule) error {

@@ -13,8 +13,11 @@ import (
 // TestPartials plays schedules with updates.every.
 func TestPartials(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
-		Count:  testsize.Rounds(20, 300),
-		Failed: []uint64{1030}, // ended under --until-end, since a partition began beyond an open transaction
+		Count: testsize.Rounds(20, 300),
+		Failed: []uint64{
+			1030,          // ended under --until-end, since a partition began beyond an open transaction
+			2026122701610, // the judge expected that max_groups changes the fingerprint of a rollup without groups
+		},
 		Events: seeds.From(300, partialEvents...),
 		Play: func(run *seeds.Schedule) error {
 			s, mixed := drawPartials(run.Seed)
