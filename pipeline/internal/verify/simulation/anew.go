@@ -87,6 +87,7 @@ func (j *judge) makeAnew(topic string) {
 				j.w.lostSnapshots = true
 			}
 			b.replaced = b.begun
+			b.lastScript = nil
 			b.begun, b.done, b.largest, b.delay, b.raised, b.refused = false, 0, none, 0, nil, nil
 			clear(b.groups)
 			for _, w := range l.windows {

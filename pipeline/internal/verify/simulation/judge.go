@@ -89,6 +89,9 @@ type partitionModel struct {
 	refused   []int64                   // refused for their time, schema or group, and possibly read again
 	groups    map[int64]map[string]bool // groups that max_groups admitted, by the start of their pane
 
+	lastScript  *script // with the spec that made the last commit of this partition; nil if there is none
+	lastLargest int64   // the largest event time as of that commit
+
 	lostOriginals bool // under sessions: the next replay counts records that were duplicates when they were committed
 }
 
@@ -250,6 +253,8 @@ func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, co
 		if b.delay = m.delay; m.largest != b.largest {
 			j.violate("%v: largest event time %s, should be %s", o.Partition, j.w.clockTime(m.largest), j.w.clockTime(b.largest))
 		}
+		b.lastScript = s.script
+		b.lastLargest = b.largest
 	}
 	j.checkClosed(s, l, closed)
 	j.emit(l, e.results, closed)

@@ -38,7 +38,11 @@ func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []en
 		if !j.w.script.takesOverInParts() && !slices.ContainsFunc(offsets, func(o engine.Offset) bool { return o.Partition == b.id }) {
 			j.violate("%v: the first commit of another spec leaves it out", b.id)
 		}
-		if j.forgetsTimes(before, s.taken[b.id], b.id.Topic) {
+		if b.committed && b.lastScript == j.s {
+			// The other spec is rolled back before its split commits have reached this partition. The checkpoint is
+			// still that of the spec which returns, and so its event times are valid.
+			b.largest = b.lastLargest
+		} else if j.forgetsTimes(before, s.taken[b.id], b.id.Topic) {
 			b.largest = none
 		}
 		clear(b.groups)

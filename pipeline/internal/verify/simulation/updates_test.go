@@ -32,8 +32,11 @@ func TestPartials(t *testing.T) {
 // TestRevisions plays schedules with updates.revise.
 func TestRevisions(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
-		Count:  testsize.Rounds(20, 300),
-		Failed: []uint64{51, 74, 138, 1441, 1510, 1946, 3091, 5113, 5244, 7773, 19563},
+		Count: testsize.Rounds(20, 300),
+		Failed: []uint64{
+			51, 74, 138, 1441, 1510, 1946, 3091, 5113, 5244, 7773, 19563,
+			2026122701033, // the judge forgot the event times of a partition that a rolled-back spec had never committed
+		},
 		Events: seeds.From(300, revisionEvents...),
 		Play: func(run *seeds.Schedule) error {
 			s := drawRevisions(run.Seed)
