@@ -297,9 +297,51 @@ func (g followedGroup) check(function, column string, got float64) {
 		return
 	}
 	cancels := function == "rate" && math.Abs(got) < 1e-25 // quotients that cancel leave a rest
-	if want := t.value(function); !equal([]float64{got}, []float64{want}) && !(many && got < want) && !(cancels && want == 0) {
+	want := t.value(function)
+	missedReset := many && (got < want || got > want && g.mayMissNegativeReset(column))
+	if !equal([]float64{got}, []float64{want}) && !missedReset && !(cancels && want == 0) {
 		g.violate("V2: %s: window %s, group %q has %s(%s) = %v, should be %v", g.l.sink, g.w.clockTime(g.start), split(g.id), function, column, got, want)
 	}
+}
+
+// mayMissNegativeReset reports whether a counter may have dropped a negative sample of a series that is in several
+// partitions. Beside their samples it can be a reset, which counts its new value, so missing it makes the result larger.
+//
+// For example, a partition with manyPoints samples can drop -107 from a stretch in which its own values rise. If another
+// partition has 727 just before that sample and -882 just after it, the increase is 107 too large.
+func (g followedGroup) mayMissNegativeReset(column string) bool {
+	valueOf := g.columns[column]
+	type track struct {
+		series    string
+		partition int
+	}
+	tracks := map[track][]float64{}
+	totals := map[string]int{} // the number of samples, by series
+	for _, s := range g.samples {
+		if value := valueOf(s); !math.IsNaN(value) {
+			id := track{g.seriesOf(s), s.from}
+			tracks[id] = append(tracks[id], value)
+			totals[id.series]++
+		}
+	}
+	for id, values := range tracks {
+		inOtherPartitions := len(values) < totals[id.series]
+		if len(values) >= manyPoints && inOtherPartitions && hasNegativeInRise(values) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasNegativeInRise reports whether a negative value is so far from any drop that a counter need not keep it. A counter
+// keeps the two steps before a drop and the one after it, so two steps before the value and three after it must not drop.
+func hasNegativeInRise(values []float64) bool {
+	for i := 2; i+3 < len(values); i++ {
+		if values[i] < 0 && slices.IsSorted(values[i-2:i+4]) {
+			return true
+		}
+	}
+	return false
 }
 
 // remember keeps the last points before the next window.

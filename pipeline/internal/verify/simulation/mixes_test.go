@@ -24,6 +24,7 @@ func TestMixes(t *testing.T) {
 			2421,  // the judge overlooked a skip that a recreated topic had caused
 			19811, // the judge counted a duplicate again whose original had expired
 			60578, // the judge of sessions expected that old records are skipped, although they had arrived after a resume
+			64154, // the judge expected that a missed reset lowers an increase, but this one was to a negative value
 		}, earlyFailures...),
 		Events: func(n int) []string {
 			rare := []string{revisionsGivenUp, "a learned schema under unique with a halt"}
