@@ -17,15 +17,28 @@ func TestSessions(t *testing.T) {
 		Failed: []uint64{
 			7287,                                   // a topic that was recreated after a resume from the sink ended the catching up
 			607, 835, 1361, 1385, 4191, 7438, 8787, // faults of the judge and the draw
+			2026122701268, // the judge overlooked that other aggregates read the log again, if grace changed too
 		},
 		Events: seeds.From(300, sessionEvents...),
 		Play: func(run *seeds.Schedule) error {
 			s, exact := drawSessions(run.Seed)
-			w := newWorld(s, run.Seed, run.Trace)
-			w.referee = newSessionJudge(w, exact, run.Counts)
-			return w.verdict()
+			return sessionWorld(run, s, exact, run.Counts).verdict()
 		},
 	})
+}
+
+// sessionWorld returns the world for a schedule of drawSessions, with a judge that counts its events in seen.
+func sessionWorld(run *seeds.Schedule, s *script, exact bool, seen map[string]int) *world {
+	// A spec with other aggregates reads the log again from further back, where records that were late may count now. No
+	// dead letter tells of that, so the judge needs the readings if the logs alone do not say which records are late.
+	readsAgain := s.next != nil && !sameContent(s.spec, *s.next)
+	if readsAgain && !exact {
+		s.notesReadings = true
+		exact = true
+	}
+	w := newWorld(s, run.Seed, run.Trace)
+	w.referee = newSessionJudge(w, exact, seen)
+	return w
 }
 
 // drawSessions makes a schedule like draw. exact says that the logs alone tell which records are late by their

@@ -42,9 +42,8 @@ func uniqueWorld(run *seeds.Schedule) *world {
 		return w
 	case 2:
 		s, exact := drawSessions(seed)
-		w := begin(s)
-		w.referee = newSessionJudge(w, exact, map[string]int{})
-		return w
+		s.drawUnique(newDice(seed, 60), run.Counts)
+		return sessionWorld(run, s, exact, map[string]int{})
 	case 3:
 		s := draw(seed)
 		s.drawSnapshots(newDice(seed, 40))
