@@ -220,14 +220,14 @@ func (s *stage) finishApril(path string, cases []rearrangement) string {
 	s.writeReadings(30, 40)
 	first := s.run("run", "-f", path, "--until-end")
 	s.writeReadings(40, 60)
-	s.run("run", "-f", path, "--until-end", "--close-open")
+	second := s.run("run", "-f", path, "--until-end", "--close-open")
 	for _, c := range cases {
 		for meter := range strings.FieldsSeq(c.meters) {
 			s.checkApril(c, meter)
 		}
 	}
 	if s.t.Failed() {
-		s.t.Log(first.stderr)
+		s.t.Logf("the first run:\n%s\nthe second run:\n%s", first.stderr, second.stderr)
 	}
 	return first.stderr
 }
