@@ -17,6 +17,7 @@ import (
 func (c *Client) Forget() {
 	c.listing <- struct{}{}
 	c.topics = nil
+	c.listed = time.Time{} // Otherwise a List that is waiting could take the empty list for a fresh answer.
 	<-c.listing
 }
 
