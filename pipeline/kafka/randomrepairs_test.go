@@ -21,7 +21,11 @@ import (
 // database would. AGGRUN_SEEDS is the number of schedules, and AGGRUN_FIRST_SEED the first of them.
 func TestRandomRepairs(t *testing.T) {
 	first, _ := strconv.Atoi(os.Getenv("AGGRUN_FIRST_SEED"))
-	for seed := first; seed < first+testsize.Seeds(3, 40); seed++ {
+	seeds := []int{1230} // In this one, a second backfill lowered the updates topic while the sink kept its result.
+	for i := range testsize.Seeds(3, 40) {
+		seeds = append(seeds, first+i)
+	}
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), virtually(func(t *testing.T) {
 			r := &repairs{
 				world: newWorld(t, 1, map[string]int32{"t1": 1, "t2": 1}), Rand: rand.New(rand.NewPCG(uint64(seed), 27)),
