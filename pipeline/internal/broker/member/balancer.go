@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/assign"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -33,10 +34,10 @@ type balancer struct {
 	shardOf func(stream.Partition) string // returns the name of a partition's shard
 	guarded func(work func()) error       // calls work, and returns a panic as an error instead of ending the process
 
-	onJoining       func(owned []stream.Partition)                          // gets what the member owns when it joins
-	onSynced        func(owned []stream.Partition, counts map[string]int32) // gets what the leader has decided
-	onActiveVersion func(version)                                           // gets the version that has the partitions
-	onLargeGroup    func(bytes int)                                         // gets a size above maxGroupBytes
+	onJoining       func(owned []stream.Partition) // gets what the member owns when it joins
+	onSynced        func(engine.Synced)            // gets what the leader has decided
+	onActiveVersion func(version)                  // gets the version that has the partitions
+	onLargeGroup    func(bytes int)                // gets a size above maxGroupBytes
 
 	version   version  // this member's version of the pipeline
 	loadedAt  int64    // when this process loaded that version, in ns since the epoch
@@ -109,7 +110,7 @@ func (b *balancer) ParseSyncAssignment(assignment []byte) (map[string][]int32, e
 	b.counts = data.Counts
 	b.mu.Unlock()
 	b.onActiveVersion(data.version)
-	b.onSynced(cluster.Sorted(assigned), data.Counts)
+	b.onSynced(engine.Synced{Owned: cluster.Sorted(assigned), Counts: data.Counts, Moving: data.Moving})
 	return assigned, nil
 }
 
@@ -198,7 +199,7 @@ const maxGroupBytes = 900_000
 
 // IntoSyncAssignment encodes a message for each member, with its partitions, the counts and the active version.
 func (d *leaderDecision) IntoSyncAssignment() []kmsg.SyncGroupRequestGroupAssignment {
-	data := userData{Counts: d.Counts, version: d.activeVersion}
+	data := userData{Counts: d.Counts, version: d.activeVersion, Moving: d.Moving}
 	// The packed form compresses the counts if there are many. Members of the first release read only the plain one.
 	plain := data.encodePlain()
 	packed := data.encodePacked()

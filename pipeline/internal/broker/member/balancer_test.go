@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,7 +18,7 @@ func member(id string, interests []string, current map[string][]int32) (kmsg.Joi
 	b := &balancer{
 		shardOf:         func(id stream.Partition) string { return id.Topic + "-aggregated" },
 		onJoining:       func(ids []stream.Partition) { *owned = ids },
-		onSynced:        func(ids []stream.Partition, _ map[string]int32) { *owned = ids },
+		onSynced:        func(e engine.Synced) { *owned = e.Owned },
 		onActiveVersion: func(version) {},
 		guarded:         func(work func()) error { work(); return nil },
 		onLargeGroup:    func(int) {},
@@ -59,6 +60,33 @@ func TestBalancerRoundTrip(t *testing.T) {
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
+}
+
+// All members learn that a shard is between two owners, and that it has arrived in the next rebalance.
+func TestBalancerTellsOfMovingShard(t *testing.T) {
+	f := func(ownedByFirst map[string][]int32, want bool) {
+		t.Helper()
+		topics := []string{"a", "b"}
+		m1, b, _ := member("1", topics, ownedByFirst)
+		m2, _, _ := member("2", topics, nil)
+		leader, _, err := b.MemberBalancer([]kmsg.JoinGroupResponseMember{m1, m2})
+		if err != nil {
+			t.Fatal(err)
+		}
+		assigned, err := leader.(*kgo.ConsumerBalancer).BalanceOrError(map[string]int32{"a": 1, "b": 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got engine.Synced
+		b.onSynced = func(e engine.Synced) { got = e }
+		for _, s := range assigned.IntoSyncAssignment() {
+			if _, err := b.ParseSyncAssignment(s.MemberAssignment); err != nil || got.Moving != want {
+				t.Errorf("member %s gets %+v, %v; want Moving: %t", s.MemberID, got, err, want)
+			}
+		}
+	}
+	f(map[string][]int32{"a": {0}, "b": {0}}, true)
+	f(map[string][]int32{"b": {0}}, false)
 }
 
 // If a member's user data is not ours, balancing fails. The member is not silently

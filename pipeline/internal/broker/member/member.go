@@ -234,11 +234,10 @@ func (m *Membership) onJoining(owned []stream.Partition) {
 	m.queue.add(engine.Joining{Owned: owned})
 }
 
-// onSynced tells the worker which partitions the group's leader has given to this member. counts has the number of
-// partitions of each source topic, as the leader knows it.
-func (m *Membership) onSynced(owned []stream.Partition, counts map[string]int32) {
+// onSynced tells the worker which partitions the group's leader has given to this member.
+func (m *Membership) onSynced(decision engine.Synced) {
 	m.Joined.Store(true)
-	m.queue.add(engine.Synced{Owned: owned, Counts: counts})
+	m.queue.add(decision)
 }
 
 // spawn calls work in a goroutine that Close waits for.

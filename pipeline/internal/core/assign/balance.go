@@ -34,6 +34,7 @@ type Assignment struct {
 	Members map[string][]stream.Partition // by member
 	Counts  map[string]int32              // partitions of each topic, so that every member knows which shards are complete
 	Version string                        // of the pipeline; only members that have it are assigned something
+	Moving  bool                          // a shard is on its way to another member, so another rebalance follows
 }
 
 // Balance assigns whole shards. It leaves them where they are if it can, and spreads them by
@@ -267,6 +268,8 @@ func (b *balance) assign() Assignment {
 			owner, owned := s.owner[p]
 			if owner == s.target || !owned && alone {
 				a.Members[s.target] = append(a.Members[s.target], p)
+			} else {
+				a.Moving = true
 			}
 		}
 	}

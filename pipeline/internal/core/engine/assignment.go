@@ -29,6 +29,8 @@ type Joining struct{ Owned []stream.Partition }
 type Synced struct {
 	Owned  []stream.Partition
 	Counts map[string]int32
+	// Moving says that the leader holds a shard back until its owner has given it up, so another rebalance follows.
+	Moving bool
 }
 
 // Lost says which partitions were taken away.
@@ -53,6 +55,7 @@ type ownership struct {
 	assignedCounts  map[string]int   // by shard, how many of its partitions the leader has assigned to this worker
 	synced          bool             // whether the leader has sent an assignment
 	awaitsShard     bool             // whether an assigned shard has no partition here yet
+	shardMoving     bool             // whether the leader holds a shard back for the next rebalance
 }
 
 func newOwnership() ownership {
@@ -92,6 +95,7 @@ func (e Joining) apply(size *Size) { size.retain(e.Owned) }
 func (e Synced) apply(size *Size) {
 	size.retain(e.Owned)
 	size.synced = true
+	size.shardMoving = e.Moving
 	size.assignedCounts = map[string]int{}
 	for _, id := range e.Owned {
 		size.assignedCounts[size.shardName(id)]++

@@ -87,7 +87,14 @@ func (size *Size) allRead() bool { return size.joined() && size.pending.allRead 
 
 // Finished reports whether, under --until-end, everything is read and committed, and no snapshot is left to write. The
 // worker's owner calls Step until then.
+//
+// No worker is finished while a shard moves between members. The old owner may have committed all offsets, and lost the
+// shard before it wrote the partial results. The group's commits do not show that, so both the old and the new owner
+// would leave, and nobody would write these results.
 func (w *Worker) Finished() bool {
+	if w.firstSize().shardMoving {
+		return false
+	}
 	if !w.Read() || slices.ContainsFunc(w.sizes, (*Size).awaitsSnapshot) {
 		return false
 	}

@@ -32,7 +32,7 @@ func TestRefusedRowsOfSpansDoNotMoveTime(t *testing.T) {
 		w := NewWorker(plan, &told{fetches: []Fetch{
 			{
 				Now: clockNow, Spans: spans.News{Ledger: spans.Of(&stream.Span{End: 10 * second})},
-				Events: []Event{Synced{[]stream.Partition{testkit.P0}, map[string]int32{"mount-az": 1}}, Assigned{Positions: []checkpoint.Position{pos}}},
+				Events: []Event{Synced{Owned: []stream.Partition{testkit.P0}, Counts: map[string]int32{"mount-az": 1}}, Assigned{Positions: []checkpoint.Position{pos}}},
 			},
 			{Now: clockNow, Batches: []stream.Batch{*b}},
 			{Now: clockNow + 20*second},
@@ -72,7 +72,7 @@ func TestDeadLetterOfSpansHasRefusedAndLateRows(t *testing.T) {
 		}
 		first := Fetch{
 			Now:    clockNow,
-			Events: []Event{Synced{[]stream.Partition{testkit.P0}, map[string]int32{"mount-az": 1}}, Assigned{Positions: []checkpoint.Position{pos}}},
+			Events: []Event{Synced{Owned: []stream.Partition{testkit.P0}, Counts: map[string]int32{"mount-az": 1}}, Assigned{Positions: []checkpoint.Position{pos}}},
 		}
 		if name == "spans" {
 			first.Spans.Ledger = spans.Of(&stream.Span{Start: 10 * second, End: 20 * second})

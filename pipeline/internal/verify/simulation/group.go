@@ -157,9 +157,10 @@ func (g *group) plan(generation int32) {
 	g.noteUnmet(plan)
 	g.tear(plan, said)
 	g.withhold(plan, said)
+	moving := plan.Moving || g.withheld
 	g.state = stable
 	for _, m := range g.members {
-		m.s.sync(g.w.between(1, 50*ms), synced{member: m, generation: generation, ids: plan.Members[m.id], counts: plan.Counts})
+		m.s.sync(g.w.between(1, 50*ms), synced{member: m, generation: generation, ids: plan.Members[m.id], counts: plan.Counts, moving: moving})
 	}
 }
 

@@ -25,6 +25,7 @@ func TestMixes(t *testing.T) {
 			19811, // the judge counted a duplicate again whose original had expired
 			60578, // the judge of sessions expected that old records are skipped, although they had arrived after a resume
 			64154, // the judge expected that a missed reset lowers an increase, but this one was to a negative value
+			62556, // --until-end ended while a shard that owed partial results had no owner
 		}, earlyFailures...),
 		Events: func(n int) []string {
 			rare := []string{revisionsGivenUp, "a learned schema under unique with a halt"}

@@ -89,6 +89,7 @@ type synced struct {
 	generation int32
 	ids        []stream.Partition
 	counts     map[string]int32
+	moving     bool // a shard is held back for the next round
 	frozen     bool // the member was frozen when the answer came
 }
 
@@ -97,7 +98,7 @@ func (s *session) sync(d int64, a synced) {
 	past := func() bool {
 		return s.dead || s.member != a.member || s.generation != a.generation || !s.joining || a.joined
 	}
-	s.w.post(d, note{what: "sync", of: s, holds: []any{a.ids, a.frozen}, moot: past}, func() { s.synced(a) })
+	s.w.post(d, note{what: "sync", of: s, holds: []any{a.ids, a.moving, a.frozen}, moot: past}, func() { s.synced(a) })
 }
 
 // synced applies the leader's plan, cooperatively. If the member loses partitions, it
@@ -118,7 +119,7 @@ func (s *session) synced(a synced) {
 	s.joining = false
 	s.member.beat = s.w.now
 	s.known = a.counts
-	s.add(engine.Synced{Owned: ids, Counts: a.counts})
+	s.add(engine.Synced{Owned: ids, Counts: a.counts, Moving: a.moving})
 	lost := less(s.current, ids)
 	fresh := less(ids, s.current)
 	s.fetching = slices.DeleteFunc(slices.Concat(s.fetching, fresh), func(id stream.Partition) bool { return !slices.Contains(ids, id) })
