@@ -291,7 +291,9 @@ func (s *stage) fillAvro(topic string, partitions int32, ago time.Duration) {
 // fill writes 30 s of records, more than plan tries at first. All have the same key.
 func (s *stage) fill(topic string, partitions int32, ago time.Duration, value func(i int, at time.Time) []byte) {
 	var records []*kgo.Record
-	began := time.Now().Add(-ago)
+	// The records always lie in the middle between two tenths of a second. If the clock decided that, they would now
+	// and then fall on the bounds of the windows, which is a finding of its own.
+	began := time.Now().Add(-ago).Truncate(time.Second).Add(50 * time.Millisecond)
 	for i := range 300 {
 		at := began.Add(time.Duration(i) * 100 * time.Millisecond)
 		records = append(records, &kgo.Record{Topic: topic, Partition: int32(i) % partitions, Key: []byte("d"), Timestamp: at, Value: value(i, at)})
