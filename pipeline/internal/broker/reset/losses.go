@@ -42,8 +42,10 @@ func (l *List) findLosses(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, lossLimit)
 	defer cancel()
 	sources := map[*planner.Plan]map[string][]string{}
+	commits := map[*planner.Plan]map[string][]checkpoint.Committed{}
 	for _, p := range l.request.Plans {
 		sources[p] = l.sourcesByOutput(p)
+		commits[p] = l.commitsByTopic(p)
 	}
 	items := l.where(func(i *Item) bool { return i.Kept == "" && i.Records > 0 && i.Kind != Updates })
 	cluster.Each(items, func(item *Item) {
@@ -52,7 +54,7 @@ func (l *List) findLosses(ctx context.Context) error {
 			item.loss, err = l.lossOfLetters(limited, item)
 		} else {
 			item.loss, err = l.lossOfSink(limited, item, sources[item.Plan][item.Name])
-			item.otherBasisThrough = l.otherBasisThrough(item, sources[item.Plan][item.Name])
+			item.otherBasisThrough = otherBasisThrough(item, sources[item.Plan][item.Name], commits[item.Plan])
 		}
 		if err != nil {
 			item.loss = loss{unknown: err}
@@ -145,28 +147,32 @@ func (l *List) purgedThrough(item *Item, bounds map[stream.Partition]checkpoint.
 	return through
 }
 
+// commitsByTopic returns the commits of a pipeline's consumer group for each source topic.
+func (l *List) commitsByTopic(p *planner.Plan) map[string][]checkpoint.Committed {
+	byTopic := map[string][]checkpoint.Committed{}
+	for id, commit := range l.commits[l.groupsOf(p)[0]] {
+		byTopic[id.Topic] = append(byTopic[id.Topic], commit)
+	}
+	return byTopic
+}
+
 // otherBasisThrough returns the time up to which the windows of a sink were written from other topics or with other
 // settings than the pipeline has now, or None. If a shared sink has lost one of its topics, the logs of the others do not
 // show that, but their checkpoints do. A checkpoint does not say which of the two has changed.
-func (l *List) otherBasisThrough(item *Item, sources []string) int64 {
-	isSource := map[string]bool{}
-	for _, topic := range sources {
-		isSource[topic] = true
-	}
+func otherBasisThrough(item *Item, sources []string, commitsByTopic map[string][]checkpoint.Committed) int64 {
 	through := int64(stream.None)
 	topicsThen := 0
 	topicsNow := map[string]bool{} // Kafka deletes the commits of a topic together with the topic.
-	for id, commit := range l.commits[l.groupsOf(item.Plan)[0]] {
-		if !isSource[id.Topic] {
-			continue
+	for _, topic := range sources {
+		for _, commit := range commitsByTopic[topic] {
+			k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
+			if err != nil {
+				continue
+			}
+			through = max(through, k.Basis().Since)
+			topicsThen = max(topicsThen, k.Basis().Topics)
+			topicsNow[topic] = true
 		}
-		k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
-		if err != nil {
-			continue
-		}
-		through = max(through, k.Basis().Since)
-		topicsThen = max(topicsThen, k.Basis().Topics)
-		topicsNow[id.Topic] = true
 	}
 	if len(topicsNow) < topicsThen { // No worker has run since a topic has left.
 		return item.seen.newest
