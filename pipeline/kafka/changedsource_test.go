@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/twmb/franz-go/pkg/kadm"
 )
 
 // In the tests of this file, a backfill, a new rollup or a reset meets results that were computed from another source,
@@ -91,6 +92,46 @@ func TestNewRollupSkipsTheMonthOfARecreatedTopic(t *testing.T) {
 		w.putEvery("t1", april.Add(20*day), day, 10+31)
 		w.wantLog(w.mustRun(daysAndMonths), "2026-05-01")
 		w.wantCounts("out-1mo", 31)
+	})
+}
+
+const mayBeRecreated = "cannot tell whether the source was recreated"
+
+func asWorker(c *Config) { c.Options = append(c.Options, asUser("worker")) }
+
+// The sink of another window size is only read as evidence, so it must not hold up the backfill of the days.
+func TestBackfillWarnsOfADeniedSinkOfAnotherSize(t *testing.T) {
+	for _, operation := range []kadm.ACLOperation{kadm.OpRead, kadm.OpAll} {
+		t.Run(operation.String(), virtually(func(t *testing.T) {
+			w := newACLWorld(t, 1, map[string]int32{"t1": 1})
+			w.putEvery("t1", april, day, 3)
+			w.mustRun(daysAndMonths, asWorker)
+			w.putOne("t1", april.Add(2*day))
+			w.deny("out-1mo", operation)
+
+			_, log, err := w.backfill(daysAndMonths, BackfillRequest{Mode: BackfillOverwrite}, asWorker)
+			if err == nil || !strings.Contains(err.Error(), "permission") {
+				t.Errorf("the backfill of the months returns %v", err)
+			}
+			w.wantLog(log, mayBeRecreated, "out-1mo")
+			w.wantCounts("out-1d", 1, 1, 2)
+
+			// The sinks prove nothing about a truncated log, so they are not read.
+			w.deleteBefore("t1", 1)
+			_, log, _ = w.backfill(daysAndMonths, BackfillRequest{Mode: BackfillOverwrite}, asWorker)
+			w.wantNoLog(log, mayBeRecreated)
+		}))
+	}
+}
+
+func TestNewRollupWarnsOfASinkThatItMayNotRead(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newACLWorld(t, 1, map[string]int32{"t1": 1})
+		w.putEvery("t1", april, day, 3)
+		w.mustRun(strings.Replace(daysAndMonths, "rollups: 1mo,", "", 1), asWorker)
+		w.deny("out-1d", kadm.OpRead)
+		w.wantLog(w.mustRun(daysAndMonths, asWorker), mayBeRecreated, "out-1d")
+		w.wantCounts("out-1mo", 3)
 	})
 }
 

@@ -40,7 +40,9 @@ func (w *world) runsLive(plans []*planner.Plan) (stop func()) {
 
 // inOrder returns the records of a topic.
 func (w *world) inOrder(topic string) []*kgo.Record {
-	r, err := newRun(w.config("reader"), w.plan(nil))
+	cfg := w.config("reader")
+	cfg.Options = append(cfg.Options, w.root...)
+	r, err := newRun(cfg, w.plan(nil))
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -100,7 +100,11 @@ func (j *Job) findRecreated(
 			sizes = append(sizes, other)
 		}
 	}
-	return preflight.FindRecreated(ctx, j.Cluster, sizes, bounds, logs)
+	recreated, err := preflight.FindRecreated(ctx, j.Cluster, sizes, bounds, logs)
+	if line, found := recreated.Doubt(); found {
+		j.Log.Warn(line.Message, line.Attrs...)
+	}
+	return recreated.BeginTimes, err
 }
 
 // partitionsByShard groups the partitions in bounds by the name of their shard. If the job is limited to one shard,

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -45,11 +46,14 @@ func (c *Client) LastWindows(ctx context.Context, plan *planner.Plan, sinks []st
 }
 
 // FirstWindows returns the end of the earliest window among the first results of the plan's pipeline that each sink
-// still has, ns. Only wanted results count, and sinks without one are left out.
-func (c *Client) FirstWindows(ctx context.Context, plan *planner.Plan, sinks []string, wanted func(*kgo.Record) bool) (map[string]int64, error) {
+// still has, ns. Only wanted results count, and sinks without one are left out. unread says, by sink, why its first
+// results could not be read.
+func (c *Client) FirstWindows(
+	ctx context.Context, plan *planner.Plan, sinks []string, wanted func(*kgo.Record) bool,
+) (first map[string]int64, unread map[string]error, err error) {
 	bounds, err := c.Bounds(ctx, sinks)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	heads := Ranges{}
 	for id, b := range bounds {
@@ -57,14 +61,20 @@ func (c *Client) FirstWindows(ctx context.Context, plan *planner.Plan, sinks []s
 			heads[id] = checkpoint.Range{From: b.Start, To: min(b.Start+sinkFew*sinkMore, b.End.Stable)}
 		}
 	}
-	first := map[string]int64{}
-	_, err = c.Read(ctx, SinkLimit, heads, func(r *kgo.Record) {
+	first = map[string]int64{}
+	unread, err = c.Read(ctx, SinkLimit, heads, func(r *kgo.Record) {
 		end, ours := records.WindowEnd(r, plan.Spec.Identity())
 		if known, found := first[r.Topic]; ours && wanted(r) && (!found || end < known) {
 			first[r.Topic] = end
 		}
 	})
-	return first, err
+	if err != nil {
+		return nil, nil, err
+	}
+	for id := range heads { // Read leaves those partitions for which the time was too short.
+		unread[id.Topic] = fmt.Errorf("the first results of %s were not read within %v", id.Topic, SinkLimit)
+	}
+	return first, unread, nil
 }
 
 func raise(ends map[string]int64, sink string, end int64) {

@@ -2,9 +2,13 @@ package preflight
 
 import (
 	"context"
+	"log/slog"
 	"maps"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -16,30 +20,67 @@ import (
 // This file finds the source topics that were recreated or mirrored at some time in the past. The commits no longer
 // show that, but it matters to a backfill and to a new rollup, which go back to records that the pipeline is done with.
 
-// FindRecreated returns the source topics whose logs begin at offset 0, and yet later than the results in their sinks.
-// The value is the event time at which the logs begin, in nanoseconds. sizes has a plan for each window size of one
-// pipeline, since the sink of days can show what that of months cannot. bounds has all partitions of the sources.
+// Recreated is what the sinks of a pipeline show about its source topics.
+type Recreated struct {
+	// BeginTimes has the topics whose logs begin at offset 0, and yet later than the results in their sinks. The value
+	// is the event time at which the logs begin, in nanoseconds.
+	BeginTimes map[string]int64
+	// unread has the sinks that could not be read, with the reason. They do not hold up the other window sizes.
+	unread map[string]error
+}
+
+// Doubt returns a warning if some sinks could not be read, so that BeginTimes may lack topics.
+func (r Recreated) Doubt() (warning Line, found bool) {
+	if len(r.unread) == 0 {
+		return Line{}, false
+	}
+	sinks := slices.Sorted(maps.Keys(r.unread))
+	const message = "aggrun cannot tell whether the source was recreated, because it cannot read some sinks. " +
+		"If it was, the window in which its records begin is computed without the records of the old topic"
+	return Line{slog.LevelWarn, message, []any{"sinks", words.List(sinks, 3), "error", r.unread[sinks[0]].Error()}}, true
+}
+
+// FindRecreated compares the first records of the source topics with the first results in their sinks. sizes has a plan
+// for each window size of one pipeline, since the sink of days can show what that of months cannot. bounds has all
+// partitions of the sources.
 func FindRecreated(
 	ctx context.Context, c Cluster, sizes []*planner.Plan, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log,
-) (map[string]int64, error) {
-	topics := cluster.TopicsOf(slices.Collect(maps.Keys(bounds)))
+) (Recreated, error) {
+	topics := topicsOfWholeSinks(sizes[0], bounds)
 	firstResults := map[string]checkpoint.ResultWindow{}
+	unread := map[string]error{}
 	for _, size := range sizes {
-		sinks, err := existingSinks(ctx, c, size, topics)
+		sinks, denied, err := existingSinks(ctx, c, size, topics)
 		if err != nil {
-			return nil, err
+			return Recreated{}, err
 		}
-		firstEnds, err := c.FirstWindows(ctx, size, sinks, showsWhereLogsBegan)
+		firstEnds, failed, err := c.FirstWindows(ctx, size, sinks, showsWhereLogsBegan)
 		if err != nil {
-			return nil, err
+			return Recreated{}, err
 		}
+		maps.Copy(unread, denied)
+		maps.Copy(unread, failed)
 		for _, topic := range topics {
 			if end, hasResults := firstEnds[size.Sink(topic)]; hasResults {
 				noteFirstResult(firstResults, topic, size, end)
 			}
 		}
 	}
-	return planner.Open(sizes[0]).FindRecreated(firstResults, bounds, log)
+	beginTimes, err := planner.Open(sizes[0]).FindRecreated(firstResults, bounds, log)
+	return Recreated{BeginTimes: beginTimes, unread: unread}, err
+}
+
+// topicsOfWholeSinks returns the source topics of those sinks whose logs all begin at offset 0. The other sinks need not
+// be read, because retention explains why their results are older than the records.
+func topicsOfWholeSinks(plan *planner.Plan, bounds map[stream.Partition]checkpoint.Bounds) []string {
+	hasTruncatedLog := map[string]bool{}
+	for id, b := range bounds {
+		if b.Start > 0 {
+			hasTruncatedLog[plan.Sink(id.Topic)] = true
+		}
+	}
+	topics := cluster.TopicsOf(slices.Collect(maps.Keys(bounds)))
+	return slices.DeleteFunc(topics, func(topic string) bool { return hasTruncatedLog[plan.Sink(topic)] })
 }
 
 // showsWhereLogsBegan reports whether a result proves that the source once began no later than its window. An empty
@@ -49,18 +90,23 @@ func showsWhereLogsBegan(r *kgo.Record) bool {
 }
 
 // existingSinks returns the sinks of some source topics in one window size, without those that are not created yet.
-func existingSinks(ctx context.Context, c Cluster, size *planner.Plan, topics []string) ([]string, error) {
-	var sinks []string
+// Those that the user may not describe are in denied instead.
+func existingSinks(
+	ctx context.Context, c Cluster, size *planner.Plan, topics []string,
+) (sinks []string, denied map[string]error, err error) {
 	for _, topic := range topics {
 		sinks = append(sinks, size.Sink(topic))
 	}
 	slices.Sort(sinks)
 	sinks = slices.Compact(sinks)
-	missing, errs := c.Missing(ctx, sinks)
-	for _, err := range errs {
-		return nil, err
+	missing, denied := c.Missing(ctx, sinks)
+	for _, err := range denied {
+		if !retry.Denied.Has(err) { // The brokers did not answer, so the caller tries again.
+			return nil, nil, err
+		}
 	}
-	return slices.DeleteFunc(sinks, func(sink string) bool { return missing[sink] != nil }), nil
+	isUnavailable := func(sink string) bool { return missing[sink] != nil || denied[sink] != nil }
+	return slices.DeleteFunc(sinks, isUnavailable), denied, nil
 }
 
 // noteFirstResult makes the window that ends at end the first result of a source topic, unless another window size has
@@ -78,6 +124,13 @@ func (c *check) noteRecreatedEarlier(ctx context.Context, usable Topics) error {
 	if err != nil {
 		return err
 	}
-	c.report.Origin.RecreatedEarlier, err = FindRecreated(ctx, c.cluster, planner.Open(c.plan).Alone(), bounds, logs)
-	return err
+	recreated, err := FindRecreated(ctx, c.cluster, planner.Open(c.plan).Alone(), bounds, logs)
+	if err != nil {
+		return err
+	}
+	c.report.Origin.RecreatedEarlier = recreated.BeginTimes
+	if line, found := recreated.Doubt(); found {
+		c.warn(finding.WindowsPartial, "rollups", line.Message, line.Attrs...)
+	}
+	return nil
 }

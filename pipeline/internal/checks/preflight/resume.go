@@ -195,8 +195,11 @@ func resume(ctx context.Context, c *check, found map[string]*written, others boo
 // their logs begin later, they have replaced the logs from which these results were computed.
 func (c *check) noteFirstResults(ctx context.Context, found map[string]*written, last map[string]int64) error {
 	anyResult := func(*kgo.Record) bool { return true }
-	first, err := c.cluster.FirstWindows(ctx, c.plan, slices.Sorted(maps.Keys(last)), anyResult)
+	first, unread, err := c.cluster.FirstWindows(ctx, c.plan, slices.Sorted(maps.Keys(last)), anyResult)
 	if err != nil {
+		return err
+	}
+	for _, err := range unread { // A resume cannot do without reading its sinks.
 		return err
 	}
 	o := &c.report.Origin

@@ -81,7 +81,7 @@ func (r Rules) noteRecreated(gaps []gap, bounds map[stream.Partition]Bounds, o O
 
 // FindRecreated applies the same evidence to a pipeline that has long continued on the new logs. It returns the topics
 // whose sinks have a result from before all records, each with the event time at which these begin. firstResults is
-// like Origin.FirstResults, and bounds has all partitions of the sources.
+// like Origin.FirstResults, but only for sinks of which no source log is truncated. bounds has all source partitions.
 //
 // All partitions of a sink are judged together, even if each is a shard, because the first result may be of any of them.
 func (r Rules) FindRecreated(
@@ -94,11 +94,6 @@ func (r Rules) FindRecreated(
 			bySink[sink] = append(bySink[sink], p)
 		}
 	}
-	// If a log is truncated, retention explains why the results are older than the records.
-	isTruncated := func(p stream.Partition) bool { return bounds[p].Start > 0 }
-	maps.DeleteFunc(bySink, func(_ string, partitions []stream.Partition) bool {
-		return slices.ContainsFunc(partitions, isTruncated)
-	})
 
 	r = r.withHeads()
 	if err := r.sampleHeads(slices.Concat(slices.Collect(maps.Values(bySink))...), bounds, log); err != nil {
