@@ -150,7 +150,9 @@ func (r Rules) searchDedupStarts(
 			// The search misses records whose event time is far ahead of their timestamp. Leads says where these are.
 			startOffset := min(offsets[pos.Partition], c.Replay, c.Leads.firstOffset(neededTime))
 			// A search cannot see removed records, so any of them may be needed too. clampDedupStarts looks into that.
-			if startOffset <= bounds[pos.Partition].Start {
+			// Passing a few old records at the start of the log proves nothing, because these may be stragglers.
+			logStart := bounds[pos.Partition].Start
+			if logStart > 0 && startOffset <= logStart+mostStragglers {
 				startOffset = 0
 			}
 			// Deduplication advances its time by whole blocks of offsets, so it starts at the beginning of one.
@@ -184,8 +186,16 @@ func (r Rules) clampDedupStarts(
 		return nil
 	}
 
-	// The removed rows are taken to be no later than the first record that is left.
-	firstKept, err := log.AtTime(partitionsOf(lostCountedRows), 0)
+	// The removed rows are taken to be no later than the first records that are left.
+	partitions := partitionsOf(lostCountedRows)
+	firstKept, err := log.AtTime(partitions, 0)
+	if err != nil {
+		return err
+	}
+	r = r.withHeads()
+	if err := r.sampleHeads(partitions, bounds, log); err != nil {
+		return err
+	}
 	for _, pos := range lostCountedRows {
 		latestRemovedTime := firstKept[pos.Partition].Time
 		nextRowTime := firstOpenTime
@@ -193,11 +203,17 @@ func (r Rules) clampDedupStarts(
 			// The log is empty. So the latest row that was read is gone, and the next one is expected now.
 			latestRemovedTime = pos.Checkpoint.Largest
 			nextRowTime = bounds[pos.Partition].End.Asked // the clock time at which the bounds were read
+		} else {
+			// The very first record may be a straggler, and its timestamp need not be its event time.
+			const cautious = false
+			b := bounds[pos.Partition]
+			byHead := r.removedThrough(pos.Partition, b, stream.None, b.End.Asked+clocksDiffer, cautious)
+			latestRemovedTime = max(latestRemovedTime, byHead)
 		}
 		// Before subtracts unique.within.
 		pos.Forgot = latestRemovedTime >= r.dedupRules(pos.Topic).Before(nextRowTime)
 	}
-	return err
+	return nil
 }
 
 // partitionsOf returns the partition of each position.
