@@ -61,7 +61,7 @@ func Of(plan *planner.Plan, start Start) (all []Cost) {
 func forgotten(plan *planner.Plan, positions []checkpoint.Position) []Cost {
 	var topics, sinks []string
 	for i := range positions {
-		if pos := &positions[i]; pos.Earliest().Forgot {
+		if pos := &positions[i]; hasForgotten(pos) {
 			topics, sinks = append(topics, pos.Topic), append(sinks, plan.Sinks(pos.Topic)...)
 		}
 	}
@@ -70,6 +70,21 @@ func forgotten(plan *planner.Plan, positions []checkpoint.Position) []Cost {
 	}
 	text := "retention has removed records of " + list(sorted(topics)) + " that unique has to remember: if they were sent again, they count again"
 	return []Cost{{finding.RepeatsMissed, finding.RepeatsMissed.Severity(), plan, text, sorted(sinks)}}
+}
+
+// hasForgotten reports whether any window size needs rows that unique has lost. All sizes share the deduplicator of the
+// one whose replay begins first. That size may need none of the lost rows itself, as when a month is skipped and its
+// days go on.
+func hasForgotten(pos *checkpoint.Position) bool {
+	earliest := pos.Earliest()
+	if earliest.HasFilter() { // Its snapshot has the rows.
+		return false
+	}
+	return slices.ContainsFunc(pos.Sizes(), func(size *checkpoint.Position) bool {
+		// The rows in the snapshot of another size are not loaded, and a size that skips windows does not ask for them.
+		onlyInSnapshot := size.HasFilter() && size.Checkpoint.UniqueStart().Offset < pos.First()
+		return size.Forgot || onlyInSnapshot && earliest.Incomplete != stream.None
+	})
 }
 
 // Skipped names the windows of all sizes that some positions skip. It is "" if there are none.
