@@ -382,11 +382,41 @@ func (e *evidence) ofUnread(gaps []gap) (int64, error) {
 
 	// The timestamps in these gaps are before the boundary. Their event times can be later, if a field holds them.
 	boundary, err := e.boundaryAfter(midLog)
-	for p := range midLog {
+	if err != nil {
+		return end, err
+	}
+	end = max(end, e.EndOfLastStartedBefore(boundary))
+	crossing, err := e.mayCross(boundary, midLog)
+	for _, p := range crossing {
 		eventTimeBound := e.unreadThrough(p, boundary, e.clock(p))
-		end = max(end, e.EndOfLastStartedBefore(boundary), e.EndOfLastStartedBefore(eventTimeBound))
+		end = max(end, e.EndOfLastStartedBefore(eventTimeBound))
 	}
 	return end, err
+}
+
+// mayCross returns the partitions in which a record before the given offset may have an event time at or after a
+// boundary, although its timestamp is earlier. That takes a time field, and either a timestamp within max_future of the
+// boundary or a sample with such a record. So records up to 27 November do not make December incomplete.
+func (e *evidence) mayCross(boundary int64, offsets map[stream.Partition]int64) ([]stream.Partition, error) {
+	var timed []stream.Partition
+	for p := range offsets {
+		if e.hasTimeField(p) {
+			timed = append(timed, p)
+		}
+	}
+	firstNear, err := e.searchEventTime(timed, boundary, e.bounds, e.log)
+	if err != nil {
+		return nil, err
+	}
+	var crossing []stream.Partition
+	for _, p := range timed {
+		sampled := e.sampled.unread[p].EventTimes
+		sampleCrosses := len(sampled) > 0 && slices.Max(sampled) >= boundary
+		if firstNear[p] < offsets[p] || sampleCrosses {
+			crossing = append(crossing, p)
+		}
+	}
+	return crossing, nil
 }
 
 // boundaryAfter returns the first boundary of panes that is later than all timestamps before the given offsets. A pane
