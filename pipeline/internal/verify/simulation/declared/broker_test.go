@@ -38,6 +38,8 @@ type broker struct {
 	disturbed bool                                      // a mishap has happened, so records may be read twice or never
 	trace     io.Writer                                 // nil if nobody reads it
 
+	seen       map[string]int  // counts events
+	sights     map[place]sight // by the first offset that was left of a log
 	invariants *invariants.Monitor
 }
 
@@ -222,7 +224,7 @@ func (s *session) assign(owned []stream.Partition) error {
 	if len(added) == 0 {
 		return nil
 	}
-	positions, err := s.plan.Locate(added, s.commits(), s.origin, s.broker)
+	positions, err := s.plan.Locate(added, s.commits(), s.origin, s.searchable())
 	if err != nil {
 		return err
 	}
@@ -230,7 +232,7 @@ func (s *session) assign(owned []stream.Partition) error {
 	s.after = min(s.after, checkpoint.SpansAfter(positions))
 	s.reader = s.readSpans(plan.Spans.Since(s.after))
 	s.ledger, _ = spans.ReadAll(plan.Spans.Rules, len(s.spans), s.after, s.reader.read)
-	err = plan.LookBack(positions, s.ledger, s.origin, s.broker)
+	err = plan.LookBack(positions, s.ledger, s.origin, s.searchable())
 	s.logf("a worker is assigned %v", added)
 	trace.Positions(s.trace, positions)
 	if err == nil {
@@ -240,6 +242,7 @@ func (s *session) assign(owned []stream.Partition) error {
 		s.next[pos.Partition] = pos.First()
 		s.firstRead[pos.Partition] = pos.First()
 		s.noteSearch(pos)
+		s.noteSight(pos.Partition)
 	}
 	s.events = append(s.events, engine.Assigned{Positions: positions})
 	return err

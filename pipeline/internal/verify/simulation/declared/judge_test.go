@@ -228,8 +228,7 @@ func (v *verdict) partition(id stream.Partition, s span, got map[int64]float64, 
 			continue
 		}
 		if int64(offset) < v.removed[id] {
-			// Nobody can know of a removed row that is later than the first record which is left.
-			if first := v.logs[id][v.removed[id]]; len(results) > 0 && s.start <= first.timestamp() && !first.future {
+			if len(results) > 0 && v.showsLoss(id, s) {
 				return 0, fmt.Errorf("it is written, although offset %d is removed", offset)
 			}
 			continue
@@ -256,7 +255,7 @@ func (v *verdict) partition(id stream.Partition, s span, got map[int64]float64, 
 // delayed reports whether a partition's records come later than grace, which is too late after a silence.
 // A recreated topic is silent until its first record.
 func (v *verdict) delayed(id stream.Partition) bool {
-	return slices.ContainsFunc(v.logs[id], func(r record) bool { return len(r.rows) > 0 && r.appended-r.rows[0].at > v.grace }) && (v.ranToEnd || v.marks[id] > 0 || v.idleOnce(id))
+	return slices.ContainsFunc(v.logs[id], func(r record) bool { return len(r.rows) > 0 && !r.straggler && r.appended-r.rows[0].at > v.grace }) && (v.ranToEnd || v.marks[id] > 0 || v.idleOnce(id))
 }
 
 // idleOnce reports whether a partition's event time stood still for idle, or nearly.
@@ -267,7 +266,7 @@ func (v *verdict) idleOnce(id stream.Partition) bool {
 			return true
 		}
 		for _, row := range r.rows {
-			if row.at > largest && !r.future {
+			if row.at > largest && !r.future && !r.straggler {
 				largest, since = row.at, r.appended
 			}
 		}

@@ -2,6 +2,7 @@ package declared
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -136,6 +137,7 @@ func (s *schedule) recreate(topic string) error {
 			delete(s.removed, id)
 			delete(s.expired, id)
 			delete(s.searched, id)
+			maps.DeleteFunc(s.sights, func(cut place, _ sight) bool { return cut.id == id })
 		}
 	}
 	s.markDuplicates()
@@ -167,6 +169,9 @@ func (b *broker) offsetOf(id stream.Partition) int64 {
 // doubtedBy returns the latest event time that a reader cannot rule out for the removed records of a partition. It
 // knows them only by the first records that are left, or by the clock while there are none.
 func (b *broker) doubtedBy(id stream.Partition) (latest int64) {
+	if b.outliers {
+		return b.doubtedAtCuts(id)
+	}
 	log, n := b.logs[id], b.removed[id]
 	for _, first := range b.searched[id] {
 		n = max(n, first)

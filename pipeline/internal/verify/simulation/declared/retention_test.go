@@ -20,13 +20,17 @@ const (
 
 // TestMixes plays the schedules of TestSchedules with retention during the run.
 func TestMixes(t *testing.T) {
+	// These seeds never get outliers, so that they keep the schedules that failed.
+	withoutOutliers := []uint64{
+		41, 150, // a span that was declared late was written without the records that had expired
+	}
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(20, 300),
-		Failed: []uint64{
-			41, 150, // a span that was declared late was written without the records that had expired
-		},
-		Events: seeds.From(300, expiries, searchesOfCut),
-		Play:   func(run *seeds.Schedule) error { return play(run, true) },
+		Failed: slices.Concat(withoutOutliers, []uint64{
+			67, 530, // the schedule ended before the delay that a worker had learned from stragglers
+		}),
+		Events: seeds.From(300, expiries, searchesOfCut, stragglerAtCut, futureAtCut),
+		Play:   func(run *seeds.Schedule) error { return play(run, true, withoutOutliers) },
 	})
 }
 

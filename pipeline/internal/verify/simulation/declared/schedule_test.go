@@ -16,32 +16,41 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 )
 
+// failedWithoutOutliers are seeds of TestSchedules that never get outliers, so that they keep the schedules that failed.
+var failedWithoutOutliers = []uint64{
+	1955,       // a fast clock raises the watermark before early records are read again
+	5218, 6973, // after a deploy, a truncated log made the shards of other sinks skip spans
+	9898,                          // a topic that was recreated after a resume from the sink made its shard skip an open span
+	290, 6713, 8992, 13695, 19566, // faults of the judge
+}
+
 func TestSchedules(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(80, 2000),
-		Failed: []uint64{
-			1955,       // a fast clock raises the watermark before early records are read again
-			5218, 6973, // after a deploy, a truncated log made the shards of other sinks skip spans
-			9898,                          // a topic that was recreated after a resume from the sink made its shard skip an open span
-			290, 6713, 8992, 13695, 19566, // faults of the judge
-		},
+		Failed: slices.Concat(failedWithoutOutliers, []uint64{
+			38, 398, // the schedule ended before the delay that a worker had learned from stragglers
+		}),
 		Events: seeds.From(2000, "kills", "moves", "deploys", "runs to the end", "look-backs", "results", "late records",
-			"duplicates", "records outside", "spans that may have come too late", offsetsLost, recreated, truncated, beforeStart, deltas),
-		Play: func(run *seeds.Schedule) error { return play(run, false) },
+			"duplicates", "records outside", "spans that may have come too late", offsetsLost, recreated, truncated, beforeStart, deltas,
+			stragglerAtCut, futureAtCut),
+		Play: func(run *seeds.Schedule) error { return play(run, false, failedWithoutOutliers) },
 	})
 }
 
-func play(run *seeds.Schedule, expires bool) error {
+func play(run *seeds.Schedule, expires bool, withoutOutliers []uint64) error {
 	d := dice{rand.New(rand.NewPCG(run.Seed, 19))}
-	s := &schedule{seen: run.Counts, broker: &broker{
+	s := &schedule{broker: &broker{
 		world: newWorld(d), dice: d, now: epoch, trace: run.Trace, marks: map[stream.Partition]checkpoint.TopicMark{},
 		committed: map[stream.Partition]checkpoint.Committed{}, totals: map[stream.Partition]engine.Counts{},
-		invariants: invariants.NewMonitor(run.Trace),
+		invariants: invariants.NewMonitor(run.Trace), seen: run.Counts, sights: map[place]sight{},
 	}}
 	if run.Seed%4 == 0 {
 		s.repeat(dice{rand.New(rand.NewPCG(run.Seed, 20))})
 	}
 	s.mix(dice{rand.New(rand.NewPCG(run.Seed, 21))})
+	if !slices.Contains(withoutOutliers, run.Seed) {
+		s.addOutliers(dice{rand.New(rand.NewPCG(run.Seed, 23))}, expires)
+	}
 	if expires {
 		s.cutter = dice{rand.New(rand.NewPCG(run.Seed, 22))}
 		s.expired = map[stream.Partition]int64{}
@@ -64,7 +73,6 @@ func play(run *seeds.Schedule, expires bool) error {
 // schedule runs two workers.
 type schedule struct {
 	*broker
-	seen     map[string]int
 	options  planner.Options
 	sessions [2]*session
 	quiet    int64          // when a record was last found uncommitted, or was read again
@@ -96,6 +104,9 @@ func (s *schedule) play() error {
 		if s.now > calm {
 			pace = 3 * second
 		}
+	}
+	if err := s.outwaitStragglers(); err != nil {
+		return err
 	}
 	s.sessions[0].close()
 	s.sessions[1].close()

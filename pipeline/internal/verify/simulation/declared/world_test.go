@@ -20,9 +20,10 @@ const (
 
 // record is a record of a source. One without rows is bad.
 type record struct {
-	appended int64
-	rows     []row
-	future   bool // beyond max_future
+	appended  int64
+	rows      []row
+	future    bool // beyond max_future
+	straggler bool // dated long before all spans
 }
 
 // row is left out by where if x is negative.
@@ -47,6 +48,7 @@ type settings struct {
 	dirty                   bool  // records are late or ahead, and spans break their promises
 	maxGroups               int   // 0: no group_by
 	within, end             int64 // of unique, or 0; of the logs
+	outliers                bool  // records with wrong clocks lie where logs are cut
 	mixes
 }
 
