@@ -145,8 +145,10 @@ func (p *process) assign() ([]checkpoint.Position, error) {
 // restore tells the layout of the fields that stored state has.
 func (p *process) restore(pos *checkpoint.Position) error {
 	layout := p.layout(pos.Topic)
-	if err := layout.Remember(pos.Carry.Table.Fields(p.sourceOf(pos.Topic))); err != nil {
-		return err
+	if pos.Carry != nil {
+		if err := layout.Remember(pos.Carry.Table.Fields(p.sourceOf(pos.Topic))); err != nil {
+			return err
+		}
 	}
 	if pos.Fields = slices.Clip(layout.Fields); pos.Snapshot == nil {
 		return nil
@@ -215,6 +217,8 @@ func (p *process) describe() (err error) {
 	return err
 }
 
+const leadingRows = "a row whose time field is ahead of its timestamp"
+
 // batch decodes the records in [from, to).
 func (p *process) batch(id stream.Partition, from, to int64) stream.Batch {
 	l := p.layout(id.Topic)
@@ -229,6 +233,12 @@ func (p *process) batch(id stream.Partition, from, to int64) stream.Batch {
 		} else {
 			b.Offsets = append(b.Offsets, offset)
 			b.Times = append(b.Times, r.at)
+		}
+	}
+	for row, r := range records {
+		if p.timed && stream.Leads(r.at, r.stamp) {
+			b.Leading = append(b.Leading, row)
+			p.seen[leadingRows]++
 		}
 	}
 	for _, c := range l.Columns {
@@ -267,6 +277,9 @@ func (p *process) Commit(c *engine.Commit) (bool, error) {
 	}
 	p.hasCommitted = true
 	if err := p.judge.take(p.deployment, p.layout(firstTopic).Fields, c.Results); err != nil {
+		return false, err
+	}
+	if err := p.judgeUpdates(c); err != nil {
 		return false, err
 	}
 	if p.faulty && p.oneIn(12) {

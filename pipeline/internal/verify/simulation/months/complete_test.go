@@ -22,9 +22,21 @@ func (s *source) head(id stream.Partition) []truncation.Record {
 	l := s.logs[id]
 	var first []truncation.Record
 	for _, r := range l.records[l.start:min(int(l.start)+truncation.HeadLength, len(l.records))] {
-		first = append(first, truncation.Record{Time: r.stamp, Straggler: r.stamp < r.at})
+		first = append(first, truncation.Record{Time: r.stamp, Straggler: r.stamp < r.arrived+s.features.skew})
 	}
 	return truncation.Head(first, s.now)
+}
+
+// decodedHead is like head, but has the event times that a version with a time field finds in these records.
+func (s *source) decodedHead(id stream.Partition) []truncation.Record {
+	l := s.logs[id]
+	var first []truncation.Record
+	for _, r := range l.records[l.start:min(int(l.start)+truncation.HeadLength, len(l.records))] {
+		if !r.isOutlier() {
+			first = append(first, truncation.Record{Time: r.at, Straggler: r.isLate()})
+		}
+	}
+	return first
 }
 
 // removed returns the records that a partition has lost, also those that a mirror has never had.
@@ -44,6 +56,9 @@ func (o *operator) doubtful(id stream.Partition) int64 {
 	if committed && checkpoint.Foreign(c) && c.Offset > 0 { // it is not read from its start
 		for _, r := range o.logs[id].records[:c.Offset] {
 			latest = max(latest, min(r.stamp, o.now+hour))
+			if r.at-r.stamp > o.wanted.maxFuture && !r.isOutlier() {
+				latest = max(latest, o.now) // Its time field shows that timestamps are no bound, which leaves only the clock.
+			}
 		}
 	}
 	gone := o.removed(id)
@@ -57,6 +72,12 @@ func (o *operator) doubtful(id stream.Partition) int64 {
 	}
 	if len(gone) > 0 || o.logs[id].start > 0 || o.mirrored != 0 {
 		latest = max(latest, truncation.Doubtful(o.head(id), 0, o.now+hour))
+		if head := o.decodedHead(id); o.wanted.timed && len(head) > 0 {
+			latest = max(latest, truncation.Doubtful(head, 0, o.now+hour))
+		}
+	}
+	if o.wanted.timed && latest != stream.None {
+		latest += o.wanted.maxFuture // The spec allows a record that nobody can see to be so far ahead of its timestamp.
 	}
 	return latest
 }
@@ -67,8 +88,8 @@ func readsTheLog(pos *checkpoint.Position) bool {
 	return pos.Snapshot == nil && (!pos.Committed || pos.Takeover != nil || checkpoint.Foreign(checkpoint.Committed{Offset: pos.Offset, Metadata: pos.Metadata}))
 }
 
-// judgeSkips judges and counts the windows of one size that a start skips.
-func (o *operator) judgeSkips(size int, all []checkpoint.Position) error {
+// judgeSkips judges and counts the windows of one size that a start skips in a shard.
+func (o *operator) judgeSkips(s *shard, size int, all []checkpoint.Position) error {
 	skipped, doubtful, decides := int64(stream.None), int64(stream.None), false
 	for i := range all {
 		pos := all[i].Sizes()[size]
@@ -79,7 +100,7 @@ func (o *operator) judgeSkips(size int, all []checkpoint.Position) error {
 	if !decides {
 		return nil
 	}
-	decided := max(o.judge.ends()[sinks[size]], o.judge.named[size].skipped)
+	decided := max(s.writtenThrough(size), s.named[size].skipped)
 	if skipped > decided {
 		if start, _ := o.wanted.window(size, skipped-1); start > doubtful {
 			return fmt.Errorf("%s: windows to %s are skipped, and the logs give a reason to doubt those to %s", sinks[size], moment(skipped), moment(doubtful))
@@ -125,10 +146,19 @@ func (o *operator) excuseUnseen(size int, all []checkpoint.Position, decided int
 	return len(short)
 }
 
+// evident returns the time up to which any start has to expect that a partition has lost records, or None.
+func (o *operator) evident(id stream.Partition) int64 {
+	latest := truncation.Evident(o.head(id))
+	if o.wanted.timed {
+		latest = max(latest, truncation.Evident(o.decodedHead(id)))
+	}
+	return latest
+}
+
 // hides reports whether nothing tells a start that a partition has lost records from a time on.
 func (o *operator) hides(pos *checkpoint.Position, since int64) bool {
-	head := o.head(pos.Partition)
-	if len(head) > 0 && truncation.Evident(head) < since {
+	evident := o.evident(pos.Partition)
+	if evident != truncation.None && evident < since {
 		return true
 	}
 	// A mirror that begins at offset 0 looks like a complete log. Only the sinks can show that it is not, and --start

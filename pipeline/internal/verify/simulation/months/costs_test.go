@@ -24,10 +24,10 @@ const (
 
 func (v version) causes(next version) (c causes) {
 	for cause, differs := range map[causes]bool{
-		otherLimits: v.maxGap != next.maxGap || v.maxGroups != next.maxGroups || v.maxFuture != next.maxFuture,
+		otherLimits: v.maxGap != next.maxGap || v.maxGroups != next.maxGroups || v.maxFuture != next.maxFuture || v.minSample != next.minSample,
 		otherFields: v.fields != next.fields,
-		otherRows:   v.without != next.without,
-		otherFrame:  v.byMeter != next.byMeter || v.zone != next.zone,
+		otherRows:   v.without != next.without || v.within != next.within,
+		otherFrame:  v.byMeter != next.byMeter || v.zone != next.zone || v.timed != next.timed || v.halves != next.halves,
 	} {
 		if differs {
 			c |= cause
@@ -53,8 +53,10 @@ func (o *operator) justify(size int, pos *checkpoint.Position) error {
 	if skips {
 		o.count(sinks[size] + " skipped")
 	}
+	// Under shard: partition, a topic that joins the spec has a first start of its own, which judgeSkips has judged.
+	isNewShard := o.wanted.byPartition && !pos.Committed && !pos.Anew && pos.Topic == secondTopic
 	switch _, open := o.wanted.window(size, o.now+hour); {
-	case skips && (!o.causes.mayStop() || size == months && !o.flags.maySkip()):
+	case skips && !isNewShard && (!o.causes.mayStop() || size == months && !o.flags.maySkip()):
 		return fmt.Errorf("windows to %s are skipped", moment(pos.Incomplete))
 	case pos.Incomplete > open:
 		return fmt.Errorf("windows to %s are skipped, which have not begun", moment(pos.Incomplete))
@@ -64,8 +66,8 @@ func (o *operator) justify(size int, pos *checkpoint.Position) error {
 		return errors.New("open windows have old limits")
 	case pos.Partial != 0 && !slices.ContainsFunc(o.partitions(pos.Topic), func(id stream.Partition) bool { return o.logs[id].start > 0 }):
 		return errors.New("open windows lack records of a topic that has all")
-	case pos.Carry.Baselines != "" && !skips && !has(otherFrame|mishap) && (!has(otherRows) || o.flags.keep) && !(o.causes.mayStop() && o.flags.maySkip()):
-		return errors.New("series begin with baselines, because " + pos.Carry.Baselines)
+	case whyBaselines(pos) != "" && !skips && !isNewShard && !has(otherFrame|mishap) && (!has(otherRows) || o.flags.keep) && !(o.causes.mayStop() && o.flags.maySkip()):
+		return errors.New("series begin with baselines, because " + whyBaselines(pos))
 	}
 	return o.justifyLacks(size, pos.Lacks)
 }

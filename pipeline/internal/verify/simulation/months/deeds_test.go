@@ -36,8 +36,10 @@ func (o *operator) edit() error {
 		o.count("a change of " + c.name)
 		c.edit(&v, o.dice)
 	}
+	o.editOptions(&v)
 	if !v.second && o.wanted.second && o.oneIn(3) {
 		o.count("a topic leaves no offsets")
+		o.suffered = o.now
 		maps.DeleteFunc(o.commits, func(id stream.Partition, _ checkpoint.Committed) bool { return id.Topic == secondTopic })
 	}
 	o.flags.accept, o.flags.keep = o.flags.accept || o.oneIn(12), o.flags.keep || o.oneIn(5)
@@ -48,6 +50,9 @@ func (o *operator) edit() error {
 func (o *operator) grow() error {
 	m := &o.meters[o.IntN(meters)]
 	m.partition = o.addPartition(m.partition.Topic)
+	if o.wanted.byPartition {
+		m.last = nil // The partition is a part of the group, so the meter begins a new series.
+	}
 	p := o.running
 	if p == nil || !slices.Contains(p.topics(), m.partition.Topic) {
 		return nil
@@ -123,7 +128,8 @@ func (o *operator) rewind() error {
 func (o *operator) deleteRecords() error {
 	before := o.now - day - o.Int64N(o.retention)
 	// On a source that promises to keep them, open days rely on their records, and have no snapshots.
-	if written := o.judge.ends()[sinks[0]]; o.retention > 4*day && before > written {
+	hasOpenDay := func(s *shard) bool { return before > s.writtenThrough(days) }
+	if o.retention > 4*day && slices.ContainsFunc(o.judge.runningShards(), hasOpenDay) {
 		o.suffer("records of an open day are deleted")
 	}
 	o.remove(before)
@@ -133,7 +139,7 @@ func (o *operator) deleteRecords() error {
 // pass lets time pass. Kafka removes whole segments, so records often stay for longer than the retention.
 func (o *operator) pass(span int64) {
 	o.stateEnds = append(o.stateEnds, stateEnd{o.now, o.Extent().End})
-	topics := o.judge.history[len(o.judge.history)-1].topics()
+	topics := o.judge.current().topics()
 	for _, r := range o.produce(o.dice, span) {
 		if slices.Contains(topics, r.partition.Topic) {
 			r.owed = r.at
@@ -148,7 +154,7 @@ func (o *operator) pass(span int64) {
 }
 
 func (o *operator) remove(before int64) {
-	isUnread := func(r *record) bool { return r.owed > o.unsaved || o.hasToReadAgain(r) }
+	isUnread := func(r *record) bool { return r.owed > o.unsaved || o.hasToReadAgain(r) || o.isInOpenHalfDay(r) }
 	if slices.ContainsFunc(o.trim(before), isUnread) {
 		o.suffer("unread records are removed")
 	}
@@ -158,14 +164,22 @@ func (o *operator) remove(before int64) {
 // a topic returns to the spec after its offsets have expired.
 func (o *operator) hasToReadAgain(r *record) bool {
 	c, committed := o.commits[r.partition]
-	inSpec := slices.Contains(o.judge.history[len(o.judge.history)-1].topics(), r.partition.Topic)
+	inSpec := slices.Contains(o.judge.current().topics(), r.partition.Topic)
 	if !r.read || !committed || !inSpec || checkpoint.Foreign(c) {
 		return false
 	}
 	return int64(slices.Index(o.logs[r.partition].records, r)) >= c.Offset
 }
 
+// isInOpenHalfDay reports whether a record belongs to a half day that is neither written nor skipped. Even the short
+// retention is four times as long as these windows, so they rely on their records, and need not have snapshots.
+func (o *operator) isInOpenHalfDay(r *record) bool {
+	s := o.judge.shardOf(r.partition)
+	return o.judge.current().halves && r.owed != 0 && r.at >= max(s.writtenThrough(days), s.named[days].skipped)
+}
+
 func (o *operator) suffer(what string) {
 	o.count(what)
+	o.suffered = o.now
 	o.causes, o.deeds = o.causes|mishap, o.deeds+1
 }

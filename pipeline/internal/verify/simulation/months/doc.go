@@ -15,5 +15,9 @@
 // losses that the operator's actions can have caused (costs_test.go), and may only skip a window if the logs give a
 // reason to doubt that it is complete (complete_test.go).
 //
+// Half of the seeds draw further features (features_test.go): unique with repeated records (unique_test.go), partial
+// results (partials_test.go), late records and revisions (revisions_test.go), shard: partition (shards_test.go), a time
+// field, min_sample_size, and half days in place of days.
+//
 // Package seeds lists the environment variables that select the seeds, such as AGGRUN_SEED.
 package months

@@ -55,22 +55,37 @@ type expectation struct {
 	size     int
 	versions []*deployment // that have run since it began
 	groups   [2 * meters]struct {
-		count  bounds
-		values [8]bounds // by output
+		count   bounds
+		values  [8]bounds // by output
+		samples [8]bounds // how many values each output is computed from
 	}
 }
 
-func (j *judge) expect(size int, w written) *expectation {
-	e := &expectation{judge: j, size: size, written: w, named: j.named[size], versions: j.since(w.start)}
+// expect computes a window. For a partial result, ahead has the records that the worker has yet to commit.
+func (s *shard) expect(size int, w written, ahead map[*record]bool) *expectation {
+	e := &expectation{judge: s.judge, size: size, written: w, named: s.named[size], versions: s.since(w.start)}
 	e.plain = true
 	present := map[stream.Partition][]int{}
-	for _, r := range j.between(w.start, w.end) {
-		s := min(e.ofTopic(r), e.ofWhere(r))
-		if s != out {
-			s = min(s, e.ofLimit(r, present))
+	for _, r := range s.between(w.start, w.end) {
+		if ahead[r] {
+			continue
 		}
-		if e.plain = e.plain && s != doubtful && (r.owed == 0 || r.owed == r.at); s != out {
-			e.add(r, s)
+		part := min(e.ofTopic(r), e.ofWhere(r))
+		if part != out {
+			part = min(part, e.ofUnique(r))
+		}
+		if part != out {
+			part = min(part, e.ofLimit(r, present))
+		}
+		e.plain = e.plain && part != doubtful && (r.owed == 0 || r.owed == r.at)
+		if part != out {
+			e.add(r, part)
+		}
+		if part == in && r.partition.Topic == secondTopic {
+			e.hasSecond = true
+		}
+		if part == in && r.isLate() && size == months {
+			e.seen[lateInMonth]++
 		}
 	}
 	return e
@@ -96,6 +111,7 @@ func (e *expectation) add(r *record, s share) {
 			}
 		}
 		group.values[i].add(o.function, v, s)
+		group.samples[i].add("sum", 1, s)
 	}
 }
 
@@ -127,6 +143,7 @@ func (e *expectation) ofWhere(r *record) share {
 // ofLimit goes by max_groups. present has the meters that each partition has had in the window.
 func (e *expectation) ofLimit(r *record, present map[stream.Partition][]int) share {
 	switch have := present[r.partition]; {
+	case e.by.revisable && !e.by.byMeter: // Without series, only the two groups count against the limit.
 	case r.meter >= meters && e.end <= max(e.oldLimits, e.mixed) && e.any(func(d *deployment) bool { return d.maxGroups == meters }):
 		return doubtful
 	case slices.Contains(have, r.meter):

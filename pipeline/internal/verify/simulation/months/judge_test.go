@@ -42,16 +42,18 @@ type written struct {
 	by         *deployment
 	totals     [3]float64 // count, sum(v) and increase(c), of all groups
 	plain      bool       // its records allow only these totals, and none was refused or read late
+	hasSecond  bool       // it certainly has a record of the second topic
 }
 
 type judge struct {
 	*source
 	*diary
 	history []*deployment
-	named   [2]named
-	written [2][]written
-	audited [2]int // records
+	shards  []*shard
 }
+
+// current returns the version that was started last.
+func (j *judge) current() *deployment { return j.history[len(j.history)-1] }
 
 // since returns the versions that have run since a time.
 func (j *judge) since(t int64) []*deployment {
@@ -67,8 +69,10 @@ func (j *judge) between(start, end int64) []*record {
 
 // deployed notes that a version has started. A topic that it lacks is owed only as far as the group has read it.
 func (j *judge) deployed(d *deployment, newGroup bool) {
-	for size := range j.named {
-		j.named[size].lacks = map[string]int64{}
+	for _, s := range j.shards {
+		for size := range sinks {
+			clear(s.named[size].lacks)
+		}
 	}
 	if len(j.history) == 0 || j.history[len(j.history)-1] != d {
 		d.began, j.history = j.now, append(j.history, d)
@@ -85,35 +89,24 @@ func (j *judge) deployed(d *deployment, newGroup bool) {
 }
 
 // startsAt notes that the operator has asked for the windows from a time on.
-func (j *judge) startsAt(t int64) {
-	for size := range j.named {
-		_, end := j.history[len(j.history)-1].window(size, t-1)
-		j.named[size].skipped = max(j.named[size].skipped, end)
+func (s *shard) startsAt(t int64) {
+	for size := range s.named {
+		_, end := s.current().window(size, t-1)
+		s.named[size].skipped = max(s.named[size].skipped, end)
 	}
-}
-
-// ends returns the end of the last window in each sink that has one.
-func (j *judge) ends() map[string]int64 {
-	ends := map[string]int64{}
-	for size, all := range j.written {
-		if len(all) > 0 {
-			ends[sinks[size]] = all[len(all)-1].end
-		}
-	}
-	return ends
 }
 
 // hear notes what a start has named.
-func (j *judge) hear(size int, pos *checkpoint.Position) {
-	n := &j.named[size]
+func (s *shard) hear(size int, pos *checkpoint.Position) {
+	n := &s.named[size]
 	n.skipped = max(n.skipped, pos.Incomplete)
 	for _, name := range pos.Lacks.Results {
 		n.lacks[name] = max(n.lacks[name], pos.Lacks.Through)
 	}
-	if pos.Carry.Baselines != "" {
+	if whyBaselines(pos) != "" {
 		n.baselines = max(n.baselines, pos.Carry.Closed, pos.Checkpoint.Closed)
 	}
-	for _, r := range j.between(0, pos.Partial) {
+	for _, r := range s.between(0, pos.Partial) {
 		r.unread[size] = r.unread[size] || r.gone && r.partition == pos.Partition
 	}
 	t := pos.Takeover
@@ -128,31 +121,59 @@ func (j *judge) hear(size int, pos *checkpoint.Position) {
 	}
 }
 
+// whyBaselines returns why the series of a position begin with baselines, or "" if they continue or there are none.
+func whyBaselines(pos *checkpoint.Position) string {
+	if pos.Carry == nil {
+		return ""
+	}
+	return pos.Carry.Baselines
+}
+
 // take judges the results of a commit.
 func (j *judge) take(by *deployment, fields []stream.Field, results []stream.Result) error {
+	return j.eachWindow(results, func(s *shard, ofWindow []stream.Result) error {
+		return s.window(slices.Index(sinks[:], ofWindow[0].Sink), by, fields, ofWindow)
+	})
+}
+
+// eachWindow passes the results of each shard's windows to a check, one window at a time.
+func (j *judge) eachWindow(results []stream.Result, check func(*shard, []stream.Result) error) error {
 	for len(results) > 0 {
 		first, n := &results[0], 1
-		for n < len(results) && results[n].Start == first.Start {
+		for n < len(results) && results[n].Start == first.Start && results[n].Shard == first.Shard {
 			n++
 		}
-		if err := j.window(slices.Index(sinks[:], first.Sink), by, fields, results[:n]); err != nil {
-			return fmt.Errorf("%s, %s to %s: %w", first.Sink, moment(first.Start), moment(first.End), err)
+		s := j.shardNamed(first.Shard)
+		if s == nil {
+			return fmt.Errorf("%s has a result of the unknown shard %q", first.Sink, first.Shard)
+		}
+		if err := check(s, results[:n]); err != nil {
+			return fmt.Errorf("%s %s, %s to %s: %w", first.Sink, s.name, moment(first.Start), moment(first.End), err)
 		}
 		results = results[n:]
 	}
 	return nil
 }
 
-// window judges all results of a window.
-func (j *judge) window(size int, by *deployment, fields []stream.Field, results []stream.Result) error {
-	w := written{start: results[0].Start, end: results[0].End, by: by}
-	if start, end := by.window(size, w.start); start != w.start || end != w.end {
+// checkOpen checks that a window is one of the calendar, and is after those in the sink.
+func (s *shard) checkOpen(size int, w written) error {
+	if start, end := w.by.window(size, w.start); start != w.start || end != w.end {
 		return fmt.Errorf("the calendar has %s to %s", moment(start), moment(end))
 	}
-	if before := j.written[size]; len(before) > 0 && before[len(before)-1].end >= w.end {
-		return fmt.Errorf("it is written again, or out of order: the sink has windows to %s", moment(before[len(before)-1].end))
+	if through := s.writtenThrough(size); through >= w.end {
+		return fmt.Errorf("it is written again, or out of order: the sink has windows to %s", moment(through))
 	}
-	e := j.expect(size, w)
+	return nil
+}
+
+// window judges all results of a window.
+func (s *shard) window(size int, by *deployment, fields []stream.Field, results []stream.Result) error {
+	w := written{start: results[0].Start, end: results[0].End, by: by}
+	if err := s.checkOpen(size, w); err != nil {
+		return err
+	}
+	e := s.expect(size, w, nil)
+	w.hasSecond = e.hasSecond
 	var found [2 * meters]bool
 	for i := range results {
 		r := &results[i]
@@ -171,11 +192,13 @@ func (j *judge) window(size int, by *deployment, fields []stream.Field, results 
 		}
 	}
 	if w.plain = e.plain; size == months {
-		j.count(map[bool]string{true: "a month without a doubt", false: "a month with a doubt"}[e.plain])
+		s.count(map[bool]string{true: "a month without a doubt", false: "a month with a doubt"}[e.plain])
 	}
-	j.written[size] = append(j.written[size], w)
+	s.written[size] = append(s.written[size], w)
 	return nil
 }
+
+const smallSample = "an operation with fewer values than min_sample_size"
 
 func (e *expectation) compare(r *stream.Result, fields []stream.Field, totals *[3]float64) error {
 	want := &e.groups[r.Group[0].Integer()]
@@ -184,7 +207,13 @@ func (e *expectation) compare(r *stream.Result, fields []stream.Field, totals *[
 	}
 	for i, o := range e.by.outputs {
 		got := valueOf(r, i, o, e.by.sourceOf(firstTopic), fields) / o.scale
+		enough := float64(e.by.minSample)
 		switch {
+		case o.ofField && want.samples[i].most > 0 && want.samples[i].most < enough:
+			if !math.IsNaN(got) {
+				return fmt.Errorf("%s is %v, although it has only %v values", o.name, got, want.samples[i])
+			}
+			e.seen[smallSample]++
 		case !math.IsNaN(got):
 			if !want.values[i].has(got) {
 				return fmt.Errorf("%s (%v) is %v, want %v", o.name, o.meaning, got, want.values[i])
@@ -193,6 +222,7 @@ func (e *expectation) compare(r *stream.Result, fields []stream.Field, totals *[
 				totals[1+at] += got
 			}
 		case want.values[i].least == 0:
+		case o.ofField && want.samples[i].least < enough:
 		case e.end <= e.lacks[o.name] || o.ofField && e.end <= e.lacks["sum_*"]:
 			e.count("a value that was named as lacking")
 		default:
@@ -216,47 +246,51 @@ func valueOf(r *stream.Result, i int, o output, source int, fields []stream.Fiel
 
 // audit checks that each record whose window has ended by a time is in a written window, or in one that was named as
 // skipped. It runs after each turn, so a window that is missing cannot hide behind one that is skipped later.
-func (j *judge) audit(through int64) error {
-	current := j.history[len(j.history)-1]
-	for size := range j.written {
-		due, _ := current.window(size, through)
-		for ; j.audited[size] < len(j.records) && j.records[j.audited[size]].at < due; j.audited[size]++ {
-			if r := j.records[j.audited[size]]; j.misses(size, r) {
+func (s *shard) audit(through int64) error {
+	for size := range sinks {
+		due, _ := s.current().window(size, through)
+		due = max(due, s.audited[size])
+		for _, r := range s.between(s.audited[size], due) {
+			if s.misses(size, r) {
 				return fmt.Errorf("%s: no window has the record of %s in %v, and none was named as skipped", sinks[size], moment(r.at), r.partition)
 			}
+		}
+		s.audited[size] = due
+		if err := s.auditPartials(size); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func (j *judge) misses(size int, r *record) bool {
-	n := &j.named[size]
+func (s *shard) misses(size int, r *record) bool {
+	n := &s.named[size]
 	if r.owed != r.at || r.at < n.skipped || r.unread[size] || r.partition.Topic == secondTopic && r.at < n.left {
 		return false
 	}
-	for _, w := range slices.Backward(j.written[size]) {
+	for _, w := range slices.Backward(s.written[size]) {
 		if w.start <= r.at && r.at < w.end {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(j.since(r.at), func(d *deployment) bool { return !d.passes(r) })
+	return !slices.ContainsFunc(s.since(r.at), func(d *deployment) bool { return !d.passes(r) || d.drops(r) })
 }
 
 // addUp compares each month with the sum of its days, if all were written by the same rules.
-func (j *judge) addUp() error {
-	for _, month := range j.written[months] {
+func (s *shard) addUp() error {
+	for _, month := range s.written[months] {
 		var sum [3]float64
 		next, same := month.start, month.plain
-		for _, d := range j.written[days] {
+		for _, d := range s.written[days] {
 			if d.start >= month.start && d.end <= month.end {
-				same = same && d.plain && d.by.sameRules(month.by.version) && len(j.between(next, d.start)) == 0
+				same = same && d.plain && d.by.sameRules(month.by.version) && next <= d.start && len(s.between(next, d.start)) == 0
 				next, sum = d.end, [3]float64{sum[0] + d.totals[0], sum[1] + d.totals[1], sum[2] + d.totals[2]}
 			}
 		}
-		if !same || len(j.between(next, month.end)) > 0 {
+		if !same || len(s.between(next, month.end)) > 0 {
 			continue
 		}
-		if j.count("a month that was compared with its days"); sum != month.totals {
+		if s.count("a month that was compared with its days"); sum != month.totals {
 			return fmt.Errorf("the month from %s has %v, and its days have %v", moment(month.start), month.totals, sum)
 		}
 	}
@@ -264,5 +298,5 @@ func (j *judge) addUp() error {
 }
 
 func (v version) sameRules(o version) bool {
-	return v.without == o.without && v.maxGap == o.maxGap && v.zone == o.zone && v.second == o.second
+	return v.without == o.without && v.maxGap == o.maxGap && v.zone == o.zone && v.second == o.second && v.within == o.within
 }

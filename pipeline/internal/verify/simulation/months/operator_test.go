@@ -13,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -35,6 +36,9 @@ type operator struct {
 	unsaved int64 // records that came after it may be in no snapshot: all, while windows are computed again
 	causes  causes
 	deeds   int // since then
+
+	suffered int64    // when the last mishap was, or a topic has lost its offsets
+	missed   []missed // since the last revision runs
 }
 
 // deploy stops the worker, and makes a version the one that is started next.
@@ -90,7 +94,9 @@ func (o *operator) launch() error {
 	hasCheckpoints := slices.ContainsFunc(slices.Collect(maps.Values(o.commits)), isOwn)
 	o.judge.deployed(o.wanted, p.origin.Present != nil || !hasCheckpoints)
 	if start := p.origin.Start; start.Kind == spec.StartTime && p.origin.Present != nil {
-		o.judge.startsAt(start.Time.UnixNano())
+		for _, s := range o.judge.runningShards() {
+			s.startsAt(start.Time.UnixNano())
+		}
 	}
 	return cmp.Or(o.read(positions), o.readLeavers(positions))
 }
@@ -106,6 +112,9 @@ func (o *operator) origin() checkpoint.Origin {
 		if o.causes&mishap != 0 && slices.ContainsFunc(slices.Collect(maps.Values(o.committed(ids))), checkpoint.Foreign) {
 			o.noteResults(&origin)
 		}
+		if o.wanted.byPartition && slices.ContainsFunc(o.wanted.topics(), o.lacksCommits) {
+			origin.Written = o.judge.ends() // The topic may have been in the spec before.
+		}
 		return origin
 	}
 	origin.Present = map[stream.Partition]bool{}
@@ -114,6 +123,9 @@ func (o *operator) origin() checkpoint.Origin {
 	}
 	if state := o.Extent(); state.Start == state.End && len(o.judge.history) > 0 {
 		o.flags.resume = true // without state, it is the check of the sinks that asks for it
+	}
+	if o.wanted.byPartition && o.flags.start == nil && len(o.judge.ends()) > 0 {
+		o.flags.start = o.afterResults() // Under shard: partition, the check of the sinks accepts only --start.
 	}
 	if origin.StartGiven = o.flags.resume || o.flags.start != nil; o.flags.start != nil {
 		origin.Start = *o.flags.start
@@ -126,15 +138,38 @@ func (o *operator) origin() checkpoint.Origin {
 // noteResults tells a start of the first and the last windows in the sinks.
 func (o *operator) noteResults(origin *checkpoint.Origin) {
 	origin.Written = o.judge.ends()
-	for _, results := range slices.Backward(o.judge.written[:]) {
-		if len(results) > 0 {
-			first := checkpoint.ResultWindow{Start: results[0].start, End: results[0].end}
-			origin.FirstResults = map[string]checkpoint.ResultWindow{firstTopic: first, secondTopic: first}
-		}
+	if first, found := o.judge.firstResult(); found {
+		origin.FirstResults = map[string]checkpoint.ResultWindow{firstTopic: first, secondTopic: first}
+	}
+	if o.wanted.byPartition && !o.looksRecreated(origin.FirstResults) {
+		origin.FirstResults = nil
 	}
 }
 
-var untilDate = regexp.MustCompile(`to (\d{4}-\d\d-\d\d)`)
+// looksRecreated reports whether all logs begin at offset 0, and after the first result. Under shard: partition, the
+// checks of a start have to decide that, because the first result may be of any shard.
+func (o *operator) looksRecreated(first map[string]checkpoint.ResultWindow) bool {
+	bounds, _ := o.Bounds(o.partitions(o.wanted.topics()...)) // The model of the broker never fails.
+	for _, b := range bounds {
+		if b.Start > 0 {
+			return false
+		}
+	}
+	recreated, _ := planner.Open(o.wanted.plan).FindRecreated(first, bounds, o.source)
+	return len(recreated) > 0
+}
+
+// lacksCommits reports whether no partition of a topic has a commit.
+func (o *operator) lacksCommits(topic string) bool {
+	for id := range o.commits {
+		if id.Topic == topic {
+			return false
+		}
+	}
+	return true
+}
+
+var untilDate = regexp.MustCompile(`to (\d{4}-\d\d-\d\d)(?: (\d\d:\d\d))?`)
 
 // readLeavers reads the dates of the windows that lose a topic. Only the words of the log have them.
 func (o *operator) readLeavers(positions []checkpoint.Position) error {
@@ -148,11 +183,11 @@ func (o *operator) readLeavers(positions []checkpoint.Position) error {
 			continue
 		}
 		o.note("reads: %s", c.Text)
-		through, err := time.ParseInLocation(time.DateOnly, date[1], cmp.Or(o.wanted.zone, time.UTC))
+		through, err := time.ParseInLocation("2006-01-02 15:04", date[1]+" "+cmp.Or(date[2], "00:00"), cmp.Or(o.wanted.zone, time.UTC))
 		if err != nil || !slices.ContainsFunc(o.judge.history, func(d *deployment) bool { return d.second }) {
 			return cmp.Or(err, errors.New("no topic has left: "+c.Text))
 		}
-		n := &o.judge.named[slices.Index(sinks[:], c.Sinks[0])]
+		n := &o.judge.shardOf(stream.Partition{Topic: secondTopic}).named[slices.Index(sinks[:], c.Sinks[0])]
 		n.left = max(n.left, through.UnixNano())
 		o.count(c.Sinks[0] + " without a topic that has left")
 	}
@@ -161,12 +196,16 @@ func (o *operator) readLeavers(positions []checkpoint.Position) error {
 
 // read is what the operator learns from the log of a start.
 func (o *operator) read(positions []checkpoint.Position) error {
-	for size := range sinks {
-		if err := o.judgeSkips(size, positions); err != nil {
-			return err
+	for _, s := range o.judge.runningShards() {
+		for size := range sinks {
+			if err := o.judgeSkips(s, size, s.own(positions)); err != nil {
+				return err
+			}
 		}
 	}
 	for i := range positions {
+		o.hearOfForgotten(&positions[i])
+		o.countTakeover(positions[i].Sizes()[months])
 		for size, pos := range positions[i].Sizes() {
 			if o.verbose {
 				o.note("%s of %v: %s", sinks[size], pos.Partition, describe(pos, o.logs[pos.Partition]))
@@ -174,7 +213,7 @@ func (o *operator) read(positions []checkpoint.Position) error {
 			if err := o.justify(size, pos); err != nil {
 				return fmt.Errorf("%s of %v: without a cause (%05b) or the flag (%+v), %w", sinks[size], pos.Partition, o.causes, o.flags, err)
 			}
-			o.judge.hear(size, pos)
+			o.judge.shardOf(pos.Partition).hear(size, pos)
 			if pos.Takeover != nil && pos.Takeover.Fate == checkpoint.Recomputed {
 				o.unsaved = 0
 			}
@@ -183,9 +222,22 @@ func (o *operator) read(positions []checkpoint.Position) error {
 	return nil
 }
 
+// countTakeover counts the features with which a month is taken over from a snapshot, on a log that has lost records.
+func (o *operator) countTakeover(month *checkpoint.Position) {
+	if month.Takeover == nil || month.Snapshot == nil || o.logs[month.Partition].start == 0 {
+		return
+	}
+	for _, event := range o.wanted.takeoverEvents() {
+		o.seen[event]++
+	}
+}
+
 func describe(pos *checkpoint.Position, l *log) string {
 	s := fmt.Sprintf("log %d to %d, offset %d, replay from %d, snapshot %t %q, committed-through %s, skipped to %s, lacks %v, baselines %q",
-		l.start, len(l.records), pos.Offset, pos.Checkpoint.Replay, pos.Snapshot != nil, pos.NoSnapshot, moment(pos.Checkpoint.Closed), moment(pos.Incomplete), pos.Lacks.Results, pos.Carry.Baselines)
+		l.start, len(l.records), pos.Offset, pos.Checkpoint.Replay, pos.Snapshot != nil, pos.NoSnapshot, moment(pos.Checkpoint.Closed), moment(pos.Incomplete), pos.Lacks.Results, whyBaselines(pos))
+	if pos.Checkpoint.Sections[checkpoint.SectionUnique] != "" {
+		s += fmt.Sprintf(", unique from %d (in the snapshot %t, forgot %t)", pos.Checkpoint.UniqueStart().Offset, pos.HasFilter(), pos.Forgot)
+	}
 	if t := pos.Takeover; t != nil {
 		s += fmt.Sprintf(", changed %v, fate %d to %s", t.Changed, t.Fate, moment(t.OpenThrough))
 	}
@@ -194,7 +246,8 @@ func describe(pos *checkpoint.Position, l *log) string {
 
 // work runs the worker until it has nothing left to do. If it is killed, it is mostly started again at once.
 func (o *operator) work() error {
-	for quiet, steps := 0, 0; quiet < 4; steps++ {
+	const restingSteps = 4
+	for quiet, steps := 0, 0; quiet < restingSteps; steps++ {
 		if steps > 1000 {
 			return errors.New("the worker never comes to rest")
 		}
@@ -213,7 +266,11 @@ func (o *operator) work() error {
 			quiet = 0
 		}
 		if p.hasCommitted {
-			o.flags, o.last = flags{}, p.deployment
+			o.last = p.deployment
+		}
+		// Several shards need not commit together, so the operator leaves them the flags until the worker is at rest.
+		if p.hasCommitted && (!p.byPartition || quiet == restingSteps) {
+			o.flags = flags{}
 		}
 		for _, topic := range p.topics() {
 			o.used[topic] = o.now
@@ -228,5 +285,10 @@ func (o *operator) work() error {
 		}
 	}
 	o.settled, o.unsaved, o.causes, o.deeds = o.now, o.now, 0, 0
-	return o.judge.audit(o.now - day)
+	for _, s := range o.judge.runningShards() {
+		if err := s.audit(o.now - day); err != nil {
+			return err
+		}
+	}
+	return o.runRevisions()
 }

@@ -17,16 +17,31 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
 )
 
+// failedWithoutFeatures are seeds that have failed with none of the features of features_test.go. They never draw one,
+// so that they keep the schedules that found the faults.
+var failedWithoutFeatures = []uint64{
+	144, 1091, 1326, 4179, 5590, 6345, 7740, 7756, 8025, 9179, 9321,
+	10281, 11674, 12202, 14291, 14756, 16035, 16133, 17287, 19582,
+	2026122700163, 2026122700393, 2026122700891, 2026122701207, 2026122701981,
+}
+
+// failed are the other seeds that have failed. A seed that fails from now on belongs here.
+var failed = []uint64{
+	148,             // a straggler at the start of a log hid that unique had lost rows
+	457, 1087, 2127, // the search for these rows passed such stragglers, with the same effect
+	3, 391, 905, 9015, // only the days needed the lost rows, and the skipped month decided on the warning
+	1175, 1240, // under shard: partition, an empty partition was taken for a recreated one
+	2634,        // under shard: partition, a topic that returned without offsets wrote its days again
+	6983, 11279, // with a time field, offsets that were set back cost a complete window
+	161, 319, 1657, 1726, 3149, 3819, 9825, // faults of the judge or of the operator
+}
+
 func TestOperator(t *testing.T) {
 	// Schedules share their compiled plans, but each core needs a cache of its own.
 	caches := sync.Pool{New: func() any { return plans{} }}
 	seeds.Run(t, seeds.Kind{
-		Count: testsize.Rounds(20, 1000),
-		Failed: []uint64{
-			144, 1091, 1326, 4179, 5590, 6345, 7740, 7756, 8025, 9179, 9321,
-			10281, 11674, 12202, 14291, 14756, 16035, 16133, 17287, 19582,
-			2026122700163, 2026122700393, 2026122700891, 2026122701207, 2026122701981,
-		},
+		Count:  testsize.Rounds(20, 1000),
+		Failed: slices.Concat(failedWithoutFeatures, failed),
 		Events: events,
 		Play: func(run *seeds.Schedule) error {
 			compiled := caches.Get().(plans)
@@ -54,6 +69,7 @@ func events(n int) []string {
 	for way := range ways {
 		all = append(all, "advice: "+way)
 	}
+	all = append(all, featureEvents()...)
 	return append(all, completeSkipped, shortKept, "monthly computed again", "monthly with old limits", "monthly mixed", "daily computed again", "daily skipped",
 		"a value that was named as lacking", "a record that max_groups refuses", "unread records are removed",
 		"the offsets expire", "a topic leaves no offsets", "a topic returns to its offsets", "monthly without a topic that has left", "monthly without the past of a partition")
@@ -63,12 +79,13 @@ func events(n int) []string {
 func play(seed int, compiled plans, log *diary, monitor *invariants.Monitor) error {
 	d := dice{rand.New(rand.NewPCG(uint64(seed), 21))}
 	s := newSource(d, dice{rand.New(rand.NewPCG(uint64(seed), 22))}, time.Date(2025, time.Month(1+d.IntN(12)), 22+d.IntN(6), 0, 0, d.IntN(86400), 0, time.UTC).UnixNano())
+	s.features = drawFeatures(uint64(seed))
 	log.clock = &s.now
 	o := &operator{plans: compiled, broker: &broker{
 		source: s, dice: d, diary: log, judge: &judge{source: s, diary: log}, mark: 1, retention: []int64{2 * day, 2 * day, 2 * day, 20 * day}[d.IntN(4)],
 		commits: map[stream.Partition]checkpoint.Committed{}, used: map[string]int64{}, invariants: monitor,
 	}}
-	if err := o.deploy(firstVersion(seed)); err != nil {
+	if err := o.deploy(firstVersion(seed, s.features.first)); err != nil {
 		return err
 	}
 	if err := o.work(); err != nil {
@@ -80,11 +97,17 @@ func play(seed int, compiled plans, log *diary, monitor *invariants.Monitor) err
 			return err
 		}
 	}
-	return o.judge.addUp()
+	for _, shard := range o.judge.shards {
+		if err := shard.addUp(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // turn is some hours: records are written, the operator may do something, and the worker catches up.
 func (o *operator) turn(pace int, eventful bool) error {
+	o.sendLate()
 	o.pass(8*hour + o.Int64N(24*hour))
 	if o.deeds > 0 {
 		pace = 4 // one thing leads to another

@@ -22,11 +22,12 @@ const (
 	meters = 4
 )
 
-// record has whole numbers, so that sums are exact in any order. Its timestamp is its event time and the time of its
-// arrival, unless it is an outlier.
+// record has whole numbers, so that sums are exact in any order.
 type record struct {
-	at          int64 // when it was written
-	stamp       int64
+	id          int   // what unique goes by
+	arrived     int64 // when it was written
+	at          int64 // its event time, which is when it arrived unless it is late
+	stamp       int64 // Kafka's timestamp, which is its event time plus the schedule's skew unless it is an outlier
 	partition   stream.Partition
 	meter, kind int
 	v, w        float64
@@ -36,14 +37,26 @@ type record struct {
 	read, gone bool    // an offset after it was committed; it was removed
 	unread     [2]bool // by size: a start has said that its window lacks it
 	owed       int64   // since when the pipeline has to count it: the spec has had its topic; 0: never
+
+	original  *record // the record that it repeats, or nil
+	repeated  bool    // it is the original of another record
+	forgotten bool    // it was gone at a start after which unique need not remember it
+
+	// An outlier comes from a device with a wrong clock. Such a device sends no readings, so its records are in no
+	// window. But their timestamps are in the log, where they can mislead a search.
+	outlier bool
 }
 
-// isOutlier reports whether a record comes from a device with a wrong clock. Such a device sends no readings, so its
-// records are in no window. But their timestamps are in the log, where they can mislead a search.
-func (r *record) isOutlier() bool { return r.stamp != r.at }
+func (r *record) isOutlier() bool { return r.outlier }
+
+func (r *record) isLate() bool { return r.at < r.arrived }
 
 func (r *record) field(name string) float64 {
 	switch name {
+	case "at":
+		return float64(r.at / second)
+	case "id":
+		return float64(r.id)
 	case "m":
 		return float64(r.meter)
 	case "g":
@@ -80,8 +93,10 @@ type source struct {
 	logs    map[stream.Partition]*log
 	ids     []stream.Partition
 	meters  [meters]meter
-	records []*record // in the order of time, without outliers
+	records []*record // in the order of event time, without outliers
 	clocks  dice      // decide on outliers
+
+	features features
 }
 
 func newSource(d, clocks dice, now int64) *source {
@@ -123,6 +138,7 @@ func (s *source) produce(d dice, span int64) []*record {
 				s.write(d, i, m.partition, max(d.IntN(7)-4, 0))
 			}
 		}
+		s.repeat()
 	}
 	if d.oneIn(25) {
 		s.visit(d)
@@ -143,7 +159,7 @@ func (s *source) visit(d dice) {
 
 func (s *source) write(d dice, of int, to stream.Partition, kind int) {
 	s.writeOutliers(to)
-	r := &record{at: s.now, stamp: s.now, partition: to, meter: of, kind: kind, v: float64(1 + d.IntN(1000)), w: float64(1 + d.IntN(9)), reading: math.NaN()}
+	r := &record{id: len(s.records), at: s.now, partition: to, meter: of, kind: kind, v: float64(1 + d.IntN(1000)), w: float64(1 + d.IntN(9)), reading: math.NaN()}
 	if of < meters && kind == 0 {
 		m := &s.meters[of]
 		if r.reading, r.previous = float64(1+d.IntN(50)), m.last; m.last != nil && !d.oneIn(60) {
@@ -151,7 +167,17 @@ func (s *source) write(d dice, of int, to stream.Partition, kind int) {
 		}
 		m.last = r
 	}
-	s.records, s.logs[to].records = append(s.records, r), append(s.logs[to].records, r)
+	s.add(r)
+}
+
+// add appends a record to its partition.
+func (s *source) add(r *record) {
+	r.arrived = s.now
+	r.stamp = r.at + s.features.skew
+	l := s.logs[r.partition]
+	l.records = append(l.records, r)
+	place := sort.Search(len(s.records), func(i int) bool { return s.records[i].at > r.at })
+	s.records = slices.Insert(s.records, place, r)
 }
 
 // writeOutliers sometimes writes a few records that are dated weeks ago, or one that is dated next year.
@@ -166,7 +192,7 @@ func (s *source) writeOutliers(to stream.Partition) {
 		stamp += 365 * day
 	}
 	for range n {
-		s.logs[to].records = append(s.logs[to].records, &record{at: s.now, stamp: stamp, partition: to})
+		s.logs[to].records = append(s.logs[to].records, &record{arrived: s.now, at: s.now, stamp: stamp, partition: to, outlier: true})
 	}
 }
 
@@ -183,7 +209,7 @@ func (s *source) trim(before int64) (gone []*record) {
 }
 
 func (l *log) search(t int64) int64 {
-	return int64(sort.Search(len(l.records), func(i int) bool { return l.records[i].at >= t }))
+	return int64(sort.Search(len(l.records), func(i int) bool { return l.records[i].arrived >= t }))
 }
 
 func (s *source) end(id stream.Partition) stream.End {
@@ -225,12 +251,15 @@ func (s *source) Newest(ids []stream.Partition) (map[stream.Partition]int64, err
 	return all, nil
 }
 
-func (s *source) Sample(ranges map[stream.Partition]checkpoint.Range, _ func(stream.Partition) bool) (map[stream.Partition]checkpoint.Sample, error) {
+func (s *source) Sample(ranges map[stream.Partition]checkpoint.Range, decodes func(stream.Partition) bool) (map[stream.Partition]checkpoint.Sample, error) {
 	all := map[stream.Partition]checkpoint.Sample{}
 	for id, offsets := range ranges {
 		var sample checkpoint.Sample
 		for _, r := range s.logs[id].records[offsets.From:offsets.To] {
 			sample.Timestamps = append(sample.Timestamps, r.stamp)
+			if decodes(id) && !r.isOutlier() {
+				sample.EventTimes = append(sample.EventTimes, r.at)
+			}
 		}
 		all[id] = sample
 	}

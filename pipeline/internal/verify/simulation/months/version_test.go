@@ -35,6 +35,8 @@ type version struct {
 	// If apart is set, the second topic has a source of its own, and only the first topic has operations. No change
 	// edits it, so adding or removing that topic adds or removes a source.
 	apart, swapped bool // swapped: that source comes first
+
+	options
 }
 
 // output is a value of results.
@@ -63,6 +65,9 @@ func (v version) outputs() (all []output) {
 		if v.has[i] {
 			meanings = append(meanings, m)
 		}
+	}
+	if v.revisable {
+		meanings = slices.DeleteFunc(meanings, func(m meaning) bool { return m.function == "increase" })
 	}
 	if v.reversed {
 		slices.Reverse(meanings)
@@ -157,7 +162,7 @@ func (all plans) of(v version) (plan *planner.Plan, err error) {
 }
 
 func (v version) compile() (*planner.Plan, error) {
-	return planner.Compile(testkit.Sample(func(p *spec.Pipeline) {
+	plan, err := planner.Compile(testkit.Sample(func(p *spec.Pipeline) {
 		p.Sources, p.Operations = v.sources(), []string{"sum"}[:min(v.fields, 1)]
 		for _, o := range v.outputs() {
 			if !o.ofField {
@@ -173,7 +178,17 @@ func (v version) compile() (*planner.Plan, error) {
 		if v.roomy {
 			p.MaxSamples, p.MaxReplay = 1e9, 1e9
 		}
+		v.applyTo(p)
 	}), planner.Options{})
+	if err != nil || v.within == 0 {
+		return plan, err
+	}
+	for _, size := range plan.Sizes() {
+		for i := range size.Spec.Sources {
+			planner.Open(size).Sources[i].Unique.Block = uniqueBlock
+		}
+	}
+	return plan, nil
 }
 
 // The window sizes.
@@ -184,7 +199,7 @@ const (
 
 var sinks = [2]string{days: "daily", months: "monthly"}
 
-// window returns the bounds of the day or month that holds a time.
+// window returns the bounds of the day, half day or month that holds a time.
 func (v version) window(size int, at int64) (start, end int64) {
 	zone := v.zone
 	if zone == nil {
@@ -193,6 +208,10 @@ func (v version) window(size int, at int64) (start, end int64) {
 	y, m, d := time.Unix(0, at).In(zone).Date()
 	if size == months {
 		return time.Date(y, m, 1, 0, 0, 0, 0, zone).UnixNano(), time.Date(y, m+1, 1, 0, 0, 0, 0, zone).UnixNano()
+	}
+	if v.halves {
+		h := time.Unix(0, at).In(zone).Hour() / 12 * 12
+		return time.Date(y, m, d, h, 0, 0, 0, zone).UnixNano(), time.Date(y, m, d, h+12, 0, 0, 0, zone).UnixNano()
 	}
 	return time.Date(y, m, d, 0, 0, 0, 0, zone).UnixNano(), time.Date(y, m, d+1, 0, 0, 0, 0, zone).UnixNano()
 }
@@ -238,9 +257,10 @@ var changes = []change{
 }
 
 // firstVersion has each change with even odds. There are few of them, so that schedules share their plans.
-func firstVersion(seed int) version {
+func firstVersion(seed int, first options) version {
 	d := dice{rand.New(rand.NewPCG(uint64(seed%16), 0))}
-	v := version{factor: 2, maxGap: 40 * day, maxFuture: hour / 12, maxGroups: 100, apart: seed%2 == 1}
+	v := version{factor: 2, maxGap: 40 * day, maxFuture: hour / 12, maxGroups: 100, options: first}
+	v.apart = seed%2 == 1 && !v.byPartition // The spec refuses shard: partition with several sources.
 	for _, c := range changes {
 		for range d.IntN(2) * (1 + c.weight/5) {
 			c.edit(&v, d)

@@ -1,0 +1,178 @@
+package months
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file adds further features of the spec to half of the schedules. Each is drawn independently of the others, and
+// with separate dice, so that a schedule without any of them is not affected.
+
+// options are the parts of a version that only these schedules set. Durations are in nanoseconds, and 0 means off.
+type options struct {
+	within      int64 // unique.within
+	every       int64 // updates.every
+	revise      int64 // updates.revise
+	minSample   int   // min_sample_size, with small_sample: null
+	timed       bool  // a field holds the event time
+	halves      bool  // the shorter windows are half days
+	byPartition bool  // shard: partition, which no deploy may change
+	revisable   bool  // there are neither counters nor empty windows, because the spec refuses them with revise
+}
+
+// features are what a schedule has drawn.
+type features struct {
+	dice    dice
+	first   options  // those of the first version
+	changes []change // the further ways in which the operator edits the spec
+	repeats bool     // some records are sent twice
+	late    bool     // some records arrive after their day was written
+	skew    int64    // how far Kafka's timestamps are ahead of the event times; if it is not 0, all versions are timed
+}
+
+const (
+	// promptly is an updates.every that is shorter than one step of the worker.
+	promptly = 5 * second
+	// reviseFor is the updates.revise of the versions that have one.
+	reviseFor = 2 * day
+	// uniqueBlock is how many offsets move the time of unique on. With the usual 64, few rows would ever be forgotten.
+	uniqueBlock = 8
+)
+
+var (
+	changeOfUnique    = change{"unique", 1, func(v *version, d dice) { v.within = anotherWithin(v.options, d) }}
+	changeOfEvery     = change{"updates.every", 1, func(v *version, d dice) { v.every = another(d, v.every, 0, promptly, 2*day) }}
+	changeOfRevise    = change{"updates.revise", 1, func(v *version, d dice) { v.revise = another(d, v.revise, 0, reviseFor) }}
+	changeOfMinSample = change{"min_sample_size", 2, func(v *version, d dice) { v.minSample = another(d, v.minSample, 0, 3, 20) }}
+	changeOfTime      = change{"time", 1, func(v *version, _ dice) { v.timed = !v.timed }}
+	changeOfSize      = change{"the window size", 1, func(v *version, _ dice) { v.halves = !v.halves }}
+
+	changesOfOptions = []change{changeOfUnique, changeOfEvery, changeOfRevise, changeOfMinSample, changeOfTime, changeOfSize}
+)
+
+func anotherWithin(o options, d dice) int64 {
+	if o.revisable { // The spec refuses a within that is shorter than revise.
+		return another(d, o.within, 0, reviseFor, 3*day)
+	}
+	return another(d, o.within, 0, 12*hour, 3*day)
+}
+
+func drawFeatures(seed uint64) features {
+	d := dice{rand.New(rand.NewPCG(seed, 23))}
+	f := features{dice: d}
+	if d.oneIn(2) || slices.Contains(failedWithoutFeatures, seed) {
+		return f
+	}
+	f.first.byPartition = d.oneIn(3)
+	f.late = d.oneIn(5)
+	if d.oneIn(4) {
+		f.first.revisable = true
+		f.late = true
+		f.add(changeOfRevise)
+	}
+	if d.oneIn(2) {
+		f.repeats = true
+		f.add(changeOfUnique)
+	}
+	for _, c := range []change{changeOfEvery, changeOfMinSample, changeOfSize} {
+		if d.oneIn(3) {
+			f.add(c)
+		}
+	}
+	switch d.IntN(5) {
+	case 0:
+		f.add(changeOfTime)
+	case 1:
+		// Event times lead their timestamps by more than any max_future, or by less, or they are behind them.
+		f.first.timed = true
+		f.skew = []int64{-3 * hour, -hour / 30, hour / 3}[d.IntN(3)]
+	}
+	return f
+}
+
+// add lets the operator make a change, and usually makes it in the first version, which turns the feature on.
+func (f *features) add(c change) {
+	f.changes = append(f.changes, c)
+	if f.dice.oneIn(4) {
+		return
+	}
+	v := version{options: f.first}
+	c.edit(&v, f.dice)
+	f.first = v.options
+}
+
+// editOptions sometimes adds a change of the options to a new version.
+func (o *operator) editOptions(v *version) {
+	f := &o.features
+	if len(f.changes) == 0 || !f.dice.oneIn(3) {
+		return
+	}
+	c := pick(f.dice, f.changes, func(c change) int { return c.weight })
+	o.count("a change of " + c.name)
+	c.edit(v, f.dice)
+}
+
+func (o options) hasUpdates() bool { return o.every != 0 || o.revise != 0 }
+
+func (o options) applyTo(p *spec.Pipeline) {
+	for i := range p.Sources {
+		if o.within != 0 {
+			p.Sources[i].Unique = &spec.Unique{By: []string{"id"}, Within: time.Duration(o.within)}
+		}
+		if o.timed {
+			p.Sources[i].Time = &spec.TimeField{Field: "at", Unit: spec.Seconds}
+		}
+	}
+	if o.hasUpdates() {
+		p.Updates = spec.Updates{Every: time.Duration(o.every), Revise: time.Duration(o.revise), Topic: "{sink}" + updatesSuffix}
+	}
+	if o.minSample != 0 {
+		p.MinSample = o.minSample
+		p.SmallSample = spec.NullValue
+	}
+	if o.halves {
+		p.Window.Size /= 2
+		p.Window.Advance /= 2
+	}
+	if o.byPartition {
+		p.Shard = spec.ShardPartition
+		p.GroupBy = append(p.GroupBy, "$topic", "$partition")
+	}
+	if o.revisable {
+		p.Series = nil
+		p.MaxGap = 0
+		p.Window.Empty = false
+	}
+}
+
+// takeoverEvents returns the events to count when a version with these options continues a month of another version
+// from a snapshot, on a log that has lost records.
+func (o options) takeoverEvents() (events []string) {
+	add := func(has bool, feature string) {
+		if has {
+			events = append(events, "a month is taken over from a snapshot with "+feature)
+		}
+	}
+	add(o.within != 0, "unique")
+	add(o.every != 0, "updates.every")
+	add(o.revise != 0, "updates.revise")
+	add(o.minSample != 0, "min_sample_size")
+	add(o.timed, "a time field")
+	add(o.halves, "half days")
+	add(o.byPartition, "shard: partition")
+	return events
+}
+
+// featureEvents returns the events which show that each feature is still drawn, and has an effect.
+func featureEvents() []string {
+	all := options{within: day, every: promptly, revise: reviseFor, minSample: 3, timed: true, halves: true, byPartition: true}
+	events := all.takeoverEvents()
+	for _, c := range changesOfOptions {
+		events = append(events, "a change of "+c.name)
+	}
+	return append(events, duplicateDropped, repeatCounted, rowsForgotten, partialJudged, partialCurrent,
+		lateInMonth, lateRevised, lateForOtherRules, smallSample, leadingRows)
+}

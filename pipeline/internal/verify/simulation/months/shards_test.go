@@ -1,0 +1,121 @@
+package months
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file divides the judge by shards. Usually all partitions form one. Under shard: partition, each partition writes
+// and skips its own windows, so a warning about one of them must not excuse the others.
+
+// shard is what the judge knows about the partitions that are aggregated together.
+type shard struct {
+	*judge
+	name      string           // as in Result.Shard, so it is "" if the shard has all partitions
+	partition stream.Partition // its only partition, if it has a name
+
+	// These are by window size.
+	named    [2]named
+	written  [2][]written
+	audited  [2]int64 // the event time before which all records are accounted for
+	partials [2]map[partialKey]partial
+}
+
+// shardOf returns the shard of a partition.
+func (j *judge) shardOf(id stream.Partition) *shard {
+	for _, s := range j.shards {
+		if s.has(id) {
+			return s
+		}
+	}
+	s := &shard{judge: j}
+	if j.features.first.byPartition {
+		s.name = stream.ShardName(id)
+		s.partition = id
+	}
+	for size := range sinks {
+		s.named[size].lacks = map[string]int64{}
+		s.partials[size] = map[partialKey]partial{}
+	}
+	j.shards = append(j.shards, s)
+	return s
+}
+
+// runningShards returns the shards that the latest version reads.
+func (j *judge) runningShards() []*shard {
+	var all []*shard
+	for _, id := range j.partitions(j.current().topics()...) {
+		all = append(all, j.shardOf(id))
+	}
+	return slices.Compact(all)
+}
+
+// shardNamed returns the running shard that a result names, or nil if there is none.
+func (j *judge) shardNamed(name string) *shard {
+	for _, s := range j.runningShards() {
+		if s.name == name {
+			return s
+		}
+	}
+	return nil
+}
+
+func (s *shard) has(id stream.Partition) bool { return s.name == "" || s.partition == id }
+
+// between returns the shard's records with an event time in [start, end).
+func (s *shard) between(start, end int64) []*record {
+	all := s.judge.between(start, end)
+	if s.name == "" {
+		return all
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(r *record) bool { return !s.has(r.partition) })
+}
+
+// own returns those of some positions that belong to the shard.
+func (s *shard) own(positions []checkpoint.Position) []checkpoint.Position {
+	return slices.DeleteFunc(slices.Clone(positions), func(pos checkpoint.Position) bool { return !s.has(pos.Partition) })
+}
+
+// writtenThrough returns the end of the shard's last window in a sink, or 0.
+func (s *shard) writtenThrough(size int) int64 {
+	all := s.written[size]
+	if len(all) == 0 {
+		return 0
+	}
+	return all[len(all)-1].end
+}
+
+// ends returns the end of the last window of each shard in each sink, as Origin.Written has them.
+func (j *judge) ends() map[string]int64 {
+	ends := map[string]int64{}
+	for _, s := range j.shards {
+		for size, key := range sinks {
+			if s.name != "" {
+				key = checkpoint.ShardInSink(key, s.name)
+			}
+			if end := s.writtenThrough(size); end != 0 {
+				ends[key] = end
+			}
+		}
+	}
+	return ends
+}
+
+// firstResult returns the earliest of the shorter windows in the sinks, or else the earliest month.
+func (j *judge) firstResult() (first checkpoint.ResultWindow, found bool) {
+	for size := range sinks {
+		for _, s := range j.shards {
+			all := s.written[size]
+			if len(all) > 0 && (!found || all[0].end < first.End) {
+				first = checkpoint.ResultWindow{Start: all[0].start, End: all[0].end}
+				found = true
+			}
+		}
+		if found {
+			break
+		}
+	}
+	return first, found
+}

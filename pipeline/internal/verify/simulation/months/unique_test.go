@@ -1,0 +1,106 @@
+package months
+
+import (
+	"math"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/truncation"
+)
+
+// This file sends records a second time, and says whether such a repeat counts. A repeat has the id of its original
+// and the time at which it is sent, so the two can be in different days or months, and retention can come between them.
+
+const (
+	duplicateDropped = "a duplicate that must not count, although its original is gone"
+	repeatCounted    = "a repeat that comes after unique.within"
+	rowsForgotten    = "a start warns that unique has lost rows"
+)
+
+// pickRecent returns one of the latest records, or nil if the one that it has drawn is of no use as a pattern for a
+// further record. A record of a visitor, or in a partition that its meter has left, might be refused by max_groups.
+func (s *source) pickRecent() *record {
+	const recent = 30 // records, which is about three days
+	if len(s.records) == 0 {
+		return nil
+	}
+	r := s.records[len(s.records)-1-s.features.dice.IntN(min(recent, len(s.records)))]
+	if r.meter >= meters || r.partition != s.meters[r.meter].partition {
+		return nil
+	}
+	return r
+}
+
+// repeat sometimes sends a recent record again, without its reading. No id is sent more than twice.
+func (s *source) repeat() {
+	if !s.features.repeats || !s.features.dice.oneIn(3) {
+		return
+	}
+	original := s.pickRecent()
+	if original == nil || original.repeated || original.original != nil {
+		return
+	}
+	original.repeated = true
+	s.add(&record{
+		id: original.id, at: s.now, original: original,
+		partition: original.partition, meter: original.meter, kind: original.kind, v: original.v, w: original.w, reading: math.NaN(),
+	})
+}
+
+// drops reports whether a record is a duplicate under a version.
+func (v version) drops(r *record) bool {
+	return v.within != 0 && r.original != nil && r.at-r.original.at <= v.within
+}
+
+// ofUnique goes by whether a record repeats another one.
+func (e *expectation) ofUnique(r *record) share {
+	if r.original == nil {
+		return in
+	}
+	drops := e.by.drops(r)
+	switch {
+	case e.end <= e.mixed && e.any(func(d *deployment) bool { return d.drops(r) != drops }):
+		return doubtful
+	case drops && (r.original.forgotten || e.mayHaveFiltered(r.original)):
+		return doubtful
+	case drops:
+		if r.original.gone {
+			e.seen[duplicateDropped]++
+		}
+		return out
+	case e.by.within != 0:
+		e.seen[repeatCounted]++
+	}
+	return in
+}
+
+// mayHaveFiltered reports whether a record is in a mixed window, and one of its versions has left the record out. The
+// rows that unique remembers continue with such a window, so the repeat may be the first of the two to pass where.
+func (e *expectation) mayHaveFiltered(r *record) bool {
+	named := &e.shardOf(r.partition).named
+	isMixed := r.at < max(named[days].mixed, named[months].mixed)
+	return isMixed && slices.ContainsFunc(e.since(r.arrived), func(d *deployment) bool { return !d.passes(r) })
+}
+
+// hearOfForgotten notes which removed records unique need not remember after a start. If the partition has a commit,
+// that takes a warning. Without one, the pipeline has never promised to know these records. Nor can it warn of a
+// record if the log begins with stragglers that pass for ordinary records, and so hides how recent its losses are.
+func (o *operator) hearOfForgotten(pos *checkpoint.Position) {
+	if !o.features.repeats {
+		return
+	}
+	costs := cost.Of(o.wanted.plan, cost.Start{Positions: []checkpoint.Position{*pos}})
+	warns := slices.ContainsFunc(costs, func(c cost.Cost) bool { return c.Code == finding.RepeatsMissed })
+	if warns {
+		o.count(rowsForgotten)
+	}
+	evident := o.evident(pos.Partition)
+	for _, r := range o.removed(pos.Partition) {
+		hidden := !pos.Earliest().HasFilter() && evident != truncation.None && evident < r.at
+		if warns || hidden || !pos.Committed {
+			r.forgotten = true
+		}
+	}
+}
