@@ -29,13 +29,17 @@ import (
 // others.
 func eventForSize(e Event, sizeIndex int) Event {
 	assigned, ok := e.(Assigned)
-	if !ok || sizeIndex == 0 {
+	if !ok {
 		return e
 	}
 	assigned.Positions = slices.Clone(assigned.Positions)
 	for i, pos := range assigned.Positions {
 		if len(pos.Rollups) > 0 {
-			assigned.Positions[i] = pos.Rollups[sizeIndex-1]
+			own := *pos.Sizes()[sizeIndex]
+			if own.Takeover != nil || own.Added {
+				own.Checkpoint.Ticks = strictestTicks(pos.Sizes())
+			}
+			assigned.Positions[i] = own
 		}
 	}
 	return assigned

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"math"
+	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -99,6 +100,35 @@ func (p *partition) timeLimit(offset, maxFuture int64) (limit, untilOffset int64
 		untilOffset = min(untilOffset, tick.From)
 	}
 	return math.MaxInt64, untilOffset
+}
+
+// strictestTicks returns ticks that have, for each offset, the earliest minute that any window size has stored for it.
+// No such minute is before the first reading of the record, so the result accepts all that this reading has accepted.
+//
+// A size that is taken over or added needs them, because it may read further back than its own checkpoint remembers. Its
+// oldest tick could then accept a record that the other sizes still refuse.
+func strictestTicks(sizes []*checkpoint.Position) []checkpoint.Tick {
+	var offsets []int64
+	for _, size := range sizes {
+		for _, tick := range size.Checkpoint.Ticks {
+			offsets = append(offsets, tick.From)
+		}
+	}
+	slices.Sort(offsets)
+
+	var strictest []checkpoint.Tick
+	for _, offset := range offsets {
+		minute := int64(math.MaxInt64)
+		for _, size := range sizes {
+			if inForce := checkpoint.TicksFrom(size.Checkpoint.Ticks, offset); len(inForce) > 0 {
+				minute = min(minute, inForce[0].Minute)
+			}
+		}
+		if len(strictest) == 0 || minute > strictest[len(strictest)-1].Minute {
+			strictest = append(strictest, checkpoint.Tick{From: offset, Minute: minute})
+		}
+	}
+	return strictest
 }
 
 // limitOfTick returns the time that is maxFuture after the minute of a tick, or math.MaxInt64 if that would overflow.
