@@ -49,6 +49,15 @@ func (k *sessions) timesAtReading(firstReading bool) (committedThrough, now int6
 	return k.shard.committedThrough, k.shard.scratch.now
 }
 
+// writtenBefore returns the time up to which an earlier run is known to have written sessions before the record at an
+// offset arrived. It is None for the records that the log had at the resume from the sink, and in a replay.
+func (k *sessions) writtenBefore(p *partition, offset int64, firstReading bool) int64 {
+	if !firstReading || offset < p.skipped.lateFromOffset {
+		return stream.None
+	}
+	return k.shard.writtenThrough
+}
+
 // applyRun applies the row from, and those after it that go into the same pane, come before the index to, and have
 // event times of at most timeLimit. Each row is a record. It returns the first row that it has not applied, and the
 // largest event time of those that it has.
@@ -64,7 +73,8 @@ func (k *sessions) applyRun(
 	}
 
 	committedThrough, now := k.timesAtReading(firstReading)
-	firstTime, paneEnd, inTime := p.sessions.Place(offset, eventTime, committedThrough)
+	writtenThrough := k.writtenBefore(p, offset, firstReading)
+	firstTime, paneEnd, inTime := p.sessions.Place(offset, eventTime, committedThrough, writtenThrough)
 	p.sessions.Pass(offset, eventTime, now)
 	isLate := !inTime // In a replay, this includes the rows that no open session needs any more.
 	if isLate {
@@ -104,6 +114,7 @@ func (k *sessions) placeRecord(
 	p *partition, b *stream.Batch, r *record, rows windows.Selection, timeLimit int64, firstReading bool,
 ) {
 	committedThrough, now := k.timesAtReading(firstReading)
+	writtenThrough := k.writtenBefore(p, r.Offset, firstReading)
 	largestTime := int64(stream.None)
 	for n := range rows.Length() {
 		row := rows.At(n)
@@ -111,7 +122,7 @@ func (k *sessions) placeRecord(
 		pane := eventTime // A row beyond the limit needs no real pane, because the caller refuses its whole record.
 		if eventTime <= timeLimit {
 			largestTime = max(largestTime, eventTime)
-			_, paneEnd, inTime := p.sessions.Place(r.Offset, eventTime, committedThrough)
+			_, paneEnd, inTime := p.sessions.Place(r.Offset, eventTime, committedThrough, writtenThrough)
 			if inTime {
 				pane = paneEnd
 			} else {

@@ -8,6 +8,8 @@ import (
 
 	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 )
 
 // With several rows in each record, neither restarts nor the sizes of batches change a bit.
@@ -84,5 +86,29 @@ func TestFloorsFitInACommit(t *testing.T) {
 	l.restart()
 	if l.commit(farAhead); l.written != 1 {
 		t.Errorf("%d records in results, want 1", l.written)
+	}
+}
+
+// The sink has the sessions up to 100 s, and the log had one record at the resume. The second one has missed its session.
+func TestLateRecordWhileSessionsCatchUp(t *testing.T) {
+	const written = 100 * second
+	for _, late := range [][]object{
+		{{90 * second, "b", 1}},
+		{{90 * second, "b", 1}, {91 * second, "b", 1}},
+	} {
+		l := newLedger(t, "window: {session: 5s, max: 20s, grace: 30s}")
+		stored := checkpoint.Checkpoint{Largest: stream.None, Closed: written, Skipped: written, Forgotten: stream.None}
+		stored.Sections[checkpoint.SectionSessions] = checkpoint.CatchingUp(l.shard.plan.Windows, written).Encode()
+		stored.Sections[checkpoint.SectionWritten] = checkpoint.Written{Through: written, From: 1}.Section()
+		l.shard = emptyShard(l.plan, 0)
+		l.shard.restore(checkpoint.Position{Partition: testkit.P0, Stop: stream.None, Checkpoint: stored}, clockNow)
+
+		l.add([]object{{98 * second, "a", 1}}, late, []object{{101 * second, "a", 1}})
+		l.commit(written)
+		l.restart()
+		l.commit(farAhead)
+		if got := l.counts.Records(); got != (Fates{Aggregated: 2, Late: 1}) || l.written != 2 || len(l.letters) != 1 {
+			t.Errorf("%+v, with %d rows in results and %d dead letters", got, l.written, len(l.letters))
+		}
 	}
 }

@@ -86,13 +86,16 @@ func (p *Partition) Drop() {
 }
 
 // Place finds the pane for a row with an offset and an event time, and opens it if necessary. committedThrough is None
-// unless the record is read for the first time and counts.
+// unless the record is read for the first time and counts. writtenThrough is None too, unless the record has also
+// arrived after a resume from the sink. It is then the time up to which the sink had sessions, and a row before it is
+// late even while the table catches up.
 //
 // ok is false if the row is late, or if no session needs it any more. Otherwise end is the end of the pane, by which the
 // other methods identify it. All times in [from, end) are in that pane too, and are neither before committedThrough nor
 // before the horizon.
-func (p *Partition) Place(offset, eventTime, committedThrough int64) (from, end int64, ok bool) {
+func (p *Partition) Place(offset, eventTime, committedThrough, writtenThrough int64) (from, end int64, ok bool) {
 	finalThrough := p.table.finalThrough(committedThrough) // None while the table catches up
+	finalThrough = max(finalThrough, writtenThrough)
 	late := p.isLate(offset, eventTime, finalThrough)
 	// A replay reads the panes before the horizon only in part. It must leave them out, or it could take records that
 	// max_groups had refused.
