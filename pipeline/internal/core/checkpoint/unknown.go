@@ -57,9 +57,11 @@ func (u *UnknownIDs) Add(schema int32, offset int64) {
 }
 
 // Again notes that a replay has refused a record, so that the next replay refuses it too. It does nothing if the
-// refusal is listed already, or if the list is full.
+// refusal is listed already, or if the list is full and lacks the id.
 func (u *UnknownIDs) Again(schema int32, offset int64) {
-	if !u.Refused(schema, offset) && len(u.lastRefused) < maxUnknown {
+	_, listed := u.lastRefused[schema]
+	hasRoom := listed || len(u.lastRefused) < maxUnknown
+	if hasRoom && !u.Refused(schema, offset) {
 		u.Add(schema, offset)
 	}
 }

@@ -156,6 +156,9 @@ func (w *Worker) checkBatch(p *partition, b *stream.Batch) {
 // noteUnknownSchemas lists the records of a batch, from fromOffset on, that are read only for the deduplicator and have
 // a schema id that the registry does not know. If its start was found by searching the log, no checkpoint lists them
 // yet. After a restart, the registry may know the id, and rows that have counted would become duplicates of these records.
+//
+// Unlike replayBad, it does not stop for an id that the checkpoint lacks, although the registry may have lost it. No
+// checkpoint says whether such records were read before, and those of earlier releases do not list their ids at all.
 func (d *dedupWork) noteUnknownSchemas(b *stream.Batch, fromOffset int64) {
 	for i := range b.Bad {
 		bad := &b.Bad[i]
