@@ -141,6 +141,12 @@ func (r Rules) logsBeginAfter(
 		if slices.ContainsFunc(r.sampled.heads[p].Timestamps, result.holds) {
 			return stream.None, false
 		}
+		// So many older records are no stragglers. The log begins before the result, even if its first record is from a
+		// clock that was ahead.
+		older := slices.DeleteFunc(slices.Clone(headTimes), func(t int64) bool { return t >= result.End })
+		if len(older) > mostStragglers {
+			return stream.None, false
+		}
 		// latestRemoved returns the time of the first record that is no outlier. Without a grace period, it adds
 		// nothing for records that are out of order.
 		const noGrace = 0
