@@ -33,7 +33,7 @@ func (w *world) makeAnew() {
 	for _, src := range w.script.sources {
 		if src.id.Topic == topic {
 			w.script.repeating.forget(src.id)
-			src.entries = slices.Clone(src.entries[src.high(w.now):])
+			src.startOver(w.now)
 		}
 	}
 	w.referee.makeAnew(topic)
@@ -44,12 +44,30 @@ func (w *world) makeAnew() {
 	}
 }
 
+// startOver leaves a log with the entries that are written from now on, and numbers them from 0.
+func (s *source) startOver(now int64) {
+	gone := s.high(now)
+	s.entries = slices.Clone(s.entries[gone:])
+	s.hadTrims = len(s.trims) > 0
+	s.hadHolds = len(s.holds) > 0
+	s.trims = nil
+	var holds []hold
+	for _, h := range s.holds {
+		if h.until > now {
+			h.offset = max(h.offset-gone, 0)
+			holds = append(holds, h)
+		}
+	}
+	s.holds = holds
+}
+
 // replaceable returns a topic of which the group has offsets, or "". Topics with transactions or
-// with a retention are left as they are.
+// with a retention are left as they are, unless the script says otherwise.
 func (w *world) replaceable() string {
 	for _, src := range w.script.sources {
 		simple := !slices.ContainsFunc(w.script.sources, func(o *source) bool {
-			return o.id.Topic == src.id.Topic && (len(o.holds) > 0 || len(o.trims) > 0 || o.born > w.now)
+			spared := !w.script.recreatesAny && (len(o.holds) > 0 || len(o.trims) > 0)
+			return o.id.Topic == src.id.Topic && (spared || o.born > w.now)
 		})
 		if w.group.offsets[src.id].Offset > 0 && simple {
 			return src.id.Topic

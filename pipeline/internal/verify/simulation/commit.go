@@ -172,7 +172,7 @@ func (s *session) settle(t *pendingCommit) map[stream.Partition]engine.Counts {
 		w.group.offsets[o.Partition] = checkpoint.Committed{Offset: o.At, Epoch: o.Epoch, Metadata: o.Metadata}
 	}
 	w.after(w.between(0, 100*ms), func() { w.release(t) })
-	s.decideSchemas(t.Commit)
+	s.decideByReadings(t.Commit)
 	defer w.expire(t.Commit)
 	return w.referee.commit(s, t.Commit)
 }

@@ -76,7 +76,10 @@ func (j *judge) mayBeSkipped(s *session, b *partitionModel) int64 {
 	}
 	latest = j.furthest(s, b, latest)
 	for o := range first {
-		if e := &b.entries[o]; j.counts(s, b, e) {
+		e := &b.entries[o]
+		// A record that max_future has accepted is really lost, even if it is still ahead of the clock.
+		wasAccepted := e.future.clock != 0 && j.usable(b, o)
+		if wasAccepted || j.counts(s, b, e) {
 			latest = max(latest, j.s.when(b.id.Topic, e))
 		}
 	}

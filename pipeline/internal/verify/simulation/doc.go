@@ -33,9 +33,9 @@
 //     with what they judge, so that a bug cannot cancel itself out.
 //   - complete.go judges which windows are skipped when a log has lost records, and unique.go judges deduplication.
 //   - carry.go judges counters, held values and windows without records. splitcarry.go finds the series state, or
-//     carry, of a shard whose commits come from two versions of a spec.
+//     carry, of a shard whose commits come from two versions of a spec, and lapsed.go follows a change of max_gap.
 //   - readings.go notes when a worker got each record, and schemas.go judges by that the schemas that the registry
-//     learns later.
+//     learns later. future.go does the same for the records that are close to the limit of max_future.
 //   - tally.go lists the situations that the schedules have to reach.
 //
 // # The exhaustive mode

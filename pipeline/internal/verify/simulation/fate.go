@@ -18,6 +18,9 @@ func (j *judge) filteredAhead(b *partitionModel, e *entry) bool {
 	if j.s.mayLackSchema(e) || j.passes(b.id.Topic, e) {
 		return false
 	}
+	if j.s.nearFuture {
+		return j.s.beyondMaxFuture(b.id.Topic, e)
+	}
 	return ahead > j.w.now+60*sec+slack || ahead > e.at-slack && at > b.claimed
 }
 
@@ -41,6 +44,10 @@ func (j *judge) refused(b *partitionModel, e *entry, letter bool) bool {
 		}
 	case ahead > e.at-slack:
 		must, can := ahead > j.w.now+60*sec+slack, ahead > e.at-slack
+		if j.s.nearFuture {
+			must = j.s.beyondMaxFuture(b.id.Topic, e)
+			can = must
+		}
 		if must && !letter && !j.skips() || letter && !can {
 			j.violate("%v offset %d: time %s: refused is %v", b.id, b.done, j.w.clockTime(at), letter)
 		}

@@ -55,6 +55,8 @@ type shardModel struct {
 	follows  bool                      // the group has lost the shard's offsets, so its sink tells how far it had come
 
 	eras []era // the windows that were written with other topics, rows, groups or sizes than the latest ones
+
+	lapsedBefore int64 // some spec was free to drop the series whose last sample has an earlier event time; 0: none
 }
 
 // era is the windows that end after those of the era before, and by some time.
@@ -233,6 +235,7 @@ func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, co
 		l.history = loaded
 	}
 	delete(s.carries, l)
+	s.dropLapsed(l)
 	for _, o := range e.offsets {
 		b := l.book(o.Partition)
 		if o.At < b.done {
@@ -258,6 +261,7 @@ func (j *judge) enter(s *session, l *shardModel, e share, letters *letterBox, co
 	}
 	j.checkClosed(s, l, closed)
 	j.emit(l, e.results, closed)
+	j.noteLapsed(l)
 	for _, o := range e.offsets {
 		j.checkReplay(l, o)
 		if j.w.script.takesOverInParts() {

@@ -15,31 +15,46 @@ import (
 func TestMixes(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(20, 300),
-		Failed: append([]uint64{
-			19932, // records of sessions counted as partly late after a resume
-			15120, // a restart found other duplicates, because the registry had learned a schema
-			11195, // after a rollout, one window size counted a record that the others refused for its schema
-			23971, // after a resume on a truncated log, a duplicate in a skipped session counted as aggregated
-			63981, // a resume took intact topics for recreated ones, because the spec had gained a time field
-			2421,  // the judge overlooked a skip that a recreated topic had caused
-			19811, // the judge counted a duplicate again whose original had expired
-			60578, // the judge of sessions expected that old records are skipped, although they had arrived after a resume
-			64154, // the judge expected that a missed reset lowers an increase, but this one was to a negative value
-			62556, // --until-end ended while a shard that owed partial results had no owner
-		}, earlyFailures...),
+		Failed: slices.Concat([]uint64{
+			11085, 13115, 24685, // after a rollout, one window size counted a record that the others refused for max_future
+			14844,       // a resume took an intact topic for a recreated one, because it began with a record from a fast clock
+			9345, 30945, // a rollup that begins on truncated logs lacks a record that was ahead of the clock (excuseAhead)
+			// The judges did not expect records that count while they are far ahead of the clock.
+			3315, 5650, 5953, 9452, 28664, 30867, 52591, 61040, 93272, 234265,
+			29793, 30795, 114871, 156187, // the judge expected that a higher max_gap brings back the series that had lapsed
+			177334, // the judge forgot the sink of a rollup that was removed, and came back with a resume
+		}, laterFailures, earlyFailures),
 		Events: func(n int) []string {
 			rare := []string{revisionsGivenUp, "a learned schema under unique with a halt"}
 			usual := slices.Concat(mixEvents(), settingEvents, []string{sessionStraggler})
 			usual = slices.DeleteFunc(usual, func(event string) bool { return slices.Contains(rare, event) })
+			for _, mix := range latestMixes() {
+				rare = append(rare, mix.name)
+			}
 			return slices.Concat(seeds.From(900, usual...)(n), seeds.From(5000, rare...)(n))
 		},
 		Play: func(run *seeds.Schedule) error {
 			w := mixedWorld(run)
 			err := w.verdict()
 			w.countPairs(run.Counts)
+			w.countLatestMixes(run.Counts)
 			return err
 		},
 	})
+}
+
+// laterFailures are the seeds that have failed without any of the mixes that latestDice draws.
+var laterFailures = []uint64{
+	19932, // records of sessions counted as partly late after a resume
+	15120, // a restart found other duplicates, because the registry had learned a schema
+	11195, // after a rollout, one window size counted a record that the others refused for its schema
+	23971, // after a resume on a truncated log, a duplicate in a skipped session counted as aggregated
+	63981, // a resume took intact topics for recreated ones, because the spec had gained a time field
+	2421,  // the judge overlooked a skip that a recreated topic had caused
+	19811, // the judge counted a duplicate again whose original had expired
+	60578, // the judge of sessions expected that old records are skipped, although they had arrived after a resume
+	64154, // the judge expected that a missed reset lowers an increase, but this one was to a negative value
+	62556, // --until-end ended while a shard that owed partial results had no owner
 }
 
 // earlyFailures are the seeds that have failed without any of the mixes that laterDice draws.
@@ -64,6 +79,51 @@ func laterDice(seed, stream uint64, percent int) (d dice, drawn bool) {
 	d = newDice(seed, stream)
 	drawn = d.chance(percent)
 	return d, drawn && !slices.Contains(earlyFailures, seed)
+}
+
+// latestDice is like laterDice, for the mixes that the seeds in laterFailures never have either.
+func latestDice(seed, stream uint64, percent int) (d dice, drawn bool) {
+	d, drawn = laterDice(seed, stream, percent)
+	return d, drawn && !slices.Contains(laterFailures, seed)
+}
+
+// drawLatestMixes adds the mixes that clock windows and sessions share. It has to be called after all other draws.
+func (s *script) drawLatestMixes(seed uint64) {
+	if d, drawn := latestDice(seed, 86, 20); drawn {
+		s.approachMaxFuture(d)
+	}
+	if d, drawn := latestDice(seed, 87, 10); drawn && !s.searches() { // The other schedules have had their chance.
+		s.learnLater(d)
+	}
+	if d, drawn := latestDice(seed, 88, 12); drawn {
+		s.learnMany(d)
+	}
+	if d, drawn := latestDice(seed, 89, 20); drawn && s.devices != nil {
+		s.cells = 2 + d.IntN(12) // drawAlignment spares the schedules with wrong clocks.
+	}
+	_, s.recreatesAny = latestDice(seed, 90, 50)
+	if d, drawn := latestDice(seed, 91, 25); drawn && s.next != nil {
+		s.widenRollout(d)
+	}
+}
+
+// widenRollout adds to a rollout what the other draws never give it: another max_future for sessions, other series and
+// another max_gap for a carry, and a topic that the new spec does not see at first for sessions and for --until-end.
+func (s *script) widenRollout(d dice) {
+	hasSessions := s.spec.Window.Session > 0
+	if hasSessions && d.chance(50) {
+		s.next.MaxFuture = pick[time.Duration](d, 0, 5, 60) * time.Second
+		s.approachMaxFuture(d)
+	}
+	expires := s.snapshots != nil && s.snapshots.expires // See expireInAnyCase.
+	if s.next.MaxGap != 0 && !expires {
+		s.next.MaxGap = pick(d, 700*time.Millisecond, 3*time.Second, 10*time.Second)
+		s.next.Series = s.next.Series[d.IntN(len(s.next.Series)+1):]
+	}
+	if hasSessions || s.untilEnd {
+		s.drawUnmet(d)
+		s.settleQuiet()
+	}
 }
 
 func mixedWorld(run *seeds.Schedule) *world {
@@ -110,6 +170,7 @@ func mixedWorld(run *seeds.Schedule) *world {
 	if learning, drawn := laterDice(run.Seed, 82, 40); drawn && s.searches() {
 		s.learnLater(learning)
 	}
+	s.drawLatestMixes(run.Seed)
 	w := newWorld(s, run.Seed, run.Trace)
 	if s.spec.Updates.Revise > 0 || s.rolledOut().spec.Updates.Revise > 0 {
 		w.referee = newRevisionsJudge(newUpdatesJudge(w, false, run.Counts))
@@ -235,5 +296,64 @@ func (w *world) countPairs(counts map[string]int) {
 	present := slices.DeleteFunc(all, func(i ingredient) bool { return !i.in(w) })
 	for _, pair := range pairsOf(prefix, present) {
 		counts[pair]++
+	}
+}
+
+// latestMixes returns the events of drawLatestMixes. They are too rare to be demanded with every other ingredient, so
+// they are paired with those that the other kinds of schedules keep them apart from.
+func latestMixes() []ingredient {
+	skips := func(w *world) bool { return w.script.spec.OnError == spec.OnErrorSkip }
+	keepsCarry := func(w *world) bool { return w.reached[rolledOut] > 0 && w.script.next.MaxGap != 0 }
+	hasSessions := func(w *world) bool { return w.script.spec.Window.Session > 0 }
+	all := []ingredient{
+		{"a replay that ends the schedule, because of too many schema ids", func(w *world) bool { return w.inexactReplay }},
+		{"a learned schema under on_error: skip, without a search", func(w *world) bool {
+			return skips(w) && !w.script.searches() && w.learnedSchema()
+		}},
+		{"wrong clocks with a low bound for pausing", func(w *world) bool {
+			return w.script.devices != nil && 0 < w.script.cells && w.script.cells < 8*32
+		}},
+		{"a rollout that changes max_future for sessions", func(w *world) bool {
+			return hasSessions(w) && w.referee.(*sessionJudge).sawTakeover && w.script.spec.MaxFuture != w.script.next.MaxFuture
+		}},
+		{"a rollout that changes max_gap", func(w *world) bool {
+			return keepsCarry(w) && w.script.spec.MaxGap != w.script.next.MaxGap
+		}},
+		{"a rollout that changes series", func(w *world) bool {
+			return keepsCarry(w) && !slices.Equal(w.script.spec.Series, w.script.next.Series)
+		}},
+		{"a rollout of sessions soon after a new topic", func(w *world) bool { return hasSessions(w) && w.script.unmet != 0 }},
+		{"a rollout under --until-end soon after a new topic", func(w *world) bool { return w.script.untilEnd && w.script.unmet != 0 }},
+		{"a recreated topic that had transactions", func(w *world) bool {
+			return slices.ContainsFunc(w.script.sources, func(src *source) bool { return src.hadHolds })
+		}},
+		{"a recreated topic that had lost records", func(w *world) bool {
+			return slices.ContainsFunc(w.script.sources, func(src *source) bool { return src.hadTrims })
+		}},
+	}
+	refusals := []ingredient{
+		{"a record just beyond max_future", (*world).refusedNarrowly},
+		{"a learned schema among too many ids", (*world).learnedOneOfMany},
+	}
+	partners := []ingredient{
+		{"a rollout", func(w *world) bool { return w.reached[rolledOut] > 0 }},
+		{"on_error: skip", skips},
+		{"a searching unique", func(w *world) bool { return w.script.repeating != nil && w.script.repeating.searched }},
+		{"sessions", hasSessions},
+	}
+	for _, refusal := range refusals {
+		for _, partner := range partners {
+			both := func(w *world) bool { return partner.in(w) && refusal.in(w) }
+			all = append(all, ingredient{refusal.name + " with " + partner.name, both})
+		}
+	}
+	return all
+}
+
+func (w *world) countLatestMixes(counts map[string]int) {
+	for _, mix := range latestMixes() {
+		if mix.in(w) {
+			counts[mix.name]++
+		}
 	}
 }

@@ -57,6 +57,7 @@ func (s *session) Poll(req engine.Request) (engine.Fetch, error) {
 	}
 	f := engine.Fetch{Now: s.w.now + s.life.skew, Generation: s.changes, Busy: s.busy(), Events: s.events, Ends: s.answers, Batches: batches}
 	f.State, f.Saves, f.Saved, s.saved = s.w.state.Extent(), true, s.saved, nil
+	s.noteAssignments(f.Events, f.Now)
 	s.noteReadings(batches, f.Now)
 	s.toldOf(s.events)
 	s.events, s.answers, s.told = nil, nil, s.known

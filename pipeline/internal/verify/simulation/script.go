@@ -48,6 +48,8 @@ type script struct {
 	lag       int64         // how long a transaction may take to complete after its end was answered
 
 	notesReadings bool // the judge is told when each record was read (readings.go)
+	nearFuture    bool // some records are close to the limit of max_future, and the readings decide on them (future.go)
+	recreatesAny  bool // a topic with transactions or with removed records can be made anew too
 }
 
 const firstUnknown = 100

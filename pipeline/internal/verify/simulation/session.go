@@ -48,6 +48,10 @@ type session struct {
 	lent    []stream.Batch // batches of the last poll, whose memory is used again
 
 	readings map[stream.Partition]readings // since each partition was last assigned
+	// assignedAt has the time on the worker's clock at which it was told of each partition, if readings are noted.
+	assignedAt map[stream.Partition]int64
+	// loadedSeries has the samples in the carry of each shard, from its assignment to its first commit (lapsed.go).
+	loadedSeries map[*shardModel]map[loadedSample]bool
 
 	saved     []engine.Saved // since the last poll
 	worker    *engine.Worker
@@ -78,7 +82,8 @@ func (p *process) join() *session {
 		process: p, script: p.w.scripts[p.version], plan: p.w.plans[p.version], id: p.w.sessions, view: p.w.now, attempts: map[*shardModel]attempt{}, stopped: map[*shardModel]*stop{},
 		layouts: map[layoutOf]*planner.Layout{}, paused: map[stream.Partition]int{}, carries: map[*shardModel]history{},
 		totals: map[stream.Partition]engine.Counts{}, taken: map[stream.Partition]checkpoint.Position{},
-		readings: map[stream.Partition]readings{},
+		readings: map[stream.Partition]readings{}, assignedAt: map[stream.Partition]int64{},
+		loadedSeries: map[*shardModel]map[loadedSample]bool{},
 	}
 	p.w.sessions++
 	if p.w.chance(30) { // the broker that answered lags behind
@@ -160,6 +165,7 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 	s.restoreLayouts(positions)
 	s.w.noteFilters(s, positions)
 	s.w.noteCarries(s, positions)
+	s.w.noteLoadedSeries(s, positions)
 	judged := withMetadata(positions, offsets)
 	s.w.referee.located(s, judged)
 	for _, pos := range judged {

@@ -182,7 +182,11 @@ func (j *sessionJudge) readAgain(l *shardModel, b *partitionModel, pos checkpoin
 		if o < old.replay {
 			delete(sh.lateByClosed, e) // What one takeover has forgotten, the next one cannot know either.
 		}
-		if !j.usable(b, o) || !j.passes(b.id.Topic, e) || j.repeats(b, o) {
+		if !j.usable(b, o) {
+			continue
+		}
+		if !j.passes(b.id.Topic, e) || j.repeats(b, o) {
+			sh.filtered = max(sh.filtered, e.time)
 			continue
 		}
 		remembered := slices.ContainsFunc(stored.Changes, func(c checkpoint.Change) bool { return c.From <= o && e.time < min(c.Floor, l.closed) })
@@ -250,10 +254,15 @@ func (j *sessionJudge) readTo(l *shardModel, b *partitionModel, to int64, letter
 		case j.skips() && !j.usable(b, b.done):
 			n.Skipped++
 		case letters != nil && letters.take(b.id, b.done, unusable):
+			if j.s.nearFuture && j.usable(b, b.done) {
+				j.violate("%v: offset %d is refused, although it was within max_future when it was read", b.id, b.done)
+			}
 			j.noteLetter(b, b.done)
 			if n.Bad++; e.what != garbage && !j.s.mayLackSchema(e) && e.time < e.at+int64(j.s.spec.MaxFuture) {
 				j.violate("%v: offset %d is refused", b.id, b.done)
 			}
+		case j.s.nearFuture && !j.usable(b, b.done):
+			j.violate("%v: offset %d had to be refused, and has no dead letter", b.id, b.done)
 		default:
 			j.record(l, b, e, letters, &n)
 		}
@@ -261,9 +270,19 @@ func (j *sessionJudge) readTo(l *shardModel, b *partitionModel, to int64, letter
 	return n
 }
 
+// countsAsDuplicate is isDuplicate for sessions. A filter that has searched for its start need not find the original of a
+// record that is too old for any open session, so such a repeat may be reported as late.
+func (j *sessionJudge) countsAsDuplicate(l *shardModel, b *partitionModel, letters *letterBox) bool {
+	tooOld := b.entries[b.done].time < min(j.shard(l).unread[b.index], l.closed)
+	if tooOld && letters != nil && letters.index(b.id, b.done, tooLate) >= 0 {
+		return false
+	}
+	return j.repeats(b, b.done)
+}
+
 // record judges a record that can be used.
 func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letters *letterBox, n *engine.Counts) {
-	if passes := j.passes(b.id.Topic, e); !passes || j.repeats(b, b.done) {
+	if passes := j.passes(b.id.Topic, e); !passes || j.countsAsDuplicate(l, b, letters) {
 		if n.Filtered++; passes {
 			n.Duplicate++
 		}
@@ -274,8 +293,8 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 	sh, at, o := j.shard(l), e.time, b.done
 	own := at < sh.bar(b).time
 	j.raiseBar(sh.bar(b), b, at)
-	// While a shard catches up, a record is still late if it has arrived since the resume and no open session needs it.
-	missedWritten := at < sh.unread[b.index] && at < l.written && o >= b.later
+	// While a shard catches up, a record is still late if it has arrived since the resume, and is before the end of the sink.
+	missedWritten := at < l.written && o >= b.later
 	byC := at < l.closed && l.closed > sh.catchUp || missedWritten
 	b.largest = max(b.largest, at)
 	told := letters != nil && letters.take(b.id, o, tooLate)

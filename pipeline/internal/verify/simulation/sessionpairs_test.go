@@ -50,6 +50,7 @@ func mixedSessionWorld(run *seeds.Schedule, d dice) *world {
 	if learning, drawn := laterDice(run.Seed, 82, 40); drawn && s.searches() {
 		s.learnLater(learning)
 	}
+	s.drawLatestMixes(run.Seed)
 	w := newWorld(s, run.Seed, run.Trace)
 	if w.hasStraggler() {
 		run.Counts[sessionStraggler]++

@@ -19,6 +19,8 @@ type source struct {
 	entries []entry
 	holds   []hold
 	trims   []trim
+
+	hadHolds, hadTrims bool // it has replaced a log that had transactions, or that had lost records
 }
 
 // entry is one offset.
@@ -38,6 +40,8 @@ type entry struct {
 	lettered     bool // under unique, or with readings: it was refused for its time or its schema id
 	wasDuplicate bool // under unique: it was a duplicate until retention removed its originals
 	decided      bool // with readings: a commit has decided whether it is refused for its schema id (schemas.go)
+
+	future futureCheck // only if script.nearFuture is set
 }
 
 // content is what a reader of committed records finds at an offset.

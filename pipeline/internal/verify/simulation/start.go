@@ -156,6 +156,9 @@ func (j *judge) mostSkipped(s *session, l *shardModel, positions []checkpoint.Po
 				if e.what != control {
 					note(j.furthest(s, b, e.stamp))
 				}
+				if e.what == record && j.s.nearFuture { // Its time can be more than max_future after its timestamp.
+					note(min(j.s.when(b.id.Topic, &e), j.latestClock(s)))
+				}
 			}
 		case begin != spec.StartEarliest:
 			note(j.startTime(s) - 1)

@@ -130,6 +130,9 @@ func (j *judge) again(l *shardModel, b *partitionModel, o, from int64) {
 	if e.what != record || j.refusedAgain(b, e) {
 		return
 	}
+	if o < from && j.s.mayMissAhead(b.id.Topic, e) {
+		return
+	}
 	pane, group := j.s.pane(at), j.group(b.id, e)
 	passes := j.passes(b.id.Topic, e) && !j.repeats(b, o)
 	if passes && (pane+j.size() <= l.closed || !j.admit(b, pane, group+j.series(b.id, e))) {
@@ -167,11 +170,9 @@ func (j *judge) between(l *shardModel, b *partitionModel, o int64, before *scrip
 }
 
 // refusedAgain reports whether a record is refused under the new spec. In schedules with
-// two specs, the registry learns a schema only if readings are noted, and event times are
-// either good or a day ahead.
+// two specs, the answer depends on when the record is read only if readings are noted.
 func (j *judge) refusedAgain(b *partitionModel, e *entry) bool {
-	ahead := j.s.when(b.id.Topic, e) - int64(j.s.spec.MaxFuture)
-	return j.s.mayLackSchema(e) || ahead > e.at+3600*sec
+	return j.s.mayLackSchema(e) || j.s.beyondMaxFuture(b.id.Topic, e)
 }
 
 // checkPrint checks that the metadata of commits distinguishes the two specs.

@@ -254,7 +254,7 @@ func (r *repeating) count(event string, note bool) {
 func (j *judge) usable(b *partitionModel, o int64) bool {
 	e := &b.entries[o]
 	unknown := e.schema >= firstUnknown && j.s.learned[e.schema-firstUnknown] == never
-	return e.what == record && !unknown && !e.lettered && j.s.when(b.id.Topic, e) < e.at+12*3600*sec
+	return e.what == record && !unknown && !e.lettered && !j.s.beyondMaxFuture(b.id.Topic, e)
 }
 
 // filterTime returns the largest median event time of the blocks before that of an offset.
@@ -285,7 +285,7 @@ func (j *judge) filterTime(b *partitionModel, o int64) int64 {
 // noteLetter notes that a record was refused for its time or its schema id. If a spec is rolled out, the record
 // itself says whether it is refused, and that can differ between the specs.
 func (j *judge) noteLetter(b *partitionModel, o int64) {
-	if b.entries[o].decided {
+	if b.entries[o].decided || j.s.nearFuture {
 		return // The readings have told already.
 	}
 	if j.s.repeating != nil && j.s.next == nil {

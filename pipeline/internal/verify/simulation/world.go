@@ -50,6 +50,7 @@ type world struct {
 	idles         int            // how often committed-through rose because partitions were silent
 	halted        bool           // the event that has to stop the pipeline has happened
 	lostSnapshots bool           // a topic was made anew while windows with snapshots had records of it
+	inexactReplay bool           // the schedule has ended because a checkpoint had no room for a schema id (schemas.go)
 	forgets       int32          // a schema id that the registry has lost
 	anew          map[string]int // how often each topic was made anew
 	over          bool
