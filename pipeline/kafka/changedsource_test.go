@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -120,6 +121,56 @@ func TestBackfillWarnsOfADeniedSinkOfAnotherSize(t *testing.T) {
 			w.deleteBefore("t1", 1)
 			_, log, _ = w.backfill(daysAndMonths, BackfillRequest{Mode: BackfillOverwrite}, asWorker)
 			w.wantNoLog(log, mayBeRecreated)
+		}))
+	}
+}
+
+// Only the sink of days shows that the topic has lost the first half of April, so the months cannot do without it.
+func TestBackfillNeedsTheSinksOfShorterWindows(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newACLWorld(t, 1, map[string]int32{"t1": 1})
+		w.putEvery("t1", april, day, 30+31)
+		w.mustRun(daysAndMonths, asWorker)
+		w.makeAnew("t1")
+		w.putEvery("t1", april.Add(15*day), day, 15+31)
+		w.putOne("t1", april.Add(60*day))
+		allow := w.deny("out-1d", kadm.OpAll)
+
+		_, _, err := w.backfill(daysAndMonths, BackfillRequest{Mode: BackfillOverwrite}, asWorker)
+		w.wantLog(fmt.Sprint(err), mayBeRecreated, "out-1d", "Describe and Read")
+		w.wantCounts("out-1mo", 30, 31)
+
+		allow()
+		w.mustBackfill(daysAndMonths, BackfillRequest{Mode: BackfillOverwrite}, asWorker)
+		w.wantCounts("out-1mo", 30, 32)
+	})
+}
+
+// A result of the same spec with more records shows that the source has lost some, whichever topic it is in.
+func TestBackfillKeepsAndNamesWhatTheSameSpecHasCounted(t *testing.T) {
+	text := strings.Replace(countedMonths, "1mo", "1d", 1)
+	for name, countAgain := range map[string]func(*world){
+		"revision": func(w *world) {
+			w.putOne("t1", april)
+			w.mustRun(text)
+		},
+		"backfill": func(w *world) { w.mustBackfill(text, BackfillRequest{Mode: BackfillOverwrite}) },
+	} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newWorld(t, 1, map[string]int32{"t1": 1, "t2": 1})
+			w.putEvery("t1", april, day/100, 2)
+			w.putEvery("t2", april, day/100, 10)
+			w.mustRun(text)
+			countAgain(w)
+			versions := len(w.inOrder("out-updates"))
+			w.deleteTopic("t2")
+
+			log := w.mustBackfill(text, BackfillRequest{Mode: BackfillOverwrite})
+			w.wantLog(log, "of the same spec has counted more records", "from=2026-04-01T00:00:00Z")
+			w.wantCounts("out", 12)
+			if got := len(w.inOrder("out-updates")); got != versions {
+				t.Errorf("the updates topic has %d records, and had %d", got, versions)
+			}
 		}))
 	}
 }

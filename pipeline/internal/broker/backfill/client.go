@@ -55,6 +55,7 @@ type Client struct {
 	withheld                  doubtfulResults // results that may lack earlier samples of a counter, and were left out
 	guessed                   doubtfulResults // results that may lack such samples, and were written all the same
 	windowsWithTooFew         engine.Gap      // the times from the first window with too few records to the last one
+	windowsCountedBefore      engine.Gap      // the same for the windows in which the same spec has counted more
 	windowsInConflict         engine.Gap      // the same for the windows whose records may be in other results
 	firstBadReason            string          // why the first bad record cannot be used
 

@@ -21,8 +21,8 @@ import (
 //     a group with fewer records, or no longer finds the group, the source has changed, and the run leaves the whole
 //     window alone.
 //   - A backfill with --overwrite may lower counts on purpose, for example with a new where. It keeps the existing
-//     result only in the first complete window of a truncated log, because only an estimate says that this window is
-//     complete.
+//     result in the first complete window of a truncated log, because only an estimate says that this window is
+//     complete. It also keeps it if a backfill or a revision run of the same spec has counted more records.
 //
 // For example, a log seems to be complete from 10:00. A backfill finds 45 records in the hour from 10:00, and 50 in the
 // hour from 11:00, while the sink has 60 for each. The first hour keeps its result, and the second is replaced.
@@ -38,7 +38,7 @@ func (c *Client) findHarmful(commit *engine.Commit) {
 	case Overwrite:
 		for i := range commit.Results {
 			r := &commit.Results[i]
-			c.wouldHarm[i] = c.job.isInFirstWindow(r) && c.hasFewerRecords(r)
+			c.wouldHarm[i] = c.sameSpecCountedMore(r) || c.job.isInFirstWindow(r) && c.hasFewerRecords(r)
 		}
 	case revising, OnlyMissing:
 		for first := 0; first < len(commit.Results); {
@@ -91,6 +91,14 @@ func (c *Client) lastCount(r *stream.Result) (count int64, found bool) {
 func (c *Client) hasFewerRecords(r *stream.Result) bool {
 	lastCount, found := c.lastCount(r)
 	return found && r.Count < lastCount
+}
+
+// sameSpecCountedMore reports whether a result would lower the count in the sink, although an earlier backfill or
+// revision shows that the spec is not the reason. Either topic may be the only one that has that version.
+func (c *Client) sameSpecCountedMore(r *stream.Result) bool {
+	isBetter := func(p provenance) bool { return p.count > r.Count && c.job.isCoveredBy(r, p) }
+	existing := c.inSink[c.job.idOf(stream.IDOf(r))]
+	return existing.count > r.Count && (isBetter(existing) || isBetter(c.versions.lastOf(r).provenance))
 }
 
 // hasLostRecords reports whether the source lacks records that it once had for a window. window has the newly computed
@@ -223,8 +231,13 @@ func (j *Job) anyFirstWindowTime(r *stream.Result, matches func(eventTime int64)
 	return false
 }
 
-// warnOfFewer warns of the windows in which a backfill has kept existing results, and says how to replace them anyway.
+// warnOfFewer warns of the windows in which a backfill has kept existing results, with one warning for each reason.
 func (c *Client) warnOfFewer() {
+	if kept := c.windowsCountedBefore; kept != (engine.Gap{}) {
+		c.job.Log.Warn("an earlier backfill or revision of the same spec has counted more records in some windows, "+
+			"so these results are kept; either the source has lost records since, or --max-lateness has left them out",
+			"from", cluster.Moment(kept.From), "to", cluster.Moment(kept.To))
+	}
 	kept := c.windowsWithTooFew // from the start of the first such window to the end of the last; zero if there is none
 	if kept == (engine.Gap{}) {
 		return

@@ -101,10 +101,16 @@ func (j *Job) findRecreated(
 		}
 	}
 	recreated, err := preflight.FindRecreated(ctx, j.Cluster, sizes, bounds, logs)
+	if err != nil {
+		return nil, err
+	}
+	if err := recreated.RequireShorter(j.Plan.Spec.Window.Size); err != nil {
+		return nil, err
+	}
 	if line, found := recreated.Doubt(); found {
 		j.Log.Warn(line.Message, line.Attrs...)
 	}
-	return recreated.BeginTimes, err
+	return recreated.BeginTimes, nil
 }
 
 // partitionsByShard groups the partitions in bounds by the name of their shard. If the job is limited to one shard,

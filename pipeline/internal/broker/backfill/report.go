@@ -47,6 +47,8 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm bool) {
 			c.windowsInConflict = c.windowsInConflict.With(engine.Gap{From: r.Start, To: r.End})
 			c.computedResults-- // Otherwise the report would take the result as present in the sink.
 		}
+	case wouldHarm && c.job.request.Mode == Overwrite && c.sameSpecCountedMore(r):
+		c.windowsCountedBefore = c.windowsCountedBefore.With(engine.Gap{From: r.Start, To: r.End})
 	case wouldHarm:
 		c.windowsWithTooFew = c.windowsWithTooFew.With(engine.Gap{From: r.Start, To: r.End})
 	case c.sinkNeeds(r, existing, isInSink) && c.job.withholds(r, isInSink):

@@ -166,11 +166,8 @@ func (c *Client) mayRevise(r *stream.Result) bool {
 	if c.job.request.Mode == OnlyMissing {
 		return c.writesToSink(r)
 	}
-	existing, isInSink := c.inSink[c.job.idOf(stream.IDOf(r))]
-	// The sink keeps a version with more records if a backfill of this spec has written it. If that version equalled the
-	// final one, the updates topic did not get it, so only the sink shows that the new result is worse.
-	sinkHasBetter := existing.count > r.Count && c.job.isCoveredBy(r, existing)
-	return !sinkHasBetter && !c.job.withholds(r, isInSink)
+	_, isInSink := c.inSink[c.job.idOf(stream.IDOf(r))]
+	return !c.job.withholds(r, isInSink)
 }
 
 // updatesTopicNeeds reports whether a result, whose values have the given digest, should replace its last version.

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/retry"
@@ -25,8 +26,26 @@ type Recreated struct {
 	// BeginTimes has the topics whose logs begin at offset 0, and yet later than the results in their sinks. The value
 	// is the event time at which the logs begin, in nanoseconds.
 	BeginTimes map[string]int64
-	// unread has the sinks that could not be read, with the reason. They do not hold up the other window sizes.
-	unread map[string]error
+	// unread has the sinks that could not be read, with the reason.
+	unread map[string]unreadSink
+}
+
+// unreadSink is a sink that the user may not describe or read.
+type unreadSink struct {
+	windowSize time.Duration
+	err        error
+}
+
+// RequireShorter returns an error if the sink of a window shorter than size could not be read. Only such a sink can
+// show that the source has lost the beginning of its first window of that size.
+func (r Recreated) RequireShorter(size time.Duration) error {
+	for _, sink := range slices.Sorted(maps.Keys(r.unread)) {
+		if unread := r.unread[sink]; unread.windowSize < size {
+			return stream.Stopf("aggrun cannot tell whether the source was recreated, because it cannot read the sink %s (%v). "+
+				"Allow Describe and Read on that topic", sink, unread.err)
+		}
+	}
+	return nil
 }
 
 // Doubt returns a warning if some sinks could not be read, so that BeginTimes may lack topics.
@@ -36,8 +55,9 @@ func (r Recreated) Doubt() (warning Line, found bool) {
 	}
 	sinks := slices.Sorted(maps.Keys(r.unread))
 	const message = "aggrun cannot tell whether the source was recreated, because it cannot read some sinks. " +
-		"If it was, the window in which its records begin is computed without the records of the old topic"
-	return Line{slog.LevelWarn, message, []any{"sinks", words.List(sinks, 3), "error", r.unread[sinks[0]].Error()}}, true
+		"If it was, the window in which its records begin is computed without the records of the old topic. " +
+		"Allow Describe and Read on these sinks"
+	return Line{slog.LevelWarn, message, []any{"sinks", words.List(sinks, 3), "error", r.unread[sinks[0]].err.Error()}}, true
 }
 
 // FindRecreated compares the first records of the source topics with the first results in their sinks. sizes has a plan
@@ -46,20 +66,23 @@ func (r Recreated) Doubt() (warning Line, found bool) {
 func FindRecreated(
 	ctx context.Context, c Cluster, sizes []*planner.Plan, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log,
 ) (Recreated, error) {
-	topics := topicsOfWholeSinks(sizes[0], bounds)
+	topics := topicsOfUntruncatedSinks(sizes[0], bounds)
 	firstResults := map[string]checkpoint.ResultWindow{}
-	unread := map[string]error{}
+	unread := map[string]unreadSink{}
 	for _, size := range sizes {
-		sinks, denied, err := existingSinks(ctx, c, size, topics)
-		if err != nil {
-			return Recreated{}, err
-		}
+		sinks, undescribed := existingSinks(ctx, c, size, topics)
 		firstEnds, failed, err := c.FirstWindows(ctx, size, sinks, showsWhereLogsBegan)
 		if err != nil {
 			return Recreated{}, err
 		}
-		maps.Copy(unread, denied)
-		maps.Copy(unread, failed)
+		for _, errs := range []map[string]error{undescribed, failed} {
+			for sink, err := range errs {
+				if !retry.Denied.Has(err) { // The brokers did not answer, so the caller tries again.
+					return Recreated{}, err
+				}
+				unread[sink] = unreadSink{size.Spec.Window.Size, err}
+			}
+		}
 		for _, topic := range topics {
 			if end, hasResults := firstEnds[size.Sink(topic)]; hasResults {
 				noteFirstResult(firstResults, topic, size, end)
@@ -70,9 +93,9 @@ func FindRecreated(
 	return Recreated{BeginTimes: beginTimes, unread: unread}, err
 }
 
-// topicsOfWholeSinks returns the source topics of those sinks whose logs all begin at offset 0. The other sinks need not
-// be read, because retention explains why their results are older than the records.
-func topicsOfWholeSinks(plan *planner.Plan, bounds map[stream.Partition]checkpoint.Bounds) []string {
+// topicsOfUntruncatedSinks returns the source topics of those sinks whose logs all begin at offset 0. The other sinks
+// need not be read, because retention explains why their results are older than the records.
+func topicsOfUntruncatedSinks(plan *planner.Plan, bounds map[stream.Partition]checkpoint.Bounds) []string {
 	hasTruncatedLog := map[string]bool{}
 	for id, b := range bounds {
 		if b.Start > 0 {
@@ -90,23 +113,16 @@ func showsWhereLogsBegan(r *kgo.Record) bool {
 }
 
 // existingSinks returns the sinks of some source topics in one window size, without those that are not created yet.
-// Those that the user may not describe are in denied instead.
-func existingSinks(
-	ctx context.Context, c Cluster, size *planner.Plan, topics []string,
-) (sinks []string, denied map[string]error, err error) {
+// Those that could not be described are in failed instead.
+func existingSinks(ctx context.Context, c Cluster, size *planner.Plan, topics []string) (sinks []string, failed map[string]error) {
 	for _, topic := range topics {
 		sinks = append(sinks, size.Sink(topic))
 	}
 	slices.Sort(sinks)
 	sinks = slices.Compact(sinks)
-	missing, denied := c.Missing(ctx, sinks)
-	for _, err := range denied {
-		if !retry.Denied.Has(err) { // The brokers did not answer, so the caller tries again.
-			return nil, nil, err
-		}
-	}
-	isUnavailable := func(sink string) bool { return missing[sink] != nil || denied[sink] != nil }
-	return slices.DeleteFunc(sinks, isUnavailable), denied, nil
+	missing, failed := c.Missing(ctx, sinks)
+	isUnavailable := func(sink string) bool { return missing[sink] != nil || failed[sink] != nil }
+	return slices.DeleteFunc(sinks, isUnavailable), failed
 }
 
 // noteFirstResult makes the window that ends at end the first result of a source topic, unless another window size has
@@ -132,5 +148,29 @@ func (c *check) noteRecreatedEarlier(ctx context.Context, usable Topics) error {
 	if line, found := recreated.Doubt(); found {
 		c.warn(finding.WindowsPartial, "rollups", line.Message, line.Attrs...)
 	}
+	return nil
+}
+
+// dropExplainedResults forgets the first result of a sink if any of its partitions can have produced that result. Under
+// shard: partition, Locate sees one partition at a time, and would take an empty or a new one for a recreated topic.
+func (c *check) dropExplainedResults(ctx context.Context, usable Topics) error {
+	o := &c.report.Origin
+	if len(o.FirstResults) == 0 {
+		return nil
+	}
+	logs := c.cluster.Logs(ctx, cluster.NewClock()).Decoding(c.schemas.Trial)
+	bounds, err := logs.Bounds(usable.partitions())
+	if err != nil {
+		return err
+	}
+	untruncated := topicsOfUntruncatedSinks(c.plan, bounds)
+	first := maps.Clone(o.FirstResults) // A membership may be reading the old map.
+	maps.DeleteFunc(first, func(topic string, _ checkpoint.ResultWindow) bool { return !slices.Contains(untruncated, topic) })
+	recreated, err := planner.Open(c.plan).FindRecreated(first, bounds, logs)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(first, func(topic string, _ checkpoint.ResultWindow) bool { return recreated[topic] == 0 })
+	o.FirstResults = first
 	return nil
 }
