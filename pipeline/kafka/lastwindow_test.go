@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -51,4 +52,49 @@ func TestLostOffsetsNameLatestWindow(t *testing.T) {
 	if _, err := w.runPlain(byPartition, true); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want ...%s", err, want)
 	}
+}
+
+const daysByPartition = `pipelines: {p: {source: {topics: %s, format: json}, window: 1d, operations: sum,
+  shard: partition, group_by: [$topic, $partition], sink: {topic: out, partitions: 1}}}`
+
+// The offsets of t2 expire while it is not in the spec. It returns together with t3, which is new.
+func TestReturningTopicWritesNoWindowTwice(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"t1": 1, "t2": 1, "t3": 1})
+		w.putEvery("t1", april, day, 5)
+		w.putEvery("t2", april, day, 2)
+		w.putEvery("t3", april, day, 4)
+		w.mustRun(fmt.Sprintf(daysByPartition, "[t1, t2]"))
+		w.mustRun(fmt.Sprintf(daysByPartition, "[t1]"))
+		if _, err := kadm.NewClient(w.client).DeleteOffsets(t.Context(), "g.p", kadm.TopicsSet{"t2": {0: {}}}); err != nil {
+			t.Fatal(err)
+		}
+		w.putOne("t2", april.Add(2*day))
+
+		w.mustRun(fmt.Sprintf(daysByPartition, "[t1, t2, t3]"))
+		const want = 5 + 3 + 4
+		if results, windows := len(w.inOrder("out")), len(w.table("out")); results != want || windows != want {
+			t.Errorf("the sink has %d results of %d windows, want %d", results, windows, want)
+		}
+	})
+}
+
+// Partition 1 begins later than the first result in the sink, which partition 0 has written.
+func TestMovedOffsetsSkipNothingOfAPartitionThatBeginsLater(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		text := fmt.Sprintf(daysByPartition, "t1")
+		w := newWorld(t, 1, map[string]int32{"t1": 2})
+		w.putEvery("t1", april, day, 3)
+		w.mustRun(text)
+		w.putTexts("t1", 1, april.Add(5*day), `{"x":1}`, `{"x":1}`)
+		var earliest kadm.Offsets
+		earliest.AddOffset("t1", 0, 0, -1)
+		earliest.AddOffset("t1", 1, 0, -1)
+		if err := kadm.NewClient(w.client).CommitAllOffsets(t.Context(), "g.p", earliest); err != nil {
+			t.Fatal(err)
+		}
+
+		w.mustRun(text, func(c *Config) { c.Accept = true })
+		w.wantCounts("out", 1, 1, 1, 2)
+	})
 }
