@@ -227,9 +227,8 @@ var ofCode = []check{
 		onlyFull: "it compiles all dependencies twice more",
 	},
 	{
-		name: "vulncheck", doc: "known vulnerabilities that the code reaches", pace: computing,
-		full: `curl -fsS --max-time 20 -o /dev/null https://vuln.go.dev/index/db.json || { echo "the database of vulnerabilities cannot be reached"; exit 77; }
-			$GOVULNCHECK ./...`,
+		name: "vulncheck", doc: "known vulnerabilities that the code reaches; VULNDB=file:///DIR uses a copy of the database", pace: computing,
+		full:     `.ci/vulncheck $GOVULNCHECK`,
 		onlyFull: "its verdict depends on the day, and not only on the commit",
 	},
 	{
