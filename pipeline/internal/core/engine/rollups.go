@@ -27,7 +27,7 @@ import (
 // eventForSize returns an event as the size with an index in Worker.sizes sees it. Only Assigned differs, because a
 // rollup gets its own positions. A position without Rollups is that of all sizes: a client that has no commits gives no
 // others.
-func eventForSize(e Event, sizeIndex int) Event {
+func (w *Worker) eventForSize(e Event, sizeIndex int) Event {
 	assigned, ok := e.(Assigned)
 	if !ok {
 		return e
@@ -36,13 +36,29 @@ func eventForSize(e Event, sizeIndex int) Event {
 	for i, pos := range assigned.Positions {
 		if len(pos.Rollups) > 0 {
 			own := *pos.Sizes()[sizeIndex]
-			if own.Takeover != nil || own.Added {
+			switch {
+			case own.Added:
 				own.Checkpoint.Ticks = strictestTicks(pos.Sizes())
+			case own.Takeover != nil:
+				// The shorter sizes remember nothing further back. A month would keep their many ticks until it ends,
+				// and round the clock more coarsely after each change of the spec.
+				own.Checkpoint.Ticks = strictestTicks(w.withoutShorter(pos.Sizes(), sizeIndex))
 			}
 			assigned.Positions[i] = own
 		}
 	}
 	return assigned
+}
+
+// withoutShorter takes a partition's positions in all sizes, and leaves out the sizes that are shorter than one of them.
+func (w *Worker) withoutShorter(positions []*checkpoint.Position, sizeIndex int) []*checkpoint.Position {
+	var kept []*checkpoint.Position
+	for i, pos := range positions {
+		if w.sizes[i].plan.Spec.Window.Size >= w.sizes[sizeIndex].plan.Spec.Window.Size {
+			kept = append(kept, pos)
+		}
+	}
+	return kept
 }
 
 // linkShards sets the otherSizes of every shard to its copies in the other sizes. All sizes must have applied the same

@@ -102,7 +102,7 @@ func (p *partition) timeLimit(offset, maxFuture int64) (limit, untilOffset int64
 	return math.MaxInt64, untilOffset
 }
 
-// strictestTicks returns ticks that have, for each offset, the earliest minute that any window size has stored for it.
+// strictestTicks returns ticks that have, for each offset, the earliest minute that any of some sizes has stored for it.
 // No such minute is before the first reading of the record, so the result accepts all that this reading has accepted.
 //
 // A size that is taken over or added needs them, because it may read further back than its own checkpoint remembers. Its

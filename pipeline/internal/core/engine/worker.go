@@ -111,7 +111,7 @@ func (w *Worker) applyEvents(fetch *Fetch) {
 	for i, size := range w.sizes {
 		size.cadence.startInterval(w.now) // If the last step has committed, the wait for the next commit begins now.
 		for _, event := range fetch.Events {
-			eventForSize(event, i).apply(size) // Each size resumes from its own checkpoints.
+			w.eventForSize(event, i).apply(size) // Each size resumes from its own checkpoints.
 		}
 		if assignmentChanged {
 			size.updateShardCounts()

@@ -1,0 +1,36 @@
+package kafka
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// The more ticks a checkpoint has, the more coarsely it rounds the clock for max_future. So a month must not collect the
+// ticks of its minutes at each change of the spec, or it would accept records that they refuse.
+func TestMonthRefusesFutureRecordsAfterManyChanges(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const minutesAndMonths = `pipelines: {p: {source: {topics: t1, format: json}, window: {size: 1m, grace: 12m},
+  rollups: 1mo, operations: %s, sink: "out-{size}"}}`
+		const deploys, recordsEach = 9, 13
+		keepOpen := func(c *Config) { c.CloseOpen = false }
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		var text string
+		for deploy := range deploys {
+			text = fmt.Sprintf(minutesAndMonths, []string{"sum", "[sum, max]"}[deploy%2])
+			for range recordsEach {
+				w.putOne("t1", time.Now())
+				w.mustRun(text, keepOpen)
+				time.Sleep(time.Minute)
+			}
+		}
+		for range 4 {
+			time.Sleep(15 * time.Minute)
+			w.putOne("t1", time.Now().Add(15*time.Minute))
+			w.mustRun(text, keepOpen)
+		}
+		time.Sleep(time.Hour)
+		w.mustRun(text)
+		w.wantCounts("out-1mo", deploys*recordsEach)
+	})
+}
