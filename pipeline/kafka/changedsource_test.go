@@ -96,6 +96,22 @@ func TestNewRollupSkipsTheMonthOfARecreatedTopic(t *testing.T) {
 	})
 }
 
+// Every third record of the new topic is dated 1970, which must not pass for the beginning of the old one.
+func TestUnsetClocksDoNotHideARecreatedTopic(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		w.putEvery("t1", april, day, 30+31)
+		w.mustRun(daysAndMonths)
+		w.makeAnew("t1")
+		for days := 15; days < 30+31; days += 2 {
+			w.putEvery("t1", april.AddDate(0, 0, days), day, 2)
+			w.putOne("t1", time.Unix(int64(days), 0))
+		}
+		w.mustBackfill(daysAndMonths, BackfillRequest{Mode: BackfillOverwrite, From: april.Truncate(day)})
+		w.wantCounts("out-1mo", 30, 31)
+	})
+}
+
 const mayBeRecreated = "cannot tell whether the source was recreated"
 
 func asWorker(c *Config) { c.Options = append(c.Options, asUser("worker")) }
@@ -134,15 +150,16 @@ func TestBackfillNeedsTheSinksOfShorterWindows(t *testing.T) {
 		w.makeAnew("t1")
 		w.putEvery("t1", april.Add(15*day), day, 15+31)
 		w.putOne("t1", april.Add(60*day))
-		allow := w.deny("out-1d", kadm.OpAll)
+		w.deny("out-1d", kadm.OpAll)
 
 		_, _, err := w.backfill(daysAndMonths, BackfillRequest{Mode: BackfillOverwrite}, asWorker)
 		w.wantLog(fmt.Sprint(err), mayBeRecreated, "out-1d", "Describe and Read")
 		w.wantCounts("out-1mo", 30, 31)
 
-		allow()
-		w.mustBackfill(daysAndMonths, BackfillRequest{Mode: BackfillOverwrite}, asWorker)
-		w.wantCounts("out-1mo", 30, 32)
+		// aggrun believes the user, so now only the backfill of the days fails.
+		_, _, err = w.backfill(daysAndMonths, BackfillRequest{Mode: BackfillOverwrite}, asWorker, completeFrom(time.Time{}))
+		w.wantNoLog(fmt.Sprint(err), mayBeRecreated)
+		w.wantCounts("out-1mo", 15, 32)
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // Under shard: partition, the last result in a sink need not be the latest.
@@ -87,14 +88,77 @@ func TestMovedOffsetsSkipNothingOfAPartitionThatBeginsLater(t *testing.T) {
 		w.putEvery("t1", april, day, 3)
 		w.mustRun(text)
 		w.putTexts("t1", 1, april.Add(5*day), `{"x":1}`, `{"x":1}`)
-		var earliest kadm.Offsets
-		earliest.AddOffset("t1", 0, 0, -1)
-		earliest.AddOffset("t1", 1, 0, -1)
-		if err := kadm.NewClient(w.client).CommitAllOffsets(t.Context(), "g.p", earliest); err != nil {
-			t.Fatal(err)
-		}
+		w.rewindOffsets("t1")
 
-		w.mustRun(text, func(c *Config) { c.Accept = true })
+		w.mustRun(text, acceptOffsets)
 		w.wantCounts("out", 1, 1, 1, 2)
 	})
+}
+
+// The intact topic explains the first result, so the other one looks like a topic that has joined later.
+func TestMovedOffsetsWarnOfATopicThatMayBeRecreated(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		text := fmt.Sprintf(daysByPartition, "[t1, t2]")
+		w := newWorld(t, 1, map[string]int32{"t1": 1, "t2": 1})
+		w.putEvery("t1", april, day, 3)
+		w.putEvery("t2", april, day, 3)
+		w.mustRun(text)
+		w.makeAnew("t2")
+		w.putOne("t2", april.Add(3*day))
+		w.rewindOffsets("t1", "t2")
+		w.wantLog(w.mustRun(text, acceptOffsets), "If it was deleted and created again", "topics=t2")
+	})
+}
+
+func TestNewTopicKeepsItsHistoryBesideUntracedResults(t *testing.T) {
+	for name, c := range map[string]struct {
+		topics string
+		change func(*world)
+	}{
+		"results of an earlier release": {"[t1, t2, t3]", (*world).removeShardHeaders},
+		"another topic has left":        {"[t1, t3]", func(*world) {}},
+		"the sink may not be read":      {"[t1, t2, t3]", func(w *world) { w.deny("out", kadm.OpRead) }},
+	} {
+		t.Run(name, virtually(func(t *testing.T) {
+			w := newACLWorld(t, 1, map[string]int32{"t1": 1, "t2": 1, "t3": 1})
+			for _, topic := range []string{"t1", "t2", "t3"} {
+				w.putEvery(topic, april, day, 4)
+			}
+			w.mustRun(fmt.Sprintf(daysByPartition, "[t1, t2]"), asWorker)
+			c.change(w)
+			w.wantLog(w.mustRun(fmt.Sprintf(daysByPartition, c.topics), asWorker), "read as new topics", "topics=t3")
+			if results := len(w.inOrder("out")); results != 3*4 {
+				t.Errorf("the sink has %d results, want 12", results)
+			}
+		}))
+	}
+}
+
+func acceptOffsets(c *Config) { c.Accept = true }
+
+// rewindOffsets sets the offsets of some topics to their beginning, as kafka-consumer-groups --to-earliest does.
+func (w *world) rewindOffsets(topics ...string) {
+	w.t.Helper()
+	admin := kadm.NewClient(w.client)
+	earliest, err := admin.ListStartOffsets(w.t.Context(), topics...)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	if err := admin.CommitAllOffsets(w.t.Context(), "g.p", earliest.Offsets()); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// removeShardHeaders writes the results in the topic out again, without the header that earlier releases lack.
+func (w *world) removeShardHeaders() {
+	w.t.Helper()
+	results := w.inOrder("out")
+	w.makeAnew("out")
+	for _, r := range results {
+		headers := slices.DeleteFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == "aggrun-shard" })
+		old := &kgo.Record{Topic: "out", Key: r.Key, Value: r.Value, Timestamp: r.Timestamp, Headers: headers}
+		if err := w.client.ProduceSync(w.t.Context(), old).FirstErr(); err != nil {
+			w.t.Fatal(err)
+		}
+	}
 }

@@ -235,7 +235,8 @@ func (j *Job) anyFirstWindowTime(r *stream.Result, matches func(eventTime int64)
 func (c *Client) warnOfFewer() {
 	if kept := c.windowsCountedBefore; kept != (engine.Gap{}) {
 		c.job.Log.Warn("an earlier backfill or revision of the same spec has counted more records in some windows, "+
-			"so these results are kept; either the source has lost records since, or --max-lateness has left them out",
+			"so these results are kept; the source has lost records or topics since, or --max-lateness has left some out; "+
+			"to get the lower counts anyway, write them to another topic with --sink",
 			"from", cluster.Moment(kept.From), "to", cluster.Moment(kept.To))
 	}
 	kept := c.windowsWithTooFew // from the start of the first such window to the end of the last; zero if there is none

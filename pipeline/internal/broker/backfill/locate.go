@@ -104,6 +104,9 @@ func (j *Job) findRecreated(
 	if err != nil {
 		return nil, err
 	}
+	if from := j.Known.CompleteFrom; from != nil && *from == stream.None {
+		return recreated.BeginTimes, nil // --complete-from earliest overrules whatever an unread sink could show.
+	}
 	if err := recreated.RequireShorter(j.Plan.Spec.Window.Size); err != nil {
 		return nil, err
 	}

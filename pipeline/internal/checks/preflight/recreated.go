@@ -42,7 +42,8 @@ func (r Recreated) RequireShorter(size time.Duration) error {
 	for _, sink := range slices.Sorted(maps.Keys(r.unread)) {
 		if unread := r.unread[sink]; unread.windowSize < size {
 			return stream.Stopf("aggrun cannot tell whether the source was recreated, because it cannot read the sink %s (%v). "+
-				"Allow Describe and Read on that topic", sink, unread.err)
+				"Allow Describe and Read on that topic, or use --complete-from earliest if the source has all its records",
+				sink, unread.err)
 		}
 	}
 	return nil
@@ -148,29 +149,5 @@ func (c *check) noteRecreatedEarlier(ctx context.Context, usable Topics) error {
 	if line, found := recreated.Doubt(); found {
 		c.warn(finding.WindowsPartial, "rollups", line.Message, line.Attrs...)
 	}
-	return nil
-}
-
-// dropExplainedResults forgets the first result of a sink if any of its partitions can have produced that result. Under
-// shard: partition, Locate sees one partition at a time, and would take an empty or a new one for a recreated topic.
-func (c *check) dropExplainedResults(ctx context.Context, usable Topics) error {
-	o := &c.report.Origin
-	if len(o.FirstResults) == 0 {
-		return nil
-	}
-	logs := c.cluster.Logs(ctx, cluster.NewClock()).Decoding(c.schemas.Trial)
-	bounds, err := logs.Bounds(usable.partitions())
-	if err != nil {
-		return err
-	}
-	untruncated := topicsOfUntruncatedSinks(c.plan, bounds)
-	first := maps.Clone(o.FirstResults) // A membership may be reading the old map.
-	maps.DeleteFunc(first, func(topic string, _ checkpoint.ResultWindow) bool { return !slices.Contains(untruncated, topic) })
-	recreated, err := planner.Open(c.plan).FindRecreated(first, bounds, logs)
-	if err != nil {
-		return err
-	}
-	maps.DeleteFunc(first, func(topic string, _ checkpoint.ResultWindow) bool { return recreated[topic] == 0 })
-	o.FirstResults = first
 	return nil
 }

@@ -66,10 +66,7 @@ func (c *check) findOrigin(ctx context.Context, usable Topics) error {
 		return c.refuse(finding.WindowsWrittenTwice, "sink.topic", err)
 	}
 	if c.plan.Spec.Shard == spec.ShardPartition && known {
-		if err := c.eachSize(usable, func(usable Topics) error { return c.checkReturned(ctx, usable) }); err != nil {
-			return c.refuse(finding.WindowsWrittenTwice, "sink.topic", err)
-		}
-		if err := c.dropExplainedResults(ctx, usable); err != nil {
+		if err := c.checkPartitionShards(ctx, usable); err != nil {
 			return err
 		}
 	}
@@ -107,29 +104,6 @@ func (c *check) checkMoved(ctx context.Context, usable Topics) error {
 		return err
 	}
 	return c.noteFirstResults(ctx, found, last)
-}
-
-// checkReturned finds how far each shard has written in the sinks that a topic without commits shares with topics that
-// have some. That topic may have been in the spec before, and under shard: partition no other commit speaks for it.
-func (c *check) checkReturned(ctx context.Context, usable Topics) error {
-	withoutCommits := c.uncommitted(usable.partitions(), c.report.Commits) // checkWritten has dealt with these sinks.
-	var sinks []string
-	for _, topic := range usable {
-		sink := c.plan.Sink(topic.Name)
-		if !slices.ContainsFunc(topic.Partitions, c.report.Commits.Has) && !slices.Contains(withoutCommits, sink) {
-			sinks = append(sinks, sink)
-		}
-	}
-	slices.Sort(sinks)
-	sinks = c.existing(slices.Compact(sinks))
-	if len(sinks) == 0 {
-		return nil
-	}
-	found, _, err := findWritten(ctx, c, usable, sinks)
-	if err != nil {
-		return err
-	}
-	return c.notesShards(ctx, found)
 }
 
 // findStops finds where a run under --until-end ends.

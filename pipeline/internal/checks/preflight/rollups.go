@@ -100,15 +100,20 @@ func (c *check) checkAdded(ctx context.Context, all Topics) error {
 
 // notesShards adds to the origin how far each shard has written in the sinks in which results were found.
 func (c *check) notesShards(ctx context.Context, found map[string]*written) error {
+	ends, err := c.cluster.ByShard(ctx, c.plan, latestWindows(found), c.Log)
+	c.notesWritten(ends)
+	return err
+}
+
+// latestWindows returns the end of the latest window of each sink in which results were found.
+func latestWindows(found map[string]*written) map[string]int64 {
 	latest := map[string]int64{}
 	for sink, w := range found {
 		if w.end != stream.None {
 			latest[sink] = w.end
 		}
 	}
-	ends, err := c.cluster.ByShard(ctx, c.plan, latest, c.Log)
-	c.notesWritten(ends)
-	return err
+	return latest
 }
 
 // notesWritten adds the last windows of some sinks to the origin.

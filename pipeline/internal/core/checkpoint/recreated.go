@@ -141,10 +141,11 @@ func (r Rules) logsBeginAfter(
 		if slices.ContainsFunc(r.sampled.heads[p].Timestamps, result.holds) {
 			return stream.None, false
 		}
-		// So many older records are no stragglers. The log begins before the result, even if its first record is from a
-		// clock that was ahead.
+		// If all but a few records are older, the log begins before the result, even if its first record is from a clock
+		// that was ahead. A smaller share proves nothing, since it may be from devices whose clocks were never set.
 		older := slices.DeleteFunc(slices.Clone(headTimes), func(t int64) bool { return t >= result.End })
-		if len(older) > mostStragglers {
+		newer := len(headTimes) - len(older)
+		if len(older) > mostStragglers && newer <= mostStragglers {
 			return stream.None, false
 		}
 		// latestRemoved returns the time of the first record that is no outlier. Without a grace period, it adds

@@ -97,3 +97,12 @@ func (p Opened) History(ids []stream.Partition, from int64, completeFrom *int64,
 func (p Opened) FindRecreated(firstResults map[string]checkpoint.ResultWindow, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (map[string]int64, error) {
 	return p.rules().FindRecreated(firstResults, bounds, log)
 }
+
+// FindYoungTopics is like FindRecreated, but judges each topic as if no other one shared its sink.
+func (p Opened) FindYoungTopics(
+	firstResults map[string]checkpoint.ResultWindow, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log,
+) (map[string]int64, error) {
+	rules := p.rules()
+	rules.Sink = func(topic string) string { return topic }
+	return rules.FindRecreated(firstResults, bounds, log)
+}

@@ -1,0 +1,129 @@
+package preflight
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file completes the origin of a pipeline with shard: partition whose group has offsets. Its partitions share a
+// sink but not their progress, so neither the commits nor the results of one partition speak for another.
+
+func (c *check) checkPartitionShards(ctx context.Context, usable Topics) error {
+	if c.Start == nil || c.Committed { // Otherwise --start says where the topics without offsets begin.
+		err := c.eachSize(usable, func(usable Topics) error { return c.checkJoiningTopics(ctx, usable) })
+		if err != nil {
+			return err
+		}
+	}
+	return c.dropExplainedResults(ctx, usable)
+}
+
+// checkJoiningTopics deals with the topics that have no offsets, and share a sink with topics that have some. Such a
+// topic is usually new, but it may have been in the spec before its offsets expired. Its partitions then continue after
+// the results that name them. Other results do not count, because they would cost a new topic its history.
+func (c *check) checkJoiningTopics(ctx context.Context, usable Topics) error {
+	sinksWithoutOffsets := c.uncommitted(usable.partitions(), c.report.Commits) // checkWritten has dealt with these.
+	var joining Topics
+	var sinks []string
+	for _, topic := range usable {
+		hasOffsets := slices.ContainsFunc(topic.Partitions, c.report.Commits.Has)
+		if !hasOffsets && !slices.Contains(sinksWithoutOffsets, topic.Sink) {
+			joining = append(joining, topic)
+			sinks = append(sinks, topic.Sink)
+		}
+	}
+	slices.Sort(sinks)
+	sinks = c.existing(slices.Compact(sinks))
+	if len(sinks) == 0 {
+		return nil
+	}
+
+	ends, err := c.lastWindowsByShard(ctx, usable, sinks)
+	isUnreadable := cluster.IsStop(err) || retry.Denied.Has(err) // A new topic must not keep the others from starting.
+	if err != nil && !isUnreadable {
+		return err
+	}
+	var uncertain []stream.Partition
+	for _, id := range joining.partitions() {
+		sink := c.plan.Sink(id.Topic)
+		key := checkpoint.ShardInSink(sink, stream.ShardName(id))
+		_, hasUntracedResults := ends[sink]
+		if end, hasOwnResults := ends[key]; hasOwnResults {
+			c.notesWritten(map[string]int64{key: end})
+		} else if hasUntracedResults || isUnreadable {
+			uncertain = append(uncertain, id)
+		}
+	}
+	if len(uncertain) > 0 {
+		c.Log.Warn("some topics have no offsets, and their sinks could not show whether they have results already, "+
+			"so they are read as new topics; if this pipeline has read them before, their windows are written again",
+			"topics", words.List(cluster.TopicsOf(uncertain), 3))
+	}
+	return nil
+}
+
+// lastWindowsByShard returns how far each shard has written in some sinks, in the form of checkpoint.Origin.Written.
+func (c *check) lastWindowsByShard(ctx context.Context, usable Topics, sinks []string) (map[string]int64, error) {
+	found, _, err := findWritten(ctx, c, usable, sinks)
+	if err != nil {
+		return nil, err
+	}
+	// ByShard would warn that partitions skip windows for the results that it cannot trace, but here they do not.
+	return c.cluster.ByShard(ctx, c.plan, latestWindows(found), slog.New(slog.DiscardHandler))
+}
+
+// dropExplainedResults forgets the first result of a sink if any of its partitions can have produced that result. Locate
+// sees one shard at a time, and would take an empty or a new partition for a recreated topic. If only some topics of a
+// sink begin later than the result, nothing tells them from new or quiet ones, so a warning names them.
+func (c *check) dropExplainedResults(ctx context.Context, usable Topics) error {
+	o := &c.report.Origin
+	if len(o.FirstResults) == 0 {
+		return nil
+	}
+	logs := c.cluster.Logs(ctx, cluster.NewClock()).Decoding(c.schemas.Trial)
+	bounds, err := logs.Bounds(usable.partitions())
+	if err != nil {
+		return err
+	}
+	first := maps.Clone(o.FirstResults) // A membership may be reading the old map.
+	for id, b := range bounds {
+		if b.Start > 0 { // Retention explains why the results are older than the records.
+			delete(first, id.Topic)
+		}
+	}
+	beginTimes, err := planner.Open(c.plan).FindYoungTopics(first, bounds, logs)
+	if err != nil {
+		return err
+	}
+
+	explainsResult := func(topic *Topic) bool { return beginTimes[topic.Name] == 0 }
+	var young []string
+	for _, topics := range usable.BySink() {
+		if !slices.ContainsFunc(topics, explainsResult) {
+			continue
+		}
+		for _, topic := range topics {
+			delete(first, topic.Name)
+			if !explainsResult(topic) {
+				young = append(young, topic.Name)
+			}
+		}
+	}
+	o.FirstResults = first
+	if len(young) > 0 {
+		c.warn(finding.WindowsPartial, "", "some topics have no records from the time of the first results in their sink. "+
+			"Nothing is missing if a topic is new or was quiet. If it was deleted and created again, "+
+			"the window in which its records begin lacks those of the old topic", "topics", words.List(young, 3))
+	}
+	return nil
+}
