@@ -148,7 +148,8 @@ func (k sessionKind) catchUp(positions []Position, committedThrough int64) {
 
 // lookBack prepares a checkpoint for a replay that another version of the spec begins at another offset. The stored
 // horizon and bar belong to the old offset, so they are reset. The changes stay, so that the records which were late
-// are late again, unless otherTimes says that the records have other event times now.
+// are late again. If otherTimes says that the records have other event times now, the floors no longer hold. The leeways
+// stay even then, because a fast clock usually shows in both times, and would make the other producers' records late.
 func (k sessionKind) lookBack(c *Checkpoint, committedThrough int64, otherTimes bool) {
 	s := SessionsOf(c)
 	s.Bar = stream.None
@@ -157,7 +158,9 @@ func (k sessionKind) lookBack(c *Checkpoint, committedThrough int64, otherTimes 
 		s.Horizon = k.EarliestOpenStart(committedThrough)
 	}
 	if otherTimes {
-		s.Changes = nil
+		for i := range s.Changes {
+			s.Changes[i].Floor = stream.None
+		}
 	}
 	c.Sections[SectionSessions] = s.Encode()
 }
