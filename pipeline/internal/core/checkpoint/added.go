@@ -18,7 +18,8 @@ import (
 //  1. After the last result that its shard has in the sink, if that is only a few windows ago. The rollup was then
 //     removed for a while, or was a pipeline of its own.
 //  2. With the window that is open in the first size.
-//  3. With the next window that has no records yet, which needs no replay.
+//  3. With the next window that has no records yet, which needs no replay. If the spec changes in other ways too,
+//     records that are ahead of the clock may count only now, and these are read again.
 //
 // For example, a rollup of hours is added to a pipeline of minutes that has written its windows up to 14:20 and has
 // read records up to 14:21. The rollup's sink ends at 11:00. So it continues from 11:00 if it can, else from 14:00, and
@@ -133,28 +134,30 @@ func (a addition) lastWritten(o Origin) int64 {
 }
 
 // begin adds the rollup's commits to into. Their committed-through time is the first of the candidates whose records
-// can be replayed. If there is none, the rollup replays nothing, and skips all windows that may have records already.
+// can be replayed. If there is none, the rollup skips all windows that may have records already.
 func (a addition) begin(candidates []int64, o Origin, log Log, into map[stream.Partition]Committed) error {
 	for _, committedThrough := range candidates {
-		firstOffsets, possible, err := a.replayAfter(committedThrough, log)
+		firstOffsets, complete, err := a.replayAfter(committedThrough, log)
 		if err != nil {
 			return err
 		}
-		if possible {
+		if complete && a.withinMaxReplay(firstOffsets) {
 			a.addCommits(committedThrough, firstOffsets, into)
 			return nil
 		}
 	}
 
 	skippedThrough := candidates[len(candidates)-1]
+	mayHaveLaterRecords := false
 	window := aspectOf(specfields.HashWindow)
 	for p, k := range a.firstSize {
 		// The windows of two sizes always differ, which is no change of the spec. k is a copy.
 		k.Fingerprint[window] = a.Fingerprint[window]
-		// After a change of the spec, records may count that the commit has left out of its largest event time. Only
-		// the clock bounds these.
+		// After a change of the spec, records may count that the commit has left out of its largest event time. Most
+		// of these are before the time on the clock.
 		otherRecordsCount := a.Fingerprint.effect(k.Fingerprint) >= specfields.Records && !a.sameRows[p]
 		if otherRecordsCount {
+			mayHaveLaterRecords = true
 			k.Largest = max(k.Largest, o.latestClock(a.bounds[p]))
 		}
 		// Skip through the last window that holds the largest event time that the first size has read.
@@ -165,16 +168,28 @@ func (a addition) begin(candidates []int64, o Origin, log Log, into map[stream.P
 			skippedThrough = max(skippedThrough, a.EndOfLastStartedBefore(k.Closed))
 		}
 	}
-	a.addCommits(skippedThrough, nil, into)
+
+	// A record that is ahead of the clock can be in a window that is not skipped, so the log is searched for it.
+	var firstOffsets map[stream.Partition]int64
+	if mayHaveLaterRecords {
+		found, _, err := a.replayAfter(skippedThrough, log)
+		if err != nil {
+			return err
+		}
+		if a.withinMaxReplay(found) {
+			firstOffsets = found
+		}
+	}
+	a.addCommits(skippedThrough, firstOffsets, into)
 	return nil
 }
 
-// replayAfter returns the first offsets that the rollup needs for the windows that end after committedThrough. possible
-// says that none of their records is gone, and that at most max_replay records have to be read again. It looks only at
-// the partitions that are asked for, and whose commits are for the present topic.
+// replayAfter returns the first offsets that the rollup needs for the windows that end after committedThrough. complete
+// says that none of their records is gone. It looks only at the partitions that are asked for, and whose commits are
+// for the present topic.
 func (a addition) replayAfter(
 	committedThrough int64, log Log,
-) (firstOffsets map[stream.Partition]int64, possible bool, err error) {
+) (firstOffsets map[stream.Partition]int64, complete bool, err error) {
 	partitions := slices.SortedFunc(maps.Keys(a.firstSize), stream.Partition.Compare)
 	partitions = slices.DeleteFunc(partitions, func(p stream.Partition) bool {
 		_, asked := a.bounds[p]
@@ -186,13 +201,16 @@ func (a addition) replayAfter(
 	}
 	// history.First can be after the committed offset, and then the partition replays nothing.
 	history, err := a.History(partitions, firstOpenTime, nil, a.firstSize, a.bounds, log)
+	return history.First, history.IncompleteThrough <= committedThrough, err
+}
 
+// withinMaxReplay reports whether a replay from firstOffsets on reads at most max_replay records again.
+func (a addition) withinMaxReplay(firstOffsets map[stream.Partition]int64) bool {
 	replayed := int64(0)
-	for _, p := range partitions {
-		replayed += max(0, a.commits[p].Offset-history.First[p])
+	for p, first := range firstOffsets {
+		replayed += max(0, a.commits[p].Offset-first)
 	}
-	openWindowsComplete := history.IncompleteThrough <= committedThrough
-	return history.First, openWindowsComplete && replayed <= a.MaxReplay, err
+	return replayed <= a.MaxReplay
 }
 
 // addCommits adds to into the commits of a rollup that has skipped the windows up to skippedThrough, and that needs the

@@ -56,3 +56,27 @@ func TestRollupIsAddedBeforeAnyRecordIsRead(t *testing.T) {
 		t.Errorf("the rollup begins at %d s, want 60 s", closed/1e9)
 	}
 }
+
+// The new spec adds a rollup and raises max_future, so the record of 130 s counts now. Retention has removed a part of the
+// rollup's open window. The rollup skips that window, and still has to read the record for a later one.
+func TestAddedRollupReadsARecordAheadOfTheClock(t *testing.T) {
+	old := testkit.Compiled(t, func(p *spec.Pipeline) {
+		p.Window.Size = 10 * time.Second
+		p.MaxFuture = time.Second
+	})
+	plan := testkit.Compiled(t, func(p *spec.Pipeline) {
+		p.Window.Size = 10 * time.Second
+		p.MaxFuture = time.Hour
+		p.Rollups = []spec.Rollup{{Name: "1m", Size: time.Minute, Sink: "{topic}-1m"}}
+	})
+	k := checkpoint.Checkpoint{Fingerprint: old.Fingerprint, Replay: 6, Largest: 45e9, Closed: 40e9, Skipped: stream.None, Forgotten: stream.None}
+	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 7, Metadata: k.Encode(7)}}
+	log := FakeLog{Start: map[stream.Partition]int64{testkit.P0: 3}, Times: map[stream.Partition][]int64{testkit.P0: {15, 25, 130, 45}}}
+	positions, err := plan.Locate([]stream.Partition{testkit.P0}, committed, checkpoint.Origin{Now: 46e9}, log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := positions[0].Rollups[0].Checkpoint; got.Closed != 60e9 || got.Replay != 5 {
+		t.Errorf("the rollup begins at %d s and offset %d, want 60 s and offset 5", got.Closed/1e9, got.Replay)
+	}
+}
