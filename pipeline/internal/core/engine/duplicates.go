@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"math"
 	"slices"
 
@@ -159,18 +160,36 @@ func (w *Worker) checkBatch(p *partition, b *stream.Batch) {
 //
 // Unlike replayBad, it does not stop for an id that the checkpoint lacks, although the registry may have lost it. No
 // checkpoint says whether such records were read before, and those of earlier releases do not list their ids at all.
+// The user is warned instead.
 func (d *dedupWork) noteUnknownSchemas(b *stream.Batch, fromOffset int64) {
 	for i := range b.Bad {
 		bad := &b.Bad[i]
 		if !bad.Unknown || bad.Offset < fromOffset {
 			continue
 		}
+		d.warnOfLostSchema(bad)
 		for _, p := range d.inSizes {
 			if bad.Offset < p.offsets.applied { // A size lists the later records itself, when it applies them.
 				p.replay.unknownSchemas.Again(bad.Schema, bad.Offset)
 			}
 		}
 	}
+}
+
+// warnOfLostSchema reports a record with an unknown schema id as unreadable, if it may have counted before and only the
+// deduplicator needs it. The record keeps the outcome of its first reading, so on_error does not apply.
+func (d *dedupWork) warnOfLostSchema(bad *stream.BadRecord) {
+	for _, p := range d.inSizes {
+		nothingHasCounted := p.lastCommit.offset == stream.None
+		sizeAppliesIt := bad.Offset >= p.offsets.applied
+		if nothingHasCounted || sizeAppliesIt || p.replay.unknownSchemas.Explains(bad.Schema, bad.Offset) {
+			return
+		}
+	}
+	p := d.inSizes[0] // Only the first size reports unreadable records.
+	reason := fmt.Sprintf("the registry does not know schema id %d, so unique cannot remember this earlier record: "+
+		"if it has counted and was sent again, it counts again", bad.Schema)
+	p.recordLoss(Unusable, 1, int64(bad.Rows()), stream.DeadLetter{Partition: p.ID, Offset: bad.Offset, Reason: reason})
 }
 
 // beginBatch makes b the batch that is being checked, and evaluates its derived fields and its filter.

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -33,12 +34,35 @@ func TestUnlistedSchemaBeforeTheReplay(t *testing.T) {
 	}
 }
 
+// The registry may have lost the schema of a record that has counted. Its repeats then count too, so the user is warned,
+// unless the checkpoint says that the record was refused before.
+func TestWarningForASchemaThatUniqueLacks(t *testing.T) {
+	bad := []stream.BadRecord{{Offset: 0, Unknown: true, Schema: 7}, {Offset: 1, Unknown: true, Schema: 8}, {Offset: 2}}
+	worker := dedupWorker(t, bad, checkpoint.Unknown{Schema: 7, Last: 0})
+	losses := *worker.Losses()
+	if _, p := worker.firstSize().find(testkit.P0); p.uncommitted.losses != nil {
+		losses.Add(p.uncommitted.losses)
+	}
+	got := losses[Unusable]
+	if got.Records != 1 || got.Example.Offset != 1 || !strings.Contains(got.Example.Reason, "schema id 8") {
+		t.Errorf("%d records are reported, such as %+v; want only offset 1", got.Records, got.Example)
+	}
+}
+
 // readForDedup starts a worker from a commit that lists no schema id, and gives it records that only deduplication needs.
 func readForDedup(t *testing.T, bad []stream.BadRecord) *partition {
+	t.Helper()
+	_, p := dedupWorker(t, bad).firstSize().find(testkit.P0)
+	return p
+}
+
+// dedupWorker is like readForDedup for a commit that lists some schema ids, and returns the worker.
+func dedupWorker(t *testing.T, bad []stream.BadRecord, listed ...checkpoint.Unknown) *Worker {
 	t.Helper()
 	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: mount-az, fields: x, unique: x}, operations: sum, window: 10s}}")
 	end := int64(len(bad))
 	stored := checkpoint.Checkpoint{Replay: end, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}
+	stored.Unknown = listed
 	stored.Sections[checkpoint.SectionUnique] = checkpoint.DedupSection(planner.Open(plan).UniqueOf("mount-az"), 0)
 	position := checkpoint.Position{Partition: testkit.P0, Offset: end, Committed: true, Stop: stream.None, Checkpoint: stored}
 	synced := Synced{Owned: []stream.Partition{testkit.P0}, Counts: map[string]int32{"mount-az": 1}}
@@ -52,6 +76,5 @@ func readForDedup(t *testing.T, bad []stream.BadRecord) *partition {
 			t.Fatal(err)
 		}
 	}
-	_, p := worker.firstSize().find(testkit.P0)
-	return p
+	return worker
 }
