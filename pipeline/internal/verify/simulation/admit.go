@@ -114,6 +114,8 @@ func (j *judge) value(part string, id stream.Partition, e *entry) string {
 		return keys[e.g].id
 	case part == "h":
 		return keys[e.h].id
+	case !derives(&j.s.spec.Sources[j.s.of(id.Topic)], part):
+		return "" // Only the other source derives it, and no record has a field of that name.
 	}
 	return named(derivations, func(d derivation) bool { return d.name == part }).id(e)
 }

@@ -66,7 +66,12 @@ func (s *script) answerOf(samples []sample) (a answer) {
 		a.fields = append(a.fields, s.operations(source, samples))
 	}
 	for _, n := range s.spec.Aggregates {
-		a.aggregates = append(a.aggregates, named(outcomes, func(o outcome) bool { return o.name == n.Name }).of(samples))
+		inputs := samples
+		if n.Name == "sides" {
+			lacksSide := func(one sample) bool { return !derives(&s.spec.Sources[one.source], "side") }
+			inputs = slices.DeleteFunc(slices.Clone(samples), lacksSide)
+		}
+		a.aggregates = append(a.aggregates, named(outcomes, func(o outcome) bool { return o.name == n.Name }).of(inputs))
 	}
 	return a
 }

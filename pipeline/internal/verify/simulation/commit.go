@@ -23,6 +23,7 @@ func (s *session) Commit(c *engine.Commit) (bool, error) {
 	s.w.invariants.CheckCommit(c)
 	s.w.noteAttempt(s, c)
 	s.checkAlone(c)
+	s.checkNothingRefused(c)
 	s.awaitComplete()
 	s.breathe(0, 5*ms)
 	if s.w.lasts(storm) && s.w.chance(70) {

@@ -129,7 +129,7 @@ func (e *entry) number(path string) float64 {
 			return nan
 		}
 		return e.n
-	case "c", "d", "side": // fields of another source
+	case "c", "d", "r", "bin", "big", "side": // fields of another source
 		return nan
 	}
 	panic("no number " + path)

@@ -61,6 +61,11 @@ var derivations = []derivation{
 	}, false},
 }
 
+// derives reports whether a source has a derived field of some name.
+func derives(source *spec.Source, name string) bool {
+	return slices.ContainsFunc(source.Derive, func(n spec.Named) bool { return n.Name == name })
+}
+
 func truth(e *entry) float64 {
 	switch {
 	case e.x != e.x:
@@ -124,9 +129,9 @@ var outcomes = []outcome{
 		}
 		return vs[len(vs)-1] - vs[0]
 	}},
-	{"sides", "count_distinct(side)", func(ss []sample) float64 { // counts texts that only the first source derives
+	{"sides", "count_distinct(side)", func(ss []sample) float64 { // It gets only the samples that have this field.
 		seen := map[float64]bool{}
-		for _, v := range column(ss, func(s sample) float64 { return truth(s.e) + 0*fieldA(s) }) {
+		for _, v := range column(ss, func(s sample) float64 { return truth(s.e) }) {
 			seen[v] = true
 		}
 		return float64(len(seen))

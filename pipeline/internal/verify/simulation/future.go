@@ -22,7 +22,7 @@ type futureCheck struct {
 	clock     int64 // the rounded clock time; the record is refused if due is later
 	firstRead int64 // the time on the worker's clock at the first reading, or 0 if the record was before the start
 	decoded   bool  // the first reading could decode the record, and so has seen its time
-	// mayStayOut says that the record was refused once, or was ahead of the clock when a rollup began after it.
+	// mayStayOut says that the record was refused once.
 	mayStayOut bool
 }
 

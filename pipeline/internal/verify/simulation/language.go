@@ -176,10 +176,15 @@ func (p *producer) enrich(e *entry) {
 	e.h = uint8(d.IntN(4))
 	e.key = p.key(d)
 	if e.stamp = e.time; p.s.stamped(p.to.id.Topic) && e.what != control {
-		e.stamp = e.at + d.between(-10*sec, 3*sec)
-		if d.chance(3) { // about as far behind as a search by timestamps reaches, or of no use
-			e.stamp = e.time - int64(p.s.spec.MaxFuture) - d.between(0, 2)*3600*sec
-		}
+		p.s.drawStamp(d, e)
+	}
+}
+
+// drawStamp gives a record a timestamp that differs from the event time in its field.
+func (s *script) drawStamp(d dice, e *entry) {
+	e.stamp = e.at + d.between(-10*sec, 3*sec)
+	if d.chance(3) { // about as far behind as a search by timestamps reaches, or of no use
+		e.stamp = e.time - int64(s.spec.MaxFuture) - d.between(0, 2)*3600*sec
 	}
 }
 

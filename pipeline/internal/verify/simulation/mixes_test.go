@@ -16,19 +16,15 @@ func TestMixes(t *testing.T) {
 	seeds.Run(t, seeds.Kind{
 		Count: testsize.Rounds(20, 300),
 		Failed: slices.Concat([]uint64{
-			11085, 13115, 24685, // after a rollout, one window size counted a record that the others refused for max_future
-			14844,       // a resume took an intact topic for a recreated one, because it began with a record from a fast clock
-			9345, 30945, // a rollup that begins on truncated logs lacks a record that was ahead of the clock (excuseAhead)
-			// The judges did not expect records that count while they are far ahead of the clock.
-			3315, 5650, 5953, 9452, 28664, 30867, 52591, 61040, 93272, 234265,
-			29793, 30795, 114871, 156187, // the judge expected that a higher max_gap brings back the series that had lapsed
-			177334, // the judge forgot the sink of a rollup that was removed, and came back with a resume
-		}, laterFailures, earlyFailures),
+			136, 235, 649, // a change of time dropped the leeways of sessions, so a fast clock made other records late
+			770,  // the judge missed a removed record that max_future had refused
+			5903, // the judge of sessions did not wait for the usual delay of records
+		}, latestFailures, laterFailures, earlyFailures),
 		Events: func(n int) []string {
 			rare := []string{revisionsGivenUp, "a learned schema under unique with a halt"}
 			usual := slices.Concat(mixEvents(), settingEvents, []string{sessionStraggler})
 			usual = slices.DeleteFunc(usual, func(event string) bool { return slices.Contains(rare, event) })
-			for _, mix := range latestMixes() {
+			for _, mix := range slices.Concat(latestMixes(), wideMixes()) {
 				rare = append(rare, mix.name)
 			}
 			return slices.Concat(seeds.From(900, usual...)(n), seeds.From(5000, rare...)(n))
@@ -41,6 +37,17 @@ func TestMixes(t *testing.T) {
 			return err
 		},
 	})
+}
+
+// latestFailures are the seeds that have failed without any of the mixes that wideDice draws.
+var latestFailures = []uint64{
+	11085, 13115, 24685, // after a rollout, one window size counted a record that the others refused for max_future
+	14844,       // a resume took an intact topic for a recreated one, because it began with a record from a fast clock
+	9345, 30945, // a rollup that began on truncated logs lacked a record that was ahead of the clock
+	// The judges did not expect records that count while they are far ahead of the clock.
+	3315, 5650, 5953, 9452, 28664, 30867, 52591, 61040, 93272, 234265,
+	29793, 30795, 114871, 156187, // the judge expected that a higher max_gap brings back the series that had lapsed
+	177334, // the judge forgot the sink of a rollup that was removed, and came back with a resume
 }
 
 // laterFailures are the seeds that have failed without any of the mixes that latestDice draws.
@@ -87,7 +94,7 @@ func latestDice(seed, stream uint64, percent int) (d dice, drawn bool) {
 	return d, drawn && !slices.Contains(laterFailures, seed)
 }
 
-// drawLatestMixes adds the mixes that clock windows and sessions share. It has to be called after all other draws.
+// drawLatestMixes adds the mixes that clock windows and sessions share. Only drawWideMixes may come after it.
 func (s *script) drawLatestMixes(seed uint64) {
 	if d, drawn := latestDice(seed, 86, 20); drawn {
 		s.approachMaxFuture(d)
@@ -132,6 +139,7 @@ func mixedWorld(run *seeds.Schedule) *world {
 	}
 	d := newDice(run.Seed, 70)
 	s := draw(run.Seed)
+	s.widenSpecs(run.Seed)
 	if s.next != nil && newDice(run.Seed, 77).chance(15) {
 		s.runToEnd()
 	}
@@ -171,6 +179,7 @@ func mixedWorld(run *seeds.Schedule) *world {
 		s.learnLater(learning)
 	}
 	s.drawLatestMixes(run.Seed)
+	s.drawWideMixes(run.Seed)
 	w := newWorld(s, run.Seed, run.Trace)
 	if s.spec.Updates.Revise > 0 || s.rolledOut().spec.Updates.Revise > 0 {
 		w.referee = newRevisionsJudge(newUpdatesJudge(w, false, run.Counts))
@@ -351,7 +360,7 @@ func latestMixes() []ingredient {
 }
 
 func (w *world) countLatestMixes(counts map[string]int) {
-	for _, mix := range latestMixes() {
+	for _, mix := range slices.Concat(latestMixes(), wideMixes()) {
 		if mix.in(w) {
 			counts[mix.name]++
 		}

@@ -111,6 +111,8 @@ func (p *process) take(err error) {
 	switch {
 	case err == nil:
 		p.ended = true
+	case failedAtRecord(err):
+	// The worker is started again, as a supervisor would do.
 	case errors.As(err, new(*stream.Stop)):
 		p.stop(err)
 	case errors.Is(err, errFenced):
@@ -139,6 +141,9 @@ func (p *process) steps() error {
 		}
 		if err := s.worker.Step(); err != nil {
 			p.w.noteError(err)
+			if failedAtRecord(err) {
+				s.checkFailure(err)
+			}
 			p.refused = s.gaveUp(err)
 			return err
 		}

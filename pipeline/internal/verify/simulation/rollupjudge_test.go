@@ -335,26 +335,9 @@ func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 		}
 		l.skipped, l.covered, l.at, l.left = l.closed, l.closed, first.at, r.w.now-r.w.script.t0
 		for _, b := range l.books {
-			if trimmed {
-				j.excuseAhead(b, view.taken[b.id])
-			}
 			for o := b.begin(j.w.now); o < b.done; o++ {
 				j.again(l, b, o, view.taken[b.id].Checkpoint.Replay)
 			}
-		}
-	}
-}
-
-// excuseAhead is called for a rollup that begins on truncated logs. If it reads nothing again, it skips the windows up to
-// the clock, and up to the largest event time that the old spec has seen. So it can lack a record that is ahead of the
-// clock, and that only the new spec counts at that time.
-func (j *sizeJudge) excuseAhead(b *partitionModel, pos checkpoint.Position) {
-	if j.scripts[0] == j.scripts[1] || pos.Checkpoint.Replay < pos.Offset {
-		return
-	}
-	for o := range b.done {
-		if e := &b.entries[o]; j.s.when(b.id.Topic, e) > max(pos.End.Asked, pos.Checkpoint.Largest) {
-			e.future.mayStayOut = true
 		}
 	}
 }

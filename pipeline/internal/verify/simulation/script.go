@@ -44,6 +44,8 @@ type script struct {
 	offsets   int           // about how many bytes the offsets of a commit have; 0: any number
 	snapshots *snapshotting // nil: windows are too short for them
 	repeating *repeating    // nil: no source has a unique
+	failing   *failing      // nil: on_error is never fail
+	fastBy    int64         // how far the clock of one more device is ahead during a rollout, in ns; 0: there is none
 	suffix    string        // of the sinks, if the spec is that of a rollup
 	lag       int64         // how long a transaction may take to complete after its end was answered
 

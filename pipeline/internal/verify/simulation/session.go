@@ -156,6 +156,7 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 	}
 	if err != nil {
 		s.w.logf("%s: %v", s, err)
+		s.w.noteBeyondRepair(err, offsets)
 		s.err = err
 		return
 	}

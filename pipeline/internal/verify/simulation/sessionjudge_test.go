@@ -115,6 +115,8 @@ func (j *sessionJudge) commit(s *session, c *engine.Commit) map[stream.Partition
 		l.closed, results = m.closed, results+len(share.results)
 		for _, o := range share.offsets {
 			j.checkBound(l, o)
+			own, _ := readMetadata(o.Metadata, o.At)
+			l.book(o.Partition).delay = own.delay
 		}
 	}
 	if len(letters.letters) > 0 || results != len(c.Results) {
@@ -150,6 +152,11 @@ func (j *sessionJudge) findAgain(s *session, l *shardModel) {
 		stored := checkpoint.SessionsOf(&pos.Checkpoint)
 		sh.unread[b.index] = stored.Horizon // only for the counts
 		b.largest = none
+		if j.forgetsTimes(l.script, pos, b.id.Topic) {
+			for o := range b.entries {
+				delete(sh.lateByClosed, &b.entries[o]) // They were late by times that no longer hold.
+			}
+		}
 		sh.bar(b).time = none
 		// What start: latest has left out stays out, unless the new spec has to look further back.
 		j.readAgain(l, b, pos, max(b.begin(j.w.now), min(sh.leftOut[b.index], pos.Checkpoint.Replay)), none)
@@ -179,6 +186,7 @@ func (j *sessionJudge) readAgain(l *shardModel, b *partitionModel, pos checkpoin
 	b.lostOriginals = false
 	for o := from; o < b.done; o++ {
 		e := &b.entries[o]
+		at := j.s.when(b.id.Topic, e)
 		if o < old.replay {
 			delete(sh.lateByClosed, e) // What one takeover has forgotten, the next one cannot know either.
 		}
@@ -186,15 +194,15 @@ func (j *sessionJudge) readAgain(l *shardModel, b *partitionModel, pos checkpoin
 			continue
 		}
 		if !j.passes(b.id.Topic, e) || j.repeats(b, o) {
-			sh.filtered = max(sh.filtered, e.time)
+			sh.filtered = max(sh.filtered, at)
 			continue
 		}
-		remembered := slices.ContainsFunc(stored.Changes, func(c checkpoint.Change) bool { return c.From <= o && e.time < min(c.Floor, l.closed) })
-		late := e.time < bar.time || remembered || sh.lateByClosed[e]
-		b.largest = max(b.largest, e.time)
-		bar.raiseAgain(o, e.time, grace, old.replay, stored.Changes)
-		if group := j.group(b.id, e); !late && e.time >= horizon && j.admit(b, e.time-e.time%most%gap, group) {
-			sh.samples = append(sh.samples, sample{e, e.time, b.index, j.s.of(b.id.Topic), o, group})
+		remembered := slices.ContainsFunc(stored.Changes, func(c checkpoint.Change) bool { return c.From <= o && at < min(c.Floor, l.closed) })
+		late := at < bar.time || remembered || sh.lateByClosed[e]
+		b.largest = max(b.largest, at)
+		bar.raiseAgain(o, at, grace, old.replay, stored.Changes)
+		if group := j.group(b.id, e); !late && at >= horizon && j.admit(b, at-at%most%gap, group) {
+			sh.samples = append(sh.samples, sample{e, at, b.index, j.s.of(b.id.Topic), o, group})
 		}
 	}
 }
@@ -258,7 +266,7 @@ func (j *sessionJudge) readTo(l *shardModel, b *partitionModel, to int64, letter
 				j.violate("%v: offset %d is refused, although it was within max_future when it was read", b.id, b.done)
 			}
 			j.noteLetter(b, b.done)
-			if n.Bad++; e.what != garbage && !j.s.mayLackSchema(e) && e.time < e.at+int64(j.s.spec.MaxFuture) {
+			if n.Bad++; e.what != garbage && !j.s.mayLackSchema(e) && j.s.when(b.id.Topic, e) < e.at+int64(j.s.spec.MaxFuture) {
 				j.violate("%v: offset %d is refused", b.id, b.done)
 			}
 		case j.s.nearFuture && !j.usable(b, b.done):
@@ -273,7 +281,7 @@ func (j *sessionJudge) readTo(l *shardModel, b *partitionModel, to int64, letter
 // countsAsDuplicate is isDuplicate for sessions. A filter that has searched for its start need not find the original of a
 // record that is too old for any open session, so such a repeat may be reported as late.
 func (j *sessionJudge) countsAsDuplicate(l *shardModel, b *partitionModel, letters *letterBox) bool {
-	tooOld := b.entries[b.done].time < min(j.shard(l).unread[b.index], l.closed)
+	tooOld := j.s.when(b.id.Topic, &b.entries[b.done]) < min(j.shard(l).unread[b.index], l.closed)
 	if tooOld && letters != nil && letters.index(b.id, b.done, tooLate) >= 0 {
 		return false
 	}
@@ -286,11 +294,11 @@ func (j *sessionJudge) record(l *shardModel, b *partitionModel, e *entry, letter
 		if n.Filtered++; passes {
 			n.Duplicate++
 		}
-		j.shard(l).filtered = max(j.shard(l).filtered, e.time)
+		j.shard(l).filtered = max(j.shard(l).filtered, j.s.when(b.id.Topic, e))
 		return
 	}
 	gap, most, _ := j.window()
-	sh, at, o := j.shard(l), e.time, b.done
+	sh, at, o := j.shard(l), j.s.when(b.id.Topic, e), b.done
 	own := at < sh.bar(b).time
 	j.raiseBar(sh.bar(b), b, at)
 	// While a shard catches up, a record is still late if it has arrived since the resume, and is before the end of the sink.
@@ -418,8 +426,9 @@ func (j *sessionJudge) checkBound(l *shardModel, o engine.Offset) {
 	if m.replay == o.At || l.closed <= j.shard(l).catchUp {
 		return
 	}
-	if e := &l.book(o.Partition).entries[m.replay]; e.time < l.closed-2*most-2*gap || len(j.sessions(l, l.closed)) == 0 {
-		j.violate("%v: at committed-through %s, a replay begins at offset %d, of %s", o.Partition, j.w.clockTime(l.closed), m.replay, j.w.clockTime(e.time))
+	at := j.s.when(o.Partition.Topic, &l.book(o.Partition).entries[m.replay])
+	if at < l.closed-2*most-2*gap || len(j.sessions(l, l.closed)) == 0 {
+		j.violate("%v: at committed-through %s, a replay begins at offset %d, of %s", o.Partition, j.w.clockTime(l.closed), m.replay, j.w.clockTime(at))
 	}
 }
 
@@ -427,7 +436,7 @@ func (j *sessionJudge) openEnd() (at int64) {
 	for _, l := range j.ledgers {
 		j.s = l.script
 		for _, s := range j.sessions(l, l.closed) {
-			at = max(at, s.closes)
+			at = max(at, s.closes+l.usualDelay())
 		}
 	}
 	return at

@@ -15,7 +15,8 @@ import (
 const sessionStraggler = ofSessions + "a straggler at the cut"
 
 func mixedSessionWorld(run *seeds.Schedule, d dice) *world {
-	s, _ := drawSessions(run.Seed)
+	s, _ := drawShapedSessions(run.Seed, func(s *script) { s.shapeSessionFeeds(run.Seed) })
+	s.widenSpecs(run.Seed)
 	s.notesReadings = true
 	if d.chance(15) {
 		s.untilEnd = true
@@ -51,6 +52,7 @@ func mixedSessionWorld(run *seeds.Schedule, d dice) *world {
 		s.learnLater(learning)
 	}
 	s.drawLatestMixes(run.Seed)
+	s.drawWideMixes(run.Seed)
 	w := newWorld(s, run.Seed, run.Trace)
 	if w.hasStraggler() {
 		run.Counts[sessionStraggler]++

@@ -44,6 +44,11 @@ func sessionWorld(run *seeds.Schedule, s *script, exact bool, seen map[string]in
 // drawSessions makes a schedule like draw. exact says that the logs alone tell which records are late by their
 // own partition: no record is ahead of a worker's clock, and grace stays the same.
 func drawSessions(seed uint64) (s *script, exact bool) {
+	return drawShapedSessions(seed, func(*script) {})
+}
+
+// drawShapedSessions is drawSessions with a function that may change the producers before they write the logs.
+func drawShapedSessions(seed uint64, shape func(*script)) (s *script, exact bool) {
 	d := newDice(seed, 1)
 	s = &script{
 		t0: 1_700_000_000*sec + d.between(0, 3600*sec), polls: pick(d, 3, 8, 30, 200),
@@ -64,6 +69,7 @@ func drawSessions(seed uint64) (s *script, exact bool) {
 	if !exact || rollout {
 		p.Start = spec.Start{Kind: spec.StartEarliest}
 	}
+	shape(s)
 	s.drawSources(d)
 	s.drawLives(d)
 	p.Window = spec.Window{Session: gap, Max: gap*pick[time.Duration](d, 1, 2, 3, 5, 100) + pick(d, 0, 0, gap/3), Grace: p.Window.Grace}

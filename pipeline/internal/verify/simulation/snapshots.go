@@ -4,23 +4,29 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
+	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/trace"
 )
 
-// This file adds snapshots to any schedule. Uploads take time and fail. Either the state topic loses and
-// damages records, or the sources lose those that snapshots hold. The judge knows nothing of this: results
-// and counts have to be what the logs say.
+// This file adds snapshots to any schedule. Uploads take time and fail. The state topic loses and damages records, or
+// the sources lose those that snapshots hold. The judge knows nothing of this: results and counts have to be what the
+// logs say. Only if both a snapshot and its records are gone may the pipeline stop.
 
 // snapshotting is how a schedule takes snapshots, and what has happened to them.
 type snapshotting struct {
 	dice
-	records int64 // that a shard may have to read again
-	expires bool  // sources lose their records; else the state topic does
+	records     int64 // that a shard may have to read again
+	expires     bool  // sources lose their records; else the state topic does
+	alwaysHarms bool  // the state topic loses records even if the sources do
+	harmed      bool  // the state topic has lost or damaged a record
 
 	restored, unusable, beyondLog int
 	expired                       int // how often a source has lost records that a snapshot holds
@@ -83,12 +89,48 @@ func (s *session) upload(all []*engine.Upload) {
 // to a carry also while a spec without one is rolled out.
 func (n *snapshotting) harm(topic *state.Memory, p state.Pointer, written, carries bool) {
 	switch log := topic.Extent(); {
-	case n.expires || carries && !written || log.End <= max(p.First, log.Start):
+	case n.expires && !n.alwaysHarms || carries && !written || log.End <= max(p.First, log.Start):
 	case n.chance(10):
 		topic.Damage(log.End - 1)
+		n.harmed = true
 	case !carries && n.chance(3):
 		topic.Trim(p.First + 1)
+		n.harmed = true
 	}
+}
+
+// noteBeyondRepair is given an error of Locate. It accepts that as the end of the schedule if the error names a
+// partition whose open windows can be rebuilt neither from the log nor from their snapshot.
+func (w *world) noteBeyondRepair(err error, offsets map[stream.Partition]checkpoint.Committed) {
+	n := w.script.snapshots
+	if n == nil || !n.expires || !n.harmed {
+		return
+	}
+	for _, src := range w.script.sources {
+		says := fmt.Sprintf("topic %s, partition %d: retention has removed", src.id.Topic, src.id.ID)
+		if c := offsets[src.id]; strings.Contains(err.Error(), says) && w.hasLostBoth(src, c.Metadata, c.Offset) {
+			w.beyondRepair = true
+			w.over = true
+		}
+	}
+}
+
+// hasLostBoth reports whether some window size of a commit has lost both its snapshot and records that it holds.
+func (w *world) hasLostBoth(src *source, metadata string, offset int64) bool {
+	k, err := checkpoint.DecodeCheckpoint(metadata, offset)
+	if err != nil {
+		return false
+	}
+	if snapshotOffset(metadata) > 0 && k.Replay < src.begin(w.now) {
+		pointer := k.Snapshot().Pointer
+		found, _ := w.state.Load([]state.Pointer{pointer}) // A topic in memory always answers.
+		if found[pointer] == nil {
+			return true
+		}
+	}
+	return slices.ContainsFunc(k.Rollups(), func(rollup checkpoint.Nested) bool {
+		return w.hasLostBoth(src, rollup.Metadata, offset)
+	})
 }
 
 // restoreLayouts does what a client has to do for the snapshots that were loaded.

@@ -119,7 +119,7 @@ func (j *judge) forgetsTimes(before *script, pos checkpoint.Position, topic stri
 // frame returns a text that identifies the groups, the series and the windows of a spec.
 func (s *script) frame() string {
 	p := s.spec
-	return fmt.Sprint(p.GroupBy, p.Series, p.Window.Size, s.advance(), p.Window.Offset)
+	return fmt.Sprint(p.GroupBy, p.Series, p.Window.Size, s.advance(), p.Window.Offset, p.Window.Session, p.Window.Max)
 }
 
 // again puts a record that was read before into the windows of the new spec. The new spec

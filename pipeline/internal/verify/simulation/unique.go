@@ -170,7 +170,7 @@ func (j *judge) countRepeat(pos checkpoint.Position, o int64) bool {
 	if j.s.spec.Window.Session > 0 {
 		// Such a record can also make others late, so the judge of sessions goes through the whole replay again.
 		b.lostOriginals = b.lostOriginals || pos.Checkpoint.Replay <= o && o < b.done
-		return o >= pos.Checkpoint.Replay && e.time >= max(l.closed, pos.Checkpoint.Closed)
+		return o >= pos.Checkpoint.Replay && j.s.when(b.id.Topic, e) >= max(l.closed, pos.Checkpoint.Closed)
 	}
 	pane := j.s.pane(j.s.when(b.id.Topic, e))
 	if o < pos.Checkpoint.Replay || pane+j.size() <= max(l.closed, pos.Checkpoint.Closed) {

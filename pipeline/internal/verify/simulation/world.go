@@ -51,6 +51,7 @@ type world struct {
 	halted        bool           // the event that has to stop the pipeline has happened
 	lostSnapshots bool           // a topic was made anew while windows with snapshots had records of it
 	inexactReplay bool           // the schedule has ended because a checkpoint had no room for a schema id (schemas.go)
+	beyondRepair  bool           // the schedule has ended because both a snapshot and its records are gone (snapshots.go)
 	forgets       int32          // a schema id that the registry has lost
 	anew          map[string]int // how often each topic was made anew
 	over          bool
@@ -136,6 +137,9 @@ func (w *world) play() {
 	if w.script.truncates != 0 {
 		w.at(w.script.truncates, w.truncate)
 	}
+	if w.script.failing != nil {
+		w.at(w.script.failing.from, w.beginFailing)
+	}
 	for !w.over && w.step() {
 	}
 }
@@ -199,13 +203,17 @@ func (w *world) watch() {
 func (j *judge) openEnd() int64 {
 	at := none
 	for _, l := range j.ledgers {
-		delay := int64(0)
-		for _, b := range l.books {
-			delay = max(delay, b.delay)
-		}
-		at = max(at, max(l.openEnd(j.size()), j.emptyEnd(l))+delay)
+		at = max(at, max(l.openEnd(j.size()), j.emptyEnd(l))+l.usualDelay())
 	}
 	return at
+}
+
+// usualDelay returns the longest usual delay of the shard's partitions, as their commits state it.
+func (l *shardModel) usualDelay() (delay int64) {
+	for _, b := range l.books {
+		delay = max(delay, b.delay)
+	}
+	return delay
 }
 
 // drained lists what is still to be done. It is "" when nothing is.
