@@ -36,7 +36,7 @@
 //     carry, of a shard whose commits come from two versions of a spec, and lapsed.go follows a change of max_gap.
 //   - readings.go notes when a worker got each record, and schemas.go judges by that the schemas that the registry
 //     learns later. future.go does the same for the records that are close to the limit of max_future.
-//   - failing.go plays and judges on_error: fail.
+//   - failing.go plays and judges on_error: fail, and expiredchange.go a rollout that needs expired records.
 //   - tally.go lists the situations that the schedules have to reach.
 //
 // # The exhaustive mode

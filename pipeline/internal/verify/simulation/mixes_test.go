@@ -193,7 +193,7 @@ func mixedWorld(run *seeds.Schedule) *world {
 //
 // The exception is a rollout that changes what the open windows hold. Without their records, it either stops until an
 // operator decides, or leaves those values null that the snapshots lack, such as new aggregates or the first values
-// for a higher min_sample_size. Only the judge of package months follows that.
+// for a higher min_sample_size. drawWideMixes draws that, and expiredchange.go judges it.
 func (s *script) expireInAnyCase(d dice) {
 	if s.next != nil && d.chance(50) {
 		*s.next = s.spec

@@ -157,11 +157,16 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 	if err != nil {
 		s.w.logf("%s: %v", s, err)
 		s.w.noteBeyondRepair(err, offsets)
+		s.w.noteLostByChange(err)
 		s.err = err
 		return
 	}
 	trace.Positions(s.w.trace, positions)
 	s.w.invariants.CheckPositions(positions)
+	if s.script.snapshots.continuesInPart(positions) {
+		s.w.over = true
+		return
+	}
 	s.recall(positions)
 	s.restoreLayouts(positions)
 	s.w.noteFilters(s, positions)

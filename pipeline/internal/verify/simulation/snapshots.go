@@ -28,6 +28,9 @@ type snapshotting struct {
 	alwaysHarms bool  // the state topic loses records even if the sources do
 	harmed      bool  // the state topic has lost or damaged a record
 
+	expiresAtAnyChange bool // the sources lose records although a rollout changes the windows (expiredchange.go)
+	stoppedByChange    bool // the new spec has stopped for that reason
+
 	restored, unusable, beyondLog int
 	expired                       int // how often a source has lost records that a snapshot holds
 }

@@ -101,6 +101,10 @@ func (s *script) drawWideMixes(seed uint64) {
 	if d, drawn := wideDice(seed, 100, 15); drawn {
 		s.drawFailing(d)
 	}
+	if _, drawn := wideDice(seed, 101, 30); drawn && s.next != nil && s.snapshots != nil && !s.snapshots.expires {
+		s.snapshots.expires = true
+		s.snapshots.expiresAtAnyChange = true
+	}
 	if d, drawn := wideDice(seed, 102, 20); drawn && hasSessions && s.next != nil {
 		s.changeSessionRows(d)
 	}
@@ -178,6 +182,12 @@ func wideMixes() []ingredient {
 			return w.script.spec.Sink.Topic == capturedSink && w.script.spec.Shard == spec.ShardPartition
 		}},
 		{"a stop for a damaged snapshot of expired records", func(w *world) bool { return w.beyondRepair }},
+		{"a stop for a change of expired records", func(w *world) bool {
+			return w.script.snapshots != nil && w.script.snapshots.stoppedByChange
+		}},
+		{"any rollout with expiry behind snapshots", func(w *world) bool {
+			return w.script.snapshots != nil && w.script.snapshots.expiresAtAnyChange && w.reached[rolledOut] > 0
+		}},
 		{"a fast device during a rollout", func(w *world) bool { return w.script.fastBy > 0 && w.reached[rolledOut] > 0 }},
 		{"a rollout under --close-open", func(w *world) bool { return w.script.closeOpen && w.reached[rolledOut] > 0 }},
 		{ofSessions + "a fast device during a rollout", func(w *world) bool { return changedSessions(w) && w.script.fastBy > 0 }},
