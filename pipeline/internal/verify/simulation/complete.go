@@ -78,7 +78,8 @@ func (j *judge) mayBeSkipped(s *session, b *partitionModel) int64 {
 	for o := range first {
 		e := &b.entries[o]
 		// A record that max_future has accepted is really lost, even if it is still ahead of the clock.
-		wasAccepted := e.future.clock != 0 && j.usable(b, o)
+		wasDecided := e.future.clock != 0 || slices.Contains(b.raised, o)
+		wasAccepted := wasDecided && j.usable(b, o)
 		if wasAccepted || j.counts(s, b, e) {
 			latest = max(latest, j.s.when(b.id.Topic, e))
 		}

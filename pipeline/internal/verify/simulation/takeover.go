@@ -19,7 +19,9 @@ import (
 func (j *judge) takeOver(s *session, l *shardModel, before *script, offsets []engine.Offset) {
 	j.noteChange(l, before)
 	j.forgetHistory(l, before)
-	if j.basis(l, j.s) != j.basis(l, before) {
+	// A topic that joins with this commit only adds rows, whatever the old spec would have made of them.
+	readBefore := &shardModel{books: slices.DeleteFunc(slices.Clone(l.books), func(b *partitionModel) bool { return !b.committed })}
+	if j.basis(readBefore, j.s) != j.basis(readBefore, before) {
 		l.eras = append(l.eras, era{l.closed, before})
 	}
 	continues := j.s.snapshots != nil && j.s.snapshots.expires // Such a rollout keeps the rows of the windows.
