@@ -152,7 +152,7 @@ func (j *judge) checkRemoved(s *session, b *partitionModel, c cut) (ends []int64
 		// A removed record may have been a duplicate. Once a filter has lost rows, their identities are gone,
 		// and the judge only knows which of them were copies.
 		mayBeDuplicate := e.copied && (e.n == 0 || len(j.originals(b, o, false)) > 0)
-		wasRefused := e.future.due > e.future.clock // It was in no result, although the clock may have reached it since.
+		wasRefused := e.future.refused() // It was in no result, although the clock may have reached it since.
 		if !j.counts(s, b, e) || mayBeDuplicate || wasRefused {
 			continue
 		}

@@ -26,6 +26,8 @@ type futureCheck struct {
 	mayStayOut bool
 }
 
+func (c futureCheck) refused() bool { return c.due > c.clock }
+
 func roundUpToMinute(t int64) int64 { return (t + minute - 1) / minute * minute }
 
 // due returns the clock time from which on max_future accepts a record.
@@ -70,7 +72,7 @@ func (s *session) decideEarlierFuture(src *source, pos *checkpoint.Position) {
 		if isBinding || !wasRead {
 			continue
 		}
-		if e.future.due > e.future.clock {
+		if e.future.refused() {
 			e.future.mayStayOut = true
 		}
 		e.future.due = due
@@ -112,7 +114,7 @@ func (s *script) mayMissAhead(topic string, e *entry) bool {
 	if !s.nearFuture {
 		return false
 	}
-	wasRefused := e.future.due > e.future.clock
+	wasRefused := e.future.refused()
 	aheadOfStart := e.future.firstRead == 0 && s.when(topic, e) > max(e.at, s.t0)
 	return wasRefused || aheadOfStart || e.future.mayStayOut
 }

@@ -94,8 +94,10 @@ func (j *sessionJudge) commit(s *session, c *engine.Commit) map[stream.Partition
 		if l.begun() && l.script != s.script {
 			j.sawTakeover = true
 			if j.exact && !sameContent(l.script.spec, s.script.spec) {
-				j.findAgain(s, l)
+				j.findAgain(s, l, l.books)
 			}
+		} else if left := j.leftToTakeOver(s, l); len(left) > 0 {
+			j.findAgain(s, l, left)
 		}
 		l.script = s.script
 		for _, b := range l.books {
@@ -117,6 +119,7 @@ func (j *sessionJudge) commit(s *session, c *engine.Commit) map[stream.Partition
 			j.checkBound(l, o)
 			own, _ := readMetadata(o.Metadata, o.At)
 			l.book(o.Partition).delay = own.delay
+			l.book(o.Partition).lastScript = s.script
 		}
 	}
 	if len(letters.letters) > 0 || results != len(c.Results) {
@@ -137,14 +140,26 @@ func (j *sessionJudge) makeAnew(topic string) {
 	}
 }
 
+// leftToTakeOver returns the partitions that the split commits of a new spec have not reached yet. If its first worker
+// has died, the next one searches these logs again, and may find that the registry has learned a schema meanwhile.
+func (j *sessionJudge) leftToTakeOver(s *session, l *shardModel) (left []*partitionModel) {
+	for _, b := range l.books {
+		ofOtherSpec := b.begun && b.lastScript != nil && !sameContent(b.lastScript.spec, s.script.spec)
+		if j.exact && ofOtherSpec && s.taken[b.id].Takeover != nil {
+			left = append(left, b)
+		}
+	}
+	return left
+}
+
 // findAgain sorts the records that were read before into the sessions of a new spec. A record that was late by
 // committed-through has to stay late as far back as the old spec would have read again. Before that, the checkpoint
 // may have forgotten it.
-func (j *sessionJudge) findAgain(s *session, l *shardModel) {
+func (j *sessionJudge) findAgain(s *session, l *shardModel, books []*partitionModel) {
 	j.seen["sessions found again by a new spec"]++
 	sh := j.shard(l)
-	sh.samples = nil
-	for _, b := range l.books {
+	for _, b := range books {
+		sh.samples = slices.DeleteFunc(sh.samples, func(one sample) bool { return one.from == b.index })
 		if !b.begun {
 			continue
 		}
@@ -190,7 +205,9 @@ func (j *sessionJudge) readAgain(l *shardModel, b *partitionModel, pos checkpoin
 		if o < old.replay {
 			delete(sh.lateByClosed, e) // What one takeover has forgotten, the next one cannot know either.
 		}
-		if !j.usable(b, o) {
+		// No checkpoint says where the records are that max_future has refused, so a new spec need not go back to them.
+		staysOut := o < pos.Checkpoint.Replay && (e.future.refused() || e.future.mayStayOut)
+		if !j.usable(b, o) || staysOut {
 			continue
 		}
 		if !j.passes(b.id.Topic, e) || j.repeats(b, o) {
