@@ -18,7 +18,8 @@ import (
 //  1. After the last result that its shard has in the sink, if that is only a few windows ago. The rollup was then
 //     removed for a while, or was a pipeline of its own.
 //  2. With the window that is open in the first size.
-//  3. With the next window that has no records yet, which needs no replay. If the spec changes in other ways too,
+//  3. With the first window that has lost no records.
+//  4. With the next window that has no records yet, which needs no replay. If the spec changes in other ways too,
 //     records that are ahead of the clock may count only now, and these are read again.
 //
 // For example, a rollup of hours is added to a pipeline of minutes that has written its windows up to 14:20 and has
@@ -134,21 +135,57 @@ func (a addition) lastWritten(o Origin) int64 {
 }
 
 // begin adds the rollup's commits to into. Their committed-through time is the first of the candidates whose records
-// can be replayed. If there is none, the rollup skips all windows that may have records already.
+// can be replayed, or else the end of the last window that has lost records. If that fails too, the rollup skips all
+// windows that may have records already.
 func (a addition) begin(candidates []int64, o Origin, log Log, into map[stream.Partition]Committed) error {
+	incompleteThrough := int64(stream.None)
 	for _, committedThrough := range candidates {
-		firstOffsets, complete, err := a.replayAfter(committedThrough, log)
+		history, possible, err := a.replayAfter(committedThrough, log)
 		if err != nil {
 			return err
 		}
-		if complete && a.withinMaxReplay(firstOffsets) {
-			a.addCommits(committedThrough, firstOffsets, into)
+		if possible {
+			a.addCommits(committedThrough, history.First, into)
+			return nil
+		}
+		incompleteThrough = history.IncompleteThrough
+	}
+
+	// Several windows can have records. Early on 1 November, October is still open and may have lost its first weeks,
+	// while the source has all of November.
+	lastCandidate := candidates[len(candidates)-1]
+	begunThrough, mayHaveLaterRecords := a.begunThrough(o)
+	skippedThrough := max(lastCandidate, begunThrough)
+	if lastCandidate < incompleteThrough && incompleteThrough < skippedThrough {
+		history, possible, err := a.replayAfter(incompleteThrough, log)
+		if err != nil {
+			return err
+		}
+		if possible {
+			a.addCommits(incompleteThrough, history.First, into)
 			return nil
 		}
 	}
 
-	skippedThrough := candidates[len(candidates)-1]
-	mayHaveLaterRecords := false
+	// A record that is ahead of the clock can be in a window that is not skipped, so the log is searched for it.
+	var firstOffsets map[stream.Partition]int64
+	if mayHaveLaterRecords {
+		history, _, err := a.replayAfter(skippedThrough, log)
+		if err != nil {
+			return err
+		}
+		if a.withinMaxReplay(history.First) {
+			firstOffsets = history.First
+		}
+	}
+	a.addCommits(skippedThrough, firstOffsets, into)
+	return nil
+}
+
+// begunThrough returns the end of the last window that may have records before the committed offsets, or None. If the
+// spec has changed, it has to go by the clock, and mayHaveLaterRecords says that records can be ahead of that.
+func (a addition) begunThrough(o Origin) (end int64, mayHaveLaterRecords bool) {
+	end = stream.None
 	window := aspectOf(specfields.HashWindow)
 	for p, k := range a.firstSize {
 		// The windows of two sizes always differ, which is no change of the spec. k is a copy.
@@ -161,35 +198,20 @@ func (a addition) begin(candidates []int64, o Origin, log Log, into map[stream.P
 			k.Largest = max(k.Largest, o.latestClock(a.bounds[p]))
 		}
 		// Skip through the last window that holds the largest event time that the first size has read.
-		skippedThrough = max(skippedThrough, a.lastEndOf(k.Largest))
+		end = max(end, a.lastEndOf(k.Largest))
 		// A start such as latest leaves out records without reading them, so Largest does not cover them. They are
 		// before the committed-through time, so every window that starts before that time is skipped.
 		if k.Closed != stream.None {
-			skippedThrough = max(skippedThrough, a.EndOfLastStartedBefore(k.Closed))
+			end = max(end, a.EndOfLastStartedBefore(k.Closed))
 		}
 	}
-
-	// A record that is ahead of the clock can be in a window that is not skipped, so the log is searched for it.
-	var firstOffsets map[stream.Partition]int64
-	if mayHaveLaterRecords {
-		found, _, err := a.replayAfter(skippedThrough, log)
-		if err != nil {
-			return err
-		}
-		if a.withinMaxReplay(found) {
-			firstOffsets = found
-		}
-	}
-	a.addCommits(skippedThrough, firstOffsets, into)
-	return nil
+	return end, mayHaveLaterRecords
 }
 
-// replayAfter returns the first offsets that the rollup needs for the windows that end after committedThrough. complete
-// says that none of their records is gone. It looks only at the partitions that are asked for, and whose commits are
-// for the present topic.
-func (a addition) replayAfter(
-	committedThrough int64, log Log,
-) (firstOffsets map[stream.Partition]int64, complete bool, err error) {
+// replayAfter returns the history that the rollup needs for the windows that end after committedThrough. possible
+// says that none of their records is gone, and that at most max_replay records have to be read again. It looks only at
+// the partitions that are asked for, and whose commits are for the present topic.
+func (a addition) replayAfter(committedThrough int64, log Log) (history History, possible bool, err error) {
 	partitions := slices.SortedFunc(maps.Keys(a.firstSize), stream.Partition.Compare)
 	partitions = slices.DeleteFunc(partitions, func(p stream.Partition) bool {
 		_, asked := a.bounds[p]
@@ -200,8 +222,9 @@ func (a addition) replayAfter(
 		firstOpenTime = a.EarliestOpenStart(committedThrough)
 	}
 	// history.First can be after the committed offset, and then the partition replays nothing.
-	history, err := a.History(partitions, firstOpenTime, nil, a.firstSize, a.bounds, log)
-	return history.First, history.IncompleteThrough <= committedThrough, err
+	history, err = a.History(partitions, firstOpenTime, nil, a.firstSize, a.bounds, log)
+	openWindowsComplete := history.IncompleteThrough <= committedThrough
+	return history, openWindowsComplete && a.withinMaxReplay(history.First), err
 }
 
 // withinMaxReplay reports whether a replay from firstOffsets on reads at most max_replay records again.

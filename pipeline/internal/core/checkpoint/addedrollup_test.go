@@ -80,3 +80,22 @@ func TestAddedRollupReadsARecordAheadOfTheClock(t *testing.T) {
 		t.Errorf("the rollup begins at %d s and offset %d, want 60 s and offset 5", got.Closed/1e9, got.Replay)
 	}
 }
+
+// The first size has written its windows up to 50 s, and has read records up to 65 s. Retention has removed a part of
+// the first minute, but the second one has all its records, so the rollup must not skip it.
+func TestAddedRollupBeginsWithTheFirstCompleteWindow(t *testing.T) {
+	plan := testkit.Compiled(t, func(p *spec.Pipeline) {
+		p.Window.Size = 10 * time.Second
+		p.Rollups = []spec.Rollup{{Name: "1m", Size: time.Minute, Sink: "{topic}-1m"}}
+	})
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 4, Largest: 65e9, Closed: 50e9, Skipped: stream.None, Forgotten: stream.None}
+	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 6, Metadata: k.Encode(6)}}
+	log := FakeLog{Start: map[stream.Partition]int64{testkit.P0: 3}, Times: map[stream.Partition][]int64{testkit.P0: {45, 55, 65}}}
+	positions, err := plan.Locate([]stream.Partition{testkit.P0}, committed, checkpoint.Origin{Now: 66e9}, log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := positions[0].Rollups[0].Checkpoint; got.Closed != 60e9 || got.Replay != 5 {
+		t.Errorf("the rollup begins at %d s and offset %d, want 60 s and offset 5", got.Closed/1e9, got.Replay)
+	}
+}
