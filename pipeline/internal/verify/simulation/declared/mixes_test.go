@@ -27,20 +27,27 @@ type mixes struct {
 
 const (
 	offsetsLost = "lost offsets"
+	startGiven  = "lost offsets under shard: partition"
 	recreated   = "recreated topics"
 	truncated   = "spans that are skipped because a log is truncated"
 	beforeStart = "spans before the start"
 	deltas      = "results with functions of series"
 )
 
-func (w *world) mix(d dice) {
+// mix draws the features and mishaps. Under shard: partition, the time at which the offsets are lost comes from separate
+// dice, so that the seeds which have failed keep their other draws.
+func (w *world) mix(d, separate dice) {
 	if d.oneIn(3) {
 		return
 	}
-	// The spec refuses shard: partition with window.empty, and --resume-from-sink refuses it too.
+	// The spec refuses shard: partition with window.empty.
 	w.byPartition = d.oneIn(4) && !w.empty
-	if d.oneIn(5) && !w.byPartition {
-		w.lossAt = epoch + d.upTo(w.end-epoch)
+	if d.oneIn(5) {
+		when := d
+		if w.byPartition {
+			when = separate
+		}
+		w.lossAt = epoch + when.upTo(w.end-epoch)
 	}
 	if d.oneIn(5) {
 		w.anewAt = epoch + d.upTo(w.end-epoch)
@@ -96,7 +103,9 @@ func (s *schedule) suffer() error {
 	case s.lossAt != 0 && s.now >= s.lossAt:
 		s.lossAt = 0
 		s.seen[offsetsLost]++
-		s.loseOffsets()
+		if err := s.loseOffsets(); err != nil {
+			return err
+		}
 	case s.anewAt != 0 && s.now >= s.anewAt:
 		s.anewAt = 0
 		s.seen[recreated]++
@@ -111,13 +120,28 @@ func (s *schedule) suffer() error {
 }
 
 // loseOffsets deletes the group. The pipeline continues after the last result in each sink.
-func (s *schedule) loseOffsets() {
+func (s *schedule) loseOffsets() error {
 	s.logf("the offsets of the group are gone")
 	clear(s.committed)
+	if s.byPartition {
+		return s.startAfterResults()
+	}
 	s.written = map[string]int64{}
 	for _, r := range slices.Concat(s.earlier, s.results) {
 		s.written[r.Sink] = max(s.written[r.Sink], r.End)
 	}
+	return nil
+}
+
+// startAfterResults moves the start of the pipeline to the end of its last result. An operator has to do that under
+// shard: partition, which --resume-from-sink refuses.
+func (s *schedule) startAfterResults() (err error) {
+	s.seen[startGiven]++
+	for _, r := range slices.Concat(s.earlier, s.results) {
+		s.start = max(s.start, r.End)
+	}
+	s.plan, err = s.world.plan(s.version, s.options)
+	return err
 }
 
 // recreate replaces a topic by one that has what is appended from now on. The results so far are judged first,

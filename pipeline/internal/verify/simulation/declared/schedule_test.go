@@ -32,7 +32,7 @@ func TestSchedules(t *testing.T) {
 		}),
 		Events: seeds.From(2000, "kills", "moves", "deploys", "runs to the end", "look-backs", "results", "late records",
 			"duplicates", "records outside", "spans that may have come too late", offsetsLost, recreated, truncated, beforeStart, deltas,
-			stragglerAtCut, futureAtCut),
+			startGiven, stragglerAtCut, futureAtCut),
 		Play: func(run *seeds.Schedule) error { return play(run, false, failedWithoutOutliers) },
 	})
 }
@@ -47,9 +47,11 @@ func play(run *seeds.Schedule, expires bool, withoutOutliers []uint64) error {
 	if run.Seed%4 == 0 {
 		s.repeat(dice{rand.New(rand.NewPCG(run.Seed, 20))})
 	}
-	s.mix(dice{rand.New(rand.NewPCG(run.Seed, 21))})
+	s.mix(dice{rand.New(rand.NewPCG(run.Seed, 21))}, dice{rand.New(rand.NewPCG(run.Seed, 24))})
 	if !slices.Contains(withoutOutliers, run.Seed) {
 		s.addOutliers(dice{rand.New(rand.NewPCG(run.Seed, 23))}, expires)
+	} else if s.byPartition {
+		s.lossAt = 0 // These seeds have failed with their offsets intact, and have to keep their schedules.
 	}
 	if expires {
 		s.cutter = dice{rand.New(rand.NewPCG(run.Seed, 22))}
