@@ -23,8 +23,10 @@ type flags struct {
 func (f flags) maySkip() bool { return f.accept || f.resume || f.start != nil }
 
 const (
-	goBack  = "go back to the first cluster"
-	keepOld = "keep the old version"
+	goBack     = "go back to the first cluster"
+	keepOld    = "keep the old version"
+	restoreOld = "restore the old one"
+	startAnew  = "--group, with --start"
 )
 
 // ways are the ways on that a Stop can name.
@@ -34,11 +36,13 @@ var ways = map[string]func(*operator) error{
 	"--resume-from-sink":  func(o *operator) error { o.flags.resume = true; return nil },
 	"--start":             (*operator).startAfterResults,
 	"--group":             (*operator).renameGroup,
-	keepOld:               func(o *operator) error { return o.deploy(o.last.version) },
+	keepOld:               (*operator).deployLast,
+	restoreOld:            (*operator).deployLast,
+	startAnew:             (*operator).startInNewGroup,
 	goBack:                (*operator).goBack,
 }
 
-var advice = regexp.MustCompile(`--[a-z-]+|` + keepOld + `|` + goBack)
+var advice = regexp.MustCompile(startAnew + `|--[a-z-]+|` + restoreOld + `|` + keepOld + `|` + goBack)
 
 // follow takes one of the ways on that a Stop names.
 func (o *operator) follow(stop *stream.Stop) error {
@@ -57,7 +61,7 @@ func (o *operator) follow(stop *stream.Stop) error {
 // committed, neither version is the old one for all of them.
 func (o *operator) isClosed(way string) bool {
 	halfDeployed := o.wanted.byPartition && o.last.began > o.settled
-	return way == goBack && o.home == nil || way == keepOld && halfDeployed
+	return way == goBack && o.home == nil || (way == keepOld || way == restoreOld) && halfDeployed
 }
 
 // startAfterResults gives --start. Whoever does that knows that windows which begin earlier are skipped.
@@ -68,7 +72,7 @@ func (o *operator) startAfterResults() error {
 
 // afterResults returns a start at the end of the last window in the sinks.
 func (o *operator) afterResults() *spec.Start {
-	ends := slices.Collect(maps.Values(o.judge.ends()))
+	ends := slices.Collect(maps.Values(o.ends()))
 	if len(ends) == 0 {
 		return &spec.Start{Kind: spec.StartEarliest}
 	}
@@ -81,4 +85,27 @@ func (o *operator) renameGroup() error {
 	o.Trim(o.Extent().End)
 	o.home = nil
 	return nil
+}
+
+func (o *operator) deployLast() error { return o.deploy(o.last.version) }
+
+// startInNewGroup is the way to a version that forms other shards.
+func (o *operator) startInNewGroup() error {
+	o.flags.start = o.afterResults()
+	return o.renameGroup()
+}
+
+const keysMoved = "a new partition stops a pipeline that is sharded by $key"
+
+// followMovedKeys follows the advice of that Stop. The operator accepts two results for the key that has moved, or
+// deploys groups that include $partition.
+func (o *operator) followMovedKeys() error {
+	o.count(keysMoved)
+	if o.features.extraDice.oneIn(2) {
+		o.flags.accept = true
+		return o.stop(0)
+	}
+	v := o.wanted.version
+	v.byMeter = false
+	return o.deploy(v)
 }

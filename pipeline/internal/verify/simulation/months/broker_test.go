@@ -232,11 +232,11 @@ func (p *process) batch(id stream.Partition, from, to int64) stream.Batch {
 			b.Bad = append(b.Bad, stream.BadRecord{Offset: offset, Reason: "it has no readings"})
 		} else {
 			b.Offsets = append(b.Offsets, offset)
-			b.Times = append(b.Times, r.at)
+			b.Times = append(b.Times, r.eventTime(p.timed))
 		}
 	}
 	for row, r := range records {
-		if p.timed && stream.Leads(r.at, r.stamp) {
+		if p.timed && stream.Leads(r.measured, r.stamp) {
 			b.Leading = append(b.Leading, row)
 			p.seen[leadingRows]++
 		}

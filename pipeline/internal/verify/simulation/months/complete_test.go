@@ -85,7 +85,7 @@ func (o *operator) doubtful(id stream.Partition) int64 {
 // readsTheLog reports whether a position builds its open windows from the log alone, although the last commit did
 // not ask for that, or there is none.
 func readsTheLog(pos *checkpoint.Position) bool {
-	return pos.Snapshot == nil && (!pos.Committed || pos.Takeover != nil || checkpoint.Foreign(checkpoint.Committed{Offset: pos.Offset, Metadata: pos.Metadata}))
+	return pos.Snapshot == nil && (!pos.Committed || pos.Added || pos.Takeover != nil || checkpoint.Foreign(checkpoint.Committed{Offset: pos.Offset, Metadata: pos.Metadata}))
 }
 
 // judgeSkips judges and counts the windows of one size that a start skips in a shard.

@@ -19,12 +19,16 @@ const (
 	otherFields
 	otherRows
 	otherFrame
-	mishap // records, offsets or state are gone
+	mishap      // records, offsets or state are gone
+	newCounters // the version before had none
+	newRollup
 )
 
 func (v version) causes(next version) (c causes) {
 	for cause, differs := range map[causes]bool{
 		otherLimits: v.maxGap != next.maxGap || v.maxGroups != next.maxGroups || v.maxFuture != next.maxFuture || v.minSample != next.minSample,
+		newCounters: v.revisable && !next.revisable,
+		newRollup:   v.daysOnly && !next.daysOnly,
 		otherFields: v.fields != next.fields,
 		otherRows:   v.without != next.without || v.within != next.within,
 		otherFrame:  v.byMeter != next.byMeter || v.zone != next.zone || v.timed != next.timed || v.halves != next.halves,
@@ -33,11 +37,19 @@ func (v version) causes(next version) (c causes) {
 			c |= cause
 		}
 	}
+	// The counters take max_gap with them, and the series unless these are the groups.
+	otherCounters := v.revisable != next.revisable
+	if otherCounters || v.firstValue != next.firstValue {
+		c |= otherLimits
+	}
+	if otherCounters && !next.byMeter || v.byPartition != next.byPartition {
+		c |= otherFrame
+	}
 	return c
 }
 
 // mayStop reports whether a start may be refused.
-func (c causes) mayStop() bool { return c&^otherLimits != 0 }
+func (c causes) mayStop() bool { return c&^(otherLimits|newCounters|newRollup) != 0 }
 
 // justify returns an error if a position names a cost that has no cause, or that the operator has not agreed to.
 func (o *operator) justify(size int, pos *checkpoint.Position) error {
@@ -55,6 +67,7 @@ func (o *operator) justify(size int, pos *checkpoint.Position) error {
 	}
 	// Under shard: partition, a topic that joins the spec has a first start of its own, which judgeSkips has judged.
 	isNewShard := o.wanted.byPartition && !pos.Committed && !pos.Anew && pos.Topic == secondTopic
+	hasNewSeries := has(newCounters) || size == months && has(newRollup)
 	switch _, open := o.wanted.window(size, o.now+hour); {
 	case skips && !isNewShard && (!o.causes.mayStop() || size == months && !o.flags.maySkip()):
 		return fmt.Errorf("windows to %s are skipped", moment(pos.Incomplete))
@@ -66,7 +79,7 @@ func (o *operator) justify(size int, pos *checkpoint.Position) error {
 		return errors.New("open windows have old limits")
 	case pos.Partial != 0 && !slices.ContainsFunc(o.partitions(pos.Topic), func(id stream.Partition) bool { return o.logs[id].start > 0 }):
 		return errors.New("open windows lack records of a topic that has all")
-	case whyBaselines(pos) != "" && !skips && !isNewShard && !has(otherFrame|mishap) && (!has(otherRows) || o.flags.keep) && !(o.causes.mayStop() && o.flags.maySkip()):
+	case whyBaselines(pos) != "" && !skips && !hasNewSeries && !isNewShard && !has(otherFrame|mishap) && (!has(otherRows) || o.flags.keep) && !(o.causes.mayStop() && o.flags.maySkip()):
 		return errors.New("series begin with baselines, because " + whyBaselines(pos))
 	}
 	return o.justifyLacks(size, pos.Lacks)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -32,9 +33,7 @@ var deeds = []deed{
 func (o *operator) edit() error {
 	v := o.wanted.version
 	for more := true; more; more = o.oneIn(4) {
-		c := pick(o.dice, changes, func(c change) int { return c.weight })
-		o.count("a change of " + c.name)
-		c.edit(&v, o.dice)
+		o.makeChange(&v, o.dice, changes)
 	}
 	o.editOptions(&v)
 	if !v.second && o.wanted.second && o.oneIn(3) {
@@ -46,12 +45,23 @@ func (o *operator) edit() error {
 	return o.deploy(v)
 }
 
+// makeChange makes one of some changes.
+func (o *operator) makeChange(v *version, d dice, of []change) {
+	c := pick(d, of, func(c change) int { return c.weight })
+	o.count("a change of " + c.name)
+	c.edit(v, d)
+}
+
 // grow adds a partition, to which one of the meters moves.
 func (o *operator) grow() error {
 	m := &o.meters[o.IntN(meters)]
 	m.partition = o.addPartition(m.partition.Topic)
 	if o.wanted.byPartition {
-		m.last = nil // The partition is a part of the group, so the meter begins a new series.
+		m.restarts = true // The meter begins a new series in its new shard.
+	}
+	had := int(m.partition.ID)
+	if stop := planner.Open(o.wanted.plan).CheckPartitions(m.partition.Topic, had, had+1); stop != nil {
+		return o.followMovedKeys()
 	}
 	p := o.running
 	if p == nil || !slices.Contains(p.topics(), m.partition.Topic) {
@@ -142,7 +152,7 @@ func (o *operator) pass(span int64) {
 	topics := o.judge.current().topics()
 	for _, r := range o.produce(o.dice, span) {
 		if slices.Contains(topics, r.partition.Topic) {
-			r.owed = r.at
+			r.owed = r.arrived
 		}
 	}
 	if o.expire() {

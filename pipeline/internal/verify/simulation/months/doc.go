@@ -17,7 +17,10 @@
 //
 // Half of the seeds draw further features (features_test.go): unique with repeated records (unique_test.go), partial
 // results (partials_test.go), late records and revisions (revisions_test.go), shard: partition (shards_test.go), a time
-// field, min_sample_size, and half days in place of days.
+// field, min_sample_size, and half days in place of days. Most of these seeds also draw from a second set: readings in
+// late and repeated records (counters_test.go), a monthly rollup that comes and goes (rollups_test.go), shards by $key,
+// small_sample: first_value, and changes of shard, of a time field that differs from the timestamps, and from counters
+// to revisions.
 //
 // Package seeds lists the environment variables that select the seeds, such as AGGRUN_SEED.
 package months

@@ -1,8 +1,8 @@
 package months
 
 import (
+	"cmp"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -53,18 +53,21 @@ type expectation struct {
 	written
 	named
 	size     int
-	versions []*deployment // that have run since it began
+	versions []*deployment     // that have run since it began
+	shares   map[*record]share // of its late and repeated records
 	groups   [2 * meters]struct {
 		count   bounds
-		values  [8]bounds // by output
-		samples [8]bounds // how many values each output is computed from
+		values  [8]bounds      // by output
+		samples [8]bounds      // how many values each output is computed from
+		first   [8][]candidate // by output, for operations only
 	}
 }
 
 // expect computes a window. For a partial result, ahead has the records that the worker has yet to commit.
 func (s *shard) expect(size int, w written, ahead map[*record]bool) *expectation {
-	e := &expectation{judge: s.judge, size: size, written: w, named: s.named[size], versions: s.since(w.start)}
+	e := &expectation{judge: s.judge, size: size, written: w, named: s.named[size], versions: s.since(s.firstArrival(w))}
 	e.plain = true
+	e.shares = map[*record]share{}
 	present := map[stream.Partition][]int{}
 	for _, r := range s.between(w.start, w.end) {
 		if ahead[r] {
@@ -77,7 +80,10 @@ func (s *shard) expect(size int, w written, ahead map[*record]bool) *expectation
 		if part != out {
 			part = min(part, e.ofLimit(r, present))
 		}
-		e.plain = e.plain && part != doubtful && (r.owed == 0 || r.owed == r.at)
+		e.plain = e.plain && part != doubtful && (r.owed == 0 || r.owed == r.measured)
+		if r.isLate() || r.original != nil {
+			e.shares[r] = part
+		}
 		if part != out {
 			e.add(r, part)
 		}
@@ -100,18 +106,21 @@ func (e *expectation) add(r *record, s share) {
 	for i, o := range e.by.outputs {
 		v, s := r.field(o.field)*float64(o.factor), s
 		switch {
-		case o.ofField && e.by.apart && r.partition.Topic == secondTopic:
+		case o.ofField && e.by.isApart() && r.partition.Topic == secondTopic:
 			s = out
 		case o.function == "increase":
 			v, s = e.growth(r, o, s)
 			e.plain = e.plain && (s != doubtful || o.field != "c")
-		case o.function == "sum" && o.field == "w" || o.ofField:
+		case o.function == "sum" && o.field == "w" || o.function == "max" && e.by.maxima || o.ofField:
 			if e.end <= e.mixed && e.any(func(d *deployment) bool { return d.fields != e.by.fields }) {
 				s = doubtful // an aggregate may continue the sum of a field that was taken in mid-window
 			}
 		}
 		group.values[i].add(o.function, v, s)
 		group.samples[i].add("sum", 1, s)
+		if o.ofField && e.by.firstValue && s != out {
+			group.first[i] = append(group.first[i], candidate{r, v, s})
+		}
 	}
 }
 
@@ -122,7 +131,7 @@ func (e *expectation) ofTopic(r *record) share {
 	switch {
 	case r.owed == 0:
 		return out
-	case r.unread[e.size], r.partition.Topic == secondTopic && r.at < e.left:
+	case r.unread[e.size], r.partition.Topic == secondTopic && r.at < e.left, e.leftBeforeRollup(e.size, r):
 		return doubtful
 	}
 	return in
@@ -157,52 +166,39 @@ func (e *expectation) ofLimit(r *record, present map[stream.Partition][]int) sha
 	return in
 }
 
-// growth returns by how much a counter has grown since the reading before a record, and whether that counts.
-func (e *expectation) growth(r *record, o output, s share) (float64, share) {
-	before := r.previous
-	if math.IsNaN(r.reading) || before == nil {
-		return 0, out
+// firstArrival returns the clock time from which the records of a window can have arrived.
+func (s *source) firstArrival(w written) int64 {
+	if w.by.timed {
+		return w.start
 	}
-	versions := e.since(before.at)
-	some := func(is func(*deployment) bool) bool { return slices.ContainsFunc(versions, is) }
-	first := before.at < e.start
-	if r.partition.Topic == secondTopic && (first || s == doubtful || before.owed == 0) && some(func(d *deployment) bool { return !d.second }) {
-		return math.Inf(1), doubtful // any earlier reading may be the last one that was read
-	}
-	grown, gap := r.field(o.field), r.at-before.at
-	if r.reading >= before.reading {
-		grown -= before.field(o.field)
-	}
-	if r.endsGlitch() {
-		grown -= before.previous.field(o.field)
-	}
-	counts, oldLimits := gap <= e.by.maxGap, e.end <= max(e.oldLimits, e.mixed)
-	differs := func(d *deployment) bool { return gap <= d.maxGap != counts }
-	switch {
-	case s == doubtful, before.unread[e.size]:
-		return math.Inf(1), doubtful
-	case oldLimits && e.any(differs):
-		return grown, doubtful
-	case first && counts && some(differs):
-		return grown, doubtful // a series that was forgotten stays so
-	case !counts:
-		return 0, out
-	case first && (before.at < max(e.baselines, e.skipped) || some(func(d *deployment) bool { return !d.computes(o.meaning) })):
-		return grown, doubtful // a counter that is added begins with a baseline, too
-	}
-	return grown, in
+	return w.start - max(s.features.skew, 0)
 }
 
-// endsGlitch reports whether a steady counter has dropped and returns with this reading, as in 66, 67, 28, 68. A meter
-// that restarts can write that by chance. The manual says that such a drop is no restart, and is taken back.
-func (r *record) endsGlitch() bool {
-	drop := r.previous
-	if drop.previous == nil || drop.previous.previous == nil {
-		return false
+// candidate is a value of a field that may be the first of its window.
+type candidate struct {
+	*record
+	value float64
+	share share
+}
+
+// firstValues returns the values that no certain one precedes. The candidates are in the order of event time. The
+// manual orders equal times by partition and offset, but takes them series by series, in no particular order.
+func (v version) firstValues(all []candidate) (values []float64) {
+	for i, c := range all {
+		isFirst := true
+		for k, other := range all {
+			order := cmp.Compare(other.at, c.at)
+			if sameSeries := v.revisable || other.meter == c.meter; sameSeries {
+				order = cmp.Or(order, other.partition.Compare(c.partition), k-i)
+			}
+			if order < 0 && other.share == in {
+				isFirst = false
+				break
+			}
+		}
+		if isFirst {
+			values = append(values, c.value)
+		}
 	}
-	level := drop.previous.reading
-	rise := level - drop.previous.previous.reading
-	steady := rise > 0 && rise < 0.02*level
-	returns := r.reading >= 0.98*level && r.reading <= 1.1*level && math.Abs(r.reading-level) < r.reading-drop.reading
-	return steady && drop.reading < 0.98*level && returns
+	return values
 }

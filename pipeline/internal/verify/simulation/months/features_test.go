@@ -16,10 +16,14 @@ type options struct {
 	within      int64 // unique.within
 	every       int64 // updates.every
 	revise      int64 // updates.revise
-	minSample   int   // min_sample_size, with small_sample: null
+	minSample   int   // min_sample_size
+	maxima      bool  // the operation is max in place of sum, which small_sample: first_value does not affect
+	firstValue  bool  // small_sample: first_value, in place of null
 	timed       bool  // a field holds the event time
 	halves      bool  // the shorter windows are half days
-	byPartition bool  // shard: partition, which no deploy may change
+	byPartition bool  // shard: partition
+	byKey       bool  // under shard: partition, there is a partitioner, and a meter is grouped by $key without $partition
+	daysOnly    bool  // the spec has no rollup
 	revisable   bool  // there are neither counters nor empty windows, because the spec refuses them with revise
 }
 
@@ -30,7 +34,11 @@ type features struct {
 	changes []change // the further ways in which the operator edits the spec
 	repeats bool     // some records are sent twice
 	late    bool     // some records arrive after their day was written
-	skew    int64    // how far Kafka's timestamps are ahead of the event times; if it is not 0, all versions are timed
+	skew    int64    // how far Kafka's timestamps are ahead of the time field
+
+	extraDice    dice
+	extraChanges []change
+	readings     bool // late and repeated records have readings of their meter's counter
 }
 
 const (
@@ -45,13 +53,44 @@ const (
 var (
 	changeOfUnique    = change{"unique", 1, func(v *version, d dice) { v.within = anotherWithin(v.options, d) }}
 	changeOfEvery     = change{"updates.every", 1, func(v *version, d dice) { v.every = another(d, v.every, 0, promptly, 2*day) }}
-	changeOfRevise    = change{"updates.revise", 1, func(v *version, d dice) { v.revise = another(d, v.revise, 0, reviseFor) }}
+	changeOfRevise    = change{"updates.revise", 1, toggleRevise}
 	changeOfMinSample = change{"min_sample_size", 2, func(v *version, d dice) { v.minSample = another(d, v.minSample, 0, 3, 20) }}
 	changeOfTime      = change{"time", 1, func(v *version, _ dice) { v.timed = !v.timed }}
 	changeOfSize      = change{"the window size", 1, func(v *version, _ dice) { v.halves = !v.halves }}
 
-	changesOfOptions = []change{changeOfUnique, changeOfEvery, changeOfRevise, changeOfMinSample, changeOfTime, changeOfSize}
+	changeOfSmallSample = change{"small_sample", 1, func(v *version, _ dice) { v.firstValue = !v.firstValue }}
+	changeOfSkewedTime  = change{"time, which differs from the timestamps", 2, changeOfTime.edit}
+	changeOfShard       = change{"shard", 1, func(v *version, _ dice) { v.byPartition = !v.byPartition }}
+	changeOfRollups     = change{"rollups", 3, func(v *version, _ dice) { v.daysOnly = !v.daysOnly }}
+	changeOfCounters    = change{"counters for updates.revise, or back", 1, swapCountersAndRevise}
+
+	changesOfOptions = []change{
+		changeOfUnique, changeOfEvery, changeOfRevise, changeOfMinSample, changeOfTime, changeOfSize,
+		changeOfSmallSample, changeOfSkewedTime, changeOfShard, changeOfRollups, changeOfCounters,
+	}
 )
+
+// toggleRevise turns updates.revise on or off. A version with counters has to give them up for it.
+func toggleRevise(v *version, d dice) {
+	if !v.revisable {
+		swapCountersAndRevise(v, d)
+		return
+	}
+	v.revise = another(d, v.revise, 0, reviseFor)
+}
+
+// swapCountersAndRevise replaces one of these two features by the other, since the spec refuses them together.
+func swapCountersAndRevise(v *version, _ dice) {
+	v.revisable = !v.revisable
+	if !v.revisable {
+		v.revise = 0
+		return
+	}
+	v.revise = reviseFor
+	if v.within != 0 {
+		v.within = max(v.within, reviseFor)
+	}
+}
 
 func anotherWithin(o options, d dice) int64 {
 	if o.revisable { // The spec refuses a within that is shorter than revise.
@@ -90,7 +129,43 @@ func drawFeatures(seed uint64) features {
 		f.first.timed = true
 		f.skew = []int64{-3 * hour, -hour / 30, hour / 3}[d.IntN(3)]
 	}
+	if !slices.Contains(failedWithoutExtras, seed) {
+		f.drawExtras(dice{rand.New(rand.NewPCG(seed, 24))})
+	}
 	return f
+}
+
+// drawExtras adds a second set of features to two thirds of the schedules that have the first. It has its own dice, so
+// that the seeds which have failed with the first set keep their schedules.
+func (f *features) drawExtras(d dice) {
+	f.extraDice = d
+	if d.oneIn(3) {
+		return
+	}
+	f.readings = !d.oneIn(3)
+	f.first.byKey = d.oneIn(2)
+	if d.oneIn(3) {
+		f.first.maxima = true
+		f.first.firstValue = !d.oneIn(4)
+		f.first.minSample = []int{3, 20}[d.IntN(2)]
+		f.extraChanges = append(f.extraChanges, changeOfSmallSample, changeOfMinSample)
+	}
+	if d.oneIn(4) {
+		// The timestamps have to be usable as event times. So they are ahead by less than any max_future, or behind by
+		// less than the two hours between a worker's rest and the next record, which can still be more than max_future.
+		f.skew = []int64{-3 * hour / 2, -3 * hour / 2, -hour / 30, hour / 15}[d.IntN(4)]
+		f.first.timed = d.oneIn(2)
+		f.extraChanges = append(f.extraChanges, changeOfSkewedTime)
+	}
+	if d.oneIn(3) {
+		f.first.daysOnly = d.oneIn(2)
+		f.extraChanges = append(f.extraChanges, changeOfRollups)
+	}
+	for _, c := range []change{changeOfShard, changeOfCounters} {
+		if d.oneIn(5) {
+			f.extraChanges = append(f.extraChanges, c)
+		}
+	}
 }
 
 // add lets the operator make a change, and usually makes it in the first version, which turns the feature on.
@@ -107,15 +182,31 @@ func (f *features) add(c change) {
 // editOptions sometimes adds a change of the options to a new version.
 func (o *operator) editOptions(v *version) {
 	f := &o.features
-	if len(f.changes) == 0 || !f.dice.oneIn(3) {
-		return
+	if len(f.changes) > 0 && f.dice.oneIn(3) {
+		o.makeChange(v, f.dice, f.changes)
 	}
-	c := pick(f.dice, f.changes, func(c change) int { return c.weight })
-	o.count("a change of " + c.name)
-	c.edit(v, f.dice)
+	if len(f.extraChanges) > 0 && f.extraDice.oneIn(2) {
+		o.makeChange(v, f.extraDice, f.extraChanges)
+	}
 }
 
 func (o options) hasUpdates() bool { return o.every != 0 || o.revise != 0 }
+
+// operation returns the one operation that is computed of the fields.
+func (o options) operation() string {
+	if o.maxima {
+		return "max"
+	}
+	return "sum"
+}
+
+// sizes returns the number of window sizes.
+func (o options) sizes() int {
+	if o.daysOnly {
+		return 1
+	}
+	return len(sinks)
+}
 
 func (o options) applyTo(p *spec.Pipeline) {
 	for i := range p.Sources {
@@ -133,6 +224,12 @@ func (o options) applyTo(p *spec.Pipeline) {
 		p.MinSample = o.minSample
 		p.SmallSample = spec.NullValue
 	}
+	if o.firstValue {
+		p.SmallSample = spec.FirstValue
+	}
+	if o.daysOnly {
+		p.Rollups = nil
+	}
 	if o.halves {
 		p.Window.Size /= 2
 		p.Window.Advance /= 2
@@ -140,6 +237,12 @@ func (o options) applyTo(p *spec.Pipeline) {
 	if o.byPartition {
 		p.Shard = spec.ShardPartition
 		p.GroupBy = append(p.GroupBy, "$topic", "$partition")
+	}
+	if o.byPartition && o.byKey {
+		p.Partitioner = spec.Murmur2
+		if p.GroupBy[0] == "m" {
+			p.GroupBy = []string{"$key", "$topic"}
+		}
 	}
 	if o.revisable {
 		p.Series = nil
@@ -163,16 +266,21 @@ func (o options) takeoverEvents() (events []string) {
 	add(o.timed, "a time field")
 	add(o.halves, "half days")
 	add(o.byPartition, "shard: partition")
+	add(o.byPartition && o.byKey, "a partitioner")
+	add(o.firstValue, "small_sample: first_value")
 	return events
 }
 
 // featureEvents returns the events which show that each feature is still drawn, and has an effect.
 func featureEvents() []string {
 	all := options{within: day, every: promptly, revise: reviseFor, minSample: 3, timed: true, halves: true, byPartition: true}
+	all.byKey = true
+	all.firstValue = true
 	events := all.takeoverEvents()
 	for _, c := range changesOfOptions {
 		events = append(events, "a change of "+c.name)
 	}
 	return append(events, duplicateDropped, repeatCounted, rowsForgotten, partialJudged, partialCurrent,
-		lateInMonth, lateRevised, lateForOtherRules, smallSample, leadingRows)
+		lateInMonth, lateRevised, lateForOtherRules, smallSample, leadingRows,
+		firstValueJudged, readingLeftOut, lateReading, keysMoved, shardsReplaced, rollupReplays, rollupWaits)
 }

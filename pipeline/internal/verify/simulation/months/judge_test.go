@@ -50,6 +50,7 @@ type judge struct {
 	*diary
 	history []*deployment
 	shards  []*shard
+	former  []*shard // those from before a change of shard
 }
 
 // current returns the version that was started last.
@@ -64,11 +65,15 @@ func (j *judge) between(start, end int64) []*record {
 	search := func(t int64) int {
 		return sort.Search(len(j.records), func(i int) bool { return j.records[i].at >= t })
 	}
-	return j.records[search(start):search(end)]
+	return j.records[search(start):search(max(start, end))]
 }
 
 // deployed notes that a version has started. A topic that it lacks is owed only as far as the group has read it.
 func (j *judge) deployed(d *deployment, newGroup bool) {
+	j.setTimed(d.timed)
+	if len(j.history) > 0 && j.current().byPartition != d.byPartition {
+		j.replaceShards()
+	}
 	for _, s := range j.shards {
 		for size := range sinks {
 			clear(s.named[size].lacks)
@@ -90,7 +95,7 @@ func (j *judge) deployed(d *deployment, newGroup bool) {
 
 // startsAt notes that the operator has asked for the windows from a time on.
 func (s *shard) startsAt(t int64) {
-	for size := range s.named {
+	for size := range s.current().sizes() {
 		_, end := s.current().window(size, t-1)
 		s.named[size].skipped = max(s.named[size].skipped, end)
 	}
@@ -194,11 +199,17 @@ func (s *shard) window(size int, by *deployment, fields []stream.Field, results 
 	if w.plain = e.plain; size == months {
 		s.count(map[bool]string{true: "a month without a doubt", false: "a month with a doubt"}[e.plain])
 	}
+	for r, part := range e.shares {
+		r.counted[size] = part
+	}
 	s.written[size] = append(s.written[size], w)
 	return nil
 }
 
-const smallSample = "an operation with fewer values than min_sample_size"
+const (
+	smallSample      = "an operation with fewer values than min_sample_size"
+	firstValueJudged = "an operation that gives its first value"
+)
 
 func (e *expectation) compare(r *stream.Result, fields []stream.Field, totals *[3]float64) error {
 	want := &e.groups[r.Group[0].Integer()]
@@ -208,8 +219,14 @@ func (e *expectation) compare(r *stream.Result, fields []stream.Field, totals *[
 	for i, o := range e.by.outputs {
 		got := valueOf(r, i, o, e.by.sourceOf(firstTopic), fields) / o.scale
 		enough := float64(e.by.minSample)
+		mayBeSmall := o.ofField && want.samples[i].least < enough
+		isSmall := o.ofField && want.samples[i].most > 0 && want.samples[i].most < enough
 		switch {
-		case o.ofField && want.samples[i].most > 0 && want.samples[i].most < enough:
+		case mayBeSmall && slices.Contains(e.by.firstValues(want.first[i]), got):
+			e.seen[firstValueJudged]++
+		case isSmall && e.by.firstValue && !math.IsNaN(got):
+			return fmt.Errorf("%s is %v, want the first of its %v values, %v", o.name, got, want.samples[i], e.by.firstValues(want.first[i]))
+		case isSmall && !e.by.firstValue:
 			if !math.IsNaN(got) {
 				return fmt.Errorf("%s is %v, although it has only %v values", o.name, got, want.samples[i])
 			}
@@ -222,14 +239,21 @@ func (e *expectation) compare(r *stream.Result, fields []stream.Field, totals *[
 				totals[1+at] += got
 			}
 		case want.values[i].least == 0:
-		case o.ofField && want.samples[i].least < enough:
-		case e.end <= e.lacks[o.name] || o.ofField && e.end <= e.lacks["sum_*"]:
+		case mayBeSmall && (!e.by.firstValue || e.mayLackFirstValue(want.samples[i])):
+		case e.end <= e.lacks[o.name] || o.ofField && e.end <= e.lacks[o.function+"_*"]:
 			e.count("a value that was named as lacking")
 		default:
 			return fmt.Errorf("%s (%v) has no value, want %v; named are %v", o.name, o.meaning, want.values[i], e.lacks)
 		}
 	}
 	return nil
+}
+
+// mayLackFirstValue reports whether a start has warned that the window continues from a version with a lower
+// min_sample_size. A snapshot of that version has no first value if it had enough values.
+func (e *expectation) mayLackFirstValue(samples bounds) bool {
+	hadEnough := func(d *deployment) bool { return d.minSample < e.by.minSample && float64(d.minSample) <= samples.most }
+	return e.end <= max(e.oldLimits, e.mixed) && e.any(hadEnough)
 }
 
 // valueOf returns the i-th output of a result, or NaN. The fields with operations are those of one source.
@@ -247,7 +271,7 @@ func valueOf(r *stream.Result, i int, o output, source int, fields []stream.Fiel
 // audit checks that each record whose window has ended by a time is in a written window, or in one that was named as
 // skipped. It runs after each turn, so a window that is missing cannot hide behind one that is skipped later.
 func (s *shard) audit(through int64) error {
-	for size := range sinks {
+	for size := range s.current().sizes() {
 		due, _ := s.current().window(size, through)
 		due = max(due, s.audited[size])
 		for _, r := range s.between(s.audited[size], due) {
@@ -265,20 +289,37 @@ func (s *shard) audit(through int64) error {
 
 func (s *shard) misses(size int, r *record) bool {
 	n := &s.named[size]
-	if r.owed != r.at || r.at < n.skipped || r.unread[size] || r.partition.Topic == secondTopic && r.at < n.left {
+	if r.owed != r.measured || r.at < n.skipped || r.unread[size] || r.partition.Topic == secondTopic && r.at < n.left {
+		return false
+	}
+	if s.leftBeforeRollup(size, r) || s.movedBack(size, r) {
 		return false
 	}
 	for _, w := range slices.Backward(s.written[size]) {
-		if w.start <= r.at && r.at < w.end {
+		if at := r.eventTime(w.by.timed); w.start <= at && at < w.end {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(s.since(r.at), func(d *deployment) bool { return !d.passes(r) || d.drops(r) })
+	return !slices.ContainsFunc(s.since(r.arrived), func(d *deployment) bool { return !d.passes(r) || d.drops(r) })
+}
+
+// movedBack reports whether a record was in a later window before a change of time. The change may have moved it into a
+// window that was final already, and that has no result because it had no records then.
+func (j *judge) movedBack(size int, r *record) bool {
+	versions := j.since(r.arrived)
+	for i, next := range versions[1:] {
+		_, end := next.window(size, r.eventTime(next.timed))
+		if r.eventTime(versions[i].timed) >= end {
+			return true
+		}
+	}
+	return false
 }
 
 // addUp compares each month with the sum of its days, if all were written by the same rules.
 func (s *shard) addUp() error {
 	for _, month := range s.written[months] {
+		s.setTimed(month.by.timed)
 		var sum [3]float64
 		next, same := month.start, month.plain
 		for _, d := range s.written[days] {
@@ -298,5 +339,6 @@ func (s *shard) addUp() error {
 }
 
 func (v version) sameRules(o version) bool {
-	return v.without == o.without && v.maxGap == o.maxGap && v.zone == o.zone && v.second == o.second && v.within == o.within
+	sameKind := v.timed == o.timed && v.revisable == o.revisable
+	return sameKind && v.without == o.without && v.maxGap == o.maxGap && v.zone == o.zone && v.second == o.second && v.within == o.within
 }

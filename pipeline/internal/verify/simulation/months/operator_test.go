@@ -113,8 +113,9 @@ func (o *operator) origin() checkpoint.Origin {
 			o.noteResults(&origin)
 		}
 		if o.wanted.byPartition && slices.ContainsFunc(o.wanted.topics(), o.lacksCommits) {
-			origin.Written = o.judge.ends() // The topic may have been in the spec before.
+			origin.Written = o.ends() // The topic may have been in the spec before.
 		}
+		o.noteAddedRollup(&origin, ids)
 		return origin
 	}
 	origin.Present = map[stream.Partition]bool{}
@@ -124,8 +125,10 @@ func (o *operator) origin() checkpoint.Origin {
 	if state := o.Extent(); state.Start == state.End && len(o.judge.history) > 0 {
 		o.flags.resume = true // without state, it is the check of the sinks that asks for it
 	}
-	if o.wanted.byPartition && o.flags.start == nil && len(o.judge.ends()) > 0 {
-		o.flags.start = o.afterResults() // Under shard: partition, the check of the sinks accepts only --start.
+	// Under shard: partition, the check of the sinks accepts only --start. If that flag is left over from an interrupted
+	// start, the operator brings its time up to date.
+	if (o.wanted.byPartition || o.flags.start != nil) && len(o.ends()) > 0 {
+		o.flags.start = o.afterResults()
 	}
 	if origin.StartGiven = o.flags.resume || o.flags.start != nil; o.flags.start != nil {
 		origin.Start = *o.flags.start
@@ -137,7 +140,7 @@ func (o *operator) origin() checkpoint.Origin {
 
 // noteResults tells a start of the first and the last windows in the sinks.
 func (o *operator) noteResults(origin *checkpoint.Origin) {
-	origin.Written = o.judge.ends()
+	origin.Written = o.ends()
 	if first, found := o.judge.firstResult(); found {
 		origin.FirstResults = map[string]checkpoint.ResultWindow{firstTopic: first, secondTopic: first}
 	}
@@ -149,14 +152,19 @@ func (o *operator) noteResults(origin *checkpoint.Origin) {
 // looksRecreated reports whether all logs begin at offset 0, and after the first result. Under shard: partition, the
 // checks of a start have to decide that, because the first result may be of any shard.
 func (o *operator) looksRecreated(first map[string]checkpoint.ResultWindow) bool {
+	return len(o.findRecreated(first)) > 0
+}
+
+// findRecreated returns the event times at which such logs begin, by topic.
+func (o *operator) findRecreated(first map[string]checkpoint.ResultWindow) map[string]int64 {
 	bounds, _ := o.Bounds(o.partitions(o.wanted.topics()...)) // The model of the broker never fails.
 	for _, b := range bounds {
 		if b.Start > 0 {
-			return false
+			return nil
 		}
 	}
 	recreated, _ := planner.Open(o.wanted.plan).FindRecreated(first, bounds, o.source)
-	return len(recreated) > 0
+	return recreated
 }
 
 // lacksCommits reports whether no partition of a topic has a commit.
@@ -197,7 +205,10 @@ func (o *operator) readLeavers(positions []checkpoint.Position) error {
 // read is what the operator learns from the log of a start.
 func (o *operator) read(positions []checkpoint.Position) error {
 	for _, s := range o.judge.runningShards() {
-		for size := range sinks {
+		if err := o.judgeAddedRollup(s, s.own(positions)); err != nil {
+			return err
+		}
+		for size := range o.wanted.sizes() {
 			if err := o.judgeSkips(s, size, s.own(positions)); err != nil {
 				return err
 			}
@@ -205,7 +216,9 @@ func (o *operator) read(positions []checkpoint.Position) error {
 	}
 	for i := range positions {
 		o.hearOfForgotten(&positions[i])
-		o.countTakeover(positions[i].Sizes()[months])
+		if !o.wanted.daysOnly {
+			o.countTakeover(positions[i].Sizes()[months])
+		}
 		for size, pos := range positions[i].Sizes() {
 			if o.verbose {
 				o.note("%s of %v: %s", sinks[size], pos.Partition, describe(pos, o.logs[pos.Partition]))
@@ -214,7 +227,7 @@ func (o *operator) read(positions []checkpoint.Position) error {
 				return fmt.Errorf("%s of %v: without a cause (%05b) or the flag (%+v), %w", sinks[size], pos.Partition, o.causes, o.flags, err)
 			}
 			o.judge.shardOf(pos.Partition).hear(size, pos)
-			if pos.Takeover != nil && pos.Takeover.Fate == checkpoint.Recomputed {
+			if pos.Added || pos.Takeover != nil && pos.Takeover.Fate == checkpoint.Recomputed {
 				o.unsaved = 0
 			}
 		}
@@ -237,6 +250,9 @@ func describe(pos *checkpoint.Position, l *log) string {
 		l.start, len(l.records), pos.Offset, pos.Checkpoint.Replay, pos.Snapshot != nil, pos.NoSnapshot, moment(pos.Checkpoint.Closed), moment(pos.Incomplete), pos.Lacks.Results, whyBaselines(pos))
 	if pos.Checkpoint.Sections[checkpoint.SectionUnique] != "" {
 		s += fmt.Sprintf(", unique from %d (in the snapshot %t, forgot %t)", pos.Checkpoint.UniqueStart().Offset, pos.HasFilter(), pos.Forgot)
+	}
+	if pos.Added {
+		s += ", added"
 	}
 	if t := pos.Takeover; t != nil {
 		s += fmt.Sprintf(", changed %v, fate %d to %s", t.Changed, t.Fate, moment(t.OpenThrough))

@@ -41,14 +41,17 @@ func (o *operator) sendLate() {
 	}
 	s := o.judge.shardOf(pattern.partition)
 	_, monthEnd := o.wanted.window(months, pattern.at)
-	monthIsClosing := monthEnd <= o.now && monthEnd > s.writtenThrough(months)
+	monthIsClosing := !o.wanted.daysOnly && monthEnd <= o.now && monthEnd > s.writtenThrough(months)
 	if pattern.at >= s.writtenThrough(days) || monthIsClosing {
 		return
 	}
 	o.now += second
 	r := &record{
-		id: len(o.records), at: pattern.at, owed: o.now,
+		id: len(o.records), measured: pattern.measured, owed: o.now,
 		partition: pattern.partition, meter: pattern.meter, kind: pattern.kind, v: pattern.v, w: pattern.w, reading: math.NaN(),
+	}
+	if o.features.readings && r.kind == 0 {
+		o.meters[r.meter].readLate(o.features.extraDice, r)
 	}
 	o.add(r)
 	o.note("a record of %s arrives in %v", moment(r.at), r.partition)
@@ -117,7 +120,8 @@ func (o *operator) judgeRevision(r engine.Revision) error {
 func (o *operator) owesRevision(m missed) bool {
 	named := m.shard.named[m.size]
 	otherBasis := slices.ContainsFunc(o.judge.since(m.start), func(d *deployment) bool {
-		return !d.sameBasis(m.size, m.by.version) || d.second != m.by.second
+		otherSeries := !d.byMeter && d.revisable != m.by.revisable // Series count as a part of the groups.
+		return otherSeries || !d.sameBasis(m.size, m.by.version) || d.second != m.by.second || m.size >= d.sizes()
 	})
 	turnedOff := slices.ContainsFunc(o.judge.since(m.record.arrived), func(d *deployment) bool { return d.revise == 0 })
 	disturbed := o.suffered >= m.start || m.end <= max(named.skipped, named.mixed)
@@ -128,5 +132,5 @@ func (o *operator) owesRevision(m missed) bool {
 func (v version) sameBasis(size int, other version) bool {
 	sameRows := v.without == other.without && (v.within == 0) == (other.within == 0) && v.timed == other.timed
 	sameWindows := v.zone == other.zone && (size == months || v.halves == other.halves)
-	return sameRows && sameWindows && v.byMeter == other.byMeter
+	return sameRows && sameWindows && v.byMeter == other.byMeter && v.byPartition == other.byPartition
 }

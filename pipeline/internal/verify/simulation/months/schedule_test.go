@@ -25,8 +25,8 @@ var failedWithoutFeatures = []uint64{
 	2026122700163, 2026122700393, 2026122700891, 2026122701207, 2026122701981,
 }
 
-// failed are the other seeds that have failed. A seed that fails from now on belongs here.
-var failed = []uint64{
+// failedWithoutExtras are seeds that have failed with features, but with none of those that drawExtras adds.
+var failedWithoutExtras = []uint64{
 	148,             // a straggler at the start of a log hid that unique had lost rows
 	457, 1087, 2127, // the search for these rows passed such stragglers, with the same effect
 	3, 391, 905, 9015, // only the days needed the lost rows, and the skipped month decided on the warning
@@ -36,12 +36,18 @@ var failed = []uint64{
 	161, 319, 1657, 1726, 3149, 3819, 9825, // faults of the judge or of the operator
 }
 
+// failed are the other seeds that have failed. A seed that fails from now on belongs here.
+var failed = []uint64{
+	1305, 2350, 3684, 4084, 4917, 7081, 9525, // a rollup that was added early in a month skipped it, although it was complete
+	63, 134, 354, 363, 386, 399, 473, 556, 575, 590, 1330, 4654, 9899, 11899, 17405, 18938, // faults of the judge or of the operator
+}
+
 func TestOperator(t *testing.T) {
 	// Schedules share their compiled plans, but each core needs a cache of its own.
 	caches := sync.Pool{New: func() any { return plans{} }}
 	seeds.Run(t, seeds.Kind{
 		Count:  testsize.Rounds(20, 1000),
-		Failed: slices.Concat(failedWithoutFeatures, failed),
+		Failed: slices.Concat(failedWithoutFeatures, failedWithoutExtras, failed),
 		Events: events,
 		Play: func(run *seeds.Schedule) error {
 			compiled := caches.Get().(plans)
@@ -97,7 +103,7 @@ func play(seed int, compiled plans, log *diary, monitor *invariants.Monitor) err
 			return err
 		}
 	}
-	for _, shard := range o.judge.shards {
+	for _, shard := range slices.Concat(o.judge.former, o.judge.shards) {
 		if err := shard.addUp(); err != nil {
 			return err
 		}

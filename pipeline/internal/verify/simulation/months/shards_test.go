@@ -17,10 +17,11 @@ type shard struct {
 	partition stream.Partition // its only partition, if it has a name
 
 	// These are by window size.
-	named    [2]named
-	written  [2][]written
-	audited  [2]int64 // the event time before which all records are accounted for
-	partials [2]map[partialKey]partial
+	named     [2]named
+	written   [2][]written
+	inherited [2]int64 // the end of the last window that was written before a change of shard, or 0
+	audited   [2]int64 // the event time before which all records are accounted for
+	partials  [2]map[partialKey]partial
 }
 
 // shardOf returns the shard of a partition.
@@ -31,16 +32,35 @@ func (j *judge) shardOf(id stream.Partition) *shard {
 		}
 	}
 	s := &shard{judge: j}
-	if j.features.first.byPartition {
+	if j.current().byPartition {
 		s.name = stream.ShardName(id)
 		s.partition = id
 	}
 	for size := range sinks {
 		s.named[size].lacks = map[string]int64{}
+		s.inherited[size] = lastEnd(j.former, size)
+		s.audited[size] = s.inherited[size]
 		s.partials[size] = map[partialKey]partial{}
 	}
 	j.shards = append(j.shards, s)
 	return s
+}
+
+const shardsReplaced = "a version with other shards starts"
+
+// replaceShards notes that a version with other shards has started. These must not write any window again.
+func (j *judge) replaceShards() {
+	j.count(shardsReplaced)
+	j.former = append(j.former, j.shards...)
+	j.shards = nil
+}
+
+// lastEnd returns the end of the last window of one size that any of some shards has written, or 0.
+func lastEnd(shards []*shard, size int) (end int64) {
+	for _, s := range shards {
+		end = max(end, s.writtenThrough(size))
+	}
+	return end
 }
 
 // runningShards returns the shards that the latest version reads.
@@ -82,21 +102,22 @@ func (s *shard) own(positions []checkpoint.Position) []checkpoint.Position {
 func (s *shard) writtenThrough(size int) int64 {
 	all := s.written[size]
 	if len(all) == 0 {
-		return 0
+		return s.inherited[size]
 	}
 	return all[len(all)-1].end
 }
 
-// ends returns the end of the last window of each shard in each sink, as Origin.Written has them.
-func (j *judge) ends() map[string]int64 {
+// ends returns the end of the last window of each shard in each sink, as Origin.Written has them. After a change of
+// shard, the earlier results count for all partitions.
+func (o *operator) ends() map[string]int64 {
 	ends := map[string]int64{}
-	for _, s := range j.shards {
+	for _, s := range slices.Concat(o.judge.former, o.judge.shards) {
 		for size, key := range sinks {
-			if s.name != "" {
+			if s.name != "" && o.wanted.byPartition && !slices.Contains(o.judge.former, s) {
 				key = checkpoint.ShardInSink(key, s.name)
 			}
 			if end := s.writtenThrough(size); end != 0 {
-				ends[key] = end
+				ends[key] = max(ends[key], end)
 			}
 		}
 	}
@@ -106,7 +127,7 @@ func (j *judge) ends() map[string]int64 {
 // firstResult returns the earliest of the shorter windows in the sinks, or else the earliest month.
 func (j *judge) firstResult() (first checkpoint.ResultWindow, found bool) {
 	for size := range sinks {
-		for _, s := range j.shards {
+		for _, s := range slices.Concat(j.former, j.shards) {
 			all := s.written[size]
 			if len(all) > 0 && (!found || all[0].end < first.End) {
 				first = checkpoint.ResultWindow{Start: all[0].start, End: all[0].end}

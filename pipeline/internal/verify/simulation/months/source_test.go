@@ -26,17 +26,19 @@ const (
 type record struct {
 	id          int   // what unique goes by
 	arrived     int64 // when it was written
-	at          int64 // its event time, which is when it arrived unless it is late
-	stamp       int64 // Kafka's timestamp, which is its event time plus the schedule's skew unless it is an outlier
+	measured    int64 // its time field, which is when it arrived unless it is late
+	at          int64 // its event time under the version that was started last: measured or stamp
+	stamp       int64 // Kafka's timestamp, which is its time field plus the schedule's skew unless it is an outlier
 	partition   stream.Partition
 	meter, kind int
 	v, w        float64
 	reading     float64 // of the meter's counter, or NaN; only records of kind 0 have one
 	previous    *record // the reading before it
 
-	read, gone bool    // an offset after it was committed; it was removed
-	unread     [2]bool // by size: a start has said that its window lacks it
-	owed       int64   // since when the pipeline has to count it: the spec has had its topic; 0: never
+	read, gone bool     // an offset after it was committed; it was removed
+	unread     [2]bool  // by size: a start has said that its window lacks it
+	counted    [2]share // by size: whether the last written window with its time has it
+	owed       int64    // since when the pipeline has to count it: the spec has had its topic; 0: never
 
 	original  *record // the record that it repeats, or nil
 	repeated  bool    // it is the original of another record
@@ -49,15 +51,23 @@ type record struct {
 
 func (r *record) isOutlier() bool { return r.outlier }
 
-func (r *record) isLate() bool { return r.at < r.arrived }
+func (r *record) isLate() bool { return r.measured < r.arrived }
+
+// eventTime returns the time of a record under a version with or without a time field.
+func (r *record) eventTime(timed bool) int64 {
+	if timed {
+		return r.measured
+	}
+	return r.stamp
+}
 
 func (r *record) field(name string) float64 {
 	switch name {
 	case "at":
-		return float64(r.at / second)
+		return float64(r.measured / second)
 	case "id":
 		return float64(r.id)
-	case "m":
+	case "m", "$key":
 		return float64(r.meter)
 	case "g":
 		return float64(r.meter % 2)
@@ -79,6 +89,7 @@ type meter struct {
 	partition stream.Partition
 	last      *record // reading
 	silent    int64   // until when
+	restarts  bool    // its counter starts over with the next reading
 }
 
 // log is a partition. It remembers the records that were removed.
@@ -95,6 +106,7 @@ type source struct {
 	meters  [meters]meter
 	records []*record // in the order of event time, without outliers
 	clocks  dice      // decide on outliers
+	timed   bool      // the version that was started last has a time field
 
 	features features
 }
@@ -159,13 +171,9 @@ func (s *source) visit(d dice) {
 
 func (s *source) write(d dice, of int, to stream.Partition, kind int) {
 	s.writeOutliers(to)
-	r := &record{id: len(s.records), at: s.now, partition: to, meter: of, kind: kind, v: float64(1 + d.IntN(1000)), w: float64(1 + d.IntN(9)), reading: math.NaN()}
+	r := &record{id: len(s.records), measured: s.now, partition: to, meter: of, kind: kind, v: float64(1 + d.IntN(1000)), w: float64(1 + d.IntN(9)), reading: math.NaN()}
 	if of < meters && kind == 0 {
-		m := &s.meters[of]
-		if r.reading, r.previous = float64(1+d.IntN(50)), m.last; m.last != nil && !d.oneIn(60) {
-			r.reading += m.last.reading
-		}
-		m.last = r
+		s.meters[of].read(d, r)
 	}
 	s.add(r)
 }
@@ -173,11 +181,20 @@ func (s *source) write(d dice, of int, to stream.Partition, kind int) {
 // add appends a record to its partition.
 func (s *source) add(r *record) {
 	r.arrived = s.now
-	r.stamp = r.at + s.features.skew
+	r.stamp = r.measured + s.features.skew
+	r.at = r.eventTime(s.timed)
 	l := s.logs[r.partition]
 	l.records = append(l.records, r)
 	place := sort.Search(len(s.records), func(i int) bool { return s.records[i].at > r.at })
 	s.records = slices.Insert(s.records, place, r)
+}
+
+// setTimed gives the records the event times of another version. All move by the same skew, so they stay in order.
+func (s *source) setTimed(timed bool) {
+	s.timed = timed
+	for _, r := range s.records {
+		r.at = r.eventTime(timed)
+	}
 }
 
 // writeOutliers sometimes writes a few records that are dated weeks ago, or one that is dated next year.
@@ -192,7 +209,7 @@ func (s *source) writeOutliers(to stream.Partition) {
 		stamp += 365 * day
 	}
 	for range n {
-		s.logs[to].records = append(s.logs[to].records, &record{arrived: s.now, at: s.now, stamp: stamp, partition: to, outlier: true})
+		s.logs[to].records = append(s.logs[to].records, &record{arrived: s.now, measured: s.now, at: s.now, stamp: stamp, partition: to, outlier: true})
 	}
 }
 
@@ -258,7 +275,7 @@ func (s *source) Sample(ranges map[stream.Partition]checkpoint.Range, decodes fu
 		for _, r := range s.logs[id].records[offsets.From:offsets.To] {
 			sample.Timestamps = append(sample.Timestamps, r.stamp)
 			if decodes(id) && !r.isOutlier() {
-				sample.EventTimes = append(sample.EventTimes, r.at)
+				sample.EventTimes = append(sample.EventTimes, r.measured)
 			}
 		}
 		all[id] = sample

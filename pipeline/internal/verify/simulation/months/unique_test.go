@@ -33,7 +33,8 @@ func (s *source) pickRecent() *record {
 	return r
 }
 
-// repeat sometimes sends a recent record again, without its reading. No id is sent more than twice.
+// repeat sometimes sends a recent record again. No id is sent more than twice. If the repeat has a reading, that is
+// a new one, so the growth of the counter shows whether the repeat was counted.
 func (s *source) repeat() {
 	if !s.features.repeats || !s.features.dice.oneIn(3) {
 		return
@@ -43,10 +44,14 @@ func (s *source) repeat() {
 		return
 	}
 	original.repeated = true
-	s.add(&record{
-		id: original.id, at: s.now, original: original,
+	r := &record{
+		id: original.id, measured: s.now, original: original,
 		partition: original.partition, meter: original.meter, kind: original.kind, v: original.v, w: original.w, reading: math.NaN(),
-	})
+	}
+	if s.features.readings && r.kind == 0 {
+		s.meters[r.meter].read(s.features.extraDice, r)
+	}
+	s.add(r)
 }
 
 // drops reports whether a record is a duplicate under a version.

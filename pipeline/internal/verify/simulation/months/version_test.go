@@ -76,7 +76,7 @@ func (v version) outputs() (all []output) {
 		all = append(all, v.aggregate(i, m))
 	}
 	for _, field := range []string{"v", "w"}[:v.fields] {
-		all = append(all, output{name: "sum_" + field, meaning: meaning{"sum", field, 1}, scale: 1, ofField: true})
+		all = append(all, output{name: v.operation() + "_" + field, meaning: meaning{v.operation(), field, 1}, scale: 1, ofField: true})
 	}
 	return all
 }
@@ -109,8 +109,11 @@ func (v version) topics() []string {
 	return []string{firstTopic}
 }
 
+// isApart reports whether apart has an effect. The spec refuses shard: partition with several sources.
+func (v version) isApart() bool { return v.apart && !v.byPartition }
+
 func (v version) sources() []spec.Source {
-	if !v.apart || !v.second {
+	if !v.isApart() || !v.second {
 		return []spec.Source{v.source(v.topics()...)}
 	}
 	// The second source computes the counter from another field, so one argument has a different meaning in each source.
@@ -163,7 +166,7 @@ func (all plans) of(v version) (plan *planner.Plan, err error) {
 
 func (v version) compile() (*planner.Plan, error) {
 	plan, err := planner.Compile(testkit.Sample(func(p *spec.Pipeline) {
-		p.Sources, p.Operations = v.sources(), []string{"sum"}[:min(v.fields, 1)]
+		p.Sources, p.Operations = v.sources(), []string{v.operation()}[:min(v.fields, 1)]
 		for _, o := range v.outputs() {
 			if !o.ofField {
 				p.Aggregates = append(p.Aggregates, spec.Named{Name: o.name, Text: o.text})
@@ -260,7 +263,7 @@ var changes = []change{
 func firstVersion(seed int, first options) version {
 	d := dice{rand.New(rand.NewPCG(uint64(seed%16), 0))}
 	v := version{factor: 2, maxGap: 40 * day, maxFuture: hour / 12, maxGroups: 100, options: first}
-	v.apart = seed%2 == 1 && !v.byPartition // The spec refuses shard: partition with several sources.
+	v.apart = seed%2 == 1
 	for _, c := range changes {
 		for range d.IntN(2) * (1 + c.weight/5) {
 			c.edit(&v, d)
