@@ -51,7 +51,16 @@ func (s *Sequence) Append(p Point, mark Mark) {
 }
 
 // padMarks appends zero marks until there are as many marks as points.
-func (s *Sequence) padMarks() { s.Marks = append(s.Marks, make([]Mark, len(s.Points)-len(s.Marks))...) }
+func (s *Sequence) padMarks() { s.Marks = padded(s.Marks, len(s.Points)) }
+
+// padded appends zero values to a list until it has a length. It allocates only if the list has to grow, whereas
+// appending the result of make always allocates under the race detector.
+func padded[T any](list []T, length int) []T {
+	oldLength := len(list)
+	list = slices.Grow(list, length-oldLength)[:length]
+	clear(list[oldLength:])
+	return list
+}
 
 // AppendTrack adds the samples that a has kept, with their marks, at the end of s. a must be a [Track].
 func (s *Sequence) AppendTrack(a Accumulator) {

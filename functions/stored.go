@@ -112,7 +112,7 @@ func (c coder) word(v *uint64) {
 // storeList encodes or decodes a list: first its length, and then each element by calling item.
 func storeList[T any](c coder, list *[]T, item func(*T)) {
 	if n := c.count(len(*list)); c.from != nil {
-		*list = append((*list)[:0], make([]T, n)...)
+		*list = padded((*list)[:0], n)
 	}
 	for i := range *list {
 		item(&(*list)[i])

@@ -12,7 +12,7 @@ import "slices"
 func (t *track) thin() {
 	s := &t.kept
 	s.Sort(0)
-	needed := append((*t.needed)[:0], make([]bool, len(s.Points))...)
+	needed := padded((*t.needed)[:0], len(s.Points))
 	*t.needed = needed
 	n, points := 1, s.Points
 	allReach := t.maxRate == 0 && t.reaches(points[0], points[len(points)-1])
