@@ -332,7 +332,7 @@ func (p *poisoned) results(name, topic string) map[string]string {
 func TestEndToEndPoisonFails(t *testing.T) {
 	s := newStage(t)
 	s.SourceRegistry = oddRegistry(t, s.SourceRegistry)
-	spec, want, sinks := "pipelines:\n", map[string]string{}, map[string]string{}
+	pipelines, want, sinks := map[string]string{}, map[string]string{}, map[string]string{}
 	nth := testsize.Rounds(8, 1)
 	for _, of := range setups() {
 		p := s.poison(of)
@@ -345,25 +345,29 @@ func TestEndToEndPoisonFails(t *testing.T) {
 			p.poison(k, p.now)
 			p.both(p.now, 1)
 			name := fmt.Sprintf("%s-f%d", of.name, i)
-			spec += p.pipeline(name, p.topic, "fail")
+			pipelines[name] = p.pipeline(name, p.topic, "fail")
 			sinks[name] = p.topic + "-" + name
 			want[name] = fmt.Sprintf("pipeline %s%s: topic %s, partition 0, offset 2: %s (on_error: fail)\n", s.Prefix, name, p.topic, p.bad[2].want)
 		}
 	}
-	o := s.run("run", "--until-end", "--close-open", "-f", s.spec(spec))
-	for name, line := range want {
-		if !strings.Contains(o.stderr, line) {
-			t.Errorf("%s: nothing says %s", name, line)
-		}
-		if n := len(s.records(sinks[name])); n > 0 {
-			t.Errorf("%s has %d results", name, n)
-		}
+	if len(want) < 40/nth {
+		t.Errorf("there are only %d kinds", len(want))
 	}
-	if o.code != 1 || len(want) < 40/nth {
-		t.Errorf("exit code %d, %d kinds", o.code, len(want))
-	}
-	if t.Failed() {
-		t.Log(o.stderr)
+	// Each run has a deadline, which a hundred pipelines at once would miss on a slow machine.
+	for names := range slices.Chunk(slices.Sorted(maps.Keys(want)), 10) {
+		spec := "pipelines:\n"
+		for _, name := range names {
+			spec += pipelines[name]
+		}
+		o := s.run("run", "--until-end", "--close-open", "-f", s.spec(spec))
+		for _, name := range names {
+			if o.code != 1 || !strings.Contains(o.stderr, want[name]) {
+				t.Errorf("%s: exit code %d, want 1 and the line %s%s", name, o.code, want[name], o.stderr)
+			}
+			if n := len(s.records(sinks[name])); n > 0 {
+				t.Errorf("%s has %d results", name, n)
+			}
+		}
 	}
 }
 

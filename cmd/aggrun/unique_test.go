@@ -71,13 +71,19 @@ func TestGoesOnWithoutRememberedRows(t *testing.T) {
 	s := aprilStage(t)
 	m, path := meters{stage: s}, s.uniqueSpec("a", "10m", "window: 1m")
 	const gone = "retention has removed records of a that unique has to remember"
-	s.produce(numbered(0, 5), numbered(1, 10), numbered(2, 3600), numbered(3, 3650), numbered(4, 3670))
+	const old = 20 // So many records cannot be stragglers, so they show how old the removed ones were.
+	for n := range old {
+		s.produce(numbered(100+n, 5+n))
+	}
+	s.produce(numbered(2, 3600), numbered(3, 3650), numbered(4, 3670))
 	s.must("run", "-f", path, "--until-end")
 	s.deleteBefore(1) // no record of an open window can repeat it
 	if text := s.planned("-f", path)["p"].text; strings.Contains(text, gone) {
 		t.Errorf("plan says:\n%s", text)
 	}
-	s.deleteBefore(4)
+	s.deleteBefore(old - 1) // A single old record may be a straggler that has followed recent ones.
+	m.says(s.planned("-f", path)["p"].text, gone)
+	s.deleteBefore(old + 2)
 	m.says(s.planned("-f", path)["p"].text, gone)
 	m.says(s.must("run", "-f", path, "--until-end").stderr, gone)
 }
