@@ -20,6 +20,10 @@
 // in the middle of a commit. Batches from an earlier assignment are still delivered. Callbacks for lost partitions are
 // dropped. A group leader may split a shard between members.
 //
+// The model has no calendar windows or spans, which the folders months and declared simulate. It also lacks without,
+// baseline, records with several rows, derived fields in series, and ungrouped derived fields in a second source. No
+// rollout changes idle or the kind of window, and TestMixes never loses a carry from the state topic.
+//
 // # Files
 //
 //   - script.go, draw.go, language.go, feed.go and fault.go draw the schedule. expressions.go has each expression that

@@ -23,4 +23,8 @@
 // to revisions.
 //
 // Package seeds lists the environment variables that select the seeds, such as AGGRUN_SEED.
+//
+// The judge has to know the outcome of each record, which limits the data. Late records arrive only while the worker
+// rests and no month is closing, and neither they nor repeats come from meters that max_groups may refuse. A deploy
+// turns time on or off only if the timestamps would be in time too. No failover happens during another mishap.
 package months
