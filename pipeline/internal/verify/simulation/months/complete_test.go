@@ -135,9 +135,13 @@ func (o *operator) excuseUnseen(size int, all []checkpoint.Position, decided int
 		if !readsTheLog(pos) {
 			continue
 		}
+		opensAfter := decided
+		if pos.Added { // A rollup that returns does not know which windows it had skipped.
+			opensAfter = min(decided, pos.Checkpoint.Closed)
+		}
 		for _, r := range o.removed(pos.Partition) {
 			start, end := o.wanted.window(size, r.at)
-			if end > decided && o.hides(pos, start) {
+			if end > opensAfter && o.hides(pos, start) {
 				r.unread[size] = true
 				short[end] = true
 			}

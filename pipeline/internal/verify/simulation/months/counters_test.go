@@ -86,6 +86,10 @@ func (e *expectation) growth(r *record, o output, s share) (float64, share) {
 	if e.endsGlitch(r) {
 		grown -= e.readingBefore(before).field(o.field)
 	}
+	isAdded := some(func(d *deployment) bool { return !d.computes(o.meaning) })
+	if first && isAdded {
+		grown = max(grown, growthFromLateBaseline(r, before, o.field))
+	}
 	counts, oldLimits := gap <= e.by.maxGap, e.end <= max(e.oldLimits, e.mixed)
 	differs := func(d *deployment) bool { return gap <= d.maxGap != counts }
 	switch {
@@ -97,7 +101,7 @@ func (e *expectation) growth(r *record, o output, s share) (float64, share) {
 		return grown, doubtful // a series that was forgotten stays so
 	case !counts:
 		return 0, out
-	case first && (before.at < max(e.baselines, e.skipped) || some(func(d *deployment) bool { return !d.computes(o.meaning) })):
+	case first && (before.at < max(e.baselines, e.skipped) || isAdded):
 		return grown, doubtful // a counter that is added begins with a baseline, too
 	}
 	if before != r.previous {
@@ -107,6 +111,23 @@ func (e *expectation) growth(r *record, o output, s share) (float64, share) {
 		e.seen[lateReading]++
 	}
 	return grown, in
+}
+
+// growthFromLateBaseline returns the most that a counter can grow at r if it was added after it had missed the reading
+// before. An older reading that arrived later is then the last one that it has seen, as the manual admits.
+func growthFromLateBaseline(r, before *record, field string) float64 {
+	most := 0.0
+	for older := before.previous; older != nil; older = older.previous {
+		if older.arrived <= before.arrived {
+			continue
+		}
+		grown := r.field(field)
+		if r.reading >= older.reading {
+			grown -= older.field(field)
+		}
+		most = max(most, grown)
+	}
+	return most
 }
 
 // endsGlitch reports whether a steady counter has dropped and returns with this reading, as in 66, 67, 28, 68. A meter

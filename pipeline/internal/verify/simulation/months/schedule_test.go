@@ -40,6 +40,8 @@ var failedWithoutExtras = []uint64{
 var failed = []uint64{
 	1305, 2350, 3684, 4084, 4917, 7081, 9525, // a rollup that was added early in a month skipped it, although it was complete
 	63, 134, 354, 363, 386, 399, 473, 556, 575, 590, 1330, 4654, 9899, 11899, 17405, 18938, // faults of the judge or of the operator
+	700030, // a rollup returned to a month that it had skipped, on a log whose straggler cannot be recognized
+	701779, // a late reading became the baseline of an added counter
 }
 
 func TestOperator(t *testing.T) {
