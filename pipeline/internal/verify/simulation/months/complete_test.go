@@ -2,6 +2,7 @@ package months
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -145,9 +146,21 @@ func (o *operator) excuseUnseen(size int, all []checkpoint.Position, decided int
 				r.unread[size] = true
 				short[end] = true
 			}
+			if end > decided && o.hasCountedByOtherTime(size, r) {
+				r.unread[size] = true
+			}
 		}
 	}
 	return len(short)
+}
+
+// hasCountedByOtherTime reports whether a version with another source of event time has written the window that a record
+// had then. If the record is gone, it need not count a second time in the later window that it has now.
+func (o *operator) hasCountedByOtherTime(size int, r *record) bool {
+	return !r.isLate() && slices.ContainsFunc(o.judge.shardOf(r.partition).written[size], func(w written) bool {
+		oldTime := r.eventTime(w.by.timed)
+		return w.by.timed != o.wanted.timed && w.start <= oldTime && oldTime < w.end
+	})
 }
 
 // evident returns the time up to which any start has to expect that a partition has lost records, or None.
