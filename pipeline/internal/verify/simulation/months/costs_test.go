@@ -67,7 +67,9 @@ func (o *operator) justify(size int, pos *checkpoint.Position) error {
 	}
 	// Under shard: partition, a topic that joins the spec has a first start of its own, which judgeSkips has judged.
 	isNewShard := o.wanted.byPartition && !pos.Committed && !pos.Anew && pos.Topic == secondTopic
-	hasNewSeries := has(newCounters) || size == months && has(newRollup)
+	// A partition that is added to a topic is a new shard too. It skips nothing, but it has no samples to continue from.
+	isNewPartition := o.wanted.byPartition && !pos.Committed && len(o.judge.shardOf(pos.Partition).written[size]) == 0
+	hasNewSeries := has(newCounters) || isNewPartition || size == months && has(newRollup)
 	switch _, open := o.wanted.window(size, o.now+hour); {
 	case skips && !isNewShard && (!o.causes.mayStop() || size == months && !o.flags.maySkip()):
 		return fmt.Errorf("windows to %s are skipped", moment(pos.Incomplete))
