@@ -322,6 +322,11 @@ func (e *evidence) byLargest(p stream.Partition, k *foundCommit, fallback int64,
 	if lostUnreadRecords || !e.sameTimes(k) {
 		return fallback
 	}
+	// A later start, such as --start, passes over records without reading or skipping them. If nothing has been read
+	// since, all that is known is that their windows are final.
+	if k.Largest == stream.None && k.Skipped == stream.None {
+		return e.translateEnd(k.Closed, sameWindows)
+	}
 	return max(e.lastEndOf(k.Largest), e.translateEnd(k.Skipped, sameWindows))
 }
 

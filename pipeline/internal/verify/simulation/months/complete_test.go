@@ -178,6 +178,12 @@ func (o *operator) hides(pos *checkpoint.Position, since int64) bool {
 	if evident != truncation.None && evident < since {
 		return true
 	}
+	// Without a commit, a log that was emptied by hand looks like one whose records have expired.
+	l := o.logs[pos.Partition]
+	isEmptied := l.start > 0 && int(l.start) == len(l.records)
+	if isEmptied && !pos.Committed && since > o.now-o.retention {
+		return true
+	}
 	// A mirror that begins at offset 0 looks like a complete log. Only the sinks can show that it is not, and --start
 	// tells aggrun to leave these aside.
 	return o.logs[pos.Partition].start == 0 && o.flags.start != nil

@@ -84,7 +84,11 @@ func (e *expectation) growth(r *record, o output, s share) (float64, share) {
 		grown -= before.field(o.field)
 	}
 	if e.endsGlitch(r) {
-		grown -= e.readingBefore(before).field(o.field)
+		peak := e.readingBefore(before)
+		if e.mayHaveMissed(e.readingBefore(peak), o) {
+			return grown, doubtful // Without the readings before the drop, the counter simply grows from there.
+		}
+		grown -= peak.field(o.field)
 	}
 	isAdded := some(func(d *deployment) bool { return !d.computes(o.meaning) })
 	if first && isAdded {
@@ -101,7 +105,7 @@ func (e *expectation) growth(r *record, o output, s share) (float64, share) {
 		return grown, doubtful // a series that was forgotten stays so
 	case !counts:
 		return 0, out
-	case first && (before.at < max(e.baselines, e.skipped) || isAdded):
+	case first && e.mayHaveMissed(before, o):
 		return grown, doubtful // a counter that is added begins with a baseline, too
 	}
 	if before != r.previous {
@@ -111,6 +115,12 @@ func (e *expectation) growth(r *record, o output, s share) (float64, share) {
 		e.seen[lateReading]++
 	}
 	return grown, in
+}
+
+// mayHaveMissed reports whether a counter may have begun with a baseline after a reading.
+func (e *expectation) mayHaveMissed(r *record, o output) bool {
+	lacksCounter := func(d *deployment) bool { return !d.computes(o.meaning) }
+	return r.at < max(e.baselines, e.skipped) || slices.ContainsFunc(e.since(r.measured), lacksCounter)
 }
 
 // growthFromLateBaseline returns the most that a counter can grow at r if it was added after it had missed the reading
