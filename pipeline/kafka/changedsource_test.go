@@ -358,3 +358,27 @@ func (w *world) resetWarnings(text string) (warnings []string) {
 	}
 	return warnings
 }
+
+// An emptied topic without retention joins the sink and stays quiet. That says nothing about the windows of two days later.
+func TestQuietEmptiedTopicDoesNotBlockRepairs(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const hours = `pipelines: {p: {source: {topics: "t*", format: json}, window: 1h, operations: sum, sink: "out-{size}"}}`
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		w.putOne("t1", time.Now())
+		w.mustRun(hours)
+		w.create("t2", map[string]string{"retention.ms": "-1"})
+		w.putOne("t2", april)
+		w.purge("t2")
+		w.mustRun(hours)
+		from := time.Now().Truncate(day).Add(2 * day)
+		time.Sleep(time.Until(from.Add(3 * time.Hour)))
+		w.putEvery("t1", from, time.Hour, 3)
+		w.mustRun(hours)
+
+		w.putOne("t1", from)
+		w.mustBackfill(hours, BackfillRequest{Mode: BackfillOverwrite, From: from})
+		w.wantCounts("out-1h", 1, 2, 1, 1)
+		w.mustRun(strings.Replace(hours, "window:", "rollups: 1d, window:", 1))
+		w.wantCounts("out-1d", 4)
+	})
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -72,7 +73,8 @@ func TestReturningTopicWritesNoWindowTwice(t *testing.T) {
 		}
 		w.putOne("t2", april.Add(2*day))
 
-		w.mustRun(fmt.Sprintf(daysByPartition, "[t1, t2, t3]"))
+		leftoverStart := func(c *Config) { c.Start = &spec.Start{Kind: spec.StartLatest} } // It has no effect any more.
+		w.mustRun(fmt.Sprintf(daysByPartition, "[t1, t2, t3]"), leftoverStart)
 		const want = 5 + 3 + 4
 		if results, windows := len(w.inOrder("out")), len(w.table("out")); results != want || windows != want {
 			t.Errorf("the sink has %d results of %d windows, want %d", results, windows, want)

@@ -34,3 +34,21 @@ func TestMonthRefusesFutureRecordsAfterManyChanges(t *testing.T) {
 		w.wantCounts("out-1mo", deploys*recordsEach)
 	})
 }
+
+// The second record was 8 minutes ahead when it was read, which only the checkpoint of the minutes remembers.
+func TestAllSizesApplyALowerMaxFuture(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const minutesAndDays = `pipelines: {p: {source: {topics: t1, format: json}, max_future: %s,
+  window: {size: 1m, grace: 30m}, rollups: 1d, operations: sum, sink: "out-{size}"}}`
+		keepOpen := func(c *Config) { c.CloseOpen = false }
+		w := newWorld(t, 1, map[string]int32{"t1": 1})
+		w.putEvery("t1", time.Now(), 8*time.Minute, 2)
+		w.mustRun(fmt.Sprintf(minutesAndDays, "1h"), keepOpen)
+		time.Sleep(10 * time.Minute)
+		w.putOne("t1", time.Now())
+		w.mustRun(fmt.Sprintf(minutesAndDays, "1h"), keepOpen)
+		w.mustRun(fmt.Sprintf(minutesAndDays, "1m"))
+		w.wantCounts("out-1m", 1, 1)
+		w.wantCounts("out-1d", 2)
+	})
+}

@@ -19,11 +19,9 @@ import (
 // sink but not their progress, so neither the commits nor the results of one partition speak for another.
 
 func (c *check) checkPartitionShards(ctx context.Context, usable Topics) error {
-	if c.Start == nil || c.Committed { // Otherwise --start says where the topics without offsets begin.
-		err := c.eachSize(usable, func(usable Topics) error { return c.checkJoiningTopics(ctx, usable) })
-		if err != nil {
-			return err
-		}
+	err := c.eachSize(usable, func(usable Topics) error { return c.checkJoiningTopics(ctx, usable) })
+	if err != nil {
+		return err
 	}
 	return c.dropExplainedResults(ctx, usable)
 }

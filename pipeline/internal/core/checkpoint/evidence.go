@@ -323,8 +323,11 @@ func (e *evidence) byLargest(p stream.Partition, k *foundCommit, fallback int64,
 		return fallback
 	}
 	// A later start, such as --start, passes over records without reading or skipping them. If nothing has been read
-	// since, all that is known is that their windows are final.
-	if k.Largest == stream.None && k.Skipped == stream.None {
+	// since, all that is known is that their windows are final, which does not say that a longer window is complete.
+	// Without a retention, nothing would ever end that doubt, so a quiet topic would cost every new rollup a window.
+	hasReadNothing := k.Largest == stream.None && k.Skipped == stream.None
+	hasOtherClockWindows := !sameWindows && e.kind().continues()
+	if hasReadNothing && hasOtherClockWindows && e.byRetention(p) < e.clock(p) {
 		return e.translateEnd(k.Closed, sameWindows)
 	}
 	return max(e.lastEndOf(k.Largest), e.translateEnd(k.Skipped, sameWindows))

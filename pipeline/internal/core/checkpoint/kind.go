@@ -30,7 +30,7 @@ type kind interface {
 	catchUp(positions []Position, committedThrough int64)
 	// lookBack prepares a checkpoint for another version of the spec, which computes the open windows again and may
 	// begin its replay earlier. otherTimes says that the records have other event times in that version.
-	lookBack(c *Checkpoint, committedThrough int64, otherTimes bool)
+	lookBack(c *Checkpoint, committedThrough, grace int64, otherTimes bool)
 	// inherit gives c, the first checkpoint of a recreated topic, what the last one of the old topic knew about the
 	// shard.
 	inherit(c, old *Checkpoint)
@@ -64,7 +64,7 @@ func (clockKind) start([]Position, int64, int64) {}
 
 func (clockKind) catchUp([]Position, int64) {}
 
-func (clockKind) lookBack(*Checkpoint, int64, bool) {}
+func (clockKind) lookBack(*Checkpoint, int64, int64, bool) {}
 
 func (clockKind) inherit(_, _ *Checkpoint) {}
 

@@ -150,7 +150,8 @@ func (k sessionKind) catchUp(positions []Position, committedThrough int64) {
 // horizon and bar belong to the old offset, so they are reset. The changes stay, so that the records which were late
 // are late again. If otherTimes says that the records have other event times now, the floors no longer hold. The leeways
 // stay even then, because a fast clock usually shows in both times, and would make the other producers' records late.
-func (k sessionKind) lookBack(c *Checkpoint, committedThrough int64, otherTimes bool) {
+// But they grow to the new grace, since the new times may be further out of order.
+func (k sessionKind) lookBack(c *Checkpoint, committedThrough, grace int64, otherTimes bool) {
 	s := SessionsOf(c)
 	s.Bar = stream.None
 	s.Horizon = stream.None
@@ -160,6 +161,7 @@ func (k sessionKind) lookBack(c *Checkpoint, committedThrough int64, otherTimes 
 	if otherTimes {
 		for i := range s.Changes {
 			s.Changes[i].Floor = stream.None
+			s.Changes[i].Leeway = max(s.Changes[i].Leeway, grace)
 		}
 	}
 	c.Sections[SectionSessions] = s.Encode()

@@ -314,7 +314,7 @@ func (r Rules) replayOpenWindows(
 		pos.Takeover.OtherSessions = movesOpenSessions(pos)
 		pos.dropSnapshot()
 		// Sessions reset what they have stored about the old replay offset.
-		r.kind().lookBack(&pos.Checkpoint, committedThrough, otherTimes[p])
+		r.kind().lookBack(&pos.Checkpoint, committedThrough, r.Grace, otherTimes[p])
 		pos.Checkpoint.moveReplay(min(offsets[p], pos.Offset), bounds[p].End.Asked)
 		switch {
 		case canRecompute:
@@ -414,4 +414,9 @@ func (c *Checkpoint) moveReplay(offset, now int64) {
 		return
 	}
 	c.Ticks[0].From = min(c.Ticks[0].From, offset)
+}
+
+// ChangesFutureCheck reports whether max_future may refuse other records after a takeover than before it.
+func ChangesFutureCheck(t *Takeover) bool {
+	return slices.Contains(t.Changed, specfields.HashMaxFuture) || slices.Contains(t.Changed, specfields.HashTime)
 }

@@ -171,6 +171,11 @@ func (j *sessionJudge) findAgain(s *session, l *shardModel, books []*partitionMo
 			for o := range b.entries {
 				delete(sh.lateByClosed, &b.entries[o]) // They were late by times that no longer hold.
 			}
+			_, _, grace := j.window()
+			leeways := sh.bar(b).leeways
+			for offset, leeway := range leeways {
+				leeways[offset] = max(leeway, grace)
+			}
 		}
 		sh.bar(b).time = none
 		// What start: latest has left out stays out, unless the new spec has to look further back.
