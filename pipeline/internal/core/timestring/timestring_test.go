@@ -3,6 +3,7 @@ package timestring
 import (
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -231,8 +232,16 @@ func FuzzParseTime(f *testing.F) {
 	for _, s := range []string{"2023-11-14T22:13:20.3Z", "1969-12-31 23:59:59-05:30", "0000-02-29T00:00:00Z", "", "2025-W51-3", "Dec 17, 2025, 7:34:00 PM", "/Date(-1)/", "2025-12-17 20:34 +0100 CET m=+1"} {
 		f.Add([]byte(s))
 	}
+	// Package time also accepts an hour of one digit and offsets such as +24:00 or +01:60, which RFC 3339 does not allow.
+	beyondRFC := regexp.MustCompile(`T\d:|[+-](24:\d\d|\d\d:60)$`)
+	for _, s := range []string{"2023-11-14T2:18:20.3Z", "2023-11-14T22:18:20+24:00", "2023-11-14T22:18:20+01:60"} {
+		f.Add([]byte(s))
+	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		ns, err := Parse(text)
+		if err != nil && beyondRFC.Match(text) {
+			return
+		}
 		want, wantErr := time.Parse(time.RFC3339Nano, string(text))
 		inRange := want.After(time.Unix(-1<<32, 0)) && want.Before(time.Unix(1<<32, 0))
 		if wantErr == nil && inRange && (err != nil || want.UnixNano() != ns) {
