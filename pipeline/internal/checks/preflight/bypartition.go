@@ -63,9 +63,12 @@ func (c *check) checkJoiningTopics(ctx context.Context, usable Topics) error {
 		}
 	}
 	if len(uncertain) > 0 {
+		attrs := []any{"topics", words.List(cluster.TopicsOf(uncertain), 3)}
+		if isUnreadable {
+			attrs = append(attrs, "error", err.Error())
+		}
 		c.Log.Warn("some topics have no offsets, and their sinks could not show whether they have results already, "+
-			"so they are read as new topics; if this pipeline has read them before, their windows are written again",
-			"topics", words.List(cluster.TopicsOf(uncertain), 3))
+			"so they are read as new topics; if this pipeline has read them before, their windows are written again", attrs...)
 	}
 	return nil
 }
