@@ -287,3 +287,6 @@ func (p *process) Commit(c *engine.Commit) (bool, error) {
 	}
 	return true, nil
 }
+
+// Retention makes the broker a checkpoint.Retainer, as the logs of a real cluster are.
+func (b *broker) Retention(string) int64 { return b.retention }

@@ -133,7 +133,9 @@ func (o *operator) excuseUnseen(size int, all []checkpoint.Position, decided int
 	short := map[int64]bool{}
 	for i := range all {
 		pos := all[i].Sizes()[size]
-		if !readsTheLog(pos) {
+		// After a loss, a commit that has read nothing knows no more than the log does.
+		lostBeforeReading := pos.Incomplete != stream.None && o.commits[pos.Partition].Offset == 0
+		if !readsTheLog(pos) && !lostBeforeReading {
 			continue
 		}
 		opensAfter := decided

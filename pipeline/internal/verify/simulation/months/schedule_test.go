@@ -47,6 +47,7 @@ var failed = []uint64{
 	1001267, // a partition was emptied by hand before the first start, which the manual names as a limit
 	1201440, // after --start on an emptied partition, an added rollup took its month for complete
 	1201826, // the judge took a restart for a glitch, by readings from before the baseline
+	1501977, // a log lost its first record unread, and went on with stragglers that cannot be recognized
 }
 
 func TestOperator(t *testing.T) {
