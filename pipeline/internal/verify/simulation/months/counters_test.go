@@ -85,7 +85,10 @@ func (e *expectation) growth(r *record, o output, s share) (float64, share) {
 	}
 	if e.endsGlitch(r) {
 		peak := e.readingBefore(before)
-		if e.mayHaveMissed(e.readingBefore(peak), o) {
+		beforePeak := e.readingBefore(peak)
+		pause := max(before.at-peak.at, peak.at-beforePeak.at)
+		forgets := func(d *deployment) bool { return pause > d.maxGap }
+		if e.mayHaveMissed(beforePeak, o) || slices.ContainsFunc(e.since(beforePeak.measured), forgets) {
 			return grown, doubtful // Without the readings before the drop, the counter simply grows from there.
 		}
 		grown -= peak.field(o.field)

@@ -48,6 +48,7 @@ var failed = []uint64{
 	1201440, // after --start on an emptied partition, an added rollup took its month for complete
 	1201826, // the judge took a restart for a glitch, by readings from before the baseline
 	1501977, // a log lost its first record unread, and went on with stragglers that cannot be recognized
+	1600094, // the judge saw a glitch across a pause of more than max_gap
 }
 
 func TestOperator(t *testing.T) {
