@@ -91,3 +91,20 @@ func TestReachedAllowsForAnotherClock(t *testing.T) {
 		}
 	}
 }
+
+// A commit can be too full for all closed windows, so its offset alone does not show that they are written.
+func TestEndIsNotReachedWhileClosedWindowsAreLeft(t *testing.T) {
+	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: t, format: json}, window: {size: 10s, grace: 0s}, operations: sum}}")
+	id := stream.Partition{Topic: "t"}
+	origin := checkpoint.Origin{Now: 1000e9, Stops: map[stream.Partition]int64{id: 10}}
+	for committedThrough, want := range map[int64]bool{80e9: false, 90e9: true} {
+		k := checkpoint.Checkpoint{
+			Fingerprint: plan.Fingerprint, Replay: 8, Largest: 95e9, Closed: committedThrough, Skipped: stream.None, Forgotten: stream.None,
+		}
+		committed := map[stream.Partition]checkpoint.Committed{id: {Offset: 10, Metadata: k.Encode(10)}}
+		const closeOpen = false
+		if got := plan.Reached(origin, committed, closeOpen); got != want {
+			t.Errorf("with windows written up to %d s, Reached is %t", committedThrough/1e9, got)
+		}
+	}
+}
