@@ -17,12 +17,13 @@ func TestMixes(t *testing.T) {
 		Count: testsize.Rounds(20, 300),
 		Failed: slices.Concat([]uint64{
 			136, 235, 649, // a change of time dropped the leeways of sessions, so a fast clock made other records late
-			770,   // the judge missed a removed record that max_future had refused
-			5903,  // the judge of sessions did not wait for the usual delay of records
-			9257,  // the judge overlooked a removed record that had counted while it was ahead of the clock
-			11497, // the judge saw another basis in a change of a source that had not been read
-			23961, // the judge of sessions expected a new spec to go back to a record that max_future had refused
-			37958, // the judge of sessions overlooked that a second worker had finished a takeover
+			770,     // the judge missed a removed record that max_future had refused
+			5903,    // the judge of sessions did not wait for the usual delay of records
+			9257,    // the judge overlooked a removed record that had counted while it was ahead of the clock
+			11497,   // the judge saw another basis in a change of a source that had not been read
+			23961,   // the judge of sessions expected a new spec to go back to a record that max_future had refused
+			37958,   // the judge of sessions overlooked that a second worker had finished a takeover
+			1700444, // the judge of sessions counted records from before the start against max_groups
 		}, latestFailures, laterFailures, earlyFailures),
 		Events: func(n int) []string {
 			rare := []string{revisionsGivenUp, "a learned schema under unique with a halt"}
