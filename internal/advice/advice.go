@@ -4,8 +4,8 @@
 //	Set, Remove -> edits -> spec.Pipeline.Advise -> Advice -> %s in a message, and JSON in aggrun plan
 //
 // The text uses the syntax of the user's file and fits what the file already contains. For example, an edit of
-// window.grace reads `grace: 34s in the window` if window is a mapping in a YAML file. It reads
-// `window: {size: "1m", grace: "34s"} in the pipeline` if a CUE file gives only the size.
+// window.grace reads "`grace: 34s` in the window" if window is a mapping in a YAML file. It reads
+// "`window: {size: "1m", grace: "34s"}` in the pipeline" if a CUE file gives only the size.
 //
 // Findings, errors in specs and stream.Stop errors pick up an Advice from the arguments of their message, by calling
 // In. The test in cmd/aggrun/advice_test.go pastes the advice into specs and checks that it works.
@@ -65,7 +65,8 @@ func (a Advice) String() string {
 	}
 	var b strings.Builder
 	for i, l := range lines {
-		switch b.WriteString(l.Text); {
+		b.WriteString("`" + l.Text + "`")
+		switch {
 		case i+1 == len(lines):
 			b.WriteString(" " + l.place())
 		case lines[i+1].In == l.In:

@@ -42,6 +42,12 @@ type Finding struct {
 	Attrs    []any         // keys and values for the log, as slog takes them
 	Advice   advice.Advice // the edits that Message names, if any; see Advising
 
+	// The following fields are optional. A running pipeline sets them so that the page can lay them out; see problem.go.
+	Title   string // replaces the title of the code
+	Part    string // the partition, field or other part that is affected
+	Action  string // what to do, if Message does not say it
+	Command string // a shell command that Action refers to
+
 	// Key tells a finding from others with its code and topic. It is the same whenever the same thing is
 	// found, also at another time or in another version of the spec, while Message may then have other details.
 	Key string
@@ -91,7 +97,7 @@ func (f Finding) With(attrs ...any) Finding {
 
 // String returns "file:line:col: severity[code]: message".
 func (f Finding) String() string {
-	text := fmt.Sprintf("%s[%s]: %s", f.Severity, f.Code, f.Message)
+	text := fmt.Sprintf("%s[%s]: %s", f.Severity, f.Code, f.Text())
 	if f.Pos.File == "" {
 		return text
 	}

@@ -9,16 +9,19 @@ type Code string
 type Kind struct {
 	Code     Code
 	Severity Severity // the usual one
+	Title    string   // a headline without a full stop, for alerts and the page
 	Meaning  string   // one sentence, in Markdown
 	Action   string   // what to do, in Markdown
 }
 
-// Kinds returns the table of codes: those of startup, those about changes, and those about series.
-func Kinds() []Kind { return slices.Concat(startup, changes, series) }
+// Kinds returns the table of codes.
+func Kinds() []Kind { return slices.Clone(table) }
+
+var table = slices.Concat(startup, changes, series, running, decoding, membership, stalls)
 
 // Lookup returns the row of a code.
 func Lookup(code Code) (Kind, bool) {
-	for _, k := range Kinds() {
+	for _, k := range table {
 		if k.Code == code {
 			return k, true
 		}

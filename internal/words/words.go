@@ -18,6 +18,35 @@ func Count[N int | int64](n N, noun string) string {
 	return strconv.FormatInt(int64(n), 10) + " " + Noun(n, noun)
 }
 
+// Plural is like Count, but groups the digits as prose does: 12,345 records.
+func Plural[N int | int64](n N, noun string) string { return Number(n) + " " + Noun(n, noun) }
+
+// Number writes an integer with commas between its thousands.
+func Number[N int | int64](n N) string {
+	text := strconv.FormatInt(int64(n), 10)
+	for i := len(text) - 3; i > 0 && text[i-1] != '-'; i -= 3 {
+		text = text[:i] + "," + text[i:]
+	}
+	return text
+}
+
+// Choose returns the form that agrees with the number n, as in Choose(n, "is", "are").
+func Choose[N int | int64](n N, one, several string) string {
+	if n == 1 {
+		return one
+	}
+	return several
+}
+
+// Stop ends a text with a full stop, unless it already ends like a sentence. Use it when a message quotes an error.
+func Stop(text string) string {
+	text = strings.TrimSpace(text)
+	if text == "" || strings.ContainsAny(text[len(text)-1:], ".?!") {
+		return text
+	}
+	return text + "."
+}
+
 // Noun returns the form of a regular noun that follows the number n.
 func Noun[N int | int64](n N, noun string) string {
 	if n == 1 {

@@ -49,7 +49,7 @@ func (r *run) apply(ctx context.Context, report *preflight.Report) {
 
 // add makes the pipeline read the usable topics of a report. The report must have been applied.
 func (r *run) add(ctx context.Context, report *preflight.Report) {
-	r.logLines(ctx, report.Log[report.StartLog:])
+	preflight.Tell(r.problems, report.Log[report.StartLog:])
 	r.inspect(ctx, report.Topics.Usable())
 	for _, a := range report.Topics.Usable() {
 		r.memory.Reads(a)
@@ -65,7 +65,7 @@ func (r *run) logging(check preflight.RecentCheck) member.RecentCheck {
 	if check == nil {
 		return nil
 	}
-	return func(ctx context.Context, last []*kgo.Record) { r.logLines(ctx, check(ctx, last)) }
+	return func(ctx context.Context, last []*kgo.Record) { preflight.Tell(r.problems, check(ctx, last)) }
 }
 
 // describe adds the source topics that share a sink to the serde, and registers the sink schema that follows from all

@@ -29,7 +29,7 @@ func (r *run) prepare(ctx context.Context) error {
 		if err == nil && r.standsBy(ctx, report.Refusal) {
 			continue
 		}
-		r.logLines(ctx, report.Log[:report.StartLog])
+		preflight.Tell(r.problems, report.Log[:report.StartLog])
 		if err = cmp.Or(err, ctx.Err()); err == nil {
 			err = r.admit(ctx, &report)
 		}
@@ -65,6 +65,7 @@ func (cfg Config) known(plan *planner.Plan) preflight.Known {
 	return preflight.Known{
 		Group: cfg.groupOf(plan), Writers: cfg.writers(), Log: cfg.logOf(plan),
 		Start: cfg.Start, Accept: cfg.Accept, KeepOpen: cfg.KeepOpen, FromSink: cfg.FromSink, UntilEnd: cfg.UntilEnd, Backfill: cfg.backfill,
+		Commands:     cfg.commands(plan),
 		CompleteFrom: cfg.completeFrom(),
 		Limits:       preflight.Limits{ListAge: cfg.Timing.Discover / 4, Registry: cfg.Timing.Transaction, Schema: cfg.Timing.Schema},
 	}
@@ -88,12 +89,6 @@ func (cfg Config) groupOf(plan *planner.Plan) string {
 	return groupname.Of(cfg.Group, plan.Spec.Identity())
 }
 
-func (r *run) logLines(ctx context.Context, lines []preflight.Line) {
-	for _, l := range lines {
-		r.log.Log(ctx, l.Level, l.Message, l.Attrs...)
-	}
-}
-
 // admit acts on the report of the preflight checks, unless they refuse the start or require the pipeline to wait.
 func (r *run) admit(ctx context.Context, report *preflight.Report) error {
 	awaits := func() error { return r.awaitsTransient(report.Topics.Transient().Err(), len(report.Topics.Usable())) }
@@ -102,7 +97,7 @@ func (r *run) admit(ctx context.Context, report *preflight.Report) error {
 	}
 	if report.Refusal != nil {
 		r.exclude(report.Topics.Excluded())
-		r.logLines(ctx, report.Log[report.StartLog:])
+		preflight.Tell(r.problems, report.Log[report.StartLog:])
 		return report.Refusal
 	}
 	r.postpone(report)
@@ -176,7 +171,7 @@ var errUsable = errors.New("a topic can be used again: restarting the pipeline t
 // and adds those that can be used. The next call checks the others again.
 func (r *run) Discover(ctx context.Context) (added []string, err error) {
 	report, err := r.check(ctx, &preflight.Running{Topics: r.work.Topics.Names(), Excluded: r.excluded, Origin: r.work.Origin})
-	r.logLines(ctx, report.Log[:report.StartLog])
+	preflight.Tell(r.problems, report.Log[:report.StartLog])
 	if err = cmp.Or(err, report.Refusal); err == nil {
 		r.apply(ctx, &report)
 	}

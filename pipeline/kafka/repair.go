@@ -1,12 +1,12 @@
 package kafka
 
 import (
-	"regexp"
-	"slices"
-	"strings"
+	"cmp"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -37,22 +37,15 @@ func (o *outage) add(g engine.Gap, now time.Time) {
 func (r *run) repair(o *outage, size *engine.Size, l *engine.Loss) *status.Repair {
 	o.add(engine.TakeGap(size), time.Now())
 	from, to := time.Unix(0, o.From).UTC(), time.Unix(0, o.To).UTC()
-	flags := r.cfg.Flags
-	if flags == nil {
-		flags = []string{"-f", "SPEC"}
-	}
-	return &status.Repair{Idle: status.IdleFor(l), From: from, To: to, Command: shellLine(slices.Concat([]string{"aggrun", "backfill"}, flags,
-		[]string{"--only", r.plan.Spec.Name, "--from", from.Format(time.RFC3339Nano), "--to", to.Format(time.RFC3339Nano), "--overwrite"}))}
+	command := r.work.Commands.Backfill(from.Format(time.RFC3339Nano), to.Format(time.RFC3339Nano), "--overwrite")
+	return &status.Repair{Idle: status.IdleFor(l), From: from, To: to, Command: command}
 }
 
-var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
-// shellLine joins words so that a POSIX shell reads the same words.
-func shellLine(words []string) string {
-	for i, word := range words {
-		if !plainWord.MatchString(word) {
-			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
+// commands returns the builder of the commands that messages about a plan recommend.
+func (cfg Config) commands(plan *planner.Plan) advice.Commands {
+	flags := cfg.Flags
+	if flags == nil {
+		flags = []string{"-f", cmp.Or(plan.Spec.Errorf("", "").Pos.File, "SPEC")}
 	}
-	return strings.Join(words, " ")
+	return advice.Commands{Pipeline: plan.Spec.Name, Flags: flags}
 }

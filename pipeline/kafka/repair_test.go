@@ -45,10 +45,3 @@ func TestOutagesAreRepairedApart(t *testing.T) {
 		}
 	}
 }
-
-func TestShellLine(t *testing.T) {
-	const want = `-f 'teams/*' 'it'\''s $HOME' '' env=prod`
-	if got := shellLine([]string{"-f", "teams/*", "it's $HOME", "", "env=prod"}); got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
-}

@@ -43,6 +43,6 @@ func keepingTimes(topics []kmsg.CreateTopicsRequestTopic) []kmsg.CreateTopicsReq
 func (r *run) warnOfTimestamps(ctx context.Context, created map[string]cluster.Settings) {
 	replacing := slices.DeleteFunc(slices.Sorted(maps.Keys(created)), func(sink string) bool { return created[sink].Value[cluster.TimestampType] != cluster.LogAppendTime })
 	if len(replacing) > 0 && r.plan.Spec.Sink.Config[cluster.TimestampType] != cluster.LogAppendTime {
-		r.logLines(ctx, []preflight.Line{preflight.ReplacedTimestamps(replacing)})
+		preflight.Tell(r.problems, []preflight.Line{preflight.ReplacedTimestamps(replacing)})
 	}
 }

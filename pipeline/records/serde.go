@@ -18,6 +18,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/problems"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
@@ -41,6 +43,10 @@ type Serde struct {
 	partition func(r *kgo.Record, partitions int) int // the producer's partitioner; nil if none is known
 	Count     func(topic string) int                  // returns how many partitions a topic has now; 0: not known
 	PlainKeys *registry.Client                        // has the schemas of keys in sources of plain JSON; nil: none is given
+
+	// Problems receives what is wrong with the records. By default, the findings are only logged. It must be set before
+	// the serde is used.
+	Problems reporter
 
 	// LetterLimit is the max.message.bytes of the topic of dead letters; 0: the default. Only the
 	// goroutine that makes dead letters may set it.
@@ -68,6 +74,12 @@ type Serde struct {
 
 	shared   sync.Mutex // held by Decode
 	decoding *Decoder   // of Decode
+}
+
+// reporter is the part of problems.Board that a serde uses. The checks implement it to collect the findings.
+type reporter interface {
+	Observe(found ...finding.Finding)
+	Mention(found ...finding.Finding)
 }
 
 // topicShard is a source topic and the shard to which it belongs.
@@ -107,7 +119,8 @@ func (sh *shard) grew() {
 func New(plan *planner.Plan, source []*registry.Client, sink *registry.Client, log *slog.Logger) *Serde {
 	s := &Serde{
 		plan: plan, source: source, sink: sink, log: log, Unknown: func() {}, empty: plan.Empty(), partition: partitioner(plan.Spec.Partitioner),
-		byTopic: map[string]topicShard{}, bySink: map[string]*shard{}, Count: func(string) int { return 0 },
+		Problems: problems.New(log),
+		byTopic:  map[string]topicShard{}, bySink: map[string]*shard{}, Count: func(string) int { return 0 },
 	}
 	for _, of := range plan.Spec.Sources {
 		s.files = append(s.files, sync.OnceValues(func() (*format.Schema, error) { return formats.Load(of) }))

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/problems"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
@@ -43,10 +45,12 @@ type Config struct {
 
 	Backfill Backfill // nil if the pipeline is live
 
-	Owner Owner
-	Watch Watcher
-	Log   *slog.Logger
-	Fatal func(error) // ends the process
+	Owner    Owner
+	Watch    Watcher
+	Problems *problems.Board
+	Commands advice.Commands
+	Log      *slog.Logger
+	Fatal    func(error) // ends the process
 }
 
 // Timing is how long things may take. It has the same fields as kafka.Timing, which lists the defaults.

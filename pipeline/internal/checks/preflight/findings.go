@@ -114,6 +114,7 @@ func (c *check) warn(code finding.Code, path, message string, attrs ...any) {
 		level = slog.LevelInfo
 	}
 	c.log(level, message, attrs...)
+	c.report.Log[len(c.report.Log)-1].Finding = new(finding.FromLog(code, message, attrs...))
 	c.find(code, path, message, attrs...)
 }
 
@@ -138,7 +139,7 @@ func (c *check) set(path string, value any) advice.Advice {
 func (c *check) remove(path string) advice.Advice { return c.plan.Spec.Advise(advice.Remove(path)) }
 
 func (c *check) log(level slog.Level, message string, attrs ...any) {
-	c.report.Log = append(c.report.Log, Line{level, message, attrs})
+	c.report.Log = append(c.report.Log, Line{nil, level, message, attrs})
 }
 
 // find adds a finding without a line of the log. If attrs has errors with places in the spec, it

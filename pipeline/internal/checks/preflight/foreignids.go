@@ -69,7 +69,7 @@ func (c *check) checkIDsLater(of *Topic) RecentCheck {
 	checked := new(sync.Map)
 	return func(ctx context.Context, last []*kgo.Record) []Line {
 		if foreign := findForeignID(ctx, c, a, last, checked); foreign != nil && !told.Swap(true) {
-			return []Line{{slog.LevelWarn, foreignMessage, foreign.attrs(a)}}
+			return []Line{{nil, slog.LevelWarn, foreignMessage, foreign.attrs(a)}}
 		}
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
@@ -14,6 +15,8 @@ import (
 
 // Known is what Check takes from its caller: the settings of the process, and what has happened in it.
 type Known struct {
+	// Commands builds the commands that findings recommend.
+	Commands advice.Commands
 	Group    string          // the consumer group
 	Writers  []*planner.Plan // all plans that are loaded
 	Start    *spec.Start     // in place of the spec's

@@ -58,7 +58,7 @@ func (r Recreated) Doubt() (warning Line, found bool) {
 	const message = "aggrun cannot tell whether the source was recreated, because it cannot read some sinks. " +
 		"If it was, the window in which its records begin is computed without the records of the old topic. " +
 		"Allow Describe and Read on these sinks"
-	return Line{slog.LevelWarn, message, []any{"sinks", words.List(sinks, 3), "error", r.unread[sinks[0]].err.Error()}}, true
+	return Line{nil, slog.LevelWarn, message, []any{"sinks", words.List(sinks, 3), "error", r.unread[sinks[0]].err.Error()}}, true
 }
 
 // FindRecreated compares the first records of the source topics with the first results in their sinks. sizes has a plan

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/problems"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
@@ -93,6 +94,7 @@ type NewSchema struct {
 
 // Line is a line of the log.
 type Line struct {
+	Finding *finding.Finding // nil for a routine fact
 	Level   slog.Level
 	Message string
 	Attrs   []any
@@ -158,4 +160,15 @@ func (a *Topic) Last() []*kgo.Record {
 		return nil
 	}
 	return a.Tail.Last(cluster.TailLeast)
+}
+
+// Tell reports lines to the board of a running pipeline.
+func Tell(board *problems.Board, lines []Line) {
+	for _, l := range lines {
+		if l.Finding != nil {
+			board.Mention(*l.Finding)
+		} else {
+			board.Info(l.Message, l.Attrs...)
+		}
+	}
 }

@@ -71,7 +71,7 @@ func RefusedByAge(ages ResultAges, topic string, settings cluster.Settings) (_ L
 		return Line{}, false
 	}
 	message := "the broker will refuse " + refused + "; run " + cluster.LiftTimestampLimitCommand(topic, settings)
-	return Line{slog.LevelWarn, message, []any{"sink", topic}}, true
+	return Line{nil, slog.LevelWarn, message, []any{"sink", topic}}, true
 }
 
 // LiftedLimits returns the settings that let a new sink accept timestamps of any age, given the broker's defaults.

@@ -74,7 +74,7 @@ func ShortLived(w spec.Window, sink string, settings cluster.Settings, exists bo
 	if exists {
 		advice = "run " + cluster.AlterCommand(sink, cluster.RetentionMS, enough)
 	}
-	return Line{slog.LevelWarn, "the broker will remove results less than a day after they are written, since the sink's retention.ms counts from the middle of their window; " + advice,
+	return Line{nil, slog.LevelWarn, "the broker will remove results less than a day after they are written, since the sink's retention.ms counts from the middle of their window; " + advice,
 		[]any{"sink", sink, "retention", kept, "age_when_written", age}}, true
 }
 

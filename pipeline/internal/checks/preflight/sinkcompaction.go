@@ -18,7 +18,7 @@ func CompactedResults(topic string, settings cluster.Settings) (_ Line, found bo
 	message := "the topic has cleanup.policy=" + settings.Value[cluster.CleanupPolicy] + " and the key of a result does not include its window, " +
 		"so Kafka keeps only the last result of each group and removes those of other windows; unless that is intended, " +
 		"check that its retention.ms is long enough, and run " + cluster.AlterCommand(topic, cluster.CleanupPolicy, "delete")
-	return Line{slog.LevelWarn, message, []any{"sink", topic}}, true
+	return Line{nil, slog.LevelWarn, message, []any{"sink", topic}}, true
 }
 
 // warnOfCompactedResults checks the sinks of one window size, or their updates topics.

@@ -36,7 +36,7 @@ func (c *check) warnOfSourceTimestamps(all Topics) {
 
 // ReplacedTimestamps returns the warning of sinks that do not keep the timestamps of results.
 func ReplacedTimestamps(sinks []string) Line {
-	return Line{slog.LevelWarn, "the broker replaces the timestamps of results by the time at which it writes them (message.timestamp.type=LogAppendTime): " +
+	return Line{nil, slog.LevelWarn, "the broker replaces the timestamps of results by the time at which it writes them (message.timestamp.type=LogAppendTime): " +
 		"who reads these sinks sees results in the wrong windows",
 		[]any{"sinks", sinks, "command", cluster.AlterCommand(sinks[0], cluster.TimestampType, cluster.CreateTime)}}
 }

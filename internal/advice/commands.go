@@ -1,0 +1,63 @@
+package advice
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Commands builds the aggrun commands that messages recommend for one pipeline. They repeat the flags of the current
+// process, so that a pasted command reads the same spec and reaches the same cluster and consumer group.
+type Commands struct {
+	Pipeline string
+	Flags    []string // the arguments that choose the specs, the group and the connections
+}
+
+// Backfill returns the command that computes the windows between two times in RFC 3339. An empty time leaves that end
+// of the range open. flags has to include a mode, such as --overwrite or --only-missing.
+func (c Commands) Backfill(from, to string, flags ...string) string {
+	args := []string{"--only", c.Pipeline}
+	if from != "" {
+		args = append(args, "--from", from)
+	}
+	if to != "" {
+		args = append(args, "--to", to)
+	}
+	return shellLine("backfill", c.Flags, args, flags)
+}
+
+// Plan returns the command that checks the pipeline against its cluster.
+func (c Commands) Plan() string {
+	return shellLine("plan", c.Flags, []string{"--only", c.Pipeline})
+}
+
+// Reset returns the command that lets the pipeline start over.
+func (c Commands) Reset(flags ...string) string {
+	return shellLine("reset", c.Flags, []string{"--pipeline", c.Pipeline}, flags)
+}
+
+// ACLs returns the command that lists the permissions of the pipeline. That command does not connect to the cluster, so
+// it does not accept the flags of connections.
+func (c Commands) ACLs(flags ...string) string {
+	var offline []string
+	for i, arg := range c.Flags {
+		if slices.Contains([]string{"-f", "--exclude", "-t", "--group"}, arg) && i+1 < len(c.Flags) {
+			offline = append(offline, arg, c.Flags[i+1])
+		}
+	}
+	return shellLine("acls", offline, []string{"--only", c.Pipeline, "--format", "text"}, flags)
+}
+
+var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+
+// shellLine writes an aggrun command so that a POSIX shell reads the same arguments.
+func shellLine(command string, args ...[]string) string {
+	words := []string{"aggrun", command}
+	for _, word := range slices.Concat(args...) {
+		if !plainWord.MatchString(word) {
+			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+		words = append(words, word)
+	}
+	return strings.Join(words, " ")
+}

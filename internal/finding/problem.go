@@ -1,0 +1,74 @@
+package finding
+
+import (
+	"fmt"
+	"strings"
+)
+
+// This file builds the findings that a running pipeline reports to its problems.Board:
+//
+//	finding.Problem(finding.PartitionStopped, "Partition %d of topic %s has received no records for %s.", 3, "dome", "2m").
+//		On("dome").In("partition 3").Do("Check its producers.")
+
+// Problem is like New, but the finding has no key. It therefore replaces an earlier finding with the same code and
+// subject, even though the figures in its message have changed.
+func Problem(code Code, format string, args ...any) Finding {
+	f := New(code, format, args...)
+	f.Key = ""
+	return f
+}
+
+// In returns f as a finding about a part of its topic or pipeline, such as "partition 3" or "field temperature".
+func (f Finding) In(part string) Finding {
+	f.Part = part
+	return f
+}
+
+// Titled returns f with a more specific headline than that of its code. Findings are merged by their headline, so it
+// must not contain topics or figures.
+func (f Finding) Titled(title string) Finding {
+	f.Title = title
+	return f
+}
+
+// Do returns f with the sentences that say what to do.
+func (f Finding) Do(format string, args ...any) Finding {
+	f.Action = fmt.Sprintf(format, args...)
+	return f
+}
+
+// Run returns f with a shell command, which should come from advice.Commands. The action has to make sense whether the
+// command is printed after it or beside it, as in "Run the backfill command to repair these windows."
+func (f Finding) Run(command string) Finding {
+	f.Command = command
+	return f
+}
+
+// Headline returns the title of f, or else that of its code.
+func (f Finding) Headline() string {
+	if f.Title != "" {
+		return f.Title
+	}
+	kind, _ := Lookup(f.Code)
+	return kind.Title
+}
+
+// Subject says what f is about, such as "topic dome, partition 3". It is empty for the whole pipeline.
+func (f Finding) Subject() string {
+	switch {
+	case f.Topic == "":
+		return f.Part
+	case f.Part == "":
+		return "topic " + f.Topic
+	}
+	return "topic " + f.Topic + ", " + f.Part
+}
+
+// Text returns the message, the action and the command as one paragraph.
+func (f Finding) Text() string {
+	text := strings.TrimSpace(f.Message + " " + f.Action)
+	if f.Command != "" {
+		text = strings.TrimSuffix(text, ".") + ": `" + f.Command + "`"
+	}
+	return text
+}
