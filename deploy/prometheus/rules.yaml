@@ -1,21 +1,26 @@
-# Alerts for aggrun. They need no setting: aggrun's processes are found by their metrics, with and without
-# --partition-metrics. An installation is a namespace and a job; outside Kubernetes, the namespace is empty.
-# rules_test.yaml shows when each of them fires. docs/operations/monitoring.md lists them.
+# Alerts for aggrun. They need no configuration, because they find the workers by their metrics, with or without
+# --partition-metrics. An installation is identified by its namespace and job. Outside Kubernetes, the namespace is empty.
+#
+# Annotations look up the subject of a problem and the action to take in aggrun_problem_info. These are not labels of the
+# alert, since it would then fire again whenever they change. Older workers lack that metric, so each text has a fallback.
+#
+# rules_test.yaml shows when each alert fires and what it says, and docs/operations/monitoring.md lists them.
 groups:
   - name: aggrun
     rules:
       - alert: AggrunAway
-        # The last day tells that there was a process.
+        # An installation is expected to have a worker if it had one during the last day.
         expr: |
           group by (namespace, job) (last_over_time(aggrun_build_info[1d]))
             unless on (namespace, job) group by (namespace, job) (aggrun_build_info)
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: No aggrun process of job {{ $labels.job }}{{ with $labels.namespace }} in namespace {{ . }}{{ end }} answers. Start one.
+          summary: >-
+            No aggrun worker of job {{ $labels.job }}{{ with $labels.namespace }} in namespace {{ . }}{{ end }} is responding.
           description: >-
-            No window is written until a process runs again. Nothing is lost as long as Kafka keeps the records. The end of
-            the log says why the last process ended.
+            No results are written until a worker runs again, but nothing is lost as long as Kafka retains the source records.
+            Check the end of the last worker's log to see why it stopped, and start it again.
 
       - alert: AggrunProcessAway
         expr: |
@@ -25,16 +30,64 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: aggrun at {{ $labels.instance }} does not answer. Look at the end of its log, and start it again.
-          description: The other processes of job {{ $labels.job }} do its work meanwhile, if they have the same --group.
+          summary: The aggrun worker at {{ $labels.instance }} is not responding.
+          description: >-
+            The other workers of job {{ $labels.job }} take over its partitions if they have the same --group.
+            Check the end of its log to see why it stopped, and start it again.
+
+      - alert: AggrunProblem
+        # Each "unless" leaves a problem to one of the alerts below, but only while the condition of that alert holds.
+        # One fault therefore pages once, and no problem is left without an alert.
+        expr: |
+          sum by (namespace, job, pipeline, code, severity) (
+            aggrun_problems > 0
+              unless (aggrun_problems{code="pipeline-stopped"}
+                and on (namespace, job, pipeline) aggrun_pipeline_state{state="stopped"} == 1)
+              unless (aggrun_problems{code="topics-unusable"}
+                and on (namespace, job, pipeline) aggrun_unusable_topics > 0)
+              unless (aggrun_problems{code="sink-blocked"}
+                and on (namespace, job, pipeline) aggrun_shard_state{state="stopped"} == 1)
+              unless (aggrun_problems{code="bad-records", severity="warning"}
+                and on (namespace, job, pipeline) increase(aggrun_records_total{fate="dead_letter"}[15m]) > 0)
+              unless (aggrun_problems{code="late-after-idle"}
+                and on (namespace, job, pipeline) increase(aggrun_records_late_idle_total[1h]) > 0)
+          )
+        for: 1m
+        labels:
+          severity: '{{ if eq $labels.severity "error" }}critical{{ else }}warning{{ end }}'
+        annotations:
+          summary: >-
+            {{- $problem := printf "{namespace=%q, job=%q, pipeline=%q, code=%q}" $labels.namespace $labels.job $labels.pipeline $labels.code -}}
+            {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
+            Pipeline {{ $labels.pipeline }}: {{ $info.title }}{{ with $info.subject }} ({{ . }}){{ end }}.
+            {{- else -}}
+            Pipeline {{ $labels.pipeline }} reports the problem {{ $labels.code }}.
+            {{- end }}
+          description: >-
+            {{- $problem := printf "{namespace=%q, job=%q, pipeline=%q, code=%q}" $labels.namespace $labels.job $labels.pipeline $labels.code -}}
+            {{ if gt $value 1.0 }}The workers report {{ $value | printf "%.0f" }} cases of this problem. {{ end -}}
+            {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
+            {{ with $info.action }}{{ . }} {{ end -}}
+            For details, run `aggrun status {{ $info.instance }} --pipeline {{ $labels.pipeline }}`.
+            {{- else -}}
+            Open the status page of the workers, or search their logs for {{ $labels.code }}, to see what to do.
+            {{- end }}
 
       - alert: AggrunPipelineStopped
         expr: max by (namespace, job, pipeline) (aggrun_pipeline_state{state="stopped"}) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: Pipeline {{ $labels.pipeline }} has stopped after an error. Correct what the log or /readyz names, and restart aggrun.
-          description: Its windows wait, and nothing is lost as long as Kafka keeps the records. The other pipelines continue.
+          summary: Pipeline {{ $labels.pipeline }} has stopped after an error.
+          description: >-
+            {{- $problem := printf "{namespace=%q, job=%q, pipeline=%q, code=%q}" $labels.namespace $labels.job $labels.pipeline "pipeline-stopped" -}}
+            Nothing is lost as long as Kafka retains the source records, and the other pipelines keep running.
+            {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
+            {{ with $info.subject }}This affects {{ . }}. {{ end }}{{ with $info.action }}{{ . }} {{ end -}}
+            For details, run `aggrun status {{ $info.instance }} --pipeline {{ $labels.pipeline }}`.
+            {{- else -}}
+            Fix the error that the worker's log or /readyz shows, and restart the worker.
+            {{- end }}
 
       - alert: AggrunPipelineNotRead
         expr: |
@@ -43,26 +96,43 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: No process reads pipeline {{ $labels.pipeline }}. See at /readyz what it waits for.
-          description: Mostly a schema registry or the brokers do not answer, or a topic does not exist. It continues by itself.
+          summary: No worker has been reading pipeline {{ $labels.pipeline }} for 10 minutes.
+          description: >-
+            Usually the brokers or a schema registry are unreachable, or a topic does not exist. Open the status page or /readyz
+            of a worker to see what the pipeline is waiting for. It resumes automatically once that is fixed.
 
       - alert: AggrunTopicUnusable
         expr: max by (namespace, job, pipeline) (aggrun_unusable_topics) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Pipeline {{ $labels.pipeline }} does not read some of its topics. /readyz names the reason.
-          description: The other topics continue. Fix what is named, or exclude the topics in the source.
+          summary: Pipeline {{ $labels.pipeline }} cannot read some of its source topics.
+          description: >-
+            {{- $problem := printf "{namespace=%q, job=%q, pipeline=%q, code=%q}" $labels.namespace $labels.job $labels.pipeline "topics-unusable" -}}
+            These topics get no results, while the others are processed as usual.
+            {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
+            {{ with $info.subject }}This affects {{ . }}. {{ end }}{{ with $info.action }}{{ . }} {{ end -}}
+            For details, run `aggrun status {{ $info.instance }} --pipeline {{ $labels.pipeline }}`.
+            {{- else -}}
+            Fix the cause that the worker's /readyz shows, or exclude the topics from the source.
+            {{- end }}
 
       - alert: AggrunSinkRefuses
         expr: max by (namespace, job, pipeline) (aggrun_shard_state{state="stopped"}) == 1
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: A sink of pipeline {{ $labels.pipeline }} refuses results. /readyz names the sink and the reason.
+          summary: Pipeline {{ $labels.pipeline }} cannot write its results to a sink topic.
           description: >-
-            Mostly a permission is missing; aggrun acls prints those that are needed. The results wait, and follow by
-            themselves once the sink takes them. Other sinks continue.
+            {{- $problem := printf "{namespace=%q, job=%q, pipeline=%q, code=%q}" $labels.namespace $labels.job $labels.pipeline "sink-blocked" -}}
+            The results are kept and retried until the topic accepts them.
+            {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
+            {{ with $info.subject }}This affects {{ . }}. {{ end }}{{ with $info.action }}{{ . }} {{ end -}}
+            For details, run `aggrun status {{ $info.instance }} --pipeline {{ $labels.pipeline }}`.
+            {{- else -}}
+            The worker's /readyz shows the topic and the reason. Usually an ACL is missing, and the acls command lists those
+            that are needed.
+            {{- end }}
 
       - alert: AggrunWatermarkStuck
         expr: |
@@ -74,14 +144,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            Pipeline {{ $labels.pipeline }} is stuck: a window should have been written {{ $value | humanizeDuration }} ago.
-            See at /readyz what it waits for.
+            Pipeline {{ $labels.pipeline }} is stuck. A window should have been written {{ $value | humanizeDuration }} ago.
           description: >-
-            If /readyz says ok, the window waits for a partition without new records, because idle is off or long in the spec.
-            Let its producer send again, or shorten idle.
+            Open the status page of the workers to see what the window is waiting for. If it is waiting for a partition that
+            receives no records, restart the producer of that partition, or set a shorter idle timeout in the spec, such as
+            `idle: 1m`.
 
       - alert: AggrunLagGrows
-        # More than the work of five minutes, and more than a quarter of an hour ago.
+        # The lag is more than five minutes of work, and is larger than it was 15 minutes ago.
         expr: |
           sum by (namespace, job, pipeline) (aggrun_partition_lag_records)
             > 300 * sum by (namespace, job, pipeline) (rate(aggrun_offsets_committed_total[15m]))
@@ -92,19 +162,29 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            Pipeline {{ $labels.pipeline }} falls behind: {{ $value | humanize }} records wait, and more come than are read.
-            Start another process, or give this one more processor time.
+            Pipeline {{ $labels.pipeline }} is falling behind. Its consumer lag is {{ $value | humanize }} records and growing.
           description: >-
-            Processes of one --group share the sinks of a pipeline. If it has a single sink, only shard: partition lets them
-            share the work.
+            Give the workers more CPU, or start another worker with the same --group. Workers divide a pipeline by sink topic,
+            so a pipeline with a single sink needs `shard: partition` to use more than one worker.
 
       - alert: AggrunDeadLetters
         expr: sum by (namespace, job, pipeline) (increase(aggrun_records_total{fate="dead_letter"}[15m])) > 0
         labels: {severity: warning}
         annotations:
           summary: >-
-            Pipeline {{ $labels.pipeline }} could not use {{ $value | printf "%.0f" }} records in 15 minutes. The log says why.
-          description: They are in the topic {{ $labels.pipeline }}-dead-letter, each with the reason in its headers.
+            {{- $count := printf "%.0f" $value -}}
+            Pipeline {{ $labels.pipeline }} sent {{ $count }} record{{ if ne $count "1" }}s{{ end }} to its dead-letter topic
+            in the last 15 minutes.
+          description: >-
+            {{- $problem := printf "{namespace=%q, job=%q, pipeline=%q, code=%q}" $labels.namespace $labels.job $labels.pipeline "bad-records" -}}
+            Dead-lettered records are missing from the results. Each has the reason in its headers, and the topic is
+            {{ $labels.pipeline }}-dead-letter unless the spec names another.
+            {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
+            {{ with $info.subject }}This affects {{ . }}. {{ end }}{{ with $info.action }}{{ . }} {{ end -}}
+            For details, run `aggrun status {{ $info.instance }} --pipeline {{ $labels.pipeline }}`.
+            {{- else -}}
+            Check the worker's log for the reason, and fix the producer or the spec.
+            {{- end }}
 
       - alert: AggrunLateRecords
         expr: |
@@ -118,26 +198,33 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            {{ $value | humanizePercentage }} of the records of pipeline {{ $labels.pipeline }} came too late for their windows.
-            Raise grace in its spec; the log says how far.
-          description: "Late records are in no result. With late: dead_letter in the spec they are kept in a topic."
+            {{ $value | humanizePercentage }} of the records of pipeline {{ $labels.pipeline }} arrived after their window
+            had closed.
+          description: >-
+            Late records are missing from the results. Raise window.grace in the spec to the value that the worker's log
+            suggests. To keep late records in the dead-letter topic, set `late: dead_letter`.
 
       - alert: AggrunLateAfterIdle
         expr: sum by (namespace, job, pipeline) (increase(aggrun_records_late_idle_total[1h])) > 0
         labels: {severity: warning}
         annotations:
-          # The hour of the queries keeps the advice when the worker is restarted with another idle.
+          # The queries look back an hour, so that the advice survives a restart of the worker with another idle timeout.
           summary: >-
             {{- $of := printf "{namespace=%q, job=%q, pipeline=%q}" $labels.namespace $labels.job $labels.pipeline -}}
-            Windows of pipeline {{ $labels.pipeline }} were written without {{ $value | printf "%.0f" }} records, because their
-            partition was idle. Write idle:
-            {{ with printf "max(last_over_time((aggrun_idle_needed_seconds%s != 0)[1h:1m])) < Inf" $of | query }}{{ first . | value | printf "%.0fs" }}{{ else }}"off"{{ end }}
-            in its spec.
+            {{- $count := printf "%.0f" $value -}}
+            Pipeline {{ $labels.pipeline }} closed windows while a partition was idle, and missed
+            {{ $count }} record{{ if ne $count "1" }}s{{ end }} that arrived later. To prevent this, set
+            {{ with printf "max(last_over_time((aggrun_idle_needed_seconds%s != 0)[1h:1m])) < Inf" $of | query -}}
+            `idle: {{ first . | value | printf "%.0f" }}s`{{ else }}`idle: "off"`{{ end }} in its spec.
           description: >-
             {{- $of := printf "{namespace=%q, job=%q, pipeline=%q}" $labels.namespace $labels.job $labels.pipeline -}}
-            To repair the windows, run: aggrun backfill -f SPEC --only {{ $labels.pipeline }}
+            {{- $problem := printf "{namespace=%q, job=%q, pipeline=%q, code=%q}" $labels.namespace $labels.job $labels.pipeline "late-after-idle" -}}
+            {{ with printf "aggrun_problem_info%s" $problem | query | sortByLabel "instance" }}{{ $info := (first .).Labels -}}
+            {{ with $info.subject }}This affects {{ . }}. {{ end }}{{ end -}}
+            To repair the windows, run this command with the path of your spec in place of SPEC:
+            `aggrun backfill -f SPEC --only {{ $labels.pipeline }}
             {{- range printf "min(last_over_time((aggrun_repair_from_timestamp_seconds%s != 0)[1h:1m]))" $of | query }}
             --from {{ (toTime .Value).Format "2006-01-02T15:04:05Z" }}{{ end }}
             {{- range printf "max(last_over_time((aggrun_repair_to_timestamp_seconds%s != 0)[1h:1m]))" $of | query }}
             --to {{ (toTime .Value).Format "2006-01-02T15:04:05Z" }}{{ end }}
-            --overwrite
+            --overwrite`

@@ -99,8 +99,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: a, pipeline: behind}
             exp_annotations:
-              summary: "Pipeline behind falls behind: 150k records wait, and more come than are read. Start another process, or give this one more processor time."
-              description: "Processes of one --group share the sinks of a pipeline. If it has a single sink, only shard: partition lets them share the work."
+              summary: >-
+                Pipeline behind is falling behind. Its consumer lag is 150k records and growing.
+              description: >-
+                Give the workers more CPU, or start another worker with the same --group. Workers divide a pipeline by sink
+                topic, so a pipeline with a single sink needs `shard: partition` to use more than one worker.
 
   # Of p, 3 of 100 records a minute are late; after 30 minutes, one is bad. A pipeline that restarts counts from 0.
   - name: lost records
@@ -119,16 +122,23 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: a, pipeline: p}
             exp_annotations:
-              summary: Pipeline p could not use 1 records in 15 minutes. The log says why.
-              description: They are in the topic p-dead-letter, each with the reason in its headers.
+              summary: >-
+                Pipeline p sent 1 record to its dead-letter topic in the last 15 minutes.
+              description: >-
+                Dead-lettered records are missing from the results. Each has the reason in its headers, and the topic is
+                p-dead-letter unless the spec names another. Check the worker's log for the reason, and fix the producer or
+                the spec.
       - {alertname: AggrunDeadLetters, eval_time: 70m}
       - alertname: AggrunLateRecords
         eval_time: 70m
         exp_alerts:
           - exp_labels: {severity: warning, job: a, pipeline: p}
             exp_annotations:
-              summary: 3% of the records of pipeline p came too late for their windows. Raise grace in its spec; the log says how far.
-              description: "Late records are in no result. With late: dead_letter in the spec they are kept in a topic."
+              summary: >-
+                3% of the records of pipeline p arrived after their window had closed.
+              description: >-
+                Late records are missing from the results. Raise window.grace in the spec to the value that the worker's log
+                suggests. To keep late records in the dead-letter topic, set `late: dead_letter`.
 
   # After 10 minutes, records of p and of empty are late because a partition was idle. Two workers of p have seen it.
   - name: an idle partition
@@ -142,6 +152,8 @@ tests:
       - {series: 'aggrun_repair_from_timestamp_seconds{namespace="n", job="a", instance="w", pipeline="p"}', values: '0x9 1767225660x5 0x70'}
       - {series: 'aggrun_repair_to_timestamp_seconds{namespace="n", job="a", instance="w", pipeline="p"}', values: '0x9 1767225960x5 0x70'}
       - {series: 'aggrun_repair_from_timestamp_seconds{namespace="n", job="a", instance="v", pipeline="p"}', values: '_x10 1767225600x80'}
+      - {series: 'aggrun_problems{namespace="n", job="a", instance="w", pipeline="p", code="late-after-idle", severity="warning"}', values: '_x10 1x55 stale'}
+      - {series: 'aggrun_problem_info{namespace="n", job="a", instance="w", pipeline="p", code="late-after-idle", title="Idle", subject="topic dome, partition 1", action="Raise idle."}', values: '_x10 1x55 stale'}
       - {series: 'aggrun_records_late_idle_total{job="a", instance="w", pipeline="empty"}', values: '0x9 5x80'}
       - {series: 'aggrun_idle_needed_seconds{job="a", instance="w", pipeline="empty"}', values: '_x10 Inf'}
       - {series: 'aggrun_repair_from_timestamp_seconds{job="a", instance="w", pipeline="empty"}', values: '_x10 60x80'}
@@ -154,11 +166,145 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: "n", job: a, pipeline: p}
             exp_annotations:
-              summary: "Windows of pipeline p were written without 600 records, because their partition was idle. Write idle: 480s in its spec."
-              description: "To repair the windows, run: aggrun backfill -f SPEC --only p --from 2026-01-01T00:00:00Z --to 2026-01-01T00:06:00Z --overwrite"
+              summary: >-
+                Pipeline p closed windows while a partition was idle, and missed 600 records that arrived later. To prevent
+                this, set `idle: 480s` in its spec.
+              description: >-
+                This affects topic dome, partition 1. To repair the windows, run this command with the path of your spec in
+                place of SPEC: `aggrun backfill -f SPEC --only p --from 2026-01-01T00:00:00Z --to 2026-01-01T00:06:00Z
+                --overwrite`
           - exp_labels: {severity: warning, job: a, pipeline: empty}
             exp_annotations:
-              summary: 'Windows of pipeline empty were written without 5 records, because their partition was idle. Write idle: "off" in its spec.'
-              description: "To repair the windows, run: aggrun backfill -f SPEC --only empty --from 1970-01-01T00:01:00Z --to 1970-01-01T00:02:00Z --overwrite"
+              summary: >-
+                Pipeline empty closed windows while a partition was idle, and missed 5 records that arrived later. To
+                prevent this, set `idle: "off"` in its spec.
+              description: >-
+                To repair the windows, run this command with the path of your spec in place of SPEC: `aggrun backfill -f
+                SPEC --only empty --from 1970-01-01T00:01:00Z --to 1970-01-01T00:02:00Z --overwrite`
       - {alertname: AggrunLateRecords, eval_time: 40m} # grace would not help
       - {alertname: AggrunLateAfterIdle, eval_time: 75m}
+      - {alertname: AggrunProblem, eval_time: 60m} # AggrunLateAfterIdle covers it
+
+  # From minute 5 to 15, two workers of p report a changed field type. p also has an error without a subject, which is
+  # not left to AggrunSinkRefuses because no shard has stopped. The description of q's problem is missing, and the problem
+  # of brief lasts for a single scrape.
+  - name: problems
+    interval: 1m
+    input_series:
+      - {series: 'aggrun_problems{job="a", instance="w2:9090", pipeline="p", code="field-type-changed", severity="warning"}', values: '_x5 1x10 stale'}
+      - {series: 'aggrun_problem_info{job="a", instance="w2:9090", pipeline="p", code="field-type-changed", title="A field is no longer a number", subject="topic mast, field wind", action="Change the type back."}', values: '_x5 1x10 stale'}
+      - {series: 'aggrun_problems{job="a", instance="w1:9090", pipeline="p", code="field-type-changed", severity="warning"}', values: '_x5 2x10 stale'}
+      - {series: 'aggrun_problem_info{job="a", instance="w1:9090", pipeline="p", code="field-type-changed", title="A field is no longer a number", subject="topic dome, field temperature", action="Change the type back."}', values: '_x5 1x10 stale'}
+      - {series: 'aggrun_problems{job="a", instance="w1:9090", pipeline="p", code="sink-blocked", severity="error"}', values: '_x5 1x10 stale'}
+      - {series: 'aggrun_problem_info{job="a", instance="w1:9090", pipeline="p", code="sink-blocked", title="Results cannot be written", subject="", action=""}', values: '_x5 1x10 stale'}
+      - {series: 'aggrun_problems{job="a", instance="w1:9090", pipeline="q", code="future-records", severity="warning"}', values: '_x5 1x10 stale'}
+      - {series: 'aggrun_problems{job="a", instance="w1:9090", pipeline="brief", code="pipeline-waiting", severity="warning"}', values: '_x5 1 stale'}
+    alert_rule_test:
+      - {alertname: AggrunProblem, eval_time: 5m}
+      - alertname: AggrunProblem
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, pipeline: p, code: field-type-changed}
+            exp_annotations:
+              summary: >-
+                Pipeline p: A field is no longer a number (topic dome, field temperature).
+              description: >-
+                The workers report 3 cases of this problem. Change the type back. For details, run `aggrun status w1:9090
+                --pipeline p`.
+          - exp_labels: {severity: critical, job: a, pipeline: p, code: sink-blocked}
+            exp_annotations:
+              summary: >-
+                Pipeline p: Results cannot be written.
+              description: >-
+                For details, run `aggrun status w1:9090 --pipeline p`.
+          - exp_labels: {severity: warning, job: a, pipeline: q, code: future-records}
+            exp_annotations:
+              summary: >-
+                Pipeline q reports the problem future-records.
+              description: >-
+                Open the status page of the workers, or search their logs for future-records, to see what to do.
+      - {alertname: AggrunProblem, eval_time: 16m}
+
+  # These problems have alerts of their own, which quote them. The worker of old is a release that reports no problems.
+  - name: problems that page only once
+    interval: 1m
+    input_series:
+      - {series: 'aggrun_problems{job="a", instance="w1:9090", pipeline="p", code="pipeline-stopped", severity="error"}', values: '1x30'}
+      - {series: 'aggrun_problem_info{job="a", instance="w1:9090", pipeline="p", code="pipeline-stopped", title="Stopped", subject="", action="Restart the worker."}', values: '1x30'}
+      - {series: 'aggrun_problems{job="a", instance="w1:9090", pipeline="p", code="topics-unusable", severity="error"}', values: '1x30'}
+      - {series: 'aggrun_problem_info{job="a", instance="w1:9090", pipeline="p", code="topics-unusable", title="Unusable", subject="topic mast", action="Exclude the topic."}', values: '1x30'}
+      - {series: 'aggrun_problems{job="a", instance="w1:9090", pipeline="p", code="sink-blocked", severity="error"}', values: '1x30'}
+      - {series: 'aggrun_problem_info{job="a", instance="w1:9090", pipeline="p", code="sink-blocked", title="Blocked", subject="topic dome-1m", action="Grant Write."}', values: '1x30'}
+      - {series: 'aggrun_problems{job="a", instance="w1:9090", pipeline="p", code="bad-records", severity="warning"}', values: '_x15 1x15'}
+      - {series: 'aggrun_problem_info{job="a", instance="w1:9090", pipeline="p", code="bad-records", title="Bad", subject="topic dome", action="Fix the producer."}', values: '_x15 1x15'}
+      - {series: 'aggrun_records_total{job="a", instance="w1:9090", pipeline="p", fate="dead_letter"}', values: '0x14 1x15'}
+      - {series: 'aggrun_pipeline_state{job="a", instance="w1:9090", pipeline="p", state="stopped"}', values: '1x30'}
+      - {series: 'aggrun_unusable_topics{job="a", instance="w1:9090", pipeline="p"}', values: '1x30'}
+      - {series: 'aggrun_shard_state{job="a", instance="w1:9090", pipeline="p", state="stopped"}', values: '1x30'}
+      - {series: 'aggrun_pipeline_state{job="a", instance="w1:9090", pipeline="old", state="stopped"}', values: '1x30'}
+      - {series: 'aggrun_unusable_topics{job="a", instance="w1:9090", pipeline="old"}', values: '1x30'}
+      - {series: 'aggrun_shard_state{job="a", instance="w1:9090", pipeline="old", state="stopped"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: AggrunProblem, eval_time: 20m}
+      - alertname: AggrunPipelineStopped
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a, pipeline: p}
+            exp_annotations:
+              summary: >-
+                Pipeline p has stopped after an error.
+              description: >-
+                Nothing is lost as long as Kafka retains the source records, and the other pipelines keep running. Restart
+                the worker. For details, run `aggrun status w1:9090 --pipeline p`.
+          - exp_labels: {severity: critical, job: a, pipeline: old}
+            exp_annotations:
+              summary: >-
+                Pipeline old has stopped after an error.
+              description: >-
+                Nothing is lost as long as Kafka retains the source records, and the other pipelines keep running. Fix the
+                error that the worker's log or /readyz shows, and restart the worker.
+      - alertname: AggrunTopicUnusable
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, pipeline: p}
+            exp_annotations:
+              summary: >-
+                Pipeline p cannot read some of its source topics.
+              description: >-
+                These topics get no results, while the others are processed as usual. This affects topic mast. Exclude the
+                topic. For details, run `aggrun status w1:9090 --pipeline p`.
+          - exp_labels: {severity: warning, job: a, pipeline: old}
+            exp_annotations:
+              summary: >-
+                Pipeline old cannot read some of its source topics.
+              description: >-
+                These topics get no results, while the others are processed as usual. Fix the cause that the worker's
+                /readyz shows, or exclude the topics from the source.
+      - alertname: AggrunSinkRefuses
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a, pipeline: p}
+            exp_annotations:
+              summary: >-
+                Pipeline p cannot write its results to a sink topic.
+              description: >-
+                The results are kept and retried until the topic accepts them. This affects topic dome-1m. Grant Write. For
+                details, run `aggrun status w1:9090 --pipeline p`.
+          - exp_labels: {severity: critical, job: a, pipeline: old}
+            exp_annotations:
+              summary: >-
+                Pipeline old cannot write its results to a sink topic.
+              description: >-
+                The results are kept and retried until the topic accepts them. The worker's /readyz shows the topic and the
+                reason. Usually an ACL is missing, and the acls command lists those that are needed.
+      - alertname: AggrunDeadLetters
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, pipeline: p}
+            exp_annotations:
+              summary: >-
+                Pipeline p sent 1 record to its dead-letter topic in the last 15 minutes.
+              description: >-
+                Dead-lettered records are missing from the results. Each has the reason in its headers, and the topic is
+                p-dead-letter unless the spec names another. This affects topic dome. Fix the producer. For details, run
+                `aggrun status w1:9090 --pipeline p`.

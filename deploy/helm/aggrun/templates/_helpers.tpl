@@ -17,8 +17,8 @@ helm.sh/chart: {{ printf "aggrun-%s" .Chart.Version | replace "+" "_" | trunc 63
 {{- end -}}
 
 {{- define "aggrun.image" -}}
-{{- $repository := required "image.repository: say where you have pushed the image of the release, such as registry.example.org/aggrun" .Values.image.repository -}}
-{{- $tag := required "image.tag: this chart is from a checkout and has no version, so say which version of the image to run" (.Values.image.tag | default .Chart.AppVersion) -}}
+{{- $repository := required "image.repository: set this to the repository that you pushed the aggrun image to, such as registry.example.org/aggrun" .Values.image.repository -}}
+{{- $tag := required "image.tag: this chart is from a checkout and has no version, so set this to the version of the image that you want to run" (.Values.image.tag | default .Chart.AppVersion) -}}
 {{ $repository }}:{{ $tag }}
 {{- end -}}
 

@@ -1,16 +1,16 @@
 {{- with .Values.autoscaling }}
 {{- if .enabled }}
 {{- $kafka := include "aggrun.kafka" $ | fromJson }}
-{{- $brokers := required "autoscaling.brokers: KEDA asks these for the lag" (.brokers | default $kafka.brokers) }}
+{{- $brokers := required "autoscaling.brokers: KEDA needs the addresses of the Kafka brokers to read the consumer lag" (.brokers | default $kafka.brokers) }}
 {{- if and $kafka.sasl (not .authentication) (not .brokers) }}
-{{- fail "autoscaling.authentication: the workers log in to Kafka, so KEDA has to, too: name a TriggerAuthentication, or set autoscaling.brokers to a listener without a login" }}
+{{- fail "autoscaling.authentication: the workers log in to Kafka, so KEDA needs a login too. Name a TriggerAuthentication, or set autoscaling.brokers to a listener without a login" }}
 {{- end }}
 {{- if and $kafka.tls (not .authentication) (not .brokers) (not (.metadata).tls) }}
-{{- fail "autoscaling.metadata: the workers connect with TLS, so KEDA has to, too: set {tls: enable}, or name a TriggerAuthentication with the certificates" }}
+{{- fail "autoscaling.metadata: the workers connect with TLS, so KEDA needs TLS too. Set {tls: enable}, or name a TriggerAuthentication with the certificates" }}
 {{- end }}
 {{- $pipelines := include "aggrun.pipelines" $ | fromJsonArray }}
 {{- if not $pipelines }}
-{{- fail "autoscaling.pipelines: name the pipelines whose lag counts; those of specs in CUE cannot be found here" }}
+{{- fail "autoscaling.pipelines: list the pipelines whose consumer lag should drive scaling. The chart cannot read their names from CUE specs" }}
 {{- end }}
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
