@@ -3,8 +3,18 @@ package finding
 // The codes of problems that appear while records are decoded and results are encoded.
 const (
 	FieldTypeChanged Code = "field-type-changed"
+	TimesInSeconds Code = "times-in-seconds"
+	TimesAncient Code = "times-ancient"
+	IntegersRounded Code = "integers-rounded"
+	NamesAmbiguous Code = "names-ambiguous"
+	MessageAmbiguous Code = "message-ambiguous"
 )
 
 var decoding = []Kind{
 	{FieldTypeChanged, Warning, "A field is no longer a number", "A field that was aggregated has another type in recent records, so its statistics are null or cover only some records.", "Change the type back in the producer. If the change is intended, convert the field with `derive`, or exclude it."},
+	{TimesInSeconds, Warning, "Times from Kafka Connect are read in seconds", "The spec reads fields that are times according to their `connect.name`. aggrun converts them to seconds, while other consumers see the stored unit.", "If the spec expects days, milliseconds, microseconds or nanoseconds, change its factors and limits."},
+	{TimesAncient, Warning, "Event times are decades in the past", "Records have event times that are decades old, so they belong to windows of that time or are late.", "Check the producer's clock, and the field and unit in `time`. No action is needed if the records really are that old."},
+	{IntegersRounded, Warning, "Large integers are rounded in results", "Results are doubles, which cannot hold every integer beyond 2^53.", "Put ids in `group_by`, which keeps them exact. For times in nanoseconds, subtract a constant first."},
+	{NamesAmbiguous, Warning, "Two fields can have the same name in results", "The names of two fields differ only in a sign. The second field has a name of its own only in results that contain both.", "Rename one of the fields with `map`."},
+	{MessageAmbiguous, Warning, "Protobuf records may be read as the wrong message", "Clients differ in whether message indexes count map fields, so the indexes in some records can refer to two messages.", "Declare nested messages before the map fields, or at the top level of the file."},
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
@@ -22,7 +23,10 @@ func (s *Serde) warnOfSeconds(t topicShard, schema *format.Schema) {
 	}
 	if len(paths) > 0 {
 		slices.Sort(paths)
-		s.log.Warn("these fields are times by their connect.name, and are read in seconds", "topic", t.name, "fields", paths,
-			"advice", "nothing, if the spec expects seconds; if it expects the days, ms, us or ns that the records hold, change its factors and limits")
+		f := finding.New(finding.TimesInSeconds, "According to connect.name in its schema, topic %s has times in %s. "+
+			"They are read in seconds, not in the unit that the records store.", t.name, fieldList(paths)).
+			Do("If the spec expects days, milliseconds, microseconds or nanoseconds, change its factors and limits. " +
+				"Otherwise no action is needed.")
+		s.Problems.Mention(s.atSource(t.source, f).On(t.name).Keyed(paths).With("fields", paths))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/internal/format/plainjson"
@@ -16,7 +17,7 @@ import (
 // This file warns of the decimals that Connect's JsonConverter writes. They are strings in base64, so
 // they are not aggregated, and a glob takes the scale of one for a measurement.
 
-// WarnOfDecimals warns once for a topic of plain JSON if some records have such decimals, and the spec
+// WarnOfDecimals warns if some records of a topic of plain JSON have such decimals, and the spec
 // would use them.
 func (s *Serde) WarnOfDecimals(topic string, records []*kgo.Record) {
 	source, _ := s.plan.SourceOf(topic)
@@ -35,10 +36,10 @@ func (s *Serde) WarnOfDecimals(topic string, records []*kgo.Record) {
 	if len(used) == 0 {
 		return
 	}
-	if _, told := s.decimals.LoadOrStore(topic, true); !told {
-		slices.Sort(used)
-		s.log.Warn("these fields are decimals that cannot be read as numbers; "+plainjson.DecimalAdvice, "topic", topic, "fields", used)
-	}
+	slices.Sort(used)
+	f := finding.New(finding.DecimalsUnread, "Topic %s has decimals that cannot be read as numbers in %s.", topic, fieldList(used)).
+		Do("%s.", plainjson.DecimalAdvice)
+	s.Problems.Mention(s.atSource(source, f).On(topic).Keyed(used).With("fields", used))
 }
 
 // uses reports whether the spec would read a number at a path, or its scale.

@@ -3,6 +3,7 @@ package records
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -17,12 +18,13 @@ import (
 // Decoder decodes records for one goroutine. It has the memory that this takes. What is known
 // about schemas belongs to its serde.
 type Decoder struct {
-	serde  *Serde
-	rows   rowDecoder
-	plain  map[*planner.Layout]plainDecoder // of the shards whose records have no schemas
-	own    map[writerSchema]ownDecoder      // of the others
-	frames map[string]frames                // by topic
-	shifts map[string]*stream.Shift         // by topic
+	serde    *Serde
+	rows     rowDecoder
+	plain    map[*planner.Layout]plainDecoder // of the shards whose records have no schemas
+	own      map[writerSchema]ownDecoder      // of the others
+	frames   map[string]frames                // by topic
+	shifts   map[string]*stream.Shift         // by topic
+	mistyped []mistypedValue                  // of the current batch
 	inspector
 }
 
@@ -56,6 +58,8 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 	rs.ownTime = rs.time != nil && rs.time.Field == spec.OwnTime
 	rs.derive(d.serde.plan, t.source)
 	rs.frames, rs.ctx = d.framesOf(t, layout), ctx
+	rs.now = time.Now()
+	d.mistyped = d.mistyped[:0]
 	rs.begin(t, layout, to, id, records)
 	defer rs.drop()
 	defer clear(d.met)
@@ -73,6 +77,7 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 	}
 	rs.end()
 	d.inspect(ctx, records)
+	d.checkValueTypes()
 	d.compareTimes()
 	return rs.err
 }

@@ -143,7 +143,7 @@ func (s *Serde) SinkSchema(sink string, out stream.Output, registered *format.Sc
 	}
 	schema, err := formats.Of(s.plan.Spec.Sink.Format).SinkSchema(sink, s.plan.SizeOf(sink).Spec.Sink, s.outputIn(sink, out))
 	if err != nil {
-		return nil, stream.Stopf("sink schema of %s: %v", sink, err)
+		return nil, stream.Stopf("cannot derive the schema of sink topic %s: %v", sink, err)
 	}
 	return schema, nil
 }

@@ -60,7 +60,7 @@ func TestWhereComesFirst(t *testing.T) {
 		"no key":                 {where, "", `{"x":-1}`, stamped, "1 filtered"},
 		"no key, passes":         {where, "", `{"x":1}`, stamped, "1 bad: the record has no key"},
 		"misplaced":              {where, elsewhere, `{"x":-1}`, stamped, "1 filtered"},
-		"misplaced, passes":      {where, elsewhere, `{"x":1}`, stamped, "stop: topic t, partition 1, offset 1: by partitioner"},
+		"misplaced, passes":      {where, elsewhere, `{"x":1}`, stamped, "stop: topic t, partition 1, offset 1: according to partitioner"},
 		"too many fields":        {where, here, many + "}", stamped, "rows [0 1 2], bad []"},
 		"deleted and undecoded":  {"within: d, fields: [x, y], " + where, here, `[{"d":null},{"d":{"x":-1,"y":"a"}}]`, stamped, "1 filtered, 1 deleted"},
 		"bad among several":      {"fields: x", here, "{\"x\":1}\n{\"x\":\"a\"}\n{\"x\":1}", stamped, "3 bad: object 2"},

@@ -98,7 +98,7 @@ func (names *idHeaders) find(headers []kgo.RecordHeader, body []byte) (id regist
 			message = h.Value
 		case names.encoding:
 			if string(h.Value) == "JSON" {
-				return id, true, FrameError("header " + h.Key + " says that the record is JSON: set format to json in its source")
+				return id, true, FrameError("header " + h.Key + " says that the record is JSON; write `format: json` in its source")
 			}
 		}
 	}
@@ -131,7 +131,7 @@ func (names *idHeaders) read(h kgo.RecordHeader) (registry.ID, error) {
 	n, ok := idNumber(v)
 	switch {
 	case !ok:
-		return registry.ID{}, FrameError(fmt.Sprintf("header %s holds no schema id: found 0x%.20x", h.Key, h.Value))
+		return registry.ID{}, FrameError(fmt.Sprintf("header %s does not contain a schema id: found 0x%.20x", h.Key, h.Value))
 	case h.Key == names.global:
 		return registry.GlobalID(n), nil
 	}
@@ -154,7 +154,8 @@ func unframed(err error, headers []kgo.RecordHeader) error {
 	for _, h := range headers {
 		azure := h.Key == "content-type" && bytes.HasPrefix(h.Value, []byte("avro/binary+"))
 		if azure || h.Key == "apicurio.value.artifactId" || h.Key == "value.schema.version.id" {
-			return FrameError("the record names its schema in the header " + h.Key + ", which is not supported: want a schema id of Confluent or Apicurio")
+			return FrameError("the record names its schema in the header " + h.Key + ", which is not supported; " +
+				"the producer has to write a Confluent or Apicurio schema id")
 		}
 	}
 	return FrameError(err.Error())

@@ -50,7 +50,7 @@ func TestGroupOfAllEntries(t *testing.T) {
 		`{}`:               `{}`,
 		`null`:             `null`,
 		`"a=1"`:            `bad: field tags: "a=1" is not an object`,
-		`[1]`:              `bad: field tags: an array is not an object`,
+		`[1]`:              `bad: field tags: expected an object, but found an array`,
 		"{\"\xff\":\"a\"}": `bad: field tags: the name or the string of an entry is not UTF-8`,
 		strings.Repeat(`{"a":`, 17) + "1" + strings.Repeat("}", 17): `bad: field tags: its entries are nested more than 16 deep`,
 	} {
@@ -113,7 +113,7 @@ func TestHeaders(t *testing.T) {
 		{"", "$header.twice", `[{"x":1},{"x":2}]`, `"2"`},
 		{`where: '$header["ce.device-id"] == "b"'`, "x", `no JSON`, `left out`},
 		{`where: '$header.twice == "2"'`, "x", `{"x":[]}`, `bad: field x: an object or an array is not a number, a string, true or false`},
-		{"time: {field: $header.absent}", "x", `{}`, `bad: $header.absent: a time is missing`},
+		{"time: {field: $header.absent}", "x", `{}`, `bad: $header.absent: the event time is missing`},
 	} {
 		if got := outcome(batchOf(t, c.source, c.by, c.value, headers...)); got != c.want {
 			t.Errorf("%v: got %s", c, got)

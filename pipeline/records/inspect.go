@@ -9,9 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/advice"
-	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
@@ -20,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file logs numbers that are not aggregated. It looks at each schema, at the last records before
+// This file reports numbers that are not aggregated. It looks at each schema, at the last records before
 // the start, at the first ones that are read, and at a few now and then. No result depends on it.
 
 // numbers holds what is known about the numbers of a plan's sources.
@@ -29,10 +26,11 @@ type numbers struct {
 	sources []*planner.Coverage
 }
 
-// WatchNumbers makes the serde log numbers that are not aggregated, each once, with what to write for
+// WatchNumbers makes the serde report numbers that are not aggregated, each once, with what to write for
 // them, and what else records show to be missing in the spec. It must be called before anything is decoded.
 func (s *Serde) WatchNumbers() {
-	if s.watchers = newWatchers(s.plan, s.log); len(s.plan.Operations) == 0 {
+	s.watchers = s.newWatchers()
+	if len(s.plan.Operations) == 0 {
 		return
 	}
 	s.numbers = &numbers{}
@@ -48,7 +46,7 @@ type Known struct {
 	Last    []*kgo.Record
 }
 
-// LogNumbers logs the numbers of some topics that are not aggregated, and what else their records show, after
+// LogNumbers reports the numbers of some topics that are not aggregated, and what else their records show, after
 // WatchNumbers.
 func (s *Serde) LogNumbers(ctx context.Context, topics []Known) {
 	if s.numbers == nil && !slices.ContainsFunc(s.watchers, func(w *watcher) bool { return w != nil }) {
@@ -56,6 +54,8 @@ func (s *Serde) LogNumbers(ctx context.Context, topics []Known) {
 	}
 	trial := New(s.plan, s.source, s.sink, slog.New(slog.DiscardHandler)) // these records must not add fields to the sinks
 	trial.numbers, trial.watchers, trial.partition, trial.PlainKeys = s.numbers, s.watchers, nil, s.PlainKeys
+	// The trial reports to s only through numbers and watchers. Its records may be old, so they raise no active problem.
+	trial.isTrial = true
 	d := trial.NewDecoder()
 	d.thorough = true
 	for _, t := range topics {
@@ -87,17 +87,7 @@ func (n *numbers) note(source int, leaves []stream.Leaf, schema planner.Numbers)
 	n.sources[source].Add(leaves, schema)
 }
 
-// omissionLines are the lines of the log, by concern.
-var omissionLines = [...]struct {
-	level slog.Level
-	text  string
-}{
-	planner.Doubtful: {slog.LevelInfo, "these fields can be read as numbers, and are not aggregated"},
-	planner.Missing:  {slog.LevelWarn, "these numbers are not aggregated"},
-	planner.Partial:  {slog.LevelWarn, "results of these fields are partial: some records have them in a type that is not aggregated"},
-}
-
-// logNumbers logs what was found since the last time.
+// logNumbers reports what was found since the last time.
 func (s *Serde) logNumbers() {
 	if s.numbers == nil {
 		return
@@ -106,22 +96,7 @@ func (s *Serde) logNumbers() {
 	defer s.numbers.mu.Unlock()
 	for source, c := range s.numbers.sources {
 		for _, o := range c.News() {
-			line := omissionLines[o.Concern]
-			attrs := []any{"source", s.plan.Spec.Sources[source].Path, "fields", words.Few(o.Paths)}
-			if o.Write.IsZero() {
-				line.text += "; no setting takes them from all records"
-			} else {
-				const lead = "aggregate them, write"
-				attrs = append(attrs, "write", finding.Remedy{Problem: line.text, Advice: "To " + lead, Write: o.Write})
-				line.text += "; to " + lead + " this"
-			}
-			if o.Within != "" {
-				attrs = append(attrs, "if_each_element_is_a_reading", s.plan.Spec.Advise(advice.Set(s.plan.Spec.Sources[source].Path+".within", o.Within)).String())
-			}
-			if from := &s.plan.Spec.Sources[source]; from.Time == nil && slices.Contains(o.Paths, "time") {
-				attrs = append(attrs, "if_time_is_the_event_time", s.plan.Spec.Advise(advice.Set(from.Path+".time", "time")).String())
-			}
-			s.log.Log(context.Background(), line.level, line.text, attrs...)
+			s.Problems.Mention(s.omissionFinding(source, o))
 		}
 	}
 }
@@ -181,7 +156,7 @@ func (d *Decoder) inspect(ctx context.Context, records []*kgo.Record) {
 		return
 	}
 	defer func() { rs.err = nil }() // a look never ends a session
-	chosen := d.pick(rs.topic.name, records, time.Now())
+	chosen := d.pick(rs.topic.name, records, rs.now)
 	if d.watch(ctx, w, chosen); d.serde.numbers == nil {
 		return
 	}

@@ -58,12 +58,12 @@ func (w *watched) decode(values ...string) (*stream.Batch, string) {
 // Nothing was known at the start. One string among many records is found, too, and told once.
 func TestNumbersOfLaterRecordsAreLoggedOnce(t *testing.T) {
 	w := watch(t, func(*spec.Pipeline) {})
-	if _, log := w.decode(`{"w":1}`, `{"w":1,"a":{"b":2}}`); !strings.Contains(log, `fields=[a.b] write="fields: ['*', 'a.*'] in the source"`) {
+	if _, log := w.decode(`{"w":1}`, `{"w":1,"a":{"b":2}}`); !strings.Contains(log, `fields=[a.b] write="`+"`fields: ['*', 'a.*']` in the source\"") {
 		t.Errorf("got %s", log)
 	}
 	many := slices.Repeat([]string{`{"w":1,"a":{"b":2}}`}, 1000)
 	many[501] = `{"w":"30"}`
-	if _, log := w.decode(many...); strings.Count(log, "\n") != 1 || !strings.Contains(log, `WARN msg="results of these fields are partial`) {
+	if _, log := w.decode(many...); strings.Count(log, "\n") != 1 || !strings.Contains(log, `WARN msg="The statistics of field w are partial`) {
 		t.Errorf("got %s", log)
 	}
 	if _, log := w.decode(many...); log != "" {
@@ -216,7 +216,7 @@ func TestEntriesOfAGroupAreNoMeasurements(t *testing.T) {
 
 func TestFieldTimeMayBeTheEventTime(t *testing.T) {
 	w := watch(t, func(p *spec.Pipeline) { p.Sources[0].Time = nil })
-	if _, log := w.decode(`{"w":1,"time":1700000000}`); !strings.Contains(log, `if_time_is_the_event_time="time: time`) {
+	if _, log := w.decode(`{"w":1,"time":1700000000}`); !strings.Contains(log, "if_time_is_the_event_time=\"`time: time") {
 		t.Errorf("got %s", log)
 	}
 }

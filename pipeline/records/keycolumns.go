@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
@@ -29,9 +31,12 @@ func (s *Serde) newKeys(t topicShard) *Keys {
 	k := NewKeys(s.keyRegistry(t.source), t.name)
 	k.patience = s.Patience
 	k.binary = func(advice string) {
-		if _, told := s.binaryKeys.LoadOrStore(t.name, true); !told {
-			s.log.Warn("some keys cannot be decoded, so $key has their bytes", "topic", t.name, "reason", advice)
+		if t.health.binaryKeys.Swap(true) {
+			return
 		}
+		f := finding.Problem(finding.KeysUndecoded, "Some keys of topic %s cannot be decoded, so $key contains their raw bytes. "+
+			"For example, %s", t.name, words.Stop(advice))
+		s.Problems.Mention(s.atSource(t.source, f).On(t.name).With("reason", advice))
 	}
 	return k
 }
@@ -62,9 +67,10 @@ func appendInteger(dst, key []byte, typ spec.KeyType) ([]byte, error) {
 	case len(key) == keySizes[typ]:
 		return append(strconv.AppendInt(append(dst, `{"value":`...), integerOf(key), 10), '}'), nil
 	case len(key) == 4 || len(key) == 8:
-		return dst, fmt.Errorf("it has %d bytes, so it is no %s: set key to int%d in the source", len(key), typ, 8*len(key))
+		return dst, fmt.Errorf("it has %d bytes, so it is not an %s; write `key: int%d` in the source", len(key), typ, 8*len(key))
 	}
-	return dst, fmt.Errorf("it has %d bytes, so it is no %s: remove key from the source, unless Kafka's integer serializers write the keys", len(key), typ)
+	return dst, fmt.Errorf("it has %s, so it is not an %s; remove the key setting from the source, "+
+		"unless the keys are written by Kafka's integer serializers", words.Plural(len(key), "byte"), typ)
 }
 
 // SampleKeys decodes the keys of some records of a topic, and warns if they are binary. It returns their

@@ -143,7 +143,7 @@ func (k *keyReader) decoder() (of *decoder, err error) {
 }
 
 func refusedKey(format string, args ...any) *decoder {
-	return &decoder{reason: "the key: " + fmt.Sprintf(format, args...)}
+	return &decoder{reason: "cannot read the key: " + fmt.Sprintf(format, args...)}
 }
 
 func (k *keyReader) compilePlain() (*decoder, error) {
@@ -205,7 +205,7 @@ func (rs *rowDecoder) readKey(by format.Decoder, r *kgo.Record, row int, b *stre
 		err = rs.readPlainKey(by, r, row, b)
 	}
 	if err != nil {
-		return fmt.Errorf("the key: %w", err)
+		return fmt.Errorf("cannot read the key: %w", err)
 	}
 	return nil
 }
@@ -230,7 +230,7 @@ func (rs *rowDecoder) readPlainKey(by format.Decoder, r *kgo.Record, row int, b 
 	case err != nil:
 		return err
 	}
-	return fmt.Errorf("%.40q is one value, and has no field %s: write $key", key.text, k.columns[0].Path)
+	return fmt.Errorf("%.40q is a single value and has no field %s; use $key to read the whole key", key.text, k.columns[0].Path)
 }
 
 func (k *keyReader) read(by format.Decoder, body []byte, row int, b *stream.Batch) error {

@@ -188,18 +188,18 @@ func (k *Keys) schema(ctx context.Context, id registry.ID, patient bool) (keySch
 
 // advice says what a binary key may be, and what to do then.
 func (k *Keys) advice(key []byte, f keyFrame) string {
-	advice := fmt.Sprintf("0x%.20x is no string", key)
+	advice := fmt.Sprintf("0x%.20x is not a string", key)
 	switch {
 	case !f.framed:
 	case k.framing.registry == nil:
-		advice += "; if it is Avro, give its registry as registries.source in the spec, or --source-registry"
+		advice += ". If it is Avro, name its registry in registries.source or with --source-registry"
 	case f.wrong != "":
-		advice += "; if it has a schema, " + f.wrong
+		advice += ". It seems to have a schema, which cannot be used: " + f.wrong
 	default:
-		advice += fmt.Sprintf("; it is no Avro of schema id %v", f.id)
+		advice += fmt.Sprintf(", and it does not match schema id %v", f.id)
 	}
 	if len(key) == 4 || len(key) == 8 {
-		advice += fmt.Sprintf("; if it is the integer %d, set key to int%d in the source", integerOf(key), 8*len(key))
+		advice += fmt.Sprintf(". If it is the integer %d, write `key: int%d` in the source", integerOf(key), 8*len(key))
 	}
 	return advice
 }

@@ -78,7 +78,7 @@ func TestKeysOfEverySerializer(t *testing.T) {
 		{key: "0012", whole: `"0012"`, field: "value", value: `"0012"`},
 		{key: "dev\x00", whole: `"dev"`, field: "value", value: `"dev"`},
 		{key: `{a`, whole: `"{a"`, field: "value", value: `"{a"`},
-		{key: `["a", 1]`, whole: `"[\"a\", 1]"`, field: "id", value: `bad: the key: "[\"a\", 1]" is one value`},
+		{key: `["a", 1]`, whole: `"[\"a\", 1]"`, field: "id", value: `bad: cannot read the key: "[\"a\", 1]" is a single value`},
 		{key: "", whole: `""`, field: "value", value: "null"},
 		{key: `"\u00e9"`, whole: `"é"`, field: "value", value: `"é"`},
 		{key: `"\"a\""`, whole: `"a"`, field: "value", value: `"a"`},
@@ -101,8 +101,8 @@ func TestKeysOfEverySerializer(t *testing.T) {
 		{key: withID(longID, "2"), whole: `"25"`, field: "value", value: "25", needsRegistry: true},
 		{key: withID(recordID, "\x02a\x0e"), whole: object, field: "id", value: "7", needsRegistry: true},
 		{key: withID(bytesID, "abc"), whole: `"abc"`, field: "value", value: `"abc"`, needsRegistry: true},
-		{key: "\x00\x00\x00\x00\x00\x00\x00\xc8", whole: `"0x00000000000000c8"`, field: "value", value: "bad: the key: 0x00000000000000c8 is no string; if it is the integer 200, set key to int64"},
-		{key: "\x00\x00\x01\x8b\xcf\xe5\x68\x00", whole: `"0x0000018bcfe56800"`, field: "value", value: "bad: the key: "},
+		{key: "\x00\x00\x00\x00\x00\x00\x00\xc8", whole: `"0x00000000000000c8"`, field: "value", value: "bad: cannot read the key: 0x00000000000000c8 is not a string. If it is the integer 200, write `key: int64`"},
+		{key: "\x00\x00\x01\x8b\xcf\xe5\x68\x00", whole: `"0x0000018bcfe56800"`, field: "value", value: "bad: cannot read the key: "},
 	} {
 		for _, keys := range []*registry.Client{known, nil} {
 			if keys == nil && c.needsRegistry {
@@ -139,7 +139,7 @@ func TestIntegerKeys(t *testing.T) {
 		{"int64", withID(stringID, "\x04ab"), "17064290"},
 		{"int64", "\x7f\xff\xff\xff\xff\xff\xff\xfe", "9223372036854775806"},
 		{"int64", "", "null"},
-		{"int64", "\x00\x00\x00\x01", "bad: the key: it has 4 bytes, so it is no int64: set key to int32 in the source"},
+		{"int64", "\x00\x00\x00\x01", "bad: cannot read the key: it has 4 bytes, so it is not an int64; write `key: int32` in the source"},
 	} {
 		for _, by := range []string{"$key", "$key.value"} {
 			if got := groupOf(t, nil, "key: "+c.typ, by, kgo.Record{Key: []byte(c.key)}); got != c.want {

@@ -4,11 +4,11 @@ import (
 	"hash/crc32"
 	"sync/atomic"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // partitioner returns the function by which a producer chooses a record's partition
@@ -46,7 +46,11 @@ func (s *Serde) placed(t topicShard, r *kgo.Record) bool {
 		return false
 	}
 	if !t.partitions.told.Swap(true) {
-		s.log.Warn("the topic has got more partitions, which has moved keys to others: a group can have two results in the windows of that time, one of each partition", "topic", t.name)
+		f := finding.Problem(finding.KeysMoved, "Partitions were added to topic %s, which moved some keys to other partitions. "+
+			"In the windows around that time, a group can have two results, one from each partition.", t.name).
+			Do("Combine the two results when you read those windows. Later windows are not affected.")
+		f.Severity = finding.Warning // The pipeline continues.
+		s.Problems.Mention(s.atSource(t.source, f).On(t.name))
 	}
 	return true
 }
@@ -66,7 +70,7 @@ func (s *Serde) misplaced(t topicShard, r *kgo.Record) (reason string, err error
 	had := t.partitions.known()
 	switch {
 	case s.keyless(r):
-		return "the record has no key, by which it should be in its partition", nil
+		return "the record has no key, but the pipeline relies on records being partitioned by key", nil
 	case s.placed(t, r):
 		return "", nil
 	}
@@ -77,8 +81,9 @@ func (s *Serde) misplaced(t topicShard, r *kgo.Record) (reason string, err error
 		t.partitions.count.Store(int32(n))
 		return s.misplaced(t, r)
 	}
-	return "", stream.Stopf("topic %s, partition %d, offset %d: by partitioner %s its key belongs to partition %d of %d: "+
-		"name the producer's partitioner, or leave shard: partition out", r.Topic, r.Partition, r.Offset, s.plan.Spec.Partitioner, s.partition(r, had), had)
+	return "", stream.Stopf("topic %s, partition %d, offset %d: according to partitioner %s, the record's key belongs to partition %d of %d. "+
+		"Set partitioner to the one that the producer uses, or remove `shard: partition`",
+		r.Topic, r.Partition, r.Offset, s.plan.Spec.Partitioner, s.partition(r, had), had)
 }
 
 // wasPlaced reports whether a record is where it belonged when its topic had fewer partitions.

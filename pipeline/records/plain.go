@@ -69,7 +69,8 @@ func (d *Decoder) join(t topicShard, names []string) (of *decoder, layout planne
 		return slices.ContainsFunc(to.Fields, func(f stream.Field) bool { return f.Path == name })
 	}
 	if names = slices.DeleteFunc(names, has); len(to.Fields)+len(names) > mostShown {
-		return nil, layout, stream.Stopf("the records of topic %s have more than %d fields with numbers: list those that you want in fields", t.name, mostShown)
+		return nil, layout, stream.Stopf("the records of topic %s have more than %d numeric fields; "+
+			"list the ones that you need in the fields setting of the source", t.name, mostShown)
 	}
 	if slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".scale") }) {
 		d.serde.WarnOfDecimals(t.name, d.rows.from)
@@ -94,7 +95,7 @@ func (d *Decoder) compilePlain(t topicShard) (*decoder, error) {
 		return nil, err
 	}
 	columns, err := t.schemaless.NewDecoder(format.Request{
-		Within: plan.Spec.Sources[t.source].Within, Columns: layout.Columns, Ignored: d.keepIgnored,
+		Within: plan.Spec.Sources[t.source].Within, Columns: layout.Columns, Ignored: d.keepIgnored, Mistyped: d.keepMistyped,
 		Open: func(path string, inner bool) (number, inside bool) { return plan.Opens(t.source, path, inner) },
 	})
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -19,8 +20,10 @@ func (s *Serde) warnOfRounded(sh *shard, r *stream.Result) {
 	defer s.mu.Unlock()
 	if r.Rounded && !sh.roundsAggregates {
 		sh.roundsAggregates = true
-		s.log.Warn("aggregates read numbers beyond 2^53, which are rounded if they are integers, since results are doubles: "+
-			"subtract a constant first, as in range(at - 1798135200000000000), or group by ids", "sink", sh.sink)
+		f := finding.New(finding.IntegersRounded, "The aggregates of sink topic %s read numbers beyond 2^53. "+
+			"Results are doubles, so integers of that size are rounded.", sh.sink).
+			Do("Subtract a constant first, as in range(at - 1798135200000000000). If the numbers are ids, put them in group_by.")
+		s.Problems.Mention(f.At(s.plan.Spec, "aggregates").On(sh.sink).Keyed("aggregates").With("sink", sh.sink))
 	}
 	if sh.rounds {
 		return
@@ -40,7 +43,10 @@ func (s *Serde) warnOfRounded(sh *shard, r *stream.Result) {
 	}
 	if names = slices.Compact(names); len(names) > 0 {
 		sh.rounds = true
-		s.log.Warn("these fields have whole numbers beyond 2^53, which results round, since they are doubles; group_by keeps them exact", "sink", sh.sink, "fields", names)
+		f := finding.New(finding.IntegersRounded, "Integers beyond 2^53 in %s are rounded in sink topic %s, "+
+			"because results are doubles.", fieldList(names), sh.sink).
+			Do("If they are ids, put them in group_by, which keeps them exact.")
+		s.Problems.Mention(f.At(s.plan.Spec, "operations").On(sh.sink).Keyed("fields").With("sink", sh.sink, "fields", names))
 	}
 }
 

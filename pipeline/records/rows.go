@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -28,6 +29,7 @@ type rowDecoder struct {
 	keys    []stream.Column // those that hold the record's key as a string
 	headers []stream.Column // those that hold a header
 	ctx     context.Context // of the batch: a key may need its schema
+	now     time.Time       // when decoding of the batch began
 
 	derivers []*deriver // by source
 	deriver  *deriver   // of the batch's source
@@ -128,10 +130,13 @@ func (rs *rowDecoder) decode() {
 			i++
 		}
 	}
+	if rs.n > 0 && rs.err == nil && rs.decoder.watch != nil {
+		rs.decoder.watch.check(rs)
+	}
 	rs.n = 0
 }
 
-var errNoTime = errors.New("it has no time, and the record has no timestamp")
+var errNoTime = errors.New("the value has no time of its own, and the record has no timestamp")
 
 // complete adds keys, headers and derived event times to rows whose values are decoded.
 // It returns how many rows there are before the first wrong one, and what is wrong with that one.

@@ -9,16 +9,17 @@
 //
 // The formats themselves come from the table in pipeline/internal/format/formats. To decode a record, framing.go finds
 // its schema id. Then writers.go provides the decoder for its writer schema, or plain.go provides one for a format
-// without schemas, and rows.go fills the columns of the batch. Record keys are decoded in keys.go, and inspect.go logs
-// numeric fields that the spec does not aggregate.
+// without schemas, and rows.go fills the columns of the batch. Record keys are decoded in keys.go, and inspect.go reports
+// numeric fields that the spec does not aggregate. Fields that stop being numbers are found in changedschemas.go and
+// changedvalues.go.
 package records
 
 import (
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/problems"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -35,7 +36,6 @@ type Serde struct {
 	source    []*registry.Client               // by source of the plan
 	files     []func() (*format.Schema, error) // by source: they parse its schema file
 	sink      *registry.Client
-	log       *slog.Logger
 	empty     []float64                               // the operations of a field without a value
 	untyped   []int                                   // aggregates whose types are learnt from results
 	Unknown   func()                                  // called when a registry does not know a schema id
@@ -52,13 +52,10 @@ type Serde struct {
 	// goroutine that makes dead letters may set it.
 	LetterLimit int
 
-	decimals     sync.Map // the topics whose decimals were warned of
-	binaryKeys   sync.Map // the topics whose keys were warned of
-	shifted      sync.Map // the topics whose event times seem to be in another time zone
-	inSeconds    sync.Map // the paths of times that were said to be in seconds
-	doubtedTypes sync.Map // the topics whose message indexes were warned of
-	twins        sync.Map // the sinks whose twins were warned of
-	numbers      *numbers // nil: nobody wants to know which are not aggregated
+	inSeconds sync.Map     // the paths of times that were reported to be in seconds, in whichever topic
+	numbers   *numbers     // nil: nobody wants to know which are not aggregated
+	isTrial   bool         // it only examines the last records of topics for LogNumbers
+	lookups   lookupBudget // for the earlier versions of writer schemas
 
 	watchers []*watcher // by source; nil: nobody wants their warnings
 
@@ -67,19 +64,11 @@ type Serde struct {
 	bySink  map[string]*shard
 	kept    []stream.GroupField // window.keep
 
-	doubted sync.Map // the topics whose event times were warned of
-
 	declaring sync.Mutex // held by DecodeSpans
 	spans     *spanDecoder
 
 	shared   sync.Mutex // held by Decode
 	decoding *Decoder   // of Decode
-}
-
-// reporter is the part of problems.Board that a serde uses. The checks implement it to collect the findings.
-type reporter interface {
-	Observe(found ...finding.Finding)
-	Mention(found ...finding.Finding)
 }
 
 // topicShard is a source topic and the shard to which it belongs.
@@ -90,13 +79,15 @@ type topicShard struct {
 	schemaless format.Schemaless // nil: its records have schemas
 	framed     bool              // they name their schemas by ids
 	partitions *partitions       // of the topic
-	latest     *format.Schema    // at the start; nil if the topic had none
+	health     *topicHealth
+	latest     *format.Schema // at the start; nil if the topic had none
 }
 
 // shard is one sink topic. If each partition is a shard of the plan, the shards of one
 // sink share it. So do the sinks of rollups, whose results have the same fields.
 type shard struct {
 	sink             string
+	topics           atomic.Int32                // how many source topics it has
 	layouts          []*planner.Layout           // by source; nil for those without a topic
 	decoders         []map[writerSchema]*decoder // by source
 	told             time.Time                   // when a schema that cannot be used was last logged
@@ -118,8 +109,8 @@ func (sh *shard) grew() {
 // New makes the serde of a plan. source has the registry of each source, or nil if it needs none.
 func New(plan *planner.Plan, source []*registry.Client, sink *registry.Client, log *slog.Logger) *Serde {
 	s := &Serde{
-		plan: plan, source: source, sink: sink, log: log, Unknown: func() {}, empty: plan.Empty(), partition: partitioner(plan.Spec.Partitioner),
-		Problems: problems.New(log),
+		plan: plan, source: source, sink: sink, Unknown: func() {}, empty: plan.Empty(), partition: partitioner(plan.Spec.Partitioner),
+		Problems: logOnly{problems.New(log)},
 		byTopic:  map[string]topicShard{}, bySink: map[string]*shard{}, Count: func(string) int { return 0 },
 	}
 	for _, of := range plan.Spec.Sources {
@@ -151,6 +142,8 @@ func (s *Serde) of(topic string) topicShard {
 	}
 	of := s.plan.Spec.Sources[source]
 	t := topicShard{shard: sh, name: topic, partitions: &partitions{}, source: source, schemaless: formats.Schemaless(of), framed: of.NeedsRegistry()}
+	t.health = &topicHealth{}
+	sh.topics.Add(1)
 	s.byTopic[topic] = t
 	return t
 }

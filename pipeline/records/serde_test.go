@@ -141,13 +141,13 @@ func random(rng *rand.Rand, offset int64, timed bool) (*kgo.Record, row) {
 	switch {
 	case rng.IntN(60) == 0:
 		r.Value = body[:3]
-		want.bad, want.unknown = "value of 3 bytes, shorter than the 5-byte header with a schema id", false
+		want.bad, want.unknown = "the value has 3 bytes, so it is shorter than the 5-byte header with the schema id", false
 	case !timed && rng.IntN(60) == 0:
 		r.Timestamp = time.UnixMilli(-1)
 		want.bad, want.unknown = "the record has no timestamp", false
 	case want.bad == "" && rng.IntN(60) == 0:
 		r.Value = append(body, 0)
-		want.bad = fmt.Sprintf("the value does not match its schema: at byte %d of %d: bytes follow the record's end", len(body)-5, len(body)-4)
+		want.bad = fmt.Sprintf("the value does not match its schema: at byte %d of %d: there are extra bytes after the end of the record", len(body)-5, len(body)-4)
 	}
 	return r, want
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -29,7 +30,8 @@ type spanDecoder struct {
 func (s *Serde) newSpanDecoder() *spanDecoder {
 	plan := planner.Open(s.plan).Spans
 	of := func(reader *planner.Plan) *Serde {
-		serde := New(reader, s.source[len(s.source)-1:], nil, s.log)
+		serde := New(reader, s.source[len(s.source)-1:], nil, slog.New(slog.DiscardHandler))
+		serde.Problems = s.Problems
 		serde.Unknown, serde.Patience, serde.PlainKeys = s.Unknown, s.Patience, s.PlainKeys
 		return serde
 	}
@@ -78,7 +80,7 @@ func (d *spanDecoder) decode(ctx context.Context, of []*kgo.Record, all []spans.
 		case declared.Reason != "":
 		case passes != nil && !slices.ContainsFunc(row, func(i int) bool { return passes[i] == 1 }): // where comes first
 		case len(first) != len(row) && len(row) > 0:
-			declared.Reason = "some of its objects lack a start or an end"
+			declared.Reason = "some of the record's objects lack a start or an end"
 		case declared.Stamp == stream.None && len(row) > 0:
 			declared.Reason = "the record has no timestamp"
 		}

@@ -5,6 +5,8 @@ import (
 	"sort"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -36,8 +38,8 @@ func (d *Decoder) compareTimes() {
 	rs := &d.rows
 	b := rs.batch
 	if rs.time == nil {
-		if len(b.Times) > 0 && b.Times[0] < stream.Seventies && d.serde.doubts(b.Partition.Topic) {
-			d.warnOfTime(0, "the producer's clock is not set, or it writes seconds where Kafka wants milliseconds; if a field has the time, name it in source.time")
+		if len(b.Times) > 0 && b.Times[0] < stream.Seventies {
+			d.warnOfTime(0, b.Times[0])
 		}
 		return
 	}
@@ -52,14 +54,13 @@ func (d *Decoder) compareTimes() {
 			b.Leading = append(b.Leading, row)
 		}
 		if at < recent && !doubted && (at < stream.Seventies || stamp > at+decades) {
-			if doubted = true; d.serde.doubts(b.Partition.Topic) {
-				d.warnOfTime(row, d.timeAdvice(at, stamp, rs.time))
-			}
+			doubted = true
+			d.warnOfTime(row, stamp)
 		}
 	}
 }
 
-// watchShift warns, once for each topic, of event times that seem to be in another time zone. The first and
+// watchShift reports event times that seem to be in another time zone. The first and
 // the last row of each batch are enough to tell.
 func (d *Decoder) watchShift() {
 	rs, b := &d.rows, d.rows.batch
@@ -75,31 +76,49 @@ func (d *Decoder) watchShift() {
 		place := sort.Search(len(rs.from), func(i int) bool { return rs.from[i].Offset >= b.Offsets[row] })
 		shift.Add(b.Times[row], stampOf(rs.from[place]))
 	}
-	if shift.Lasts() {
-		if _, warned := d.serde.shifted.LoadOrStore(topic, true); !warned {
-			d.serde.log.Warn(planner.Open(d.serde.plan).DescribeShift(rs.deriver.source, shift), "topic", topic)
-		}
+	if shift.Lasts() && rs.topic.health.shifted.passes(rs.now, repeatEvery) {
+		plan := planner.Open(d.serde.plan)
+		f := finding.Problem(finding.TimesShifted, "In topic %s, %s", topic, words.Stop(plan.DescribeShift(rs.deriver.source, shift)))
+		d.serde.Problems.Observe(f.At(plan.Spec, rs.deriver.source.Spec.Path+".time").On(topic))
 	}
 }
 
-// doubts reports whether this is the first doubtful time of a topic.
-func (s *Serde) doubts(topic string) bool {
-	_, warned := s.doubted.LoadOrStore(topic, true)
-	return !warned
+// warnOfTime reports a row whose event time is decades in the past. stamp is the timestamp of its record.
+func (d *Decoder) warnOfTime(row int, stamp int64) {
+	rs := &d.rows
+	if !rs.topic.health.ancient.passes(rs.now, repeatEvery) {
+		return
+	}
+	b := rs.batch
+	at := time.Unix(0, b.Times[row]).UTC().Format(time.RFC3339Nano)
+	action, isMistake := d.timeAdvice(b.Times[row], stamp)
+	f := finding.Problem(finding.TimesAncient, "The record at offset %d in partition %d of topic %s has the event time %s, "+
+		"which is decades in the past. This time is used to choose its window.", b.Offsets[row], b.Partition.ID, rs.topic.name, at).
+		Do("%s", action).On(rs.topic.name).
+		With("topic", rs.topic.name, "partition", b.Partition.ID, "offset", b.Offsets[row], "event_time", at)
+	f = d.serde.atSource(rs.topic.source, f)
+	if isMistake {
+		d.serde.Problems.Observe(f)
+	} else {
+		d.serde.Problems.Mention(f)
+	}
 }
 
-func (d *Decoder) warnOfTime(row int, advice string) {
-	b := d.rows.batch
-	d.serde.log.Warn("an event time lies decades in the past, and is used as it is", "topic", b.Partition.Topic, "partition", b.Partition.ID,
-		"offset", b.Offsets[row], "event_time", time.Unix(0, b.Times[row]).UTC().Format(time.RFC3339Nano), "advice", advice)
-}
-
-// timeAdvice says what to do about an event time that lies decades in the past.
-func (d *Decoder) timeAdvice(at, stamp int64, field *spec.TimeField) string {
+// timeAdvice says what to do about an event time that is decades in the past. isMistake is false if the records may
+// well be historical data, which must not keep an alert firing.
+func (d *Decoder) timeAdvice(at, stamp int64) (action string, isMistake bool) {
+	field := d.rows.time
+	if field == nil {
+		return "Check that the producer's clock is set, and that it does not write seconds where Kafka expects milliseconds. " +
+			"If a field holds the time, name that field in source.time.", true
+	}
 	if guess, formula := stream.OtherEpoch(at, stamp, field.Field); guess != "" && field.Unit == spec.Seconds {
 		p := &d.serde.plan.Spec
-		return fmt.Sprintf("%s: write %s", guess, p.Advise(stream.TimeFrom(p.Sources[d.rows.topic.source].Path, formula)...))
+		convert := p.Advise(stream.TimeFrom(p.Sources[d.rows.topic.source].Path, formula)...)
+		return fmt.Sprintf("Field %s. To convert it, write %s.", guess, convert), true
 	}
-	return fmt.Sprintf("nothing, if the records are that old; a number in %s is read as %s since 1970: if it is an uptime or a placeholder, "+
-		"name another field in time, or remove time to use the record's timestamp", field.Field, field.Unit)
+	action = fmt.Sprintf("No action is needed if the records really are that old. A number in field %s is read as %s since 1970. "+
+		"If it is an uptime or a placeholder, name another field in source.time, or remove that setting to use the "+
+		"record's timestamp.", field.Field, field.Unit)
+	return action, at >= 0 && at < stream.Seventies
 }

@@ -19,8 +19,8 @@ func TestLocalTimesInAnotherZoneAreWarnedOf(t *testing.T) {
 		{"timeUnixNano": "1", "asInt": "1", "attributes": [{"key": "at", "value": {"stringValue": %q}}]}]}}]}]}]}`
 	for _, c := range []struct{ source, value, want string }{
 		{"format: json, time: {field: at, timezone: America/Los_Angeles}", plain, ""},
-		{"format: json, time: at", plain, "8h behind the timestamps of their records: if at is a local time"},
-		{"format: json, time: {field: at, timezone: Pacific/Honolulu}", plain, "2h ahead of the timestamps of their records: check that Pacific/Honolulu"},
+		{"format: json, time: at", plain, "8h behind the Kafka record timestamps. If at is a local time"},
+		{"format: json, time: {field: at, timezone: Pacific/Honolulu}", plain, "2h ahead of the Kafka record timestamps. Check that Pacific/Honolulu"},
 		{"format: otlp, time: {field: attributes.at, timezone: America/Los_Angeles}", point, ""},
 		{"format: otlp, time: attributes.at", point, "8h behind"},
 	} {

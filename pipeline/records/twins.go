@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
@@ -17,12 +18,7 @@ func (s *Serde) withTwins(e format.Encoder, sink string, out stream.Output) form
 	if len(out.Twins) == 0 {
 		return e
 	}
-	if _, told := s.twins.LoadOrStore(sink, true); !told {
-		first := out.Twins[0]
-		plus, minus := out.Sources[first.Source][first.Plus], out.Sources[first.Source][first.Minus]
-		s.log.Warn("two fields differ only in a sign: the second has a longer name in results that have both, and else that of the first; map gives it one name in all",
-			"sink", sink, "first", plus.Path, "second", minus.Path, "longer_name", minus.Name)
-	}
+	s.warnOfTwins(sink, out)
 	twins := twinEncoder{e, out.Twins, s.empty}
 	if flat, ok := e.(format.Flattener); ok {
 		return struct {
@@ -31,6 +27,19 @@ func (s *Serde) withTwins(e format.Encoder, sink string, out stream.Output) form
 		}{twins, flat}
 	}
 	return twins
+}
+
+// warnOfTwins reports the first pair of twins in a sink.
+func (s *Serde) warnOfTwins(sink string, out stream.Output) {
+	first := out.Twins[0]
+	plus := out.Sources[first.Source][first.Plus]
+	minus := out.Sources[first.Source][first.Minus]
+	f := finding.Problem(finding.NamesAmbiguous, "The names of fields %s and %s differ only in a sign. In sink topic %s, "+
+		"the second field is called %s in results that contain both, and has the name of the first in other results.",
+		plus.Path, minus.Path, sink, minus.Name).
+		Do("Rename it with the map setting of the source, so that it has the same name in all results.").
+		With("sink", sink, "first", plus.Path, "second", minus.Path, "longer_name", minus.Name)
+	s.Problems.Mention(s.atSource(first.Source, f).On(sink))
 }
 
 type twinEncoder struct {

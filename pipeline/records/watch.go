@@ -2,10 +2,10 @@ package records
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 	"sync"
 
+	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
@@ -20,17 +20,18 @@ import (
 type watcher struct {
 	mu sync.Mutex
 	format.Watcher
-	log       *slog.Logger // of the serde that made it; a trial has none
-	sawUnread bool         // it has looked at a record with rows of a kind that is not read
+	owner     *Serde // receives the findings, also those of its trials
+	sawUnread bool   // it has looked at a record with rows of a kind that is not read
 }
 
 // newWatchers returns the watcher of each source, or nil where the format has none.
-func newWatchers(plan *planner.Plan, log *slog.Logger) []*watcher {
+func (s *Serde) newWatchers() []*watcher {
+	plan := s.plan
 	all := make([]*watcher, len(plan.Spec.Sources))
 	for i, source := range planner.Open(plan).Sources {
 		if of, ok := formats.Schemaless(source.Spec).(format.Watched); ok {
 			if w, err := of.NewWatcher(plan.NewLayout(i).Columns, source.Tests); err == nil { // else no record can be read either
-				all[i] = &watcher{Watcher: w, log: log}
+				all[i] = &watcher{Watcher: w, owner: s}
 			}
 		}
 	}
@@ -44,7 +45,7 @@ func (s *Serde) watcherOf(source int) *watcher {
 	return s.watchers[source]
 }
 
-// watch logs the warnings of some records of the batch that was just decoded. Samples may miss a kind of
+// watch reports the warnings of some records of the batch that was just decoded. Samples may miss a kind of
 // rows that is rare, so the first record with rows that are not read is always among them.
 func (d *Decoder) watch(ctx context.Context, w *watcher, chosen []*kgo.Record) {
 	if w == nil {
@@ -55,26 +56,23 @@ func (d *Decoder) watch(ctx context.Context, w *watcher, chosen []*kgo.Record) {
 	if d.rows.unread != nil && !w.sawUnread {
 		w.sawUnread, chosen = true, append(slices.Clip(chosen), d.rows.unread)
 	}
-	source := d.serde.plan.Spec.Sources[d.rows.topic.source].Path
 	for _, r := range chosen {
 		for _, found := range d.look(ctx, w, r) {
-			w.log.Warn(found.Message, append([]any{"code", found.Code, "source", source, "topic", d.rows.topic.name}, d.withAdvice(source, found.Attrs)...)...)
+			w.owner.Problems.Mention(w.owner.findingOf(d.rows.topic, found))
 		}
 	}
 }
 
-// withAdvice completes the remedies among the attributes of a warning. A format knows only their paths in a source.
-func (d *Decoder) withAdvice(source string, attrs []any) []any {
-	for i, value := range attrs {
-		if r, ok := value.(finding.Remedy); ok {
-			for k, e := range r.Write.Edits {
-				r.Write.Edits[k].Path = source + "." + e.Path
-			}
-			r.Write = d.serde.plan.Spec.Advise(r.Write.Edits...)
-			attrs[i] = r
-		}
+// findingOf completes the warning of a format, which knows neither the topic nor the spec.
+func (s *Serde) findingOf(t topicShard, w format.Warning) finding.Finding {
+	source := s.plan.Spec.Sources[t.source].Path
+	f := finding.Problem(w.Code, "In topic %s, %s", t.name, w.Message).Do("%s", w.Action).On(t.name).
+		With("source", source, "topic", t.name).With(w.Attrs...)
+	if w.Edit.Path != "" {
+		write := s.plan.Spec.Advise(advice.Set(source+"."+w.Edit.Path, w.Edit.Value))
+		f = f.Do("%s %s.", w.Action, write).Advising(write).With("write", write.String())
 	}
-	return attrs
+	return s.atSource(t.source, f)
 }
 
 func (d *Decoder) look(ctx context.Context, w *watcher, r *kgo.Record) []format.Warning {

@@ -23,7 +23,7 @@ func watchOTLP(t *testing.T, change func(*spec.Pipeline)) *watched {
 }
 
 func TestWarningsOfOTLP(t *testing.T) {
-	const ofHistograms, ofScopes = `metric=latency write="format: {histograms: true} in the source"`, `metric=calls scopes="[a b]"`
+	const ofHistograms, ofScopes = `metric=latency write="` + "`format: {histograms: true}` in the source\"", `metric=calls scopes="[a b]"`
 	calls := exported("a", "calls", "sum")
 	rare := slices.Insert(slices.Repeat([]string{calls}, 500), 333, exported("a", "latency", "histogram"))
 	twice := []string{calls, exported("b", "calls", "sum")}

@@ -50,8 +50,8 @@ func TestRowsOfArraysAndBareValues(t *testing.T) {
 		"null":                   {rows, `{"rows":null}`, "1 left out, 1 deleted"},
 		"missing":                {rows, `{"row":[{"x":1}]}`, "1 bad: the record has no object at rows"},
 		"no array":               {rows, `{"rows":1}`, "1 bad: the record has no object at rows"},
-		"a word":                 {rows, `{"rows":[{"x":1},"a"]}`, `2 bad: object 2 of the record: "\"a\"" is no object`},
-		"cut off":                {rows, `{"rows":[{"x":1},{"x":`, "1 bad: at byte 22 of 22"},
+		"a word":                 {rows, `{"rows":[{"x":1},"a"]}`, `2 bad: object 2 of the record: "\"a\"" is not a JSON object`},
+		"cut off":                {rows, `{"rows":[{"x":1},{"x":`, "1 bad: invalid JSON at byte 22 of 22"},
 		"too many":               {rows, `{"rows":[` + strings.Repeat("1,", format.MaxRows) + `1]}`, "1 bad: the record has more than 10000"},
 		"too deep":               {rows, `{"rows":[[[[[[[[[1]]]]]]]]]}`, "1 bad: object 1 of the record: the path of within goes through more than 8"},
 		"one device has none":    {nested, `{"d":[{},{"r":[{"x":1}]}]}`, "[1] of 1"},
@@ -64,9 +64,9 @@ func TestRowsOfArraysAndBareValues(t *testing.T) {
 		"a bare number":          {"", " 21.5\n", "[21.5] of 1"},
 		"a bare string":          {"fields: value", `"21.5"`, "[21.5] of 1"},
 		"a bare boolean":         {"fields: value", `true`, "[1] of 1"},
-		"value is not read":      {"fields: x", `21.5`, `1 bad: "21.5" is no object: to read such a value, name it as the field value`},
-		"more than a value":      {"", `1,"x":2`, "1 bad: at byte 0"},
-		"bare null":              {"", `null`, "1 bad: at byte 0"},
+		"value is not read":      {"fields: x", `21.5`, `1 bad: "21.5" is not a JSON object; to read a bare value, refer to it in the spec as the field "value"`},
+		"more than a value":      {"", `1,"x":2`, "1 bad: invalid JSON at byte 0"},
+		"bare null":              {"", `null`, "1 bad: invalid JSON at byte 0"},
 	} {
 		if got := rowsOfRecord(t, c.source, c.value); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)

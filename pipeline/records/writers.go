@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
@@ -24,6 +26,7 @@ type decoder struct {
 	seconds bool           // a derived event time is one of its timestamps, so the unit in the spec does not count
 	unknown time.Time
 	schema  *format.Schema // with the source's names; nil if the format has none
+	watch   *schemaWatch   // nil if the format has no schemas, or the spec no operations
 
 	message string         // the first bytes of its bodies, which choose their type in the registered schema
 	several *format.Schema // the registered schema, if bodies choose a type; the decoder then reads nothing
@@ -156,7 +159,7 @@ func (s *Serde) learnMessage(t topicShard, w writerSchema, several *format.Schem
 	return s.compile(t, w, schema, nil)
 }
 
-// warnOfDoubt warns, once for a topic, if the bytes that have chosen a type may mean another one.
+// warnOfDoubt warns if the bytes that have chosen a type may mean another one.
 func (s *Serde) warnOfDoubt(t topicShard, w writerSchema, read *format.Schema) {
 	doubter, ok := read.Encoding().(format.Doubter)
 	if !ok {
@@ -166,10 +169,22 @@ func (s *Serde) warnOfDoubt(t topicShard, w writerSchema, read *format.Schema) {
 	if other == "" {
 		return
 	}
-	if _, told := s.doubtedTypes.LoadOrStore(t.name, true); !told {
-		s.log.Warn("the message indexes of records can mean two messages, since clients differ in whether they count maps: if the producer is Confluent's Go client, "+
-			"the wrong one is read; declare nested messages before the maps, or at the top of the file", "topic", t.name, "schema", w.id.String(), "read", read.Root().Name, "other", other)
-	}
+	f := finding.Problem(finding.MessageAmbiguous, "The message indexes in records of topic %s can mean two messages of schema %s, "+
+		"because clients differ in whether they count map fields. The records are read as %s, "+
+		"but Confluent's Go client would mean %s.", t.name, w.id, read.Root().Name, other).
+		Do("If the producer uses that client, declare nested messages before the map fields, or at the top level of the file.").
+		With("schema", w.id.String(), "read", read.Root().Name, "other", other)
+	s.Problems.Mention(s.atSource(t.source, f).On(t.name))
+}
+
+// warnOfUnusable reports a writer schema whose records cannot be decoded. It is only mentioned, because these records
+// become an active problem when they are counted as bad records.
+func (s *Serde) warnOfUnusable(t topicShard, w writerSchema, reason string) {
+	f := finding.New(finding.SchemaUnusable, "Topic %s has records that cannot be decoded: %s", t.name, words.Stop(reason)).
+		Do("Check the producer's schema and registry, or adapt the spec to the schema.").
+		Keyed(w.id).With("topic", t.name, "schema", w.id.String(), "reason", reason)
+	f.Severity = finding.Warning // The records of other schemas are still read.
+	s.Problems.Mention(s.atSource(t.source, f).On(t.name))
 }
 
 // nameOf names a writer schema in messages.
@@ -198,7 +213,7 @@ func (s *Serde) compile(t topicShard, w writerSchema, schema *format.Schema, err
 		s.warnOfDoubt(t, w, schema)
 		d.tests, d.timed = s.compileTests(t, schema)
 		if inner, wrong := schema.Within(s.plan.Spec.Sources[t.source].Within); wrong != nil {
-			d.reason = fmt.Sprintf("%s: %v (within)", t.nameOf(w), wrong)
+			d.reason = fmt.Sprintf("%s does not fit the within setting: %v", t.nameOf(w), wrong)
 		} else {
 			schema = inner
 		}
@@ -221,12 +236,13 @@ func (s *Serde) compile(t topicShard, w writerSchema, schema *format.Schema, err
 		d.codec, d.reason = s.project(t, schema, w)
 		d.seconds = schema.AreTimes(planner.Open(s.plan).Sources[t.source].TimeChoices())
 		d.schema = schema
+		d.watch = s.watchSchema(t, w, schema)
 		s.warnOfSeconds(t, schema)
 		s.numbers.add(t.source, schema, nil)
 	}
 	if d.reason != "" && time.Since(t.told) > forget {
 		t.told = time.Now()
-		s.log.Warn("records that cannot be decoded", "topic", t.name, "schema", id.String(), "reason", d.reason)
+		s.warnOfUnusable(t, w, d.reason)
 	}
 	return t.keep(w, d), nil
 }
@@ -267,11 +283,6 @@ func (s *Serde) project(t topicShard, schema *format.Schema, w writerSchema) (fo
 	for _, path := range s.plan.Listed(t.source) {
 		if info, ok, err := schema.Field(path); err == nil && ok && !info.Forms.Has(stream.Number) && !schema.Aliased(path) {
 			return nil, fmt.Sprintf("field %s is %s in %s, not a number", path, info.Type, t.nameOf(w))
-		}
-	}
-	for _, c := range t.layouts[t.source].Columns {
-		if info, ok, err := schema.Field(c.Path); c.Optional && c.Form != stream.Rest && err == nil && ok && !info.Forms.Has(c.Form) {
-			s.log.Warn("a field is no number in one of the schemas, and is missing in its records", "sink", t.sink, "field", c.Path, "type", info.Type, "schema", w.id.String())
 		}
 	}
 	d, err := schema.Compile(t.layouts[t.source].Columns)

@@ -29,7 +29,7 @@ func TestRegistryAnswerBound(t *testing.T) {
 		size int
 		want string
 	}{
-		{connect.MaxAnswer, "schema of 8388595 bytes, over the limit of 1048576"},
+		{connect.MaxAnswer, "the schema has 8388595 bytes, which is over the limit of 1048576"},
 		{connect.MaxAnswer + 1, "the registry's answer is larger than 8 MiB"},
 	} {
 		size = c.size

@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -31,7 +32,9 @@ func (r *Client) AwaitID(ctx context.Context, subject string, id ID, most time.D
 			r.patience.spend(waited)
 			return nil, err
 		case !told:
-			r.log.Info("the registry does not know the schema id of a record yet; waiting", "registry", r.Name, "subject", subject, "schema", id.String(), "at_most", most)
+			r.log.Info(fmt.Sprintf("The %s registry does not know schema id %s of subject %s yet; waiting up to %s for it.",
+				r.Name, id, subject, most.Round(time.Millisecond)),
+				"registry", r.Name, "subject", subject, "schema", id.String(), "at_most", most)
 		}
 		wait.Sleep(ctx)
 	}

@@ -53,7 +53,7 @@ func (id ID) String() string {
 	case id.isGUID():
 		return fmt.Sprintf("%08x-%04x-%04x-%04x-%012x", id.high>>32, uint16(id.high>>16), uint16(id.high), id.low>>48, id.low<<16>>16)
 	case id.Number < 0:
-		return fmt.Sprintf("%d (a global id of Apicurio)", ^id.Number)
+		return fmt.Sprintf("%d (an Apicurio global id)", ^id.Number)
 	}
 	return fmt.Sprint(id.Number)
 }

@@ -72,14 +72,14 @@ func (n *needed) add(ctx context.Context, refs []sr.SchemaReference) error {
 			continue
 		}
 		if n.met[v] = true; len(n.met) > mostNeeded {
-			return &SchemaError{fmt.Errorf("the schema refers to more than %d others", mostNeeded)}
+			return &SchemaError{fmt.Errorf("the schema refers to more than %d other schemas", mostNeeded)}
 		}
 		s, err := n.follow(ctx, ref)
 		if err != nil {
 			return err
 		}
 		if n.size += len(s.Schema); n.size > codec.MaxSchema {
-			return &SchemaError{fmt.Errorf("the schemas that it refers to have more than %d bytes", codec.MaxSchema)}
+			return &SchemaError{fmt.Errorf("the referenced schemas have more than %d bytes in total", codec.MaxSchema)}
 		}
 		if err := n.add(ctx, s.References); err != nil {
 			return err

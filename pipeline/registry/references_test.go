@@ -110,14 +110,14 @@ func TestReferences(t *testing.T) {
 					return 200, referring(`"long"`, names...)
 				}
 				return 200, referring(`"long"`)
-			}, 101, "the schema refers to more than 100 others",
+			}, 101, "the schema refers to more than 100 other schemas",
 		},
 		"a chain without end": {
 			func(path string) (int, string) {
 				var depth int
 				_, _ = fmt.Sscanf(path, "/subjects/d%d/", &depth) // 0 for the first
 				return 200, referring(`"long"`, fmt.Sprint("d", depth+1))
-			}, 101, "the schema refers to more than 100 others",
+			}, 101, "the schema refers to more than 100 other schemas",
 		},
 		"too much": {
 			func(path string) (int, string) {
@@ -125,7 +125,7 @@ func TestReferences(t *testing.T) {
 					return 200, referring(`"long"`, names...)
 				}
 				return 200, referring(huge)
-			}, 2, "the schemas that it refers to have more than 1048576 bytes",
+			}, 2, "the referenced schemas have more than 1048576 bytes in total",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -141,7 +141,7 @@ func (r *Client) Reach(ctx context.Context) error {
 	if refused, ok := errors.AsType[*connect.Refusal](r.access.Explain(err)); ok {
 		return refused
 	}
-	return fmt.Errorf("the %s registry does not answer: %w; is its URL right?", r.Name, err)
+	return fmt.Errorf("the %s registry does not answer: %w; check its URL", r.Name, err)
 }
 
 // learn remembers a schema.
@@ -180,8 +180,9 @@ func (r *Client) compatible(ctx context.Context, subject string, derived *codec.
 		return refusal(subject, err)
 	}
 	if err == nil && !check.Is {
-		return stream.Stopf("sink registry, subject %s: the derived schema is incompatible with the registered one: %s; "+
-			"write to another sink.topic, or change the subject's compatibility level; to start over, delete the results with aggrun reset, "+
+		return stream.Stopf("the schema of the results is incompatible with the registered one of subject %s in the sink registry: %s. "+
+			"Write to another sink.topic, or change the subject's compatibility level. "+
+			"To start over, delete the results with the reset command, "+
 			"or delete the subject by hand if reset has kept it", subject, r.differences(ctx, subject, derived))
 	}
 	return nil
@@ -202,16 +203,16 @@ func (r *Client) differences(ctx context.Context, subject string, derived *codec
 		return err.Error()
 	}
 	if err := codec.Compatible(latest, derived); err != nil {
-		return "programs that read with the registered schema could not read the next results: " + err.Error()
+		return "programs that read with the registered schema could not read the new results: " + err.Error()
 	}
-	return "the registry gives no reason, and an earlier version or another rule must be why"
+	return "the registry gives no reason, so the cause is probably an earlier version or another rule of the registry"
 }
 
 // refusal returns a Stop if the registry answered that it refuses the schema.
 func refusal(subject string, err error) error {
 	var re *sr.ResponseError
 	if errors.As(err, &re) && retry.Of(err) == retry.Invalid {
-		return retry.Because(err, stream.Stopf("sink registry, subject %s: the derived schema is refused: %s", subject, re.Message))
+		return retry.Because(err, stream.Stopf("the sink registry refused the schema of the results for subject %s: %s", subject, re.Message))
 	}
 	return err
 }
@@ -241,7 +242,7 @@ func (r *Client) ask(ctx context.Context, call func() error) error {
 			return fmt.Errorf("the %s registry does not answer: %w", r.Name, ctx.Err())
 		}
 		if retry.Elsewhere.Has(err) && !isNotFound(err) && !r.answered.Load() {
-			return retry.Because(err, stream.Stopf("no schema registry answers at the URL of the %s registry: %v; is the URL right?", r.Name, err))
+			return retry.Because(err, stream.Stopf("no schema registry answers at the URL of the %s registry: %v; check the URL", r.Name, err))
 		}
 		if refused := (*connect.Refusal)(nil); errors.As(r.access.Explain(err), &refused) {
 			if retry.Of(err).Running != retry.Again || !r.answered.Load() {
@@ -251,7 +252,7 @@ func (r *Client) ask(ctx context.Context, call func() error) error {
 		}
 		waiting = r.outage.met(waiting)
 		if now, last := time.Now().UnixNano(), r.told.Load(); now-last > int64(tellEvery) && r.told.CompareAndSwap(last, now) {
-			r.log.Warn("the registry does not answer; waiting", "registry", r.Name, "error", err)
+			r.log.Warn(fmt.Sprintf("The %s registry is unavailable; retrying until it responds.", r.Name), "registry", r.Name, "error", err)
 		}
 		wait.Sleep(ctx)
 	}

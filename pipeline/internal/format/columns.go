@@ -29,7 +29,7 @@ func (s *Schema) Want(want []stream.Column) (root *Wanted, zeros []int, err erro
 		return nil, nil, fmt.Errorf("the schema is of type %s, not a record", s.root)
 	}
 	if s.HasRows() {
-		return nil, nil, errors.New("names begin in an array, so a record is not one row")
+		return nil, nil, errors.New("within leads into an array, so a record cannot be read as a single row")
 	}
 	root = &Wanted{}
 	if len(s.base) > 0 || s.root.Kind == KindUnion {

@@ -24,6 +24,17 @@ func (s *Schema) Expand(pattern string) ([]stream.Field, error) {
 	return s.numbersAmong(found)
 }
 
+// NonNumbers returns the paths of the fields at any depth that are not plain numbers. It does not enter arrays or maps.
+func (s *Schema) NonNumbers() (paths []string) {
+	found, _ := s.matches("**") // If there are too many fields, none is returned.
+	for _, m := range found {
+		if !m.Type.Numeric() {
+			paths = append(paths, m.path)
+		}
+	}
+	return paths
+}
+
 // matches returns the fields of any type that match a pattern. A field of several
 // records of a union comes several times.
 func (s *Schema) matches(pattern string) ([]match, error) {
@@ -140,7 +151,7 @@ func parsePattern(pattern string) (parts []part, err error) {
 		}
 		p.glob = text
 		if _, err := path.Match(text, ""); err != nil || text == "" {
-			return nil, fmt.Errorf("%q is not a pattern of fields", pattern)
+			return nil, fmt.Errorf("%q is not a valid field pattern", pattern)
 		}
 		parts = append(parts, p)
 	}

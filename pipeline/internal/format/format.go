@@ -1,6 +1,7 @@
 package format
 
 import (
+	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -117,10 +118,12 @@ type Watcher interface {
 	Look(body []byte, passes func(tests Splitter, row int) bool) []Warning
 }
 
-// Warning is a line of the log, and a finding of plan.
+// Warning is the part of a finding that a format knows.
 type Warning struct {
 	Code    finding.Code
-	Message string
+	Message string      // completes a sentence that begins with "In topic x, "
+	Action  string      // what to do; if there is an Edit, it ends in "write"
+	Edit    advice.Edit // optional; its path begins in the source
 	Attrs   []any
 }
 
@@ -139,6 +142,8 @@ type Request struct {
 	// Ignored may be told of a row, as Show has it, in which an optional column ignores a value that could
 	// be aggregated. The row is valid during the call. It may be nil.
 	Ignored func(object []byte)
+	// Mistyped is told of each value, other than null, that an optional column of numbers ignores. It may be nil.
+	Mistyped func(slot, row int, found Mistype)
 }
 
 // Results says what an encoder writes.

@@ -44,12 +44,12 @@ var wants = [...]string{
 	stream.Number:   "a number",
 	stream.Boolean:  "a boolean",
 	stream.Text:     "a string or an enum",
-	stream.Key:      "a number, boolean, string or enum, to group by",
-	stream.Time:     "a number, a date, a timestamp or a string, to use as a time",
+	stream.Key:      "a number, boolean, string or enum, which grouping requires",
+	stream.Time:     "a number, a date, a timestamp or a string, so it cannot be used as a time",
 	stream.Rest:     "a number",
 	stream.Seconds:  "a number or a time",
 	stream.Float:    "a number",
-	stream.Presence: "a number, boolean, string or enum: compare one of its fields with nil",
+	stream.Presence: "a number, boolean, string or enum; compare one of its fields with nil instead",
 	stream.Entries:  "a map or a record without bytes",
 }
 

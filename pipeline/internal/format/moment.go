@@ -56,7 +56,7 @@ func (c Clock) whole(n int64) (int64, error) {
 	case errors.Is(err, errRange) || tick == second:
 		return c.local(at, nil)
 	case at >= year2000 && at < year2040: // in this unit it could also be a count
-		return 0, wrongUnit("s", "%d is %s in the unit %s, and looks like the date %s, which is read as one with the unit s",
+		return 0, wrongUnit("s", "%d is %s in the unit %s, but looks like the date %s, and such dates are read only with the unit s",
 			n, dateOf(ns), unitOf(tick), dateOf(at))
 	}
 	return checkUnit(ns, err, float64(n), tick)
@@ -86,7 +86,8 @@ func checkUnit(ns int64, err error, v float64, tick int64) (int64, error) {
 		return ns, nil
 	}
 	if _, ok := timestring.Digits(int64(v) * 100); ok && unit == "s" {
-		return 0, wrongUnit("", "%.0f is %s in the unit %s: if it is a date and hour, compute the time with derive: multiply it by 100, and use the unit s", v, dateOf(ns), unitOf(tick))
+		return 0, wrongUnit("", "%.0f is %s in the unit %s; if it is a date and hour, "+
+			"multiply it by 100 in a derived field, and use that field as the time with the unit s", v, dateOf(ns), unitOf(tick))
 	}
 	return 0, wrongUnit(unit, "the event time is %s in the unit %s", dateOf(ns), unitOf(tick))
 }

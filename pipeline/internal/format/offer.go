@@ -10,8 +10,8 @@ import (
 const MaxOffers = 20
 
 // Offer returns what to write in a spec's fields for numbers that a pattern reaches but
-// does not take. These are numbers in a record (az.*), elements of an array (wave[0:N], where
-// N is to be replaced), entries of a map (load.KEY), and decimals. Times and booleans, which can be
+// does not take. These are numbers in a record (az.*), elements of an array (wave[0:8], where
+// 8 is an example), entries of a map (load.KEY), and decimals. Times and booleans, which can be
 // read as numbers too, are offered only if the pattern matches them themselves. The record's own type
 // is not searched again inside it.
 func (s *Schema) Offer(pattern string) (paths []string) {

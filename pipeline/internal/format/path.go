@@ -50,7 +50,7 @@ func ParsePath(path string) ([]Step, error) {
 		}
 	}
 	if len(steps) > MaxSteps {
-		return nil, fmt.Errorf("field %.40s...: a path of %d steps, over the limit of %d", path, len(steps), MaxSteps)
+		return nil, fmt.Errorf("field %.40s...: the path has %d steps, which is over the limit of %d", path, len(steps), MaxSteps)
 	}
 	return steps, nil
 }
@@ -60,7 +60,8 @@ func notPath(path string) error {
 }
 
 func allElements(path string) error {
-	return fmt.Errorf("field %s: all elements of an array ([*]) can only be the argument of an aggregate: name single ones, as in wave[3]", path)
+	return fmt.Errorf("field %s: all elements of an array ([*]) can only be the argument of an aggregate; "+
+		"name a single element instead, as in wave[3]", path)
 }
 
 // parseIndex reads decimal digits. An index over MaxValue is refused: no array has

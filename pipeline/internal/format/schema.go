@@ -103,7 +103,8 @@ const (
 // Compile makes a decoder that fills some columns from bodies. If s HasRows, it is a Splitter.
 func (s *Schema) Compile(want []stream.Column) (Decoder, error) {
 	if s.bare && !NamesBare(want) && !s.inner.Fields[0].Type.forms().Has(stream.Number) && len(s.base) == 0 {
-		return nil, fmt.Errorf("the schema is of type %s, not a record: a spec can name it as the field %s", s.inner.Fields[0].Type, BareField)
+		return nil, fmt.Errorf("the schema is of type %s, not a record; "+
+			"to read a bare value, refer to it in the spec as the field %q", s.inner.Fields[0].Type, BareField)
 	}
 	if _, cuts := s.encoding.(Cutter); cuts && s.HasRows() { // other encodings split records themselves
 		return s.compileRows(want)

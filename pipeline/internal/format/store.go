@@ -24,7 +24,7 @@ func (e *FieldError) Unwrap() error { return e.Err }
 
 // The errors that a value can have.
 var (
-	ErrNoTime = errors.New("a time is missing")
+	ErrNoTime = errors.New("the event time is missing")
 	ErrUTF8   = errors.New("a string is not UTF-8")
 )
 

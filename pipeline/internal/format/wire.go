@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // MaxValue is the largest size of a record's value in bytes. Larger ones are
@@ -27,15 +29,17 @@ func Header(value []byte) (id int32, body []byte, err error) {
 	case len(value) > MaxValue:
 		return 0, nil, SizeError(value)
 	case len(value) < HeaderSize:
-		return 0, nil, fmt.Errorf("value of %d bytes, shorter than the %d-byte header with a schema id", len(value), HeaderSize)
+		return 0, nil, fmt.Errorf("the value has %s, so it is shorter than the %d-byte header with the schema id",
+			words.Plural(len(value), "byte"), HeaderSize)
 	case value[0] == '{':
-		return 0, nil, errors.New("value begins with {, not with the 0x00 of a schema id's header: if the topic has plain JSON, set format to json in its source")
+		return 0, nil, errors.New("the value begins with {, but a record with a schema id begins with 0x00; " +
+			"if the topic has plain JSON, write `format: json` in its source")
 	case value[0] != 0:
-		return 0, nil, fmt.Errorf("value begins with byte 0x%02x, not with the 0x00 of a schema id's header%s", value[0], otherFraming(value))
+		return 0, nil, fmt.Errorf("the value begins with byte 0x%02x, but a record with a schema id begins with 0x00%s", value[0], otherFraming(value))
 	}
 	id = int32(binary.BigEndian.Uint32(value[1:]))
 	if id < 0 {
-		return 0, nil, fmt.Errorf("negative schema id %d", id)
+		return 0, nil, fmt.Errorf("the value has the negative schema id %d", id)
 	}
 	return id, value[HeaderSize:], nil
 }
@@ -88,18 +92,18 @@ var otherFramings = []struct{ prefix, name string }{
 func otherFraming(value []byte) string {
 	for _, f := range otherFramings {
 		if bytes.HasPrefix(value, []byte(f.prefix)) {
-			return ": it looks like " + f.name + ", which is not supported"
+			return "; the value looks like " + f.name + ", which is not supported"
 		}
 	}
 	if text := bytes.TrimSpace(bytes.TrimPrefix(value, ByteOrderMark)); BeginsJSON(text, 0) {
-		return ": if the topic has plain JSON, set format to json in its source"
+		return "; if the topic has plain JSON, write `format: json` in its source"
 	}
 	return ""
 }
 
 // SizeError returns the error of a value that is larger than MaxValue.
 func SizeError(value []byte) error {
-	return fmt.Errorf("value of %d bytes, over the limit of %d", len(value), MaxValue)
+	return fmt.Errorf("the value has %d bytes, which is over the limit of %d", len(value), MaxValue)
 }
 
 // AppendHeader appends the wire format's header for a body that is written with

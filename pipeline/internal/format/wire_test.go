@@ -16,11 +16,11 @@ func TestHeader(t *testing.T) {
 		{"a value", []byte("\x00\x00\x00\x01\x02body"), 258, "body", ""},
 		{"an empty body", []byte("\x00\x00\x00\x00\x07"), 7, "", ""},
 		{"null", nil, 0, "", "the value is null"},
-		{"empty", []byte{}, 0, "", "value of 0 bytes, shorter than the 5-byte header with a schema id"},
-		{"short", []byte{0, 0, 0, 1}, 0, "", "value of 4 bytes, shorter than the 5-byte header with a schema id"},
-		{"JSON", []byte(`{"a":1}`), 0, "", "value begins with {, not with the 0x00 of a schema id's header: if the topic has plain JSON, set format to json in its source"},
-		{"negative", []byte{0, 255, 255, 255, 255}, 0, "", "negative schema id -1"},
-		{"too large", make([]byte, MaxValue+1), 0, "", "value of 1048577 bytes, over the limit of 1048576"},
+		{"empty", []byte{}, 0, "", "the value has 0 bytes, so it is shorter than the 5-byte header with the schema id"},
+		{"short", []byte{0, 0, 0, 1}, 0, "", "the value has 4 bytes, so it is shorter than the 5-byte header with the schema id"},
+		{"JSON", []byte(`{"a":1}`), 0, "", "the value begins with {, but a record with a schema id begins with 0x00; if the topic has plain JSON, write `format: json` in its source"},
+		{"negative", []byte{0, 255, 255, 255, 255}, 0, "", "the value has the negative schema id -1"},
+		{"too large", make([]byte, MaxValue+1), 0, "", "the value has 1048577 bytes, which is over the limit of 1048576"},
 	} {
 		id, body, err := Header(c.value)
 		if text := errorText(err); id != c.id || string(body) != c.body || text != c.err {

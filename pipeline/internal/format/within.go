@@ -154,7 +154,7 @@ func (n *Type) others() string {
 		}
 	}
 	if len(names) == 0 {
-		return ", and none that is a record"
+		return ", and none of its fields is a record"
 	}
-	return "; the records in it are " + strings.Join(names, ", ")
+	return "; the fields that hold records are " + strings.Join(names, ", ")
 }

@@ -158,7 +158,7 @@ func TestWithinAndBareValues(t *testing.T) {
 	for _, c := range []struct{ schema, within, path, body, want string }{
 		{`"int"`, "", "value", "\x06", "[3]"},
 		{`["null","int"]`, "", "value", "\x00", "[NaN]"},
-		{`"string"`, "", "y", "\x00", "not a record: a spec can name it as the field value"},
+		{`"string"`, "", "y", "\x00", "not a record; to read a bare value, refer to it in the spec as the field \"value\""},
 		{array(reading), "", "y", "\x04\x02\x04\x00", "[1 2]"},
 		{inRecord(array(`"int"`)), "x", "value", "\x02\x02\x01\x02\x04\x00", "[1 2]"}, // the second block has a size
 		{inRecord(array(`"int"`)), "x", "$record.x[1]", "\x04\x02\x04\x00", "[2 2]"},
@@ -169,7 +169,7 @@ func TestWithinAndBareValues(t *testing.T) {
 		{inRecord(array(`"int"`)), "x", "value", "\xa2\x9c\x01" + strings.Repeat("\x00", format.MaxRows+2), "the record has more than 10000 objects"},
 		{inRecord(deep), "x", "value", "", "more than 8 arrays"},
 		{inRecord(`"int"`), "x", "value", "", "field x is of type int, not a record or an array"},
-		{inRecord(array(reading)), "rows", "y", "", "the records in it are x"},
+		{inRecord(array(reading)), "rows", "y", "", "the fields that hold records are x"},
 	} {
 		if got := numbersWithin(mustParse(t, c.schema), c.within, c.path, []byte(c.body)); !strings.Contains(got, c.want) {
 			t.Errorf("%s within %q of %.80s: got %s, want %s", c.path, c.within, c.schema, got, c.want)

@@ -88,7 +88,7 @@ func (c *comparison) compare(path string, reader, writer *format.Type) {
 			c.add(path, "a reader of %s cannot read %s", reader, writer)
 		}
 	case reader.Name != "" && !named(reader, writer):
-		c.add(path, "a reader of %s cannot read %s: their names differ", reader, writer)
+		c.add(path, "a reader of %s cannot read %s, because their names differ", reader, writer)
 	default:
 		c.compareMembers(path, reader, writer)
 	}
@@ -145,6 +145,6 @@ func (c *comparison) compareField(path string, f format.Member, writer *format.T
 		}
 	}
 	if f.Default == "" {
-		c.add(full, "the writer has no such field, and the reader no default for it (%s)", f.Type)
+		c.add(full, "the writer has no such field, and the reader has no default for it (%s)", f.Type)
 	}
 }

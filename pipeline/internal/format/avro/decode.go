@@ -12,15 +12,15 @@ import (
 
 // The mistakes that a body can have.
 var (
-	errShort    = errors.New("it ends too early")
-	errTrailing = errors.New("bytes follow the record's end")
+	errShort    = errors.New("the record ends too early")
+	errTrailing = errors.New("there are extra bytes after the end of the record")
 	errVarint   = errors.New("a number has more than 64 bits")
 	errInt      = errors.New("an int has more than 32 bits")
-	errBranch   = errors.New("a union has no branch of that index")
-	errSymbol   = errors.New("an enum has no symbol of that index")
+	errBranch   = errors.New("a union's branch index is out of range")
+	errSymbol   = errors.New("an enum's symbol index is out of range")
 	errLength   = errors.New("a length is negative")
-	errBlock    = errors.New("a block's size is not that of its items")
-	errItems    = errors.New("too many items without bytes")
+	errBlock    = errors.New("a block's size does not match its items")
+	errItems    = errors.New("there are too many items of zero bytes")
 	errBoolean  = errors.New("a boolean is neither 0 nor 1")
 	errDecimal  = fmt.Errorf("a decimal has more than %d bytes", format.MaxDecimal)
 	errDepth    = errors.New("values are nested too deeply")

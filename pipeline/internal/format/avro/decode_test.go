@@ -147,10 +147,10 @@ func TestCompileDecoderErrors(t *testing.T) {
 		{"name", stream.Number, "field name is of type [null, string], not a number"},
 		{"i", stream.Boolean, "field i is of type int, not a boolean"},
 		{"m", stream.Text, "field m is of type [int, null, double], not a string or an enum"},
-		{"id", stream.Key, "field id is of type fixed telemetry.Id of 16 bytes, not a number, boolean, string or enum, to group by"},
-		{"wave", stream.Key, "field wave is of type array of double, not a number, boolean, string or enum, to group by"},
-		{"noon", stream.Time, "field noon is of type int (time-millis), not a number, a date, a timestamp or a string, to use as a time"},
-		{"kind", stream.Time, "field kind is of type enum telemetry.Kind, not a number, a date, a timestamp or a string, to use as a time"},
+		{"id", stream.Key, "field id is of type fixed telemetry.Id of 16 bytes, not a number, boolean, string or enum, which grouping requires"},
+		{"wave", stream.Key, "field wave is of type array of double, not a number, boolean, string or enum, which grouping requires"},
+		{"noon", stream.Time, "field noon is of type int (time-millis), not a number, a date, a timestamp or a string, so it cannot be used as a time"},
+		{"kind", stream.Time, "field kind is of type enum telemetry.Kind, not a number, a date, a timestamp or a string, so it cannot be used as a time"},
 		{"nullable_nothing", stream.Number, "field nullable_nothing is of type [null], not a number"},
 		{"blob", stream.Text, "field blob is of type bytes, not a string or an enum"},
 		{"pos", stream.Number, "field pos is of type record telemetry.Pos, not a number"},
@@ -179,7 +179,7 @@ func TestCompileDecoderErrors(t *testing.T) {
 	}
 	_, err := Compile(s, []stream.Column{column("name", stream.Number), column("x.y", stream.Text), column("blob", stream.Key), {Path: "time", Form: stream.Time, Unit: "min"}})
 	want := "field name is of type [null, string], not a number; " +
-		"field blob is of type bytes, not a number, boolean, string or enum, to group by; " +
+		"field blob is of type bytes, not a number, boolean, string or enum, which grouping requires; " +
 		`field time: "min" is not a unit of time`
 	if errorText(err) != want {
 		t.Errorf("error is %v, want %s", err, want)
@@ -226,32 +226,32 @@ var bombs = []struct {
 	body         []byte
 	want         string
 }{
-	{"string of 2^40 bytes", inRecord(`"string"`), binary.AppendVarint(nil, 1<<40), "it ends too early"},
+	{"string of 2^40 bytes", inRecord(`"string"`), binary.AppendVarint(nil, 1<<40), "the record ends too early"},
 	{"bytes of a negative length", inRecord(`"bytes"`), binary.AppendVarint(nil, -5), "a length is negative"},
-	{"array of 2^40 longs", inRecord(`{"type":"array","items":"long"}`), binary.AppendVarint(nil, 1<<40), "it ends too early"},
-	{"array of 2^62 doubles", inRecord(`{"type":"array","items":"double"}`), binary.AppendVarint(nil, 1<<62), "it ends too early"},
-	{"array of 20 million nulls", inRecord(`{"type":"array","items":"null"}`), append(binary.AppendVarint(nil, 20_000_000), 0), "too many items without bytes"},
-	{"array of many blocks of nulls", inRecord(`{"type":"array","items":"null"}`), slices.Repeat(binary.AppendVarint(nil, 4000), 2), "too many items without bytes"},
-	{"array of 2^63-1 and 1 nulls", inRecord(`{"type":"array","items":"null"}`), append(binary.AppendVarint(nil, 1), binary.AppendVarint(nil, math.MaxInt64)...), "too many items without bytes"},
-	{"map of 2^40", inRecord(`{"type":"map","values":"long"}`), binary.AppendVarint(nil, 1<<40), "it ends too early"},
+	{"array of 2^40 longs", inRecord(`{"type":"array","items":"long"}`), binary.AppendVarint(nil, 1<<40), "the record ends too early"},
+	{"array of 2^62 doubles", inRecord(`{"type":"array","items":"double"}`), binary.AppendVarint(nil, 1<<62), "the record ends too early"},
+	{"array of 20 million nulls", inRecord(`{"type":"array","items":"null"}`), append(binary.AppendVarint(nil, 20_000_000), 0), "there are too many items of zero bytes"},
+	{"array of many blocks of nulls", inRecord(`{"type":"array","items":"null"}`), slices.Repeat(binary.AppendVarint(nil, 4000), 2), "there are too many items of zero bytes"},
+	{"array of 2^63-1 and 1 nulls", inRecord(`{"type":"array","items":"null"}`), append(binary.AppendVarint(nil, 1), binary.AppendVarint(nil, math.MaxInt64)...), "there are too many items of zero bytes"},
+	{"map of 2^40", inRecord(`{"type":"map","values":"long"}`), binary.AppendVarint(nil, 1<<40), "the record ends too early"},
 	{"block of MinInt64", inRecord(`{"type":"array","items":"long"}`), binary.AppendVarint(binary.AppendVarint(nil, math.MinInt64), math.MinInt64), "a length is negative"},
 	{"block of negative bytes", inRecord(`{"type":"array","items":"long"}`), []byte{1, 1, 0}, "a length is negative"},
-	{"block of other bytes", inRecord(`{"type":"array","items":"long"}`), []byte{1, 4, 2, 0}, "a block's size is not that of its items"},
+	{"block of other bytes", inRecord(`{"type":"array","items":"long"}`), []byte{1, 4, 2, 0}, "a block's size does not match its items"},
 	{"list 200,000 long", `{"type":"record","name":"N","fields":[{"name":"next","type":["null","N"]}]}`, append(slices.Repeat([]byte{2}, 200_000), 0), "values are nested too deeply"},
 	{"record that never ends", `{"type":"record","name":"N","fields":[{"name":"a","type":"N"},{"name":"b","type":"N"}]}`, make([]byte, 1000), "values are nested too deeply"},
-	{"2^60 longs in a record", deepRecords(60, `"long"`), make([]byte, 1000), "it ends too early"},
-	{"2^60 doubles in a record", deepRecords(60, `"double"`), make([]byte, 1000), "it ends too early"},
-	{"fixed of 2^60 bytes", inRecord(`{"type":"fixed","name":"F","size":1152921504606846976}`), nil, "it ends too early"},
-	{"no body", inRecord(`"double"`), nil, "it ends too early"},
-	{"union of an index too high", inRecord(`["null","double"]`), []byte{20}, "a union has no branch of that index"},
-	{"union of a negative index", inRecord(`["null","string"]`), []byte{1}, "a union has no branch of that index"},
-	{"enum of an index too high", inRecord(`{"type":"enum","name":"E","symbols":["A"]}`), []byte{2}, "an enum has no symbol of that index"},
+	{"2^60 longs in a record", deepRecords(60, `"long"`), make([]byte, 1000), "the record ends too early"},
+	{"2^60 doubles in a record", deepRecords(60, `"double"`), make([]byte, 1000), "the record ends too early"},
+	{"fixed of 2^60 bytes", inRecord(`{"type":"fixed","name":"F","size":1152921504606846976}`), nil, "the record ends too early"},
+	{"no body", inRecord(`"double"`), nil, "the record ends too early"},
+	{"union of an index too high", inRecord(`["null","double"]`), []byte{20}, "a union's branch index is out of range"},
+	{"union of a negative index", inRecord(`["null","string"]`), []byte{1}, "a union's branch index is out of range"},
+	{"enum of an index too high", inRecord(`{"type":"enum","name":"E","symbols":["A"]}`), []byte{2}, "an enum's symbol index is out of range"},
 	{"number of 11 bytes", inRecord(`"long"`), slices.Repeat([]byte{0x80}, 11), "a number has more than 64 bits"},
 	{"skipped number of 11 bytes", inRecord(`{"type":"long","logicalType":"timestamp-millis"}`), slices.Repeat([]byte{0x80}, 11), "a number has more than 64 bits"},
 	{"int of 33 bits", inRecord(`"int"`), binary.AppendVarint(nil, 1<<32), "an int has more than 32 bits"},
 	{"skipped int of 33 bits", inRecord(`{"type":"int","logicalType":"date"}`), binary.AppendVarint(nil, 1<<32), "an int has more than 32 bits"},
 	{"index drawn out over 6 bytes", inRecord(`["null","string"]`), []byte{0x80, 0x80, 0x80, 0x80, 0x80, 0}, "an int has more than 32 bits"},
-	{"more than the record", inRecord(`"double"`), make([]byte, 9), "bytes follow the record's end"},
+	{"more than the record", inRecord(`"double"`), make([]byte, 9), "there are extra bytes after the end of the record"},
 }
 
 func TestBombs(t *testing.T) {

@@ -45,7 +45,7 @@ func (c *compiler) object(ops []op, n *format.Type, w *format.Wanted) []op {
 // maxMembers limits the values in one group value, since those of some types take no bytes.
 const maxMembers = 1 << 14
 
-var errMembers = errors.New("it has too many entries to group by")
+var errMembers = errors.New("the value has too many entries to group by")
 
 // shapeReader reads group values from the start of b.
 type shapeReader struct {

@@ -82,7 +82,7 @@ func TestEntriesThatAreRefused(t *testing.T) {
 		{`"string"`, "", "field tags is of type string, not a map or a record"},
 		{`{"type":"map","values":"bytes"}`, "", "not a map or a record without bytes"},
 		{`{"type":"map","values":"int"}`, "\x02\x02\xff\x00\x00", "field tags: the name or the string of an entry is not UTF-8"},
-		{`{"type":"map","values":{"type":"array","items":"null"}}`, "\x02\x00\xfe\xff\xff\xff\x0f", "field tags: it has too many entries"},
+		{`{"type":"map","values":{"type":"array","items":"null"}}`, "\x02\x00\xfe\xff\xff\xff\x0f", "field tags: the value has too many entries"},
 		{`{"type":"record","name":"T","fields":[{"name":"t","type":["null","T"]}]}`, strings.Repeat("\x02", 20), "field tags: its entries are nested more than 16 deep"},
 	} {
 		if _, err := decodeRow(tagged(t, c.typ), []stream.Column{{Path: "tags", Form: stream.Entries}}, []byte(c.body)); !strings.Contains(errorText(err), c.want) {

@@ -124,7 +124,7 @@ func TestAllElementsInJSON(t *testing.T) {
 		`{}`:                                   "[]",
 		`{"p":7}`:                              "field p[*]: 7 is not an array",
 		`{"p":"7"}`:                            `field p[*]: "7" is not an array`,
-		`{"p":{"0":7}}`:                        "field p[*]: an object is not an array",
+		`{"p":{"0":7}}`:                        "field p[*]: expected an array, but found an object",
 		`{"p":[1,"high"]}`:                     `field p[*]: "high" is not a number`,
 		`{"p":[[1]]}`:                          "field p[*]: an object or an array is not a number",
 	} {

@@ -57,7 +57,7 @@ func TestAvroLeaves(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := fmt.Sprintln(shownLeaves(s.Leaves(nil))) + shownLeaves(s.Leaves(body))
-	want := "s:string u:mixed odd:plain! odd[0:N]:plain! level:decimal m.KEY[0:N]:plain on:boolean\n" +
+	want := "s:string u:mixed odd:plain! odd[0:8]:plain! level:decimal m.KEY[0:8]:plain on:boolean\n" +
 		"s:quoted u:mixed odd:plain! level:decimal m.k[0:2]:plain on:boolean"
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)

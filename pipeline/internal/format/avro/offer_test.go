@@ -10,8 +10,8 @@ import (
 func TestOffer(t *testing.T) {
 	s := mustParse(t, everyType)
 	for pattern, want := range map[string][]string{
-		"*":     {"on", "price", "at", "day", "noon", "wave[0:N]", "pos.*"},
-		"w*":    {"wave[0:N]"},
+		"*":     {"on", "price", "at", "day", "noon", "wave[0:8]", "pos.*"},
+		"w*":    {"wave[0:8]"},
 		"i":     nil,
 		"n*":    {"noon"},
 		"pos.*": nil,

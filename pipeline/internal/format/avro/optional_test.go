@@ -88,8 +88,8 @@ func TestOptionalErrors(t *testing.T) {
 		{stream.Column{Path: "wave["}, `field "wave[" is not a path such as a, a.b, wave[3] or wave[3].x`},
 		{stream.Column{Path: "wave[*][*]"}, "field wave[*][*]: a path can have [*] only once"},
 		{stream.Column{Path: "at", Form: stream.Time, Unit: "min"}, `field at: "min" is not a unit of time`},
-		{stream.Column{Path: "kind", Form: stream.Time, Unit: "s"}, "field kind: a time is missing"},
-		{stream.Column{Path: "at.x", Form: stream.Time, Unit: "s"}, "field at.x: a time is missing"},
+		{stream.Column{Path: "kind", Form: stream.Time, Unit: "s"}, "field kind: the event time is missing"},
+		{stream.Column{Path: "at.x", Form: stream.Time, Unit: "s"}, "field at.x: the event time is missing"},
 		{stream.Column{Path: "at", Form: stream.Time, Unit: "s"}, ""},
 	} {
 		c.column.Optional = true

@@ -34,7 +34,7 @@ func ParseSchema(text string, references ...string) (*format.Schema, error) {
 		size += len(r)
 	}
 	if size > format.MaxSchema {
-		return nil, fmt.Errorf("schema of %d bytes, over the limit of %d", size, format.MaxSchema)
+		return nil, fmt.Errorf("the schema has %d bytes, which is over the limit of %d", size, format.MaxSchema)
 	}
 	cache := &avro.SchemaCache{}
 	for i, r := range references {
@@ -62,7 +62,7 @@ func parseText(text string, cache *avro.SchemaCache) (avro.Schema, error) {
 		return nil, fmt.Errorf("the schema is not JSON: %w", err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return nil, errors.New("the schema is not JSON: text after its end")
+		return nil, errors.New("the schema is not JSON: there is extra text after its end")
 	}
 	if err := markDefaults(v, 0); err != nil {
 		return nil, err

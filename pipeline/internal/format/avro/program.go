@@ -211,7 +211,7 @@ func (c *compiler) entries(n *format.Type, w *format.Wanted) op {
 	m := &blocks{item: extent{min: 1 + c.sizes[n.Item].min, fixed: -1}, program: c.program(n.Item, nil)}
 	for _, key := range slices.Sorted(maps.Keys(w.Fields)) {
 		if len(m.entries) == maxEntries {
-			c.err = fmt.Errorf("more than %d entries of a map are read", maxEntries)
+			c.err = fmt.Errorf("the spec reads more than %d entries of one map, which is not supported", maxEntries)
 			break
 		}
 		m.entries = append(m.entries, entry{key: key, program: c.program(n.Item, w.Fields[key]), columns: w.Fields[key].All()})

@@ -49,7 +49,7 @@ type avroField struct {
 func (r avroRecord) schema() (*format.Schema, error) {
 	for part := range strings.SplitSeq(r.Namespace, ".") {
 		if r.Namespace != "" && stream.AvroName(part) != part { // readers are stricter than ParseSchema
-			return nil, fmt.Errorf("%s is no namespace of Avro", r.Namespace)
+			return nil, fmt.Errorf("%s is not a valid Avro namespace", r.Namespace)
 		}
 	}
 	var b bytes.Buffer

@@ -66,7 +66,7 @@ func TestParseSchemaErrors(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
 		{"no JSON", `{"type":`, "the schema is not JSON: unexpected EOF"},
 		{"empty", ``, "the schema is not JSON: EOF"},
-		{"two values", `"int" "int"`, "the schema is not JSON: text after its end"},
+		{"two values", `"int" "int"`, "the schema is not JSON: there is extra text after its end"},
 		{"no type", `{"name":"a"}`, "the schema is not valid Avro: unknown type: map[name:a]"},
 		{"unknown type", `"Pos"`, "the schema is not valid Avro: unknown type: Pos"},
 		{"number", `7`, "the schema is not valid Avro: unknown type: 7"},
@@ -74,7 +74,7 @@ func TestParseSchemaErrors(t *testing.T) {
 		{"same name twice", `{"type":"record","name":"R","fields":[{"name":"a","type":"int"},{"name":"a","type":"int"}]}`, `the schema is not valid Avro: duplicate field name "a"`},
 		{"union in a union", `["null",["int"]]`, "the schema is not valid Avro: union type cannot be a union"},
 		{"negative size", inRecord(`{"type":"fixed","name":"F","size":-1}`), "the schema is not valid Avro: fixed size cannot be negative"},
-		{"too long", `"` + strings.Repeat("x", format.MaxSchema) + `"`, "schema of 1048578 bytes, over the limit of 1048576"},
+		{"too long", `"` + strings.Repeat("x", format.MaxSchema) + `"`, "the schema has 1048578 bytes, which is over the limit of 1048576"},
 		{"too wide", `{"type":"record","name":"R","fields":[` + strings.Join(wide, ",") + `]}`, "the schema has more than 10000 fields"},
 		{"too deep", deep(format.MaxLevels + 1), "the schema nests types more than 64 levels deep"},
 		{"much too deep", deep(9000), "the schema nests types more than 64 levels deep"},

@@ -50,7 +50,7 @@ func TestNumbersAsTimes(t *testing.T) {
 		{20261224180005, "us", "is its unit s?"},
 		{20261224180005252, "ns", "is its unit s?"},
 		{2026122418, "s", "2034-03-16T11:46:58Z"}, // ahead of the clock until then
-		{2026122418, "ms", "multiply it by 100, and use the unit s"},
+		{2026122418, "ms", "multiply it by 100 in a derived field, and use that field as the time with the unit s"},
 		{202613241800, "s", "or compute the time with derive"},
 		{1798135200000, "s", "is its unit ms?"},
 		{1798135200000000, "ms", "is its unit us?"},
@@ -96,22 +96,22 @@ func TestTimeErrors(t *testing.T) {
 		body       []byte
 		want       string
 	}{
-		{`["null","double"]`, "s", []byte{0}, "field x: a time is missing"},
+		{`["null","double"]`, "s", []byte{0}, "field x: the event time is missing"},
 		{`"double"`, "s", appendDouble(nil, math.NaN()), "field x: NaN is not a time"},
 		{`"double"`, "ms", appendDouble(nil, math.Inf(-1)), "field x: a time is out of range"},
 		{`"int"`, "s", []byte{2}, ""},
 		{`"long"`, "s", []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}, "field x: a time is out of range"},
 		{`{"type":"long","logicalType":"timestamp-millis"}`, "s", []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}, "field x: a time is out of range"},
 		{`"string"`, "s", text("never"), `field x: "never" is not a time in ISO 8601`},
-		{`"string"`, "s", []byte{10, 'a'}, "the value does not match its schema: at byte 0 of 2: it ends too early"},
-		{`{"type":"array","items":"long"}`, "s", nil, "field x is of type array of long, not a number, a date, a timestamp or a string, to use as a time"},
+		{`"string"`, "s", []byte{10, 'a'}, "the value does not match its schema: at byte 0 of 2: the record ends too early"},
+		{`{"type":"array","items":"long"}`, "s", nil, "field x is of type array of long, not a number, a date, a timestamp or a string, so it cannot be used as a time"},
 	} {
 		_, err := decodeRow(mustParse(t, inRecord(c.Type)), []stream.Column{{Path: "x", Form: stream.Time, Unit: c.unit}}, c.body)
 		if errorText(err) != c.want {
 			t.Errorf("%s: error is %v, want %s", c.Type, err, c.want)
 		}
 	}
-	for path, want := range map[string]string{"gone": "field gone: a time is missing", "a[3]": "field a[3]: a time is missing", "r.x": "field r.x: a time is missing"} {
+	for path, want := range map[string]string{"gone": "field gone: the event time is missing", "a[3]": "field a[3]: the event time is missing", "r.x": "field r.x: the event time is missing"} {
 		s := mustParse(t, `{"type":"record","name":"R","fields":[{"name":"a","type":{"type":"array","items":"long"}},
 			{"name":"r","type":["null",{"type":"record","name":"Q","fields":[{"name":"x","type":"long"}]}]}]}`)
 		_, err := decodeRow(s, []stream.Column{{Path: path, Form: stream.Time, Unit: "s"}}, []byte{2, 2, 0, 0})

@@ -35,7 +35,7 @@ type treeReader struct {
 	err  error
 }
 
-var errValues = errors.New("it has too many values")
+var errValues = errors.New("the record has too many values")
 
 func (r *treeReader) value(n *format.Type, depth int) any {
 	if r.left--; r.err == nil && (r.left < 0 || depth > maxDepth) {

@@ -84,12 +84,12 @@ func TestWithin(t *testing.T) {
 		`{"payload":{"before":{"id":1},"after":null}}`: format.ErrNothing.Error(),
 		`{"payload":null}`:                      format.ErrNothing.Error(),
 		`{"payload":{"after":{},"after":null}}`: format.ErrNothing.Error(),
-		`{"payload":{"before":{"id":1}}}`:       "the record has no object at payload.after (within)",
-		`{"payload":{"after":[{"id":1}]}}`:      "the record has no object at payload.after (within)",
-		`{"payload":{"after":"deleted"}}`:       "the record has no object at payload.after (within)",
-		`{"payload":{"after":"{\"id\":}"}}`:     `at byte 26 of 29: found "}", want a value`,
-		`{"id":1}`:                              "the record has no object at payload.after (within)",
-		`{"payload":{"after":{}}}`:              "field at: a time is missing",
+		`{"payload":{"before":{"id":1}}}`:       "the record has no object at payload.after, where the within setting expects one",
+		`{"payload":{"after":[{"id":1}]}}`:      "the record has no object at payload.after, where the within setting expects one",
+		`{"payload":{"after":"deleted"}}`:       "the record has no object at payload.after, where the within setting expects one",
+		`{"payload":{"after":"{\"id\":}"}}`:     `invalid JSON at byte 26 of 29: found "}", expected a value`,
+		`{"id":1}`:                              "the record has no object at payload.after, where the within setting expects one",
+		`{"payload":{"after":{}}}`:              "field at: the event time is missing",
 	} {
 		if _, err := asJSON.DecodeRun([][]byte{[]byte(record)}, 0, twinBatch(1)); errorText(err) != want {
 			t.Errorf("%s: got %v, want %s", record, err, want)
@@ -117,7 +117,7 @@ func TestWithinSchemas(t *testing.T) {
 		}
 	}
 	for path, want := range map[string]string{
-		"payload": "the schema has no field payload; the records in it are before, after",
+		"payload": "the schema has no field payload; the fields that hold records are before, after",
 		"op":      "field op is of type string, not a record or an array",
 		"op.x":    "field op.x: op is of type string, not a record",
 	} {
@@ -171,8 +171,8 @@ func TestMaps(t *testing.T) {
 		"twice":      {slices.Concat([]byte{4}, pair("temp", 1), pair("temp", 5), []byte{0}), "5 NaN 9"},
 		"blocks":     {slices.Concat([]byte{2}, pair("temp", 1), []byte{1, 26}, pair("hum", 2), []byte{0}), "1 2 9"},
 		"null":       {[]byte{2, 6, 'h', 'u', 'm', 0, 0}, "NaN NaN 9"},
-		"cut":        {[]byte{2, 6, 'h'}, "the value does not match its schema: at byte 7 of 11: it ends too early"},
-		"wrong size": {slices.Concat([]byte{1, 20}, pair("hum", 2), []byte{0}), "the value does not match its schema: at byte 15 of 24: a block's size is not that of its items"},
+		"cut":        {[]byte{2, 6, 'h'}, "the value does not match its schema: at byte 7 of 11: the record ends too early"},
+		"wrong size": {slices.Concat([]byte{1, 20}, pair("hum", 2), []byte{0}), "the value does not match its schema: at byte 15 of 24: a block's size does not match its items"},
 	} {
 		b, err := decodeRow(s, columns, appendDouble(c.blocks, 9))
 		got := errorText(err)

@@ -69,7 +69,7 @@ func Load(s spec.Source) (*format.Schema, error) {
 	case s.Schema == nil:
 		return nil, nil
 	case f.Load == nil:
-		return nil, fmt.Errorf("%s takes no schema file", f.Title)
+		return nil, fmt.Errorf("%s does not use a schema file", f.Title)
 	default:
 		return f.Load(*s.Schema)
 	}

@@ -72,7 +72,7 @@ func TestColumns(t *testing.T) {
 		{usual, stream.Column{Path: "s"}, `field s: "x \"y\"" is not a number`},
 		{usual, stream.Column{Path: "$time", Form: stream.Time, Unit: "ms"}, "1798135200000000000"},
 		{usual, stream.Column{Path: "$time", Form: stream.Time, Unit: "ns"}, "field $time: the event time is 1970-01-01 in the unit ns: is its unit ms?"},
-		{usual, stream.Column{Path: "time", Form: stream.Time, Unit: "s"}, "the line has no tag or field time; for the line's own timestamp, remove time from the source"},
+		{usual, stream.Column{Path: "time", Form: stream.Time, Unit: "s"}, "the line has no tag or field time; to use the line's own timestamp, remove the time setting from the source"},
 		{"m $time=1", stream.Column{Path: "$time", Form: stream.Time, Unit: "ns"}, "7"},
 		{"# note\r\n\r\n  m f=1 0\r\n\n", stream.Column{Path: "$time", Form: stream.Time, Unit: "ns"}, "0"},
 		{"m,a=\xff,b=é s=\"\xfe\",\xfd=t,f=1", stream.Column{Path: "b", Form: stream.Key}, `"é"`},
@@ -82,8 +82,8 @@ func TestColumns(t *testing.T) {
 		{"\xff f=1", stream.Column{Path: "$measurement", Form: stream.Key}, "field $measurement: a string is not UTF-8"},
 		{"m,\xff=a f=1", stream.Column{Path: "tags", Form: stream.Entries}, "field tags: the name or the string of an entry is not UTF-8"},
 		{"m f=NaN", stream.Column{Path: "f"}, "invalid line protocol at column 5: field value has unrecognized type"},
-		{"m f=1 99999999999999999999", stream.Column{Path: "f"}, "invalid line protocol: the timestamp 99999999999999999999 is not an integer of 64 bits"},
-		{"m f=1 9223372036854775808", stream.Column{Path: "f"}, "invalid line protocol: the timestamp 9223372036854775808 is not an integer of 64 bits"},
+		{"m f=1 99999999999999999999", stream.Column{Path: "f"}, "invalid line protocol: the timestamp 99999999999999999999 is not a 64-bit integer"},
+		{"m f=1 9223372036854775808", stream.Column{Path: "f"}, "invalid line protocol: the timestamp 9223372036854775808 is not a 64-bit integer"},
 	} {
 		got, err := readOne(Records{}, c.column, []byte(c.line))
 		if err != nil {

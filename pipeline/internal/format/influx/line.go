@@ -92,7 +92,7 @@ func (l *line) readAny(d *lineprotocol.Decoder) (err error) {
 	digits, err := d.TimeBytes()
 	if l.timed = digits != nil; l.timed {
 		if l.time, err = strconv.ParseInt(string(digits), 10, 64); err != nil {
-			return fmt.Errorf("invalid line protocol: the timestamp %.40s is not an integer of 64 bits", digits)
+			return fmt.Errorf("invalid line protocol: the timestamp %.40s is not a 64-bit integer", digits)
 		}
 	}
 	return err

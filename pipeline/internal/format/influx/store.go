@@ -52,10 +52,11 @@ func (d *decoder) store(at *format.Cursor, p *path, e *entry) error {
 		case absent && c.Form == stream.Time && p == d.time:
 			continue // the row keeps the record's timestamp
 		case absent && c.Form == stream.Time:
-			return fmt.Errorf("the line has no tag or field %s; for the line's own timestamp, remove time from the source", c.Path)
+			return fmt.Errorf("the line has no tag or field %s; to use the line's own timestamp, remove the time setting from the source", c.Path)
 		case absent:
 		case p.optional[i] && !e.isNumber():
 			d.noteIgnored(p)
+			d.noteMistyped(p, c, e, at.Row)
 		default:
 			if v = e.valueIn(c.Form); v.Class != format.ClassNull && !format.Classes[v.Class].Forms.Has(c.Form) || c.Form == stream.Entries {
 				return fmt.Errorf("field %s: %.40s is not %s", c.Path, e.appendJSON(nil), wants[c.Form])
@@ -118,4 +119,16 @@ func (d *decoder) noteIgnored(p *path) {
 	if p.ignored++; p.ignored&(p.ignored-1) == 0 {
 		d.request.Ignored(d.line.appendJSON(nil))
 	}
+}
+
+// noteMistyped tells of a string or a boolean in an optional column. A tag with the name of a field does not count.
+func (d *decoder) noteMistyped(p *path, c *format.Dest, e *entry, row int) {
+	if p.found < d.line.tags || c.Form != stream.Number || d.request.Mistyped == nil {
+		return
+	}
+	found := format.Boolean
+	if e.kind == lineprotocol.String {
+		found = format.MistypeOf(e.text)
+	}
+	d.request.Mistyped(c.Slot, row, found)
 }

@@ -18,7 +18,8 @@ func appendRecord(dst, data []byte) ([]byte, error) {
 	case !json.Valid(data):
 		return append(dst, data...), nil
 	case json.Unmarshal(data, &lines) != nil:
-		return nil, errors.New(`found JSON, want line protocol, such as "cpu,host=a idle=97.5", since the source has format: influx`)
+		return nil, errors.New("found JSON, but the source has `format: influx` and expects line protocol, " +
+			`such as "cpu,host=a idle=97.5"`)
 	}
 	return append(dst, lines...), nil
 }

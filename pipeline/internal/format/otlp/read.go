@@ -21,7 +21,7 @@ const (
 
 var (
 	errRows     = fmt.Errorf("the record has more than %d data points", maxRows)
-	errRowBytes = fmt.Errorf("the data points of the record take more than %d MiB, each with the attributes of its resource", maxRowBytes>>20)
+	errRowBytes = fmt.Errorf("the data points of the record take more than %d MiB when each is given the attributes of its resource", maxRowBytes>>20)
 	// errUnusual is the error of all that exporters do not write: damage, another message, or a
 	// message in several pieces, which Protobuf would merge.
 	errUnusual = errors.New("the value is not OTLP metrics")

@@ -1,6 +1,7 @@
 package otlp
 
 import (
+	"fmt"
 	"hash/maphash"
 	"slices"
 	"strings"
@@ -87,13 +88,15 @@ func (w *watcher) Look(body []byte, passes func(tests format.Splitter, row int) 
 func (w *watcher) text(slot int) []byte { return w.one.Texts[slot][0] }
 
 func (w *watcher) leftOut() format.Warning {
-	const problem = "histograms and summaries are left out, and count as filtered"
-	name, edit := string(w.text(nameSlot)), advice.Set("format.histograms", true)
-	remedy := finding.Remedy{Problem: problem, Advice: "Exclude them with where, or to read them, write", Write: advice.Advice{Edits: []advice.Edit{edit}}}
+	name := string(w.text(nameSlot))
+	metric := name[:strings.LastIndexByte(name, '_')]
 	return format.Warning{
-		Code:    finding.HistogramsLeftOut,
-		Message: problem + "; to read them, write this, or else exclude them with where",
-		Attrs:   []any{"metric", name[:strings.LastIndexByte(name, '_')], "write", remedy},
+		Code: finding.HistogramsLeftOut,
+		Message: fmt.Sprintf("histograms and summaries are left out of the results and counted as filtered, "+
+			"for example the metric %s.", metric),
+		Action: "If you do not need them, exclude them with the where setting. To read them, write",
+		Edit:   advice.Set("format.histograms", true),
+		Attrs:  []any{"metric", metric},
 	}
 }
 
@@ -108,9 +111,11 @@ func (w *watcher) compareScopes(found []format.Warning) []format.Warning {
 	case ok && other != string(scope):
 		w.scopes = nil
 		return append(found, format.Warning{
-			Code:    finding.ScopesMixed,
-			Message: "two instrumentation scopes write the same series, so their values are mixed; add scope to group_by, or to series if they are counters",
-			Attrs:   []any{"metric", string(w.text(nameSlot)), "scopes", []string{other, string(scope)}},
+			Code: finding.ScopesMixed,
+			Message: fmt.Sprintf("two instrumentation scopes write the same series of metric %s, so their values are mixed. "+
+				"The scopes are %q and %q.", w.text(nameSlot), other, scope),
+			Action: "Add scope to group_by, or to series if the metrics are counters.",
+			Attrs:  []any{"metric", string(w.text(nameSlot)), "scopes", []string{other, string(scope)}},
 		})
 	case !ok && len(w.scopes) == maxWatched:
 		clear(w.scopes)

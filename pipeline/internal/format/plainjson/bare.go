@@ -33,7 +33,7 @@ func isBare(text []byte) bool {
 
 func (d *Decoder) bareRecord(t *format.Cursor, body []byte) error {
 	if _, number := scan.ParseNumber(body); !d.bare.others && (!number || !d.bare.numbers) {
-		return fmt.Errorf("%.40q is no object: to read such a value, name it as the field %s", trim(body), format.BareField)
+		return fmt.Errorf("%.40q is not a JSON object; to read a bare value, refer to it in the spec as the field %q", trim(body), format.BareField)
 	}
 	from := len(t.Out.Arena) // columns may be views of it
 	t.Out.Arena = append(append(append(t.Out.Arena, `{"`+format.BareField+`":`...), body...), '}')

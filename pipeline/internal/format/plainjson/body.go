@@ -23,7 +23,7 @@ func Body(value []byte) ([]byte, error) {
 	case len(value) > 1 && value[0] == '{' && value[1] != 0 && value[len(value)-1] == '}':
 		return value, nil
 	case isWide(value):
-		return nil, errors.New("the value is a text in UTF-16 or UTF-32: want UTF-8")
+		return nil, errors.New("the value is encoded in UTF-16 or UTF-32, but JSON must be UTF-8")
 	case len(value) == 0 || value[0] != 0:
 		return unwrapped(value), nil
 	case format.BeginsJSON(value, format.HeaderSize):
@@ -31,7 +31,8 @@ func Body(value []byte) ([]byte, error) {
 	case format.BeginsJSON(value, format.WideSize) && binary.BigEndian.Uint32(value[1:]) == 0:
 		return unwrapped(value[format.WideSize:]), nil
 	}
-	return nil, errors.New("value begins with byte 0x00, as a schema id's header does, not with {: if the topic has Avro, remove format from its source")
+	return nil, errors.New("the value begins with byte 0x00, like a record with a schema id, and is not plain JSON; " +
+		"if the topic has Avro, remove the format setting from its source")
 }
 
 // unwrapped removes a byte order mark, and bytes 0 at the end. If the text is a string that holds

@@ -11,9 +11,9 @@ import (
 func TestPlainBody(t *testing.T) {
 	for value, want := range map[string]string{
 		`{"a":1}`: `{"a":1}`, "\ufeff{}": "{}", "\x00\x00\x00\x00\x07{}": "{}", "": "", "[1]": "[1]",
-		"\x00\x00\x00\x00\x07\x02": "value begins with byte 0x00", "\x00": "value begins with byte 0x00",
-		"[\x00{\x00": "the value is a text in UTF-16", "\x00[\x00{": "the value is a text in UTF-16",
-		strings.Repeat(" ", format.MaxValue+1): "value of 1048577 bytes, over the limit of 1048576",
+		"\x00\x00\x00\x00\x07\x02": "the value begins with byte 0x00", "\x00": "the value begins with byte 0x00",
+		"[\x00{\x00": "the value is encoded in UTF-16", "\x00[\x00{": "the value is encoded in UTF-16",
+		strings.Repeat(" ", format.MaxValue+1): "the value has 1048577 bytes, which is over the limit of 1048576",
 	} {
 		body, err := Body([]byte(value))
 		if got := string(body) + errorText(err); !strings.HasPrefix(got, want) {

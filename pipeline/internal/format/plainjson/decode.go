@@ -19,13 +19,14 @@ import (
 // Decoder reads the wanted columns of JSON records. It remembers what records look
 // like, so only one goroutine may use it.
 type Decoder struct {
-	scanner *scan.Scanner
-	fields  []field           // by index of the scanner's paths
-	within  string            // the path of the object in which names begin; "": the record
-	tell    func(body []byte) // Request.Ignored
-	around  bool              // Request.Around
-	bare    bareRule
-	rows    rows
+	scanner  *scan.Scanner
+	fields   []field                                   // by index of the scanner's paths
+	within   string                                    // the path of the object in which names begin; "": the record
+	tell     func(body []byte)                         // Request.Ignored
+	mistyped func(slot, row int, found format.Mistype) // Request.Mistyped
+	around   bool                                      // Request.Around
+	bare     bareRule
+	rows     rows
 }
 
 // field says where the value at a path goes.
@@ -60,7 +61,7 @@ func newDecoder(r format.Request) (*Decoder, error) {
 	if r.Around {
 		within = ""
 	}
-	d := &Decoder{within: within, tell: r.Ignored, around: r.Around && r.Within != "", bare: bareRuleOf(r)}
+	d := &Decoder{within: within, tell: r.Ignored, mistyped: r.Mistyped, around: r.Around && r.Within != "", bare: bareRuleOf(r)}
 	var paths []string
 	around := scan.Envelope{Within: within, Outer: map[int]bool{}, Absent: map[int]bool{}}
 	declared, undeclared := map[string]int{}, map[string]int{} // indexes in paths, by name
@@ -167,7 +168,7 @@ func (d *Decoder) record(t *format.Cursor, body []byte) error {
 		} else if err := store(t, f, v, body); err != nil {
 			return err
 		} else if f.joined && v.Kind > scan.Number {
-			d.noteIgnored(f, v, body)
+			d.noteIgnored(f, v, body, t.Row)
 		}
 	}
 	return nil

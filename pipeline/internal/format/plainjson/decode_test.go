@@ -59,7 +59,7 @@ func TestJSONForms(t *testing.T) {
 	}{
 		{"{}", stream.Text, "field v: an object or an array is not a string"}, {`"x"`, stream.Boolean, `field v: "x" is not true or false`}, {"1.5", stream.Boolean, "field v: 1.5 is not true or false"},
 		{"[]", stream.Key, "field v: an object or an array is not a number, a string, true or false"},
-		{"null", stream.Time, "field v: a time is missing"}, {"true", stream.Time, "field v: true is not a time as a number or a string"},
+		{"null", stream.Time, "field v: the event time is missing"}, {"true", stream.Time, "field v: true is not a time as a number or a string"},
 		{`"yesterday"`, stream.Time, `field v: "yesterday" is not a time in ISO 8601`}, {"1e30", stream.Time, "field v: a time is out of range"},
 		{"1797508800250", stream.Time, "field v: 1797508800250 s would be the year 58930: is its unit ms?"}, {`"1797508800250000"`, stream.Time, "field v: 1797508800250000 s would be the year 56962756: is its unit us?"},
 		{"1797508800250000000.5", stream.Time, "field v: 1797508800250000128 s would be the year 56960788304: is its unit ns?"},

@@ -10,7 +10,7 @@ import (
 
 // This file reads all entries of a JSON object as one group value (stream.Entries).
 
-var errArray = errors.New("an array is not an object")
+var errArray = errors.New("expected an object, but found an array")
 
 // entries stores the entries of the object that was found.
 func (f *field) entries(t *format.Cursor, c *format.Dest, found *scan.Value, body []byte) (err error) {

@@ -48,4 +48,4 @@ func every(t *format.Cursor, e *elements, found *scan.Value, body []byte) error 
 	return nil
 }
 
-var errObject = errors.New("an object is not an array")
+var errObject = errors.New("expected an array, but found an object")

@@ -82,13 +82,24 @@ func add(found *stream.Leaves, steps []stream.Step, n *scan.Node) {
 	}
 }
 
-// noteIgnored is called with a value of an optional column that is no number. If that is a string
-// that holds a number, true or false, it tells of it the first, second, fourth, eighth... time.
-func (d *Decoder) noteIgnored(f *field, v *scan.Value, body []byte) {
-	if d.tell == nil {
-		return
+// noteIgnored is called with a value of an optional column that is not a number. If the value is a boolean or a string
+// that holds a number, its record is passed on the first, second, fourth, eighth... time.
+func (d *Decoder) noteIgnored(f *field, v *scan.Value, body []byte, row int) {
+	found := format.Structure
+	switch v.Kind {
+	case scan.Boolean:
+		found = format.Boolean
+	case scan.Text:
+		found = format.MistypeOf(body[v.Start:v.End])
 	}
-	if v.Kind == scan.Boolean || v.Kind == scan.Text && format.KindOfString(body[v.Start:v.End]) == stream.LeafQuoted {
+	if d.mistyped != nil && (f.inner || !v.Inner) {
+		for i := range f.columns {
+			if f.optional[i] && f.columns[i].Form == stream.Number {
+				d.mistyped(f.columns[i].Slot, row, found)
+			}
+		}
+	}
+	if d.tell != nil && (found == format.Boolean || found == format.QuotedNumber) {
 		if f.ignored++; f.ignored&(f.ignored-1) == 0 {
 			d.tell(body)
 		}

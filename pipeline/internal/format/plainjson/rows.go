@@ -29,7 +29,7 @@ type rows struct {
 // prepare makes the decoders of the elements, and of what is around them.
 func (r *rows) prepare(req format.Request) error {
 	r.within, r.walk = req.Within, newWalk(req.Within)
-	r.errNoObject = fmt.Errorf("the record has no object at %s (within)", req.Within)
+	r.errNoObject = fmt.Errorf("the record has no object at %s, where the within setting expects one", req.Within)
 	if req.Within == "" {
 		return nil
 	}
@@ -50,6 +50,7 @@ func (r *rows) prepare(req format.Request) error {
 		return nil
 	}
 	inner := format.Request{Columns: levels[last], Open: req.Open}
+	inner.Mistyped = req.Mistyped
 	if req.Ignored != nil {
 		inner.Ignored = func([]byte) { req.Ignored(only(r.within, r.body, []int{r.current})) }
 	}

@@ -45,7 +45,8 @@ func (d *decoder) DecodeRun(bodies [][]byte, row int, b *stream.Batch) (done int
 // explain adds what a record seems to be that is no message.
 func (d *decoder) explain(err error, body []byte) error {
 	if _, _, none := format.Header(body); d.unframed && none == nil && errors.Is(err, errNumber) {
-		return fmt.Errorf("%w: the value begins with byte 0x00, as a schema id does: if its schema is in a registry, remove format from the source", stream.ErrMismatch)
+		return fmt.Errorf("%w: the value begins with byte 0x00, like a record with a schema id; "+
+			"if its schema is in a registry, remove the format setting from the source", stream.ErrMismatch)
 	}
 	return err
 }
@@ -67,7 +68,7 @@ func (r *reader) read(at *format.Cursor, v raw) error {
 	return at.Store(r.columns, &value)
 }
 
-var errHuge = errors.New("an integer of 2^63 or more cannot be a group, or be kept as it is")
+var errHuge = errors.New("an integer of 2^63 or more cannot be used as a group value or kept exactly")
 
 func isHuge(v *format.Value) bool { return v.Class == format.ClassNumber && v.Text != nil }
 

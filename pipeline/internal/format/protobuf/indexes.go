@@ -14,7 +14,7 @@ import (
 // Confluent's write message indexes: a count, and as many numbers. They lead from the messages at the top of
 // the schema inwards. The count 0 stands for the first message. Apicurio's write its name, and may add indexes.
 
-var errIndexes = errors.New("neither message indexes nor the name of a message follow the schema id, though the schema is Protobuf")
+var errIndexes = errors.New("the schema is Protobuf, but neither message indexes nor a message name follow the schema id")
 
 // choose returns the message that a body begins by naming, and the rest of the body.
 func choose(file *protoschema.File, body []byte) (m protoschema.Message, rest []byte, err error) {

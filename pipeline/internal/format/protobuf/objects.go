@@ -14,7 +14,7 @@ import (
 // maxMembers limits the values in one group value, since defaults take no bytes.
 const maxMembers = 1 << 14
 
-var errMembers = errors.New("it has too many entries to group by")
+var errMembers = errors.New("the value has too many entries to group by")
 
 // object reads a map or a message into the columns that want all of its entries.
 type object struct {

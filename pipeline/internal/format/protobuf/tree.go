@@ -17,7 +17,7 @@ import (
 // maxDepth limits messages within messages, as Protobuf's own libraries do.
 const maxDepth = 100
 
-var errValues = errors.New("it has too many values, or they are nested too deeply")
+var errValues = errors.New("the record has too many values, or they are nested too deeply")
 
 // SchemaType implements format.Encoding.
 func (*encoding) SchemaType() string { return "PROTOBUF" }

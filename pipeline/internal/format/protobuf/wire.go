@@ -18,7 +18,7 @@ import (
 
 // The errors that a message can have.
 var (
-	errShort  = damaged("it ends too early")
+	errShort  = damaged("the record ends too early")
 	errNumber = damaged("a field has an invalid number")
 	errWire   = damaged("a field has an invalid wire type, or a number of more than 64 bits")
 )

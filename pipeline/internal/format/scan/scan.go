@@ -164,7 +164,7 @@ func (s *Scanner) fail(want string) {
 		if s.at < len(s.b) {
 			found = fmt.Sprintf("%q", s.b[s.at:s.at+1])
 		}
-		s.err = fmt.Errorf("at byte %d of %d: found %s, want %s", s.at, len(s.b), found, want)
+		s.err = fmt.Errorf("invalid JSON at byte %d of %d: found %s, expected %s", s.at, len(s.b), found, want)
 	}
 	s.at = len(s.b)
 }

@@ -45,7 +45,7 @@ func (s *Scanner) text() (start, end int, escaped bool) {
 		i++
 	}
 	s.at = len(b)
-	s.fail("the text's last quote")
+	s.fail("the closing quote of the string")
 	return start, start, false
 }
 

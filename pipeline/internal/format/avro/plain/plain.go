@@ -85,7 +85,7 @@ func parse(data []byte) (value any, err error) {
 		return nil, fmt.Errorf("not JSON: %w", err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return nil, errors.New("not JSON: there is more after the value")
+		return nil, errors.New("not JSON: there is extra text after the value")
 	}
 	return value, nil
 }

@@ -1,0 +1,33 @@
+package format
+
+import (
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// Mistype is what a record without a schema has in place of a number.
+type Mistype uint8
+
+// The mistypes.
+const (
+	NoValue      Mistype = iota // a string such as "NaN", which stands for null
+	QuotedNumber                // a string such as "21.5"
+	OtherString
+	Boolean
+	Structure // an object or an array
+)
+
+// MistypeOf returns the mistype of a string.
+func MistypeOf(text []byte) Mistype {
+	switch KindOfString(text) {
+	case stream.LeafNull:
+		return NoValue
+	case stream.LeafQuoted:
+		return QuotedNumber
+	}
+	return OtherString
+}
+
+// String names the type for messages.
+func (m Mistype) String() string {
+	return [...]string{"null", "a string", "a string", "a boolean", "an object or an array"}[m]
+}

@@ -1,0 +1,69 @@
+package records
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+)
+
+// This file words the findings about numbers that are not aggregated.
+
+// omissionKinds has an entry for each concern. Each message takes a list of fields.
+var omissionKinds = [...]struct {
+	severity       finding.Severity
+	title, message string
+}{
+	planner.Doubtful: {
+		finding.Note, "More fields could be aggregated",
+		"The values in %s can be read as numbers, but are not aggregated.",
+	},
+	planner.Missing: {
+		finding.Warning, "Some numbers are not aggregated",
+		"The numbers in %s are not aggregated.",
+	},
+	planner.Partial: {
+		finding.Warning, "Some statistics cover only a part of the records",
+		"The statistics of %s are partial, because some records have values of a type that is not aggregated.",
+	},
+}
+
+func (s *Serde) omissionFinding(source int, o planner.Omission) finding.Finding {
+	kind := omissionKinds[o.Concern]
+	from := &s.plan.Spec.Sources[source]
+	f := finding.New(finding.NumbersNotAggregated, kind.message, fieldList(o.Paths)).Titled(kind.title).
+		Keyed(o.Concern, from.Path, words.Few(o.Paths)).With("source", from.Path, "fields", words.Few(o.Paths))
+	f.Severity = kind.severity
+	if o.Write.IsZero() {
+		f = f.Do("No setting can read them from all records, so change the producer if you need them.")
+	} else {
+		f = f.Do("To aggregate them, write %s.", o.Write).Advising(o.Write).With("write", o.Write.String())
+		// The settings can be long, so the line in the log has them only once.
+		f = f.With("advice", "To aggregate them, add the settings shown under write.")
+	}
+	if o.Within != "" {
+		within := s.plan.Spec.Advise(advice.Set(from.Path+".within", o.Within))
+		f = f.Do("%s If each element of the array is a separate reading, write %s instead.", f.Action, within).
+			With("if_each_element_is_a_reading", within.String())
+	}
+	if from.Time == nil && slices.Contains(o.Paths, "time") {
+		eventTime := s.plan.Spec.Advise(advice.Set(from.Path+".time", "time"))
+		f = f.Do("%s If field time is the event time, write %s instead.", f.Action, eventTime).
+			With("if_time_is_the_event_time", eventTime.String())
+	}
+	return s.atSource(source, f)
+}
+
+// changeAction says what to do about fields that are no longer numbers. coverage has seen their old and new types.
+func (s *Serde) changeAction(source int, paths []string, coverage *planner.Coverage) string {
+	const lead = "Change the type back in the producer. If the change is intended, "
+	if news := coverage.News(); len(news) > 0 && len(news[0].Paths) == len(paths) && !news[0].Write.IsZero() {
+		return fmt.Sprintf(lead+"you can aggregate the new values by writing %s.", news[0].Write)
+	}
+	from := &s.plan.Spec.Sources[source]
+	exclude := s.plan.Spec.Advise(advice.Set(from.Path+".exclude_fields", slices.Concat(from.ExcludeFields, paths)))
+	return fmt.Sprintf(lead+"write %s.", exclude)
+}

@@ -1,0 +1,66 @@
+package records
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/problems"
+	"github.com/aggrun/aggrun/internal/words"
+)
+
+// This file has what the checks of this package need to report their findings.
+
+// reporter is the part of problems.Board that a serde uses. The checks implement it to collect the findings.
+type reporter interface {
+	Observe(found ...finding.Finding)
+	Mention(found ...finding.Finding)
+}
+
+// logOnly is the default reporter. Nobody calls Tick on its board, so it logs every new finding at once.
+type logOnly struct{ board *problems.Board }
+
+// Observe implements reporter.
+func (l logOnly) Observe(found ...finding.Finding) { l.Mention(found...) }
+
+// Mention implements reporter.
+func (l logOnly) Mention(found ...finding.Finding) {
+	l.board.Mention(found...)
+	l.board.Flush()
+}
+
+// topicHealth is what the checks remember about one source topic. All decoders share it.
+type topicHealth struct {
+	binaryKeys       atomic.Bool // keys that cannot be decoded have been reported
+	shifted, ancient throttle    // for the findings about event times
+	schemas          usedSchemas
+	values           valueTypes
+}
+
+// repeatEvery is how often a lasting problem is observed again, so that it stays active.
+const repeatEvery = problems.Linger / 10
+
+// throttle lets one caller pass in each period. It is safe for concurrent use.
+type throttle struct {
+	next atomic.Int64 // clock time, ns
+}
+
+func (t *throttle) passes(now time.Time, period time.Duration) bool {
+	next := t.next.Load()
+	return now.UnixNano() >= next && t.next.CompareAndSwap(next, now.Add(period).UnixNano())
+}
+
+// atSource returns f at the place of a source in the spec.
+func (s *Serde) atSource(source int, f finding.Finding) finding.Finding {
+	return f.At(s.plan.Spec, s.plan.Spec.Sources[source].Path)
+}
+
+// fieldList names fields in a sentence, as in "field a" or "fields a, b and 3 more".
+func fieldList(paths []string) string {
+	return words.Noun(len(paths), "field") + " " + words.List(paths, 20)
+}
+
+// aboutField returns f as a finding about a field of a source topic.
+func (s *Serde) aboutField(t topicShard, path string, f finding.Finding) finding.Finding {
+	return s.atSource(t.source, f).On(t.name).In("field "+path).With("sink", t.sink, "field", path)
+}
