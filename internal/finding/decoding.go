@@ -3,10 +3,10 @@ package finding
 // The codes of problems that appear while records are decoded and results are encoded.
 const (
 	FieldTypeChanged Code = "field-type-changed"
-	TimesInSeconds Code = "times-in-seconds"
-	TimesAncient Code = "times-ancient"
-	IntegersRounded Code = "integers-rounded"
-	NamesAmbiguous Code = "names-ambiguous"
+	TimesInSeconds   Code = "times-in-seconds"
+	TimesAncient     Code = "times-ancient"
+	IntegersRounded  Code = "integers-rounded"
+	NamesAmbiguous   Code = "names-ambiguous"
 	MessageAmbiguous Code = "message-ambiguous"
 )
 
