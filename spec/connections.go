@@ -165,16 +165,16 @@ func (c checker) secret(p place, v cue.Value, want string) {
 		text, _ := inner.String()
 		c.note(p.field(name), inner)
 		if text == "" || name == "env" && !variable.MatchString(text) {
-			c.add(pos, p.path, "want %s, where NAME is an environment variable such as KAFKA_PASSWORD", want)
+			c.add(pos, p.path, "expected %s, where NAME is an environment variable such as KAFKA_PASSWORD", want)
 			return
 		}
 		names = append(names, name)
 	}
 	switch {
 	case v.Kind() != cue.StructKind && want == aSecret:
-		c.add(pos, p.path, "want %s: a secret is never written in a spec", want)
+		c.add(pos, p.path, "expected %s, because a secret must not be written directly in a spec", want)
 	case len(names) != 1 || !slices.Contains([]string{"env", "file"}, names[0]):
-		c.add(pos, p.path, "want %s", want)
+		c.add(pos, p.path, "expected %s", want)
 	}
 }
 
@@ -209,7 +209,8 @@ func (d decoder) registry() Registry {
 	r := Registry{Username: d.name("username"), Password: d.secret("password"), Token: d.secret("token"), Tenant: d.tenant(), TLS: d.tls(), OAuth: d.oauth()}
 	d.into(&r.URL, "url")
 	if !r.Token.IsZero() && !(r.Username.IsZero() && r.Password.IsZero()) {
-		d.r.add(d.at.at[d.path+".token"], d.path+".token", "cannot be combined with username and password: want one or the other")
+		d.r.add(d.at.at[d.path+".token"], d.path+".token",
+			"cannot be combined with username and password. Use either the token or the username and password")
 	}
 	for _, other := range []string{"token", "username", "password"} {
 		d.oneOf("oauth", other)

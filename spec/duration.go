@@ -23,7 +23,7 @@ func ParseDuration(s string) (time.Duration, error) {
 	})
 	d, err := time.ParseDuration(inHours)
 	if err != nil {
-		return 0, fmt.Errorf("found %q, want a duration such as 500ms, 10s or 1d12h, at most 292 years", s)
+		return 0, fmt.Errorf("found %q, but expected a duration such as 500ms, 10s or 1d12h, up to 292 years", s)
 	}
 	return d, nil
 }
@@ -47,5 +47,5 @@ func ParseStart(s string) (Start, error) {
 		}
 	}
 	return Start{}, errors.New("found " + strconv.Quote(s) +
-		", want earliest, latest, a time such as 2026-01-31T12:00:00Z, or an age such as -1h")
+		", but expected earliest, latest, a time such as 2026-01-31T12:00:00Z, or an age such as -1h")
 }

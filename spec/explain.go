@@ -29,7 +29,7 @@ func explain(err error, fallback Position, r *report) {
 		path := pathOf(e.Path())
 		if strings.HasPrefix(msg, "cannot be both") {
 			if strings.HasSuffix(path, ".password") || strings.HasSuffix(path, ".token") {
-				msg = "is given two values"
+				msg = "is set to two different values"
 			}
 			if len(places) > 2 {
 				msg += "; the other is at " + places[1].String()
@@ -45,10 +45,11 @@ var plain = []struct {
 	words string
 }{
 	{regexp.MustCompile(`^conflicting values (.*?) and (.*?)( \(mismatched types .*\))?$`), "cannot be both $1 and $2"},
-	{regexp.MustCompile(`^\d+ errors in empty disjunction.*`), "fits none of the values that are allowed for it elsewhere in these files"},
+	{regexp.MustCompile(`^\d+ errors in empty disjunction.*`),
+		"matches none of the values that are allowed for it elsewhere in these files"},
 	{regexp.MustCompile(`^field not allowed$`), "is not a field of the definition (#...) that this is unified with"},
-	{regexp.MustCompile(`^reference "(.*)" not found$`), "refers to $1, which is defined nowhere"},
-	{regexp.MustCompile(`^invalid interpolation: non-concrete value.*`), "has no definite value: " + notSet},
+	{regexp.MustCompile(`^reference "(.*)" not found$`), "refers to $1, which is not defined"},
+	{regexp.MustCompile(`^invalid interpolation: non-concrete value.*`), "has no concrete value, because " + notSet},
 }
 
 // notSet is the hint in messages about a value that CUE cannot evaluate to concrete data.

@@ -56,13 +56,13 @@ func flat(v cue.Value, path string, r *report) ast.Expr {
 		if err := v.Err(); err != nil && v.IncompleteKind() == cue.BottomKind {
 			explain(err, position(pos), r)
 		} else {
-			r.add(position(pos), path, "has no definite value, only %v: %s", v, notSet)
+			r.add(position(pos), path, "has no concrete value, only %v, because %s", v, notSet)
 		}
 		return &ast.Ident{Name: "_", NamePos: pos}
 	}
 	if text, err := v.String(); err == nil {
 		if len(text) > maxText {
-			r.add(position(pos), path, "is a string of %d bytes, want at most %d", len(text), maxText)
+			r.add(position(pos), path, "is a string of %d bytes, but the limit is %d", len(text), maxText)
 			return &ast.Ident{Name: "_", NamePos: pos}
 		}
 		x := ast.NewString(text)

@@ -81,7 +81,8 @@ func strays(sources []source, errs Errors) (advice Errors) {
 	}
 	for _, s := range sources {
 		if len(sources) > 1 && failed[s.name] && kindOf(s.name) != cueKind && !likeSpec(topKeys(s)) && !bytes.Contains(s.data, []byte("pipelines")) {
-			advice = append(advice, Error{Pos: Position{File: s.name}, Msg: "if this file is no spec, leave it out with --exclude " + filepath.Base(s.name)})
+			advice = append(advice, Error{Pos: Position{File: s.name}, Msg: "if this file is not a spec, skip it with " +
+				"--exclude " + filepath.Base(s.name)})
 		}
 	}
 	return advice

@@ -23,8 +23,9 @@ func refuseSharedIDs(pipelines []Pipeline, r *report) {
 		case !taken:
 			owners[p.ID] = p
 		case owner.Name != p.Name:
-			e := p.Errorf("id", "%s is also the id of pipeline %s (%v), so only one of them would run: "+
-				"keep this id for the pipeline that has run under it, and give the other one a new id", p.ID, owner.Name, owner.Pos("id"))
+			e := p.Errorf("id", "%s is also the id of pipeline %s (%v), so only one of them would run. Keep this id "+
+				"for the pipeline that has already run with it, and give the other one a new id",
+				p.ID, owner.Name, owner.Pos("id"))
 			r.add(e.Pos, e.Path, "%s", e.Msg)
 		}
 	}

@@ -51,36 +51,38 @@ var unsuited = []struct {
 	why  map[WindowKind]string
 }{
 	{"window.size", map[WindowKind]string{
-		KindSessions: "a session lasts as long as its records keep coming, and window.max bounds it",
-		KindSpans:    "the topic's records say how long each window is",
+		KindSessions: "a session lasts as long as its records keep arriving, up to window.max",
+		KindSpans:    "the records of that topic define the length of each window",
 	}},
 	{"window.advance", map[WindowKind]string{
 		KindSessions: "the sessions of a group do not overlap",
-		KindSpans:    "the topic's records say where windows begin; if these overlap, write overlap: true",
+		KindSpans: "the records of that topic define where windows begin (to let them overlap, write " +
+			"`overlap: true` in the window)",
 	}},
 	{"window.offset", map[WindowKind]string{
 		KindSessions: "a session begins with its first record",
-		KindSpans:    "the topic's records say where windows begin",
+		KindSpans:    "the records of that topic define where windows begin",
 	}},
 	{"window.timezone", map[WindowKind]string{
 		KindSessions: "a session begins with its first record, not at midnight",
-		KindSpans:    "the topic's records say where windows begin",
+		KindSpans:    "the records of that topic define where windows begin",
 	}},
-	{"window.empty", map[WindowKind]string{KindSessions: "there is no session without records"}},
+	{"window.empty", map[WindowKind]string{KindSessions: "a session always has at least one record"}},
 	{"window.max", map[WindowKind]string{
-		KindClock: "it bounds the length of sessions",
-		KindSpans: "it bounds the length of sessions, and window.wait that of spans",
+		KindClock: "it only limits the length of sessions",
+		KindSpans: "it only limits the length of sessions (window.wait limits the length of these windows)",
 	}},
 	{"rollups", map[WindowKind]string{
-		KindSessions: "sessions do not add up to longer windows",
-		KindSpans:    "spans do not add up to longer windows",
+		KindSessions: "sessions cannot be combined into longer windows",
+		KindSpans:    "windows declared by a topic cannot be combined into longer windows",
 	}},
-	{"max_gap", map[WindowKind]string{KindSessions: "window.session is the pause that ends a session"}},
+	{"max_gap", map[WindowKind]string{KindSessions: "window.session already sets the gap that ends a session"}},
 	{"updates", map[WindowKind]string{
-		KindSessions: "an open session has no end yet, so its versions would not replace each other",
-		KindSpans:    "records wait until their spans are known, and a span may be declared after its end",
+		KindSessions: "an open session has no end time yet, so its updates would not replace each other",
+		KindSpans:    "records are held until their window is declared, which may be after the window has ended",
 	}},
-	{"window.session", map[WindowKind]string{KindSpans: "windows end where the topic's records say, or at a pause, not both"}},
+	{"window.session", map[WindowKind]string{KindSpans: "a window ends either where that topic declares or after a " +
+		"gap in the records, not both"}},
 	{"window.start", onlySpans},
 	{"window.end", onlySpans},
 	{"window.keep", onlySpans},
@@ -89,7 +91,8 @@ var unsuited = []struct {
 	{"window.overlap", onlySpans},
 }
 
-var onlySpans = map[WindowKind]string{KindClock: "it needs window.from", KindSessions: "it needs window.from"}
+var onlySpans = map[WindowKind]string{KindClock: "it applies only to window.from",
+	KindSessions: "it applies only to window.from"}
 
 // refuseUnsuited reports the fields that do not go with the kind of a pipeline's window.
 func (d decoder) refuseUnsuited(kind WindowKind) {
@@ -101,7 +104,7 @@ func (d decoder) refuseUnsuited(kind WindowKind) {
 		if on, err := v.Bool(); field.why[kind] == "" || !v.Exists() || err == nil && !on {
 			continue
 		}
-		d.r.add(d.at.at[at], at, "does not go with window.%s: %s; leave it out", kind, field.why[kind])
+		d.r.add(d.at.at[at], at, "cannot be used with window.%s, because %s. Remove this setting", kind, field.why[kind])
 	}
 }
 

@@ -22,8 +22,8 @@ type limits struct {
 const watchEvery = 5 * time.Millisecond
 
 // manyValues is the advice for a user whose spec exceeds the limits.
-const manyValues = "look for a comprehension, a list.Range or lists of lists over very many values; " +
-	"if there is none, run the specs in several processes"
+const manyValues = "Look for a comprehension, a list.Range or nested lists that produce a very large number of " +
+	"values. If there are none, split the specs across several processes"
 
 // bounded runs f within the limits. It converts panics to errors, because CUE's
 // evaluator works on what users wrote.
@@ -52,11 +52,12 @@ func (l limits) bounded(files string, f func() (*Spec, Errors)) (*Spec, error) {
 		case a := <-done:
 			return a.spec, a.errs.Err()
 		case <-timer.C:
-			return nil, Errors{{Msg: fmt.Sprintf("evaluating %s took longer than %v: %s", files, l.time, manyValues)}}
+			return nil, Errors{{Msg: fmt.Sprintf("evaluating %s took longer than %v. %s", files, l.time, manyValues)}}
 		case <-watch.C:
 			now := memory()
 			if least = min(least, now); now-least > l.memory {
-				return nil, Errors{{Msg: fmt.Sprintf("evaluating %s took more than %d MiB of memory: %s", files, l.memory>>20, manyValues)}}
+				return nil, Errors{{Msg: fmt.Sprintf("evaluating %s took more than %d MiB of memory. %s",
+					files, l.memory>>20, manyValues)}}
 			}
 		}
 	}

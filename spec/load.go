@@ -116,7 +116,8 @@ func assemble(sources []source, opts Options) (*Spec, Errors) {
 	requireTogether(sc, user, at, r)
 	sc.release() // not deferred: a panic may have left it half evaluated
 	if !r.torn && len(s.Pipelines) == 0 && len(r.errs) == 0 {
-		r.add(at.at["pipelines"], "pipelines", "there are none in %s: want a mapping of names to pipelines", names(sources))
+		r.add(at.at["pipelines"], "pipelines",
+			"no pipelines are defined in %s; expected a mapping of names to pipelines", names(sources))
 	}
 	if len(r.errs) > 0 {
 		return nil, append(r.errs, strays(sources, r.errs)...)

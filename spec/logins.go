@@ -128,7 +128,8 @@ func (d decoder) fieldsOf(m Mechanism) {
 		}
 		if len(others) > 0 && !slices.Contains(own, field) {
 			path := d.path + "." + field
-			d.r.add(d.at.at[path], path, "is only for %s: %s takes %s", strings.Join(others, ", "), m, strings.Join(own, ", "))
+			d.r.add(d.at.at[path], path, "applies only to %s. The settings for %s are %s",
+				strings.Join(others, ", "), m, strings.Join(own, ", "))
 		}
 	}
 }
@@ -136,7 +137,7 @@ func (d decoder) fieldsOf(m Mechanism) {
 // oneOf reports a mistake at field if the spec sets both field and other, which exclude each other.
 func (d decoder) oneOf(field, other string) {
 	if path := d.path + "." + field; lookup(d.v, field).Exists() && lookup(d.v, other).Exists() {
-		d.r.add(d.at.at[path], path, "cannot be combined with %s: want one or the other", other)
+		d.r.add(d.at.at[path], path, "cannot be combined with %s. Remove one of the two", other)
 	}
 }
 

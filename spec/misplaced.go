@@ -27,7 +27,7 @@ func (c checker) misplaced(pos Position, p place, name string, v cue.Value) bool
 	if move := c.move(p, name, homes, v); move.IsZero() {
 		c.add(pos, join(p.path, name), text, strings.Join(homes, " or at "))
 	} else {
-		c.add(pos, join(p.path, name), text+": remove it, and write %s", homes[0], move)
+		c.add(pos, join(p.path, name), text+". Remove it here, and write %s", homes[0], move)
 	}
 	return true
 }

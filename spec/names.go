@@ -38,10 +38,13 @@ func (d decoder) sinkFields() (template string) {
 // refuseNames reports templates that do not fit the rest of a pipeline.
 func refuseNames(p Pipeline, refuse func(path, format string, args ...any)) {
 	if fields := p.Sink.Fields; strings.Contains(fields, "{field}") && !strings.Contains(fields, "{operation}") && len(p.Operations) > 1 {
-		refuse("sink.fields", "found %q, which gives %s of a field the same name: want one operation, or %q",
+		refuse("sink.fields", "found %q, which would give the %s of a field the same name. Use a single operation, or "+
+			"change the template to %q",
 			fields, strings.Join(p.Operations, " and "), fields+"_{operation}")
 	}
 	if groups := p.Sink.NamedBy(); groups != nil && p.Sink.Format != FormatInflux {
-		refuse("sink.name", "found {%s}, which only line protocol can have: write %s, or leave name out", groups[0], p.Advise(advice.Set("sink.format", string(FormatInflux))))
+		refuse("sink.name",
+			"found {%s}, but this placeholder requires a sink that writes line protocol. Write %s, or remove sink.name",
+			groups[0], p.Advise(advice.Set("sink.format", string(FormatInflux))))
 	}
 }

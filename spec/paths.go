@@ -26,10 +26,10 @@ func list(path string, without exclusions) ([]string, error) {
 	case err != nil:
 	case info.IsDir() || deep:
 		if found, err = walk(dir, deep, without); err == nil && len(found) == 0 {
-			err = errors.New("holds no .cue, .yaml, .yml or .json file")
+			err = errors.New("contains no .cue, .yaml, .yml or .json file")
 		}
 	case kindOf(path) == 0:
-		err = errors.New("has an unknown file type: want a name that ends in .cue, .yaml, .yml or .json")
+		err = errors.New("has an unknown file type; the name must end in .cue, .yaml, .yml or .json")
 	default:
 		found = []string{path}
 	}

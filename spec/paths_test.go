@@ -72,7 +72,7 @@ func TestFilesOfOtherTools(t *testing.T) {
 	write(t, files)
 	equal(t, loaded("./..."), "a.yaml")
 	equal(t, loaded("*.yaml *.json"), "a.yaml")
-	equal(t, loaded("templates"), "templates: holds no spec, only files that are excluded or belong to other tools, such as "+filepath.Join("templates", "map.yaml"))
+	equal(t, loaded("templates"), "templates: contains no spec, only files that are excluded or belong to other tools, such as "+filepath.Join("templates", "map.yaml"))
 
 	// A file that is named is read, and so is every file that may be meant as a spec.
 	if got := loaded("a.yaml Chart.yaml"); !strings.Contains(got, "Chart.yaml:1:1: apiVersion: unknown field") {
@@ -116,7 +116,7 @@ func TestGlobsAndExclude(t *testing.T) {
 		{"teams/*/pipline.*", "", "teams/*/pipline.*: matches no .cue, .yaml, .yml or .json file"},
 		{"teams/[a", "", "teams/[a: syntax error in pattern"},
 		{a, "[a", `cannot exclude "[a": syntax error in pattern`},
-		{a, "*.yaml", "no spec is left: every file is excluded"},
+		{a, "*.yaml", "there is no spec to load, because every file is excluded"},
 	} {
 		if got := loaded(test.paths, strings.Fields(test.exclude)...); got != test.want {
 			t.Errorf("%s without %s: got %s, want %s (of %v)", test.paths, test.exclude, got, test.want, slices.Sorted(maps.Keys(files)))

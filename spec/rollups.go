@@ -116,13 +116,15 @@ func refuseRollups(p Pipeline, refuse func(path, format string, args ...any)) {
 	if p.Window.Kind() != KindClock {
 		for path, text := range map[string]string{"sink.topic": p.Sink.Topic, "sink.name": p.Sink.Name} {
 			if strings.Contains(text, sizePlaceholder) {
-				refuse(path, "found {size}, but the windows of window.%s have no size: leave it out", p.Window.Kind())
+				refuse(path, "found {size}, but windows defined by window.%s have no fixed size. Remove the "+
+					"placeholder", p.Window.Kind())
 			}
 		}
 		return
 	}
 	if len(p.Rollups) > maxRollups {
-		refuse("rollups", "found %d sizes, want at most %d: give the others a pipeline of their own", len(p.Rollups), maxRollups)
+		refuse("rollups", "found %d sizes, but at most %d are allowed. Move the others to a separate pipeline",
+			len(p.Rollups), maxRollups)
 	}
 	sizes := p.Sizes()[1:]
 	for i, r := range p.Rollups {
@@ -130,9 +132,12 @@ func refuseRollups(p Pipeline, refuse func(path, format string, args ...any)) {
 		switch same := slices.IndexFunc(p.Rollups, func(o Rollup) bool { return o.Size == r.Size }); {
 		case r.Size <= 0: // reported
 		case r.Size <= p.Window.Size:
-			refuse(path, "found %s, want a size that is longer than window.size, %s: the shortest size goes there", r.Name, p.Window.Length())
+			refuse(path,
+				"found %s, but a rollup must be longer than window.size (%s). Use the shortest size as window.size",
+				r.Name, p.Window.Length())
 		case same < i:
-			refuse(path, "found %s, which is as long as %s: want each size once", r.Name, p.Rollups[same].Name)
+			refuse(path, "found %s, which is the same length as %s. List each size only once",
+				r.Name, p.Rollups[same].Name)
 		default:
 			refuseWindow(sizes[i].Window, func(field, format string, args ...any) {
 				if field == "window.size" || p.Window.Offset < p.Window.Advance { // else the offset is wrong for all

@@ -34,12 +34,14 @@ func (d decoder) schemaFile(s *Source) {
 	refuse := func(field, message string) { d.r.add(d.at.at[d.path+field], d.path+field, "%s", message) }
 	switch {
 	case f.Path == "" && s.Format == FormatProtobuf:
-		refuse(".format", "protobuf needs a schema, as in {type: protobuf, schema: press.proto}; if the schemas are in a registry, leave format out")
+		refuse(".format", "the protobuf format needs a schema file, as in "+
+			"`format: {type: protobuf, schema: press.proto}`. If the schemas are in a registry, remove the format "+
+			"setting")
 	case f.Message != "" && s.Format != FormatProtobuf:
-		refuse(".format.message", "needs type: protobuf: leave it out")
+		refuse(".format.message", "applies only to the protobuf format. Remove this setting")
 	case f.Path == "":
 	case s.Format != FormatProtobuf && s.Format != FormatAvro:
-		refuse(".format.schema", "needs type: protobuf or avro: leave it out")
+		refuse(".format.schema", "applies only to the protobuf and avro formats. Remove this setting")
 	default:
 		s.Schema = &f
 	}
@@ -82,7 +84,7 @@ func (f *schemaFile) fill(p Pipeline, src Source, name string, r *report) {
 		refuse("schema", "cannot read %s: %s; the path is relative to the spec file", name, reason(f.failed))
 	case f.proto == nil:
 	case len(f.proto.Top()) == 0 && src.Schema.Message == "":
-		refuse("schema", "%s declares no message", name)
+		refuse("schema", "%s does not declare any Protobuf message", name)
 	default:
 		if m, err := f.proto.Message(src.Schema.Message); err != nil {
 			refuse("message", "%v", err)
@@ -155,7 +157,7 @@ func (f *schemaFile) compile(name string, folders []string) {
 
 func readImport(name string, folders []string) (path string, text []byte, err error) {
 	if !filepath.IsLocal(name) {
-		return "", nil, errors.New("want a relative path without .., as protoc does")
+		return "", nil, errors.New(`the path must be relative and must not contain "..", as in protoc`)
 	}
 	for _, dir := range folders {
 		path = filepath.Join(dir, filepath.FromSlash(name))
@@ -176,5 +178,5 @@ func checkJSON(name string, text []byte) Errors {
 	}
 	before := text[:max(wrong.Offset-1, 0)]
 	at := Position{name, 1 + bytes.Count(before, []byte("\n")), len(before) - bytes.LastIndexByte(before, '\n')}
-	return Errors{{Pos: at, Msg: "want an Avro schema in JSON: " + wrong.Error()}}
+	return Errors{{Pos: at, Msg: "the Avro schema is not valid JSON: " + wrong.Error()}}
 }

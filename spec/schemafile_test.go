@@ -44,12 +44,12 @@ func TestSchemaFileErrors(t *testing.T) {
 		{asProto, proto3 + `import "gone.proto"; message A {}`, "s:2:8", "no such file"},
 		{asProto, proto3 + `import "b.proto"; message A {}`, "b.proto:2:9", "syntax error"},
 		{asProto, proto3 + "message A {} message B {}", "a.yaml:7:", "B"},
-		{asProto, proto3, "a.yaml:7:", "declares no message"},
+		{asProto, proto3, "a.yaml:7:", "does not declare any Protobuf message"},
 		{"{type: protobuf, schema: s, message: C}", proto3 + "message A {}", "a.yaml:7:", "A"},
 		{"{type: protobuf, schema: gone}", "", "a.yaml:7:", "cannot read gone"},
 		{"protobuf", "", "a.yaml:7:", "needs a schema"},
-		{"{type: json, schema: s}", "", "a.yaml:7:", "needs type: protobuf or avro"},
-		{"{type: avro, schema: s}", "{\n  \"type\": record}", "s:2:11", "want an Avro schema in JSON"},
+		{"{type: json, schema: s}", "", "a.yaml:7:", "only to the protobuf and avro formats"},
+		{"{type: avro, schema: s}", "{\n  \"type\": record}", "s:2:11", "the Avro schema is not valid JSON"},
 	} {
 		_, err := loadWithFiles(t, c.format, map[string]string{"s": c.content, "b.proto": proto3 + "message {"})
 		if err == nil || !strings.HasPrefix(err.Error(), c.at) || !strings.Contains(err.Error(), c.says) {

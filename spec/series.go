@@ -46,7 +46,7 @@ func (d decoder) sourceTime(f Format) *TimeField {
 	} else if given := lookup(d.v, "time"); !given.Exists() {
 		return nil
 	} else if at := d.path + ".time"; !d.r.seen[at] && !lookup(d.v, "time", "field").Exists() {
-		d.r.add(d.at.at[at], at+".field", "is missing: want the name of a field")
+		d.r.add(d.at.at[at], at+".field", "is missing; expected the name of a field")
 	}
 	d.into(&t.Unit, "time", "unit")
 	parsed(d, &t.Timezone, zones.Parse, "time", "timezone")
@@ -68,7 +68,9 @@ func (d decoder) groups(sources []Source) (names []string) {
 	}
 	f := sources[withSeries].Format
 	if slices.ContainsFunc(sources, func(s Source) bool { return s.Format != f }) {
-		d.r.add(d.at.at[d.path], d.path+".group_by", "is missing: %s is grouped by series, which the other sources do not have; want names that all have, or [] for one group", f)
+		d.r.add(d.at.at[d.path], d.path+".group_by", "is required here, because the %s format is grouped by series by "+
+			"default and the other sources do not have its series fields. List fields that all sources have, or write "+
+			"`group_by: []` for a single group", f)
 	}
 	return f.Series()
 }

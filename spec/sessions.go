@@ -20,8 +20,10 @@ func (d decoder) sessions(w *Window) {
 func refuseSessions(w Window, refuse func(path, format string, args ...any)) {
 	switch {
 	case w.Session > w.Max:
-		refuse("window.session", "found %s, want at most window.max, which is %s: raise that, since it bounds the length of sessions", words.Duration(w.Session), words.Duration(w.Max))
+		refuse("window.session", "found %s, which is longer than window.max (%s), the maximum length of a session. "+
+			"Increase window.max, or shorten window.session", words.Duration(w.Session), words.Duration(w.Max))
 	case w.Max > longestSessionMax:
-		refuse("window.max", "found %s, want at most %s", words.Duration(w.Max), words.Duration(longestSessionMax))
+		refuse("window.max", "found %s, but expected at most %s",
+			words.Duration(w.Max), words.Duration(longestSessionMax))
 	}
 }

@@ -76,7 +76,8 @@ func (d decoder) spanTime(name string, f Format) TimeField {
 		t.Unit = formats[f].unit
 	}
 	if at := d.path + ".window." + name; t.Field == "" && !d.r.seen[at] && !d.r.seen[at+".field"] {
-		d.r.add(d.at.at[d.path+".window"], at, "is missing: want the field of window.from that has the %s of a span", name)
+		d.r.add(d.at.at[d.path+".window"], at,
+			"is missing; expected the field of the window.from topic that holds the %s time of each window", name)
 	}
 	d.into(&t.Unit, "window", name, "unit")
 	parsed(d, &t.Timezone, zones.Parse, "window", name, "timezone")
@@ -86,7 +87,7 @@ func (d decoder) spanTime(name string, f Format) TimeField {
 func parseWait(s string) (time.Duration, error) {
 	d, err := parseSpan(s)
 	if err == nil && d > longestWait {
-		return 0, fmt.Errorf("found %q, want at most %s", s, words.Duration(longestWait))
+		return 0, fmt.Errorf("found %q, but expected at most %s", s, words.Duration(longestWait))
 	}
 	return d, err
 }

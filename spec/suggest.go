@@ -50,7 +50,7 @@ func nearestName(text string) string {
 	case last == 0:
 		return parts[0]
 	}
-	return parts[last] + " with namespace: " + strings.Join(parts[:last], ".")
+	return parts[last] + " with sink.namespace set to " + strings.Join(parts[:last], ".")
 }
 
 func bare(word string) string {

@@ -34,7 +34,8 @@ func checkTags(files []file, tags []string, r *report) (unused []string) {
 		unused = append(unused, given)
 		for _, d := range unset {
 			if meant := d.meantBy(given); meant != "" {
-				r.extra(d.pos, "", "no file declares the tag of -t %s, and %s is not set: want -t %s", given, d.name, meant)
+				r.extra(d.pos, "", "no file declares the tag in -t %s, and the tag %s is not set; did you mean -t %s?",
+					given, d.name, meant)
 				break
 			}
 		}

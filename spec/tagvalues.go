@@ -49,7 +49,7 @@ func explainTags(err error, set []tagged, r *report) (found bool) {
 	for _, t := range set {
 		if want := t.want(err); want != "" {
 			found = true
-			r.extra(t.pos, t.path, "found -t %s, want %s", strings.Join(t.given, " and -t "), want)
+			r.extra(t.pos, t.path, "found -t %s, but expected %s", strings.Join(t.given, " and -t "), want)
 		}
 	}
 	return found

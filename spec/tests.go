@@ -49,7 +49,7 @@ func testsOf(all cue.Value, r *report) []Data {
 	const depth = 4 // tests, a test, its records or results, one of these
 	d := dataOf(testsField, tests, testsField, depth, r)
 	if d.JSON[0] != '{' && string(d.JSON) != "null" {
-		r.add(d.Pos, testsField, "found %s, want a mapping of names to tests", found(tests))
+		r.add(d.Pos, testsField, "found %s, but expected a mapping of names to tests", found(tests))
 		return nil
 	}
 	return d.Parts

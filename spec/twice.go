@@ -50,8 +50,7 @@ func elsewhere(in string, d ast.Decl, declared map[string]Position, r *report) b
 	if first.File == here.File {
 		return false
 	}
-	r.extra(here, path, "is defined in two files, the other time at %v: "+
-		"give one of them another name", first)
+	r.extra(here, path, "is defined in two files; the other definition is at %v. Rename one of them", first)
 	return true
 }
 
@@ -66,7 +65,7 @@ func once(decls []ast.Decl, path string, r *report) []ast.Decl {
 		here := position(field.Label.Pos())
 		full := strings.TrimPrefix(path+"."+name(field), ".")
 		if at, ok := first[name(field)]; ok {
-			r.extra(here, full, "is written twice, the first time at %v", at)
+			r.extra(here, full, "appears twice; the first occurrence is at %v", at)
 			return true
 		}
 		first[name(field)] = here

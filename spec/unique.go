@@ -49,7 +49,8 @@ func defaultUnique(p Pipeline) {
 func refuseUnique(p Pipeline, refuse func(path, format string, args ...any)) {
 	for _, s := range p.Sources {
 		if u := s.Unique; u != nil && u.Within < p.Updates.Revise {
-			refuse(s.Path+".unique.within", "found %s, want at least updates.revise (%s), or leave it out: a record that is sent again later would be revised into its windows",
+			refuse(s.Path+".unique.within", "found %s, which is shorter than updates.revise (%s), so a late duplicate "+
+				"would be counted when its window is revised. Increase unique.within, or remove it",
 				words.Duration(u.Within), words.Duration(p.Updates.Revise))
 		}
 	}

@@ -19,7 +19,7 @@ func reportUnset(v cue.Value, declared map[string]Position, r *report) {
 	for name, pipeline := range entries(lookup(v, "pipelines")) {
 		path := "pipelines." + name
 		for label, want := range unsetIn(pipeline) {
-			r.add(declared[path], join(path, label), "is not set, and the template needs it: want %v", want)
+			r.add(declared[path], join(path, label), "is not set, but the template requires it; expected %v", want)
 			r.errs = slices.DeleteFunc(r.errs, func(e Error) bool {
 				return strings.HasPrefix(e.Path+".", path+".") && strings.Contains(e.Msg, "unresolved disjunction")
 			})

@@ -78,7 +78,7 @@ func parseWindowSize(s string) (windowSize, error) {
 		if digits, ok := strings.CutSuffix(s, string(name)); ok {
 			n, err := strconv.ParseInt(digits, 10, 64)
 			if err != nil || n < 1 || n > unit.most {
-				return windowSize{}, fmt.Errorf("found %q, want 1%s to %d%[2]s", s, name, unit.most)
+				return windowSize{}, fmt.Errorf("found %q, but expected 1%s to %d%[2]s", s, name, unit.most)
 			}
 			return windowSize{time.Duration(n) * unit.nominal, name}, nil
 		}
@@ -89,7 +89,8 @@ func parseWindowSize(s string) (windowSize, error) {
 
 func (w *Window) parseAdvance(s string) (time.Duration, error) {
 	if w.Unit != "" {
-		return 0, errors.New("windows of weeks and months do not overlap: leave it out, or write window.size in days")
+		return 0, errors.New("windows measured in weeks or months cannot overlap. Remove window.advance, or give " +
+			"window.size in days")
 	}
 	return parseSpan(s)
 }
@@ -117,19 +118,26 @@ func refuseWindow(w Window, refuse func(path, format string, args ...any)) {
 		refuseSessions(w, refuse)
 	case size <= 0: // reported
 	case advance != size && w.Timezone != nil:
-		refuse("window.advance", "windows in a time zone do not overlap: leave out advance or timezone")
+		refuse("window.advance",
+			"windows with a time zone cannot overlap. Remove either window.advance or window.timezone")
 	case w.Timezone != nil && size%fullDay != 0 && fullDay%size != 0:
-		refuse("window.size", "found %s, want whole days, or a size that divides a day: with timezone, windows begin at midnight", words.Duration(size))
+		refuse("window.size", "found %s, but windows with a time zone begin at midnight, so the size must be a whole "+
+			"number of days or divide a day evenly", words.Duration(size))
 	case w.Unit == UnitMonth && w.Offset >= calendarUnits[w.Unit].shortest*time.Duration(w.Units()):
-		refuse("window.offset", "found %s, want less than 28d for each month of window.size", words.Duration(w.Offset))
+		refuse("window.offset", "found %s, but the offset must be less than 28d for each month of window.size",
+			words.Duration(w.Offset))
 	case size%advance != 0:
-		refuse("window.advance", "found %s, want a duration that divides window.size, %s, without a remainder", words.Duration(advance), words.Duration(size))
+		refuse("window.advance", "found %s, but the advance must divide window.size (%s) evenly",
+			words.Duration(advance), words.Duration(size))
 	case size/advance > maxPanes:
-		refuse("window.advance", "found %s, want at least %s: window.size, %s, is at most %d times it",
+		refuse("window.advance",
+			"found %s, but expected at least %s, because window.size (%s) can be at most %d times the advance",
 			words.Duration(advance), words.Duration((size+maxPanes-1)/maxPanes), words.Duration(size), maxPanes)
 	case w.Offset >= advance && advance < size:
-		refuse("window.offset", "found %s, want less than window.advance, %s", words.Duration(w.Offset), words.Duration(advance))
+		refuse("window.offset", "found %s, but the offset must be less than window.advance (%s)",
+			words.Duration(w.Offset), words.Duration(advance))
 	case w.Offset >= advance:
-		refuse("window.offset", "found %s, want less than window.size, %s", words.Duration(w.Offset), words.Duration(size))
+		refuse("window.offset", "found %s, but the offset must be less than window.size (%s)",
+			words.Duration(w.Offset), words.Duration(size))
 	}
 }

@@ -35,13 +35,16 @@ func wrongWithout(name string, groups []string) string {
 	}
 	switch {
 	case len(groups) == 0:
-		return "has no effect without group_by: remove it, or group by all entries of an object, such as tags.*"
+		return "has no effect without group_by. Remove it, or group by all entries of an object, such as tags.*"
 	case strings.ContainsAny(name, "*["):
-		return fmt.Sprintf("found %q, want the name of one entry: without takes no globs or elements, so list each entry", name)
+		return fmt.Sprintf("found %q, but globs and array elements are not supported here. List each entry by its name",
+			name)
 	case entries != nil && Suggest(name, groups) == "" && !strings.Contains(name, "."):
-		return fmt.Sprintf("found %q, want the entry after the name of its object: %s", name, alternatives(entries))
+		return fmt.Sprintf("found %q, but an entry must be prefixed with the name of its object, as in %s",
+			name, alternatives(entries))
 	}
-	return fmt.Sprintf("found %q, which is not in the groups, %s; want one of them, or an entry of an object among them%s",
+	return fmt.Sprintf("found %q, which is not in group_by (%s). Name one of those fields, or an entry of one of "+
+		"those objects%s",
 		name, strings.Join(groups, ", "), didYouMean(Suggest(name, groups)))
 }
 

@@ -18,18 +18,18 @@ func TestAdvise(t *testing.T) {
 		}
 	}
 	grace, kept := Set("window.grace", "34s"), Join("sink.config", "retention.ms")
-	f(YAML, "window: {size: 1m, grace: 34s} in the pipeline", grace)
-	f(CUE, `window: {size: "1m", grace: "34s", empty: true} and id: "meter-volts" in the pipeline`, grace, Set("window.empty", true), Set("id", "meter-volts"))
-	f(JSON, `"sink": {"config": {"retention.ms": -1}} in the pipeline`, Set(kept, -1))
-	f(CUE, `sink: {config: {"retention.ms": -1}} in the pipeline`, Set(kept, -1))
-	f(CUE, `"_x": "a \\(b) < \"c\"" in source.derive`, Set("source.derive._x", `a \(b) < "c"`))
-	f(YAML, `x: 'a ?? ''b''' in source.derive, and time: x in the source`, Set("source.derive.x", "a ?? 'b'"), Set("source.time", "x"))
-	f(YAML, "time: {field: ts, unit: ms} in the source", Set("source.time.unit", "ms"))
-	f(YAML, "window: 5m in the pipeline", Set("window.size", "5m"))
-	f(YAML, "{topics: [a, 'b-*'], format: json} in place of sources[1]", Set("sources[1].format", "json"))
-	f(YAML, `series: ['true', '1e5', '007', $key, "a\nb", ''] in the pipeline`, Set("series", []string{"true", "1e5", "007", "$key", "a\nb", ""}))
-	f(YAML, "retention.ms from sink.config", Remove(kept))
-	f(YAML, "idle: off in the pipeline", Remove("source.idle"), Set("idle", "off"))
+	f(YAML, "`window: {size: 1m, grace: 34s}` in the pipeline", grace)
+	f(CUE, "`window: {size: \"1m\", grace: \"34s\", empty: true}` and `id: \"meter-volts\"` in the pipeline", grace, Set("window.empty", true), Set("id", "meter-volts"))
+	f(JSON, "`\"sink\": {\"config\": {\"retention.ms\": -1}}` in the pipeline", Set(kept, -1))
+	f(CUE, "`sink: {config: {\"retention.ms\": -1}}` in the pipeline", Set(kept, -1))
+	f(CUE, "`\"_x\": \"a \\\\(b) < \\\"c\\\"\"` in source.derive", Set("source.derive._x", `a \(b) < "c"`))
+	f(YAML, "`x: 'a ?? ''b'''` in source.derive, and `time: x` in the source", Set("source.derive.x", "a ?? 'b'"), Set("source.time", "x"))
+	f(YAML, "`time: {field: ts, unit: ms}` in the source", Set("source.time.unit", "ms"))
+	f(YAML, "`window: 5m` in the pipeline", Set("window.size", "5m"))
+	f(YAML, "`{topics: [a, 'b-*'], format: json}` in place of sources[1]", Set("sources[1].format", "json"))
+	f(YAML, "`series: ['true', '1e5', '007', $key, \"a\\nb\", '']` in the pipeline", Set("series", []string{"true", "1e5", "007", "$key", "a\nb", ""}))
+	f(YAML, "`retention.ms` from sink.config", Remove(kept))
+	f(YAML, "`idle: off` in the pipeline", Remove("source.idle"), Set("idle", "off"))
 }
 
 func TestIn(t *testing.T) {

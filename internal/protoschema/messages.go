@@ -41,13 +41,13 @@ func (f *File) Message(name string) (Message, error) {
 	case len(found) == 1:
 		return found[0], nil
 	case len(f.Top()) == 0 && len(found) == 0:
-		return nil, errors.New("the schema declares no message")
+		return nil, errors.New("the schema does not declare any message")
 	case name == "":
-		return nil, fmt.Errorf("is missing, and the schema has several: want %s", choices(found))
+		return nil, fmt.Errorf("is missing, and the schema declares several messages; expected %s", choices(found))
 	case len(found) == 0:
 		found = f.Declared()
 	}
-	return nil, fmt.Errorf("found %q, want %s", name, choices(found))
+	return nil, fmt.Errorf("found %q, but expected %s", name, choices(found))
 }
 
 func choices(messages []Message) string {
@@ -119,7 +119,8 @@ func (f *File) Called(name string) (Message, error) {
 		found = slices.DeleteFunc(f.Declared(), differs)
 	}
 	if len(found) != 1 {
-		return nil, fmt.Errorf("the record names the message %.100q, and the schema has %d of that name", name, len(found))
+		return nil, fmt.Errorf("the record names the message %.100q, but the schema has %d messages of that name "+
+			"instead of exactly one", name, len(found))
 	}
 	return found[0], nil
 }

@@ -169,7 +169,7 @@ func (c *compilation) text(name string) (text string, err error) {
 		c.file.Imports[name] = text
 	}
 	if c.size += len(text); c.size > MaxSize {
-		return "", fmt.Errorf("the schema and its imports have more than %d MiB", MaxSize>>20)
+		return "", fmt.Errorf("the schema and its imports are larger than %d MiB", MaxSize>>20)
 	}
 	return text, nil
 }

@@ -94,7 +94,7 @@ func TestErrors(t *testing.T) {
 		proto3 + `import "bad.proto";`:                    "line 2 of bad.proto: syntax error",
 		proto3 + `import "circle.proto";`:                 "cycle found in imports",
 		`edition = "2077";`:                               `"2077" not recognized`,
-		"//" + strings.Repeat("x", protoschema.MaxSize+1): "more than 4 MiB",
+		"//" + strings.Repeat("x", protoschema.MaxSize+1): "larger than 4 MiB",
 	} {
 		if _, err := protoschema.Compile(text, protoschema.Among(imports)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.60s: got %v, want %s", text, err, want)
@@ -133,7 +133,7 @@ func TestDescriptorSet(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]string{
-		"A": "p.A", ".p.B": "p.B", "": "is missing, and the schema has several: want p.A or p.B", "C": `found "C", want p.A or p.B`,
+		"A": "p.A", ".p.B": "p.B", "": "is missing, and the schema declares several messages; expected p.A or p.B", "C": `found "C", but expected p.A or p.B`,
 	} {
 		if m, err := f.Message(name); err != nil && err.Error() != want || err == nil && string(m.FullName()) != want {
 			t.Errorf("%q: got %v, %v, want %s", name, m, err, want)

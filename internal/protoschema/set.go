@@ -61,7 +61,7 @@ func CompileFile(content []byte, find func(name string) (string, error)) (*File,
 		if text, ok := s.texts[name]; ok {
 			return text, nil
 		}
-		return "", errors.New("it is not in the descriptor set: give protoc the flag --include_imports")
+		return "", errors.New("the file is not in the descriptor set. Run protoc with --include_imports")
 	})
 	if errs, ok := errors.AsType[Errors](err); ok {
 		return nil, Errors{{File: Main, Msg: errs[0].Msg}} // a set has no lines

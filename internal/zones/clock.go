@@ -13,9 +13,11 @@ func Parse(name string) (*time.Location, error) {
 	case name == "UTC":
 		zone = nil
 	case name == "Local" || name == "localtime":
-		return nil, fmt.Errorf("found %q, which differs from machine to machine: want the name of a time zone, such as Europe/Berlin", name)
+		return nil, fmt.Errorf("found %q, which differs from machine to machine. Use the name of a time zone, such as "+
+			"Europe/Berlin", name)
 	case err != nil || name == "":
-		return nil, fmt.Errorf("found %q, want a time zone of the IANA database, in its spelling, such as Europe/Berlin, America/Santiago or UTC", name)
+		return nil, fmt.Errorf("found %q, but expected the exact name of an IANA time zone, such as Europe/Berlin, "+
+			"America/Santiago or UTC", name)
 	}
 	return zone, nil
 }

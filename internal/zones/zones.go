@@ -122,5 +122,5 @@ func (s search) String() string {
 	if len(s) == 1 || s[0].Release >= s[1].Release {
 		return s[0].String()
 	}
-	return fmt.Sprintf("%s, and for zones that it lacks %s", s[0], s[1])
+	return fmt.Sprintf("%s, falling back to %s for missing zones", s[0], s[1])
 }

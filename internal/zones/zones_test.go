@@ -58,7 +58,7 @@ func TestWhichDataIsUsed(t *testing.T) {
 	f("", unknown, -7, own)
 	f("", newer, 9, "2999a ("+newer+")")
 	f(newer, older, 9, "2999a (ZONEINFO="+newer+")")
-	f(older, none, 9, "2025b (ZONEINFO="+older+"), and for zones that it lacks "+own)
-	f(none, none, -7, "of an unknown release (ZONEINFO="+none+"), and for zones that it lacks "+own)
-	f("zoneinfo.zip", newer, -7, BuiltIn().Release+" (ZONEINFO=zoneinfo.zip), and for zones that it lacks 2999a ("+newer+")")
+	f(older, none, 9, "2025b (ZONEINFO="+older+"), falling back to "+own+" for missing zones")
+	f(none, none, -7, "of an unknown release (ZONEINFO="+none+"), falling back to "+own+" for missing zones")
+	f("zoneinfo.zip", newer, -7, BuiltIn().Release+" (ZONEINFO=zoneinfo.zip), falling back to 2999a ("+newer+") for missing zones")
 }

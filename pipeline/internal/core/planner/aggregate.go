@@ -58,7 +58,9 @@ func (p *Plan) compileOperations() (errs spec.Errors) {
 		case !ok:
 			errs = append(errs, p.Spec.Errorf(at, "unknown operation %q%s", name, otherOperation(name)))
 		case !f.Operation:
-			errs = append(errs, p.Spec.Errorf(at, "%s needs more than a field: write %s under aggregates", name, f.Signature()))
+			errs = append(errs, p.Spec.Errorf(at,
+				"%s needs more arguments than a field, so it cannot be an operation. Write %s under aggregates",
+				name, f.Signature()))
 		default:
 			p.Operations = append(p.Operations, f)
 			p.parts.Slots = append(p.parts.Slots, kindSlot(&p.parts.Kinds, f.Kind))
@@ -72,18 +74,21 @@ func otherOperation(name string) string {
 	names := functions.Operations()
 	if call, argument, ok := strings.Cut(name, "("); ok {
 		if strings.EqualFold(call, "count") && strings.Trim(argument, "*1) ") == "" {
-			return ": each result has the number of its records as count; for the number of each field's values, write count"
+			return ". Every result already has the number of its records in the count field. To count the values of " +
+				"each field, write count"
 		}
-		return fmt.Sprintf(": an operation has no argument; write %s, or a call under aggregates", cmp.Or(expression.Suggest(call, names), call))
+		return fmt.Sprintf(". Operations take no arguments, so write %s, or move the call to aggregates",
+			cmp.Or(expression.Suggest(call, names), call))
 	}
 	if q, ok := expression.Percentile(name); ok {
-		return fmt.Sprintf(": for each field that needs it, add an aggregate such as quantile(value0, %g)", q)
+		return fmt.Sprintf(". For a percentile, add an aggregate such as quantile(value0, %g) for each field that "+
+			"needs it", q)
 	}
 	near := ""
 	if s := expression.Suggest(name, names); s != "" {
 		near = fmt.Sprintf(" (did you mean %s?)", s)
 	}
-	return fmt.Sprintf("%s; want %s%s", near, strings.Join(names, ", "), spec.AsList(name))
+	return fmt.Sprintf("%s; expected one of %s%s", near, strings.Join(names, ", "), spec.AsList(name))
 }
 
 // compileAggregates splits each aggregate into calls, and an expression over their values.

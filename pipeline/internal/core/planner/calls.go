@@ -183,7 +183,8 @@ func (cc callCompiler) checkRenamed(c *expression.Call) (errs spec.Errors) {
 			return known || d.path(r.Name) != ""
 		})
 		if renamed {
-			errs = append(errs, cc.Spec.ErrorAt(cc.at, r.Offset, "map renames %s to %s: use that name outside the source", r.Name, cc.sources[0].Spec.Map[r.Name]))
+			errs = append(errs, cc.Spec.ErrorAt(cc.at, r.Offset,
+				"map renames %s to %s, so use the new name outside the source", r.Name, cc.sources[0].Spec.Map[r.Name]))
 		}
 	}
 	return errs

@@ -33,7 +33,9 @@ func (p *Plan) compileSeries(compilers []*sourceCompiler) (errs spec.Errors) {
 	for i, written := range p.Spec.Series {
 		at := fmt.Sprintf("series[%d]", i)
 		if slices.Contains(p.Spec.GroupBy, written) {
-			errs = append(errs, p.Spec.Errorf(at, "%s is in group_by, which tells series apart already: remove it from one of them", written))
+			errs = append(errs, p.Spec.Errorf(at,
+				"%s is also in group_by, which already separates the series. Remove it from either series or group_by",
+				written))
 			continue
 		}
 		errs = append(errs, p.addSeries(compilers, at, written)...)
@@ -64,12 +66,15 @@ func (p *Plan) compileCarry(compilers []*sourceCompiler) (errs spec.Errors) {
 		p.parts.DifferenceGap = maxGapOf(p.Spec, p.parts.Windows, defaultDifferenceGap)
 	}
 	if len(p.Spec.Series) > 0 && !follows {
-		errs = append(errs, p.Spec.Errorf("series", "applies only to %s: remove it; for a result of each series, write group_by", functions))
+		errs = append(errs, p.Spec.Errorf("series", "applies only to %s, which this pipeline does not use. Remove "+
+			"this setting, or use group_by to get one result per series", functions))
 	}
 	if p.Spec.MaxGap > 0 && !byClock && !follows {
-		errs = append(errs, p.Spec.Errorf("max_gap", "with window.from, it applies only to %s: remove it", functions))
+		errs = append(errs, p.Spec.Errorf("max_gap",
+			"with window.from, this setting applies only to %s, which this pipeline does not use. Remove it", functions))
 	} else if p.Spec.MaxGap > 0 && byClock && !p.parts.Carries {
-		errs = append(errs, p.Spec.Errorf("max_gap", "applies only to window.empty and to %s: remove it", functions))
+		errs = append(errs, p.Spec.Errorf("max_gap",
+			"applies only to window.empty and to %s, which this pipeline does not use. Remove this setting", functions))
 	}
 	if p.parts.Carries {
 		p.parts.CarryMark = checkpoint.MarkOfCarry(p.Spec)
@@ -97,8 +102,9 @@ func (cc callCompiler) refuseElements(c *expression.Call) spec.Errors {
 	if !c.Function.Kind.Carried() || !hasEvery(c) {
 		return nil
 	}
-	return spec.Errors{cc.Spec.ErrorAt(cc.at, c.Offset, "%s takes one value of each record, not all elements of an array: "+
-		"write within in the source, so that each element is a row, and series for what tells them apart", c.Function.Name)}
+	return spec.Errors{cc.Spec.ErrorAt(cc.at, c.Offset, "%s takes one value per record, not all elements of an array. "+
+		"Set within in the source so that each element becomes a row, and set series to the field that identifies an "+
+		"element", c.Function.Name)}
 }
 
 // CarriedFunctions names the functions of the spec that depend on earlier windows.

@@ -60,9 +60,11 @@ func (p *Plan) checkBaseline() spec.Errors {
 	switch kind := p.Spec.Window.Kind(); {
 	case p.Spec.Baseline != spec.BaselineZero:
 	case !Open(p).has(isCounter):
-		return spec.Errors{p.Spec.Errorf("baseline", "applies only to increase, increase_if and rate: remove it")}
+		return spec.Errors{p.Spec.Errorf("baseline",
+			"applies only to increase, increase_if and rate, which this pipeline does not use. Remove this setting")}
 	case kind != spec.KindClock:
-		return spec.Errors{p.Spec.Errorf("baseline", "does not go with window.%s, which remembers no series: remove it; for a counter that starts with each window, write last(x)", kind)}
+		return spec.Errors{p.Spec.Errorf("baseline", "cannot be used with window.%s, which keeps no series state "+
+			"between windows. Remove this setting. For a counter that restarts with each window, use last(x)", kind)}
 	}
 	return nil
 }

@@ -91,7 +91,9 @@ func (d *sourceCompiler) order(named []parsed) (order []int, errs spec.Errors) {
 			switch {
 			case !ok || state[j] == done:
 			case state[j] == open:
-				errs = append(errs, d.plan.Spec.ErrorAt(named[i].at, r.Offset, "%s is derived from itself: %s; to read the field of that name, give the derived field another name",
+				errs = append(errs, d.plan.Spec.ErrorAt(named[i].at, r.Offset,
+					"%s is derived from itself (%s). To read the source field of that name, give the derived field a "+
+						"different name",
 					r.Name, strings.Join(append(slices.Clone(path), r.Name), " reads ")))
 			default:
 				visit(j, path)

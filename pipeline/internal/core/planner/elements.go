@@ -30,7 +30,7 @@ func (p *Plan) selectors(at string, list []string) (all []selector, errs spec.Er
 	for i, item := range list {
 		paths, err := writeOut(item)
 		if err == nil && !validGlob(item) {
-			err = fmt.Errorf("bad glob %q: want *, ? or [a-z]", item)
+			err = fmt.Errorf("invalid glob %q; the supported wildcards are *, ? and [a-z]", item)
 		}
 		if err != nil {
 			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s[%d]", at, i), "%v", err))
@@ -70,7 +70,7 @@ func writeOut(item string) (paths []string, err error) {
 			continue
 		}
 		if len(paths)*(to-from) > maxElements {
-			return nil, fmt.Errorf("%s takes more than %d elements: want fewer", item, maxElements)
+			return nil, fmt.Errorf("%s selects more than %d elements. Use a smaller range", item, maxElements)
 		}
 		var next []string
 		for _, path := range paths {
@@ -95,19 +95,24 @@ func elements(item string, at []int) (from, to int, ranged bool, err error) {
 		from, _ = strconv.Atoi(r[1]) // "" is 0
 		to, _ = strconv.Atoi(r[2])
 		if from >= to {
-			return 0, 0, false, fmt.Errorf("%s takes no element: %s takes element %d", item, instead(fmt.Sprintf("[%d:%d]", from, from+1)), from)
+			return 0, 0, false, fmt.Errorf("%s selects no elements, because the end of a range is exclusive. For "+
+				"example, %s selects element %d", item, instead(fmt.Sprintf("[%d:%d]", from, from+1)), from)
 		}
 		return from, to, true, nil
 	}
 	if r := otherRange.FindStringSubmatch(found); r != nil {
 		last, _ := strconv.Atoi(r[2])
-		return 0, 0, false, fmt.Errorf("found the range %s: want %s, which takes the elements %s to %d: the end is not included", found, instead(fmt.Sprintf("[%s:%d]", r[1], last+1)), r[1], last)
+		return 0, 0, false, fmt.Errorf("found the range %s, which is not valid syntax. Write %s to select elements %s "+
+			"to %d (the end is exclusive)", found, instead(fmt.Sprintf("[%s:%d]", r[1], last+1)), r[1], last)
 	}
 	if found == stream.Every {
-		return 0, 0, false, fmt.Errorf("found [*]: for all elements as one, write mean(%s) under aggregates; for each by itself, want a range with an end, as in %s, which takes the first eight", item, instead("[0:8]"))
+		return 0, 0, false, fmt.Errorf("[*] cannot be used here. To aggregate all elements together, write mean(%s) "+
+			"under aggregates. To aggregate each element separately, give a range, such as %s for the first eight",
+			item, instead(stream.ExampleRange))
 	}
 	if found == "[]" || strings.Contains(found, ":") {
-		return 0, 0, false, fmt.Errorf("found %s: schemas do not say how many elements an array has: want a range with an end, as in %s, which takes the first eight", found, instead("[0:8]"))
+		return 0, 0, false, fmt.Errorf("found %s, but a range needs a numeric end, because schemas do not give the "+
+			"length of an array. For example, %s selects the first eight elements", found, instead(stream.ExampleRange))
 	}
 	return 0, 0, false, nil
 }

@@ -79,7 +79,9 @@ func (p *Plan) checkDerivedTime(s *Source) spec.Errors {
 	case s.Derived[i].Kind == expression.Boolean:
 		return spec.Errors{p.Spec.Errorf(at, "derived field %s is a condition, not a time", s.Spec.Time.Field)}
 	case s.readsTime(s.Derived[i].checked):
-		return spec.Errors{p.Spec.Errorf(at, "derived field %s reads $time, which is the event time itself: compute it from the record's fields", s.Spec.Time.Field)}
+		return spec.Errors{p.Spec.Errorf(at,
+			"derived field %s defines the event time, so it cannot read $time. Compute it from the record's fields",
+			s.Spec.Time.Field)}
 	}
 	return nil
 }

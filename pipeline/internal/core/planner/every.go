@@ -52,7 +52,8 @@ func hasEvery(c *expression.Call) bool {
 func (p *Plan) refuseEvery() (errs spec.Errors) {
 	refuse := func(at, path string) {
 		if stream.HasEvery(path) {
-			errs = append(errs, p.Spec.Errorf(at, "%s has several values in a record, which only an aggregate takes; want one element, as in %s", path, strings.ReplaceAll(path, stream.Every, "[0]")))
+			errs = append(errs, p.Spec.Errorf(at, "%s has several values per record, so it can be used only in an "+
+				"aggregate. Choose one element, as in %s", path, strings.ReplaceAll(path, stream.Every, "[0]")))
 		}
 	}
 	for i, name := range p.Spec.GroupBy {
@@ -63,7 +64,9 @@ func (p *Plan) refuseEvery() (errs spec.Errors) {
 	}
 	for _, s := range p.Spec.Sources {
 		if stream.HasEvery(s.Within) {
-			errs = append(errs, p.Spec.Errorf(s.Path+".within", "each element of an array on the way is a row by itself; write %s", strings.ReplaceAll(s.Within, stream.Every, "")))
+			errs = append(errs, p.Spec.Errorf(s.Path+".within", "[*] is not needed here, because each element of an "+
+				"array on this path already becomes a separate row; write %s",
+				strings.ReplaceAll(s.Within, stream.Every, "")))
 		}
 		if s.Time != nil {
 			refuse(s.Path+".time.field", s.Time.Field)

@@ -88,5 +88,6 @@ func (p Opened) FewerHeldSamples() string {
 	if p.MaxSpan() <= 3600e9 {
 		return "raise max_samples, or make the window shorter"
 	}
-	return fmt.Sprintf("compute integral in windows of 1h, and add these up with sum in a second pipeline that reads their sink, in windows of %s; or raise max_samples", p.Spec.Window.Length())
+	return fmt.Sprintf("raise max_samples, or compute integral in windows of 1h and add up those results with sum in "+
+		"a second pipeline that has windows of %s", p.Spec.Window.Length())
 }

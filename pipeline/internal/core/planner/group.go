@@ -24,7 +24,8 @@ func (p *Plan) compileGroups(compilers []*sourceCompiler) (errs spec.Errors) {
 		name, entries := stream.ObjectOf(name)
 		out := stream.AvroName(strings.ReplaceAll(strings.TrimPrefix(strings.TrimPrefix(name, stream.Outer), "$"), "]", ""))
 		if other, ok := by[out]; ok {
-			errs = append(errs, p.Spec.Errorf(at, "%s and %s would both be written as %s: rename one with map", other, p.Spec.GroupBy[i], out))
+			errs = append(errs, p.Spec.Errorf(at, "%s and %s would both be written as %s. Rename one of them with map",
+				other, p.Spec.GroupBy[i], out))
 		}
 		by[out] = p.Spec.GroupBy[i]
 		p.parts.Groups = append(p.parts.Groups, stream.GroupField{Name: out, Types: p.metaTypes(name), Entries: entries})
@@ -56,19 +57,21 @@ func (d *sourceCompiler) namedColumn(at, name string, entries, shared bool) (g G
 		form = stream.Entries
 	}
 	if _, derived := d.find(name); entries && (derived || stream.IsHeader(d.path(name))) {
-		return g, fmt.Sprintf("%s is one value, and has no entries; write %[1]s", name)
+		return g, fmt.Sprintf("%s is a single value and has no entries; write %[1]s without .*", name)
 	}
 	g, ok := d.group(name, form)
 	isField := g.Kind == GroupKey && g.derived.name == ""
 	switch {
 	case d.isEventTime(name):
-		return g, "$time differs from record to record: group by a field of derive, such as one that is hour($time)"
+		return g, "$time is different for every record. Use a derived field instead, such as " +
+			"`derive: {hour_of_day: hour($time)}`"
 	case d.lacks(name) != "":
 		return g, d.lacks(name)
 	case !ok:
-		return g, fmt.Sprintf("unknown metadata %s; want %s, %s, %s or one header, as in $header.device-id", name, metaKey, metaTopic, metaPartition)
+		return g, fmt.Sprintf("unknown metadata %s; expected %s, %s, %s or a single header, such as $header.device-id",
+			name, metaKey, metaTopic, metaPartition)
 	case isField && g.path == "":
-		return g, fmt.Sprintf("%s is renamed %s: use that name", name, d.Spec.Map[name])
+		return g, fmt.Sprintf("map renames %s to %s, so use the new name here", name, d.Spec.Map[name])
 	case isField && name != metaKey:
 		d.needs = append(d.needs, fieldReference{path: g.path, form: form, name: name, at: at, shared: shared})
 	}
@@ -134,11 +137,16 @@ func (p *Plan) checkShard() (errs spec.Errors) {
 	case p.Spec.Shard != spec.ShardPartition:
 		return nil
 	case !has(metaPartition) && !keyed:
-		errs = append(errs, p.Spec.Errorf("shard", "with shard: partition, all records of a group must be in one partition: want group_by with %s, or with %s and a partitioner, murmur2 or crc32", metaPartition, metaKey))
+		errs = append(errs, p.Spec.Errorf("shard", "with `shard: partition`, all records of a group must be in one "+
+			"partition. Add %s to group_by, or group by %s and set partitioner to murmur2 or crc32",
+			metaPartition, metaKey))
 	case len(p.Spec.Sources) > 1 || Open(p).OneSink() && !has(metaTopic) && !p.parts.Sources[0].oneTopic():
-		errs = append(errs, p.Spec.Errorf("shard", "with shard: partition, all records of a group must be in one topic: want one source, and %s in sink.topic or %s in group_by", stream.Placeholder, metaTopic))
+		errs = append(errs, p.Spec.Errorf("shard", "with `shard: partition`, all records of a group must be in one "+
+			"topic. Use a single source, and put %s in sink.topic or %s in group_by", stream.Placeholder, metaTopic))
 	case p.Spec.Window.Spans != nil && p.Spec.Window.Empty:
-		errs = append(errs, p.Spec.Errorf("shard", "with shard: partition, each partition without records in a span would write its empty result, all under the same key: leave out window.empty, or shard and partitioner"))
+		errs = append(errs, p.Spec.Errorf("shard", "with `shard: partition`, every partition that has no records in a "+
+			"window would write an empty result under the same key. Remove window.empty, or remove shard and "+
+			"partitioner"))
 	}
 	return errs
 }

@@ -30,9 +30,9 @@ func headerAdvice(msg string) string {
 	switch {
 	case !strings.Contains(msg, stream.InHeader) || !strings.Contains(msg, " is a string"):
 	case strings.HasPrefix(msg, "- takes"):
-		return `; a header with a dash in its name is written as in $header["device-id"]`
+		return `. If the name of the header contains a dash, write it like $header["device-id"]`
 	case strings.Contains(msg, " a number") && !strings.Contains(msg, "number(s)"):
-		return "; number(s) gives the number that a header holds"
+		return ". Use number(s) to convert a header to a number"
 	}
 	return ""
 }

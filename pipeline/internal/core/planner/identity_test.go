@@ -105,10 +105,10 @@ func TestZonesInIdentities(t *testing.T) {
 
 func TestMistakesWithTheEventTime(t *testing.T) {
 	for pipeline, want := range map[string]string{
-		"source: {topics: t, time: at, derive: {at: $time + 1}}, window: 1h":              "derived field at reads $time",
-		"source: t, group_by: $time, window: 1h":                                          "such as one that is hour($time)",
+		"source: {topics: t, time: at, derive: {at: $time + 1}}, window: 1h":              "derived field at defines the event time, so it cannot read $time",
+		"source: t, group_by: $time, window: 1h":                                          "such as `derive: {hour_of_day: hour($time)}`",
 		"source: {topics: t, where: 'hour($time, zone) > 1'}, window: 1h":                 "hour takes a constant time zone",
-		`source: {topics: t, where: 'hour($time, "Berlin") > 1'}, window: 1h`:             `found "Berlin", want a time zone`,
+		`source: {topics: t, where: 'hour($time, "Berlin") > 1'}, window: 1h`:             `found "Berlin", but expected the exact name of an IANA time zone`,
 		"source: t, window: {from: {topic: s, where: hour($time) > 1}, start: a, end: b}": "window.from have no event time",
 	} {
 		s, err := spec.LoadYAML("p.yaml", []byte("pipelines: {p: {operations: sum, "+pipeline+"}}"))

@@ -25,7 +25,8 @@ func keyAdvice(msg string) string {
 	if !strings.Contains(msg, metaKey+" is a string") || !strings.Contains(msg, "number") {
 		return ""
 	}
-	return "; for a numeric key, write $key.value, or set key to int32 or int64 in the source if Kafka's integer serializers write the keys"
+	return ". For a numeric key, write $key.value, or set key to int32 or int64 in the source if the keys are written " +
+		"by Kafka's integer serializers"
 }
 
 // keyColumn gives the slot from which an expression reads $key.
@@ -54,14 +55,18 @@ func (p *Plan) checkKeyUses(s *Source) (errs spec.Errors) {
 	for i, name := range s.Spec.Fields {
 		if name == metaKey || stream.IsKeyField(name) {
 			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s.fields[%d]", s.Spec.Path, i),
-				"%s is no field of the value; want it in derive, as in {n: $key.n} or {n: number($key)}", name))
+				"%s is not a field of the record value. To aggregate it, define a derived field, as in "+
+					"`derive: {n: $key.n}` or `derive: {n: number($key)}`", name))
 		} else if stream.IsHeader(name) {
 			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s.fields[%d]", s.Spec.Path, i),
-				"%s is no field of the value; want it in derive, as in {n: number($header.n)}", name))
+				"%s is not a field of the record value. To aggregate it, define a derived field, as in "+
+					"`derive: {n: number($header.n)}`", name))
 		}
 	}
 	if s.Spec.Time != nil && s.Spec.Time.Field == metaKey {
-		errs = append(errs, p.Spec.Errorf(s.Spec.Path+".time.field", "$key is no field; want a derived field, such as {at: $key} or {at: number($key)}"))
+		errs = append(errs, p.Spec.Errorf(s.Spec.Path+".time.field",
+			"$key cannot be used directly as the event time. Use a derived field, as in `derive: {at: $key}` or "+
+				"`derive: {at: number($key)}`"))
 	}
 	return errs
 }

@@ -51,9 +51,11 @@ func (l *Layout) Add(f stream.Field) error {
 	if i, ok := l.names[f.Name]; ok {
 		switch have := l.Fields[i].Path; {
 		case l.Fields[i].Slot == Absent:
-			return &stream.Stop{Msg: fmt.Sprintf("field %s of the source has the name of a derived field, %s: give the derived field another name, or exclude the field by exclude_fields", f.Path, f.Name)}
+			return &stream.Stop{Msg: fmt.Sprintf("field %s of the source has the same name as the derived field %s. "+
+				"Rename the derived field, or add the source field to exclude_fields", f.Path, f.Name)}
 		case have != f.Path:
-			return &stream.Stop{Msg: fmt.Sprintf("fields %s and %s of the source are both named %s: give one another name with map, or exclude it", have, f.Path, f.Name)}
+			return &stream.Stop{Msg: fmt.Sprintf("fields %s and %s of the source are both named %s. Rename one of "+
+				"them with map, or add it to exclude_fields", have, f.Path, f.Name)}
 		}
 		return nil
 	}

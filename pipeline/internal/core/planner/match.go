@@ -85,7 +85,8 @@ func (p *Plan) CheckTopic(topic string) error {
 		}
 	}
 	if len(by) > 1 {
-		return stream.StopAt(p.Spec.Errorf(by[1], "topic %s also belongs to %s: exclude it from one of them", topic, by[0]))
+		return stream.StopAt(p.Spec.Errorf(by[1],
+			"topic %s is also matched by %s. Exclude it from one of the two sources", topic, by[0]))
 	}
 	return nil
 }
@@ -181,27 +182,34 @@ func (p *Plan) checkTopics() (errs spec.Errors) {
 	template := p.Spec.Sink.Topic
 	for _, name := range append(p.Exact(), stream.Placeholder) {
 		if p.Sink(name) == name {
-			errs = append(errs, p.Spec.Errorf("sink.topic", "%q would be read and written by this pipeline: results would be aggregated for ever; give the sink another name", name))
+			errs = append(errs, p.Spec.Errorf("sink.topic", "%q would be both read and written by this pipeline, so "+
+				"its results would be aggregated in an endless loop. Give the sink a different name", name))
 		}
 	}
 	literal := stream.Captures.ReplaceAllString(strings.ReplaceAll(template, stream.Placeholder, ""), "")
 	if strings.ContainsAny(literal, "{}") {
-		errs = append(errs, p.Spec.Errorf("sink.topic", "unknown placeholder in %q; want {topic}, the source topic, or {1}, the first capture of its source's regex", template))
+		errs = append(errs, p.Spec.Errorf("sink.topic", "unknown placeholder in %q. Use {topic} for the source topic, "+
+			"or {1} for the first capture group of the source's regex", template))
 	}
 	for _, c := range stream.Captures.FindAllString(template, -1) {
 		n, _ := strconv.Atoi(c[1 : len(c)-1])
 		for _, s := range p.parts.Sources {
 			if s.regex == nil || s.regex.NumSubexp() < n {
-				errs = append(errs, p.Spec.Errorf("sink.topic", "%s has no capture %s: want a regex with as many groups, such as regex: \"(.*)-raw\"", s.Spec.Path, c))
+				errs = append(errs, p.Spec.Errorf("sink.topic",
+					"%s has no capture group for %s. Give it a regex with enough groups, such as `regex: \"(.*)-raw\"`",
+					s.Spec.Path, c))
 			}
 		}
 	}
 	if stream.Captures.MatchString(template) && literal == "" {
-		errs = append(errs, p.Spec.Errorf("sink.topic", "%q could be the name of a source: want some text beside the captures, such as %s-aggregated", template, template))
+		errs = append(errs, p.Spec.Errorf("sink.topic",
+			"%q could expand to the name of a source topic. Add some fixed text, as in %s-aggregated",
+			template, template))
 	}
 	for _, name := range p.Exact() {
 		if letters := p.DeadLetter(); letters == name || letters == p.Sink(name) {
-			errs = append(errs, p.Spec.Errorf("dead_letter_topic", "%q is a source or the sink of this pipeline: want a topic of its own for dead letters", letters))
+			errs = append(errs, p.Spec.Errorf("dead_letter_topic",
+				"%q is already a source or the sink of this pipeline. Choose a separate topic for dead letters", letters))
 		}
 	}
 	return append(append(errs, p.checkCaptures()...), p.checkExact()...)
@@ -212,7 +220,8 @@ func (p *Plan) checkCaptures() (errs spec.Errors) {
 	for _, s := range p.parts.Sources {
 		var wrong *syntax.Error
 		if _, err := s.sinks(p.Spec.Sink.Topic); errors.As(err, &wrong) {
-			errs = append(errs, p.Spec.Errorf("sink.topic", "no regular expression can match its names: %s; want fewer or shorter captures", wrong.Code))
+			errs = append(errs, p.Spec.Errorf("sink.topic", "cannot build a regular expression that matches the sink "+
+				"topic names: %s. Use fewer or shorter capture groups", wrong.Code))
 		}
 	}
 	return errs
@@ -227,7 +236,8 @@ func (p *Plan) checkExact() (errs spec.Errors) {
 				continue
 			}
 			if other, ok := by[name]; ok && other != s.Spec.Path {
-				errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s.topics[%d]", s.Spec.Path, i), "topic %s belongs to %s already: a topic is part of one source", name, other))
+				errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s.topics[%d]", s.Spec.Path, i),
+					"topic %s is already listed in %s, and a topic can belong to only one source", name, other))
 			}
 			by[name] = s.Spec.Path
 		}

@@ -73,21 +73,21 @@ func TestCompileErrors(t *testing.T) {
 		Want   string
 	}{
 		{func(p *spec.Pipeline) { p.Operations = []string{"meen"} },
-			"pipelines.telemetry.operations[0]: unknown operation \"meen\" (did you mean mean?); want count, sum, mean, rms, stdev, stddev_samp, stddev_pop, var_samp, var_pop, min, max, range, median, q1, q3, count_distinct, approx_count_distinct, mode, first, last, first_time, last_time, slope, increase, rate, delta, integral, time_weighted_mean"},
+			"pipelines.telemetry.operations[0]: unknown operation \"meen\" (did you mean mean?); expected one of count, sum, mean, rms, stdev, stddev_samp, stddev_pop, var_samp, var_pop, min, max, range, median, q1, q3, count_distinct, approx_count_distinct, mode, first, last, first_time, last_time, slope, increase, rate, delta, integral, time_weighted_mean"},
 		{func(p *spec.Pipeline) { p.Sources[0].Topics = []string{"a[", "b"} },
-			"pipelines.telemetry.source.topics[0]: bad glob \"a[\": want *, ? or [a-z]"},
+			"pipelines.telemetry.source.topics[0]: invalid glob \"a[\"; the supported wildcards are *, ? and [a-z]"},
 		{func(p *spec.Pipeline) { p.Sources[0].Topics, p.Sources[0].Regex = nil, "a(" },
 			"pipelines.telemetry.source.regex: error parsing regexp: missing closing ): `a(`"},
 		{func(p *spec.Pipeline) { p.Sink.Topic = "{tpic}-x" },
-			"pipelines.telemetry.sink.topic: unknown placeholder in \"{tpic}-x\"; want {topic}, the source topic, or {1}, the first capture of its source's regex"},
+			"pipelines.telemetry.sink.topic: unknown placeholder in \"{tpic}-x\". Use {topic} for the source topic, or {1} for the first capture group of the source's regex"},
 		{func(p *spec.Pipeline) {
 			p.Sources[0].Topics, p.Sources[0].Regex, p.Sink.Topic = nil, "(a{1000})", strings.Repeat("{1}", 4000)+"-x"
 		},
-			"pipelines.telemetry.sink.topic: no regular expression can match its names: expression too large; want fewer or shorter captures"},
+			"pipelines.telemetry.sink.topic: cannot build a regular expression that matches the sink topic names: expression too large. Use fewer or shorter capture groups"},
 		{func(p *spec.Pipeline) { p.Sources[0].Topics, p.Sink.Topic = []string{"a", "out"}, "out" },
-			"pipelines.telemetry.sink.topic: \"out\" would be read and written by this pipeline: results would be aggregated for ever; give the sink another name"},
+			"pipelines.telemetry.sink.topic: \"out\" would be both read and written by this pipeline, so its results would be aggregated in an endless loop. Give the sink a different name"},
 		{func(p *spec.Pipeline) { p.Sources[0].Map = map[string]string{"a": "x", "b": "x"} },
-			"pipelines.telemetry.source.map.b: a and b are both renamed x: output names must differ"},
+			"pipelines.telemetry.source.map.b: a and b are both renamed to x, but output names must be unique"},
 	} {
 		_, err := planner.Compile(testkit.Sample(c.Change), planner.Options{})
 		if err == nil || err.Error() != c.Want {
@@ -105,7 +105,7 @@ func TestLayoutRefusesOneNameForTwoFields(t *testing.T) {
 		t.Fatalf("the same field again: %v, %d fields", err, len(l.Fields))
 	}
 	err := l.Add(stream.Field{Path: "x", Name: "x"})
-	want := "fields a and x of the source are both named x: give one another name with map, or exclude it"
+	want := "fields a and x of the source are both named x. Rename one of them with map, or add it to exclude_fields"
 	if err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}

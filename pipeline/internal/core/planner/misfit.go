@@ -22,7 +22,8 @@ func (p *Plan) misfit(s *Source, n fieldReference, typ string, known []Schema) s
 	}
 	name := stream.AvroName(strings.ReplaceAll(n.name, "]", "")) + "_number"
 	converted := p.Spec.Advise(advice.Set(s.Spec.Path+".fields", replaced(s.Spec.Fields, n.name, name)), advice.Set(s.Spec.Path+".derive."+name, "number("+s.first(n)+")"))
-	return p.Spec.ErrorAt(n.at, n.offset, "%s; write %s, with epoch for number if it holds times%s", wrong, converted, more)
+	return p.Spec.ErrorAt(n.at, n.offset,
+		"%s. To convert it, write %s (use epoch instead of number if the field holds times)%s", wrong, converted, more)
 }
 
 // first returns how an expression names a field, or its first element.
@@ -43,7 +44,8 @@ func (s *Source) misfit(n fieldReference, typ string, known []Schema) string {
 		return wrong + s.conversion(n, typ, known)
 	}
 	if _, object, _ := describe(known, n.path, stream.Entries); object && strings.HasPrefix(n.at, "group_by") {
-		return fmt.Sprintf("%s; write %s.* for all its entries, or a path into it for one", wrong, n.name)
+		return fmt.Sprintf("%s; write %s.* to group by all its entries, or give the path of a single entry",
+			wrong, n.name)
 	}
 	if n.listed {
 		return wrong + offers(n.path, known) + spec.AsList(n.name)
@@ -54,7 +56,7 @@ func (s *Source) misfit(n fieldReference, typ string, known []Schema) string {
 	for _, schema := range known {
 		for _, path := range schema.Known() {
 			if isInside(path, n.path) && takes(schema, path, n.form) {
-				return wrong + "; write a path into it, such as " + path
+				return wrong + "; use the path of a value inside it, such as " + path
 			}
 		}
 	}
@@ -69,7 +71,8 @@ func (p *Plan) underAggregates(n fieldReference, known []Schema) string {
 		return ""
 	}
 	name := p.Operations[op].Name
-	return fmt.Sprintf("; operations take numbers: for %s of strings, remove it from fields and write %s",
+	return fmt.Sprintf(". Operations apply only to numbers, so to compute %s of a string field, remove it from fields "+
+		"and write %s",
 		name, p.Spec.Advise(advice.Set("aggregates."+stream.OutputName(name, n.name), name+"("+p.parts.Sources[0].reference(leafAt(n.name))+")")))
 }
 
@@ -100,11 +103,12 @@ func (s *Source) conversion(n fieldReference, typ string, known []Schema) string
 	case n.form != stream.Number && n.form != stream.Seconds:
 		return ""
 	case strings.Contains(typ, "enum "):
-		return fmt.Sprintf(`; for a number, compare it with a symbol, as in %s == "A" ? 1 : 0`, x)
+		return fmt.Sprintf(`; to get a number, compare it with one of its symbols, as in %s == "A" ? 1 : 0`, x)
 	case n.listed && slices.Contains(s.Spec.Fields, n.name):
 		return "" // Plan.misfit has the edits
 	case n.listed:
-		return fmt.Sprintf("; list a field of derive in its place that is number(%s), or epoch(%[1]s) if it holds times", x)
+		return fmt.Sprintf(". Define a field under derive as number(%s), or as epoch(%[1]s) if it holds times, and "+
+			"list that field instead", x)
 	}
 	return fmt.Sprintf("; write number(%s), or epoch(%[1]s) if it holds times", x)
 }

@@ -25,9 +25,12 @@ func (p Opened) CheckPartitions(topic string, had, has int) error {
 	}
 	twice := "the open windows"
 	if p.Spec.Window.Empty {
-		twice += ", and with window.empty those of the next max_gap,"
+		twice += " (and, because of window.empty, the windows of the next max_gap)"
 	}
-	return stream.Stopf("topic %s has more than the %s that this pipeline has read, so keys have moved: with shard: partition, two shards would write %s under the same key; "+
-		"add %s to group_by, which keeps their results apart (aggrun plan says what that costs the open windows), or use --accept-offsets once to go on with two results for each key that has moved",
+	return stream.Stopf("topic %s now has more than the %s that this pipeline has been reading, so some keys have "+
+		"moved to other partitions. With `shard: partition`, the old and the new partition would both write results "+
+		"for %s under the same key. Add %s to group_by to keep their results apart (the plan command shows how that "+
+		"affects the open windows), or run once with --accept-offsets to continue with two results for each key that "+
+		"has moved",
 		topic, words.Count(had, "partition"), twice, metaPartition)
 }

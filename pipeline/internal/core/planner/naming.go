@@ -16,7 +16,8 @@ func (p *Plan) compileNaming() (errs spec.Errors) {
 	}
 	for _, name := range p.Spec.Sink.NamedBy() {
 		if !slices.ContainsFunc(Open(p).ResultGroups(), func(g stream.GroupField) bool { return g.Name == name && !g.Entries }) {
-			errs = append(errs, p.Spec.Errorf("sink.name", "found {%s}, but results have no group of that name: %s", name, p.namingAdvice(name)))
+			errs = append(errs, p.Spec.Errorf("sink.name",
+				"found {%s}, but the results are not grouped by a field of that name; %s", name, p.namingAdvice(name)))
 		}
 	}
 	return errs

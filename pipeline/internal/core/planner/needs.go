@@ -95,10 +95,13 @@ func (p *Plan) checkNeed(source int, n fieldReference, schemas func(source int) 
 	case n.shared && p.elsewhere(n, schemas):
 		return e, false
 	case n.path == "":
-		return p.Spec.ErrorAt(n.at, n.offset, "map renames field %s to %s: use that name outside the source", n.name, p.parts.Sources[source].Spec.Map[n.name]), true
+		return p.Spec.ErrorAt(n.at, n.offset, "map renames field %s to %s, so use the new name outside the source",
+			n.name, p.parts.Sources[source].Spec.Map[n.name]), true
 	}
 	if quoted := p.forgottenQuotes(p.parts.Sources[source], n); !quoted.IsZero() {
-		return p.Spec.ErrorAt(n.at, n.offset, "no source topic has a field %s%s; if it is a string, it needs quotes: write %s", n.name, suggest(n.name, known), quoted), true
+		return p.Spec.ErrorAt(n.at, n.offset,
+			"no source topic has a field %s%s. If you meant a string, it needs quotes, so write %s",
+			n.name, suggest(n.name, known), quoted), true
 	}
 	return p.Spec.ErrorAt(n.at, n.offset, "no source topic has a field %s%s%s", n.name, suggest(n.name, known), spec.AsList(n.name)+globAdvice(n)), true
 }
@@ -108,7 +111,7 @@ func globAdvice(n fieldReference) string {
 	if !strings.HasPrefix(n.at, "group_by") || !strings.Contains(n.name, "*") {
 		return ""
 	}
-	return "; group_by takes no glob but .* after the name of an object, as in tags.*"
+	return ". The only wildcard that group_by supports is .* after the name of an object, as in tags.*"
 }
 
 // elsewhere reports whether another source has a field of that name, or may have one.

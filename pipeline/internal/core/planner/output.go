@@ -54,13 +54,13 @@ func (p *Plan) taken() map[string]string {
 		by[name] = "the window's " + name
 	}
 	if p.Spec.Updates.Enabled() {
-		by[stream.StatusField] = "the status of updates"
+		by[stream.StatusField] = "the status field of updates"
 	}
 	for i, g := range p.parts.Groups {
-		by[g.Name] = "group_by's " + p.groupName(i)
+		by[g.Name] = "the group_by field " + p.groupName(i)
 	}
 	for i, g := range p.kept() {
-		by[g.Name] = "window.keep's " + p.Spec.Window.Spans.Keep[i]
+		by[g.Name] = "the window.keep field " + p.Spec.Window.Spans.Keep[i]
 	}
 	return by
 }
@@ -93,7 +93,9 @@ func (p *Plan) checkNames(out stream.Output) error {
 					origin += " in " + p.parts.Sources[s].Spec.Path
 				}
 				if other, ok := from[name]; ok {
-					return stream.StopAt(p.Spec.Errorf(p.parts.Sources[s].Spec.Path, "%s and %s would both be written as %s: rename one with map, or exclude it", other, origin, name))
+					return stream.StopAt(p.Spec.Errorf(p.parts.Sources[s].Spec.Path,
+						"%s and %s would both be written as %s. Rename one of them with map, or add it to "+
+							"exclude_fields", other, origin, name))
 				}
 				from[name] = origin
 			}

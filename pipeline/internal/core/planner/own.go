@@ -17,7 +17,7 @@ func (s *Source) lacks(name string) string {
 	if formats == "" || s.Spec.Format.HasOwn(name) {
 		return ""
 	}
-	return fmt.Sprintf("%s needs format: %s, which %s does not have", name, formats, s.Spec.Path)
+	return fmt.Sprintf("%s is available only in the %s format, which %s does not use", name, formats, s.Spec.Path)
 }
 
 // isLabel reports whether a leaf only tells series apart or places a row in time. In these formats

@@ -177,7 +177,7 @@ func (p *Plan) checkAggregateNames() (errs spec.Errors) {
 	taken := p.taken()
 	for _, a := range p.Spec.Aggregates {
 		if other, ok := taken[a.Name]; ok {
-			errs = append(errs, p.Spec.Errorf("aggregates."+a.Name, "the name is taken by %s", other))
+			errs = append(errs, p.Spec.Errorf("aggregates."+a.Name, "this name is already used by %s", other))
 		}
 	}
 	return errs

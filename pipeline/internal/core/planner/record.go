@@ -63,7 +63,8 @@ func (d *sourceCompiler) reads(e parsed, shared bool) {
 		switch _, known := d.scope(r.Name); {
 		case d.neverFloat(r), d.viewOf(path, r) != noTime:
 		case r.Name == spec.OwnTime && d.declaresSpans() && (r.Clock || d.lacks(r.Name) != ""):
-			d.errs = append(d.errs, d.plan.Spec.ErrorAt(e.at, r.Offset, "the records of window.from have no event time: want the field of the start or of the end"))
+			d.errs = append(d.errs, d.plan.Spec.ErrorAt(e.at, r.Offset,
+				"the records of window.from have no event time. Use the field that holds the start or the end instead"))
 		case d.lacks(r.Name) != "":
 			d.errs = append(d.errs, d.plan.Spec.ErrorAt(e.at, r.Offset, "%s", d.lacks(r.Name)))
 		case r.Name == metaKey:
@@ -71,7 +72,9 @@ func (d *sourceCompiler) reads(e parsed, shared bool) {
 		case stream.IsHeader(path) && !isDerived:
 			d.column(path, stream.Text)
 		case isDerived && !d.instantiate(use{r.Name, r.Type}):
-			d.errs = append(d.errs, d.plan.Spec.ErrorAt(e.at, r.Offset, "%s is wanted, and derived field %s, which is %s, can be a number", r.Type, r.Name, d.text(r.Name)))
+			d.errs = append(d.errs, d.plan.Spec.ErrorAt(e.at, r.Offset,
+				"expected %s, but derived field %s, which is defined as %s, can be a number",
+				r.Type, r.Name, d.text(r.Name)))
 		case !known:
 			d.columnIf(path, formOf(r.Type))
 			if r.Type != expression.Rest && r.Type != expression.Float { // the field's value is read too

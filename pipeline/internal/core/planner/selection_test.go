@@ -259,25 +259,25 @@ func TestSelectionsThatTakeNothing(t *testing.T) {
 		"name*":            "fields[0]: no source topic has a number at name*",
 		"value0 *.*.*":     "", // TestNamesWithoutEffect
 		"az.nix*":          "fields[0]: no source topic has a number at az.nix*; write az.*",
-		"temperatureItem*": "fields[0]: temperatureItem* takes no field, since globs take plain numbers alone; write temperatureItem[0:N] (N: how many elements)",
-		"a?":               "fields[0]: a? takes no field, since globs take plain numbers alone; write az.*",
-		"pr*":              "fields[0]: pr* takes no field, since globs take plain numbers alone; write price",
-		"leg*":             "fields[0]: leg* takes no field, since globs take plain numbers alone; write legs[0:N].* (N: how many elements)",
-		"temperatureItem":  "fields[0]: field temperatureItem is array of float, not a number; write temperatureItem[0:N] (N: how many elements)",
+		"temperatureItem*": "fields[0]: temperatureItem* selects no field, because globs select only plain numeric fields; write temperatureItem[0:8] (adjust the range to the length of the array)",
+		"a?":               "fields[0]: a? selects no field, because globs select only plain numeric fields; write az.*",
+		"pr*":              "fields[0]: pr* selects no field, because globs select only plain numeric fields; write price",
+		"leg*":             "fields[0]: leg* selects no field, because globs select only plain numeric fields; write legs[0:8].* (adjust the range to the length of the array)",
+		"temperatureItem":  "fields[0]: field temperatureItem is array of float, not a number; write temperatureItem[0:8] (adjust the range to the length of the array)",
 		"az":               "fields[0]: field az is record Az, not a number; write az.*",
 		"angle":            "fields[0]: no source topic has a field angle (did you mean az.angle?)",
 		"angel* angle*":    "fields[0]: no source topic has a number at angel*\nfields[1]: no source topic has a number at angle* (did you mean az.angle?)",
 
-		"temperatureItem[*]":      "fields[0]: found [*]: for all elements as one, write mean(temperatureItem[*]) under aggregates; for each by itself, want a range with an end, as in temperatureItem[0:8], which takes the first eight",
-		"temperatureItem[2:]":     "fields[0]: found [2:]: schemas do not say how many elements an array has: want a range with an end, as in temperatureItem[0:8], which takes the first eight",
-		"temperatureItem[0:N]":    "fields[0]: found [0:N]: schemas do not say how many elements an array has: want a range with an end, as in temperatureItem[0:8], which takes the first eight",
-		"temperatureItem[0..3]":   "fields[0]: found the range [0..3]: want temperatureItem[0:4], which takes the elements 0 to 3: the end is not included",
-		"temperatureItem[0-3]":    "fields[0]: temperatureItem[0-3] takes no field, since [a-z] stands for one character; write temperatureItem[0:4]",
-		"temperatureItem[3:3]":    "fields[0]: temperatureItem[3:3] takes no element: temperatureItem[3:4] takes element 3",
-		"temperatureItem[0:1001]": "fields[0]: temperatureItem[0:1001] takes more than 1000 elements: want fewer",
+		"temperatureItem[*]":      "fields[0]: [*] cannot be used here. To aggregate all elements together, write mean(temperatureItem[*]) under aggregates. To aggregate each element separately, give a range, such as temperatureItem[0:8] for the first eight",
+		"temperatureItem[2:]":     "fields[0]: found [2:], but a range needs a numeric end, because schemas do not give the length of an array. For example, temperatureItem[0:8] selects the first eight elements",
+		"temperatureItem[0:N]":    "fields[0]: found [0:N], but a range needs a numeric end, because schemas do not give the length of an array. For example, temperatureItem[0:8] selects the first eight elements",
+		"temperatureItem[0..3]":   "fields[0]: found the range [0..3], which is not valid syntax. Write temperatureItem[0:4] to select elements 0 to 3 (the end is exclusive)",
+		"temperatureItem[0-3]":    "fields[0]: temperatureItem[0-3] selects no field, because brackets such as [a-z] match one character of a name; write temperatureItem[0:4]",
+		"temperatureItem[3:3]":    "fields[0]: temperatureItem[3:3] selects no elements, because the end of a range is exclusive. For example, temperatureItem[3:4] selects element 3",
+		"temperatureItem[0:1001]": "fields[0]: temperatureItem[0:1001] selects more than 1000 elements. Use a smaller range",
 		"name[0:4]":               "fields[0]: field name[0]: name is of type string, not an array",
-		"temperatureItem.*":       "fields[0]: no source topic has a number at temperatureItem.*; write temperatureItem[0:N] (N: how many elements)",
-		"legs.load":               "fields[0]: field legs.load: legs is of type array of record Leg, not a record; write legs[0:N].* (N: how many elements)",
+		"temperatureItem.*":       "fields[0]: no source topic has a number at temperatureItem.*; write temperatureItem[0:8] (adjust the range to the length of the array)",
+		"legs.load":               "fields[0]: field legs.load: legs is of type array of record Leg, not a record; write legs[0:8].* (adjust the range to the length of the array)",
 		"legs[0]":                 "fields[0]: field legs[0] is record Leg, not a number; write legs[0].*",
 		"legs[0:2]":               "fields[0]: field legs[0] is record Leg, not a number; write legs[0].*",
 	} {
@@ -338,11 +338,11 @@ func TestNumbersLeftOut(t *testing.T) {
 		taken, left string
 	}{
 		{"", []planner.Numbers{flat}, "value0 value1", "time"},
-		{"", []planner.Numbers{nested}, "", "header.* az.* az.in.wave[0:N] price legs[0:N].load"},
-		{"", []planner.Numbers{flat, nested, flat}, "value0 value1", "time header.* az.* az.in.wave[0:N] price legs[0:N].load"},
+		{"", []planner.Numbers{nested}, "", "header.* az.* az.in.wave[0:8] price legs[0:8].load"},
+		{"", []planner.Numbers{flat, nested, flat}, "value0 value1", "time header.* az.* az.in.wave[0:8] price legs[0:8].load"},
 		{"az.in.wave[0:1] az.in.*", []planner.Numbers{nested}, "az.in.wave[0]", ""},
 		{"value*", []planner.Numbers{flat, nested}, "value0 value1", ""},
-		{"value* az.* legs[0:1].load price", []planner.Numbers{flat, nested}, "value0 value1 az.angle legs[0].load price", "az.in.wave[0:N]"},
+		{"value* az.* legs[0:1].load price", []planner.Numbers{flat, nested}, "value0 value1 az.angle legs[0].load price", "az.in.wave[0:8]"},
 	} {
 		p := testkit.Compiled(t, func(p *spec.Pipeline) { p.Sources[0].Fields = strings.Fields(c.fields) })
 		got := p.Selection(0, c.schemas...)
@@ -428,8 +428,8 @@ func TestRenamedFields(t *testing.T) {
 // have one of them.
 func TestListedFieldsOfOneName(t *testing.T) {
 	for _, c := range []struct{ topic, fields, want string }{
-		{"a", "value0 value1", "pipelines.telemetry.source.fields[1]: results of value0 and value1 would have the same names: rename one with map"},
-		{"a", "az.x value1 az_x", "pipelines.telemetry.source.fields[2]: results of az.x and az_x would have the same names: rename one with map"},
+		{"a", "value0 value1", "pipelines.telemetry.source.fields[1]: the results of value0 and value1 would have the same names. Rename one of them with map"},
+		{"a", "az.x value1 az_x", "pipelines.telemetry.source.fields[2]: the results of az.x and az_x would have the same names. Rename one of them with map"},
 		{"a", "wave[0:2] wave[1] value0", ""},
 		{"a*", "value0 value1", ""},
 	} {

@@ -271,19 +271,24 @@ func (p *Plan) checkMap(s *Source) (errs spec.Errors) {
 	for _, from := range sortedKeys(s.Spec.Map) {
 		to, at := s.Spec.Map[from], s.Spec.Path+".map."+from
 		if other, ok := by[to]; ok {
-			errs = append(errs, p.Spec.Errorf(at, "%s and %s are both renamed %s: output names must differ", other, from, to))
+			errs = append(errs, p.Spec.Errorf(at, "%s and %s are both renamed to %s, but output names must be unique",
+				other, from, to))
 		}
 		if derives(s.Spec, from) {
 			errs = append(errs, p.Spec.Errorf(at, "%s is also the name of a derived field, so the name would be ambiguous outside the source; give the derived field another name", from))
 		}
 		if derives(s.Spec, to) {
-			errs = append(errs, p.Spec.Errorf(at, "%s is also the name of a derived field: output names must differ", to))
+			errs = append(errs, p.Spec.Errorf(at,
+				"%s is also the name of a derived field, but output names must be unique", to))
 		}
 		if strings.HasPrefix(to, "$") {
-			errs = append(errs, p.Spec.Errorf(at, "found the name %q: names that begin with $ are the record's metadata", to))
+			errs = append(errs, p.Spec.Errorf(at,
+				"found the name %q, but names that begin with $ are reserved for record metadata", to))
 		}
 		if object, entries := stream.ObjectOf(from); entries {
-			errs = append(errs, p.Spec.Errorf(at, "map renames the object, not its entries; write {%s: %s}, and %[2]s.* in group_by", object, strings.TrimSuffix(to, stream.AllEntries)))
+			errs = append(errs, p.Spec.Errorf(at,
+				"map can rename an object, but not its entries. Write `map: {%s: %s}`, and use %[2]s.* in group_by",
+				object, strings.TrimSuffix(to, stream.AllEntries)))
 		}
 		by[to] = from
 	}
@@ -304,7 +309,7 @@ func (p *Plan) checkListed(s *Source) (errs spec.Errors) {
 		}
 		if other, ok := by[name]; ok && other != sel.text {
 			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s.fields[%d]", s.Spec.Path, sel.item),
-				"results of %s and %s would have the same names: rename one with map", other, sel.text))
+				"the results of %s and %s would have the same names. Rename one of them with map", other, sel.text))
 		}
 		by[name] = sel.text
 	}
@@ -318,7 +323,8 @@ func derives(s spec.Source, name string) bool {
 func (p *Plan) checkGlobs(at string, globs []string) (errs spec.Errors) {
 	for i, g := range globs {
 		if !validGlob(g) {
-			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s[%d]", at, i), "bad glob %q: want *, ? or [a-z]", g))
+			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("%s[%d]", at, i),
+				"invalid glob %q; the supported wildcards are *, ? and [a-z]", g))
 		}
 	}
 	return errs

@@ -36,12 +36,14 @@ func (p *Plan) compileSpans(o Options) (errs spec.Errors) {
 	start, end := p.Spec.SpanReaders()
 	p.parts.Spans = &Spans{spans.Rules{Wait: int64(s.Wait), Overlap: s.Overlap}, s.Topic(), compile(start), compile(end), s.Scale == spec.ScaleTAI, nil}
 	if s.Start.Field == s.End.Field {
-		errs = append(errs, p.Spec.Errorf("window.end", "%s is the start too: want another field; for a duration, add it as with %s", s.End.Field,
+		errs = append(errs, p.Spec.Errorf("window.end", "%s is also used as window.start, but the end must be a "+
+			"different field. If the records hold a duration, add it to the start, for example with %s", s.End.Field,
 			p.Spec.Advise(advice.Set("window.from.derive.end", s.End.Field+" + seconds"), advice.Set("window.end", "end")).String()))
 	}
 	for i, name := range s.Keep {
 		if _, entries := stream.ObjectOf(name); entries {
-			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("window.keep[%d]", i), "found %s, want fields by their names", name))
+			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("window.keep[%d]", i),
+				"found %s, but wildcards are not supported here. List each field by its name", name))
 		}
 	}
 	return errs
@@ -70,11 +72,13 @@ func (p *Plan) checkKept() (errs spec.Errors) {
 	for i, kept := range p.kept() {
 		if slices.ContainsFunc(p.parts.Groups, func(g stream.GroupField) bool { return g.Name == kept.Name }) {
 			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("window.keep[%d]", i),
-				"a name of group_by is written as %s too: rename one with map, or give both the same name, so that a span holds only the records with its value", kept.Name))
+				"a group_by field is also written as %s. Rename one of them with map, or give both the same name so "+
+					"that each window includes only the records with a matching value", kept.Name))
 		}
 	}
 	if s := p.parts.Spans; s != nil && p.Writes(s.Topic) {
-		errs = append(errs, p.Spec.Errorf("window.from", "%s is written by this pipeline: want the topic whose records say when spans start and end", s.Topic))
+		errs = append(errs, p.Spec.Errorf("window.from", "%s is written by this pipeline, so it cannot declare the "+
+			"windows. Name the topic whose records give the start and end of each window", s.Topic))
 	}
 	return errs
 }

@@ -96,11 +96,11 @@ func noNumber(glob string, known []Schema, schemas []Numbers) string {
 		others = append(others, s.Offer(glob)...)
 	}
 	if len(others) > 0 {
-		return glob + " takes no field, since globs take plain numbers alone" + instead(others)
+		return glob + " selects no field, because globs select only plain numeric fields" + instead(others)
 	}
 	elements, first := asRange(glob)
 	if slices.ContainsFunc(schemas, func(s Numbers) bool { _, ok := s.Number(first); return ok }) {
-		return glob + " takes no field, since [a-z] stands for one character" + instead([]string{elements})
+		return glob + " selects no field, because brackets such as [a-z] match one character of a name" + instead([]string{elements})
 	}
 	return "no source topic has a number at " + glob + cmp.Or(offers(glob, known), suggest(strings.Trim(glob, "*?"), known))
 }
@@ -109,11 +109,11 @@ func noNumber(glob string, known []Schema, schemas []Numbers) string {
 func instead(offers []string) string {
 	offers = slices.Compact(slices.Sorted(slices.Values(offers)))
 	text := "; write " + strings.Join(offers, ", ")
-	if strings.Contains(text, "[0:N]") {
-		text += " (N: how many elements)"
+	if strings.Contains(text, stream.ExampleRange) {
+		text += " (adjust the range to the length of the array)"
 	}
 	if strings.Contains(text+",", "."+stream.AnyKey+",") || strings.Contains(text, "."+stream.AnyKey+".") {
-		text += " (KEY: a key of the map)"
+		text += " (replace KEY with a key of the map)"
 	}
 	return text
 }

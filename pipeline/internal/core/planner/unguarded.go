@@ -23,9 +23,11 @@ func (p Opened) CheckDefaults(source int, fallback func(path string) (expression
 			continue
 		}
 		if guarded := p.withDefault(s, n, value); guarded.IsZero() {
-			errs = append(errs, p.Spec.ErrorAt(n.at, n.offset, "%s is missing in older records: use (%[1]s ?? %s) in its place", n.name, value))
+			errs = append(errs, p.Spec.ErrorAt(n.at, n.offset,
+				"%s is missing in older records; use (%[1]s ?? %s) instead", n.name, value))
 		} else {
-			errs = append(errs, p.Spec.ErrorAt(n.at, n.offset, "%s is missing in older records: write %s", n.name, guarded))
+			errs = append(errs, p.Spec.ErrorAt(n.at, n.offset, "%s is missing in older records; write %s",
+				n.name, guarded))
 		}
 	}
 	return errs.Err()

@@ -61,7 +61,9 @@ func (p *Plan) checkRevise() spec.Errors {
 	if p.Spec.Updates.Revise == 0 || !p.parts.Carries {
 		return nil
 	}
-	return spec.Errors{p.Spec.Errorf("updates.revise", "does not go with %s: a late record would change later windows too; leave it out, and run aggrun backfill --overwrite after an outage",
+	return spec.Errors{p.Spec.Errorf("updates.revise", "cannot be used with %s, because a late record would also "+
+		"change later windows. Remove this setting, and use the backfill command with --overwrite to correct results "+
+		"after an outage",
 		cmp.Or(strings.Join(Open(p).CarriedFunctions(), " and "), "window.empty"))}
 }
 
@@ -76,7 +78,8 @@ func (p *Plan) checkUpdatesTopics() spec.Errors {
 			taken, own = append(taken, sink), append(own, updates.TopicOf(sink))
 		}
 		if i := slices.IndexFunc(own, func(name string) bool { return slices.Contains(taken, name) }); i >= 0 {
-			return spec.Errors{p.Spec.Errorf("updates.topic", "%q is a source, a sink or the dead-letter topic of this pipeline: want a topic of its own for updates", own[i])}
+			return spec.Errors{p.Spec.Errorf("updates.topic", "%q is already a source, a sink or the dead-letter "+
+				"topic of this pipeline. Choose a separate topic for updates", own[i])}
 		}
 	}
 	return nil
@@ -86,7 +89,8 @@ func (p *Plan) checkUpdatesTopics() spec.Errors {
 // out-a-updates would get the results of a-updates, and the updates of a.
 func (p *Plan) checkSinkIsNoUpdates(topic string) error {
 	if sink := p.Sink(topic); p.WritesUpdates(sink) {
-		return stream.StopAt(p.Spec.Errorf("updates.topic", "%s, the sink of topic %s, is named like an updates topic: write another updates.topic, such as \"{sink}.latest\"", sink, topic))
+		return stream.StopAt(p.Spec.Errorf("updates.topic", "%s, the sink of topic %s, has a name that matches the "+
+			`pattern of the updates topics. Choose a different updates.topic, such as "{sink}.latest"`, sink, topic))
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func (w *Writer) String(s string) {
 }
 
 // ErrFormat is the error of bytes that are not what their reader expects.
-var ErrFormat = errors.New("the stored state has another format")
+var ErrFormat = errors.New("the stored state is not in the expected format")
 
 // Reader decodes what a Writer wrote. After an error, all values are zero.
 type Reader struct {

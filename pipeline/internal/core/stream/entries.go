@@ -34,8 +34,8 @@ const MaxEntryDepth = 16
 
 // The errors of objects that cannot be group values.
 var (
-	ErrEntryDepth = fmt.Errorf("its entries are nested more than %d deep", MaxEntryDepth)
-	ErrEntryUTF8  = errors.New("the name or the string of an entry is not UTF-8")
+	ErrEntryDepth = fmt.Errorf("its entries are nested more than %d levels deep", MaxEntryDepth)
+	ErrEntryUTF8  = errors.New("the name or string value of an entry is not valid UTF-8")
 )
 
 // Object collects the entries of one object after another, in any order. It copies what it is given,

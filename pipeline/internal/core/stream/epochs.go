@@ -15,7 +15,7 @@ var epochs = []struct {
 	name, formula  string
 	start, seconds float64
 }{
-	{"the days of a spreadsheet", "(%s - 25569) * 86400", 25569, 86400},
+	{"days as spreadsheets do", "(%s - 25569) * 86400", 25569, 86400},
 	{"days since 1970", "%s * 86400", 0, 86400},
 	{"modified Julian days", "(%s - 40587) * 86400", 40587, 86400},
 	{"Julian days", "(%s - 2440587.5) * 86400", 2440587.5, 86400},

@@ -48,7 +48,7 @@ func (l Leaf) InArray() bool {
 	return slices.ContainsFunc(l.Steps, func(s Step) bool { return s.Array })
 }
 
-// Open reports whether the leaf's Range has a placeholder: N or AnyKey.
+// Open reports whether the leaf's Range is only an example, because an array length or a map key is unknown.
 func (l Leaf) Open() bool {
 	return slices.ContainsFunc(l.Steps, func(s Step) bool { return s.Array && s.To == 0 || s.Entry && s.Key == AnyKey })
 }
@@ -71,13 +71,24 @@ func (l Leaf) First() string {
 	return l.path(func(s Step) string { return fmt.Sprintf("[%d]", s.From) })
 }
 
-// Range is the leaf as fields lists it: legs[0:4].load, or legs[0:N].load of a schema.
+// ExampleRange is the range that advice shows for an array of unknown length. It has a real bound, so that a spec accepts
+// the advice when it is pasted.
+const ExampleRange = "[0:8]"
+
+// Range returns the leaf as fields lists it, such as legs[0:4].load. A schema does not give the length of an array, so
+// its leaves get ExampleRange.
 func (l Leaf) Range() string {
+	// Nested ranges multiply, and a spec limits the elements of one item, so deeper arrays get a single element.
+	examplesLeft := 2
 	return l.path(func(s Step) string {
-		if s.To == 0 {
-			return "[0:N]"
+		if s.To > 0 {
+			return fmt.Sprintf("[%d:%d]", s.From, s.To)
 		}
-		return fmt.Sprintf("[%d:%d]", s.From, s.To)
+		if examplesLeft == 0 {
+			return "[0:1]"
+		}
+		examplesLeft--
+		return ExampleRange
 	})
 }
 

@@ -26,7 +26,7 @@ func (e *UnitError) Error() string {
 	if e.Unit == "" {
 		return e.Err.Error()
 	}
-	return e.Err.Error() + ": is its unit " + e.Unit + "?"
+	return e.Err.Error() + "; should the unit be " + e.Unit + "?"
 }
 
 func (e *UnitError) Unwrap() error { return e.Err }

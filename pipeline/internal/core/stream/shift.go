@@ -45,12 +45,13 @@ func zoneBetween(at, stamp int64) int64 {
 // Describe says what the shift is, and what to do if it is wrong. zone is the name of time.timezone, or "".
 // example is a setting that names one.
 func (s *Shift) Describe(field, zone, example string) string {
-	what := fmt.Sprintf("event times are %gh ahead of the timestamps of their records", float64(s.By)/float64(hour))
+	what := fmt.Sprintf("event times are %gh ahead of the Kafka record timestamps", float64(s.By)/float64(hour))
 	if s.By < 0 {
-		what = fmt.Sprintf("event times are %gh behind the timestamps of their records", float64(-s.By)/float64(hour))
+		what = fmt.Sprintf("event times are %gh behind the Kafka record timestamps", float64(-s.By)/float64(hour))
 	}
 	if zone != "" {
-		return fmt.Sprintf("%s: check that %s is the time zone of the producer; it does not apply to numbers that count from 1970", what, zone)
+		return fmt.Sprintf("%s. Check that %s is the time zone of the producer, and note that the zone is not applied "+
+			"to numeric Unix times", what, zone)
 	}
-	return fmt.Sprintf("%s: if %s is a local time, name its zone, as with %s", what, field, example)
+	return fmt.Sprintf("%s. If %s is a local time, set its time zone, for example with %s", what, field, example)
 }

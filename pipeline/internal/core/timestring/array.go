@@ -35,7 +35,8 @@ func parseArray(b []byte) (int64, error) {
 	p.bad, p.nanos = p.bad || n < 3, parts[6]
 	days := p.day(parts[0], parts[1], parts[2])
 	if p.bad || len(p.rest) > 0 {
-		return 0, fmt.Errorf("%.40q is not a time: want [year, month, day], and then up to four of hour, minute, second and nanosecond", b)
+		return 0, fmt.Errorf("%.40q is not a time; expected [year, month, day], optionally followed by hour, minute, "+
+			"second and nanosecond", b)
 	}
 	return p.end(b, days*86400+parts[3]*3600+parts[4]*60+parts[5])
 }

@@ -19,7 +19,7 @@ const second = 1_000_000_000 // ns
 const Furthest = 1 << 62
 
 // ErrRange is the error for a time beyond [Furthest].
-var ErrRange = errors.New("a time is out of range")
+var ErrRange = errors.New("the time is out of range")
 
 // Parse reads a time as ns since the epoch. It takes all of RFC 3339 and, of ISO 8601, every
 // form with a whole date:
@@ -76,7 +76,7 @@ func (p *parser) end(text []byte, seconds int64) (int64, error) {
 	case p.unclear:
 		return 0, errZone(text)
 	case p.bad || len(p.rest) > 0:
-		return 0, fmt.Errorf("%.40q is not a time in ISO 8601", text)
+		return 0, fmt.Errorf("%.40q is not a valid ISO 8601 time", text)
 	}
 	if limit := int64(Furthest / second); seconds > limit || seconds < -limit || seconds*second > Furthest-p.nanos {
 		return 0, ErrRange
@@ -85,7 +85,8 @@ func (p *parser) end(text []byte, seconds int64) (int64, error) {
 }
 
 func errZone(text []byte) error {
-	return fmt.Errorf("%.40q has only the name of a time zone: want an offset, as in +01:00, because a name can stand for several", text)
+	return fmt.Errorf("%.40q gives its time zone only by name, which can be ambiguous. Use an offset such as +01:00",
+		text)
 }
 
 // trimSpaces removes the spaces around a text.

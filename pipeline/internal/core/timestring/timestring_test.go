@@ -174,8 +174,8 @@ func TestPrintedTimes(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"2025-12-17 20:34:05 CET":      `"2025-12-17 20:34:05 CET" has only the name of a time zone: want an offset, as in +01:00, because a name can stand for several`,
-		"Wed Dec 17 20:34:00 CET 2025": `"Wed Dec 17 20:34:00 CET 2025" has only the name of a time zone: want an offset, as in +01:00, because a name can stand for several`,
+		"2025-12-17 20:34:05 CET":      `"2025-12-17 20:34:05 CET" gives its time zone only by name, which can be ambiguous. Use an offset such as +01:00`,
+		"Wed Dec 17 20:34:00 CET 2025": `"Wed Dec 17 20:34:00 CET 2025" gives its time zone only by name, which can be ambiguous. Use an offset such as +01:00`,
 	} {
 		if _, err := Parse([]byte(text)); fmt.Sprint(err) != want {
 			t.Errorf("%s: error is %v", text, err)

@@ -38,7 +38,8 @@ func parseWords(text, b []byte) (ns int64, local bool, err error) {
 		}
 	}
 	if d.year == unread && d.month != unread && d.clock != unread { // as in the syslog of RFC 3164
-		return 0, false, fmt.Errorf("%.40q has no year of four digits: let the producer write one, or remove time to use the record's timestamp", text)
+		return 0, false, fmt.Errorf("%.40q has no four-digit year. Change the producer to include one, or remove the "+
+			"time setting to use the Kafka record timestamp", text)
 	}
 	if d.clock == unread && d.offset == unread { // a date alone
 		d.clock = 0
