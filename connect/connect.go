@@ -96,14 +96,17 @@ func (c *Cluster) Check() error {
 	}
 	for _, b := range c.Brokers {
 		if hasLogin(b) {
-			return c.refuse("kafka.brokers", "found a login in an address: want host:port, and the login in kafka.sasl")
+			return c.refuse("kafka.brokers", "a broker address contains credentials; "+
+				"write only host:port, and put the credentials in kafka.sasl")
 		}
 	}
 	switch s := c.SASL; {
 	case s == nil:
 		return nil
 	case c.TLS == nil && c.login().needsTLS:
-		return c.refuse("kafka.sasl.mechanism", "%s sends the secret itself, so it needs TLS: give kafka.tls ({} trusts the authorities that this machine trusts), or use SCRAM", s.Mechanism)
+		return c.refuse("kafka.sasl.mechanism", "%s sends the secret unencrypted, so it needs TLS. "+
+			"Use SCRAM, or enable TLS by writing `tls: {}` under kafka, which trusts the system's certificate authorities",
+			s.Mechanism)
 	}
 	return c.login().check(c)
 }
@@ -113,18 +116,20 @@ func (c *Cluster) Check() error {
 func (r *Registry) Check() error {
 	u, err := url.Parse(r.URL)
 	if err != nil || u.Host == "" || hasLogin(r.URL) {
-		return r.refuse(r.path()+".url", "want the URL of a schema registry, without a login, which belongs in username and password")
+		return r.refuse(r.path()+".url", "expected the URL of a schema registry without credentials; "+
+			"put those in username and password")
 	}
 	if err := r.checkTLS(r.path(), r.TLS); err != nil {
 		return err
 	}
 	switch {
 	case r.Username.IsZero() != r.Password.IsZero():
-		return r.refuse(r.path(), "username and password go together: give both, or a token instead")
+		return r.refuse(r.path(), "username and password must be set together; set both, or use a token instead")
 	case r.hasLogin() && u.Scheme != "https" && !isLocal(u.Hostname()):
-		return r.refuse(r.path(), "http:// would send the login unencrypted: use https://")
+		return r.refuse(r.path(), "http:// would send the credentials unencrypted; use https://")
 	case r.TLS != nil && u.Scheme != "https":
-		return r.refuse(r.path()+".tls", "applies only to https://, but the URL begins with http://: change the URL, or leave tls out")
+		return r.refuse(r.path()+".tls", "this setting applies only to https://, but the URL begins with http://. "+
+			"Change the URL, or remove tls")
 	}
 	if err := r.checkOAuth(r.path(), r.OAuth); err != nil {
 		return err
@@ -141,9 +146,9 @@ func (s Surroundings) checkTLS(path string, t *spec.TLS) error {
 	case t == nil:
 		return nil
 	case (t.Cert == "") != (t.Key == ""):
-		return s.refuse(path+".tls", "cert and key go together: give both")
+		return s.refuse(path+".tls", "cert and key must be set together; add the missing one")
 	case t.Key == "" && !t.Password.IsZero():
-		return s.refuse(path+".tls.password", "is for a key, but no key is given: give cert and key too")
+		return s.refuse(path+".tls.password", "this password decrypts a private key, but no key is set; set cert and key too")
 	}
 	return nil
 }

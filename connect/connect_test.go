@@ -166,7 +166,7 @@ func TestRegistryAnswers(t *testing.T) {
 	if text, err := get("/here"); err != nil || !strings.Contains(text, "Bearer ***") || strings.Contains(text, "canary") {
 		t.Errorf("%q, %v", text, err)
 	}
-	if _, err := get("/long"); err == nil || !strings.Contains(err.Error(), "the registry's answer is larger than 8 MiB") {
+	if _, err := get("/long"); err == nil || !strings.Contains(err.Error(), "the registry's response is larger than 8 MiB") {
 		t.Error(err)
 	}
 }
@@ -206,15 +206,15 @@ func TestEncryptedKeys(t *testing.T) {
 func TestCheck(t *testing.T) {
 	password := spec.Secret{File: "p"}
 	for want, c := range map[string]interface{ Check() error }{
-		"kafka.tls: cert and key go together":    &Cluster{TLS: &spec.TLS{Cert: "c"}},
-		"kafka.tls.password: is for a key, but":  &Cluster{TLS: &spec.TLS{Password: password}},
-		"kafka.sasl.mechanism: OAUTHBEARER send": &Cluster{SASL: &spec.SASL{Mechanism: spec.OAuthBearer, Token: password}},
-		"kafka.sasl: SCRAM-SHA-256 needs a user": &Cluster{SASL: &spec.SASL{Mechanism: spec.SCRAM256, Password: password}},
-		"kafka.sasl: PLAIN needs a password":     &Cluster{TLS: &spec.TLS{}, SASL: &spec.SASL{Mechanism: spec.Plain, Username: spec.Name{Text: "u"}}},
-		"registries.a: username and password go": &Registry{Name: "a", Registry: spec.Registry{URL: "https://a", Password: password}},
-		"registries.b: http:// would send the ":  &Registry{Name: "b", Registry: spec.Registry{URL: "http://b", Token: password}},
-		"registries.d.tls: applies only to http": &Registry{Name: "d", Registry: spec.Registry{URL: "http://d", TLS: &spec.TLS{CA: "ca.pem"}}},
-		"<nil>":                                  &Registry{Name: "c", Registry: spec.Registry{URL: "http://127.0.0.1:1", Token: password}},
+		"kafka.tls: cert and key must be set together":                  &Cluster{TLS: &spec.TLS{Cert: "c"}},
+		"kafka.tls.password: this password decrypts a private key, but": &Cluster{TLS: &spec.TLS{Password: password}},
+		"kafka.sasl.mechanism: OAUTHBEARER send":                        &Cluster{SASL: &spec.SASL{Mechanism: spec.OAuthBearer, Token: password}},
+		"kafka.sasl: SCRAM-SHA-256 needs a user":                        &Cluster{SASL: &spec.SASL{Mechanism: spec.SCRAM256, Password: password}},
+		"kafka.sasl: PLAIN needs a password":                            &Cluster{TLS: &spec.TLS{}, SASL: &spec.SASL{Mechanism: spec.Plain, Username: spec.Name{Text: "u"}}},
+		"registries.a: username and password must be set together":      &Registry{Name: "a", Registry: spec.Registry{URL: "https://a", Password: password}},
+		"registries.b: http:// would send the ":                         &Registry{Name: "b", Registry: spec.Registry{URL: "http://b", Token: password}},
+		"registries.d.tls: this setting applies only to http":           &Registry{Name: "d", Registry: spec.Registry{URL: "http://d", TLS: &spec.TLS{CA: "ca.pem"}}},
+		"<nil>": &Registry{Name: "c", Registry: spec.Registry{URL: "http://127.0.0.1:1", Token: password}},
 	} {
 		if err := c.Check(); !strings.HasPrefix(fmt.Sprint(err), want) {
 			t.Errorf("%v, want %s", err, want)

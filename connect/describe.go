@@ -46,7 +46,7 @@ func describeTenant(t spec.Tenant) string {
 func describeTLS(t *spec.TLS) string {
 	text := "TLS"
 	if t.CA != "" {
-		text += ", authorities in " + t.CA
+		text += ", CA certificates in " + t.CA
 	}
 	if t.Cert != "" {
 		text += ", client certificate " + t.Cert

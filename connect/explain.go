@@ -47,17 +47,22 @@ func (c *Cluster) explainEnd(err error) error {
 	text := err.Error()
 	switch closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET); {
 	case strings.Contains(text, "appear to be a tls alert"):
-		return c.refuse("kafka.tls", "the broker uses TLS at this port: give kafka.tls ({} trusts the authorities that this machine trusts)")
+		return c.refuse("kafka.tls", "the broker uses TLS on this port. "+
+			"Enable TLS by writing `tls: {}` under kafka, which trusts the system's certificate authorities")
 	case c.TLS != nil && closed && isDial(err):
-		return c.suspect("kafka.brokers", "the broker closed the connection during the TLS handshake: it may not use TLS at this port, or want a client certificate (tls.cert and key)")
+		return c.suspect("kafka.brokers", "the broker closed the connection during the TLS handshake. "+
+			"It may not use TLS on this port, or it may require a client certificate (tls.cert and key)")
 	case !closed:
 		return err
 	case c.TLS == nil && strings.Contains(text, "during api versions"):
-		return c.suspect("kafka.tls", "the broker closed the unencrypted connection at the first request: its listener may want TLS (kafka.tls)")
+		return c.suspect("kafka.tls", "the broker closed the unencrypted connection at the first request; "+
+			"its listener may require TLS (kafka.tls)")
 	case c.SASL != nil:
-		return c.suspect("kafka.sasl", "the broker closed the connection during the login: user or password may be wrong, or its listener does not accept logins")
+		return c.suspect("kafka.sasl", "the broker closed the connection during authentication. "+
+			"The username or password may be wrong, or the listener may not use SASL")
 	case errors.As(err, new(*kgo.ErrFirstReadEOF)):
-		return c.suspect("kafka.sasl", "the broker closed the connection at the first request: its listener may want a login (kafka.sasl)")
+		return c.suspect("kafka.sasl", "the broker closed the connection at the first request; "+
+			"its listener may require authentication (kafka.sasl)")
 	}
 	return err
 }
@@ -72,11 +77,13 @@ func isDial(err error) bool {
 func (c *Cluster) explainLogin(err error) error {
 	switch s := c.SASL; {
 	case errors.Is(err, kerr.IllegalSaslState), errors.Is(err, kerr.UnsupportedSaslMechanism) && s == nil:
-		return c.refuse("kafka.sasl", "the broker's listener does not accept logins: leave kafka.sasl out, or use the port of a listener that does")
+		return c.refuse("kafka.sasl", "the broker's listener does not use SASL; "+
+			"remove kafka.sasl, or use the port of a listener that does")
 	case s == nil:
 		return nil
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
-		return c.refuse("kafka.sasl.mechanism", "the broker does not offer %s: use one of its sasl.enabled.mechanisms", s.Mechanism)
+		return c.refuse("kafka.sasl.mechanism", "the broker does not offer %s; use one of its sasl.enabled.mechanisms",
+			s.Mechanism)
 	case isLoginRefused(err):
 		path, why := c.login().refused(c)
 		return c.refuse(path, "%s%s", why, c.reasonOf(err))
@@ -147,16 +154,18 @@ func (r *Registry) Explain(err error) error {
 	text := err.Error()
 	switch {
 	case status == http.StatusUnauthorized && !r.hasLogin():
-		return r.refuse(r.path(), "%s wants a login (401): give username and password, or token, or oauth", who)
+		return r.refuse(r.path(), "%s requires authentication (401); set username and password, token, or oauth", who)
 	case status == http.StatusUnauthorized && r.hasToken():
 		field, causes := tokenCauses(r.OAuth)
-		return r.refuse(r.path()+"."+field, "%s refuses the token (401): %s", who, causes)
+		return r.refuse(r.path()+"."+field, "%s rejected the token (401): %s", who, causes)
 	case status == http.StatusUnauthorized:
-		return r.refuse(r.path()+".password", "%s refuses the login of user %s (401): user or password is wrong", who, r.Username)
+		return r.refuse(r.path()+".password", "%s rejected the login of user %s (401): the username or password is wrong",
+			who, r.Username)
 	case status == http.StatusForbidden:
-		return r.refuse(r.path(), "%s accepts the login, but does not permit this request (403): %s; ask its administrator for permission", who, answer.Message)
+		return r.refuse(r.path(), "%s accepted the login, but does not permit this request (403): %s; "+
+			"ask its administrator for permission", who, answer.Message)
 	case strings.Contains(text, "HTTP request to an HTTPS server"), strings.Contains(text, `malformed HTTP response "\x15`):
-		return r.refuse(r.path()+".url", "%s uses TLS at this port: begin the URL with https://", who)
+		return r.refuse(r.path()+".url", "%s uses TLS on this port; begin the URL with https://", who)
 	}
 	return err
 }
@@ -171,21 +180,25 @@ func (s Surroundings) explainTLS(err error, who, path, address string, t *spec.T
 	var record tls.RecordHeaderError
 	switch {
 	case errors.As(err, &unknown) && t.CA == "":
-		return s.refuse(path+".tls.ca", "%s has a certificate of an authority that this machine does not trust (%s): give the certificate of that authority as ca", who, issuer(unknown.Cert))
+		return s.refuse(path+".tls.ca", "%s has a certificate from an authority that this machine does not trust "+
+			"(%s); set ca to a file with that authority's certificate", who, issuer(unknown.Cert))
 	case errors.As(err, &unknown):
-		return s.refuse(path+".tls.ca", "%s has a certificate of an authority (%s) that is not in %s: add the certificate of that authority to the file", who, issuer(unknown.Cert), t.CA)
+		return s.refuse(path+".tls.ca", "%s has a certificate from an authority (%s) that is not in %s; "+
+			"add that authority's certificate to the file", who, issuer(unknown.Cert), t.CA)
 	case errors.As(err, &name):
-		return s.refuse(path+".tls.server_name", "the certificate of %s is for %s, and not for %s: connect to one of its names, or give one as server_name", who, names(name.Certificate), name.Host)
+		return s.refuse(path+".tls.server_name", "the certificate of %s is valid for %s, not for %s; "+
+			"connect to a name in the certificate, or set server_name to one", who, names(name.Certificate), name.Host)
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return s.refuse(address, "the certificate of %s is valid from %s to %s, but not now: %s has to renew it (or a clock is wrong)",
+		return s.refuse(address, "the certificate of %s is only valid from %s to %s. "+
+			"Renew it on %s, or check this machine's clock",
 			who, day(invalid.Cert.NotBefore), day(invalid.Cert.NotAfter), who)
 	case errors.As(err, &invalid):
 		return s.refuse(path+".tls.ca", "the certificate of %s cannot be trusted: %v", who, invalid)
 	case errors.As(err, &record), errors.Is(err, http.ErrSchemeMismatch), strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
-		return s.refuse(address, "%s does not use TLS at this port: connect to its TLS port, or leave TLS out", who)
+		return s.refuse(address, "%s does not use TLS on this port; connect to its TLS port, or turn TLS off", who)
 	}
 	if alert := remoteAlert(err); alert != "" {
-		return s.refuse(path+".tls."+alertField(t), "%s refuses the TLS connection (%s): %s", who, alert, alertAdvice(t))
+		return s.refuse(path+".tls."+alertField(t), "%s rejected the TLS connection (%s): %s", who, alert, alertAdvice(t))
 	}
 	return nil
 }
@@ -208,9 +221,10 @@ func alertField(t *spec.TLS) string {
 
 func alertAdvice(t *spec.TLS) string {
 	if t.Cert == "" {
-		return "it may want a client certificate: give cert and key"
+		return "it may require a client certificate, which you can set with cert and key"
 	}
-	return fmt.Sprintf("the client certificate %s may have expired, or be of an authority that it does not trust", t.Cert)
+	return fmt.Sprintf("the client certificate %s may have expired, or come from an authority that the server does not trust",
+		t.Cert)
 }
 
 // refusal returns the Refusal that err contains, or nil if there is none.

@@ -34,7 +34,7 @@ func TestReadFile(t *testing.T) {
 	}
 	for _, name := range []string{in("long"), dir, in("none")} {
 		data, err := readFile(name, mostSecret)
-		if err == nil || name != in("none") && !strings.HasSuffix(err.Error(), "is not a regular file of at most 64 KiB") {
+		if err == nil || name != in("none") && !strings.HasSuffix(err.Error(), "not a regular file of at most 64 KiB") {
 			t.Errorf("%s: %d bytes, %v", name, len(data), err)
 		}
 	}
@@ -68,7 +68,7 @@ func TestHalfABundle(t *testing.T) {
 			t.Error(version, err)
 		}
 	}
-	if n := strings.Count(log.String(), "cannot be used"); n != 1 {
+	if n := strings.Count(log.String(), "Could not reload the TLS files"); n != 1 {
 		t.Errorf("told %d times:\n%s", n, log.String())
 	}
 	write(t, bundle, string(whole)+string(whole))

@@ -15,7 +15,7 @@ func TestReadFileRefusesPipesAndDevices(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{fifo, "/dev/zero", "/dev/null"} {
-		if data, err := readFile(name, mostSecret); err == nil || !strings.HasSuffix(err.Error(), "is not a regular file of at most 64 KiB") {
+		if data, err := readFile(name, mostSecret); err == nil || !strings.HasSuffix(err.Error(), "not a regular file of at most 64 KiB") {
 			t.Errorf("%s: %d bytes, %v", name, len(data), err)
 		}
 	}

@@ -40,7 +40,9 @@ func (c *Cluster) region() string {
 
 func checkIAM(c *Cluster) error {
 	if c.region() == "" && len(c.Brokers) > 0 {
-		return c.refuse("kafka.sasl", "AWS_MSK_IAM needs the cluster's region, and the brokers' names do not have it: give region, such as eu-west-1, or set AWS_REGION")
+		return c.refuse("kafka.sasl", "AWS_MSK_IAM needs the cluster's region, "+
+			"which the broker names do not contain; set region (for example, to eu-west-1) or the environment "+
+			"variable AWS_REGION")
 	}
 	return nil
 }
@@ -60,11 +62,13 @@ func (c *Cluster) signIAM(ctx context.Context) (Value, time.Time, error) {
 	}
 	credentials, err := settings.Credentials.Retrieve(ctx)
 	if err != nil { // a service of AWS may only be down, so this is no refusal
-		return Value{}, time.Time{}, fmt.Errorf("no AWS credentials: give the worker a role, or set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (%s)", err.Error())
+		return Value{}, time.Time{}, fmt.Errorf("no AWS credentials were found. "+
+			"Give the worker an IAM role, set AWS_PROFILE, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (%s)",
+			err.Error())
 	}
 	token, millis, err := signer.GenerateAuthTokenFromCredentialsProvider(ctx, c.region(), settings.Credentials)
 	if err != nil {
-		return Value{}, time.Time{}, c.refuse("kafka.sasl", "no token can be signed: %v", err)
+		return Value{}, time.Time{}, c.refuse("kafka.sasl", "cannot sign an IAM token: %v", err)
 	}
 	expires := time.UnixMilli(millis)
 	if credentials.CanExpire && credentials.Expires.Before(expires) {
@@ -74,7 +78,8 @@ func (c *Cluster) signIAM(ctx context.Context) (Value, time.Time, error) {
 }
 
 func iamRefused(c *Cluster) (path, why string) {
-	return "kafka.sasl", "the broker refuses the IAM login: the role may lack kafka-cluster:Connect, or the cluster is not in region " + c.region()
+	return "kafka.sasl", "the broker rejected the IAM login: the role may lack kafka-cluster:Connect, " +
+		"or the cluster may not be in region " + c.region()
 }
 
 func describeIAM(s *spec.SASL) string {

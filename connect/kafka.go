@@ -66,7 +66,8 @@ func (t *connectLog) OnBrokerConnect(meta kgo.BrokerMetadata, _ time.Duration, _
 	if refusal(explained) != nil {
 		level = slog.LevelWarn
 	}
-	t.cluster.log().Log(context.Background(), level, "a broker cannot be reached", "broker", net.JoinHostPort(meta.Host, port(meta.Port)), "error", explained)
+	t.cluster.log().Log(context.Background(), level, "Could not connect to a broker.",
+		"broker", net.JoinHostPort(meta.Host, port(meta.Port)), "error", explained)
 }
 
 // Reach returns why no broker can be reached, if another try will not change that. It

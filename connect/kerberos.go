@@ -23,9 +23,10 @@ import (
 func checkKerberos(c *Cluster) error {
 	switch s := c.SASL; {
 	case s.Username.IsZero() && (s.Keytab != "" || !s.Password.IsZero()):
-		return c.refuse("kafka.sasl", "GSSAPI needs the principal: give username, such as aggrun@EXAMPLE.ORG")
+		return c.refuse("kafka.sasl", "GSSAPI needs a principal; set username to a name such as aggrun@EXAMPLE.ORG")
 	case !s.Username.IsZero() && s.Keytab == "" && s.Password.IsZero():
-		return c.refuse("kafka.sasl", "GSSAPI needs the principal's key: give keytab or password, or leave username out to use the ticket of kinit")
+		return c.refuse("kafka.sasl", "GSSAPI needs the principal's key; "+
+			"set keytab or password, or remove username to use the ticket from kinit")
 	}
 	return nil
 }
@@ -68,14 +69,16 @@ func (c *Cluster) principal() (*client.Client, error) {
 	}
 	user, realm, _ := strings.Cut(name.Reveal(), "@")
 	if realm = cmp.Or(realm, realms.LibDefaults.DefaultRealm); realm == "" {
-		return nil, c.refuse("kafka.sasl.username", "has no realm, and krb5.conf no default_realm: write it as NAME@REALM")
+		return nil, c.refuse("kafka.sasl.username", "the principal has no realm, and krb5.conf has no default_realm; "+
+			"add the realm, as in aggrun@EXAMPLE.ORG")
 	}
 	if c.SASL.Keytab == "" {
 		password, err := c.read(c.SASL.Password, "kafka.sasl.password")
 		return client.NewWithPassword(user, realm, password.Reveal(), realms, plain), err
 	}
 	keys := keytab.New()
-	if err := c.parse("kafka.sasl.keytab", c.SASL.Keytab, "a keytab, as ktutil or kadmin writes it", keys.Unmarshal); err != nil {
+	if err := c.parse("kafka.sasl.keytab", c.SASL.Keytab, "a keytab; create one with ktutil or kadmin",
+		keys.Unmarshal); err != nil {
 		return nil, err
 	}
 	return client.NewWithKeytab(user, realm, keys, realms, plain), nil
@@ -87,7 +90,7 @@ func (c *Cluster) realms() (*config.Config, error) {
 	name := cmp.Or(c.SASL.KRB5Conf, named, "/etc/krb5.conf")
 	data, err := readFile(name, mostPEM)
 	if err != nil {
-		return nil, c.refuse("kafka.sasl.krb5_conf", "cannot be read: %v", err)
+		return nil, c.refuse("kafka.sasl.krb5_conf", "the file cannot be read: %v", err)
 	}
 	realms, err := config.NewFromString(forLibrary(string(data)))
 	if err != nil && !errors.As(err, new(config.UnsupportedDirective)) {
@@ -121,7 +124,8 @@ func (c *Cluster) fromKinit(realms *config.Config, setting func(*client.Settings
 		return err
 	})
 	if err != nil {
-		return nil, &Refusal{Msg: err.Error() + ": give username and keytab, or run kinit with KRB5CCNAME=FILE:PATH"}
+		return nil, &Refusal{Msg: err.Error() + ". Set username and keytab, or run kinit with KRB5CCNAME set to a " +
+			"file, such as FILE:/tmp/krb5cc_aggrun"}
 	}
 	return made, nil
 }
@@ -130,7 +134,7 @@ func (c *Cluster) fromKinit(realms *config.Config, setting func(*client.Settings
 func (c *Cluster) parse(path, name, what string, unmarshal func([]byte) error) (err error) {
 	data, err := readFile(name, mostPEM)
 	if err != nil {
-		return c.refuse(path, "cannot be read: %v", err)
+		return c.refuse(path, "the file cannot be read: %v", err)
 	}
 	parsed := false
 	defer func() {
@@ -159,23 +163,27 @@ func (c *Cluster) explainKDC(err error, host string) error {
 	}
 	switch {
 	case has("KDC_ERR_S_PRINCIPAL_UNKNOWN"):
-		return c.refuse("kafka.sasl.service_name", "the KDC has no principal %s/HOST for the broker %s: use the host name of the broker's principal, or set service_name to its first part", c.service(), host)
+		return c.refuse("kafka.sasl.service_name", "the KDC has no principal %s/HOST for the broker %s; "+
+			"use the host name of the broker's principal, or set service_name to its first part", c.service(), host)
 	case has("KDC_ERR_C_PRINCIPAL_UNKNOWN"):
-		return c.refuse("kafka.sasl.username", "the KDC does not know the principal %s: check its name and realm", user)
+		return c.refuse("kafka.sasl.username", "the KDC does not know the principal %s; check its name and realm", user)
 	case has("matching key not found in keytab"):
-		return c.refuse(key, "%s has no current key of %s: compare with klist -k, and export the keytab again", c.SASL.Keytab, user)
+		return c.refuse(key, "%s has no current key for %s; check its entries with klist -k, and export the keytab again",
+			c.SASL.Keytab, user)
 	case has("KDC_ERR_PREAUTH_FAILED", "password/keytab incorrect", "KDC_ERR_KEY_EXPIRED", "KDC_ERR_CLIENT_REVOKED"):
-		return c.refuse(key, "the KDC refuses the key of %s: it is wrong, out of date or locked", user)
+		return c.refuse(key, "the KDC rejected the key of %s. The key is wrong or out of date, or the account is locked", user)
 	case has("KRB_AP_ERR_SKEW", "clock skew"):
-		return c.refuse("kafka.sasl", "the clocks of this machine and of the KDC differ too much: synchronize them")
+		return c.refuse("kafka.sasl", "the clocks of this machine and of the KDC differ too much; synchronize them")
 	case user.IsZero() && has("no user credentials", "KRB_AP_ERR_TKT_EXPIRED"):
-		return c.refuse("kafka.sasl", "the ticket of kinit has expired: run kinit again, or give username and keytab")
+		return c.refuse("kafka.sasl", "the ticket from kinit has expired; run kinit again, or set username and keytab")
 	case has("no KDCs defined", "does not have any defined KDCs"):
-		return c.refuse("kafka.sasl.krb5_conf", "names no KDC for the realm: add kdc = HOST under [realms]; include and includedir are not followed")
+		return c.refuse("kafka.sasl.krb5_conf", "the file names no KDC for the realm; "+
+			"add a kdc entry under [realms]. Note that aggrun does not follow include and includedir")
 	}
-	return fmt.Errorf("no Kerberos ticket for the broker %s: %s", host, scrub(text, c.shown()...))
+	return fmt.Errorf("could not get a Kerberos ticket for the broker %s: %s", host, scrub(text, c.shown()...))
 }
 
 func kerberosRefused(c *Cluster) (path, why string) {
-	return "kafka.sasl", "the broker refuses the Kerberos ticket for " + c.service() + ": the broker's keytab may be out of date, or its rules may not map the principal to a user"
+	return "kafka.sasl", "the broker rejected the Kerberos ticket for " + c.service() + ": the broker's keytab may " +
+		"be out of date, or its rules may not map the principal to a user"
 }

@@ -33,15 +33,15 @@ func TestKerberosFiles(t *testing.T) {
 		}
 	}
 	user := spec.Name{Text: "aggrun@AGGRUN.TEST"}
-	f(spec.SASL{Keytab: in("text")}, "GSSAPI needs the principal")
-	f(spec.SASL{Username: user}, "give keytab or password")
-	f(spec.SASL{Username: spec.Name{Text: "aggrun"}, Keytab: in("text")}, "write it as NAME@REALM")
-	f(spec.SASL{Username: user, Keytab: in("text"), KRB5Conf: in("none")}, "kafka.sasl.krb5_conf: cannot be read")
-	f(spec.SASL{Username: user, Keytab: in("none")}, "kafka.sasl.keytab: cannot be read")
+	f(spec.SASL{Keytab: in("text")}, "GSSAPI needs a principal")
+	f(spec.SASL{Username: user}, "set keytab or password")
+	f(spec.SASL{Username: spec.Name{Text: "aggrun"}, Keytab: in("text")}, "add the realm")
+	f(spec.SASL{Username: user, Keytab: in("text"), KRB5Conf: in("none")}, "kafka.sasl.krb5_conf: the file cannot be read")
+	f(spec.SASL{Username: user, Keytab: in("none")}, "kafka.sasl.keytab: the file cannot be read")
 	f(spec.SASL{Username: user, Keytab: in("text")}, "is not a keytab")
 	f(spec.SASL{Username: user, Keytab: in("cut")}, "is not a keytab")
 	f(spec.SASL{Username: user, Password: spec.Secret{Env: "P"}}, "names no KDC for the realm")
-	f(spec.SASL{}, "is not a ticket cache: give username and keytab, or run kinit")
+	f(spec.SASL{}, "is not a ticket cache. Set username and keytab, or run kinit")
 }
 
 func TestEachMechanismHasALogin(t *testing.T) {

@@ -21,7 +21,8 @@ import (
 
 const encryptedKey = "ENCRYPTED PRIVATE KEY"
 
-var errKeyForm = errors.New("is encrypted in a form that aggrun cannot read: convert it with openssl pkcs8 -topk8 -v2 aes-256-cbc")
+var errKeyForm = errors.New("the key is encrypted in a format that aggrun cannot read; " +
+	"convert it with openssl pkcs8 -topk8 -v2 aes-256-cbc")
 
 var errKeyPassword = errors.New("the password does not decrypt the key")
 

@@ -42,9 +42,10 @@ func (c *Cluster) login() login {
 func checkPassword(c *Cluster) error {
 	switch s := c.SASL; {
 	case s.Username.IsZero():
-		return c.refuse("kafka.sasl", "%s needs a user: give username", s.Mechanism)
+		return c.refuse("kafka.sasl", "%s needs a user; set username", s.Mechanism)
 	case s.Password.IsZero():
-		return c.refuse("kafka.sasl", "%s needs a password: give password as {env: NAME} or {file: PATH}", s.Mechanism)
+		return c.refuse("kafka.sasl", "%s needs a password; write, for example, "+
+			"`password: {env: KAFKA_PASSWORD}` or `password: {file: /run/secrets/kafka-password}`", s.Mechanism)
 	}
 	return nil
 }
@@ -73,8 +74,8 @@ func (c *Cluster) userAndPassword() (user, password Value, err error) {
 }
 
 func passwordRefused(c *Cluster) (path, why string) {
-	return "kafka.sasl.password", "the broker refuses the login of user " + c.SASL.Username.String() + " by " + string(c.SASL.Mechanism) +
-		": user or password is wrong, or the user has no password for this mechanism"
+	return "kafka.sasl.password", "the broker rejected the login of user " + c.SASL.Username.String() + " with " + string(c.SASL.Mechanism) +
+		": the username or password is wrong, or the user has no password for this mechanism"
 }
 
 func describeUser(s *spec.SASL) string {
@@ -87,7 +88,9 @@ func describeUser(s *spec.SASL) string {
 func checkBearer(c *Cluster) error {
 	s := c.SASL
 	if s.Token.IsZero() && s.OAuth.IsZero() {
-		return c.refuse("kafka.sasl", "OAUTHBEARER needs a token: give token as {file: PATH}, which another program renews, or oauth with token_url, client_id and client_secret")
+		return c.refuse("kafka.sasl", "OAUTHBEARER needs a token. "+
+			"Name a file that another program renews, as in `token: {file: /run/secrets/kafka-token}`, "+
+			"or set oauth with token_url, client_id and client_secret")
 	}
 	if err := c.checkOAuth("kafka.sasl", s.OAuth); err != nil {
 		return err
@@ -104,7 +107,7 @@ func bearerLogin(c *Cluster) sasl.Mechanism {
 
 func bearerRefused(c *Cluster) (path, why string) {
 	field, causes := tokenCauses(c.SASL.OAuth)
-	return "kafka.sasl." + field, "the broker refuses the token: " + causes
+	return "kafka.sasl." + field, "the broker rejected the token: " + causes
 }
 
 func describeBearer(s *spec.SASL) string {

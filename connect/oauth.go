@@ -33,15 +33,18 @@ func (s Surroundings) checkOAuth(path string, o spec.OAuth) error {
 	path += ".oauth"
 	switch u, err := url.Parse(o.TokenURL); {
 	case err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http":
-		return s.refuse(path+".token_url", "want the URL of a token endpoint, such as https://login.example.org/oauth2/token, without a login")
+		return s.refuse(path+".token_url", "expected the URL of a token endpoint without credentials, "+
+			"such as https://login.example.org/oauth2/token")
 	case u.Scheme == "http" && !isLocal(u.Hostname()):
-		return s.refuse(path+".token_url", "http:// would send the client secret unencrypted: use https://")
+		return s.refuse(path+".token_url", "http:// would send the client secret unencrypted; use https://")
 	case u.Scheme == "http" && o.CA != "":
-		return s.refuse(path+".ca", "applies only to https://, but token_url begins with http://: change the URL, or leave ca out")
+		return s.refuse(path+".ca", "this setting applies only to https://, but token_url begins with http://. "+
+			"Change the URL, or remove ca")
 	case o.ClientID.IsZero():
-		return s.refuse(path, "needs a client: give client_id")
+		return s.refuse(path, "OAuth needs a client id; set client_id")
 	case o.ClientSecret.IsZero():
-		return s.refuse(path, "needs a secret: give client_secret as {env: NAME} or {file: PATH}")
+		return s.refuse(path, "OAuth needs a client secret; write, for example, "+
+			"`client_secret: {env: CLIENT_SECRET}` or `client_secret: {file: /run/secrets/client-secret}`")
 	}
 	return nil
 }
@@ -84,7 +87,7 @@ func (s Surroundings) tokenClient(path string, o spec.OAuth) (*http.Client, erro
 	if o.CA != "" {
 		data, err := readFile(o.CA, mostPEM)
 		if err != nil {
-			return nil, s.refuse(path+".ca", "cannot be read: %v", err)
+			return nil, s.refuse(path+".ca", "the file cannot be read: %v", err)
 		}
 		if config.RootCAs, err = s.authorities(path+".ca", o.CA, data); err != nil {
 			return nil, err
@@ -119,25 +122,30 @@ func (s Surroundings) explainIssue(err error, path string, o spec.OAuth, shown [
 		text := scrub(err.Error(), shown...)
 		switch {
 		case errors.As(err, new(x509.UnknownAuthorityError)):
-			return s.refuse(path+".ca", "the token server has a certificate of an authority that is not trusted: give the certificate of that authority as ca")
+			return s.refuse(path+".ca", "the token server has a certificate from an authority that is not trusted; "+
+				"set ca to a file with that authority's certificate")
 		case errors.As(err, new(*tls.CertificateVerificationError)), errors.Is(err, http.ErrSchemeMismatch):
-			return s.refuse(path+".token_url", "no secure connection to the token server: %s", text)
+			return s.refuse(path+".token_url", "cannot establish a secure connection to the token server: %s", text)
 		case errors.As(err, new(*url.Error)), errors.Is(err, context.DeadlineExceeded):
-			return fmt.Errorf("the token server does not answer: %s", text)
+			return fmt.Errorf("the token server did not respond: %s", text)
 		}
-		return s.refuse(path+".token_url", "the answer of %s has no token: want the URL of the token endpoint", o.TokenURL)
+		return s.refuse(path+".token_url", "the response from %s contains no token; "+
+			"check that this is the URL of the token endpoint", o.TokenURL)
 	}
 	status := answer.Response.StatusCode
 	said := fmt.Sprintf("%.300q", scrub(strings.TrimSpace(fmt.Sprint(status, " ", answer.ErrorCode, " ", answer.ErrorDescription)), shown...))
 	switch {
 	case status >= http.StatusInternalServerError, status == http.StatusTooManyRequests, status == http.StatusRequestTimeout:
-		return fmt.Errorf("the token server %s answers %s", o.TokenURL, said)
+		return fmt.Errorf("the token server %s responded with %s", o.TokenURL, said)
 	case answer.ErrorCode == "invalid_client", status == http.StatusUnauthorized:
-		return s.refuse(path+".client_secret", "the token server refuses client %s (%s): client_id or client_secret is wrong", o.ClientID, said)
+		return s.refuse(path+".client_secret", "the token server rejected client %s (%s): "+
+			"client_id or client_secret is wrong", o.ClientID, said)
 	case answer.ErrorCode == "":
-		return s.refuse(path+".token_url", "%s answers %s: want the URL of the token endpoint itself; redirects are not followed", o.TokenURL, said)
+		return s.refuse(path+".token_url", "%s responded with %s. "+
+			"Use the URL of the token endpoint itself, because redirects are not followed", o.TokenURL, said)
 	}
-	return s.refuse(path, "the token server issues no token (%s): check scope and audience, and that client %s may use the client credentials grant", said, o.ClientID)
+	return s.refuse(path, "the token server did not issue a token (%s); "+
+		"check scope and audience, and that client %s may use the client credentials grant", said, o.ClientID)
 }
 
 // tokenCauses says why brokers and registries refuse a token, and names the field to look at.

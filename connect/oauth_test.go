@@ -49,7 +49,7 @@ func TestOAuthTokenIsSharedAndHidden(t *testing.T) {
 		}
 	}
 	err := c.Explain(fmt.Errorf("%w: no good: canary-1", kerr.SaslAuthenticationFailed))
-	if text := fmt.Sprintf("%v %+v %#v", err, c, c); !strings.HasPrefix(text, "kafka.sasl.oauth: the broker refuses the token") || strings.Contains(text, "canary") {
+	if text := fmt.Sprintf("%v %+v %#v", err, c, c); !strings.HasPrefix(text, "kafka.sasl.oauth: the broker rejected the token") || strings.Contains(text, "canary") {
 		t.Error(text)
 	}
 	r, request := &Registry{Registry: spec.Registry{OAuth: o}, Surroundings: around}, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)
@@ -75,23 +75,23 @@ func TestTokenServerErrors(t *testing.T) {
 			t.Errorf("%d %s: %#v", status, body, err)
 		}
 	}
-	f(401, `{"error":"invalid_client","error_description":"not SENT"}`, "oauth.client_secret: the token server refuses client aggrun", true)
+	f(401, `{"error":"invalid_client","error_description":"not SENT"}`, "oauth.client_secret: the token server rejected client aggrun", true)
 	f(400, `{"error":"invalid_scope","error_description":"SENT"}`, "check scope and audience", true)
-	f(404, `SENT`, "want the URL of the token endpoint", true)
+	f(404, `SENT`, "Use the URL of the token endpoint", true)
 	f(307, ``, "redirects are not followed", true)
-	f(200, `<html>SENT`, "has no token", true)
-	f(200, `{"id_token":"canary"}`, "has no token", true)
-	f(503, `SENT`, `answers "503"`, false)
+	f(200, `<html>SENT`, "contains no token", true)
+	f(200, `{"id_token":"canary"}`, "contains no token", true)
+	f(503, `SENT`, `responded with "503"`, false)
 }
 
 func TestOAuthSettings(t *testing.T) {
 	good := spec.OAuth{TokenURL: "https://login/token", ClientID: spec.Name{Text: "a"}, ClientSecret: spec.Secret{Env: "S"}}
 	for want, change := range map[string]func(*spec.OAuth){
 		"would send the client secret unencrypted": func(o *spec.OAuth) { o.TokenURL = "http://login/token" },
-		"without a login":                          func(o *spec.OAuth) { o.TokenURL = "https://a:canary@login/token" },
-		"want the URL of a token endpoint":         func(o *spec.OAuth) { o.TokenURL = "" },
-		"give client_id":                           func(o *spec.OAuth) { o.ClientID = spec.Name{} },
-		"give client_secret":                       func(o *spec.OAuth) { o.ClientSecret = spec.Secret{} },
+		"without credentials":                      func(o *spec.OAuth) { o.TokenURL = "https://a:canary@login/token" },
+		"expected the URL of a token endpoint":     func(o *spec.OAuth) { o.TokenURL = "" },
+		"set client_id":                            func(o *spec.OAuth) { o.ClientID = spec.Name{} },
+		"needs a client secret":                    func(o *spec.OAuth) { o.ClientSecret = spec.Secret{} },
 	} {
 		o := good
 		change(&o)

@@ -21,7 +21,7 @@ const (
 )
 
 // ErrAnswer is the error of a registry's answer that is cut off at MaxAnswer.
-var ErrAnswer = fmt.Errorf("the registry's answer is larger than %d MiB", MaxAnswer>>20)
+var ErrAnswer = fmt.Errorf("the registry's response is larger than %d MiB", MaxAnswer>>20)
 
 // transport sends requests to a registry, with our login and with the files as they are
 // at that moment.

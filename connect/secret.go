@@ -66,7 +66,7 @@ func (s Surroundings) read(ref spec.Secret, path string) (Value, error) {
 	text := strings.TrimRight(string(data), "\r\n")
 	switch {
 	case err != nil:
-		return Value{}, s.refuse(path, "cannot be read: %v", err)
+		return Value{}, s.refuse(path, "the file cannot be read: %v", err)
 	case text == "":
 		return Value{}, s.refuse(path, "%s is empty", ref.File)
 	}
@@ -88,7 +88,7 @@ func readFile(name string, most int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	wrong := &fs.PathError{Op: "read", Path: name, Err: fmt.Errorf("is not a regular file of at most %d KiB", most>>10)}
+	wrong := &fs.PathError{Op: "read", Path: name, Err: fmt.Errorf("not a regular file of at most %d KiB", most>>10)}
 	if !info.Mode().IsRegular() {
 		return nil, wrong
 	}

@@ -29,7 +29,7 @@ func tenantIDs(t spec.Tenant) (set []tenantID) {
 func (s Surroundings) checkTenant(path string, t spec.Tenant) error {
 	for _, id := range tenantIDs(t) {
 		if strings.ContainsFunc(id.value, func(r rune) bool { return r <= ' ' || r > '~' }) {
-			return s.refuse(path+"."+id.field, "found %q: want an id in ASCII, without spaces and line breaks", id.value)
+			return s.refuse(path+"."+id.field, "found %q, expected an ASCII id without spaces or line breaks", id.value)
 		}
 	}
 	return nil

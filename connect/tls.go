@@ -51,7 +51,8 @@ func (t *trust) config() (*tls.Config, int, error) {
 		return nil, 0, err
 	case err != nil && time.Since(t.logged) > logInterval:
 		t.logged = time.Now()
-		t.log().Warn("the TLS files cannot be used; new connections use the files as they were before", "error", err)
+		t.log().Warn("Could not reload the TLS files. New connections will use the previous certificates until the "+
+			"files are fixed.", "error", err)
 	}
 	return t.current, t.version, nil
 }
@@ -69,7 +70,7 @@ func (t *trust) use(files pems) error {
 		return err
 	}
 	if t.current != nil {
-		t.log().Info("the TLS files have changed; new connections use them", "of", t.path)
+		t.log().Info("The TLS files have changed and were reloaded for new connections.", "of", t.path)
 	}
 	t.files, t.current = files, made
 	t.version++
@@ -82,7 +83,7 @@ func (t *trust) read() (files pems, err error) {
 			continue
 		}
 		if files[i], err = readFile(f.name, mostPEM); err != nil {
-			return files, t.refuse(t.path+".tls."+f.field, "cannot be read: %v", err)
+			return files, t.refuse(t.path+".tls."+f.field, "the file cannot be read: %v", err)
 		}
 	}
 	return files, nil
@@ -110,7 +111,8 @@ func (t *trust) load(files pems) (*tls.Config, error) {
 func (s Surroundings) authorities(path, name string, data []byte) (*x509.CertPool, error) {
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(data) {
-		return nil, s.refuse(path, "%s holds no certificate: want PEM, which begins with -----BEGIN CERTIFICATE-----", name)
+		return nil, s.refuse(path, "%s contains no certificate; "+
+			"expected a PEM file, which begins with -----BEGIN CERTIFICATE-----", name)
 	}
 	if isCut(data) {
 		return nil, s.refuse(path, "%s ends in the middle of a certificate", name)
@@ -132,7 +134,9 @@ func isCut(text []byte) bool {
 func (t *trust) pair(cert, key []byte) (tls.Certificate, error) {
 	if isEncrypted(key) {
 		if t.spec.Password.IsZero() {
-			return tls.Certificate{}, t.refuse(t.path+".tls.key", "%s is encrypted: give password as {env: NAME} or {file: PATH}", t.spec.Key)
+			return tls.Certificate{}, t.refuse(t.path+".tls.key", "%s is encrypted; "+
+				"add its password under tls, for example `password: {env: KEY_PASSWORD}` or "+
+				"`password: {file: /run/secrets/key-password}`", t.spec.Key)
 		}
 		password, err := t.Surroundings.read(t.spec.Password, t.path+".tls.password")
 		if err != nil {
@@ -144,7 +148,7 @@ func (t *trust) pair(cert, key []byte) (tls.Certificate, error) {
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
-		return pair, t.refuse(t.path+".tls.cert", "%s and %s: %v", t.spec.Cert, t.spec.Key, err)
+		return pair, t.refuse(t.path+".tls.cert", "cannot load the key pair %s and %s: %v", t.spec.Cert, t.spec.Key, err)
 	}
 	return pair, nil
 }

@@ -42,7 +42,8 @@ func (c *tokenCache) get(ctx context.Context, log *slog.Logger, issue tokenIssue
 		}
 		left := time.Until(c.expires)
 		if c.renew = time.Now().Add(max(issuePause, left/4)); left > 0 {
-			log.Warn("the token cannot be renewed; the old one is used until it expires", "expires", c.expires.UTC().Format(time.RFC3339), "error", err)
+			log.Warn("Could not renew the access token; retrying. The current token will be used until it expires.",
+				"expires", c.expires.UTC().Format(time.RFC3339), "error", err)
 		}
 	}
 	if c.err != nil && !time.Now().Before(c.expires) {

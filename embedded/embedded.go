@@ -75,7 +75,7 @@ func (c *Cluster) start(o Options) (err error) {
 	if o.Version != "" {
 		versions = kversion.FromString("v" + o.Version)
 		if versions == nil {
-			return fmt.Errorf("unknown Kafka version %q: want one such as 2.8", o.Version)
+			return fmt.Errorf("unknown Kafka version %q; expected a version such as 2.8", o.Version)
 		}
 		opts = append(opts, kfake.MaxVersions(versions))
 	}

@@ -1,8 +1,8 @@
 package functions
 
 const (
-	ofAnyWindow = "every window has one"
-	halfOpen    = "a window has the times from its start up to, but not including, its end"
+	ofAnyWindow = "always has a value"
+	halfOpen    = "a window covers the time from its start up to, but not including, its end"
 )
 
 var windowBounds = []Function{

@@ -38,15 +38,16 @@ func (e *ParamError) Error() string { return e.Msg }
 // arguments says for each argument how a signature shows it, which values it takes, and what
 // happens to a missing one.
 var arguments = [...]struct{ name, takes, missing string }{
-	Numbers:            {"x", "numbers", "left out"},
-	Condition:          {"condition", "a condition", "not counted"},
-	Anything:           {"x", "numbers, booleans or strings", "left out"},
-	AnythingOrNothing:  {"[x]", "numbers, booleans or strings, or nothing", "left out; without x every record counts"},
-	Values:             {"x", "numbers, booleans as 1 and 0, or strings", "left out"},
-	ValueAndNumber:     {"x, y", "as x numbers, booleans as 1 and 0, or strings; as y numbers", eitherMissing},
-	TwoNumbers:         {"x, y", "numbers", eitherMissing},
-	Nothing:            {"", "nothing", "do not matter"},
-	NumberAndCondition: {"x, condition", "as x numbers, and a condition", "a record is left out if x is missing, and a condition without a value does not hold"},
+	Numbers:           {"x", "numbers", "left out"},
+	Condition:         {"condition", "a condition", "not counted"},
+	Anything:          {"x", "numbers, booleans or strings", "left out"},
+	AnythingOrNothing: {"[x]", "numbers, booleans or strings, or nothing", "left out; without x every record counts"},
+	Values:            {"x", "numbers, booleans (as 1 and 0) or strings", "left out"},
+	ValueAndNumber:    {"x, y", "numbers, booleans (as 1 and 0) or strings for x, and numbers for y", eitherMissing},
+	TwoNumbers:        {"x, y", "numbers", eitherMissing},
+	Nothing:           {"", "nothing", "have no effect"},
+	NumberAndCondition: {"x, condition", "numbers for x, and a condition", "a record is left out if x is missing, " +
+		"and a missing condition counts as false"},
 }
 
 const eitherMissing = "a record is left out if x or y is missing"

@@ -7,28 +7,30 @@ const (
 )
 
 var maxRateParam = []Param{{
-	Name: "max_rate", Doc: "the most that the counter can grow per second", Want: "a number above 0", Optional: true,
+	Name: "max_rate", Doc: "the counter's maximum increase per second", Want: "a number above 0", Optional: true,
 }}
 
 var countersAndGauges = []Function{
 	{
-		Name: "increase", Doc: "growth of counters that may reset; the windows add up to the whole growth",
-		Formula: differences + "; x[i] after a reset. Dips, zeros and spikes are taken back",
+		Name: "increase", Doc: "growth of counters that may reset; the windows add up to the total growth",
+		Formula: differences + "; x[i] after a reset. Temporary dips, zeros and spikes are cancelled out",
 		Empty:   "0 if there is only a baseline; " + noneOfNoSeries, Source: bySeries,
 		Example: "increase(x) of 10 at 0 s, 15 at 2 s, 3 at 4 s in the window from 0 s to 10 s is 8",
 		Unit:    SameUnit, Operation: true, Params: maxRateParam, Kind: Counter, Value: needsTotal, With: withMaxRate, OfTotal: (*Total).change,
 	},
 	{
 		Name: "increase_if", Doc: "growth of counters while a condition holds, such as a tariff",
-		Formula: "increase(x), of the differences at whose earlier sample the condition holds",
+		Formula: "increase(x), counting a difference only if the condition is true at the earlier of its two samples",
 		Empty:   "0 if there is only a baseline; " + noneOfNoSeries, Source: bySeries,
 		Example: "increase_if(x, x > 12) of 10 at 0 s, 15 at 2 s, 18 at 4 s in the window from 0 s to 10 s is 3",
 		Unit:    SameUnit, Takes: NumberAndCondition, Params: maxRateParam, Kind: Counter, Value: needsTotal, With: withMaxRate, OfTotal: (*Total).change,
 	},
 	{
 		Name: "rate", Doc: "increase per second",
-		Formula: "increase(x) / the seconds between the samples, for each series; / window_size() for a series that lives for only a part of the window",
-		Empty:   "a series without a sample keeps its last rate for two of its intervals, and for at most two windows or ten minutes; else no value", Source: bySeries,
+		Formula: "increase(x) / the seconds between the samples, for each series; " +
+			"/ window_size() for a series that exists for only part of the window",
+		Empty: "a series without a sample keeps its last rate for two of its intervals, " +
+			"and for at most two windows or ten minutes; otherwise no value", Source: bySeries,
 		Example: "rate(x) of 10 at 0 s, 15 at 4 s, 3 at 8 s in the window from 0 s to 10 s is 1",
 		Unit:    PerSecondUnit, Operation: true, Params: maxRateParam, Kind: Counter, Value: needsTotal, With: withMaxRate, OfTotal: (*Total).rate,
 	},
@@ -47,7 +49,7 @@ var countersAndGauges = []Function{
 		Unit:    TimesSecondsUnit, Operation: true, Kind: Held, Value: needsTotal, OfTotal: (*Total).integral,
 	},
 	{
-		Name: "time_weighted_mean", Doc: "mean in which each value counts by how long it holds",
+		Name: "time_weighted_mean", Doc: "mean in which each value is weighted by how long it holds",
 		Formula: "integral(x) / the seconds in which a value holds, both summed over series",
 		Empty:   noneOfNoSeries, Source: bySeries,
 		Example: "time_weighted_mean(x) of 0 at 0 s, 2000 at 600 s, 0 at 780 s in the window from 0 s to 3600 s is 100",
@@ -69,9 +71,10 @@ func needsTotal(Accumulator) (float64, bool) { return none() }
 func withMaxRate(params []Literal) (func(Accumulator) (float64, bool), error) {
 	switch {
 	case len(params) > 1:
-		return nil, &ParamError{1, "too many arguments; want only max_rate"}
+		return nil, &ParamError{1, "too many arguments; max_rate must be the last one"}
 	case len(params) == 1 && !(MaxRate(params) > 0):
-		return nil, &ParamError{0, "max_rate must be a number above 0, per second: for at most 50 kWh in an hour, write 50 / 3600"}
+		return nil, &ParamError{0, "max_rate must be a number above 0, in units per second. " +
+			"For example, for at most 50 kWh in an hour, write 50 / 3600"}
 	}
 	return needsTotal, nil
 }

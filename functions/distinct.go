@@ -18,8 +18,9 @@ var distinctValues = []Function{
 	},
 	approxCountDistinct,
 	{
-		Name: "mode", Doc: "most frequent value; if several are equally frequent, the least of them",
-		Formula: "least of the most frequent x; -0 equals 0; numbers are less than strings, which are in the order of their bytes", Empty: noneOfNone,
+		Name: "mode", Doc: "most frequent value; if several are equally frequent, the smallest of them",
+		Formula: "smallest of the most frequent x; -0 equals 0; " +
+			"numbers sort before strings, and strings are compared byte by byte", Empty: noneOfNone,
 		Source:  "min of " + pythonStatistics + ".multimode",
 		Example: "mode(x) of 4, 3, 1, 4, 3 is 3",
 		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Distinct, TextKind: Distinct,

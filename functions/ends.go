@@ -4,14 +4,14 @@ const eventTime = "event time, then topic, partition and offset"
 
 var firstAndLast = []Function{
 	{
-		Name: "first", Doc: "value with the earliest event time; if several have it, the first one",
+		Name: "first", Doc: "value with the earliest event time; in a tie, the first one",
 		Formula: "x at min(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "first(x) of 3 at 7 s, 1 at 5 s, 4 at 8 s is 1",
 		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds,
 		Value: of(anyEnds.firstValue), Text: textOf((*textEnds).firstString),
 	},
 	{
-		Name: "last", Doc: "value with the latest event time; if several have it, the last one",
+		Name: "last", Doc: "value with the latest event time; in a tie, the last one",
 		Formula: "x at max(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "last(x) of 3 at 8 s, 1 at 5 s, 4 at 7 s is 3",
 		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds,

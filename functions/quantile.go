@@ -15,7 +15,7 @@ import (
 // 100 * 0.07 is slightly more than 7, and an infinite eighth value would count.
 
 var quantileParams = []Param{
-	{Name: "p", Doc: "share of the values that are below the result", Want: "a number from 0 to 1"},
+	{Name: "p", Doc: "fraction of the values that are below the result", Want: "a number from 0 to 1"},
 	{Name: "method", Doc: "how the position is computed", Want: `"r6" (the default), "r7" or "r8"`, Optional: true},
 }
 
@@ -38,7 +38,7 @@ func quantile(params []Literal) (func(Accumulator) (float64, bool), error) {
 		return nil, err
 	}
 	if n := len(quantileParams); len(params) > n {
-		return nil, &ParamError{n, fmt.Sprintf("%d arguments after x; want at most p and method", len(params))}
+		return nil, &ParamError{n, fmt.Sprintf("found %d arguments after x, but only p and method are allowed", len(params))}
 	}
 	return of(func(s *samples) (float64, bool) { return s.quantile(p, m) }), nil
 }
@@ -46,17 +46,18 @@ func quantile(params []Literal) (func(Accumulator) (float64, bool), error) {
 func shareParam(params []Literal) (decimal, error) {
 	want := quantileParams[0].Want
 	if len(params) == 0 {
-		return decimal{}, &ParamError{0, "p is missing; want " + want}
+		return decimal{}, &ParamError{0, "p is missing; it must be " + want}
 	}
 	switch p := params[0]; {
 	case p.IsText:
-		return decimal{}, &ParamError{0, fmt.Sprintf("p is %q; want %s", p.Text, want)}
+		return decimal{}, &ParamError{0, fmt.Sprintf("p is %q, but must be %s", p.Text, want)}
 	case p.Number >= 0 && p.Number <= 1:
 		return decimalOf(p.Number), nil
 	case p.Number > 1 && p.Number <= 100:
-		return decimal{}, &ParamError{0, fmt.Sprintf("p is %v; want %s (did you mean %v?)", p.Number, want, p.Number/100)}
+		return decimal{}, &ParamError{0, fmt.Sprintf("p is %v, but must be %s (did you mean %v?)",
+			p.Number, want, p.Number/100)}
 	default:
-		return decimal{}, &ParamError{0, fmt.Sprintf("p is %v; want %s", p.Number, want)}
+		return decimal{}, &ParamError{0, fmt.Sprintf("p is %v, but must be %s", p.Number, want)}
 	}
 }
 
@@ -72,7 +73,7 @@ func methodParam(params []Literal) (method, error) {
 	if params[1].IsText {
 		found = strconv.Quote(params[1].Text)
 	}
-	return method{}, &ParamError{1, fmt.Sprintf("method is %s; want %s", found, quantileParams[1].Want)}
+	return method{}, &ParamError{1, fmt.Sprintf("method is %s, but must be %s", found, quantileParams[1].Want)}
 }
 
 // decimal is the fraction whole/over, which is between 0 and 1. over is a power of ten.

@@ -163,16 +163,16 @@ func TestQuantileParams(t *testing.T) {
 		index  int
 		want   string
 	}{
-		{nil, 0, `p is missing; want a number from 0 to 1`},
-		{[]Literal{number(1.5)}, 0, `p is 1.5; want a number from 0 to 1 (did you mean 0.015?)`},
-		{[]Literal{number(99)}, 0, `p is 99; want a number from 0 to 1 (did you mean 0.99?)`},
-		{[]Literal{number(-0.5)}, 0, `p is -0.5; want a number from 0 to 1`},
-		{[]Literal{number(math.NaN())}, 0, `p is NaN; want a number from 0 to 1`},
-		{[]Literal{number(math.Inf(1)), text("r6")}, 0, `p is +Inf; want a number from 0 to 1`},
-		{[]Literal{text("r7")}, 0, `p is "r7"; want a number from 0 to 1`},
-		{[]Literal{number(0.5), text("r5")}, 1, `method is "r5"; want "r6" (the default), "r7" or "r8"`},
-		{[]Literal{number(0.5), number(7)}, 1, `method is 7; want "r6" (the default), "r7" or "r8"`},
-		{[]Literal{number(0.5), text("r7"), number(1)}, 2, `3 arguments after x; want at most p and method`},
+		{nil, 0, `p is missing; it must be a number from 0 to 1`},
+		{[]Literal{number(1.5)}, 0, `p is 1.5, but must be a number from 0 to 1 (did you mean 0.015?)`},
+		{[]Literal{number(99)}, 0, `p is 99, but must be a number from 0 to 1 (did you mean 0.99?)`},
+		{[]Literal{number(-0.5)}, 0, `p is -0.5, but must be a number from 0 to 1`},
+		{[]Literal{number(math.NaN())}, 0, `p is NaN, but must be a number from 0 to 1`},
+		{[]Literal{number(math.Inf(1)), text("r6")}, 0, `p is +Inf, but must be a number from 0 to 1`},
+		{[]Literal{text("r7")}, 0, `p is "r7", but must be a number from 0 to 1`},
+		{[]Literal{number(0.5), text("r5")}, 1, `method is "r5", but must be "r6" (the default), "r7" or "r8"`},
+		{[]Literal{number(0.5), number(7)}, 1, `method is 7, but must be "r6" (the default), "r7" or "r8"`},
+		{[]Literal{number(0.5), text("r7"), number(1)}, 2, `found 3 arguments after x, but only p and method are allowed`},
 	} {
 		value, err := quantile(c.params)
 		var param *ParamError

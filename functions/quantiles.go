@@ -27,7 +27,7 @@ var quantiles = []Function{
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q3),
 	},
 	{
-		Name: "quantile", Doc: "value at the share p of the sorted values; 0.5 is the median",
+		Name: "quantile", Doc: "value below which the fraction p of the values lie; 0.5 is the median",
 		Formula: "x at position (n+1)p for r6, (n-1)p + 1 for r7, (n+1/3)p + 1/3 for r8, but at least 1 and at most n, interpolated linearly" + sorted,
 		Empty:   noneOfNone,
 		Source:  "Hyndman & Fan 1996, types 6 to 8; numpy.quantile's weibull, linear and median_unbiased",

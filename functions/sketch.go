@@ -146,7 +146,7 @@ func approxQuantile(params []Literal) (func(Accumulator) (float64, bool), error)
 		return nil, err
 	}
 	if len(params) > 1 {
-		return nil, &ParamError{1, fmt.Sprintf("%d arguments after x; want only p", len(params))}
+		return nil, &ParamError{1, fmt.Sprintf("found %d arguments after x, but only p is allowed", len(params))}
 	}
 	return of(func(s *sketch) (float64, bool) { return s.quantile(p) }), nil
 }

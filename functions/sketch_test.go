@@ -90,9 +90,9 @@ func TestApproxQuantileParams(t *testing.T) {
 		index  int
 		want   string
 	}{
-		{nil, 0, `p is missing; want a number from 0 to 1`},
-		{[]Literal{{Number: 99}}, 0, `p is 99; want a number from 0 to 1 (did you mean 0.99?)`},
-		{[]Literal{{Number: 0.5}, {Text: "r7", IsText: true}}, 1, `2 arguments after x; want only p`},
+		{nil, 0, `p is missing; it must be a number from 0 to 1`},
+		{[]Literal{{Number: 99}}, 0, `p is 99, but must be a number from 0 to 1 (did you mean 0.99?)`},
+		{[]Literal{{Number: 0.5}, {Text: "r7", IsText: true}}, 1, `found 2 arguments after x, but only p is allowed`},
 	} {
 		value, err := approxQuantile(c.params)
 		var param *ParamError

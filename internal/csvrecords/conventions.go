@@ -74,7 +74,8 @@ func (c choice) doubts(own, file, option, flag string) []string {
 	if option != "" || c.convention == "" || cmp.Or(own, file, c.convention) == c.convention {
 		return nil
 	}
-	return []string{fmt.Sprintf("%.40q is read as %s, but other values are written in another way: if that is wrong, give %s", c.text, c.as, flag)}
+	return []string{fmt.Sprintf("%.40q was read as %s, but other values use a different format. "+
+		"If it was misread, set the format with %s", c.text, c.as, flag)}
 }
 
 // number is a cell as JSON with each of the decimal marks, or "" if it is no number with that mark.
@@ -139,7 +140,8 @@ func (r *Reader) number(c *column, n number) (string, error) {
 	case comma:
 		return c.decimal.note(comma, n.text, n.withComma), nil
 	}
-	return "", fmt.Errorf("%s can be %s or %s: give --decimal %s for the first, or --decimal %s", n.text, n.withPoint, n.withComma, point, comma)
+	return "", fmt.Errorf("%s could mean %s or %s; use --decimal %s for the first, or --decimal %s for the second",
+		n.text, n.withPoint, n.withComma, point, comma)
 }
 
 // decimalOf returns the decimal mark of a number such as 1,234. If the file shows none, its separator
@@ -218,7 +220,8 @@ func (r *Reader) date(c *column, d date) (string, error) {
 		c.dates.note(order, d.text, d.inISO(order))
 	}
 	if d.short && d.first > "12" && r.options.Dates == "" && c.warning == "" {
-		c.warning = fmt.Sprintf("%.40q is read as %s: if the year comes first, write it with four digits", d.text, d.inISO(order))
+		c.warning = fmt.Sprintf("%.40q was read as %s. If the year comes first, write it with four digits",
+			d.text, d.inISO(order))
 	}
 	switch {
 	case d.order != "" && d.order != order:
@@ -226,5 +229,6 @@ func (r *Reader) date(c *column, d date) (string, error) {
 	case order == dayFirst || order == monthFirst:
 		return d.inISO(order), nil
 	}
-	return "", fmt.Errorf("%.40q can be two days: give --dates %s if the day comes first, or --dates %s", d.text, dayFirst, monthFirst)
+	return "", fmt.Errorf("%.40q is an ambiguous date; use --dates %s if the day comes first, "+
+		"or --dates %s if the month does", d.text, dayFirst, monthFirst)
 }

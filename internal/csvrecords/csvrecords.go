@@ -107,7 +107,8 @@ func (r *Reader) misfit(row row) string {
 	if row.err != nil || len(row.cells) >= r.least && !slices.ContainsFunc(row.cells[min(len(row.cells), len(r.header)):], cell.filled) {
 		return ""
 	}
-	return fmt.Sprintf("the header has %d columns, and this row has %d; a cell with %q in it needs quotes", len(r.header), len(row.cells), r.rows.separator)
+	return fmt.Sprintf("the header has %d columns, but this row has %d; a cell that contains %q must be quoted",
+		len(r.header), len(row.cells), r.rows.separator)
 }
 
 // take returns the next row of data.
@@ -141,10 +142,11 @@ func (r *Reader) readAhead() bool {
 // Notes returns what whoever reads the results has to know about the rows so far.
 func (r *Reader) Notes() (notes []string) {
 	if r.skipped > 0 {
-		notes = append(notes, fmt.Sprintf("the header is in line %d, and the lines before it are skipped", r.skipped+1))
+		notes = append(notes, fmt.Sprintf("the header is on line %d, so the lines before it were skipped", r.skipped+1))
 	}
 	if r.recoded {
-		notes = append(notes, "it is not in UTF-8, and is read as Windows-1252; if letters come out wrong, save it as UTF-8")
+		notes = append(notes, "the file is not valid UTF-8, so it was read as Windows-1252. "+
+			"If characters look wrong, save it as UTF-8")
 	}
 	for _, c := range r.columns {
 		for _, note := range r.notesOf(c) {

@@ -75,18 +75,18 @@ func TestValues(t *testing.T) {
 		"t,x\n1,1.234":                `{"t":1,"x":1.234}`,
 		"t\n01/02/2026\n13/02/2026":   `{"t":"2026-02-01"} {"t":"2026-02-13"}`,
 		"t\n01/02/2026\n01/13/2026":   `{"t":"2026-01-02"} {"t":"2026-01-13"}`,
-		"t;x\n1;1.234":                "error: 2: column x: 1.234 can be 1.234 or 1234: give --decimal point for the first, or --decimal comma",
-		"t,x\n1,\"1,234\"":            "error: 2: column x: 1,234 can be 1234 or 1.234: give --decimal point for the first, or --decimal comma",
-		"t\n01/02/2026":               `error: 2: column t: "01/02/2026" can be two days: give --dates dmy if the day comes first, or --dates mdy`,
-		"t,x\n1,2,5\n1\n":             `2: the header has 2 columns, and this row has 3; a cell with ',' in it needs quotes 3: the header has 2 columns, and this row has 1; a cell with ',' in it needs quotes`,
+		"t;x\n1;1.234":                "error: 2: column x: 1.234 could mean 1.234 or 1234; use --decimal point for the first, or --decimal comma for the second",
+		"t,x\n1,\"1,234\"":            "error: 2: column x: 1,234 could mean 1234 or 1.234; use --decimal point for the first, or --decimal comma for the second",
+		"t\n01/02/2026":               `error: 2: column t: "01/02/2026" is an ambiguous date; use --dates dmy if the day comes first, or --dates mdy if the month does`,
+		"t,x\n1,2,5\n1\n":             `2: the header has 2 columns, but this row has 3; a cell that contains ',' must be quoted 3: the header has 2 columns, but this row has 1; a cell that contains ',' must be quoted`,
 		"t,site\n1,\"a\n2,b\n":        "error: 2: " + errQuote.Error(),
 		"t,site\n1,\"a\n2,\"b\"\n":    "error: 2: " + errQuote.Error(),
-		"t,x,x\n1,2,3":                "error: the header has the column x twice: rename one of them",
-		"when,x\n1,2":                 "error: the header has no column t for the event time: name one of when, x with --time",
+		"t,x,x\n1,2,3":                "error: the header has the column x twice; rename one of them",
+		"when,x\n1,2":                 "error: the header has no column t for the event time; use --time to choose one of when, x",
 		"t,x\n1,2\n2,#DIV/0!":         `{"t":1,"x":2} {"t":2,"x":"#DIV/0!"} column x: 1 of 2 values are not numbers and are not aggregated, such as "#DIV/0!" in line 3`,
 		"t,x\n1,2 kW":                 `{"t":1,"x":"2 kW"} column x: 1 of 1 values are not numbers and are not aggregated, such as "2 kW" in line 2`,
-		"Meters, all\n\nt,x\n1,2":     `{"t":1,"x":2} the header is in line 3, and the lines before it are skipped`,
-		"t,site\n1,Z\xfcrich":         `{"t":1,"site":"Zürich"} it is not in UTF-8, and is read as Windows-1252; if letters come out wrong, save it as UTF-8`,
+		"Meters, all\n\nt,x\n1,2":     `{"t":1,"x":2} the header is on line 3, so the lines before it were skipped`,
+		"t,site\n1,Z\xfcrich":         `{"t":1,"site":"Zürich"} the file is not valid UTF-8, so it was read as Windows-1252. If characters look wrong, save it as UTF-8`,
 		"Reading, wait\n{\"t\":1}\n":  "no table",
 		"[{\"t\":1,\"x\":2},\n{}]":    "no table",
 		`"{\"t\":1,\"x\":2}"` + "\n1": "no table",
@@ -99,16 +99,16 @@ func TestValues(t *testing.T) {
 }
 
 func TestDoubtfulValues(t *testing.T) {
-	const other = ", but other values are written in another way: if that is wrong, give "
+	const other = ", but other values use a different format. If it was misread, set the format with "
 	for _, c := range [][2]string{
 		{"t\n1/2/26\n12/25/99", `{"t":"2026-01-02"} {"t":"1999-12-25"}`},
-		{"t\n26/12/25", `{"t":"2025-12-26"} column t: "26/12/25" is read as 2025-12-26: if the year comes first, write it with four digits`},
-		{"t,firmware\n1/2/26,1.2.10", `error: 2: column t: "1/2/26" can be two days: give --dates dmy if the day comes first, or --dates mdy`},
-		{"t,x,y\n1,1.234,\"1,5\"", `{"t":1,"x":1.234,"y":1.5} column x: "1.234" is read as 1.234` + other + "--decimal"},
+		{"t\n26/12/25", `{"t":"2025-12-26"} column t: "26/12/25" was read as 2025-12-26. If the year comes first, write it with four digits`},
+		{"t,firmware\n1/2/26,1.2.10", `error: 2: column t: "1/2/26" is an ambiguous date; use --dates dmy if the day comes first, or --dates mdy if the month does`},
+		{"t,x,y\n1,1.234,\"1,5\"", `{"t":1,"x":1.234,"y":1.5} column x: "1.234" was read as 1.234` + other + "--decimal"},
 		{"t,x,y\n1,1.234,\"1,5\"\n2,0.5,1", `{"t":1,"x":1.234,"y":1.5} {"t":2,"x":0.5,"y":1}`},
-		{"t;x\n1;1,5\n2;1.234\n3;2.5", `{"t":1,"x":1.5} {"t":2,"x":1234} {"t":3,"x":2.5} column x: "1.234" is read as 1234` + other + "--decimal"},
-		{"t\n1/2/2026\n13/2/2026\n2/14/2026", `{"t":"2026-02-01"} {"t":"2026-02-13"} {"t":"2026-02-14"} column t: "1/2/2026" is read as 2026-02-01` + other + "--dates"},
-		{"t,site\n1,3.56938E+14", `{"t":1,"site":"3.56938E+14"} column site: 3.56938E+14 seems to have lost digits in a spreadsheet: format the column as a number or as text, and save it again`},
+		{"t;x\n1;1,5\n2;1.234\n3;2.5", `{"t":1,"x":1.5} {"t":2,"x":1234} {"t":3,"x":2.5} column x: "1.234" was read as 1234` + other + "--decimal"},
+		{"t\n1/2/2026\n13/2/2026\n2/14/2026", `{"t":"2026-02-01"} {"t":"2026-02-13"} {"t":"2026-02-14"} column t: "1/2/2026" was read as 2026-02-01` + other + "--dates"},
+		{"t,site\n1,3.56938E+14", `{"t":1,"site":"3.56938E+14"} column site: 3.56938E+14 seems to have lost digits in a spreadsheet. Format the column as a number or as text, and save the file again`},
 	} {
 		if got := strings.ReplaceAll(read(t, c[0], options), "\n", " "); got != c[1] {
 			t.Errorf("%q:\n got %s\nwant %s", c[0], got, c[1])

@@ -81,9 +81,11 @@ var sepLine = regexp.MustCompile(`^"?sep=.?"?$`)
 func (r *Reader) noHeader(widest []string, seen string) error {
 	switch {
 	case widest != nil && r.options.Time != "":
-		return fmt.Errorf("the header has no column %s for the event time: name one of %s with --time", r.options.Time, words.Line(words.List(widest, 20)))
+		return fmt.Errorf("the header has no column %s for the event time; use --time to choose one of %s",
+			r.options.Time, words.Line(words.List(widest, 20)))
 	case r.options.Certain && strings.TrimFunc(seen, isSpace) != "":
-		return errors.New("the table has no header: want the names of the columns in its first line, with commas, semicolons or tabs between them")
+		return errors.New("the table has no header; its first line must contain the column names, " +
+			"separated by commas, semicolons or tabs")
 	}
 	return errNoTable
 }
@@ -138,7 +140,7 @@ func (r *Reader) nameColumns() error {
 	for i, written := range r.header {
 		c := r.newColumn(i, strings.TrimFunc(r.decoded(written), isSpace))
 		if taken[c.name] && c.counts {
-			return fmt.Errorf("the header has the column %s twice: rename one of them", words.Line(c.name))
+			return fmt.Errorf("the header has the column %s twice; rename one of them", words.Line(c.name))
 		}
 		if c.name != "" {
 			taken[c.name], r.least = true, i+1

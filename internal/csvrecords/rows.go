@@ -47,7 +47,7 @@ type rows struct {
 }
 
 var (
-	errQuote   = errors.New(`a quote in this row is not closed: a cell that begins with " must end with it, and has "" for each quote in it`)
+	errQuote   = errors.New(`a quote in this row is not closed. A quoted cell must end with ", and quotes inside it must be doubled`)
 	errTooLong = fmt.Errorf("the row is larger than %d MiB", mostBytes>>20)
 )
 

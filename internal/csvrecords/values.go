@@ -51,7 +51,8 @@ func (r *Reader) valueOf(c *column, from cell, line int) (string, error) {
 // noteRounding warns of times and ids that a spreadsheet has saved as it shows them. Different ones are now the same.
 func (c *column) noteRounding(text string) {
 	if (c.use == Time || c.use == Label) && c.warning == "" && strings.Contains(text, "E+") && rounded.MatchString(text) {
-		c.warning = text + " seems to have lost digits in a spreadsheet: format the column as a number or as text, and save it again"
+		c.warning = text + " seems to have lost digits in a spreadsheet. " +
+			"Format the column as a number or as text, and save the file again"
 	}
 }
 

@@ -28,11 +28,11 @@ func InUTF8(r io.Reader) (*bufio.Reader, error) {
 	case string(head) == mark:
 		_, _ = in.Discard(len(mark)) // they are in the buffer
 	case head[0] == 0x1f && head[1] == 0x8b:
-		return nil, errors.New("the file is compressed with gzip: unpack it, as zcat does")
+		return nil, errors.New("the file is compressed with gzip; decompress it first, for example with zcat")
 	case string(head) == "Obj" && begins(in, "Obj\x01"): // a header may begin with Object
-		return nil, errors.New("the file is an Avro container: want JSON, as avro-tools tojson writes it")
+		return nil, errors.New("the file is an Avro container; convert it to JSON first, for example with avro-tools tojson")
 	case string(head) == "PK\x03":
-		return nil, errors.New("the file is a workbook or a zip archive: save the sheet as CSV, or unpack it")
+		return nil, errors.New("the file is a workbook or a zip archive; save the sheet as CSV, or extract the archive")
 	case head[0] == 0xff && head[1] == 0xfe || head[0] != 0 && head[1] == 0: // without a mark, the first character is ASCII
 		in = fromUTF16(in, unicode.LittleEndian)
 	case head[0] == 0xfe && head[1] == 0xff || head[0] == 0 && head[1] != 0:

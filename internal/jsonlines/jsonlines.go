@@ -96,7 +96,8 @@ func (r *Reader) readLine() ([]byte, error) {
 	}
 }
 
-var errTooLong = fmt.Errorf("the value that begins here is larger than %d MiB: want one record in each line, or one array of records", MaxValue>>20)
+var errTooLong = fmt.Errorf("the value that begins here is larger than %d MiB; "+
+	"expected one record per line, or one array of records", MaxValue>>20)
 
 // indented reads the rest of an object whose first line is only its brace. It stops before a line
 // that begins another object, so that an object without an end does not take the others with it.
@@ -139,7 +140,8 @@ func (r *Reader) item() (value []byte, line int, err error) {
 		}
 	}
 	if errors.Is(err, io.EOF) {
-		err = fmt.Errorf("the array that begins in line %d has no end: the file is cut off, or a bracket or brace is missing from here on", r.array)
+		err = fmt.Errorf("the array that begins on line %d is never closed. "+
+			"Either the file is truncated, or a bracket or brace is missing after this point", r.array)
 	}
 	return nil, line, err
 }

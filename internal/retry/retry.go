@@ -22,7 +22,7 @@ const (
 	Stop                // somebody has to change the spec or a setting
 )
 
-func (a Action) String() string { return [...]string{"try again", "wait for somebody", "stop"}[a] }
+func (a Action) String() string { return [...]string{"retry", "wait for an operator", "stop"}[a] }
 
 // Kind is a row of the table: errors that mean the same.
 type Kind struct {
@@ -46,23 +46,23 @@ var (
 		statuses: []int{403},
 	}
 	Login = &Kind{
-		Meaning: "the login is refused, or its token has expired", Starting: Stop, Running: Wait,
+		Meaning: "authentication failed, or the token has expired", Starting: Stop, Running: Wait,
 		brokers:  []*kerr.Error{kerr.SaslAuthenticationFailed, kerr.UnsupportedSaslMechanism, kerr.IllegalSaslState},
 		statuses: []int{401},
 	}
 	Elsewhere = &Kind{
-		Meaning: "no registry is behind the URL, or none yet", Starting: Wait, Running: Wait,
+		Meaning: "there is no schema registry at the URL, or it is not ready yet", Starting: Wait, Running: Wait,
 		statuses: []int{404},
 	}
 	Unfit = &Kind{
-		Meaning: "a limit of a topic or broker refuses what is written", Starting: Wait, Running: Wait,
+		Meaning: "a write violates a limit of the topic or broker", Starting: Wait, Running: Wait,
 		brokers: []*kerr.Error{
 			kerr.MessageTooLarge, kerr.RecordListTooLarge, kerr.InvalidTimestamp, kerr.InvalidRecord,
 			kerr.UnsupportedForMessageFormat, kerr.OffsetMetadataTooLarge,
 		},
 	}
 	Invalid = &Kind{
-		Meaning: "a sink's name, settings or schema are refused", Starting: Stop, Running: Stop,
+		Meaning: "a sink's name, settings or schema were rejected", Starting: Stop, Running: Stop,
 		brokers: []*kerr.Error{
 			kerr.InvalidTopicException, kerr.InvalidPartitions, kerr.InvalidReplicationFactor,
 			kerr.InvalidConfig, kerr.PolicyViolation, kerr.InvalidRequest,
@@ -74,11 +74,11 @@ var (
 		brokers: []*kerr.Error{kerr.InvalidSessionTimeout},
 	}
 	Gone = &Kind{
-		Meaning: "the records to be read next are gone", Starting: Stop, Running: Stop,
+		Meaning: "the next records to read no longer exist", Starting: Stop, Running: Stop,
 		brokers: []*kerr.Error{kerr.OffsetOutOfRange},
 	}
 	Fenced = &Kind{
-		Meaning: "the transaction has timed out, or another process has its id",
+		Meaning: "the transaction has timed out, or another process uses the same transactional id",
 		brokers: []*kerr.Error{
 			kerr.ProducerFenced, kerr.InvalidProducerEpoch, kerr.InvalidTxnState,
 			kerr.InvalidProducerIDMapping, kerr.OperationNotAttempted,
@@ -95,7 +95,7 @@ var (
 		statuses: []int{408, 429}, codes: []int{42205},
 	}
 	// Passing is the kind of every error that no other kind lists.
-	Passing = &Kind{Meaning: "any other error, or no answer"}
+	Passing = &Kind{Meaning: "any other error, or no response"}
 )
 
 // table has the kinds in the order in which they are looked for: a code comes before its status.

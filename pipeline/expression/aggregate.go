@@ -63,11 +63,12 @@ func (c *Call) Infer(scope Scope, want Type) (*Checked, error) {
 func (b *builder) aggregate(f functions.Function, args []ast.Node, at int) *node {
 	switch b.place {
 	case inRecord:
-		return b.fail(at, "%s is an aggregate over all records of a window, and this expression is computed for each record; use %[1]s under aggregates", f.Name)
+		return b.fail(at, "%s is an aggregate over all records of a window, but this expression is computed for each "+
+			"record; use %[1]s under aggregates", f.Name)
 	case inAggregate:
-		return b.fail(at, "%s is inside %s: an aggregate takes an expression over fields of a record, not another aggregate", f.Name, b.outer)
+		return b.fail(at, "%s cannot be used inside %s, because aggregates cannot be nested", f.Name, b.outer)
 	case inParam:
-		return b.fail(at, "%s is not constant; %s wants constants after its argument", f.Name, b.outer)
+		return b.fail(at, "%s is an aggregate, but this argument of %s must be a constant", f.Name, b.outer)
 	}
 	if wrong := miscounted(f, len(args)); wrong != "" {
 		return b.fail(at, "%s", wrong)
@@ -108,15 +109,15 @@ func miscounted(f functions.Function, n int) string {
 	}
 	missing := ""
 	if i := n - f.Takes.Count(); i >= 0 && n < least {
-		missing = fmt.Sprintf("; %s is missing, %s", f.Params[i].Name, f.Params[i].Want)
+		missing = fmt.Sprintf("; add %s, which is %s", f.Params[i].Name, f.Params[i].Want)
 	}
-	return fmt.Sprintf("%s takes %s, found %s%s", f.Signature(), between(least, most), found(n), missing)
+	return fmt.Sprintf("%s takes %s, but was given %s%s", f.Signature(), between(least, most), found(n), missing)
 }
 
 func between(least, most int) string {
 	switch {
 	case most == 0:
-		return "no argument"
+		return "no arguments"
 	case least == most:
 		return arguments(most, false)
 	}

@@ -111,29 +111,33 @@ var floatLiteral = regexp.MustCompile(`^[0-9_.]+([eE][+-]?[0-9]+)?`)
 func (b *builder) refuse(n ast.Node, at int) *node {
 	switch n := n.(type) {
 	case *ast.NilNode:
-		return b.fail(at, "nil cannot be used here; want x == nil, x != nil or condition ? x : nil, or a ?? b to replace a missing a")
+		return b.fail(at, "nil cannot be used here, only in x == nil, x != nil and condition ? x : nil. "+
+			"To replace a missing value, use a ?? b")
 	case *ast.ArrayNode:
-		return b.fail(at, "a list can only be used on the right of in, as in x in [1, 2]")
+		return b.fail(at, "a list can only follow the in operator, as in x in [1, 2]")
 	case *ast.MapNode:
-		return b.fail(at, "maps are not in the language; values are numbers, conditions and strings")
+		return b.fail(at, "maps are not supported; values are numbers, conditions and strings")
 	case *ast.SliceNode:
-		return b.fail(at, "slices are not in the language; want one element, as in wave[3], or a part of a string, as in substring(s, 0, 3)")
+		return b.fail(at, "slices are not supported; select one element, as in wave[3], or a part of a string, "+
+			"as in substring(s, 0, 3)")
 	case *ast.ChainNode:
-		return b.fail(at, "?. is not in the language; want a.b, which is missing if a is")
+		return b.fail(at, "?. is not supported; use a.b, which is already missing when a is missing")
 	case *ast.BytesNode:
-		return b.fail(at, "bytes are not in the language; want a string, as in \"abc\"")
+		return b.fail(at, "bytes are not supported; use a string, as in \"abc\"")
 	case *ast.VariableDeclaratorNode:
-		return b.fail(max(0, b.before(at, "let")), "let is not in the language; want a derived field of that name, or the expression itself")
+		return b.fail(max(0, b.before(at, "let")), "let is not supported; "+
+			"define a field under derive, or repeat the expression")
 	case *ast.SequenceNode:
-		return b.fail(b.node(n.Nodes[1]).start, "this is a second expression; want only one")
+		return b.fail(b.node(n.Nodes[1]).start, "a second expression begins here, but only one is allowed")
 	}
-	return b.fail(at, "this is not in the language, which has numbers, strings, conditions, operators and functions")
+	return b.fail(at, "this syntax is not supported; an expression consists of numbers, strings, conditions, "+
+		"operators and functions")
 }
 
 func (b *builder) unary(n *ast.UnaryNode, at int) *node {
 	o, ok := unaries[n.Operator]
 	if !ok {
-		return b.fail(at, "%s is not in the language", n.Operator)
+		return b.fail(at, "%s is not supported", n.Operator)
 	}
 	return b.add(o, at, b.node(n.Node))
 }
@@ -144,9 +148,9 @@ func (b *builder) binary(n *ast.BinaryNode, at int) *node {
 	_, rightNil := n.Right.(*ast.NilNode)
 	switch {
 	case n.Operator == "..":
-		return b.fail(at, "ranges are not in the language; want comparisons, as in 1 <= x <= 5")
+		return b.fail(at, "ranges are not supported; use comparisons, as in 1 <= x <= 5")
 	case !ok:
-		return b.fail(at, "%s is not in the language", n.Operator)
+		return b.fail(at, "%s is not supported", n.Operator)
 	case (o == opEqual || o == opUnequal) && leftNil != rightNil:
 		return b.present(n, o, at, leftNil)
 	case o == opIn:
@@ -174,10 +178,11 @@ func (b *builder) in(n *ast.BinaryNode, at int) *node {
 	args := []*node{b.node(n.Left)}
 	list, ok := n.Right.(*ast.ArrayNode)
 	if !ok {
-		return b.fail(b.node(n.Right).start, "in takes a list of constants, as in x in [1, 2]; to find a part of a string, use contains")
+		return b.fail(b.node(n.Right).start, "the in operator takes a list of constants, as in x in [1, 2]; "+
+			"to find a part of a string, use contains")
 	}
 	if len(list.Nodes) == 0 {
-		return b.fail(b.at(list.Location()), "the list is empty; want constants, as in x in [1, 2]")
+		return b.fail(b.at(list.Location()), "the list is empty; add at least one constant, as in x in [1, 2]")
 	}
 	for _, e := range list.Nodes {
 		args = append(args, b.element(e))
@@ -194,7 +199,8 @@ func (b *builder) element(n ast.Node) *node {
 	} else if made.op == opText {
 		return made
 	}
-	return b.fail(made.start, "the list after in can only contain numbers or strings; compare with fields one by one: x == a || x == b")
+	return b.fail(made.start, "the list after in can only contain numbers or strings; "+
+		"to compare with other fields, write x == a || x == b")
 }
 
 // signed adds a constant without its sign, which is now part of it.

@@ -15,7 +15,7 @@ func aggregateNamed(name string) (functions.Function, bool) { return functions.L
 func (b *builder) call(n *ast.CallNode, at int) *node {
 	callee, ok := n.Callee.(*ast.IdentifierNode)
 	if !ok {
-		return b.fail(at, "values have no methods; want a function, as in lower(host)")
+		return b.fail(at, "values have no methods; call a function instead, as in lower(host)")
 	}
 	fn := scalarNamed(callee.Value)
 	aggregate, isAggregate := aggregateNamed(callee.Value)
@@ -52,7 +52,7 @@ func (b *builder) scalar(fn *scalar, args []ast.Node, at int) *node {
 	if fn.more {
 		takes = arguments(least, true)
 	}
-	return b.fail(at, "%s takes %s, found %s%s", fn.signature(), takes, found(len(args)), also)
+	return b.fail(at, "%s takes %s, but was given %s%s", fn.signature(), takes, found(len(args)), also)
 }
 
 // checkConstants refuses constant arguments with which a function is of no use.
@@ -61,17 +61,19 @@ func (b *builder) checkConstants(n *node) *node {
 	case "clamp":
 		low, isLow := signed(n.args[1])
 		if high, isHigh := signed(n.args[2]); isLow && isHigh && low > high {
-			return b.fail(n.args[1].start, "low is above high; want %s", n.fn.signature())
+			return b.fail(n.args[1].start, "the lower bound is greater than the upper bound; "+
+				"the order of the arguments is %s", n.fn.signature())
 		}
 	case "substring":
 		for _, a := range n.args[1:] {
 			if v, _ := signed(a); v < 0 {
-				return b.fail(a.start, "substring takes no negative number; for the last 3 characters, write substring(s, len(s) - 3)")
+				return b.fail(a.start, "substring does not accept negative numbers; "+
+					"for the last 3 characters, write substring(s, len(s) - 3)")
 			}
 		}
 	case "epoch":
 		if _, ok := timeIn([]byte(n.args[0].text)); n.args[0].op == opText && !ok {
-			return b.fail(n.args[0].start, `this is no time; want one such as "2026-01-31T12:00:00Z"`)
+			return b.fail(n.args[0].start, `this string is not a valid time; expected a time such as "2026-01-31T12:00:00Z"`)
 		}
 	}
 	return n

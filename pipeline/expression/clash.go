@@ -9,20 +9,20 @@ import "fmt"
 func (c *inference) clash(by, n *node, t Type) string {
 	k := c.of(n)
 	if n.op == opRead && !k.known && !k.flag && k.why != nil && k.why != by {
-		return fmt.Sprintf("%s is %s here, and %s in %s: a field must have one type in an expression%s",
+		return fmt.Sprintf("%s is used as %s here, but as %s in %s. A field must have the same type throughout an expression%s",
 			c.shown(n), t, k.typ, c.shown(k.why), asNumber(k.typ, t, c.shown(n)))
 	}
 	is := k.typ
 	if k.flag {
 		is = Boolean
 	}
-	return fmt.Sprintf("%s, and %s is %s%s", c.taker(by, t), c.shown(n), is, advice(is, t))
+	return fmt.Sprintf("%s, but %s is %s%s", c.taker(by, t), c.shown(n), is, advice(is, t))
 }
 
 // asNumber says how a name can be both a string and a number.
 func asNumber(a, b Type, name string) string {
 	if a == Text && b == Number || a == Number && b == Text {
-		return fmt.Sprintf("; write number(%s) where it is a number, or epoch(%[1]s) if it holds times", name)
+		return fmt.Sprintf("; write number(%s) where you need a number, or epoch(%[1]s) if it holds times", name)
 	}
 	return ""
 }
@@ -33,13 +33,13 @@ func (c *inference) taker(by *node, t Type) string {
 	case by != nil && by.op == opCall:
 		return fmt.Sprintf("%s takes %s", by.fn.name, t)
 	case by != nil && by.op == opChoose:
-		return "a condition is wanted before ?"
+		return "the part before ? must be a condition"
 	case by != nil:
 		return fmt.Sprintf("%s takes %s", symbols[by.op].text, t.several())
 	case c.tree.call != nil:
 		return fmt.Sprintf("%s takes %s", c.tree.call.Function.Name, t)
 	}
-	return fmt.Sprintf("%s is wanted", t)
+	return fmt.Sprintf("expected %s", t)
 }
 
 func (t Type) several() string {
@@ -50,33 +50,34 @@ func (t Type) several() string {
 func advice(is, want Type) string {
 	switch {
 	case is == Number && want == Boolean:
-		return ": compare it with something"
+		return "; use a comparison, such as x > 0"
 	case is == Boolean && want == Number:
-		return ": turn it into a number, as in condition ? 1 : 0"
+		return "; convert it to a number, as in condition ? 1 : 0"
 	case is == Text && want == Number:
-		return ": number(s) gives the number that it holds, epoch(s) the seconds of a time"
+		return "; convert it with number(s), or with epoch(s) if it holds a time"
 	}
 	return ""
 }
 
 // unlike says that two arguments of n have different types.
 func (c *inference) unlike(n, x, y *node) string {
-	what := symbols[n.op].text + " compares values of one type"
+	what := symbols[n.op].text + " compares values of the same type"
 	switch n.op {
 	case opAdd:
 		what = "+ adds numbers or joins strings"
 	case opChoose:
-		what = "both values of ? : must have one type"
+		what = "both values of ? : must have the same type"
 	case opElse:
-		what = "both sides of ?? must have one type"
+		what = "both sides of ?? must have the same type"
 	case opIn:
-		what = "in compares values of one type"
+		what = "in compares values of the same type"
 	}
 	also := ""
 	if x.op == opNot {
-		also = fmt.Sprintf(": %s applies only to what follows it; want parentheses around the comparison", symbols[opNot].text)
+		also = fmt.Sprintf(". The operator %s applies only to the next value, so put parentheses around the comparison",
+			symbols[opNot].text)
 	}
-	return fmt.Sprintf("%s, and %s is %s, %s %s%s", what, c.shown(x), c.of(x).typ, c.shown(y), c.of(y).typ, also)
+	return fmt.Sprintf("%s, but %s is %s and %s is %s%s", what, c.shown(x), c.of(x).typ, c.shown(y), c.of(y).typ, also)
 }
 
 // shown returns a part of the expression for messages.

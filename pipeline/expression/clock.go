@@ -55,7 +55,7 @@ func (b *builder) withZone(n *node) *node {
 		return b.fail(name.start, `%s takes a constant time zone, as in %[1]s($time, "Europe/Berlin")`, n.fn.name)
 	}
 	if b.ClockOf == nil {
-		return b.fail(name.start, "no time zone is known: read the expression with a Parser that has ClockOf")
+		return b.fail(name.start, "time zones are not available, because Parser.ClockOf is not set")
 	}
 	clock, err := b.ClockOf(name.text)
 	if err != nil {

@@ -209,7 +209,8 @@ var moduloWithRest = of3(func(x, rest, y float64) float64 {
 // refuseRounded refuses constants below n that have a rest which nothing reads.
 func (l *lowering) refuseRounded(n *node) {
 	if n.op == opNumber && n.rest != 0 && l.terms[lowered{n, Rest}] == nil {
-		l.errs.add(n.at, "%s is no double, which numbers are here: compare it with a field itself, as in id == %s, or write the nearest double, %.0f", n.text, n.text, n.number)
+		l.errs.add(n.at, "%s cannot be represented exactly as a double, which this calculation uses. "+
+			"Compare it directly with a field, as in id == %s, or write the nearest double, %.0f", n.text, n.text, n.number)
 	}
 	for _, a := range n.args {
 		l.refuseRounded(a)

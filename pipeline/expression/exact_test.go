@@ -204,7 +204,7 @@ func TestConstantsThatNoDoubleHolds(t *testing.T) {
 		_, err = tree.Check(derived, Any)
 		all, ok := err.(Errors)
 		if !ok || len(all) != 1 || !strings.HasPrefix(source[all[0].Offset:], id) && !strings.HasPrefix(source[all[0].Offset:], "-"+id) ||
-			!strings.Contains(all[0].Msg, " is no double") || !strings.Contains(all[0].Msg, "1661382530015059968") {
+			!strings.Contains(all[0].Msg, " cannot be represented exactly as a double") || !strings.Contains(all[0].Msg, "1661382530015059968") {
 			t.Errorf("%s: %v", source, err)
 		}
 	}

@@ -49,7 +49,8 @@ func (p Parser) read(src string, aggregates bool) (*Tree, []*Call, error) {
 		return nil, nil, err
 	}
 	if at := commented(src); at >= 0 {
-		return nil, nil, Errors{{Offset: at, Msg: "comments are not in the language: write them in the spec, after #; for integer division, write floor(x / y)"}}
+		return nil, nil, Errors{{Offset: at, Msg: "comments are not supported inside an expression; " +
+			"put them in the spec instead. For integer division, write floor(x / y)"}}
 	}
 	parsed, err := parse(withoutStars(src), aggregates)
 	if err != nil {
@@ -70,18 +71,20 @@ func (p Parser) read(src string, aggregates bool) (*Tree, []*Call, error) {
 	return b.tree, r.calls, nil
 }
 
-var tooMany = fmt.Sprintf("more than %d names, constants and operators; split it into derived fields", maxNodes)
+var tooMany = fmt.Sprintf("the expression has more than %d names, constants and operators; split it into derived fields",
+	maxNodes)
 
 // bounded refuses a source that is empty, too long or not UTF-8.
 func bounded(src string) error {
 	switch {
 	case strings.TrimSpace(src) == "":
-		return Errors{{Msg: "there is no expression; want one, such as value0 > 3"}}
+		return Errors{{Msg: "the expression is empty; write one such as value0 > 3"}}
 	case len(src) > maxBytes:
-		return Errors{{Offset: maxBytes, Msg: fmt.Sprintf("%d bytes long; want at most %d", len(src), maxBytes)}}
+		return Errors{{Offset: maxBytes, Msg: fmt.Sprintf("the expression is %d bytes long, but the limit is %d",
+			len(src), maxBytes)}}
 	case !utf8.ValidString(src):
 		at := strings.IndexFunc(src, func(c rune) bool { return c == utf8.RuneError })
-		return Errors{{Offset: max(at, 0), Msg: "this text is not in UTF-8"}}
+		return Errors{{Offset: max(at, 0), Msg: "the expression is not valid UTF-8"}}
 	}
 	return nil
 }
@@ -92,7 +95,7 @@ func bounded(src string) error {
 func parse(src string, aggregates bool) (root ast.Node, err error) {
 	defer func() {
 		if p := recover(); p != nil { // the parser is not ours, and anybody may have written its input
-			root, err = nil, Errors{{Msg: "this cannot be read as an expression"}}
+			root, err = nil, Errors{{Msg: "the expression cannot be parsed"}}
 		}
 	}()
 	c := conf.CreateNew()
@@ -107,7 +110,7 @@ func parse(src string, aggregates bool) (root ast.Node, err error) {
 		return nil, Errors{syntaxError(src, err)}
 	}
 	if tree.Node == nil {
-		return nil, Errors{{Msg: "this cannot be read as an expression"}}
+		return nil, Errors{{Msg: "the expression cannot be parsed"}}
 	}
 	return tree.Node, nil
 }

@@ -45,9 +45,11 @@ func (b *builder) field(n ast.Node) *node {
 	case b.place == overAggregates:
 		return b.fail(at, "%s", b.bare(path))
 	case b.place == inParam && b.outer == "increase":
-		return b.fail(at, "%s is a name, and the second argument of increase is max_rate, a constant; for a condition, write increase_if(x, condition)", path)
+		return b.fail(at, "%s is a field, but the second argument of increase is max_rate, which must be a constant. "+
+			"To apply a condition, write increase_if(x, condition)", path)
 	case b.place == inParam:
-		return b.fail(at, "%s is a name; %s wants constants after its argument, as in quantile(x, 0.95, \"r7\")", path, b.outer)
+		return b.fail(at, "%s is a field, but this argument of %s must be a constant, as in quantile(x, 0.95, \"r7\")",
+			path, b.outer)
 	}
 	return b.name(path, -1, at)
 }
@@ -55,15 +57,15 @@ func (b *builder) field(n ast.Node) *node {
 // bare describes what is wrong with a name outside an aggregate.
 func (b *builder) bare(path string) string {
 	if f, ok := aggregateNamed(path); ok && f.Takes == functions.Nothing {
-		return fmt.Sprintf("%s is a function; want %s", path, f.Signature())
+		return fmt.Sprintf("%s is a function; call it as %s", path, f.Signature())
 	} else if ok {
-		return fmt.Sprintf("%s is an aggregate; want it with its argument: %s", path, f.Signature())
+		return fmt.Sprintf("%s is an aggregate; call it as %s", path, f.Signature())
 	}
-	what := "a field of a record"
+	what := "a field of a single record"
 	if typeOfMetadata(path) != Any {
-		what = "of a record"
+		what = "a property of a single record"
 	}
-	return fmt.Sprintf("%s is %s: use it inside an aggregate, such as %s(%s)", path, what, b.fitting(path), path)
+	return fmt.Sprintf("%s is %s; use it inside an aggregate, such as %s(%s)", path, what, b.fitting(path), path)
 }
 
 func (b *builder) fitting(path string) string {
@@ -77,11 +79,11 @@ func (b *builder) fitting(path string) string {
 // there is one.
 func (b *builder) path(n ast.Node) (path string, at int, ok bool) {
 	if path, at, ok = b.steps(n); ok && path == outer {
-		b.errs.add(at, "%s is the whole record; want one of its fields, as in %s.op", outer, outer)
+		b.errs.add(at, "%s is the whole record; select one of its fields, as in %s.op", outer, outer)
 		return path, at, false
 	}
 	if ok && (path == header || strings.HasPrefix(path, header+".") && strings.Contains(path, "[")) {
-		b.errs.add(at, `want one header by its name, as in %s.device or %[1]s["device-id"]`, header)
+		b.errs.add(at, `select one header by its name, as in %s.device or %[1]s["device-id"]`, header)
 		return path, at, false
 	}
 	return path, at, ok
@@ -92,14 +94,15 @@ func (b *builder) steps(n ast.Node) (path string, at int, ok bool) {
 	if name, isName := n.(*ast.IdentifierNode); isName {
 		ok = !strings.HasPrefix(name.Value, "$") || metadata[name.Value] != Any || name.Value == outer || name.Value == header || slices.Contains(ofSeries, name.Value)
 		if !ok {
-			b.errs.add(at, "unknown name %s; want $key, $topic, $partition, $time, $header.NAME, or a field by its name", name.Value)
+			b.errs.add(at, "unknown name %s; expected $key, $topic, $partition, $time, $header.NAME or the name of a field",
+				name.Value)
 		}
 		return name.Value, at, ok
 	}
 	m, isMember := n.(*ast.MemberNode)
 	if !isMember {
 		inner := b.node(n)
-		b.errs.add(at, "only fields have parts; want a name before this, as in a.b and wave[3]")
+		b.errs.add(at, "a dot or an index can only follow the name of a field, as in a.b and wave[3]")
 		return "", inner.start, false
 	}
 	path, start, ok := b.steps(m.Node)
@@ -107,7 +110,7 @@ func (b *builder) steps(n ast.Node) (path string, at int, ok bool) {
 		return "", start, false
 	}
 	if _, named := m.Property.(*ast.StringNode); metadata[path] != Any && (path != "$key" || !named) {
-		b.errs.add(start, "%s has no parts", path)
+		b.errs.add(start, "%s is a single value, and has no fields or elements to select here", path)
 		return "", start, false
 	}
 	step, wrong := b.step(m, path)
@@ -133,16 +136,16 @@ func (b *builder) step(m *ast.MemberNode, path string) (step, wrong string) {
 	switch p := m.Property.(type) {
 	case *ast.StringNode:
 		if p.Value == "" || strings.ContainsAny(p.Value, "[]") {
-			return "", "want the name of a field, without [ and ]"
+			return "", "a field name cannot be empty or contain [ or ]"
 		}
 		if strings.ContainsRune("\"'`", rune(b.src[at])) && identifier.MatchString(p.Value) && !slices.Contains(mapsOfLabels, path) {
-			return "", fmt.Sprintf("a field of a record is written without quotes; want %s.%s", path, p.Value)
+			return "", fmt.Sprintf("nested fields are written without quotes; use %s.%s", path, p.Value)
 		}
 		return "." + p.Value, ""
 	case *ast.IntegerNode:
 		return fmt.Sprintf("[%d]", p.Value), ""
 	}
-	return "", fmt.Sprintf("an element needs a constant index, from 0; want %s[0]", path)
+	return "", fmt.Sprintf("an array index must be a constant integer, 0 or greater, as in %s[0]", path)
 }
 
 // before returns the offset of the last occurrence of word before an offset, or -1

@@ -43,7 +43,7 @@ func (c *inference) wantOrders() {
 		if wrong.op == opRead { // the other side may have made it a condition
 			wrong = n.args[1]
 		}
-		c.errs.add(wrong.start, "%s compares numbers or strings, and %s is a condition", symbols[n.op].text, c.shown(wrong))
+		c.errs.add(wrong.start, "%s compares numbers or strings, but %s is a condition", symbols[n.op].text, c.shown(wrong))
 	}
 }
 

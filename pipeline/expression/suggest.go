@@ -35,8 +35,8 @@ var elsewhere = map[string]string{
 // absent are functions that people look for, with the reason why they do not exist.
 // Some would make a result depend on when it is computed, others need arrays.
 var absent = map[string]string{
-	"now":      "there is no clock, so that the same records always give the same results",
-	"date":     "times are numbers of seconds; epoch(s) gives those of a string",
+	"now":      "expressions cannot read the clock, so that the same records always give the same results",
+	"date":     "times are represented as seconds; use epoch(s) to convert a string",
 	"datediff": "subtract the two times, which gives seconds",
 	"coalesce": "write a ?? b",
 	"ifnull":   "write a ?? b",
@@ -44,9 +44,9 @@ var absent = map[string]string{
 	"random":   "there are no random numbers, so that the same records always give the same results",
 	"rand":     "there are no random numbers, so that the same records always give the same results",
 	"if":       "write condition ? a : b",
-	"filter":   "there are no loops over arrays; to count the records of a window that meet a condition, use count_if",
-	"map":      "there are no loops over arrays; an expression is computed for each record anyway",
-	"reduce":   "there are no loops over arrays; to combine the records of a window, use aggregate functions",
+	"filter":   "expressions cannot loop over arrays; to count the records of a window that meet a condition, use count_if",
+	"map":      "expressions cannot loop over arrays; an expression is already computed for each record",
+	"reduce":   "expressions cannot loop over arrays; to combine the records of a window, use aggregate functions",
 }
 
 // Suggest returns the known function or operation that an unknown name probably stands for, or "". It

@@ -16,7 +16,7 @@ import (
 func syntaxError(src string, err error) *Error {
 	var e *file.Error
 	if !errors.As(err, &e) {
-		return &Error{Msg: "this cannot be read as an expression"}
+		return &Error{Msg: "the expression cannot be parsed"}
 	}
 	s := scan(src)
 	at := s.offsets[min(max(e.From, 0), len(s.offsets)-1)]
@@ -27,10 +27,11 @@ func syntaxError(src string, err error) *Error {
 		return s.lexical(s.wrong)
 	}
 	if strings.HasPrefix(e.Message, "Operator (") {
-		return &Error{at, "?? beside another operator needs parentheses; want (a ?? b) + c or a ?? (b + c)"}
+		return &Error{at, "?? needs parentheses when it is combined with another operator; write (a ?? b) + c or a ?? (b + c)"}
 	}
 	if t, ok := s.badNumber(); ok && strings.Contains(e.Message, "literal") {
-		return &Error{s.at(t), fmt.Sprintf("%s is not a 64-bit number; want one up to 1.8e308, and above 9.2e18 with an exponent", t.Value)}
+		return &Error{s.at(t), fmt.Sprintf("%s is not a valid 64-bit number. "+
+			"The maximum is 1.8e308, and numbers above 9.2e18 must be written with an exponent", t.Value)}
 	}
 	if strings.HasPrefix(e.Message, "expected name") {
 		return s.nameless(at)
@@ -47,16 +48,18 @@ func (s *scanned) lexical(e *file.Error) *Error {
 	begin := s.next()
 	switch {
 	case strings.HasPrefix(e.Message, "literal not terminated"):
-		return &Error{begin, fmt.Sprintf("this string has no end; want a second %c", rune(s.src[min(begin, len(s.src)-1)]))}
+		return &Error{begin, fmt.Sprintf("this string is never closed; add a closing %c",
+			rune(s.src[min(begin, len(s.src)-1)]))}
 	case strings.HasPrefix(e.Message, "bad number"):
 		return &Error{begin, fmt.Sprintf("%s is neither a number nor a name; a name begins with a letter or _", word(s.src[begin:]))}
 	case strings.HasPrefix(e.Message, "invalid char escape"), strings.HasPrefix(e.Message, "unable to unescape"):
-		return &Error{at, "unknown escape in a string; want \\\\, \\\", \\', \\n, \\t or \\u263a, or put the string between backticks, where \\ is a plain character"}
+		return &Error{at, "unknown escape sequence in a string; " +
+			"use \\\\, \\\", \\', \\n, \\t or \\u263a, or put the string between backticks, where \\ is a plain character"}
 	}
 	if at < len(s.src) {
 		return &Error{at, fmt.Sprintf("unexpected %c", []rune(s.src[at:])[0])}
 	}
-	return &Error{at, "this cannot be read as an expression"}
+	return &Error{at, "the expression cannot be parsed"}
 }
 
 // unexpected explains a token that is not allowed where it is.
@@ -73,15 +76,17 @@ func (s *scanned) unexpected(at int) *Error {
 	t := s.tokens[i]
 	switch {
 	case i > 0 && s.tokens[i-1].Is(lexer.Identifier, "if"):
-		return &Error{s.at(s.tokens[i-1]), "if is not in the language; want condition ? a : b"}
+		return &Error{s.at(s.tokens[i-1]), "if is not supported; use condition ? a : b"}
 	case i > 1 && t.Is(lexer.Operator, "*") && s.tokens[i-1].Is(lexer.Bracket, "(") && s.tokens[i-2].Is(lexer.Identifier):
-		return &Error{s.at(t), "* is not a name; want count() for the number of records, or a function of a field, such as count(value0)"}
+		return &Error{s.at(t), "* is not a field name; use count() for the number of records, " +
+			"or a function of a field, such as count(value0)"}
 	case t.Is(lexer.Bracket, ")", "]", "}") && !s.opened(i):
-		return &Error{s.at(t), fmt.Sprintf("this %s closes nothing", t.Value)}
+		return &Error{s.at(t), fmt.Sprintf("this %s has no matching opening bracket", t.Value)}
 	case i > 0 && ends(s.tokens[i-1]) && starts(t):
-		return &Error{s.at(t), fmt.Sprintf("unexpected %s after %s; want an operator between them", s.shown(i), s.shown(i-1))}
+		return &Error{s.at(t), fmt.Sprintf("unexpected %s after %s; expected an operator between them",
+			s.shown(i), s.shown(i-1))}
 	case i == 0 || !ends(s.tokens[i-1]):
-		return &Error{s.at(t), fmt.Sprintf("unexpected %s; want a value here", s.shown(i))}
+		return &Error{s.at(t), fmt.Sprintf("unexpected %s; expected a value here", s.shown(i))}
 	}
 	return &Error{s.at(t), fmt.Sprintf("unexpected %s after %s", s.shown(i), s.shown(i-1))}
 }
@@ -92,10 +97,10 @@ func (s *scanned) unfinished() *Error {
 	open := s.brackets(n)
 	if len(open) > 0 && ends(s.tokens[n-1]) {
 		last := open[len(open)-1]
-		return &Error{s.at(last), fmt.Sprintf("this %s is never closed; want a %s", last.Value, closing[last.Value])}
+		return &Error{s.at(last), fmt.Sprintf("this %s is never closed; add a closing %s", last.Value, closing[last.Value])}
 	}
 	if n == 0 {
-		return &Error{0, "there is no expression; want one, such as value0 > 3"}
+		return &Error{0, "the expression is empty; write one such as value0 > 3"}
 	}
 	if i := slices.IndexFunc(s.tokens, func(t lexer.Token) bool { return hints[t.Value] != "" && t.Is(lexer.Operator, "let", "#") }); i >= 0 {
 		return s.unexpected(s.at(s.tokens[i]))
@@ -103,7 +108,7 @@ func (s *scanned) unfinished() *Error {
 	if s.tokens[n-1].Is(lexer.Operator, ".", "?.") {
 		return s.nameless(len(s.src))
 	}
-	return &Error{s.end(s.tokens[n-1]), "the expression ends too soon; " + s.wanted(n-1)}
+	return &Error{s.end(s.tokens[n-1]), "the expression is incomplete; " + s.wanted(n-1)}
 }
 
 // wanted says what could follow the last token.
@@ -111,20 +116,20 @@ func (s *scanned) wanted(i int) string {
 	is := func(t lexer.Token, what string) bool { return t.Is(lexer.Operator, what) }
 	switch {
 	case !ends(s.tokens[i]):
-		return "want a value after " + s.shown(i)
+		return "expected a value after " + s.shown(i)
 	case i > 0 && is(s.tokens[i-1], "|"):
-		return fmt.Sprintf("want %s(): | passes a value to a function", s.shown(i))
+		return fmt.Sprintf("expected %s(), because | passes a value to a function", s.shown(i))
 	case slices.ContainsFunc(s.tokens, func(t lexer.Token) bool { return is(t, "?") }):
-		return "want : and the value if the condition is false"
+		return "expected : and the value to use if the condition is false"
 	}
-	return "want more after " + s.shown(i)
+	return "expected more after " + s.shown(i)
 }
 
 // nameless explains a . without a name after it.
 func (s *scanned) nameless(at int) *Error {
 	for i := len(s.tokens) - 1; i >= 0; i-- {
 		if t := s.tokens[i]; t.Is(lexer.Operator, ".", "?.") && s.at(t) <= at {
-			return &Error{s.end(t), fmt.Sprintf("want a name after this %s, as in a.b", t.Value)}
+			return &Error{s.end(t), fmt.Sprintf("expected a field name after this %s, as in a.b", t.Value)}
 		}
 	}
 	return s.unexpected(at)
@@ -145,17 +150,17 @@ func (s *scanned) hint(first, unexpected int) (hint string, ok bool) {
 
 // hints explain what other languages have and this one does not.
 var hints = map[string]string{
-	"=":   "= is not in the language; want == to compare",
-	"=>":  "=> is not in the language; want >= to compare",
-	"=<":  "=< is not in the language; want <= to compare",
-	"<>":  "<> is not in the language; want !=",
-	"&":   "& is not in the language; want && or and",
-	"|":   "| passes a value to a function, as in x | abs(); want || or or between conditions",
-	";":   "this begins a second expression; want only one",
-	"{":   "braces are not in the language; want condition ? a : b to choose",
-	"#":   "# is not in the language, which has no loops over arrays",
-	"..":  "ranges are not in the language; want comparisons, as in 1 <= x <= 5",
-	"let": "let is not in the language; want a derived field of that name, or the expression itself",
+	"=":   "= is not supported; use == to compare",
+	"=>":  "=> is not supported; use >= to compare",
+	"=<":  "=< is not supported; use <= to compare",
+	"<>":  "<> is not supported; use !=",
+	"&":   "& is not supported; use && to combine conditions",
+	"|":   "| passes a value to a function, as in x | abs(); use || to combine conditions",
+	";":   "a second expression begins here, but only one is allowed",
+	"{":   "braces are not supported; use condition ? a : b to choose between values",
+	"#":   "# is not supported, because expressions cannot loop over arrays",
+	"..":  "ranges are not supported; use comparisons, as in 1 <= x <= 5",
+	"let": "let is not supported; define a field under derive, or repeat the expression",
 }
 
 var closing = map[string]string{"(": ")", "[": "]", "{": "}"}

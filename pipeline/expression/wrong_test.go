@@ -128,15 +128,15 @@ func TestBounds(t *testing.T) {
 		offset       int
 		want         string
 	}{
-		{"nothing", "", 0, "there is no expression"},
-		{"blank", " \n", 0, "there is no expression"},
-		{"comment", "/* x */", 0, "comments are not in the language"},
-		{"long", strings.Repeat("x ", maxBytes), maxBytes, "8192 bytes long; want at most 4096"},
-		{"parts", "x" + strings.Repeat("+x", maxNodes), 1 << 20, "more than 500"},
-		{"bytes", "x == \"\xff\"", 6, "this text is not in UTF-8"},
-		{"nested comparisons", strings.Repeat("0<(", 60) + "x" + strings.Repeat("?1:0)<2", 60), 0, "more than 500"},
-		{"parentheses", strings.Repeat("(", 4000), 4000, "the expression ends too soon"},
-		{"signs", strings.Repeat("-", 4000) + "x", 1 << 20, "more than 500"},
+		{"nothing", "", 0, "the expression is empty"},
+		{"blank", " \n", 0, "the expression is empty"},
+		{"comment", "/* x */", 0, "comments are not supported"},
+		{"long", strings.Repeat("x ", maxBytes), maxBytes, "the expression is 8192 bytes long, but the limit is 4096"},
+		{"parts", "x" + strings.Repeat("+x", maxNodes), 1 << 20, "the expression has more than 500"},
+		{"bytes", "x == \"\xff\"", 6, "the expression is not valid UTF-8"},
+		{"nested comparisons", strings.Repeat("0<(", 60) + "x" + strings.Repeat("?1:0)<2", 60), 0, "the expression has more than 500"},
+		{"parentheses", strings.Repeat("(", 4000), 4000, "the expression is incomplete"},
+		{"signs", strings.Repeat("-", 4000) + "x", 1 << 20, "the expression has more than 500"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := zoned.Parse(c.source)

@@ -44,7 +44,8 @@ type place struct {
 // nested is the slot of an object or an array, which is taken from the whole value.
 const nested = -1
 
-var errNoRegistry = errors.New("the record has a schema id: give the schema registry, such as --sink-registry http://localhost:28081")
+var errNoRegistry = errors.New("the record has a schema id, but no schema registry is configured. " +
+	"Pass one, for example with --sink-registry http://localhost:28081")
 
 func newDecoder(r *registry.Client) *decoder {
 	return &decoder{registry: r, layouts: map[*codec.Schema]*layout{}, framings: map[string]*records.Framing{}, keys: map[string]*records.Keys{}}
@@ -101,7 +102,8 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record) (Record, error) {
 		return out, err
 	}
 	if schema == nil {
-		return out, fmt.Errorf("the %s registry does not know the schema id %v: is it the registry of this topic?", d.registry.Name, id)
+		return out, fmt.Errorf("the %s registry does not know the schema id %v; "+
+			"check that it is the right registry for this topic", d.registry.Name, id)
 	}
 	if schema, body, err = schema.Message(body); err != nil {
 		return out, err
@@ -191,7 +193,8 @@ func plainRecord(out Record, value []byte) (Record, error) {
 		return out, err
 	}
 	if text = asObject(text); !bytes.HasPrefix(text, []byte("{")) {
-		return out, fmt.Errorf("the value has no schema id, and is not JSON, line protocol or OTLP: it begins with %+.20q. If its schema is a file, give a spec that names it by -f", value)
+		return out, fmt.Errorf("the value has no schema id, and is not JSON, line protocol or OTLP (it begins with "+
+			"%+.20q). If its schema is in a file, use -f to pass a spec that names that file", value)
 	}
 	out.Names, out.Values, err = members(codec.StrictJSON(text))
 	out.Units = make([]string, len(out.Names))

@@ -102,7 +102,8 @@ func (c *CSV) Write(r *Record) error {
 	}
 	for _, name := range r.Names {
 		if !slices.Contains(c.columns, name) {
-			return fmt.Errorf("topic %s has the column %s, which the first record did not have: CSV has one set of columns; print these records alone, or as JSON", r.Topic, name)
+			return fmt.Errorf("topic %s has the column %s, which the first record did not have. "+
+				"All rows of a CSV file need the same columns, so print these records separately, or as JSON", r.Topic, name)
 		}
 	}
 	fields := []string{harmless(r.Topic), harmless(r.Key)}

@@ -137,7 +137,7 @@ func (r *Reader) Poll(ctx context.Context) (records []*kgo.Record, err error) {
 			return nil, err
 		}
 		if !errors.Is(e.Err, kerr.UnknownTopicOrPartition) {
-			return nil, fmt.Errorf("read topic %s: %w", e.Topic, e.Err)
+			return nil, fmt.Errorf("cannot read topic %s: %w", e.Topic, e.Err)
 		}
 	}
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {

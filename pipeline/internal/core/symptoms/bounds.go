@@ -41,8 +41,8 @@ func (w *wraps) judge(t *track) *diagnosis {
 	// Under a bound that allows 2^32 in one step, any drop could be a wrap, so none counts as one.
 	rate := min(roundUp(headroom*w.fastest), roundUp(0.45*wrapAt/w.longest))
 	return &diagnosis{
-		symptom: "wraps at 2^32, and what it grows just before each wrap is not counted",
-		cure:    "Give the most that it can grow per second, such as", edits: t.withMaxRate(rate),
+		symptom: "wraps around at 2^32, so the increase just before each wrap is not counted",
+		cure:    "Set max_rate to the counter's maximum increase per second. For example, write", edits: t.withMaxRate(rate),
 	}
 }
 
@@ -69,8 +69,10 @@ func (b *takenBack) judge(t *track) *diagnosis {
 		return nil
 	}
 	return &diagnosis{
-		symptom: fmt.Sprintf("has returned to the same value after %d drops, so they pass for glitches and nothing is counted", b.drops),
-		cure:    "If they are restarts, give the most that it can grow per second, such as", edits: t.withMaxRate(roundUp(2 * b.fastest)),
+		symptom: fmt.Sprintf("has returned to the same value after %d drops, so the drops are treated as glitches "+
+			"and no increase is counted for them", b.drops),
+		cure:  "If they are counter resets, set max_rate to the counter's maximum increase per second. For example, write",
+		edits: t.withMaxRate(roundUp(2 * b.fastest)),
 	}
 }
 
@@ -108,8 +110,11 @@ func (r *returns) judge(t *track) *diagnosis {
 		return nil
 	}
 	return &diagnosis{
-		symptom: fmt.Sprintf("drops from %s and returns to %s at once, which counts as a restart and %s of growth", number(r.found.from.Value), number(r.found.to.Value), number(r.counted)),
-		cure:    "If that is a glitch, give the most that it can grow per second, such as", edits: t.withMaxRate(roundUp(2 * r.fastest)),
+		symptom: fmt.Sprintf("dropped from %s and immediately returned to %s, "+
+			"which was counted as a counter reset and an increase of %s",
+			number(r.found.from.Value), number(r.found.to.Value), number(r.counted)),
+		cure:  "If this was a glitch, set max_rate to the counter's maximum increase per second. For example, write",
+		edits: t.withMaxRate(roundUp(2 * r.fastest)),
 	}
 }
 
@@ -143,7 +148,8 @@ func (r *refused) judge(t *track) *diagnosis {
 		return nil
 	}
 	return &diagnosis{
-		symptom: fmt.Sprintf("has grown faster than its max_rate %d times, by up to %s per second, and that is not counted", r.rises, number(roundUp(r.fastest))),
-		cure:    "If it can grow that fast, write", edits: t.withMaxRate(roundUp(headroom * r.fastest)),
+		symptom: fmt.Sprintf("has grown faster than its max_rate %d times, by up to %s per second, "+
+			"and those increases were not counted", r.rises, number(roundUp(r.fastest))),
+		cure: "If the counter really can grow that fast, write", edits: t.withMaxRate(roundUp(headroom * r.fastest)),
 	}
 }

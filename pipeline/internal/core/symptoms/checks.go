@@ -102,17 +102,19 @@ func (t *track) report(code finding.Code, d *diagnosis) {
 		return
 	}
 	if t.At == "operations" && len(d.edits) > 0 && d.edits[0].Path == t.Uses[0].Path {
-		d.cure = "An operation takes no arguments, so replace it with an aggregate. " + d.cure
+		d.cure = "Entries under operations cannot take arguments, so replace this operation with an aggregate. " + d.cure
 	}
 	subject := t.Text
 	if name := t.series.name(); name != "" {
-		subject = fmt.Sprintf("%s of %s", subject, name)
+		subject = fmt.Sprintf("%s of series %s", subject, name)
 	}
-	f := finding.New(code, "%s %s. %s", subject, d.symptom, d.cure).Keyed(t.Text).On(t.partition.Topic).At(t.plan.Spec, t.At)
+	f := finding.New(code, "In topic %s, %s %s. %s", t.partition.Topic, subject, d.symptom, d.cure).
+		Keyed(t.Text).On(t.partition.Topic).At(t.plan.Spec, t.At)
 	if a := t.plan.Spec.Advise(d.edits...); !a.IsZero() {
 		f.Message += " " + a.String()
 		f = f.Advising(a)
 	}
+	f.Message += "."
 	o.found = append(o.found, f)
 }
 

@@ -68,11 +68,12 @@ func (d *drops) judge(t *track) *diagnosis {
 		return nil
 	}
 	found := &diagnosis{
-		symptom: fmt.Sprintf("drops in %d of %d records, so its increase is probably wrong", d.all, records),
-		cure:    "If the records have several counters, add the field that tells them apart to series; for a gauge, use delta",
+		symptom: fmt.Sprintf("decreased in %d of %d records, so its increase is probably wrong", d.all, records),
+		cure: "If the records mix several counters, add the field that distinguishes them to series. " +
+			"If the value is a gauge, use delta instead",
 	}
 	if lacking := lackingNames(t.plan); len(lacking) > 0 {
-		found.cure = "For a gauge, use delta. If the records have several counters, write"
+		found.cure = "If the value is a gauge, use delta instead. If the records mix several counters, write"
 		found.edits = []advice.Edit{{Path: "series", Value: slices.Concat(t.plan.Spec.Series, lacking)}}
 	}
 	return found
@@ -104,8 +105,9 @@ func (c *scattered) judge(t *track) *diagnosis {
 		return nil
 	}
 	return &diagnosis{
-		symptom: "drops, and its records are in several partitions, so a long window can be lower than the sum of shorter ones",
-		cure:    "Let the producer key the records by their series",
+		symptom: "sometimes decreases, and its records are spread over several partitions, " +
+			"so the increase of a long window can be lower than the sum of the shorter windows",
+		cure: "Have the producer key the records by series, so that each series stays in one partition",
 	}
 }
 

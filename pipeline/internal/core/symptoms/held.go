@@ -61,8 +61,10 @@ func (p *pastNull) judge(t *track) *diagnosis {
 		x = "(" + x + ")"
 	}
 	return &diagnosis{
-		symptom: fmt.Sprintf("holds at %s for %s after a record without a value", number(now.value), about(now.length)),
-		cure:    "If the device is off then, write", edits: t.rewritten(func(u planner.Use) string { return call(u.Function, x+" ?? 0") }),
+		symptom: fmt.Sprintf("was assumed to stay at %s for %s after a record in which it was missing",
+			number(now.value), about(now.length)),
+		cure:  "If a missing value means that the device is off, write",
+		edits: t.rewritten(func(u planner.Use) string { return call(u.Function, x+" ?? 0") }),
 	}
 }
 
@@ -94,8 +96,10 @@ func (l *tooLong) judge(t *track) *diagnosis {
 		return nil
 	}
 	return &diagnosis{
-		symptom: fmt.Sprintf("holds at %s for %s, and before that no value held for more than %s", number(now.value), about(now.length), duration(l.longest)),
-		cure:    "If the device has failed, write", edits: []advice.Edit{{Path: "max_gap", Value: duration(3 * l.longest)}},
+		symptom: fmt.Sprintf("was assumed to stay at %s for %s without a new sample, "+
+			"although no earlier value was held for more than %s", number(now.value), about(now.length), duration(l.longest)),
+		cure:  "If such a gap means that the device has failed, write",
+		edits: []advice.Edit{{Path: "max_gap", Value: duration(3 * l.longest)}},
 	}
 }
 
@@ -113,8 +117,10 @@ func (r *inRollup) judge(t *track) *diagnosis {
 		return nil
 	}
 	return &diagnosis{
-		symptom: fmt.Sprintf("is silent at %s for more than %s. The value holds on in rollup %s, but not in windows of %s, so these do not add up to it",
+		symptom: fmt.Sprintf("was %s, and then had no sample for more than %s. "+
+			"The %s rollup keeps using that value, but the %s windows do not, so they do not add up to the rollup",
 			number(now.value), words.Nanoseconds(t.plan.MaxGap), longest.Spec.Window.Length(), t.plan.Spec.Window.Length()),
-		cure: "Say how long a value holds in all sizes, such as", edits: []advice.Edit{{Path: "max_gap", Value: duration(longest.MaxGap)}},
+		cure:  "Set max_gap so that all window sizes hold a value equally long. For example, write",
+		edits: []advice.Edit{{Path: "max_gap", Value: duration(longest.MaxGap)}},
 	}
 }

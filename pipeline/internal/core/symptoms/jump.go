@@ -78,11 +78,12 @@ func (j *jump) verdict(t *track) *diagnosis {
 	}
 	switch s := j.top.largest; {
 	case j.top.speed() > 0 && -j.worst.speed() > j.top.speed():
-		return jumped(t, j.worst, max(j.usual, j.top.fastest()), "falls faster in that window than it grows in any other")
+		return jumped(t, j.worst, max(j.usual, j.top.fastest()), "fell faster in that window than it grew in any other")
 	case j.second == 0 || 2*s.counted < j.top.counted:
 	case j.top.nearDrop && j.top.speed() > fasterAfterDrop*j.second,
 		j.top.speed() > fasterOtherwise*j.second && s.counted > smallRise*s.to.Value:
-		return jumped(t, j.top, j.usual, fmt.Sprintf("grows %.0f times faster in that window than in any other", j.top.speed()/j.second))
+		return jumped(t, j.top, j.usual, fmt.Sprintf("grew %.0f times faster in that window than in any other",
+			j.top.speed()/j.second))
 	}
 	return nil
 }
@@ -92,8 +93,9 @@ func jumped(t *track, g growth, usual float64, how string) *diagnosis {
 	s := g.largest
 	between := math.Sqrt(usual * math.Abs(s.counted) / s.seconds())
 	return &diagnosis{
-		symptom: fmt.Sprintf("goes from %s to %s, and so %s", number(s.from.Value), number(s.to.Value), how),
-		cure:    "If that is a glitch or another meter, give the most that it can grow per second, such as",
-		edits:   t.withMaxRate(roundUp(max(usual, min(headroom*usual, between)))),
+		symptom: fmt.Sprintf("jumped from %s to %s, so it %s", number(s.from.Value), number(s.to.Value), how),
+		cure: "If this was a glitch or the meter was replaced, set max_rate to the counter's maximum increase per " +
+			"second. For example, write",
+		edits: t.withMaxRate(roundUp(max(usual, min(headroom*usual, between)))),
 	}
 }

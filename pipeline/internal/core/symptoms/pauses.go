@@ -20,7 +20,8 @@ func (conditional) judge(t *track) *diagnosis {
 		return nil
 	}
 	return &diagnosis{
-		symptom: "also counts what grows while it is nil", cure: "To count only while the condition holds, write",
+		symptom: "is nil for some records, but the counter's growth during those periods is still counted",
+		cure:    "To count only while the condition holds, write",
 		edits: t.rewritten(func(u planner.Use) string {
 			counted := call("increase_if", t.Chosen, t.When, t.maxRate())
 			return map[string]string{"increase": counted, "rate": counted + " / window_size()"}[u.Function]
@@ -58,7 +59,9 @@ func (p *pauses) judge(*track) *diagnosis {
 		return nil
 	}
 	return &diagnosis{
-		symptom: fmt.Sprintf("has %.0f%% of its growth in %d pauses", 100*p.inPauses/(p.inPauses+p.inSteps), p.pauses),
-		cure:    "If group_by, where or a condition is meant to leave out these times, remove it, and write increase_if(x, condition)",
+		symptom: fmt.Sprintf("had %.0f%% of its increase during %d gaps between its samples, and that increase is counted",
+			100*p.inPauses/(p.inPauses+p.inSteps), p.pauses),
+		cure: "If group_by, where or a condition is meant to exclude those periods, " +
+			"remove it and use increase_if(x, condition) instead",
 	}
 }

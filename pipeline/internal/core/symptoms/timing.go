@@ -43,9 +43,10 @@ func (b *boundary) judge(t *track) *diagnosis {
 		return nil
 	}
 	return &diagnosis{
-		symptom: fmt.Sprintf("is read every %s, just as windows begin, so each window has the growth of the %[1]s before it in place of its last", about(b.length)),
-		cure:    "To let windows end after these readings, write",
-		edits:   []advice.Edit{{Path: "window.offset", Value: words.Nanoseconds(offset)}},
+		symptom: fmt.Sprintf("is sampled every %s, just as windows begin, so each window gets the increase of the "+
+			"%[1]s before it instead of its own last %[1]s", about(b.length)),
+		cure:  "To make windows end just after these samples, write",
+		edits: []advice.Edit{{Path: "window.offset", Value: words.Nanoseconds(offset)}},
 	}
 }
 
@@ -82,7 +83,9 @@ func (e *events) judge(t *track) *diagnosis {
 		return nil
 	}
 	return &diagnosis{
-		symptom: "seems to be sent at each event, so rate divides by times that depend on the events", cure: "For events per second of the window, write",
+		symptom: "seems to be sent once per event rather than at regular intervals, which distorts rate, " +
+			"because rate divides by the time between samples",
+		cure: "To get events per second over the whole window, write",
 		edits: t.rewritten(func(u planner.Use) string {
 			return map[string]string{"rate": call("increase", t.Text, t.maxRate()) + " / window_size()"}[u.Function]
 		}),
@@ -120,7 +123,9 @@ func (b *baseline) judge(t *track) *diagnosis {
 		return nil
 	}
 	return &diagnosis{
-		symptom: fmt.Sprintf("began with %s, which is not counted, and %d other series have begun like that", number(t.first.Value), t.young-1),
-		cure:    "If they start at 0, as jobs do, write", edits: []advice.Edit{{Path: "baseline", Value: "zero"}},
+		symptom: fmt.Sprintf("started at %s, which was taken as the baseline and not counted. "+
+			"The same happened in %d other series", number(t.first.Value), t.young-1),
+		cure:  "If these counters start at 0, as those of short-lived jobs do, write",
+		edits: []advice.Edit{{Path: "baseline", Value: "zero"}},
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -111,7 +112,8 @@ func (r *run) onLoss(s *rig.Stage, d stream.DeadLetter) error {
 	a := r.accounts[s]
 	switch {
 	case d.Partition.Topic != r.Topic && !engine.IsLate(d) && s.Plan.Spec.OnError == spec.OnErrorFail:
-		return fmt.Errorf("pipeline %s stops at a result in %s: %s (on_error: fail)", s.Plan.Spec.Name, d.Partition.Topic, d.Reason)
+		return fmt.Errorf("pipeline %s stopped at a result in topic %s that it cannot process: %s (on_error: fail)",
+			s.Plan.Spec.Name, d.Partition.Topic, d.Reason)
 	case d.Partition.Topic != r.Topic:
 		if a.lostResults++; a.lostResults == 1 {
 			a.lostReason = d.Reason
@@ -130,7 +132,7 @@ func (r *run) bad(s *rig.Stage, of *lines, line int, reason string) error {
 		return r.errorAt(line, "%s; pipeline %s stops here (on_error: fail)", reason, s.Plan.Spec.Name)
 	}
 	if of.add(line); of.n <= mostNamed {
-		r.Note(r.at(line, "bad for pipeline %s: %s", s.Plan.Spec.Name, reason))
+		r.Note(r.at(line, "pipeline %s cannot process this record: %s", s.Plan.Spec.Name, reason))
 	}
 	return nil
 }
@@ -152,14 +154,16 @@ func (r *run) conclude() error {
 		}
 		if u := s.Unchecked(); u.Rows > 0 {
 			what, advice := status.ExplainUnchecked(u)
-			r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: %s (%d): %s", s.Plan.Spec.Name, what, u.Rows, advice)})
+			r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: %s (%s). %s",
+				s.Plan.Spec.Name, what, words.Plural(u.Rows, "row"), advice)})
 		}
 		if a.lostResults > 0 {
-			r.Note(spec.Error{Msg: fmt.Sprintf("%s: results of other pipelines that are in none of its own: %d, such as: %s", s.Plan.Spec.Name, a.lostResults, a.lostReason)})
+			r.Note(spec.Error{Msg: fmt.Sprintf("%s: %s from upstream pipelines could not be used. The first reason was: %s",
+				s.Plan.Spec.Name, words.Plural(a.lostResults, "result"), a.lostReason)})
 		}
 	}
 	if useless {
-		return fmt.Errorf("no line of %s could be used", r.Name)
+		return fmt.Errorf("none of the records in %s could be used", r.Name)
 	}
 	return nil
 }
@@ -168,7 +172,7 @@ func (r *run) explain(s *rig.Stage, a *account, fates engine.Fates) {
 	grace := (time.Duration(a.behind) + time.Second).Truncate(time.Second)
 	inTime := "; sort the input by time, or write " + s.Plan.Spec.Advise(advice.Set("window.grace", grace.String())).String()
 	if s.Plan.Spec.Updates.Revise > 0 {
-		inTime += "; only a worker revises windows"
+		inTime += ". Unlike a running pipeline, eval does not revise windows"
 	}
 	var text []string
 	for _, kind := range []struct {

@@ -172,7 +172,8 @@ func (d device) check(t *testing.T, s *site) (verdict string) {
 	return verdict
 }
 
-var named = regexp.MustCompile(` (used|offset|max_gap|baseline): '?(.*?)'? in (?:the pipeline|(?:the )?(window|aggregates)) \[[a-z-]+\]$`)
+var named = regexp.MustCompile(" `(used|offset|max_gap|baseline): '?(.*?)'?` in " +
+	`(?:the pipeline|(?:the )?(window|aggregates))\. \[[a-z-]+\]$`)
 
 func (d device) advice(warnings []string) settings {
 	all := settings{}

@@ -135,7 +135,7 @@ func (r *run) apply(pace rig.Pace) error {
 	return cmp.Or(err, r.Flush())
 }
 
-var errInterrupted = errors.New("interrupted: the windows that were open are not printed")
+var errInterrupted = errors.New("interrupted, so the windows that were still open were not printed")
 
 // pause writes what is closed, since the input keeps us waiting. If it is slow, it is live: a window
 // closes as soon as a later line has come.

@@ -79,7 +79,7 @@ func TestResultsDoNotDependOnHowAFileIsSaved(t *testing.T) {
 
 func TestNumberOfABadLineCountsBlankOnes(t *testing.T) {
 	input := inUTF16(binary.LittleEndian, crlf(first+"\n\n\n"+`{"t":1704067210,"site":"Zürich","speed":`+"\n"+second+"\n"))
-	if rows, notes, err := evaluate(t, gusts, input); rows != gust || !strings.HasPrefix(notes, "saved:4: bad for pipeline wind: ") || err != nil {
+	if rows, notes, err := evaluate(t, gusts, input); rows != gust || !strings.HasPrefix(notes, "saved:4: pipeline wind cannot process this record: ") || err != nil {
 		t.Errorf("got %q, %q, %v", rows, notes, err)
 	}
 	_, _, err := evaluate(t, "window: 1m, aggregates: {top: max(speed)}, on_error: fail", input)
@@ -95,7 +95,7 @@ func TestAdviceForALateLineWorks(t *testing.T) {
 	}
 	input.WriteString(`{"t":1704000000,"site":"a","speed":7}`)
 	rows, notes, err := evaluate(t, "window: 1s, aggregates: {top: max(speed)}", input.String())
-	if err != nil || strings.Contains(rows, "top=7") || !strings.Contains(notes, "1 late: line 13001; sort the input by time, or write window: {size: 1s, grace: 3h36m40s} in the pipeline") {
+	if err != nil || strings.Contains(rows, "top=7") || !strings.Contains(notes, "1 late: line 13001; sort the input by time, or write `window: {size: 1s, grace: 3h36m40s}` in the pipeline") {
 		t.Errorf("want the last line late, got %q, %v", notes, err)
 	}
 	rows, notes, err = evaluate(t, "window: {size: 1s, grace: 3h36m40s}, aggregates: {top: max(speed)}", input.String())
@@ -105,7 +105,7 @@ func TestAdviceForALateLineWorks(t *testing.T) {
 }
 
 func TestInputWithoutUsableLines(t *testing.T) {
-	for input, want := range map[string]string{"\n": "the input has no records", `{"t":` + "\n": "no line of saved could be used"} {
+	for input, want := range map[string]string{"\n": "the input has no records", `{"t":` + "\n": "none of the records in saved could be used"} {
 		if rows, _, err := evaluate(t, gusts, input); rows != "" || err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %q, %v; want %s", input, rows, err, want)
 		}

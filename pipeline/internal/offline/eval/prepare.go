@@ -30,7 +30,8 @@ func (r *run) prepare(all []*planner.Plan) (err error) {
 	readers := slices.DeleteFunc(slices.Clone(plans), func(p *planner.Plan) bool { return !p.Matches(r.Topic, all) })
 	if len(readers) == 0 {
 		names, patterns := producer.Inputs(plans)
-		return fmt.Errorf("--topic: no pipeline reads %s%s; want %s", r.Topic, planner.DidYouMean(r.Topic, names), strings.Join(append(names, patterns...), ", "))
+		return fmt.Errorf("--topic: no pipeline reads %s%s (the source topics are %s)",
+			r.Topic, planner.DidYouMean(r.Topic, names), strings.Join(append(names, patterns...), ", "))
 	}
 	if err := r.open(readers); err != nil {
 		return err
@@ -72,13 +73,14 @@ func (r *run) choose(plans []*planner.Plan) ([]*planner.Plan, error) {
 	switch possible := append(names, patterns...); {
 	case r.Topic != "":
 	case len(possible) != 1:
-		return nil, fmt.Errorf("the specs read several topics: say with --topic which of them the lines are: %s", strings.Join(possible, ", "))
+		return nil, fmt.Errorf("the specs read several topics. Use --topic to say which one the input belongs to: %s",
+			strings.Join(possible, ", "))
 	case len(names) == 1:
 		r.Topic = names[0]
 	default:
 		r.Topic = wildcard.ReplaceAllString(patterns[0], "0")
 		if !slices.ContainsFunc(plans, func(p *planner.Plan) bool { return p.Matches(r.Topic, plans) }) {
-			return nil, fmt.Errorf("say with --topic which topic the lines are: want a name that matches %s", patterns[0])
+			return nil, fmt.Errorf("use --topic to say which topic the input belongs to; the name must match %s", patterns[0])
 		}
 	}
 	return plans, nil
@@ -101,7 +103,8 @@ func (r *run) findWriter(registry *rig.Registry, plan *planner.Plan) (plain bool
 	case r.Time == nil || len(r.writer.Schemas) == 0 || r.hasTime(plan.Spec.Sources[source].Within):
 		return false, nil
 	default: // the field stands for Kafka's timestamp, so the lines do not fit the schema
-		r.Note(spec.Error{Msg: fmt.Sprintf("%s has no field %s, so the lines are read as plain JSON: a field that a line lacks is missing", r.writer.File, r.Time.Field)})
+		r.Note(spec.Error{Msg: fmt.Sprintf("%s has no field %s, so the input is read as plain JSON, "+
+			"without the defaults of that schema", r.writer.File, r.Time.Field)})
 	}
 	r.writer, err = p.Topic(r.Topic, spec.Source{Format: spec.FormatJSON})
 	return true, err
@@ -187,8 +190,9 @@ func (r *run) noTime(p spec.Pipeline, source spec.Source) error {
 	} else if name != "" {
 		flag, edits = name+":"+unit, []advice.Edit{advice.Set(path+".field", name), advice.Set(path+".unit", unit)}
 	}
-	return spec.Errors{p.Errorf(source.Path, "takes event time from Kafka's timestamps, and lines have none: "+
-		"name the field that has the time, with --time %s, or with %s", flag, p.Advise(edits...))}
+	return spec.Errors{p.Errorf(source.Path, "the source takes its event time from Kafka timestamps, "+
+		"which an input file does not have. "+
+		"Name the field that holds the time with --time %s, or write %s", flag, p.Advise(edits...))}
 }
 
 // timeIn returns the first field of an object that looks like a time of this century, and its unit
@@ -213,4 +217,5 @@ func timeIn(object []byte) (name, unit string) {
 	return "", ""
 }
 
-var errNoRecords = errors.New("the input has no records: want one record in each line, one JSON array of them, or CSV with a header")
+var errNoRecords = errors.New("the input has no records; expected one JSON record per line, a JSON array of records, " +
+	"or CSV with a header")

@@ -40,16 +40,17 @@ func (r *run) readSpans() error {
 	stages := slices.DeleteFunc(slices.Clone(r.rig.Stages), func(s *rig.Stage) bool { return s.Plan.Spec.Window.Spans == nil })
 	switch {
 	case len(stages) == 0 && r.Spans != nil:
-		return fmt.Errorf("--spans: no pipeline that reads %s has a window.from", r.Topic)
+		return fmt.Errorf("--spans: no pipeline that reads %s uses window.from", r.Topic)
 	case len(stages) == 0:
 		return nil
 	}
 	from := stages[0].Plan.Spec.Window.Spans
 	if r.Spans == nil {
-		return spec.Errors{stages[0].Plan.Spec.Errorf("window.from", "the windows are declared by %s: give a file of its records with --spans FILE", from.Topic())}
+		return spec.Errors{stages[0].Plan.Spec.Errorf("window.from", "the windows are declared by topic %s; "+
+			"use --spans to pass a file with the records of that topic", from.Topic())}
 	}
 	if slices.ContainsFunc(stages, func(s *rig.Stage) bool { return !s.Declares(from.Topic()) }) {
-		return errors.New("the pipelines have their spans from several topics: choose one pipeline with --only")
+		return errors.New("the pipelines read their spans from different topics; choose one pipeline with --only")
 	}
 	records, lines, err := r.spanRecords(from.From)
 	for _, s := range stages {
@@ -90,7 +91,7 @@ func (r *run) noteSpans(s *rig.Stage, entries []spans.Entry, lines []int) {
 		r.Note(r.spanError(lines[e.Offset], "in pipeline "+s.Plan.Spec.Name+", "+status.ExplainSpan(e).String()))
 	}
 	if len(lost) > mostNamed {
-		r.Note(spec.Error{Msg: fmt.Sprintf("%s: %d spans do not count", s.Plan.Spec.Name, len(lost))})
+		r.Note(spec.Error{Msg: fmt.Sprintf("%s: %d spans in total have no result", s.Plan.Spec.Name, len(lost))})
 	}
 }
 

@@ -31,7 +31,8 @@ func inferSchema(values [][]byte) ([]byte, error) {
 		top.add(v)
 	}
 	if i := slices.IndexFunc(top.names, isNoName); i >= 0 {
-		return nil, fmt.Errorf("%q cannot be the name of a field in Avro: if the records are JSON, set format to json in the source", top.names[i])
+		return nil, fmt.Errorf("%q is not a valid Avro field name. "+
+			"If the records are JSON, write `format: json` in the source", top.names[i])
 	}
 	records := 0
 	return json.Marshal(top.schema(&records))

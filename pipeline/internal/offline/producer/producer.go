@@ -58,7 +58,7 @@ func Key(source spec.Source, data []byte) ([]byte, error) {
 	}
 	n, err := strconv.ParseInt(string(data), 10, bits)
 	if err != nil {
-		return nil, fmt.Errorf("found %s, want a whole number of %d bits, as %s.key says", data, bits, source.Path)
+		return nil, fmt.Errorf("found %s, expected a %d-bit integer, as set by %s.key", data, bits, source.Path)
 	}
 	return binary.BigEndian.AppendUint64(nil, uint64(n))[8-bits/8:], nil
 }

@@ -53,7 +53,7 @@ func TestInferredSchemaWritesItsValues(t *testing.T) {
 	if got, err := topic.Value(nil, []byte(`{"a":3}`)); err != nil || string(got) != "\x00\x00\x00\x00\x01\x06" {
 		t.Errorf("got %q, %v; want schema id 1 and the long 3", got, err)
 	}
-	if _, err := p.Infer([][]byte{[]byte(`{"a b":1}`)}); err == nil || !strings.Contains(err.Error(), "set format to json") {
+	if _, err := p.Infer([][]byte{[]byte(`{"a b":1}`)}); err == nil || !strings.Contains(err.Error(), "write `format: json`") {
 		t.Errorf("a name that Avro does not allow: got %v", err)
 	}
 }

@@ -56,7 +56,8 @@ func NewRig(ctx context.Context, s Setup) (*Rig, error) {
 	for len(reached) > 0 {
 		i := slices.IndexFunc(reached, func(s *Stage) bool { return !slices.ContainsFunc(reached, s.follows) })
 		if i < 0 {
-			return nil, fmt.Errorf("the results of pipeline %s come back to it through other pipelines, so they would never end", reached[0].Plan.Spec.Name)
+			return nil, fmt.Errorf("the results of pipeline %s are fed back into it through other pipelines, "+
+				"which would loop forever", reached[0].Plan.Spec.Name)
 		}
 		r.Stages = append(r.Stages, reached[i])
 		reached = slices.Delete(reached, i, i+1)

@@ -59,7 +59,7 @@ func TestSymptoms(t *testing.T) {
 		pooled  = "window: 1m, aggregates: {n: increase(x)}"
 		grouped = "group_by: id, " + pooled
 		ten     = "window: 1m, aggregates: {n: increase(x) + increase(x+1) + increase(x+2) + increase(x+3) + increase(x+4) + increase(x+5) + increase(x+6) + increase(x+7) + increase(x+8) + increase(x+9)}"
-		drops   = "counter-drops: x .*"
+		drops   = "counter-drops: In topic t, x .*"
 	)
 	ports := func(n int, apart float64) func(int) sample {
 		return func(i int) sample { return sample{seconds: float64(i) * apart, x: i%n*1000 + i/n} }
@@ -88,15 +88,16 @@ func TestSymptoms(t *testing.T) {
 		{"the day's total in windows of a day", "window: 1d, aggregates: {n: increase(x)}", 2000, func(i int) sample { return sample{seconds: 3600 * float64(i), x: i%24 + i/24} }, ""},
 		{"restarts in one partition", "window: 1h, aggregates: {n: increase(x)}", 600, func(i int) sample { return sample{seconds: float64(i), x: i % 250} }, ""},
 		{"restarts in four", "window: 1h, aggregates: {n: increase(x)}", 600, func(i int) sample { return sample{partition: i % 4, seconds: float64(i), x: i % 250} }, "counter-in-partitions: .*"},
-		{"the last series that is watched", grouped, 30 * 1000, among(999), "counter-drops: x of id=999 drops .*"},
+		{"the last series that is watched", grouped, 30 * 1000, among(999), "counter-drops: In topic t, x of series id=999 decreased .*"},
 		{"the first that is not", grouped, 30 * 1001, among(1000), ""},
 		{"many samples of each time", pooled, 400, func(i int) sample { return sample{seconds: float64(i / 20 * 7), x: i / 20} }, ""},
 		{"a jump under operations", "window: 1m, operations: [increase]", 600, func(i int) sample { return sample{seconds: float64(i), x: 1000 + i + i/400*1e6} },
-			"counter-jump: .* replace it with an aggregate. .*"},
+			"counter-jump: .* replace this operation with an aggregate. .*"},
 		{"a series too fast to be watched for long", ten, 9000, func(i int) sample { return sample{seconds: float64(i) / 1e5, x: i + i/8900*(i%2)*1000} }, ""},
 		{"two such series", ten, 9000, ports(2, 1e-5), drops},
 		{"edits keep the rest of each aggregate", "window: 1m, aggregates: {a: increase(x)*8, b: 'increase_if(x, id == 0)', c: max(x)}", 600, func(i int) sample { return sample{seconds: float64(i), x: 1000 + i + i/400*1e6} },
-			`counter-jump: x goes from 1399 to 1001400, .* a: 'increase\(x, 10\) \* 8' and b: 'increase_if\(x, id == 0, 10\)' in aggregates`},
+			"counter-jump: In topic t, x jumped from 1399 to 1001400, .* " +
+				regexp.QuoteMeta("`a: 'increase(x, 10) * 8'` and `b: 'increase_if(x, id == 0, 10)'` in aggregates.")},
 	} {
 		if got := symptomsOf(t, c.settings, c.n, c.of); !regexp.MustCompile("^" + c.want + "$").MatchString(got) {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
@@ -120,7 +121,7 @@ func TestOldSeriesHaveLostNoBaselines(t *testing.T) {
 	if err == nil {
 		err = d.finish()
 	}
-	if found := engine.Symptoms(d.Worker); err != nil || len(found) != 1 || !strings.Contains(found[0].Message, "id=1019 goes from") {
+	if found := engine.Symptoms(d.Worker); err != nil || len(found) != 1 || !strings.Contains(found[0].Message, "id=1019 jumped from") {
 		t.Errorf("got %v, %v", found, err)
 	}
 }

@@ -149,7 +149,7 @@ func (c *comparison) differ(e *expectation, r *result) {
 		if known := slices.Sorted(maps.Keys(c.names[r.Topic])); !ok {
 			hint := planner.DidYouMean(f.Name, known)
 			if hint == "" {
-				hint = "; they have " + shortened([]byte(strings.Join(known, ", ")))
+				hint = "; their fields are " + shortened([]byte(strings.Join(known, ", ")))
 			}
 			c.failures = append(c.failures, f.errorf("the results in %s have no field %s%s", r.Topic, f.Name, hint))
 			continue

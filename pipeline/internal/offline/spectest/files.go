@@ -35,7 +35,8 @@ func (s *suite) load(t *test) error {
 		}
 	}
 	if t.resultsFile != "" && !s.Update {
-		p.file(t.resultsAt, t.resultsFile, "; aggrun test --update writes it", func(line place) { t.expected = append(t.expected, p.expectation(line)) })
+		p.file(t.resultsAt, t.resultsFile, "; run the tests with --update to create it",
+			func(line place) { t.expected = append(t.expected, p.expectation(line)) })
 	}
 	return p.errs.Err()
 }
@@ -44,7 +45,7 @@ func (s *suite) load(t *test) error {
 func (p *parser) file(named place, path, ifMissing string, each func(place)) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("there is no file %s%s", path, ifMissing)
+		err = fmt.Errorf("the file %s does not exist%s", path, ifMissing)
 	}
 	if err != nil {
 		p.errs = append(p.errs, named.errorf("%v", err))
@@ -62,7 +63,7 @@ func (p *parser) file(named place, path, ifMissing string, each func(place)) {
 		}
 		var compact bytes.Buffer
 		if err := json.Compact(&compact, text); err != nil {
-			p.errs = append(p.errs, at.errorf("not JSON: %v", err))
+			p.errs = append(p.errs, at.errorf("not valid JSON: %v", err))
 			continue
 		}
 		at.JSON = compact.Bytes()
@@ -130,10 +131,12 @@ func (s *suite) update(t *test, all []result) (changed bool, err error) {
 		return false, err
 	}
 	if has := s.inputAt(path); has != "" {
-		return false, t.resultsAt.errorf("%s has %s: want a file of its own for results", t.resultsFile, has)
+		return false, t.resultsAt.errorf("%s contains %s, so --update will not overwrite it; "+
+			"use a separate file for the results", t.resultsFile, has)
 	}
 	if other, ok := s.updated[path]; ok && !bytes.Equal(other.text, text) {
-		return false, t.resultsAt.errorf("test %s has other results in %s: want a file for each", other.by, t.resultsFile)
+		return false, t.resultsAt.errorf("test %s writes different results to %s; use a separate file for each test",
+			other.by, t.resultsFile)
 	}
 	s.updated[path] = update{t.name, text}
 	if old, err := os.ReadFile(path); err == nil && bytes.Equal(bytes.ReplaceAll(old, []byte("\r\n"), []byte("\n")), text) {

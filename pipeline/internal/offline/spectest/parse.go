@@ -116,14 +116,15 @@ func (p *parser) test(at place, plans map[string]*planner.Plan) *test {
 		case "bad":
 			t.bad = tally{f, p.whole(f, 1<<31-1, "a whole number, 0 or more")}
 		case "tolerance":
-			const want = "a number from 0 to less than 1, such as 0.001: it is relative"
+			const want = "a relative tolerance of at least 0 and less than 1, such as 0.001"
 			if t.tolerant = p.into(f, &t.tolerance, want); t.tolerance < 0 || t.tolerance >= 1 {
 				p.wrong(f, want)
 			}
 		}
 	})
 	if sound && len(t.records) == 0 && t.recordsFile == "" {
-		p.errs = append(p.errs, at.errorf("has no records: want records: [{time: 0s, value: {...}}], or the name of a JSON Lines file"))
+		p.errs = append(p.errs, at.errorf("the test has no records; "+
+			"set records to a list such as [{time: 0s, value: {x: 1}}], or to the name of a JSON Lines file"))
 	}
 	return t
 }
@@ -170,7 +171,7 @@ var topicName = regexp.MustCompile(`^[A-Za-z0-9._-]+$`)
 func (p *parser) record(at place) *record {
 	r := &record{place: at, time: stream.None, arrives: stream.None}
 	times := 0
-	sound := p.fields(at, recordFields, "; the record's own fields belong in value: {...}", func(f place) {
+	sound := p.fields(at, recordFields, ". The record's own fields belong under value", func(f place) {
 		switch f.Name {
 		case "value":
 			r.value = f
@@ -184,7 +185,7 @@ func (p *parser) record(at place) *record {
 		case "arrives":
 			r.arrives, r.arrivesAt = p.moment(f), f
 		case "topic":
-			const want = "a topic's name (letters, digits, . _ and -)"
+			const want = "a topic name (letters, digits, . _ and -)"
 			if p.into(f, &r.Topic, want) && !topicName.MatchString(r.Topic) {
 				p.wrong(f, want)
 			}
@@ -199,9 +200,9 @@ func (p *parser) record(at place) *record {
 	switch {
 	case !sound:
 	case r.value.given() == r.raw.given():
-		p.errs = append(p.errs, at.errorf("want either value or raw; a tombstone is value: null"))
+		p.errs = append(p.errs, at.errorf("a record needs exactly one of value and raw; for a tombstone, set value to null"))
 	case times > 1:
-		p.errs = append(p.errs, at.errorf("has both time and timestamp: want one of them"))
+		p.errs = append(p.errs, at.errorf("the record has both time and timestamp; remove one of them"))
 	}
 	return r
 }
@@ -219,14 +220,14 @@ func (p *parser) fields(at place, known []string, advice string, each func(place
 		} else if near := spec.Suggest(f.Name, known); near != "" {
 			p.errs = append(p.errs, f.errorf("unknown field; did you mean %s?", near))
 		} else {
-			p.errs = append(p.errs, f.errorf("unknown field, want %s%s", want, advice))
+			p.errs = append(p.errs, f.errorf("unknown field; expected %s%s", want, advice))
 		}
 	}
 	return len(p.errs) == before
 }
 
 func (p *parser) wrong(f place, want string) {
-	p.errs = append(p.errs, f.errorf("found %s, want %s", shortened(f.JSON), want))
+	p.errs = append(p.errs, f.errorf("found %s, expected %s", shortened(f.JSON), want))
 }
 
 func shortened(text []byte) string {

@@ -135,7 +135,8 @@ func (r *run) start() (err error) {
 		return err
 	}
 	if r.only != nil && !slices.ContainsFunc(r.rig.Stages, r.counts) && !excludes(r.only, r.records[0].Topic) {
-		return r.records[0].errorf("pipeline %s does not read the topic %s, nor results that come from it", r.only.Spec.Name, r.records[0].Topic)
+		return r.records[0].errorf("pipeline %s does not read the topic %s, either directly or through another pipeline",
+			r.only.Spec.Name, r.records[0].Topic)
 	}
 	writers, err := r.produce(r.test, r.rig.Stages)
 	for _, s := range r.rig.Stages {
@@ -159,7 +160,8 @@ func (r *run) schedule() error {
 			}
 		}
 		if rec.arrives != stream.None && rec.arrives < earliest {
-			return rec.arrivesAt.errorf("is before %s, when the record before it arrives: want records in order of arrival", clock(earliest))
+			return rec.arrivesAt.errorf("this time is before %s, when the previous record arrives; "+
+				"list the records in order of arrival", clock(earliest))
 		}
 		if err := r.stamp(rec, stamp); err != nil {
 			return err
@@ -214,9 +216,10 @@ func (r *run) lose(s *rig.Stage, d stream.DeadLetter, fails bool) error {
 	case !key.late:
 		l.reason += fmt.Sprintf("bad in pipeline %s: %s", name, d.Reason)
 	case rec != nil:
-		l.reason += fmt.Sprintf("late in pipeline %s: it arrives at %s, when the windows up to %s are written", name, clock(rec.arrives), clock(s.CommittedThrough(d.Partition)))
+		l.reason += fmt.Sprintf("late in pipeline %s: it arrives at %s, after the windows up to %s have closed",
+			name, clock(rec.arrives), clock(s.CommittedThrough(d.Partition)))
 	default:
-		l.reason += fmt.Sprintf("late in pipeline %s, which needs more grace", name)
+		l.reason += fmt.Sprintf("late in pipeline %s, which needs a longer window.grace", name)
 	}
 	if !key.late && fails {
 		return l.at.errorf("%s; the pipeline stops here (on_error: fail)", l.reason)
@@ -235,7 +238,7 @@ func (r *run) lossAt(at offset) (l loss, rec *record) {
 	if rec == nil {
 		return loss{r.test.place, fmt.Sprintf("result %d of %s is ", at.at+1, at.Topic)}, nil
 	}
-	return loss{rec.place, "is "}, rec
+	return loss{rec.place, "the record is "}, rec
 }
 
 // onBatch notes the records that have a duplicate row.
@@ -260,14 +263,15 @@ func (r *run) tally(kind string, want tally, got []loss) (failures []spec.Error)
 	if len(got) == want.n {
 		return nil
 	}
-	advice := ""
 	if want.n > 0 {
 		failures = append(failures, want.errorf("expected %s, got %d", words.Count(want.n, kind+" record"), len(got)))
-	} else {
-		advice = fmt.Sprintf("; if that is intended, write %s: %d in the test", kind, len(got))
 	}
 	for _, l := range got {
-		failures = append(failures, l.at.errorf("%s%s", l.reason, advice))
+		text := l.reason
+		if want.n == 0 {
+			text = fmt.Sprintf("%s If that is intended, write `%s: %d` in the test", words.Stop(text), kind, len(got))
+		}
+		failures = append(failures, l.at.errorf("%s", text))
 	}
 	return failures
 }

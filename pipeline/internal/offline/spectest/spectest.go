@@ -50,7 +50,7 @@ func Run(ctx context.Context, plans []*planner.Plan, all []spec.Data, o offline.
 		return errs.Err()
 	}
 	if len(tests) == 0 {
-		return errors.New("no tests: the specs have no top-level tests; aggrun help test shows one")
+		return errors.New("no tests: the specs have no top-level tests section. Run `aggrun help test` for an example")
 	}
 	inputs := inputsOf(plans, tests)
 	if tests = slices.DeleteFunc(tests, func(t *test) bool { return o.Run != nil && !o.Run.MatchString(t.name) }); len(tests) == 0 {

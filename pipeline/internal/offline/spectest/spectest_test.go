@@ -83,7 +83,7 @@ func TestNoTestsAreAnError(t *testing.T) {
 
 func TestUpdateWritesResultsOnce(t *testing.T) {
 	enterFiles(t)
-	match(t, outcome(t, offline.TestOptions{}, "files.yaml"), `there is no file out.results.jsonl; aggrun test --update writes it`, `1 failed$`)
+	match(t, outcome(t, offline.TestOptions{}, "files.yaml"), `the file out.results.jsonl does not exist; run the tests with --update to create it`, `1 failed$`)
 	match(t, outcome(t, offline.TestOptions{Update: true}, "files.yaml"), `^updated out.results.jsonl\n1 passed, 0 failed$`)
 	got, _ := os.ReadFile("out/results.jsonl")
 	if want, err := os.ReadFile("want.jsonl"); err != nil || string(got) != string(want) {
@@ -107,8 +107,8 @@ func TestToleranceStagesAndRawRecords(t *testing.T) {
 	match(t, outcome(t, offline.TestOptions{}, "good.yaml"), `^3 passed, 0 failed$`)
 	match(t, outcome(t, offline.TestOptions{}, "bad.yaml"),
 		`tests.beyond-tolerance.results\[0\].top: expected 100, got 102`,
-		`tests.raw.records\[0\]: is bad in pipeline wind: .*write bad: 1 in the test`,
-		`tests.stops.records\[0\]: is bad in pipeline strict: .*the pipeline stops here \(on_error: fail\)`,
+		`tests.raw.records\[0\]: the record is bad in pipeline wind: .*write .bad: 1. in the test`,
+		`tests.stops.records\[0\]: the record is bad in pipeline strict: .*the pipeline stops here \(on_error: fail\)`,
 		`pipeline strict does not read the topic mast`,
 		`\n0 passed, 4 failed$`)
 }

@@ -70,7 +70,7 @@ func (s *suite) address(t *test) (map[string]int32, error) {
 		if r.Topic == "" {
 			d := s.defaultTopic(t)
 			if r.Topic = d.name; d.name == "" {
-				return nil, r.errorf("topic is missing, and several are possible: %s", d.choices)
+				return nil, r.errorf("the record needs a topic, because several are possible: %s", d.choices)
 			}
 		}
 		if counts[r.Topic] == 0 && !slices.ContainsFunc(s.plans, func(p *planner.Plan) bool {
