@@ -1,6 +1,6 @@
 package finding
 
-// The codes of what only aggrun plan reports.
+// The codes of what aggrun plan finds in changes and recent records. Running pipelines report a few of them too.
 const (
 	PipelineRenamed  Code = "pipeline-renamed"
 	PipelineRemoved  Code = "pipeline-removed"
@@ -40,44 +40,44 @@ const (
 )
 
 const (
-	allow      = "If that is intended, allow it."
-	newVersion = "Add a second pipeline with a sink of its own, move the consumers, and then remove the first. Or allow it."
+	allow      = "If that is intended, accept the finding with `--allow`."
+	newVersion = "Add a second pipeline with a sink of its own, move the consumers, and then remove the first. Alternatively, accept the finding with `--allow`."
 )
 
 var changes = []Kind{
-	{PipelineRenamed, Error, "Pipeline renamed", "A pipeline has another name or `id`, and so a new consumer group. It would write its windows again.", "Add the `id` that the message names."},
-	{PipelineRemoved, Warning, "Pipeline removed", "A pipeline is gone, and its sinks get no more results.", allow},
-	{RollupRemoved, Warning, "Rollup removed", "A rollup is gone. Its sinks get no more results, and its open windows are never written.", allow},
-	{ClusterChanged, Warning, "Cluster changed", "The spec names other brokers or another registry than the base.", "If it is the same service under a new address, allow it."},
-	{TopicsAdded, Warning, "Topics added", "The pipeline reads topics that it did not read before.", allow},
-	{TopicsDropped, Warning, "Topics dropped", "The pipeline no longer reads some topics.", allow},
-	{PatternUnused, Warning, "Pattern unused", "A glob or an entry of `exclude` matches no topic.", "Check its spelling. If the topics come later, allow it."},
-	{SourceMirrored, Warning, "Source mirrored", "A source is, or may be, a copy from another cluster, and `idle` is the default. If the replicator pauses, windows are written without its records.", "Write an `idle` above its longest pause, such as `15m`. Any `idle` in the spec ends the warning."},
-	{SinkChanged, Warning, "Sink changed", "Results go to another topic. The old one gets no more, and the new one has no history.", "Move the consumers, and allow it."},
-	{SinkCompacted, Warning, "Sink compacted", "`sink.config` makes a new sink compacted. It keeps only the last result of each key, so earlier windows are lost.", "Remove `cleanup.policy`. If only the latest results matter, allow it."},
-	{UpdatesStopped, Warning, "Updates stopped", "`updates` is removed, or has another `topic`. The old updates topic gets no more records.", "Move the consumers, and allow it."},
-	{DeadLettersMoved, Warning, "Dead letters moved", "Dead letters go to another topic, and the old one gets no more.", "Move the consumers, and allow it."},
-	{StartInFuture, Warning, "Start in future", "The `start` of a new pipeline is in the future, so it has no results until then.", "Check the date. " + allow},
-	{FormatChanged, Warning, "Format changed", "The sink will hold results in two formats.", newVersion},
-	{SchemaChanged, Warning, "Schema changed", "Results get another Avro name, or another way to write missing values.", "Check the consumers, and allow it."},
-	{WindowChanged, Warning, "Window changed", "The sink will hold windows of two sizes or alignments.", newVersion},
-	{GroupsChanged, Warning, "Groups changed", "`group_by` changes, so a window has other results, with other keys.", newVersion},
-	{SessionsChanged, Warning, "Sessions changed", "A change decides anew where sessions end. Of those that are open during the deploy, parts can be lost or repeated.", newVersion},
-	{FieldRemoved, Warning, "Field removed", "Results lose a field. Consumers get null there, though a registry calls that compatible.", "Check the consumers, and allow it."},
-	{FieldInUse, Error, "Field in use", "A pipeline reads a field that the pipeline before it does not write.", "Keep the field, or change both pipelines together."},
-	{SinkInUse, Error, "Sink in use", "A pipeline reads a sink that gets no more results, or gets them in another format.", "Keep the sink as it is, or change both pipelines together."},
-	{ValuesChanged, Warning, "Values changed", "Result fields keep their names but are computed differently, or of other records.", "Give the new values new names. Or allow it."},
-	{SeriesReset, Warning, "Series reset", "Counters and gauges start over, since `where`, `time`, `group_by`, `series` or the window changes, or since windows are skipped. What lies between the last sample of a series and its next one is in no result.", "If only `where` changes, deploy with `--keep-open-windows`. Otherwise fix any `series-merged`, allow this, and backfill the window that the message names."},
-	{SeriesMerged, Warning, "Series merged", "A name leaves `series` or `group_by`, so several counters or gauges may be taken for one. Their increases would be far too large.", "Keep the name in `series`. Allow it only if each group has one series without it."},
-	{StateUnread, Warning, "State unread", "`plan` cannot read the state topic, so it cannot tell whether a change leaves results of open windows without a value.", "Grant what `aggrun acls --for plan` prints, or give the deployed specs as `--base`."},
-	{HeldValuesLost, Note, "Held values lost", "`integral` is used without `window.empty`, so a value that holds through a window without records is in no result.", "Add `empty: true` to `window`, unless every series reports in every window."},
-	{LimitTightened, Warning, "Limit tightened", "Less `grace`, `idle`, `max_future` or `max_groups`, or another handling of bad or late records, can cost records. Less `max_samples` or `max_replay` can stop the pipeline.", allow},
-	{SettingIgnored, Warning, "Setting ignored", "A setting has no effect, such as `max_groups` without `group_by`, or `sink.partitions` for a topic that exists.", "Remove it, or do what the message says."},
-	{OnlyBadRecords, Error, "Only bad records", "No recent record can be used, and some are bad.", "Fix the cause that the message names."},
-	{BadRecords, Warning, "Bad records", "Some recent records are bad: more than under the base, or without a base at least one in ten.", "Fix the cause that the message names, or allow it."},
-	{LateRecords, Warning, "Late records", "At least 1 in 100 recent records is late for sessions: it is more than `grace` behind a record before it in its partition.", "Raise `window.grace`."},
-	{AlwaysNull, Warning, "Always null", "A result field that the spec asks for has no value in any recent window.", "Check the names and the formula. If the field is rare, allow it."},
-	{WouldStop, Error, "Would stop", "Recent records would stop the pipeline.", "Fix the cause that the message names."},
-	{NoSchemaFile, Note, "No schema file", "`--schemas` has no file for a topic, so its fields are not checked. It is a warning if the name looks misspelled.", "Run `aggrun schema topics` again."},
-	{BaseUnusable, Note, "Base unusable", "`--base` has no specs, or invalid ones, so they are not compared.", "Nothing, if this change adds or fixes them. Otherwise check the path."},
+	{PipelineRenamed, Error, "A renamed pipeline would start over", "A pipeline has a different name or `id`, and therefore a new consumer group. It would write its windows again.", "Add the `id` that the message names."},
+	{PipelineRemoved, Warning, "A pipeline is removed", "A pipeline is no longer in the specs, so its sinks get no more results.", allow},
+	{RollupRemoved, Warning, "A rollup is removed", "A rollup is no longer in the spec. Its sinks get no more results, and its open windows are never written.", allow},
+	{ClusterChanged, Warning, "The brokers or registries change", "The spec names different brokers or a different registry than the base.", "If it is the same service at a new address, accept the finding with `--allow`."},
+	{TopicsAdded, Warning, "The pipeline reads additional topics", "The pipeline reads topics that it did not read before.", allow},
+	{TopicsDropped, Warning, "Some topics are no longer read", "The pipeline no longer reads some topics.", allow},
+	{PatternUnused, Warning, "A pattern matches no topic", "A glob or an entry of `exclude` matches no topic.", "Check the spelling. If the topics will be created later, accept the finding with `--allow`."},
+	{SourceMirrored, Warning, "A mirrored source needs a longer idle timeout", "A source topic is, or may be, mirrored from another cluster, and `idle` has its default value. If the replicator pauses, windows are written without the delayed records.", "Set `idle` to more than the longest pause of the replicator, such as `15m`. Any explicit `idle` silences the warning."},
+	{SinkChanged, Warning, "Results move to another topic", "Results go to a different topic. The old topic gets no more results, and the new one has no history.", "Move the consumers, and accept the finding with `--allow`."},
+	{SinkCompacted, Warning, "A new sink would be compacted", "`sink.config` turns on compaction for a new sink. Kafka then keeps only the last result of each key, so earlier windows are lost.", "Remove `cleanup.policy`. If only the latest results matter, accept the finding with `--allow`."},
+	{UpdatesStopped, Warning, "An updates topic gets no more records", "`updates` is removed, or has another `topic`. The old updates topic gets no more records.", "Move the consumers, and accept the finding with `--allow`."},
+	{DeadLettersMoved, Warning, "Dead letters move to another topic", "Dead letters go to a different topic, so consumers of the old topic no longer see them.", "Move the consumers, and accept the finding with `--allow`."},
+	{StartInFuture, Warning, "The start time is in the future", "The `start` of a new pipeline is in the future, so it has no results until then.", "Check the date. " + allow},
+	{FormatChanged, Warning, "The format of results changes", "The sink will hold results in two formats.", newVersion},
+	{SchemaChanged, Warning, "The schema of results changes", "Results get a different name, or represent missing values differently.", "Check the consumers, and accept the finding with `--allow`."},
+	{WindowChanged, Warning, "The window size or alignment changes", "The sink will hold windows of two sizes or alignments.", newVersion},
+	{GroupsChanged, Warning, "The grouping of results changes", "`group_by` changes, so each window has a different set of results, with different keys.", newVersion},
+	{SessionsChanged, Warning, "Open sessions may end differently", "The change affects where sessions end. Parts of the sessions that are open during the deploy can be lost or repeated.", newVersion},
+	{FieldRemoved, Warning, "A field is removed from the results", "Results lose a field. The registry considers that compatible, but consumers get null for the field.", "Check the consumers, and accept the finding with `--allow`."},
+	{FieldInUse, Error, "Another pipeline needs a missing field", "A pipeline reads the results of another one, and needs a field that these results will not have.", "Keep the field, or change both pipelines together."},
+	{SinkInUse, Error, "Another pipeline depends on a changed sink", "A pipeline reads a sink that gets no more results, or gets them in another format.", "Keep the sink as it is, or change both pipelines together."},
+	{ValuesChanged, Warning, "Result fields change their meaning", "Result fields keep their names, but are computed differently or from different records.", "Give the changed fields new names, or accept the finding with `--allow`."},
+	{SeriesReset, Warning, "Counters and gauges start over", "Counters and gauges start over, because `where`, `time`, `group_by`, `series` or the window changes, or because windows are skipped. The interval between the last sample of a series and its next one is missing from the results.", "If only `where` changes, deploy with `--keep-open-windows`. Otherwise fix any `series-merged` finding, accept this one with `--allow`, and backfill the window that the message names."},
+	{SeriesMerged, Warning, "Separate series would be mixed", "A field is removed from `series` or `group_by`, so several counters or gauges may be treated as one. Their increases would be far too large.", "Keep the field in `series`. Use `--allow` only if each group has a single series even without that field."},
+	{StateUnread, Warning, "The state topic cannot be read", "`plan` cannot read the state topic, so it cannot tell whether a change leaves results of open windows without a value.", "Grant the permissions that the `acls` command lists with `--for plan`, or pass the deployed specs as `--base`."},
+	{HeldValuesLost, Note, "Integrals miss windows without records", "`integral` is used without `window.empty`, so a window without records gets no result, even though the last value still applies during it.", "Add `empty: true` to `window`, unless every series reports in every window."},
+	{LimitTightened, Warning, "A limit becomes stricter", "Lowering `grace`, `idle`, `max_future` or `max_groups`, or changing how bad or late records are handled, can lose records. Lowering `max_samples` or `max_replay` can stop the pipeline.", allow},
+	{SettingIgnored, Warning, "A setting has no effect", "A setting has no effect, such as `max_groups` without `group_by`, or `sink.partitions` for a topic that exists.", "Remove the setting, or follow the advice in the message."},
+	{OnlyBadRecords, Error, "No recent record can be used", "None of the recent records can be used, and most of them are invalid rather than filtered out.", "Fix the cause that the message names."},
+	{BadRecords, Warning, "Some records cannot be processed", "Records cannot be decoded or evaluated, so they are missing from the results. `plan` warns if there are more of them than with the base or, without a base, at least one in ten.", "Fix the producer or the spec, depending on the cause that the message names."},
+	{LateRecords, Warning, "Records are arriving too late", "Records arrive after their window has closed, so they are missing from its result. `plan` checks this only for session windows, and warns if at least 1 in 100 recent records is late.", "Raise `window.grace`, or correct the delay or the clock of the producer."},
+	{AlwaysNull, Warning, "A result field is always null", "A result field that the spec asks for has no value in any recent window.", "Check the names and the formula. If the field is rare, accept the finding with `--allow`."},
+	{WouldStop, Error, "Recent records would stop the pipeline", "Recent records would stop the pipeline.", "Fix the cause that the message names."},
+	{NoSchemaFile, Note, "A topic has no schema file", "`--schemas` has no file for a topic, so its fields are not checked. It is a warning if the name looks misspelled.", "Download the files again with the `schema topics` command."},
+	{BaseUnusable, Note, "The base specs cannot be compared", "`--base` contains no specs or invalid ones, so the new specs are not compared with them.", "No action is needed if this change adds or fixes them. Otherwise check the path."},
 }

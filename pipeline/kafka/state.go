@@ -24,7 +24,8 @@ func (r *run) CreateStateTopic(ctx context.Context) error {
 		return errs[names[0]]
 	}
 	if !r.plan.Spec.Sink.Create {
-		return fmt.Errorf("topic %s has to be created by hand, since sink.create is false: %w", names[0], missing[names[0]])
+		return fmt.Errorf("the state topic %s has to be created by hand, because sink.create is false: %w",
+			names[0], missing[names[0]])
 	}
 	_, errs = r.createTopics(ctx, names, newSink(spec.Sink{Partitions: 1, Replication: r.plan.Spec.Sink.Replication, Config: stateSettings}))
 	if errs[names[0]] == nil {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -40,9 +41,9 @@ func keepingTimes(topics []kmsg.CreateTopicsRequestTopic) []kmsg.CreateTopicsReq
 }
 
 // warnOfTimestamps warns about new sinks that use LogAppendTime although sink.config did not ask for it.
-func (r *run) warnOfTimestamps(ctx context.Context, created map[string]cluster.Settings) {
+func (r *run) warnOfTimestamps(created map[string]cluster.Settings) {
 	replacing := slices.DeleteFunc(slices.Sorted(maps.Keys(created)), func(sink string) bool { return created[sink].Value[cluster.TimestampType] != cluster.LogAppendTime })
 	if len(replacing) > 0 && r.plan.Spec.Sink.Config[cluster.TimestampType] != cluster.LogAppendTime {
-		preflight.Tell(r.problems, []preflight.Line{preflight.ReplacedTimestamps(replacing)})
+		preflight.Tell(r.problems, []finding.Finding{preflight.ReplacedTimestamps(replacing)})
 	}
 }

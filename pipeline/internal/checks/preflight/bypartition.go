@@ -1,7 +1,9 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -46,11 +48,11 @@ func (c *check) checkJoiningTopics(ctx context.Context, usable Topics) error {
 		return nil
 	}
 
-	ends, err := c.lastWindowsByShard(ctx, usable, sinks)
-	isUnreadable := cluster.IsStop(err) || retry.Denied.Has(err) // A new topic must not keep the others from starting.
-	if err != nil && !isUnreadable {
+	ends, unreadable, err := c.lastWindowsOfReadable(ctx, usable, sinks)
+	if err != nil {
 		return err
 	}
+	var readErr error
 	var uncertain []stream.Partition
 	for _, id := range joining.partitions() {
 		sink := c.plan.Sink(id.Topic)
@@ -58,19 +60,55 @@ func (c *check) checkJoiningTopics(ctx context.Context, usable Topics) error {
 		_, hasUntracedResults := ends[sink]
 		if end, hasOwnResults := ends[key]; hasOwnResults {
 			c.notesWritten(map[string]int64{key: end})
-		} else if hasUntracedResults || isUnreadable {
+		} else if hasUntracedResults || unreadable[sink] != nil {
 			uncertain = append(uncertain, id)
+			readErr = cmp.Or(readErr, unreadable[sink])
 		}
 	}
 	if len(uncertain) > 0 {
-		attrs := []any{"topics", words.List(cluster.TopicsOf(uncertain), 3)}
-		if isUnreadable {
-			attrs = append(attrs, "error", err.Error())
-		}
-		c.Log.Warn("some topics have no offsets, and their sinks could not show whether they have results already, "+
-			"so they are read as new topics; if this pipeline has read them before, their windows are written again", attrs...)
+		c.warn("shard", uncertainHistory(cluster.TopicsOf(uncertain), readErr))
 	}
 	return nil
+}
+
+// uncertainHistory returns the warning about joining topics that may already have results. readErr may be nil.
+func uncertainHistory(topics []string, readErr error) finding.Finding {
+	attrs := []any{"topics", words.List(topics, 3)}
+	reason := "not all results in the sink can be traced to a topic"
+	if readErr != nil {
+		attrs = append(attrs, "error", readErr.Error())
+		reason = fmt.Sprintf("the sink cannot be read (%v)", readErr)
+	}
+	f := finding.New(finding.WindowsWrittenTwice, "The consumer group has no offsets for %s, and %s. "+
+		"Such topics are read as new topics. If this pipeline has read them before, their windows are written again, "+
+		"so check the sink for duplicates. Otherwise no action is needed.", named("topic", topics), reason)
+	f.Severity = finding.Warning
+	return f.Titled("Windows of an added topic may be written twice").Keyed(topics).With(attrs...)
+}
+
+// lastWindowsOfReadable is like lastWindowsByShard, but sets aside the sinks that cannot be read. Such a sink must
+// neither keep the pipeline from starting, nor hide the results in the other sinks.
+func (c *check) lastWindowsOfReadable(
+	ctx context.Context, usable Topics, sinks []string,
+) (ends map[string]int64, unreadable map[string]error, err error) {
+	ends, err = c.lastWindowsByShard(ctx, usable, sinks)
+	if !cluster.IsStop(err) && !retry.Denied.Has(err) {
+		return ends, nil, err
+	}
+	if len(sinks) == 1 {
+		return nil, map[string]error{sinks[0]: err}, nil
+	}
+	ends = map[string]int64{}
+	unreadable = map[string]error{}
+	for half := range slices.Chunk(sinks, (len(sinks)+1)/2) {
+		found, failed, err := c.lastWindowsOfReadable(ctx, usable, half)
+		if err != nil {
+			return nil, nil, err
+		}
+		maps.Copy(ends, found)
+		maps.Copy(unreadable, failed)
+	}
+	return ends, unreadable, nil
 }
 
 // lastWindowsByShard returns how far each shard has written in some sinks, in the form of checkpoint.Origin.Written.
@@ -122,9 +160,10 @@ func (c *check) dropExplainedResults(ctx context.Context, usable Topics) error {
 	}
 	o.FirstResults = first
 	if len(young) > 0 {
-		c.warn(finding.WindowsPartial, "", "some topics have no records from the time of the first results in their sink. "+
-			"Nothing is missing if a topic is new or was quiet. If it was deleted and created again, "+
-			"the window in which its records begin lacks those of the old topic", "topics", words.List(young, 3))
+		f := finding.New(finding.WindowsPartial, "The records of %s begin later than the first results in the sink. "+
+			"Nothing is missing if a topic is new or was quiet. If it was deleted and recreated, the window in which its "+
+			"records begin lacks the records of the old topic.", named("topic", young))
+		c.warn("", f.With("topics", words.List(young, 3)))
 	}
 	return nil
 }

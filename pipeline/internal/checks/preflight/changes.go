@@ -32,11 +32,17 @@ func (c *check) warnOfChanges(ctx context.Context, all Topics) {
 		switch {
 		case i < 0:
 		case sum.Subtracts:
-			c.warn(finding.ChangesSummed, s.Path, "updates have no row before, so nothing is subtracted, and each counts its row again; in PostgreSQL, run ALTER TABLE ... REPLICA IDENTITY FULL",
-				"topic", topics[i].Name)
+			f := finding.New(finding.ChangesSummed, "The update events in topic %s do not include the previous row "+
+				"(before is null), so nothing is subtracted and each update counts its row again. "+
+				"In PostgreSQL, set REPLICA IDENTITY FULL on the table.", topics[i].Name)
+			c.warn(s.Path, f.On(topics[i].Name).Titled("Update events lack the previous row"))
 		default:
-			c.warn(finding.ChangesSummed, s.Path+".where", "the topic has the changes of a table, and each update counts its row again; take only inserts, or subtract before from after",
-				"topic", topics[i].Name, "functions", sum.Functions, "write", "where: "+onlyInserts(s.Where, sum.Op))
+			condition := onlyInserts(s.Where, sum.Op)
+			f := finding.New(finding.ChangesSummed, "Topic %s holds the change events of a database table, so each update "+
+				"counts its row again in %s. To count only inserts, write %s. Alternatively, subtract the value in before "+
+				"from the value in after.", topics[i].Name, named("function", sum.Functions), c.set(s.Path+".where", condition))
+			f = f.On(topics[i].Name).Keyed(sum.Functions, condition)
+			c.warn(s.Path+".where", f.With("functions", sum.Functions, "write", "where: "+condition))
 		}
 	}
 }

@@ -35,11 +35,11 @@ func TestSumsOfChanges(t *testing.T) {
 		bare, wrapped  = `{"before":null,"after":{"x":2},"op":"u"}`, `{"schema":{},"payload":` + update + `}`
 		sum, change    = "operations: sum", "aggregates: {s: 'sum((after.x ?? 0) - (before.x ?? 0))'}"
 	)
-	f(update, "within: after", sum, `where: $record.op == "c"`)
-	f(update, "fields: after.*", "operations: count", `where: op == "c"`)
-	f(wrapped, "within: payload.after", "aggregates: {n: count()}", `where: $record.payload.op == "c"`)
-	f(wrapped, "within: payload", "aggregates: {s: sum(after.x)}", `where: op == "c"`)
-	f(update, `within: after, where: '$record.op != "r"'`, sum, `where: ($record.op != "r") && $record.op == "c"`)
+	f(update, "within: after", sum, `where: '$record.op == "c"'`)
+	f(update, "fields: after.*", "operations: count", `where: 'op == "c"'`)
+	f(wrapped, "within: payload.after", "aggregates: {n: count()}", `where: '$record.payload.op == "c"'`)
+	f(wrapped, "within: payload", "aggregates: {s: sum(after.x)}", `where: 'op == "c"'`)
+	f(update, `within: after, where: '$record.op != "r"'`, sum, `where: '($record.op != "r") && $record.op == "c"'`)
 	f(bare, "", change, "REPLICA IDENTITY FULL")
 
 	f(insert, "within: after", sum, "")

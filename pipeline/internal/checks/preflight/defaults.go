@@ -32,7 +32,9 @@ func (c *check) warnOfDefaults(ctx context.Context, all Topics) {
 		})
 		if err != nil && !told[err.Error()] {
 			told[err.Error()] = true
-			c.warn(finding.DefaultsIgnored, "", "the defaults of a schema do not apply to records of older schemas", "topic", a.Name, "advice", err)
+			f := finding.New(finding.DefaultsIgnored, "The defaults in the newest schema of topic %s do not apply to "+
+				"records of older schemas", a.Name)
+			c.warnAtEach(f.On(a.Name).With("advice", err), err, "")
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 // look for new topics checks them again.
 
 // errSibling is why a topic is excluded that could be used by itself.
-var errSibling = errors.New("it waits for another topic of its sink")
+var errSibling = errors.New("the topic is waiting for another source topic that shares its sink and cannot be read")
 
 // mostNamed limits how many topics an error names.
 const mostNamed = 5
@@ -34,7 +34,7 @@ func (all Topics) Err() error {
 		}
 	}
 	if len(errs) > mostNamed {
-		more := retry.Because(errors.Join(errs[mostNamed:]...), errors.New(words.More(len(errs)-mostNamed)+" topics"))
+		more := retry.Because(errors.Join(errs[mostNamed:]...), errors.New("and "+words.Count(len(errs)-mostNamed, "more topic")))
 		errs = append(errs[:mostNamed], more)
 	}
 	if len(unknown.topics) > 0 {
@@ -152,7 +152,8 @@ func (c *check) findExcluded(a *Topic, dispensable bool) {
 		}
 		for _, f := range c.findingsOf(about(a.Name, err), c.topicsPath(a.Source)) {
 			if dispensable {
-				f.Severity, f.Message = finding.Warning, f.Message+"; the topic is not read, and the others are"
+				f.Severity = finding.Warning
+				f.Message = words.Stop(f.Message) + " The pipeline skips this topic and reads the others."
 			}
 			c.report.Findings = append(c.report.Findings, f.On(a.Name))
 		}

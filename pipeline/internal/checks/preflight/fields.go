@@ -27,7 +27,8 @@ func (c *check) checkFields(ctx context.Context) error {
 		}
 	}
 	if err := c.plan.CheckNames(bySource(latest)); err != nil {
-		c.warn(finding.NameUnused, "", "some names in fields, map, without or exclude_fields have no effect"+spelling(err), "missing", err)
+		f := finding.New(finding.NameUnused, "Some names in fields, map, without or exclude_fields have no effect")
+		c.warnAtEach(f.With("missing", err), err, spelling(err))
 	}
 	missing := c.plan.CheckFields(bySource(latest))
 	if missing == nil {
@@ -39,9 +40,10 @@ func (c *check) checkFields(ctx context.Context) error {
 	}
 	switch {
 	case err == nil:
-		c.warnOfMisfit(finding.FieldNotSeen, "the newest schemas", missing)
+		c.warnOfMisfit("The newest schemas", missing)
 	case cluster.IsUserError(err) && (c.Joined || len(c.report.Topics.Transient()) > 0):
-		c.warn(finding.FieldNotSeen, "", "the topics that are read now do not have what the spec names", "missing", err)
+		f := finding.New(finding.FieldNotSeen, "The topics that are currently being read do not match the spec")
+		c.warnAtEach(f.With("missing", err), err, "")
 	default:
 		return c.refuse(finding.FieldMissing, "", err)
 	}
@@ -76,15 +78,16 @@ func withVersions(ctx context.Context, c *check, all Topics, latest [][]planner.
 }
 
 // warnOfMisfit warns of an error of comparing the spec with records or schemas. Others may fit.
-func (c *check) warnOfMisfit(code finding.Code, what string, err error) {
-	c.warn(code, "", what+" do not have what the spec needs"+spelling(err), "missing", err)
+func (c *check) warnOfMisfit(what string, err error) {
+	f := finding.New(finding.FieldNotSeen, "%s do not match the spec", what)
+	c.warnAtEach(f.With("missing", err), err, spelling(err))
 }
 
 // spelling returns the advice for an error about names that nothing has. A field of another type is
 // spelt correctly.
 func spelling(err error) string {
 	if planner.Misspelt(err) {
-		return "; check the spelling"
+		return "Check the spelling."
 	}
 	return ""
 }

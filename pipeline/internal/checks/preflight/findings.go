@@ -2,14 +2,14 @@ package preflight
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"log/slog"
-	"slices"
+	"strings"
 
 	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -17,8 +17,8 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file turns what checks find into findings, and into the lines that a worker logs. A path is
-// a place in the pipeline's spec, such as sink.topic.
+// This file adds findings to the report, and converts errors into findings. A path is a place in the pipeline's spec,
+// such as sink.topic.
 
 // coded is an error with the code and the place of its finding.
 type coded struct {
@@ -89,7 +89,8 @@ func (c *check) findingsOf(err error, path string) (all []finding.Finding) {
 		all = append(all, f)
 	}
 	if len(all) == 0 {
-		all = append(all, finding.New(code, "%v", err).Keyed().At(c.plan.Spec, cmp.Or(own, path)))
+		f := finding.New(code, "%s", sentence(err.Error())).Advising(advice.In(err))
+		all = append(all, f.Keyed().At(c.plan.Spec, cmp.Or(own, path)))
 	}
 	return all
 }
@@ -107,27 +108,46 @@ func (c *check) refuse(code finding.Code, path string, err error) error {
 	return nil
 }
 
-// warn adds a finding and its line of the log. The code decides about the level.
-func (c *check) warn(code finding.Code, path, message string, attrs ...any) {
-	level := slog.LevelWarn
-	if code.Severity() == finding.Note {
-		level = slog.LevelInfo
+// warn adds a finding that plan prints and that a worker logs.
+func (c *check) warn(path string, f finding.Finding) {
+	c.report.Log = append(c.report.Log, f)
+	c.find(path, f)
+}
+
+// find adds a finding that a worker does not log. It is placed at path, unless it already has a place.
+func (c *check) find(path string, f finding.Finding) {
+	if f.Path == "" {
+		f = f.At(c.plan.Spec, path)
 	}
-	c.log(level, message, attrs...)
-	c.report.Log[len(c.report.Log)-1].Finding = new(finding.FromLog(code, message, attrs...))
-	c.find(code, path, message, attrs...)
+	f.Pipeline = c.plan.Spec.Name
+	// The formats of plan print only the message, so it has to include the action.
+	f.Message = f.Text()
+	f.Action = ""
+	f.Command = ""
+	c.report.Findings = append(c.report.Findings, f)
 }
 
-// advise is warn for a message that ends with advice.
-func (c *check) advise(code finding.Code, path, lead string, a advice.Advice, attrs ...any) {
-	c.warn(code, path, lead+" "+a.String(), attrs...)
-	c.adviseLast(a)
-}
-
-// adviseLast gives the last finding the advice that its message names.
-func (c *check) adviseLast(a advice.Advice) {
-	last := &c.report.Findings[len(c.report.Findings)-1]
-	*last = last.Advising(a)
+// warnAtEach is like warn for a message that leads up to the errors in a spec. A worker logs them all in one line,
+// whereas plan prints each at its own place. action follows the errors, and may be empty.
+func (c *check) warnAtEach(lead finding.Finding, err error, action string) {
+	completed := func(detail string) finding.Finding {
+		f := lead.Keyed(lead.Key, detail)
+		f.Message = strings.TrimSpace(lead.Message + ": " + words.Stop(detail) + " " + action)
+		return f
+	}
+	var details []string
+	for _, e := range specErrors(err) {
+		f := completed(e.Msg).Advising(e.Advice())
+		f.Pos = e.Pos
+		f.Path = e.Path
+		c.find("", f)
+		details = append(details, e.Msg)
+	}
+	if len(details) == 0 {
+		c.warn("", completed(err.Error()))
+		return
+	}
+	c.report.Log = append(c.report.Log, completed(strings.Join(words.Few(details), "; ")))
 }
 
 // set returns the advice to write one setting.
@@ -138,61 +158,27 @@ func (c *check) set(path string, value any) advice.Advice {
 // remove returns the advice to remove one setting.
 func (c *check) remove(path string) advice.Advice { return c.plan.Spec.Advise(advice.Remove(path)) }
 
-func (c *check) log(level slog.Level, message string, attrs ...any) {
-	c.report.Log = append(c.report.Log, Line{nil, level, message, attrs})
+// trial returns a serde whose warnings become findings, by default at path. They are not logged, since the worker's
+// own serde reports them.
+func (c *check) trial(path string) *records.Serde {
+	serde := c.schemas.Trial(slog.New(slog.DiscardHandler))
+	serde.Problems = trialProblems{c, path}
+	return serde
 }
 
-// find adds a finding without a line of the log. If attrs has errors with places in the spec, it
-// adds one for each.
-func (c *check) find(code finding.Code, path, message string, attrs ...any) {
-	var places spec.Errors
-	var plain []any
-	for pair := range slices.Chunk(attrs, 2) {
-		if err, _ := pair[1].(error); len(specErrors(err)) > 0 {
-			places = specErrors(err)
-		} else {
-			plain = append(plain, pair...)
-		}
-	}
-	f := finding.FromLog(code, message, plain...).At(c.plan.Spec, path)
-	if len(places) == 0 {
-		c.report.Findings = append(c.report.Findings, f)
-	}
-	for _, e := range places {
-		at := f.Keyed(f.Key, e.Msg)
-		at.Pos, at.Path, at.Message = e.Pos, e.Path, f.Message+": "+e.Msg
-		c.report.Findings = append(c.report.Findings, at.Advising(e.Advice()))
-	}
-}
-
-// trial returns a serde whose warnings become findings with a code, unless they have their own. They get no line
-// of the log, since the worker's own serde logs them, once.
-func (c *check) trial(code finding.Code, path string) *records.Serde {
-	return c.schemas.Trial(slog.New(&collector{slog.DiscardHandler, c, code, path}))
-}
-
-// collector is a log handler that adds findings.
-type collector struct {
-	slog.Handler
+// trialProblems adds the warnings and errors of a trial serde to the report.
+type trialProblems struct {
 	check *check
-	code  finding.Code
 	path  string
 }
 
-func (*collector) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
+func (p trialProblems) Observe(found ...finding.Finding) { p.Mention(found...) }
 
-func (h *collector) Handle(_ context.Context, r slog.Record) error {
-	var attrs []any
-	code, path := h.code, h.path
-	for a := range r.Attrs {
-		if own, ok := a.Value.Any().(finding.Code); ok {
-			code = own
-		} else if a.Key == "source" {
-			path = a.Value.String()
-		} else {
-			attrs = append(attrs, a.Key, a.Value.Any())
+func (p trialProblems) Mention(found ...finding.Finding) {
+	for _, f := range found {
+		// Changed types are left to findChangedTypes, which knows whether the producer has changed them back.
+		if f.Severity >= finding.Warning && f.Code != finding.FieldTypeChanged {
+			p.check.find(p.path, f)
 		}
 	}
-	h.check.find(code, path, r.Message, attrs...)
-	return nil
 }

@@ -2,7 +2,6 @@ package preflight
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -29,7 +28,7 @@ type foreignID struct {
 }
 
 // RecentCheck looks at the last records of a partition, and returns what to log. It keeps none of them.
-type RecentCheck func(ctx context.Context, last []*kgo.Record) []Line
+type RecentCheck func(ctx context.Context, last []*kgo.Record) []finding.Finding
 
 // warnOfForeignIDs compares the ids in the last records of new topics with their subjects. A start does not fetch
 // records for that alone: it would get a whole batch of each partition, and the worker reads them anyway.
@@ -46,19 +45,21 @@ func warnOfForeignIDs(ctx context.Context, c *check, all Topics) {
 		}
 	})
 	for _, a := range all.where(func(a *Topic) bool { return a.foreign != nil }) {
-		c.warn(finding.SchemaForeign, c.topicsPath(a.Source), foreignMessage, a.foreign.attrs(a)...)
+		c.warn(c.topicsPath(a.Source), a.foreign.warning(a))
 	}
 }
 
-const foreignMessage = "recent records have a schema id that is no version of their topic's subject, so their values may be read into the wrong fields; " +
-	"check that their producer uses this registry, and with Apicurio's serializer, that apicurio.registry.use-id is contentId"
-
-func (f *foreignID) attrs(a *Topic) []any {
-	attrs := []any{"topic", a.Name, "subject", a.Name + "-value", "schema", f.id.String()}
+func (f *foreignID) warning(a *Topic) finding.Finding {
+	schema := f.id.String()
+	attrs := []any{"topic", a.Name, "subject", a.Name + "-value", "schema", schema}
 	if f.name != "" {
 		attrs = append(attrs, "record", f.name)
+		schema += " (record " + f.name + ")"
 	}
-	return attrs
+	return finding.New(finding.SchemaForeign, "Recent records of topic %s have schema id %s, which is not a version "+
+		"of subject %[1]s-value, so their values may be read into the wrong fields. Check that the producer uses the "+
+		"same registry as aggrun. With Apicurio's serializer, also check that apicurio.registry.use-id is contentId.",
+		a.Name, schema).On(a.Name).With(attrs...)
 }
 
 // checkIDsLater returns a check that warns once. It keeps only what it needs, since it lasts as long as the pipeline runs.
@@ -67,9 +68,9 @@ func (c *check) checkIDsLater(of *Topic) RecentCheck {
 	c = &check{Known: Known{Limits: c.Limits}, schemas: c.schemas}
 	a, told := &Topic{Name: of.Name, Source: of.Source, registered: of.registered}, new(atomic.Bool)
 	checked := new(sync.Map)
-	return func(ctx context.Context, last []*kgo.Record) []Line {
+	return func(ctx context.Context, last []*kgo.Record) []finding.Finding {
 		if foreign := findForeignID(ctx, c, a, last, checked); foreign != nil && !told.Swap(true) {
-			return []Line{{nil, slog.LevelWarn, foreignMessage, foreign.attrs(a)}}
+			return []finding.Finding{foreign.warning(a)}
 		}
 		return nil
 	}

@@ -21,9 +21,11 @@ func (c *check) otherFormat(a *Topic) error {
 	path := source.Path + ".format"
 	switch f, ok := formats.Recognize(values...); {
 	case ok && f.Name != source.Format:
-		return stopf(finding.WrongFormat, path, "its records are %s: write %s", f.Title, c.set(path, string(f.Name)))
+		return stopf(finding.WrongFormat, path, "its records are %s, but the spec expects another format. Write %s",
+			f.Title, c.set(path, string(f.Name)))
 	case !source.NeedsRegistry() && len(values) > 0 && !slices.ContainsFunc(values, func(v []byte) bool { return !hasSchemaID(*source, v) }):
-		return stopf(finding.WrongFormat, path, "its records begin with a schema id: remove %s, and give the source registry", c.remove(path))
+		return stopf(finding.WrongFormat, path, "its records begin with a schema id, so they need a schema registry. "+
+			"Remove %s, and configure the source registry", c.remove(path))
 	}
 	return nil
 }
@@ -45,10 +47,15 @@ func (c *check) doubtFormat(a *Topic, unread bool) {
 	path := source.Path + ".format"
 	switch f, ok := formats.Recognize(values...); {
 	case ok && f.Name != source.Format:
-		c.advise(finding.FormatDoubtful, path, "the last records look like "+f.Title+", so results may be wrong: if they are, write", c.set(path, string(f.Name)), "topic", a.Name)
+		doubt := finding.New(finding.FormatDoubtful, "Recent records of topic %s look like %s, but the spec expects "+
+			"another format, so results may be wrong. If they are %[2]s, write %s.", a.Name, f.Title, c.set(path, string(f.Name)))
+		c.warn(path, doubt.On(a.Name))
 	case !ok && unread && source.Format != spec.FormatProtobuf && formats.LikeProtobuf(values):
-		example := c.plan.Spec.Advise(advice.Set(path+".type", string(spec.FormatProtobuf)), advice.Set(path+".schema", "FILE.proto"))
-		c.warn(finding.FormatDoubtful, path, "the last records look like Protobuf without a schema id: if they are, write "+example.String(), "topic", a.Name)
+		example := c.plan.Spec.Advise(advice.Set(path+".type", string(spec.FormatProtobuf)), advice.Set(path+".schema", "record.proto"))
+		doubt := finding.New(finding.FormatDoubtful, "Recent records of topic %s cannot be decoded, and look like "+
+			"Protobuf without a schema id. If they are, write %s, with the path of your own .proto file.",
+			a.Name, example.String())
+		c.warn(path, doubt.On(a.Name).Titled("Records look like Protobuf without a schema id"))
 	}
 }
 

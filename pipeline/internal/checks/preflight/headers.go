@@ -13,17 +13,22 @@ import (
 // checkHeaders warns of headers that the spec names, and none of the last records of new topics has.
 func checkHeaders(ctx context.Context, c *check, all Topics) {
 	for source, s := range planner.Open(c.plan).Sources {
-		named := s.Headers()
-		if len(named) == 0 {
+		wanted := s.Headers()
+		if len(wanted) == 0 {
 			continue
 		}
 		topics := all.where(func(a *Topic) bool { return a.Source == source })
 		c.readTails(ctx, topics)
 		seen, some := headersOf(topics)
-		for _, name := range named {
+		for _, name := range wanted {
 			if some && !slices.Contains(seen, name) {
-				c.warn(finding.FieldNotSeen, s.Spec.Path, "the last records of the topics do not have a header that the spec names; check the spelling",
-					"missing", stream.InHeader+name+planner.DidYouMean(name, seen), "headers", words.Few(seen))
+				missing := stream.InHeader + name + planner.DidYouMean(name, seen)
+				f := finding.New(finding.FieldNotSeen, "The spec reads %s, but no recent record has that header. Check the spelling.",
+					missing)
+				if len(seen) > 0 {
+					f.Message += " The records have the " + named("header", seen) + "."
+				}
+				c.warn(s.Spec.Path, f.With("missing", missing, "headers", words.Few(seen)))
 			}
 		}
 	}

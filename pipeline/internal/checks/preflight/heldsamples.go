@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -34,9 +35,12 @@ func (c *check) warnOfHeldSamples(ctx context.Context, usable Topics) {
 			name, path = "rollup "+w.Length(), "rollups"
 		}
 		if values := perSecond * (w.Longest() + w.Grace).Seconds(); values > float64(c.plan.Spec.MaxSamples) {
-			c.warn(finding.TooManySamples, path, "at the rate of recent records, "+name+" has more samples of "+strings.Join(held, " and ")+
-				" than max_samples allows, and the pipeline stops before it ends: "+planner.Open(size).FewerHeldSamples(),
-				"values", finding.Moment(strconv.FormatFloat(values, 'f', 0, 64)), "max_samples", c.plan.Spec.MaxSamples)
+			most := c.plan.Spec.MaxSamples
+			f := finding.New(finding.TooManySamples, "At the rate of recent records, %s needs about %s for %s, "+
+				"but max_samples is %s. The pipeline would stop before the window ends. %s",
+				name, words.Plural(int64(values), "sample"), strings.Join(held, " and "), words.Number(most),
+				sentence(planner.Open(size).FewerHeldSamples()))
+			c.warn(path, f.Keyed(name, held, most).With("values", strconv.FormatFloat(values, 'f', 0, 64), "max_samples", most))
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
@@ -19,7 +20,7 @@ func sampleJSON(ctx context.Context, c *check, all Topics) {
 	c.readTails(ctx, all)
 	for _, a := range all {
 		source, told := c.source(a), false
-		c.trial(finding.DecimalsUnread, source.Path).WarnOfDecimals(a.Name, a.Last())
+		c.trial(source.Path).WarnOfDecimals(a.Name, a.Last())
 		for _, rec := range all.sampleOf(a) {
 			shown := formats.AsJSON(*source, rec.Value)
 			found, err := records.SamplesOf(shown, source.Within)
@@ -28,8 +29,7 @@ func sampleJSON(ctx context.Context, c *check, all Topics) {
 			}
 			if err != nil && !told {
 				told = true
-				c.warn(finding.WithinUnmatched, source.Path+".within", "some of the last records have no object at the path of within, so they cannot be used",
-					"topic", a.Name, "within", source.Within, "objects", records.ObjectsOf(shown))
+				c.warn(source.Path+".within", noObjectWithin(a.Name, source.Within, records.ObjectsOf(shown)))
 			}
 		}
 	}
@@ -38,6 +38,16 @@ func sampleJSON(ctx context.Context, c *check, all Topics) {
 // warnOfJSONFields warns of the names in the spec that no sample has in a type that fits.
 func (c *check) warnOfJSONFields() {
 	if err := errors.Join(c.plan.CheckFields(bySource(c.samples)), c.plan.CheckNames(bySource(c.samples))); err != nil {
-		c.warnOfMisfit(finding.FieldNotSeen, "the last records of the topics", err)
+		c.warnOfMisfit("Recent records", err)
 	}
+}
+
+// noObjectWithin returns the warning about a record that has objects at some paths, but none at the path of within.
+func noObjectWithin(topic, within string, objects []string) finding.Finding {
+	f := finding.New(finding.WithinUnmatched, "Some recent records of topic %s have no object at the path %s, "+
+		"so they cannot be used. Check the within setting of the source.", topic, within)
+	if len(objects) > 0 {
+		f.Message += " The records have objects at: " + words.List(objects, mostListed) + "."
+	}
+	return f.On(topic).With("topic", topic, "within", within, "objects", objects)
 }

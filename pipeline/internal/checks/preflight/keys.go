@@ -3,7 +3,6 @@ package preflight
 import (
 	"context"
 
-	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
@@ -23,7 +22,7 @@ func checkKeys(ctx context.Context, c *check, all Topics) {
 			keys = append(keys, keysOf(ctx, c, a)...)
 		}
 		if err := plan.CheckKeys(source, keys); err != nil {
-			c.warnOfMisfit(finding.FieldNotSeen, "the keys", err)
+			c.warnOfMisfit("The record keys", err)
 		}
 	}
 }
@@ -31,7 +30,7 @@ func checkKeys(ctx context.Context, c *check, all Topics) {
 // keysOf finds the schema of a topic's keys, and returns it. Without one, it returns the last keys.
 // Plain JSON does not wait for a registry that its keys may not need.
 func keysOf(ctx context.Context, c *check, a *Topic) (keys []planner.Schema) {
-	trial := c.trial(finding.KeysUndecoded, c.source(a).Path)
+	trial := c.trial(c.source(a).Path)
 	trial.Patience = c.Limits.Schema
 	samples := trial.SampleKeys(ctx, a.Name, a.Last())
 	if !c.isPlain(a) && c.source(a).Key == "" {

@@ -26,7 +26,7 @@ type Known struct {
 	UntilEnd bool
 	Backfill bool // old windows are computed beside the group, so nothing continues from its commits
 	Limits   Limits
-	Log      *slog.Logger // only for long waits; all else is in the report
+	Log      *slog.Logger // only for long waits and debug lines; all else is in the report
 
 	CompleteFrom *int64 // as in checkpoint.Origin
 

@@ -59,7 +59,7 @@ func findInRecords(ctx context.Context, c *check, a *Topic) error {
 		return err
 	case len(a.Schemas) > 0:
 		if areMismatches(c.allBad(ctx, a)) {
-			return c.wrongRegistry(a, "it has other schemas under these ids")
+			return c.wrongRegistry(a, "the registry has other schemas under these ids")
 		}
 	case len(ids) > 0:
 		return c.wrongRegistry(a, ids)
@@ -152,6 +152,7 @@ func (e *wrongRegistry) Error() string {
 	if !e.advice.IsZero() {
 		results = "If the records are results of another pipeline, write " + e.advice.String() + ". "
 	}
-	return fmt.Sprintf("the %s registry does not know the schema ids in the last records of %d topics (%s): is it the right registry? "+
-		"%sIf nobody can read them, exclude the topics", e.registry, len(e.topics), words.List(e.topics, 5), results)
+	return fmt.Sprintf("the %s registry does not know the schema ids in the last records of %s (%s). "+
+		"Check that it is the right registry. %sIf the schemas are lost, exclude the topics from the source",
+		e.registry, words.Plural(len(e.topics), "topic"), words.List(e.topics, 5), results)
 }

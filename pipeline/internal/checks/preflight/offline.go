@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -27,7 +28,8 @@ type Described struct {
 
 // CheckOffline returns the findings that follow from the shapes of some topics, and these topics.
 func CheckOffline(ctx context.Context, plan *planner.Plan, topics []Described) (Report, error) {
-	c := newCheck(plan, noCluster{}, noRegistry{plan: plan}, Known{})
+	commands := advice.Commands{Pipeline: plan.Spec.Name, Flags: []string{"-f", plan.Spec.Pos("").File}}
+	c := newCheck(plan, noCluster{}, noRegistry{plan: plan}, Known{Commands: commands})
 	for _, d := range topics {
 		c.report.Topics = append(c.report.Topics, c.describedTopic(d))
 		for _, sink := range plan.Outputs(d.Name) {
@@ -56,9 +58,11 @@ func (c *check) describedTopic(d Described) *Topic {
 	case d.Err != nil:
 		a.Err = stopf(finding.SchemaUnusable, c.source(a).Path, "%v", d.Err)
 	case c.isPlain(a) && len(d.Schemas) > 0:
-		a.Err = stopf(finding.WrongFormat, path, "its records are %s: remove %s", formats.OfSchema(d.Schemas[0]).Title, c.remove(path))
+		a.Err = stopf(finding.WrongFormat, path, "its records are %s, but the spec expects another format. Remove %s",
+			formats.OfSchema(d.Schemas[0]).Title, c.remove(path))
 	case !c.isPlain(a) && len(d.Values) > 0:
-		a.Err = stopf(finding.WrongFormat, path, "its records are plain JSON: write %s", c.set(path, "json"))
+		a.Err = stopf(finding.WrongFormat, path, "its records are plain JSON, but the spec expects another format. Write %s",
+			c.set(path, "json"))
 	default:
 		var err error
 		a.Schemas, err = unwrapped(c, a.Source, d.Schemas...)

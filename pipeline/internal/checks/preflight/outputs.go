@@ -51,8 +51,10 @@ func withoutOutputs(ctx context.Context, c *check, found Topics, list kadm.Topic
 	suspects := found.Usable().where(func(a *Topic) bool { return len(patterns(c, a.Name)) > 0 && c.source(a).Registry != spec.SinkRegistry })
 	findContents(ctx, c, suspects)
 	skipped := neverRead(ctx, c, suspects.Usable().where(func(a *Topic) bool { return !isMeant(c, a, list) }))
-	skip(c, skipped, output, "these topics hold results or dead letters of aggrun, so patterns do not take them; to read one, name it exactly")
-	skip(c, skipped, undecided, "these topics are empty and named like sinks, so patterns take them only after their first record")
+	skip(c, skipped, output, "Patterns in the source skip topics that hold results or dead letters of aggrun: %s. "+
+		"To read such a topic, list it by its exact name.")
+	skip(c, skipped, undecided, "Patterns in the source skip empty topics that are named like sinks, until their first "+
+		"record arrives: %s.")
 	c.report.Skipped = skipped.Names()
 	return found.where(func(a *Topic) bool { return !slices.Contains(skipped, a) })
 }
@@ -133,8 +135,8 @@ func neverRead(ctx context.Context, c *check, all Topics) Topics {
 	})
 }
 
-// skip remembers the topics with a content, and reports each once.
-func skip(c *check, all Topics, with content, message string) {
+// skip remembers the topics with a content, and reports each once. format has a %s for their names.
+func skip(c *check, all Topics, with content, format string) {
 	var news Topics
 	for _, a := range all {
 		if had, ok := c.Memory.skipped[skippedTopic{a.Name, a.ID}]; a.content == with && (!ok || had != with) {
@@ -143,6 +145,7 @@ func skip(c *check, all Topics, with content, message string) {
 		}
 	}
 	if len(news) > 0 {
-		c.warn(finding.OutputsSkipped, c.topicsPath(news[0].Source), message, "topics", words.Few(news.Names()))
+		f := finding.New(finding.OutputsSkipped, format, words.List(news.Names(), mostListed))
+		c.warn(c.topicsPath(news[0].Source), f.With("topics", words.Few(news.Names())))
 	}
 }

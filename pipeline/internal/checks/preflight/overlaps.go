@@ -14,7 +14,8 @@ func checkOverlaps(c *check, a *Topic) {
 	}
 	for _, other := range c.Writers {
 		if other.Spec.Name != c.plan.Spec.Name && slices.ContainsFunc(other.Sizes(), func(size *planner.Plan) bool { return writesSame(c, size, a) }) {
-			a.refuse(stopf(finding.SinkConflict, "sink.topic", "pipelines %s and %s both write %s: give one of them another sink.topic, such as \"{topic}-%[1]s\"", c.plan.Spec.Name, other.Spec.Name, a.Sink))
+			a.refuse(stopf(finding.SinkConflict, "sink.topic", "pipelines %s and %s both write to topic %s. "+
+				"Give one of them another sink.topic, such as \"{topic}-%[1]s\"", c.plan.Spec.Name, other.Spec.Name, a.Sink))
 			return
 		}
 	}

@@ -6,14 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -55,7 +53,7 @@ func repeated(c *check, sinks map[string]*written) error {
 	}
 	w, more := sinks[names[0]], ""
 	if len(names) > 1 {
-		more = fmt.Sprintf(" (so do %s)", strings.Join(words.Few(names[1:]), ", "))
+		more = fmt.Sprintf(" The same applies to %s.", named("sink", names[1:]))
 	}
 	after := planner.Open(c.plan).EarliestOpenStart(last + int64(time.Millisecond) - 1)
 	flags := fmt.Sprintf("--start with a time after its last result, such as --start %s", time.Unix(0, after).UTC().Format(time.RFC3339Nano))
@@ -63,8 +61,14 @@ func repeated(c *check, sinks map[string]*written) error {
 		flags = "--resume-from-sink to continue after its results, or " + flags
 	}
 	renamed, id := adviseID(c, w.by)
-	return advice.Attach(stream.Stopf("sink %s has results of %s to %s%s, and group %s has no offsets there: windows would be written twice; %sstop it and use %s; "+
-		"if its results are of other records, use --start earliest, or another sink", names[0], w.by, cluster.Moment(w.end), more, c.Group, renamed, flags), id)
+	stop := "Stop"
+	if renamed != "" {
+		stop = renamed + " Otherwise stop"
+	}
+	return advice.Attach(stream.Stopf("sink %s already has results of %s up to %s, but consumer group %s has no "+
+		"offsets for its source topics, so windows would be written twice.%s %s that writer and use %s. "+
+		"If its results come from other records, use --start earliest, or write to another sink",
+		names[0], w.by, cluster.Moment(w.end), c.Group, more, stop, flags), id)
 }
 
 // adviseID says how to continue under a writer's identity, if that is free. id is set if it needs no flag.
@@ -85,7 +89,7 @@ func adviseID(c *check, by *writer) (text string, id advice.Advice) {
 	default:
 		id = edit
 	}
-	return fmt.Sprintf("if %s was renamed, write %s; otherwise ", by.id, how), id
+	return fmt.Sprintf("If %s was renamed, write %s.", by.id, how), id
 }
 
 func (by *writer) String() string {
@@ -115,8 +119,12 @@ func succeed(ctx context.Context, c *check, sinks map[string]*written) (ends map
 	ends = map[string]int64{}
 	for _, sink := range names {
 		if ends[sink] = max(sinks[sink].end, again[sink].end); !c.FromSink {
-			c.warn(finding.SinkContinued, "sink.topic", "a topic is new here, and its sink has its results already: continuing after the last one",
-				"sink", sink, "written_by", sinks[sink].by.String(), "through", finding.Moment(cluster.Moment(ends[sink])))
+			by := sinks[sink].by.String()
+			through := cluster.Moment(ends[sink])
+			f := finding.New(finding.SinkContinued, "A topic is new in this pipeline, but its sink %s already has results "+
+				"of %s up to %s. The pipeline continues after the last one. No action is needed if the topic was moved here.",
+				sink, by, through)
+			c.warn("sink.topic", f.On(sink).Keyed(by).With("sink", sink, "written_by", by, "through", through))
 		}
 	}
 	return ends, err
@@ -137,7 +145,8 @@ type busy struct {
 }
 
 func awaitWriter(c *check, sink string, w *written) {
-	why := fmt.Sprintf("%s still writes its results into sink %s; it is read as soon as group %s has stopped reading it", w.by, sink, w.by.group)
+	why := fmt.Sprintf("%s still writes its results into sink %s. This pipeline will read the source topic as soon as "+
+		"consumer group %s has stopped reading it", w.by, sink, w.by.group)
 	var err error = &busy{errors.New(why), w.by.group}
 	if c.UntilEnd {
 		err = stream.Stopf("%s", why)

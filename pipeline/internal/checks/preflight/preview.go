@@ -21,6 +21,7 @@ func (c *check) preview(ctx context.Context) error {
 	for _, a := range usable {
 		a.Err = a.Tail.Err
 	}
+	c.findChangedTypes(ctx, usable.Usable())
 	if _, err := c.commits(ctx); err != nil || c.report.Refusal != nil || c.logged >= 0 {
 		return err
 	}
@@ -40,24 +41,28 @@ func (c *check) preview(ctx context.Context) error {
 // findGaps reports records that windows would lack. A first start always begins somewhere in a log, so
 // its first window does not count.
 func findGaps(c *check, pos checkpoint.Position) {
-	gap := func(message string, attrs ...any) {
-		c.find(finding.RecordsMissing, "", message, append([]any{"topic", pos.Topic}, attrs...)...)
+	gap := func(format string, args ...any) {
+		c.find("", finding.New(finding.RecordsMissing, format, args...).On(pos.Topic))
 	}
 	if t := pos.Takeover; t != nil && t.Lacking != stream.None {
-		gap("retention has removed records of windows that are still to be written: they are made of what is left")
+		gap("In topic %s, retention has removed records whose windows have not been written yet. "+
+			"These windows will be computed from the remaining records.", pos.Topic)
 	}
 	if t := pos.Takeover; t != nil && t.ByTimestamps {
-		gap("time has changed, and the shard has more records than max_replay: those of the open windows are looked up by their timestamps, which may miss some")
+		gap("The time setting has changed, and reading topic %s again would exceed max_replay. "+
+			"The records of open windows will be looked up by their Kafka timestamps instead, which may miss some. "+
+			"Raise max_replay to avoid that.", pos.Topic)
 	}
 	if pos.Anew {
-		gap("a topic was deleted and recreated: it is read from its first record on; records of the old topic that were in open windows are lost")
+		gap("Topic %s was deleted and recreated, so it will be read from its first record. "+
+			"Records of the old topic that were in open windows are lost.", pos.Topic)
 	}
 	if pos.Incomplete != stream.None && (pos.Committed || pos.Takeover != nil) && c.plan.Spec.Window.Kind() == spec.KindSessions {
-		const effect = ": a session that was going on is written from its first record that is read"
+		const effect = "A session that was in progress will begin with the first record that can still be read."
 		if cut := pos.Compacted; cut != nil {
-			gap(cut.Cause() + effect + ". " + cut.Cure())
+			gap("%s %s %s", sentence(cut.Cause()), effect, sentence(cut.Cure()))
 		} else {
-			gap("records are missing before the offsets at which reading continues" + effect)
+			gap("In topic %s, records are missing before the offsets at which reading continues. %s", pos.Topic, effect)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package preflight
 
 import (
 	"context"
-	"log/slog"
 	"maps"
 	"slices"
 	"time"
@@ -50,15 +49,17 @@ func (r Recreated) RequireShorter(size time.Duration) error {
 }
 
 // Doubt returns a warning if some sinks could not be read, so that BeginTimes may lack topics.
-func (r Recreated) Doubt() (warning Line, found bool) {
+func (r Recreated) Doubt() (warning finding.Finding, found bool) {
 	if len(r.unread) == 0 {
-		return Line{}, false
+		return finding.Finding{}, false
 	}
 	sinks := slices.Sorted(maps.Keys(r.unread))
-	const message = "aggrun cannot tell whether the source was recreated, because it cannot read some sinks. " +
-		"If it was, the window in which its records begin is computed without the records of the old topic. " +
-		"Allow Describe and Read on these sinks"
-	return Line{nil, slog.LevelWarn, message, []any{"sinks", words.List(sinks, 3), "error", r.unread[sinks[0]].err.Error()}}, true
+	err := r.unread[sinks[0]].err
+	f := finding.New(finding.WindowsPartial, "aggrun cannot tell whether the source was recreated, "+
+		"because it cannot read %s (%v). If it was, the window in which its records begin is computed without the "+
+		"records of the old topic. Allow Describe and Read on %s.",
+		named("sink", sinks), err, words.Choose(len(sinks), "that sink", "these sinks"))
+	return f.With("sinks", words.List(sinks, 3), "error", err.Error()), true
 }
 
 // FindRecreated compares the first records of the source topics with the first results in their sinks. sizes has a plan
@@ -146,8 +147,8 @@ func (c *check) noteRecreatedEarlier(ctx context.Context, usable Topics) error {
 		return err
 	}
 	c.report.Origin.RecreatedEarlier = recreated.BeginTimes
-	if line, found := recreated.Doubt(); found {
-		c.warn(finding.WindowsPartial, "rollups", line.Message, line.Attrs...)
+	if f, found := recreated.Doubt(); found {
+		c.warn("rollups", f)
 	}
 	return nil
 }

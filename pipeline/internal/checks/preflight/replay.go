@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -26,8 +27,11 @@ func (c *check) warnOfReplay(ctx context.Context, all Topics, l cluster.Logs) {
 	again := estimateReplay(ctx, c, all, l)
 	for _, shard := range slices.Sorted(maps.Keys(again)) {
 		if n := again[shard]; n > c.plan.Spec.MaxReplay {
-			c.warn(finding.ReplayTooLong, "max_replay", "if event times are as dense as timestamps, a restart has more records to read again than max_replay allows: then use "+smallerWindow(c.plan.Spec.Window)+", or raise max_replay",
-				"shard", shard, "records", n, "max_replay", c.plan.Spec.MaxReplay)
+			most := c.plan.Spec.MaxReplay
+			f := finding.New(finding.ReplayTooLong, "Judging by Kafka timestamps, a restart would have to read %s again to "+
+				"rebuild the open windows of %s. That is more than max_replay (%s), so the restart may be refused. "+
+				"Use %s, or raise max_replay.", words.Plural(n, "record"), shard, words.Number(most), smallerWindow(c.plan.Spec.Window))
+			c.warn("max_replay", f.In("shard "+shard).With("shard", shard, "records", n, "max_replay", most))
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package preflight
 
 import (
-	"log/slog"
 	"slices"
 	"time"
 
@@ -43,8 +42,8 @@ type Report struct {
 	CreateState bool        // the state topic
 	Register    []NewSchema // those that are not the latest of their subjects yet
 
-	Log      []Line // what a worker logs of this
-	StartLog int    // the lines from here on are logged only when the usable topics are added
+	Log      []finding.Finding // what a worker passes to Tell; an entry without a code is a routine fact
+	StartLog int               // the lines from here on are logged only when the usable topics are added
 }
 
 // Topic is a source topic: what is known about it, or why it cannot be read.
@@ -90,14 +89,6 @@ type Sink struct {
 type NewSchema struct {
 	Subject string
 	Schema  *codec.Schema
-}
-
-// Line is a line of the log.
-type Line struct {
-	Finding *finding.Finding // nil for a routine fact
-	Level   slog.Level
-	Message string
-	Attrs   []any
 }
 
 // Topics are source topics.
@@ -162,13 +153,23 @@ func (a *Topic) Last() []*kgo.Record {
 	return a.Tail.Last(cluster.TailLeast)
 }
 
-// Tell reports lines to the board of a running pipeline.
-func Tell(board *problems.Board, lines []Line) {
-	for _, l := range lines {
-		if l.Finding != nil {
-			board.Mention(*l.Finding)
-		} else {
-			board.Info(l.Message, l.Attrs...)
+// Tell reports findings to the board of a running pipeline. It passes them on together, so that the same warning about
+// many topics becomes one line in the log. A finding without a code is a routine fact.
+//
+// Only windows that this start skips become an active problem. A warning about a setting is merely mentioned, because
+// nothing checks it again, and the board would soon announce its end although the setting is unchanged.
+func Tell(board *problems.Board, found []finding.Finding) {
+	var losses, others []finding.Finding
+	for _, f := range found {
+		switch f.Code {
+		case "":
+			board.Info(f.Message, f.Attrs...)
+		case finding.ResultsExpired, finding.RecordsMissing:
+			losses = append(losses, f)
+		default:
+			others = append(others, f)
 		}
 	}
+	board.Observe(losses...)
+	board.Mention(others...)
 }

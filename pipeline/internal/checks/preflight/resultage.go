@@ -2,7 +2,6 @@ package preflight
 
 import (
 	"fmt"
-	"log/slog"
 	"maps"
 	"time"
 
@@ -65,13 +64,14 @@ func roughly(d time.Duration) string {
 }
 
 // RefusedByAge returns the warning of an existing topic that does not accept the timestamps of its results.
-func RefusedByAge(ages ResultAges, topic string, settings cluster.Settings) (_ Line, found bool) {
+func RefusedByAge(ages ResultAges, topic string, settings cluster.Settings) (_ finding.Finding, found bool) {
 	refused := ages.refusedBy(settings)
 	if refused == "" {
-		return Line{}, false
+		return finding.Finding{}, false
 	}
-	message := "the broker will refuse " + refused + "; run " + cluster.LiftTimestampLimitCommand(topic, settings)
-	return Line{nil, slog.LevelWarn, message, []any{"sink", topic}}, true
+	f := finding.New(finding.ResultsRefused, "In topic %s, the broker will refuse %s. To lift the limit, run `%s`.",
+		topic, refused, cluster.LiftTimestampLimitCommand(topic, settings))
+	return f.On(topic).With("sink", topic), true
 }
 
 // LiftedLimits returns the settings that let a new sink accept timestamps of any age, given the broker's defaults.
@@ -119,8 +119,8 @@ func (c *check) warnOfRefusedResults(all Topics) {
 			ages.history = c.ageOfHistory(sink)
 			if !topic.Exists {
 				c.findRefusedByNewTopic(ages, topic.Name, shared[0])
-			} else if line, found := RefusedByAge(ages, topic.Name, topic.Settings); found {
-				c.warn(finding.ResultsRefused, "sink.topic", line.Message, line.Attrs...)
+			} else if f, found := RefusedByAge(ages, topic.Name, topic.Settings); found {
+				c.warn("sink.topic", f)
 			}
 		}
 	}
@@ -146,12 +146,15 @@ func (c *check) ageOfHistory(sink *Sink) time.Duration {
 func (c *check) findRefusedByNewTopic(ages ResultAges, topic string, source *Topic) {
 	sink := c.plan.Spec.Sink
 	if refused := ages.refusedBy(cluster.Settings{Value: sink.Config}); refused != "" {
-		c.find(finding.ResultsRefused, "sink.config", "the broker will refuse "+refused+"; raise that setting in sink.config, or leave it out", "sink", topic)
+		f := finding.New(finding.ResultsRefused, "In topic %s, the broker will refuse %s. "+
+			"Raise that limit in sink.config, or remove it.", topic, refused)
+		c.find("sink.config", f.On(topic).With("sink", topic))
 		return
 	}
 	// Reading a broker's settings needs a permission for the cluster, so its defaults are taken from the source.
 	if refused := ages.refusedBy(inherited(sink, source.Settings.Default)); refused != "" {
-		c.find(finding.TimestampLimitLifted, "sink.topic", "by default the broker would refuse "+refused+
-			"; aggrun creates the topic without that limit, unless a policy of the cluster forbids it", "sink", topic)
+		f := finding.New(finding.TimestampLimitLifted, "By default, the broker would refuse %s. "+
+			"aggrun will create topic %s without that limit, unless a policy of the cluster forbids it.", refused, topic)
+		c.find("sink.topic", f.On(topic).With("sink", topic))
 	}
 }

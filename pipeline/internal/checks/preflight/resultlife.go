@@ -2,12 +2,12 @@ package preflight
 
 import (
 	"cmp"
-	"log/slog"
 	"maps"
 	"strconv"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -62,20 +62,22 @@ func NewSinkConfig(p spec.Pipeline, usual string) map[string]string {
 
 // ShortLived returns the warning of a sink that keeps results for less than a day because of their window. A
 // retention that is that short anyway is the user's choice, unless the window takes most of it.
-func ShortLived(w spec.Window, sink string, settings cluster.Settings, exists bool) (_ Line, found bool) {
+func ShortLived(w spec.Window, sink string, settings cluster.Settings, exists bool) (_ finding.Finding, found bool) {
 	kept, limited := settings.Expiry()
 	age := ageOfResults(w)
 	isCause := kept >= day && age > time.Hour || age > kept/2
 	if !limited || !WritesOldResults(w) || kept-age >= day || !isCause {
-		return Line{}, false
+		return finding.Finding{}, false
 	}
 	enough := retentionFor(w, max(kept, day))
-	advice := "set sink.config.retention.ms: " + enough + ", or leave it out"
+	action := "Set retention.ms in sink.config to " + enough + ", or remove it."
 	if exists {
-		advice = "run " + cluster.AlterCommand(sink, cluster.RetentionMS, enough)
+		action = "To keep them longer, run `" + cluster.AlterCommand(sink, cluster.RetentionMS, enough) + "`."
 	}
-	return Line{nil, slog.LevelWarn, "the broker will remove results less than a day after they are written, since the sink's retention.ms counts from the middle of their window; " + advice,
-		[]any{"sink", sink, "retention", kept, "age_when_written", age}}, true
+	f := finding.New(finding.ResultsShortLived, "The broker will remove results from sink %s less than a day after "+
+		"they are written. Its retention of %s counts from the middle of a result's window, which is already %s ago "+
+		"when the result is written. %s", sink, words.Duration(kept), roughly(age), action)
+	return f.On(sink).With("sink", sink, "retention", kept, "age_when_written", age), true
 }
 
 // warnOfShortLived checks the sinks of one window size.
@@ -86,8 +88,8 @@ func (c *check) warnOfShortLived(all Topics) {
 		if sink.Exists {
 			path = "sink.topic"
 		}
-		if line, found := ShortLived(c.plan.Spec.Window, sink.Name, c.settingsOf(sink, shared[0]), sink.Exists); found {
-			c.warn(finding.ResultsShortLived, path, line.Message, line.Attrs...)
+		if f, found := ShortLived(c.plan.Spec.Window, sink.Name, c.settingsOf(sink, shared[0]), sink.Exists); found {
+			c.warn(path, f)
 		}
 	}
 }

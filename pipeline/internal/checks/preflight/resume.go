@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -96,8 +97,11 @@ func (c *check) checkMoved(ctx context.Context, usable Topics) error {
 	for _, sink := range sinks {
 		if end := found[sink].end; end != stream.None {
 			last[sink] = end
-			c.warn(finding.OffsetsMoved, "", "another program has set the group's offsets: windows that the sink has are not written again; aggrun backfill --overwrite computes them again",
-				"sink", sink, "written_through", finding.Moment(cluster.Moment(end)))
+			through := cluster.Moment(end)
+			f := finding.New(finding.OffsetsMoved, "Another program has set the offsets of consumer group %s. "+
+				"Sink %s already has results up to %s, and these windows are not written again. To recompute them, run `%s`.",
+				c.Group, sink, through, c.Commands.Backfill("earliest", through, "--overwrite"))
+			c.warn("", f.On(sink).Keyed().With("sink", sink, "written_through", through))
 		}
 	}
 	if err := c.notesShards(ctx, found); err != nil {
@@ -180,7 +184,11 @@ func resume(ctx context.Context, c *check, found map[string]*written, others boo
 		}
 	}
 	if !c.FromSink && len(own) > 0 {
-		c.warn(finding.OffsetsGone, "", "the group has no offsets of the topics of some sinks, which were probably deleted and made anew: continuing after the last results there", "sinks", slices.Sorted(maps.Keys(own)))
+		sinks := slices.Sorted(maps.Keys(own))
+		f := finding.New(finding.OffsetsGone, "The consumer group has no offsets for the source topics of %s, "+
+			"probably because they were deleted and recreated. The pipeline is continuing after the last results there. "+
+			"No action is needed if that is what happened.", named("sink", sinks))
+		c.warn("", f.Keyed(sinks).With("sinks", sinks))
 	}
 	if err := c.noteFirstResults(ctx, found, own); err != nil {
 		return err
@@ -228,14 +236,17 @@ func (c *check) mayResume(sink string, w *written, others bool) error {
 	end := cluster.Moment(w.end)
 	switch {
 	case !c.FromSink && !others:
-		return stream.Stopf("group %s has no offsets, and sink %s has results of this pipeline to %s: windows would be written twice; "+
-			"use --resume-from-sink to continue after them, --start to begin from a time of your own, or another sink; %s", c.Group, sink, end, c.howToStartOver(sink, w))
+		return stream.Stopf("consumer group %s has no offsets, but sink %s already has results of this pipeline up to "+
+			"%s, so windows would be written twice. Use --resume-from-sink to continue after them, use --start to choose "+
+			"where to begin, or write to another sink. %s", c.Group, sink, end, c.howToStartOver(sink, w))
 	case c.plan.Spec.Shard == spec.ShardPartition && !c.FromSink:
-		return stream.Stopf("the group has no offsets of the topics of sink %s, which has results to %s: with shard: partition, these do not say where each partition continues; "+
-			"use --start earliest to read the topics from their first record, or another sink", sink, end)
+		return stream.Stopf("the consumer group has no offsets for the source topics of sink %s, which already has "+
+			"results up to %s. With `shard: partition`, these results do not show where each partition should continue. "+
+			"Use --start earliest to read the topics from their first record, or write to another sink", sink, end)
 	case c.plan.Spec.Shard == spec.ShardPartition:
-		return stream.Stopf("--resume-from-sink does not work with shard: partition: the results in sink %s, "+
-			"to %s, do not say which shard wrote them; use --start with a later time, or another sink", sink, end)
+		return stream.Stopf("--resume-from-sink does not work with `shard: partition`, because the results in sink %s "+
+			"(up to %s) do not show where each partition should continue. Use --start with a later time, or write to another sink",
+			sink, end)
 	}
 	return nil
 }
@@ -260,8 +271,11 @@ func (c *check) skipExpired(sinks []string) error {
 			start.Kind == spec.StartTime && !start.Time.Before(since) || start.Kind == spec.StartAgo && !now.Add(-start.Ago).Before(since) {
 			continue
 		}
-		c.warn(finding.ResultsExpired, "start", "the group has no offsets, and results in the sink have expired: windows that the sink would not keep are skipped, since they may have been written before; "+
-			"use --start earliest to write them", "sink", sink, "retention", kept, "skipped_through", since.UTC())
+		f := finding.New(finding.ResultsExpired, "The consumer group has no offsets, and results in sink %s have "+
+			"expired. Windows up to %s are skipped, because they may have been written before and are older than the "+
+			"sink's retention of %s. To write them anyway, use --start earliest for the first start.",
+			sink, cluster.Moment(since.UnixNano()), words.Duration(kept))
+		c.warn("start", f.On(sink).With("sink", sink, "retention", kept, "skipped_through", since.UTC()))
 		c.report.Origin.Written[sink] = since.UnixNano()
 		c.report.Expired = append(c.report.Expired, sink)
 	}

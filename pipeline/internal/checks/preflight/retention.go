@@ -25,14 +25,18 @@ func checkRetention(c *check, all Topics) {
 		case kept >= least:
 			a.Expires, expiring[a.Name] = kept, int64(kept)
 		case least == time.Minute+within && replay > least:
-			a.refuse(stopf(finding.SourceRetention, "window", "%s, less than a minute%s: records could be removed before a snapshot has them; raise %s", a.Keeps(), plusWithin, setting))
+			a.refuse(stopf(finding.SourceRetention, "window", "%s, less than a minute%s, so records could be removed "+
+				"before a snapshot includes them. Raise %s", a.Keeps(), plusWithin, setting))
 		default:
-			a.refuse(stopf(finding.SourceRetention, "window", "%s, less than %s = %d: records could be removed before they are read again; raise %s, or use %s",
+			a.refuse(stopf(finding.SourceRetention, "window", "%s, less than %s = %d, so records of open windows could "+
+				"be removed before a restart reads them again. Raise %s, or use %s",
 				a.Keeps(), retentionFormula(c.plan.Spec.Window)+plusWithin, least.Milliseconds(), setting, smallerWindow(c.plan.Spec.Window)))
 		}
 		if a.Settings.Compacted() && a.Settings.Lag() == 0 {
-			a.refuse(stopf(finding.SourceCompacted, "", "it is compacted (cleanup.policy=%s) at any time: records that open windows need would vanish before they are read again; "+
-				"set its min.compaction.lag.ms to as long as workers may be down, at least %d, and let that time pass; or aggregate from a topic with cleanup.policy=delete",
+			a.refuse(stopf(finding.SourceCompacted, "", "it is compacted (cleanup.policy=%s) without a compaction lag, "+
+				"so records of open windows could be removed before a restart reads them again. "+
+				"Set its min.compaction.lag.ms to the longest time that workers may be down, at least %d, and wait for that "+
+				"time to pass. Alternatively, aggregate from a topic with cleanup.policy=delete",
 				a.Settings.Value[cluster.CleanupPolicy], least.Milliseconds()))
 		}
 	}

@@ -88,8 +88,9 @@ func (c *check) checkAdded(ctx context.Context, all Topics) error {
 			if w.end == stream.None || w.by == nil || !isAtWork(ctx, c, w) {
 				continue
 			}
-			busy := stream.Stopf("%s still writes its results into %s, the sink of the new rollup %s: windows would be written twice; "+
-				"stop it first, and the rollup continues after its last result", w.by, sink, c.plan.Spec.Window.Length())
+			busy := stream.Stopf("%s still writes its results into %s, the sink of the new rollup %s, so windows would "+
+				"be written twice. Stop that writer first. The rollup then continues after its last result",
+				w.by, sink, c.plan.Spec.Window.Length())
 			if err := c.refuse(finding.SinkBusy, "rollups", busy); err != nil {
 				return err
 			}
@@ -127,7 +128,8 @@ func (c *check) notesWritten(ends map[string]int64) {
 // warnOfSharedName tells of window sizes that a database cannot tell apart.
 func (c *check) warnOfSharedName() {
 	if p := c.plan.Spec; p.Sink.Name != "" && len(p.Rollups) > 0 && p.Rollups[0].SinkName == "" {
-		c.advise(finding.SinkNameShared, "sink.name", "the results of all window sizes have the same name, so in a database they get one measurement: sums count twice, "+
-			"and points of the same time overwrite each other; write", c.set("sink.name", p.Sink.Name+"_{size}"))
+		c.warn("sink.name", finding.New(finding.SinkNameShared, "The results of all window sizes have the same name, "+
+			"so a database would store them in one measurement. Sums would count twice, and points with the same time "+
+			"would overwrite each other. Write %s.", c.set("sink.name", p.Sink.Name+"_{size}")))
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -40,7 +41,8 @@ func (c *check) checkSinkRetention(all Topics, l cluster.Logs) error {
 
 func findExpiring(c *check, sink *Sink, source *Topic) {
 	var forEver advice.Advice
-	settings, cure := c.settingsOf(sink, source), "run "+cluster.AlterCommand(sink.Name, cluster.RetentionMS, "-1")
+	settings := c.settingsOf(sink, source)
+	cure := "run `" + cluster.AlterCommand(sink.Name, cluster.RetentionMS, "-1") + "`"
 	if !sink.Exists {
 		forEver = c.set(advice.Join("sink.config", cluster.RetentionMS), -1)
 		cure = "write " + forEver.String()
@@ -50,9 +52,12 @@ func findExpiring(c *check, sink *Sink, source *Topic) {
 		return
 	}
 	if kept, limited := settings.Expiry(); limited && time.Since(oldest) > kept+time.Minute {
-		c.find(finding.SinkRetention, "sink.config", "the sink's retention.ms is shorter than the history to be read: the broker will remove results as they are written; "+cure,
-			"sink", sink.Name, "retention", kept, "oldest_record", finding.Moment(cluster.Moment(oldest.UnixNano())))
-		c.adviseLast(forEver)
+		since := cluster.Moment(oldest.UnixNano())
+		f := finding.New(finding.SinkRetention, "The retention of sink %s (%s) is shorter than the history to be read, "+
+			"which goes back to %s. The broker will remove the older results as soon as they are written. To keep them, %s.",
+			sink.Name, words.Duration(kept), since, cure)
+		f = f.On(sink.Name).Keyed(kept, cure).Advising(forEver)
+		c.find("sink.config", f.With("sink", sink.Name, "retention", kept, "oldest_record", since))
 	}
 }
 

@@ -31,7 +31,8 @@ func findSinks(ctx context.Context, c *check, all Topics, list kadm.TopicDetails
 		switch {
 		case absent == nil || c.plan.Spec.Sink.Create && !retry.Invalid.Has(absent):
 		case errors.Is(absent, kerr.UnknownTopicOrPartition):
-			a.refuse(stopf(finding.SinkMissing, "sink.create", "sink topic %s: %v; create it, or write %s", a.Sink, absent, c.set("sink.create", true)))
+			a.refuse(stopf(finding.SinkMissing, "sink.create", "sink topic %s does not exist. Create it, or write %s",
+				a.Sink, c.set("sink.create", true)))
 		case c.plan.Spec.Sink.Create:
 			a.Err = withCode(finding.SinkInvalid, "sink.topic", cluster.Denied(absent, "create topic "+a.Sink))
 		default:

@@ -1,15 +1,16 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -103,7 +104,8 @@ func (c *check) refuseUnlisted(ctx context.Context, name string, list kadm.Topic
 	if !errors.Is(missing[name], kerr.UnknownTopicOrPartition) {
 		return about(name, errors.Join(errs[name], missing[name], errUnlisted))
 	}
-	return c.refuse(finding.TopicMissing, "window.from", stream.Stopf("topic %s of window.from does not exist: check the spelling, or create it%s", name, didYouMean([]string{name}, list)))
+	return c.refuse(finding.TopicMissing, "window.from", stream.Stopf("topic %s of window.from does not exist%s Check "+
+		"the spelling, or create the topic", name, cmp.Or(didYouMean([]string{name}, list), ".")))
 }
 
 // adopt takes what the check of a topic of spans has found. Both of its plans may find the same.
@@ -112,16 +114,11 @@ func (c *check) adopt(sub *check) {
 	if c.report.Refusal == nil {
 		c.report.Refusal = sub.report.Refusal
 	}
-	for _, l := range sub.report.Log {
-		if l.Level >= slog.LevelWarn && !c.hasLogged(l) {
-			c.report.Log = append(c.report.Log, l)
+	for _, f := range sub.report.Log {
+		if f.Severity >= finding.Warning && !slices.ContainsFunc(c.report.Log, f.Same) {
+			c.report.Log = append(c.report.Log, f)
 		}
 	}
-}
-
-func (c *check) hasLogged(l Line) bool {
-	text := fmt.Sprint(l)
-	return slices.ContainsFunc(c.report.Log, func(other Line) bool { return fmt.Sprint(other) == text })
 }
 
 // A span in TAI that is taken for UTC ends about 37 s after it really did, less the time until its record came.
@@ -151,13 +148,17 @@ func (c *check) warnOfSpans(ctx context.Context, plan *planner.Spans, topic *Top
 			lost := status.ExplainSpan(entries[n-1])
 			if spans.Outcome(outcome) == spans.Overlapping {
 				cure = c.set("window.overlap", true)
-				lost.Advice = "if spans may overlap or come out of order, write " + cure.String()
+				lost.Advice = "If spans may overlap or arrive out of order, write " + cure.String()
 			}
-			f := finding.New(finding.SpansLost, "%d of the last %d %v", n, len(declared), lost).Advising(cure)
+			f := finding.New(finding.SpansLost, "%s This affects %d of the last %s in topic %s (for example: %s). %s",
+				sentence(lost.What), n, words.Plural(len(declared), "span"), topic.Name, lost.Example, sentence(lost.Advice)).Advising(cure)
 			c.report.Findings = append(c.report.Findings, f.Keyed(outcome, n).At(c.plan.Spec, "window.from"))
 		}
 	}
 	if !plan.TAI && 2*inTAI > len(declared) {
-		c.advise(finding.SpansInTAI, "window.end", "the last spans end about half a minute after their records were written: if their times are in TAI, write", c.set("window.scale", string(spec.ScaleTAI)), "topic", topic.Name)
+		f := finding.New(finding.SpansInTAI, "Recent spans in topic %s end about half a minute after their records were "+
+			"written, which suggests that their times are in TAI rather than UTC. If they are, write %s.",
+			topic.Name, c.set("window.scale", string(spec.ScaleTAI)))
+		c.warn("window.end", f.On(topic.Name))
 	}
 }

@@ -52,8 +52,11 @@ func tryRecent(ctx context.Context, c *check, usable Topics) error {
 			useless = standBy(ctx, c, topics[0], o)
 		case o.Filtered > 0 && c.source(topics[0]).Where != "" && slices.Contains(c.plan.Fingerprint.Changed(deployed.Fingerprint), specfields.HashWhere):
 			c.report.Filtering = true
-			c.warn(finding.NoResults, c.source(topics[0]).Path+".where", "where leaves out every recent record: this version takes over, and has no result of this source until a record passes",
-				"where", c.source(topics[0]).Where, "records", o.Records())
+			source := c.source(topics[0])
+			f := finding.New(finding.NoResults, "The where condition (%s) filters out every recent record (%d checked). "+
+				"This version of the spec still takes over, but writes no results for this source until a record matches. "+
+				"Check the condition.", source.Where, o.Records())
+			c.warn(source.Path+".where", f.With("where", source.Where, "records", o.Records()))
 		}
 	}
 	if spoiled == nil && !used {
@@ -151,6 +154,7 @@ func standBy(ctx context.Context, c *check, a *Topic, o *rig.Outcome) *StandBy {
 	if reason, _ := otherUnit(ctx, c, a); reason != "" {
 		path += ".time"
 	}
-	return &StandBy{stream.Stopf("this version can use none of the last %d records, so it does not take over; offset %d of topic %s, partition %d: %s",
+	return &StandBy{stream.Stopf("this version of the spec can use none of the last %d records, so it does not take "+
+		"over from the deployed version. The first bad record is at offset %d of topic %s, partition %d: %s",
 		o.Records(), first.Offset, first.Partition.Topic, first.Partition.ID, first.Reason), path}
 }

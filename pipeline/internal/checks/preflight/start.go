@@ -12,9 +12,14 @@ import (
 
 // This file warns of a start that has no effect because the group has offsets, and says how to start over.
 
-const insteadOfStart = " has no effect: the group has offsets, and the pipeline continues from them. " +
-	"To start over, stop its workers, and delete its results and offsets with aggrun reset. " +
-	"To compute from there beside the present results, give the pipeline a new id and a new sink"
+// ignoredStart returns the warning about a flag or a setting, which what names.
+func (c *check) ignoredStart(what string) finding.Finding {
+	f := finding.New(finding.StartIgnored, "%s has no effect, because consumer group %s has offsets and the "+
+		"pipeline continues from them. To start over, stop its workers, and delete its results and offsets with "+
+		"`%s`. To keep the existing results as well, give the pipeline a new id and a new sink instead.",
+		what, c.Group, c.Commands.Reset())
+	return f.Keyed(what, c.Group).With("group", c.Group)
+}
 
 // warnOfStart warns of --start, and of a start that was changed in the spec. One that stays in the spec
 // has had its effect.
@@ -23,12 +28,12 @@ func warnOfStart(c *check, usable Topics) {
 	case c.report.First || c.report.Refusal != nil || !c.Began.IsZero():
 	case c.Start == nil:
 		if hasNewStart(c, usable) {
-			c.warn(finding.StartIgnored, "start", "the changed start"+insteadOfStart, "group", c.Group)
+			c.warn("start", c.ignoredStart("The changed start"))
 		}
 	case c.Start.Kind == spec.StartEarliest && len(c.uncommitted(usable.partitions(), c.report.Commits)) > 0:
 		// Topics without offsets do begin there, whatever their sinks have.
 	default:
-		c.warn(finding.StartIgnored, "", "--start"+insteadOfStart, "group", c.Group)
+		c.warn("", c.ignoredStart("--start"))
 	}
 }
 
@@ -39,9 +44,9 @@ func (c *check) howToStartOver(sink string, w *written) string {
 	const again = "start once with --start earliest, which writes the windows again after the old results"
 	writesToo := func(p *planner.Plan) bool { return p.Spec.Identity() != c.plan.Spec.Identity() && p.Writes(sink) }
 	if len(w.others) > 0 || len(w.writers) > 0 || slices.ContainsFunc(c.Writers, writesToo) {
-		return "others write this sink too, so its old results cannot be deleted: to start over, " + again
+		return "Others write to this sink too, so its old results cannot be deleted. To start over, " + again
 	}
-	return "to start over, delete the results with aggrun reset, or, if reset has kept the sink, " + again
+	return "To start over, delete the results with `" + c.Commands.Reset() + "`. If that command keeps the sink, " + again
 }
 
 // hasNewStart reports whether the spec has a start, and all commits that know of one know another. A

@@ -45,8 +45,11 @@ func (c *check) checkState(ctx context.Context) error {
 		return nil
 	}
 	if c.report.State = name; len(expiring) > 0 {
-		c.warn(finding.SnapshotsRequired, "window", "the source does not keep its records long enough to read open windows again, so they are saved in snapshots; workers must not be down for longer than the retention, nor for longer than the brokers' offsets.retention.minutes (7 days by default)",
-			"topics", words.Few(expiring.Names()), "retention", expiring[0].Expires, "state_topic", name)
+		f := finding.New(finding.SnapshotsRequired, "The retention of %s is too short to rebuild open windows after a "+
+			"restart, so they are saved in snapshots in topic %s. Workers must not be down for longer than that "+
+			"retention (%s), or than the brokers' offsets.retention.minutes (7 days by default).",
+			named("topic", expiring.Names()), name, words.Duration(expiring[0].Expires))
+		c.warn("window", f.With("topics", words.Few(expiring.Names()), "retention", expiring[0].Expires, "state_topic", name))
 	}
 	if wrong, ok := errors.AsType[*coded](err); ok {
 		return c.refuse(wrong.code, wrong.path, err)
@@ -70,7 +73,7 @@ func (c *check) findStateTopic(ctx context.Context, name string) error {
 	missing, errs := c.cluster.Missing(ctx, []string{name})
 	switch absent := missing[name]; {
 	case retry.Denied.Has(errs[name]):
-		return cluster.Denied(kerr.TopicAuthorizationFailed, "use the state topic "+name+" (aggrun acls prints what is needed)")
+		return cluster.Denied(kerr.TopicAuthorizationFailed, "use the state topic "+name+" (`"+c.Commands.ACLs()+"` lists the required ACLs)")
 	case errs[name] != nil:
 		return errs[name]
 	case absent == nil:
@@ -78,8 +81,8 @@ func (c *check) findStateTopic(ctx context.Context, name string) error {
 	case !errors.Is(absent, kerr.UnknownTopicOrPartition):
 		return cluster.Denied(absent, "describe topic "+name)
 	case !c.plan.Spec.Sink.Create:
-		return stopf(finding.StateTopic, "sink.create", "the pipeline keeps state in topic %s, which does not exist: "+
-			"create it with one partition and retention.ms=1209600000 (14 days), or set sink.create to true", name)
+		return stopf(finding.StateTopic, "sink.create", "the pipeline keeps state in topic %s, which does not exist. "+
+			"Create it with one partition and retention.ms=1209600000 (14 days), or set sink.create to true", name)
 	}
 	c.report.CreateState, c.report.Origin.State = true, &state.Extent{}
 	return nil
@@ -88,11 +91,13 @@ func (c *check) findStateTopic(ctx context.Context, name string) error {
 func (c *check) checkStateTopic(ctx context.Context, name string) error {
 	s := c.cluster.Settings(ctx, []string{name})[name]
 	if kept, limited := s.Retention(); limited && kept < leastStateRetention {
-		return stopf(finding.StateTopic, "", "the pipeline keeps state in topic %s, whose retention.ms is %d, less than two days: state that is in use would be removed; run %s",
+		return stopf(finding.StateTopic, "", "the pipeline keeps state in topic %s, whose retention.ms is %d, "+
+			"less than two days. Kafka would remove state that is still in use. To fix that, run `%s`",
 			name, kept.Milliseconds(), cluster.AlterCommand(name, cluster.RetentionMS, "1209600000"))
 	}
 	if policy := s.Value[cluster.CleanupPolicy]; s.Compacted() {
-		return stopf(finding.StateTopic, "", "the pipeline keeps state in topic %s, which is compacted (cleanup.policy=%s): parts of state that is in use would be removed; run %s",
+		return stopf(finding.StateTopic, "", "the pipeline keeps state in topic %s, which is compacted "+
+			"(cleanup.policy=%s). Kafka would remove parts of the state that are still in use. To fix that, run `%s`",
 			name, policy, cluster.AlterCommand(name, cluster.CleanupPolicy, "delete"))
 	}
 	return cmp.Or(s.Err, c.findExtent(ctx, name))

@@ -1,10 +1,10 @@
 package preflight
 
 import (
-	"log/slog"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 )
 
@@ -21,22 +21,26 @@ func (c *check) warnOfSinkTimestamps(all Topics) {
 		}
 	}
 	if slices.Sort(sinks); len(sinks) > 0 {
-		line := ReplacedTimestamps(sinks)
-		c.warn(finding.SinkTimestamps, "sink.topic", line.Message, line.Attrs...)
+		c.warn("sink.topic", ReplacedTimestamps(sinks))
 	}
 }
 
 // warnOfSourceTimestamps tells of sources whose records have no other event time than the broker's.
 func (c *check) warnOfSourceTimestamps(all Topics) {
 	if sources := all.where(func(a *Topic) bool { return !c.timed(a.Name) && replaces(a.Settings) }); len(sources) > 0 {
-		c.warn(finding.SourceTimestamps, c.source(sources[0]).Path, "event time is when the broker wrote a record (message.timestamp.type=LogAppendTime); "+
-			"if a field has the time of the measurement, name it in source.time", "topics", sources.Names())
+		f := finding.New(finding.SourceTimestamps, "In %s, event time is when the broker wrote a record "+
+			"(message.timestamp.type=LogAppendTime). If a field holds the time of the measurement, name it in source.time.",
+			named("topic", sources.Names()))
+		c.warn(c.source(sources[0]).Path, f.With("topics", words.Few(sources.Names())))
 	}
 }
 
 // ReplacedTimestamps returns the warning of sinks that do not keep the timestamps of results.
-func ReplacedTimestamps(sinks []string) Line {
-	return Line{nil, slog.LevelWarn, "the broker replaces the timestamps of results by the time at which it writes them (message.timestamp.type=LogAppendTime): " +
-		"who reads these sinks sees results in the wrong windows",
-		[]any{"sinks", sinks, "command", cluster.AlterCommand(sinks[0], cluster.TimestampType, cluster.CreateTime)}}
+func ReplacedTimestamps(sinks []string) finding.Finding {
+	command := cluster.AlterCommand(sinks[0], cluster.TimestampType, cluster.CreateTime)
+	f := finding.New(finding.SinkTimestamps, "In %s, the broker replaces the timestamps of results with the time of "+
+		"the write (message.timestamp.type=LogAppendTime). Consumers that rely on these timestamps will put results "+
+		"in the wrong windows. To fix that, run `%s`%s.",
+		named("sink", sinks), command, words.Choose(len(sinks), "", ", and likewise for the other sinks"))
+	return f.Keyed(sinks).With("sinks", words.Few(sinks), "command", command)
 }

@@ -28,7 +28,7 @@ func checkTimeUnits(ctx context.Context, c *check, all Topics) {
 			reason, cure, a.Err = otherEpoch(ctx, c, a)
 		}
 		if reason != "" {
-			wrong := c.plan.Spec.Errorf(c.source(a).Path+".time", "topic %s, %s%s", a.Name, reason, cure)
+			wrong := c.plan.Spec.Errorf(c.source(a).Path+".time", "in topic %s, %s%s", a.Name, reason, cure)
 			a.refuse(&located{withCode(finding.WrongTimeUnit, "", stream.StopAt(wrong))})
 		}
 	}
@@ -75,5 +75,6 @@ func otherEpoch(ctx context.Context, c *check, a *Topic) (reason string, cure ad
 		return "", cure, err
 	}
 	cure = c.plan.Spec.Advise(stream.TimeFrom(c.source(a).Path, formula)...)
-	return fmt.Sprintf("the event time is %s in the unit s; %s: write ", cluster.Moment(newest), reason), cure, nil
+	return fmt.Sprintf("the event time is %s when read as seconds since 1970; %s. To convert it, write ",
+		cluster.Moment(newest), reason), cure, nil
 }

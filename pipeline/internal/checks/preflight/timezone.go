@@ -21,7 +21,9 @@ func (c *check) warnOfShifts(ctx context.Context, all Topics) {
 		if shift := c.shiftOf(ctx, a); shift.By != 0 {
 			told[a.Source] = true
 			plan := planner.Open(c.plan)
-			c.warn(finding.TimesShifted, c.source(a).Path+".time", plan.DescribeShift(plan.Sources[a.Source], &shift), "topic", a.Name)
+			f := finding.New(finding.TimesShifted, "Topic %s may use another time zone. %s",
+				a.Name, sentence(plan.DescribeShift(plan.Sources[a.Source], &shift)))
+			c.warn(c.source(a).Path+".time", f.On(a.Name))
 		}
 	}
 }

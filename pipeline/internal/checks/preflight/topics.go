@@ -37,7 +37,9 @@ func (c *check) findTopics(ctx context.Context) (kadm.TopicDetails, error) {
 	c.report.Topics = append(c.unlisted(ctx, list), withoutOutputs(ctx, c, found, list)...)
 	c.report.Follows = c.onlyFollows()
 	if len(c.report.Topics) == 0 && c.Running == nil && !c.report.Follows {
-		c.find(finding.NoTopic, c.topicsPath(0), "no topic matches the source yet, so the pipeline waits; check the spelling"+didYouMean(c.plan.Spec.Sources[0].Topics, list))
+		ending := cmp.Or(didYouMean(c.plan.Spec.Sources[0].Topics, list), ".")
+		c.find(c.topicsPath(0), finding.New(finding.NoTopic, "No topic matches the source yet, so the pipeline will "+
+			"wait for one. Check the spelling%s", ending))
 	}
 	return list, nil
 }
@@ -80,7 +82,7 @@ func (c *check) unlisted(ctx context.Context, list kadm.TopicDetails) (all Topic
 	return all
 }
 
-var errUnlisted = errors.New("it is new, and brokers do not list it yet")
+var errUnlisted = errors.New("the topic is new, and the brokers do not list it yet")
 
 // onlyFollows reports whether every topic that the plan names is written by another plan.
 func (c *check) onlyFollows() bool {

@@ -2,7 +2,7 @@ package preflight
 
 import (
 	"context"
-	"log/slog"
+	"fmt"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
@@ -23,7 +23,7 @@ func (c *check) logFields(ctx context.Context, all Topics) {
 		logTaken(c, all)
 		c.readTails(ctx, all.where(c.needsRecords)) // the worker will meet an error again
 	}
-	trial := c.trial(finding.NumbersNotAggregated, "")
+	trial := c.trial("")
 	trial.WatchNumbers()
 	trial.LogNumbers(ctx, all.Known())
 }
@@ -45,26 +45,39 @@ func (c *check) needsRecords(a *Topic) bool {
 	})
 }
 
-// logTaken logs which fields of schemas have operations, and warns of topics that have none.
+// logTaken logs one line with the aggregated fields of all topics, and warns of topics that have none.
 func logTaken(c *check, all Topics) {
-	plan := planner.Open(c.plan)
-	schemas := make([][]planner.Numbers, len(plan.Sources))
-	var bare []string
-	for _, a := range all {
-		from := len(schemas[a.Source])
+	var fields, aggregated, bare []string
+	seen := map[string]bool{}
+	for _, a := range all.where(func(a *Topic) bool { return len(a.Schemas) > 0 }) {
+		var schemas []planner.Numbers
 		for _, schema := range a.Schemas {
-			schemas[a.Source] = append(schemas[a.Source], schema)
+			schemas = append(schemas, schema)
 		}
-		if len(a.Schemas) > 0 && len(plan.Taken(a.Source, schemas[a.Source][from:]...)) == 0 {
+		taken := planner.Open(c.plan).Taken(a.Source, schemas...)
+		if len(taken) == 0 {
 			bare = append(bare, a.Name)
+			continue
+		}
+		aggregated = append(aggregated, a.Name)
+		if c.Log != nil {
+			c.Log.Debug("Selected the fields of topic "+a.Name+".", "topic", a.Name, "fields", words.Few(taken))
+		}
+		for _, field := range taken {
+			if !seen[field] {
+				seen[field] = true
+				fields = append(fields, field)
+			}
 		}
 	}
-	for source, known := range schemas {
-		if taken := plan.Taken(source, known...); len(known) > 0 && len(taken) > 0 {
-			c.log(slog.LevelInfo, "operations are computed of these fields", "fields", words.Few(taken))
-		}
+	if len(fields) > 0 {
+		message := fmt.Sprintf("Aggregating %s of %s: %s.",
+			words.Plural(len(fields), "field"), words.Plural(len(aggregated), "topic"), words.List(fields, mostListed))
+		c.report.Log = append(c.report.Log, finding.Finding{Message: message}.With("fields", words.Few(fields)))
 	}
 	if len(bare) > 0 {
-		c.warn(finding.NothingAggregated, "operations", "no field of these topics is aggregated", "topics", words.Few(bare))
+		f := finding.New(finding.NothingAggregated, "No field is aggregated in %s, because the source selects no "+
+			"numeric field there. Check fields and exclude_fields, or exclude such topics.", named("topic", bare))
+		c.warn("operations", f.Keyed(words.Few(bare)).With("topics", words.Few(bare)))
 	}
 }

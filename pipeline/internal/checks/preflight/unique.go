@@ -3,10 +3,10 @@ package preflight
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -74,16 +74,23 @@ func (c *check) sampleIdentities(ctx context.Context, a *Topic) (s identitySampl
 }
 
 func (c *check) warnOfIdentities(a *Topic, s identitySample) {
-	const advice = "unique finds repeats only within a partition: let the producer give a record and its repeats the same key"
+	const sameKey = "Deduplication works only within a partition, so the producer should give a record and its " +
+		"duplicates the same key."
 	keyed := slices.ContainsFunc(a.Tail.Records, func(r *kgo.Record) bool { return r.Key != nil })
 	switch path := c.source(a).Path + ".unique"; {
 	case s.passing == 0:
 	case s.identified == 0:
-		c.warn(finding.RepeatsMissed, path, "each recent record lacks a value that unique names, so none can be a duplicate", "topic", a.Name)
+		f := finding.New(finding.RepeatsMissed, "Every recent record of topic %s lacks a field that unique names, "+
+			"so no duplicates can be detected. Check the field names in unique.", a.Name)
+		c.warn(path, f.On(a.Name).Titled("Records lack the id for deduplication"))
 	case s.spread != "":
-		c.warn(finding.RepeatsMissed, path, "recent records have one identity in two partitions, and both count. "+advice, "topic", a.Name, "records", s.spread)
+		f := finding.New(finding.RepeatsMissed, "Recent records of topic %s have the same id in two partitions (%s), "+
+			"so both are counted. %s", a.Name, s.spread, sameKey)
+		c.warn(path, f.On(a.Name).Titled("Duplicates are in different partitions").With("records", s.spread))
 	case !keyed && len(a.Partitions) > 1:
-		c.warn(finding.RepeatsMissed, path, "recent records have no keys, so a repeat may go to another partition. "+advice, "topic", a.Name)
+		f := finding.New(finding.RepeatsMissed, "Recent records of topic %s have no keys, so a duplicate may go to "+
+			"another partition and be counted again. %s", a.Name, sameKey)
+		c.warn(path, f.On(a.Name))
 	}
 }
 
@@ -103,14 +110,18 @@ func recordsWithin(a *Topic, within int64, logs cluster.Logs) (n float64) {
 // tellRemembered says how many identities all partitions have, and warns if one worker could not hold them.
 func (c *check) tellRemembered(n int64, path string) {
 	const bytesEach = 2 * 8 * unique.Values // tables are half full
-	attrs := []any{"identities", n, "megabytes", (n*bytesEach + 1<<20 - 1) >> 20}
+	megabytes := (n*bytesEach + 1<<20 - 1) >> 20
+	attrs := []any{"identities", n, "megabytes", megabytes}
 	switch most := planner.Open(c.plan).MaxSamples; {
 	case n*unique.Values > most:
-		c.warn(finding.UniqueTooLarge, path, "by the timestamps of recent records, unique has more to remember than max_samples allows one worker: raise max_samples, or shorten unique.within",
-			append(attrs, "values", n*unique.Values, "max_samples", most)...)
+		f := finding.New(finding.UniqueTooLarge, "At the rate of recent records, deduplication has to keep about %s in "+
+			"memory (%d MB). They count as %s, but max_samples allows one worker only %s, so the pipeline may stop. "+
+			"Raise max_samples, or shorten unique.within.",
+			words.Plural(n, "id"), megabytes, words.Plural(n*unique.Values, "sample"), words.Number(most))
+		c.warn(path, f.With(attrs...).With("values", n*unique.Values, "max_samples", most))
 	case n > 0:
-		const message = "by the timestamps of recent records, unique remembers about so much"
-		c.log(slog.LevelInfo, message, attrs...)
-		c.find(finding.UniqueMemory, path, message, attrs...)
+		f := finding.New(finding.UniqueMemory, "Deduplication will keep about %s in memory (%d MB).",
+			words.Plural(n, "id"), megabytes)
+		c.warn(path, f.With(attrs...))
 	}
 }

@@ -35,8 +35,10 @@ func (c *check) warnOfUnrevised(all Topics) {
 		return setting != "" && kept-p.Window.Size-within < p.Updates.Revise
 	})
 	if p.Updates.Revise > 0 && len(short) > 0 {
-		c.warn(finding.ReviseRetention, "updates.revise", "sources keep their records for less than "+what+", so not all of these windows can be revised; "+
-			"raise their retention.ms, or min.compaction.lag.ms if they are compacted", "window", p.Window.Length(),
-			"ms_needed", p.Updates.Revise.Milliseconds()+p.Window.Size.Milliseconds()+within.Milliseconds(), "topics", words.Few(short.Names()))
+		needed := p.Updates.Revise.Milliseconds() + p.Window.Size.Milliseconds() + within.Milliseconds()
+		f := finding.New(finding.ReviseRetention, "The retention of %s is less than %s, so some windows of %s cannot be "+
+			"revised when late records arrive. Raise retention.ms, or min.compaction.lag.ms of a compacted topic, to at least %d.",
+			named("topic", short.Names()), what, p.Window.Length(), needed)
+		c.warn("updates.revise", f.With("window", p.Window.Length(), "ms_needed", needed, "topics", words.Few(short.Names())))
 	}
 }

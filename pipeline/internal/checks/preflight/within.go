@@ -15,7 +15,9 @@ func unwrap(ctx context.Context, c *check, a *Topic) (err error) {
 	} else if a.untyped = len(a.Schemas) > 0; a.untyped {
 		var wrong error
 		if a.Schemas, wrong = unwrapped(c, a.Source, a.Schemas...); wrong != nil {
-			c.warn(finding.WithinUnmatched, c.source(a).Path+".within", "the last records have no record at the path of within", "topic", a.Name, "reason", wrong)
+			f := finding.New(finding.WithinUnmatched, "Recent records of topic %s have no nested record at the path of within",
+				a.Name)
+			c.warnAtEach(f.On(a.Name).With("reason", wrong), wrong, "Check the within setting of the source.")
 		}
 	}
 	a.unwrapped = err == nil

@@ -161,7 +161,8 @@ func warnOfShared(c *check, sink string, w *written) {
 		}
 	}
 	if len(names) > 0 {
-		c.warn(finding.SinkShared, "sink.topic", "the sink has other results too, so its consumers get several kinds; to keep them apart, write to another sink.topic",
-			"sink", sink, "written_by", words.Few(names))
+		f := finding.New(finding.SinkShared, "Sink %s has other results too, written by %s, so its consumers get "+
+			"several kinds of records. To keep them apart, write to another sink.topic.", sink, words.List(names, mostListed))
+		c.warn("sink.topic", f.On(sink).With("sink", sink, "written_by", words.Few(names)))
 	}
 }

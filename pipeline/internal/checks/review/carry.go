@@ -16,11 +16,13 @@ import (
 func (c *change) checkCarry() {
 	next := planner.Open(c.next.Plan)
 	if b := c.base; b != nil && planner.Open(b.Plan).Carries && next.Carries && !c.has(finding.ValuesChanged) && otherGaps(planner.Open(b.Plan), next) {
-		c.report(finding.New(finding.ValuesChanged, "max_gap changes, and so do the results of series that pause"), "max_gap")
+		c.report(finding.New(finding.ValuesChanged, "The setting max_gap changes, so series with gaps between their "+
+			"samples will get different results."), "max_gap")
 	}
 	if slices.Contains(next.CarriedFunctions(), "integral") && !next.Spec.Window.Empty {
-		c.state = append(c.state, finding.New(finding.HeldValuesLost, "a group has no result in a window without its records, so the sum of integral lacks such windows. "+
-			"If a series can be silent for a whole window, write %s", next.Spec.Advise(advice.Set("window.empty", true))).At(next.Spec, "window"))
+		c.state = append(c.state, finding.New(finding.HeldValuesLost, "A group gets no result for a window in which it "+
+			"has no records, so a sum over the results of integral misses those windows. If a series can be silent for a "+
+			"whole window, write %s.", next.Spec.Advise(advice.Set("window.empty", true))).At(next.Spec, "window"))
 	}
 }
 

@@ -47,9 +47,9 @@ func (c *change) changeText() string {
 	case slices.ContainsFunc(c.next.findings, isError) || c.has(finding.TakeoverRefused) || c.has(finding.SinkIncompatible):
 		return "changed; startup would refuse it"
 	case c.next.has(finding.NoTopic):
-		return "changed; waits for a topic, and does not take over before"
+		return "changed; waits for a topic before it takes over"
 	case c.changesOnlyRollups():
-		return "changed in its rollups; the other window sizes go on undisturbed"
+		return "changed in its rollups; the other window sizes are not affected"
 	case c.keepsResults():
 		return "changed; results stay the same"
 	}
@@ -77,7 +77,7 @@ func (c *change) startText() string {
 	case c.next.deployed != nil:
 		return "continues from the offsets of its group"
 	case start.Kind == spec.StartLatest:
-		return "starts with the next whole window"
+		return "starts with the next complete window"
 	case start.Kind != spec.StartEarliest:
 		return "starts at " + specfields.StartText(start)
 	case c.Offline:

@@ -65,10 +65,10 @@ func schemaFile(ctx context.Context, from Inspector, plan *planner.Plan, a *pref
 	values := valuesOfTail(a.Tail)
 	switch examples := examplesOf(values); {
 	case source.Format.Series() != nil:
-		f.Problem = "format: " + string(source.Format) + " has no schemas, so only a plan with the cluster checks its names"
+		f.Problem = "the " + string(source.Format) + " format has no schemas, so its field names cannot be checked offline"
 		return f, nil
 	case source.Schema != nil:
-		f.Problem = "none is needed, since the spec names its schema"
+		f.Problem = "no file is needed, because the spec names its schema"
 		return f, nil
 	case len(examples) > 0 && (source.Format.Schemaless() || len(a.Schemas) == 0 && !slices.ContainsFunc(values, hasSchemaID)):
 		return preview.SchemaFile{Topic: a.Name, Name: f.Replaces, Replaces: f.Name, Text: examples}, nil
@@ -118,11 +118,13 @@ func withText(f preview.SchemaFile, types []*codec.Schema, latest *codec.Schema)
 	}
 	switch f.Name, f.Replaces = f.Topic+of.Extension, f.Topic+avroFile; {
 	case slices.ContainsFunc(types, func(s *codec.Schema) bool { return formats.OfSchema(s).Title != of.Title }):
-		f.Problem = "its schemas have several formats, so only a plan with the cluster checks its fields"
+		f.Problem = "its schemas have several formats, so its fields cannot be checked offline"
 	case err != nil:
-		f.Problem = fmt.Sprintf("its schema (%s) refers to other files. Copy it to %s, with the type of its records at the top, and these beside it", of.Title, f.Name)
+		f.Problem = fmt.Sprintf("its schema (%s) refers to other files. Copy it to %s with the type of the records at "+
+			"the top level, and put the other files in the same folder", of.Title, f.Name)
 	case !slices.Equal(sorted(got), sorted(want)):
-		f.Problem = fmt.Sprintf("its records are %s, which a copy of its schema (%s) would not say. Write %s with only that at the top", list(sorted(want)), of.Title, f.Name)
+		f.Problem = fmt.Sprintf("its records are %s, which a copy of its schema (%s) would not show. Create %s by hand, "+
+			"with only the types of the records at the top level", list(sorted(want)), of.Title, f.Name)
 	default:
 		f.Text = []byte(strings.TrimSpace(latest.Text()) + "\n")
 	}

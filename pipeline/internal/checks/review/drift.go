@@ -60,7 +60,8 @@ func (c *change) checkNewSinks(d *deployed) {
 	if len(moved) > 0 && !c.has(finding.SinkChanged) {
 		sinks := list(c.next.sinksOf(moved))
 		c.detail("sink", "now %s", sinks)
-		c.report(finding.New(finding.SinkChanged, "%s will write to %s from now on. Move its consumers; earlier results are not copied", c.name(), sinks), "sink.topic")
+		c.report(finding.New(finding.SinkChanged, "Pipeline %s will write to %s from now on. Move its consumers there. "+
+			"Earlier results are not copied.", c.name(), sinks), "sink.topic")
 	}
 }
 
@@ -100,7 +101,8 @@ func (c *change) reportOtherNames(sinks []string) {
 	if !c.next.hasSetting(path) {
 		path = "sink.name"
 	}
-	c.report(finding.New(finding.SchemaChanged, "%s in %s will differ from the deployed version. Queries depend on them; --base shows how", what, list(sinks)), path)
+	c.report(finding.New(finding.SchemaChanged, "Compared with the deployed version, %s in %s will change, "+
+		"which can break queries. Pass the deployed specs as --base to see the difference.", what, list(sinks)), path)
 }
 
 // mayRenameAvro reports whether v may give the fields of an Avro sink other names by sink.fields.
@@ -117,7 +119,7 @@ func (l *lastResult) hasOtherNulls(want spec.Nulls) bool {
 func (c *change) checkLastWindows(d *deployed, sinks, aspects []string) {
 	last := d.last[sinks[0]]
 	if slices.Contains(aspects, specfields.HashWindow) && !c.has(finding.WindowChanged) {
-		old := "the windows that it has"
+		old := "its existing windows"
 		if was := d.windowText(c.next.Spec, last.size); was != "" {
 			old = "windows of " + was
 			c.detail("window", "%s", arrow(was, windowText(c.next.Spec.Window)))
@@ -127,7 +129,7 @@ func (c *change) checkLastWindows(d *deployed, sinks, aspects []string) {
 	if slices.Contains(aspects, specfields.HashGroups) && !c.has(finding.GroupsChanged) {
 		old := groupsText(spec.Pipeline{})
 		if strings.HasPrefix(string(last.key), "[") {
-			old = "results of other groups"
+			old = "results that are grouped differently"
 		}
 		c.reportGroups(sinks, old)
 	}
@@ -195,7 +197,8 @@ func (c *change) checkLastValues(d *deployed, sinks []string) {
 	}
 	for _, aspect := range d.differsBeyondAdditions(c.next.Spec, without(names, nil)) {
 		if paths[aspect] != "" && slices.Contains(d.differsIn(c.next), aspect) { // the last results may be older than the deployed version
-			c.report(finding.New(finding.ValuesChanged, "%s differs from the deployed version, and so may the values in %s. --base shows how", aspect, list(sinks)), paths[aspect])
+			c.report(finding.New(finding.ValuesChanged, "The setting %s differs from the deployed version, so the values "+
+				"in %s may change. Pass the deployed specs as --base to see the difference.", aspect, list(sinks)), paths[aspect])
 		}
 	}
 }

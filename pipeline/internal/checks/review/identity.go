@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
@@ -44,13 +45,14 @@ func (c *change) checkIdentity() {
 // reportRenamed is an error if windows would be written twice. Online, that needs results in the sinks.
 func (c *change) reportRenamed() {
 	old := c.base.id()
-	f := finding.New(finding.PipelineRenamed, "%s was %s, and would start over with a new consumer group", c.name(), old)
+	f := finding.New(finding.PipelineRenamed, "Pipeline %s was renamed from %s, and would start over with a new consumer group",
+		c.name(), old)
 	sinks := c.next.keptSinks(c.base)
 	if len(sinks) > 0 {
-		f.Message += ", though " + list(sinks) + " may have its windows already"
+		f.Message += ", though " + list(sinks) + " may already have its results"
 	}
 	id := c.next.Spec.Advise(advice.Set("id", old))
-	f.Message += ". To continue where it is, write " + id.String()
+	f.Message += ". To continue where it left off, write " + id.String() + "."
 	written := c.Offline || slices.ContainsFunc(c.next.findings, func(f finding.Finding) bool {
 		return f.Code == finding.SinkShared || f.Code == finding.WindowsWrittenTwice
 	})
@@ -77,18 +79,19 @@ func (c *change) checkShards() {
 	if c.base.Spec.Shard != c.next.Spec.Shard || c.base.Spec.Partitioner != c.next.Spec.Partitioner {
 		path = "shard"
 	}
-	c.report(finding.New(finding.TakeoverRefused, "startup would refuse it: %v", err), path)
+	c.report(finding.New(finding.TakeoverRefused, "Workers would refuse to start with this change: %s",
+		words.Stop(err.Error())), path)
 }
 
 // describeRemoved names what a pipeline leaves behind. Only aggrun reset deletes it.
 func (c *change) describeRemoved() {
 	name, sinks := c.base.Spec.Name, c.base.allSinksOf(c.base.topics)
 	c.entry = preview.Pipeline{Name: name, Action: preview.Remove, Summary: "removed; its topics and its offsets stay"}
-	f := finding.New(finding.PipelineRemoved, "%s is removed", name)
+	f := finding.New(finding.PipelineRemoved, "Pipeline %s is removed.", name)
 	c.detail("leaves", "consumer group %s, whose offsets expire after offsets.retention.minutes", groupname.Of(c.Group, c.base.id()))
 	if len(sinks) > 0 {
 		c.detail("wrote", "%s", list(sinks))
-		f.Message += ": " + list(sinks) + " will get no more results of it"
+		f.Message += " It will write no more results to " + list(sinks) + "."
 	}
 	if len(sinks) > 0 && c.base.Spec.Sink.NeedsRegistry() {
 		var subjects []string
@@ -98,11 +101,12 @@ func (c *change) describeRemoved() {
 		c.detail("subjects", "%s, in the sink registry", list(subjects))
 	}
 	if c.base.Spec.OnError == spec.OnErrorDeadLetter || c.base.Spec.Late == spec.LateDeadLetter {
-		c.detail("letters", "dead-letter topic %s, if it has had any", c.base.DeadLetter())
+		c.detail("letters", "dead-letter topic %s, if it exists", c.base.DeadLetter())
 	}
 	if planner.Open(c.base.Plan).UsesState() {
-		c.detail("state", "topic %s, if it has saved any; its records expire after 14 days", planner.StateTopic(groupname.Of(c.Group, c.base.id())))
+		c.detail("state", "topic %s, if it exists; its records expire after 14 days",
+			planner.StateTopic(groupname.Of(c.Group, c.base.id())))
 	}
-	c.detail("reset", "to delete these after the deploy, run aggrun reset --pipeline %s with the old specs", name)
+	c.detail("reset", "to delete these after the deploy, run `%s` with your connection flags", c.commands(c.base).Reset())
 	c.findings = append(c.findings, f.At(c.base.Spec, ""))
 }

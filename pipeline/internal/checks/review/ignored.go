@@ -33,7 +33,8 @@ func (v *version) ignoredSettings() (found []finding.Finding) {
 		{"sink.fields", bare, noOperations},
 		{"max_samples", !v.keepsSamples(), "it applies only to exact quantiles, counters and gauges"},
 		{"dead_letter_topic", !v.hasDeadLetters(), "neither on_error nor late is dead_letter"},
-		{"updates.every", !slices.ContainsFunc(v.Sizes(), hasPartials), "only windows that are longer than it get partial results"},
+		{"updates.every", !slices.ContainsFunc(v.Sizes(), hasPartials), "only windows that are longer than this " +
+			"interval get partial results"},
 		{"sink.partitions", !p.Sink.Create, noCreate},
 		{"sink.replication", !p.Sink.Create, noCreate},
 		{"sink.config", !p.Sink.Create, noCreate},
@@ -43,11 +44,12 @@ func (v *version) ignoredSettings() (found []finding.Finding) {
 			moot{s.Spec.Path + ".fields", bare, noOperations},
 			moot{s.Spec.Path + ".exclude_fields", bare, noOperations},
 			moot{s.Spec.Path + ".key", !s.ReadsKey(), "nothing reads $key"},
-			moot{s.Spec.Path + ".registry", !s.Spec.NeedsRegistry() && !s.ReadsKey(), "its format needs no registry"})
+			moot{s.Spec.Path + ".registry", !s.Spec.NeedsRegistry() && !s.ReadsKey(), "the format of the source " +
+				"needs no registry"})
 	}
 	for _, m := range all {
 		if m.when && v.hasSetting(m.path) {
-			found = append(found, v.ignored(m.path, "%s. Remove it", m.why).Advising(p.Advise(advice.Remove(m.path))))
+			found = append(found, v.ignored(m.path, "%s. Remove it.", m.why).Advising(p.Advise(advice.Remove(m.path))))
 		}
 	}
 	return found
@@ -62,7 +64,7 @@ func (v *version) keepsSamples() bool {
 }
 
 func (v *version) ignored(path, format string, args ...any) finding.Finding {
-	return finding.New(finding.SettingIgnored, "%s has no effect: %s", path, fmt.Sprintf(format, args...)).At(v.Spec, path)
+	return finding.New(finding.SettingIgnored, "The setting %s has no effect: %s", path, fmt.Sprintf(format, args...)).At(v.Spec, path)
 }
 
 const onlyAtCreation = "aggrun does not alter topics"
@@ -72,7 +74,8 @@ func (v *version) ignoredStart(severity finding.Severity) []finding.Finding {
 	if slices.ContainsFunc(v.findings, func(f finding.Finding) bool { return f.Code == finding.StartIgnored }) {
 		return nil
 	}
-	const why = "start has no effect: %s has offsets, and continues from them. To compute from there anew, add a pipeline with a sink of its own"
+	const why = "The setting start has no effect, because pipeline %s has offsets and continues from them. " +
+		"To recompute from that time, add a pipeline with its own sink."
 	return []finding.Finding{as(severity, finding.New(finding.StartIgnored, why, v.Spec.Name).At(v.Spec, "start"))}
 }
 
@@ -82,7 +85,8 @@ func (v *version) ignoredAtSinks() (found []finding.Finding) {
 	differs := func(path, wanted string, has func(sinkState) string) {
 		others := slices.DeleteFunc(slices.Sorted(maps.Keys(v.existing)), func(name string) bool { return has(v.existing[name]) == wanted })
 		if sink.Create && len(others) > 0 && v.hasSetting(path) {
-			found = append(found, v.ignored(path, "it is %s, but %s exists with %s, and %s. Alter it with Kafka's tools", wanted, others[0], shown(has(v.existing[others[0]])), onlyAtCreation).On(others[0]))
+			found = append(found, v.ignored(path, "it is %s, but topic %s already exists with %s, and %s. "+
+				"Alter the topic with Kafka's tools.", wanted, others[0], shown(has(v.existing[others[0]])), onlyAtCreation).On(others[0]))
 		}
 	}
 	differs("sink.partitions", fmt.Sprint(sink.Partitions), func(s sinkState) string { return fmt.Sprint(s.partitions) })
@@ -108,7 +112,8 @@ func (c *change) checkIgnoredChanges() {
 	}
 	for _, f := range c.fields {
 		if slices.Contains([]string{"sink.config", "sink.partitions", "sink.replication"}, f.Field.Path) && next.hasSetting(f.Path) {
-			c.findings = append(c.findings, next.ignored(f.Path, "%s exists if the base is deployed, and %s. Alter it with Kafka's tools", sinks[0], onlyAtCreation))
+			c.findings = append(c.findings, next.ignored(f.Path, "topic %s already exists if the base is deployed, "+
+				"and %s. Alter the topic with Kafka's tools.", sinks[0], onlyAtCreation))
 		}
 	}
 }

@@ -147,7 +147,8 @@ func (v *version) foreignRecords(tails map[string]*cluster.Tail, commits cluster
 			}
 		}
 		if !foreign.IsZero() && !foreign.Add(v.Spec.Window.Size).Before(own) {
-			found = append(found, finding.New(finding.SinkShared, "%s has records of %s, so its consumers would get two kinds. Write to another sink.topic", sink, writer).On(sink).At(v.Spec, "sink.topic"))
+			found = append(found, finding.New(finding.SinkShared, "Sink %s has records of %s, so its consumers would get "+
+				"two kinds of records. Write to another sink.topic.", sink, writer).On(sink).At(v.Spec, "sink.topic"))
 		}
 	}
 	return found

@@ -30,12 +30,13 @@ func (c *change) limits() []limit {
 		{"idle", isLower(next.Idle, old.Idle), true, "records of a partition that was silent for this long can be late"},
 		{"idle", next.Idle == 0 && old.Idle != 0, true, "one silent partition will hold back all results of its sink"},
 		{"max_future", next.MaxFuture < old.MaxFuture, untried, "records that are further ahead of the clock become bad records"},
-		{"max_groups", next.MaxGroups < old.MaxGroups && len(next.GroupBy)+len(next.Without)+len(next.Series) > 0, untried, "records of further groups become bad records"},
+		{"max_groups", next.MaxGroups < old.MaxGroups && len(next.GroupBy)+len(next.Without)+len(next.Series) > 0, untried,
+			"records of groups beyond the limit become bad records"},
 		{"max_samples", isLower(next.MaxSamples, old.MaxSamples) && c.next.keepsSamples(), true, "the pipeline will stop if it has to keep more values"},
 		{"max_replay", slices.ContainsFunc(c.next.sizes(), c.replaysLess), true, "a restart that has to read more records again will be refused"},
 		{"on_error", next.OnError == spec.OnErrorFail, true, "one bad record will stop the pipeline"},
-		{"on_error", next.OnError == spec.OnErrorSkip, true, "bad records will be kept nowhere"},
-		{"late", next.Late == spec.LateDrop, true, "late records will be kept nowhere"},
+		{"on_error", next.OnError == spec.OnErrorSkip, true, "bad records will be dropped without a dead letter"},
+		{"late", next.Late == spec.LateDrop, true, "late records will be dropped without a dead letter"},
 	}
 }
 
@@ -57,7 +58,8 @@ func (c *change) checkLimits() {
 		if i < 0 || !l.tighter {
 			continue
 		}
-		f := finding.New(finding.LimitTightened, "%s %s: %s", l.path, arrow(c.fields[i].Old, c.fields[i].New), l.consequence)
+		f := finding.New(finding.LimitTightened, "The setting %s changes from %s to %s, so %s.",
+			l.path, shown(c.fields[i].Old), shown(c.fields[i].New), l.consequence)
 		if !l.serious {
 			f.Severity = finding.Note
 		}
@@ -67,6 +69,8 @@ func (c *change) checkLimits() {
 
 func (c *change) checkGrace(old time.Duration) {
 	if next := c.next.Spec.Window.Grace; next < old {
-		c.report(finding.New(finding.LimitTightened, "grace %s: records that come more than %s after their window can be late", arrow(words.Duration(old), words.Duration(next)), words.Duration(next)), "window.grace")
+		c.report(finding.New(finding.LimitTightened, "The grace period shrinks from %s to %s, so records that arrive "+
+			"more than %[2]s after the end of their window can be late.",
+			words.Duration(old), words.Duration(next)), "window.grace")
 	}
 }

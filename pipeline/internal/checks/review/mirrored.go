@@ -122,8 +122,9 @@ func (v *version) mirroredSources() []finding.Finding {
 	if len(copies) > 1 {
 		subject += ", like " + words.Count(len(copies)-1, "more topic") + ","
 	}
-	f := finding.New(finding.SourceMirrored, "%s %s mirrored from another cluster: %s. When a worker of the replicator dies, partitions pause for minutes, "+
-		"and after the default idle of %s windows are written without their records. For a mirrored source, write %s%s",
+	f := finding.New(finding.SourceMirrored, "Topic %s %s mirrored from another cluster: %s. "+
+		"When a worker of the replicator dies, partitions pause for minutes. After the default idle timeout of %s, "+
+		"windows are written without their records. For a mirrored source, write %s%s.",
 		subject, verb, copies[0].mirrored.evidence, words.Duration(v.Spec.Idle), v.Spec.Advise(advice.Set("idle", "15m")), otherwise)
 	return []finding.Finding{f.At(v.Spec, topicsPath(v.Spec.Sources[copies[0].source]))}
 }

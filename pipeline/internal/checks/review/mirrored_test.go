@@ -36,7 +36,7 @@ func TestMirroredSources(t *testing.T) {
 		v := &version{Plan: testkit.Parsed(t, "pipelines:\n  p:\n    source: "+c.topic+"\n    window: 1m\n    operations: mean\n    "+c.idle+"\n")}
 		v.topics = []*topic{{name: c.topic, mirrored: findMirrors(listed).of(c.topic, tail)}}
 		found := v.mirroredSources()
-		if (len(found) > 0) != (c.want != "") || len(found) > 0 && !strings.HasPrefix(found[0].Message, c.topic+" "+c.want) {
+		if (len(found) > 0) != (c.want != "") || len(found) > 0 && !strings.HasPrefix(found[0].Message, "Topic "+c.topic+" "+c.want) {
 			t.Errorf("%s: %v, want %q", name, found, c.want)
 		}
 	}

@@ -21,7 +21,8 @@ func (w *online) checkNewSinks(ctx context.Context, versions []*version) {
 		sink := v.Spec.Sink
 		if sink.Replication > 1 {
 			if n, err := brokers(); err == nil && n < sink.Replication {
-				f := finding.New(finding.SinkInvalid, "sink.replication is %d, but the cluster has %s. Lower it, or leave it out", sink.Replication, words.Count(n, "broker"))
+				f := finding.New(finding.SinkInvalid, "The sink cannot be created, because sink.replication is %d, "+
+					"but the cluster has %s. Lower the setting, or remove it.", sink.Replication, words.Count(n, "broker"))
 				v.findings = append(v.findings, f.At(v.Spec, "sink.replication"))
 			}
 		}
@@ -49,7 +50,8 @@ func (w *online) settingNames(ctx context.Context, v *version) []string {
 func (v *version) unknownSettings(known []string) (found []finding.Finding) {
 	for _, name := range without(sortedKeys(v.Spec.Sink.Config), known) {
 		hint := planner.DidYouMean(name, known)
-		f := finding.New(finding.SinkInvalid, "the brokers list no topic setting %s%s. Kafka does not create a topic with an unknown setting", name, hint)
+		f := finding.New(finding.SinkInvalid, "The brokers list no topic setting %s%s, and Kafka does not create a "+
+			"topic with an unknown setting. Correct it in sink.config, or remove it.", name, hint)
 		if hint == "" {
 			f.Severity = finding.Warning
 		}

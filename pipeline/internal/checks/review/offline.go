@@ -7,6 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
@@ -171,7 +172,8 @@ func (w *offline) check(ctx context.Context, v *version) error {
 	}
 	for _, f := range report.Findings {
 		if f.Code == finding.FieldMissing && slices.ContainsFunc(v.topics, func(t *topic) bool { return incomplete[t.source] }) {
-			f.Severity, f.Message = finding.Warning, f.Message+"; a topic without a schema file may have it"
+			f.Severity = finding.Warning
+			f.Message = words.Stop(f.Message) + " A topic without a schema file may have the field."
 		}
 		v.findings = append(v.findings, f)
 	}
@@ -187,9 +189,11 @@ func (w *offline) findMissing(v *version) {
 			slices.ContainsFunc(v.writers, func(p *planner.Plan) bool { return p.Writes(t.name) }) {
 			continue
 		}
-		f := finding.New(finding.NoSchemaFile, "%s has no schema file, so its fields are not checked", t.name).On(t.name).At(v.Spec, topicsPath(s))
+		f := finding.New(finding.NoSchemaFile, "Topic %s has no schema file, so its fields are not checked.",
+			t.name).On(t.name).At(v.Spec, topicsPath(s))
 		if near := preflight.Misspelled(t.name, sortedKeys(w.files)); near != "" {
-			f.Severity, f.Message = finding.Warning, f.Message+" (did you mean "+near+"?)"
+			f.Severity = finding.Warning
+			f.Message += " Did you mean " + near + "?"
 		}
 		if v.findings = append(v.findings, f); !v.isBase {
 			w.missing = append(w.missing, t.name)
@@ -202,7 +206,8 @@ func (w *offline) findMisspelledExcludes(v *version) {
 	for _, s := range v.Spec.Sources {
 		for i, name := range s.Exclude {
 			if !slices.Contains(w.names, name) {
-				f := finding.New(finding.PatternUnused, "exclude has %s, which matches no schema file (did you mean %s?)", name, w.meant(name))
+				f := finding.New(finding.PatternUnused, "The exclude entry %s matches no schema file. Did you mean %s?",
+					name, w.meant(name))
 				v.findings = append(v.findings, f.At(v.Spec, fmt.Sprintf("%s.exclude[%d]", s.Path, i)))
 			}
 		}
@@ -222,7 +227,9 @@ func (w *offline) meant(glob string) string {
 func (w *offline) findTaken(v *version) {
 	for _, sink := range v.sinks() {
 		if _, has := w.files[sink]; has {
-			v.findings = append(v.findings, finding.New(finding.SinkShared, "%s has a schema file, so it has other records. Write to another sink.topic, or remove the file if it is out of date", sink).On(sink).At(v.Spec, "sink.topic"))
+			v.findings = append(v.findings, finding.New(finding.SinkShared, "Sink %s has a schema file, which suggests "+
+				"that another producer writes to it. Write to another sink.topic, or remove the file if it is out of date.",
+				sink).On(sink).At(v.Spec, "sink.topic"))
 		}
 	}
 }

@@ -84,10 +84,13 @@ func (c *change) reportResults(gained []string) {
 		c.detail("results", "%s", text)
 	}
 	if len(unsure) > 0 {
-		c.report(as(finding.Note, finding.New(finding.FieldRemoved, "%s now lists its fields. If its topics have other numbers, results lose them", c.name())), c.next.Spec.Sources[0].Path+".fields")
+		c.report(as(finding.Note, finding.New(finding.FieldRemoved, "Pipeline %s now lists its fields by name. "+
+			"Any other numeric fields of its topics will no longer be aggregated.",
+			c.name())), c.next.Spec.Sources[0].Path+".fields")
 	}
 	if len(lost) > 0 && !c.has(finding.FieldRemoved) {
-		c.report(finding.New(finding.FieldRemoved, "%s no longer writes %s. Consumers of %s will get no value there", c.name(), list(lost), list(sorted(sinks))), c.causeOf(first))
+		c.report(finding.New(finding.FieldRemoved, "Pipeline %s no longer writes %s. Consumers of %s will no longer get "+
+			"these values.", c.name(), list(lost), list(sorted(sinks))), c.causeOf(first))
 	}
 }
 
@@ -156,7 +159,8 @@ func (c *change) checkSchema(sink string, old, next stream.Output) {
 		return // names that are only mentioned can clash
 	}
 	if differences, ok := errors.AsType[codec.Differences](codec.Compatible(derived, registered)); ok {
-		c.report(finding.New(finding.SinkIncompatible, "the schema of %s is incompatible with that of the base, so its registry would refuse it: %s. Write to another sink.topic",
+		c.report(finding.New(finding.SinkIncompatible, "The new schema of %s is incompatible with that of the base, "+
+			"so the registry would refuse it: %s. Write to another sink.topic.",
 			sink, differences[0]).On(sink), "sink.nulls")
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/preview"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -94,6 +95,15 @@ func (r *review) report() *preview.Report {
 		out.Findings = slices.Concat(out.Findings, c.findings, c.state)
 	}
 	slices.SortStableFunc(out.Pipelines, func(a, b preview.Pipeline) int { return cmp.Compare(a.Name, b.Name) })
-	out.Findings = finding.Sort(out.Findings)
+	out.Findings = mergeTopics(finding.Sort(out.Findings))
 	return out
+}
+
+// commands returns the builder of the commands that the report recommends for a version.
+func (r *review) commands(v *version) advice.Commands {
+	flags := []string{"-f", v.Spec.Pos("").File}
+	if r.Group != "" {
+		flags = append(flags, "--group", r.Group)
+	}
+	return advice.Commands{Pipeline: v.Spec.Name, Flags: flags}
 }

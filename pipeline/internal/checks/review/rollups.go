@@ -1,6 +1,7 @@
 package review
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -65,21 +66,25 @@ func (c *change) checkRollups() {
 		if next := c.next.size(old.Spec.Window.Size); next == nil {
 			c.reportRemovedRollup(old.Spec.Window.Length(), list(was))
 		} else if next.Spec.Sink.Topic != old.Spec.Sink.Topic {
-			c.report(finding.New(finding.SinkChanged, "%s will write its windows of %s to %s instead of %s. Move its consumers; earlier results are not copied",
+			c.report(finding.New(finding.SinkChanged, "Pipeline %s will write its windows of %s to %s instead of %s. "+
+				"Move its consumers there. Earlier results are not copied.",
 				c.name(), old.Spec.Window.Length(), list(next.sinksOf(realOnes(next.topics))), list(was)), "sink.topic")
 		} else if from, to := old.Spec.Sink.Name, next.Spec.Sink.Name; from != to && len(was) > 0 && c.base.Spec.Sink.Name == c.next.Spec.Sink.Name {
-			c.report(finding.New(finding.SchemaChanged, "the name of the results in %s changes from %s to %s. Measurements and generated classes depend on it", list(was), from, to), "sink.name")
+			c.report(finding.New(finding.SchemaChanged, "The name of the results in %s changes from %s to %s. "+
+				"Check the measurements and generated classes that depend on it.", list(was), from, to), "sink.name")
 		}
 	}
 	for _, next := range c.next.sizes()[1:] {
 		if c.base.size(next.Spec.Window.Size) == nil && c.next.deployed == nil {
-			c.detail("rollup "+next.Spec.Window.Length(), "new; begins with the open window if the source still has its records, else with the next one")
+			c.detail("rollup "+next.Spec.Window.Length(), "new; begins with the open window if the source still has its "+
+				"records, and otherwise with the next one")
 		}
 	}
 }
 
 func (c *change) reportRemovedRollup(size, sinks string) {
-	c.report(finding.New(finding.RollupRemoved, "%s will no longer compute windows of %s: %s will get no more results, not even of the open window", c.name(), size, sinks), "rollups")
+	c.report(finding.New(finding.RollupRemoved, "Pipeline %s will no longer compute windows of %s, so %s will get no "+
+		"more results, not even for the window that is open now.", c.name(), size, sinks), "rollups")
 }
 
 // checkDeployedRollups compares the rollups that a group has committed with the sizes of the next version.
@@ -95,11 +100,13 @@ func (c *change) checkDeployedRollups(d *deployed) {
 	}
 	for i, size := range c.next.Sizes() {
 		if closed, added := addedAfter(c.next.positions, i); added {
-			from := "the first record"
+			text := "new; begins with the first record"
 			if closed != stream.None {
-				from = "the window that starts at " + cluster.Moment(closed)
+				start := cluster.Moment(closed)
+				text = fmt.Sprintf("new; begins with the window that starts at %s. For earlier windows, run `%s` with your "+
+					"connection flags", start, c.commands(c.next).Backfill("earliest", start, "--only-missing"))
 			}
-			c.detail("rollup "+size.Spec.Window.Length(), "new; begins with %s. For earlier windows, use aggrun backfill --only-missing", from)
+			c.detail("rollup "+size.Spec.Window.Length(), "%s", text)
 		}
 	}
 }

@@ -28,18 +28,23 @@ func (v *version) sampleFindings() (found []finding.Finding) {
 	s, source := v.sample, v.Spec.Sources[0]
 	switch {
 	case v.stopped != nil:
-		return []finding.Finding{finding.New(finding.WouldStop, "recent records would stop it: %v", v.stopped).At(v.Spec, "")}
+		return []finding.Finding{finding.New(finding.WouldStop, "Recent records would stop the pipeline: %s",
+			words.Stop(v.stopped.Error())).At(v.Spec, "")}
 	case s == nil || s.Records() == 0:
 		return nil
 	case s.Bad > 0 && v.Spec.OnError == spec.OnErrorFail && v.deployed == nil:
-		found = append(found, finding.New(finding.WouldStop, "on_error is fail, and %s", v.badText()).At(v.Spec, "on_error"))
+		found = append(found, finding.New(finding.WouldStop, "The pipeline would stop, because on_error is fail and %s",
+			v.badText()).At(v.Spec, "on_error"))
 	}
 	switch {
 	case v.startupSays(finding.StandingBy, finding.NoResults):
 	case s.Used == 0 && s.Bad > s.Filtered:
-		found = append(found, finding.New(finding.OnlyBadRecords, "%s can use no recent record: %s", v.Spec.Name, v.badText()).On(s.FirstBad.Partition.Topic).At(v.Spec, v.badPath()))
+		found = append(found, finding.New(finding.OnlyBadRecords, "Pipeline %s cannot use any recent record: %s",
+			v.Spec.Name, v.badText()).On(s.FirstBad.Partition.Topic).At(v.Spec, v.badPath()))
 	case s.Used == 0:
-		found = append(found, finding.New(finding.NoResults, "%s would write nothing: it leaves out all of the last %s", v.Spec.Name, words.Count(s.Records(), "record")).At(v.Spec, source.Path+".where"))
+		found = append(found, finding.New(finding.NoResults, "Pipeline %s would write nothing, because it filters out "+
+			"all of the last %s. Check the where condition.",
+			v.Spec.Name, words.Count(s.Records(), "record")).At(v.Spec, source.Path+".where"))
 	default:
 		found = slices.Concat(found, v.silentSources(), v.lateRecords(), s.Symptoms)
 	}
@@ -47,12 +52,13 @@ func (v *version) sampleFindings() (found []finding.Finding) {
 		path, _ := v.definition(null)
 		what := null.name
 		if null.op != "" {
-			what = "every operation of " + null.field.Name
+			what = "every statistic of " + null.field.Name
 			if path == v.Spec.Sources[null.source].Path+".map" {
 				path = v.Spec.Sources[null.source].Path + ".fields"
 			}
 		}
-		found = append(found, finding.New(finding.AlwaysNull, "%s is null in all results of recent records", what).At(v.Spec, path))
+		found = append(found, finding.New(finding.AlwaysNull, "In a trial with recent records, %s is null in all "+
+			"results. Check the field names and the formula.", what).At(v.Spec, path))
 	}
 	return found
 }
@@ -71,7 +77,9 @@ func (v *version) silentSources() (found []finding.Finding) {
 	}
 	for i, s := range v.Spec.Sources {
 		if used[i] == 0 && filtered[i] > 0 {
-			found = append(found, finding.New(finding.NoResults, "%s adds nothing to the results: it leaves out all of its last %s", s.Path, words.Count(filtered[i], "record")).At(v.Spec, s.Path+".where"))
+			found = append(found, finding.New(finding.NoResults, "The source %s adds nothing to the results, "+
+				"because it filters out all of its last %s. Check its where condition.",
+				s.Path, words.Count(filtered[i], "record")).At(v.Spec, s.Path+".where"))
 		}
 	}
 	return found
@@ -79,8 +87,9 @@ func (v *version) silentSources() (found []finding.Finding) {
 
 func (v *version) badText() string {
 	s := v.sample
-	return fmt.Sprintf("%d of the last %s are bad, such as offset %d of %s, partition %d: %s",
-		s.Bad, words.Count(s.Records(), "record"), s.FirstBad.Offset, s.FirstBad.Partition.Topic, s.FirstBad.Partition.ID, s.FirstBad.Reason)
+	return fmt.Sprintf("%d of the last %s cannot be used, such as offset %d of topic %s, partition %d: %s",
+		s.Bad, words.Count(s.Records(), "record"), s.FirstBad.Offset, s.FirstBad.Partition.Topic, s.FirstBad.Partition.ID,
+		words.Stop(s.FirstBad.Reason))
 }
 
 // badPath returns the source of the first bad record.

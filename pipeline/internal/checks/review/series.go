@@ -29,8 +29,9 @@ func (c *change) checkMergedSeries() {
 	if slices.Contains(old.Series, lost[0]) {
 		path = "series"
 	}
-	c.report(finding.New(finding.SeriesMerged, "series are no longer told apart by %s. If a group has several, %s would mix their samples, and results can be far too large. "+
-		"To keep them apart, write %s", list(lost), list(functions), next.Advise(advice.Set("series", slices.Concat(next.Series, lost)))), path)
+	c.report(finding.New(finding.SeriesMerged, "Series are no longer told apart by %s. If a group has several series, "+
+		"%s would mix their samples, and results could be far too large. To keep them apart, write %s.",
+		list(lost), list(functions), next.Advise(advice.Set("series", slices.Concat(next.Series, lost)))), path)
 }
 
 func seriesOf(p spec.Pipeline) []string { return slices.Concat(p.Series, p.GroupBy, p.Without) }

@@ -17,7 +17,8 @@ func (v *version) lateRecords() []finding.Finding {
 	if s.Late == 0 {
 		return nil
 	}
-	f := finding.New(finding.LateRecords, "%d of the last %s are late: they are more than window.grace (%s) behind a record before them in their partition",
+	f := finding.New(finding.LateRecords, "%d of the last %s would be late, by arriving more than window.grace (%s) "+
+		"behind an earlier record of the same partition. Raise window.grace to include such records.",
 		s.Late, words.Count(s.Records(), "record"), words.Duration(v.Spec.Window.Grace))
 	if 100*s.Late < s.Records() {
 		f.Severity = finding.Note
@@ -29,6 +30,7 @@ func (v *version) lateRecords() []finding.Finding {
 func (c *change) checkOpenSessions() {
 	changed := c.nextFingerprint().Changed(c.base.Fingerprint)
 	if c.base.Spec.Window.Kind() == spec.KindSessions && slices.ContainsFunc(changed, checkpoint.MovesSessions) {
-		c.report(finding.New(finding.SessionsChanged, "sessions that are open during the deploy can end elsewhere: the parts that end before it are not written"), "window")
+		c.report(finding.New(finding.SessionsChanged, "This change can move the end of sessions that are open during "+
+			"the deploy. Any part of such a session that now ends before the deploy will not be written."), "window")
 	}
 }

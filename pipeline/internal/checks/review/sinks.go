@@ -13,7 +13,7 @@ import (
 
 // This file finds changes of where results go, of their format, and of what one result stands for.
 
-const keepApart = "To keep them apart, add a second pipeline with a sink of its own"
+const keepApart = "To keep them apart, add a second pipeline with its own sink."
 
 // sinksOf returns the sinks of some topics, sorted.
 func (v *version) sinksOf(topics []*topic) (sinks []string) {
@@ -32,7 +32,8 @@ func (v *version) keptSinks(old *version) []string {
 func (c *change) checkSinks() (kept []string) {
 	moved := slices.DeleteFunc(slices.Clone(c.next.topics), func(t *topic) bool { return !c.base.reads(t) || c.base.sinkOf(t) == c.next.sinkOf(t) })
 	if moved = realOnes(moved); len(moved) > 0 {
-		c.report(finding.New(finding.SinkChanged, "%s will write to %s instead of %s. Move its consumers; earlier results are not copied",
+		c.report(finding.New(finding.SinkChanged, "Pipeline %s will write to %s instead of %s. "+
+			"Move its consumers there. Earlier results are not copied.",
 			c.name(), list(c.next.sinksOf(moved)), list(c.base.sinksOf(moved))), "sink.topic")
 	}
 	all := c.next.sinksOf(realOnes(c.next.topics))
@@ -43,7 +44,8 @@ func (c *change) checkSinks() (kept []string) {
 func (c *change) checkDeadLetters() {
 	old, next := c.base.DeadLetter(), c.next.DeadLetter()
 	if old != next && c.base.id() == c.next.id() && c.base.hasDeadLetters() && c.next.hasDeadLetters() {
-		c.report(finding.New(finding.DeadLettersMoved, "%s will write dead letters to %s. Consumers of %s will get no more of them", c.name(), next, old), "dead_letter_topic")
+		c.report(finding.New(finding.DeadLettersMoved, "Pipeline %s will write dead letters to %s. "+
+			"Consumers of %s will get no more of them.", c.name(), next, old), "dead_letter_topic")
 	}
 }
 
@@ -66,7 +68,8 @@ func (c *change) checkFormat(sinks []string) {
 	case specfields.FormatText(old.Format) != specfields.FormatText(next.Format):
 		c.reportFormat(sinks, old.Format)
 	case next.Format == spec.FormatInflux && old.Name != next.Name:
-		c.report(finding.New(finding.SchemaChanged, "the measurement of the results in %s changes from %s to %s. Queries depend on it",
+		c.report(finding.New(finding.SchemaChanged, "The measurement of the results in %s changes from %s to %s. "+
+			"Update the queries that depend on it.",
 			sinks[0], cmp.Or(old.Name, sinks[0]), cmp.Or(next.Name, sinks[0])), "sink.name")
 	case !next.NeedsRegistry():
 	case old.Nulls != next.Nulls:
@@ -78,7 +81,8 @@ func (c *change) checkFormat(sinks []string) {
 
 func (c *change) reportFormat(sinks []string, old spec.Format) {
 	both := formats.Of(old).Title + " and " + formats.Of(c.next.Spec.Sink.Format).Title
-	c.report(finding.New(finding.FormatChanged, "%s will hold both %s, and consumers of the old format will fail. %s", list(sinks), both, keepApart), "sink.format")
+	c.report(finding.New(finding.FormatChanged, "The results in %s will be a mix of %s, and consumers of the old "+
+		"format will fail. %s", list(sinks), both, keepApart), "sink.format")
 }
 
 func (c *change) reportNulls(sinks []string) {
@@ -86,7 +90,8 @@ func (c *change) reportNulls(sinks []string) {
 	if c.next.Spec.Sink.Nulls == spec.NullsNaN {
 		change = "NaN instead of null"
 	}
-	c.report(finding.New(finding.SchemaChanged, "a missing value in %s will be %s", list(sinks), change), "sink.nulls")
+	c.report(finding.New(finding.SchemaChanged, "A missing value in %s will be %s. Check that the consumers can handle that.",
+		list(sinks), change), "sink.nulls")
 }
 
 func (c *change) reportRecordName(sinks []string, old string) {
@@ -94,7 +99,8 @@ func (c *change) reportRecordName(sinks []string, old string) {
 	if !c.next.hasSetting(path) {
 		path = "sink.namespace"
 	}
-	c.report(finding.New(finding.SchemaChanged, "the Avro name of the results in %s changes from %s to %s. Generated classes and Telegraf's measurements depend on it",
+	c.report(finding.New(finding.SchemaChanged, "The Avro name of the results in %s changes from %s to %s. "+
+		"Check the generated classes and Telegraf measurements that depend on it.",
 		sinks[0], old, recordName(c.next.Spec.Sink, sinks[0])), path)
 }
 
@@ -118,7 +124,8 @@ func (c *change) checkWindows(sinks []string) {
 }
 
 func (c *change) reportWindow(sinks []string, old string) {
-	c.report(finding.New(finding.WindowChanged, "%s will hold %s and windows of %s. %s", list(sinks), old, windowText(c.next.Spec.Window), keepApart), "window.size")
+	c.report(finding.New(finding.WindowChanged, "The window changes, so %s will hold %s and windows of %s. %s",
+		list(sinks), old, windowText(c.next.Spec.Window), keepApart), "window.size")
 }
 
 func (c *change) reportGroups(sinks []string, old string) {
@@ -126,7 +133,8 @@ func (c *change) reportGroups(sinks []string, old string) {
 	if c.next.hasSetting("without") && (!c.next.hasSetting(path) || c.base != nil && !slices.Equal(c.base.Spec.Without, c.next.Spec.Without)) {
 		path = "without"
 	}
-	c.report(finding.New(finding.GroupsChanged, "%s has %s, and will have %s, with other keys. %s", list(sinks), old, groupsText(c.next.Spec), keepApart), path)
+	c.report(finding.New(finding.GroupsChanged, "The grouping in %s changes from %s to %s, so results will have "+
+		"different keys. %s", list(sinks), old, groupsText(c.next.Spec), keepApart), path)
 }
 
 func groupsText(p spec.Pipeline) string {

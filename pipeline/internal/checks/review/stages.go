@@ -70,7 +70,9 @@ func (r *review) checkStages() {
 				if f, ok := next.find(name); ok {
 					own = append(own, f)
 				} else if f, ok := before.find(name); ok {
-					reader.report(finding.New(finding.SinkInUse, "%s reads %s, which %s will no longer write", reader.name(), name, f.base.Spec.Name).On(name), topicsPath(s))
+					reader.report(finding.New(finding.SinkInUse, "Pipeline %s reads %s, which %s will no longer write. "+
+						"Keep that sink, or change both pipelines together.",
+						reader.name(), name, f.base.Spec.Name).On(name), topicsPath(s))
 				}
 			}
 			reader.checkStage(source, own)
@@ -85,7 +87,8 @@ func (c *change) checkStage(source int, from []feed) {
 	certain := len(from) == len(s.Topics) && len(c.next.Spec.Sources) == 1 // no other topic can have a field
 	for _, f := range from {
 		if format := specfields.FormatText(f.next.Spec.Sink.Format); format != specfields.FormatText(s.Format) {
-			c.report(finding.New(finding.SinkInUse, "%s reads %s as %s, but %s writes it as %s. Give both the same format",
+			c.report(finding.New(finding.SinkInUse, "Pipeline %s reads %s as %s, but %s writes it as %s. "+
+				"Give both the same format.",
 				c.name(), f.sink, specfields.FormatText(s.Format), f.name(), format).On(f.sink), s.Path+".format")
 		}
 		c.checkRegistry(s, f)
@@ -113,7 +116,8 @@ func (c *change) checkRegistry(s spec.Source, f feed) {
 	if c.same && c.Offline { // that cannot be ruled out
 		return
 	}
-	c.report(finding.New(finding.WrongRegistry, "the schemas of %s are in the sink registry, and %s looks in another: write %s",
+	c.report(finding.New(finding.WrongRegistry, "The schemas of %s are in the sink registry, but pipeline %s looks for "+
+		"them in another registry. Write %s.",
 		f.sink, c.name(), c.next.Spec.Advise(advice.Set(s.Path+".registry", spec.SinkRegistry))).On(f.sink), s.Path+".registry")
 }
 
@@ -131,7 +135,9 @@ func (c *change) checkNeeds(source int, from []feed, columns []column, certain b
 		if i := slices.IndexFunc(from, func(f feed) bool { return f.loses(name, columns) }); i >= 0 {
 			from[i].reportInUse(name, fmt.Sprintf("%s reads (%s:%d)", c.name(), at.File, at.Line))
 		} else if certain {
-			c.report(finding.New(finding.FieldInUse, "%s reads %s, which %s does not write%s", c.name(), name, from[0].name(), suggestion(name, columns)), c.next.Spec.Sources[source].Path)
+			c.report(finding.New(finding.FieldInUse, "Pipeline %s reads %s, which %s does not write%s. "+
+				"Check the field name in both pipelines.",
+				c.name(), name, from[0].name(), suggestion(name, columns)), c.next.Spec.Sources[source].Path)
 		}
 	}
 }
@@ -147,7 +153,8 @@ func (f feed) loses(name string, left []column) bool {
 func (f feed) reportInUse(name, by string) {
 	lost := f.lost[f.next.firstSink(f.sink)]
 	cause := f.causeOf(lost[slices.IndexFunc(lost, func(c column) bool { return c.covers(name) })])
-	f.report(finding.New(finding.FieldInUse, "%s no longer writes %s, which %s", f.name(), name, by).On(f.sink), cause)
+	f.report(finding.New(finding.FieldInUse, "Pipeline %s no longer writes %s, which %s. "+
+		"Keep the field, or change both pipelines together.", f.name(), name, by).On(f.sink), cause)
 }
 
 func suggestion(name string, columns []column) string {

@@ -31,9 +31,7 @@ func (c *change) checkState() {
 		c.demote(func(finding.Finding) bool { return true })
 	case c.base != nil:
 		before := slices.Concat(c.base.findings, c.base.sampleFindings(), c.base.ignoredSettings(), c.base.ignoredAtSinks(), c.atFirstStart(c.base))
-		c.demote(func(f finding.Finding) bool {
-			return slices.ContainsFunc(before, func(old finding.Finding) bool { return isSame(old, f) })
-		})
+		c.demote(among(before))
 	}
 }
 
@@ -60,9 +58,11 @@ func (c *change) deployedHas(f finding.Finding) bool {
 	return slices.Contains(ofTopics, f.Code) || len(without(slices.Concat(d.differsIn(c.next), d.otherSettings(c.next)), harmless)) == 0
 }
 
-// ofLostResults are the codes of topics that remove or refuse results. They stay warnings even if they are not new,
-// because the loss shows late or not at all, and one command ends it.
-var ofLostResults = []finding.Code{finding.ResultsShortLived, finding.ResultsCompacted, finding.ResultsRefused}
+// ofLostResults are the codes of results that are removed, refused or null. They stay warnings even if they are not
+// new, because the loss shows late or not at all, and is easy to end.
+var ofLostResults = []finding.Code{
+	finding.ResultsShortLived, finding.ResultsCompacted, finding.ResultsRefused, finding.FieldTypeChanged,
+}
 
 // demote makes standing warnings notes. Bad records alone refuse nothing, so they become a warning.
 func (c *change) demote(stands func(finding.Finding) bool) {
@@ -73,6 +73,18 @@ func (c *change) demote(stands func(finding.Finding) bool) {
 	}
 }
 
-func isSame(a, b finding.Finding) bool {
-	return a.Same(b) || a.Code == b.Code && a.Code == finding.NumbersNotAggregated // it lists fewer when a field is added
+// among returns a function that reports whether a finding is the same as one of those before.
+func among(before []finding.Finding) func(finding.Finding) bool {
+	byTopic := map[string][]finding.Finding{}
+	hadUnaggregated := false
+	for _, f := range before {
+		byTopic[f.Topic] = append(byTopic[f.Topic], f)
+		hadUnaggregated = hadUnaggregated || f.Code == finding.NumbersNotAggregated
+	}
+	return func(f finding.Finding) bool {
+		if f.Code == finding.NumbersNotAggregated {
+			return hadUnaggregated // Its key changes when a field is added, because it then lists fewer.
+		}
+		return slices.ContainsFunc(byTopic[f.Topic], f.Same)
+	}
 }

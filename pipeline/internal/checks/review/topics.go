@@ -15,11 +15,14 @@ import (
 func (c *change) checkTopics() {
 	dropped, unsure := onlyIn(c.base, c.next)
 	if len(unsure) > 0 {
-		c.report(as(finding.Note, finding.New(finding.TopicsDropped, "%s names its topics instead of %s. If that matches others, they are no longer read", c.name(), list(unsure))), c.topicsPath(nil))
+		c.report(as(finding.Note, finding.New(finding.TopicsDropped, "Pipeline %s no longer selects its topics by the "+
+			"pattern %s. Any topics that only this pattern matches will no longer be read.",
+			c.name(), list(unsure))), c.topicsPath(nil))
 	}
 	added, unsure := onlyIn(c.next, c.base)
 	if len(unsure) > 0 {
-		c.report(as(finding.Note, finding.New(finding.TopicsAdded, "%s now names its topics by %s. If that matches others than before, they are read too", c.name(), list(unsure))), c.topicsPath(nil))
+		c.report(as(finding.Note, finding.New(finding.TopicsAdded, "Pipeline %s now selects its topics by the pattern "+
+			"%s. Any additional topics that it matches will be read too.", c.name(), list(unsure))), c.topicsPath(nil))
 	}
 	dropped = slices.DeleteFunc(dropped, func(t *topic) bool { return t.refused })
 	names := namesOf(dropped)
@@ -34,11 +37,12 @@ func (c *change) checkTopics() {
 func (c *change) reportTopics(dropped []string, added []*topic) {
 	if len(dropped) > 0 && !c.has(finding.TopicsDropped) {
 		c.detail("topics", "- %s", list(dropped))
-		c.report(finding.New(finding.TopicsDropped, "%s no longer reads %s", c.name(), list(dropped)), c.topicsPath(nil))
+		c.report(finding.New(finding.TopicsDropped, "Pipeline %s no longer reads %s.", c.name(), list(dropped)), c.topicsPath(nil))
 	}
 	if len(added) > 0 && !c.has(finding.TopicsAdded) {
 		c.detail("topics", "+ %s", list(namesOf(added)))
-		c.report(finding.New(finding.TopicsAdded, "%s now reads %s, for %s", c.name(), list(namesOf(added)), list(c.next.sinksOf(added))), c.topicsPath(added[0]))
+		c.report(finding.New(finding.TopicsAdded, "Pipeline %s now reads %s, and writes the results to %s.",
+			c.name(), list(namesOf(added)), list(c.next.sinksOf(added))), c.topicsPath(added[0]))
 	}
 }
 
@@ -112,12 +116,13 @@ func (v *version) unusedPatterns(exist []string) (found []finding.Finding) {
 	for i, s := range v.Spec.Sources {
 		for _, pattern := range patterns(s) {
 			if !slices.ContainsFunc(v.topics, func(t *topic) bool { return v.matches(i, pattern, t.name) }) {
-				found = append(found, finding.New(finding.PatternUnused, "%s matches no topic that %s can read", pattern, v.Spec.Name).At(v.Spec, topicsPath(s)))
+				found = append(found, finding.New(finding.PatternUnused, "The pattern %s matches no topic that pipeline "+
+					"%s can read. Check the spelling.", pattern, v.Spec.Name).At(v.Spec, topicsPath(s)))
 			}
 		}
 		for j, glob := range s.Exclude {
 			if !slices.ContainsFunc(exist, func(name string) bool { return globMatches(glob, name) }) {
-				f := finding.New(finding.PatternUnused, "exclude has %s, which matches no topic", glob)
+				f := finding.New(finding.PatternUnused, "The exclude entry %s matches no topic. Check the spelling.", glob)
 				if isGlob(glob) || preflight.Misspelled(glob, namesOf(v.topics)) == "" { // it may be there for topics to come
 					f.Severity = finding.Note
 				}

@@ -18,7 +18,8 @@ func (v *version) updatesOf(topics []*topic) (all []string) {
 // checkUpdates reports updates topics that get no more records, though their sinks do.
 func (c *change) checkUpdates() {
 	if left := c.base.updatesOf(realOnes(c.base.topics)); len(left) > 0 && c.base.Spec.Updates.Topic != c.next.Spec.Updates.Topic {
-		c.report(finding.New(finding.UpdatesStopped, "%s will no longer write to %s, where open windows keep their last partial result. Move its consumers",
+		c.report(finding.New(finding.UpdatesStopped, "Pipeline %s will no longer write to %s, so the windows that are "+
+			"open now will never get a final result there. Move its consumers.",
 			c.name(), list(left)), "updates.topic")
 	}
 }

@@ -29,7 +29,8 @@ func (c *change) checkValues(sinks []string, kept []both) {
 	}
 	v.checkColumns(kept)
 	if len(differences) > 0 && !slices.ContainsFunc(c.findings, func(f finding.Finding) bool { return f.Severity > finding.Note }) {
-		c.report(finding.New(finding.ValuesChanged, "recent records give other results: %s", differencesText(differences)), "")
+		c.report(finding.New(finding.ValuesChanged, "Recent records give different results with this change: %s.",
+			differencesText(differences)), "")
 	}
 }
 
@@ -98,15 +99,18 @@ func (v valueChanges) check(path, old, next string, fields []string) {
 		return
 	}
 	differences := slices.DeleteFunc(slices.Clone(v.differences), func(d rig.Difference) bool { return fields != nil && !slices.Contains(fields, d.Name) })
-	f := finding.New(finding.ValuesChanged, "%s changes from %s to %s, and with it the values in %s", path, shown(old), shown(next), list(v.sinks))
+	f := finding.New(finding.ValuesChanged, "The setting %s changes from %s to %s, which affects the values in %s.",
+		path, shown(old), shown(next), list(v.sinks))
 	if fields != nil {
-		f.Message = fmt.Sprintf("%s in %s will be of %s instead of %s, under the same name", list(fields), list(v.sinks), next, old)
+		f.Message = fmt.Sprintf("The values of %s in %s will be computed from %s instead of %s, under the same name.",
+			list(fields), list(v.sinks), next, old)
 	}
 	switch {
 	case len(differences) > 0:
-		f.Message += ". In recent records: " + differencesText(differences)
+		f.Message += " In recent records: " + differencesText(differences) + "."
 	case v.compared && v.base.sample.Used == v.next.sample.Used && v.base.sample.Results() == v.next.sample.Results():
-		if f.Message += ". Recent records give the same results"; isRearranged(old, next) {
+		f.Message += " Recent records give the same results."
+		if isRearranged(old, next) {
 			f.Severity = finding.Note
 		}
 	}
