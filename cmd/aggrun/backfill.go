@@ -27,18 +27,18 @@ func backfillCommand(s streams) *cobra.Command {
 	o := &backfillOptions{}
 	c := &cobra.Command{
 		Use:   "backfill",
-		Short: "Compute old windows beside the live pipeline",
-		Long: `Backfill computes the windows that lie entirely between --from and --to, from all
-records that the source has of them, also those that were late. The live pipeline
-keeps running: its offsets and its dead letters are not touched. Of sessions, it
-computes those that overlap the range.
+		Short: "Compute past windows while the live pipeline keeps running",
+		Long: `Backfill computes the windows that lie entirely between --from and --to. It uses all
+the records that are still in the source topics, including those that arrived late.
+The live pipeline keeps running, and its offsets and dead letters are not touched.
+With session windows, it computes the sessions that overlap the range.
 
-Say where the results go with --sink, --only-missing or --overwrite. After an
-interruption, run the same command again: it writes only what is still missing.`,
-		Example: `  # Try a changed spec on yesterday, in a topic of its own.
+Choose where the results go with --sink, --only-missing or --overwrite. If a backfill
+is interrupted, run the same command again to write the remaining results.`,
+		Example: `  # Try a changed spec on yesterday's records, and write to a separate topic.
   aggrun backfill -f examples/seed --from yesterday --to today --sink '{topic}-trial'
 
-  # Repair a wrong formula, or add records that came late.
+  # Repair a wrong formula, or add records that arrived late.
   aggrun backfill -f examples/seed --overwrite \
       --from 2026-01-31T12:00:00Z --to 2026-01-31T15:00:00Z`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
@@ -64,15 +64,17 @@ type backfillOptions struct {
 
 func (o *backfillOptions) bind(fs *pflag.FlagSet) {
 	o.specs.bind(fs)
-	fs.StringSliceVar(&o.only, "only", nil, "only the pipelines `NAME,...`")
-	fs.Var(&o.from, "from", "no window starts before this: earliest, "+flags.Times)
-	fs.Var(&o.to, "to", "no window ends after this: latest, or a time as for --from; a date means the start of that day")
-	fs.StringVar(&o.sink, "sink", "", "write to `TOPIC`, a template like sink.topic, and not to the live sink")
-	fs.BoolVar(&o.onlyMissing, "only-missing", false, "write the results that the live sink lacks")
+	fs.StringSliceVar(&o.only, "only", nil, "backfill only the pipelines `NAME,...`")
+	fs.Var(&o.from, "from", "start of the range: earliest, "+flags.Times)
+	fs.Var(&o.to, "to", "end of the range: latest, or a time as for --from; a date means the start of that day")
+	fs.StringVar(&o.sink, "sink", "", "write to `TOPIC` instead of the live sink; accepts the same template as sink.topic")
+	fs.BoolVar(&o.onlyMissing, "only-missing", false, "write only the results that are missing from the live sink")
 	fs.BoolVar(&o.overwrite, "overwrite", false, "write the results to the live sink again, with the same keys and timestamps")
-	fs.StringVar(&o.lateness, "max-lateness", "", "look for late records only until the timestamps are `DURATION` after --to; by default to the end of the source")
-	o.completeFrom.bind(fs, "the sources have all their records from this time on, even if aggrun suspects that retention has removed some: earliest, or a time as for --from")
-	o.group.bind(fs, "the --group `NAME` of aggrun run")
+	fs.StringVar(&o.lateness, "max-lateness", "", "stop looking for late records once timestamps are `DURATION` past "+
+		"--to; by default the source is read to its end")
+	o.completeFrom.bind(fs, "treat the sources as complete from this time, even if retention seems to have removed "+
+		"records: earliest, or a time as for --from")
+	o.group.bind(fs, "the group `NAME` that the workers use, as in the run command")
 	o.bindLog(fs, "warn")
 	o.bindVM(fs)
 	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
@@ -102,6 +104,7 @@ func (o *backfillOptions) run(ctx context.Context, s streams) error {
 	meter.Log = (&logging{level: choice{word: "info"}, format: o.format}).logger(meter)
 	request.Progress = func(p kafka.BackfillProgress) { meter.Show(p.Pipeline, p.Step, p.Done, p.Total) }
 	cfg := kafka.Config{Group: o.group.over(loaded), Writers: all, Log: o.logger(meter), Fatal: fatal(s), Timing: timing}
+	cfg.Flags = repeatFlags(o.flags)
 	if cfg.CompleteFrom, err = o.completeFrom.over(plans); err != nil {
 		return err
 	}
@@ -121,7 +124,7 @@ func (o *backfillOptions) run(ctx context.Context, s streams) error {
 		printBackfill(s.out, r)
 	}
 	if err != nil && ctx.Err() != nil {
-		return errors.New("the backfill was interrupted: run the same command again to write the rest")
+		return errors.New("the backfill was interrupted. Run the same command again to write the remaining results")
 	}
 	return err
 }
@@ -136,16 +139,17 @@ func (o *backfillOptions) request() (r kafka.BackfillRequest, err error) {
 	case [3]bool{2: true}:
 		r.Mode = kafka.BackfillOverwrite
 	default:
-		return r, errors.New("give exactly one of --sink TOPIC (write elsewhere), --only-missing (fill gaps in the live sink) and --overwrite (write its windows again)")
+		return r, errors.New("specify exactly one of --sink (write to another topic), --only-missing (fill gaps in " +
+			"the live sink) or --overwrite (replace results in the live sink)")
 	}
 	if !o.from.Given() || !o.to.Given() {
-		return r, errors.New("give --from and --to: earliest, latest, " + flags.Times)
+		return r, errors.New("both --from and --to are required. Each can be earliest, latest, " + flags.Times)
 	}
 	if o.lateness == "" {
 		return r, nil
 	}
 	if r.Lateness, err = spec.ParseDuration(o.lateness); err != nil || r.Lateness <= 0 {
-		return r, fmt.Errorf("--max-lateness: found %q, want a duration above 0, such as 30m", o.lateness)
+		return r, fmt.Errorf("--max-lateness must be a positive duration such as 30m, but is %q", o.lateness)
 	}
 	return r, nil
 }
@@ -157,7 +161,8 @@ func (o *backfillOptions) between(plans []*pipeline.Plan, now time.Time) (from, 
 		return from, to, err
 	}
 	if from, to = o.from.Time(zone, now), o.to.Time(zone, now); !from.Before(to) {
-		err = fmt.Errorf("--from %s is not before --to %s%s", &o.from, &o.to, textIf(o.to.Local() && from.Equal(to), ": a date means the start of that day, so give the next one"))
+		err = fmt.Errorf("--from %s is not before --to %s%s", &o.from, &o.to, textIf(o.to.Local() && from.Equal(to), ". A date means the start "+
+			"of that day, so set --to to the following day"))
 	}
 	return from, to, err
 }
@@ -171,7 +176,8 @@ func (o *backfillOptions) elsewhere(plans, live []*pipeline.Plan) ([]*pipeline.P
 	for _, p := range plans {
 		for _, other := range live {
 			if other.Spec.Name == p.Spec.Name && slices.Contains(sinkTemplates(other), p.Spec.Sink.Topic) || slices.ContainsFunc(knownSinks(p), other.Writes) {
-				return nil, fmt.Errorf("--sink %s is written by pipeline %s: give another topic; to repair the live sink, give --only-missing or --overwrite instead", o.sink, other.Spec.Name)
+				return nil, fmt.Errorf("--sink %s is already written by pipeline %s. Choose another topic. To repair "+
+					"the live sink, use --only-missing or --overwrite instead", o.sink, other.Spec.Name)
 			}
 		}
 	}
@@ -192,14 +198,14 @@ func (f *specs) withSink(plans []*pipeline.Plan, sink string) ([]*pipeline.Plan,
 		moved = append(moved, plan)
 	}
 	if len(sharedSinks(moved)) > 0 {
-		return nil, fmt.Errorf("--sink %s would get the results of several pipelines: choose one with --only; there are %s", sink, strings.Join(planNames(plans), ", "))
+		return nil, fmt.Errorf("--sink %s would receive the results of several pipelines. Choose one of these with --only: %s", sink, strings.Join(planNames(plans), ", "))
 	}
 	return moved, nil
 }
 
 func printBackfill(w io.Writer, r kafka.BackfillReport) {
 	if r.From.IsZero() {
-		fmt.Fprintf(w, "%s: %s; 0 results written\n", r.Pipeline, cmp.Or(r.LeftOut, "no window to compute has records"))
+		fmt.Fprintf(w, "%s: %s; 0 results written\n", r.Pipeline, cmp.Or(r.LeftOut, "there are no records in the windows to compute"))
 		return
 	}
 	sinks := r.Sinks[0]
@@ -207,12 +213,14 @@ func printBackfill(w io.Writer, r kafka.BackfillReport) {
 		sinks = fmt.Sprintf("%d sinks", len(r.Sinks))
 	}
 	if r.Replaced > 0 {
-		sinks += fmt.Sprintf(" (%d replace earlier ones)", r.Replaced)
+		sinks += fmt.Sprintf(" (replacing %d)", r.Replaced)
 	}
-	fmt.Fprintf(w, "%s: %d records from %s to %s; %d results written to %s, %d were there already\n",
-		r.Pipeline, r.Records, r.From.Format(time.RFC3339Nano), r.To.Format(time.RFC3339Nano), r.Written, sinks, r.Present)
+	fmt.Fprintf(w, "%s: %s from %s to %s; %s written to %s, %d already present\n",
+		r.Pipeline, words.Count(r.Records, "record"), r.From.Format(time.RFC3339Nano), r.To.Format(time.RFC3339Nano),
+		words.Count(r.Written, "result"), sinks, r.Present)
 	if r.Fewer > 0 {
-		fmt.Fprintf(w, "%s: %d of the new results have fewer records than before; unless the spec now leaves out more, the source has lost records\n", r.Pipeline, r.Fewer)
+		fmt.Fprintf(w, "%s: the record count is lower than before in %d of the new results. Unless the spec now "+
+			"filters out more, the source has lost records.\n", r.Pipeline, r.Fewer)
 	}
 	if r.Revised > 0 {
 		fmt.Fprintf(w, "%s: %s written to the updates topic\n", r.Pipeline, words.Count(r.Revised, "revised result"))

@@ -26,27 +26,27 @@ func benchCommand(s streams) *cobra.Command {
 	o := &benchOptions{}
 	c := &cobra.Command{
 		Use:   "bench",
-		Short: "Measure how fast a pipeline runs here",
-		Long: `Bench measures how many records per second a pipeline processes, and compares that
-with a client that only reads the topics: no pipeline can be faster. It creates and
-fills topics of its own, and removes them at the end.
+		Short: "Measure how fast a pipeline runs on this machine",
+		Long: `Bench measures how many records per second a pipeline processes. It compares that
+with the "floor", a consumer that only reads the topics, which no pipeline can beat.
+It creates and fills its own topics, and deletes them at the end.
 
---work chooses loads and their pipelines (--work list shows them, --work all measures
-all). The flags of the load change the records. With -f your own pipeline is
-measured, on the topics of the bench. Their records have the fields time, salIndex
-(with --keys) and value0, value1 and so on; with --mixed int0, long1, float2,
-double3, boolean4, string5, enum6, nullable7, nested8 (of x and n), int9 and so on.
+--work selects the workloads (--work list shows them, and --work all measures all of
+them). The flags under "Load" change the records. With -f, it measures your pipeline
+on the benchmark topics. Their records have the fields time, salIndex (with --keys),
+value0, value1 and so on. With --mixed, the values are int0, long1, float2, double3,
+boolean4, string5, enum6, nullable7, nested8 (with x and n), int9 and so on.
 
-Each measurement is a process of its own, and is repeated --runs times. Measure a
-million records or more: with fewer, the start takes most of the time. There is no
-result unless every record was counted.
+Each measurement runs in a separate process, and is repeated --runs times. Use at
+least a million records, or startup will take most of the time. A result is only
+reported if every record was counted.
 
-Without --brokers the bench starts a broker, which takes processor time from the
-pipeline.`,
-		Example: `  # A first look, without a Kafka.
+Without --brokers, it starts an embedded broker, which competes with the pipeline
+for CPU time.`,
+		Example: `  # Get a first estimate without a Kafka cluster.
   aggrun bench --records 1e6 --runs 3
 
-  # Everything, on a Kafka, with the numbers in a file.
+  # Measure all workloads on a cluster, and save the results to a file.
   aggrun bench --work all --json=bench.json --brokers localhost:9092 \
       --source-registry http://localhost:8081 --sink-registry http://localhost:28081`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
@@ -93,15 +93,17 @@ func (o *benchOptions) bind(fs *pflag.FlagSet) {
 	o.flags = fs
 	first := bench.Works()[0]
 	o.records = quantities{first.Load.Records}
-	fs.StringVar(&o.work, "work", first.Name, "what to measure: the loads `NAME,...` with their pipelines, list to show them, or all")
-	fs.Var(&o.records, "records", "records in all topics together, such as 3000000 or 3e6; several numbers are measured one after another; with --work all, loads of costly records get fewer")
+	fs.StringVar(&o.work, "work", first.Name, "measure the workloads `NAME,...`; use list to show them, or "+
+		"all to measure them all")
+	fs.Var(&o.records, "records", "total number of records, such as 3000000 or 3e6; several numbers are measured in "+
+		"turn; with --work all, expensive workloads use fewer")
 	flags.Number(fs, &o.runs, "runs", 5, 1, 1e6, "measure `N` times")
-	flags.Number(fs, &o.warmUp, "warm-up", 1, 0, 1e6, "before that, run `N` times without measuring")
-	fs.StringVar(&o.json, "json", "", "write all numbers as JSON to `FILE`; without a FILE to stdout, instead of the table")
+	flags.Number(fs, &o.warmUp, "warm-up", 1, 0, 1e6, "run `N` times before measuring")
+	fs.StringVar(&o.json, "json", "", "write the results as JSON to `FILE`; without FILE, print JSON instead of the table")
 	fs.Lookup("json").NoOptDefVal = toStdout
 	o.specs.bind(fs)
 	fs.StringVar(&o.only, "only", "", "if the spec has several pipelines, measure `NAME`")
-	flags.Number(fs, &o.idle, "idle", 0, 0, 999, "measure also with `N` idle pipelines in the same process")
+	flags.Number(fs, &o.idle, "idle", 0, 0, 999, "also measure with `N` idle pipelines in the same process")
 	flags.Under("Load", fs, o.bindLoad)
 	flags.Under(troubleshooting, fs, func(fs *pflag.FlagSet) {
 		fs.StringVar(&o.profile, "profile", "", "write a CPU profile of every process to the folder `DIR`")
@@ -117,16 +119,18 @@ func (o *benchOptions) bind(fs *pflag.FlagSet) {
 // bindLoad declares the flags that change the records of a work.
 func (o *benchOptions) bindLoad(fs *pflag.FlagSet) {
 	standard := bench.Works()[0].Load
-	flags.Number(fs, &o.load.Topics, "topics", standard.Topics, 1, mostTopics, "`N` topics")
-	flags.Number(fs, &o.load.Partitions, "partitions", standard.Partitions, 1, mostPartitions, "`N` partitions in each topic")
+	flags.Number(fs, &o.load.Topics, "topics", standard.Topics, 1, mostTopics, "use `N` topics")
+	flags.Number(fs, &o.load.Partitions, "partitions", standard.Partitions, 1, mostPartitions, "create `N` partitions in each topic")
 	flags.Number(fs, &o.load.Fields, "fields", standard.Fields, 1, mostFields, "`N` fields in each record, not counting time")
-	fs.BoolVar(&o.load.Mixed, "mixed", false, "fields of several types, instead of doubles only")
+	fs.BoolVar(&o.load.Mixed, "mixed", false, "use fields of several types, instead of doubles only")
 	o.written = choice{allowed: recordFormat().allowed}
-	fs.Var(&o.written, formatFlag, "format of records and results; by default that of the pipeline of -f, or Avro")
+	fs.Var(&o.written, formatFlag, "format of records and results; defaults to the format of the pipeline "+
+		"given with -f, or Avro")
 	flags.Number(fs, &o.load.Rate, "rate", standard.Rate, leastRate, 1e9, "`N` records per second of event time in each topic")
-	flags.Number(fs, &o.load.Keys, "keys", 0, 0, flags.Unbounded, "give records one of `N` keys, which decides their partition and the field salIndex; 0 writes neither")
+	flags.Number(fs, &o.load.Keys, "keys", 0, 0, flags.Unbounded, "give records one of `N` keys, which determines "+
+		"their partition and the field salIndex; 0 writes neither")
 	flags.Number(fs, &o.disorder, "disorder", 0, 0, 100, "give `PERCENT` of the records an earlier timestamp, so that they are out of order")
-	flags.Duration(fs, &o.disorderBy, "disorder-by", 500*time.Millisecond, "how much earlier: at most `TIME`, such as 400ms")
+	flags.Duration(fs, &o.disorderBy, "disorder-by", 500*time.Millisecond, "move those timestamps back by at most `TIME`, such as 400ms")
 	flags.Number(fs, &o.load.Batch, "batch", 0, 0, flags.Unbounded, "about `N` records in each batch; 0 fills the batches")
 	fs.StringVar(&o.load.Compression, "compression", "none", "compress batches with `CODEC`: gzip, snappy, lz4 or zstd")
 }
@@ -213,7 +217,7 @@ func (o *benchOptions) works() ([]bench.Work, error) {
 		return nil, err
 	}
 	if len(o.paths) > 0 && len(chosen) > 1 {
-		return nil, errors.New("-f replaces the pipeline of a single load: choose the load with --work NAME")
+		return nil, errors.New("-f can only be used with a single workload. Choose one with --work")
 	}
 	var all []bench.Work
 	for _, w := range chosen {
@@ -238,7 +242,7 @@ func (o *benchOptions) named() (works []bench.Work, _ error) {
 	for name := range strings.SplitSeq(o.work, ",") {
 		w, ok := bench.Lookup(strings.TrimSpace(name))
 		if !ok {
-			return nil, fmt.Errorf("--work %s: unknown load; aggrun bench --work list shows all loads", name)
+			return nil, fmt.Errorf("--work %s: unknown workload. Run `aggrun bench --work list` to see all workloads", name)
 		}
 		works = append(works, w)
 	}
@@ -292,9 +296,11 @@ func (o *benchOptions) cluster(c *bench.Cluster) (where string, stop func(), err
 	switch {
 	case o.written.word == string(spec.FormatJSON): // no registry is needed
 	case o.SourceURL == "":
-		return "", nil, errors.New("no source registry: give --source-registry or AGGRUN_SOURCE_REGISTRY; --format json needs none")
+		return "", nil, errors.New("no source registry is configured. Set --source-registry or " +
+			"AGGRUN_SOURCE_REGISTRY, or use --format json, which needs no registry")
 	case o.SinkURL == "":
-		return "", nil, errors.New("no sink registry: give --sink-registry or AGGRUN_SINK_REGISTRY; it may be the source registry")
+		return "", nil, errors.New("no sink registry is configured. Set --sink-registry or AGGRUN_SINK_REGISTRY, " +
+			"which may be the same URL as the source registry")
 	}
 	*c = bench.Cluster{Brokers: o.Brokers, Source: o.SourceURL, Sink: o.SinkURL}
 	return o.Brokers.String(), func() {}, nil

@@ -29,7 +29,7 @@ func commands(s streams) []commandGroup {
 		{"Start here", []*cobra.Command{demoCommand(s), initCommand(s), importCommand(s)}},
 		{"Try specs without Kafka", []*cobra.Command{evalCommand(s), testCommand(s)}},
 		{"Run pipelines", []*cobra.Command{runCommand(s), vetCommand(s), planCommand(s), backfillCommand(s), resetCommand(s), aclsCommand(s)}},
-		{"See what they do", []*cobra.Command{statusCommand(s), tailCommand(s)}},
+		{"Monitor pipelines", []*cobra.Command{statusCommand(s), tailCommand(s)}},
 		{"Look things up", []*cobra.Command{listCommand(s), functionsCommand(s), schemaCommand(s), helpCommand(), versionCommand(s)}},
 		{"Develop and measure", []*cobra.Command{
 			devCommand(s), initExampleCommand(s), produceCommand(s), benchCommand(s), completionCommand(s),
@@ -48,11 +48,11 @@ type commandGroup struct {
 func newRoot(s streams) *cobra.Command {
 	root := &cobra.Command{
 		Use: "aggrun COMMAND [flags]",
-		Long: `aggrun turns fast Kafka topics into statistics: the mean, maximum or 99th
-percentile of every 10 seconds, say. A few lines of YAML describe them.`,
+		Long: `aggrun turns fast Kafka topics into statistics, such as the mean, maximum or 99th
+percentile for every 10 seconds. You describe them in a few lines of YAML.`,
 		Example: `  aggrun demo                     # see how it works
   aggrun help run                 # learn about a command
-  aggrun help connections         # the flags of TLS and logins
+  aggrun help connections         # set up TLS and authentication
   aggrun -f examples/seed ...     # short for: aggrun run -f examples/seed ...`,
 		Args:               cobra.ArbitraryArgs,
 		DisableFlagParsing: true,
@@ -60,7 +60,7 @@ percentile of every 10 seconds, say. A few lines of YAML describe them.`,
 		SilenceUsage:       true,
 		RunE: func(root *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return errors.New("no command: try aggrun demo, or aggrun help")
+				return errors.New("no command was given. Try `aggrun demo` or `aggrun help`")
 			}
 			return unknownCommand(root, args[0])
 		},
@@ -95,7 +95,7 @@ func unknownCommand(root *cobra.Command, name string) error {
 	for _, c := range root.Commands() {
 		known = append(known, c.Name())
 	}
-	return fmt.Errorf("unknown command %s%s; aggrun help lists them", name, pipeline.DidYouMean(name, known))
+	return fmt.Errorf("unknown command %s%s; run `aggrun help` to list the commands", name, pipeline.DidYouMean(name, known))
 }
 
 // atMost allows up to n arguments in addition to the flags.
@@ -105,8 +105,8 @@ func atMost(n int) cobra.PositionalArgs {
 		case len(args) <= n:
 			return nil
 		case c.Flags().Lookup(specFlag) != nil:
-			return fmt.Errorf("%s: unexpected argument %q; specs are given by -f PATH", c.Name(), args[n])
+			return fmt.Errorf("%s: unexpected argument %q; use -f to pass a spec", c.Name(), args[n])
 		}
-		return fmt.Errorf("%s: unexpected argument %q; want %s", c.Name(), args[n], c.UseLine())
+		return fmt.Errorf("%s: unexpected argument %q; usage: %s", c.Name(), args[n], c.UseLine())
 	}
 }

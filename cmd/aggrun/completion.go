@@ -10,10 +10,10 @@ import (
 func completionCommand(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish|powershell",
-		Short: "Print the script that completes commands in your shell",
+		Short: "Print a shell completion script",
 		Long: `Completion prints a script for your shell. With it, the Tab key completes aggrun's
 commands, flags and many of their values.`,
-		Example: `  # For this shell; put the line into ~/.bashrc for all. It needs bash-completion.
+		Example: `  # For this shell (needs bash-completion). Add the line to ~/.bashrc to keep it.
   source <(aggrun completion bash)
 
   # For all new shells.
@@ -33,7 +33,7 @@ commands, flags and many of their values.`,
 			case "powershell":
 				return root.GenPowerShellCompletionWithDesc(s.out)
 			}
-			return errors.New("completion: want a shell: bash, zsh, fish or powershell")
+			return errors.New("completion: specify a shell: bash, zsh, fish or powershell")
 		},
 	}
 }

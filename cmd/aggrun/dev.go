@@ -21,13 +21,13 @@ func devCommand(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "dev",
 		Short: "Run a Kafka broker and registries for development",
-		Long: `Dev runs a small Kafka broker and two schema registries on this machine until
-Ctrl-C. It prints the environment variables with which the other commands find
-them. It is for development only: there is no replication, and all topics are gone
-when it stops, unless you give a --dir. As in Kafka, producers may create topics.
+		Long: `Dev runs a small Kafka broker and two schema registries on this machine until you
+press Ctrl-C. It prints the environment variables that point other commands at them.
+Use it for development only, because there is no replication, and topics are lost
+when it stops unless you set --dir. As in Kafka, producers can auto-create topics.
 
-With -f it also runs your pipelines there, creates the topics that they name, and
-serves a page with their results. SIGHUP reloads them.`,
+With -f, it also runs your pipelines on that broker, creates the topics that they
+name, and serves a page with their results. SIGHUP reloads the specs.`,
 		Example: `  # Start it in the background, and point this shell at it.
   aggrun dev > dev.env & sleep 1; source dev.env
 
@@ -40,9 +40,9 @@ serves a page with their results. SIGHUP reloads them.`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
 	}
 	fs := c.Flags()
-	flags.Number(fs, &o.cluster.KafkaPort, "kafka-port", 9092, 0, math.MaxUint16, "`PORT` of the broker; 0 takes a free one")
-	flags.Number(fs, &o.cluster.SourceRegistryPort, "source-registry-port", 8081, 0, math.MaxUint16, "`PORT` of the source registry; 0 takes a free one")
-	flags.Number(fs, &o.cluster.SinkRegistryPort, "sink-registry-port", 28081, 0, math.MaxUint16, "`PORT` of the sink registry; 0 takes a free one")
+	flags.Number(fs, &o.cluster.KafkaPort, "kafka-port", 9092, 0, math.MaxUint16, "`PORT` of the broker; 0 picks a free port")
+	flags.Number(fs, &o.cluster.SourceRegistryPort, "source-registry-port", 8081, 0, math.MaxUint16, "`PORT` of the source registry; 0 picks a free port")
+	flags.Number(fs, &o.cluster.SinkRegistryPort, "sink-registry-port", 28081, 0, math.MaxUint16, "`PORT` of the sink registry; 0 picks a free port")
 	fs.StringVar(&o.cluster.Dir, "dir", "", "keep topics and schemas in the folder `DIR`")
 	o.specs.bind(fs)
 	o.bindListen(fs)
@@ -81,7 +81,8 @@ func (o *devOptions) within(ctx context.Context, cluster *embedded.Cluster, s st
 	if o.cluster.Dir != "" {
 		kept = "in " + o.cluster.Dir
 	}
-	fmt.Fprintf(s.err, "an embedded broker and registries are running, for development only; their data is %s; Ctrl-C stops them\n", kept)
+	fmt.Fprintf(s.err, "An embedded broker and registries are running, for development only. Their data is %s. Press "+
+		"Ctrl-C to stop them.\n", kept)
 	return run(ctx)
 }
 
@@ -93,6 +94,9 @@ func (o *devOptions) pipelines(ctx context.Context, cluster *embedded.Cluster, s
 	}
 	createSources(cluster, plans)
 	cfg := within(cluster, loaded, "dev", o.logger(s.err), s)
+	// The group and the addresses come from the embedded cluster, so the command line does not have them.
+	cfg.Flags = append(repeatFlags(o.flags), "--group", cfg.Group, "--brokers", strings.Join(cfg.Brokers, ","),
+		"--source-registry", cluster.SourceRegistry(), "--sink-registry", cluster.SinkRegistry())
 	watched := observe(ctx, &cfg)
 	url, unlisten, err := o.serve(ctx, watched, &cfg)
 	if err != nil {

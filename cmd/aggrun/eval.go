@@ -34,14 +34,14 @@ func evalCommand(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "eval [FILE]",
 		Short: "Run a spec over a file of JSON Lines or CSV",
-		Long: `Eval runs pipelines over the lines of a file, or of standard input, and prints the
-results as tail does. Each line is the value of one record, in JSON or line
-protocol; one JSON array works too, and so does CSV with a header. It needs no Kafka,
-and its memory does not grow with the input.
+		Long: `Eval runs pipelines over a file or standard input, and prints the results as tail
+does. Each line is the value of one record, in JSON or line protocol. A single JSON
+array also works, and so does CSV with a header. Eval does not need Kafka, and its
+memory use does not grow with the input.
 
-Lines have no Kafka timestamp. Unless the format has its own time, a field must have
-the event time: the one that the source names in time, or --time. Lines that are
-bad, late or filtered are named on standard error.`,
+Lines have no Kafka timestamp, so unless the format includes a time, the event time
+must come from a field. Name that field in source.time or with --time. Invalid, late
+and filtered lines are reported on standard error.`,
 		Example: `  # Try a spec on some records.
   aggrun eval -f examples/wind-vector --time at examples/wind-vector/readings.jsonl`,
 		Args: atMost(1),
@@ -51,15 +51,16 @@ bad, late or filtered are named on standard error.`,
 	}
 	fs := c.Flags()
 	o.bind(fs)
-	fs.StringVar(&o.time, "time", "", "take event time from `FIELD[:UNIT]`, as time in the source would; UNIT is s, ms, us or ns")
-	fs.StringVar(&o.Topic, "topic", "", "the `TOPIC` that the lines are records of, if the specs read several")
-	fs.StringVar(&o.SpansName, "spans", "", "the `FILE` with the records of window.from, one in each line")
+	fs.StringVar(&o.time, "time", "", "take event time from `FIELD[:UNIT]`, like source.time; UNIT is s, ms, us or ns")
+	fs.StringVar(&o.Topic, "topic", "", "treat the lines as records of `TOPIC`, if the specs read several topics")
+	fs.StringVar(&o.SpansName, "spans", "", "read the records for window.from from `FILE`, one per line")
 	fs.StringVar(&o.Only, "only", "", "print only the results of the pipeline `NAME`")
-	fs.StringVar(&o.Schemas, "schemas", "", "look for TOPIC.avsc, .proto or .schema.json in `DIR` first, and then beside the spec; without one, lines are read as JSON")
-	fs.Var(&o.format, formatFlag, "print a table, a JSON object a line, or CSV")
+	fs.StringVar(&o.Schemas, "schemas", "", "look for TOPIC.avsc, .proto or .schema.json in `DIR` first, and then "+
+		"beside the spec; without a schema, lines are read as JSON")
+	fs.Var(&o.format, formatFlag, "print a table, one JSON object per line, or CSV")
 	o.decimal, o.dates = choice{allowed: csvrecords.Decimals}, choice{allowed: csvrecords.DateOrders}
-	fs.Var(&o.decimal, "decimal", "the decimal mark in CSV, if its numbers do not show it")
-	fs.Var(&o.dates, "dates", "whether the day or the month comes first in CSV, if its dates do not show it")
+	fs.Var(&o.decimal, "decimal", "the decimal mark in CSV, if it cannot be detected")
+	fs.Var(&o.dates, "dates", "whether the day or the month comes first in CSV, if it cannot be detected")
 	return c
 }
 
@@ -106,7 +107,8 @@ func (o *evalOptions) open(path string) (file *os.File, err error) {
 	}
 	info, err := file.Stat()
 	if err == nil && info.IsDir() {
-		err = errors.Join(fmt.Errorf("%s is a folder: want a file with one record in each line; specs are given by -f PATH", path), file.Close())
+		err = errors.Join(fmt.Errorf("%s is a folder, but the input must be a file with one record per line. "+
+			"Use -f to pass a spec", path), file.Close())
 	}
 	if err != nil {
 		return nil, err

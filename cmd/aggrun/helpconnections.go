@@ -13,12 +13,13 @@ import (
 // connectionsTopic is what help explains beside the commands. They share its flags, which outnumber their own.
 const connectionsTopic = "connections"
 
-const aboutConnections = `These flags say how to reach brokers and schema registries. Each command takes those
-of the services that it uses. A flag wins over its environment variable in [$...], and
-both win over the spec. No flag holds a secret: it is in a file, or in a variable.
+const aboutConnections = `These flags configure the connections to brokers and schema registries. Each command
+accepts the flags for the services that it uses. A flag overrides its environment
+variable, shown as [$...], and both override the spec. Secrets are never passed as
+flag values; put them in a file or an environment variable.
 
 Examples:
-  # TLS and a password, which is in $AGGRUN_SASL_PASSWORD.
+  # Use TLS, with the password from $AGGRUN_SASL_PASSWORD.
   aggrun tail wells --brokers kafka:9093 --tls --sasl-mechanism SCRAM-SHA-512 --sasl-username me
 `
 

@@ -15,15 +15,15 @@ func importCommand(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "import [FILE]",
 		Short: "Convert the configuration of kafka-aggregator to a spec",
-		Long: `Import prints the spec that computes what kafka-aggregator does. FILE is its
+		Long: `Import prints a spec that computes the same results as kafka-aggregator. FILE is its
 aggregator_config.yaml, or - for stdin. Without a file, import reads the one that
 AGGREGATOR_CONFIG_FILE names, or else the variables of kafka-aggregator 0.2.0:
 TOPIC_REGEX, WINDOW_SIZE, OPERATIONS and the others.
 
-Settings without a counterpart are named on stderr, and in comments of the spec.`,
+Settings that have no equivalent are reported on stderr and as comments in the spec.`,
 		Example: `  aggrun import aggregator_config.yaml > pipelines.yaml
 
-  # Where the variables of kafka-aggregator are set.
+  # Convert the environment variables of kafka-aggregator.
   aggrun import > pipelines.yaml`,
 		Args: atMost(1),
 		RunE: func(_ *cobra.Command, args []string) error {

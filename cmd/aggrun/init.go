@@ -17,14 +17,14 @@ func initCommand(s streams) *cobra.Command {
 	o := &inspection{}
 	c := &cobra.Command{
 		Use:   "init TOPIC",
-		Short: "Print a first spec for a topic, from its last records",
-		Long: `Init reads the last records of a topic, and prints a commented spec for it: format,
-envelope, event time, the numbers to aggregate, counters and their series, repeats,
-candidates for group_by, and a window that suits the rate. These are guesses, so
-read the comments.
+		Short: "Generate a starter spec from the latest records of a topic",
+		Long: `Init reads the latest records of a topic, and prints a commented spec for it. It
+detects the format, envelope, event time, numeric fields, counters and their series,
+duplicates, candidates for group_by, and a window size that suits the record rate.
+These are guesses, so read the comments.
 
-It checks the spec as aggrun plan does, and prints on stderr what it could not
-resolve. It only reads, and joins no group.`,
+It checks the spec as the plan command does, and prints any remaining problems on
+stderr. It is read-only, and does not join a consumer group.`,
 		Example: `  aggrun init wells --brokers localhost:9092 > wells.yaml
 
   # Records with a schema id need their registry.
@@ -34,27 +34,31 @@ resolve. It only reads, and joins no group.`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return errors.New("init: no topic: want aggrun init TOPIC. To create example topics, use aggrun init-example")
+				return errors.New("init: no topic was given. Add the name of the topic to read, or run " +
+					"`aggrun init-example` to create example topics")
 			}
-			return propose(c.Context(), o, s, args[0])
+			return propose(c.Context(), o, s, args[0], repeatFlags(c.Flags()))
 		},
 	}
 	o.bindCluster(c.Flags())
 	return c
 }
 
-func propose(ctx context.Context, o *inspection, s streams, topic string) error {
+// propose prints a spec for a topic. connections has the flags that suggested commands have to repeat.
+func propose(ctx context.Context, o *inspection, s streams, topic string, connections []string) error {
 	cfg, err := o.config(&spec.Spec{}, s)
 	if err != nil {
 		return err
 	}
+	// The spec has no file yet, so suggested commands assume the name that the example in the help uses.
+	cfg.Flags = append([]string{"-f", topic + ".yaml"}, connections...)
 	text, left, err := kafka.Propose(ctx, cfg, topic)
 	if err != nil {
 		return err
 	}
 	_, err = fmt.Fprint(s.out, text)
 	for _, f := range left {
-		fmt.Fprintf(s.err, "%s[%s]: %s\n", f.Severity, f.Code, words.Escaped(f.Message))
+		fmt.Fprintf(s.err, "%s[%s]: %s\n", f.Severity, f.Code, words.Escaped(f.Text()))
 		if f.Severity == finding.Error {
 			err = errPrinted
 		}

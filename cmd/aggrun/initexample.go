@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -22,7 +23,7 @@ func initExampleCommand(s streams) *cobra.Command {
 		Short: "Create example topics for aggrun produce",
 		Long: `Init-example creates the topics example-000, example-001 and so on. Their records
 have a time and the fields value0, value1 and so on, all of them doubles. Topics
-that exist stay as they are.`,
+that exist are left unchanged.`,
 		Example: `  # Avro records, with a schema in the registry.
   aggrun init-example --brokers localhost:9092 --source-registry http://localhost:8081
 
@@ -44,8 +45,8 @@ type exampleTopics struct {
 }
 
 func (o *exampleTopics) bind(fs *pflag.FlagSet) {
-	fs.StringVar(&o.name, "name", "example", "first part of the topics' names: `NAME`-000, ...")
-	flags.Number(fs, &o.topics, "topics", 10, 1, mostTopics, "`N` topics")
+	fs.StringVar(&o.name, "name", "example", "prefix of the topic names: `NAME`-000, ...")
+	flags.Number(fs, &o.topics, "topics", 10, 1, mostTopics, "use `N` topics")
 	o.records = recordFormat()
 	fs.Var(&o.records, formatFlag, "format of the records: Avro, with a schema in the source registry, or plain JSON")
 	o.BindAddresses(fs, spec.SourceRegistry)
@@ -59,9 +60,10 @@ func (o *exampleTopics) plain() bool { return o.records.word == string(spec.Form
 func (o *exampleTopics) check(s streams) (example.Source, []example.Topic, error) {
 	switch {
 	case len(o.Brokers) == 0:
-		return example.Source{}, nil, errors.New("no brokers: give --brokers or AGGRUN_BROKERS")
+		return example.Source{}, nil, errors.New("no brokers are configured. Set --brokers or AGGRUN_BROKERS")
 	case o.SourceURL == "" && !o.plain():
-		return example.Source{}, nil, errors.New("no source registry: give --source-registry or AGGRUN_SOURCE_REGISTRY; --format json needs none")
+		return example.Source{}, nil, errors.New("no source registry is configured. Set --source-registry or " +
+			"AGGRUN_SOURCE_REGISTRY, or use --format json, which needs no registry")
 	}
 	cluster, err := o.Cluster(nil, s.env, nil)
 	if err != nil {
@@ -86,9 +88,10 @@ type initOptions struct {
 
 func (o *initOptions) bind(fs *pflag.FlagSet) {
 	o.exampleTopics.bind(fs)
-	flags.Number(fs, &o.partitions, "partitions", 4, 1, mostPartitions, "`N` partitions in each topic")
-	flags.Number(fs, &o.replication, "replication", -1, -1, math.MaxInt16, "`N` replicas of each partition; -1 takes the broker's default")
-	flags.Number(fs, &o.fields, "fields", 10, 1, mostFields, "`N` fields in each Avro record: value0, value1, ...; for plain JSON give --fields to aggrun produce")
+	flags.Number(fs, &o.partitions, "partitions", 4, 1, mostPartitions, "create `N` partitions in each topic")
+	flags.Number(fs, &o.replication, "replication", -1, -1, math.MaxInt16, "`N` replicas of each partition; -1 uses the broker's default")
+	flags.Number(fs, &o.fields, "fields", 10, 1, mostFields, "`N` fields in each Avro record: value0, value1, ...; "+
+		"for plain JSON, pass --fields to aggrun produce")
 }
 
 func (o *initOptions) run(ctx context.Context, s streams) error {
@@ -104,7 +107,7 @@ func (o *initOptions) run(ctx context.Context, s streams) error {
 		fmt.Fprintf(s.err, "created %s\n", topic)
 	}
 	if there := len(topics) - len(made); there > 0 {
-		fmt.Fprintf(s.err, "%d topics existed already\n", there)
+		fmt.Fprintf(s.err, "%s already existed\n", words.Count(there, "topic"))
 	}
 	return nil
 }

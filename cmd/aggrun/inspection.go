@@ -17,14 +17,14 @@ type inspection struct {
 }
 
 func (o *inspection) bindCluster(fs *pflag.FlagSet) {
-	o.group.bind(fs, "the --group `NAME` of aggrun run")
+	o.group.bind(fs, "the group `NAME` that the workers use, as in the run command")
 	o.bindLog(fs, "error")
 	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
 	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
 }
 
 func (o *inspection) config(loaded *spec.Spec, s streams) (kafka.Config, error) {
-	cfg := kafka.Config{Group: o.group.over(loaded), Log: o.logger(s.err), Timing: timing}
+	cfg := kafka.Config{Group: o.group.over(loaded), Log: o.logger(s.err), Timing: timing, Flags: repeatFlags(o.flags)}
 	if err := o.Over(&cfg, loaded, s.env); err != nil || len(cfg.Brokers) > 0 {
 		return cfg, err
 	}

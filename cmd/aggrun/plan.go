@@ -25,13 +25,14 @@ func planCommand(s streams) *cobra.Command {
 	o := &planOptions{}
 	c := &cobra.Command{
 		Use:   "plan",
-		Short: "Show what a deploy of spec files would do; writes nothing",
-		Long: `Plan shows what a deploy of some specs would do, for the review of a pull request.
-It reports what startup would refuse, what changes for consumers of the sinks,
-settings that would be ignored, and what the specs make of recent records.
+		Short: "Preview a deploy of spec files, without writing anything",
+		Long: `Plan shows what a deploy of the specs would do, for example to review a pull request.
+It reports errors that would prevent startup, changes that affect consumers of the
+sinks, settings that would be ignored, and how the specs handle recent records.
 
-It only reads, and joins no group: "aggrun acls --for plan" prints what it needs.
-It exits with 1 after an error, and under --strict after a warning too.`,
+It is read-only, and does not join a consumer group. The acls command with --for plan
+prints the permissions that it needs. It exits with status 1 if it finds an error,
+or with --strict, a warning.`,
 		Example: `  # Compare with what is deployed.
   aggrun plan -f examples/seed --brokers localhost:9092 \
       --source-registry http://localhost:8081 --sink-registry http://localhost:28081
@@ -63,18 +64,19 @@ type planOptions struct {
 func (o *planOptions) bind(fs *pflag.FlagSet) {
 	o.specs.bind(fs)
 	fs.StringArrayVar(&o.base, "base", nil, "`PATH` of the specs before the change, as for -f; repeatable")
-	fs.BoolVar(&o.offline, "offline", false, "do not connect; check only what --base and --schemas tell")
-	fs.StringVar(&o.schemas, "schemas", "", "with --offline: the folder `DIR` that aggrun schema topics has filled")
+	fs.BoolVar(&o.offline, "offline", false, "do not connect; check only against --base and --schemas")
+	fs.StringVar(&o.schemas, "schemas", "", "with --offline, read topic schemas from `DIR`, as written by "+
+		"aggrun schema topics")
 	_ = cobra.MarkFlagDirname(fs, "schemas") // the flag exists
-	fs.BoolVar(&o.strict, "strict", false, "exit with 1 after a warning too")
-	fs.StringSliceVar(&o.allow, "allow", nil, "accept the findings of `CODE[:PIPELINE]`; repeatable")
+	fs.BoolVar(&o.strict, "strict", false, "exit with status 1 on warnings as well as errors")
+	fs.StringSliceVar(&o.allow, "allow", nil, "accept the findings that match `CODE[:PIPELINE]`; repeatable")
 	fs.BoolVar(&o.keepOpen, keepOpenFlag, false, "show what aggrun run would do with this flag")
 	o.completeFrom.bind(fs, "show what aggrun run would do with this flag")
 	for _, f := range render.Formats {
 		o.format.allowed = append(o.format.allowed, f.Name)
 	}
 	o.format.word = o.format.allowed[0]
-	fs.Var(&o.format, formatFlag, "for a terminal, a comment on a pull request, programs, or a workflow of GitHub")
+	fs.Var(&o.format, formatFlag, "output format: for a terminal, a pull request comment, other programs, or GitHub Actions")
 	o.bindCluster(fs)
 }
 
@@ -95,7 +97,7 @@ func (o *planOptions) run(ctx context.Context, s streams) error {
 		plan.Allow = append(plan.Allow, a)
 	}
 	if o.schemas != "" && !o.offline {
-		fmt.Fprintln(s.err, "aggrun: --schemas is not used without --offline: the registries have the schemas")
+		fmt.Fprintln(s.err, "aggrun: --schemas is ignored without --offline, because schemas are read from the registries")
 	}
 	report, err := o.report(ctx, s)
 	if err != nil {
@@ -118,13 +120,13 @@ func (o *planOptions) report(ctx context.Context, s streams) (*preview.Report, e
 	if err != nil {
 		return nil, err
 	}
-	cfg := kafka.Config{Registries: map[string]string{}}
+	cfg := kafka.Config{Registries: map[string]string{}, Flags: repeatFlags(o.flags)}
 	for name, r := range loaded.Registries {
 		cfg.Registries[name] = r.URL
 	}
 	if !o.offline {
 		if cfg, err = o.config(loaded, s); errors.Is(err, connection.ErrNoBrokers) {
-			err = fmt.Errorf("%w; or say --offline", err)
+			err = fmt.Errorf("%w. To check the specs without a cluster, use --offline", err)
 		}
 		if err != nil {
 			return nil, err

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -27,7 +28,7 @@ func (o *planOptions) loadBase() (b base) {
 	for before.paths = o.base; len(before.paths) > 0 && b.spec == nil; {
 		loaded, _, err := before.load()
 		if b.spec = loaded; loaded == nil {
-			b.note("the base is not compared", err)
+			b.note("The base specs could not be loaded for comparison", err)
 			before.paths = usablePaths(before.paths, err)
 		}
 	}
@@ -39,7 +40,7 @@ func (o *planOptions) loadBase() (b base) {
 			b.plans = append(b.plans, plans...)
 		} else {
 			b.invalid = append(b.invalid, p.Identity())
-			b.note("the base of "+p.Name+" is not compared", err)
+			b.note("The base version of pipeline "+p.Name+" could not be compiled for comparison", err)
 		}
 	}
 	return b
@@ -47,7 +48,7 @@ func (o *planOptions) loadBase() (b base) {
 
 func (b *base) note(what string, err error) {
 	first, _, _ := strings.Cut(err.Error(), "\n")
-	b.findings = append(b.findings, finding.New(finding.BaseUnusable, "%s: %s", what, first))
+	b.findings = append(b.findings, finding.New(finding.BaseUnusable, "%s: %s", what, words.Stop(first)))
 }
 
 // usablePaths leaves out the paths that do not exist or have no specs. If there are none of these, it returns none.
@@ -72,7 +73,8 @@ func (o *planOptions) compareConnections(old, next *spec.Spec) (found []finding.
 		found = append(found, f)
 	}
 	if was, is := o.group.over(old), o.group.over(next); was != is {
-		f := finding.New(finding.PipelineRenamed, "the group changes from %s to %s, so every pipeline would start over, though its sinks have its windows already. Keep the group %[1]s", was, is)
+		f := finding.New(finding.PipelineRenamed, "The group changes from %s to %s, so every pipeline would start "+
+			"over, although its sinks already contain its results. Keep the group %[1]s.", was, is)
 		if !o.offline {
 			f.Severity = finding.Warning // startup says whether they have
 		}
@@ -80,11 +82,13 @@ func (o *planOptions) compareConnections(old, next *spec.Spec) (found []finding.
 	}
 	was, is := old.Kafka.Brokers, next.Kafka.Brokers
 	if len(was) > 0 && len(is) > 0 && !slices.ContainsFunc(was, func(broker string) bool { return slices.Contains(is, broker) }) {
-		add("kafka.brokers", finding.New(finding.ClusterChanged, "the brokers change from %s to %s. On another cluster, every pipeline starts over", strings.Join(was, ", "), strings.Join(is, ", ")))
+		add("kafka.brokers", finding.New(finding.ClusterChanged, "The brokers change from %s to %s. If they belong "+
+			"to a different cluster, every pipeline will start over.", strings.Join(was, ", "), strings.Join(is, ", ")))
 	}
 	for _, name := range slices.Sorted(maps.Keys(next.Registries)) {
 		if was, is := old.Registries[name].URL, next.Registries[name].URL; was != "" && strings.TrimSuffix(was, "/") != strings.TrimSuffix(is, "/") {
-			add("registries."+name, finding.New(finding.ClusterChanged, "registry %s changes from %s to %s. Another registry has other schemas under the same ids", name, was, is))
+			add("registries."+name, finding.New(finding.ClusterChanged, "The URL of registry %s changes from %s to "+
+				"%s. If this is a different registry, the same schema ids will refer to different schemas.", name, was, is))
 		}
 	}
 	return found

@@ -12,14 +12,15 @@ import (
 
 func (l *listening) bindProfiles(fs *pflag.FlagSet) {
 	flags.Under(troubleshooting, fs, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&l.profiles, "pprof", false, "with --listen: also serve Go's profiles of CPU, memory and goroutines at /debug/pprof/, without a login")
+		fs.BoolVar(&l.profiles, "pprof", false, "with --listen, also serve Go's CPU, memory and goroutine profiles "+
+			"at /debug/pprof/, without authentication")
 		flags.OrEnvironment(fs, "pprof", "AGGRUN_PPROF")
 	})
 }
 
 func (l *listening) checkProfiles() error {
 	if l.profiles && l.address == "" {
-		return errors.New("--pprof needs an address to serve profiles at: add --listen 9090, for example")
+		return errors.New("--pprof needs an address to serve profiles on. Add --listen 9090, for example")
 	}
 	return nil
 }

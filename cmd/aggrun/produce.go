@@ -26,9 +26,9 @@ func produceCommand(s streams) *cobra.Command {
 		Long: `Produce writes records to the topics that aggrun init-example created, until
 Ctrl-C or until --max-messages are written.
 
-Each record's timestamp follows from --start and --frequency. By default the first
-record is of now, and the others follow in real time. With a --start in the past,
-records are written as fast as --rate allows until they reach the present.`,
+Each record's timestamp is set by --start and --frequency. By default the first
+record has the current time, and the others follow in real time. If --start is in
+the past, records are written as fast as --rate allows until they reach the present.`,
 		Example: `  # 10 records per second and topic, for a minute.
   aggrun produce --max-messages 600 --brokers localhost:9092 \
       --source-registry http://localhost:8081
@@ -37,7 +37,7 @@ records are written as fast as --rate allows until they reach the present.`,
   aggrun produce --start -1h --max-messages 36000 --brokers localhost:9092 \
       --source-registry http://localhost:8081
 
-  # As untidy as real sources: every fifth record is up to 400 ms late, partition 0
+  # Imitate an untidy source: every fifth record is up to 400 ms late, partition 0
   # is empty, and partition 1 pauses for 30 s after 2 min.
   aggrun produce --disorder 20 --disorder-by 400ms --empty 0 --silent 1=30s@2m \
       --brokers localhost:9092 --source-registry http://localhost:8081`,
@@ -62,15 +62,18 @@ func (o *produceOptions) bind(fs *pflag.FlagSet) {
 	o.exampleTopics.bind(fs)
 	flags.Number(fs, &o.load.Frequency, "frequency", 10, leastRate, mostFrequency, "`N` records per second of event time in each topic")
 	flags.Number(fs, &o.load.Messages, "max-messages", 0, 0, flags.Unbounded, "stop after `N` records in each topic; 0 never stops")
-	fs.Var(&o.rate, "rate", "write at most so many records per second, all topics together")
+	fs.Var(&o.rate, "rate", "maximum number of records to write per second, across all topics")
 	fs.Var(&o.start, "start", "timestamp of the first record: "+flags.Times+"; now by default")
 	flags.Number(fs, &o.disorder, "disorder", 0, 0, 100, "give `PERCENT` of the records an earlier timestamp, so that they are out of order")
-	flags.Duration(fs, &o.load.DisorderBy, "disorder-by", 500*time.Millisecond, "how much earlier: at most `TIME`, such as 400ms")
-	fs.Var(&o.silent, "silent", "pause a partition of each topic for SPAN of event time, beginning AFTER the start; without SPAN for ever; repeatable")
+	flags.Duration(fs, &o.load.DisorderBy, "disorder-by", 500*time.Millisecond, "move those timestamps back by at most `TIME`, such as 400ms")
+	fs.Var(&o.silent, "silent", "pause a partition of each topic for SPAN of event time, beginning AFTER the start; "+
+		"without SPAN it never resumes; repeatable")
 	flags.Numbers(fs, &o.empty, "empty", 0, math.MaxInt32, "write nothing to the partitions `N,...` of each topic")
-	flags.Number(fs, &o.load.Keys, "keys", 0, 0, flags.Unbounded, "give records one of `N` keys, which decides their partition; 0 writes no keys")
-	flags.Number(fs, &o.fields, "fields", 10, 1, mostFields, "`N` fields in each plain JSON record; for Avro the topic's schema decides")
-	fs.Uint64Var(&o.load.Seed, "seed", 1, "`N` decides the random values: the same seed gives the same records")
+	flags.Number(fs, &o.load.Keys, "keys", 0, 0, flags.Unbounded, "give records one of `N` keys, which determines "+
+		"their partition; 0 writes no keys")
+	flags.Number(fs, &o.fields, "fields", 10, 1, mostFields, "`N` fields in each plain JSON record; Avro records "+
+		"follow the topic's schema")
+	fs.Uint64Var(&o.load.Seed, "seed", 1, "use `N` as the random seed; the same seed gives the same records")
 }
 
 func (o *produceOptions) run(ctx context.Context, s streams) error {
@@ -104,7 +107,7 @@ func (o *produceOptions) from(now time.Time) (time.Time, error) {
 	case at.Kind == spec.StartAgo:
 		return now.Add(-at.Ago).Truncate(time.Millisecond), nil
 	}
-	return time.Time{}, fmt.Errorf("--start %s: want %s", &o.start, flags.Times)
+	return time.Time{}, fmt.Errorf("--start %s: expected %s", &o.start, flags.Times)
 }
 
 func printProgress(w io.Writer, p example.Progress) {
@@ -130,7 +133,7 @@ func (r *rate) Set(text string) error {
 	}
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil || !(n >= leastRate) {
-		return errors.New("want messages a second, or max")
+		return errors.New("expected a number of records per second, or max")
 	}
 	r.most = n
 	return nil
@@ -155,7 +158,7 @@ func (s *silences) Set(text string) error {
 	number, span, bounded := strings.Cut(rest, "=")
 	n, err := strconv.ParseInt(number, 10, 32)
 	if err != nil || n < 0 {
-		return errors.New("want a partition's number, such as 1, 1=30s or 1=30s@2m")
+		return errors.New("expected a partition number with an optional pause, such as 1, 1=30s or 1=30s@2m")
 	}
 	q.Partition = int32(n)
 	if bounded {
@@ -175,7 +178,7 @@ func (s *silences) Set(text string) error {
 func positive(text string) (time.Duration, error) {
 	d, err := spec.ParseDuration(text)
 	if err == nil && d <= 0 {
-		err = fmt.Errorf("found %q, want more than 0", text)
+		err = fmt.Errorf("found %q, expected a positive duration", text)
 	}
 	return d, err
 }

@@ -51,7 +51,7 @@ func (r reloader) attach(ctx context.Context, cfg *kafka.Config, signals <-chan 
 			case <-ctx.Done():
 				return
 			case <-signals:
-				log.Info("reloading the specs")
+				log.Info("Reloading the specs.")
 				if err := r.reload(ctx, requests); ctx.Err() == nil {
 					r.metrics.Note(err, time.Now())
 					logRejection(log, err)
@@ -67,7 +67,7 @@ func (r reloader) reload(ctx context.Context, requests chan<- kafka.Reload) erro
 		return err
 	}
 	if what := changedConnection(r.started, loaded); what != "" {
-		return fmt.Errorf("%s has changed, which needs a restart of the process", what)
+		return fmt.Errorf("%s has changed, which a reload cannot apply. Restart the process instead", what)
 	}
 	plans, err := only(all, r.only)
 	if err != nil {
@@ -106,7 +106,8 @@ func changedConnection(old, next *spec.Spec) string {
 
 // logRejection logs each reason for which a reload was rejected on a line of its own.
 func logRejection(log *slog.Logger, err error) {
-	const rejected = "the reload is rejected; the pipelines keep running as they were"
+	const rejected = "The reload was rejected, so the pipelines keep running with their previous specs. Fix the " +
+		"error and reload again."
 	var inSpecs spec.Errors
 	switch joined, ok := err.(interface{ Unwrap() []error }); {
 	case ok:

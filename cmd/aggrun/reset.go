@@ -25,27 +25,29 @@ func resetCommand(s streams) *cobra.Command {
 		Use:   "reset",
 		Short: "Delete the results and offsets of a pipeline, to start over",
 		Long: `Reset lists what belongs to a pipeline: its consumer groups, state topic, sinks,
-updates topics, dead letters and subjects. It deletes these after a question, or
-with --yes. Without either it only lists. The next run then begins as the first
-one did, with the records that the sources still have.
+updates topics, dead-letter topic and registry subjects. It deletes them only if you
+confirm at the prompt or pass --yes. The next run then starts from scratch, with the
+records that are still in the source topics.
 
-It deletes only what it can show that this pipeline made on this cluster, and says
-why it keeps the rest: for example a source, a mirror's copy of a sink, a topic that
-others write too, or another program's consumer group. It refuses while a worker
-runs, or if another pipeline reads the results.
+It deletes only what it can prove that this pipeline created on this cluster, and
+explains why it keeps the rest, such as a source, a mirrored copy of a sink, a shared
+topic, or another program's consumer group. It refuses to run while a worker is
+running, or if another pipeline reads the results.
 
-Before it asks, it names the results that cannot be computed again because their
-source records are gone. Afterwards, restart the consumers of the deleted topics.`,
+Before it asks for confirmation, it lists the results that cannot be recomputed
+because their source records are gone. Afterwards, restart the consumers of the
+deleted topics.`,
 		Example: `  # Start over, or clean up after a pipeline that is retired.
   aggrun reset -f examples/seed --brokers localhost:9092 --sink-registry http://localhost:28081`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
 	}
 	fs := c.Flags()
 	o.specs.bind(fs)
-	fs.StringSliceVar(&o.only, "pipeline", nil, "the pipelines `NAME,...`; needed if the specs have several")
-	fs.BoolVarP(&o.yes, "yes", "y", false, "delete without a question")
-	fs.BoolVar(&o.keepSubjects, "keep-subjects", false, "delete no subject, because another cluster shares the registry")
-	o.group.bind(fs, "the --group `NAME` of aggrun run")
+	fs.StringSliceVar(&o.only, "pipeline", nil, "reset the pipelines `NAME,...`; required if the specs have several")
+	fs.BoolVarP(&o.yes, "yes", "y", false, "delete without asking for confirmation")
+	fs.BoolVar(&o.keepSubjects, "keep-subjects", false, "keep the registry subjects; use this if another "+
+		"cluster shares the registry")
+	o.group.bind(fs, "the group `NAME` that the workers use, as in the run command")
 	o.bindLog(fs, "warn")
 	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
 	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
@@ -68,7 +70,7 @@ func (o *resetOptions) run(ctx context.Context, s streams) error {
 		return err
 	}
 	if len(o.only) == 0 && (len(all) > 1 || flags.OnCommandLine(o.flags.Lookup("pipeline"))) { // a script's variable may be empty
-		return fmt.Errorf("reset: name the pipelines to reset with --pipeline; there are %s", words.List(planNames(all), 10))
+		return fmt.Errorf("reset: name the pipelines to reset with --pipeline; the specs define %s", words.List(planNames(all), 10))
 	}
 	plans, err := only(all, o.only)
 	if err != nil {
@@ -104,7 +106,7 @@ func (o *resetOptions) apply(ctx context.Context, s streams, brokers string, lis
 		return nil
 	case o.yes:
 	case !isInteractive(s):
-		fmt.Fprintf(s.err, "nothing was deleted: give --yes to delete %s\n", what)
+		fmt.Fprintf(s.err, "nothing was deleted; add --yes to delete %s\n", what)
 		return nil
 	case !confirms(ctx, os.Stdin, s.err, "Delete "+what+"? This cannot be undone."):
 		fmt.Fprintln(s.err, "nothing was deleted")
@@ -116,7 +118,7 @@ func (o *resetOptions) apply(ctx context.Context, s streams, brokers string, lis
 	kept := len(list.Items) - len(doomed)
 	fmt.Fprintf(s.err, "deleted %s%s\n", what, textIf(kept > 0, fmt.Sprintf(", and kept %d", kept)))
 	if slices.ContainsFunc(doomed, func(i *kafka.ResetItem) bool { return !i.Plan.Spec.Sink.Create }) {
-		fmt.Fprintln(s.err, "note: sink.create is false, so create the topics again before the next run")
+		fmt.Fprintln(s.err, "note: sink.create is false, so recreate the topics before the next run")
 	}
 	return nil
 }

@@ -13,15 +13,15 @@ func schemaCommand(s streams) *cobra.Command {
 	var topics topicSchemas
 	c := &cobra.Command{
 		Use:   "schema [topics]",
-		Short: "Print the schema of spec files, or download those of topics",
+		Short: "Print the schema of spec files, or download topic schemas",
 		Long: `Schema prints the schema that this version checks spec files with. Editors use it
 (as JSON Schema) to complete and check specs while you type, and the cue tool uses
 it (as CUE) to check them.
 
-"Schema topics" writes a file for each topic that some specs read, so that
+"Schema topics" writes a file for each topic that the specs read, so that
 "aggrun plan --offline" can check their fields: TOPIC.avsc, TOPIC.proto,
 TOPIC.schema.json, or for plain JSON TOPIC.jsonl, which has the shapes of recent
-records and none of their values. It says why a topic gets no file.`,
+records and none of their values. If it skips a topic, it explains why.`,
 		Example: `  # For editors: a JSON Schema.
   aggrun schema --json > schema.json
 

@@ -24,7 +24,7 @@ type topicSchemas struct {
 
 func (o *topicSchemas) bind(fs *pflag.FlagSet) {
 	fs.BoolVar(&o.topics, "topics", false, "the same as aggrun schema topics")
-	fs.StringVar(&o.into, "into", "", "the folder `DIR` for the schemas of topics")
+	fs.StringVar(&o.into, "into", "", "write the topic schemas to the folder `DIR`")
 	_ = cobra.MarkFlagDirname(fs, "into") // the flag exists
 	o.specs.bind(fs)
 	o.bindCluster(fs)
@@ -34,7 +34,8 @@ func (o *topicSchemas) wanted() bool { return o.topics || o.into != "" || len(o.
 
 func (o *topicSchemas) download(ctx context.Context, s streams, json bool) error {
 	if !o.topics || o.into == "" || json {
-		return errors.New("schema: for the schemas of topics, want aggrun schema topics -f PATH --into DIR, without --json")
+		return errors.New("schema: downloading topic schemas requires the argument \"topics\" and the flags -f and " +
+			"--into, and does not support --json")
 	}
 	loaded, plans, err := o.load()
 	if err != nil {
@@ -56,7 +57,7 @@ func (o *topicSchemas) download(ctx context.Context, s streams, json bool) error
 	}
 	for _, f := range files {
 		if f.Text == nil {
-			fmt.Fprintf(s.err, "no file for %s: %s\n", f.Topic, f.Problem)
+			fmt.Fprintf(s.err, "no schema file was written for topic %s: %s\n", f.Topic, f.Problem)
 		} else if err := o.write(s, f); err != nil {
 			return err
 		}

@@ -20,7 +20,7 @@ func (t *sessionTimeout) Set(s string) error {
 		return err
 	}
 	if d < time.Second || d > 24*time.Hour {
-		return fmt.Errorf("found %q, want 1s to 24h", s)
+		return fmt.Errorf("found %q, expected a duration from 1s to 24h", s)
 	}
 	*t = sessionTimeout(d)
 	return nil

@@ -27,7 +27,7 @@ func summarise(w io.Writer, reports []kafka.Report) {
 	counts := func(name string, f pipeline.Fates, other, results, tombstones any) {
 		line(fmt.Sprintf("%s\t%d\t%d\t%d\t%d\t%v\t%v\t", name, f.Aggregated, f.Late, f.Skipped, f.Bad, other, results), [6]any{f.Filtered, f.LatePartial, f.Deleted, tombstones, f.Outside, f.Duplicate})
 	}
-	line("pipeline\taggregated\tlate\tskipped\tdead letters\tother\tresults\t", [6]any{"filtered", "late in part", "deleted", "tombstones", "outside spans", "duplicates"})
+	line("pipeline\taggregated\tlate\tskipped\tdead letters\tother\tresults\t", [6]any{"filtered", "partly late", "deleted", "tombstones", "outside spans", "duplicates"})
 	for _, r := range reports {
 		c := total(r)
 		records := c.Records()

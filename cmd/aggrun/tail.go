@@ -28,20 +28,20 @@ func tailCommand(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "tail [TOPIC|PIPELINE]",
 		Short: "Print the last results of a topic or pipeline",
-		Long: `Tail prints the last records of a topic, decoded: results of aggrun, or any others
-in a format that aggrun reads. It only reads, and leaves no trace on the cluster.
+		Long: `Tail decodes and prints the last records of a topic, which can be aggrun's results or
+any records in a format that aggrun reads. It changes nothing on the cluster.
 
-With -f SPEC it takes the name of a pipeline too, and prints the results in all its
-sinks. It then also knows the schema files of sources, and the time zone of dates
-and calendar windows.
+With -f, it also accepts the name of a pipeline, and prints the results in all of its
+sinks. It then uses the spec's schema files for sources, and the spec's time zone for
+dates and calendar windows.
 
 A backfill or an update replaces a result by writing it again. The table marks the
-earlier versions, and --latest leaves them out. JSON has a record a line, after its
-topic and key. CSV has the time of a window as a date, for spreadsheets.`,
-		Example: `  # The last three results.
+earlier versions, and --latest leaves them out. JSON output has one record per line,
+with its topic and key. CSV output shows window times as dates, for spreadsheets.`,
+		Example: `  # Print the last three results.
   aggrun tail example-000-aggregated -n 3 --brokers localhost:9092 --sink-registry http://localhost:28081
 
-  # Each result since yesterday once, for a spreadsheet.
+  # Export the latest version of each result since yesterday, for a spreadsheet.
   aggrun tail -f examples/seed --since yesterday --latest --format csv --brokers localhost:9092`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error { return o.run(c.Context(), s, args) },
@@ -69,11 +69,11 @@ func (o *tailOptions) bind(fs *pflag.FlagSet) {
 		flags.Number(fs, &o.last, "last", 10, 0, flags.Unbounded, "print the last `N` records")
 	})
 	o.since.OnlyPast = true
-	fs.Var(&o.since, "since", "print all records since then: earliest, "+flags.Times)
+	fs.Var(&o.since, "since", "print all records since this time: earliest, "+flags.Times)
 	fs.BoolVar(&o.latest, "latest", false, "print only the last version of each window and group")
-	fs.BoolVar(&o.follow, "follow", false, "then print new records as they come, until Ctrl-C")
+	fs.BoolVar(&o.follow, "follow", false, "keep printing new records as they arrive, until Ctrl-C")
 	o.format = choice{results.Formats[0], results.Formats}
-	fs.Var(&o.format, "format", "print a table, a JSON object a line, or CSV")
+	fs.Var(&o.format, "format", "print a table, one JSON object per line, or CSV")
 	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
 	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
 }
@@ -124,12 +124,12 @@ func (o *tailOptions) name(args []string, plans []*pipeline.Plan) (string, error
 	case len(args) == 1 && o.pipeline == "":
 		return args[0], nil
 	case len(args) > 0 || len(plans) == 0:
-		return "", errors.New("tail: want one topic, or with -f SPEC one pipeline")
+		return "", errors.New("tail: specify one topic, or one pipeline together with -f")
 	case o.pipeline != "":
 		_, err := only(plans, []string{o.pipeline})
 		return o.pipeline, err
 	case len(plans) > 1:
-		return "", fmt.Errorf("tail: want one topic, or one of the pipelines %s", words.List(planNames(plans), 10))
+		return "", fmt.Errorf("tail: specify one topic, or one of the pipelines %s", words.List(planNames(plans), 10))
 	}
 	return plans[0].Spec.Name, nil
 }
@@ -172,7 +172,7 @@ func tailed(name string, topics []string, plans []*pipeline.Plan) (found []strin
 		known = append(known, p.Spec.Name)
 	}
 	if len(plans) == 0 {
-		hint = "; to name a pipeline, give its spec by -f"
+		hint = "; to name a pipeline, pass its spec with -f"
 	}
 	return nil, nil, fmt.Errorf("tail: the cluster has no topic %s%s%s", name, pipeline.DidYouMean(name, known), hint)
 }
@@ -199,7 +199,7 @@ func (o *tailOptions) schemas(ctx context.Context, topic string, loaded *spec.Sp
 			return client, nil //nolint:nilerr // the registry has the subject, although its schema cannot be read
 		}
 		if ctx.Err() != nil {
-			return nil, fmt.Errorf("tail: the %s registry at %s does not answer", name, connect.Open(name, access.URL))
+			return nil, fmt.Errorf("tail: the %s registry at %s did not respond. Check its URL and that it is running", name, connect.Open(name, access.URL))
 		}
 		if found == nil {
 			found = client
@@ -216,7 +216,8 @@ func (o *tailOptions) print(ctx context.Context, s streams, zone *time.Location,
 		err = t.printLast(ctx, o.last)
 	}
 	if t.replaced > 0 && o.format.word == "csv" {
-		fmt.Fprintf(s.err, "note: later rows replace %s, which a sum would count too; --latest leaves them out\n", words.Count(t.replaced, "row"))
+		fmt.Fprintf(s.err, "note: the output includes %s that later rows replace, so a sum would be too high. Use "+
+			"--latest to leave out replaced rows.\n", words.Count(t.replaced, "row"))
 	}
 	return err
 }

@@ -25,23 +25,23 @@ func testCommand(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "test",
 		Short: "Run the tests in spec files",
-		Long: `Test gives the records of each test to the pipelines, and compares their results
+		Long: `Test feeds the records of each test to the pipelines, and compares their results
 with the expected ones. It runs the decoders and the engine of a worker on a
-virtual clock, and needs no Kafka. Tests can be in any spec file:
+virtual clock, and does not need Kafka. Tests can be in any spec file:
 
   tests:
     gust-is-the-spread-of-a-minute:
       records:                             # in order of arrival
         - {time: 0s, value: {speed: 3}}
         - {time: 20s, value: {speed: 9}}
-      results:                             # all, in order
+      results:                             # all results, in order
         - {count: 2, gust: 6}              # only these fields are compared
 
-It exits with 1 if a test fails, or if there is none.`,
+It exits with status 1 if a test fails, or if there are no tests.`,
 		Example: `  # Run the tests of one folder.
   aggrun test -f examples/wind-vector
 
-  # Run those whose names have "wind".
+  # Run the tests whose names contain "wind".
   aggrun test -f examples/wind-vector --run wind`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if o.format.word == "github" {
@@ -53,16 +53,16 @@ It exits with 1 if a test fails, or if there is none.`,
 	fs := c.Flags()
 	o.bind(fs)
 	fs.StringVar(&o.pattern, "run", "", "run only the tests whose names match the regular expression `PATTERN`")
-	fs.BoolVar(&o.Update, "update", false, "write the files that results name, instead of comparing with them")
+	fs.BoolVar(&o.Update, "update", false, "rewrite the files of expected results instead of comparing against them")
 	fs.StringVar(&o.Schemas, "schemas", "", "look for TOPIC.avsc, .proto or .schema.json in `DIR` first, and then beside the test; without one, the schema is inferred")
-	fs.Var(&o.format, formatFlag, "print failures as text, or as annotations for a workflow of GitHub")
+	fs.Var(&o.format, formatFlag, "print failures as text, or as annotations for GitHub Actions")
 	o.bindVM(fs)
 	return c
 }
 
 func (o *testOptions) run(ctx context.Context, s streams) (err error) {
 	if o.Run, err = regexp.Compile(o.pattern); err != nil {
-		return fmt.Errorf("--run: want a regular expression, such as ^wind-: %w", err)
+		return fmt.Errorf("--run: expected a regular expression, such as ^wind-: %w", err)
 	}
 	loaded, plans, err := o.load()
 	if err != nil {

@@ -41,7 +41,8 @@ func (c *choice) Set(text string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("want %s", strings.Join(c.allowed, " or "))
+	last := len(c.allowed) - 1
+	return fmt.Errorf("expected %s or %s", strings.Join(c.allowed[:last], ", "), c.allowed[last])
 }
 
 // formatFlag chooses the format of records. Every command that writes records has
@@ -76,7 +77,7 @@ func (q *quantities) Set(text string) error {
 	for part := range strings.SplitSeq(text, ",") {
 		x, err := strconv.ParseFloat(part, 64)
 		if err != nil || x != math.Trunc(x) || x < 1 || x > 1e15 {
-			return errors.New("want a whole number above 0, such as 3000000 or 3e6")
+			return errors.New("expected a whole number above 0, such as 3000000 or 3e6")
 		}
 		found = append(found, int64(x))
 	}

@@ -12,9 +12,10 @@ import (
 
 func versionCommand(s streams) *cobra.Command {
 	return &cobra.Command{
-		Use:     "version",
-		Short:   "Print the version",
-		Long:    "Version prints the version of aggrun, of the Go that built it, and of the time zone\ndata in use. $ZONEINFO can name a folder or zip file with other data.",
+		Use:   "version",
+		Short: "Print the version",
+		Long: "Version prints the versions of aggrun, the Go compiler that built it, and the time\nzone data in " +
+			"use. Set $ZONEINFO to a folder or zip file to use other time zone data.",
 		Example: "  aggrun version",
 		RunE: func(*cobra.Command, []string) error {
 			_, err := fmt.Fprintf(s.out, "aggrun %s %s %s/%s\ntime zone data %s\n", version(), runtime.Version(), runtime.GOOS, runtime.GOARCH, zones.InUse())

@@ -15,10 +15,10 @@ func vetCommand(s streams) *cobra.Command {
 	format := choice{"text", []string{"text", "github"}}
 	c := &cobra.Command{
 		Use:   "vet",
-		Short: "Check spec files; needs no Kafka",
-		Long: `Vet checks spec files and prints every mistake with its file, line and column. It
-prints nothing if all is well. It needs no Kafka: whether the topics have the
-fields that a spec names is checked when the pipeline starts.`,
+		Short: "Check spec files without connecting to Kafka",
+		Long: `Vet checks spec files and prints every error with its file, line and column. It
+prints nothing if the specs are valid. It does not connect to Kafka, so the fields
+that a spec uses are only checked against the topics by plan, or at startup.`,
 		Example: `  # Check one pipeline.
   aggrun vet -f examples/wind-vector
 
@@ -32,7 +32,7 @@ fields that a spec names is checked when the pipeline starts.`,
 		},
 	}
 	f.bind(c.Flags())
-	c.Flags().Var(&format, formatFlag, "print errors as text, or as annotations for a workflow of GitHub")
+	c.Flags().Var(&format, formatFlag, "print errors as text, or as annotations for GitHub Actions")
 	return c
 }
 

@@ -19,7 +19,8 @@ func zoneFor(plans []*pipeline.Plan, times ...*flags.When) (*time.Location, erro
 	for _, when := range times {
 		for _, p := range plans {
 			if when.Local() && zone(p).String() != zone(first).String() {
-				return nil, fmt.Errorf("%s is another time for pipeline %s (%s) than for %s (%s): choose one with --pipeline, or give a time with its offset, such as 2026-01-31T00:00:00+01:00",
+				return nil, fmt.Errorf("%s means a different time for pipeline %s (%s) than for %s (%s). Choose one "+
+					"pipeline with --pipeline, or give a time with its UTC offset, such as 2026-01-31T00:00:00+01:00",
 					when, first.Spec.Name, zone(first), p.Spec.Name, zone(p))
 			}
 		}

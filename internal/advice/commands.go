@@ -1,6 +1,7 @@
 package advice
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,19 +17,14 @@ type Commands struct {
 // Backfill returns the command that computes the windows between two times in RFC 3339. An empty time leaves that end
 // of the range open. flags has to include a mode, such as --overwrite or --only-missing.
 func (c Commands) Backfill(from, to string, flags ...string) string {
-	args := []string{"--only", c.Pipeline}
-	if from != "" {
-		args = append(args, "--from", from)
-	}
-	if to != "" {
-		args = append(args, "--to", to)
-	}
+	args := []string{"--only", c.Pipeline, "--from", cmp.Or(from, "earliest"), "--to", cmp.Or(to, "latest")}
 	return shellLine("backfill", c.Flags, args, flags)
 }
 
-// Plan returns the command that checks the pipeline against its cluster.
+// Plan returns the command that checks the pipeline against its cluster. That command always checks all the pipelines
+// of the specs, and has no --only.
 func (c Commands) Plan() string {
-	return shellLine("plan", c.Flags, []string{"--only", c.Pipeline})
+	return shellLine("plan", c.Flags)
 }
 
 // Reset returns the command that lets the pipeline start over.

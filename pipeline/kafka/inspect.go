@@ -82,7 +82,7 @@ func (in *Inspector) reach(ctx context.Context, plans []*planner.Plan) error {
 		wg.Go(func() { errs[1+i] = in.cfg.common.registries[name].Reach(ctx) })
 	}
 	if errs[0] = in.cfg.ping(ctx); errs[0] != nil && !errors.As(errs[0], new(*connect.Refusal)) {
-		errs[0] = fmt.Errorf("no broker answers at %s: %w", strings.Join(in.cfg.Brokers, ","), errs[0])
+		errs[0] = fmt.Errorf("cannot reach any broker at %s: %w", strings.Join(in.cfg.Brokers, ","), errs[0])
 	}
 	wg.Wait()
 	return errors.Join(errs...)

@@ -62,7 +62,7 @@ func (b Bench) Run(ctx context.Context) ([]Outcome, error) {
 	for _, w := range b.Works {
 		o, err := b.measure(ctx, dir, w)
 		if ctx.Err() != nil {
-			return all, errors.New("interrupted; its topics and schemas are removed")
+			return all, errors.New("the benchmark was interrupted, and its topics and schemas were removed")
 		}
 		if err != nil {
 			return all, fmt.Errorf("%s: %w", w.Name, err)

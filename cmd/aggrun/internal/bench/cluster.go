@@ -74,7 +74,7 @@ func (c Cluster) prepare(ctx context.Context, l Load, topics []string) ([]int32,
 		err = made.Error()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("create topics: %w", err)
+		return nil, fmt.Errorf("cannot create topics: %w", err)
 	}
 	if err := example.Await(ctx, admin, topics); err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func (c Cluster) prepare(ctx context.Context, l Load, topics []string) ([]int32,
 	for i, topic := range topics {
 		s, err := registry.CreateSchema(ctx, topic+"-value", l.registered())
 		if err != nil {
-			return nil, fmt.Errorf("register %s-value: %w", topic, err)
+			return nil, fmt.Errorf("cannot register subject %s-value: %w", topic, err)
 		}
 		ids[i] = int32(s.ID)
 	}

@@ -38,7 +38,7 @@ func (j Job) drain(ctx context.Context, m *meter) (Sample, time.Time, error) {
 	}
 	last := time.Now()
 	if read != j.Records {
-		return s, last, fmt.Errorf("the floor read %d records, not %d", read, j.Records)
+		return s, last, fmt.Errorf("the read-only consumer read %d records instead of %d", read, j.Records)
 	}
 	return s, last, nil
 }

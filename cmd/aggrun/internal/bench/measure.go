@@ -78,7 +78,7 @@ func (j Job) Work(ctx context.Context, log *slog.Logger, w io.Writer) error {
 		return err
 	}
 	if !m.started.Load() || last.Before(m.first.at) {
-		return errors.New("no record was received, or none committed")
+		return errors.New("the measured process did not receive or did not commit any records")
 	}
 	s.Seconds = last.Sub(m.first.at).Seconds()
 	s.CPU = (end.cpu - m.first.cpu).Seconds()
@@ -203,10 +203,10 @@ func (s Self) measure(ctx context.Context, j Job) (Sample, error) {
 	case ctx.Err() != nil:
 		return found, ctx.Err()
 	case err != nil:
-		return found, fmt.Errorf("the measured process: %w", err)
+		return found, fmt.Errorf("the measured process failed: %w", err)
 	}
 	if err := json.Unmarshal(out.Bytes(), &found); err != nil {
-		return found, fmt.Errorf("the measured process: %w", err)
+		return found, fmt.Errorf("cannot read the output of the measured process: %w", err)
 	}
 	found.Process = took.Seconds()
 	return found, nil

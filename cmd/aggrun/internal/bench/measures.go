@@ -40,7 +40,7 @@ func (o *Outcome) measures() []measure {
 			func(_ *Outcome, s Sample) float64 { return float64(s.Peak) / 1e6 }),
 		o.each("allocations_per_record", "objects on the heap, since the first record", "%.4f",
 			func(o *Outcome, s Sample) float64 { return float64(s.Allocations) / records(o) }),
-		[]measure{{"allocations_per_record_beyond_floor", "the run's less the floor's", "%.4f", func(o *Outcome, t Turn) float64 {
+		[]measure{{"allocations_per_record_beyond_floor", "allocations of the run minus those of the floor", "%.4f", func(o *Outcome, t Turn) float64 {
 			return (float64(t.Run.Allocations) - float64(t.Floor.Allocations)) / records(o)
 		}}},
 		o.each("process_seconds", "from the start of the process to its exit", "%.2f",

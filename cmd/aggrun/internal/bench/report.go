@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"strings"
 	"text/tabwriter"
+
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // Report has everything that was measured. The names in its JSON do not change.
@@ -111,9 +113,11 @@ func (o *Outcome) describe(w io.Writer) {
 		doc += fmt.Sprintf("; with and without %d idle pipelines", o.Idle)
 	}
 	fmt.Fprintf(w, "%s: %s\n", o.Work, doc)
-	fmt.Fprintf(w, "%d records of %s, %.0f bytes each, %.0f a batch; %d topics of %d partitions, %g records a second of event time in each; written in %.1f s\n",
+	fmt.Fprintf(w, "%d records of %s, %.0f bytes each, %.0f per batch; %s of %s, %g records per "+
+		"second of event time in each; written in %.1f s\n",
 		l.Records, strings.Join(what, ", "), float64(o.Filled.Bytes)/float64(l.Records),
-		float64(l.Records)/math.Max(1, float64(o.Filled.Batches)), l.Topics, l.Partitions, l.Rate, o.Filled.Seconds)
+		float64(l.Records)/math.Max(1, float64(o.Filled.Batches)),
+		words.Count(l.Topics, "topic"), words.Count(l.Partitions, "partition"), l.Rate, o.Filled.Seconds)
 }
 
 // print writes a line about a turn. n is its number among those that count, or less than 1 in

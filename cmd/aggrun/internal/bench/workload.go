@@ -67,13 +67,13 @@ func (l Load) Check() error {
 	_, known := compressions()[l.Compression]
 	switch {
 	case l.Records < int64(l.Topics):
-		return fmt.Errorf("%d records: want one for each topic at least", l.Records)
+		return fmt.Errorf("--records is %d, but must be at least the number of topics", l.Records)
 	case l.seconds() > longest.Seconds():
-		return fmt.Errorf("%d records at a rate of %v would begin before 1970: want a higher rate", l.Records, l.Rate)
+		return fmt.Errorf("%d records at a rate of %v would begin before 1970. Increase --rate", l.Records, l.Rate)
 	case l.Disorder > 0 && l.DisorderBy <= 0:
-		return errors.New("disorder: want a largest delay above 0")
+		return errors.New("--disorder-by must be a positive duration, such as 400ms")
 	case !known:
-		return fmt.Errorf("compression %q: want none, gzip, snappy, lz4 or zstd", l.Compression)
+		return fmt.Errorf("compression %q: expected none, gzip, snappy, lz4 or zstd", l.Compression)
 	}
 	return nil
 }
@@ -185,7 +185,7 @@ func (f *filler) record(topic int, i int64) *kgo.Record {
 
 func (f *filler) acknowledged(r *kgo.Record, err error) {
 	if err != nil {
-		err = fmt.Errorf("write to topic %s, partition %d: %w", r.Topic, r.Partition, err)
+		err = fmt.Errorf("cannot write to topic %s, partition %d: %w", r.Topic, r.Partition, err)
 		f.failed.CompareAndSwap(nil, &err)
 	}
 }

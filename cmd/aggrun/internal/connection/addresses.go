@@ -47,7 +47,7 @@ func (a *Addresses) Set(text string) error {
 		}
 	}
 	if len(found) == 0 {
-		return errors.New("want HOST:PORT, several separated by commas")
+		return errors.New("expected HOST:PORT, or several addresses separated by commas")
 	}
 	*a = found
 	return nil

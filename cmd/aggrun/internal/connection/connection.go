@@ -39,11 +39,11 @@ func (c *Flags) BindAddresses(fs *pflag.FlagSet, registries ...string) {
 	flags.Under("Connections", fs, func(fs *pflag.FlagSet) {
 		c.Brokers.Bind(fs, "addresses of Kafka brokers")
 		if slices.Contains(registries, spec.SourceRegistry) {
-			fs.StringVar(&c.SourceURL, "source-registry", "", "`URL` of the schema registry of the source topics")
+			fs.StringVar(&c.SourceURL, "source-registry", "", "`URL` of the schema registry for the source topics")
 			flags.OrEnvironment(fs, "source-registry", "AGGRUN_SOURCE_REGISTRY", "SCHEMA_REGISTRY_URL")
 		}
 		if slices.Contains(registries, spec.SinkRegistry) {
-			fs.StringVar(&c.SinkURL, "sink-registry", "", "`URL` of the schema registry of the sink topics")
+			fs.StringVar(&c.SinkURL, "sink-registry", "", "`URL` of the schema registry for the sink topics")
 			flags.OrEnvironment(fs, "sink-registry", "AGGRUN_SINK_REGISTRY", "INTERNAL_SCHEMA_REGISTRY_URL")
 		}
 	})
@@ -112,4 +112,4 @@ func (c *Flags) Over(cfg *kafka.Config, loaded *spec.Spec, env Env) (err error) 
 }
 
 // ErrNoBrokers is the error of a command that needs brokers, if nothing names any.
-var ErrNoBrokers = errors.New("no brokers: give --brokers, AGGRUN_BROKERS or, in a spec, kafka.brokers")
+var ErrNoBrokers = errors.New("no brokers are configured. Set --brokers, AGGRUN_BROKERS, or kafka.brokers in the spec")

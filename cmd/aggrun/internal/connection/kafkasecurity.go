@@ -29,18 +29,19 @@ func (k *kafkaSettings) bind(fs *pflag.FlagSet) {
 	fs.BoolVar(&k.tls, "tls", false, "connect with TLS; the other --tls flags imply it")
 	flags.OrEnvironment(fs, "tls", "AGGRUN_TLS")
 	k.tlsSettings(fs, "tls-")
-	k.text(fs, "sasl.mechanism", "sasl-mechanism", "log in with `MECHANISM`: "+mechanisms)
-	k.text(fs, "sasl.username", "sasl-username", "user `NAME` of the login, or the Kerberos principal")
-	k.secret(fs, "sasl.password", "sasl-password", "password of the login")
-	k.secret(fs, "sasl.token", "sasl-token", "token of the login with OAUTHBEARER")
+	k.text(fs, "sasl.mechanism", "sasl-mechanism", "authenticate with the SASL `MECHANISM`: "+mechanisms)
+	k.text(fs, "sasl.username", "sasl-username", "SASL user `NAME`, or the Kerberos principal")
+	k.secret(fs, "sasl.password", "sasl-password", "SASL password")
+	k.secret(fs, "sasl.token", "sasl-token", "token for OAUTHBEARER")
 	k.oauthSettings(fs, "sasl.", "sasl-")
 	k.tenantSettings(fs, "sasl.", "sasl-")
 	k.text(fs, "sasl.region", "sasl-region", "`REGION` of the cluster, for AWS_MSK_IAM")
-	k.text(fs, "sasl.keytab", "sasl-keytab", "keys of the Kerberos principal in `FILE`")
+	k.text(fs, "sasl.keytab", "sasl-keytab", "keytab `FILE` of the Kerberos principal")
 	k.text(fs, "sasl.service_name", "sasl-service-name", "`NAME` of the brokers' Kerberos service, if it is not kafka")
-	k.text(fs, "sasl.krb5_conf", "sasl-krb5-conf", "find the KDCs in `FILE`, not in $KRB5_CONFIG or /etc/krb5.conf")
+	k.text(fs, "sasl.krb5_conf", "sasl-krb5-conf", "read the Kerberos configuration from `FILE` instead of "+
+		"$KRB5_CONFIG or /etc/krb5.conf")
 	k.text(fs, "client_id", "client-id", "client `ID` for the brokers' logs and quotas, if it is not aggrun")
-	k.text(fs, "rack", "rack", "fetch from replicas in this `RACK` or zone, where brokers offer that")
+	k.text(fs, "rack", "rack", "fetch from replicas in this `RACK` or zone, if the brokers support it")
 }
 
 // cluster returns the connection to the brokers. loaded is nil if there is no spec.
@@ -59,18 +60,20 @@ func (k *kafkaSettings) cluster(brokers []string, loaded *spec.Spec, s connect.S
 		c.TLS = &spec.TLS{}
 	case !k.tls && k.fs.Changed("tls"):
 		if given := k.given("tls.", s.Env); given != "" {
-			return nil, fmt.Errorf("--tls=false (or AGGRUN_TLS) turns TLS off, but %s configures TLS: leave one of them out", given)
+			return nil, fmt.Errorf("--tls=false (or AGGRUN_TLS) turns TLS off, but %s configures TLS. Remove one of them", given)
 		}
 		if c.TLS = nil; inSpec.TLS != nil && s.Log != nil {
-			s.Log.Warn("connections to brokers are not encrypted: --tls=false (or AGGRUN_TLS) overrides the spec's kafka.tls", "spec", loaded.Pos("kafka.tls"))
+			s.Log.Warn("Connections to the brokers are not encrypted, because --tls=false (or AGGRUN_TLS) overrides "+
+				"kafka.tls in the spec.", "spec", loaded.Pos("kafka.tls"))
 		}
 	}
 	c.SASL = k.saslOver(inSpec.SASL, s.Env)
 	if c.SASL == nil && k.any("sasl.") {
-		return nil, errors.New("--sasl-mechanism is missing (or AGGRUN_SASL_MECHANISM): want " + mechanisms)
+		return nil, errors.New("SASL settings were given without a mechanism. Set --sasl-mechanism (or " +
+			"AGGRUN_SASL_MECHANISM) to " + mechanisms)
 	}
 	if m := c.SASL; m != nil && m.Mechanism != "" && !slices.Contains(spec.Mechanisms(), m.Mechanism) {
-		return nil, fmt.Errorf("--sasl-mechanism %s: want %s", m.Mechanism, mechanisms)
+		return nil, fmt.Errorf("--sasl-mechanism %s: expected %s", m.Mechanism, mechanisms)
 	}
 	if inSpec.SASL != nil && c.SASL.Mechanism == spec.OAuthBearer {
 		if err := k.checkSecretKept(inSpec.SASL.OAuth, c.SASL.OAuth, "sasl."); err != nil {

@@ -23,8 +23,8 @@ func (r *registrySettings) bind(fs *pflag.FlagSet, name string) {
 		variables: "AGGRUN_" + strings.ToUpper(name) + "_REGISTRY_",
 		path:      "registries." + name,
 	}
-	r.text(fs, "username", "username", "user `NAME` of the login")
-	r.secret(fs, "password", "password", "password of the login")
+	r.text(fs, "username", "username", "user `NAME` for basic authentication")
+	r.secret(fs, "password", "password", "password for basic authentication")
 	r.secret(fs, "token", "token", "bearer token, instead of a user and password")
 	r.oauthSettings(fs, "", "")
 	r.tenantSettings(fs, "", "")
@@ -81,7 +81,9 @@ func (r *registrySettings) elsewhere(inSpec spec.Registry, loaded *spec.Spec, s 
 		return inSpec
 	}
 	if s.Log != nil {
-		s.Log.Warn("a flag or variable names another registry server, so the spec's login is not sent to it", "registry", strings.TrimPrefix(r.path, "registries."), "spec", loaded.Pos(r.path))
+		s.Log.Warn("A flag or environment variable points to a different registry server than the spec, so the "+
+			"spec's credentials are not sent to it. If that server needs credentials, set them with flags or "+
+			"environment variables too.", "registry", strings.TrimPrefix(r.path, "registries."), "spec", loaded.Pos(r.path))
 	}
 	return spec.Registry{URL: inSpec.URL, TLS: inSpec.TLS}
 }

@@ -49,7 +49,7 @@ func (s *settings) bind(fs *pflag.FlagSet, path string, x *setting, usage string
 	name := strings.TrimPrefix(x.flag, s.prefix)
 	x.variable = s.variables + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
 	if x.secret {
-		usage += "; or put it into $" + strings.TrimSuffix(x.variable, "_FILE")
+		usage += "; or set $" + strings.TrimSuffix(x.variable, "_FILE")
 	}
 	fs.StringVar(&x.text, x.flag, "", usage)
 	flags.OrEnvironment(fs, x.flag, x.variable)
@@ -129,11 +129,11 @@ func (s *settings) place(loaded *spec.Spec) func(path string) string {
 // tlsSettings declares the flags for trusted certificates and for our own
 // certificate.
 func (s *settings) tlsSettings(fs *pflag.FlagSet, prefix string) {
-	s.text(fs, "tls.ca", prefix+"ca", "trust the certificate authorities in `FILE` (PEM), not those of this machine")
+	s.text(fs, "tls.ca", prefix+"ca", "trust the certificate authorities in `FILE` (PEM) instead of the system's")
 	s.text(fs, "tls.cert", prefix+"cert", "client certificate in `FILE` (PEM)")
 	s.text(fs, "tls.key", prefix+"key", "key of the client certificate in `FILE` (PEM)")
-	s.secret(fs, "tls.password", prefix+"key-password", "password of the key")
-	s.text(fs, "tls.server_name", prefix+"server-name", "expect a server certificate for `NAME`, not for the address")
+	s.secret(fs, "tls.password", prefix+"key-password", "password for the client key")
+	s.text(fs, "tls.server_name", prefix+"server-name", "expect a server certificate for `NAME` instead of the host name")
 }
 
 func (s *settings) tlsOver(t *spec.TLS, env func(string) (string, bool)) *spec.TLS {
@@ -165,11 +165,12 @@ func (s *settings) tenantOver(t *spec.Tenant, path string) {
 
 // oauthSettings declares the flags for a token server.
 func (s *settings) oauthSettings(fs *pflag.FlagSet, path, prefix string) {
-	s.text(fs, path+"oauth.token_url", prefix+"oauth-token-url", "get tokens from this endpoint `URL`, by the client credentials grant")
-	s.text(fs, path+"oauth.client_id", prefix+"oauth-client-id", "client `ID` at the token server")
-	s.secret(fs, path+"oauth.client_secret", prefix+"oauth-client-secret", "client's secret")
-	s.text(fs, path+"oauth.scope", prefix+"oauth-scope", "ask for these `SCOPES`, separated by spaces")
-	s.text(fs, path+"oauth.audience", prefix+"oauth-audience", "ask for this `AUDIENCE`")
+	s.text(fs, path+"oauth.token_url", prefix+"oauth-token-url", "get tokens from this endpoint `URL`, using the "+
+		"client credentials grant")
+	s.text(fs, path+"oauth.client_id", prefix+"oauth-client-id", "OAuth client `ID`")
+	s.secret(fs, path+"oauth.client_secret", prefix+"oauth-client-secret", "OAuth client secret")
+	s.text(fs, path+"oauth.scope", prefix+"oauth-scope", "request these `SCOPES`, separated by spaces")
+	s.text(fs, path+"oauth.audience", prefix+"oauth-audience", "request this `AUDIENCE`")
 	s.text(fs, path+"oauth.ca", prefix+"oauth-ca", "trust the certificate authorities in `FILE` (PEM) for the token server")
 }
 
@@ -192,6 +193,7 @@ func (s *settings) checkSecretKept(inSpec, made spec.OAuth, path string) error {
 		return nil
 	}
 	server, secret := s.flags[path+"oauth.token_url"], s.flags[path+"oauth.client_secret"]
-	return fmt.Errorf("--%s (or %s) names another token server, to which the spec's client_secret is not sent: give its secret by --%s (or %s)",
+	return fmt.Errorf("--%s (or %s) points to a different token server than the spec, so the spec's client_secret "+
+		"will not be sent to it. Provide the secret for that server with --%s (or %s)",
 		server.flag, server.variable, secret.flag, secret.variable)
 }

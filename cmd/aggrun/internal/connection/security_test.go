@@ -61,7 +61,7 @@ func TestTLSIsNotDropped(t *testing.T) {
 		{[]string{"AGGRUN_TLS_CERT", "a.pem"}, []string{"--tls=false"}, nil, "but --tls-cert (or AGGRUN_TLS_CERT) configures TLS"},
 		{[]string{"AGGRUN_TLS_SERVER_NAME", "a"}, []string{"--tls=false"}, ofSpec, "but --tls-server-name (or AGGRUN_TLS_SERVER_NAME) configures TLS"},
 		{[]string{"AGGRUN_TLS_KEY_PASSWORD", "canary"}, []string{"--tls=false"}, nil, "but AGGRUN_TLS_KEY_PASSWORD configures TLS"},
-		{nil, []string{"--tls=false"}, ofSpec, "overrides the spec's kafka.tls"},
+		{nil, []string{"--tls=false"}, ofSpec, "overrides kafka.tls in the spec"},
 	} {
 		var log bytes.Buffer
 		var k kafkaSettings
@@ -95,10 +95,10 @@ func TestRegistryLogins(t *testing.T) {
 	}{
 		{token, "", nil, nil, "token {env: T}, identity_pool p"},
 		{token, "https://r/", nil, nil, "token {env: T}"},
-		{token, "https://else", nil, nil, " is not sent to it"},
-		{token, "http://r", nil, nil, " is not sent to it"},
+		{token, "https://else", nil, nil, " are not sent to it"},
+		{token, "http://r", nil, nil, " are not sent to it"},
 		{name, "https://r", nil, nil, "user ann"},
-		{name, "https://r:8443", nil, nil, " is not sent to it"},
+		{name, "https://r:8443", nil, nil, " are not sent to it"},
 		{name, "https://r:8443", []string{"AGGRUN_SOURCE_REGISTRY_TOKEN", "canary"}, nil, "token {env: AGGRUN_SOURCE_REGISTRY_TOKEN}"},
 		{token, "", []string{"AGGRUN_SOURCE_REGISTRY_PASSWORD", "canary"}, []string{"--source-registry-username", "bob"}, "user bob"},
 		{token, "", nil, []string{"--source-registry-username", "bob"}, "username and password go together"},
@@ -162,7 +162,7 @@ func TestLoginFlagsOverTheSpec(t *testing.T) {
 	}
 	f("TLS, OAUTHBEARER as client a of https://login/token <nil>")
 	f("as client b of https://login/other <nil>", "AGGRUN_SASL_OAUTH_CLIENT_ID", "b", "AGGRUN_SASL_OAUTH_TOKEN_URL", "https://login/other")
-	f("give its secret by --sasl-oauth-client-secret-file", "AGGRUN_SASL_OAUTH_TOKEN_URL", "https://elsewhere/token")
+	f("Provide the secret for that server with --sasl-oauth-client-secret-file", "AGGRUN_SASL_OAUTH_TOKEN_URL", "https://elsewhere/token")
 	f("of https://elsewhere/token <nil>", "AGGRUN_SASL_OAUTH_TOKEN_URL", "https://elsewhere/token", "AGGRUN_SASL_OAUTH_CLIENT_SECRET", "s")
 	f("TLS, OAUTHBEARER <nil>", "AGGRUN_SASL_TOKEN", "t")
 	f("TLS, AWS_MSK_IAM in eu-west-1 <nil>", "AGGRUN_SASL_MECHANISM", "aws_msk_iam", "AGGRUN_SASL_REGION", "eu-west-1")
@@ -175,7 +175,7 @@ func TestAnotherTokenServerOfARegistry(t *testing.T) {
 	env := variables("AGGRUN_SOURCE_REGISTRY_OAUTH_TOKEN_URL", "https://elsewhere/token")
 	parsed(t, func(fs *pflag.FlagSet) { c.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry) }, env)
 	err := c.Over(new(kafka.Config), loaded, env)
-	if strings.Count(fmt.Sprint(err), "give its secret by --source-registry-oauth-client-secret-file") != 1 {
+	if strings.Count(fmt.Sprint(err), "Provide the secret for that server with --source-registry-oauth-client-secret-file") != 1 {
 		t.Errorf("want the advice once: %v", err)
 	}
 }

@@ -62,11 +62,13 @@ type Demo struct {
 func Prepare(ctx context.Context, cluster *embedded.Cluster, plans []*pipeline.Plan) (*Demo, error) {
 	for _, p := range plans {
 		if p.Spec.Window.Spans != nil {
-			return nil, p.Spec.Errorf("window.from", "the demo invents no spans: to try this spec on files of records, use aggrun eval --spans, or aggrun test")
+			return nil, p.Spec.Errorf("window.from", "the demo cannot generate spans. To try this spec on files of "+
+				"records, use the eval command with --spans, or the test command")
 		}
 		for _, s := range p.Spec.Sources {
 			if !s.NeedsRegistry() && s.Format != spec.FormatJSON {
-				return nil, p.Spec.Errorf(s.Path+".format", "the demo invents records only in plain JSON, or with a registry: to try this spec on a file of records, use aggrun eval")
+				return nil, p.Spec.Errorf(s.Path+".format", "the demo can only generate records in plain JSON or "+
+					"with a schema registry. To try this spec on a file of records, use the eval command")
 			}
 		}
 	}
@@ -87,13 +89,13 @@ func Prepare(ctx context.Context, cluster *embedded.Cluster, plans []*pipeline.P
 
 // Warn tells of pipelines whose results a user would wait for in vain.
 func (d *Demo) Warn(w io.Writer) {
-	const instead = "to try it on files of records, use aggrun eval, or aggrun test"
+	const instead = "To try it on files of records, use the eval or test command."
 	for _, p := range d.plans {
 		switch window := p.Spec.Window; {
 		case window.Session > 0:
-			fmt.Fprintf(w, "pipeline %s: invented records never pause, so its sessions may not end; %s\n", p.Spec.Name, instead)
+			fmt.Fprintf(w, "pipeline %s: generated records never pause, so its sessions may not end. %s\n", p.Spec.Name, instead)
 		case window.Advance > demoPast:
-			fmt.Fprintf(w, "pipeline %s: the demo runs in real time, so windows of %s take long to end; %s\n", p.Spec.Name, window.Length(), instead)
+			fmt.Fprintf(w, "pipeline %s: the demo runs in real time, so windows of %s take a long time to close. %s\n", p.Spec.Name, window.Length(), instead)
 		}
 	}
 }
@@ -174,10 +176,10 @@ func (d *Demo) conclude(w io.Writer, shown display.Shown) {
 
 // whatNext is what the demo ends with.
 const whatNext = `
-Next, your own topics:
-  aggrun help run          the commands to type, with examples
-  aggrun demo -f SPEC      try a spec on invented records
-  aggrun run -f SPEC       run it on your Kafka
+Next, try your own topics:
+  aggrun help run          learn how to run pipelines, with examples
+  aggrun demo -f SPEC      try a spec on generated records
+  aggrun run -f SPEC       run it on your Kafka cluster
 `
 
 // several reports whether a window can have several results, or a record several

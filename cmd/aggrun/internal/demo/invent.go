@@ -24,7 +24,8 @@ func inventTopics(plans []*pipeline.Plan) ([]string, error) {
 			}
 		}
 		if len(topics) == before && !chained(p, plans) {
-			return nil, fmt.Errorf("pipeline %s: cannot invent topic names that match its sources; give at least one full name", p.Spec.Name)
+			return nil, fmt.Errorf("pipeline %s: cannot generate topic names that match its sources. List at least "+
+				"one exact topic name", p.Spec.Name)
 		}
 	}
 	slices.Sort(topics)

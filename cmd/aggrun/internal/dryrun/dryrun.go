@@ -38,7 +38,7 @@ func Print(w io.Writer, cfg kafka.Config, plans []*pipeline.Plan) error {
 			fmt.Fprintf(t, "  %s\t%s\n", line.name, line.text)
 		}
 	}
-	fmt.Fprintln(t, "\nNothing was checked against a cluster. To see what a deploy would do there, use aggrun plan.")
+	fmt.Fprintln(t, "\nNothing was checked against a cluster. To see what a deploy would do there, use the plan command.")
 	return t.Flush()
 }
 
@@ -83,7 +83,7 @@ func readingSource(p *pipeline.Plan, src spec.Source) []line {
 	} else if src.Format.Schemaless() {
 		lines[0] = line{"format", string(src.Format)}
 	} else if src.Schema != nil {
-		lines[0] = line{"format", fmt.Sprintf("%s, by the schema %s%s", src.Format, src.Schema.Path, by(present(src.Schema.Message)))}
+		lines[0] = line{"format", fmt.Sprintf("%s, using the schema %s%s", src.Format, src.Schema.Path, by(present(src.Schema.Message)))}
 	}
 	lines = append(lines, expressions(p, src.Path+".where", "where")...)
 	lines = append(lines, line{"unique", specfields.UniqueText(src.Unique)})
@@ -119,7 +119,7 @@ func computing(p *pipeline.Plan) []line {
 		lines = append(lines, line{"baseline", string(s.Baseline)})
 	}
 	if s.Window.Empty {
-		lines = append(lines, line{"empty windows", "have results"})
+		lines = append(lines, line{"empty windows", "produce results"})
 	}
 	if len(p.Operations) > 0 {
 		lines = append(lines, line{"operations", strings.Join(s.Operations, ", ")})
@@ -127,7 +127,7 @@ func computing(p *pipeline.Plan) []line {
 	lines = append(lines, expressions(p, "aggregates.", "aggregates")...)
 	lines = append(lines, accumulators(p)...)
 	if len(p.Operations) > 0 {
-		lines = append(lines, line{"small samples", fmt.Sprintf("under %d values: %s", s.MinSample, s.SmallSample)})
+		lines = append(lines, line{"small samples", fmt.Sprintf("fewer than %d values: %s", s.MinSample, s.SmallSample)})
 	}
 	return append(lines,
 		line{"late records", string(s.Late)},
@@ -182,10 +182,10 @@ func accumulators(p *pipeline.Plan) []line {
 	lines := []line{{"accumulators", "in each " + of + ", by partition:"}}
 	if len(p.Operations) > 0 {
 		kept := operated(p.Operations)
-		lines = append(lines, line{" ", fmt.Sprintf("%d of each field: %s", len(kept), shared(kept))})
+		lines = append(lines, line{" ", fmt.Sprintf("%d for each field: %s", len(kept), shared(kept))})
 	}
 	for _, a := range p.Accumulated() {
-		lines = append(lines, line{" ", fmt.Sprintf("%d of %s%s: %s", len(a.Readers), oneLine(a.Of), by(a.Backends), shared(a.Readers))})
+		lines = append(lines, line{" ", fmt.Sprintf("%d for %s%s: %s", len(a.Readers), oneLine(a.Of), by(a.Backends), shared(a.Readers))})
 	}
 	if len(lines) == 1 {
 		lines[0].text += " only the number of records"

@@ -22,16 +22,16 @@ func eventTime(field *spec.TimeField) string {
 	if field == nil {
 		return "the record's timestamp"
 	}
-	text := fmt.Sprintf("field %s; its numbers are in %s", field.Field, field.Unit)
+	text := fmt.Sprintf("field %s; numeric times are in %s", field.Field, field.Unit)
 	if field.Timezone != nil {
-		text += ", and its times without an offset in " + field.Timezone.String()
+		text += ", and times without an offset are in " + field.Timezone.String()
 	}
 	return text
 }
 
 func window(w spec.Window) string {
 	if w.Kind() == spec.KindSessions {
-		return fmt.Sprintf("sessions that end at a pause of %v, cut at a multiple of %v once they are that long", w.Session, w.Max)
+		return fmt.Sprintf("sessions that end after a gap of %v, split at a multiple of %v once they are that long", w.Session, w.Max)
 	}
 	if w.Unit != "" || w.Timezone != nil {
 		return calendar(w)
@@ -45,14 +45,14 @@ func window(w spec.Window) string {
 		kind = fmt.Sprintf("one every %v", w.Advance)
 	}
 	if w.Offset > 0 {
-		return fmt.Sprintf("%v, %s, from %v after the Unix epoch on", w.Size, kind, w.Offset)
+		return fmt.Sprintf("%v, %s, aligned to %v after the Unix epoch", w.Size, kind, w.Offset)
 	}
-	return fmt.Sprintf("%v, %s, from the Unix epoch on", w.Size, kind)
+	return fmt.Sprintf("%v, %s, aligned to the Unix epoch", w.Size, kind)
 }
 
 // calendar describes windows that follow the calendar, or a local clock.
 func calendar(w spec.Window) string {
-	from := "midnight" + map[spec.CalendarUnit]string{spec.UnitWeek: " on Monday", spec.UnitMonth: " on the first"}[w.Unit]
+	from := "midnight" + map[spec.CalendarUnit]string{spec.UnitWeek: " on Monday", spec.UnitMonth: " on the first of the month"}[w.Unit]
 	if w.Offset > 0 {
 		from = fmt.Sprintf("%v after %s", w.Offset, from)
 	}
@@ -73,10 +73,10 @@ func pane(w spec.Window) string {
 
 func shard(s spec.Pipeline) string {
 	if s.Shard != spec.ShardPartition {
-		return "a sink topic, with all source partitions that are written to it"
+		return "one sink topic, with all the source partitions that feed it"
 	}
 	if s.Partitioner != "" {
-		return fmt.Sprintf("one partition; %s of the key decides which", s.Partitioner)
+		return fmt.Sprintf("one partition, chosen by the %s hash of the key", s.Partitioner)
 	}
 	return "one partition"
 }
@@ -87,7 +87,7 @@ func topics(src spec.Source) string {
 		text = "regex " + src.Regex
 	}
 	if len(src.Exclude) > 0 {
-		text += "; not " + strings.Join(src.Exclude, ", ")
+		text += "; excluding " + strings.Join(src.Exclude, ", ")
 	}
 	return text
 }
@@ -111,7 +111,7 @@ func fields(p *pipeline.Plan, src spec.Source) string {
 		text = strings.Join(src.Fields, ", ")
 	}
 	if len(src.ExcludeFields) > 0 {
-		text += "; not " + strings.Join(src.ExcludeFields, ", ")
+		text += "; excluding " + strings.Join(src.ExcludeFields, ", ")
 	}
 	return text
 }
@@ -126,13 +126,13 @@ func renames(names map[string]string) string {
 
 func made(sink spec.Sink) string {
 	if !sink.Create {
-		return "not created: they must exist"
+		return "not created, so the topics must already exist"
 	}
 	replication := "the broker's default replication"
 	if sink.Replication > 0 {
 		replication = fmt.Sprintf("replication %d", sink.Replication)
 	}
-	text := fmt.Sprintf("%d partitions, %s", sink.Partitions, replication)
+	text := fmt.Sprintf("%s, %s", words.Count(int(sink.Partitions), "partition"), replication)
 	for _, key := range slices.Sorted(maps.Keys(sink.Config)) {
 		text += fmt.Sprintf(", %s=%s", key, sink.Config[key])
 	}
@@ -190,7 +190,7 @@ func idle(s spec.Pipeline) string {
 
 func orNone(text string) string {
 	if text == "" {
-		return "none given"
+		return "not configured"
 	}
 	return text
 }

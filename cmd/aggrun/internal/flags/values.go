@@ -66,9 +66,9 @@ func within[N int | int64 | float64](n, least, most N) error {
 	case n >= least && n <= most:
 		return nil
 	case most == Unbounded:
-		return fmt.Errorf("want %s or more", text(least))
+		return fmt.Errorf("expected %s or more", text(least))
 	}
-	return fmt.Errorf("want %s to %s", text(least), text(most))
+	return fmt.Errorf("expected a number from %s to %s", text(least), text(most))
 }
 
 // Duration declares a flag that takes a duration as a spec does. That of pflag has no days.

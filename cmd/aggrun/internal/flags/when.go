@@ -31,7 +31,7 @@ var localLayouts = []string{time.DateOnly, "2006-01-02T15:04", "2006-01-02T15:04
 func (w *When) Set(text string) error {
 	parsed, ok := parseWhen(text)
 	if !ok || strings.HasPrefix(text, "+") && !w.OnlyPast {
-		return errors.New("want " + Times)
+		return errors.New("expected " + Times)
 	}
 	parsed.OnlyPast, parsed.text = w.OnlyPast, text
 	*w = parsed

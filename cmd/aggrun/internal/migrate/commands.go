@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-const convertFirst = "Convert the configuration with: aggrun import [FILE] > pipelines.yaml. "
+const convertFirst = "Convert the configuration with `aggrun import`, and save the output as pipelines.yaml. "
 
 // formerCommands are the commands of kafka-aggregator that aggrun does not have, with what to do.
 var formerCommands = map[string]string{
-	"worker":          convertFirst + "Then start a worker with: aggrun run -f pipelines.yaml",
-	"agents":          convertFirst + "Then list the pipelines with: aggrun list -f pipelines.yaml",
-	"generate-agents": "No code is generated. " + convertFirst + "Then check it with: aggrun vet -f pipelines.yaml",
+	"worker":          convertFirst + "Then start a worker with `aggrun run -f pipelines.yaml`",
+	"agents":          convertFirst + "Then list the pipelines with `aggrun list -f pipelines.yaml`",
+	"generate-agents": "No code is generated. " + convertFirst + "Then check it with `aggrun vet -f pipelines.yaml`",
 }
 
 // keptCommands are those that aggrun has too.
@@ -44,7 +44,7 @@ func FormerCommand(args []string) error {
 		return fmt.Errorf("%s is a command of kafka-aggregator. %s", args[i], advice)
 	}
 	if i > 0 && slices.Contains(keptCommands, name) {
-		return fmt.Errorf("%s is a flag of kafka-aggregator. Begin with the command: aggrun %s", args[0], name)
+		return fmt.Errorf("%s is a flag of kafka-aggregator. Remove the flags before the command, and run `aggrun %s`", args[0], name)
 	}
 	return nil
 }

@@ -54,11 +54,11 @@ func (d *document) parse(r io.Reader) (value, error) {
 		if err := documents.Decode(&n); errors.Is(err, io.EOF) {
 			return top, nil
 		} else if err != nil {
-			return top, fmt.Errorf("%s is not YAML: %s%s", d.name, yamlProblem(err), yamlAdvice(data))
+			return top, fmt.Errorf("%s is not valid YAML: %s%s", d.name, yamlProblem(err), yamlAdvice(data))
 		}
 		if next := top.child("", n.Content[0]); next.node != nil {
 			if top.node != nil {
-				next.fail("begins another YAML document: want only one in the file")
+				next.fail("a second YAML document begins here, but the file must contain only one")
 				return top, d.errs
 			}
 			top = next
@@ -77,9 +77,9 @@ func yamlAdvice(data []byte) string {
 	case bytes.IndexByte(data, 0) >= 0:
 		return "; save it in UTF-8"
 	case bytes.Contains(data, []byte("\n\t")):
-		return "; indent it by spaces, not by tabs"
+		return "; indent it with spaces instead of tabs"
 	case bytes.Contains(data, []byte("\u00a0")):
-		return "; replace its no-break spaces by plain ones"
+		return "; replace its non-breaking spaces with ordinary ones"
 	}
 	return ""
 }
@@ -118,9 +118,9 @@ var kinds = map[yaml.Kind]string{yaml.ScalarNode: "a single value", yaml.Sequenc
 func (v value) is(kind yaml.Kind) bool {
 	switch {
 	case v.node == nil:
-		v.fail("is missing: want %s", kinds[kind])
+		v.fail("is missing: expected %s", kinds[kind])
 	case v.node.Kind != kind:
-		v.fail("found %s, want %s", kinds[v.node.Kind], kinds[kind])
+		v.fail("found %s, expected %s", kinds[v.node.Kind], kinds[kind])
 	default:
 		return true
 	}
@@ -171,7 +171,7 @@ func (v value) items() (all []value) {
 		return nil
 	}
 	if len(v.node.Content) == 0 {
-		v.fail("is empty: want at least one item")
+		v.fail("is empty: expected at least one item")
 	}
 	for i, n := range v.node.Content {
 		if v.doc.values < maxValues {

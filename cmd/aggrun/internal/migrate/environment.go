@@ -59,7 +59,7 @@ var ofCluster = []variable{
 	{name: "INTERNAL_SCHEMA_REGISTRY_URL", convert: setRegistry("sink")},
 	{name: "TOPIC_PARTITIONS", convert: func(c *conversion, _ *aggregation, v string) (err error) {
 		if c.partitions, err = parseCount(v); err == nil && c.partitions == 0 {
-			err = errors.New("want at least 1")
+			err = errors.New("expected at least 1")
 		}
 		return err
 	}},
@@ -68,16 +68,18 @@ var ofCluster = []variable{
 // withoutCounterpart are the variables that no spec has, with the reasons.
 var withoutCounterpart = []struct{ names, reason string }{
 	{"STORE", "aggrun needs no local store. After a restart, it reads the records of open windows again"},
-	{"AGENTS_OUTPUT_DIR AGENT_TEMPLATE_FILE", "aggrun generates no code. What a template of your own computes belongs in derive and aggregates"},
+	{"AGENTS_OUTPUT_DIR AGENT_TEMPLATE_FILE", "aggrun generates no code. Move the calculations of a custom template " +
+		"to derive and aggregates"},
 	{"NTOPICS NFIELDS FREQUENCY MAX_MESSAGES SOURCE_TOPIC_NAME_PREFIX SOURCE_TOPIC_NAME_PRFIX",
-		"it describes the example, for which aggrun init-example and aggrun produce have flags"},
+		"it configures the example data. Use the flags of the init-example and produce commands instead"},
 }
 
 // FromEnvironment converts the variables of kafka-aggregator 0.2.0. The error names each one that is wrong.
 func FromEnvironment(env Env) (Result, error) {
 	c := &conversion{origin: "the environment variables of kafka-aggregator"}
 	if _, ok := env("TOPIC_REGEX"); !ok {
-		c.note("TOPIC_REGEX is not set, so the spec reads the topics of kafka-aggregator's example. Export the variables of your deployment, or name its file")
+		c.note("TOPIC_REGEX is not set, so the spec reads the topics of kafka-aggregator's example. Export the " +
+			"variables of your deployment, or pass its configuration file")
 	}
 	a := aggregation{name: "aggregator", sources: make([]source, 1)}
 	var errs []error
@@ -113,7 +115,7 @@ func (c *conversion) readCluster(env Env) error {
 	for _, w := range withoutCounterpart {
 		for name := range strings.FieldsSeq(w.names) {
 			if _, ok := env(name); ok {
-				c.note("%s has no counterpart: %s", name, w.reason)
+				c.note("%s has no equivalent: %s", name, w.reason)
 			}
 		}
 	}
@@ -130,7 +132,8 @@ func split(list string) []string {
 func wholeName(pattern string) (string, error) {
 	whole := strings.NewReplacer(`\\`, `\\`, `\Z`, "$", "{,", "{0,").Replace(pattern)
 	if _, err := regexp.Compile(whole); err != nil {
-		return "", fmt.Errorf("%w. RE2 has neither lookarounds nor backreferences: import a wider pattern, and list globs of the other topics in the spec's exclude", err)
+		return "", fmt.Errorf("%w. Go regular expressions (RE2) support neither lookarounds nor backreferences. "+
+			"Import a broader pattern, and list the unwanted topics under exclude in the spec", err)
 	}
 	switch trimmed := strings.TrimPrefix(whole, "^"); {
 	case strings.Contains(whole, "|"):
@@ -154,7 +157,7 @@ var (
 func (c *conversion) exactNames(variable, list string, valid *regexp.Regexp) []string {
 	return slices.DeleteFunc(split(list), func(name string) bool {
 		if !valid.MatchString(name) {
-			c.note("%s: %q is left out. kafka-aggregator takes only exact names, so it had no effect", variable, name)
+			c.note("%s: %q is left out. kafka-aggregator accepts only exact names, so it had no effect", variable, name)
 		}
 		return !valid.MatchString(name)
 	})
@@ -177,10 +180,12 @@ func excludeFields(c *conversion, a *aggregation, list string) error {
 		from.excludeFields = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(ofWindow, name) })
 	} else {
 		from.fields, from.excludeFields = []string{"?*"}, names
-		c.note(`EXCLUDED_FIELD_NAMES lacks %s, so a field of that name is aggregated. "?*" in fields says that; remove fields to leave it out`, strings.Join(taken, ", "))
+		c.note(`EXCLUDED_FIELD_NAMES does not list %s, so the spec aggregates such fields too, using "?*" in fields. `+
+			`Remove the fields setting to leave them out`, strings.Join(taken, ", "))
 	}
 	if len(from.excludeFields) > 0 {
-		c.note("if no topic has one of the names in exclude_fields, aggrun plan warns of name-unused. Remove that name, or keep it for later topics with --allow name-unused:%s", a.name)
+		c.note("if a name in exclude_fields does not occur in any topic, the plan command reports name-unused. "+
+			"Remove that name, or keep it for future topics with --allow name-unused:%s", a.name)
 	}
 	return nil
 }
@@ -189,7 +194,7 @@ const placeholder = "{source_topic_name}"
 
 func renameTopics(_ *conversion, a *aggregation, format string) error {
 	if !strings.Contains(format, placeholder) || !topicName.MatchString(strings.ReplaceAll(format, placeholder, "a")) {
-		return fmt.Errorf("found %q, want a topic's name with %s in it", format, placeholder)
+		return fmt.Errorf("found %q, expected a topic name that contains %s", format, placeholder)
 	}
 	a.sink = strings.ReplaceAll(format, placeholder, "{topic}")
 	return nil
@@ -197,7 +202,7 @@ func renameTopics(_ *conversion, a *aggregation, format string) error {
 
 func chooseOperations(_ *conversion, a *aggregation, list string) error {
 	if a.operations = split(list); len(a.operations) == 0 {
-		return errors.New("is empty: want some of " + strings.Join(operations, ", "))
+		return errors.New("is empty: expected one or more of " + strings.Join(operations, ", "))
 	}
 	for _, name := range a.operations {
 		if err := checkOperation(name); err != nil {
@@ -215,10 +220,11 @@ func setBrokers(c *conversion, _ *aggregation, list string) error {
 		}
 		u, err := url.Parse(address)
 		if err != nil || u.Hostname() == "" {
-			return errors.New("want kafka://HOST:PORT, several separated by semicolons")
+			return errors.New("expected kafka://HOST:PORT, or several addresses separated by semicolons")
 		}
 		if u.User != nil {
-			c.note("the login in KAFKA_BROKER_URL is left out, since a spec holds no secrets. Set kafka.sasl, and unset the variable")
+			c.note("the credentials in KAFKA_BROKER_URL are left out, because a spec must not contain secrets. Set " +
+				"kafka.sasl, and unset the variable")
 		}
 		if u.Port() == "" {
 			u.Host = net.JoinHostPort(u.Hostname(), "9092")
@@ -232,11 +238,12 @@ func setRegistry(name string) func(*conversion, *aggregation, string) error {
 	return func(c *conversion, _ *aggregation, address string) error {
 		u, err := url.Parse(address)
 		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-			return errors.New("want a URL such as http://localhost:8081")
+			return errors.New("expected a URL such as http://localhost:8081")
 		}
 		if u.User != nil {
 			u.User = nil
-			c.note("the login in the URL of registry %s is left out, since a spec holds no secrets. Set its username and password, and unset the variable", name)
+			c.note("the credentials in the URL of registry %s are left out, because a spec must not contain secrets. "+
+				"Set its username and password, and unset the variable", name)
 		}
 		c.registries = append(c.registries, [2]string{name, u.String()})
 		return nil

@@ -38,7 +38,7 @@ func FromFile(name string, r io.Reader, env Env) (Result, error) {
 func (d *document) readTopics(top value) {
 	const key = "aggregated_topics"
 	if top.node == nil {
-		top.fail("is empty: want a mapping with %s", key)
+		top.fail("is empty: expected a mapping with %s", key)
 		return
 	}
 	all := top.settings(key)
@@ -46,7 +46,7 @@ func (d *document) readTopics(top value) {
 		return
 	}
 	if _, isSpec := all["pipelines"]; isSpec && all[key].node == nil {
-		top.fail("this is a spec of aggrun already: aggrun vet -f checks it")
+		top.fail("this file is already an aggrun spec, so it does not need to be imported. Use the vet command to check it")
 		return
 	}
 	names, sinks := map[string]bool{}, map[string]bool{}
@@ -63,7 +63,8 @@ func (d *document) readTopics(top value) {
 		}
 	}
 	if selects {
-		d.note("the spec applies fields and map. kafka-aggregator only checks them, and aggregates every numeric field under its own name; for that, remove both")
+		d.note("the spec applies fields and map, whereas kafka-aggregator only validates them and aggregates every " +
+			"numeric field under its original name. To keep that behavior, remove both settings")
 	}
 }
 
@@ -74,7 +75,7 @@ func readAggregation(item value, sinks map[string]bool) (a aggregation, ok bool)
 		return a, false
 	}
 	if a.sink = parsed(all["name"], parseTopic); a.sink != "" && sinks[a.sink] {
-		all["name"].fail("%s is there twice: give each aggregated topic its own name", a.sink)
+		all["name"].fail("%s appears twice. Give each aggregated topic its own name", a.sink)
 	}
 	sinks[a.sink] = true
 	a.readWindow(all["window_aggregation"])
@@ -89,7 +90,7 @@ func (a *aggregation) readWindow(window value) {
 	all := window.settings("window_size_seconds", "window_expiration_seconds", "min_sample_size", "operations")
 	if v := all["window_size_seconds"]; v.node != nil {
 		if a.size = parsed(v, parseSize); a.size%time.Second != 0 {
-			v.note("the window is %s, as written. kafka-aggregator cuts it to whole seconds", words.Duration(a.size))
+			v.note("the window is %s, as configured, although kafka-aggregator truncates it to whole seconds", words.Duration(a.size))
 		}
 	}
 	if v := all["window_expiration_seconds"]; v.node != nil {
@@ -114,7 +115,7 @@ func (a *aggregation) readSources(list value) {
 		}
 		from := source{topic: parsed(all["name"], parseTopic)}
 		if from.topic != "" && (topics[from.topic] || from.topic == a.sink) {
-			all["name"].fail("%s is there twice: want other topics as sources, each once", from.topic)
+			all["name"].fail("%s appears twice. List each source topic once, and do not use the aggregated topic as a source", from.topic)
 		}
 		topics[from.topic] = true
 		if all["fields"].node != nil {
@@ -140,7 +141,7 @@ func readMap(v value, fields []string) map[string]string {
 	}
 	for _, field := range slices.Sorted(maps.Keys(all)) {
 		if names[field] = parsed(all[field], parseField); !listed[field] {
-			all[field].fail("%s is not among the fields: list it there, or remove it here", field)
+			all[field].fail("%s is not listed in fields. Add it to fields, or remove it from map", field)
 		}
 	}
 	return names
@@ -155,7 +156,7 @@ func (from *source) rename(at value, wanted map[string]string, taken map[string]
 		}
 		if clash := name; taken[name] {
 			name = draft.Unique(strings.ReplaceAll(draft.PipelineName(from.topic), "-", "_")+"_"+name, "_", taken)
-			at.note("two fields would be called %s in results, so %s of %s is called %s", clash, field, from.topic, name)
+			at.note("two fields would be called %s in results, so %s of %s is renamed to %s", clash, field, from.topic, name)
 		}
 		if taken[name] = true; name != field {
 			from.renames = append(from.renames, [2]string{field, name})
@@ -165,14 +166,14 @@ func (from *source) rename(at value, wanted map[string]string, taken map[string]
 
 func parseTopic(name string) (string, error) {
 	if !topicName.MatchString(name) {
-		return "", fmt.Errorf("found %q, want a topic's name (letters, digits, . _ and -)", name)
+		return "", fmt.Errorf("found %q, expected a topic name (letters, digits, . _ and -)", name)
 	}
 	return name, nil
 }
 
 func parseField(name string) (string, error) {
 	if !fieldName.MatchString(name) {
-		return name, fmt.Errorf("found %q, want the name of an Avro field (letters, digits and _)", name)
+		return name, fmt.Errorf("found %q, expected the name of an Avro field (letters, digits and _)", name)
 	}
 	return name, nil
 }

@@ -62,7 +62,7 @@ func (c *conversion) note(format string, args ...any) {
 func (c *conversion) result() Result {
 	var s draft.Spec
 	s.Comment("Converted from %s by aggrun import.", c.origin)
-	s.Comment("To continue its topics, stop kafka-aggregator, and start aggrun run once with --resume-from-sink.")
+	s.Comment("To keep writing to the same topics, stop kafka-aggregator, and start aggrun once with --resume-from-sink.")
 	for _, note := range c.notes {
 		s.Comment("Note: %s.", note)
 	}
@@ -135,7 +135,7 @@ func checkOperation(name string) error {
 	if slices.Contains(operations, name) {
 		return nil
 	}
-	return fmt.Errorf("kafka-aggregator has no operation %q%s; it has %s", name, pipeline.DidYouMean(name, operations), strings.Join(operations, ", "))
+	return fmt.Errorf("kafka-aggregator has no operation %q%s; it supports %s", name, pipeline.DidYouMean(name, operations), strings.Join(operations, ", "))
 }
 
 // maxSeconds is far above any window, and within what a duration holds.
@@ -145,7 +145,7 @@ const maxSeconds = 1e9
 func parseSeconds(text string) (time.Duration, error) {
 	n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	if err != nil || !(n >= 0 && n <= maxSeconds) {
-		return 0, fmt.Errorf("found %q, want a number of seconds, such as 10", text)
+		return 0, fmt.Errorf("found %q, expected a number of seconds, such as 10", text)
 	}
 	return time.Duration(math.Round(n*1e6)) * time.Microsecond, nil
 }
@@ -153,7 +153,7 @@ func parseSeconds(text string) (time.Duration, error) {
 func parseSize(text string) (time.Duration, error) {
 	d, err := parseSeconds(text)
 	if err == nil && d == 0 {
-		err = fmt.Errorf("found %q, want more than 0 seconds", text)
+		err = fmt.Errorf("found %q, expected more than 0 seconds", text)
 	}
 	return d, err
 }
@@ -162,7 +162,7 @@ func parseSize(text string) (time.Duration, error) {
 func parseCount(text string) (int, error) {
 	n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	if err != nil || !(n >= 0 && n <= math.MaxInt32) || n != math.Trunc(n) {
-		return 0, fmt.Errorf("found %q, want a whole number, such as 2", text)
+		return 0, fmt.Errorf("found %q, expected a whole number, such as 2", text)
 	}
 	return int(n), nil
 }

@@ -23,13 +23,14 @@ func ParseAllowance(text string) (Allowance, error) {
 		for _, k := range finding.Kinds() {
 			known = append(known, string(k.Code))
 		}
-		return a, fmt.Errorf("unknown code %q%s; a finding has its code in brackets, and docs/reference/findings.md lists all", code, pipeline.DidYouMean(code, known))
+		return a, fmt.Errorf("unknown code %q%s; each finding shows its code in brackets, and "+
+			"docs/reference/findings.md lists them all", code, pipeline.DidYouMean(code, known))
 	}
 	switch {
 	case a.Code == finding.InvalidSpec:
-		return a, fmt.Errorf("%s cannot be allowed: nothing else is checked in an invalid spec", code)
+		return a, fmt.Errorf("%s cannot be allowed, because no other checks can run on an invalid spec", code)
 	case named && name == "":
-		return a, fmt.Errorf("%q names no pipeline: want %s, or %[2]s:PIPELINE", text, code)
+		return a, fmt.Errorf("%q has no pipeline name after the colon. Add one, or use %s for all pipelines", text, code)
 	}
 	return a, nil
 }

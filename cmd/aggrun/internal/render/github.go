@@ -20,7 +20,10 @@ func github(p *Plan) string {
 	var annotations strings.Builder
 	for _, f := range p.Findings {
 		if p.allowed(f) {
-			f.Severity, f.Message = finding.Note, f.Message+" (allowed)"
+			f.Severity = finding.Note
+			f.Message = f.Text() + " (allowed)"
+			f.Action = ""
+			f.Command = ""
 		}
 		annotations.WriteString(Annotation(f))
 	}

@@ -42,7 +42,7 @@ func printJSON(w io.Writer, p *Plan) error {
 		Pipelines: append([]preview.Pipeline{}, p.Pipelines...), Findings: []jsonFinding{}, Unchecked: append([]string{}, p.Unchecked...),
 	}
 	for _, f := range p.Findings {
-		out.Findings = append(out.Findings, jsonFinding{f.Code, f.Severity.String(), p.allowed(f), f.Pipeline, f.Topic, f.Pos.File, f.Pos.Line, f.Pos.Column, f.Path, f.Message, f.Advice})
+		out.Findings = append(out.Findings, jsonFinding{f.Code, f.Severity.String(), p.allowed(f), f.Pipeline, f.Topic, f.Pos.File, f.Pos.Line, f.Pos.Column, f.Path, f.Text(), f.Advice})
 	}
 	e := json.NewEncoder(w)
 	e.SetEscapeHTML(false)

@@ -102,10 +102,16 @@ func (p *Plan) unchecked() string {
 
 // message is that of a finding. It begins with the pipeline, unless it has the name already.
 func message(f finding.Finding) string {
-	if f.Pipeline == "" || f.Code == finding.InvalidSpec || slices.Contains(strings.FieldsFunc(f.Message, endsName), f.Pipeline) {
-		return f.Message
+	if f.Pipeline == "" || f.Code == finding.InvalidSpec || mentions(f.Message, f.Pipeline) {
+		return f.Text()
 	}
-	return f.Pipeline + ": " + f.Message
+	return f.Pipeline + ": " + f.Text()
+}
+
+// mentions reports whether a text has a name as a word, which may be the last of a sentence.
+func mentions(text, name string) bool {
+	all := strings.FieldsFunc(text, endsName)
+	return slices.Contains(all, name) || slices.Contains(all, name+".")
 }
 
 func endsName(r rune) bool { return strings.ContainsRune(" ,:;'", r) }

@@ -48,7 +48,7 @@ func (p *Plan) blocks() (blocks []string) {
 	if n := p.Count(preview.Keep); n > 0 {
 		state := " unchanged\n"
 		if slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.PipelineRenamed && f.Path == "kafka.group" }) {
-			state = " with the same settings, but another consumer group\n"
+			state = " with the same settings, but a different consumer group\n"
 		}
 		blocks = append(blocks, "  "+words.Count(n, "pipeline")+state)
 	}

@@ -22,17 +22,17 @@ const patience = 30 * time.Second
 // decoded in between, since a subject is only soft-deleted.
 func (l *List) Delete(ctx context.Context) error {
 	if err := l.checkUnchanged(ctx); err != nil {
-		return fmt.Errorf("nothing is deleted: %w", err)
+		return fmt.Errorf("nothing was deleted: %w", err)
 	}
 	groups := l.where(func(i *Item) bool { return i.isGroup() && i.Kept == "" })
 	if err := l.checkPermitted(ctx, groups); err != nil {
-		return fmt.Errorf("nothing is deleted: %w", err)
+		return fmt.Errorf("nothing was deleted: %w", err)
 	}
 	subjects := l.where(func(i *Item) bool { return i.Kind == Subject && i.Kept == "" })
 	states := l.where(func(i *Item) bool { return i.Kind == State && i.Kept == "" })
 	for _, item := range slices.Concat(subjects, states, l.doomedOutputs(), groups) {
 		if err := l.delete(ctx, item); err != nil {
-			return fmt.Errorf("%w; run the command again for what is left", cluster.Denied(err, fmt.Sprintf("delete %s %s", item.Kind, item.Name)))
+			return fmt.Errorf("%w; run the command again to delete the remaining items", cluster.Denied(err, fmt.Sprintf("delete %s %s", item.Kind, item.Name)))
 		}
 	}
 	return l.awaitGone(ctx)
@@ -46,7 +46,8 @@ func (l *List) checkUnchanged(ctx context.Context) error {
 	bounds, err := l.request.Cluster.Bounds(ctx, namesOf(l.doomedOutputs()))
 	for id, b := range bounds {
 		if b.End.High != l.checked[id].End.High {
-			return fmt.Errorf("topic %s has got records since it was checked: stop what writes it, and run the command again", id.Topic)
+			return fmt.Errorf("topic %s has received new records since it was checked. Stop its producers, and "+
+				"run the command again", id.Topic)
 		}
 	}
 	return err
@@ -111,7 +112,8 @@ func (l *List) awaitGone(ctx context.Context) error {
 		switch names = slices.DeleteFunc(names, func(name string) bool { return missing[name] != nil }); {
 		case len(names) == 0:
 		case time.Now().After(deadline):
-			return fmt.Errorf("topic %s was deleted, but is still there: does a client create it again, by auto.create.topics.enable?", names[0])
+			return fmt.Errorf("topic %s was deleted, but still exists. Check whether a client is recreating it "+
+				"through auto.create.topics.enable", names[0])
 		default:
 			if err := cluster.Pause(ctx, 100*time.Millisecond); err != nil {
 				return err

@@ -31,7 +31,8 @@ func (l *List) checkEvidence(ctx context.Context) error {
 			case !filled[item.Name]:
 				checkEmpty(item, ranWith[item.Name], settings[item.Name])
 			case item.Records > 0 && !isOriginal(item, sources[item.Name], read):
-				item.keep("it may be a copy, because nothing shows that the pipeline has read a source topic with this sink")
+				item.keep("it may be a copy, because there is no evidence that the pipeline has read a source topic " +
+					"that feeds this sink")
 			}
 		}
 	}
@@ -44,7 +45,8 @@ func (l *List) checkEvidence(ctx context.Context) error {
 		case item.Kind == Group:
 			l.checkGroup(item)
 		case item.Kind == State && !l.hasRun(item.Plan) && !isCreatedByAggrun(settings[item.Name]):
-			item.keep("nothing shows that the pipeline has run on this cluster, so a mirror or an operator may have created it")
+			item.keep("there is no evidence that the pipeline has run on this cluster, so a mirror or an " +
+				"operator may have created it")
 		}
 	}
 	return ctx.Err()
@@ -80,11 +82,11 @@ func checkEmpty(item *Item, ranWith bool, settings cluster.Settings) {
 	item.empty = true
 	switch {
 	case item.Kind == DeadLetters:
-		item.keep("it is empty, and pipelines of other files may have the same dead_letter_topic")
+		item.keep("it is empty, and pipelines in other spec files may use the same dead_letter_topic")
 	case !ranWith:
-		item.keep("it is empty, and nothing shows that the pipeline has run with it on this cluster")
+		item.keep("it is empty, and there is no evidence that the pipeline has run with it on this cluster")
 	case settings.Err != nil:
-		item.keep("it is empty, and its settings cannot show who created it: %v", settings.Err)
+		item.keep("it is empty, and its settings could not be read to check who created it: %v", settings.Err)
 	case !isCreatedByAggrun(settings):
 		item.keep("it is empty, and aggrun does not seem to have created it, because it does not set %s", cluster.TimestampType)
 	}

@@ -77,7 +77,8 @@ func (l *List) refuseMembers(ctx context.Context, p *planner.Plan, group string)
 		return cluster.Denied(err, "find out whether workers run in group "+group)
 	}
 	if len(g.Members) > 0 {
-		return fmt.Errorf("pipeline %s is running: consumer group %s has a member at %s. Stop its workers first; one that was killed stays a member for its --session-timeout",
+		return fmt.Errorf("pipeline %s is running: consumer group %s has a member at %s. Stop its workers first. A "+
+			"worker that was killed remains a member until its --session-timeout expires",
 			p.Spec.Name, group, g.Members[0].ClientHost)
 	}
 	return nil
@@ -112,7 +113,7 @@ func (l *List) checkTwin(ctx context.Context, group string) error {
 		}
 		for _, item := range l.doomedTopics() {
 			if item.Plan == p && item.Kind != State && (sinks || item.Kind == DeadLetters) {
-				item.keep("the pipeline has also run with --group %s; reset that too", prefix)
+				item.keep("the pipeline has also run with --group %s; reset that group too", prefix)
 			}
 		}
 	}
@@ -143,7 +144,7 @@ func (l *List) checkReader(group string) error {
 	for _, item := range l.doomedTopics() {
 		switch ofPipeline, reads := isPipeline[item.Name]; {
 		case ofPipeline:
-			return fmt.Errorf("%s is a source of the pipeline with the consumer group %s: reset that one first", item.Name, group)
+			return fmt.Errorf("%s is a source of the pipeline with the consumer group %s. Reset that pipeline first", item.Name, group)
 		case reads:
 			item.Readers = append(item.Readers, group)
 		}

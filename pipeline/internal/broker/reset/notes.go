@@ -15,19 +15,21 @@ func (l *List) Warnings() (warnings []string) {
 	for _, i := range l.doomedOutputs() {
 		switch {
 		case i.loss.unknown != nil:
-			warnings = append(warnings, fmt.Sprintf("it is not known whether the records in %s can be made again: %v", i.Name, i.loss.unknown))
+			warnings = append(warnings, fmt.Sprintf("could not determine whether the records in %s can be recreated: %v", i.Name, i.loss.unknown))
 		case i.Kind == DeadLetters && i.loss.why != "":
-			warnings = append(warnings, fmt.Sprintf("some dead letters in %s cannot be made again, because %s", i.Name, i.loss.why))
+			warnings = append(warnings, fmt.Sprintf("some dead letters in %s cannot be recreated, because %s", i.Name, i.loss.why))
 		case !i.losesResults():
 		case i.loss.through >= i.seen.newest:
-			warnings = append(warnings, fmt.Sprintf("none of the results in %s can be computed again, because %s", i.Name, i.loss.why))
+			warnings = append(warnings, fmt.Sprintf("none of the results in %s can be recomputed, because %s", i.Name, i.loss.why))
 		default:
-			warnings = append(warnings, fmt.Sprintf("the results in %s whose windows end from %s to %s cannot be computed again, because %s",
+			warnings = append(warnings, fmt.Sprintf("the results in %s whose windows end from %s to %s cannot be "+
+				"recomputed, because %s",
 				i.Name, cluster.Moment(i.seen.oldest), cluster.Moment(i.loss.through), i.loss.why))
 		}
 		if i.mayLoseMore() {
-			warnings = append(warnings, fmt.Sprintf("the results in %s whose windows end by %s were computed from other topics or with other settings; "+
-				"if a topic has left the spec, or was deleted or recreated, the next run writes them without its records",
+			warnings = append(warnings, fmt.Sprintf("the results in %s whose windows end by %s were computed from "+
+				"other topics or with other settings. If a topic was removed from the spec, or was deleted or recreated, "+
+				"the next run writes them without its records",
 				i.Name, cluster.Moment(i.otherBasisThrough)))
 		}
 	}
@@ -52,11 +54,12 @@ func (l *List) Notes() (notes []string) {
 		notes = append(notes, restartNote(outputs))
 	}
 	if l.has(func(i *Item) bool { return i.Kind == Subject && i.Kept == "" }) {
-		notes = append(notes, "a registry does not show which clusters use a subject: if another cluster shares this registry and has the same sinks, give --keep-subjects")
+		notes = append(notes, "a registry does not show which clusters use a subject. If another cluster shares this "+
+			"registry and has the same sinks, use --keep-subjects")
 	}
 	if stay := l.sinksThatStay(); len(stay) > 0 {
-		notes = append(notes, fmt.Sprintf("the results in %s stay, so the next run needs --start earliest to write its windows again after them, "+
-			"--resume-from-sink to continue after them, or another sink", words.List(stay, 3)))
+		notes = append(notes, fmt.Sprintf("the results in %s are kept. For the next run, use --start earliest to "+
+			"write all windows again, use --resume-from-sink to continue after the existing results, or choose another sink", words.List(stay, 3)))
 	}
 	for _, way := range byHand {
 		if l.has(func(i *Item) bool { return i.Kept != "" && way.applies(i) }) {
@@ -74,7 +77,7 @@ func restartNote(outputs []*Item) string {
 	slices.Sort(readers)
 	note := "restart the running consumers of the deleted topics afterwards, because they may keep their old positions and miss new results"
 	if len(readers) > 0 {
-		note += "; these groups have offsets there: " + words.List(slices.Compact(readers), 10)
+		note += ". These consumer groups have offsets in them: " + words.List(slices.Compact(readers), 10)
 	}
 	return note
 }

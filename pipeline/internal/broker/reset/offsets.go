@@ -67,9 +67,10 @@ func (l *List) checkGroup(item *Item) {
 	own, foreign := l.splitOffsets(item.Plan, item.Name)
 	switch {
 	case len(foreign) > 0:
-		item.keep("its offsets of %s have no checkpoint from this cluster, so another program or a mirror may have committed them", words.List(foreign, 3))
+		item.keep("its offsets for %s have no checkpoint from this cluster, so another program or a mirror "+
+			"may have committed them", words.List(foreign, 3))
 	case len(own) == 0 && !l.hasRun(item.Plan):
-		item.keep("it has no offsets, and nothing shows that the pipeline has run on this cluster")
+		item.keep("it has no offsets, and there is no evidence that the pipeline has run on this cluster")
 	}
 	if len(foreign) > 0 && len(own) > 0 {
 		offsets := &Item{Plan: item.Plan, Kind: Offsets, Name: item.Name, sources: own}

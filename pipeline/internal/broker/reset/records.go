@@ -97,10 +97,10 @@ func (l *List) note(owners []*Item, r *kgo.Record) {
 	i := slices.IndexFunc(owners, func(i *Item) bool { return i.Plan.Spec.Identity() == writer })
 	switch {
 	case writer == "":
-		keepAll(owners, "it has records of another program")
+		keepAll(owners, "it contains records from another program")
 		return
 	case i < 0:
-		keepAll(owners, "it has records of pipeline %q", writer)
+		keepAll(owners, "it contains records from pipeline %q", writer)
 		return
 	}
 

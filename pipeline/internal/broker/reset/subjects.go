@@ -21,7 +21,7 @@ import (
 
 // KeepSubjects keeps all subjects.
 func (l *List) KeepSubjects() {
-	keepAll(l.where(func(i *Item) bool { return i.Kind == Subject }), "--keep-subjects is given")
+	keepAll(l.where(func(i *Item) bool { return i.Kind == Subject }), "--keep-subjects is set")
 }
 
 func (l *List) findSubjects(ctx context.Context) error {
@@ -63,7 +63,7 @@ func (l *List) findSubject(ctx context.Context, topic *Item, ranWith bool) error
 	}
 	schema, err := l.request.Registry.Latest(ctx, subject)
 	if errors.As(err, new(*registry.SchemaError)) {
-		l.add(topic.Plan, Subject, subject).keep("its schema is not one of results")
+		l.add(topic.Plan, Subject, subject).keep("its schema does not describe aggrun results")
 		return nil
 	}
 	if err != nil || schema == nil {
@@ -75,7 +75,7 @@ func (l *List) findSubject(ctx context.Context, topic *Item, ranWith bool) error
 	ids := l.schemasIn(topic.Name)
 	switch {
 	case !ofResults:
-		item.keep("its schema is not one of results")
+		item.keep("its schema does not describe aggrun results")
 	case topic.Kept != "" && !topic.empty:
 		item.keep("its topic is kept")
 	case len(ids) > 0:
@@ -87,7 +87,8 @@ func (l *List) findSubject(ctx context.Context, topic *Item, ranWith bool) error
 			item.keep("no record in its topic uses one of its schemas, so it may belong to another cluster that shares the registry")
 		}
 	case !ranWith:
-		item.keep("nothing shows that the pipeline registered it from this cluster, so it may belong to another cluster that shares the registry")
+		item.keep("there is no evidence that the pipeline registered it from this cluster, so it may belong to " +
+			"another cluster that shares the registry")
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func (l *List) findDenied(ctx context.Context, p *planner.Plan) {
 	}
 	_, errs := l.request.Cluster.Missing(ctx, slices.DeleteFunc(names, l.topics.Has))
 	for _, name := range slices.Sorted(maps.Keys(errs)) {
-		l.add(p, l.kindOf(p, name), name).keep("it may exist: %v", errs[name])
+		l.add(p, l.kindOf(p, name), name).keep("could not check whether it exists: %v", errs[name])
 	}
 }
 
@@ -95,12 +95,12 @@ func (l *List) checkSpecs(item *Item) error {
 	}
 	for _, other := range l.request.All {
 		if !slices.Contains(l.request.Plans, other) && other.Writes(item.Name) {
-			item.keep("pipeline %s writes it too", other.Spec.Name)
+			item.keep("pipeline %s also writes to it", other.Spec.Name)
 		}
 	}
 	for _, other := range l.request.All {
 		if !slices.Contains(l.request.Plans, other) && names(other, item.Name) && item.Kept == "" {
-			return fmt.Errorf("%s is a source of pipeline %s: reset both, with --pipeline %s,%[2]s", item.Name, other.Spec.Name, item.Plan.Spec.Name)
+			return fmt.Errorf("%s is a source of pipeline %s. Reset both with --pipeline %s,%[2]s", item.Name, other.Spec.Name, item.Plan.Spec.Name)
 		}
 	}
 	return nil

@@ -55,7 +55,7 @@ func (f *File) read() error {
 // readImport reads a file that the schema refers to. It is in the same folder, or below.
 func (f *File) readImport(name string) (string, error) {
 	if !filepath.IsLocal(name) {
-		return "", errors.New("want a path in the folder of the schema")
+		return "", errors.New("the imported file must be inside the folder of the schema")
 	}
 	text, err := readText(filepath.Join(filepath.Dir(f.Path), name))
 	return string(text), err
@@ -72,7 +72,7 @@ func examplesIn(text []byte) (values [][]byte, err error) {
 			continue
 		}
 		if !json.Valid(codec.StrictJSON(line)) {
-			return nil, fmt.Errorf("line %d is not JSON: want one record in each line", i+1)
+			return nil, fmt.Errorf("line %d is not valid JSON; expected one record per line", i+1)
 		}
 		values = append(values, line)
 	}

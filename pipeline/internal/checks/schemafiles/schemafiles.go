@@ -36,7 +36,8 @@ func OpenFlag(dir string) (*Folder, error) {
 	}
 	f, err := Open(dir)
 	if err != nil {
-		return nil, fmt.Errorf("--schemas: %w; to make the folder, run: aggrun schema topics -f PATH --into %s", err, dir)
+		return nil, fmt.Errorf("--schemas: %w. To create the folder, run the \"schema topics\" command with "+
+			"your specs and --into %s", err, dir)
 	}
 	return f, nil
 }
@@ -93,7 +94,7 @@ func (f *Folder) one(topic string, files []*File) (*File, error) {
 	case 1:
 		return files[0], files[0].read()
 	}
-	return files[1], fmt.Errorf("both %s and %s are the schema of %s: remove the one that is out of date", files[0].Path, files[1].Path, topic)
+	return files[1], fmt.Errorf("both %s and %s define the schema of topic %s. Remove the one that is out of date", files[0].Path, files[1].Path, topic)
 }
 
 func (f *Folder) isImported(file *File) bool {

@@ -36,13 +36,16 @@ func (p *proposal) writeChanges(s *draft.Spec) {
 	where := func(test string) { s.Set("where", "'"+strings.ReplaceAll(op, "'", "''")+" "+test+"'") }
 	switch {
 	case kinds["u"] > updatesPerInsert*kinds["c"]:
-		s.Comment(`Most changes are updates (u), so each counts as a reading. A sum or count would have a row again for each: take only inserts (c) then.`)
+		s.Comment(`Most changes are updates (u), so each counts as a reading. A sum or count would include a row ` +
+			`once per update, so keep only inserts (c) for those.`)
 		where(`in ["c", "u"]`)
 	case kinds["c"] > 0:
-		s.Comment(`Only inserts (c), so each row counts once. If updates (u) are new readings, write %s in ["c", "u"].`, op)
+		s.Comment(`Only inserts (c) are used, so each row counts once. If updates (u) are new readings, `+
+			`write %s in ["c", "u"].`, op)
 		where(`== "c"`)
 	case kinds["r"] > 0:
-		s.Comment(`Inserts (c) and the rows of a snapshot (r), but no updates (u). Each further snapshot counts all rows again.`)
+		s.Comment(`Inserts (c) and the rows of a snapshot (r) are used, but not updates (u). Each further snapshot ` +
+			`counts all rows again.`)
 		where(`in ["c", "r"]`)
 	}
 }

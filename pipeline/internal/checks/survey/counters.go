@@ -59,20 +59,23 @@ func (p *proposal) neededSeries() []string {
 
 func (p *proposal) writeSeries(s *draft.Spec) {
 	if series := p.neededSeries(); len(series) > 0 {
-		s.Comment("Each %s has counters of its own, and their increases are added up. For a result of each, move it from series to group_by.", strings.Join(series, " and "))
+		s.Comment("Each %s has its own counters, and their increases are added up. For separate results, move it "+
+			"from series to group_by.", strings.Join(series, " and "))
 		s.SetList("series", series)
 	}
 }
 
 func (p *proposal) writeAggregates(s *draft.Spec) {
 	if len(p.doubtful) > 0 {
-		s.Comment("These may be counters, whose mean says little: %s. For their growth, write increase(FIELD) under aggregates, and name the device in series.", few(p.doubtful))
+		s.Comment("These fields may be counters, for which a mean is not useful: %s. To measure their growth, use "+
+			"increase() under aggregates, and list the device field in series.", few(p.doubtful))
 	}
 	if len(p.counted) > 0 {
-		s.Comment("These only grow, so they are taken for counters, and results have their growth: %s.", few(p.counted))
+		s.Comment("These fields only grow, so they are treated as counters, and the results show their increase: %s.", few(p.counted))
 	}
 	if len(p.counted) > 0 && len(p.bounded) > 0 {
-		s.Comment("The sample has glitches or wraps. The second argument of increase is the most that a counter grows in a second: check it.")
+		s.Comment("The counters in the sample have glitches or wrap around. Check the second argument of increase, " +
+			"which is the most that a counter can grow per second.")
 	}
 	if len(p.aggregate) > 0 {
 		s.Comment("The elements of long arrays are aggregated together.")
@@ -84,7 +87,7 @@ func (p *proposal) writeAggregates(s *draft.Spec) {
 
 func (p *proposal) writeUnique(s *draft.Spec) {
 	if p.repeats > 0 {
-		s.Comment("The sample has %s of earlier rows. Of rows that are equal in these, only the first counts.", words.Count(p.repeats, "repeat"))
+		s.Comment("The sample has %s of earlier rows. Rows with the same values in these fields are counted only once.", words.Count(p.repeats, "duplicate"))
 		s.SetList("unique", p.unique)
 	}
 }

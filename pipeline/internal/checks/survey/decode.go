@@ -75,11 +75,13 @@ func (s *Sample) decode(ctx context.Context, registries Registries, all, recent 
 	}
 	switch {
 	case s.records == 0:
-		return fmt.Errorf("the last %d records of topic %s have no value: they are tombstones. Write others, and run aggrun init again", len(all), s.topic)
+		return fmt.Errorf("the last %d records of topic %s are all tombstones, so no spec can be inferred. Produce "+
+			"some records with values, and try again", len(all), s.topic)
 	case s.unreadable > len(by[s.encoding]):
 		return fmt.Errorf("%d of the last %d records of topic %s cannot be read: %w", s.unreadable, s.records, s.topic, cmp.Or(why, "they have several formats"))
 	case len(s.rows) == 0:
-		return fmt.Errorf("the last %d records of topic %s hold no object and no value. Write others, and run aggrun init again", s.records, s.topic)
+		return fmt.Errorf("the last %d records of topic %s contain no objects or values, so no spec can be inferred. "+
+			"Produce some records with data, and try again", s.records, s.topic)
 	}
 	return nil
 }
@@ -120,7 +122,7 @@ func decodeRegistered(ctx context.Context, registries Registries, r *kgo.Record,
 	case err != nil:
 		return d, err
 	case client == nil:
-		return d, unreadable(fmt.Sprintf("they have a schema id, so give its registry by --%s-registry", d.registry))
+		return d, unreadable(fmt.Sprintf("they have a schema id, but no registry is configured. Set --%s-registry", d.registry))
 	}
 	key := d.registry + id.String()
 	if unknown[key] == nil {
@@ -134,7 +136,7 @@ func decodeRegistered(ctx context.Context, registries Registries, r *kgo.Record,
 		value, err = d.schema.Value(body)
 	}
 	if err != nil {
-		return d, unreadable(fmt.Sprintf("they do not fit schema id %v (%v). Is it the right registry?", id, err))
+		return d, unreadable(fmt.Sprintf("they do not match schema id %v (%v). Check that this is the right registry", id, err))
 	}
 	if d.values, _ = value.([]any); d.values == nil {
 		d.values = []any{value}
@@ -148,7 +150,8 @@ func schemaOf(ctx context.Context, client *registry.Client, name, topic string, 
 	case errors.As(err, new(*registry.SchemaError)):
 		return nil, unreadable(fmt.Sprintf("schema id %v: %v", id, err))
 	case err == nil && schema == nil:
-		return nil, unreadable(fmt.Sprintf("the %s registry does not know schema id %v. Give the right one by --%[1]s-registry", name, id))
+		return nil, unreadable(fmt.Sprintf("the %s registry does not know schema id %v. Set the correct registry "+
+			"with --%[1]s-registry", name, id))
 	}
 	return schema, err
 }
@@ -163,8 +166,9 @@ func unknownFormat(value []byte, framing error) error {
 			known += ", " + f.Title
 		}
 	}
-	return unreadable(fmt.Sprintf("one begins with %+q. init knows records with a schema id%s. "+
-		"For Protobuf or Avro without an id, write the source by hand, with its schema file in format", value[:min(len(value), 24)], known))
+	return unreadable(fmt.Sprintf("their format is unknown (one begins with %+q). The init command recognizes "+
+		"records with a schema id%s. For Protobuf or Avro without an id, write the source by hand, and name its "+
+		"schema file under format", value[:min(len(value), 24)], known))
 }
 
 // decodeSchemaless decodes a record by the first format that recognizes it. Plain JSON is tried in any

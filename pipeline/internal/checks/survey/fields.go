@@ -48,9 +48,9 @@ const (
 var omissionTexts = [omissions]string{
 	identifies: "they look like ids, codes or versions",
 	constant:   "they do not change",
-	outside:    "they are beside the readings, or in arrays of objects",
-	rare:       "the last records lack them",
-	unnameable: "of their names or types",
+	outside:    "they are outside the readings, or in arrays of objects",
+	rare:       "they are missing from the latest records",
+	unnameable: "their names or types are not supported",
 	tooMany:    "there are too many",
 }
 

@@ -57,15 +57,16 @@ func Read(ctx context.Context, c *cluster.Client, registries Registries, topic s
 		return nil, settings.Err
 	}
 	if settings.Compacted() && settings.Lag() == 0 {
-		return nil, fmt.Errorf("topic %s is compacted (cleanup.policy=%s) at any time, so it cannot be a source: a restart reads the records of open windows again, "+
-			"and they could be gone. Set its min.compaction.lag.ms, or use a topic with cleanup.policy=delete", topic, settings.Value[cluster.CleanupPolicy])
+		return nil, fmt.Errorf("topic %s is compacted (cleanup.policy=%s) with no compaction lag, so it cannot be a "+
+			"source. After a restart, aggrun rereads the records of open windows, and compaction may have removed "+
+			"them. Set its min.compaction.lag.ms, or use a topic with cleanup.policy=delete", topic, settings.Value[cluster.CleanupPolicy])
 	}
 	tail := c.Tails(ctx, []string{topic}, sampleRecords)[topic]
 	if tail.Err != nil {
 		return nil, tail.Err
 	}
 	if len(tail.Records) == 0 {
-		return nil, fmt.Errorf("topic %s has no committed records to learn from. Write some, and run aggrun init again", topic)
+		return nil, fmt.Errorf("topic %s has no committed records to infer a spec from. Produce some records, and try again", topic)
 	}
 	s := &Sample{topic: topic, taken: time.Now(), order: map[string]int{}}
 	s.retention, _ = settings.Whole()
@@ -81,7 +82,8 @@ func exists(ctx context.Context, c *cluster.Client, topic string) error {
 		return nil
 	}
 	if strings.ContainsAny(topic, "*?[") {
-		return fmt.Errorf("%q is a pattern: name one of its topics, and then write the pattern into the spec", topic)
+		return fmt.Errorf("%q is a pattern, but init needs a single topic. Name one matching topic, and then put the "+
+			"pattern in the generated spec", topic)
 	}
 	missing, errs := c.Missing(ctx, []string{topic})
 	if err := cmp.Or(errs[topic], missing[topic]); denied(err) {

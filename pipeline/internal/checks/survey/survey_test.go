@@ -83,9 +83,9 @@ func TestRemedyIsKeptOnlyIfItHelps(t *testing.T) {
 
 func TestRecordsThatTeachNothing(t *testing.T) {
 	for value, want := range map[string]string{
-		"":                        "they are tombstones",
+		"":                        "are all tombstones",
 		"\x08\x1b[2J":             `one begins with "\b\x1b[2J"`,
-		"\x00\x00\x00\x01\x00abc": "give its registry by --source-registry",
+		"\x00\x00\x00\x01\x00abc": "no registry is configured. Set --source-registry",
 	} {
 		if _, err := sampleOf(t, value); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %s", value, err, want)
@@ -129,7 +129,7 @@ func TestCountersConstantsAndRepeats(t *testing.T) {
 	f(meters(`power,meter=m<g> kwh=<kwh>,watts=<x>`), `"increase(kwh)"`, "exclude_fields: [kwh]", "!series:")
 	f([]string{`{"v":1.5}`}, "fields: [v]", "!unique")
 
-	f(repeating(`{"device":"d<d>","ts":<t>,"v":-<n>.5,"received":<ms>}`), "unique: [device, $time]", "has 6 repeats")
+	f(repeating(`{"device":"d<d>","ts":<t>,"v":-<n>.5,"received":<ms>}`), "unique: [device, $time]", "has 6 duplicates")
 	f(repeating(`{"order_id":"o<n>","v":-<n>.5}`), "unique: [order_id]")
 	f(repeating(`{"device":"d<d>","ts":<t>,"v":<x>}`), "!unique") // these are other readings of the same second
 	f(repeating(`{"v":-<n>.5}`), "!unique")

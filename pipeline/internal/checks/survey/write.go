@@ -19,10 +19,11 @@ const rate = "per_second"
 
 func (p *proposal) write() string {
 	var s draft.Spec
-	s.Comment("Proposed by aggrun init from the last %s of %s. Check its guesses, then try aggrun plan -f FILE and aggrun run -f FILE.",
+	s.Comment("Proposed by aggrun init from the last %s of %s. Check its guesses, then pass this file to the plan "+
+		"and run commands with -f.",
 		words.Count(p.records, "record"), p.topic)
 	if p.unreadable > 0 {
-		s.Comment("%d of them have another format, or are damaged. Such records become dead letters.", p.unreadable)
+		s.Comment("The sample includes %s with a different format or damaged contents. Such records become dead letters.", words.Count(p.unreadable, "record"))
 	}
 	s.In("pipelines", func() {
 		s.In(p.name(), func() {
@@ -50,23 +51,23 @@ func (p *proposal) writeSource(s *draft.Spec) {
 	case p.format != "":
 		s.Set("format", string(p.format))
 	case p.registry == spec.SinkRegistry:
-		s.Comment("The records are results of a pipeline, so their schemas are in the registry of sinks.")
+		s.Comment("The records are results of a pipeline, so their schemas are in the sink registry.")
 		s.Set("registry", p.registry)
 	default:
 		s.Comment("The registry has the schemas, so no format is needed.")
 	}
 	if len(p.within) > 0 {
 		if p.envelope != "" {
-			s.Comment("The records have the envelope of %s.", p.envelope)
+			s.Comment("The records are wrapped in the envelope format of %s.", p.envelope)
 		}
 		if p.within.name() != p.within.String() {
 			s.Comment("Each element of %s is a row.", strings.TrimSuffix(p.within.name(), "[]"))
 		}
-		s.Comment("Names begin here, except those with $record.")
+		s.Comment("Field names are relative to this path, unless they begin with $record.")
 		s.Set("within", draft.Scalar(p.within.String()))
 	}
 	if len(p.within) < len(p.readings) {
-		s.Comment("Some records have no %s, so fields have their whole paths, and count includes these records.", p.readings)
+		s.Comment("Some records have no %s, so fields are named by their full paths, and count includes these records.", p.readings)
 	}
 	p.writeChanges(s)
 	p.writeTime(s)
@@ -77,18 +78,19 @@ func (p *proposal) writeSource(s *draft.Spec) {
 func (p *proposal) writeTime(s *draft.Spec) {
 	switch {
 	case p.timeField == "" && len(p.otherTimes) > 0:
-		s.Comment("Event time is the record's Kafka timestamp. Not taken, since they are missing, constant, ahead or out of order: %s.", few(p.otherTimes))
+		s.Comment("Event time is the record's Kafka timestamp. These fields were not used, because their times are "+
+			"missing, constant, in the future or out of order: %s.", few(p.otherTimes))
 		return
 	case p.timeField == "":
-		s.Comment("Event time is the record's Kafka timestamp: no field looks like a time.")
+		s.Comment("Event time is the record's Kafka timestamp, because no field looks like a time.")
 		return
 	case p.timeField == spec.OwnTime && p.timeUnit == "ns":
-		s.Comment("Event time is that of each point.")
+		s.Comment("Event time is the timestamp of each data point.")
 		return
 	case len(p.otherTimes) > 0:
-		s.Comment("The event time. Other times: %s.", few(p.otherTimes))
+		s.Comment("This field holds the event time. Other candidates: %s.", few(p.otherTimes))
 	default:
-		s.Comment("The event time. Without this line, it is the record's Kafka timestamp.")
+		s.Comment("This field holds the event time. Remove the line to use the record's Kafka timestamp.")
 	}
 	if p.timeUnit == "" {
 		s.Set("time", draft.Scalar(p.timeField))
@@ -99,24 +101,26 @@ func (p *proposal) writeTime(s *draft.Spec) {
 
 func (p *proposal) writeFields(s *draft.Spec) {
 	if p.hasSeries() {
-		s.Comment("Every number is aggregated. To choose some, list them in fields.")
+		s.Comment("Every numeric field is aggregated. To aggregate only some, list them in fields.")
 		if ids := slices.Concat(p.omitted[identifies], p.counted); len(ids) > 0 {
-			s.Comment("These look like ids, codes or counters.")
+			s.Comment("These fields look like ids, codes or counters.")
 			s.SetList("exclude_fields", ids)
 		}
 		return
 	}
 	for why, names := range p.omitted {
 		if len(names) > 0 {
-			s.Comment("Numbers that are left out, because %s: %s.", omissionTexts[why], few(names))
+			s.Comment("These numeric fields are left out because %s: %s.", omissionTexts[why], few(names))
 		}
 	}
 	if len(p.fields) > 0 {
-		s.Comment("The numbers to aggregate.")
+		s.Comment("The numeric fields to aggregate.")
 		s.SetList("fields", p.fields)
 	}
-	writePairs(s, "derive", p.derive, "These fields have strings. number() is missing for one that holds no number.")
-	writePairs(s, "map", p.renames, "The results of these fields would have the same names as others.")
+	writePairs(s, "derive", p.derive, "These fields are strings. number() converts them, and gives a missing value "+
+		"if a string is not numeric.")
+	writePairs(s, "map", p.renames, "These fields are renamed, because their results would have the same "+
+		"names as other results.")
 }
 
 func writePairs(s *draft.Spec, key string, pairs [][2]string, comment string) {
@@ -134,7 +138,7 @@ func (p *proposal) writeGroups(s *draft.Spec) {
 	}
 	switch {
 	case p.hasSeries():
-		s.Comment("Each series gets its own results, as usual for %s. group_by chooses other groups.", formats.Of(p.format).Title)
+		s.Comment("Each series gets its own results, as usual for %s. Set group_by to group them differently.", formats.Of(p.format).Title)
 	case len(p.groupBy) > 0:
 		s.Comment("The records hold different quantities, so each gets its own results.")
 		if len(described) > 0 && p.envelope == "" {
@@ -142,10 +146,11 @@ func (p *proposal) writeGroups(s *draft.Spec) {
 		}
 		s.SetList("group_by", p.groupBy)
 	case len(described) > 0:
-		s.Comment("All records are pooled. For a result per value of a field, remove the # below. Candidates: %s.", few(described))
+		s.Comment("All records are aggregated together. For a result per value of a field, uncomment the line "+
+			"below. Candidates: %s.", few(described))
 		s.Offer("group_by", draft.Scalar(candidates[0].name))
 	case len(p.neededSeries()) == 0:
-		s.Comment("All records are pooled: no field looks like a candidate for group_by.")
+		s.Comment("All records are aggregated together, because no field looks like a candidate for group_by.")
 	}
 }
 
@@ -154,29 +159,30 @@ func (p *proposal) writeWindow(s *draft.Spec) {
 	case rows >= 1:
 		s.Comment("At the rate of the sample, a window has about %s.", words.Count(int64(math.RoundToEven(rows)), "row"))
 	case rows > 0:
-		s.Comment("At the rate of the sample, some windows have no row, and so no result.")
+		s.Comment("At the rate of the sample, some windows will be empty and produce no result.")
 	default:
-		s.Comment("The sample does not show a rate, so this size is only a start.")
+		s.Comment("The sample does not show a rate, so this size is only a starting point.")
 	}
 	if p.shortened {
-		s.Comment("The retention of the topic allows no longer one.")
+		s.Comment("The topic's retention is too short for a longer window.")
 	}
 	if p.grace == graces[0] {
 		s.Set("window", words.Duration(p.size))
 		return
 	}
-	s.Comment("Records come out of order, so results wait for grace.")
+	s.Comment("Records arrive out of order, so each window stays open for a grace period.")
 	s.Set("window", fmt.Sprintf("{size: %s, grace: %s}", words.Duration(p.size), words.Duration(p.grace)))
 }
 
 func (p *proposal) writeResults(s *draft.Spec) {
 	if len(p.fields) > 0 || p.hasSeries() {
-		s.Comment("Computed of each field. aggrun functions lists the others.")
+		s.Comment("These statistics are computed for each field. Run `aggrun functions` to see the others.")
 		s.SetList("operations", operations)
-		s.Comment("A window with a single value follows the formulas too.")
+		s.Comment("Compute the statistics even if a window has only one value.")
 		s.Set("min_sample_size", "1")
 	} else if len(p.aggregate)+len(p.increases) == 0 {
-		writePairs(s, "aggregates", [][2]string{{rate, "count() / window_size()"}}, "No number looks like a measurement, so records are only counted.")
+		writePairs(s, "aggregates", [][2]string{{rate, "count() / window_size()"}}, "No numeric field looks like a "+
+			"measurement, so records are only counted.")
 	}
 	p.writeAggregates(s)
 }
@@ -193,11 +199,11 @@ func (p *proposal) writeSink(s *draft.Spec) {
 	s.In("sink", func() {
 		s.Set("topic", draft.Scalar(topic))
 		if p.has(jsonResults) {
-			s.Comment("For results in Avro, remove this line and give --sink-registry.")
+			s.Comment("For results in Avro, remove this line and set --sink-registry.")
 			s.Set("format", "json")
 		}
 		if p.has(keepResults) {
-			s.Comment("The first records are old, so Kafka would remove their results at once.")
+			s.Comment("The first records are old, so the default retention would delete their results immediately.")
 			s.Set("config", "{retention.ms: -1}")
 		}
 	})
