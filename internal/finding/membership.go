@@ -2,9 +2,37 @@ package finding
 
 // The codes of problems with the consumer group, transactions and the state topic.
 const (
-	WorkerLost Code = "worker-lost"
+	WorkerLost          Code = "worker-lost"
+	GroupTooLarge       Code = "group-too-large"
+	RestartDelayed      Code = "restart-delayed"
+	TopicAwaited        Code = "topic-awaited"
+	WritesFailing       Code = "writes-failing"
+	WritesThrottled     Code = "writes-throttled"
+	DeadLettersBlocked  Code = "dead-letters-blocked"
+	TransactionsAborted Code = "transactions-aborted"
+	TransactionsSlow    Code = "transactions-slow"
+	EndOffsetsUnknown   Code = "end-offsets-unknown"
+	StateBlocked        Code = "state-blocked"
+	StateLost           Code = "state-lost"
+	SnapshotsFailing    Code = "snapshots-failing"
+	SnapshotUnusable    Code = "snapshot-unusable"
+	WindowsSkipped      Code = "windows-skipped"
 )
 
 var membership = []Kind{
-	{WorkerLost, Warning, "Another worker has stopped responding", "A worker has disappeared without leaving the consumer group, and this one has taken over its partitions. No records are lost.", "Find out why the other worker stopped, and start it again."},
+	{WorkerLost, Warning, "Another worker has stopped responding", "A worker has disappeared from the consumer group without a clean shutdown, and the remaining workers take over its partitions. No records are lost.", "Find out why the other worker stopped, and start it again."},
+	{GroupTooLarge, Warning, "The consumer group has too much metadata", "The metadata of a rebalance is near or above the 1 MiB that brokers accept by default, so the group may rebalance repeatedly.", "Run fewer workers, split the topics between pipelines, or raise `max.message.bytes` of `__consumer_offsets`."},
+	{RestartDelayed, Warning, "A restart has to wait for the session timeout", "The previous process of this instance could not be removed from the consumer group, so its partitions wait until its session times out.", "Nothing, unless it happens at every restart. In that case, fix the error in the message."},
+	{TopicAwaited, Note, "Waiting for a topic that another worker has read", "The consumer group has offsets for a topic that this worker has not discovered yet. Results that depend on the topic wait for it.", "Nothing. The next search for topics normally finds it."},
+	{WritesFailing, Warning, "Writes to Kafka are failing", "Brokers answer writes with an error that is usually temporary. The pipeline is paused, and retries.", "Check the brokers and the in-sync replicas of the topic."},
+	{WritesThrottled, Warning, "A quota is delaying results", "Brokers throttle the writes of this worker, so results are written later.", "Raise the `producer_byte_rate` quota of the client."},
+	{DeadLettersBlocked, Error, "Dead letters cannot be written", "The dead-letter topic cannot be created or written to. The whole pipeline is paused, and retries.", "Create the topic, or grant the Write permission on it."},
+	{TransactionsAborted, Warning, "The broker keeps aborting transactions", "Transactions are aborted without a reason, perhaps because their offsets are too large for one batch. The worker commits fewer partitions at a time.", "Raise `max.message.bytes` of `__consumer_offsets` if it is below the default."},
+	{TransactionsSlow, Warning, "Transactions are timing out", "Writing the results of one window takes longer than the transaction timeout. The timeout is raised as far as the brokers allow.", "Give the worker more CPU or a larger quota, or reduce the number of groups in a window."},
+	{EndOffsetsUnknown, Warning, "End offsets cannot be fetched", "Brokers do not return the end offsets of source partitions, so idle partitions are not recognized and results may be delayed.", "Check that the partitions have leaders which the worker can reach."},
+	{StateBlocked, Error, "State cannot be written", "Writes to the state topic fail. The pipeline is paused, and retries.", "Check the brokers and the state topic."},
+	{StateLost, Warning, "The state topic has lost records", "The state topic was deleted or truncated. Running workers write their state again.", "Keep the workers running until they have saved their state, and find out what removed the records."},
+	{SnapshotsFailing, Warning, "Snapshots cannot be saved", "Snapshots of open windows cannot be written to the state topic. A restart takes longer, or loses the open windows if the source no longer has their records.", "Check that the state topic exists, and that the worker may write to it."},
+	{SnapshotUnusable, Warning, "Open windows are being rebuilt from the source", "There is no usable snapshot, so the records of the open windows are read again. Results are delayed, but complete.", "Nothing after a change of the spec. Otherwise check the retention of the state topic."},
+	{WindowsSkipped, Warning, "Some partitions may skip windows", "All partitions continue after the same result in their sink, so those that were further behind skip windows.", "Run the backfill command in the message to write the missing results."},
 }

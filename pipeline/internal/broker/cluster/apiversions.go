@@ -36,10 +36,12 @@ func (c *Client) CheckVersions(ctx context.Context) error {
 			err = b.Err // one answer is enough
 		}
 		if missing, old := lacks(b); b.Err == nil && len(missing) > 0 {
-			return stream.Stopf("the brokers have no transactions (%s), and without them a window could be written twice: "+
-				"use Apache Kafka 2.5 or later, or a service that has them (docs/operations/connecting.md lists some)", strings.Join(missing, ", "))
+			return stream.Stopf("the brokers do not support transactions (%s), which aggrun needs to write each "+
+				"window exactly once. Use Apache Kafka 2.5 or later, or a service with transactions "+
+				"(docs/operations/connecting.md lists some)", strings.Join(missing, ", "))
 		} else if b.Err == nil && old {
-			return stream.Stopf("broker %d is older than Apache Kafka 2.5, which is needed: before that, a worker that wakes up late could write a window twice; upgrade the brokers", b.NodeID)
+			return stream.Stopf("broker %d is older than Apache Kafka 2.5, so a worker that resumes after a long "+
+				"pause could write a window twice. Upgrade the brokers to 2.5 or later", b.NodeID)
 		}
 	}
 	return err

@@ -39,7 +39,7 @@ func NewConsumer(options ...kgo.Opt) (*Consumer, error) {
 		kgo.FetchMaxPartitionBytes(FetchBytes),
 	}, options...)...)
 	if err != nil {
-		return nil, fmt.Errorf("kafka client: %w", err)
+		return nil, fmt.Errorf("cannot create a Kafka client: %w", err)
 	}
 	return &Consumer{client, batch}, nil
 }

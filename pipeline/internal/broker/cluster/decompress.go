@@ -34,7 +34,7 @@ type Decompressor struct {
 func NewDecompressor() (*Decompressor, error) {
 	client, err := kgo.NewClient(kgo.MaxDecompressBatchBytes(MaxBatch)) // it connects nowhere
 	if err != nil {
-		return nil, fmt.Errorf("kafka client: %w", err)
+		return nil, fmt.Errorf("cannot create a Kafka client: %w", err)
 	}
 	defer client.Close()
 	return &Decompressor{Decompressor: client.OptValue(kgo.WithDecompressor).(kgo.Decompressor)}, nil

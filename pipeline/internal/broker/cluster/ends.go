@@ -82,7 +82,7 @@ func told(answers map[stream.Partition]known, c Clock) (map[stream.Partition]str
 	var err error
 	for id, k := range answers {
 		if k.err != nil {
-			err = fmt.Errorf("list offsets of %s/%d: %w", id.Topic, id.ID, k.err)
+			err = fmt.Errorf("cannot list offsets of topic %s, partition %d: %w", id.Topic, id.ID, k.err)
 			continue
 		}
 		out[id] = stream.End{Stable: k.stable, High: k.high, Asked: c.At(k.asked)}

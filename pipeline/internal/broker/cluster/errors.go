@@ -20,9 +20,9 @@ func Denied(err error, what string) error {
 		return StopFor(err, "cannot %s: %v", what, err)
 	}
 	if errors.Is(err, kerr.InvalidTimestamp) {
-		return fmt.Errorf("%s: %w; %s", what, err, TimestampRemedy)
+		return fmt.Errorf("cannot %s (%w). %s", what, err, TimestampRemedy)
 	}
-	return fmt.Errorf("%s: %w", what, err)
+	return fmt.Errorf("cannot %s: %w", what, err)
 }
 
 // StopFor returns a Stop that an answer of brokers has caused.
@@ -39,7 +39,7 @@ func IsUserError(err error) bool {
 func IsStop(err error) bool { return errors.As(err, new(*stream.Stop)) }
 
 // errNoAnswer is the error of a topic or partition that a broker's answer leaves out.
-var errNoAnswer = errors.New("no answer")
+var errNoAnswer = errors.New("no answer from the broker")
 
 // Unanswered returns the errors of topics as long as no answer about them is known.
 func Unanswered(topics []string, err error) map[string]error {

@@ -223,8 +223,9 @@ func (s *search) tooLong(unread Ranges, limit time.Duration) error {
 	if s.unordered != nil {
 		why = " (with $partition or $key in group_by, the last result need not be the latest)"
 	}
-	return stream.Stopf("sinks %q cannot be looked through for results of this pipeline within %v: their last %d records were looked at%s; "+
-		"if it has none there, say by --start where it begins; else use --start with a time after them, or other sinks",
+	return stream.Stopf("the search for earlier results of this pipeline in sinks %q did not finish within %v, "+
+		"after reading their last %d records%s. Use --start to say where the pipeline begins, with a time "+
+		"after any results that it has there, or write to other sinks",
 		TopicsOf(slices.Collect(maps.Keys(unread))), limit, s.passed, why)
 }
 

@@ -64,7 +64,7 @@ func TestShardsOfALongSink(t *testing.T) {
 	}
 	for most, exact := range map[int64][]string{10_000: {"in/0", "in/1", "in/2"}, 500: {"in/0", "in/1"}, 0: {"in/0"}} {
 		s := shardSearch{plan: plan, latest: map[string]int64{"out": at(1000).UnixNano()}, written: map[string]int64{}, reached: map[string]bool{}}
-		if err := s.run(t.Context(), w.client, most, slog.New(slog.DiscardHandler)); err != nil {
+		if err := s.run(t.Context(), w.client, most); err != nil {
 			t.Fatal(err)
 		}
 		for shard, last := range lastSeconds {
@@ -85,7 +85,7 @@ func searchShards(t *testing.T, window string, latest int, results []*kgo.Record
 	}
 	end := epoch.Add(time.Duration(latest) * time.Second).UnixNano()
 	s := shardSearch{plan: plan, latest: map[string]int64{"out": end}, written: map[string]int64{}, reached: map[string]bool{}}
-	if err := s.run(t.Context(), w.client, 100, slog.New(slog.DiscardHandler)); err != nil {
+	if err := s.run(t.Context(), w.client, 100); err != nil {
 		t.Fatal(err)
 	}
 	return func(shard string) int {

@@ -95,5 +95,5 @@ func failed(found map[stream.Partition]listed) error {
 	if first == nil {
 		return nil
 	}
-	return fmt.Errorf("list offsets of %s/%d: %w", first.Topic, first.ID, found[*first].err)
+	return fmt.Errorf("cannot list offsets of topic %s, partition %d: %w", first.Topic, first.ID, found[*first].err)
 }

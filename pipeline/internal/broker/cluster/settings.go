@@ -114,10 +114,19 @@ func (s Settings) Expiry() (kept time.Duration, limited bool) {
 
 // AlterCommand returns the command that changes a setting of a topic.
 func AlterCommand(topic, name, value string) string {
-	return alterCommand(topic, name+"="+value)
+	return alterCommand(anyBroker, topic, name+"="+value)
 }
 
+// AlterCommandAt is like AlterCommand, for a caller that knows the addresses of the brokers.
+func AlterCommandAt(brokers []string, topic, name, value string) string {
+	return alterCommand(strings.Join(brokers, ","), topic, name+"="+value)
+}
+
+// anyBroker stands for the address of a broker in a command.
+const anyBroker = "BROKER"
+
 // alterCommand returns the command that applies settings of the form NAME=VALUE to a topic.
-func alterCommand(topic string, settings ...string) string {
-	return fmt.Sprintf("kafka-configs.sh --bootstrap-server BROKER --alter --entity-type topics --entity-name %s --add-config %s", topic, strings.Join(settings, ","))
+func alterCommand(brokers, topic string, settings ...string) string {
+	return fmt.Sprintf("kafka-configs.sh --bootstrap-server %s --alter --entity-type topics --entity-name %s --add-config %s",
+		brokers, topic, strings.Join(settings, ","))
 }

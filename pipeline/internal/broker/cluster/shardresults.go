@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -27,20 +28,23 @@ const mostShardResults = 1_000_000
 // form of checkpoint.Origin.Written. Unless the plan has shard: partition, that is the same.
 //
 // A result counts for all shards if it does not name one of them, as those of earlier releases do not, or if it lies
-// too far back to be read. Results of other pipelines count too. So a shard may skip a window, which is logged, but
-// it never writes one twice.
-func (c *Client) ByShard(ctx context.Context, plan *planner.Plan, latest map[string]int64, log *slog.Logger) (map[string]int64, error) {
+// too far back to be read. Results of other pipelines count too. So a shard may skip a window, but it never writes
+// one twice. warn, which may be nil, gets a finding for each sink in which that can happen.
+func (c *Client) ByShard(ctx context.Context, plan *planner.Plan, latest map[string]int64, warn func(finding.Finding)) (map[string]int64, error) {
 	if !planner.Open(plan).ByPartition() || len(latest) == 0 {
 		return latest, nil
 	}
 	s := shardSearch{plan: plan, latest: latest, written: map[string]int64{}, reached: map[string]bool{}}
-	if err := s.run(ctx, c, mostShardResults, log); err != nil {
+	if err := s.run(ctx, c, mostShardResults); err != nil {
 		return nil, err
 	}
 	for _, sink := range slices.Sorted(maps.Keys(latest)) {
-		if end, ok := s.written[sink]; ok {
-			log.Warn("not all results in the sink can be traced to their partitions, so no partition continues before the latest of these: "+
-				"those that were behind skip windows; aggrun backfill --only-missing computes them", "sink", sink, "skipped_through", Moment(end))
+		if end, ok := s.written[sink]; ok && warn != nil {
+			warn(finding.Problem(finding.WindowsSkipped,
+				"Not all results in the sink %s can be traced to their partitions in the source, so no partition "+
+					"continues before %s. Partitions that were further behind skip windows.", sink, Moment(end)).
+				On(sink).Do("To write the missing results, run the backfill command with --only-missing up to that time.").
+				With("sink", sink, "skipped_through", Moment(end)))
 		}
 	}
 	return s.written, nil
@@ -55,8 +59,9 @@ type shardSearch struct {
 }
 
 // run reads at most a number of results.
-func (s *shardSearch) run(ctx context.Context, c *Client, most int64, log *slog.Logger) error {
-	bounds, err := c.StableBounds(ctx, slices.Sorted(maps.Keys(s.latest)), SinkLimit, log)
+func (s *shardSearch) run(ctx context.Context, c *Client, most int64) error {
+	// The search for the latest windows has just logged any wait for transactions in these sinks.
+	bounds, err := c.StableBounds(ctx, slices.Sorted(maps.Keys(s.latest)), SinkLimit, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return err
 	}

@@ -105,13 +105,15 @@ func (r *SpanReader) ask(ctx context.Context) (err error) {
 			return err
 		}
 		if r.counted = time.Now(); len(ids) != len(r.ids) {
-			return fmt.Errorf("topic %s has %d partitions now: joining again to read all of them", r.topic, len(ids))
+			return fmt.Errorf("topic %s has %d partitions now, so the worker rejoins its group to read all of "+
+				"them", r.topic, len(ids))
 		}
 	}
 	r.ends, err = r.cluster.Logs(ctx, r.clock).Ends(r.ids)
 	for id, end := range r.ends {
 		if end.High < r.next[id] {
-			return fmt.Errorf("topic %s was truncated or recreated: joining again to read what it has now", r.topic)
+			return fmt.Errorf("topic %s was truncated or recreated, so the worker rejoins its group to read the "+
+				"topic again", r.topic)
 		}
 	}
 	return err
@@ -153,7 +155,8 @@ func (r *SpanReader) advance(ctx context.Context, fetches kgo.Fetches) (err erro
 		}
 	})
 	if IsStop(err) {
-		return fmt.Errorf("topic %s was compacted while it was read: joining again to read what is whole", r.topic)
+		return fmt.Errorf("topic %s was compacted while it was being read, so the worker rejoins its group to "+
+			"read the part that is still complete", r.topic)
 	}
 	return err
 }

@@ -37,11 +37,12 @@ func (c *Client) StableBounds(ctx context.Context, sinks []string, limit time.Du
 		case len(open) == 0:
 			return bounds, nil
 		case time.Now().After(deadline):
-			return nil, stream.Stopf("transactions have been open for %v in sinks %q: whether results of this pipeline lie after them cannot be told; "+
-				"wait until they end, or find their producer (kafka-transactions.sh find-hanging)", limit, TopicsOf(open))
+			return nil, stream.Stopf("transactions have been open for %v in sinks %q, and may hide results of "+
+				"this pipeline that were written after them. Wait until they end, or find their producer with the "+
+				"find-hanging command of kafka-transactions.sh", limit, TopicsOf(open))
 		case !told:
 			told = true
-			log.Info("waiting for transactions that are open in sinks", "sinks", TopicsOf(open))
+			log.Info("Waiting for open transactions in the sink topics to end, in order to find the last results.", "sinks", TopicsOf(open))
 		}
 	}
 }

@@ -19,7 +19,7 @@ const (
 )
 
 // TimestampRemedy says what to do when a topic refuses results with INVALID_TIMESTAMP.
-const TimestampRemedy = "the timestamp of a result is the middle of its window, so raise the topic's " + TimestampBefore +
+const TimestampRemedy = "The timestamp of a result is the middle of its window, so raise the topic's " + TimestampBefore +
 	", or message.timestamp.after.max.ms if the window lies ahead of the broker's clock (before Kafka 4.0, also check " + TimestampDifference + ")"
 
 // TimestampLimit returns how old a timestamp may be, and the settings that have a limit, beginning with the one in
@@ -48,5 +48,5 @@ func LiftTimestampLimitCommand(topic string, s Settings) string {
 	for _, name := range names {
 		lifted = append(lifted, name+"="+NoTimestampLimit)
 	}
-	return alterCommand(topic, lifted...)
+	return alterCommand(anyBroker, topic, lifted...)
 }

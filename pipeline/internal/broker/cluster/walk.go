@@ -76,7 +76,7 @@ func (c *Client) walk(ctx context.Context, ranges Ranges, visit func(stream.Part
 			case more && f.Err == nil:
 				return
 			case more && isTooLarge(f.Err):
-				tooLarge = fmt.Errorf("read topic %s: %w", id.Topic, f.Err)
+				tooLarge = fmt.Errorf("cannot read topic %s: %w", id.Topic, f.Err)
 			case more:
 				err = Denied(f.Err, "read topic "+id.Topic)
 			}

@@ -40,8 +40,9 @@ func catch(value any) *caught {
 func Recover(log *slog.Logger, err *error) {
 	if value := recover(); value != nil {
 		c := catch(value)
-		log.Error("a panic was recovered", "panic", fmt.Sprint(c.value), "stack", string(c.stack))
-		*err = stream.Stopf("panic: %v; this is a bug in aggrun: please report it, with the stack that the log has", c.value)
+		log.Error("Recovered from a panic, which is a bug in aggrun. Please report it with this stack trace.", "panic", fmt.Sprint(c.value), "stack", string(c.stack))
+		*err = stream.Stopf("panic: %v; this is a bug in aggrun. Please report it with the stack trace from the "+
+			"log", c.value)
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/assign"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
@@ -38,12 +40,14 @@ type balancer struct {
 	onSynced        func(engine.Synced)            // gets what the leader has decided
 	onActiveVersion func(version)                  // gets the version that has the partitions
 	onLargeGroup    func(bytes int)                // gets a size above maxGroupBytes
+	onRoster        func(instances []string)       // gets the workers of the group that will sign off (lostworkers.go)
 
 	version   version  // this member's version of the pipeline
 	loadedAt  int64    // when this process loaded that version, in ns since the epoch
 	worker    string   // the instance name of this process
 	pipeline  string   // the id of the pipeline whose group this is
 	pipelines []string // the ids of all pipelines that this process runs
+	signsOff  bool     // this member signs off before it leaves the group
 
 	mu sync.Mutex // guards counts
 	// counts is what the last leader has sent. The member passes it on to the next leader, whose own metadata may have
@@ -66,11 +70,12 @@ func (b *balancer) JoinGroupMetadata(interests []string, current map[string][]in
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	data := userData{
-		Counts:  b.counts,
-		version: b.version,
-		Loaded:  b.loadedAt,
-		Worker:  b.worker,
-		Unpacks: true,
+		Counts:   b.counts,
+		version:  b.version,
+		Loaded:   b.loadedAt,
+		Worker:   b.worker,
+		Unpacks:  true,
+		SignsOff: b.signsOff,
 	}
 	metadata := kmsg.NewConsumerMemberMetadata()
 	metadata.Version = 3 // It has the owned partitions and the generation, which version 0 lacks.
@@ -96,11 +101,11 @@ func (b *balancer) JoinGroupMetadata(interests []string, current map[string][]in
 func (b *balancer) ParseSyncAssignment(assignment []byte) (map[string][]int32, error) {
 	var decision kmsg.ConsumerMemberAssignment
 	if err := decision.ReadFrom(assignment); err != nil {
-		return nil, fmt.Errorf("assignment: %w", err)
+		return nil, fmt.Errorf("cannot parse the assignment from the group leader: %w", err)
 	}
 	data, err := decodeUserData(decision.UserData)
 	if err != nil {
-		return nil, fmt.Errorf("assignment's user data: %w", err)
+		return nil, fmt.Errorf("cannot parse the user data in the assignment from the group leader: %w", err)
 	}
 	assigned := map[string][]int32{}
 	for _, topic := range decision.Topics {
@@ -110,6 +115,7 @@ func (b *balancer) ParseSyncAssignment(assignment []byte) (map[string][]int32, e
 	b.counts = data.Counts
 	b.mu.Unlock()
 	b.onActiveVersion(data.version)
+	b.onRoster(data.Roster)
 	b.onSynced(engine.Synced{Owned: cluster.Sorted(assigned), Counts: data.Counts, Moving: data.Moving})
 	return assigned, nil
 }
@@ -121,7 +127,7 @@ func (b *balancer) MemberBalancer(
 ) (kgo.GroupMemberBalancer, map[string]struct{}, error) {
 	group, err := kgo.NewConsumerBalancer(b, members)
 	if err != nil {
-		return nil, nil, fmt.Errorf("members' metadata: %w", err)
+		return nil, nil, fmt.Errorf("cannot parse the metadata of the consumer group's members: %w", err)
 	}
 	return group, group.MemberTopics(), nil
 }
@@ -141,6 +147,7 @@ func (b *balancer) Balance(group *kgo.ConsumerBalancer, counts map[string]int32)
 func (b *balancer) decide(group *kgo.ConsumerBalancer, counts map[string]int32) kgo.IntoSyncAssignment {
 	var members []assign.Member
 	var versions []version // of the members, in the same order
+	var roster []string
 	var errs []error
 	joinBytes := 0
 	readsPacked := map[string]bool{}
@@ -149,6 +156,9 @@ func (b *balancer) decide(group *kgo.ConsumerBalancer, counts map[string]int32) 
 		errs = append(errs, err)
 		joinBytes += len(joined.ProtocolMetadata)
 		readsPacked[joined.MemberID] = data.Unpacks
+		if data.SignsOff {
+			roster = append(roster, data.Worker)
+		}
 		owned := map[string][]int32{}
 		for _, ownedTopic := range metadata.OwnedPartitions {
 			owned[ownedTopic.Topic] = ownedTopic.Partitions
@@ -167,7 +177,8 @@ func (b *balancer) decide(group *kgo.ConsumerBalancer, counts map[string]int32) 
 	})
 	// A member whose user data is not ours must not silently get partitions, so the rebalance fails.
 	if err := errors.Join(errs...); err != nil {
-		group.SetError(fmt.Errorf("a member's user data: %w", err))
+		group.SetError(fmt.Errorf("cannot parse the user data of a group member, so another application may be "+
+			"using this consumer group: %w", err))
 	}
 
 	// nameVersions and Rank fill in the members' Version and Rank. The lowest rank comes first if the load cannot be
@@ -179,6 +190,7 @@ func (b *balancer) decide(group *kgo.ConsumerBalancer, counts map[string]int32) 
 		Assignment:    decided,
 		activeVersion: versionsByName[decided.Version],
 		readsPacked:   readsPacked,
+		roster:        roster,
 		joinBytes:     joinBytes,
 		onLargeGroup:  b.onLargeGroup,
 	}
@@ -188,6 +200,7 @@ func (b *balancer) decide(group *kgo.ConsumerBalancer, counts map[string]int32) 
 type leaderDecision struct {
 	assign.Assignment
 	activeVersion version
+	roster        []string        // the instance names of the members that sign off
 	readsPacked   map[string]bool // by member id: whether the member can read compressed counts
 	joinBytes     int             // the size of the metadata that all members have sent
 	onLargeGroup  func(bytes int) // as in balancer
@@ -200,6 +213,9 @@ const maxGroupBytes = 900_000
 // IntoSyncAssignment encodes a message for each member, with its partitions, the counts and the active version.
 func (d *leaderDecision) IntoSyncAssignment() []kmsg.SyncGroupRequestGroupAssignment {
 	data := userData{Counts: d.Counts, version: d.activeVersion, Moving: d.Moving}
+	if len(d.roster) <= maxRoster {
+		data.Roster = d.roster
+	}
 	// The packed form compresses the counts if there are many. Members of the first release read only the plain one.
 	plain := data.encodePlain()
 	packed := data.encodePacked()
@@ -238,7 +254,10 @@ func (d *leaderDecision) IntoSyncAssignment() []kmsg.SyncGroupRequestGroupAssign
 
 // warnOfLargeGroup explains why the group may rebalance again and again.
 func (p *Pipeline) warnOfLargeGroup(bytes int) {
-	p.Log.Warn("the workers of this group tell each other more than brokers take by default (1 MiB), "+
-		"and may lose their sessions again and again: run fewer workers, divide the topics between several pipelines, "+
-		"or raise max.message.bytes of the topic __consumer_offsets", "bytes", bytes)
+	p.Problems.Observe(finding.Problem(finding.GroupTooLarge,
+		"The workers of consumer group %s exchange %s of metadata in a rebalance. Brokers accept 1 MiB by "+
+			"default, so the group may rebalance repeatedly.", p.Group, words.Plural(bytes, "byte")).
+		Do("Run fewer workers, split the topics between several pipelines, or raise max.message.bytes of the "+
+			"topic __consumer_offsets.").
+		With("bytes", bytes))
 }

@@ -21,6 +21,7 @@ func member(id string, interests []string, current map[string][]int32) (kmsg.Joi
 		onSynced:        func(e engine.Synced) { *owned = e.Owned },
 		onActiveVersion: func(version) {},
 		guarded:         func(work func()) error { work(); return nil },
+		onRoster:        func([]string) {},
 		onLargeGroup:    func(int) {},
 	}
 	m := kmsg.NewJoinGroupResponseMember()

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/status"
@@ -104,10 +106,21 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (com
 	if committed {
 		m.backoff.Reset()
 		m.unexplainedAborts = 0
+		m.clearWriteProblems(c)
 		m.Results += int64(len(c.Results) + c.Unlisted) // A very large window has results beyond c.Results.
 		m.LastCommit = time.Now()
 	}
 	return committed, err
+}
+
+// clearWriteProblems ends the problems that a successful commit has disproved.
+func (m *Membership) clearWriteProblems(c *engine.Commit) {
+	if len(c.DeadLetters) > 0 {
+		m.Problems.Clear(finding.DeadLettersBlocked)
+	}
+	if len(c.Results)+len(c.Updates)+len(c.DeadLetters) > 0 {
+		m.Problems.Clear(finding.WritesFailing)
+	}
 }
 
 // assignmentChangedSince reports whether the assignment has changed since the worker built a commit.
@@ -195,7 +208,7 @@ func (m *Membership) produce(c *engine.Commit, box *outbox) *produceOutcomes {
 // membership begins, or the pipeline stops.
 func (m *Membership) abort(failed *produceOutcomes) error {
 	if _, err := m.endTransaction(m.ctx, kgo.TryAbort); err != nil {
-		return fmt.Errorf("abort after %w: %w", failed.err, err)
+		return fmt.Errorf("a write failed (%w), and its transaction could not be aborted: %w", failed.err, err)
 	}
 	switch {
 	case m.ctx.Err() != nil:
@@ -241,8 +254,8 @@ func (m *Membership) commitWithOffsets(c *engine.Commit) (committed bool, err er
 	case errors.Is(err, errAssignmentChanged):
 		return false, nil // kgo has aborted the transaction.
 	case errors.Is(err, kerr.OffsetMetadataTooLarge):
-		return false, cluster.StopFor(err, "the broker refuses the metadata of our commits (up to %d bytes): "+
-			"raise its offset.metadata.max.bytes to 4096 or more", longestMetadata(c.Offsets))
+		return false, cluster.StopFor(err, "the broker rejects the metadata that aggrun commits with its offsets "+
+			"(up to %d bytes). Raise offset.metadata.max.bytes on the brokers to 4096 or more", longestMetadata(c.Offsets))
 	case err != nil:
 		m.Watch.Doubts() // The pipeline's status notes that the outcome is unknown.
 		return false, cluster.Denied(err, "end a transaction that reads the source and writes the sinks")
@@ -269,7 +282,8 @@ func (m *Membership) endTransaction(ctx context.Context, how kgo.TransactionEndT
 	defer m.Watch.Works(status.Committing)
 
 	watchdog := time.AfterFunc(endLimit, func() {
-		m.Fatal(fmt.Errorf("pipeline %s: a transaction has not ended for %v", m.Plan.Spec.Name, endLimit))
+		m.Fatal(fmt.Errorf("pipeline %s: committing or aborting a transaction has been stuck for %v, so the "+
+			"process exits. Check the brokers, and restart the worker", m.Plan.Spec.Name, endLimit))
 	})
 	defer watchdog.Stop()
 
@@ -301,12 +315,15 @@ func (m *Membership) afterUnexplainedAbort(c *engine.Commit) error {
 	}
 	m.unexplainedAborts++
 	if m.unexplainedAborts == 1 {
-		m.Log.Info("the broker aborted a transaction; trying again")
+		m.Log.Info("The broker aborted a transaction; retrying.")
 		return nil
 	}
-	m.Log.Warn("the broker aborts transactions without a reason: committing fewer partitions at once; "+
-		"if it has max.message.bytes of the topic __consumer_offsets below the default, raise that",
-		"partitions", len(c.Offsets))
+	m.Problems.Observe(finding.Problem(finding.TransactionsAborted,
+		"The broker has aborted %d transactions in a row without giving a reason. The offsets of %s may be too "+
+			"large for one batch, so the worker will commit fewer partitions at a time.",
+		m.unexplainedAborts, words.Plural(len(c.Offsets), "partition")).
+		Do("If max.message.bytes of the topic __consumer_offsets is below the default, raise it.").
+		With("partitions", len(c.Offsets)))
 	return engine.ErrOffsetsRefused
 }
 

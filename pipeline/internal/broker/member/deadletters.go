@@ -1,7 +1,9 @@
 package member
 
 import (
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 )
 
@@ -22,8 +24,11 @@ func (m *Membership) prepareDeadLetterTopic() (ready bool, err error) {
 		err = m.Owner.CreateDeadLetter(m.ctx)
 	}
 	if cluster.IsStop(err) { // A Stop is an error that trying again does not cure by itself.
-		m.Log.Warn("the topic of dead letters cannot be created; the pipeline waits",
-			"topic", name, "error", err, "do", "create it, or set dead_letter_topic")
+		const action = "Create the topic yourself, or set dead_letter_topic to an existing topic."
+		m.Problems.Observe(finding.Problem(finding.DeadLettersBlocked,
+			"Cannot create the dead-letter topic %s: %s The pipeline is paused, and will retry.",
+			name, words.Stop(err.Error())).
+			On(name).Do(action).With("error", err, "do", action))
 		m.backoff.Sleep(m.ctx)
 		return false, nil
 	}

@@ -19,8 +19,14 @@
 //   - Each reader has a goroutine that polls a Kafka client of its own and decodes the records (read.go).
 //   - kgo, the Kafka client of franz-go, calls back from its own goroutines: while it joins the group (balancer.go),
 //     when it has fetched the group's offsets (positions.go), and while it produces and fetches.
-//   - Background goroutines look for new topics, ask where partitions end, upload snapshots, read spans, and ask
-//     whether the last transaction is complete.
+//   - Background goroutines look for new topics, ask where partitions end, upload snapshots, read spans, ask
+//     whether the last transaction is complete, and look for workers that were killed.
+//
+// # Problems
+//
+// A request that fails and is retried is observed on Config.Problems at each failure, and cleared at the next success.
+// If the retries end because the partitions have moved, the problem expires, and is never called resolved. What a deploy
+// or a flag is expected to cause is only mentioned.
 //
 // # What Kafka and kgo do
 //

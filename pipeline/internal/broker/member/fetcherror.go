@@ -39,19 +39,19 @@ func (m *Membership) fetchError(fetchErr kgo.FetchError) error {
 		if err := m.Owner.CheckDeleted(m.ctx, 0); err != nil {
 			return err
 		}
-		return cluster.StopFor(fetchErr.Err, "topic %s, partition %d: "+
-			"the records to be read next are gone from the broker (%v): retention removed them, or the log was truncated; "+
-			"start once with --accept-offsets to continue with the next whole window, and then raise the topic's retention",
+		return cluster.StopFor(fetchErr.Err, "topic %s, partition %d: the records to be read next are gone from "+
+			"the broker (%v), because retention has removed them or the log was truncated. Start once with "+
+			"--accept-offsets to continue with the next complete window, and raise the topic's retention",
 			fetchErr.Topic, fetchErr.Partition, fetchErr.Err)
 	}
 
 	offsetAfterBatch, tooLarge := cluster.TooLarge(fetchErr)
 	if tooLarge != nil { // The partition has a batch that is larger than we decompress.
-		return stream.Stopf("%v; set the offset of the group to %d, "+
-			"and start once with --accept-offsets, to continue behind it", tooLarge, offsetAfterBatch)
+		return stream.Stopf("%v. To skip the batch, set the offset of the group to %d, and start once with "+
+			"--accept-offsets", tooLarge, offsetAfterBatch)
 	}
 
-	attempted := "work in group " + m.Group
+	attempted := "use consumer group " + m.Group
 	if fetchErr.Topic != "" {
 		attempted = fmt.Sprintf("fetch topic %s, partition %d", fetchErr.Topic, fetchErr.Partition)
 	}

@@ -1,10 +1,13 @@
 package member
 
 import (
+	"fmt"
 	"sync"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -72,14 +75,16 @@ func (p *Pipeline) WarnOfRetention(sink string, eventTime int64) {
 		return
 	}
 	keepForEver := p.Plan.Spec.Advise(advice.Set(advice.Join("sink.config", cluster.RetentionMS), -1))
-	p.Log.Warn("the sink's retention.ms is shorter than the history to be read: "+
-		"the broker will remove results as they are written",
-		"sink", sink,
-		"retention", retention,
-		"oldest_record", time.Unix(0, eventTime).UTC(),
-		"advice", "run the command now, or start again with a new sink.topic, a new --group and "+
-			keepForEver.String()+", which applies only when a sink is created",
-		"command", cluster.AlterCommand(sink, cluster.RetentionMS, "-1"))
+	oldest := time.Unix(0, eventTime).UTC()
+	command := cluster.AlterCommandAt(p.Brokers, sink, cluster.RetentionMS, "-1")
+	p.Problems.Mention(finding.Problem(finding.SinkRetention,
+		"Sink topic %s keeps records for only %s (retention.ms), but will get results with timestamps as old as "+
+			"%s, so the broker will remove results as they are written.", sink, words.Duration(retention), oldest.Format(time.RFC3339)).
+		On(sink).
+		Do("Start again with a new sink.topic, a new --group and %s, which applies only when a sink is created. "+
+			"Or lift the limit now, by running the kafka-configs command for each affected sink.", keepForEver).
+		Run(command).
+		With("sink", sink, "retention", retention, "oldest_record", oldest, "command", command))
 }
 
 // TellHistoryDue logs why the last window of an import is not written yet, and when it will be. It is called after each
@@ -100,9 +105,9 @@ func (p *Pipeline) TellHistoryDue(w *engine.Worker) {
 		return
 	}
 	h.loggedDueAt = dueAt
-	p.Log.Info("old records have stopped coming: their last window stays open for the rest of its length, "+
-		"in case more follow",
+	p.Problems.Info(fmt.Sprintf("Old records have stopped arriving, and their last window stays open until %s "+
+		"in case more follow.", time.Unix(0, dueAt).UTC().Format(time.RFC3339)),
 		"sink", sink,
 		"closes_at", cluster.Moment(dueAt),
-		"advice", "if the import is complete, stop the workers and run once with --until-end --close-open")
+		"advice", "If the import is complete, stop the workers and run once with --until-end --close-open.")
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/twmb/franz-go/pkg/kadm"
 )
@@ -50,10 +52,13 @@ func (m *Membership) removePredecessors() {
 	m.predecessors = nil
 	switch {
 	case removed > 0:
-		m.Log.Info("removed an earlier process of this instance from the group", "instance", m.Instance)
+		m.Problems.Info("This worker has removed an earlier process of this instance from the consumer group.",
+			"instance", m.Instance)
 	case err != nil && m.ctx.Err() == nil:
-		m.Log.Warn("cannot remove an earlier process of this instance from the group: waiting until its session times out",
-			"instance", m.Instance, "error", err)
+		m.Problems.Mention(finding.Problem(finding.RestartDelayed,
+			"Cannot remove an earlier process of instance %s from the consumer group: %s Its partitions will be "+
+				"reassigned when its session times out.", m.Instance, words.Stop(err.Error())).
+			With("instance", m.Instance, "error", err))
 	}
 }
 

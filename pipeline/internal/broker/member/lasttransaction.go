@@ -76,14 +76,14 @@ func (m *Membership) awaitCompletion(ctx context.Context) (cannotAsk bool) {
 	backoff := connect.Backoff{Least: 5 * time.Millisecond, Most: 20 * time.Millisecond}
 	for ctx.Err() == nil {
 		backoff.Sleep(ctx)
-		state, err := m.transactionState(ctx)
+		last, err := m.describeTransaction(ctx, m.Instance)
 		if err != nil && ctx.Err() == nil {
 			mayPass := kerr.IsRetriable(err) || kgo.IsRetryableBrokerErr(err)
 			if !mayPass {
 				return true
 			}
 		}
-		writingMarkers := state == "PrepareCommit" || state == "PrepareAbort"
+		writingMarkers := last.State == "PrepareCommit" || last.State == "PrepareAbort"
 		if !writingMarkers {
 			break
 		}
@@ -91,17 +91,16 @@ func (m *Membership) awaitCompletion(ctx context.Context) (cannotAsk bool) {
 	return false
 }
 
-// transactionState returns the state of the membership's last transaction, as Kafka names it.
-func (m *Membership) transactionState(ctx context.Context) (state string, err error) {
+// describeTransaction returns what the coordinator knows about the last transaction of an instance in our group.
+func (m *Membership) describeTransaction(
+	ctx context.Context, instance string,
+) (last kmsg.DescribeTransactionsResponseTransactionState, err error) {
 	req := kmsg.NewPtrDescribeTransactionsRequest()
-	req.TransactionalIDs = []string{m.transactionalID()}
+	req.TransactionalIDs = []string{m.transactionalIDOf(instance)}
 	resp, err := req.RequestWith(ctx, m.tx.Client())
-	if err != nil {
-		return "", err
+	if err != nil || len(resp.TransactionStates) == 0 {
+		return last, err
 	}
-	for _, described := range resp.TransactionStates { // There is one, for the one id that we have asked about.
-		state = described.State
-		err = kerr.ErrorForCode(described.ErrorCode)
-	}
-	return state, err
+	last = resp.TransactionStates[0]
+	return last, kerr.ErrorForCode(last.ErrorCode)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/connect"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/statetopic"
@@ -56,6 +57,7 @@ type Membership struct {
 	decoded    chan *chunk    // chunks from the readers to the worker; it has room for all chunks
 	chunkPool  *chunkPool     // chunks that nobody is using
 	recordPool recordPool     // the memory of the records that the readers' clients fetch
+	roster     roster         // the workers of the group, for watchWorkers
 	wg         sync.WaitGroup // counts the goroutines of spawn
 	// smallResults says that the results of the last commit aggregated only a few records each. The worker sets it, and
 	// the readers then fetch less at once.
@@ -73,9 +75,9 @@ type Membership struct {
 	// offsetFetch is the broker's answer with the committed offsets of the partitions that are being assigned. Only the
 	// goroutine in which kgo has fetched them uses it.
 	offsetFetch *kmsg.OffsetFetchResponse
-	// endsWarnedAt is when we last logged that brokers do not say where partitions end. Only the goroutine that is
-	// asking them uses it.
-	endsWarnedAt time.Time
+	// endsFailingSince is when requests for the ends of partitions began to fail, or zero if the last one succeeded.
+	// Only the goroutine that is asking uses it.
+	endsFailingSince time.Time
 
 	// Only the worker's goroutine uses the following fields.
 
@@ -107,6 +109,7 @@ func (p *Pipeline) Join(ctx context.Context) (*Membership, error) {
 		wakeUps:      make(chan struct{}, 1),
 		decoded:      make(chan *chunk, maxChunks),
 		chunkPool:    newChunkPool(),
+		roster:       roster{changed: make(chan struct{}, 1)},
 		topicIDs:     map[string][16]byte{},
 		assignments:  map[stream.Partition]assignment{},
 		startOffsets: map[stream.Partition]startOffset{},
@@ -127,7 +130,7 @@ func (p *Pipeline) Join(ctx context.Context) (*Membership, error) {
 	tx, err := kgo.NewGroupTransactSession(append(m.groupClientOptions(), p.Options...)...)
 	if err != nil {
 		m.cancel()
-		return nil, fmt.Errorf("kafka client: %w", err)
+		return nil, fmt.Errorf("cannot create a Kafka client: %w", err)
 	}
 	m.tx = tx
 	if err := m.compressor.adoptCodecs(tx.Client()); err != nil {
@@ -144,6 +147,7 @@ func (p *Pipeline) Join(ctx context.Context) (*Membership, error) {
 	m.spawn(m.removePredecessors)
 	m.spawn(m.discoverTopics)
 	m.spawn(m.watchGroupClient)
+	m.spawn(m.watchWorkers)
 	return m, nil
 }
 
@@ -155,6 +159,8 @@ func (m *Membership) newBalancer() *balancer {
 		onSynced:        m.onSynced,
 		onActiveVersion: m.onActiveVersion,
 		onLargeGroup:    m.warnOfLargeGroup,
+		onRoster:        m.roster.update,
+		signsOff:        m.signsOff(),
 		guarded:         m.guarded,
 		version:         m.version(),
 		loadedAt:        m.Loaded.UnixNano(),
@@ -211,7 +217,8 @@ func (m *Membership) takeOverTransactionalID() error {
 }
 
 // ErrForgotten says that the group has removed this member.
-var ErrForgotten = errors.New("the group has removed this member: joining again")
+var ErrForgotten = errors.New("the consumer group has removed this worker, probably because it missed its " +
+	"heartbeats")
 
 // onJoining tells the worker which partitions it still owns. kgo calls it before each JoinGroup request.
 //
@@ -277,6 +284,9 @@ func (m *Membership) Close() {
 			m.spawn(r.client.Close) // Each client waits for its brokers, so they are closed at the same time.
 		}
 	}
+	if err := m.signOff(); err != nil {
+		m.Log.Debug("Could not record a clean shutdown, so other workers may report this one as lost.", "error", err)
+	}
 	m.tx.Close()
 	m.stateTopic.Close()
 	m.wg.Wait()
@@ -294,7 +304,7 @@ func (m *Membership) discoverTopics() {
 			return
 		}
 		if len(added) > 0 {
-			m.Log.Info("new topics", "topics", added)
+			m.Problems.Info("The search for new topics has found "+words.List(added, 3)+".", "topics", added)
 			m.tx.Client().AddConsumeTopics(added...)
 		}
 		if err == nil {

@@ -2,10 +2,12 @@ package member
 
 import (
 	"errors"
-	"log/slog"
 	"sync/atomic"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/problems"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -24,7 +26,7 @@ import (
 const longestTransaction = 15 * time.Minute
 
 // slowWriteAdvice ends the warnings for the cases in which the timeout cannot grow any further.
-const slowWriteAdvice = "give the worker more CPU or a larger quota, or the window fewer groups"
+const slowWriteAdvice = "Give the worker more CPU or a larger quota, or reduce the number of groups in a window."
 
 // errOverrun ends a membership when the timeout has grown, since a client keeps the timeout that it began with.
 var errOverrun = errors.New("a transaction has timed out")
@@ -32,7 +34,7 @@ var errOverrun = errors.New("a transaction has timed out")
 // overrun holds the timeout of a pipeline's transactions, over all its memberships. Only the worker's goroutine uses
 // it, except for lastWriteAt.
 type overrun struct {
-	log              *slog.Logger
+	problems         *problems.Board
 	timeout          time.Duration // of the current membership, or of the next one if it has just grown
 	accepted         time.Duration // the last timeout that brokers have accepted; 0 if there is none yet
 	slowTransactions int           // how many transactions were too slow since the last commit
@@ -71,13 +73,17 @@ func (o *overrun) ended(committed bool, now time.Time) (timeoutGrew bool) {
 		return false
 	}
 	if o.timeout >= longestTransaction {
-		o.log.Warn("the results of a window take too long to write, even for the longest transaction: "+slowWriteAdvice,
-			"timeout", o.timeout)
+		o.problems.Observe(finding.Problem(finding.TransactionsSlow,
+			"The results of a window cannot be written within %s, which is the longest transaction timeout. The "+
+				"pipeline keeps retrying, but makes no progress.", words.Duration(o.timeout)).
+			Do(slowWriteAdvice).With("timeout", o.timeout))
 		return false
 	}
 	o.timeout = min(2*o.timeout, longestTransaction)
-	o.log.Warn("the results of a window take longer to write than a transaction may: asking for longer transactions",
-		"timeout", o.timeout)
+	o.problems.Mention(finding.New(finding.TransactionsSlow,
+		"Writing the results of a window has timed out repeatedly, so the worker is asking for longer "+
+			"transactions, with a timeout of %s.", words.Duration(o.timeout)).
+		With("timeout", o.timeout))
 	return true
 }
 
@@ -90,8 +96,12 @@ func (o *overrun) noteAnswer(err error) {
 	}
 	hasGrown := 0 < o.accepted && o.accepted < o.timeout
 	if hasGrown && errors.Is(err, kerr.InvalidTransactionTimeout) {
-		o.log.Warn("brokers refuse longer transactions: raise their transaction.max.timeout.ms, or "+slowWriteAdvice,
-			"timeout", o.timeout)
+		o.problems.Observe(finding.Problem(finding.TransactionsSlow,
+			"The results of a window cannot be written within %s, and the brokers refuse longer transactions. "+
+				"The pipeline keeps retrying.", words.Duration(o.accepted)).
+			Do("%s Alternatively, raise transaction.max.timeout.ms on the brokers to at least %d.",
+				slowWriteAdvice, o.timeout.Milliseconds()).
+			With("timeout", o.timeout))
 		o.timeout = o.accepted
 	}
 }

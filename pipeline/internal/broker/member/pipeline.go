@@ -146,16 +146,19 @@ type Pipeline struct {
 	// predecessors has the member ids of earlier processes of this instance. It is set before the first membership.
 	// After that it belongs to the goroutine that removes them from the group, which Membership.Close waits for.
 	predecessors []string
+	// lostWorkers says when each instance that is still missing was reported. It belongs to Membership.watchWorkers.
+	lostWorkers map[string]time.Time
 }
 
 // NewPipeline returns a pipeline that has no topics yet.
 func NewPipeline(cfg Config) *Pipeline {
 	return &Pipeline{
-		Config:   cfg,
-		Topics:   &Topics{},
-		Expired:  map[string]bool{},
-		throttle: newThrottle(cfg.Timing.Request(), cfg.Log),
-		overrun:  overrun{log: cfg.Log, timeout: cfg.Timing.Transaction},
+		Config:      cfg,
+		Topics:      &Topics{},
+		Expired:     map[string]bool{},
+		throttle:    newThrottle(cfg.Timing.Request(), cfg.Problems),
+		overrun:     overrun{problems: cfg.Problems, timeout: cfg.Timing.Transaction},
+		lostWorkers: map[string]time.Time{},
 	}
 }
 
@@ -171,4 +174,6 @@ func (p *Pipeline) Learn(topic string, s cluster.Settings) {
 
 // transactionalID is the same for each membership of an instance. So a process that is restarted under the same
 // instance name can abort the transaction that its predecessor has left open.
-func (p *Pipeline) transactionalID() string { return p.Group + "." + p.Instance }
+func (p *Pipeline) transactionalID() string { return p.transactionalIDOf(p.Instance) }
+
+func (p *Pipeline) transactionalIDOf(instance string) string { return p.Group + "." + instance }

@@ -5,6 +5,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -137,13 +139,34 @@ func (m *Membership) askForEnds(ids []stream.Partition) {
 		maxAge := cluster.EndsAge(m.Plan.Spec.Idle)
 		// Each answer says when it was asked for, by m.clock.
 		ends, err := m.Cluster.Ends(ctx, ids, maxAge, m.clock)
-		failed := err != nil && m.ctx.Err() == nil
-		if failed && time.Since(m.endsWarnedAt) > cluster.WarnEvery {
-			m.endsWarnedAt = time.Now()
-			m.Log.Warn("brokers do not say where partitions end; asking again", "error", err)
-		}
+		m.reportEnds(err)
 		// After an error, ends lacks some or all partitions, but it is still sent, so that the worker can ask again. The
 		// send never blocks, since the channel has room for the one answer that can be under way.
 		m.endAnswers <- ends
 	})
+}
+
+// reportEnds reports the outcome of a request for the ends of partitions. Brief failures are normal while a leader
+// moves, so they become a problem only if they last.
+func (m *Membership) reportEnds(err error) {
+	if m.ctx.Err() != nil {
+		return
+	}
+	if err == nil {
+		m.endsFailingSince = time.Time{}
+		m.Problems.Clear(finding.EndOffsetsUnknown)
+		return
+	}
+	f := finding.Problem(finding.EndOffsetsUnknown,
+		"Could not fetch the end offsets of source partitions: %s Results that wait for an idle partition are "+
+			"delayed until a retry succeeds.", words.Stop(err.Error())).
+		Do("If this continues, check that the partitions have leaders which this worker can reach.").
+		With("error", err)
+	switch {
+	case m.endsFailingSince.IsZero():
+		m.endsFailingSince = time.Now()
+		m.Problems.Mention(f)
+	case time.Since(m.endsFailingSince) >= m.Timing.Request():
+		m.Problems.Observe(f)
+	}
 }

@@ -1,11 +1,12 @@
 package member
 
 import (
-	"context"
-	"log/slog"
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
@@ -31,52 +32,85 @@ func (p *Pipeline) logPositions(positions []checkpoint.Position) {
 			sizePositions[i] = *positions[i].Sizes()[size]
 		}
 		p.logTakeover(sizePlan, sizePositions)
-		p.warnOfGaps(sizePlan, sizePositions)
+		p.logResumeFromSink(sizePlan, sizePositions)
+		p.warnOfGaps(sizePositions)
+		p.warnOfPartialSessions(sizePlan, sizePositions)
 		p.logAddedRollup(sizePlan, sizePositions)
 	}
 }
 
-// logTakeover logs, once for each shard that is taken over, where it continues and what has changed. It also warns of
-// windows that a takeover leaves incomplete. plan and positions are those of one window size.
-func (p *Pipeline) logTakeover(plan *planner.Plan, positions []checkpoint.Position) {
-	logged := map[string]bool{} // by shard
+// takenOver returns one position for each shard that is taken over. It leaves out shards whose results retention has
+// removed from the sink, since the start has already logged where those begin.
+func (p *Pipeline) takenOver(plan *planner.Plan, positions []checkpoint.Position) (found []checkpoint.Position) {
+	seen := map[string]bool{} // by shard
 	for _, pos := range positions {
 		shard := plan.Shard(pos.Partition)
-		takeover := pos.Takeover
-		if takeover == nil || logged[shard] {
-			continue
-		}
-		logged[shard] = true
-		switch {
-		case p.Expired[plan.Sink(pos.Topic)]:
-			// Retention has removed the sink's results, and the start has already logged where the shard begins.
-		case len(takeover.Changed) > 0: // It names the parts of the spec in which the other version differs.
-			p.Log.Info("taking over from another version of this pipeline: "+
-				"this one writes the windows that end after closed_through",
-				"shard", shard,
-				"differs_in", takeover.Changed,
-				"closed_through", cluster.Moment(takeover.Closed),
-				"advice", "to compute the earlier ones again, use aggrun backfill, or start over with aggrun reset")
-		default: // No other version has committed, so the shard continues after the results in its sink.
-			p.Log.Info("beginning after the last result in the sink",
-				"sink", shard, "closed_through", cluster.Moment(takeover.Closed))
-			p.warnOfLaggingShards(plan.Sink(pos.Topic), takeover.Closed)
+		if pos.Takeover != nil && !seen[shard] && !p.Expired[plan.Sink(pos.Topic)] {
+			seen[shard] = true
+			found = append(found, pos)
 		}
 	}
+	return found
+}
 
-	for _, pos := range positions {
-		if pos.Takeover != nil && pos.Takeover.OtherSessions {
-			p.Log.Warn("sessions were open when the spec changed, and this version may end them elsewhere: "+
-				"the parts that it ends before the takeover are not written",
-				"closed_through", cluster.Moment(pos.Takeover.Closed))
-			break // One warning stands for all partitions.
+// shardTimes has a committed-through time for each of some shards, which share one line of the log.
+type shardTimes map[string]int64
+
+// latest returns the shard with the latest time, which the line gives as an example. There has to be a shard.
+func (s shardTimes) latest() (shard string, committedThrough int64) {
+	shard = slices.MaxFunc(slices.Sorted(maps.Keys(s)), func(a, b string) int { return cmp.Compare(s[a], s[b]) })
+	return shard, s[shard]
+}
+
+// logTakeover logs what has changed, with one line for all shards that have the same changes. plan and positions are
+// those of one window size.
+func (p *Pipeline) logTakeover(plan *planner.Plan, positions []checkpoint.Position) {
+	byChanges := map[string][]checkpoint.Position{}
+	for _, pos := range p.takenOver(plan, positions) {
+		if len(pos.Takeover.Changed) > 0 {
+			key := fmt.Sprint(pos.Takeover.Changed)
+			byChanges[key] = append(byChanges[key], pos)
 		}
 	}
-
-	for shard, incompleteThrough := range incompleteThroughByShard(plan, positions) {
-		p.Log.Warn("retention has removed records of windows that are still to be written: they are made of what is left",
-			"shard", shard, "of_windows_that_end_to", cluster.Moment(incompleteThrough))
+	for _, key := range slices.Sorted(maps.Keys(byChanges)) {
+		shards := shardTimes{}
+		for _, pos := range byChanges[key] {
+			shards[plan.Shard(pos.Partition)] = pos.Takeover.Closed
+		}
+		shard, committedThrough := shards.latest()
+		first := byChanges[key][0]
+		changed := checkpoint.NameChanges(&plan.Spec, checkpoint.StoredFingerprint(&first), first.Takeover.Changed)
+		attrs := []any{
+			"shard", shard, "differs_in", changed, "closed_through", cluster.Moment(committedThrough),
+			"affected", len(shards),
+		}
+		if committedThrough != stream.None {
+			command := p.Commands.Backfill("earliest", cluster.Moment(committedThrough), "--overwrite")
+			attrs = append(attrs, "advice", "Earlier windows keep their results. To recompute them, run `"+command+"`.")
+		}
+		p.Problems.Info("This worker is taking over from another version of the pipeline, which differs in "+
+			checkpoint.ListChanges(changed)+".", attrs...)
 	}
+}
+
+// logResumeFromSink logs one line for the shards that have no commits, and continue after the results in their sinks.
+func (p *Pipeline) logResumeFromSink(plan *planner.Plan, positions []checkpoint.Position) {
+	shards := shardTimes{}
+	bySink := map[string]int64{}
+	for _, pos := range p.takenOver(plan, positions) {
+		if len(pos.Takeover.Changed) == 0 {
+			shards[plan.Shard(pos.Partition)] = pos.Takeover.Closed
+			bySink[plan.Sink(pos.Topic)] = pos.Takeover.Closed
+		}
+	}
+	if len(shards) == 0 {
+		return
+	}
+	shard, committedThrough := shards.latest()
+	p.Problems.Info(fmt.Sprintf("The pipeline is beginning after the last result in the %s %s.",
+		words.Noun(len(bySink), "sink"), words.List(slices.Sorted(maps.Keys(bySink)), 3)),
+		"sink", shard, "closed_through", cluster.Moment(committedThrough))
+	p.warnOfLaggingShards(bySink)
 }
 
 // incompleteThroughByShard returns the time up to which windows may lack records after a takeover, because retention
@@ -92,48 +126,86 @@ func incompleteThroughByShard(plan *planner.Plan, positions []checkpoint.Positio
 	return byShard
 }
 
-// warnOfGaps warns of records that are not read. plan and positions are those of one window size.
-func (p *Pipeline) warnOfGaps(plan *planner.Plan, positions []checkpoint.Position) {
-	sessionsIncompleteThrough := map[string]int64{} // by shard
-	warnedOfRecreated := map[string]bool{}          // by topic
+// warnOfGaps warns of records that are not read. The positions are those of one window size.
+func (p *Pipeline) warnOfGaps(positions []checkpoint.Position) {
+	var expected, lost []finding.Finding
 	for _, pos := range positions {
+		partition := fmt.Sprint("partition ", pos.ID)
 		// The spec now takes the event time from elsewhere, and the log is too long to be read again from its start.
 		if pos.Takeover != nil && pos.Takeover.ByTimestamps {
-			p.Log.Warn("time has changed, and the shard has more records than max_replay: "+
-				"those of the open windows are looked up by their timestamps, "+
-				"which misses earlier records whose event time is more than max_future ahead of their timestamp",
-				"topic", pos.Topic, "partition", pos.ID)
+			expected = append(expected, finding.Problem(finding.WindowsPartial,
+				"The time setting has changed, and reading topic %s again from its start would exceed "+
+					"max_replay. The records of the open windows are looked up by their timestamps instead, which misses "+
+					"earlier records whose event time is more than max_future ahead of their Kafka timestamp.", pos.Topic).
+				Titled("Open windows may lack records after a change of the time setting").On(pos.Topic).In(partition).
+				Do("If the topic has such records, backfill these windows after they have closed.").
+				With("topic", pos.Topic, "partition", pos.ID))
 		}
 		// Unread counts the records that a partition without a commit skips, because all of them would be late.
 		if pos.Unread > 0 {
-			p.Log.Warn("a partition that joins has more records of written windows than max_replay: "+
-				"it is read from the first open window on",
-				"topic", pos.Topic, "partition", pos.ID, "records_not_read", pos.Unread)
+			expected = append(expected, finding.Problem(finding.RecordsMissing,
+				"Partition %d of topic %s is new to this pipeline, and has %s for windows that are already "+
+					"written. That is more than max_replay, so the partition is read from the first open window on.",
+				pos.ID, pos.Topic, words.Plural(pos.Unread, "record")).
+				Titled("The old records of a new partition are skipped").On(pos.Topic).In(partition).
+				Do("To include the skipped records in the results, run the backfill command.").
+				Run(p.Commands.Backfill("earliest", "latest", "--overwrite")).
+				With("topic", pos.Topic, "partition", pos.ID, "records_not_read", pos.Unread))
 		}
-		recreated := pos.Anew
-		if recreated && !warnedOfRecreated[pos.Topic] {
-			warnedOfRecreated[pos.Topic] = true
-			p.Log.Warn("a topic was deleted and made anew: it is read from its first record on; "+
-				"records of the old topic that were in open windows are lost", "topic", pos.Topic)
-		}
-		// Windows that end by pos.Incomplete may lack records. Other kinds of windows are skipped for that reason, and
-		// logCosts names them. Session windows are written all the same, so they need this warning.
-		if pos.Incomplete != stream.None && plan.Spec.Window.Kind() == spec.KindSessions {
-			shard := plan.Shard(pos.Partition)
-			sessionsIncompleteThrough[shard] = max(sessionsIncompleteThrough[shard], pos.Incomplete)
+		if pos.Anew {
+			lost = append(lost, finding.Problem(finding.TopicDeleted,
+				"Topic %s was deleted and recreated, and is now read from its first record. Records of the old "+
+					"topic that were in open windows are lost.", pos.Topic).
+				On(pos.Topic).Do("If this was not intended, find out who deleted the topic."))
 		}
 	}
-	for shard, incompleteThrough := range sessionsIncompleteThrough {
-		p.Log.Warn("earlier records are not read: "+
-			"a session that was going on is written from its first record that is read",
-			"shard", shard, "not_read_through", cluster.Moment(incompleteThrough))
-	}
+	p.Problems.Mention(expected...)
+	p.Problems.Observe(lost...)
 }
 
-// logAddedRollup logs with which window each shard begins a rollup that its commits do not have yet. That is the
-// latest committed-through time among the shard's positions. plan and positions are those of one window size.
+// warnOfPartialSessions warns of sessions that are written although they may lack records. Other kinds of windows are
+// skipped in that case, and logCosts names them.
+func (p *Pipeline) warnOfPartialSessions(plan *planner.Plan, positions []checkpoint.Position) {
+	var expected, lost []finding.Finding
+	unreadThrough := map[string]int64{} // by shard
+	for _, pos := range positions {
+		if pos.Takeover != nil && pos.Takeover.OtherSessions {
+			at := cluster.Moment(pos.Takeover.Closed)
+			// This finding has no subject, so one stands for all partitions.
+			expected = append(expected, finding.Problem(finding.SessionsChanged,
+				"Some sessions were open when the spec changed, and the new version may split them differently. "+
+					"Any part that now ends before the takeover is not written.").
+				With("closed_through", at))
+		}
+		if pos.Incomplete != stream.None && plan.Spec.Window.Kind() == spec.KindSessions {
+			shard := plan.Shard(pos.Partition)
+			unreadThrough[shard] = max(unreadThrough[shard], pos.Incomplete)
+		}
+	}
+	for _, shard := range slices.Sorted(maps.Keys(unreadThrough)) {
+		at := cluster.Moment(unreadThrough[shard])
+		expected = append(expected, finding.Problem(finding.WindowsPartial,
+			"Records up to %s may be missing from the sessions of %s, because earlier records are not read. A "+
+				"session that was already in progress begins with the first record that is read.", at, shard).
+			Titled("The first sessions may be incomplete").In(shard).With("shard", shard, "not_read_through", at))
+	}
+	removedThrough := incompleteThroughByShard(plan, positions)
+	for _, shard := range slices.Sorted(maps.Keys(removedThrough)) {
+		at := cluster.Moment(removedThrough[shard])
+		lost = append(lost, finding.Problem(finding.RecordsMissing,
+			"Retention has removed records of sessions that are not written yet. The sessions of %s that end by "+
+				"%s are computed from the remaining records, and may be incomplete.", shard, at).
+			In(shard).Do("Raise the retention of the source topics so that this does not happen again.").
+			With("shard", shard, "of_windows_that_end_to", at))
+	}
+	p.Problems.Mention(expected...)
+	p.Problems.Observe(lost...)
+}
+
+// logAddedRollup logs one line for the shards that begin a rollup which their commits do not have yet. Each begins at
+// the latest committed-through time among its positions. plan and positions are those of one window size.
 func (p *Pipeline) logAddedRollup(plan *planner.Plan, positions []checkpoint.Position) {
-	committedThrough := map[string]int64{} // by shard
+	committedThrough := shardTimes{}
 	for _, pos := range positions {
 		if !pos.Added { // The partition's commit already has this window size.
 			continue
@@ -143,26 +215,40 @@ func (p *Pipeline) logAddedRollup(plan *planner.Plan, positions []checkpoint.Pos
 			committedThrough[shard] = pos.Checkpoint.Closed
 		}
 	}
-	for _, shard := range slices.Sorted(maps.Keys(committedThrough)) {
-		from := "the first record"
-		if committedThrough[shard] != stream.None {
-			from = cluster.Moment(committedThrough[shard])
-		}
-		p.Log.Info("a rollup begins; aggrun backfill --only-missing computes its earlier windows",
-			"size", plan.Spec.Window.Length(), "shard", shard, "windows_from", from)
+	if len(committedThrough) == 0 {
+		return
 	}
+	shard, latest := committedThrough.latest()
+	from := "the first record"
+	var backfill []any
+	if latest != stream.None {
+		from = cluster.Moment(latest)
+		command := p.Commands.Backfill("earliest", from, "--only-missing")
+		backfill = []any{"advice", "To compute its earlier windows, run `" + command + "`."}
+	}
+	size := plan.Spec.Window.Length()
+	attrs := []any{"size", size, "shard", shard, "windows_from", from, "affected", len(committedThrough)}
+	p.Problems.Info(fmt.Sprintf("The new %s rollup begins at %s.", size, from), append(attrs, backfill...)...)
 }
 
-// logCosts logs what becomes of the open windows, such as which of them are skipped. A cost has the code of a
-// finding if the results of those windows suffer, and is then a warning. The others are for information.
+// logCosts reports what becomes of the open windows, such as which of them are skipped. Only missing records are an
+// active problem. The other costs follow from a change of the spec, and aggrun plan has announced them.
 func (p *Pipeline) logCosts(start cost.Start) {
+	var expected, lost []finding.Finding
 	for _, c := range cost.Of(p.Plan, start) {
-		level := slog.LevelInfo
-		attrs := []any{"sinks", words.Few(c.Sinks)}
-		if c.Code != "" {
-			level = slog.LevelWarn
-			attrs = append(attrs, "code", string(c.Code))
+		message := fmt.Sprintf("For %s %s, %s.", words.Noun(len(c.Sinks), "sink"), words.List(c.Sinks, 2), c.Text)
+		if c.Code == "" {
+			p.Problems.Info(message, "sinks", words.Few(c.Sinks))
+			continue
 		}
-		p.Log.Log(context.Background(), level, c.Text, attrs...)
+		f := finding.New(c.Code, "%s", message).With("sinks", words.Few(c.Sinks))
+		f.Severity = c.Severity
+		if c.Code == finding.RecordsMissing || c.Code == finding.RepeatsMissed {
+			lost = append(lost, f)
+		} else {
+			expected = append(expected, f)
+		}
 	}
+	p.Problems.Mention(expected...)
+	p.Problems.Observe(lost...)
 }

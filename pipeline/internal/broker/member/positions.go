@@ -8,7 +8,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
@@ -91,12 +93,15 @@ func (m *Membership) prepareAssignment(ctx context.Context, offsets fetchOffsets
 	// With snapshots, a long replay is the way out when a snapshot is lost. So max_replay does not refuse it, unless the
 	// spec sets that limit itself, and the user gets a warning instead.
 	if replayRecords > m.Plan.Spec.MaxReplay && !planner.Open(m.Plan).LimitsReplay() {
-		m.Log.Warn("no snapshot has most records of the open windows: no result is written until they are read again",
-			"records", replayRecords)
+		m.Problems.Mention(finding.Problem(finding.ReplayTooLong,
+			"The open windows have %s that no snapshot covers. No result is written until they are read again "+
+				"from the source, which may take a while.", words.Plural(replayRecords, "record")).
+			With("records", replayRecords))
 	}
 	m.logPositions(positions)
 	m.logCosts(start)
-	m.Log.Info("partitions assigned", "partitions", len(positions), "records_to_read_again", replayRecords)
+	m.Problems.Info(fmt.Sprintf("New partitions assigned to this worker: %d.", len(positions)),
+		"partitions", len(positions), "records_to_read_again", replayRecords)
 	m.queue.add(engine.Assigned{Positions: positions, Counts: counts})
 	return offsets, nil
 }
@@ -182,6 +187,7 @@ func (p *Pipeline) committedPartitionCounts(ctx context.Context, commits cluster
 	notRead := slices.DeleteFunc(slices.Sorted(maps.Keys(counts)), p.Topics.Has)
 	// missing has the topics that do not exist, and errs those for which the brokers could not tell.
 	missing, errs := p.Cluster.Missing(ctx, notRead)
+	var awaited []finding.Finding
 	for _, name := range notRead {
 		switch {
 		case retry.Denied.Has(errs[name]):
@@ -193,9 +199,12 @@ func (p *Pipeline) committedPartitionCounts(ctx context.Context, commits cluster
 		case errors.Is(missing[name], kerr.UnknownTopicOrPartition):
 			delete(counts, name)
 		default:
-			p.Log.Warn("another member has read a topic that was not found here yet: its shard waits for it", "topic", name)
+			awaited = append(awaited, finding.Problem(finding.TopicAwaited,
+				"Another worker has read topic %s, which this worker has not discovered yet. Results that depend "+
+					"on the topic wait until it is discovered.", name).On(name))
 		}
 	}
+	p.Problems.Mention(awaited...)
 	return counts, nil
 }
 

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -52,34 +54,81 @@ func (o *produceOutcomes) add(r *kgo.Record, err error) {
 var refusals = []struct {
 	err    error
 	all    bool // the topic refuses whatever is written to it, and not only certain records
+	cause  string
 	remedy string
 }{
 	{
 		err:    kerr.TopicAuthorizationFailed,
 		all:    true,
-		remedy: "no permission to write there: grant our user Write on the topic (aggrun acls prints what is needed)",
+		cause:  "not authorized",
+		remedy: "Grant aggrun's Kafka user the Write permission on the topic",
 	},
 	{
 		err:    kerr.MessageTooLarge,
-		remedy: "raise the topic's max.message.bytes and start again, or have the spec compute less of a window",
+		cause:  "a record is too large (MESSAGE_TOO_LARGE)",
+		remedy: "Raise the topic's max.message.bytes and restart the worker, or compute fewer fields per result",
 	},
-	{err: kerr.RecordListTooLarge, remedy: "raise the topic's segment.bytes"},
-	{err: kerr.UnknownTopicOrPartition, all: true, remedy: "create the topic again"},
-	{err: kerr.InvalidTimestamp, remedy: cluster.TimestampRemedy},
-	{err: kerr.InvalidRecord, remedy: "look at the topic's settings, and at what its brokers log"},
-	{err: kerr.UnsupportedForMessageFormat, all: true, remedy: "raise the topic's message.format.version"},
+	{
+		err:    kerr.RecordListTooLarge,
+		cause:  "a batch is larger than a log segment (RECORD_LIST_TOO_LARGE)",
+		remedy: "Raise the topic's segment.bytes",
+	},
+	{err: kerr.UnknownTopicOrPartition, all: true, cause: "the topic does not exist", remedy: "Create the topic"},
+	{
+		err:    kerr.InvalidTimestamp,
+		cause:  "a timestamp is out of range (INVALID_TIMESTAMP)",
+		remedy: cluster.TimestampRemedy,
+	},
+	{
+		err:    kerr.InvalidRecord,
+		cause:  "the broker rejects a record as invalid (INVALID_RECORD)",
+		remedy: "Check the topic's settings, and look for the reason in the broker's log",
+	},
+	{
+		err:    kerr.UnsupportedForMessageFormat,
+		all:    true,
+		cause:  "its message format is too old (UNSUPPORTED_FOR_MESSAGE_FORMAT)",
+		remedy: "Raise the topic's message.format.version",
+	},
 }
 
-// whyRefused says why a topic refuses records, and what the user can do. The Reason is empty if the error is not among
-// the refusals, and so may pass by itself.
-func whyRefused(topic string, err error) engine.Refusal {
+// explainRefusal says why a topic refuses records, and what the user can do. The cause is empty if the error is not
+// among the refusals, and so may pass by itself.
+func explainRefusal(err error) (cause, remedy string, all bool) {
 	for _, r := range refusals {
 		if errors.Is(err, r.err) {
-			reason := fmt.Sprintf("topic %s refuses what is written to it: %v; %s", topic, err, r.remedy)
-			return engine.Refusal{Reason: reason, All: r.all}
+			return r.cause, r.remedy, r.all
 		}
 	}
-	return engine.Refusal{}
+	return "", "", false
+}
+
+// whyRefused returns the result of explainRefusal for the worker. The Reason is empty if the error may pass.
+func whyRefused(topic string, err error) engine.Refusal {
+	cause, remedy, all := explainRefusal(err)
+	if cause == "" {
+		return engine.Refusal{}
+	}
+	return engine.Refusal{Reason: fmt.Sprintf("cannot write to topic %s: %s. %s", topic, cause, remedy), All: all}
+}
+
+// writeFailed describes a failed write for which the whole pipeline waits. If err is a refusal, the topic is the
+// dead-letter topic, because the refusal of a sink only blocks its shards.
+func (m *Membership) writeFailed(topic string, err error) finding.Finding {
+	const paused = "The pipeline is paused, and will retry."
+	cause, remedy, _ := explainRefusal(err)
+	if cause == "" {
+		return finding.Problem(finding.WritesFailing,
+			"Cannot write to topic %s: %s %s", topic, words.Stop(err.Error()), paused).
+			On(topic).Do("If this continues, check the brokers and the topic's in-sync replicas.").With("error", err)
+	}
+	f := finding.Problem(finding.DeadLettersBlocked,
+		"Cannot write to the dead-letter topic %s: %s. %s", topic, cause, paused).
+		On(topic).With("error", err, "do", remedy)
+	if errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return f.Do("%s. The acls command lists all permissions that are needed.", remedy).Run(m.Commands.ACLs())
+	}
+	return f.Do("%s.", remedy)
 }
 
 // isCompression reports whether brokers may have refused records because they were compressed. Some services accept
@@ -89,7 +138,7 @@ func isCompression(err error) bool {
 }
 
 // errCompressed ends a membership, so that the client of the next one can write without compression.
-var errCompressed = errors.New("the brokers refuse compressed records: writing them uncompressed")
+var errCompressed = errors.New("the brokers refuse compressed records, so the worker will write them uncompressed")
 
 // isPermanent reports whether the producer itself lacks a permission, so that no topic will accept its records.
 func isPermanent(err error) bool {
@@ -118,7 +167,7 @@ func (m *Membership) handleProduceErrors(failed map[string]error) error {
 		forGood := why.Reason != ""
 		switch {
 		case recreated:
-			return fmt.Errorf("topic %s: %w", topic, err)
+			return fmt.Errorf("topic %s was deleted or recreated while it was being written to: %w", topic, err)
 		case forGood && topic != m.Plan.DeadLetter():
 			refusingSinks[topic] = why
 		case forGood && !isAbsent(err):
@@ -128,21 +177,23 @@ func (m *Membership) handleProduceErrors(failed map[string]error) error {
 	if len(refusingSinks) > 0 {
 		return &engine.Refused{Sinks: refusingSinks}
 	}
-	for topic, err := range failed {
-		m.Log.Warn("cannot be written to; the pipeline waits",
-			"topic", topic, "error", err, "do", whyRefused(topic, err).Reason)
+	var found []finding.Finding
+	for _, topic := range slices.Sorted(maps.Keys(failed)) {
+		found = append(found, m.writeFailed(topic, failed[topic]))
 	}
+	m.Problems.Observe(found...)
 	m.backoff.Sleep(m.ctx)
 	return nil
 }
 
 // errForbiddenTopic ends a membership whose producer can no longer be used.
-var errForbiddenTopic = errors.New("a new producer is needed, because this one may not write to a topic")
+var errForbiddenTopic = errors.New("the producer has to be recreated, because it was not authorized to write to " +
+	"a topic")
 
 // errUnnamedTopic ends a membership for the same reason, if we could not find out which topic it was. The next
 // membership finds out more.
-var errUnnamedTopic = errors.New("results cannot be written, and the broker does not say to which topic: " +
-	"grant our user Write on the sinks and on the dead-letter topic")
+var errUnnamedTopic = errors.New("a write was not authorized, and the broker does not say to which topic. Grant " +
+	"aggrun's Kafka user the Write permission on the sinks and on the dead-letter topic")
 
 // handleFailedProducer takes the place of handleProduceErrors for brokers before transaction.version=2. It always
 // returns an error that ends the membership.

@@ -1,11 +1,13 @@
 package member
 
 import (
-	"log/slog"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -86,31 +88,38 @@ func (m *Membership) upload(uploads []*engine.Upload) {
 	}
 }
 
-// logUpload logs the outcome of an upload, which has failed if err is not nil. If snapshots are required, it warns of
-// every failure. Otherwise it logs only when uploads begin to fail. In both cases it logs when they work again.
+// logUpload logs the outcome of an upload, which has failed if err is not nil. If snapshots are required, a failure is
+// an active problem. Otherwise it is only mentioned, because a pipeline may run without a state topic on purpose.
 func (m *Membership) logUpload(u *engine.Upload, err error) {
 	if m.ctx.Err() != nil {
 		return // The membership has ended, which cancels its uploads.
 	}
 	if err == nil {
-		m.Log.Debug("saved a snapshot", "topic", u.Partition.Topic, "partition", u.Partition.ID, "bytes", len(u.Data))
+		m.Log.Debug("Saved a snapshot.", "topic", u.Partition.Topic, "partition", u.Partition.ID, "bytes", len(u.Data))
 	}
 	wasFailing := m.snapshots.failing.Swap(err != nil)
 	switch {
 	case err == nil:
 		if wasFailing {
-			m.Log.Info("snapshots are saved again", "topic", m.stateTopic.Name)
+			m.Problems.Clear(finding.SnapshotsFailing)
+			m.Problems.Info("Snapshots are being saved again.", "topic", m.stateTopic.Name)
 		}
 	case m.snapshots.required.Load():
-		m.Log.Warn("a snapshot cannot be saved, and the source does not keep the records of open windows; trying again",
-			"topic", m.stateTopic.Name, "error", err)
+		m.Problems.Observe(m.snapshotFailed(err, "The source does not keep the records of open windows long "+
+			"enough, so a restart could lose these windows. The worker will retry."))
 	case !wasFailing:
-		m.Log.Warn("snapshots cannot be saved, so a restart reads all records of the open windows again; "+
-			"results are not affected",
-			"topic", m.stateTopic.Name,
-			"error", err,
-			"advice", "create the topic, or grant the permissions that aggrun acls prints")
+		m.Problems.Mention(m.snapshotFailed(err,
+			"Results are not affected, but a restart has to read all records of the open windows again."))
 	}
+}
+
+func (m *Membership) snapshotFailed(err error, consequence string) finding.Finding {
+	return finding.Problem(finding.SnapshotsFailing,
+		"Snapshots of open windows cannot be saved in the state topic: %s %s", words.Stop(err.Error()), consequence).
+		On(m.stateTopic.Name).
+		Do("Check that the topic exists, and grant the permissions that the acls command lists.").
+		Run(m.Commands.ACLs()).
+		With("error", err)
 }
 
 // restoreLayouts prepares the snapshots that were loaded for partitions which are being assigned. It adds the fields of
@@ -121,10 +130,10 @@ func (m *Membership) restoreLayouts(positions []checkpoint.Position) error {
 	for i := range positions {
 		ofAllSizes = append(ofAllSizes, positions[i].Sizes()...)
 	}
+	m.logUnusedSnapshots(ofAllSizes)
 	restored := 0
 	restoredBytes := int64(0)
 	for _, pos := range ofAllSizes {
-		m.logUnusedSnapshot(pos)
 		snapshot := pos.Snapshot
 		if snapshot == nil { // The open windows of this size are rebuilt by replay alone.
 			continue
@@ -138,24 +147,30 @@ func (m *Membership) restoreLayouts(positions []checkpoint.Position) error {
 		restoredBytes += snapshot.Size
 	}
 	if restored > 0 {
-		m.Log.Info("restored open windows from snapshots", "snapshots", restored, "bytes", restoredBytes)
+		m.Problems.Info("This worker has restored open windows from snapshots.",
+			"snapshots", restored, "bytes", restoredBytes)
 	}
 	return nil
 }
 
-// logUnusedSnapshot logs why the snapshot that a partition's commit points to is replaced by a replay, if it is.
-func (m *Membership) logUnusedSnapshot(pos *checkpoint.Position) {
-	reason := pos.NoSnapshot // It is empty if the snapshot is used, or if there is none.
-	// If records of the open windows are gone too, they are not read again. logCosts names the windows that are skipped.
-	recordsAreGone := pos.Incomplete != stream.None // Incomplete is the end of the last window that may lack records.
-	if reason == "" || recordsAreGone {
-		return
+// logUnusedSnapshots logs why snapshots that commits point to are replaced by a replay.
+func (m *Membership) logUnusedSnapshots(positions []*checkpoint.Position) {
+	var found []finding.Finding
+	for _, pos := range positions {
+		reason := pos.NoSnapshot // It is empty if the snapshot is used, or if there is none.
+		// If records of the open windows are gone too, they are not read again, and logCosts names the skipped windows.
+		recordsAreGone := pos.Incomplete != stream.None
+		if reason == "" || recordsAreGone {
+			continue
+		}
+		f := finding.Problem(finding.SnapshotUnusable,
+			"The records of the open windows are read again from partition %d of topic %s, because their snapshot %s",
+			pos.ID, pos.Topic, words.Stop(reason)).
+			On(pos.Topic).In(fmt.Sprint("partition ", pos.ID)).With("topic", pos.Topic, "partition", pos.ID)
+		if pos.Takeover != nil {
+			f.Severity = finding.Note // Another version of the spec has made the snapshot, so this is to be expected.
+		}
+		found = append(found, f)
 	}
-	level := slog.LevelWarn
-	if pos.Takeover != nil {
-		// Another version of the spec has made the snapshot, so this is to be expected, and logCosts names the windows.
-		level = slog.LevelInfo
-	}
-	m.Log.Log(m.ctx, level, "a snapshot "+reason+": the records of the open windows are read again",
-		"topic", pos.Topic, "partition", pos.ID)
+	m.Problems.Mention(found...)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
@@ -62,9 +63,12 @@ func (m *Membership) readSpans(ctx context.Context, positions []checkpoint.Posit
 	// Trimmed says that reading began where retention or compaction has cut the topic. LostSpans says that the last
 	// span that was written is no longer there, so those that were declared next may be gone too.
 	if spanReader.Trimmed && checkpoint.LostSpans(positions, ledger, endsAfter) {
-		m.Log.Warn("retention has removed the last written span from its topic: "+
-			"later spans that it has removed get no result, and their records count as outside every span",
-			"topic", plan.Spans.Topic, "closed_through", cluster.Moment(endsAfter))
+		m.Problems.Observe(finding.Problem(finding.RecordsMissing,
+			"In topic %s, which declares the windows (window.from), retention has removed the last written span. "+
+				"If later spans were removed too, they get no result, and their records count as outside every span.", plan.Spans.Topic).
+			Titled("Retention may have removed declared windows").On(plan.Spans.Topic).
+			Do("Raise the retention of the topic so that it covers the longest downtime of the pipeline.").
+			With("closed_through", cluster.Moment(endsAfter)))
 	}
 
 	if m.Backfill != nil {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/statetopic"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -48,8 +50,10 @@ func (m *Membership) followState() state.Extent {
 	before := m.stateExtent
 	m.stateExtent = m.stateTopic.Extent()
 	if m.stateExtent.Lost != before.Lost {
-		m.Log.Warn("the state topic was deleted or truncated: this worker writes the state of its shards again",
-			"topic", m.stateTopic.Name)
+		m.Problems.Observe(finding.Problem(finding.StateLost,
+			"The state topic was deleted or truncated, so this worker is writing its state to %s again.", m.stateTopic.Name).
+			On(m.stateTopic.Name).
+			Do("Keep the workers running until they have saved their state, and find out what removed the records."))
 	}
 	return m.stateExtent
 }
@@ -87,13 +91,18 @@ func (m *Membership) saveState(c *engine.Commit) (saved bool, err error) {
 
 	switch {
 	case err == nil:
+		m.Problems.Clear(finding.StateBlocked)
 		return true, nil
 	case cluster.IsStop(err) || m.ctx.Err() != nil: // Trying again does not help, or the membership is ending.
 		return false, err
 	case errors.Is(err, statetopic.ErrLost):
 		return false, nil // The next poll logs the loss, and tells the worker.
 	}
-	m.Log.Warn("state cannot be written; the pipeline waits", "topic", m.stateTopic.Name, "error", err)
+	m.Problems.Observe(finding.Problem(finding.StateBlocked,
+		"The state of the series cannot be saved: %s The pipeline is paused, and will retry.", words.Stop(err.Error())).
+		On(m.stateTopic.Name).
+		Do("If this continues, check the brokers and the in-sync replicas of the state topic.").
+		With("error", err))
 	m.backoff.Sleep(m.ctx)
 	return false, nil
 }

@@ -3,10 +3,11 @@ package member
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"sync"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/problems"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -36,12 +37,12 @@ const firstPortion = 500
 const noQuotaRecords = 10 * firstPortion
 
 // errTooFast aborts a transaction whose remaining records would have to wait for long.
-var errTooFast = errors.New("brokers ask for a pause")
+var errTooFast = errors.New("the brokers are throttling writes")
 
 // throttle follows the pauses that brokers ask for, over all memberships of a pipeline. kgo's goroutines call
 // OnBrokerThrottle, and the worker's goroutine calls the other methods.
 type throttle struct {
-	log       *slog.Logger
+	problems  *problems.Board
 	longPause time.Duration // a pause longer than this puts the membership at risk; it never changes
 
 	mu             sync.Mutex    // guards all following fields
@@ -51,13 +52,12 @@ type throttle struct {
 	commitLimit    int           // about how many records a commit may have; 0 for any number
 	unlimited      bool          // there seems to be no quota, so commits are written in one portion
 	abortedRecords int           // the size of the last transaction that was aborted for a pause; 0 after wroteAll
-	warnedAt       time.Time     // when a long pause was last logged
 }
 
 // newThrottle returns a throttle that knows of no quota yet. requestTimeout is how long an answer of brokers may take,
 // which is at most the group's session timeout.
-func newThrottle(requestTimeout time.Duration, log *slog.Logger) *throttle {
-	return &throttle{log: log, longPause: requestTimeout / 5}
+func newThrottle(requestTimeout time.Duration, board *problems.Board) *throttle {
+	return &throttle{problems: board, longPause: requestTimeout / 5}
 }
 
 // OnBrokerThrottle implements kgo.HookBrokerThrottle.
@@ -146,11 +146,9 @@ func (t *throttle) wrote(n int) (mayContinue bool) {
 		// We assume that a pause is proportional to the number of records that cause it.
 		tolerable := int(float64(t.written) * float64(t.longPause) / float64(t.longestPause))
 		t.commitLimit = max(tolerable, 1)
-		if time.Since(t.warnedAt) > cluster.WarnEvery {
-			t.warnedAt = time.Now()
-			t.log.Warn("brokers limit how much may be written, so results come later: "+
-				"raise the quota of this client (producer_byte_rate)", "pause", t.longestPause)
-		}
+		t.problems.Observe(finding.Problem(finding.WritesThrottled,
+			"The brokers are throttling this worker because its writes exceed a quota, so results are delayed.").
+			Do("Raise the quota of this client (producer_byte_rate).").With("pause", t.longestPause))
 		return false
 	}
 

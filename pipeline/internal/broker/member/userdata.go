@@ -11,8 +11,8 @@ import (
 // able to parse the JSON. The first release ignores compressed counts. A joining member sends them all the same, since
 // it does not know who will lead, while the leader sends them only to members that have set Unpacks.
 
-// userData is sent in both directions. A member sends all fields but Moving when it joins. The leader answers each
-// member with the counts, with Moving, and with the version of the pipeline that gets the partitions.
+// userData is sent in both directions. A member sends all fields but Moving and Roster when it joins. The leader
+// answers each member with those two, with the counts, and with the version of the pipeline that gets the partitions.
 type userData struct {
 	Counts  map[string]int32 `json:"counts,omitempty"` // the number of partitions of each source topic
 	version                  // of the pipeline
@@ -21,6 +21,10 @@ type userData struct {
 	Packed  []byte           `json:"packed,omitempty"`  // the JSON of Counts, compressed; it is sent instead of Counts
 	Unpacks bool             `json:"unpacks,omitempty"` // the member can read Packed, which the first release cannot
 	Moving  bool             `json:"moving,omitempty"`  // see engine.Synced; the first four releases ignore it
+
+	// Earlier releases neither send nor read these two; see lostworkers.go.
+	SignsOff bool     `json:"signs_off,omitempty"` // the member signs off before it leaves the group
+	Roster   []string `json:"roster,omitempty"`    // the instance names of all members that do so
 }
 
 // packAboveBytes is the size of the counts' JSON up to which compressing it is not worthwhile.

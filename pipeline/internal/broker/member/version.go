@@ -83,16 +83,17 @@ func (p *Pipeline) onActiveVersion(active version) {
 	}
 	p.Watch.Supersedes(standsBy)
 	if !standsBy {
-		p.Log.Info("no newer version of this pipeline runs any more: taking shards again")
+		p.Problems.Info("The newer version of the pipeline has left the group, so this worker accepts partitions again.")
 		return
 	}
 
-	const message = "a newer version of this pipeline runs in the group: standing by"
+	const message = "This worker is standing by, because a newer version of this pipeline runs in the group."
 	fingerprint, err := checkpoint.ParseFingerprint(active.Version)
 	if err != nil { // We cannot tell in what the versions differ.
-		p.Log.Warn(message, "version", active.Version)
+		p.Problems.Info(message, "version", active.Version)
 		return
 	}
 	changedResults := planner.Open(p.Plan).Version().Changed(fingerprint)
-	p.Log.Warn(message, "differs_in", append(changedResults, changedSettings...))
+	changed := checkpoint.NameChanges(&p.Plan.Spec, fingerprint, append(changedResults, changedSettings...))
+	p.Problems.Info(message, "differs_in", changed)
 }

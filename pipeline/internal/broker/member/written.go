@@ -3,8 +3,10 @@ package member
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -35,26 +37,50 @@ func (m *Membership) originFor(ctx context.Context, committed cluster.Commits) (
 	if err != nil {
 		return origin, err
 	}
+	latestEnds := map[string]int64{}
 	for _, sink := range rollupSinks {
 		if end, ok := origin.Written[sink]; ok {
-			m.warnOfLaggingShards(sink, end)
+			latestEnds[sink] = end
 		}
 	}
+	m.warnOfLaggingShards(latestEnds)
 	return origin, nil
 }
 
 // warnOfLaggingShards warns that a shard continues after the latest result in its sink, although several shards with
-// their own pace may have written the results there. latestEnd is the end of that result's window. If this plan has
+// their own pace may have written the results there. latestEnds has the end of its window by sink. If this plan has
 // shard: partition itself, cluster.ByShard has already warned where needed.
 //
 // MayBeUnordered is true if the plan groups by the record's partition or key, because an earlier version with those
 // groups may have had shard: partition.
-func (p *Pipeline) warnOfLaggingShards(sink string, latestEnd int64) {
-	if cluster.MayBeUnordered(p.Plan) && !planner.Open(p.Plan).ByPartition() {
-		p.Log.Warn("all partitions continue after the latest result in the sink: if they wrote there under "+
-			"shard: partition, those that were behind skip windows; aggrun backfill --only-missing computes them",
-			"sink", sink, "latest_result", cluster.Moment(latestEnd))
+func (p *Pipeline) warnOfLaggingShards(latestEnds map[string]int64) {
+	if !cluster.MayBeUnordered(p.Plan) || planner.Open(p.Plan).ByPartition() {
+		return
 	}
+	var found []finding.Finding
+	for _, sink := range slices.Sorted(maps.Keys(latestEnds)) {
+		at := cluster.Moment(latestEnds[sink])
+		found = append(found, finding.Problem(finding.WindowsSkipped,
+			"All partitions continue after the latest result in the sink %s, which ends at %s. If an earlier "+
+				"version used "+
+				"`shard: partition`, partitions that were further behind skip windows.", sink, at).
+			On(sink).With("sink", sink, "latest_result", at))
+	}
+	p.mentionSkipped(latestEnds, found...)
+}
+
+// mentionSkipped reports windows that may be skipped, with one command that repairs all sinks. ends has the ends of the
+// windows after which the shards continue. How far behind a shard was is not known, so the range has no start.
+func (p *Pipeline) mentionSkipped(ends map[string]int64, found ...finding.Finding) {
+	to := "latest"
+	if len(ends) > 0 {
+		to = cluster.Moment(slices.Max(slices.Collect(maps.Values(ends))))
+	}
+	command := p.Commands.Backfill("earliest", to, "--only-missing")
+	for i, f := range found {
+		found[i] = f.Do("Run the backfill command to write the missing results.").Run(command)
+	}
+	p.Problems.Mention(found...)
 }
 
 // WrittenOfDeleted returns a copy of Origin.Written for continuing after a source topic was deleted.
@@ -66,9 +92,9 @@ func (p *Pipeline) WrittenOfDeleted(ctx context.Context, topic string) (map[stri
 	keysMayMove := planner.Open(p.Plan).ShardsByKey()
 	if keysMayMove {
 		scope = perSink
-		p.Log.Warn("keys may be in other partitions when the topic is created again, "+
-			"so all partitions will continue after the latest result in the sink: "+
-			"those that were behind skip windows; aggrun backfill --only-missing computes them", "topic", topic)
+		p.mentionSkipped(nil, finding.Problem(finding.WindowsSkipped,
+			"When topic %s is recreated, its keys may be in other partitions, so all partitions will continue "+
+				"after the latest result in the sink. Partitions that were further behind skip windows.", topic).On(topic))
 	}
 	return p.writtenWith(ctx, p.Plan.Sinks(topic), scope)
 }
@@ -96,10 +122,12 @@ func (p *Pipeline) writtenWith(ctx context.Context, sinks []string, scope writte
 	}
 	if scope == perShard {
 		// Under shard: partition, this traces the results to their shards. Otherwise it changes nothing.
-		ends, err = p.Cluster.ByShard(ctx, p.Plan, ends, p.Log)
+		var skipped []finding.Finding
+		ends, err = p.Cluster.ByShard(ctx, p.Plan, ends, func(f finding.Finding) { skipped = append(skipped, f) })
 		if err != nil {
 			return nil, err
 		}
+		p.mentionSkipped(ends, skipped...)
 	}
 	for sink, knownEnd := range p.Origin.Written {
 		if end, ok := ends[sink]; !ok || knownEnd > end {

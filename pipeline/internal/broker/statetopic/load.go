@@ -58,7 +58,7 @@ func (l loader) read(a *state.Assembler, from, to int64) (next int64, err error)
 	case len(unread) == 0:
 		return to, nil
 	case next == from:
-		return next, fmt.Errorf("read topic %s: no record came in %v", l.Name, readLimit)
+		return next, fmt.Errorf("cannot read the state topic %s: the broker returned no records within %v", l.Name, readLimit)
 	}
 	return next, nil
 }

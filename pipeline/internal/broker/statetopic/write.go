@@ -24,7 +24,7 @@ const (
 )
 
 // ErrLost says that the topic has lost what was written before, so pointers to that must not be committed.
-var ErrLost = errors.New("the state topic was recreated or truncated: its state is written again")
+var ErrLost = errors.New("the state topic was recreated or truncated, so the state has to be written again")
 
 // Write writes links, and returns the offset of the first record once brokers have acknowledged all.
 func (t *Topic) Write(ctx context.Context, links []state.Link) (first int64, err error) {
@@ -108,7 +108,7 @@ func (t *Topic) connect(ctx context.Context) error {
 		kgo.UnknownTopicRetries(1), // the next write creates a topic that was deleted
 	}, t.Options...)...)
 	if err != nil {
-		return fmt.Errorf("kafka client: %w", err)
+		return fmt.Errorf("cannot create a Kafka client: %w", err)
 	}
 	t.producer, t.chunk = producer, min(batch-overhead, largestChunk)
 	return nil

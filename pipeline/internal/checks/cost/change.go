@@ -41,9 +41,10 @@ func OfChange(c Change) (all []Cost) {
 	}
 	switch d := c.Difference; {
 	case !d.KeepsWindows(true):
-		add(finding.RecordsMissing, "the start is refused, and --accept-offsets skips them")
+		add(finding.RecordsMissing, "the start is refused, unless you skip them with --accept-offsets")
 	case !d.KeepsWindows(c.KeepOpen):
-		add(finding.RecordsMissing, "the start is refused: --keep-open-windows continues them as mixed, and --accept-offsets skips them")
+		add(finding.RecordsMissing, "the start is refused, unless you continue them under both specs with "+
+			"--keep-open-windows, or skip them with --accept-offsets")
 	case d != checkpoint.SameRows:
 		code, text := fateText(d.FateIfContinued(), false)
 		add(code, "they "+text)

@@ -68,7 +68,8 @@ func forgotten(plan *planner.Plan, positions []checkpoint.Position) []Cost {
 	if topics == nil {
 		return nil
 	}
-	text := "retention has removed records of " + list(sorted(topics)) + " that unique has to remember: if they were sent again, they count again"
+	text := "retention has removed records of " + list(sorted(topics)) + " that deduplication (unique) still " +
+		"needs, so any duplicates of these records will be counted again"
 	return []Cost{{finding.RepeatsMissed, finding.RepeatsMissed.Severity(), plan, text, sorted(sinks)}}
 }
 
@@ -185,7 +186,8 @@ func fateText(fate checkpoint.Fate, one bool) (finding.Code, string) {
 	case checkpoint.Recomputed:
 		return "", is + " computed again from the source"
 	case checkpoint.OldLimits:
-		return finding.WindowsOldLimits, continues + ": what the old limits have refused so far stays left out, and the new ones apply from now on"
+		return finding.WindowsOldLimits, continues + ": records that the old limits have rejected stay left out, " +
+			"and the new limits apply from now on"
 	case checkpoint.OldStart:
 		return finding.WindowsOldLimits, continues + ": the start stays where the old time zone data had it, so that no record is in two windows or in none"
 	case checkpoint.Mixed:
@@ -231,7 +233,7 @@ func (z size) skipped() []Cost {
 	c.Text += checkpoint.ExplainEmptied(z.emptied())
 	if topics := z.takenForRecreated(); len(topics) > 0 {
 		c.Text += fmt.Sprintf(". The sink has results from before the first records of %s, so aggrun assumes that the source was recreated or mirrored. "+
-			"If it has lost no record, give --complete-from earliest to the resume, or later to aggrun backfill --only-missing", list(topics))
+			"If it has lost no record, give --complete-from earliest when you resume, or later to the backfill command with --only-missing", list(topics))
 	}
 	if !slices.ContainsFunc(z.positions, func(pos *checkpoint.Position) bool {
 		return pos.Incomplete != stream.None && (pos.Committed || pos.Takeover != nil)
@@ -342,7 +344,7 @@ func (z size) unknown() []Cost {
 		return nil
 	}
 	return []Cost{z.cost(finding.StateUnread, w, "results that this version adds may have no value in %s, and counters may start over. "+
-		"To find out, give --base, or let plan read the state topic, as aggrun acls --for plan prints", z.name(w))}
+		"To find out, give --base, or grant read access to the state topic, as listed by the acls command with --for plan", z.name(w))}
 }
 
 func verb(one bool, singular, plural string) string {

@@ -212,10 +212,9 @@ func (r Rules) checkCarry(committed map[stream.Partition]Committed, o Origin) er
 
 // carryGone returns the Stop for a shard whose carry cannot be loaded.
 func carryGone(shard string) error {
-	return stream.Stopf("shard %s: the last samples of its series are gone from the state topic, damaged, "+
-		"or written by a later release; "+
-		"use --accept-offsets once to continue without them: the next sample of each series is then a baseline, "+
-		"and the growth before it is in no window", shard)
+	return stream.Stopf("the last samples of the series of %s are gone from the state topic, damaged, or were "+
+		"written by a later release. To continue without them, use --accept-offsets once. Each series then "+
+		"starts over at its next sample, and the growth before that sample is not counted", shard)
 }
 
 // lastCheckpoints returns the checkpoint with the latest carry of each shard for which aggrun has made commits. Of

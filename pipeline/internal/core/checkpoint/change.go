@@ -184,7 +184,7 @@ func (d Difference) FateIfContinued() Fate {
 // again after a change with this difference.
 func (d Difference) advice() string {
 	const (
-		keepOld = "keep the old version, "
+		keepOld = "You can keep the old version, "
 		skip    = "--accept-offsets once to skip the open windows"
 	)
 	continuesWithoutFlag := d.KeepsWindows(false)
@@ -192,10 +192,11 @@ func (d Difference) advice() string {
 	switch {
 	case continuesWithoutFlag:
 		// The only possible obstacle is a snapshot of an earlier release, which does not describe its contents.
-		return "let the old spec run on this release until it has saved new snapshots, and then change it; or use " + skip
+		return "You can let the old spec run on this release until it has saved new snapshots before you change it, or " +
+			"use " + skip
 	case continuesWithFlag:
 		return keepOld + "use --keep-open-windows once to continue the open windows, " +
-			"with the old rule for their earlier records, or use " + skip
+			"whose earlier records stay as the old spec counted them, or use " + skip
 	}
 	return keepOld + "or use " + skip
 }

@@ -63,19 +63,19 @@ func useMargins(bounds map[stream.Partition]Bounds, committed map[stream.Partiti
 
 // Compacted returns the Stop for a partition in which compaction may have removed records that are needed.
 func Compacted(p stream.Partition, gone Range) error {
-	return stream.Stopf("topic %s, partition %d: the records from offset %d, which open windows need, to %d "+
-		"are older than min.compaction.lag.ms, so compaction may have removed some; "+
-		"raise that setting above their age to continue if it has not, "+
-		"or use --accept-offsets once to continue without them, with the next whole window",
+	return stream.Stopf("topic %s, partition %d: open windows need the records from offset %d to %d, but these "+
+		"are older than min.compaction.lag.ms, so compaction may have removed some. If it has not, raise that "+
+		"setting above their age. Otherwise use --accept-offsets once to skip the affected windows and "+
+		"continue with the next complete one",
 		p.Topic, p.ID, gone.From, gone.To)
 }
 
 // Cleaned returns the Stop for a partition in which compaction is known to have removed records that are needed.
 func Cleaned(p stream.Partition, gone Range) error {
-	return stream.Stopf("topic %s, partition %d: compaction has removed records between offset %d, "+
-		"which open windows need, and %d; "+
-		"they were older than min.compaction.lag.ms when the cleaner ran, and raising it cannot bring them back; "+
-		"use --accept-offsets once to continue without them, with the next whole window",
+	return stream.Stopf("topic %s, partition %d: compaction has removed records between offset %d and %d, which "+
+		"open windows need. They were older than min.compaction.lag.ms when the cleaner ran, and raising it "+
+		"cannot bring them back. Use --accept-offsets once to skip the affected windows and continue with the "+
+		"next complete one",
 		p.Topic, p.ID, gone.From, gone.To)
 }
 

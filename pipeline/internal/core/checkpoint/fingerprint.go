@@ -166,10 +166,8 @@ func bySource(text func(spec.Source) string) func(spec.Pipeline) string {
 // FingerprintOf returns the fingerprint of a spec.
 func FingerprintOf(p spec.Pipeline) Fingerprint {
 	var f Fingerprint
-	for i, a := range aspects {
-		h := fnv.New32a()
-		h.Write([]byte(a.text(p)))
-		f[i] = h.Sum32()
+	for i := range aspects {
+		f[i] = hashOfAspect(i, p)
 	}
 	// If earlier releases compute other results from this spec, they must not have the same fingerprint. So one hash is
 	// changed by a fixed mask. corrections.go says which features have rules that a release has corrected.
@@ -179,7 +177,14 @@ func FingerprintOf(p spec.Pipeline) Fingerprint {
 	return f
 }
 
-// Changed returns the names of the aspects in which f and other differ, or nil if they are equal.
+func hashOfAspect(index int, p spec.Pipeline) uint32 {
+	h := fnv.New32a()
+	h.Write([]byte(aspects[index].text(p)))
+	return h.Sum32()
+}
+
+// Changed returns the names of the aspects in which f and other differ, or nil if they are equal. An aspect can cover
+// several settings, so messages pass these names through NameChanges.
 //
 // A hash that differs only by the mask for corrected rules is not named, because the mask also comes and goes with the
 // features that a spec uses. But if nothing else differs, the result is OtherRelease.

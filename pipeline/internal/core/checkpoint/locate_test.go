@@ -205,15 +205,15 @@ func TestLocateStops(t *testing.T) {
 		Want      string
 	}{
 		"foreign": {checkpoint.Committed{Offset: 20, Metadata: "member-1"},
-			`topic mount-az, partition 0: the group's offset 20 was not committed by aggrun (metadata "member-1"); use --accept-offsets to continue from it with the next whole window, or another --group`},
+			`topic mount-az, partition 0: the group's offset 20 was not committed by aggrun (metadata "member-1"). Either use --accept-offsets to continue from that offset with the next complete window, or use another --group`},
 		"another spec": {at(other.Fingerprint, 20, 20),
-			"the group's commits were made by another version of this pipeline, which differs in window, sink.topic: one for all topics, or one each; partitions would form other shards"},
+			"the group's commits were made by another version of this pipeline, which differs in window, and in sink.topic (which source topics share a sink). This changes which partitions are aggregated together"},
 		"truncated": {at(plan.Fingerprint, 600, 600),
 			"topic mount-az, partition 0: the log ends at 500, before the committed offset 600"},
 		"retention": {at(plan.Fingerprint, 5, 20),
 			"topic mount-az, partition 0: retention has removed the records from offset 5"},
 		"max_replay": {at(plan.Fingerprint, 50, 200),
-			"shard mount-az-aggregated: 150 records would have to be read again, more than max_replay (100)"},
+			"to rebuild the open windows of mount-az-aggregated, 150 records would have to be read again, more than max_replay (100)"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := plan.Locate([]stream.Partition{testkit.P0}, map[stream.Partition]checkpoint.Committed{testkit.P0: c.Committed}, checkpoint.Origin{}, log)

@@ -27,10 +27,10 @@ func CheckOffsetsLost(o Origin, resumable bool) error {
 	if resumable {
 		flags = "--resume-from-sink to continue after the last results, or with --start"
 	}
-	return stream.Stopf("the group has no offsets, but its state topic has state: the group was deleted, "+
-		"or its offsets expired since no worker ran for the brokers' offsets.retention.minutes. "+
-		"Snapshots and the last samples of series cannot be found without them. "+
-		"Start once with %s; open windows whose first records are gone from the source are then skipped", flags)
+	return stream.Stopf("the group has no offsets, but its state topic has state. Either the consumer group was "+
+		"deleted, or its offsets expired because no worker ran for the brokers' offsets.retention.minutes. "+
+		"Snapshots and the last samples of series cannot be found without the offsets. Start once with %s. "+
+		"Open windows whose first records are gone from the source are then skipped", flags)
 }
 
 // anyCommit reports whether the group has an offset for at least one partition.
@@ -83,10 +83,10 @@ func (r Rules) checkRecreated(
 	p := gaps[0].Partition
 	knownRecreated := o.Recreated[p.Topic] != 0
 	if !o.AcceptOffsets && !knownRecreated {
-		return stream.Stopf("topic %s, partition %d: the group's offset is of another topic with this name, "+
-			"as after a failover to another cluster, or if the topic was created again. "+
-			"This one lacks the first records of the open windows, and their snapshots do not fit its offsets; "+
-			"go back to the first cluster until these windows are written, or use --accept-offsets once to skip them",
+		return stream.Stopf("topic %s, partition %d: the group's offset belongs to another topic with this name, "+
+			"which happens after a failover to another cluster or when a topic is recreated. The current topic "+
+			"lacks the first records of the open windows, and their snapshots do not match its offsets. Either go "+
+			"back to the first cluster until these windows are written, or use --accept-offsets once to skip them",
 			p.Topic, p.ID)
 	}
 	for i := range positions {

@@ -191,7 +191,7 @@ var keyLists = []struct {
 	{"series", "the stored series", func(p *spec.Pipeline) *[]string { return &p.Series }},
 }
 
-// reorderedKeys returns a clause for a refusal, with its separator, if the version with the stored fingerprint has one
+// reorderedKeys returns a sentence for a refusal, with its separator, if the version with the stored fingerprint has one
 // of the keyLists in another order. A user who has only sorted a list would not see the difference without it. In all
 // other cases it returns "".
 func (r Rules) reorderedKeys(stored Fingerprint) string {
@@ -209,8 +209,8 @@ func (r Rules) reorderedKeys(stored Fingerprint) string {
 			old := arranged(own, order)
 			*list.of(&guess) = old
 			if FingerprintOf(guess)[groups] == stored[groups] {
-				return fmt.Sprintf("the order of %s has changed from %s to %s, which changes the keys of %s, "+
-					"so the open windows cannot continue; ",
+				return fmt.Sprintf("The order of %s has changed from %s to %s, which changes the keys of %s, "+
+					"so the open windows cannot continue. ",
 					list.name, specfields.Sequence(old), specfields.Sequence(own), list.identifies)
 			}
 		}

@@ -51,8 +51,8 @@ func (r Rules) checkReplay(positions []Position) error {
 		shard := r.Shard(pos.Partition)
 		replayed[shard] += pos.Offset - pos.Checkpoint.Replay
 		if replayed[shard] > r.MaxReplay && !r.AnyReplay {
-			return stream.Stopf("shard %s: %d records would have to be read again, more than max_replay (%d); "+
-				"raise max_replay, or use a smaller %s", shard, replayed[shard], r.MaxReplay, r.kind().limitSetting())
+			return stream.Stopf("to rebuild the open windows of %s, %d records would have to be read again, more "+
+				"than max_replay (%d). Raise max_replay, or use a smaller %s", shard, replayed[shard], r.MaxReplay, r.kind().limitSetting())
 		}
 	}
 	return nil
@@ -95,9 +95,9 @@ func (r Rules) decodeCommit(p stream.Partition, c Committed, acceptOffsets bool)
 	}
 	if !acceptOffsets {
 		return k, stream.Stopf("topic %s, partition %d: the group's offset %d was not committed by aggrun "+
-			"(metadata %.40q); use --accept-offsets to continue from it with the next whole window, "+
-			"or another --group; windows that the sink has are not written again: "+
-			"aggrun backfill --overwrite computes them again", p.Topic, p.ID, c.Offset, c.Metadata)
+			"(metadata %.40q). Either use --accept-offsets to continue from that offset with the next complete "+
+			"window, or use another --group. Windows that are already in the sink are not written again, unless "+
+			"you run the backfill command with --overwrite", p.Topic, p.ID, c.Offset, c.Metadata)
 	}
 	return Checkpoint{
 		Fingerprint: r.Fingerprint,
@@ -128,8 +128,9 @@ func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Posi
 	}
 
 	if c.Offset > b.End.High {
-		return Position{}, stream.Stopf("topic %s, partition %d: the log ends at %d, before the committed offset %d: "+
-			"the topic was truncated or created again; use another --group to start with the records that are there",
+		return Position{}, stream.Stopf("topic %s, partition %d: the log ends at %d, before the committed offset "+
+			"%d, so the topic was truncated or recreated. Use another --group to start with the records that it "+
+			"has now",
 			p.Topic, p.ID, b.End.High, c.Offset)
 	}
 	neededRecordsGone := k.Replay < b.Start
@@ -180,7 +181,7 @@ func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Posi
 
 // lostToRetention returns the Stop for a partition whose log begins after the first offset that open windows need.
 func lostToRetention(p stream.Partition, neededOffset, logStart int64) error {
-	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d, "+
-		"which open windows need, to %d; use --accept-offsets once to continue without them, "+
-		"with the next whole window; then raise the topic's retention", p.Topic, p.ID, neededOffset, logStart)
+	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d to %d, which "+
+		"open windows need. Use --accept-offsets once to skip the affected windows and continue with the next "+
+		"complete one, and then raise the topic's retention", p.Topic, p.ID, neededOffset, logStart)
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/fnv"
-	"strings"
 
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
@@ -190,7 +189,7 @@ func (r Rules) readableSnapshot(p stream.Partition, stored *Checkpoint, keepOpen
 }
 
 // otherRules is why a snapshot is not used by a worker whose windows lie elsewhere.
-const otherRules = "was made with other rules of the time zone"
+const otherRules = "was made with different time zone data"
 
 // snapshots says what became of the snapshots that the commits of some partitions point to.
 type snapshots struct {
@@ -222,7 +221,7 @@ func (r Rules) loadSnapshots(
 		case ref.IsZero() || ref.Offset > commit.Offset || commit.ofEarlierTopic():
 			// There is no snapshot, or it holds records that are not committed, or those of a topic that was deleted.
 		case !readable:
-			s.unusable[p] = "is of another version of the spec, or of aggrun"
+			s.unusable[p] = "was made by another version of the spec or of aggrun"
 		case ref.Offset < bounds[p].Start: // Retention has removed records that come after the snapshot.
 			s.unusable[p] = fmt.Sprintf("ends at offset %d", ref.Offset)
 		case o.State != nil && (ref.First < o.State.Start || ref.First >= o.State.End):
@@ -283,7 +282,7 @@ func (r Rules) checkLoadedSnapshot(
 	recordsAreThere := stored.Replay >= b.Start
 	replayAllowed := r.AnyReplay || commit.Offset-stored.Replay <= r.MaxReplay
 	if s.lacks.Results != nil && recordsAreThere && replayAllowed {
-		return nil, "lacks what this version has added"
+		return nil, "lacks the results that this version has added"
 	}
 	return s, ""
 }
@@ -294,7 +293,7 @@ func (r Rules) changesSinceSnapshot(p stream.Partition, stored *Checkpoint, keep
 	if _, ok := r.readableSnapshot(p, stored, keepOpen); ok {
 		return nil
 	}
-	return r.Fingerprint.Changed(stored.Fingerprint)
+	return NameChanges(r.Sources.Spec, stored.Fingerprint, r.Fingerprint.Changed(stored.Fingerprint))
 }
 
 // lostWithSnapshot returns the Stop for a partition whose records from neededOffset up to logStart are gone, and whose
@@ -303,12 +302,12 @@ func (r Rules) changesSinceSnapshot(p stream.Partition, stored *Checkpoint, keep
 func lostWithSnapshot(p stream.Partition, neededOffset, logStart int64, changed []string, advice, whyNot string) error {
 	if len(changed) > 0 {
 		return stream.Stopf("topic %s, partition %d: the open windows are in a snapshot of another version of this "+
-			"pipeline, which differs in %s, and retention has removed their records from offset %d to %d; %s",
-			p.Topic, p.ID, strings.Join(changed, ", "), neededOffset, logStart, advice)
+			"pipeline, which differs in %s, and retention has removed their records from offset %d to %d. %s",
+			p.Topic, p.ID, ListChanges(changed), neededOffset, logStart, advice)
 	}
-	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d, "+
-		"which open windows need, to %d, and their snapshot %s; "+
-		"use --accept-offsets once to continue without them, with the next whole window",
+	return stream.Stopf("topic %s, partition %d: retention has removed the records from offset %d to %d, which "+
+		"open windows need, and their snapshot %s. Use --accept-offsets once to skip the affected windows and "+
+		"continue with the next complete one",
 		p.Topic, p.ID, neededOffset, logStart, whyNot)
 }
 

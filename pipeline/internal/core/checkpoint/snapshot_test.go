@@ -45,7 +45,7 @@ func TestOpenMonthWhoseEndMoves(t *testing.T) {
 		if continues && (err != nil || ps[0].Snapshot == nil || ps[0].Checkpoint.Skipped != stream.None) {
 			t.Errorf("the last record is %v before the new end: got %+v, %v; want the snapshot", time.Duration(end-largest), ps, err)
 		}
-		if !continues && (err == nil || !strings.Contains(err.Error(), "other rules of the time zone")) {
+		if !continues && (err == nil || !strings.Contains(err.Error(), "different time zone data")) {
 			t.Errorf("a record of December is in the snapshot of November: got %v, want a stop", err)
 		}
 	}

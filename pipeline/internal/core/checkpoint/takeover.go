@@ -3,7 +3,6 @@ package checkpoint
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -114,10 +113,10 @@ func (r Rules) mayTakeOver(other Fingerprint) error {
 	if r.Fingerprint.effect(other) < specfields.Shards {
 		return nil
 	}
-	return stream.Stopf("the group's commits were made by another version of this pipeline, which differs in %s; "+
-		"partitions would form other shards, and windows would be written twice or not at all: "+
-		"run the new version under another name or --group, with --start, or restore the old one",
-		strings.Join(r.Fingerprint.Changed(other), ", "))
+	return stream.Stopf("the group's commits were made by another version of this pipeline, which differs in %s. "+
+		"This changes which partitions are aggregated together, so windows would be written twice or not at "+
+		"all. Run the new version under another name or --group, with --start, or restore the old one",
+		ListChanges(NameChanges(r.Sources.Spec, other, r.Fingerprint.Changed(other))))
 }
 
 // MayTakeOver returns the error with which the version next would refuse the commits of the version old, or nil.
@@ -336,12 +335,12 @@ func (r Rules) replayOpenWindows(
 func (r Rules) lostByChange(pos *Position, change Difference) error {
 	advice := change.advice()
 	if pos.commit != nil {
-		// This adds a clause if group_by or series lists the same names in another order.
+		// This adds a sentence if group_by or series lists the same names in another order.
 		advice = r.reorderedKeys(pos.commit.Fingerprint) + advice
 	}
 	return stream.Stopf("topic %s: this version of the pipeline differs in %s, "+
-		"and retention has removed records that its open windows need; %s",
-		pos.Topic, strings.Join(pos.Takeover.Changed, ", "), advice)
+		"and retention has removed records that its open windows need. %s",
+		pos.Topic, ListChanges(NameChanges(r.Sources.Spec, StoredFingerprint(pos), pos.Takeover.Changed)), advice)
 }
 
 // dropSnapshot makes a position read the records of its open windows again, instead of continuing from its snapshot.

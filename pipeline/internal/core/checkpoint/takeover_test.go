@@ -111,7 +111,7 @@ func TestCheckTakeover(t *testing.T) {
 		Closed int64 // s
 		Want   string
 	}{
-		"other shards":            {shards.Fingerprint, testkit.P0, 20, "differs in sink.topic: one for all topics, or one each"},
+		"other shards":            {shards.Fingerprint, testkit.P0, 20, "differs in sink.topic (which source topics share a sink)"},
 		"too much":                {where.Fingerprint, testkit.P0, 1, "7 records would have to be read again, more than max_replay (3)"},
 		"not too much":            {where.Fingerprint, testkit.P0, 600, ""},
 		"of its own":              {plan.Fingerprint, testkit.P0, 1, ""},
