@@ -14,11 +14,13 @@ func accounts() []metric {
 	byFate := append(slices.Clone(perPartition), "fate")
 	return []metric{
 		{"aggrun_records_total", "offsets", counter, sum, byFate,
-			"Committed offsets, by what happened to the record. Each offset is counted once, when it is committed, however many objects its record holds. " +
-				"fate is aggregated (the record is in at least one window), late (all its windows were closed already), " +
-				"dead_letter (a bad record, written as a dead letter), skipped (a bad record under on_error: skip, or a record before the first complete window), " +
-				"filtered (where was not true for it), duplicate (it repeats an earlier one, by source.unique), deleted (it is null at within), outside (it is in no span of window.from), tombstone (it has no value), " +
-				"or control_or_aborted (there was no record to read: it is a transaction marker, was aborted, or was removed by compaction).",
+			"Committed offsets, by the outcome of the record. Each offset is counted once, when it is committed, however many " +
+				"objects its record holds. fate is aggregated (the record is in at least one window), late (all its windows had " +
+				"already closed), dead_letter (a bad record that was sent to the dead-letter topic), skipped (a bad record with " +
+				"`on_error: skip`, or a record from before the first complete window), filtered (it did not match source.where), " +
+				"duplicate (source.unique found an earlier copy), deleted (the object that source.within names is null), outside (it " +
+				"is in no span of window.from), tombstone (it has no value), or control_or_aborted (the offset is a transaction " +
+				"marker, was aborted, or was removed by compaction).",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) {
 					records := c.Records()
@@ -28,20 +30,24 @@ func accounts() []metric {
 				})
 			}},
 		{"aggrun_offsets_committed_total", "offsets", counter, sum, perPartition,
-			"Offsets by which commits of this process advanced the committed offset. It equals the sum of aggrun_records_total over fate, but is counted in another place.",
+			"How far this process has advanced the committed offsets. It equals the sum of aggrun_records_total over fate, but is " +
+				"counted independently as a cross-check.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				counted(out, p.Offsets, func(id pipeline.Partition, n int64) { out.partition(id, reading{x: float64(n)}, "") })
 			}},
 		{"aggrun_records_late_partial_total", "records", counter, sum, perPartition,
-			"Records that were late for some of their windows, or with some of their objects, but not for all. aggrun_records_total counts them as aggregated.",
+			"Records that were late for only some of their windows, or in which only some objects were late. aggrun_records_total " +
+				"counts them as aggregated.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) {
 					out.partition(id, reading{x: float64(c.Records().LatePartial)}, "")
 				})
 			}},
 		{"aggrun_spans_total", "records", counter, nil, []string{"fate"},
-			"Records of window.from that this process has read; each worker reads all. fate is counted, repeated (an equal span counts), or why the span has no result: " +
-				"unusable, backwards (it does not end after it starts), overdue or ahead (by more than window.wait), overlapping, or late (later spans were written before it came).",
+			"Records of the window.from topic that this process has read. Every worker reads all of them. fate is counted, " +
+				"repeated (an identical span was already counted), or the reason why the span has no result: unusable, backwards (it " +
+				"does not end after it starts), overdue or ahead (by more than window.wait), overlapping, or late (later spans were " +
+				"written before it arrived).",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				for _, s := range p.Spans {
 					out.add(float64(s.Records), s.Fate)
@@ -54,7 +60,8 @@ func accounts() []metric {
 				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) { out.fates(id, c.Rows()) })
 			}},
 		{"aggrun_rows_committed_total", "rows", counter, sum, perPartition,
-			"Rows in the records that this process committed. It equals the sum of aggrun_rows_total over fate, but is counted in another place.",
+			"Rows in the records that this process has committed. It equals the sum of aggrun_rows_total over fate, but is " +
+				"counted independently as a cross-check.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) {
 					out.partition(id, reading{x: float64(p.Offsets[id] - c.Other + c.Further)}, "")

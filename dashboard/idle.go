@@ -20,10 +20,12 @@ func idleLosses() []metric {
 	}
 	return []metric{
 		{"aggrun_records_late_idle_total", "records", counter, nil, nil,
-			"Records that were late, for all of their windows or for some, because these were written while their partition was idle. A longer idle saves such records.",
+			"Records that were late for some or all of their windows, because those windows were written while the partition was " +
+				"idle. Raising the idle setting prevents this.",
 			one(func(p *status.Pipeline) float64 { return float64(lostToIdle(p).Records) })},
 		{"aggrun_idle_needed_seconds", "seconds", gauge, nil, nil,
-			"An idle with which the records of aggrun_records_late_idle_total would have been in time; +Inf stands for off. 0 while there are none, as are the next two.",
+			"The idle setting with which the records of aggrun_records_late_idle_total would have been on time. It is +Inf for " +
+				"off, and 0 if there are no such records.",
 			ofRepair(func(r *status.Repair) float64 {
 				if r.Idle == 0 {
 					return math.Inf(1)
@@ -31,10 +33,12 @@ func idleLosses() []metric {
 				return r.Idle.Seconds()
 			})},
 		{"aggrun_repair_from_timestamp_seconds", "seconds", gauge, nil, nil,
-			"--from of the backfill that repairs the windows of the last such outage, as whole seconds since 1970. An outage is over after an hour without such records.",
+			"The --from time of the backfill that repairs the windows of the latest outage in aggrun_records_late_idle_total, as " +
+				"Unix time, or 0 if there was none. An outage ends after an hour without such records.",
 			ofRepair(func(r *status.Repair) float64 { return float64(r.From.Unix()) })},
 		{"aggrun_repair_to_timestamp_seconds", "seconds", gauge, nil, nil,
-			"--to of that backfill, as whole seconds since 1970.",
+			"The --to time of the backfill that begins at aggrun_repair_from_timestamp_seconds, as Unix time, or 0 if there is " +
+				"none.",
 			ofRepair(func(r *status.Repair) float64 { return float64(r.To.Add(time.Second - 1).Unix()) })},
 	}
 }

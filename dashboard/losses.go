@@ -2,92 +2,57 @@ package dashboard
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/problems"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-// This file words the verdict on a pipeline whose records are in no result.
+// This file words the verdict on a pipeline that has no active problem, although its records are in no result.
 
-// Shares of the records that are in no result. Below the first one, late records are told, and nobody
-// has to look. From the second one on results are wrong, rather than incomplete.
-const (
-	fewLost  = 0.01
-	manyLost = 0.1
-)
+// manyLost is the share of lost records from which a pipeline is never judged to be well.
+const manyLost = 0.1
 
-// loses tells of the gravest of the losses that happened lately.
-func loses(p *status.Pipeline, trend Trend, now time.Time) (worst Verdict, found bool) {
+// loses reports the largest recent loss. A running pipeline reports its losses as problems, so this matters for a
+// status that a user of the library has built.
+func loses(p *status.Pipeline, trend Trend, now time.Time) (Verdict, bool) {
+	var worst *status.Loss
 	for i := range p.Losses {
-		if l := &p.Losses[i]; now.Sub(l.Last) < newsFor {
-			if v := lossVerdict(p, l, trend); !found || v.Grade < worst.Grade {
-				worst, found = v, true
-			}
+		l := &p.Losses[i]
+		counts := !l.Revised && now.Sub(l.Last) < problems.Linger
+		if counts && (worst == nil || l.Records > worst.Records) {
+			worst = l
+		}
+	}
+	if worst != nil {
+		if v, large := lossVerdict(p, worst, trend.Recent); large {
+			return v, true
 		}
 	}
 	for _, s := range p.Spans {
-		if s.What != "" && now.Sub(s.Last) < newsFor && (!found || Loses < worst.Grade) {
-			what, why, _ := strings.Cut(s.What, ": ")
-			if s.Records == 1 {
-				what = "span does not count"
-			}
-			worst, found = Verdict{Grade: Loses, Text: "Keeping up, but " + Digits(s.Records) + " " + what, More: sentence(why) + " " + sentence(s.Advice)}, true
+		if s.What != "" && now.Sub(s.Last) < problems.Linger {
+			return Verdict{Loses, "Some spans have no result", problems.Example{Message: sentence(s.What), Action: s.Advice}.Text()}, true
 		}
 	}
-	return worst, found
+	return Verdict{}, false
 }
 
-func lossVerdict(p *status.Pipeline, l *status.Loss, trend Trend) Verdict {
-	v := Verdict{Grade: Loses, Text: "Keeping up, but "}
-	what, why, _ := strings.Cut(l.What, ": ")
+// lossVerdict judges a loss by the records of the last minute or, if there were none, by all records.
+func lossVerdict(p *status.Pipeline, l *status.Loss, recent pipeline.Fates) (v Verdict, large bool) {
 	lost, read, unit := lostOf(p, l)
-	share := float64(lost) / float64(max(read, lost))
-	switch {
-	case l.Revised:
-		v.Grade = Well
-	case share >= manyLost:
-		v.Grade = Waits
-	case share < fewLost && strings.HasPrefix(what, "records are late") && l.Repair == nil:
-		v.Grade = Well
+	if recent.Sum() > 0 {
+		lost = min(l.Records, recent.Late+recent.Bad+recent.Skipped)
+		read = recent.Sum()
+		unit = "recent record"
 	}
-	amount := amountOf(lost, share)
-	if none, _ := unaggregated(p, trend); none.Sum() > 0 {
-		v.Text, v.Grade = "No results: ", min(v.Grade, Loses)
-		if share < 1 { // the share of all that was ever read would say too little
-			amount = Digits(lost) + " "
-		}
-	}
-	if amount == "all " && strings.HasPrefix(what, "records cannot") {
-		amount, what = "no ", strings.Replace(what, "records cannot", "record can", 1)
-	}
-	if lost == 1 && amount != "no " {
-		amount, what = "1 ", strings.NewReplacer("records are", "record is", "records cannot", "record cannot").Replace(what)
-	}
-	if why == "" {
-		why = l.Example.Reason
-	}
-	v.Text += amount + strings.Replace(what, "record", unit, 1)
-	v.More = strings.TrimSpace(sentence(why) + " " + sentence(l.Advice))
+	read = max(read, lost, 1)
+	more := problems.Example{Message: sentence(l.What), Action: l.Advice}
 	if l.Repair != nil {
-		v.More += " To repair the windows, run: " + l.Repair.Command
+		more.Command = l.Repair.Command
 	}
-	return v
-}
-
-// amountOf says how many records are a share of all. Only all of them are 100 %.
-func amountOf(n int64, share float64) string {
-	switch {
-	case share < .001:
-		return Digits(n) + " "
-	case share == 1:
-		return "all "
-	case share > .99:
-		return "over 99" + thin + "% of the "
-	}
-	return strconv.FormatFloat(100*share, 'g', 2, 64) + thin + "% of the "
+	text := fmt.Sprintf("%d%s%% of the %ss are missing from the results", 100*lost/read, thin, unit)
+	return Verdict{Waits, text, more.Text()}, float64(lost)/float64(read) >= manyLost
 }
 
 // lostOf returns how many were lost of how many. The unit is the row if records hold several objects, since
@@ -125,19 +90,23 @@ func unaggregated(p *status.Pipeline, trend Trend) (none pipeline.Fates, ever bo
 // had something before may be meant for rare records, so nobody has to look.
 func leavesOut(p *status.Pipeline, trend Trend) (Verdict, bool) {
 	none, ever := unaggregated(p, trend)
-	v, when := Verdict{Grade: Well}, "of the last minute"
+	v := Verdict{Grade: Well}
+	every := "No results: every record in the last minute"
 	if ever {
-		v.Grade, when = Loses, "so far"
+		v.Grade = Loses
+		every = "No results: every record so far"
 	}
 	switch {
 	case none.Outside > 0:
-		v.Grade, v.Text, v.More = Well, "No results: every record "+when+" is outside the spans", "If there were spans, check window.start, window.end and window.scale."
+		v = Verdict{Well, every + " was outside the declared spans", "If spans were declared for that time, check window.start, window.end and window.scale."}
 	case none.Duplicate > 0:
-		v.Text, v.More = "No results: every record "+when+" is a duplicate", "Unless they are all sent again, unique lacks a name that tells them apart."
+		v.Text = every + " was a duplicate"
+		v.More = "Unless a producer is resending these records, add a field to source.unique that distinguishes them."
 	case none.Filtered > 0:
-		v.Text, v.More = "No results: where leaves out every record "+when, "Check the condition, unless it is meant for rare records."
+		v.Text = every + " was filtered out"
+		v.More = "Check the condition in source.where, unless it is meant to match rare records."
 	case none.Deleted+none.Tombstones > 0:
-		v.Text = fmt.Sprintf("No results: every record %s is a deletion or a tombstone", when)
+		v.Text = every + " was a deletion or a tombstone"
 	}
 	return v, v.Text != "" && none.Skipped == 0 // else the first whole window is still to come
 }

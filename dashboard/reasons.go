@@ -6,32 +6,20 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
 // This file words what a verdict can be about, each with what follows by itself or what to do.
 
-// refused tells of sinks that refuse results. It names the one whose windows wait longest.
-func refused(p *status.Pipeline, now time.Time) Verdict {
-	n, all, s := 0, len(p.Worker.Shards), Slowest(p)
-	for i := range p.Worker.Shards {
-		if p.Worker.Shards[i].Stopped.Reason != "" {
-			n++
-		}
-	}
-	text := s.Sink + " refuses results"
-	if n > 1 {
-		text = fmt.Sprintf("%s and %s more refuse results", s.Sink, Digits(int64(n-1)))
-	}
-	more := sentence(line(s.Stopped.Reason)) + " The results wait, and nothing is lost."
+// refused is the verdict on a shard whose sink refuses results.
+func refused(p *status.Pipeline, s *pipeline.ShardStatus, now time.Time) Verdict {
+	more := sentence(s.Stopped.Reason) + " The results are kept, so nothing is lost."
 	if next := time.Duration(s.Stopped.Next - p.Clock(now)); next > 0 {
-		more += " The sink is tried again in " + Seconds(next) + "."
+		more += " The next retry is in " + Seconds(next) + "."
 	}
-	if n < all {
-		more += fmt.Sprintf(" %s of %s sinks go on.", Digits(int64(all-n)), Digits(int64(all)))
-	}
-	return Verdict{Broken, text, more}
+	return Verdict{Broken, "Cannot write to topic " + s.Sink, more}
 }
 
 // waits reports whether windows wait: because reading is behind, or for a partition.
@@ -49,9 +37,18 @@ func waits(p *status.Pipeline, s *pipeline.ShardStatus, idle time.Duration, tren
 	case s.Watermark == pipeline.None:
 		return Verdict{Begins, "Waiting for the first records", ""}, true
 	}
+	// Without lag, waiting for a partition matters only if it delays a window for which other partitions are ready.
+	// Comparing the partitions with each other keeps a topic that falls silent as a whole from raising an alarm.
+	nothingDue := s.Due == pipeline.None || s.Due > clock
+	othersAhead := slices.ContainsFunc(s.Partitions, func(other pipeline.PartitionStatus) bool {
+		return other.Watermark >= q.Watermark+int64(BehindAfter/2)
+	})
+	if nothingDue || !othersAhead || Quiet(p, s) {
+		return Verdict{}, false
+	}
 	silent := time.Duration(clock - q.Active)
 	if silent >= BehindAfter {
-		return Verdict{Waits, fmt.Sprintf("Waiting for %s: silent for %s", held(s, clock), Seconds(late)), without(idle, silent)}, true
+		return Verdict{Waits, fmt.Sprintf("Waiting for %s: no records for %s", held(s, clock), Seconds(late)), without(idle, silent)}, true
 	}
 	if time.Duration(clock-newest(s)) < BehindAfter {
 		more := ""
@@ -83,9 +80,9 @@ func held(s *pipeline.ShardStatus, clock int64) string {
 
 func without(idle, silent time.Duration) string {
 	if idle == 0 {
-		return "Windows wait for as long as it takes, since the spec says idle: off."
+		return "Windows stay open until more records arrive, because the spec has `idle: off`."
 	}
-	return fmt.Sprintf("Windows wait another %s, then go on.", Seconds(max(idle-silent, 0)))
+	return fmt.Sprintf("Windows wait for another %s, and are then written with the records that have arrived.", Seconds(max(idle-silent, 0)))
 }
 
 func waitsForSpans(s *pipeline.ShardStatus) bool {
@@ -108,7 +105,7 @@ func behind(t Trend) Verdict {
 	case math.IsNaN(t.Gain):
 		return Verdict{Waits, "Catching up: " + to + " to go", ""}
 	case t.Gain <= 0:
-		return Verdict{Waits, "Falling behind: " + to + " are still to be read", "More records come than are read. Another worker may help."}
+		return Verdict{Waits, "Falling behind: the consumer lag is " + to, "Records are arriving faster than they are read. Adding a worker may help."}
 	}
 	left := time.Duration(min(float64(t.Lag)/t.Gain, 1e9) * float64(time.Second))
 	return Verdict{Waits, fmt.Sprintf("Catching up: %s to go, about %s", to, Seconds(left)), ""}
@@ -116,11 +113,10 @@ func behind(t Trend) Verdict {
 
 // keepsUp is the verdict on a pipeline that is well. It tells what is left out, and how old the
 // records are.
-func keepsUp(p *status.Pipeline, slow *pipeline.ShardStatus, now time.Time) Verdict {
-	silent, all := 0, 0
+func keepsUp(p *status.Pipeline, slow *pipeline.ShardStatus, idle time.Duration, now time.Time) Verdict {
+	silent := 0
 	for i := range p.Worker.Shards {
 		for _, q := range p.Worker.Shards[i].Partitions {
-			all++
 			if q.Idle && q.Largest != pipeline.None && p.Clock(now)-q.Active > int64(BehindAfter) {
 				silent++
 			}
@@ -132,18 +128,27 @@ func keepsUp(p *status.Pipeline, slow *pipeline.ShardStatus, now time.Time) Verd
 	}
 	switch {
 	case slow.HistoryDue > p.Clock(now):
-		return Verdict{Well, "Old records have stopped coming", "Their last window stays open for another " + Seconds(time.Duration(slow.HistoryDue-p.Clock(now))) +
+		return Verdict{Well, "Historical records have stopped arriving", "Their last window stays open for another " + Seconds(time.Duration(slow.HistoryDue-p.Clock(now))) +
 			", in case more follow. If the import is complete, stop the workers and run once with --until-end --close-open."}
-	case silent == all && all > 0:
-		return Verdict{Well, "No records come", "The last one is " + Seconds(age) + " old."}
+	case Quiet(p, slow) && age > BehindAfter: // If the slowest shard is quiet, all are.
+		return noNewRecords(p, idle, now)
 	case waitsForSpans(slow):
-		return Verdict{Well, "Keeping up: the newest records wait for their spans", ""}
-	case silent == 1:
-		return Verdict{Well, "Keeping up, without 1 silent partition", ""}
-	case silent > 1:
-		return Verdict{Well, fmt.Sprintf("Keeping up, without %s silent partitions", Digits(int64(silent))), ""}
+		return Verdict{Well, "Keeping up: the newest records are waiting for their spans to be declared", ""}
+	case silent > 0:
+		return Verdict{Well, "Keeping up, with " + words.Plural(silent, "idle partition"), ""}
 	case age > BehindAfter:
 		return Verdict{Well, "Keeping up with records that are " + Seconds(age) + " old", ""}
 	}
 	return Verdict{Well, "Keeping up", ""}
+}
+
+// noNewRecords is the verdict on a pipeline whose shards are all quiet.
+func noNewRecords(p *status.Pipeline, idle time.Duration, now time.Time) Verdict {
+	last := int64(pipeline.None)
+	each(p, func(q *pipeline.PartitionStatus) { last = max(last, q.Largest) })
+	more := "There is no consumer lag, and the newest record is " + Seconds(time.Duration(p.Clock(now)-last)) + " old."
+	if idle == 0 {
+		more += " " + without(idle, 0)
+	}
+	return Verdict{Well, "No new records", more}
 }

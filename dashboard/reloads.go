@@ -8,8 +8,8 @@ import (
 
 // reloadMetrics has the name, unit and help of each metric of Reloads.
 var reloadMetrics = [...]struct{ name, unit, help string }{
-	{"aggrun_last_reload_successful", "1", "0 if the last reload of the specs was rejected, so that the process runs older specs than its files have; else 1."},
-	{"aggrun_specs_loaded_timestamp_seconds", "seconds", "When the specs that run were loaded: at the start, or by the last reload that succeeded."},
+	{"aggrun_last_reload_successful", "1", "0 if the last reload of the specs was rejected, so that the process still runs the previous specs, and 1 otherwise."},
+	{"aggrun_specs_loaded_timestamp_seconds", "seconds", "When the running specs were loaded, at startup or by the last successful reload, as Unix time."},
 }
 
 // Reloads has the metrics that tell whether a process runs the specs in its files.

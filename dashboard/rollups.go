@@ -10,8 +10,8 @@ import (
 func rollups() []metric {
 	return []metric{
 		{"aggrun_rollup_records_total", "records", counter, nil, []string{"size", "fate"},
-			"Committed records, by what happened to them in a rollup: aggregated, late, dead_letter or skipped. aggrun_records_total counts them for window.size, " +
-				"and has the fates that are the same in all sizes.",
+			"Committed records, by their outcome in a rollup: aggregated, late, dead_letter or skipped. aggrun_records_total has " +
+				"the outcomes for window.size, including those that do not depend on the size.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				for _, r := range p.Rollups {
 					f := r.Counts.Records()
@@ -22,7 +22,8 @@ func rollups() []metric {
 				}
 			}},
 		{"aggrun_rollup_closed_through_timestamp_seconds", "seconds", gauge, nil, []string{"size"},
-			"Committed-through of a rollup, as seconds since 1970: the least of the shards that have one.",
+			"The event time through which all windows of a rollup are closed and committed, as Unix time. It is the earliest " +
+				"among the shards that have such a time.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				for i, r := range p.Rollups {
 					if at, known := leastClosed(p, i); known {

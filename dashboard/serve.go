@@ -41,7 +41,7 @@ func expand(address string) (string, error) {
 	}
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		return "", fmt.Errorf("--listen %s: want HOST:PORT, or only a port, which listens at %s: %w", address, loopback, err)
+		return "", fmt.Errorf("--listen %s: expected HOST:PORT, or only a port to listen on %s: %w", address, loopback, err)
 	}
 	if host == "" {
 		host = loopback

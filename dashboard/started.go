@@ -2,9 +2,9 @@ package dashboard
 
 import (
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -17,8 +17,7 @@ func unstarted(all []status.Pipeline, now time.Time) (found []Trouble) {
 	works := slices.ContainsFunc(all, func(p status.Pipeline) bool { return hasJoined(&p) })
 	for i := range all {
 		p := &all[i]
-		standsBy := p.State == status.Preparing && strings.HasPrefix(p.Error, standingBy)
-		if !standsBy && (hasJoined(p) || lacksTopics(p) || works && hasFailed(p)) {
+		if !standsBy(p) && (hasJoined(p) || lacksTopics(p) || works && hasFailed(p)) {
 			continue
 		}
 		found = append(found, troublesOf(p, now)...)
@@ -31,7 +30,7 @@ func hasJoined(p *status.Pipeline) bool { return p.Synced > 0 || p.State == stat
 // lacksTopics reports whether the brokers have answered, and a pipeline has no topic to read. One
 // that waits with unusable topics does not count: it may have been given the wrong registry.
 func lacksTopics(p *status.Pipeline) bool {
-	noMatch := strings.HasPrefix(p.Error, "no topic matches")
+	noMatch := hasProblem(p, finding.NoTopic)
 	return p.State == status.Preparing && noMatch || p.State == status.Stopped && (noMatch || p.Unusable.Topics > 0)
 }
 

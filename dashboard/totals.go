@@ -27,16 +27,16 @@ var (
 	sum = &total{"sum", "This is the sum over the pipeline's %s.", func(a, b reading, _ string) reading {
 		return reading{x: a.x + b.x}
 	}}
-	largest = &total{"largest", "This is the largest of the pipeline's %s.", func(a, b reading, _ string) reading {
+	largest = &total{"largest", "This is the maximum over the pipeline's %s.", func(a, b reading, _ string) reading {
 		return reading{x: max(a.x, b.x)}
 	}}
 	ifAny = &total{"1 if any", "This is 1 if it holds for any of the pipeline's %s.", largest.of}
 
 	// A topic without new records would hold these back for ever.
-	leastAwaited = &total{"least that is not idle", "This is the least of the pipeline's %s that are not idle; if all are idle, the largest.", func(a, b reading, _ string) reading {
+	leastAwaited = &total{"smallest that is not idle", "This is the minimum over the pipeline's %s that are not idle, or the maximum if all are idle.", func(a, b reading, _ string) reading {
 		return awaited(a, b, min(a.x, b.x), max(a.x, b.x))
 	}}
-	largestAwaited = &total{"largest that is not idle", "This is the largest of the pipeline's %s that are not idle; if all are idle, the least.", func(a, b reading, _ string) reading {
+	largestAwaited = &total{"largest that is not idle", "This is the maximum over the pipeline's %s that are not idle, or the minimum if all are idle.", func(a, b reading, _ string) reading {
 		return awaited(a, b, max(a.x, b.x), min(a.x, b.x))
 	}}
 

@@ -19,7 +19,8 @@ func updates() []metric {
 				}
 			}},
 		{"aggrun_revision_lag_seconds", "seconds", gauge, nil, nil,
-			"How long ago the first late record was read whose window is still to be revised, or 0. After a restart it counts from there. Only for pipelines with updates.",
+			"How long the oldest late record has been waiting for its window to be revised, or 0. After a restart, it is measured " +
+				"from the restart. Only for pipelines with updates.",
 			func(p *status.Pipeline, now time.Time, out *values) {
 				if p.Updates.Enabled {
 					out.add(p.RevisionLag(now).Seconds())

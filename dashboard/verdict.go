@@ -1,19 +1,21 @@
 package dashboard
 
 import (
+	"cmp"
 	"math"
 	"slices"
-	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-// This file judges a pipeline. The page, the log and "aggrun status" show the same verdict, and
-// it begins with what /readyz reports.
+// This file judges a pipeline. The page, the log and "aggrun status" show the same verdict. It names the worst active
+// problem, or else what /readyz reports, or else how well the pipeline keeps up.
 
 // Grade sorts pipelines, the worst first.
 type Grade int
@@ -22,7 +24,7 @@ type Grade int
 const (
 	Broken Grade = iota // somebody has to act
 	Waits               // results are late
-	Loses               // some records are in no result
+	Loses               // some records are in no result, or another warning is active
 	Begins              // it will keep up soon
 	Well
 	Away // other workers do the work, or it is done
@@ -49,37 +51,49 @@ func (v Verdict) String() string {
 	return v.Text + ". " + v.More
 }
 
-const (
-	// BehindAfter is how far event time may be behind the clock before somebody should look.
-	// Topics with few records are behind by nature, and a page that always warns is not believed.
-	BehindAfter = 15 * time.Second
-	// newsFor is how long a lost record is news.
-	newsFor = 10 * time.Minute
-)
+// BehindAfter is how far event time may be behind the clock before somebody should look.
+// Topics with few records are behind by nature, and a page that always warns is not believed.
+const BehindAfter = 15 * time.Second
 
-// Judge says how a pipeline stands: the gravest of what is true. idle is that of its spec; 0 is off.
-// trend says how it has read so far.
+// Judge says how a pipeline is doing. If it has active problems, the verdict names the worst one. idle is that of its
+// spec, where 0 means off, and trend says how it has been reading.
 func Judge(p *status.Pipeline, idle time.Duration, trend Trend, now time.Time) Verdict {
+	v := judgeProgress(p, idle, trend, now)
+	if len(p.Problems) == 0 {
+		return v
+	}
+	// Among errors the oldest comes first, but none matters more than that the pipeline has stopped.
+	worst := p.Problems[max(0, indexOfCode(p.Problems, finding.PipelineStopped))]
+	grade := min(v.Grade, Loses)
+	if worst.Severity == finding.Error {
+		grade = Broken
+	}
+	return Verdict{grade, worst.Headline(), worst.First().Text()}
+}
+
+// judgeProgress judges a pipeline by its state and its figures.
+func judgeProgress(p *status.Pipeline, idle time.Duration, trend Trend, now time.Time) Verdict {
 	if found := troublesOf(p, now); len(found) > 0 {
-		return gravest(found).verdict(p, now)
+		return gravest(found).verdict
 	}
 	switch p.State {
 	case status.Finished:
-		return Verdict{Away, "Finished", "Everything that was there is processed."}
+		return Verdict{Away, "Finished", "All records that existed at the start have been processed."}
 	case status.Superseded:
-		return Verdict{Away, "Standing by: a newer spec is at work", ""}
+		return Verdict{Away, "Standing by: other workers are running a newer version of the spec", ""}
 	case status.StandingBy:
-		return Verdict{Away, "Standing by: other workers have all of it", "It takes over within seconds if one of them fails."}
+		return Verdict{Away, "Standing by: all partitions are assigned to other workers", "This worker takes over within seconds if one of them fails."}
 	}
 	s := Slowest(p)
 	switch {
 	case s == nil:
-		return Verdict{Begins, "Waiting for records", "Topics that match and are created later join by themselves."}
+		return Verdict{Begins, "Waiting for records", "Matching topics are picked up automatically when they are created."}
 	case s.Replaying:
 		return replaying()
 	}
 	if p.FiltersAll {
-		return Verdict{Loses, "No results: the new where leaves out every recent record", "Check the condition. Windows that close meanwhile stay without a result."}
+		return Verdict{Loses, "No results: the new spec filters out every recent record",
+			"Check the condition in source.where. Windows that close in the meantime get no result."}
 	}
 	if v, ok := waits(p, s, idle, trend, now); ok {
 		return v
@@ -93,72 +107,51 @@ func Judge(p *status.Pipeline, idle time.Duration, trend Trend, now time.Time) V
 	if slices.ContainsFunc(p.Worker.Shards, func(s pipeline.ShardStatus) bool { return s.Replaying }) { // it may have no watermark yet
 		return replaying()
 	}
-	return keepsUp(p, s, now)
+	return keepsUp(p, s, idle, now)
 }
 
 func replaying() Verdict {
-	return Verdict{Begins, "Taking up work: the records of open windows are read again", "No record counts twice."}
+	return Verdict{Begins, "Restoring open windows", "Their records are being read again, but none is counted twice."}
 }
 
 // gravest returns the trouble of the worst grade; of several, the one that began first.
 func gravest(found []Trouble) Trouble {
-	worst := found[0]
-	for _, t := range found[1:] {
-		if t.grade < worst.grade || t.grade == worst.grade && t.Since.Before(worst.Since) {
-			worst = t
-		}
-	}
-	return worst
+	return slices.MinFunc(found, func(a, b Trouble) int {
+		return cmp.Or(cmp.Compare(a.verdict.Grade, b.verdict.Grade), a.Since.Compare(b.Since))
+	})
 }
 
-// verdict words a trouble: its reason up to the first semicolon or colon is the headline.
-func (t Trouble) verdict(p *status.Pipeline, now time.Time) Verdict {
-	if t.Shard != "" && strings.HasPrefix(t.Why, "stopped: ") {
-		return refused(p, now)
-	}
-	why, stopped := strings.CutPrefix(t.Why, "stopped: ")
-	why = strings.TrimPrefix(why, "it cannot be prepared yet: ")
-	text, more := headline(why)
-	switch {
-	case stopped:
-		return Verdict{t.grade, "Stopped: " + text, sentence(more)}
-	case t.Shard != "" && strings.HasPrefix(why, "stalled: "):
-		return Verdict{t.grade, t.Shard + " makes no progress", sentence(why[len("stalled: "):])}
-	case t.Shard != "" && strings.HasPrefix(why, "split between workers: "):
-		return Verdict{t.grade, t.Shard + " is split between workers", sentence(why[len("split between workers: "):])}
-	case p.State == status.Joining && p.Error != "":
-		text, _ = headline(line(p.Error))
-		return Verdict{t.grade, capital(text), "It tries to go on by itself, since " + p.Since.UTC().Format("15:04:05") + "."}
-	}
-	return Verdict{t.grade, capital(text), sentence(more)}
-}
-
-// headline cuts a reason in two: what fits into a headline, and the rest.
-func headline(why string) (text, more string) {
-	const least, most = 30, 100
-	if len(why) <= most && !strings.Contains(why, ";") {
-		return why, ""
-	}
-	if i := strings.IndexAny(why[min(least, len(why)):], ":;"); i >= 0 && least+i <= most {
-		return why[:least+i], strings.TrimSpace(why[least+i+1:])
-	}
-	if i := strings.LastIndexByte(why[:min(most, len(why))], ' '); i > 0 && len(why) > most {
-		return why[:i] + " …", "… " + why[i+1:]
-	}
-	return why, ""
-}
-
-// Slowest returns the shard whose windows wait longest; a stopped one comes first. nil: there is none.
+// Slowest returns the shard whose windows wait longest, or nil if there is none. A stopped shard comes first. A quiet
+// one comes last, because its old watermark would hide a shard that is really behind.
 func Slowest(p *status.Pipeline) (slow *pipeline.ShardStatus) {
+	slowRank := 0
 	for i := range p.Worker.Shards {
 		s := &p.Worker.Shards[i]
-		stopped := s.Stopped.Reason != ""
-		if slow == nil || stopped != (slow.Stopped.Reason != "") && stopped ||
-			stopped == (slow.Stopped.Reason != "") && known(s.Watermark) < known(slow.Watermark) {
+		rank := 0
+		if s.Stopped.Reason != "" {
+			rank = -1
+		} else if Quiet(p, s) {
+			rank = 1
+		}
+		if slow == nil || rank < slowRank || rank == slowRank && known(s.Watermark) < known(slow.Watermark) {
 			slow = s
+			slowRank = rank
 		}
 	}
 	return slow
+}
+
+// Quiet reports whether a shard has no consumer lag and none of its partitions has recent records. Such a shard is not
+// behind, however old its watermark is.
+func Quiet(p *status.Pipeline, s *pipeline.ShardStatus) bool {
+	for i := range s.Partitions {
+		q := &s.Partitions[i]
+		recent := !q.Idle && p.Worker.Now-q.Active < int64(BehindAfter)
+		if recent || status.Lag(q, p.Logs) > 0 {
+			return false
+		}
+	}
+	return !s.Replaying
 }
 
 // WaitedFor returns the partition that keeps a shard's watermark back; nil: none does.
@@ -188,12 +181,4 @@ func capital(text string) string {
 }
 
 // sentence makes a sentence of a reason.
-func sentence(text string) string {
-	if text == "" {
-		return ""
-	}
-	if strings.HasSuffix(text, ".") || strings.HasSuffix(text, "?") {
-		return capital(text)
-	}
-	return capital(text) + "."
-}
+func sentence(text string) string { return words.Stop(capital(text)) }

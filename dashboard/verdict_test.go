@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
@@ -33,23 +34,24 @@ func TestJudge(t *testing.T) {
 	}{
 		"all is well": {func(*status.Pipeline) {}, 0, Trend{}, Well, "Keeping up"},
 		"it stopped": {func(p *status.Pipeline) { p.State, p.Error = status.Stopped, "no permission: see the ACLs" }, 0, Trend{}, Broken,
-			"Stopped: no permission: see the ACLs"},
+			"Stopped. No permission: see the ACLs."},
 		"it stopped since records are lost": {func(p *status.Pipeline) {
 			p.State, p.Error = status.Stopped, "topic dome, partition 0: retention has removed the records; use --accept-offsets"
-		}, 0, Trend{}, Broken, "Stopped: topic dome, partition 0: retention has removed the records. Use --accept-offsets."},
+		}, 0, Trend{}, Broken, "Stopped. Topic dome, partition 0: retention has removed the records; use --accept-offsets."},
 		"a new version stands by": {func(p *status.Pipeline) {
-			p.State, p.Error = status.Preparing, "standing by: this version can use none of the last 9 records, so it does not take over; offset 1 is bad"
-		}, 0, Trend{}, Broken, "Standing by: this version can use none of the last 9 records, so it does not take over. Offset 1 is bad."},
+			p.State = status.Preparing
+			p.Problems = active(finding.Problem(finding.StandingBy, "Offset 1 is bad.").Titled("Standing by"))
+		}, 0, Trend{}, Broken, "Standing by. Offset 1 is bad."},
 		"a new where lets nothing pass": {func(p *status.Pipeline) { p.FiltersAll = true }, 0, Trend{}, Loses,
-			"No results: the new where leaves out every recent record. Check the condition. Windows that close meanwhile stay without a result."},
+			"No results: the new spec filters out every recent record. Check the condition in source.where. Windows that close in the meantime get no result."},
 		"a sink refuses": {func(p *status.Pipeline) {
 			p.Worker.Shards[0].Stopped = pipeline.Stopped{Reason: "no permission", Since: ago(time.Minute).UnixNano(), Next: now.Add(44 * time.Second).UnixNano()}
 			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", Sink: "other", Torn: pipeline.None})
-		}, 0, Trend{}, Broken, "dome-out refuses results. No permission. The results wait, and nothing is lost. The sink is tried again in 44\u202fs. 1 of 2 sinks go on."},
+		}, 0, Trend{}, Broken, "Cannot write to topic dome-out. No permission. The results are kept, so nothing is lost. The next retry is in 44\u202fs."},
 		"a partition is silent": {func(p *status.Pipeline) { quiet(p, 42*time.Second) }, time.Minute, Trend{}, Waits,
-			"Waiting for dome, partition 1: silent for 42\u202fs. Windows wait another 18\u202fs, then go on."},
+			"Waiting for dome, partition 1: no records for 42\u202fs. Windows wait for another 18\u202fs, and are then written with the records that have arrived."},
 		"it is waited for as long as it takes": {func(p *status.Pipeline) { quiet(p, time.Hour) }, 0, Trend{}, Waits,
-			"Waiting for dome, partition 1: silent for 1\u202fh. Windows wait for as long as it takes, since the spec says idle: off."},
+			"Waiting for dome, partition 1: no records for 1\u202fh. Windows stay open until more records arrive, because the spec has `idle: off`."},
 		"its records are old": {func(p *status.Pipeline) {
 			quiet(p, time.Hour)
 			p.Worker.Shards[0].Partitions[1].Active = now.UnixNano()
@@ -58,11 +60,11 @@ func TestJudge(t *testing.T) {
 		"two are silent": {func(p *status.Pipeline) {
 			quiet(p, time.Minute)
 			p.Worker.Shards[0].Partitions = append(p.Worker.Shards[0].Partitions, p.Worker.Shards[0].Partitions[1])
-		}, 0, Trend{}, Waits, "Waiting for dome, partition 1, and 1 more partition: silent for 1\u202fmin. Windows wait for as long as it takes, since the spec says idle: off."},
+		}, 0, Trend{}, Waits, "Waiting for dome, partition 1, and 1 more partition: no records for 1\u202fmin. Windows stay open until more records arrive, because the spec has `idle: off`."},
 		"one was given up": {func(p *status.Pipeline) {
 			quiet(p, time.Hour)
 			p.Worker.Shards[0].Partitions[1].Idle, p.Worker.Shards[0].Watermark = true, now.UnixNano()
-		}, time.Minute, Trend{}, Well, "Keeping up, without 1 silent partition"},
+		}, time.Minute, Trend{}, Well, "Keeping up, with 1 idle partition"},
 		"all records are old": {func(p *status.Pipeline) {
 			for i := range p.Worker.Shards[0].Partitions {
 				p.Worker.Shards[0].Partitions[i].Largest, p.Worker.Shards[0].Partitions[i].Watermark = ago(time.Hour).UnixNano(), ago(time.Hour).UnixNano()
@@ -71,7 +73,7 @@ func TestJudge(t *testing.T) {
 		}, time.Minute, Trend{}, Well, "Keeping up with records that are 1\u202fh old"},
 		"another shard than the slowest replays": {func(p *status.Pipeline) {
 			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", Torn: pipeline.None, Watermark: pipeline.None, Replaying: true})
-		}, 0, Trend{}, Begins, "Taking up work: the records of open windows are read again. No record counts twice."},
+		}, 0, Trend{}, Begins, "Restoring open windows. Their records are being read again, but none is counted twice."},
 		"a partition has few records": {func(p *status.Pipeline) { quiet(p, 8*time.Second) }, time.Minute, Trend{}, Well, "Keeping up"},
 		"it catches up": {func(p *status.Pipeline) {
 			quiet(p, time.Hour)
@@ -82,46 +84,57 @@ func TestJudge(t *testing.T) {
 			quiet(p, time.Hour)
 			p.Worker.Shards[0].Partitions[1].End.Stable = 9e6
 			p.Progress = status.Follow(nil, p.Worker, p.Logs)
-		}, time.Minute, Trend{Lag: 9e6}, Waits, "Falling behind: 9.00\u202fM records are still to be read. More records come than are read. Another worker may help."},
-		"records are lost": {func(p *status.Pipeline) {
-			p.Losses = []status.Loss{{Records: 3, What: "records are late: their windows were written before they came", Advice: "raise grace", Last: ago(time.Minute)}}
-		}, 0, Trend{}, Loses, "Keeping up, but 1.5\u202f% of the records are late. Their windows were written before they came. Raise grace."},
-		"few are late": {func(p *status.Pipeline) {
-			p.Losses = []status.Loss{{Records: 1, What: "records are late: their windows were written before they came", Last: now}}
-		}, 0, Trend{}, Well, "Keeping up, but 1 record is late. Their windows were written before they came."},
+		}, time.Minute, Trend{Lag: 9e6}, Waits, "Falling behind: the consumer lag is 9.00\u202fM records. Records are arriving faster than they are read. Adding a worker may help."},
+		"a warning is active": {func(p *status.Pipeline) {
+			late := finding.Problem(finding.LateAfterIdle, "Rollup 1mo: 3 are late.").Titled("Late").Do("Repair them.").Run("aggrun backfill")
+			p.Problems = active(late.On("a"), late.On("b"))
+		}, 0, Trend{}, Loses, "Late (topic a, and 1 more). Rollup 1mo: 3 are late. Repair them: `aggrun backfill`"},
+		"a stop follows another error": {func(p *status.Pipeline) {
+			p.Problems = active(finding.Problem(finding.SinkBlocked, "Denied."), finding.Problem(finding.PipelineStopped, "Why.").Titled("Stopped"))
+		}, 0, Trend{}, Broken, "Stopped. Why."},
+		"a silent partition delays no window": {func(p *status.Pipeline) {
+			quiet(p, time.Minute)
+			p.Worker.Shards[0].Due = now.Add(time.Minute).UnixNano()
+		}, 0, Trend{}, Well, "Keeping up"},
+		"a quiet shard does not hide one that waits": {func(p *status.Pipeline) {
+			quiet(p, 42*time.Second)
+			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", Torn: pipeline.None, Watermark: ago(time.Hour).UnixNano()})
+		}, time.Minute, Trend{Lag: 500, Gain: math.NaN()}, Waits, "Catching up: 500 records to go"},
+		"few are late":     {func(p *status.Pipeline) { p.Losses = []status.Loss{{Records: 1, Last: now}} }, 0, Trend{}, Well, "Keeping up"},
+		"many are revised": {func(p *status.Pipeline) { p.Losses = []status.Loss{{Records: 50, Last: now, Revised: true}} }, 0, Trend{}, Well, "Keeping up"},
 		"many are lost": {func(p *status.Pipeline) {
-			p.Losses = []status.Loss{{Records: 50, What: "records cannot be read", Advice: "see the reason", Last: ago(time.Minute)}}
-		}, 0, Trend{}, Waits, "Keeping up, but 25\u202f% of the records cannot be read. See the reason."},
+			p.Losses = []status.Loss{{Records: 50, What: "records cannot be read", Advice: "See the reason.", Last: ago(time.Minute)}}
+		}, 0, Trend{}, Waits, "25\u202f% of the records are missing from the results. Records cannot be read. See the reason."},
 		"all are lost": {func(p *status.Pipeline) {
 			only(p, pipeline.Counts{Bad: 50})
 			p.Losses = []status.Loss{{Records: 50, What: "records cannot be read", Last: now}}
-		}, 0, Trend{}, Waits, "No results: no record can be read"},
+		}, 0, Trend{}, Waits, "100\u202f% of the records are missing from the results. Records cannot be read."},
 		"nearly all are lost": {func(p *status.Pipeline) {
 			only(p, pipeline.Counts{Bad: 998, Aggregated: 2})
 			p.Losses = []status.Loss{{Records: 998, What: "records cannot be read", Last: now}}
-		}, 0, Trend{}, Waits, "Keeping up, but over 99\u202f% of the records cannot be read"},
+		}, 0, Trend{}, Waits, "99\u202f% of the records are missing from the results. Records cannot be read."},
 		"all are lost since a minute": {func(p *status.Pipeline) {
 			p.Losses = []status.Loss{{Records: 2, What: "records cannot be read", Last: now}}
-		}, 0, Trend{Recent: pipeline.Fates{Bad: 2}}, Loses, "No results: 2 records cannot be read"},
+		}, 0, Trend{Recent: pipeline.Fates{Bad: 2}}, Waits, "100\u202f% of the recent records are missing from the results. Records cannot be read."},
 		"a graver loss is not the last": {func(p *status.Pipeline) {
 			p.Losses = []status.Loss{{Records: 1, What: "records are late", Last: now}, {Records: 50, What: "records cannot be read", Last: ago(time.Second)}}
-		}, 0, Trend{}, Waits, "Keeping up, but 25\u202f% of the records cannot be read"},
+		}, 0, Trend{}, Waits, "25\u202f% of the records are missing from the results. Records cannot be read."},
 		"a partition was idle": {func(p *status.Pipeline) {
-			p.Losses = []status.Loss{{Records: 1, What: "records are late: it was idle", Advice: "raise idle", Last: now, Repair: &status.Repair{Command: "aggrun backfill"}}}
-		}, 0, Trend{}, Loses, "Keeping up, but 1 record is late. It was idle. Raise idle. To repair the windows, run: aggrun backfill"},
+			p.Losses = []status.Loss{{Records: 50, What: "records were late", Advice: "Repair them.", Last: now, Repair: &status.Repair{Command: "aggrun backfill"}}}
+		}, 0, Trend{}, Waits, "25\u202f% of the records are missing from the results. Records were late. Repair them: `aggrun backfill`"},
 		"all are filtered": {func(p *status.Pipeline) { only(p, pipeline.Counts{Filtered: 9, Other: 1}) }, 0, Trend{}, Loses,
-			"No results: where leaves out every record so far. Check the condition, unless it is meant for rare records."},
+			"No results: every record so far was filtered out. Check the condition in source.where, unless it is meant to match rare records."},
 		"all are filtered since a minute": {func(*status.Pipeline) {}, 0, Trend{Recent: pipeline.Fates{Filtered: 9}}, Well,
-			"No results: where leaves out every record of the last minute. Check the condition, unless it is meant for rare records."},
+			"No results: every record in the last minute was filtered out. Check the condition in source.where, unless it is meant to match rare records."},
 		"all are tombstones": {func(p *status.Pipeline) { only(p, pipeline.Counts{Other: 3, Tombstones: 3}) }, 0, Trend{}, Loses,
-			"No results: every record so far is a deletion or a tombstone"},
+			"No results: every record so far was a deletion or a tombstone"},
 		"the first whole window is to come": {func(p *status.Pipeline) { only(p, pipeline.Counts{Filtered: 9, Skipped: 1}) }, 0, Trend{}, Well, "Keeping up"},
 		"it has read little so far": {func(p *status.Pipeline) {
 			p.Worker.Shards[0].Watermark = pipeline.None
 		}, 0, Trend{Lag: 324e3, Rate: 10, Gain: math.NaN()}, Waits, "Catching up: 324\u202fk records to go"},
-		"that is long ago": {func(p *status.Pipeline) { p.Losses = []status.Loss{{Records: 3, What: "x", Last: ago(time.Hour)}} }, 0, Trend{}, Well, "Keeping up"},
-		"others work":      {func(p *status.Pipeline) { p.State, p.Worker.Shards = status.StandingBy, nil }, 0, Trend{}, Away, "Standing by: other workers have all of it. It takes over within seconds if one of them fails."},
-		"nothing to read":  {func(p *status.Pipeline) { p.Worker.Shards = nil }, 0, Trend{}, Begins, "Waiting for records. Topics that match and are created later join by themselves."},
+		"that is long ago": {func(p *status.Pipeline) { p.Losses = []status.Loss{{Records: 50, What: "x", Last: ago(time.Hour)}} }, 0, Trend{}, Well, "Keeping up"},
+		"others work":      {func(p *status.Pipeline) { p.State, p.Worker.Shards = status.StandingBy, nil }, 0, Trend{}, Away, "Standing by: all partitions are assigned to other workers. This worker takes over within seconds if one of them fails."},
+		"nothing to read":  {func(p *status.Pipeline) { p.Worker.Shards = nil }, 0, Trend{}, Begins, "Waiting for records. Matching topics are picked up automatically when they are created."},
 	} {
 		p := healthy()
 		c.change(&p)
@@ -137,7 +150,7 @@ func TestVerdictFollowsReadiness(t *testing.T) {
 	for name, c := range healths {
 		p := healthy()
 		c.change(&p)
-		if got := Judge(&p, 0, Trend{}, now); (c.ready != "") != (got.Grade <= Begins && !strings.HasPrefix(got.Text, "Taking up") || p.State == status.Ended) {
+		if got := Judge(&p, 0, Trend{}, now); (c.ready != "") != (got.Grade <= Begins && !strings.HasPrefix(got.Text, "Restoring") || p.State == status.Ended) {
 			t.Errorf("%s: %v: %s; /readyz says %q", name, got.Grade, got, c.ready)
 		}
 	}
@@ -181,7 +194,7 @@ func TestEvents(t *testing.T) {
 	of.Warn("cannot write", "error", "still none")
 	log.Error("the pipeline has stopped", "pipeline", "q")
 	got := e.Of("p")
-	if len(got) != 2 || got[0].Text != "Cannot write: still none. (worker: 3)" || got[0].Times != 2 || got[1].Text != "Partitions assigned. (worker: 3, 4 partitions)" {
+	if len(got) != 2 || got[0].Text != "cannot write" || got[0].Times != 2 || got[1].Text != "partitions assigned" {
 		t.Errorf("got %+v", got)
 	}
 	if q := e.Of("q"); len(q) != 1 {
@@ -193,8 +206,8 @@ func TestEvents(t *testing.T) {
 	for i := range 100 {
 		of.Info(strings.Repeat("x", i))
 	}
-	if got := e.Of("p"); len(got) != eventsKept || got[0].what != strings.Repeat("x", 99) {
-		t.Errorf("%d events are kept, the newest is %q", len(got), got[0].what)
+	if got := e.Of("p"); len(got) != eventsKept || got[0].Text != strings.Repeat("x", 99) {
+		t.Errorf("%d events are kept, the newest is %q", len(got), got[0].Text)
 	}
 }
 

@@ -16,13 +16,17 @@ func commits() []metric {
 			one(func(p *status.Pipeline) float64 { return float64(p.Results) })},
 		{"aggrun_windows_total", "windows", counter, nil, nil, "Windows whose results were written and committed. A window has one result for each group.",
 			one(func(p *status.Pipeline) float64 { return float64(p.Windows) })},
-		{"aggrun_result_delay_seconds", "seconds", gauge, nil, nil, "How long after the end of the newest window of the last commit its results were committed. It includes grace. Rollups do not count.",
+		{"aggrun_result_delay_seconds", "seconds", gauge, nil, nil,
+			"The time from the end of the newest window in the last commit until its results were committed. It includes the " +
+				"grace period, and does not cover rollups.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				if p.Windows > 0 && p.Delay != 0 {
 					out.add(p.Delay.Seconds())
 				}
 			}},
-		{"aggrun_dead_letters_total", "records", counter, nil, nil, "Dead letters written and committed: bad records and, under late: dead_letter, late records.",
+		{"aggrun_dead_letters_total", "records", counter, nil, nil,
+			"Records written to the dead-letter topic and committed. These are bad records and, with `late: dead_letter`, late " +
+				"records.",
 			one(func(p *status.Pipeline) float64 { return float64(p.Letters) })},
 		{"aggrun_commits_total", "transactions", counter, nil, nil, "Transactions that were committed.",
 			one(func(p *status.Pipeline) float64 { return float64(p.Commits.Count) })},
@@ -38,23 +42,28 @@ func commits() []metric {
 func sessions() []metric {
 	return []metric{
 		{"aggrun_pipeline_state", "0 or 1", gauge, nil, []string{"state"},
-			"1 for the state that the pipeline is in, 0 for the others: preparing (topics, schemas and offsets are checked), joining (the group), reading, standing_by (other workers have all shards), superseded (workers with a newer version of the pipeline have all shards), finished (under --until-end), ended (by a signal), or stopped (by an error).",
+			"1 for the current state of the pipeline, and 0 for the other states: preparing (checking topics, schemas and " +
+				"offsets), joining (the consumer group), reading, standing_by (other workers have all partitions), superseded " +
+				"(workers with a newer version of the pipeline have all partitions), finished (with --until-end), ended (by a " +
+				"signal), or stopped (by an error).",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				for state := range status.States {
 					out.add(zeroOrOne(p.State == state), state.String())
 				}
 			}},
 		{"aggrun_sessions_ended_total", "sessions", counter, nil, []string{"cause"},
-			"Sessions that ended before their work was done. cause is fenced (another process took over the transactional id), forgotten (the group removed the member), " +
-				"torn (the partitions of a shard stayed split between workers), in_doubt (the outcome of a transaction could not be found out), stopped (an error stopped the pipeline), brokers (they did not answer, or answered with an error), or other.",
+			"Consumer group sessions that ended unexpectedly. cause is fenced (another process took over the transactional id), forgotten (the group removed the member), " +
+				"torn (the partitions of a shard stayed split between workers), in_doubt (the outcome of a transaction could not be determined), stopped (an error stopped the pipeline), brokers (they did not answer, or answered with an error), or other.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
 				for cause := range status.Causes {
 					out.add(float64(p.Ended[cause]), cause.String())
 				}
 			}},
-		{"aggrun_rebalances_total", "assignments", counter, nil, nil, "Assignments that this worker got from the group's leader.",
+		{"aggrun_rebalances_total", "assignments", counter, nil, nil,
+			"Partition assignments that this worker has received from the leader of the consumer group.",
 			one(func(p *status.Pipeline) float64 { return float64(p.Synced) })},
-		{"aggrun_replay_seconds_total", "seconds", counter, nil, nil, "How long records were read again to rebuild open windows, accurate to a second.",
+		{"aggrun_replay_seconds_total", "seconds", counter, nil, nil,
+			"Time spent reading records again to rebuild open windows, accurate to a second.",
 			one(func(p *status.Pipeline) float64 { return p.Replayed.Seconds() })},
 		{"aggrun_unusable_topics", "topics", gauge, nil, nil, "Topics that match the source, but cannot be used and are not read. The log and /readyz say why.",
 			one(func(p *status.Pipeline) float64 { return float64(p.Unusable.Topics) })},
@@ -62,7 +71,9 @@ func sessions() []metric {
 			registries(func(r *status.Registry) float64 { return float64(r.Errors) })},
 		{"aggrun_registry_awaited", "0 or 1", gauge, nil, []string{"registry"}, "1 while a schema registry does not answer, and the pipeline waits for it.",
 			registries(func(r *status.Registry) float64 { return zeroOrOne(!r.Silent.IsZero()) })},
-		{"aggrun_unknown_schemas_total", "answers", counter, nil, nil, "Times that the source registry did not know the schema id of a record. The worker asks again after 10 s; until then, records with this id are bad records.",
+		{"aggrun_unknown_schemas_total", "answers", counter, nil, nil,
+			"How often the source registry did not know the schema id of a record. The worker asks again after 10 s. Until then, " +
+				"records with that id are treated as bad records.",
 			one(func(p *status.Pipeline) float64 { return float64(p.Unknown) })},
 	}
 }

@@ -65,6 +65,32 @@ async function accessible(page, path) {
   }
 }
 
+// survivesRefresh checks what a reader has opened and selected while problems and events come and go. The test supplies
+// the answers to the page's refreshes, so that they change at known moments.
+async function survivesRefresh(browser) {
+  const page = await browser.newPage();
+  await page.goto(url);
+  const show = (problem, events) => page.evaluate((problem, events) => {
+    const rows = events.map(key => `<tr data-key="${key}"><td><details><summary>${key}</summary><p>${key} of ${events.length}</p></details>`);
+    const command = '<section data-key="problems"><div class="command"><code>aggrun version</code><button>Copy</button></div></section>\n';
+    window.fetch = async () => new Response(`${document.head.innerHTML}<header><time></time></header>
+      <main>${problem ? command : ''}<section class="events" data-key="events"><table>${rows.join('')}</table></section>\n</main>`);
+    return refresh();
+  }, problem, events);
+  await show(false, ['b', 'a']);
+  await page.click('[data-key=a] summary');
+  await page.$eval('[data-key=a] p', p => getSelection().setBaseAndExtent(p.firstChild, 0, p.firstChild, 6));
+  for (const [problem, events] of [[true, ['c', 'b', 'a']], [false, ['a', 'c', 'b']], [true, ['d', 'b', 'a']]]) {
+    await show(problem, events);
+    const found = await page.evaluate(() => ['summary', '[open] summary']
+      .map(selector => [...document.querySelectorAll(selector)].map(e => e.textContent)).join('|') + '|' + getSelection());
+    check('an opened event and its selection survive a refresh', found === `${events}|a|a of 2`, found);
+  }
+  await page.click('.command button');
+  await until(page, 'a command is copied', () => document.querySelector('.command button').textContent === 'Copied');
+  await page.close();
+}
+
 (async () => {
   const browser = await puppeteer.launch({executablePath: '/usr/bin/chromium', args: ['--no-sandbox', '--disable-gpu'], protocolTimeout: 120000});
   await demo(browser);
@@ -79,7 +105,7 @@ async function accessible(page, path) {
   const before = await page.evaluate(() => [document.querySelector('.ledger td').innerText, document.querySelector('figure').dataset.values]);
   await until(page, 'counts rise', was => document.querySelector('.ledger td').innerText !== was, before[0]);
   await until(page, 'the plot moves', was => document.querySelector('figure').dataset.values !== was, before[1]);
-  check('the account adds up', (await text('.ledger tfoot')).includes('it adds up'), await text('.ledger tfoot'));
+  check('the account adds up', (await text('.ledger tfoot')).includes('matches the sum above'), await text('.ledger tfoot'));
   await picture(page, 'page', 1440, 900);
 
   await page.select('[name=field]', 'value3');
@@ -92,11 +118,11 @@ async function accessible(page, path) {
   const at = await text('figcaption time');
   await rest(2500);
   check('keys read the plot, and stay at their window', at === await text('figcaption time'), at);
-  await page.click('details summary');
+  await page.click('.results summary');
   await page.type('.tools [type=search]', '001');
   await rest(2500);
   check('a refresh keeps what was typed and opened', await page.evaluate(() =>
-    document.querySelector('.tools [type=search]').value === '001' && document.querySelector('details').open));
+    document.querySelector('.tools [type=search]').value === '001' && document.querySelector('.results details').open));
   await page.keyboard.press('Enter');
   await until(page, 'a topic is found', () => document.querySelectorAll('.parts tbody tr').length === 3);
 
@@ -105,16 +131,17 @@ async function accessible(page, path) {
 
   await page.goto(url + '?pipeline=all');
   await until(page, 'the headline names the silent partition', () =>
-    /^Waiting for example-00\d, partition 2, and 2 more partitions: silent for \d/.test(document.querySelector('.lead strong').innerText));
+    /^(Waiting for|A busy partition .*\(topic) example-00\d, partition 2, and 2 more/.test(document.querySelector('.lead strong').innerText));
   await picture(page, 'waiting', 1440, 900);
   await picture(page, 'waiting-dark', 1440, 900, 'dark');
   await picture(page, 'waiting-phone', 390, 844, 'light', true);
   await page.goto(url);
-  check('the overview begins with the trouble', /need(s)? a look$/.test(await text('h1')) && /Waiting for|No topic matches/.test(await text('tbody tr:first-child')), await text('h1'));
+  check('the overview begins with the trouble', /need(s)? attention$/.test(await text('h1')) && /Waiting for|A busy partition|No topic/.test(await text('tbody tr:first-child')), await text('h1'));
   await picture(page, 'overview', 1440, 900);
   await picture(page, 'overview-dark', 1440, 900, 'dark');
   await picture(page, 'overview-phone', 390, 844);
 
+  await survivesRefresh(browser);
   for (const path of ['', '?pipeline=all', '?pipeline=groups', '?pipeline=nothing']) await accessible(page, path);
 
   await page.setJavaScriptEnabled(false);

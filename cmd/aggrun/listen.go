@@ -33,14 +33,14 @@ type listening struct {
 }
 
 func (l *listening) bindListen(fs *pflag.FlagSet) {
-	usage := "serve a page of the pipelines, metrics and health over HTTP at `ADDRESS`: HOST:PORT, or PORT alone, on 127.0.0.1; 0 takes a free port"
+	usage := "serve the status page, metrics and health checks at `ADDRESS`, which is HOST:PORT, or a PORT on 127.0.0.1; 0 picks a free port"
 	if l.always {
-		usage += "; by default 8080, or a free port if that is taken"
+		usage += " (default 8080, or a free port if 8080 is in use)"
 	}
 	flags.Under(troubleshooting, fs, func(fs *pflag.FlagSet) {
 		fs.StringVar(&l.address, "listen", "", usage)
 		flags.OrEnvironment(fs, "listen", "AGGRUN_LISTEN")
-		fs.BoolVar(&l.partitions, "partition-metrics", false, "metrics of each partition and sink, instead of one value for a pipeline")
+		fs.BoolVar(&l.partitions, "partition-metrics", false, "export metrics per partition and sink, instead of one value per pipeline")
 		flags.OrEnvironment(fs, "partition-metrics", "AGGRUN_PARTITION_METRICS")
 	})
 }
@@ -63,14 +63,13 @@ func (l *listening) listen() (net.Listener, error) {
 type observed struct {
 	monitor *kafka.Monitor
 	history *dashboard.History
-	events  *dashboard.Events
 	reloads *dashboard.Reloads
 }
 
 // observe watches the pipelines that will run with cfg, until ctx ends.
 func observe(ctx context.Context, cfg *kafka.Config) *observed {
-	o := &observed{kafka.NewMonitor(), &dashboard.History{}, &dashboard.Events{}, dashboard.NewReloads(time.Now())}
-	cfg.Monitor, cfg.Log = o.monitor, slog.New(o.events.Handler(cfg.Log.Handler()))
+	o := &observed{kafka.NewMonitor(), &dashboard.History{}, dashboard.NewReloads(time.Now())}
+	cfg.Monitor = o.monitor
 	go o.history.Watch(ctx, o.monitor.Pipelines)
 	return o
 }
@@ -93,7 +92,7 @@ func (l *listening) serve(ctx context.Context, o *observed, cfg *kafka.Config) (
 	clients := dashboard.NewClients()
 	cfg.Options = append(cfg.Options, kgo.WithHooks(clients))
 	pages := &page.Pages{
-		Pipelines: o.monitor.Pipelines, Plans: o.monitor.Plan, History: o.history, Events: o.events,
+		Pipelines: o.monitor.Pipelines, Plans: o.monitor.Plan, History: o.history,
 		Results: views, Build: build, Worker: nameOf(cfg), Began: time.Now(), Now: time.Now,
 	}
 	all := http.NewServeMux()
@@ -113,7 +112,8 @@ func (l *listening) serve(ctx context.Context, o *observed, cfg *kafka.Config) (
 	var served sync.WaitGroup
 	served.Go(func() {
 		if err := dashboard.Serve(ctx, at, all); err != nil {
-			cfg.Log.Error("the page, metrics and health are no longer served", "error", err)
+			cfg.Log.Error("The HTTP server has failed, so the status page, metrics and health checks are unavailable. "+
+				"The pipelines are still running. Restart the worker to restore the server.", "error", err)
 		}
 	})
 	return "http://" + at.Addr().String(), func() { cancel(); served.Wait(); views.Close() }, nil

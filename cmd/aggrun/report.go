@@ -38,7 +38,7 @@ func (o *observed) report(ctx context.Context, log *slog.Logger) {
 		last = slices.DeleteFunc(last, func(p status.Pipeline) bool { return o.monitor.Plan(p.Name) == nil }) // removed by a reload
 		is, before := workOf(all), workOf(last)
 		if is != before {
-			log.Info("working", is.attributes(before, now.Sub(since), o.worst(all, now))...)
+			log.Info("Progress since the last report.", is.attributes(before, now.Sub(since), o.worst(all, now))...)
 		}
 		last, since = all, now
 	}

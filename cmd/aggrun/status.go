@@ -22,23 +22,26 @@ func statusCommand(s streams) *cobra.Command {
 	o := &statusOptions{}
 	c := &cobra.Command{
 		Use:   "status [URL...]",
-		Short: "Say how the pipelines of a running aggrun stand",
-		Long: `Status prints what the page of a running aggrun shows: how each pipeline stands,
-the worst first. With --pipeline it prints one of them: why the next window is not
-written yet, what became of every record, what was lost and why.
+		Short: "Show the status and problems of running pipelines",
+		Long: `Status prints the state and the active problems of each pipeline of a running
+worker, with the worst first. With --pipeline it prints the details of one
+pipeline: what its next window is waiting for, the outcomes of its records, why
+any were dropped, and its recent events.
 
-URL is the address that aggrun run --listen and aggrun demo print; a port is
-enough. By default it is that of $AGGRUN_LISTEN, or else port 8080 or 9090.
+URL is the address that a worker prints when it is started with --listen. A port
+is enough for a worker on this machine. The default is $AGGRUN_LISTEN, or else
+port 8080 or 9090.
 
-Several workers are shown as one: each pipeline has its worst status, and the sums
-of its figures. A worker that does not answer is named, and the exit code is 1.`,
+With several URLs, each pipeline is shown once, with its worst status, the
+problems of all workers and their combined figures. If a worker does not
+respond, status names it and exits with code 1.`,
 		Example: `  aggrun status 9090
   aggrun status http://worker-1:9090 --pipeline weather
   aggrun status worker-1:9090 worker-2:9090`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error { return o.run(c.Context(), s, args) },
 	}
-	c.Flags().StringVar(&o.pipeline, "pipeline", "", "only the pipeline `NAME`, with details")
+	c.Flags().StringVar(&o.pipeline, "pipeline", "", "show the details of the pipeline `NAME`")
 	return c
 }
 
@@ -110,7 +113,7 @@ func (o *statusOptions) printAll(ctx context.Context, w io.Writer, addresses []s
 		errs = append(errs, a.Err)
 	}
 	if o.pipeline != "" && !slices.ContainsFunc(answers, func(a workers.Answer) bool { return a.Has(o.pipeline) }) {
-		errs = append(errs, fmt.Errorf("no worker that answers has a pipeline %s", o.pipeline))
+		errs = append(errs, fmt.Errorf("none of the workers that responded runs a pipeline named %s", o.pipeline))
 	}
 	return errors.Join(errs...)
 }
@@ -121,7 +124,8 @@ func askWorker(ctx context.Context, page *url.URL) (a workers.Answer) {
 	case err != nil:
 		return workers.Answer{Err: err}
 	case resp.StatusCode != http.StatusOK || json.Unmarshal(body, &a) != nil || a.Began == "":
-		return workers.Answer{Err: fmt.Errorf("%s answers, but has no status.json of aggrun (%s): if it is an older release, ask it alone", page.Redacted(), resp.Status)}
+		return workers.Answer{Err: fmt.Errorf("%s responded, but not with aggrun's status.json (%s). "+
+			"If it runs an older release of aggrun, pass its address on its own", page.Redacted(), resp.Status)}
 	}
 	return a
 }
@@ -140,7 +144,7 @@ func pageAt(address string) (*url.URL, error) {
 	}
 	at, err := url.Parse(full)
 	if err != nil || at.Host == "" {
-		return nil, fmt.Errorf("status: %q is no address: want a URL such as http://localhost:9090, or only a port", address)
+		return nil, fmt.Errorf("status: %q is not a valid address. Use a URL such as http://localhost:9090, or only a port", address)
 	}
 	if !strings.HasSuffix(at.Path, "/") {
 		at.Path += "/"
@@ -158,7 +162,7 @@ func getPage(ctx context.Context, at, page *url.URL, accept string) (*http.Respo
 	client := http.Client{Timeout: patience, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, ResponseHeaderTimeout: 10 * time.Second}}
 	resp, err := client.Do(req)
 	if err != nil {
-		return nil, nil, fmt.Errorf("no aggrun answers at %s: is it running with --listen? %w", page.Redacted(), errors.Unwrap(err))
+		return nil, nil, fmt.Errorf("cannot reach aggrun at %s: %w. Check that the worker is running with --listen", page.Redacted(), errors.Unwrap(err))
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 16<<20))
@@ -174,7 +178,7 @@ func printPage(ctx context.Context, w io.Writer, at *url.URL) error {
 		return err
 	}
 	if kind := resp.Header.Get("Content-Type"); !strings.HasPrefix(kind, "text/plain") {
-		return fmt.Errorf("%s answers, but it is not aggrun's page (%s, %s)", at, resp.Status, kind)
+		return fmt.Errorf("%s responded, but not with aggrun's status page (%s, %s)", at, resp.Status, kind)
 	}
 	if resp.StatusCode != http.StatusOK {
 		first, _, _ := strings.Cut(string(text), "\n")

@@ -21,17 +21,17 @@ func (d *Detail) account(s *standing) {
 	if rows := s.sum.Rows(); s.sum.Further > 0 {
 		d.Rows, d.RowSum = s.entries(rows), total("Rows", moved-s.sum.Other+s.sum.Further, rows)
 	}
-	d.Came = fmt.Sprintf("It wrote %s, in %s.", many(int(s.Results), "result"), many(int(s.Windows), "window")) + s.rollupAccounts()
+	d.Came = fmt.Sprintf("This worker has written %s for %s.", many(int(s.Results), "result"), many(int(s.Windows), "window")) + s.rollupAccounts()
 }
 
 // entries returns the lines of an account. Fates that few pipelines have are left out while they are 0.
 func (s *standing) entries(f pipeline.Fates) []Entry {
-	aggregated, skipped := "in each of their windows", "from before the first whole window"
+	aggregated, skipped := "counted in all their windows", "older than the first complete window"
 	if f.LatePartial > 0 {
-		aggregated = dashboard.Digits(f.LatePartial) + " of them in some of their windows, since they were late for others"
+		aggregated = "including " + dashboard.Digits(f.LatePartial) + " that arrived too late for some windows"
 	}
 	if s.Plan.Spec.OnError == spec.OnErrorSkip {
-		skipped = "they could not be used, or are " + skipped
+		skipped = "invalid, or " + skipped
 	}
 	var all []Entry
 	for _, e := range []struct {
@@ -41,12 +41,12 @@ func (s *standing) entries(f pipeline.Fates) []Entry {
 		always bool
 	}{
 		{"Aggregated", f.Aggregated, aggregated, true},
-		{"Filtered", f.Filtered, "where was not true of them", false},
-		{"Duplicates", f.Duplicate, "they repeat an earlier one", slices.ContainsFunc(s.Plan.Spec.Sources, func(s spec.Source) bool { return s.Unique != nil })},
+		{"Filtered", f.Filtered, "did not match source.where", false},
+		{"Duplicates", f.Duplicate, "removed by deduplication", slices.ContainsFunc(s.Plan.Spec.Sources, func(s spec.Source) bool { return s.Unique != nil })},
 		{"Deletions", f.Deleted, "null in place of their fields", false},
-		{"Outside", f.Outside, "they are in no span", s.Plan.Spec.Window.Spans != nil},
-		{"Late", f.Late, "their windows were written", true},
-		{"Dead letters", f.Bad, "they could not be used", true},
+		{"Outside", f.Outside, "not in any declared span", s.Plan.Spec.Window.Spans != nil},
+		{"Late", f.Late, "arrived after their window had closed", true},
+		{"Dead-lettered", f.Bad, "could not be processed", true},
 		{"Skipped", f.Skipped, skipped, true},
 		{"Tombstones", f.Tombstones, "records without a value", false},
 	} {
@@ -62,7 +62,7 @@ func entry(name string, n int64, more string) Entry { return Entry{name, dashboa
 // total is the last line of an account. n was counted in another place than the fates.
 func total(name string, n int64, f pipeline.Fates) Entry {
 	if miss := n - f.Sum(); miss != 0 {
-		return entry(name, n, "it differs by "+dashboard.Digits(miss)+": please report this")
+		return entry(name, n, "differs from the sum by "+dashboard.Digits(miss)+"; please report this as a bug")
 	}
-	return entry(name, n, "it adds up")
+	return entry(name, n, "matches the sum above")
 }

@@ -16,10 +16,10 @@ func TestAccounts(t *testing.T) {
 	wrong.Further++
 	for counts, wants := range map[pipeline.Counts][]string{
 		several: {
-			"EVERY RECORD Aggregated 1 ", "Deletions 1 ", "Dead letters 1 ", "Tombstones 1 ", "Other offsets 2 transaction markers", "Committed 6 it adds up",
-			"EVERY ROW Aggregated 5 ", "Deletions 2 ", "Dead letters 3 ", "Rows 10 it adds up", "3 rows cannot be read", "They are in 1 record.",
+			"RECORD OUTCOMES Aggregated 1 ", "Deletions 1 ", "Dead-lettered 1 ", "Tombstones 1 ", "Other offsets 2 transaction markers", "Committed 6 matches the sum above",
+			"ROW OUTCOMES Aggregated 5 ", "Deletions 2 ", "Dead-lettered 3 ", "Rows 10 matches the sum above", "Records cannot be read: 3 rows", "This affects 1 record.",
 		},
-		wrong: {"Rows 11 it differs by 1"},
+		wrong: {"Rows 11 differs from the sum by 1"},
 	} {
 		p, id := reading("p", 1, 1), pipeline.Partition{Topic: "dome-000"}
 		p.Counts[id], p.Offsets[id] = counts, 6
@@ -32,7 +32,7 @@ func TestAccounts(t *testing.T) {
 			}
 		}
 		_, html := get(t, pages, "/")
-		if wellFormed(t, html); !strings.Contains(html, "What became of every row") {
+		if wellFormed(t, html); !strings.Contains(html, "Row outcomes") {
 			t.Errorf("the page has no account of rows:\n%s", html)
 		}
 	}

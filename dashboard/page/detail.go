@@ -19,23 +19,24 @@ type Detail struct {
 	Head
 	Name, About string
 	dashboard.Verdict
-	Figures []Figure
-	Plots   *Plots
-	Next    *Next
-	Restart string // what a restart of the plotted shard would do; "": it has no snapshot
-	Revises string // how far revisions are behind; "": it makes none
-	Ledger  []Entry
-	Sum     Entry
-	Rows    []Entry // the account of rows, if records hold several objects
-	RowSum  Entry
-	Came    string
-	Lost    []Lost
-	Letters string // where dead letters are; "": there are none
-	Events  []Moment
-	Parts   Parts
-	Spec    string
-	Short   bool // the spec fits beside the plot
-	Sink    string
+	Problems []problem
+	Figures  []Figure
+	Plots    *Plots
+	Next     *Next
+	Restart  string // what a restart of the plotted shard would do; "": it has no snapshot
+	Revises  string // how far revisions are behind; "": it makes none
+	Ledger   []Entry
+	Sum      Entry
+	Rows     []Entry // the account of rows, if records hold several objects
+	RowSum   Entry
+	Came     string
+	Lost     []Lost
+	Letters  string // where dead letters are; "": there are none
+	Events   []Moment
+	Parts    Parts
+	Spec     string
+	Short    bool // the spec fits beside the plot
+	Sink     string
 }
 
 // Figure is a number with its name.
@@ -57,6 +58,10 @@ type Lost struct{ Count, Text, More, Example, Repair string }
 type Moment struct {
 	Time             time.Time
 	Clock, Ago, Text string
+	Detail, Code     string // shown on request
+	Key              string // identifies its element across refreshes
+	Times            int
+	Look             bool // it is a warning or an error
 }
 
 func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.Time) *Detail {
@@ -69,15 +74,10 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 		d.About = "statistics of " + sourcesOf(s.Plan) + ", " + windowText(s.Plan.Spec.Window) + rollupsText(s.Plan)
 	}
 	if d.Grade == dashboard.Well && d.More == "" && s.Windows > 0 && s.Delay != 0 {
-		d.More = fmt.Sprintf("The last results came %s after their window ended.", dashboard.Span(s.Delay))
+		d.More = fmt.Sprintf("The latest results were written %s after their window ended.", dashboard.Span(s.Delay))
 	}
-	for _, e := range p.Events.Of(s.Name) {
-		text := e.Text
-		if e.Times > 1 {
-			text += fmt.Sprintf(" This happened %s.", many(e.Times, "time"))
-		}
-		d.Events = append(d.Events, Moment{e.Time, clock(e.Time, now), dashboard.Seconds(now.Sub(e.Time)), text})
-	}
+	d.Problems = s.problems(now)
+	d.Events = p.events(s, now)
 	d.lost(s, now)
 	if len(s.Worker.Shards) > 0 {
 		d.figures(s)
@@ -86,7 +86,7 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 		sink, topic, _ := strings.Cut(d.Plots.Series, " ")
 		shard := s.shardOf(sink, topic)
 		d.Next, d.Restart = s.next(withSink(shard, sink), now), s.restartText(shard, now)
-		d.Sink = s.Plan.SizeOf(sink).Spec.Sink.Topic
+		d.Sink = sink
 		d.Parts, d.Revises = s.parts(q, now), s.revisionsText(now)
 	}
 	if len(s.Counts) > 0 {
@@ -101,7 +101,7 @@ func windowText(w spec.Window) string {
 	case w.Spans != nil:
 		return "for each span of " + w.Spans.Topic()
 	case w.Session > 0:
-		return "for each session, which a pause of " + dashboard.Span(w.Session) + " ends"
+		return "for each session, with an inactivity gap of " + dashboard.Span(w.Session)
 	case w.Timezone != nil:
 		return "every " + w.Length() + " in " + w.Timezone.String()
 	case w.Unit != "":
@@ -123,19 +123,20 @@ func sourcesOf(p *pipeline.Plan) string {
 }
 
 func (d *Detail) figures(s *standing) {
-	bad := func(behind time.Duration) bool { return behind > dashboard.BehindAfter }
-	late := "late records"
+	unit := ""
 	if s.sum.Further > 0 {
-		late = "late rows"
+		unit = " rows"
 	}
-	lags := bad(s.reading) && s.Lag > 0 && (s.Plan.Spec.Window.Spans == nil || s.Grade.Alarm()) // records that wait for their spans are lag, too
+	behind := s.delayed && s.watermark > dashboard.BehindAfter && !dashboard.Quiet(s.Pipeline, s.slow)
+	// The counts are totals since the start, so they stand out only while they grow and something is wrong.
+	alarm := s.Grade.Alarm()
 	d.Figures = []Figure{
-		{"records read a second", dashboard.Short(s.Rate), false},
-		{"records to read or commit", dashboard.Short(float64(s.Lag)), lags},
-		{"reading is behind", age(s.reading), bad(s.reading) && s.Grade.Alarm()},
-		{"watermark is behind", age(s.watermark), bad(s.watermark) && s.Grade.Alarm()},
-		{late, dashboard.Short(float64(s.sum.Late)), s.sum.Late > 0},
-		{"dead letters", dashboard.Short(float64(s.Letters)), s.Letters > 0},
+		{"records per second", dashboard.Short(s.Rate), false},
+		{"consumer lag", dashboard.Short(float64(s.Lag)), behind && s.Lag > 0 && s.reading > dashboard.BehindAfter},
+		{"watermark delay", age(s.watermark), behind},
+		{"late" + unit, dashboard.Short(float64(s.sum.Late)), alarm && s.Recent.Late > 0},
+		{"filtered" + unit, dashboard.Short(float64(s.sum.Rows().Filtered)), false},
+		{"dead-lettered", dashboard.Short(float64(s.Letters)), alarm && s.Recent.Bad > 0},
 	}
 }
 
@@ -143,18 +144,18 @@ func (d *Detail) figures(s *standing) {
 func (d *Detail) lost(s *standing, now time.Time) {
 	for i := range s.Losses {
 		l := &s.Losses[i]
-		example := fmt.Sprintf("The last one was counted %s ago. For example: %s, partition %d, offset %s",
+		example := fmt.Sprintf("Last seen %s ago. Example: topic %s, partition %d, offset %s",
 			dashboard.Seconds(now.Sub(l.Last)), l.Example.Partition.Topic, l.Example.Partition.ID, dashboard.Digits(l.Example.Offset))
 		if l.Example.Reason != "" {
 			example += ": " + l.Example.Reason
 		}
-		lost := Lost{dashboard.Digits(l.Records), l.What, l.Advice, example, ""}
+		lost := Lost{dashboard.Digits(l.Records), capital(l.What), l.Advice, example, ""}
 		if l.Repair != nil {
 			lost.Repair = l.Repair.Command
 		}
 		if s.sum.Further > 0 {
-			lost.Count, lost.Text = dashboard.Digits(l.Rows), strings.Replace(l.What, "records", "rows", 1)
-			lost.Example = fmt.Sprintf("They are in %s. %s", many(int(l.Records), "record"), example)
+			lost.Count = many(int(l.Rows), "row")
+			lost.Example = fmt.Sprintf("This affects %s. %s", many(int(l.Records), "record"), example)
 		}
 		d.Lost = append(d.Lost, lost)
 	}

@@ -19,7 +19,12 @@ type Next struct {
 	Rest   string
 	Silent string // how many are not waited for
 
-	zone string // that Window names; "": it is in UTC
+	zone  string // that Window names; "": it is in UTC
+	quiet bool   // the shard has neither lag nor recent records
+}
+
+func (s *standing) newNext(shard *pipeline.ShardStatus) *Next {
+	return &Next{Silent: silentOf(shard), quiet: dashboard.Quiet(s.Pipeline, shard)}
 }
 
 // Slow is a partition, and how far it is behind the clock.
@@ -39,7 +44,7 @@ func (s *standing) next(shard *pipeline.ShardStatus, now time.Time) *Next {
 	if window.Session > 0 {
 		return s.nextSession(shard, now)
 	}
-	n := &Next{Silent: silentOf(shard)}
+	n := s.newNext(shard)
 	waited := waitedFor(shard)
 	if window.Spans != nil {
 		return s.nextSpan(shard, now)
@@ -83,19 +88,19 @@ func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.Partition
 	}
 	switch late := time.Duration(clock - closes); {
 	case shard.Stopped.Reason != "":
-		return "It waits until its sink takes results."
+		return "The window will be written when the sink topic accepts results again."
 	case shard.Replaying:
-		return "Its records are read again."
+		return "The window is being restored by reading its records again."
 	case len(waited) == 0:
-		return "All partitions are silent, so the clock alone closes it."
+		return "All partitions are idle, so the window will close by the wall clock."
 	case late < dashboard.BehindAfter && s.Plan.Spec.Window.Advance < 5*time.Second:
 		return "Each window is written once all partitions have passed its end" + grace + "."
 	case late < 0:
-		return fmt.Sprintf("It ends in %s, and is written once all partitions have passed its end%s.", dashboard.Seconds(time.Duration(end-clock)), grace)
+		return fmt.Sprintf("The window ends in %s, and is written once all partitions have passed its end%s.", dashboard.Seconds(time.Duration(end-clock)), grace)
 	case short == 0:
-		return "All partitions have passed its end. It is being written."
+		return "All partitions have passed the end of the window, and it is being written."
 	}
-	return fmt.Sprintf("It ended %s ago, and waits for %s of %s.", dashboard.Seconds(time.Duration(clock-end)), dashboard.Digits(int64(short)), many(len(waited), "partition"))
+	return fmt.Sprintf("The window ended %s ago, and is waiting for %s of %s.", dashboard.Seconds(time.Duration(clock-end)), dashboard.Digits(int64(short)), many(len(waited), "partition"))
 }
 
 // list names the partitions that are furthest behind. Those that are in time keep their places,
@@ -114,7 +119,7 @@ func (n *Next) list(s *standing, waited []*pipeline.PartitionStatus, closes int6
 		of := Slow{Topic: q.Topic, ID: q.ID, Behind: age(s.behind(q.Watermark, now))}
 		if behind := s.behind(q.Watermark, now); behind > dashboard.BehindAfter {
 			of.Bar = percent(math.Ceil(20*behind.Seconds()/longest.Seconds()) / 20) // it moves in steps
-			of.Look = q.Watermark < closes && s.Grade.Alarm()
+			of.Look = q.Watermark < closes && s.delayed && !n.quiet
 		}
 		n.Slow = append(n.Slow, of)
 	}
@@ -134,7 +139,7 @@ func silentOf(shard *pipeline.ShardStatus) string {
 	case n == 0:
 		return ""
 	case n == 1:
-		return "1 is silent, and not waited for"
+		return "1 idle partition is not waited for"
 	}
-	return dashboard.Digits(int64(n)) + " are silent, and not waited for"
+	return dashboard.Digits(int64(n)) + " idle partitions are not waited for"
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/status"
 )
 
 // Head is what every page begins with.
@@ -42,6 +44,9 @@ type Overview struct {
 	Columns []Column
 	Rows    []Row
 	Pager   Pager
+
+	Problems     []problem // the worst ones
+	MoreProblems int       // how many others only the rows name
 }
 
 // Filter is a link that leaves the pipelines of a kind.
@@ -60,15 +65,17 @@ type Column struct {
 type Row struct {
 	Name, Href string
 	dashboard.Verdict
-	Spark   string
-	Figures []string
+	Spark    string
+	Figures  []string
+	Problems []status.Problem
 
 	is *standing
 }
 
 // figure is a column of the overview: the one table of them.
 type figure struct {
-	name, unit string
+	name, unit string // identify the figure in addresses and in status.json, so they must not change
+	heading    [2]string
 	value      func(s *standing) float64
 	write      func(x float64) string
 }
@@ -83,17 +90,17 @@ func writeSeconds(x float64) string {
 }
 
 var figures = []figure{
-	{"Read", "records/s", func(s *standing) float64 { return s.Rate }, dashboard.Short},
-	{"Lag", "records", func(s *standing) float64 { return float64(s.Lag) }, dashboard.Short},
-	{"Lag", "time", func(s *standing) float64 { return seconds(s.reading) }, writeSeconds},
-	{"Watermark", "behind", func(s *standing) float64 { return seconds(s.watermark) }, writeSeconds},
-	{"Written", "windows", func(s *standing) float64 { return float64(s.Windows) }, dashboard.Short},
-	{"Late", "records", func(s *standing) float64 { return float64(s.sum.Records().Late) }, dashboard.Short},
-	{"Dead", "letters", func(s *standing) float64 { return float64(s.Letters) }, dashboard.Short},
+	{"Read", "records/s", [2]string{"Records", "per second"}, func(s *standing) float64 { return s.Rate }, dashboard.Short},
+	{"Lag", "records", [2]string{"Consumer", "lag"}, func(s *standing) float64 { return float64(s.Lag) }, dashboard.Short},
+	{"Lag", "time", [2]string{"Newest", "record age"}, func(s *standing) float64 { return seconds(s.reading) }, writeSeconds},
+	{"Watermark", "behind", [2]string{"Watermark", "delay"}, func(s *standing) float64 { return seconds(s.watermark) }, writeSeconds},
+	{"Written", "windows", [2]string{"Windows", "written"}, func(s *standing) float64 { return float64(s.Windows) }, dashboard.Short},
+	{"Late", "records", [2]string{"Late", "records"}, func(s *standing) float64 { return float64(s.sum.Records().Late) }, dashboard.Short},
+	{"Dead", "letters", [2]string{"Dead-lettered", "records"}, func(s *standing) float64 { return float64(s.Letters) }, dashboard.Short},
 }
 
 // kinds are the filters of the overview.
-var kinds = []struct{ name, key string }{{"All", ""}, {"Need a look", "look"}, {"Keep up", "well"}, {"Others", "rest"}}
+var kinds = []struct{ name, key string }{{"All", ""}, {"Need attention", "look"}, {"Keeping up", "well"}, {"Others", "rest"}}
 
 func kindOf(g dashboard.Grade) string {
 	switch {
@@ -131,6 +138,7 @@ func (p *Pages) overview(all []standing, q url.Values, now time.Time) *Overview 
 		}
 		return cmp.Or(cmp.Compare(a.Grade, b.Grade), strings.Compare(a.Name, b.Name))
 	})
+	v.Problems, v.MoreProblems = worstProblems(shown, now)
 	shown, v.Pager = cut(shown, overviewRows, "page", q)
 	for _, s := range shown {
 		v.Rows = append(v.Rows, rowOf(s))
@@ -153,7 +161,7 @@ func selected(all []standing, q url.Values) (shown []*standing) {
 func (v *Overview) columns(q url.Values) (by func(*standing) float64) {
 	for _, f := range figures {
 		key := strings.ToLower(f.name + "-" + f.unit)
-		c := Column{f.name, f.unit, link(q, "sort", key, "page", ""), q.Get("sort") == key}
+		c := Column{f.heading[0], f.heading[1], link(q, "sort", key, "page", ""), q.Get("sort") == key}
 		if c.Current {
 			by, c.Href = f.value, link(q, "sort", "", "page", "")
 		}
@@ -163,7 +171,7 @@ func (v *Overview) columns(q url.Values) (by func(*standing) float64) {
 }
 
 func rowOf(s *standing) Row {
-	r := Row{Name: s.Name, Href: link(nil, "pipeline", s.Name), Verdict: s.Verdict, is: s}
+	r := Row{Name: s.Name, Href: link(nil, "pipeline", s.Name), Verdict: s.Verdict, Problems: s.Problems, is: s}
 	if len(s.Worker.Shards) == 0 { // it reads nothing here, and its figures would look as if all were well
 		return r
 	}
@@ -182,31 +190,31 @@ func (v *Overview) headline(missing string, count map[string]int, read float64) 
 		v.Title, v.Lead = "There is no pipeline "+missing, "It may run in another process, or have another name."
 		return
 	case all == 0:
-		v.Title, v.Lead = "No pipeline has begun", "They are shown here as soon as their specs are loaded."
+		v.Title, v.Lead = "No pipeline has started", "Pipelines appear here as soon as their specs are loaded."
 		return
 	case look == 1:
-		v.Title, v.Alert = "1 pipeline needs a look", true
+		v.Title, v.Alert = "1 pipeline needs attention", true
 	case look > 1:
-		v.Title, v.Alert = many(look, "pipeline")+" need a look", true
+		v.Title, v.Alert = many(look, "pipeline")+" need attention", true
 	case well == all:
-		v.Title = "All " + many(all, "pipeline") + " keep up"
+		v.Title = "All " + many(all, "pipeline") + " are keeping up"
 	case well == 0 && count["begins"] > 0:
 		v.Title = isOrAre(count["begins"]) + " starting"
 	case well == 0:
-		v.Title = "No pipeline works here"
+		v.Title = "No pipeline is active on this worker"
 	case well == 1:
-		v.Title = "1 pipeline keeps up"
+		v.Title = "1 pipeline is keeping up"
 	default:
-		v.Title = many(well, "pipeline") + " keep up"
+		v.Title = many(well, "pipeline") + " are keeping up"
 	}
 	if look > 0 && well > 0 {
-		v.Lead = many(well, "other") + " keep up. "
+		v.Lead = many(well, "other") + " are keeping up. "
 		if well == 1 {
-			v.Lead = "1 other keeps up. "
+			v.Lead = "1 other is keeping up. "
 		}
 	}
 	if read > 0 {
-		v.Lead += "In all, this worker reads " + dashboard.Short(read) + " records a second."
+		v.Lead += "This worker is reading " + dashboard.Short(read) + " " + words.Noun(int(read+.5), "record") + " per second."
 	}
 }
 

@@ -34,7 +34,7 @@ import (
 //go:embed templates static
 var files embed.FS
 
-var templates = template.Must(template.New("").Funcs(template.FuncMap{"odd": func(i int) bool { return i%2 == 1 }}).ParseFS(files, "templates/*.html"))
+var templates = template.Must(template.New("").Funcs(markup).ParseFS(files, "templates/*.html"))
 
 // Pages shows the pipelines of a process.
 type Pages struct {
@@ -42,8 +42,8 @@ type Pages struct {
 	Specs     map[string]Spec                      // by pipeline; one that has none is not shown
 	Plans     func(pipeline string) *pipeline.Plan // in place of Specs, if plans can be reloaded
 	History   *dashboard.History
-	Events    *dashboard.Events
-	Results   Results // nil: none are shown
+	Events    *dashboard.Events // optional; shown for a pipeline whose status has no events
+	Results   Results           // nil: none are shown
 	Build     dashboard.Build
 	Worker    string // what this process is called, for people
 	Began     time.Time
@@ -149,8 +149,8 @@ func guarded(next http.Handler) http.Handler {
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		if at, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); ok && at.IP.IsLoopback() && !isLocal(r.Host) {
-			http.Error(w, "This page listens at a loopback address, and was asked for by another name. Ask for it by localhost. "+
-				"If a proxy on this machine asks for it, let the proxy send localhost as Host.", http.StatusForbidden)
+			http.Error(w, "This page is served on a loopback address, but was requested under another host name. Open it as localhost. "+
+				"If you use a proxy on this machine, configure it to send localhost in the Host header.", http.StatusForbidden)
 			return
 		}
 		next.ServeHTTP(w, r)

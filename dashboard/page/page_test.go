@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/results"
 	"github.com/aggrun/aggrun/pipeline/status"
@@ -160,8 +161,8 @@ func TestOnePipeline(t *testing.T) {
 	code, html := get(t, p, "/")
 	wellFormed(t, html)
 	for _, want := range []string{
-		"<title>p · aggrun", "Keeping up", "statistics of dome-*, every 1", "<option selected>t<option>u", "mean <b>59.0", "from <b>58.0</b> to <b>60.0</b> K",
-		`href="?series=dome-001-aggregated&#43;dome-001"`, "it adds up", "6 partitions", "dome-000</span>/0", "source: &#34;dome-*&#34;",
+		"<title>p · aggrun", "Keeping up", "statistics of dome-*, every 1", "<option selected>t<option>u", "mean <b>59<", "from <b>58</b> to <b>60</b> K",
+		`href="?series=dome-001-aggregated&#43;dome-001"`, "matches the sum above", "6 partitions", "dome-000/0</span>", "source: &#34;dome-*&#34;",
 	} {
 		if !strings.Contains(html, want) {
 			t.Errorf("the page lacks %q:\n%s", want, html)
@@ -246,7 +247,7 @@ func TestOverview(t *testing.T) {
 	if len(rows) != overviewRows || rows[0][1] != "p077" || rows[1][1] != "p000" {
 		t.Errorf("%d rows, beginning with %v", len(rows), rows[:2])
 	}
-	for _, want := range []string{"1 pipeline needs a look", "119 others keep up", "1 to 50 of 120", "▲ "} {
+	for _, want := range []string{"1 pipeline needs attention", "119 others are keeping up", "1 to 50 of 120", "▲ "} {
 		if !strings.Contains(html, want) {
 			t.Errorf("the page lacks %q", want)
 		}
@@ -260,7 +261,7 @@ func TestOverview(t *testing.T) {
 	if _, text := get(t, p, "/", "Accept", "*/*"); !strings.Contains(text, "\np077") || !strings.HasSuffix(text, "/metrics /livez /readyz\n") || strings.Contains(text, "<") {
 		t.Errorf("as text:\n%s", text)
 	}
-	if code, html := get(t, serving(t, simple, nil), "/"); code != http.StatusOK || !strings.Contains(html, "No pipeline has begun") {
+	if code, html := get(t, serving(t, simple, nil), "/"); code != http.StatusOK || !strings.Contains(html, "No pipeline has started") {
 		t.Errorf("without pipelines: %d %s", code, html)
 	}
 }
@@ -270,6 +271,8 @@ func TestTextStaysText(t *testing.T) {
 	const evil = `<script>alert(1)</script>"'>`
 	s := reading("p", 1, 1)
 	s.Losses = []status.Loss{{Records: 1, What: "records cannot be read", Advice: evil, Last: now, Example: pipeline.DeadLetter{Reason: evil + "\x1b[31m"}}}
+	s.Problems = active(finding.Problem(finding.BadRecords, "%s", evil+"\x1b").In(evil+"\x1b").Do("`%s`", evil).Run(evil + "\x1b"))
+	s.Events = []status.Event{{Title: evil, Detail: evil + "\x1b"}}
 	s.Counts = map[pipeline.Partition]pipeline.Counts{{Topic: "dome-000"}: {Aggregated: 1, Bad: 1}}
 	all := windows("dome-000-aggregated", "dome-000", 3)
 	for i := range all {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/results"
 )
@@ -28,6 +29,8 @@ type Part struct {
 	Look        bool
 	Behind      string
 	Lag, Offset string
+	Problem     string          // the title of its worst problem, if any
+	Grade       dashboard.Grade // of that problem
 }
 
 const partRows = 10
@@ -37,6 +40,7 @@ type placed struct {
 	*pipeline.PartitionStatus
 	shard *pipeline.ShardStatus
 	state partState
+	rank  int // see ranking
 }
 
 // partState is how a partition stands, the worst first.
@@ -51,39 +55,61 @@ const (
 	spanAwaited
 	silent
 	ahead
+	quiet
 	upToDate
 )
 
 func (s partState) String() string {
 	return [...]string{
-		"silent; windows wait for it", "the slowest; windows wait for it", "waits for its sink",
-		"its records are read again", "catching up", "its records wait for their spans", "silent; not waited for", "ahead; waits for the others", "up to date",
+		"no new records, delaying windows", "slowest, delaying windows", "blocked by its sink", "restoring open windows",
+		"catching up", "waiting for spans", "idle", "paused until the others catch up", "no new records", "up to date",
 	}[s]
 }
 
 func (s *standing) parts(q url.Values, now time.Time) Parts {
-	p := Parts{Search: searchFor(q, "Find a topic", "pipeline", "field", "series")}
+	p := Parts{Search: searchFor(q, "Find a topic", "pipeline", "field", "series", "size")}
+	health := s.ranking()
 	var rows []placed
 	n, text := 0, strings.ToLower(strings.TrimSpace(q.Get("q")))
 	for i := range s.Worker.Shards {
 		shard := &s.Worker.Shards[i]
 		slow := dashboard.WaitedFor(shard)
+		delays := s.delayed && !dashboard.Quiet(s.Pipeline, shard)
 		n += len(shard.Partitions)
 		for j := range shard.Partitions {
 			if of := &shard.Partitions[j]; strings.Contains(strings.ToLower(of.Topic), text) {
-				rows = append(rows, placed{of, shard, s.stateOf(shard, of, of == slow, now)})
+				state := s.stateOf(shard, of, of == slow, now)
+				if state == silentWaited && !delays {
+					state = quiet
+				}
+				rows = append(rows, placed{of, shard, state, s.rankOf(of, health.ofSource(shard, of.Topic))})
 			}
 		}
 	}
 	p.Count = many(n, "partition")
 	slices.SortFunc(rows, func(a, b placed) int {
-		return cmp.Or(cmp.Compare(a.state, b.state), strings.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.state, b.state), strings.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 	})
 	rows, p.Pager = cut(rows, partRows, "page", q)
 	for _, r := range rows {
 		p.Rows = append(p.Rows, s.partOf(r, q, now))
 	}
 	return p
+}
+
+// rankOf narrows the rank of a topic to one of its partitions, so that the siblings of a stopped partition are not
+// said to have stopped as well.
+func (s *standing) rankOf(q *pipeline.PartitionStatus, ofTopic int) int {
+	receives := !q.Idle && s.Worker.Now-q.Active < int64(dashboard.BehindAfter)
+	for rank := ofTopic; rank < len(s.Problems); rank++ {
+		p := &s.Problems[rank]
+		_, named := slices.BinarySearch(p.Topics, q.Topic)
+		spared := p.Code == finding.PartitionStopped && receives
+		if (named || rank == ofTopic) && !spared {
+			return rank
+		}
+	}
+	return len(s.Problems)
 }
 
 func (s *standing) stateOf(shard *pipeline.ShardStatus, q *pipeline.PartitionStatus, slowest bool, now time.Time) partState {
@@ -112,9 +138,16 @@ func (s *standing) stateOf(shard *pipeline.ShardStatus, q *pipeline.PartitionSta
 
 func (s *standing) partOf(r placed, q url.Values, now time.Time) Part {
 	p := Part{
-		Topic: r.Topic, ID: r.ID, State: r.state.String(), Look: r.state <= blocked && s.Grade.Alarm(),
+		Topic: r.Topic, ID: r.ID, State: r.state.String(), Look: r.state <= blocked && s.delayed,
 		Behind: age(s.behind(r.Largest, now)),
 		Lag:    dashboard.Short(float64(s.lagOf(r.PartitionStatus))), Offset: "none yet",
+	}
+	if r.rank < len(s.Problems) {
+		p.Problem = s.Problems[r.rank].Title
+		p.Grade = gradeOf(s.Problems[r.rank].Severity)
+		if r.state == upToDate {
+			p.State = "" // It would seem to contradict the problem.
+		}
 	}
 	if len(s.Plan.Spec.GroupBy) == 0 {
 		p.Href = link(q, "series", idOf(results.Series{Sink: r.shard.Sink, Key: r.Topic}))

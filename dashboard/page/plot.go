@@ -63,7 +63,8 @@ type Plot struct {
 	Zone       string // of the times; "": UTC
 	X0, Y0     string // the newest value, from the left and from the top
 	Low, High  float64
-	unit       float64 // from one line to the next
+	lineUnit   float64 // decides the decimals of the line's values; see value
+	bandUnit   float64 // the same for the band
 
 	Mid, Min, Max, Count, Clock string // of the newest window
 	Says                        string // the plot in words
@@ -79,28 +80,26 @@ func draw(all []point, size, step time.Duration, now time.Time) *Plot {
 		return nil
 	}
 	newest := all[len(all)-1]
-	first := all[0].end - room((newest.end-all[0].end)/int64(step)+1)*int64(step)
+	first := all[0].end
 	steps := func(p point) float64 { return float64(p.end-first) / float64(step) }
 	done := steps(newest) + 1
-	right := time.Duration(0)
-	if late := now.Sub(time.Unix(0, newest.end)); late > 0 && late < 24*time.Hour { // archives end long ago
-		right = min(late, time.Duration(done*float64(step)*2/3)) // the curves keep most of the width
-	}
+	right := pending(now.Sub(time.Unix(0, newest.end)), time.Duration(done*float64(step)), step)
 	wide := done + float64(right)/float64(step)
 	p := &Plot{Wide: number(wide), From: first / 1e6, Step: max(step.Milliseconds(), 1), Size: size.Milliseconds(), Newest: len(all) - 1, Zone: zoneName(now)}
 	if rest := 1 - done/wide; rest > .07 {
 		p.Out, p.Rest, p.Narrow = percent(1-rest), percent(rest), rest < .25
 	}
 	low, high := extent(all)
-	p.scale(low, high)
+	p.scale(all, low, high)
 	p.curves(all, steps)
 	p.bars(all, steps)
 	p.times(wide, step, time.Unix(0, newest.end).Add(right).In(now.Location()))
-	p.Mid, p.Min, p.Max, p.Count = newest.shown(p.unit), value(newest.low, p.unit), value(newest.high, p.unit), dashboard.Digits(int64(newest.count))
+	p.Mid, p.Min, p.Max, p.Count = newest.shown(p.lineUnit), value(newest.low, p.bandUnit), value(newest.high, p.bandUnit), dashboard.Digits(int64(newest.count))
 	p.Clock = span(newest.end-newest.size, newest.end, now)
 	p.X0, p.Y0 = percent((done-.5)/wide), percent(p.y(newest.mid)/1000)
+	finest := min(p.lineUnit, p.bandUnit)
 	p.Says = fmt.Sprintf("In %s all values were between %s and %s. The newest is %s.",
-		dashboard.Span(time.Duration(done*float64(step))), value(low, p.unit), value(high, p.unit), p.Mid)
+		dashboard.Span(time.Duration(done*float64(step))), value(low, finest), value(high, finest), p.Mid)
 	if newest.text != "" {
 		p.Says = "The newest value is " + p.Mid + "."
 	}
@@ -113,15 +112,27 @@ func draw(all []point, size, step time.Duration, now time.Time) *Plot {
 // drawable is the size of the values that a plot can have. Greater ones stand at its edge.
 const drawable = 1e300
 
-// room returns how many steps a plot of n steps leaves free before them: while a pipeline is young, its
-// plot keeps its width for a while, and is not squeezed with each window.
-func room(n int64) int64 {
-	for _, wide := range []int64{30, 60, 120, plotted} {
-		if n <= wide {
-			return wide - n
-		}
+// integerUnit is the smallest unit for which value writes no decimals.
+const integerUnit = 100
+
+// integers reports whether the line, and whether the band, has only integers, as counts do.
+func integers(all []point) (line, band bool) {
+	fractional := func(x float64) bool { return !math.IsNaN(x) && x != math.Trunc(x) }
+	line = !slices.ContainsFunc(all, func(w point) bool { return fractional(w.mid) })
+	band = !slices.ContainsFunc(all, func(w point) bool { return fractional(w.low) || fractional(w.high) })
+	return line, band
+}
+
+// pending returns how much time the plot shows after its newest window. The curves, which cover written, keep nearly
+// all of the width unless results are overdue.
+func pending(sinceNewest, written, step time.Duration) time.Duration {
+	switch {
+	case sinceNewest <= 0 || sinceNewest >= 24*time.Hour: // Archives end long ago.
+		return 0
+	case sinceNewest < step+dashboard.BehindAfter:
+		return min(sinceNewest, written/20)
 	}
-	return 0
+	return min(sinceNewest, written/3)
 }
 
 // extent returns the least and the greatest value of a plot.
@@ -141,12 +152,25 @@ func extent(all []point) (low, high float64) {
 }
 
 // scale ends at halves of its unit, so it seldom changes.
-func (p *Plot) scale(low, high float64) {
+func (p *Plot) scale(all []point, low, high float64) {
 	u := nice((high - low) / 4)
 	if high-low < math.Abs(high)*1e-9 { // all values are the same
 		u = nice(math.Abs(high) / 4)
 	}
-	p.unit, p.Low, p.High = u, math.Floor(2*low/u)*u/2, math.Ceil(2*high/u)*u/2
+	p.lineUnit = u
+	p.bandUnit = u
+	integerLine, integerBand := integers(all)
+	if integerLine {
+		p.lineUnit = integerUnit
+	}
+	if integerBand {
+		p.bandUnit = integerUnit
+	}
+	if integerLine && integerBand {
+		u = max(u, 1)
+	}
+	p.Low = math.Floor(2*low/u) * u / 2
+	p.High = math.Ceil(2*high/u) * u / 2
 	if p.Low == p.High {
 		p.Low, p.High = p.Low-u/2, p.High+u/2
 	}
@@ -255,7 +279,7 @@ func (p *Plot) bars(all []point, steps func(point) float64) {
 	var bars, values strings.Builder
 	for _, w := range all {
 		fmt.Fprintf(&bars, "M%s 100V%sh%sV100Z", number(steps(w)+.2), number(100-100*w.count/most), wide)
-		fmt.Fprintf(&values, "%s/%s/%s/%s/%.0f", number(steps(w)), separators.Replace(w.shown(p.unit)), value(w.low, p.unit), value(w.high, p.unit), w.count)
+		fmt.Fprintf(&values, "%s/%s/%s/%s/%.0f", number(steps(w)), separators.Replace(w.shown(p.lineUnit)), value(w.low, p.bandUnit), value(w.high, p.bandUnit), w.count)
 		if w.size/1e6 != p.Size || p.Size == 0 || math.Abs(steps(w)-math.Round(steps(w))) > 1e-4 { // windows differ in length
 			fmt.Fprintf(&values, "/%d/%d", (w.end-w.size)/1e6, w.end/1e6)
 		}
@@ -308,8 +332,8 @@ func sameClock(t time.Time, zone *time.Location) time.Time {
 const roundMonth = 30 * 24 * time.Hour
 
 var rounds = []time.Duration{
-	100 * time.Millisecond, time.Second, 5 * time.Second, 10 * time.Second, 30 * time.Second,
-	time.Minute, 5 * time.Minute, 10 * time.Minute, 30 * time.Minute,
+	100 * time.Millisecond, time.Second, 2 * time.Second, 5 * time.Second, 10 * time.Second, 30 * time.Second,
+	time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 30 * time.Minute,
 	time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour, 7 * 24 * time.Hour,
 	roundMonth, 3 * roundMonth, 6 * roundMonth, 12 * roundMonth, 60 * roundMonth,
 }
@@ -317,10 +341,9 @@ var rounds = []time.Duration{
 // sparkWide is the number of values in a full sparkline.
 const sparkWide = 60
 
-// sparkline returns a line from 0 up, in a box 100 tall. It ends at the right, however many values
-// there are.
+// sparkline returns a line from 0 up, in a box 100 tall. It fills the width, however many values there are.
 func sparkline(values []float64) string {
-	top, from := 1e-9, sparkWide-len(values)
+	top := 1e-9
 	for _, v := range values {
 		top = max(top, v)
 	}
@@ -335,7 +358,7 @@ func sparkline(values []float64) string {
 		if i == 0 {
 			op = "M"
 		}
-		fmt.Fprintf(&b, "%s%d %d", op, from+i, int(94-88*min(max(v, 0), top)/top))
+		fmt.Fprintf(&b, "%s%d %d", op, i*(sparkWide-1)/max(len(values)-1, 1), int(94-88*min(max(v, 0), top)/top))
 	}
 	return b.String()
 }

@@ -40,7 +40,7 @@ func (s *standing) rollupAccounts() (text string) {
 		for _, fate := range []struct {
 			n    int64
 			name string
-		}{{f.Late, "late"}, {f.Bad, "dead letters"}, {f.Skipped, "skipped"}} {
+		}{{f.Late, "late"}, {f.Bad, "dead-lettered"}, {f.Skipped, "skipped"}} {
 			if fate.n > 0 {
 				fates = append(fates, dashboard.Digits(fate.n)+" "+fate.name)
 			}

@@ -22,7 +22,9 @@ type Plots struct {
 	Measures []string
 	Series   string // its label
 	All      []Choice
-	More     string // how many are not in All
+	Sizes    []Choice // the window sizes, if there are rollups
+	Prefix   string   // the common prefix that the labels leave out
+	More     string   // how many are not in All
 	Plot     *Plot
 	Small    []Small
 	Pager    Pager
@@ -45,6 +47,8 @@ type Small struct {
 	Label, Href string
 	Plot        *Plot
 	Current     bool
+	Problem     string          // the title of the worst problem of its topic, if any
+	Grade       dashboard.Grade // of that problem
 }
 
 // Line is a window in figures.
@@ -63,8 +67,8 @@ const (
 
 // read returns the last results of the series that is chosen, and of those beside it.
 func (p *Pages) read(ctx context.Context, s *standing, q url.Values) (found []results.Record, c chosen, err error) {
-	c.all = s.series()
-	c.pick(q, s)
+	c = s.expected(q)
+	c.pick(s)
 	if p.Results == nil || len(c.all) == 0 {
 		return nil, c, nil
 	}
@@ -72,100 +76,10 @@ func (p *Pages) read(ctx context.Context, s *standing, q url.Values) (found []re
 	p.versions(ctx, s.Plan.Spec.Updates, c.sinks(), func(there []results.Series) []results.Series { open = there; return nil })
 	found, err = p.Results.Last(ctx, c.sinks(), func(there []results.Series) []results.Series {
 		c.know(s.plotted(slices.Concat(there, open)))
-		c.pick(q, s)
+		c.pick(s)
 		return s.keysOf(c.shown, there)
 	})
 	return found, c, err
-}
-
-// chosen is the series that are plotted.
-type chosen struct {
-	all     []results.Series // sorted
-	at      int              // the one of the large plot
-	shown   []results.Series // with those beside it
-	sinking []string
-}
-
-// series returns the series that are expected before results are read: one in each sink. Its key is
-// the source topic, if that is the only one.
-func (s *standing) series() (all []results.Series) {
-	for i := range s.Worker.Shards {
-		shard := &s.Worker.Shards[i]
-		key := ""
-		if len(s.Plan.Spec.Keys()) == 0 && s.Plan.Sink("") != shard.Sink && len(shard.Partitions) > 0 {
-			key = shard.Partitions[0].Topic
-		}
-		all = append(all, results.Series{Sink: shard.Sink, Key: key})
-		for _, rollup := range shard.Rollups {
-			all = append(all, results.Series{Sink: rollup.Sink, Key: key})
-		}
-	}
-	slices.SortFunc(all, results.Series.Compare)
-	return slices.Compact(all)
-}
-
-// know replaces what was expected in the sinks that were read by what is there.
-func (c *chosen) know(there []results.Series) {
-	read := c.sinks()
-	c.all = slices.DeleteFunc(c.all, func(s results.Series) bool {
-		return slices.Contains(read, s.Sink) && slices.ContainsFunc(there, func(t results.Series) bool { return t.Sink == s.Sink })
-	})
-	c.all = append(c.all, there...)
-	slices.SortFunc(c.all, results.Series.Compare)
-}
-
-// pick chooses the series that is asked for. Otherwise it takes the one that windows wait for if
-// somebody should look, or the first one of window.size.
-func (c *chosen) pick(q url.Values, s *standing) {
-	c.at = slices.IndexFunc(c.all, func(s results.Series) bool { return idOf(s) == q.Get("series") })
-	if c.at < 0 { // the groups of a sink take the place of the sink
-		sink, _, _ := strings.Cut(q.Get("series"), " ")
-		c.at = slices.IndexFunc(c.all, func(s results.Series) bool { return s.Sink == sink })
-	}
-	if c.at < 0 && s.slow != nil && s.Grade <= dashboard.Waits {
-		c.at = slices.IndexFunc(c.all, func(of results.Series) bool { return of.Sink == s.slow.Sink })
-		if slow := dashboard.WaitedFor(s.slow); slow != nil {
-			if i := slices.Index(c.all, results.Series{Sink: s.slow.Sink, Key: slow.Topic}); i >= 0 {
-				c.at = i
-			}
-		}
-	}
-	if c.at < 0 { // rollups have their first results later
-		c.at = max(0, slices.IndexFunc(c.all, func(of results.Series) bool { return s.Plan.SizeOf(of.Sink) == s.Plan }))
-	}
-	from := c.at / beside * beside
-	c.shown = c.all[min(from, len(c.all)):min(from+beside, len(c.all))]
-}
-
-// sinks returns the sinks of the plots. The first look decides: the plots of groups stay with the
-// sinks that were read.
-func (c *chosen) sinks() []string {
-	if c.sinking == nil {
-		for _, s := range c.shown {
-			if !slices.Contains(c.sinking, s.Sink) {
-				c.sinking = append(c.sinking, s.Sink)
-			}
-		}
-	}
-	return c.sinking
-}
-
-// idOf names a series in an address. Topics have no spaces.
-func idOf(s results.Series) string { return strings.TrimSpace(s.Sink + " " + s.Key) }
-
-// labelOf names a series for people: by its source topic or its group. Its window size comes first, since
-// long labels are cut at the end.
-func (c *chosen) labelOf(s *standing, of results.Series) string {
-	label, size := of.Name(), s.Plan.SizeOf(of.Sink)
-	if slices.ContainsFunc(c.all, func(o results.Series) bool {
-		return o.Key == of.Key && o.Sink != of.Sink && s.Plan.SizeOf(o.Sink) == size
-	}) {
-		label = of.Sink + ": " + label
-	}
-	if len(s.Plan.Spec.Rollups) > 0 {
-		return size.Spec.Window.Length() + ": " + label
-	}
-	return label
 }
 
 // plots draws the results of a pipeline.
@@ -219,7 +133,7 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	for _, w := range slices.Backward(large[max(0, len(large)-inFigures):]) {
 		v.Last = append(v.Last, Line{
 			span(w.end-w.size, w.end, now) + w.remark(), dashboard.Digits(int64(w.count)),
-			w.shown(v.Plot.unit), value(w.low, v.Plot.unit), value(w.high, v.Plot.unit),
+			w.shown(v.Plot.lineUnit), value(w.low, v.Plot.bandUnit), value(w.high, v.Plot.bandUnit),
 		})
 	}
 	return v
@@ -227,11 +141,22 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 
 // choose lists the series to choose from: as small plots, and by name.
 func (v *Plots) choose(is *standing, c *chosen, q url.Values) {
+	for i, size := range is.sizes() {
+		v.Sizes = append(v.Sizes, Choice{size, size, i == c.size})
+	}
 	if len(c.all) < 2 {
 		return
 	}
-	for _, s := range c.shown {
-		v.Small = append(v.Small, Small{c.labelOf(is, s), link(q, "series", idOf(s)), nil, idOf(s) == v.Series})
+	names := c.names()
+	v.Prefix = commonPrefix(names)
+	for i, s := range c.shown {
+		name := names[c.at/beside*beside+i]
+		tile := Small{Label: shortened(name, v.Prefix), Href: link(q, "series", idOf(s)), Current: idOf(s) == v.Series}
+		if rank, isTopic := c.ranks[s]; isTopic && rank < len(is.Problems) {
+			tile.Problem = is.Problems[rank].Title
+			tile.Grade = gradeOf(is.Problems[rank].Severity)
+		}
+		v.Small = append(v.Small, tile)
 	}
 	last, n := (len(c.all)-1)/beside, c.at/beside
 	if last > 0 {
@@ -244,11 +169,11 @@ func (v *Plots) choose(is *standing, c *chosen, q url.Values) {
 		v.Pager.Next = link(q, "series", idOf(c.all[(n+1)*beside]))
 	}
 	from := max(0, min(c.at-choices/2, len(c.all)-choices))
-	for _, s := range c.all[from:min(from+choices, len(c.all))] {
-		v.All = append(v.All, Choice{idOf(s), c.labelOf(is, s), idOf(s) == v.Series})
+	for i, s := range c.all[from:min(from+choices, len(c.all))] {
+		v.All = append(v.All, Choice{idOf(s), shortened(names[from+i], v.Prefix), idOf(s) == v.Series})
 	}
 	if more := len(c.all) - choices; more > 0 {
-		v.More = dashboard.Digits(int64(more)) + " more: see the pages below"
+		v.More = dashboard.Digits(int64(more)) + " more on the pages below the plot"
 	}
 }
 
@@ -275,11 +200,11 @@ func points(found []results.Record, m results.Measure, n int) (all []point) {
 
 // documented lists what a record of the sink has. Fields with the same operations share a line.
 func documented(r *results.Record, all []results.Measure) (lines []Documented) {
-	about := map[string]string{results.Time: "the middle of the window, since 1970", results.WindowSize: "how long it is", results.Count: "records in the window"}
+	about := map[string]string{results.Time: "the middle of the window, as Unix time", results.WindowSize: "the length of the window", results.Count: "the number of records in the window"}
 	for i, name := range r.Names[:min(3+r.Groups(), len(r.Names))] {
 		of := about[name]
 		if i >= 3 {
-			of = "of the group"
+			of = "identifies the group"
 		}
 		lines = append(lines, Documented{name, r.Units[i], of})
 	}
@@ -297,7 +222,7 @@ func documented(r *results.Record, all []results.Measure) (lines []Documented) {
 			lines[i].Of += ", " + of
 			continue
 		}
-		lines = append(lines, Documented{name, "", "each of these, as in " + m.Mid + ": " + of})
+		lines = append(lines, Documented{name, "", "named like " + m.Mid + ", for " + of})
 	}
 	return lines
 }

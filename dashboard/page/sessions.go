@@ -12,16 +12,16 @@ import (
 // This file has what the page says about sessions, which have neither a size nor a next window.
 
 func (s *standing) nextSession(shard *pipeline.ShardStatus, now time.Time) *Next {
-	n, waited, w := &Next{Silent: silentOf(shard)}, waitedFor(shard), s.Plan.Spec.Window
+	n, waited, w := s.newNext(shard), waitedFor(shard), s.Plan.Spec.Window
 	switch {
 	case shard.Stopped.Reason != "":
-		n.Text = "Sessions wait until their sink takes results."
+		n.Text = "Sessions will be written when the sink topic accepts results again."
 	case shard.Replaying:
-		n.Text = "The records of open sessions are read again."
+		n.Text = "Open sessions are being restored by reading their records again."
 	case shard.Due == pipeline.None:
 		n.Text = "No session is open."
 	case len(waited) == 0:
-		n.Text = "All partitions are silent, so the clock alone closes the open sessions."
+		n.Text = "All partitions are idle, so the open sessions will close by the wall clock."
 	default:
 		n.Text = fmt.Sprintf("A session is written once all partitions are %s past its last record.", dashboard.Span(w.Session+w.Grace))
 	}

@@ -13,16 +13,16 @@ import (
 // This file has what the page says about windows that another topic declares.
 
 func (s *standing) nextSpan(shard *pipeline.ShardStatus, now time.Time) *Next {
-	n, spans := &Next{Silent: silentOf(shard)}, s.Plan.Spec.Window.Spans
+	n, spans := s.newNext(shard), s.Plan.Spec.Window.Spans
 	switch {
 	case shard.Stopped.Reason != "":
-		n.Text = "Spans wait until their sink takes results."
+		n.Text = "Spans will be written when the sink topic accepts results again."
 	case shard.Replaying:
-		n.Text = "The records of open spans are read again."
+		n.Text = "Open spans are being restored by reading their records again."
 	case s.Plan.Spec.Window.Empty && !slices.ContainsFunc(shard.Partitions, func(q pipeline.PartitionStatus) bool { return q.Largest != pipeline.None }):
 		n.Text = "Spans without records are written once the source has had its first record."
 	case spans.Overlap:
-		n.Text = "A span of " + spans.Topic() + " is written " + dashboard.Span(spans.Wait) + " after its end, when all that overlap it are known."
+		n.Text = "A span of " + spans.Topic() + " is written " + dashboard.Span(spans.Wait) + " after its end, when all overlapping spans are known."
 	case shard.Due == pipeline.None:
 		n.Text = "Records wait until " + spans.Topic() + " declares the next span."
 	default:

@@ -18,6 +18,7 @@ type standing struct {
 	reading   time.Duration         // how far the newest event time is behind the clock; unknown: none was read
 	watermark time.Duration         // the same of the watermark
 	sum       pipeline.Counts
+	delayed   bool // results are late, as opposed to incomplete or wrong
 }
 
 // unknown is a time behind the clock that is not known.
@@ -27,6 +28,11 @@ func (p *Pages) standingOf(of *status.Pipeline, spec Spec, now time.Time) standi
 	s := standing{Pipeline: of, Spec: spec, slow: dashboard.Slowest(of), reading: unknown, watermark: unknown}
 	s.Trend = p.History.Of(of, now)
 	s.Verdict = dashboard.Judge(of, s.Plan.Spec.Idle, s.Trend, now)
+	progress := *of
+	progress.Problems = nil
+	progress.Losses = nil
+	progress.Unusable = status.Unusable{}
+	s.delayed = s.Grade.Alarm() && dashboard.Judge(&progress, s.Plan.Spec.Idle, s.Trend, now).Grade <= dashboard.Waits
 	for _, c := range of.Counts {
 		s.sum.Add(c)
 	}

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"net/http"
 	"time"
+
+	"github.com/aggrun/aggrun/internal/problems"
 )
 
 // This file serves the overview as JSON, so that aggrun status can add up several workers.
@@ -15,19 +17,30 @@ type summary struct {
 }
 
 type pipelineSummary struct {
-	Name    string          `json:"name"`
-	Grade   string          `json:"grade"`
-	Text    string          `json:"text"`
-	More    string          `json:"more,omitempty"`
-	Figures []figureSummary `json:"figures,omitempty"` // none if the worker has no shard of it
+	Name     string           `json:"name"`
+	Grade    string           `json:"grade"`
+	Text     string           `json:"text"`
+	More     string           `json:"more,omitempty"`
+	Figures  []figureSummary  `json:"figures,omitempty"` // none if the worker has no shard of it
+	Problems []problemSummary `json:"problems"`
+}
+
+type problemSummary struct {
+	Code     string             `json:"code"`
+	Severity string             `json:"severity"`
+	Title    string             `json:"title"`
+	Count    int                `json:"count"`
+	Since    time.Time          `json:"since"`
+	Examples []problems.Example `json:"examples"`
 }
 
 type figureSummary struct {
-	Name  string  `json:"name"`
-	Unit  string  `json:"unit"`
-	Value float64 `json:"value"`
-	Text  string  `json:"text"`
-	Count bool    `json:"count"` // those of several workers add up; otherwise the largest one matters
+	Name    string    `json:"name"`
+	Unit    string    `json:"unit"`
+	Value   float64   `json:"value"`
+	Text    string    `json:"text"`
+	Count   bool      `json:"count"` // those of several workers add up; otherwise the largest one matters
+	Heading [2]string `json:"heading"`
 }
 
 func (p *Pages) serveSummary(w http.ResponseWriter, _ *http.Request) {
@@ -35,10 +48,13 @@ func (p *Pages) serveSummary(w http.ResponseWriter, _ *http.Request) {
 	answer := summary{Worker: p.Worker, Began: p.Began, Pipelines: []pipelineSummary{}}
 	for i := range all {
 		s := &all[i]
-		of := pipelineSummary{Name: s.Name, Grade: s.Grade.String(), Text: s.Verdict.Text, More: s.More}
+		of := pipelineSummary{Name: s.Name, Grade: s.Grade.String(), Text: s.Verdict.Text, More: s.More, Problems: []problemSummary{}}
+		for _, is := range s.Problems {
+			of.Problems = append(of.Problems, problemSummary{string(is.Code), is.Severity.String(), is.Title, is.Count, is.Since.UTC(), is.Examples})
+		}
 		for j, text := range rowOf(s).Figures {
 			f := figures[j]
-			of.Figures = append(of.Figures, figureSummary{f.name, f.unit, f.value(s), text, f.unit != "time" && f.unit != "behind"})
+			of.Figures = append(of.Figures, figureSummary{f.name, f.unit, f.value(s), text, f.unit != "time" && f.unit != "behind", f.heading})
 		}
 		answer.Pipelines = append(answer.Pipelines, of)
 	}

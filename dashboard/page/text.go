@@ -8,6 +8,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/status"
 )
 
 // This file writes the pages as text, for terminals.
@@ -51,15 +52,43 @@ func (v *Overview) verdicts(b *bytes.Buffer) {
 	aligned(b, func(t io.Writer) {
 		for _, r := range v.Rows {
 			fmt.Fprintf(t, "%s\t%s\n", words.Line(r.Name), words.Line(r.Text))
-			if r.Grade.Alarm() && r.More != "" {
+			for _, p := range r.Problems {
+				problemText(t, "\t", p)
+			}
+			if r.Grade.Alarm() && r.More != "" && len(r.Problems) == 0 {
 				fmt.Fprintf(t, "\t%s\n", words.Line(r.More))
 			}
 		}
 	})
 }
 
+// problemText writes a problem with its first example. Each line begins with indent.
+func problemText(w io.Writer, indent string, p status.Problem) {
+	fmt.Fprintf(w, "%s%s[%s]: %s\n", indent, p.Severity, p.Code, words.Line(p.Headline()))
+	for _, line := range p.First().Lines() {
+		fmt.Fprintf(w, "%s    %s\n", indent, line)
+	}
+}
+
+// verdictText writes the verdict and the active problems.
+func (d *Detail) verdictText(b *bytes.Buffer) {
+	if len(d.Problems) == 0 {
+		fmt.Fprintln(b, words.Line(d.Verdict.String()))
+		return
+	}
+	fmt.Fprintln(b, words.Line(d.Text))
+	section(b, "Active problems")
+	for _, p := range d.Problems {
+		problemText(b, "", p.Problem)
+		for _, other := range p.Others() {
+			fmt.Fprintf(b, "    Also: %s\n", words.Line(other.Message))
+		}
+	}
+}
+
 func (d *Detail) text(b *bytes.Buffer) {
-	fmt.Fprintf(b, "%s: %s\n%s\n", words.Line(d.Name), words.Line(d.About), words.Line(d.Verdict.String()))
+	fmt.Fprintf(b, "%s: %s\n", words.Line(d.Name), words.Line(d.About))
+	d.verdictText(b)
 	if len(d.Figures) > 0 {
 		section(b, "")
 		aligned(b, func(t io.Writer) {
@@ -69,7 +98,7 @@ func (d *Detail) text(b *bytes.Buffer) {
 		})
 	}
 	if d.Next != nil {
-		section(b, "The next window")
+		section(b, "Next window")
 		if d.Next.zone != "" {
 			fmt.Fprintf(b, "%s. ", d.Next.Window)
 		} else if d.Next.Window != "" {
@@ -78,7 +107,7 @@ func (d *Detail) text(b *bytes.Buffer) {
 		fmt.Fprintln(b, d.Next.Text)
 		aligned(b, func(t io.Writer) {
 			for _, s := range d.Next.Slow {
-				fmt.Fprintf(t, "%s/%d\t%s behind\n", s.Topic, s.ID, s.Behind)
+				fmt.Fprintf(t, "%s/%d\twatermark delay %s\n", s.Topic, s.ID, s.Behind)
 			}
 		})
 		for _, more := range []string{d.Next.Rest, d.Next.Silent, d.Restart} {
@@ -103,17 +132,17 @@ func ledgerText(b *bytes.Buffer, title string, entries []Entry, sum Entry) {
 
 func (d *Detail) accountText(b *bytes.Buffer) {
 	if len(d.Ledger) > 0 {
-		ledgerText(b, "What became of every record", d.Ledger, d.Sum)
+		ledgerText(b, "Record outcomes", d.Ledger, d.Sum)
 		if len(d.Rows) > 0 {
-			ledgerText(b, "What became of every row", d.Rows, d.RowSum)
+			ledgerText(b, "Row outcomes", d.Rows, d.RowSum)
 		}
 		fmt.Fprintln(b, d.Came)
 	}
 	if len(d.Lost) > 0 {
-		section(b, "What was lost, and why")
+		section(b, "Records missing from the results")
 	}
 	for _, l := range d.Lost {
-		fmt.Fprintf(b, "%s  %s\n    %s\n    %s\n", l.Count, words.Line(l.Text), words.Line(l.More), words.Line(l.Example))
+		fmt.Fprintf(b, "%s: %s\n    %s\n    %s\n", words.Line(l.Text), l.Count, words.Line(l.More), words.Line(l.Example))
 		if l.Repair != "" {
 			fmt.Fprintf(b, "    To repair the windows, run: %s\n", words.Line(l.Repair))
 		}
@@ -122,10 +151,17 @@ func (d *Detail) accountText(b *bytes.Buffer) {
 
 func (d *Detail) eventsText(b *bytes.Buffer) {
 	if len(d.Events) > 0 {
-		section(b, "What happened")
+		section(b, "Recent events")
 	}
 	for _, e := range d.Events {
-		fmt.Fprintf(b, "%s  %s\n", e.Clock, words.Line(e.Text))
+		text := words.Line(e.Text)
+		if e.Times > 1 {
+			text += " (" + many(e.Times, "time") + ")"
+		}
+		fmt.Fprintf(b, "%s  %s\n", e.Clock, text)
+		if e.Detail != "" {
+			fmt.Fprintf(b, "    %s\n", words.Line(e.Detail))
+		}
 	}
 }
 

@@ -71,7 +71,7 @@ func (s *standing) revisionsText(now time.Time) string {
 	if s.Plan.Spec.Updates.Revise == 0 {
 		return ""
 	}
-	text := "No window waits to be revised."
+	text := "No windows are waiting to be revised."
 	if lag := s.RevisionLag(now); lag > 0 {
 		text = fmt.Sprintf("Late records have been waiting for %s.", dashboard.Seconds(lag))
 	}

@@ -49,10 +49,13 @@ func readingWithRollup() status.Pipeline {
 // The rollup's sink is the first by name, and has no result yet.
 func TestRollups(t *testing.T) {
 	p := serving(t, withRollup, kept{all: windows("out-15m", "", 5)}, readingWithRollup())
-	shows(t, p, "/", "text/html", "every 15m in Europe/Berlin, with rollups of 1d", "selected>15m: out-15m", "<figure", "A result, in out-15m")
-	shows(t, p, "/?series=out-1d", "text/html", "selected>1d: out-1d", "<span>15m: out-15m</span> <b>4", "A result, in out-1d", "2 Jan, 00:00 to 3 Jan, 00:00 Europe/Berlin")
+	shows(t, p, "/", "text/html", "every 15m in Europe/Berlin, with rollups of 1d", "selected>15m<option>1d", "<figure", "Result fields <small>in out-15m")
+	shows(t, p, "/?series=out-1d", "text/html", "<option>15m<option selected>1d", "No window has been written yet", `!class="small"`, "2 Jan, 00:00 to 3 Jan, 00:00 Europe/Berlin")
+	shows(t, p, "/?series=out-15m&size=1d", "text/html", "selected>1d", `data-self="?series=out-1d&amp;size=1d"`)
 	shows(t, p, "/", "text/html", `data-zone="Europe/Berlin"`)
 	shows(t, p, "/?series=out-1d", "text/plain", "3 Jan, 00:00 Europe/Berlin. ")
+	later := serving(t, withRollup, kept{all: windows("out-1d", "", 5)}, readingWithRollup())
+	shows(t, later, "/?size=1d", "text/html", "<figure", "Result fields <small>in out-1d")
 }
 
 // Whichever size reads records again, all wait.
@@ -60,7 +63,7 @@ func TestReplayOfOneSize(t *testing.T) {
 	s := readingWithRollup()
 	s.Worker.Shards[0].Replaying, s.Worker.Shards[0].Partitions[0].Applied = true, 50
 	for _, address := range []string{"/", "/?series=out-1d"} {
-		shows(t, serving(t, withRollup, nil, s), address, "text/html", "Taking up work", "Its records are read again.", `"says">its records are read again`)
+		shows(t, serving(t, withRollup, nil, s), address, "text/html", "Restoring open windows", "reading its records again.", `"says">restoring open windows`)
 	}
 }
 
@@ -70,13 +73,18 @@ func TestWaitingForSpansIsNoAlarm(t *testing.T) {
 	s := reading("p", 1, 1)
 	q, at := &s.Worker.Shards[0].Partitions[0], now.Add(-time.Hour).UnixNano()
 	q.Waits, q.Largest, q.Watermark, q.End.Stable, s.Worker.Shards[0].Watermark = true, at, at, 500, at
-	shows(t, serving(t, ofSpans, nil, s), "/", "text/html", "<dd>400", `"says">its records wait for their spans`, `!class="look"><dt>records to`, "!its first record")
+	shows(t, serving(t, ofSpans, nil, s), "/", "text/html", "<dd>400", `"says">waiting for spans`, `!class="look"><dt>consumer lag`, "!its first record")
 }
 
 func TestSpansOfSourceWithoutRecords(t *testing.T) {
 	s := reading("p", 1, 1)
 	s.Worker.Shards[0].Partitions[0].Largest = pipeline.None
 	shows(t, serving(t, ofSpans, nil, s), "/", "text/plain", "once the source has had its first record")
+}
+
+// thirtyWindows returns the first and the last of 30 windows.
+func thirtyWindows(end time.Time, size time.Duration) []point {
+	return []point{{end: end.Add(-29 * size).UnixNano(), size: int64(size)}, {end: end.UnixNano(), size: int64(size)}}
 }
 
 func TestAxisOfLongWindows(t *testing.T) {
@@ -86,7 +94,7 @@ func TestAxisOfLongWindows(t *testing.T) {
 		31 * 24 * time.Hour: "Jul 2025, Jan 2025, Jul 2024, Jan 2024",
 	} {
 		var got []string
-		for _, tick := range draw([]point{{end: now.UnixNano(), size: int64(step)}}, step, step, now).X {
+		for _, tick := range draw(thirtyWindows(now, step), step, step, now).X {
 			got = append(got, tick.Text)
 		}
 		if strings.Join(got, ", ") != want {
@@ -99,7 +107,7 @@ func TestAxisOfLongWindows(t *testing.T) {
 func TestAxisInZone(t *testing.T) {
 	zone := time.FixedZone("Far/East", 11*3600)
 	at := func(now time.Time) []Tick {
-		return draw([]point{{end: now.UnixNano(), size: int64(time.Hour)}}, time.Hour, time.Hour, now).X
+		return draw(thirtyWindows(now, time.Hour), time.Hour, time.Hour, now).X
 	}
 	if got, want := at(sameClock(now, zone)), at(now); len(want) == 0 || !slices.Equal(got, want) {
 		t.Errorf("the marks are %v, want %v as in UTC", got, want)

@@ -2,9 +2,19 @@ package finding
 
 // The codes of problems that show as a lack of progress.
 const (
-	ShardStalled Code = "shard-stalled"
+	WorkerHung      Code = "worker-hung"
+	CommitStalled   Code = "commit-stalled"
+	RegistrySilent  Code = "registry-silent"
+	ShardStalled    Code = "shard-stalled"
+	OpenTransaction Code = "open-transaction"
+	EndUnknown      Code = "end-unknown"
 )
 
 var stalls = []Kind{
-	{ShardStalled, Warning, "Processing has stalled", "Records or results have been waiting for more than a minute, but neither offsets nor windows have advanced.", "Check the cause that the message names, such as an open transaction of a producer."},
+	{WorkerHung, Error, "The worker is stuck", "The worker has been processing one batch of records for more than a minute, although it is not waiting for a broker or registry.", "Restart the worker. If it happens again although the worker has enough CPU and memory, report a bug."},
+	{CommitStalled, Error, "The worker cannot commit", "Committing results, or reading the committed offsets, has taken more than a minute. New records wait in Kafka.", "Check that the brokers and the sink's schema registry are healthy and reachable from the worker."},
+	{RegistrySilent, Warning, "A schema registry is not responding", "A schema registry has not responded for more than 10 seconds, so the pipeline waits for it and keeps retrying.", "Check that the registry is running and reachable from the worker. The pipeline then continues by itself."},
+	{ShardStalled, Warning, "Processing has stalled", "Records or results have been waiting for more than a minute, but neither offsets nor windows have advanced.", "Check that the source and sink partitions have a reachable leader, and look for errors in the worker's log."},
+	{OpenTransaction, Warning, "An open transaction is holding back records", "A producer has left a transaction open in a source partition for more than a minute, so the records after it cannot be read.", "Have the producer commit or abort its transaction, or wait until Kafka aborts it after the producer's transaction.timeout.ms."},
+	{EndUnknown, Warning, "The brokers are not reporting end offsets", "The brokers have not reported the end offset of a quiet partition for more than a minute, so aggrun cannot tell whether it has read all records.", "Check that the partition has a leader that is reachable from the worker."},
 }

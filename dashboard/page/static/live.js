@@ -10,9 +10,10 @@ let turn = 0; // an answer that comes after a newer question is dropped
 // patch changes an element into another one, and keeps what is the same. So clicks, the focus,
 // selected text and opened details survive.
 function patch(old, now) {
-  if (old.nodeName !== now.nodeName) return old.replaceWith(now);
   if (old.nodeType !== Node.ELEMENT_NODE) {
-    if (old.data !== now.data) old.data = now.data;
+    if (old.data === now.data) return;
+    const beingCopied = selected(old) && old.parentElement.closest('.problems, .events, .losses');
+    if (!beingCopied) old.data = now.data;
     return;
   }
   for (const {name} of [...old.attributes]) {
@@ -21,10 +22,47 @@ function patch(old, now) {
   for (const {name, value} of now.attributes) {
     if (old.getAttribute(name) !== value) old.setAttribute(name, value);
   }
-  const was = [...old.childNodes], is = [...now.childNodes];
-  is.forEach((node, i) => was[i] ? patch(was[i], node) : old.append(node));
-  was.slice(is.length).forEach(node => node.remove());
+  if (!old.matches('.command button')) patchChildren(old, now); // the button may be saying "Copied"
 }
+
+const selected = node => !getSelection().isCollapsed && getSelection().containsNode(node, true);
+
+// patchChildren pairs children by their data-key, or else by their tag and order. A new event or problem therefore
+// gets a new element, instead of taking over the one that the reader has opened.
+function patchChildren(old, now) {
+  const keyOf = node => node.nodeName + ' ' + (node.dataset?.key ?? '');
+  const unused = new Map();
+  for (const node of old.childNodes) {
+    if (!unused.has(keyOf(node))) unused.set(keyOf(node), []);
+    unused.get(keyOf(node)).push(node);
+  }
+  const pairs = [...now.childNodes].map(node => [unused.get(keyOf(node))?.shift(), node]);
+  [...unused.values()].flat().forEach(node => node.remove());
+  let next = old.firstChild;
+  for (const [kept, node] of pairs) {
+    // Moving a node would drop its selection and focus, so the nodes before it are moved instead.
+    const further = kept && next && next.compareDocumentPosition(kept) & Node.DOCUMENT_POSITION_FOLLOWING;
+    if (kept === next || further && (selected(kept) || kept.contains(document.activeElement))) next = kept.nextSibling;
+    else old.insertBefore(kept ?? node, next);
+    if (kept) patch(kept, node);
+  }
+}
+
+// Browsers offer navigator.clipboard only over HTTPS and on localhost, so the selection is copied elsewhere.
+document.addEventListener('click', async ({target}) => {
+  if (!target.matches('.command button')) return;
+  const command = target.previousElementSibling;
+  let copied = true;
+  try {
+    await navigator.clipboard.writeText(command.textContent);
+  } catch {
+    getSelection().selectAllChildren(command);
+    copied = document.execCommand('copy');
+    if (copied) getSelection().removeAllRanges();
+  }
+  target.textContent = copied ? 'Copied' : 'Press Ctrl+C';
+  setTimeout(() => { target.textContent = 'Copy'; }, 2000);
+});
 
 // tell says whether the page is live. One that is not turns grey.
 function tell(text, kind) {
@@ -41,7 +79,9 @@ async function refresh(url = main.dataset.self) {
     const next = new DOMParser().parseFromString(await answer.text(), 'text/html');
     if (mine !== turn) return;
     const at = windowAt(reading);
+    const series = () => main.querySelector('[name=series] [selected]'), chosen = series();
     patch(main, next.querySelector('main'));
+    if (series() && series() !== chosen) series().selected = true; // a problem has changed the order
     if (reading !== null) reading = numberOf(at); // the read-out stays at its window
     patch(document.querySelector('header time'), next.querySelector('header time'));
     document.title = next.title;
@@ -51,7 +91,7 @@ async function refresh(url = main.dataset.self) {
     if (mine !== turn) return;
     tell('no answer since', 'lost'); // the time of the last answer follows
     const since = 'No answer since ' + document.querySelector('header time').textContent;
-    main.dataset.lost = since + '. This is how it was then:';
+    main.dataset.lost = since + '. This was the last known state:';
     document.title = since + ' · aggrun';
   }
   read();

@@ -12,6 +12,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/problems"
 	"github.com/aggrun/aggrun/internal/words"
 )
 
@@ -28,13 +29,22 @@ type Answer struct {
 type Pipeline struct {
 	Name, Grade, Text, More string
 	Figures                 []Figure
+	Problems                []Problem
+}
+
+// Problem is an active problem of a pipeline in one worker.
+type Problem struct {
+	Code, Severity, Title string
+	Count                 int
+	Examples              []problems.Example
 }
 
 // Figure is a column of the overview.
 type Figure struct {
 	Name, Unit, Text string
 	Value            float64
-	Count            bool // those of several workers add up
+	Count            bool      // those of several workers add up
+	Heading          [2]string // the two lines above the column; older releases send only Name and Unit
 }
 
 // grade returns the grade that a pipeline names. One of a later release counts as the worst.
@@ -51,12 +61,14 @@ type merged struct {
 	Pipeline
 	at      []string // the workers with that verdict
 	working int      // workers that have shards of it
+	active  []sharedProblem
 }
 
 func (m *merged) add(p Pipeline, address string) {
 	switch {
 	case m.at == nil || p.grade() < m.grade():
 		m.Name, m.Grade, m.Text, m.More, m.at = p.Name, p.Grade, p.Text, p.More, []string{address}
+		m.Problems = p.Problems
 	case p.grade() == m.grade():
 		m.at = append(m.at, address)
 	}
@@ -79,8 +91,8 @@ func (m *merged) add(p Pipeline, address string) {
 // orphan judges a pipeline that the workers that answer leave to one that does not.
 func (m *merged) orphan(silent []string) {
 	if len(silent) > 0 && m.working == 0 && m.grade() == dashboard.Away {
-		m.Grade, m.Text, m.at = dashboard.Waits.String(), "No worker that answers has shards of it", silent
-		m.More = "If it has failed there, a worker that stands by takes over within seconds: ask again."
+		m.Grade, m.Text, m.at = dashboard.Waits.String(), "None of the responding workers is running this pipeline", silent
+		m.More = "If that worker has failed, a standby worker takes over within seconds, so run this command again."
 	}
 }
 
@@ -123,6 +135,7 @@ func merge(answers []Answer, only string) (all []*merged) {
 				all = append(all, byName[p.Name])
 			}
 			byName[p.Name].add(p, a.Address)
+			byName[p.Name].addProblems(p.Problems, a.Address)
 		}
 	}
 	for _, m := range all {
@@ -147,12 +160,14 @@ func Print(w io.Writer, answers []Answer, only string) {
 		verdicts = append(verdicts, []string{m.Name, m.Text})
 		if m.grade().Alarm() {
 			look++
-			verdicts = append(verdicts, []string{"", strings.TrimSpace("At " + strings.Join(m.at, ", ") + ". " + m.More)})
+			for _, line := range m.details() {
+				verdicts = append(verdicts, []string{"", line})
+			}
 		}
 	}
-	fmt.Fprintf(w, "Workers that answer: %d of %d. Pipelines that need a look: %d of %d.\n", answered, len(answers), look, len(all))
+	fmt.Fprintf(w, "Workers responding: %d of %d. Pipelines that need attention: %d of %d.\n", answered, len(answers), look, len(all))
 	if 0 < answered && answered < len(answers) {
-		fmt.Fprintln(w, "The shards of the other workers are missing below.")
+		fmt.Fprintln(w, "The figures below leave out the workers that did not respond.")
 	}
 	if len(all) > 0 {
 		table(w, verdicts)
@@ -166,9 +181,11 @@ func figures(all []*merged) [][]string {
 	for _, m := range all {
 		columns.add(m.Pipeline, "")
 	}
-	rows := [][]string{{"PIPELINE", "WORKERS"}, {"", "with shards"}}
+	rows := [][]string{{"PIPELINE", "WORKERS"}, {"", "active"}}
 	for _, c := range columns.Figures {
-		rows[0], rows[1] = append(rows[0], strings.ToUpper(c.Name)), append(rows[1], c.Unit)
+		heading := cmp.Or(c.Heading, [2]string{c.Name, c.Unit})
+		rows[0] = append(rows[0], strings.ToUpper(heading[0]))
+		rows[1] = append(rows[1], heading[1])
 	}
 	for _, m := range all {
 		row := []string{m.Name, fmt.Sprint(m.working)}

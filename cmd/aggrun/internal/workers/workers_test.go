@@ -4,35 +4,37 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/aggrun/aggrun/internal/problems"
 )
 
 func TestPrint(t *testing.T) {
 	figures := func(read, behind float64, text string) []Figure {
-		return []Figure{{"Read", "records/s", "first", read, true}, {"Lag", "time", text, behind, false}}
+		return []Figure{{"Read", "records/s", "first", read, true, [2]string{}}, {"Lag", "time", text, behind, false, [2]string{"Newest", "record age"}}}
 	}
 	a := Answer{Address: "a:1", Worker: "a", Pipelines: []Pipeline{
-		{"dome", "well", "Keeps up", "", figures(10, 1, "1 s")},
-		{"wind", "well", "Keeps up", "", figures(5, 90, "90 s")},
+		{"dome", "well", "Keeps up", "", figures(10, 1, "1 s"), nil},
+		{"wind", "well", "Keeps up", "", figures(5, 90, "90 s"), nil},
 	}}
 	b := Answer{Address: "b:1", Worker: "b", Pipelines: []Pipeline{
-		{"dome", "away", "Standing by", "", nil},
-		{"wind", "broken", "Sink \x1b[2J refuses\nresults", "Grant Write.", figures(7, 2, "2 s")},
+		{"dome", "away", "Standing by", "", nil, nil},
+		{"wind", "broken", "Sink \x1b[2J refuses\nresults", "Grant Write.", figures(7, 2, "2 s"), nil},
 	}}
 	again := a
 	again.Address = "localhost:1"
 	var got strings.Builder
 	Print(&got, Distinct([]Answer{a, b, again, {Address: "c:1", Err: errors.New("refused")}}), "")
-	const want = `Workers that answer: 2 of 3. Pipelines that need a look: 1 of 2.
-The shards of the other workers are missing below.
+	const want = `Workers responding: 2 of 3. Pipelines that need attention: 1 of 2.
+The figures below leave out the workers that did not respond.
 
 wind  Sink ` + "\ufffd" + `[2J refuses results
       At b:1. Grant Write.
 dome  Keeps up
 
-PIPELINE  WORKERS      READ       LAG
-          with shards  records/s  time
-wind      2            12         90 s
-dome      1            first      1 s
+PIPELINE  WORKERS  READ       NEWEST
+          active   records/s  record age
+wind      2        12         90 s
+dome      1        first      1 s
 `
 	if got.String() != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got.String(), want)
@@ -40,12 +42,35 @@ dome      1            first      1 s
 }
 
 func TestPipelineOfSilentWorkerNeedsALook(t *testing.T) {
-	standby := Answer{Address: "a:1", Pipelines: []Pipeline{{"dome", "away", "Standing by", "", nil}}}
+	standby := Answer{Address: "a:1", Pipelines: []Pipeline{{"dome", "away", "Standing by", "", nil, nil}}}
 	var got strings.Builder
 	Print(&got, []Answer{standby, {Address: "b:1", Err: errors.New("timeout")}}, "")
-	for _, want := range []string{"need a look: 1 of 1", "dome  No worker that answers has shards of it", "At b:1."} {
+	for _, want := range []string{"need attention: 1 of 1", "dome  None of the responding workers is running this pipeline", "At b:1."} {
 		if !strings.Contains(got.String(), want) {
 			t.Errorf("want %q in:\n%s", want, got.String())
 		}
+	}
+}
+
+func TestProblemsOfAllWorkers(t *testing.T) {
+	worker := func(address string, all ...Problem) Answer {
+		return Answer{Address: address, Pipelines: []Pipeline{{Name: "p", Grade: "broken", Text: "Verdict", Problems: all}}}
+	}
+	silent := Problem{"silent", "warning", "Silent", 1, []problems.Example{{Subject: "sink registry", Message: "It is down."}}}
+	few := Problem{"late", "warning", "Late", 2, []problems.Example{{Subject: "topic a", Message: "Few."}}}
+	many := Problem{"late", "error", "Late", 3, []problems.Example{{Subject: "topic b", Message: "Many.", Action: "Repair.", Command: "run"}}}
+	var got strings.Builder
+	Print(&got, []Answer{worker("a:1", silent, few), worker("b:1", many, silent)}, "")
+	const want = `
+p  Verdict
+   error[late] at a:1, b:1: Late (topic b, and 4 more)
+       Many.
+       Repair.
+       run
+   warning[silent] at a:1, b:1: Silent (sink registry)
+       It is down.
+`
+	if !strings.Contains(got.String(), want) {
+		t.Errorf("got:\n%s\nwant:%s", &got, want)
 	}
 }

@@ -1,0 +1,64 @@
+package workers
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/problems"
+)
+
+// sharedProblem is a problem together with the workers that report it.
+type sharedProblem struct {
+	problems.Problem
+	at []string
+}
+
+// addProblems merges the problems of one worker, and keeps errors before warnings.
+func (m *merged) addProblems(all []Problem, address string) {
+	for _, p := range all {
+		code := finding.Code(p.Code)
+		i := slices.IndexFunc(m.active, func(s sharedProblem) bool { return s.Code == code && s.Title == p.Title })
+		if i < 0 {
+			i = len(m.active)
+			m.active = append(m.active, sharedProblem{Problem: problems.Problem{Code: code, Title: p.Title, Severity: finding.Warning}})
+		}
+		m.active[i].add(p, address)
+	}
+	slices.SortStableFunc(m.active, func(a, b sharedProblem) int { return int(b.Severity - a.Severity) })
+}
+
+func (s *sharedProblem) add(p Problem, address string) {
+	// Workers have different partitions, so their counts usually add up. If two name the same subject, however, they
+	// see the same thing, such as a silent registry or the unusable topics of the pipeline.
+	seen := slices.ContainsFunc(p.Examples, func(e problems.Example) bool {
+		return slices.ContainsFunc(s.Examples, func(known problems.Example) bool { return known.Subject == e.Subject })
+	})
+	if seen {
+		s.Count = max(s.Count, p.Count)
+	} else {
+		s.Count += p.Count
+	}
+	if p.Severity == finding.Error.String() && s.Severity != finding.Error {
+		s.Severity = finding.Error
+		s.Examples = slices.Concat(p.Examples, s.Examples)
+	} else {
+		s.Examples = append(s.Examples, p.Examples...)
+	}
+	s.at = append(s.at, address)
+}
+
+// details returns the lines below the verdict of a pipeline that needs attention.
+func (m *merged) details() (lines []string) {
+	if len(m.Problems) == 0 { // Otherwise the verdict is one of the problems below.
+		lines = append(lines, strings.TrimSpace("At "+strings.Join(m.at, ", ")+". "+m.More))
+	}
+	for _, p := range m.active {
+		lines = append(lines, fmt.Sprintf("%s[%s] at %s: %s", p.Severity, p.Code, strings.Join(p.at, ", "), p.Headline()))
+		for _, line := range p.First().Lines() {
+			lines = append(lines, "    "+line)
+		}
+	}
+	return lines
+}

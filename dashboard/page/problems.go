@@ -1,0 +1,117 @@
+package page
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/problems"
+	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/status"
+)
+
+// This file prepares active problems and past events for the page.
+
+// problem is an active problem as the page shows it.
+type problem struct {
+	status.Problem
+	Key      string // identifies its element across refreshes
+	Clock    string // when it began
+	Pipeline string // set only on the overview
+}
+
+// Grade chooses the mark and the colour of the problem.
+func (p problem) Grade() dashboard.Grade { return gradeOf(p.Severity) }
+
+// Others returns the examples that are shown on request.
+func (p problem) Others() []problems.Example { return p.Examples[min(1, len(p.Examples)):] }
+
+func gradeOf(severity finding.Severity) dashboard.Grade {
+	if severity == finding.Error {
+		return dashboard.Broken
+	}
+	return dashboard.Waits
+}
+
+func keyOf(parts ...any) string {
+	return fmt.Sprintf("%08x", crc32.ChecksumIEEE(fmt.Appendln(nil, parts...)))
+}
+
+func (s *standing) problems(now time.Time) (all []problem) {
+	for _, p := range s.Problems {
+		all = append(all, problem{Problem: p, Key: keyOf(s.Name, p.Code, p.Title), Clock: clock(p.Since, now)})
+	}
+	return all
+}
+
+// overviewProblems is how many problems the overview explains in full. Its table names all of them.
+const overviewProblems = 5
+
+// worstProblems returns the worst problems of some pipelines, and the number of the others.
+func worstProblems(pipelines []*standing, now time.Time) (worst []problem, others int) {
+	for _, s := range pipelines {
+		for _, p := range s.problems(now) {
+			p.Pipeline = s.Name
+			worst = append(worst, p)
+		}
+	}
+	slices.SortStableFunc(worst, func(a, b problem) int { return cmp.Compare(b.Severity, a.Severity) })
+	shown := min(len(worst), overviewProblems)
+	return worst[:shown], len(worst) - shown
+}
+
+// ranking orders topics by their health. The rank of a topic is the index of its worst problem in the pipeline's list.
+type ranking struct {
+	byTopic map[string]int
+	healthy int // the rank of a topic without a problem, which follows all others
+}
+
+func (s *standing) ranking() ranking {
+	r := ranking{byTopic: map[string]int{}, healthy: len(s.Problems)}
+	for i, p := range slices.Backward(s.Problems) {
+		for _, topic := range p.Topics {
+			r.byTopic[topic] = i
+		}
+	}
+	return r
+}
+
+func (r ranking) ofTopic(topic string) int {
+	if rank, ok := r.byTopic[topic]; ok {
+		return rank
+	}
+	return r.healthy
+}
+
+// ofSource returns the rank of a source topic, which is also affected by the problems of its sinks.
+func (r ranking) ofSource(shard *pipeline.ShardStatus, topic string) int {
+	rank := min(r.ofTopic(topic), r.ofTopic(shard.Sink))
+	for i := range shard.Rollups {
+		rank = min(rank, r.ofTopic(shard.Rollups[i].Sink))
+	}
+	return rank
+}
+
+// events returns the history of a pipeline, with the newest event first. A recorder of log messages has the same events
+// in other words, so it is used only for a status without any.
+func (p *Pages) events(s *standing, now time.Time) (all []Moment) {
+	events := s.Events
+	if len(events) == 0 {
+		events = nil
+		for _, e := range p.Events.Of(s.Name) {
+			events = append(events, status.Event{Time: e.Time, Times: e.Times, Level: e.Level, Title: e.Text})
+		}
+	}
+	for _, e := range events {
+		all = append(all, Moment{
+			Time: e.Time, Clock: clock(e.Time, now), Ago: dashboard.Seconds(now.Sub(e.Time)), Text: e.Title,
+			Detail: e.Detail, Code: string(e.Code), Key: keyOf(e.Title, e.Detail), Times: e.Times, Look: e.Level >= slog.LevelWarn,
+		})
+	}
+	return all
+}
