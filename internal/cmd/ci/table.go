@@ -77,6 +77,11 @@ var onKafka = []check{
 	sameSizes(check{name: "examples", doc: "each example's input gives its expected results", pace: waiting, kafka: withAuthorizer, needs: forPython},
 		`python .ci/examples/check.py`),
 	trial("denied", "a sink and the dead-letter topic lose their permissions for a while", "--topics 2 --rate 400 --held 10s", "").on(withAuthorizer),
+	{
+		name: "problems", doc: "five faults reach the page, the log and the alerts, and HEALTHY=600 seconds with a deploy raise none; PICTURES=DIR keeps the evidence", pace: waiting, kafka: withAuthorizer, needs: forPython,
+		full:     `.ci/real/need promtool:prometheus; PROMTOOL=promtool python .ci/problems/check.py --healthy "${HEALTHY:-600}"`,
+		onlyFull: "it takes over 20 minutes, since problems and alerts need several minutes to appear and to clear",
+	},
 
 	// verify wants the registries empty, so it is the first on its Kafka.
 	sameSizes(check{name: "verify", doc: "every value of a run against Python's statistics", pace: waiting, kafka: threeBrokers, needs: forPython},
