@@ -4,6 +4,8 @@ package finding
 const (
 	PipelineStopped     Code = "pipeline-stopped"
 	PipelineWaiting     Code = "pipeline-waiting"
+	GroupRejoined       Code = "group-rejoined"
+	WindowsLeftOpen     Code = "windows-left-open"
 	TopicsUnusable      Code = "topics-unusable"
 	DiscoveryFailed     Code = "discovery-failed"
 	TopicDeleted        Code = "topic-deleted"
@@ -20,11 +22,13 @@ const (
 var running = []Kind{
 	{PipelineStopped, Error, "The pipeline has stopped", "The pipeline has stopped after an error that retrying does not fix. Its records wait in Kafka.", "Fix the cause that the message names, and restart the worker."},
 	{PipelineWaiting, Warning, "The pipeline is paused", "The pipeline cannot start or cannot join its consumer group, and keeps retrying. Its records wait in Kafka.", "Check the broker, registry or permission that the message names. The pipeline then continues by itself."},
+	{GroupRejoined, Warning, "The worker rejoined its consumer group", "An error has ended the worker's membership of its consumer group, so it joins again and continues from the last commit.", "Nothing, unless it keeps happening. After 30 seconds of failures it becomes `pipeline-waiting`."},
+	{WindowsLeftOpen, Warning, "Some windows were left open", "`--close-open` does not close windows that end in the future, because producers may still write into them.", "Run the pipeline again after these windows have ended."},
 	{TopicsUnusable, Error, "Some source topics are not being read", "Topics match the source but fail a check, so they are not read. The other topics continue.", "Fix the cause that the message names, or exclude the topics in the source."},
 	{DiscoveryFailed, Warning, "New topics cannot be discovered", "The periodic search for new source topics fails. The topics that are already being read continue.", "Check the broker, registry or permission that the message names."},
 	{TopicDeleted, Warning, "A source topic was deleted", "A source topic was deleted while it was being read, so the records of its open windows are lost.", "If the deletion was not intended, create the topic again and check its producers."},
 	{SinkBlocked, Error, "Results cannot be written", "A sink topic refuses results. They wait and are retried, so nothing is lost while Kafka keeps the source records.", "Fix the cause that the message names, which is usually a missing ACL or a limit of the topic."},
-	{PartitionStopped, Warning, "A busy partition has stopped receiving records", "A partition that received records steadily has been silent for much longer than ever before, so results may cover only a part of the data.", "Check the producers of the partition. If they were shut down on purpose, the problem clears after a day or a restart."},
+	{PartitionStopped, Warning, "A busy partition has stopped receiving records", "A partition that received records steadily has been silent for a minute, and for ten times as long as it usually pauses. The other partitions continue without taking over its traffic, so results cover only a part of the data. If a whole topic stops, that is only logged.", "Check the producers of the partition. If they were shut down on purpose, the problem clears after a day or a restart."},
 	{LateAfterIdle, Warning, "Windows were written without an idle partition", "A partition paused for longer than `idle`, so windows were written without the records that it delivered afterwards.", "Raise `idle`, and run the backfill command in the message to repair the windows."},
 	{FutureRecords, Warning, "Records have timestamps in the future", "Records are left out of the results because their event time is more than `max_future` ahead of the clock.", "Correct the clock of the producer, or the unit or time zone in `time`. Otherwise raise `max_future`."},
 	{TooManyGroups, Warning, "Records do not fit into a group", "Records are left out of the results because a window has reached `max_groups`, or because their group values are too large.", "Raise `max_groups`, or group by fields that have fewer distinct values."},

@@ -14,15 +14,23 @@ import (
 //
 // Report findings about several topics in one call where possible, so that the first line in the log has their count.
 type Board struct {
-	log *slog.Logger
-
 	mu      sync.Mutex
+	log     *slog.Logger
 	entries []*entry // in the order of their appearance
 	events  []Event  // the newest first
 }
 
-// New returns an empty board that writes to log. Its owner should call Tick about once a second, and Flush at the end.
+// New returns an empty board that writes to log. Its owner should call Tick every few seconds, and Flush at the end.
 func New(log *slog.Logger) *Board { return &Board{log: log} }
+
+// Restart prepares the board for a new version of its pipeline, which logs to log. That version checks the raised and
+// mentioned findings for itself, so they end. What was observed has still happened, and stays.
+func (b *Board) Restart(log *slog.Logger) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.log = log
+	b.remove(func(e *entry) bool { return e.mode != observed }, func(*entry, subject) bool { return true })
+}
 
 // Raise reports conditions that last until Clear or Set ends them.
 func (b *Board) Raise(found ...finding.Finding) { b.report(raised, found) }

@@ -37,7 +37,7 @@ type entry struct {
 	since time.Time
 
 	subjects map[subject]sighting // never empty, and at most MaxCount
-	examples []finding.Finding    // the latest findings of at most maxExamples subjects
+	examples []finding.Finding    // the latest findings of at most maxExamples subjects, the most severe first
 	topics   []string             // caches Problem.Topics; nil after the subjects have changed
 
 	unlogged []finding.Finding // the findings of at most maxExamples subjects that are new since loggedAt
@@ -53,9 +53,11 @@ func (e *entry) add(f finding.Finding) (isNew bool) {
 		return false
 	}
 	e.subjects[s] = sighting{time.Now(), f.Severity}
-	if !replace(e.examples, f) && len(e.examples) < maxExamples {
+	if !replace(e.examples, f) {
 		e.examples = append(e.examples, f)
 	}
+	slices.SortStableFunc(e.examples, func(a, b finding.Finding) int { return cmp.Compare(b.Severity, a.Severity) })
+	e.examples = e.examples[:min(len(e.examples), maxExamples)]
 	if !replace(e.unlogged, f) && !known && len(e.unlogged) < maxExamples {
 		e.unlogged = append(e.unlogged, f)
 	}
@@ -89,10 +91,12 @@ func (e *entry) drop(ended []subject) {
 		delete(e.subjects, s)
 		e.topics = nil
 	}
-	e.examples = slices.DeleteFunc(e.examples, func(f finding.Finding) bool {
-		_, remains := e.subjects[subjectOf(f)]
-		return !remains
-	})
+	e.examples = slices.DeleteFunc(e.examples, e.hasEnded)
+}
+
+func (e *entry) hasEnded(f finding.Finding) bool {
+	_, remains := e.subjects[subjectOf(f)]
+	return !remains
 }
 
 // described returns at least one finding. If all subjects whose text was kept have cleared, it describes one of the

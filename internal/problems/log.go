@@ -46,10 +46,14 @@ func (b *Board) logNews(final bool) {
 
 func (b *Board) logEntry(e *entry, final bool) {
 	news := e.unlogged
+	if e.mode == raised { // A condition that has already ended is no longer news.
+		news = slices.DeleteFunc(news, e.hasEnded)
+		e.unlogged = news
+	}
 	if len(e.examples) > 0 && len(news) == 0 {
 		first := e.examples[0]
 		changed := first.Command != e.logged.Command || first.Severity > e.logged.Severity
-		hasNewFigures := e.mode == observed && first.Message != e.logged.Message
+		hasNewFigures := e.mode != raised && first.Key == "" && first.Message != e.logged.Message
 		if changed || final && hasNewFigures {
 			news = e.examples[:1]
 		}
@@ -88,17 +92,17 @@ func (b *Board) logFinding(e *entry, f finding.Finding, others []string) {
 
 // logCleared logs the end of a problem, together with its final figures.
 func (b *Board) logCleared(e *entry) {
-	if len(e.unlogged) > 0 {
-		b.logEntry(e, false)
+	if len(e.unlogged) > 0 || e.mode == mentioned {
+		b.logEntry(e, true)
 	}
 	if e.mode == mentioned {
 		return
 	}
 	last := e.described()[0]
-	title := "Resolved: " + e.title
+	title := "Cleared: " + e.title
 	attrs := []any{"code", string(e.code), "lasted", time.Since(e.since).Round(time.Second).String()}
 	if e.mode == observed {
-		// Whatever was lost stays lost, so the problem is not called resolved, and its repair is repeated.
+		// Whatever was lost stays lost, so the problem is not called cleared, and its repair is repeated.
 		title = "No longer happening: " + e.title
 		attrs = append(attrs, "last", last.Message)
 		if last.Command != "" {

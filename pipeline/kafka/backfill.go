@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/backfill"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
@@ -127,7 +128,7 @@ func backfillSize(ctx context.Context, cfg Config, plan *planner.Plan, isRollup 
 	report.Pipeline += ", rollup " + size
 	switch {
 	case errors.As(err, new(backfill.NoWindow)):
-		cfg.Log.Warn("a rollup is left out", "pipeline", plan.Spec.Name, "reason", err)
+		cfg.Log.Warn(fmt.Sprintf("The %s rollup is left out: %s", size, words.Stop(err.Error())), "pipeline", plan.Spec.Name, "reason", err)
 		report.LeftOut = err.Error()
 		return report, nil
 	case err != nil:
@@ -190,7 +191,7 @@ func (b *backfiller) join(ctx context.Context) (done bool, err error) {
 	}
 	if retry.Gone.Has(err) {
 		b.scanned = nil
-		return false, errors.New("records were removed while they were read, so the backfill begins again")
+		return false, errors.New("retention removed records while they were being read, so the backfill starts over")
 	}
 	if errors.Is(err, backfill.ErrOvertaken) {
 		b.scanned = nil
@@ -213,12 +214,13 @@ func (b *backfiller) scan(ctx context.Context) (err error) {
 // awaitOthers waits until the backfill's consumer group has no members. If two backfills pass this check at the same
 // moment, one fences the other, which then waits here again.
 func (b *backfiller) awaitOthers(ctx context.Context) error {
-	for {
+	for first := true; ; first = false {
 		if members, _ := b.cluster.Members(ctx, b.group); len(members) == 0 {
 			return ctx.Err()
 		}
-		if b.looking.Due("") {
-			b.log.Warn("another backfill of this pipeline is running: waiting for its end; if it was killed, that takes a few seconds", "group", b.group)
+		if first {
+			b.log.Warn("Another backfill of this pipeline is running, so this one is waiting for it to finish. If the "+
+				"other one was killed, this takes only a few seconds.", "group", b.group)
 		}
 		if err := cluster.Pause(ctx, b.cfg.Timing.MetadataMin); err != nil {
 			return err
@@ -238,16 +240,15 @@ func (b *backfiller) compute(ctx context.Context) error {
 	}
 	w := engine.NewWorker(b.plan, client, false)
 	for !w.Finished() {
-		was := w.Stopped()
 		if err := w.Step(); err != nil {
 			return err
 		}
-		b.tellStopped(was, w.Stopped())
+		b.reportBlocked(w.Stopped())
 	}
 	if err := client.CheckOvertaken(); err != nil {
 		return err
 	}
-	b.accountSpans(w, true)
+	b.accountSpans(w)
 	client.Finish(w)
 	return nil
 }

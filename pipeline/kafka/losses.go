@@ -3,39 +3,35 @@ package kafka
 import (
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-// This file warns about records that are missing from results, such as late or bad ones. The first loss for each reason
-// is logged at once. After that, one line per minute says how many more records were lost.
+// This file counts the records that are missing from results, such as late or bad ones, for the pipeline's status.
 
-// losses tracks the records that one window size of the pipeline has lost in this process, and which of these losses
-// have been logged.
+type countsByPartition = map[stream.Partition]engine.Counts
+
+// losses tracks the records that one window size of the pipeline has lost in this process.
 type losses struct {
 	plan   *planner.Plan
 	rollup string // the size of the rollup, or "" for the pipeline's own window
 	// counts and before have the outcomes and the losses of the memberships that have ended. Each membership has a new
 	// worker that counts from zero, so the totals of the process are these plus the current worker's.
-	counts map[stream.Partition]engine.Counts
+	counts countsByPartition
 	before engine.Losses
 	outage outage
-	// warned has, for each reason, the time of the last warning and the totals at that time, so that the next warning
-	// reports only what has happened since.
-	warned [len(engine.Losses{})]struct {
-		at   time.Time
-		lost int64         // the number of records that had been lost
-		rows int64         // the number of rows that had been lost
-		read engine.Counts // the outcomes of all records that had been read
-	}
+
+	// The following fields are for the problems in lossproblems.go.
+	episodes episodes // of all topics together
+	topics   map[string]*topicLosses
+	movedOn  time.Time // when the count of recent rows last moved on
 }
 
 func newLosses(plan *planner.Plan) (all []*losses) {
 	for i, size := range plan.Sizes() {
-		all = append(all, &losses{plan: size, counts: map[stream.Partition]engine.Counts{}})
+		all = append(all, &losses{plan: size, counts: countsByPartition{}, topics: map[string]*topicLosses{}})
 		if i > 0 {
 			all[i].rollup = size.Spec.Window.Length()
 		}
@@ -50,60 +46,11 @@ func (l *losses) tells(why engine.Reason) bool {
 }
 
 func (l *losses) explain(why engine.Reason, lost *engine.Loss) (what, advice string) {
-	if what, advice = status.Explain(why, lost, &l.plan.Spec); l.rollup != "" {
-		what = "rollup " + l.rollup + ": " + what
+	what, advice = status.Explain(why, lost, &l.plan.Spec)
+	if l.rollup != "" {
+		what += " (" + l.rollup + " rollup)"
 	}
 	return what, advice
-}
-
-// warnOfLosses logs what was lost since the last warning. last is set at the end of a run, to log the remaining losses
-// without waiting for the next minute.
-func (r *run) warnOfLosses(w *engine.Worker, last bool) {
-	for i, size := range engine.Sizes(w) {
-		r.warnOfSize(r.losses[i], size, last)
-	}
-	r.warnOfUnchecked(w, last)
-}
-
-// unchecked tracks the warnings about rows that deduplication (source.unique) could not check.
-type unchecked struct {
-	rows int64 // how many unchecked rows of the current membership have been reported
-	at   time.Time
-}
-
-func (r *run) warnOfUnchecked(w *engine.Worker, last bool) {
-	u, warned := engine.UncheckedRows(w), &r.unchecked
-	if u.Rows > warned.rows && (last || time.Since(warned.at) >= cluster.WarnEvery) {
-		what, advice := status.ExplainUnchecked(u)
-		r.log.Warn(what, "rows", u.Rows-warned.rows, "advice", advice)
-		warned.rows, warned.at = u.Rows, time.Now()
-	}
-}
-
-func (r *run) warnOfSize(l *losses, size *engine.Size, last bool) {
-	current := size.Losses()
-	for why := range l.warned {
-		warned := &l.warned[why]
-		lost := l.before[why].Records + current[why].Records
-		if lost == warned.lost || !l.tells(engine.Reason(why)) || !last && time.Since(warned.at) < cluster.WarnEvery {
-			continue
-		}
-		all, read := l.before, sumOf(l.counts, size.Totals())
-		all.Add(current)
-		what, advice := l.explain(engine.Reason(why), &all[why])
-		example := all[why].Example
-		counts := []any{"records", lost - warned.lost, "of", withValue(read) - withValue(warned.read)}
-		if read.Further > warned.read.Further {
-			counts = append(counts, "rows", all[why].Rows-warned.rows, "rows_read", read.Rows().Sum()-warned.read.Rows().Sum())
-		}
-		attrs := append(counts, "topic", example.Partition.Topic, "partition", example.Partition.ID,
-			"offset", example.Offset, "reason", example.Reason, "advice", advice)
-		if engine.Reason(why) == engine.Idle {
-			attrs = append(attrs, "repair", r.repair(&l.outage, size, &all[why]).Command)
-		}
-		r.log.Warn(what, attrs...)
-		warned.at, warned.lost, warned.rows, warned.read = time.Now(), lost, all[why].Rows, read
-	}
 }
 
 // lostSoFar returns what was lost in this process, by reason.
@@ -153,7 +100,7 @@ func (r *run) lostEverything() error {
 	return stream.Stopf("none of the %d records that were read can be used: %s", lost, reason)
 }
 
-func sumOf(counts ...map[stream.Partition]engine.Counts) (sum engine.Counts) {
+func sumOf(counts ...countsByPartition) (sum engine.Counts) {
 	for _, some := range counts {
 		for _, c := range some {
 			sum.Add(c)

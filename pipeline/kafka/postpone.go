@@ -31,7 +31,8 @@ func (r *run) postpone(report *preflight.Report) {
 	if len(later) == 0 {
 		return
 	}
-	r.log.Info("brokers take long to create so many sinks: the pipeline starts with some, and adds the other topics when their sinks exist",
+	r.log.Info("Creating this many sink topics takes a while, so the pipeline starts with some source topics and adds "+
+		"the others as their sinks are created.",
 		"sinks_now", len(now), "sinks_later", len(report.Create)-len(now))
 	report.Topics = slices.DeleteFunc(report.Topics, func(a *preflight.Topic) bool { return later[a.Sink] })
 	report.Create = slices.DeleteFunc(report.Create, func(name string) bool { return !now[name] })

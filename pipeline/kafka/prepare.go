@@ -9,8 +9,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -111,6 +113,8 @@ func (r *run) begin(report *preflight.Report) {
 	if r.work.Origin = report.Origin; r.cfg.backfill {
 		r.usable = report.Topics.Usable()
 	}
+	r.problems.Clear(finding.NoTopic)
+	r.problems.Clear(finding.StandingBy)
 	r.watch.filters(report.Filtering)
 	maps.DeleteFunc(r.work.Origin.Stops, func(id stream.Partition, _ int64) bool { return !r.work.Topics.Has(id.Topic) })
 	for _, sink := range report.Expired {
@@ -150,22 +154,35 @@ func (r *run) awaitTopics(ctx context.Context, follows bool) error {
 	case err != nil && (r.cfg.UntilEnd || cluster.IsUserError(err)):
 		return stream.Stopf("%v", err)
 	case r.cfg.UntilEnd && follows:
-		r.log.Info("nothing to do: the pipeline reads results of another one, which has none yet")
+		r.log.Info("There is nothing to do, because this pipeline reads the results of another one that has written none " +
+			"yet.")
 		return errNothing
 	case r.cfg.backfill:
 		return stream.Stopf("no topic matches the source")
 	case r.cfg.UntilEnd:
-		return stream.Stopf("no topic matches the source, and with --until-end none is waited for")
-	case err == nil && r.waiting.Due(""):
-		r.log.Warn("no topic matches the source yet; waiting")
-		r.watch.waits(errors.New("no topic matches the source yet; topics that are created later join by themselves"))
+		return stream.Stopf("no topic matches the source, and --until-end does not wait for topics to be created")
+	case err == nil:
+		r.awaitsFirstTopic(follows)
+	default:
+		r.problems.Clear(finding.NoTopic)
 	}
 	r.exclude(r.excluded)
 	return cluster.Pause(ctx, r.cfg.Timing.Discover)
 }
 
+// awaitsFirstTopic reports that no topic matches the source. That is no problem if another pipeline will create it.
+func (r *run) awaitsFirstTopic(follows bool) {
+	r.watch.waits(errors.New("no topic matches the source yet, and matching topics will be read as soon as they are created"))
+	f := finding.Problem(finding.NoTopic, "No topic matches the source yet, so the pipeline is waiting for one to be created.").
+		Do("If the topics already exist, check the pattern in the spec, and that the worker may describe them.")
+	if follows {
+		f.Severity = finding.Note
+	}
+	r.watch.pauses(f)
+}
+
 // errUsable ends an attempt when an excluded topic has become usable again, but can only be added by a new start.
-var errUsable = errors.New("a topic can be used again: restarting the pipeline to take it up")
+var errUsable = errors.New("a source topic can be used again, so the pipeline restarts to include it")
 
 // Discover implements member.Owner. It checks the topics that match the source and are not read yet,
 // and adds those that can be used. The next call checks the others again.
@@ -180,15 +197,16 @@ func (r *run) Discover(ctx context.Context) (added []string, err error) {
 	case ctx.Err() != nil:
 		return nil, nil //nolint:nilerr // the membership ends anyway, and that is no failure
 	case err != nil:
-		if r.looking.Due(err.Error()) {
-			r.log.Warn("the look for new topics failed; trying again", "error", err)
-		}
+		r.problems.Raise(finding.Problem(finding.DiscoveryFailed, "Could not look for new source topics, and will retry: %s",
+			words.Stop(err.Error())).With("error", err).
+			Do("Fix this cause if it lasts. The topics that are already being read are not affected."))
 		return nil, nil
 	case slices.ContainsFunc(usable, func(a *preflight.Topic) bool { return a.NeedsStart }):
 		return nil, errUsable
 	case len(usable) > 0:
 		r.add(ctx, &report)
 	}
+	r.problems.Clear(finding.DiscoveryFailed)
 	r.exclude(report.Topics.Excluded())
 	return usable.Names(), nil
 }
@@ -196,13 +214,30 @@ func (r *run) Discover(ctx context.Context) (added []string, err error) {
 // Excludes implements member.Owner.
 func (r *run) Excludes(topic string) bool { return r.excluded.Has(topic) }
 
-// exclude tells the monitor and the log which topics are not being read, and why.
+// exclude reports which topics are not being read, and why.
 func (r *run) exclude(topics preflight.Topics) {
 	err := topics.Err()
 	r.watch.leavesOut(len(topics), err)
-	if err != nil && r.leaving.Due(err.Error()) {
-		r.log.Warn("topics cannot be used, and are not read until that is fixed; if they are not wanted, exclude them in the source", "topics", len(topics), "reason", err)
+	r.problems.Set(finding.TopicsUnusable, unusable(topics)...)
+}
+
+// unusable returns a finding for each excluded topic. Those that are excluded only because they share a sink with
+// another one come last.
+func unusable(topics preflight.Topics) []finding.Finding {
+	var causes, siblings []finding.Finding
+	for _, topic := range topics {
+		own := preflight.Topics{topic}.Err()
+		reason := cmp.Or(own, topic.Err)
+		f := finding.Problem(finding.TopicsUnusable, "Topic %s is not being read: %s", topic.Name, words.Stop(topic.Err.Error())).
+			On(topic.Name).With("topics", len(topics), "reason", reason).
+			Do("Fix this cause, and reading begins by itself. If you do not want the topic, add it to exclude in the source.")
+		if own != nil {
+			causes = append(causes, f)
+		} else {
+			siblings = append(siblings, f)
+		}
 	}
+	return append(causes, siblings...)
 }
 
 // unread returns the error with which a run with --until-end fails if it had to exclude topics, or nil.
@@ -210,5 +245,5 @@ func (r *run) unread() error {
 	if len(r.excluded) == 0 {
 		return nil
 	}
-	return stream.Stopf("%v; the other topics are processed", r.excluded.Err())
+	return stream.Stopf("%v. The other topics were processed", r.excluded.Err())
 }

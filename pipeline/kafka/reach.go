@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/connect"
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/retry"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
@@ -21,7 +23,12 @@ const unattendedLooks = 12
 // awaitBrokers waits until a broker answers, or ctx ends. It returns an error if the brokers refuse
 // us, or lack what pipelines need.
 func (cfg Config) awaitBrokers(ctx context.Context, plans []*planner.Plan) error {
-	var waiting cluster.Reminder
+	var watches []*watch
+	for _, plan := range plans {
+		w := cfg.Monitor.of(plan.Spec.Name)
+		w.problems.Restart(cfg.logOf(plan))
+		watches = append(watches, w)
+	}
 	began, refusals := time.Now(), 0
 	for wait := (connect.Backoff{Least: cfg.Timing.MetadataMin, Most: cfg.Timing.Discover / 2}); ; wait.Sleep(ctx) {
 		err := cfg.ping(ctx)
@@ -38,15 +45,20 @@ func (cfg Config) awaitBrokers(ctx context.Context, plans []*planner.Plan) error
 			continue
 		}
 		if most := unattendedLooks * cfg.Timing.Discover; cfg.UntilEnd && time.Since(began) > most {
-			return fmt.Errorf("no broker has answered for %v: %w; are the brokers' addresses right?", most, err)
+			return fmt.Errorf("no broker has answered for %v: %w. Check that the brokers are running and that their addresses are right", most, err)
 		}
-		for _, plan := range plans {
-			cfg.Monitor.of(plan.Spec.Name).waits(fmt.Errorf("no broker answers; %w", err))
-		}
-		if waiting.Due("") {
-			cfg.Log.Warn("no broker answers; waiting", "brokers", strings.Join(cfg.Brokers, ","), "error", err)
+		for _, w := range watches {
+			w.waits(fmt.Errorf("no broker answers: %w", err))
+			w.pauses(cfg.unreachable(err))
 		}
 	}
+}
+
+func (cfg Config) unreachable(err error) finding.Finding {
+	brokers := strings.Join(cfg.Brokers, ",")
+	return finding.Problem(finding.PipelineWaiting, "The pipeline cannot start, because no broker answers at %s: %s",
+		brokers, words.Stop(err.Error())).Titled("Kafka cannot be reached").With("brokers", brokers, "error", err).
+		Do("Check that the brokers are running and that their addresses are right. The worker keeps retrying.")
 }
 
 // ping returns why no broker answers, or nil if one does.

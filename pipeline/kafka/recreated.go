@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/aggrun/aggrun/connect"
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -67,9 +68,7 @@ func (r *run) followReplaced(ctx context.Context) error {
 		if err == nil || ctx.Err() != nil || cluster.IsStop(err) {
 			return err
 		}
-		if r.waiting.Due(err.Error()) {
-			r.log.Warn("the pipeline cannot join its group yet; trying again", "error", r.cfg.explain(err))
-		}
+		r.rejoins(err)
 	}
 }
 
@@ -79,7 +78,7 @@ func (r *run) followReplaced(ctx context.Context) error {
 func (r *run) replace(ctx context.Context, topic string, id *kadm.TopicID) error {
 	written, err := r.work.WrittenOfDeleted(ctx, topic)
 	if err != nil {
-		return fmt.Errorf("source topic %s was deleted, and where to continue depends on its results: %w", topic, err)
+		return fmt.Errorf("source topic %s was deleted, and its sink could not be read to find out where to continue: %w", topic, err)
 	}
 	recreated := map[string]int64{topic: time.Now().UnixNano()}
 	for name, at := range r.work.Origin.Recreated { // checks may be reading the old map
@@ -90,10 +89,16 @@ func (r *run) replace(ctx context.Context, topic string, id *kadm.TopicID) error
 	maps.DeleteFunc(r.work.Origin.Stops, func(p stream.Partition, _ int64) bool { return p.Topic == topic })
 	if id == nil {
 		r.work.Topics.Remove(topic)
-		r.log.Warn("a topic was deleted: the records of its open windows are lost, and the other topics continue", "topic", topic)
+		r.problems.Observe(deleted(topic, "was deleted", "The other topics continue."))
 		return nil
 	}
 	r.work.Topics.Add(topic, *id)
-	r.log.Warn("a topic was deleted and made anew: the records of its open windows are lost, and all of the new topic is read", "topic", topic)
+	r.problems.Observe(deleted(topic, "was deleted and recreated", "The new topic is read from its beginning.").
+		Titled("A source topic was recreated"))
 	return nil
+}
+
+func deleted(topic, what, next string) finding.Finding {
+	return finding.Problem(finding.TopicDeleted, "Topic %s %s, so the records of its open windows are lost. %s", topic, what, next).
+		On(topic).Do("If this was not intended, find out who deleted the topic.")
 }

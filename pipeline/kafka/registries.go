@@ -55,9 +55,11 @@ func (cfg Config) registry(needed bool, name string) (*registry.Client, error) {
 	case cfg.Registries[name] != "":
 		return cfg.common.registry(cfg, name)
 	case name == spec.SinkRegistry:
-		return nil, stream.Stopf("there is no sink registry: give registries.sink in the spec, or --sink-registry; it can be the same as the source registry")
+		return nil, stream.Stopf("no schema registry is configured for the results. Set registries.sink in the spec or " +
+			"pass --sink-registry, which may be the same URL as the source registry")
 	}
-	return nil, stream.Stopf("no registry is named %q: give registries.%[1]s in the spec, or --%[1]s-registry", name)
+	return nil, stream.Stopf("the schema registry %q is not configured. Set registries.%[1]s in the spec, or pass "+
+		"--%[1]s-registry", name)
 }
 
 // registryOf is like registry, but gives better advice if the registry is not configured. The usual cause is a plain
@@ -70,7 +72,8 @@ func (cfg Config) registryOf(p *spec.Pipeline, needed bool, name string) (*regis
 	}
 	for _, s := range p.AllSources() {
 		if s.Format == "" && (s.Registry == name || name == spec.SinkRegistry && p.Sink.Format == "") {
-			return nil, stream.Stopf("%s has no format: if its records are plain JSON, write %s. If they have schemas in a registry: %v",
+			return nil, stream.Stopf("%s has no format, so it needs a schema registry, but %[3]v. If its records are plain "+
+				"JSON, write %[2]s instead",
 				s.Path, p.Advise(advice.Set(s.Path+".format", string(spec.FormatJSON))), err)
 		}
 	}

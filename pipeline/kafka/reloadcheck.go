@@ -123,7 +123,8 @@ func (f *fleet) refusal(ctx context.Context, plan *planner.Plan, report *preflig
 	}
 	read := before[0].Topics.Usable()
 	if len(usable) == 0 && len(read) > 0 {
-		return fmt.Errorf("no topic matches its source, while the running version reads %s: fix the source, or create its topics first", read[0].Name)
+		return fmt.Errorf("no topic matches the new source, while the running version reads %s. Fix the source, or "+
+			"create its topics first", read[0].Name)
 	}
 	return slices.DeleteFunc(excluded, func(t *preflight.Topic) bool { return !read.Has(t.Name) }).Err()
 }
@@ -135,5 +136,5 @@ func withUpstream(err error, plan *planner.Plan, fresh []*planner.Plan) error {
 	if err == nil || i < 0 {
 		return err
 	}
-	return fmt.Errorf("%w; if it needs the change of pipeline %s, reload with only that change first", err, fresh[i].Spec.Name)
+	return fmt.Errorf("%w. If this pipeline depends on the change to pipeline %s, reload with only that change first", err, fresh[i].Spec.Name)
 }

@@ -37,8 +37,7 @@ func (o *outage) add(g engine.Gap, now time.Time) {
 func (r *run) repair(o *outage, size *engine.Size, l *engine.Loss) *status.Repair {
 	o.add(engine.TakeGap(size), time.Now())
 	from, to := time.Unix(0, o.From).UTC(), time.Unix(0, o.To).UTC()
-	command := r.work.Commands.Backfill(from.Format(time.RFC3339Nano), to.Format(time.RFC3339Nano), "--overwrite")
-	return &status.Repair{Idle: status.IdleFor(l), From: from, To: to, Command: command}
+	return &status.Repair{Idle: status.IdleFor(l), From: from, To: to, Command: r.overwrite(o.Gap)}
 }
 
 // commands returns the builder of the commands that messages about a plan recommend.

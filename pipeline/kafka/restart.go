@@ -43,7 +43,7 @@ func (r *run) attempts(ctx context.Context, stops func(error)) error {
 		}
 		switch wait.Most = r.cfg.Timing.Discover; {
 		case errors.Is(err, errUsable):
-			r.log.Info(err.Error())
+			r.problems.Info("A source topic can be used again, so the pipeline restarts to include it.")
 		case r.actionFor(err) != retry.Stop:
 			stopped = nil
 			stops(nil)
@@ -121,11 +121,9 @@ func (s streak) lasts(kind *retry.Kind, limit time.Duration) bool {
 	return met && time.Since(since) > limit
 }
 
-// waitsFor publishes the reason why the pipeline cannot work yet, and logs it if a reminder is due.
+// waitsFor publishes the reason why the pipeline cannot work yet.
 func (r *run) waitsFor(err error) {
 	err = r.cfg.explain(err)
 	r.watch.waits(err)
-	if r.waiting.Due(err.Error()) {
-		r.log.Warn("the pipeline waits, and tries again", "error", err)
-	}
+	r.watch.pauses(paused(err))
 }

@@ -3,9 +3,12 @@ package kafka
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/backfill"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
@@ -36,7 +39,6 @@ type reviser struct {
 	worked  time.Duration    // how long its revision runs took, without any wait for a membership
 	next    time.Time        // the earliest time for the next round
 	running *revisionRun
-	failing cluster.Reminder
 }
 
 // revisionRun is a revision run in progress. Its fields revised and err are valid once done is closed.
@@ -104,8 +106,11 @@ func (r *run) attendRevisionRun(w *engine.Worker) error {
 	case errors.Is(rev.err, context.Canceled):
 	case r.cfg.UntilEnd:
 		return rev.err
-	case r.reviser.failing.Due(rev.err.Error()):
-		r.log.Warn("windows cannot be revised; trying again in a minute or more", "shard", rev.Name, "error", r.cfg.explain(rev.err))
+	default:
+		err := r.cfg.explain(rev.err)
+		r.problems.Observe(finding.Problem(finding.RevisionFailed, "Windows of %s have late records, but could not be revised: %s",
+			rev.Name, words.Stop(err.Error())).In(rev.Name).With("shard", rev.Name, "error", err).
+			Do("Fix this cause if it lasts. The revision is retried after a minute or more."))
 	}
 	return nil
 }
@@ -130,33 +135,52 @@ func (v *reviser) rest(took time.Duration, now time.Time) {
 	v.next = now.Add(max(time.Duration(engine.RevisionInterval)-now.Sub(v.began), restFactor*v.worked))
 }
 
-// tellRevised logs what a revision run has written, and each reason for which it has left windows out.
+// tellRevised logs what a revision run has written, and reports each reason for which it has left windows out.
 func (r *run) tellRevised(rev *revisionRun) {
 	plan := planner.Open(rev.Plan)
-	log := r.log.With("shard", rev.Name, "window", rev.Plan.Spec.Window.Length())
-	warn := func(windows engine.Gap, why string, attrs ...any) {
-		if windows != (engine.Gap{}) {
-			log.Warn(why, append([]any{"from", cluster.Moment(windows.From), "to", cluster.Moment(windows.To)}, attrs...)...)
-		}
+	none := engine.Gap{}
+	if rev.Outdated != none {
+		windows := engine.Gap{From: min(plan.EarliestOpenStart(rev.Outdated.From), rev.Outdated.From), To: rev.Outdated.To}
+		r.problems.Observe(rev.skipped(windows, status.ExplainOutdated()).Run(r.overwrite(windows)))
 	}
-	if rev.Outdated != (engine.Gap{}) {
-		warn(engine.Gap{From: min(plan.EarliestOpenStart(rev.Outdated.From), rev.Outdated.From), To: rev.Outdated.To},
-			"windows with late records are not revised, because "+status.ExplainOutdated())
+	if windows := rev.revised.Cut; windows != none {
+		r.problems.Observe(rev.skipped(windows, "retention or compaction has removed some of their records.").
+			Do("Raise retention.ms of the source, or min.compaction.lag.ms if it is compacted, above updates.revise plus the window size."))
 	}
-	warn(rev.revised.Cut, "retention or compaction has removed records of windows that late records belong to: these are not revised; "+
-		"raise retention.ms of the source, or min.compaction.lag.ms if it is compacted, above updates.revise plus the window")
-	warn(rev.revised.Fewer, "windows are not revised, because they would have fewer records than their last results; "+
-		"they keep these results, and lack any late records. Usually the source has lost records of them. "+
-		"If the spec now leaves out more on purpose, for example with a longer unique.within, write them with aggrun backfill --overwrite")
-	warn(rev.revised.Refused, "windows with late records are not revised, because the updates topic refuses their results; "+
-		"once it accepts them, write them with aggrun backfill --overwrite", "error", rev.revised.Refusal)
+	if windows := rev.revised.Fewer; windows != none {
+		r.problems.Observe(rev.skipped(windows, "they would have fewer records than their last results, which are kept. "+
+			"This usually means that the source has lost some of their records.").
+			Do("If the spec now leaves out more records on purpose, for example with a longer unique.within, backfill these windows.").
+			Run(r.overwrite(windows)))
+	}
+	if windows := rev.revised.Refused; windows != none {
+		r.problems.Observe(rev.skipped(windows, "the updates topic refuses their results: "+words.Stop(fmt.Sprint(rev.revised.Refusal))).
+			With("error", rev.revised.Refusal).Do("Fix this cause, and then backfill these windows.").Run(r.overwrite(windows)))
+	}
 	if rev.After >= rev.Through {
 		return
 	}
 	marked := engine.Gap{From: plan.EarliestOpenStart(rev.After), To: rev.Through}
-	if rev.revised.Forgot && rev.revised.Cut == (engine.Gap{}) {
-		warn(marked, "retention may have removed records of the unique.within before these windows: their repeats count in revised results; "+
-			"raise retention.ms of the source above updates.revise plus the window and unique.within")
+	if rev.revised.Forgot && rev.revised.Cut == none {
+		r.problems.Observe(rev.about(finding.RepeatsMissed, marked, "may count duplicates in their revised results, "+
+			"because retention may have removed the earlier records that deduplication compares them with.").
+			Do("Raise retention.ms of the source above the sum of updates.revise, the window size and unique.within."))
 	}
-	log.Info("revised windows after late records", "from", cluster.Moment(marked.From), "to", cluster.Moment(marked.To), "results", rev.revised.Results)
+	r.log.Info(fmt.Sprintf("Revised windows after late records, and wrote %s.", words.Plural(rev.revised.Results, "result")),
+		append(rev.attrs(marked), "results", rev.revised.Results)...)
+}
+
+func (rev *revisionRun) skipped(windows engine.Gap, because string) finding.Finding {
+	return rev.about(finding.RevisionSkipped, windows, "have late records but are not revised, because "+because)
+}
+
+// about returns a finding whose message names some windows, and continues with text.
+func (rev *revisionRun) about(code finding.Code, windows engine.Gap, text string) finding.Finding {
+	return finding.New(code, "The %s windows of %s from %s to %s %s",
+		rev.Plan.Spec.Window.Length(), rev.Name, cluster.Moment(windows.From), cluster.Moment(windows.To), text).
+		In(rev.Name).With(rev.attrs(windows)...)
+}
+
+func (rev *revisionRun) attrs(windows engine.Gap) []any {
+	return []any{"shard", rev.Name, "window", rev.Plan.Spec.Window.Length(), "from", cluster.Moment(windows.From), "to", cluster.Moment(windows.To)}
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
@@ -17,44 +19,30 @@ import (
 type spanAccount struct {
 	next      map[int32]int64 // the first uncounted offset of each partition; each assignment reads earlier ones again
 	byOutcome [spans.NumOutcomes]status.Spans
-	warned    [spans.NumOutcomes]struct {
-		at    time.Time
-		count int64
-	}
+	missed    engine.Gap // covers the spans that were declared too late to be written
 }
 
-// namedSpans is how many lost spans with the same outcome are logged individually. After that, they are summed up in
-// one line per minute.
-const namedSpans = 20
-
-// accountSpans counts the records of the window.from topic that the worker has processed since the last call. last is
-// set when a membership ends, to log the remaining warnings without waiting for the next minute.
-func (r *run) accountSpans(w *engine.Worker, last bool) {
+// accountSpans counts the records of the window.from topic that the worker has processed since the last call.
+func (r *run) accountSpans(w *engine.Worker) {
 	if r.plan.Spec.Window.Spans == nil {
 		return
 	}
-	a, entries := &r.spans, engine.SpanEntries(w)
-	entries = slices.DeleteFunc(entries, func(e spans.Entry) bool { return e.Offset < a.next[e.Partition] })
-	for _, e := range entries {
-		of := &a.byOutcome[e.Fate]
-		if e.Fate.Lost() {
-			explained := status.ExplainSpan(e)
-			explained.Records, explained.Last = of.Records, time.Now()
-			*of = explained
-		}
-		if of.Records++; e.Fate.Lost() && of.Records <= namedSpans {
-			r.warnOfSpans(e.Fate)
-		}
-		if a.next == nil {
-			a.next = map[int32]int64{}
-		}
-		a.next[e.Partition] = e.Offset + 1
+	a := &r.spans
+	if a.next == nil {
+		a.next = map[int32]int64{}
 	}
+	entries := slices.DeleteFunc(engine.SpanEntries(w), func(e spans.Entry) bool { return e.Offset < a.next[e.Partition] })
+	var lost []finding.Finding
+	for _, e := range entries {
+		a.next[e.Partition] = e.Offset + 1
+		a.byOutcome[e.Fate].Records++
+		if e.Fate.Lost() {
+			lost = append(lost, r.loseSpan(e))
+		}
+	}
+	r.problems.Observe(lost...)
 	for outcome := range spans.NumOutcomes {
 		a.byOutcome[outcome].Fate = outcome.String()
-		if warned := a.warned[outcome]; outcome.Lost() && a.byOutcome[outcome].Records > warned.count && (last || time.Since(warned.at) >= cluster.WarnEvery) {
-			r.warnOfSpans(outcome)
-		}
 	}
 	r.watch.update(func(is *status.Pipeline) {
 		if len(entries) > 0 || is.Spans == nil {
@@ -63,8 +51,23 @@ func (r *run) accountSpans(w *engine.Worker, last bool) {
 	})
 }
 
-func (r *run) warnOfSpans(outcome spans.Outcome) {
-	of, warned := &r.spans.byOutcome[outcome], &r.spans.warned[outcome]
-	r.log.Warn(of.What, "spans", of.Records-warned.count, "topic", r.plan.Spec.Window.Spans.Topic(), "last", of.Example, "advice", of.Advice)
-	warned.at, warned.count = time.Now(), of.Records
+// loseSpan notes a span that gets no result, and returns its finding. Each span has a key of its own, so that the log
+// names the first few of them.
+func (r *run) loseSpan(e spans.Entry) finding.Finding {
+	a := &r.spans
+	before := a.byOutcome[e.Fate]
+	lost := status.ExplainSpan(e)
+	lost.Records = before.Records
+	lost.Last = time.Now()
+	a.byOutcome[e.Fate] = lost
+	topic := r.plan.Spec.Window.Spans.Topic()
+	f := finding.Problem(finding.SpansLost, "Some %s. This has affected %s from topic %s so far, most recently: %s",
+		lost.What, words.Plural(lost.Records, "span"), topic, words.Stop(lost.Example)).
+		Titled("Some "+lost.What).On(topic).Keyed(e.Partition, e.Offset).
+		With("spans", lost.Records, "topic", topic, "last", lost.Example).Do("%s", lost.Advice)
+	if e.Fate == spans.Closed {
+		a.missed = a.missed.With(engine.Gap{From: e.Span.Start, To: e.Span.End})
+		f = f.Run(r.work.Commands.Backfill(cluster.Moment(a.missed.From), cluster.Moment(a.missed.To), "--only-missing"))
+	}
+	return f
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/checks/preflight"
 )
@@ -17,8 +19,8 @@ func (r *run) standsBy(ctx context.Context, refusal error) bool {
 		return false
 	}
 	r.watch.waits(fmt.Errorf("standing by: %w", refusal))
-	if r.waiting.Due("standing by") { // the example differs from check to check
-		r.log.Error("standing by until the spec is fixed, or a record comes that it can use", "reason", refusal)
-	}
+	r.watch.pauses(finding.Problem(finding.StandingBy, "This version of the pipeline is standing by instead of taking over: %s",
+		words.Stop(refusal.Error())).With("reason", refusal).
+		Do("Fix the spec. Otherwise this version starts as soon as a record arrives that it can use."))
 	return cluster.Pause(ctx, r.cfg.Timing.Discover) == nil
 }

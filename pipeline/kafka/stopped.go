@@ -3,6 +3,9 @@ package kafka
 import (
 	"context"
 	"sync"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // This file decides what a pipeline that has stopped means for its process.
@@ -37,14 +40,18 @@ type stoppages struct {
 func (s *stoppages) note(pipeline string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	w := s.cfg.Monitor.of(pipeline)
 	if err == nil {
+		w.problems.Clear(finding.PipelineStopped)
 		delete(s.why, pipeline)
 		return
 	}
-	s.cfg.Monitor.of(pipeline).stopped(err, s.cfg.OnStop != OnStopContinue && !s.cfg.UntilEnd)
+	w.stopped(err, s.cfg.OnStop != OnStopContinue && !s.cfg.UntilEnd)
 	if s.why[pipeline] != err.Error() {
 		s.why[pipeline] = err.Error()
-		s.cfg.Log.Error("the pipeline has stopped", "pipeline", pipeline, "error", err)
+		w.pauses(finding.New(finding.PipelineStopped, "The pipeline has stopped: %s", words.Stop(err.Error())).With("error", err).
+			Do("Fix this cause, and restart the worker. The records wait in Kafka meanwhile."))
+		w.problems.Flush()
 	}
 	if s.cfg.OnStop == OnStopExit || len(s.why) == len(s.cfg.pipelines) {
 		s.end()

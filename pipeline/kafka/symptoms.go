@@ -13,13 +13,21 @@ type symptom struct {
 	key  string
 }
 
-// warnOfSymptoms logs signs that the spec does not fit the counters and gauges in the records. Each new membership
-// finds the same symptoms again, but the process logs each only once.
-func (r *run) warnOfSymptoms(w *engine.Worker) {
+// reportSymptoms reports signs that the spec does not fit the counters and gauges in the records. The worker finds each
+// symptom only once and cannot tell when it is over, so a symptom stays active until the pipeline restarts. A single
+// jump of a counter is an event, though.
+func (r *run) reportSymptoms(w *engine.Worker) {
 	for _, f := range engine.Symptoms(w) {
-		if id := (symptom{f.Code, f.Key}); !slices.Contains(r.symptoms, id) {
-			r.symptoms = append(r.symptoms, id)
-			r.log.Warn("results of a counter or gauge may be wrong", "code", f.Code, "topic", f.Topic, "reason", f.Message)
+		id := symptom{f.Code, f.Key}
+		if slices.Contains(r.symptoms, id) {
+			continue
+		}
+		r.symptoms = append(r.symptoms, id)
+		f = f.With("reason", f.Message)
+		if f.Code == finding.CounterJump {
+			r.problems.Observe(f)
+		} else {
+			r.problems.Raise(f)
 		}
 	}
 }

@@ -35,20 +35,21 @@ func IdleFor(l *engine.Loss) time.Duration {
 func idleAdvice(l *engine.Loss, s *spec.Pipeline) string {
 	silence, _ := l.Silence()
 	if idle := IdleFor(l); idle > 0 && (s.Idle == 0 || time.Duration(silence) < s.Idle) {
-		return "an earlier run or version of the pipeline did not wait for their partition: the present idle would have been enough"
+		return "An earlier run or version of the pipeline did not wait for the partition, but the current idle setting " +
+			"is long enough."
 	}
 	cause, idle, flags := idleCause(l)
-	return fmt.Sprintf("%s: with %s%s, they would have been in time", cause, s.Advise(idle), flags)
+	return fmt.Sprintf("%s. To wait for such records, write %s%s.", cause, s.Advise(idle), flags)
 }
 
 // idleCause says why windows did not wait for a partition, and with which setting and flags they would have.
 func idleCause(l *engine.Loss) (cause string, idle advice.Edit, flags string) {
 	switch silence, _ := l.Silence(); silence {
 	case engine.UnknownSilence:
-		return "an earlier run closed their windows when no more records came", advice.Set("idle", "off"), ", and without --close-open"
+		return "An earlier run closed the windows when it had run out of records", advice.Set("idle", "off"), ", and run without --close-open"
 	case engine.EmptySilence:
-		return "their partition had no record yet, and so was idle at once", advice.Set("idle", "off"), ""
+		return "The partition was still empty, so it counted as idle at once", advice.Set("idle", "off"), ""
 	default:
-		return fmt.Sprintf("their partition counted as idle in a pause of %v", time.Duration(silence).Round(time.Second/10)), advice.Set("idle", words.Duration(IdleFor(l))), ""
+		return fmt.Sprintf("The partition counted as idle during a pause of %v", time.Duration(silence).Round(time.Second/10)), advice.Set("idle", words.Duration(IdleFor(l))), ""
 	}
 }

@@ -12,29 +12,53 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// Explain says in words why records are in no result, and what would help.
+// LossPhrase completes a sentence whose subject is one or more lost records, as in "3 records could not be read".
+func LossPhrase(why engine.Reason) string {
+	switch why {
+	case engine.Late:
+		return "arrived after the window had closed"
+	case engine.Idle:
+		return "arrived after windows had stopped waiting for an idle partition"
+	case engine.Revisable:
+		return "arrived after the window was first written"
+	case engine.Unrevisable:
+		return "arrived late for a window that cannot be revised"
+	case engine.Future:
+		return "had an event time too far in the future"
+	case engine.Grouping:
+		return "exceeded a limit on groups"
+	}
+	return "could not be read"
+}
+
+// Explain says why records are missing from the results, in a phrase that begins with "records". advice says in full
+// sentences what would help.
 func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice string) {
 	switch why {
 	case engine.Late:
-		return "records are late: their windows were written before they came", lateAdvice(l, s)
+		advice = lateAdvice(l, s)
 	case engine.Idle:
-		return "records are late: windows were written without them while their partition was idle", idleAdvice(l, s)
+		advice = idleAdvice(l, s) + " To repair the windows, backfill them."
 	case engine.Revisable:
-		return "records are late: their windows will be revised in the updates topic", "the sink keeps its first results; if one of these windows cannot be revised, another warning will say why"
+		advice = "No action is needed. The revised results go to the updates topic, while the sink keeps the first ones."
 	case engine.Unrevisable:
-		return "records are late, and their windows are not revised", "their windows, " + windowsOf(l) + ", stay as they are, because " + ExplainOutdated()
+		advice = "The windows " + windowsOf(l) + " keep their results, because " + ExplainOutdated()
 	case engine.Future:
-		return "records are refused: their event time is ahead of the clock by more than max_future", futureAdvice(s)
+		advice = futureAdvice(s)
 	case engine.Grouping:
-		return "records are refused: there is no room for their group", fmt.Sprintf("raise max_groups (%d), or group by fewer values", s.MaxGroups)
+		advice = fmt.Sprintf("Raise max_groups, which is %s, or group by fields with fewer or shorter values.", words.Number(s.MaxGroups))
+	default:
+		advice = "Fix the producer of these records. If they are valid, correct the format or the fields of the source in the spec."
 	}
-	return "records cannot be read", "on_error says what becomes of such records"
+	return "records " + LossPhrase(why), advice
 }
 
-// ExplainOutdated says why some recent windows must not be revised, and what to do instead.
+// ExplainOutdated continues a sentence after "because". It says why some recent windows must not be revised, and what
+// to do instead.
 func ExplainOutdated() string {
-	return "they were written before the topics, the rows, the groups or the window size changed, or before the pipeline skipped windows or resumed from its sink; " +
-		"if the source still has all their records, aggrun backfill --overwrite computes them with the present spec, without the records of any topic that has left"
+	return "they were written before a change of the topics, rows, groups or window size, " +
+		"or before the pipeline skipped windows or resumed from its sink. " +
+		"If the source still has all their records, a backfill can recompute them from the current spec and its current topics."
 }
 
 // windowsOf names the span of the windows that lack the late records of a loss.
@@ -47,10 +71,12 @@ func windowsOf(l *engine.Loss) string {
 // of their partition.
 func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
 	if s.Updates.Revise > 0 {
-		return "their windows, " + windowsOf(l) + ", are not revised, because they ended more than updates.revise ago: raise that, or run aggrun backfill --overwrite"
+		return "The windows " + windowsOf(l) + " are not revised, because they ended more than updates.revise ago. Raise " +
+			"updates.revise to accept such records in future. To count these ones, backfill their windows."
 	}
 	if l.Grace() == 0 {
-		return "they are days older than the windows that are open: read them by another pipeline with a sink of its own"
+		return "The records are days older than the open windows. Check the producer's clock. If they are historical " +
+			"data, aggregate them with a backfill, or in a separate pipeline with its own sink."
 	}
 	grace := s.Window.Grace + time.Duration(l.Grace())
 	if grace > time.Second {
@@ -61,21 +87,23 @@ func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
 		var idle advice.Edit
 		_, idle, flags = idleCause(l)
 		edits = append(edits, idle)
-		cause = "they came after a pause, and are older than records before it. If a replicator has repeated them, change nothing. Otherwise, "
+		cause = "The records came after a pause, and are older than those before it. If a replicator has sent them a " +
+			"second time, change nothing. "
 	}
 	settings := s.Advise(edits...).String() + flags
 	if l.Rows < 10 {
-		return fmt.Sprintf("%swith %s, they would have been in time", cause, settings)
+		return fmt.Sprintf("%sTo accept records that are this late, write %s.", cause, settings)
 	}
-	return fmt.Sprintf("%swith %s, 9 of 10 late records would have been in time", cause, settings)
+	return fmt.Sprintf("%sTo accept 9 out of 10 records that are this late, write %s.", cause, settings)
 }
 
 // futureAdvice also covers an hour in ten digits, which cannot be told from seconds of the 2030s.
 func futureAdvice(s *spec.Pipeline) string {
-	const otherwise = "set the clocks of their producers, or raise max_future"
+	usual := fmt.Sprintf("Correct the producer's clock, or raise max_future, which allows %s.", words.Duration(s.MaxFuture))
 	if i := slices.IndexFunc(s.Sources, func(s spec.Source) bool { return s.Time != nil && s.Time.Unit == spec.Seconds }); i >= 0 {
 		field := s.Sources[i].Time.Field
-		return fmt.Sprintf("if %s is a date and hour such as 2026122418, write %s; otherwise %s", field, s.Advise(stream.TimeFrom(s.Sources[i].Path, field+" * 100")...), otherwise)
+		return fmt.Sprintf("%s If the field %s holds a date and hour such as 2026122418, write %s instead.",
+			usual, field, s.Advise(stream.TimeFrom(s.Sources[i].Path, field+" * 100")...))
 	}
-	return otherwise
+	return usual
 }

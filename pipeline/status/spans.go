@@ -19,15 +19,21 @@ type Spans struct {
 	Last    time.Time
 }
 
-func (s Spans) String() string { return fmt.Sprintf("%s (%s); %s", s.What, s.Example, s.Advice) }
+func (s Spans) String() string { return fmt.Sprintf("%s (%s). %s", s.What, s.Example, s.Advice) }
 
 var lostSpans = [spans.NumOutcomes]struct{ what, advice string }{
-	spans.Unusable:    {"their records cannot be read", "check window.start, window.end and window.from.format; leave out other records with window.from.where"},
-	spans.Backwards:   {"they do not end after they start", "check window.start and window.end; leave out such records with window.from.where"},
-	spans.Overdue:     {"they were declared more than window.wait after they began", "check the units of window.start and window.end; records of old spans need the timestamps that they had then"},
-	spans.Ahead:       {"they end more than window.wait after their record was written", "check the units of window.start and window.end, and window.scale; for spans that are declared in advance, raise window.wait"},
-	spans.Overlapping: {"they begin before the end of an earlier one", "if spans may overlap or come out of order, write overlap: true in the window"},
-	spans.Closed:      {"later ones were written before their record came", "raise window.wait, and run aggrun backfill --only-missing for them"},
+	spans.Unusable: {"the records that declare them cannot be read",
+		"Check window.start, window.end and window.from.format. If the topic has other records too, filter them out with window.from.where."},
+	spans.Backwards: {"they do not end after they start",
+		"Check window.start and window.end, or filter out such records with window.from.where."},
+	spans.Overdue: {"they were declared more than window.wait after they began",
+		"Check the units of window.start and window.end. If you import old spans, give their records their original timestamps."},
+	spans.Ahead: {"they end more than window.wait after their record was written",
+		"Check window.scale and the units of window.start and window.end. If spans are declared in advance, raise window.wait."},
+	spans.Overlapping: {"they begin before the end of an earlier one",
+		"If spans may overlap or arrive out of order, write `overlap: true` in the window."},
+	spans.Closed: {"later spans had already been written when they were declared",
+		"Raise window.wait. To get the missing results, backfill these spans."},
 }
 
 // usualWait is the longest wait that is advised.
@@ -36,7 +42,7 @@ const usualWait = 30 * 24 * time.Hour
 // ExplainSpan says in words why a span has no result, and what would help.
 func ExplainSpan(e spans.Entry) Spans {
 	of := lostSpans[e.Fate]
-	s := Spans{Fate: e.Fate.String(), What: "spans do not count: " + of.what, Advice: of.advice, Example: e.Reason}
+	s := Spans{Fate: e.Fate.String(), What: "spans have no result because " + of.what, Advice: of.advice, Example: e.Reason}
 	if e.Span == nil {
 		return s
 	}
@@ -46,7 +52,7 @@ func ExplainSpan(e spans.Entry) Spans {
 		s.Example = "span " + e.Span.Key + " " + s.Example
 	}
 	if need := time.Unix(0, max(e.Stamp, e.Span.End)).Sub(start); e.Fate == spans.Overdue && need <= usualWait {
-		s.Advice = fmt.Sprintf("raise window.wait to %v or more", (need + time.Second - 1).Truncate(time.Second))
+		s.Advice = fmt.Sprintf("Raise window.wait to at least %v.", (need + time.Second - 1).Truncate(time.Second))
 	}
 	return s
 }

@@ -13,6 +13,6 @@ func ExplainUnchecked(u engine.Unchecked) (what, advice string) {
 	if behind > 2*time.Hour {
 		unit = time.Hour
 	}
-	return "rows were more than unique.within behind their partition, and count although they may be duplicates",
-		"to check them, raise unique.within to " + words.Duration((behind+unit-1)/unit*unit)
+	return "rows were too old to be checked for duplicates, and may have been counted twice",
+		"To check rows that are this old, raise unique.within to " + words.Duration((behind+unit-1)/unit*unit) + "."
 }

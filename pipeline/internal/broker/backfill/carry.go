@@ -75,8 +75,7 @@ func (j *Job) warnOfCarry() {
 	// that depend on earlier windows. They include gauges and held values, though only growth can count twice.
 	followsSeries := len(planner.Open(j.Plan).CarriedFunctions()) > 0
 	if followsSeries && j.request.Mode != Elsewhere {
-		j.Log.Warn("if the live pipeline has missed the last samples of a counter in these windows, " +
-			"its next result has their growth too: " +
-			"so that the windows add up, backfill up to the end of that result" + j.overwriteHint())
+		j.Log.Warn("If the live pipeline missed the last samples of a counter in these windows, its next result includes " +
+			"their growth too. To avoid counting that growth twice, extend the backfill to the end of that result" + j.overwriteHint() + ".")
 	}
 }

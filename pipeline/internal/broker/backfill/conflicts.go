@@ -143,8 +143,8 @@ func (c *Client) warnOfConflicts() {
 	if c.windowsInConflict == (engine.Gap{}) {
 		return
 	}
-	c.job.Log.Warn("some windows are left out because the sink has results with other groups or another window size "+
-		"for the same time, so their records could be counted twice; "+
-		"to write them anyway, run the backfill with --overwrite, and check which old results its consumers should drop",
-		"from", cluster.Moment(c.windowsInConflict.From), "to", cluster.Moment(c.windowsInConflict.To))
+	c.job.warnOfWindows(c.windowsInConflict, "Some windows from %s to %s are left out because the sink has results "+
+		"with other groups or another window size for the same time, so their records could be counted twice. To "+
+		"write them anyway, run the backfill with --overwrite, and check which old results the consumers of the "+
+		"sink should drop.")
 }

@@ -3,7 +3,6 @@ package backfill
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -234,18 +233,15 @@ func (j *Job) anyFirstWindowTime(r *stream.Result, matches func(eventTime int64)
 // warnOfFewer warns of the windows in which a backfill has kept existing results, with one warning for each reason.
 func (c *Client) warnOfFewer() {
 	if kept := c.windowsCountedBefore; kept != (engine.Gap{}) {
-		c.job.Log.Warn("an earlier backfill or revision of the same spec has counted more records in some windows, "+
-			"so these results are kept; the source has lost records or topics since, or --max-lateness has left some out; "+
-			"to get the lower counts anyway, write them to another topic with --sink",
-			"from", cluster.Moment(kept.From), "to", cluster.Moment(kept.To))
+		c.job.warnOfWindows(kept, "Some results from %s to %s are kept, because an earlier backfill or revision of the "+
+			"same spec has counted more records. Either the source has lost records or topics since then, or "+
+			"--max-lateness has left some out. To get the lower counts anyway, write them to another topic with --sink.")
 	}
 	kept := c.windowsWithTooFew // from the start of the first such window to the end of the last; zero if there is none
 	if kept == (engine.Gap{}) {
 		return
 	}
-	c.job.Log.Warn("the first windows of the source have fewer records than their existing results, "+
-		"so retention has probably removed some, and these results are kept; "+
-		"if the spec now leaves out more records on purpose, "+
-		"run the backfill again with --complete-from and the time in from",
-		"from", cluster.Moment(kept.From), "to", cluster.Moment(kept.To))
+	c.job.warnOfWindows(kept, "The first windows of the source, from %s to %s, have fewer records than their existing "+
+		"results. Retention has probably removed some, so these results are kept. If the spec now leaves out more "+
+		"records on purpose, run the backfill again with `--complete-from %[1]s`.")
 }

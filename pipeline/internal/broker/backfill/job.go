@@ -113,7 +113,7 @@ func scanShard(ctx context.Context, src Source, request Request, shard string) (
 			break
 		}
 		longestLeadIn := time.Duration(slices.Max(slices.Collect(maps.Values(j.longerLeadIns))))
-		src.Log.Info("some series need earlier samples: scanning again from further back",
+		src.Log.Info("Some series need earlier samples, so the source is scanned again from further back.",
 			"before", words.Duration(longestLeadIn))
 
 		// The new job has no onlyShard. A revision run never gets here, since a plan with a carry cannot be revised.
@@ -142,8 +142,8 @@ func (j *Job) scanOnce(ctx context.Context) error {
 	// A bad record from elsewhere in the log does not explain an empty range, unless no record at all can be used.
 	allRecordsAreBad := j.badRecords > 0 && !j.hasUsableRecord
 	if j.hasBadRecordInRange || allRecordsAreBad {
-		return stream.Stopf("the windows have no usable record, and %d records cannot be used: %s",
-			j.badRecords, j.firstBadReason)
+		return stream.Stopf("the requested windows have no usable record, and %s could not be read. For example: %s",
+			words.Plural(j.badRecords, "record"), j.firstBadReason)
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func (l *leftOut) explainRecreated() string {
 	names := words.List(slices.Compact(slices.Sorted(slices.Values(l.recreatedTopics))), 8)
 	return ". The pipeline has results from before the first records of " + names +
 		", so aggrun assumes that the source was recreated or mirrored. " +
-		"If it has lost no record, run the backfill again with --complete-from earliest"
+		"If it has lost no record, run the backfill again with `--complete-from earliest`"
 }
 
 // rangeOfShard returns the requested windows that one shard can compute, and notes what it has left out. The windows
@@ -88,24 +88,23 @@ func (j *Job) reportLeftOut(left leftOut, shardCount int) error {
 	hasLostWindows := left.completeFrom != stream.None
 	asksForWholeLog := j.request.From.IsZero()
 	isGuess := left.emptiedTopics != nil
+	reason := ""
 	switch {
 	case left.compaction != nil:
-		j.Log.Warn(left.compaction.Cause()+", so the first windows are left out. "+left.compaction.Cure()+
-			left.explainRecreated(),
-			"complete_from", cluster.Moment(left.completeFrom))
+		reason = left.compaction.Cause() + ". " + left.compaction.Cure() + left.explainRecreated()
 	case left.recreatedTopics != nil:
-		j.Log.Warn("the first windows may lack records, and are left out"+
-			left.explainRecreated()+checkpoint.ExplainEmptied(left.emptiedTopics),
-			"complete_from", cluster.Moment(left.completeFrom))
+		reason = "they may lack records" + left.explainRecreated() + checkpoint.ExplainEmptied(left.emptiedTopics)
 	case hasLostWindows && (!asksForWholeLog || isGuess):
-		j.Log.Warn("retention has removed records of the first windows: these are left out"+
-			checkpoint.ExplainEmptied(left.emptiedTopics),
-			"complete_from", cluster.Moment(left.completeFrom))
+		reason = "retention has removed some of their records" + checkpoint.ExplainEmptied(left.emptiedTopics)
+	}
+	if reason != "" {
+		completeFrom := cluster.Moment(left.completeFrom)
+		j.Log.Warn("The windows before "+completeFrom+" are left out, because "+words.Stop(reason), "complete_from", completeFrom)
 	}
 
 	if left.earliestEnd < left.requested.endTime {
-		j.Log.Warn("the live pipeline has not closed the last windows yet: these are left to it",
-			"after", cluster.Moment(max(left.earliestEnd, left.requested.startTime)))
+		after := cluster.Moment(max(left.earliestEnd, left.requested.startTime))
+		j.Log.Warn("The live pipeline has not closed the windows after "+after+" yet, so it will write them itself.", "after", after)
 	}
 	return nil
 }
@@ -114,21 +113,21 @@ func (j *Job) reportLeftOut(left leftOut, shardCount int) error {
 func (j *Job) noCompleteWindowError(left leftOut) error {
 	completeFrom := cluster.Moment(left.completeFrom)
 	if left.compaction != nil {
-		return noWindowf("%s, so no window between --from and --to is known to be complete: "+
-			"windows can be computed from %s. %s",
+		return noWindowf("%s, so no window between --from and --to is known to be complete. Windows can be computed from "+
+			"%s. %s",
 			left.compaction.Cause(), completeFrom, left.compaction.Cure())
 	}
 	if left.recreatedTopics != nil {
-		return noWindowf("all windows between --from and --to may lack records: windows can be computed from %s%s",
+		return noWindowf("all windows between --from and --to may lack records. Windows can be computed from %s%s",
 			completeFrom, left.explainRecreated())
 	}
 	if planner.Open(j.Plan).Carries {
 		// Such a plan hands the last sample of each series from window to window, so it needs earlier records too.
-		return noWindowf("retention has removed records of all windows between --from and --to, "+
-			"or of the max_gap before them, which has their baselines: windows can be computed from %s%s",
+		return noWindowf("retention has removed records of all windows between --from and --to, or the samples within "+
+			"max_gap before them that counters and gauges start from. Windows can be computed from %s%s",
 			completeFrom, checkpoint.ExplainEmptied(left.emptiedTopics))
 	}
-	return noWindowf("retention has removed records of all windows between --from and --to: "+
-		"the source is complete from %s%s",
+	return noWindowf("retention has removed records of all windows between --from and --to. The source is complete "+
+		"from %s%s",
 		completeFrom, checkpoint.ExplainEmptied(left.emptiedTopics))
 }

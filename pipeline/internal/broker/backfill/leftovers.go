@@ -90,10 +90,9 @@ func (c *Client) warnOfLeftovers() {
 		byExcuse[c.excuses[id]]++
 	}
 	if byExcuse[perhapsRemoved] > 0 {
-		j.Log.Warn("the sink has results of the first windows of the source for which no record is left, "+
-			"perhaps because retention has removed them: they stay and may be right; "+
-			"if you know from when the source is complete, run the backfill again with --complete-from",
-			"results", byExcuse[perhapsRemoved])
+		j.warnOfCount(int64(byExcuse[perhapsRemoved]), "result", "The sink has %s in the first windows of the source for "+
+			"which no record is left, perhaps because of retention. Such results are kept and may be right. If you "+
+			"know from when the source is complete, run the backfill again with --complete-from.")
 	}
 
 	leftovers := byExcuse[noExcuse]
@@ -102,18 +101,15 @@ func (c *Client) warnOfLeftovers() {
 	}
 	switch {
 	case len(j.unscanned) > 0: // --max-lateness has kept the ends of the logs from being read.
-		j.Log.Warn("the sink has results of windows or groups for which no record came before --max-lateness: "+
-			"they stay and may be right; to be sure, run the backfill again without that flag",
-			"results", leftovers)
+		j.warnOfCount(int64(leftovers), "result", "The sink has %s for which no record came before --max-lateness. Such "+
+			"results are kept and may be right. To be sure, run the backfill again without that flag.")
 	case j.Plan.Spec.Window.Spans != nil:
 		// The job does not know how far back the topic of window.from is complete.
-		j.Log.Warn("the sink has results of spans or groups that were not computed again: "+
-			"they stay and may be right, if the topic of window.from has lost the records that declared them; "+
-			"otherwise this spec has no records for them, and its consumers should drop them",
-			"results", leftovers)
+		j.warnOfCount(int64(leftovers), "result", "The sink has %s of spans or groups that were not computed again. Such "+
+			"results are kept, and may be right if the topic in window.from has lost the records that declared them. "+
+			"Otherwise this spec has no records for them, so remove them from downstream systems.")
 	default:
-		j.Log.Warn("the sink has results of windows or groups for which this spec has no records: "+
-			"they stay, so remove them from its consumers",
-			"results", leftovers)
+		j.warnOfCount(int64(leftovers), "result", "The sink has %s of windows or groups for which this spec has no "+
+			"records. A backfill cannot delete results, so remove them from downstream systems yourself.")
 	}
 }

@@ -223,12 +223,13 @@ func (j *Job) liveCheckpoints(ctx context.Context) (map[stream.Partition]checkpo
 	case j.request.Mode == Elsewhere:
 		// Both warnings are about sharing a sink with the live pipeline, which this mode does not do.
 	case len(live) == 0:
-		j.Log.Warn("no live pipeline has offsets: if one runs, check --group; "+
-			"if one is started later, give it --resume-from-sink",
+		j.Log.Warn("The consumer group of the live pipeline has no offsets. If the pipeline is running, check that "+
+			"--group is the same as for its workers. If you start it later, pass --resume-from-sink so that it does "+
+			"not write these windows again.",
 			"group", j.Known.Group)
 	case len(changedParts) > 0:
-		j.Log.Warn("the live pipeline runs another version of the spec: "+
-			"deploy this one too, or the sink gets both kinds of results",
+		j.Log.Warn("The live pipeline runs another version of the spec. Deploy this version too, or the sink will have "+
+			"results of both.",
 			"differs_in", slices.Compact(changedParts))
 	}
 	return live, nil

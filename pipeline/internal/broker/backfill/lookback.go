@@ -183,14 +183,14 @@ func (d *doubtfulResults) add(r *stream.Result) {
 
 // warnOfDoubts warns of the doubtful results that were withheld, and of those that were written all the same.
 func (c *Client) warnOfDoubts() {
-	const cause = "some series begin, or first change, in these windows, " +
-		"and retention may have removed their earlier samples: "
+	const cause = "Some series begin or first change in these windows, and retention may have removed their earlier " +
+		"samples. "
 	if c.withheld.results > 0 {
-		c.job.Log.Warn(cause+"their results there are not written, and those that the sink has stay",
-			"results", c.withheld.results, "example_key", c.withheld.exampleKey)
+		c.job.warnOfCount(c.withheld.results, "result", cause+"The backfill has therefore left out %s of these series, "+
+			"and the sink keeps what it has.", "example_key", c.withheld.exampleKey)
 	}
 	if c.guessed.results > 0 {
-		c.job.Log.Warn(cause+"their results there are written, and may differ from those of a live pipeline",
-			"results", c.guessed.results, "example_key", c.guessed.exampleKey)
+		c.job.warnOfCount(c.guessed.results, "result", cause+"The backfill has written %s of these series, which may "+
+			"differ from those of a live pipeline.", "example_key", c.guessed.exampleKey)
 	}
 }

@@ -1,9 +1,12 @@
 package backfill
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -123,33 +126,30 @@ func (c *Client) Finish(w *engine.Worker) {
 func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
 	j := c.job
 	if c.report.Bad > 0 {
-		j.Log.Warn("some records cannot be used, and are in no window (they may be from outside the range); "+
-			"a backfill writes no dead letters",
-			"records", c.report.Bad, "example", c.firstBadReason)
+		j.warnOfCount(c.report.Bad, "record", "The backfill has skipped %s that could not be used, possibly from outside "+
+			"the requested range. It writes no dead letters, so see the example for the cause.", "example", c.firstBadReason)
 	}
 	c.warnOfDoubts()
 	c.warnOfFewer()
 	c.warnOfConflicts()
 	j.warnOfMissedDuplicates(w)
 	if c.skippedIncompleteSessions {
-		j.Log.Warn("retention may have removed the first records of some sessions: these are left out")
+		j.Log.Warn("Some sessions are left out, because retention may have removed their first records.")
 	}
 	// Windows wait for every record whose event time the scan has seen. So a record can only be late if the scan could
 	// not decode it and the second reading could.
 	if lateRecords > 0 {
-		j.Log.Warn("records that the scan could not decode are missing in their windows: "+
-			"run the backfill again"+j.overwriteHint(),
-			"records", lateRecords)
+		j.warnOfCount(lateRecords, "record", "The results lack %s that the first scan of the source could not decode. "+
+			"Run the backfill again"+j.overwriteHint()+".")
 	}
 	// j.unscanned has the ends of the logs that --max-lateness has cut off.
 	if len(j.unscanned) > 0 && c.report.Replaced > 0 {
-		j.Log.Warn("records that came after --max-lateness are missing in the new results, " +
-			"even if the old ones had them: to be sure, run the backfill again without that flag")
+		j.Log.Warn("Records that came after --max-lateness are missing in the new results, even if the old results had " +
+			"them. To be sure, run the backfill again without that flag.")
 	}
 	if c.outdatedResults > 0 {
-		j.Log.Warn("records have come since the sink got some of its results, which stay as they are: "+
-			"for new ones, give another --sink",
-			"results", c.outdatedResults)
+		j.warnOfCount(c.outdatedResults, "result", "The sink keeps %s that an earlier backfill wrote, although more "+
+			"records have arrived since. To get current results, choose another --sink.")
 	}
 	c.warnOfLeftovers()
 	hasChangedLiveSink := c.report.Written > 0 && j.request.Mode != Elsewhere
@@ -184,10 +184,23 @@ func (j *Job) warnOfStages() {
 	isOurSink := func(topic string) bool { return slices.Contains(j.Sinks(), topic) }
 	for _, other := range j.Known.Writers { // Writers are the plans of all loaded pipelines.
 		if slices.ContainsFunc(other.Exact(), isOurSink) {
-			j.Log.Warn("another pipeline reads these results: they are late for its closed windows, "+
-				"and its open ones count them beside those that they replace; "+
-				"when these have closed, backfill it with --overwrite",
+			j.Log.Warn("Pipeline "+other.Spec.Name+
+				" reads these results. They are late for its closed windows, and its open windows count them in "+
+				"addition to the results that they replace. When those windows have closed, backfill that pipeline too, "+
+				"with --overwrite.",
 				"reader", other.Spec.Name)
 		}
 	}
+}
+
+// warnOfWindows logs a warning about a range of windows. format has a verb for each end of the range.
+func (j *Job) warnOfWindows(windows engine.Gap, format string) {
+	from := cluster.Moment(windows.From)
+	to := cluster.Moment(windows.To)
+	j.Log.Warn(fmt.Sprintf(format, from, to), "from", from, "to", to)
+}
+
+// warnOfCount logs a warning about n records or results, as noun says. format has a verb for the number and its noun.
+func (j *Job) warnOfCount(n int64, noun, format string, attrs ...any) {
+	j.Log.Warn(fmt.Sprintf(format, words.Plural(n, noun)), append([]any{noun + "s", n}, attrs...)...)
 }

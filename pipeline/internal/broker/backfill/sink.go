@@ -53,8 +53,8 @@ func (j *Job) checkElsewhere(ctx context.Context) error {
 		isOfOtherPipeline := writer != "" && writer != j.Plan.Spec.Identity()
 		// The results of another pipeline's backfill do not make the topic a live sink.
 		if isOfOtherPipeline && records.BackfillMark(r) == nil {
-			return stream.Stopf("%s is the sink of pipeline %q: give another --sink. "+
-				"To share it, make it the sink.topic of the spec, and give --only-missing instead", r.Topic, writer)
+			return stream.Stopf("%s is the sink of pipeline %q, so choose another --sink. To share the topic on purpose, "+
+				"make it the sink.topic of the spec, and use --only-missing instead", r.Topic, writer)
 		}
 		return nil
 	})
@@ -118,9 +118,9 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 		}
 		existing := provenanceOfRecord(r)
 		if j.request.Mode == Elsewhere && existing.specVersion != j.specVersion {
-			return stream.Stopf("%s has results of these windows already, "+
-				"from a worker or from another version of the spec: give another --sink, or delete the topic. "+
-				"To repair the sink of the spec, give --only-missing or --overwrite instead", r.Topic)
+			return stream.Stopf("%s already has results of these windows, from a worker or from another version of the "+
+				"spec. Choose another --sink, or delete the topic. To repair the sink of the spec, use --only-missing or "+
+				"--overwrite instead", r.Topic)
 		}
 		_, sizeSeconds := cluster.WindowOf(r)
 		id := j.idOf(stream.NewResultID(r.Topic, string(r.Key), windowEnd, sizeSeconds))

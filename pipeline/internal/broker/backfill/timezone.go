@@ -20,6 +20,7 @@ func (j *Job) timeZoneHint(from, to int64) string {
 	plan := planner.Open(j.Plan)
 	// Pane rounds down to a boundary of windows, and Ceil rounds up.
 	local := func(t int64) string { return time.Unix(0, t).In(zone).Format(time.RFC3339) }
-	return fmt.Sprintf("; windows follow the clock of %s, and --from %s --to %s has all that the range touches",
+	return fmt.Sprintf(". Windows follow the time zone %s, so use `--from %s --to %s` to get all that overlap your "+
+		"range",
 		zone, local(plan.Pane(from)), local(plan.Ceil(to)))
 }

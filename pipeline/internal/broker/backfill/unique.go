@@ -80,12 +80,12 @@ func (p *scannedPartition) keepTimesForDedup(b *stream.Batch) {
 // because rows were too far behind the event time of their partition to be checked. w is the worker that has finished.
 func (j *Job) warnOfMissedDuplicates(w *engine.Worker) {
 	if j.dedupIncomplete {
-		j.Log.Warn("retention may have removed records of the unique.within before the first window: " +
-			"their repeats count")
+		j.Log.Warn("The first windows may count duplicates, because retention may have removed the earlier records that " +
+			"deduplication compares them with.")
 	}
 	unchecked := engine.UncheckedRows(w)
 	if unchecked.Rows > 0 {
 		message, advice := status.ExplainUnchecked(unchecked)
-		j.Log.Warn(message, "rows", unchecked.Rows, "advice", advice)
+		j.Log.Warn("Some "+message+".", "rows", unchecked.Rows, "advice", advice)
 	}
 }

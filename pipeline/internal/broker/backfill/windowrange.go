@@ -82,7 +82,7 @@ func (j *Job) requestedRange() (windowRange, error) {
 		nearestStart := plan.Pane(from)
 		nearestEnd := plan.LastEnd(nearestStart) // the end of the window that starts there
 		return requested, noWindowf(
-			"no window of %v lies entirely between --from and --to: the nearest is from %s to %s%s",
+			"no window of %v lies entirely between --from and --to. The nearest window is from %s to %s%s",
 			j.Plan.Spec.Window.Length(), cluster.Moment(nearestStart), cluster.Moment(nearestEnd),
 			j.timeZoneHint(from, to))
 	}
@@ -96,12 +96,13 @@ func (j *Job) requestedRange() (windowRange, error) {
 	endedThrough := plan.Pane(j.startedAt - plan.Grace)
 	requested.endTime = min(requested.endTime, endedThrough)
 	if requested.isEmpty() {
-		return requested, noWindowf("no window between --from and --to has ended yet: the first one ends at %s",
+		return requested, noWindowf("no window between --from and --to has ended yet. The first one ends at %s",
 			cluster.Moment(plan.FirstEnd(requested.writeAfter)))
 	}
 	asksForFutureWindows := plan.Pane(to) > j.startedAt
 	if asksForFutureWindows {
-		j.Log.Warn("windows that have not ended are left out", "after", cluster.Moment(requested.endTime))
+		after := cluster.Moment(requested.endTime)
+		j.Log.Warn("The windows after "+after+" have not ended yet, and are left out.", "after", after)
 	}
 	return requested, nil
 }

@@ -202,7 +202,7 @@ func (size *Size) applyCommittedOffset(s *shard, p *partition) {
 	size.totals[p.ID] = total
 	p.uncommitted.counts = Counts{}
 	if p.uncommitted.losses != nil { // Losses are the records that are in no result, by reason.
-		size.losses.Add(p.uncommitted.losses)
+		size.addLosses(p.ID.Topic, p.uncommitted.losses)
 		p.uncommitted.losses = nil
 	}
 }

@@ -25,8 +25,8 @@ import (
 // the partition's commit.
 
 // ErrLookBack ends a membership that has applied records of a span before it knew the span.
-var ErrLookBack = errors.New("a span was declared after its records had been read: " +
-	"joining again to read them once more; if this is frequent, raise window.wait")
+var ErrLookBack = errors.New("a span was declared after its records had been read, so they have to be read again. If " +
+	"this happens often, raise window.wait")
 
 // maxSpans limits the spans in the ledger, which are mostly those that are known and not written yet.
 const maxSpans = 5_000_000
@@ -85,8 +85,8 @@ func (size *Size) takeSpans(news spans.News) error {
 	// declaration from a late one.
 	declared.Forget(leastCommitted)
 	if declared.Len() > maxSpans {
-		return stream.Stopf("more than %d spans wait for their records: "+
-			"start with --start at a later time, and compute older spans with aggrun backfill", maxSpans)
+		return stream.Stopf("more than %d spans are waiting for their records. Choose a later time with --start, and "+
+			"compute the older spans with the backfill command", maxSpans)
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"fmt"
 	"math"
 	"slices"
 
@@ -64,6 +63,8 @@ type dedupWork struct {
 
 	// unchecked sums up all batches that the worker has read.
 	unchecked Unchecked
+	// lostSchema is what TakeLostSchema returns next, or nil.
+	lostSchema *LostSchema
 }
 
 // identifiedRow is a row with its identity.
@@ -77,7 +78,25 @@ type identifiedRow struct {
 // although they could be duplicates.
 type Unchecked struct {
 	Rows   int64
-	Behind int64 // the most by which one of them was behind the time of its deduplicator, in ns
+	Behind int64  // the most by which one of them was behind the time of its deduplicator, in ns
+	Topic  string // of the last of them
+}
+
+// LostSchema names an earlier record that deduplication cannot remember, because the registry does not know its schema.
+type LostSchema struct {
+	Partition stream.Partition
+	Offset    int64
+	Schema    int32
+}
+
+// TakeLostSchema returns the last such record since the previous call, if there was one.
+func TakeLostSchema(w *Worker) (LostSchema, bool) {
+	lost := w.dedup.lostSchema
+	if lost == nil {
+		return LostSchema{}, false
+	}
+	w.dedup.lostSchema = nil
+	return *lost, true
 }
 
 // UncheckedRows returns the unchecked rows that a worker has read, whether they are committed or not.
@@ -176,7 +195,7 @@ func (d *dedupWork) noteUnknownSchemas(b *stream.Batch, fromOffset int64) {
 	}
 }
 
-// warnOfLostSchema reports a record with an unknown schema id as unreadable, if it may have counted before and only the
+// warnOfLostSchema notes a record with an unknown schema id for a warning, if it may have counted before and only the
 // deduplicator needs it. The record keeps the outcome of its first reading, so on_error does not apply.
 func (d *dedupWork) warnOfLostSchema(bad *stream.BadRecord) {
 	for _, p := range d.inSizes {
@@ -186,10 +205,7 @@ func (d *dedupWork) warnOfLostSchema(bad *stream.BadRecord) {
 			return
 		}
 	}
-	p := d.inSizes[0] // Only the first size reports unreadable records.
-	reason := fmt.Sprintf("the registry does not know schema id %d, so unique cannot remember this earlier record: "+
-		"if it has counted and was sent again, it counts again", bad.Schema)
-	p.recordLoss(Unusable, 1, int64(bad.Rows()), stream.DeadLetter{Partition: p.ID, Offset: bad.Offset, Reason: reason})
+	d.lostSchema = &LostSchema{Partition: d.inSizes[0].ID, Offset: bad.Offset, Schema: bad.Schema}
 }
 
 // beginBatch makes b the batch that is being checked, and evaluates its derived fields and its filter.
@@ -358,6 +374,7 @@ func (w *Worker) checkRow(p *partition, b *stream.Batch, firstRow int, r identif
 		if firstReading && w.wouldCount(p.ID, b.Times[r.row]) {
 			unchecked := &w.dedup.unchecked
 			unchecked.Rows++
+			unchecked.Topic = p.ID.Topic
 			unchecked.Behind = max(unchecked.Behind, dedup.Behind(r.eventTime))
 		}
 	case unique.First:

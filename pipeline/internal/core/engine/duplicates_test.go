@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -39,13 +38,11 @@ func TestUnlistedSchemaBeforeTheReplay(t *testing.T) {
 func TestWarningForASchemaThatUniqueLacks(t *testing.T) {
 	bad := []stream.BadRecord{{Offset: 0, Unknown: true, Schema: 7}, {Offset: 1, Unknown: true, Schema: 8}, {Offset: 2}}
 	worker := dedupWorker(t, bad, checkpoint.Unknown{Schema: 7, Last: 0})
-	losses := *worker.Losses()
-	if _, p := worker.firstSize().find(testkit.P0); p.uncommitted.losses != nil {
-		losses.Add(p.uncommitted.losses)
+	if got, ok := TakeLostSchema(worker); !ok || got.Offset != 1 || got.Schema != 8 {
+		t.Errorf("%+v is reported, want offset 1 with schema id 8", got)
 	}
-	got := losses[Unusable]
-	if got.Records != 1 || got.Example.Offset != 1 || !strings.Contains(got.Example.Reason, "schema id 8") {
-		t.Errorf("%d records are reported, such as %+v; want only offset 1", got.Records, got.Example)
+	if got, ok := TakeLostSchema(dedupWorker(t, bad[:1], checkpoint.Unknown{Schema: 7, Last: 0})); ok {
+		t.Errorf("%+v is reported, although it was refused before", got)
 	}
 }
 

@@ -26,7 +26,7 @@ import (
 
 // ErrOffsetsRefused is the error of a commit that the broker refused without a reason, even when it was tried again. It
 // may have had too many offsets, so the next commits have fewer.
-var ErrOffsetsRefused = errors.New("the broker refuses the offsets of a commit, and does not say why")
+var ErrOffsetsRefused = errors.New("the broker refused to commit the offsets, without giving a reason")
 
 // offsetLimit limits the size of a commit's offsets. It starts at the plan's limit, and adapts to what the broker
 // takes.

@@ -153,8 +153,9 @@ func (size *Size) checkKeepers() error {
 	if values <= size.plan.MaxSamples {
 		return nil
 	}
-	return stream.Stopf("the last samples of %d series take %d values, more than max_samples (%d, of 8 bytes each): "+
-		"raise max_samples, or shorten max_gap, after which a silent series is forgotten",
+	return stream.Stopf("remembering the last samples of %d series takes %d values, which exceeds the memory limit "+
+		"max_samples (%d values of 8 bytes). Raise max_samples, or shorten max_gap so that silent series are "+
+		"forgotten sooner",
 		series, values, size.plan.MaxSamples)
 }
 

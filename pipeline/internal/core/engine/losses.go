@@ -132,3 +132,22 @@ func (l *Losses) Add(other *Losses) {
 		}
 	}
 }
+
+// addLosses counts the losses of a topic that a commit has made final.
+func (size *Size) addLosses(topic string, lost *Losses) {
+	size.losses.Add(lost)
+	if size.newLosses == nil {
+		size.newLosses = map[string]*Losses{}
+	}
+	if size.newLosses[topic] == nil {
+		size.newLosses[topic] = &Losses{}
+	}
+	size.newLosses[topic].Add(lost)
+}
+
+// TakeLosses returns what each topic has lost in a window size since the last call.
+func TakeLosses(size *Size) map[string]*Losses {
+	taken := size.newLosses
+	size.newLosses = nil
+	return taken
+}

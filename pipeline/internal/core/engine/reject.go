@@ -62,8 +62,9 @@ func (p *partition) replayBad(bad *stream.BadRecord) error {
 	}
 	// Explains is true if the last commit lists the refusal, or may have left it out, for example for lack of room.
 	if !p.replay.unknownSchemas.Explains(bad.Schema, bad.Offset) {
-		return stream.Stopf("topic %s, partition %d, offset %d: the registry no longer knows schema id %d, "+
-			"with which this record was read before; restore the schema and start again",
+		return stream.Stopf("topic %s, partition %d, offset %d: the registry no longer knows schema id %d, which is "+
+			"needed to read this record again for its open window. Restore the schema in the registry, and restart the "+
+			"worker",
 			p.ID.Topic, p.ID.ID, bad.Offset, bad.Schema)
 	}
 	p.replay.unknownSchemas.Again(bad.Schema, bad.Offset) // This lists it for the next replay, if there is room.

@@ -121,8 +121,8 @@ func (w *Worker) addOtherSizes(committing *Size, c *Commit) error {
 		// the broker's default for offset.metadata.max.bytes.
 		offset.Metadata = checkpoint.Nest(nested, offset.At)
 		if len(offset.Metadata) > checkpoint.MaxMetadata {
-			return stream.Stopf("topic %s, partition %d: the commit's metadata would have %d bytes for %d window sizes, "+
-				"more than %d: move the longest of the rollups to a pipeline of their own",
+			return stream.Stopf("topic %s, partition %d: the offset metadata would have %d bytes for %d window sizes, but "+
+				"the limit is %d. Move the longest rollups to a separate pipeline",
 				offset.Partition.Topic, offset.Partition.ID, len(offset.Metadata), len(nested), checkpoint.MaxMetadata)
 		}
 	}

@@ -3,6 +3,7 @@ package engine
 import (
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -58,14 +59,13 @@ func (size *Size) tooManySamples(values int64, openWindows int) error {
 		if keepsEverySample {
 			advice = plan.FewerHeldSamples() // For windows above an hour, it suggests adding up hourly results.
 		}
-		return stream.Stopf("the samples of %s take %d values in the open windows (%d), "+
-			"more than max_samples (%d, of 8 bytes each): %s. "+
-			"A sample takes two values; integral and time_weighted_mean keep every one, "+
-			"increase and rate those beside a drop",
-			strings.Join(seriesFunctions, ", "), values, openWindows, plan.MaxSamples, advice)
+		return stream.Stopf("the samples of %s take %d values in %s, which exceeds the memory limit max_samples (%d "+
+			"values of 8 bytes). Each sample takes two values; integral and time_weighted_mean keep all samples, while "+
+			"increase and rate keep those next to a drop. To fix this, %s",
+			strings.Join(seriesFunctions, ", "), values, words.Plural(openWindows, "open window"), plan.MaxSamples, advice)
 	}
-	return stream.Stopf("%s keep %d values in the open windows (%d), more than max_samples (%d, of 8 bytes each): "+
-		"raise max_samples, make the window shorter, or use approx_quantile(x, p) under aggregates, "+
-		"which needs only some KB for each window and group",
-		plan.ExactQuantiles(), values, openWindows, plan.MaxSamples)
+	return stream.Stopf("%s keep %d values in %s, which exceeds the memory limit max_samples (%d values of 8 bytes). "+
+		"Raise max_samples, shorten the window, or use the aggregate approx_quantile, which needs only a few KB "+
+		"per window and group",
+		plan.ExactQuantiles(), values, words.Plural(openWindows, "open window"), plan.MaxSamples)
 }

@@ -19,11 +19,11 @@ import (
 
 // ErrTorn ends a membership in which a shard has been split between workers for so long that no rebalance seems to
 // correct it. The name is released, so it stays.
-var ErrTorn = errors.New("the partitions of a shard were split between workers for too long: joining the group again")
+var ErrTorn = errors.New("partitions that have to be aggregated together were split between workers for too long")
 
 // ErrEarly ends a membership in which records came before their partition was resumed, which means that the client has
 // mixed up two assignments.
-var ErrEarly = errors.New("a partition was assigned again while it was read: joining the group again")
+var ErrEarly = errors.New("a partition was reassigned while it was being read")
 
 // splitLimit is how long a shard may be split before ErrTorn, in ns.
 const splitLimit = int64(10e9)
@@ -48,6 +48,8 @@ type Size struct {
 
 	totals map[stream.Partition]Counts // the outcomes of all offsets that this worker has committed
 	losses Losses                      // the committed records that are in no result
+	// newLosses has the part of losses that TakeLosses has not returned yet, by topic.
+	newLosses map[string]*Losses
 
 	// eventError is the first error from restoring an assigned partition. Event.apply returns no error, so
 	// applyFetch returns it later in the same step.

@@ -202,8 +202,8 @@ func (w *Worker) checkIdentities() error {
 	if values <= maxSamples {
 		return nil
 	}
-	return stream.Stopf("unique remembers %d identities, which take %d values, "+
-		"more than max_samples (%d, of 8 bytes each): raise max_samples, "+
-		"or shorten unique.within; if most records have a clock that stands still, leave them out with where",
+	return stream.Stopf("deduplication is keeping %d ids, which take %d values and exceed the memory limit max_samples "+
+		"(%d values of 8 bytes). Raise max_samples or shorten unique.within. Ids expire by event time, so if most "+
+		"records come from a clock that stands still, filter them out with where",
 		identities, values, maxSamples)
 }

@@ -1,0 +1,48 @@
+package kafka
+
+import (
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/problems"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/status"
+)
+
+// This file reports when deduplication (source.unique) may have missed duplicates.
+
+// unchecked counts the rows that were too old to be checked.
+type unchecked struct {
+	reported int64     // those of the current membership
+	episode  int64     // those since the problem appeared
+	last     time.Time // when the last ones were reported
+}
+
+func (r *run) reportMissedDuplicates(w *engine.Worker) {
+	if u := engine.UncheckedRows(w); u.Rows > r.unchecked.reported {
+		r.reportUnchecked(u)
+	}
+	if lost, ok := engine.TakeLostSchema(w); ok {
+		r.problems.Observe(finding.Problem(finding.RepeatsMissed,
+			"Deduplication could not reread earlier records of topic %s, because the schema registry does not know schema id %d. "+
+				"If these records were counted and are sent again, they will be counted twice.", lost.Partition.Topic, lost.Schema).
+			On(lost.Partition.Topic).With("partition", lost.Partition.ID, "offset", lost.Offset).
+			Do("Find out why the registry has lost the schema, and check the current windows for duplicates."))
+	}
+}
+
+func (r *run) reportUnchecked(u engine.Unchecked) {
+	seen := &r.unchecked
+	if time.Since(seen.last) >= problems.Linger {
+		seen.episode = 0
+	}
+	seen.episode += u.Rows - seen.reported
+	seen.reported = u.Rows
+	seen.last = time.Now()
+	_, advice := status.ExplainUnchecked(u)
+	r.problems.Observe(finding.Problem(finding.DuplicatesUnchecked,
+		"Deduplication could not check %s, most recently in topic %s. Such rows are more than unique.within behind "+
+			"the other records of their partition, and are counted even if they are duplicates.",
+		words.Plural(seen.episode, "row"), u.Topic).On(u.Topic).With("rows", seen.episode).Do("%s", advice))
+}

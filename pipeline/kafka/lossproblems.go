@@ -1,0 +1,244 @@
+package kafka
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/problems"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/status"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file reports the records that are missing from results as problems, topic by topic. Their severity depends on
+// their share among the recent rows of their own topic, so that neither a long healthy past nor many healthy topics
+// can hide them.
+
+const (
+	// A few late records are normal. Below this share they are logged, but they are not an active problem.
+	fewLate = 0.01
+	// From this share and this number of rows on, results are wrong rather than incomplete, so the loss is an error.
+	manyLost     = 0.1
+	manyLostRows = 10
+	// recentSpan is how often the count of recent rows moves on. They are the rows of the last one to two such spans.
+	recentSpan = time.Minute
+)
+
+const lossReasons = len(engine.Losses{})
+
+// lossKinds has the code of each reason, and a title where that of the code is not specific enough.
+var lossKinds = [lossReasons]struct {
+	code  finding.Code
+	title string
+}{
+	engine.Late:        {code: finding.LateRecords},
+	engine.Future:      {code: finding.FutureRecords},
+	engine.Grouping:    {code: finding.TooManyGroups},
+	engine.Unusable:    {code: finding.BadRecords},
+	engine.Idle:        {code: finding.LateAfterIdle},
+	engine.Revisable:   {finding.LateRecords, "Late records are being added to revised results"},
+	engine.Unrevisable: {finding.RevisionSkipped, "Late records belong to windows that cannot be revised"},
+}
+
+// episodes sums up the losses of each reason since its problem appeared.
+type episodes struct {
+	engine.Losses
+	last [lossReasons]time.Time
+}
+
+func (e *episodes) add(more *engine.Losses, now time.Time) {
+	for why := range more {
+		if now.Sub(e.last[why]) >= problems.Linger {
+			e.Losses[why] = engine.Loss{}
+		}
+		if more[why].Records > 0 {
+			e.last[why] = now
+		}
+	}
+	e.Add(more)
+}
+
+// tally counts what has been read and lost of one topic.
+type tally struct {
+	records, rows         int64
+	lostRecords, lostRows [lossReasons]int64
+}
+
+// topicLosses tracks the losses of one topic in one window size.
+type topicLosses struct {
+	episodes *episodes // nil until something is lost
+	// The recent records are those between older and total. newer will replace older.
+	older, newer, total tally
+}
+
+// reportLosses reports what the worker has lost since the last call.
+func (r *run) reportLosses(w *engine.Worker) {
+	now := time.Now()
+	for i, size := range engine.Sizes(w) {
+		l := r.losses[i]
+		fresh := engine.TakeLosses(size)
+		if now.Sub(l.movedOn) >= recentSpan {
+			l.moveOn(now)
+		}
+		l.count(size, fresh, now)
+		for why := range engine.Reason(lossReasons) {
+			if l.episodes.last[why].Equal(now) && l.tells(why) {
+				r.reportReason(l, size, why, fresh)
+			}
+		}
+	}
+}
+
+func (l *losses) moveOn(now time.Time) {
+	l.movedOn = now
+	for _, t := range l.topics {
+		t.older = t.newer
+		t.newer = t.total
+	}
+}
+
+// count brings the tallies and the episodes up to date. fresh has the new losses of each topic.
+func (l *losses) count(size *engine.Size, fresh map[string]*engine.Losses, now time.Time) {
+	for _, t := range l.topics {
+		t.total.records = 0
+		t.total.rows = 0
+	}
+	for _, counts := range []countsByPartition{l.counts, size.Totals()} {
+		for id, c := range counts {
+			t := l.topic(id.Topic)
+			t.total.records += withValue(c)
+			t.total.rows += c.Rows().Sum()
+		}
+	}
+	for name, lost := range fresh {
+		t := l.topic(name)
+		if t.episodes == nil {
+			t.episodes = &episodes{}
+		}
+		t.episodes.add(lost, now)
+		l.episodes.add(lost, now)
+		for why := range lost {
+			t.total.lostRecords[why] += lost[why].Records
+			t.total.lostRows[why] += lost[why].Rows
+		}
+	}
+}
+
+func (l *losses) topic(name string) *topicLosses {
+	if l.topics[name] == nil {
+		l.topics[name] = &topicLosses{}
+	}
+	return l.topics[name]
+}
+
+// recent returns how many rows were recently lost for a reason, and their share of the rows that were read.
+func (t *topicLosses) recent(why engine.Reason) (rows int64, share float64) {
+	rows = t.total.lostRows[why] - t.older.lostRows[why]
+	return rows, float64(rows) / float64(max(t.total.rows-t.older.rows, rows, 1))
+}
+
+// reportReason reports each topic that has fresh losses for a reason. The advice and the command cover all topics,
+// because the operator sees only a few of them.
+func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fresh map[string]*engine.Losses) {
+	overall := &l.episodes.Losses[why]
+	_, advice := status.Explain(why, overall, &l.plan.Spec)
+	command := ""
+	switch windows := engine.WindowsOf(overall); {
+	case why == engine.Idle:
+		command = r.repair(&l.outage, size, overall).Command
+	case why == engine.Unrevisable || why == engine.Late && l.plan.Spec.Updates.Revise > 0:
+		command = r.overwrite(windows)
+	}
+	var serious, minor []finding.Finding
+	for _, topic := range slices.Sorted(maps.Keys(fresh)) {
+		if fresh[topic][why].Records == 0 {
+			continue
+		}
+		f := l.describe(topic, why).Do("%s", advice).Run(command)
+		rows, share := l.topics[topic].recent(why)
+		switch {
+		case why == engine.Revisable:
+			f.Severity = finding.Note
+		case share >= manyLost && rows >= manyLostRows:
+			f.Severity = finding.Error
+		}
+		if why == engine.Late && share < fewLate {
+			minor = append(minor, f)
+		} else {
+			serious = append(serious, f)
+		}
+	}
+	r.problems.Mention(minor...)
+	r.problems.Observe(serious...)
+}
+
+// overwrite returns the command that recomputes some windows.
+func (r *run) overwrite(windows engine.Gap) string {
+	return r.work.Commands.Backfill(cluster.Moment(windows.From), cluster.Moment(windows.To), "--overwrite")
+}
+
+// describe words the losses of a topic for one reason.
+func (l *losses) describe(topic string, why engine.Reason) finding.Finding {
+	t := l.topics[topic]
+	lost := &t.episodes.Losses[why]
+	attrs := []any{"records", t.total.lostRecords[why] - t.older.lostRecords[why], "of", t.total.records - t.older.records}
+	recentRows, share := t.recent(why)
+	n, unit := lost.Records, "record"
+	if t.total.rows > t.total.records {
+		n, unit = lost.Rows, "row"
+		attrs = append(attrs, "rows", recentRows, "rows_read", t.total.rows-t.older.rows)
+	}
+	text := fmt.Sprintf("%s of topic %s %s, and %s. That affects %s of the topic's recent %ss.",
+		words.Plural(n, unit), topic, status.LossPhrase(why), l.outcome(why, n), percent(share), unit)
+	example := lost.Example
+	switch why {
+	case engine.Unusable, engine.Grouping:
+		text += fmt.Sprintf(" For example, at offset %d of partition %d: %s", example.Offset, example.Partition.ID, words.Stop(example.Reason))
+	default:
+		text += fmt.Sprintf(" An example is at offset %d of partition %d.", example.Offset, example.Partition.ID)
+	}
+	f := finding.Problem(lossKinds[why].code, "%s", text).Titled(lossKinds[why].title).On(topic).With(attrs...).
+		With("topic", topic, "partition", example.Partition.ID, "offset", example.Offset, "reason", example.Reason)
+	if l.rollup != "" {
+		f.Message = "In the " + l.rollup + " rollup, " + f.Message
+		f = f.Titled(f.Headline() + " (" + l.rollup + " rollup)")
+	}
+	return f
+}
+
+// outcome says what has become of n lost records.
+func (l *losses) outcome(why engine.Reason, n int64) string {
+	isDeadLetter := l.plan.Spec.OnError == spec.OnErrorDeadLetter
+	if engine.IsLateness(why) {
+		isDeadLetter = l.plan.Spec.Late == spec.LateDeadLetter
+	}
+	window := l.plan.Spec.Window
+	mayBePartlyLate := (why == engine.Idle || why == engine.Unrevisable) && window.Advance > 0 && window.Advance < window.Size
+	switch {
+	case why == engine.Revisable:
+		return "will be counted in revised results"
+	case mayBePartlyLate:
+		return words.Choose(n, "is", "are") + " missing from the windows that were already written"
+	case isDeadLetter:
+		return words.Choose(n, "was", "were") + " sent to the dead-letter topic " + l.plan.DeadLetter()
+	}
+	return words.Choose(n, "was", "were") + " dropped"
+}
+
+// percent writes a share without rounding it to nothing or to everything.
+func percent(share float64) string {
+	switch {
+	case share == 1:
+		return "all"
+	case share > 0.99:
+		return "more than 99%"
+	case share < 0.01:
+		return "less than 1%"
+	}
+	return fmt.Sprintf("%.0f%%", 100*share)
+}

@@ -1,0 +1,105 @@
+package kafka
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/status"
+)
+
+// This file reports the problems that keep a pipeline or some of its shards from working, and clears them again.
+
+const (
+	// tickEvery is how often the problems that depend on the clock alone are updated.
+	tickEvery = 5 * time.Second
+	// rejoinPatience is how long memberships have to keep failing before that is a problem. A single failure is normal
+	// while workers or brokers restart.
+	rejoinPatience = 30 * time.Second
+	// provenAfter is how long a membership that has nothing to commit must last to show that the pipeline works again.
+	provenAfter = 10 * time.Second
+)
+
+// tick updates the problems of all pipelines until ctx ends. It needs a goroutine of its own, because a worker that
+// hangs cannot report that itself.
+func (m *Monitor) tick(ctx context.Context) {
+	ticker := time.NewTicker(tickEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		for _, w := range m.watches() {
+			is := w.snapshot()
+			status.ReportStalls(w.problems, &is, time.Now())
+			w.problems.Tick()
+		}
+	}
+}
+
+// pauses reports f as the one reason why the pipeline is not working.
+func (w *watch) pauses(f finding.Finding) {
+	for _, code := range []finding.Code{finding.PipelineWaiting, finding.NoTopic, finding.StandingBy} {
+		if code != f.Code {
+			w.problems.Clear(code)
+		}
+	}
+	w.problems.Set(f.Code, f)
+}
+
+// paused describes a pipeline that waits for an error to go away.
+func paused(err error) finding.Finding {
+	return finding.New(finding.PipelineWaiting, "The pipeline is paused, and will keep retrying: %s", words.Stop(err.Error())).
+		With("error", err).Do("Fix this cause, and the pipeline continues by itself. Its records wait in Kafka meanwhile.")
+}
+
+// rejoins reports an error after which the pipeline joins its consumer group again.
+func (r *run) rejoins(err error) {
+	err = r.cfg.explain(err)
+	if r.failingSince.IsZero() {
+		r.failingSince = time.Now()
+	}
+	if time.Since(r.failingSince) >= rejoinPatience {
+		r.watch.pauses(paused(err))
+		return
+	}
+	r.problems.Mention(finding.New(finding.GroupRejoined, "The worker is rejoining its consumer group after an error: %s",
+		words.Stop(err.Error())).With("error", err).Do("No records are lost by this, so act only if it keeps happening."))
+}
+
+// reportStatus updates the problems that show in a status of the worker, whose membership began at began.
+func (r *run) reportStatus(s *engine.Status, began time.Time) {
+	r.reportSilences(s)
+	if s.Joined && (r.work.LastCommit.After(began) || time.Since(began) >= provenAfter) {
+		r.failingSince = time.Time{}
+		r.problems.Clear(finding.PipelineWaiting)
+	}
+}
+
+// reportCounts publishes the counts of the worker, and reports what they show.
+func (r *run) reportCounts(w *engine.Worker) {
+	r.reportLosses(w)
+	r.reportMissedDuplicates(w)
+	r.watch.loses(r.lostSoFar(w), r.rollupCounts(w))
+}
+
+// reportBlocked reports the shards whose sinks refuse results.
+func (r *run) reportBlocked(blocked []engine.Stopped) {
+	if slices.Equal(blocked, r.blocked) {
+		return
+	}
+	r.blocked = blocked
+	var found []finding.Finding
+	for _, s := range blocked {
+		// The subject is the source topic's sink, so the shards of one sink are a single case.
+		found = append(found, finding.Problem(finding.SinkBlocked, "Results are being held back: %s", words.Stop(s.Reason)).
+			On(s.Sink).With("shard", s.Shard, "reason", s.Reason).
+			Do("Fix this cause, and the results are written within a minute. Nothing is lost meanwhile, and other sinks continue."))
+	}
+	r.problems.Set(finding.SinkBlocked, found...)
+}

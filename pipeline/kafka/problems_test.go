@@ -1,0 +1,69 @@
+package kafka
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/problems"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+)
+
+// A healthy pipeline meets a fault in one partition, which has to become its only problem, and clear after the repair.
+func TestProblemsAppearAndClear(t *testing.T) {
+	const text = `pipelines: {p: {source: {topics: dome, format: json, fields: x, unique: {by: x, within: 1m}},
+  window: {size: 1m, grace: 10m}, operations: sum}}`
+	for want, fault := range map[string]func(w *world, record string){
+		`warning partition-stopped: Partition 1 of topic dome has received no records since`: func(*world, string) {},
+		`error bad-records: \d+ records of topic dome could not be read, and were sent to the dead-letter topic p-dead-letter. That affects 71%`: func(w *world, record string) {
+			w.putTexts("dome", 1, time.Now(), record, "a", "b", "c", "d", "e")
+		},
+		`warning duplicates-unchecked: Deduplication could not check \d+ rows`: func(w *world, record string) {
+			w.putTexts("dome", 1, time.Now().Add(-5*time.Minute), record)
+		},
+		`error future-records: \d+ records of topic dome had an event time too far in the future`: func(w *world, record string) {
+			w.putTexts("dome", 1, time.Now().Add(time.Hour), record)
+		},
+	} {
+		t.Run(want[:20], virtually(func(t *testing.T) {
+			w := newWorld(t, 1, map[string]int32{"dome": 2})
+			cfg := w.config("w")
+			cfg.Timing = Timing{}
+			var running sync.WaitGroup
+			defer running.Wait()
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			running.Go(func() {
+				if _, err := Run(ctx, cfg, []*planner.Plan{testkit.Parsed(t, text)}); err != nil {
+					t.Error(err)
+				}
+			})
+			n := 0
+			problemsAfter := func(d time.Duration, second func(*world, string)) (all string) {
+				for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Second) {
+					n++
+					w.putTexts("dome", 0, time.Now(), fmt.Sprintf(`{"x":%d}`, n))
+					second(w, fmt.Sprintf(`{"x":%d}`, -n))
+				}
+				for _, p := range cfg.Monitor.Pipelines()[0].Problems {
+					all += fmt.Sprintf("%s %s: %s\n", p.Severity, p.Code, p.Examples[0].Message)
+				}
+				return all
+			}
+			healthy := func(w *world, record string) { w.putTexts("dome", 1, time.Now(), record) }
+			if got := problemsAfter(5*time.Minute, healthy); got != "" {
+				t.Errorf("before the fault: %s", got)
+			}
+			if got := problemsAfter(150*time.Second, fault); !regexp.MustCompile("^" + want + ".*\n$").MatchString(got) {
+				t.Errorf("got  %s\nwant %s", got, want)
+			}
+			if got := problemsAfter(problems.Linger+30*time.Second, healthy); got != "" {
+				t.Errorf("after the repair: %s", got)
+			}
+		}))
+	}
+}

@@ -1,0 +1,231 @@
+package kafka
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file notices when a busy partition stops receiving records. Windows then close without it, so results look
+// normal but cover only a part of the data.
+//
+// For example, the two partitions of a topic each get 10 records per second, and have never paused for more than 2 s.
+// At 12:00:00 partition 1 falls silent. At 12:01:00, what partition 0 has received since then decides:
+//
+//	10 per second   Partition 1 has stopped, and the counts have halved. That is a problem.
+//	20 per second   The producer has only switched partitions, as Kafka's sticky partitioner does. Nothing is wrong.
+//	nothing         The whole topic has stopped, so there are no results rather than wrong ones. That is only logged,
+//	                because many telemetry topics are switched off now and then.
+//
+// All times in this file are readings of the worker's clock in ns. No result depends on anything here.
+
+const (
+	// A partition is busy once it has received records for busyAfter, at busyArrivals different moments or more.
+	busyAfter    = int64(2 * time.Minute)
+	busyArrivals = 20
+	// A busy partition has stopped if it is silent for leastSilence, and pauseFactor times as long as it usually pauses.
+	leastSilence = int64(time.Minute)
+	pauseFactor  = 10
+	// pauseMemory is how long a pause counts as usual, and how long a stopped partition is reported.
+	pauseMemory = int64(24 * time.Hour)
+	// rateSpan is the least time over which the rates before a silence are measured.
+	rateSpan = int64(time.Minute)
+)
+
+// silences follows the traffic of the partitions that a worker owns.
+type silences struct {
+	partitions map[stream.Partition]*traffic
+	sinks      map[string]*sinkTraffic
+}
+
+// sinkTraffic sums up the partitions that feed one sink.
+type sinkTraffic struct {
+	received    int64 // offsets
+	lastArrival int64
+	partitions  int
+}
+
+// progress says how many offsets a partition, and the other partitions of its sink, had received by some time.
+type progress struct{ at, own, others int64 }
+
+// traffic is what has been seen of one partition.
+type traffic struct {
+	sink     *sinkTraffic
+	end      int64 // its end offset
+	received int64 // how far that has moved
+
+	firstArrival int64
+	arrivals     int
+	// last is the progress at the latest arrival. older is usually between one and two rateSpans before that, and newer
+	// is the progress that will replace it.
+	older, newer, last progress
+
+	quietSince           int64 // when it last had a new record, or could not be watched
+	usualPause, pausedAt int64 // the longest recent pause that was not reported, and when that ended
+	stopped              bool  // it is reported as stopped
+	stoppedWithAll       bool  // it has stopped together with the other partitions of its sink
+}
+
+// reportSilences reports the stopped partitions in a status of the worker.
+func (r *run) reportSilences(s *engine.Status) {
+	if r.cfg.UntilEnd || !s.Joined {
+		return
+	}
+	r.silences.follow(s)
+	stopped, switchedOff := r.silences.judge(s, &r.plan.Spec)
+	r.problems.Set(finding.PartitionStopped, stopped...)
+	r.problems.Mention(switchedOff...)
+}
+
+// follow notes what the partitions have received since the last status, and forgets those that have moved away.
+func (all *silences) follow(s *engine.Status) {
+	before := *all
+	all.partitions = make(map[stream.Partition]*traffic, len(before.partitions))
+	all.sinks = make(map[string]*sinkTraffic, len(before.sinks))
+	var arrived []*traffic
+	for i := range s.Shards {
+		shard := &s.Shards[i]
+		sink := all.keepSink(shard.Sink, before.sinks[shard.Sink])
+		sink.partitions += len(shard.Partitions)
+		for k := range shard.Partitions {
+			p := &shard.Partitions[k]
+			end := max(p.Applied, p.End.High)
+			t := before.partitions[p.Partition]
+			if t == nil {
+				t = &traffic{sink: sink, end: end, quietSince: s.Now}
+			}
+			all.partitions[p.Partition] = t
+			if end > t.end {
+				t.received += end - t.end
+				sink.received += end - t.end
+				arrived = append(arrived, t)
+			} else if notFetched := p.Paused || p.Waits || p.Applied < end; notFetched {
+				t.quietSince = s.Now
+			}
+			t.end = end
+		}
+	}
+	for _, t := range arrived {
+		t.noteArrival(s.Now)
+	}
+}
+
+// keepSink carries the traffic of a sink over from the last status. before is nil for a new sink.
+func (all *silences) keepSink(name string, before *sinkTraffic) *sinkTraffic {
+	if all.sinks[name] == nil {
+		if before == nil {
+			before = &sinkTraffic{}
+		}
+		before.partitions = 0
+		all.sinks[name] = before
+	}
+	return all.sinks[name]
+}
+
+func (t *traffic) progress(now int64) progress {
+	return progress{at: now, own: t.received, others: t.sink.received - t.received}
+}
+
+func (t *traffic) noteArrival(now int64) {
+	// An outage must not pass for a usual pause, or the next one would go unnoticed.
+	afterOutage := t.stopped || t.stoppedWithAll
+	pause := now - t.quietSince
+	if t.arrivals > 0 && !afterOutage && (pause >= t.usualPause || now-t.pausedAt > pauseMemory) {
+		t.usualPause = pause
+		t.pausedAt = now
+	}
+	t.last = t.progress(now)
+	if t.arrivals == 0 || afterOutage {
+		t.firstArrival = now
+		t.arrivals = 0
+		t.older = t.last
+		t.newer = t.last
+	}
+	if now-t.newer.at >= rateSpan {
+		t.older = t.newer
+		t.newer = t.last
+	}
+	t.arrivals++
+	t.quietSince = now
+	t.sink.lastArrival = now
+	t.stopped = false
+	t.stoppedWithAll = false
+}
+
+// judge returns a finding for each partition that is stopped, and for each topic that has just stopped altogether.
+func (all *silences) judge(s *engine.Status, pipeline *spec.Pipeline) (stopped, switchedOff []finding.Finding) {
+	for i := range s.Shards {
+		for k := range s.Shards[i].Partitions {
+			p := &s.Shards[i].Partitions[k]
+			t := all.partitions[p.Partition]
+			// With shard: partition, the other partitions may all belong to other workers.
+			othersUnknown := pipeline.Shard == spec.ShardPartition && t.sink.partitions == 1
+			othersContinue := t.sink.lastArrival-t.last.at > leastSilence/2 && s.Now-t.sink.lastArrival < leastSilence/2
+			switch {
+			case t.stopped || t.stoppedWithAll || !t.isUnusuallySilent(p, s.Now):
+			case othersContinue || othersUnknown:
+				t.stopped = !t.othersTookOver(s.Now)
+			case s.Now-t.sink.lastArrival >= leastSilence:
+				t.stoppedWithAll = true
+				switchedOff = append(switchedOff, topicStopped(p.Topic, t))
+			}
+			if t.stopped && s.Now-t.last.at < pauseMemory {
+				stopped = append(stopped, partitionStopped(p.Partition, t, pipeline))
+			}
+		}
+	}
+	return stopped, switchedOff
+}
+
+func (t *traffic) isUnusuallySilent(p *engine.PartitionStatus, now int64) bool {
+	wasBusy := t.arrivals >= busyArrivals && t.last.at-t.firstArrival >= busyAfter
+	// A broker that does not answer is another problem, and says nothing about the producers.
+	brokerIsSilent := p.Asks && p.End.Asked < now-leastSilence/2
+	return wasBusy && !brokerIsSilent && now-t.quietSince >= max(leastSilence, pauseFactor*t.usualPause)
+}
+
+// othersTookOver reports whether the other partitions have gained at least half of the traffic that t has lost. A gain
+// of less than a tenth of their own traffic does not count, because they may vary that much anyway.
+func (t *traffic) othersTookOver(now int64) bool {
+	own, before := ratesBetween(t.older, t.last)
+	_, after := ratesBetween(t.last, t.progress(now))
+	return after-before >= max(own/2, before/10)
+}
+
+// ratesBetween returns offsets per minute.
+func ratesBetween(from, to progress) (own, others float64) {
+	minutes := time.Duration(to.at - from.at).Minutes()
+	return float64(to.own-from.own) / minutes, float64(to.others-from.others) / minutes
+}
+
+func partitionStopped(id stream.Partition, t *traffic, pipeline *spec.Pipeline) finding.Finding {
+	effect := "Windows are written without it, so counts and sums may be too low."
+	switch {
+	case pipeline.Shard == spec.ShardPartition:
+		effect = "Its groups are missing from the results."
+	case pipeline.Idle == 0:
+		effect = "No windows are written until it continues, because the spec turns the idle timeout off."
+	case pipeline.Idle > time.Duration(leastSilence):
+		effect = fmt.Sprintf("After %s, windows are written without it, so counts and sums may be too low.", words.Duration(pipeline.Idle))
+	}
+	rate, _ := ratesBetween(t.older, t.last)
+	return finding.Problem(finding.PartitionStopped,
+		"Partition %d of topic %s has received no records since %s, after about %s per minute before that. %s",
+		id.ID, id.Topic, toTheSecond(t.last.at), words.Number(max(1, int64(rate+0.5))), effect).
+		On(id.Topic).In(fmt.Sprint("partition ", id.ID)).With("partition", id.ID).
+		Do("Check the producers that write to this partition.")
+}
+
+func topicStopped(topic string, t *traffic) finding.Finding {
+	return finding.Problem(finding.PartitionStopped, "Topic %s was busy, but has received no records since %s.",
+		topic, toTheSecond(t.sink.lastArrival)).
+		Titled("A busy topic has stopped receiving records").On(topic).
+		Do("Check its producers, unless they were shut down on purpose.")
+}
+
+func toTheSecond(ns int64) string { return time.Unix(0, ns).UTC().Format(time.RFC3339) }

@@ -1,0 +1,62 @@
+package kafka
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// Each case says how many records the two partitions of a topic receive in each second of two hours.
+func TestStoppedPartitions(t *testing.T) {
+	type rate func(second int) int64
+	when := func(active func(int) bool) rate {
+		return func(second int) int64 {
+			if active(second) {
+				return 10
+			}
+			return 0
+		}
+	}
+	steady := when(func(int) bool { return true })
+	stops := when(func(s int) bool { return s <= 600 })
+	rng := rand.New(rand.NewPCG(1, 2))
+	for name, c := range map[string]struct {
+		rates   [2]rate
+		changes []int // the seconds at which the problem appears and clears
+		logged  bool  // the whole topic is said to have stopped
+	}{
+		"one stops":       {rates: [2]rate{steady, stops}, changes: []int{660}},
+		"one stops twice": {rates: [2]rate{steady, when(func(s int) bool { return s%3600 <= 600 })}, changes: []int{660, 3600, 4260}},
+		"both stop":       {rates: [2]rate{stops, stops}, logged: true},
+		"usually quiet":   {rates: [2]rate{steady, when(func(s int) bool { return s%200 == 0 })}},
+		"short bursts":    {rates: [2]rate{steady, when(func(s int) bool { return s%900 < 60 })}},
+		"random arrivals": {rates: [2]rate{steady, when(func(int) bool { return rng.IntN(20) == 0 })}},
+		"sticky producer": {rates: [2]rate{when(func(s int) bool { return s%600 < 300 }), when(func(s int) bool { return s%600 >= 300 })}},
+	} {
+		s := engine.Status{Shards: []engine.ShardStatus{{Sink: "out", Partitions: []engine.PartitionStatus{
+			{Partition: stream.Partition{Topic: "t"}}, {Partition: stream.Partition{Topic: "t", ID: 1}},
+		}}}}
+		var all silences
+		var changes []int
+		logged := false
+		for second := range 7200 {
+			s.Now = int64(second) * 1e9
+			for i, rate := range c.rates {
+				s.Shards[0].Partitions[i].Applied += rate(second)
+			}
+			all.follow(&s)
+			stopped, switchedOff := all.judge(&s, &spec.Pipeline{})
+			logged = logged || len(switchedOff) > 0
+			if wasActive := len(changes)%2 == 1; wasActive != (len(stopped) > 0) {
+				changes = append(changes, second)
+			}
+		}
+		if !slices.Equal(changes, c.changes) || logged != c.logged {
+			t.Errorf("%s: the problem changes at %v and logged is %v, want %v and %v", name, changes, logged, c.changes, c.logged)
+		}
+	}
+}
