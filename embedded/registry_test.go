@@ -126,7 +126,7 @@ func TestRegistryRefuses(t *testing.T) {
 	_, err = cl.CreateSchema(ctx, "t-value", record(`a "string"`, `b "int"`))
 	wantCode(t, "incompatible", err, 409, "the schema is incompatible with subject t-value: "+
 		"not BACKWARD compatible with version 1: field a: a reader of string cannot read double; "+
-		"not BACKWARD compatible with version 1: field b: the writer has no such field, and the reader no default for it (int)")
+		"not BACKWARD compatible with version 1: field b: the writer has no such field, and the reader has no default for it (int)")
 
 	result, err := cl.CheckCompatibility(ctx, "t-value", -1, record(`a "string"`))
 	if err != nil || result.Is || result.Messages != nil {

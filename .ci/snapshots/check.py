@@ -134,7 +134,7 @@ def lost() -> str:
         p.put(days(0, 5))
         p.run()
         p.lose_state()
-        expect("the records of the open windows are read again" in p.run(), "no replay")
+        expect("records of the open windows are read again" in p.run(), "no replay")
         p.delete(p.ends())
         p.run()
         text = p.spec.read_text()

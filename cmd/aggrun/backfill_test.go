@@ -65,7 +65,7 @@ func backfillArgs(spec string, from, to int, more ...string) []string {
 func (s backfillStage) backfill(written int, spec string, from, to int, more ...string) outcome {
 	s.t.Helper()
 	o := s.must(backfillArgs(spec, from, to, more...)...)
-	if !strings.Contains(o.stdout, fmt.Sprintf("; %d results written", written)) {
+	if !strings.Contains(o.stdout, fmt.Sprintf("; %d result%s written", written, textIf(written != 1, "s"))) {
 		s.t.Fatalf("want %d results written, got:\n%s%s", written, o.stdout, o.stderr)
 	}
 	return o
@@ -128,7 +128,7 @@ func TestEndToEndBackfillOverwrite(t *testing.T) {
 	s.produce(s.reading(0, 12, "a", 100), &kgo.Record{Topic: s.topic, Value: []byte("no JSON")})
 
 	o := s.backfill(40, right, 0, 200, "--overwrite")
-	s.wantSaid(o, "some records cannot be used")
+	s.wantSaid(o, "that could not be used")
 	s.wantTotal("out", `["a"] 15`, 110)
 	s.backfill(0, right, 0, 200, "--overwrite")
 	s.produce(s.reading(1, 3, "a", 5))
@@ -215,7 +215,7 @@ func TestEndToEndBackfillSecondStage(t *testing.T) {
 	const second = `  MY-a-minute: {source: {topics: MY-out, format: json, where: 'g == "a"'}, window: 1m, aggregates: {total: sum(total)}, sink: {topic: MY-minutes, config: {retention.ms: -1}}}`
 	s.must("run", "-f", s.pipeline("10s", "2 * sum(x)", second), "--until-end")
 	o := s.backfill(12, s.pipeline("10s", "sum(x)", second), 0, 60, "--overwrite")
-	s.wantSaid(o, "another pipeline reads these results")
+	s.wantSaid(o, " reads these results")
 	s.wantTotal("minutes", s.Prefix+"a-minute 30", 60)
 }
 
@@ -251,10 +251,10 @@ func TestEndToEndBackfillMaxLateness(t *testing.T) {
 	s.must("run", "-f", spec, "--until-end")
 
 	o := s.backfill(4, spec, 0, 20, "--overwrite", "--max-lateness", "30s")
-	s.wantSaid(o, "records that came after --max-lateness are missing")
+	s.wantSaid(o, "Records that came after --max-lateness are missing")
 	s.wantTotal("out", `["a"] 5`, 110)
 	s.wantTotal("out", `["a"] 15`, 10)
-	if o = s.backfill(1, spec, 0, 20, "--overwrite"); !strings.Contains(o.stdout, "(1 replace earlier ones), 3 were there already") {
+	if o = s.backfill(1, spec, 0, 20, "--overwrite"); !strings.Contains(o.stdout, "(replacing 1), 3 already present") {
 		t.Errorf("the summary is %s", o.stdout)
 	}
 	s.backfill(0, spec, 0, 20, "--overwrite", "--max-lateness", "30s")
@@ -267,7 +267,7 @@ func TestEndToEndBackfillEmptyRange(t *testing.T) {
 	s.produce(&kgo.Record{Topic: s.topic, Timestamp: backfillEpoch.Add(135 * time.Second), Value: []byte("no JSON")})
 	spec := s.pipeline("10s", "sum(x)")
 	s.backfill(0, spec, 0, 50, "--overwrite") // the bad record is not why it is empty
-	s.wantSaid(s.run(backfillArgs(spec, 130, 140, "--overwrite")...), "the windows have no usable record")
+	s.wantSaid(s.run(backfillArgs(spec, 130, 140, "--overwrite")...), "the requested windows have no usable record")
 }
 
 func TestEndToEndBackfillIntoSinkOfAnother(t *testing.T) {
@@ -291,7 +291,7 @@ func TestEndToEndBackfillOfALocalDay(t *testing.T) {
 	if _, last, _ := strings.Cut(o.stdout, "rollup 1d: "); !strings.HasPrefix(last, "no window of 1d lies entirely between") || !strings.Contains(last, advice) {
 		t.Errorf("want the reason and %s in the last line of:\n%s", advice, o.stdout)
 	}
-	if s.wantSaid(o, "so that the windows add up"); strings.Contains(o.stderr, "--overwrite") {
+	if s.wantSaid(o, "To avoid counting that growth twice"); strings.Contains(o.stderr, "--overwrite") {
 		t.Errorf("--overwrite is given, and advised:\n%s", o.stderr)
 	}
 	s.must(append([]string{"backfill", "-f", spec, "--overwrite"}, strings.Fields(advice)...)...)

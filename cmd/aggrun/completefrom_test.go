@@ -25,7 +25,7 @@ pipelines:
 `)
 	o := s.backfill(6, filtered, 0, 30, "--overwrite")
 	s.wantTotal("out", `["a"] 5`, 5)
-	if want := ": 3 of the new results have fewer records"; !strings.Contains(o.stdout, want) {
+	if want := "lower than before in 3 of the new results"; !strings.Contains(o.stdout, want) {
 		t.Errorf("want %q in:\n%s", want, o.stdout)
 	}
 }

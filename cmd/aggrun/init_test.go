@@ -96,7 +96,7 @@ var initCases = []initCase{
 	{topic: "ahead", age: -24 * time.Hour, values: []string{`{"ts":<s>,"v":<x>}`}, want: []string{"out of order: ts.", "fields: [v]"}},
 	{topic: "compacted", setting: "cleanup.policy=compact", values: []string{`{"v":1}`}, refusal: "is compacted"},
 	{topic: "binary", values: []string{"\x08\x1b[2J"}, refusal: `one begins with "\b\x1b[2J"`},
-	{topic: "tombstones", values: []string{""}, refusal: "they are tombstones"},
+	{topic: "tombstones", values: []string{""}, refusal: "are all tombstones"},
 	{topic: "foreign", values: []string{"\x00\x00\x00\x01\x00abc"}, refusal: "does not know schema id 256"},
 }
 

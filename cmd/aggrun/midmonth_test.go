@@ -34,7 +34,7 @@ const (
 var midMonthChanges = []midMonth{
 	{"spelling", "total: sum(v), used: increase(n)", "used: increase( n ), total: sum( v )", "", april + " continues", wholeApril},
 	{"unused", "format: json", "format: json, derive: {other: v * 2}", "", april + " continues", wholeApril},
-	{"limit", "window: 1d", "window: 1d, max_future: 1h", "", april + " continues: what the old limits have refused", wholeApril},
+	{"limit", "window: 1d", "window: 1d, max_future: 1h", "", april + " continues: records that the old limits have rejected", wholeApril},
 	{"added", "total:", "most: max(v), total:", "values-missing",
 		"most has no value in " + april + ", whose earlier records are not read again. The first window with a value is from 2024-05-01 to 2024-06-01 UTC",
 		"count:60 most:<nil> total:60 used:59"},

@@ -221,7 +221,7 @@ func TestEndToEndPlanStandingWarnings(t *testing.T) {
 	const old = `pipelines: {p: {source: {topics: [MY-mast, "MY-later-*"], format: json}, window: 1s, operations: [min], aggregates: {a: max(rare)}}}`
 	first := s.spec(old)
 	s.checkPlan("new", "always-null field-not-seen numbers-not-aggregated pattern-unused", "-f", first)
-	if out := s.must("plan", "-f", first).stdout; !strings.Contains(out, "not aggregated (inner.x). To aggregate them, write fields: [") {
+	if out := s.must("plan", "-f", first).stdout; !strings.Contains(out, "field inner.x are not aggregated. To aggregate them, write `fields: [") {
 		t.Errorf("the advice is not a sentence:\n%s", out)
 	}
 	s.must("run", "-f", first, "--until-end")

@@ -19,7 +19,7 @@ func TestEndToEndRegistryDown(t *testing.T) {
 	s.SourceRegistry = s.failing(s.SourceRegistry, 4)
 	s.SinkRegistry = s.failing(s.SinkRegistry, 4)
 	o := s.must("run", "--until-end", "-f", s.spec(refusalSpec))
-	if n := strings.Count(o.stderr, "the registry does not answer; waiting"); n == 0 {
+	if n := strings.Count(o.stderr, "registry is unavailable; retrying until it responds"); n == 0 {
 		t.Errorf("nothing is said of the wait:\n%s", o.stderr)
 	}
 	if got := summaryOf(o.stderr, s.Prefix+"p"); got != "200 0 0 0 0 19" {

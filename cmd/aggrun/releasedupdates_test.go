@@ -194,7 +194,7 @@ func (s *stage) checkBackfillIsDone(path string) {
 	before := len(s.records("sales"))
 	o := s.must(slices.Concat(backfillOfSales, []string{"-f", path})...)
 	written := len(s.records("sales")) - before
-	if written != 0 || !strings.Contains(o.stdout, "2 were there already") {
+	if written != 0 || !strings.Contains(o.stdout, "2 already present") {
 		s.t.Errorf("the repeated backfill has written %d results, want none, and 2 that were there\n%s", written, o.stdout)
 	}
 }

@@ -73,11 +73,11 @@ func TestEndToEndReload(t *testing.T) {
 	for text, want := range map[string]string{
 		strings.Replace(takeoverSpec, "window", "windw", 1):                       "windw: unknown field; did you mean window?",
 		strings.Replace(takenOverSpec, "value0", "valu0", 1):                      "no source topic has a field valu0",
-		strings.Replace(takeoverSpec, "mount-*", "muont-*", 1):                    "no topic matches its source",
+		strings.Replace(takeoverSpec, "mount-*", "muont-*", 1):                    "no topic matches the new source",
 		strings.Replace(takeoverSpec, "idle:", "sink: MY-all\n    idle:", 1):      "pipeline MY-p: ",
 		takeoverSpec + "  MY-new: {source: MY-no, window: 1s, operations: max}\n": "pipeline MY-new: ",
 		strings.Replace(takeoverSpec, "idle:", uncreatable+"idle:", 1):            "pipeline MY-p: cannot create topic MY-mount-000-x",
-		"kafka: {group: other}" + takenOverSpec:                                   "kafka.group has changed, which needs a restart",
+		"kafka: {group: other}" + takenOverSpec:                                   "kafka.group has changed, which a reload cannot apply",
 	} {
 		w.reload(text+rest, want)
 	}
@@ -97,7 +97,7 @@ func TestEndToEndReload(t *testing.T) {
 	}
 	s.endsWell(producer)
 	log := s.endsWell(w.work)
-	if n := strings.Count(log, "partitions assigned\" pipeline="+s.Prefix+"kept"); n != 1 {
+	if n := strings.Count(log, " pipeline="+s.Prefix+"kept partitions="); n != 1 {
 		t.Errorf("the unchanged pipeline was assigned its partitions %d times:\n%s", n, log)
 	}
 	s.must("run", "-f", w.path, "--only", s.Prefix+"q", "--until-end", "--close-open")

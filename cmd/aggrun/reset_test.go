@@ -84,15 +84,15 @@ func TestEndToEndResetRefuses(t *testing.T) {
 	worker.end()
 	s.leftAre(all)
 
-	if o := s.must("reset", "-f", spec); !strings.Contains(o.stdout, "delete, with") || !strings.Contains(o.stderr, "nothing was deleted: give --yes") {
+	if o := s.must("reset", "-f", spec); !strings.Contains(o.stdout, "delete, with") || !strings.Contains(o.stderr, "nothing was deleted; add --yes") {
 		t.Errorf("without --yes:\n%s%s", o.stdout, o.stderr)
 	}
 	s.resets(0, "out +keep: the pipeline has also run with --group group(?s:.*)nothing to delete", spec, "--group", s.Prefix+"forgotten")
 	const second = "MY-q: {source: {topics: MY-out, format: json}, window: 10s, operations: max, sink: MY-next}"
 	both := s.meters("sink: MY-out", second)
-	s.resets(1, "name the pipelines to reset with --pipeline; there are p, q", both)
+	s.resets(1, "name the pipelines to reset with --pipeline; the specs define p, q", both)
 	s.resets(1, "name the pipelines to reset", spec, "--pipeline", "")
-	s.resets(1, "out is a source of pipeline q: reset both, with --pipeline p,q", both, "--pipeline", s.Prefix+"p")
+	s.resets(1, "out is a source of pipeline q. Reset both with --pipeline p,q", both, "--pipeline", s.Prefix+"p")
 	s.leftAre(all)
 
 	s.runAll(both, "--pipeline", s.Prefix+"q")
@@ -115,10 +115,10 @@ func TestEndToEndResetKeeps(t *testing.T) {
 	s.CreateTopic(t, "mx-out", 1)
 	s.CreateTopic(t, "letters", 1)
 	s.produce(&kgo.Record{Topic: s.CreateTopic(t, "p-dead-letter", 1), Headers: []kgo.RecordHeader{{Key: "aggrun-pipeline", Value: []byte("other")}}})
-	s.resets(0, `m-out +keep: it has records of another program\n.*mx-out +keep: it is empty.*\n.*p-dead-letter +keep: it has records of pipeline "other"`, s.meters(`sink: "{topic}-out"`))
-	s.resets(0, "letters +keep: pipeline q writes it too",
+	s.resets(0, `m-out +keep: it contains records from another program\n.*mx-out +keep: it is empty.*\n.*p-dead-letter +keep: it contains records from pipeline "other"`, s.meters(`sink: "{topic}-out"`))
+	s.resets(0, "letters +keep: pipeline q also writes to it",
 		s.meters("dead_letter_topic: MY-letters", "MY-q: {source: MY-x, window: 1s, operations: max, dead_letter_topic: MY-letters}"), "--pipeline", s.Prefix+"p")
-	s.resets(0, "letters +keep: it is empty, and pipelines of other files", s.meters("dead_letter_topic: MY-letters"))
+	s.resets(0, "letters +keep: it is empty, and pipelines in other spec files", s.meters("dead_letter_topic: MY-letters"))
 	s.resets(0, "m +keep: ", s.meters("sink: MY-m"))
 	s.resets(0, "mx-out +keep: it is a source of the pipeline",
 		s.spec(`pipelines: {MY-p: {source: {topics: [MY-mx, MY-mx-out], format: json}, window: 1s, operations: mean, sink: "{topic}-out"}}`))
@@ -139,7 +139,7 @@ func TestEndToEndResetOfTopicThatChanges(t *testing.T) {
 			return list.Delete(s.context())
 		})
 	}
-	if err == nil || !strings.Contains(err.Error(), "nothing is deleted: topic "+out+" has got records") {
+	if err == nil || !strings.Contains(err.Error(), "nothing was deleted: topic "+out+" has received new records") {
 		t.Error(err)
 	}
 	s.leftAre("group.p m out p-dead-letter")

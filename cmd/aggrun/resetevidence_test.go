@@ -172,7 +172,7 @@ func TestEndToEndResetKeepsEmptyTopicsOfOthers(t *testing.T) {
 	s.CreateTopic(t, "p-dead-letter", 1)
 	const all = "m out-10s out-10s-updates out-1s out-1s-updates p-dead-letter"
 	spec := s.meters(`rollups: [10s], updates: 5s, sink: "MY-out-{size}"`)
-	s.resets(0, "(?s)out-1s +keep: it is empty, and nothing shows that the pipeline has run with it.*nothing to delete", spec)
+	s.resets(0, "(?s)out-1s +keep: it is empty, and there is no evidence that the pipeline has run with it.*nothing to delete", spec)
 	s.leftAre(all)
 
 	// It is not enough that the pipeline has run, if it had another sink then.
@@ -186,7 +186,7 @@ func TestEndToEndResetKeepsGroupsOfOthers(t *testing.T) {
 	s.fillMeters()
 	s.commitTo("group.p", "m", 3, "")
 	s.commitTo("group-backfill-p", "m", 3, "member-1")
-	s.resets(0, `(?s)group.p +keep: its offsets of m have no checkpoint.*kafka-consumer-groups.sh .* --delete.*nothing to delete`, s.meters("sink: MY-out"))
+	s.resets(0, `(?s)group.p +keep: its offsets for m have no checkpoint.*kafka-consumer-groups.sh .* --delete.*nothing to delete`, s.meters("sink: MY-out"))
 	s.leftAre("group-backfill-p group.p m")
 }
 
@@ -198,7 +198,7 @@ func TestEndToEndResetOfSharedGroup(t *testing.T) {
 	s.runAll(spec)
 	s.CreateTopic(t, "orders", 1)
 	s.commitTo("group.p", "orders", 0, "")
-	s.resets(0, `group.p +keep: its offsets of orders have no checkpoint.*\n.*offsets +group.p +delete`, spec)
+	s.resets(0, `group.p +keep: its offsets for orders have no checkpoint.*\n.*offsets +group.p +delete`, spec)
 	if topics := slices.Collect(maps.Keys(s.offsetsOf("group.p"))); !slices.Equal(topics, []string{s.Prefix + "orders"}) {
 		t.Errorf("the group has offsets of %q", topics)
 	}
@@ -290,7 +290,7 @@ func TestResetContinuesAfterError(t *testing.T) {
 	spec := s.spec("pipelines: {MY-p: {source: MY-m-000, window: 1s, operations: mean, sink: MY-out}}")
 	s.runAll(spec)
 	s.Embedded.Fake().Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DeleteTopics}, Err: kerr.TopicAuthorizationFailed})
-	s.resets(1, "run the command again for what is left", spec)
+	s.resets(1, "run the command again to delete the remaining items", spec)
 	s.resets(0, `deleted \d items on [^ ]+\n`, spec)
 	s.leftAre("m-000")
 }
@@ -306,8 +306,8 @@ func TestResetWithoutPermissionForGroup(t *testing.T) {
 	}
 	s.grant(kafka.ACL{Resource: "group", Name: s.Prefix, Prefixed: true, Operation: "Describe"})
 	testcluster.Eventually(t, func() bool {
-		return strings.Contains(s.as(nil, "reset", "-f", spec).stderr, "give --yes to delete 3 items")
+		return strings.Contains(s.as(nil, "reset", "-f", spec).stderr, "add --yes to delete 3 items")
 	})
-	s.login(nil).resets(1, "nothing is deleted: .*delete consumer group group.p", spec)
+	s.login(nil).resets(1, "nothing was deleted: .*delete consumer group group.p", spec)
 	s.leftAre("group.p m out p-dead-letter")
 }

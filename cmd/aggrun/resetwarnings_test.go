@@ -26,7 +26,7 @@ func (s *stage) lists(says, spec string, flags ...string) string {
 
 // lostResults returns the warning about the windows of a sink that end between two times.
 func lostResults(sink string, from, to time.Time) string {
-	return fmt.Sprintf("warning: the results in %s whose windows end from %s to %s cannot be computed again",
+	return fmt.Sprintf("warning: the results in %s whose windows end from %s to %s cannot be recomputed",
 		sink, from.UTC().Format(time.RFC3339), to.UTC().Format(time.RFC3339))
 }
 
@@ -56,10 +56,10 @@ func TestEndToEndResetNamesResultsThatAreLost(t *testing.T) {
 	// This removes the bad record, two windows, and the first half of the third.
 	s.removeBefore("m", 6)
 	from := s.records(s.Prefix + "out-1s")[0].Timestamp.Truncate(time.Second)
-	s.lists("warning: none of the results in out-10s can be computed again", spec, both...)
+	s.lists("warning: none of the results in out-10s can be recomputed", spec, both...)
 	s.lists(lostResults("out-1s", from.Add(time.Second), from.Add(3*time.Second)), spec, both...)
 	s.lists(lostResults("next", from.Add(2*time.Second), from.Add(4*time.Second)), spec, both...)
-	s.lists("warning: some dead letters in p-dead-letter cannot be made again", spec, both...)
+	s.lists("warning: some dead letters in p-dead-letter cannot be recreated", spec, both...)
 
 	// The warnings are right: the next run writes all the other results.
 	s.resets(0, "deleted", spec, both...)
@@ -76,7 +76,7 @@ func TestEndToEndResetNamesResultsOfDeletedSource(t *testing.T) {
 	s.runAll(spec)
 	last := s.records(s.Prefix + "m")[10]
 	s.deleteByHand("m")
-	s.lists("warning: none of the results in out can be computed again, because its source topics no longer exist", spec)
+	s.lists("warning: none of the results in out can be recomputed, because its source topics no longer exist", spec)
 
 	// The new topic begins at offset 0, so only the times of its records show that something is missing.
 	s.produce(&kgo.Record{Topic: s.CreateTopic(t, "m", 1), Value: last.Value, Timestamp: last.Timestamp})
@@ -96,8 +96,8 @@ func TestEndToEndResetNamesResultsOfPurgedSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.removeBefore("m", int64(len(s.records(s.Prefix+"m"))))
-	s.lists("warning: none of the results in out-1s can be computed again", spec)
-	s.lists("warning: none of the results in out-10s can be computed again", spec)
+	s.lists("warning: none of the results in out-1s can be recomputed", spec)
+	s.lists("warning: none of the results in out-10s can be recomputed", spec)
 }
 
 // Imported history has today's timestamps, so only the event times say which windows have lost records.
@@ -121,7 +121,7 @@ func TestEndToEndResetJudgesHistoryByEventTime(t *testing.T) {
 	if len(lost) < 4 {
 		t.Fatalf("only %d results were lost", len(lost))
 	}
-	want := "warning: none of the results in out can be computed again"
+	want := "warning: none of the results in out can be recomputed"
 	if len(lost) < len(before) {
 		want = fmt.Sprintf("warning: the results in out whose windows end from %s to ", lost[0].Timestamp.Add(30*time.Second).UTC().Format(time.RFC3339))
 	}
@@ -146,13 +146,13 @@ func TestEndToEndStartAfterResetOfSharedSink(t *testing.T) {
 	spec := s.meters("sink: MY-out")
 	s.runAll(spec)
 	s.produce(&kgo.Record{Topic: s.Prefix + "out", Value: []byte(`{"note":"mine"}`)})
-	s.resets(0, "out +keep: it has records of another program", spec)
+	s.resets(0, "out +keep: it contains records from another program", spec)
 
 	o := s.run("run", "-f", spec, "--until-end")
-	if o.code != 1 || strings.Contains(o.stderr, "delete the results with aggrun reset") || !strings.Contains(o.stderr, "--start earliest") {
+	if o.code != 1 || strings.Contains(o.stderr, "delete the results with `aggrun reset") || !strings.Contains(o.stderr, "--start earliest") {
 		t.Fatalf("exit code %d, and want a refusal that advises --start earliest instead of a reset:\n%s", o.code, o.stderr)
 	}
-	s.lists("note: the results in out stay.*--start earliest", spec)
+	s.lists("note: the results in out are kept.*--start earliest", spec)
 	s.runAll(spec, "--start", "earliest")
 	if n := len(s.records(s.Prefix + "out")); n != 5+1+5 {
 		t.Errorf("%d records, want five windows twice and the stranger's record", n)

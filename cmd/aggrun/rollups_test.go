@@ -77,7 +77,7 @@ func TestRollupsAreAdded(t *testing.T) {
 
 	// The open hour has 40 records, and the open day 100.
 	path := m.pipeline("p", "window: 30m, sink: MY-out, rollups: [1h, 1d], max_replay: 90")
-	m.says(m.must("plan", "-f", path).stdout, "the other window sizes go on undisturbed",
+	m.says(m.must("plan", "-f", path).stdout, "the other window sizes are not affected",
 		"rollup 1h  new; begins with the window that starts at "+m.day.Add(time.Hour).Format(time.RFC3339),
 		"rollup 1d  new; begins with the window that starts at "+m.day.Add(24*time.Hour).Format(time.RFC3339))
 	m.write(100, 130)
@@ -89,7 +89,7 @@ func TestRollupsAreAdded(t *testing.T) {
 	m.check("out-1d")
 
 	o := m.must("backfill", "-f", path, "--only-missing", "--from", "earliest", "--to", m.day.Add(time.Hour).Format(time.RFC3339))
-	m.says(o.stdout, "rollup 1h: ", "1 results written")
+	m.says(o.stdout, "rollup 1h: ", "1 result written")
 	m.check("out-1h", "000: 60, 118", "060: 60, 118", "120: 60, 120")
 	m.says(m.run("plan", "-f", m.pipeline("p", "window: 30m, sink: MY-out, rollups: 1h")).stdout, "rollup-removed", "windows of 1d")
 }
@@ -219,7 +219,7 @@ func TestRollupIsAddedAfterResultsWithoutTheirShard(t *testing.T) {
 	m.writeTo(0, 100, 120)
 	m.writeTo(1, 80, 120)
 	log := m.must("run", "--until-end", "-f", m.pipeline("p", first+", rollups: 2m")).stderr
-	m.says(log, "those that were behind skip windows", m.day.Add(98*time.Minute).Format("2006-01-02T15:04:05"))
+	m.says(log, "that were further behind skip windows", m.day.Add(98*time.Minute).Format("2006-01-02T15:04:05"))
 	if n := len(m.records(m.Prefix+"out-2m")) - 2*len(results); n != 2*10 {
 		t.Errorf("%d new results, want the 10 of each partition that follow minute 98", n)
 	}
@@ -242,7 +242,7 @@ func TestResumeFromSinkThatShardsShare(t *testing.T) {
 	m.writeTo(0, 100, 120)
 	m.writeTo(1, 80, 120)
 	o := m.must("run", "--until-end", "--resume-from-sink", "-f", m.pipeline("p", "group_by: $partition, window: 2m, sink: MY-out-2m"))
-	m.says(o.stderr, "those that were behind skip windows")
+	m.says(o.stderr, "that were further behind skip windows")
 	if n := m.eachOnce("out-2m"); n != 59+49 {
 		t.Errorf("%d results, want 59 of one partition, and 49 of the one that was behind", n)
 	}
@@ -254,7 +254,7 @@ func TestRollupReplacesPipelineWhoseShardsShareItsSink(t *testing.T) {
 	m.writeTo(0, 100, 120)
 	m.writeTo(1, 80, 120)
 	o := m.must("run", "--until-end", "-f", m.pipeline("p", "group_by: $partition, window: 1m, sink: MY-out, rollups: 2m"))
-	m.says(o.stderr, "those that were behind skip windows")
+	m.says(o.stderr, "that were further behind skip windows")
 	if n := m.eachOnce("out-2m"); n != 59+49 {
 		t.Errorf("%d results, want 59 of one partition, and 49 of the one that was 10 windows behind", n)
 	}
@@ -278,7 +278,7 @@ func TestRollupRefusesAlone(t *testing.T) {
 	m := newMeters(t)
 	m.write(0, 30)
 	o := m.must("run", "--until-end", "-f", m.pipeline("p", "window: 10m, sink: MY-out, rollups: [1h, 2h], group_by: id, max_groups: 2"))
-	m.says(o.stderr, "rollup 1h: records are refused: there is no room for their group")
+	m.says(o.stderr, "In the 1h rollup, ", "exceeded a limit on groups")
 	letters := m.records(m.Prefix + "p-dead-letter")
 	if len(letters) != 10 {
 		t.Fatalf("%d dead letters, want one for each record of the third group", len(letters))
@@ -301,7 +301,7 @@ func TestPlanNamesCalendarWindows(t *testing.T) {
 		{"{size: 1mo, timezone: Europe/Berlin}", "{size: 1d, timezone: Europe/Berlin}", "1mo in Europe/Berlin -> 1d in Europe/Berlin"},
 		{"{size: 1d, timezone: Europe/Berlin}", "{size: 1w, timezone: Europe/Berlin}", "1d in Europe/Berlin -> 1w in Europe/Berlin"},
 		{"1w", "{size: 1w, timezone: Europe/Berlin}", "1w -> 1w in Europe/Berlin"},
-		{"{size: 1mo, timezone: Europe/Berlin}", "1mo", "will hold the windows that it has and windows of 1mo"},
+		{"{size: 1mo, timezone: Europe/Berlin}", "1mo", "will hold its existing windows and windows of 1mo"},
 	} {
 		name := fmt.Sprint("p", i)
 		settings := "sink: {topic: MY-" + name + ", config: {retention.ms: -1}}, window: "

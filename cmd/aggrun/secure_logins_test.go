@@ -115,9 +115,9 @@ func TestEndToEndSecureOAuth(t *testing.T) {
 		"AGGRUN_SASL_MECHANISM": "OAUTHBEARER", "AGGRUN_SASL_OAUTH_TOKEN_URL": server.URL,
 		"AGGRUN_SASL_OAUTH_CLIENT_ID": "aggrun", "AGGRUN_SASL_OAUTH_CLIENT_SECRET": "canary-wrong",
 	}
-	s.refuses(login, "the token server refuses client aggrun")
+	s.refuses(login, "the token server rejected client aggrun")
 	login["AGGRUN_SASL_OAUTH_CLIENT_SECRET"] = "canary-client-secret"
-	if log := s.countsOnce(login, func() bool { return issued.Load() >= 5 }); !strings.Contains(log, "the token cannot be renewed") {
+	if log := s.countsOnce(login, func() bool { return issued.Load() >= 5 }); !strings.Contains(log, "Could not renew the access token") {
 		t.Errorf("the log does not tell of the outage:\n%s", log)
 	}
 }
@@ -161,7 +161,7 @@ func TestEndToEndSecureKerberos(t *testing.T) {
 			t.Errorf("by %s: exit code %d\n%s", name, o.code, o.stderr)
 		}
 	}
-	s.refuses(with(map[string]string{"AGGRUN_SASL_PASSWORD": "canary-wrong"}), "the KDC refuses the key")
+	s.refuses(with(map[string]string{"AGGRUN_SASL_PASSWORD": "canary-wrong"}), "the KDC rejected the key")
 	s.refuses(with(map[string]string{"AGGRUN_SASL_USERNAME": "nobody"}), "does not know the principal nobody")
 	s.refuses(with(map[string]string{"AGGRUN_SASL_SERVICE_NAME": "other"}), "the KDC has no principal other/HOST")
 	s.refuses(with(map[string]string{"AGGRUN_SASL_KEYTAB": kdc + "/broker.keytab"}), "has no current key")

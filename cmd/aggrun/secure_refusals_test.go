@@ -39,27 +39,27 @@ func TestEndToEndSecureRefusals(t *testing.T) {
 	}{
 		"a wrong password": {
 			change:   map[string]string{"AGGRUN_SASL_PASSWORD": "canary-wrong"},
-			want:     "kafka.sasl.password: the broker refuses the login of user MY by SCRAM-SHA-512: user or password is wrong",
-			embedded: "the broker closed the connection during the login: user or password may be wrong",
+			want:     "kafka.sasl.password: the broker rejected the login of user MY with SCRAM-SHA-512: the username or password is wrong",
+			embedded: "the broker closed the connection during authentication. The username or password may be wrong",
 		},
 		"a wrong password of the spec": {
 			kafka:    "kafka: {sasl: {mechanism: SCRAM-SHA-512, username: USER, password: {env: WRONG}}, tls: {ca: CA}}",
-			want:     "spec.yaml:1:...: kafka.sasl.password: the broker refuses the login of user MY by SCRAM-SHA-512",
-			embedded: "the broker closed the connection during the login: user or password may be wrong",
+			want:     "spec.yaml:1:...: kafka.sasl.password: the broker rejected the login of user MY with SCRAM-SHA-512",
+			embedded: "the broker closed the connection during authentication. The username or password may be wrong",
 		},
 		"an unknown user": {
 			change:   map[string]string{"AGGRUN_SASL_USERNAME": "nobody"},
-			want:     "the broker refuses the login of user nobody",
-			embedded: "the broker closed the connection during the login: user or password may be wrong",
+			want:     "the broker rejected the login of user nobody",
+			embedded: "the broker closed the connection during authentication. The username or password may be wrong",
 		},
 		"a wrong password of PLAIN": {
 			change:   map[string]string{"AGGRUN_SASL_MECHANISM": "PLAIN", "AGGRUN_SASL_USERNAME": s.at.Plain[0], "AGGRUN_SASL_PASSWORD": "canary-wrong"},
-			want:     "the broker refuses the login of user plain by PLAIN",
-			embedded: "the broker closed the connection during the login: user or password may be wrong",
+			want:     "the broker rejected the login of user plain with PLAIN",
+			embedded: "the broker closed the connection during authentication. The username or password may be wrong",
 		},
 		"no login": {
 			change: map[string]string{"AGGRUN_SASL_MECHANISM": "", "AGGRUN_SASL_USERNAME": "", "AGGRUN_SASL_PASSWORD": ""},
-			want:   "kafka.sasl: the broker closed the connection at the first request: its listener may want a login",
+			want:   "kafka.sasl: the broker closed the connection at the first request; its listener may require authentication",
 		},
 		"an unset variable": {
 			kafka: "kafka: {sasl: {mechanism: SCRAM-SHA-512, username: USER, password: {env: UNSET}}, tls: {ca: CA}}",
@@ -67,7 +67,7 @@ func TestEndToEndSecureRefusals(t *testing.T) {
 		},
 		"a missing file of a secret": {
 			change: map[string]string{"AGGRUN_SASL_PASSWORD_FILE": "/nowhere/password"},
-			want:   "--sasl-password-file (or AGGRUN_SASL_PASSWORD_FILE): cannot be read: ",
+			want:   "--sasl-password-file (or AGGRUN_SASL_PASSWORD_FILE): the file cannot be read: ",
 		},
 		"an empty file of a secret": {
 			change: map[string]string{"AGGRUN_SASL_PASSWORD_FILE": s.file("empty", "\n")},
@@ -75,11 +75,11 @@ func TestEndToEndSecureRefusals(t *testing.T) {
 		},
 		"PLAIN in the clear": {
 			change: map[string]string{"AGGRUN_SASL_MECHANISM": "PLAIN", "AGGRUN_TLS_CA": ""},
-			want:   "(or AGGRUN_SASL_MECHANISM): PLAIN sends the secret itself, so it needs TLS",
+			want:   "(or AGGRUN_SASL_MECHANISM): PLAIN sends the secret unencrypted, so it needs TLS",
 		},
 		"TLS to an open port": {
 			change: map[string]string{"AGGRUN_BROKERS": s.open()},
-			want:   "kafka.brokers: the broker closed the connection during the TLS handshake: it may not use TLS at this port",
+			want:   "kafka.brokers: the broker closed the connection during the TLS handshake. It may not use TLS on this port",
 		},
 		"no TLS": {
 			change: map[string]string{"AGGRUN_TLS_CA": ""},
@@ -91,23 +91,23 @@ func TestEndToEndSecureRefusals(t *testing.T) {
 		},
 		"an unknown authority": {
 			change: map[string]string{"AGGRUN_TLS_CA": s.at.File("stranger.pem")},
-			want:   "--tls-ca (or AGGRUN_TLS_CA): the broker has a certificate of an authority (CN=aggrun test ca) that is not in " + s.at.File("stranger.pem"),
+			want:   "--tls-ca (or AGGRUN_TLS_CA): the broker has a certificate from an authority (CN=aggrun test ca) that is not in " + s.at.File("stranger.pem"),
 		},
 		"an authority that the machine does not know": {
 			change: map[string]string{"AGGRUN_TLS_CA": "", "AGGRUN_TLS": "true"},
-			want:   "kafka.tls.ca: the broker has a certificate of an authority that this machine does not trust (CN=aggrun test ca)",
+			want:   "kafka.tls.ca: the broker has a certificate from an authority that this machine does not trust (CN=aggrun test ca)",
 		},
 		"an expired certificate": {
 			change: map[string]string{"AGGRUN_BROKERS": s.at.Expired},
-			want:   "but not now: the broker has to renew it",
+			want:   "Renew it on the broker, or check this machine's clock",
 		},
 		"another name": {
 			change: map[string]string{"AGGRUN_TLS_SERVER_NAME": "kafka.example"},
-			want:   "(or AGGRUN_TLS_SERVER_NAME): the certificate of the broker is for localhost, 127.0.0.1, and not for kafka.example",
+			want:   "(or AGGRUN_TLS_SERVER_NAME): the certificate of the broker is valid for localhost, 127.0.0.1, not for kafka.example",
 		},
 		"a file that is no certificate": {
 			change: map[string]string{"AGGRUN_TLS_CA": s.at.File("ca.key")},
-			want:   "holds no certificate: want PEM",
+			want:   "contains no certificate; expected a PEM file",
 		},
 		"a certificate with another's key": {
 			change: map[string]string{"AGGRUN_TLS_CERT": s.at.File("aggrun.pem"), "AGGRUN_TLS_KEY": s.at.File("ca.key")},
@@ -115,58 +115,58 @@ func TestEndToEndSecureRefusals(t *testing.T) {
 		},
 		"no certificate of ours": {
 			change: map[string]string{"AGGRUN_BROKERS": s.at.Mutual, "AGGRUN_SASL_MECHANISM": "", "AGGRUN_SASL_USERNAME": "", "AGGRUN_SASL_PASSWORD": ""},
-			want:   "it may want a client certificate: give cert and key",
+			want:   "it may require a client certificate, which you can set with cert and key",
 		},
 		"a certificate of ours that has expired": {
 			change: map[string]string{
 				"AGGRUN_BROKERS": s.at.Mutual, "AGGRUN_SASL_MECHANISM": "", "AGGRUN_SASL_USERNAME": "", "AGGRUN_SASL_PASSWORD": "",
 				"AGGRUN_TLS_CERT": s.at.File("expired.pem"), "AGGRUN_TLS_KEY": s.at.File("expired.key"),
 			},
-			want: "may have expired, or be of an authority that it does not trust",
+			want: "may have expired, or come from an authority that the server does not trust",
 		},
 		"a login where none is wanted": {
 			change: map[string]string{
 				"AGGRUN_BROKERS": s.at.Mutual, "AGGRUN_TLS_CERT": s.at.File("aggrun.pem"), "AGGRUN_TLS_KEY": s.at.File("aggrun.key"),
 			},
-			want:     "kafka.sasl: the broker's listener does not accept logins",
-			embedded: "the broker closed the connection during the login: user or password may be wrong",
+			want:     "kafka.sasl: the broker's listener does not use SASL",
+			embedded: "the broker closed the connection during authentication. The username or password may be wrong",
 		},
 		"a login to an open port": {
 			change:   map[string]string{"AGGRUN_BROKERS": s.open(), "AGGRUN_TLS_CA": ""},
-			want:     "kafka.sasl: the broker's listener does not accept logins",
-			embedded: "the broker closed the connection during the login: user or password may be wrong",
+			want:     "kafka.sasl: the broker's listener does not use SASL",
+			embedded: "the broker closed the connection during authentication. The username or password may be wrong",
 		},
 		"a registry's wrong password": {
 			registries: map[string]string{"AGGRUN_SOURCE_REGISTRY_PASSWORD": "canary-wrong"},
-			want:       "registries.source.password: the source registry refuses the login of user reader (401)",
+			want:       "registries.source.password: the source registry rejected the login of user reader (401)",
 		},
 		"a registry's wrong token": {
 			registries: map[string]string{"AGGRUN_SINK_REGISTRY_TOKEN_FILE": s.file("token", "canary-wrong")},
-			want:       "(or AGGRUN_SINK_REGISTRY_TOKEN_FILE): the sink registry refuses the token (401)",
+			want:       "(or AGGRUN_SINK_REGISTRY_TOKEN_FILE): the sink registry rejected the token (401)",
 		},
 		"a registry without a login": {
 			registries: map[string]string{"AGGRUN_SOURCE_REGISTRY_USERNAME": "", "AGGRUN_SOURCE_REGISTRY_PASSWORD": ""},
-			want:       "registries.source: the source registry wants a login (401): give username and password, or token",
+			want:       "registries.source: the source registry requires authentication (401); set username and password, token",
 		},
 		"a registry's unknown authority": {
 			registries: map[string]string{"AGGRUN_SOURCE_REGISTRY_CA": ""},
-			want:       "registries.source.tls.ca: the source registry has a certificate of an authority that this machine does not trust",
+			want:       "registries.source.tls.ca: the source registry has a certificate from an authority that this machine does not trust",
 		},
 		"a registry without TLS": {
 			registries: map[string]string{"AGGRUN_SOURCE_REGISTRY": strings.Replace(s.SourceRegistry, "http:", "https:", 1)},
-			want:       "the source registry does not use TLS at this port",
+			want:       "the source registry does not use TLS on this port",
 		},
 		"a registry with TLS": {
 			registries: map[string]string{"AGGRUN_SOURCE_REGISTRY": strings.Replace(s.behind(s.SourceRegistry), "https:", "http:", 1), "AGGRUN_SOURCE_REGISTRY_CA": ""},
-			want:       "the source registry uses TLS at this port: begin the URL with https://",
+			want:       "the source registry uses TLS on this port; begin the URL with https://",
 		},
 		"a registry's login in the clear": {
 			registries: map[string]string{"AGGRUN_SOURCE_REGISTRY": "http://registry.example:8081"},
-			want:       "registries.source: http:// would send the login unencrypted: use https://",
+			want:       "registries.source: http:// would send the credentials unencrypted; use https://",
 		},
 		"a registry's TLS without any": {
 			registries: map[string]string{"AGGRUN_SOURCE_REGISTRY": "http://127.0.0.1:1"},
-			want:       "registries.source.tls: applies only to https://, but the URL begins with http://",
+			want:       "registries.source.tls: this setting applies only to https://, but the URL begins with http://",
 		},
 		"TLS and none": {
 			change: map[string]string{"AGGRUN_TLS": "false"},
@@ -174,11 +174,11 @@ func TestEndToEndSecureRefusals(t *testing.T) {
 		},
 		"a registry's login in its URL": {
 			registries: map[string]string{"AGGRUN_SOURCE_REGISTRY": "http://reader:canary-url@registry.example:8081"},
-			want:       "registries.source.url: want the URL of a schema registry, without a login",
+			want:       "registries.source.url: expected the URL of a schema registry without credentials",
 		},
 		"a broker's login in its address": {
 			change: map[string]string{"AGGRUN_BROKERS": "SASL_SSL://aggrun:canary-url@kafka.example:9093"},
-			want:   "kafka.brokers: found a login in an address",
+			want:   "kafka.brokers: a broker address contains credentials",
 		},
 		"a mechanism that there is not": {
 			change: map[string]string{"AGGRUN_SASL_MECHANISM": "DIGEST-MD5"},
@@ -294,7 +294,7 @@ func TestEndToEndSecureMechanisms(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o := s.as(change, "list", "-f", s.spec(securedSpec))
 			if name == "OAUTHBEARER" && !s.Real {
-				if !strings.Contains(o.stderr, "(or AGGRUN_SASL_MECHANISM): the broker does not offer OAUTHBEARER: use one of its sasl.enabled.mechanisms") {
+				if !strings.Contains(o.stderr, "(or AGGRUN_SASL_MECHANISM): the broker does not offer OAUTHBEARER; use one of its sasl.enabled.mechanisms") {
 					t.Errorf("exit code %d\n%s", o.code, o.stderr)
 				}
 				return
@@ -313,13 +313,13 @@ func TestEndToEndSecureToken(t *testing.T) {
 		server := httptest.NewServer(nil)
 		server.Close() // nothing listens there, because the mistake is found without a broker
 		o := s.as(map[string]string{"AGGRUN_BROKERS": strings.TrimPrefix(server.URL, "http://"), "AGGRUN_SASL_MECHANISM": "OAUTHBEARER"}, "list", "-f", s.spec(securedSpec))
-		if !strings.Contains(o.stderr, "OAUTHBEARER needs a token: give token as {file: PATH}") {
+		if !strings.Contains(o.stderr, "OAUTHBEARER needs a token. Name a file that another program renews") {
 			t.Errorf("exit code %d\n%s", o.code, o.stderr)
 		}
 		return
 	}
 	o := s.as(map[string]string{"AGGRUN_SASL_MECHANISM": "OAUTHBEARER", "AGGRUN_SASL_TOKEN_FILE": s.file("token", "canary")}, "list", "-f", s.spec(securedSpec))
-	if o.code == 0 || !strings.Contains(o.stderr, "the broker refuses the token: it may have expired") || strings.Contains(o.stderr, "canary") {
+	if o.code == 0 || !strings.Contains(o.stderr, "the broker rejected the token: it may have expired") || strings.Contains(o.stderr, "canary") {
 		t.Errorf("exit code %d\n%s", o.code, o.stderr)
 	}
 }

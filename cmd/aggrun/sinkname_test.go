@@ -33,8 +33,8 @@ func TestEndToEndSinkName(t *testing.T) {
 			t.Fatal(r.Err)
 		}
 	}
-	want := "programs that read with the registered schema could not read the next results: the schema: a reader of record " +
-		first + " cannot read record gale: their names differ; write to another sink.topic, or change the subject's compatibility level; to start over, delete the results with aggrun reset"
+	want := "programs that read with the registered schema could not read the new results: the schema: a reader of record " +
+		first + " cannot read record gale, because their names differ. Write to another sink.topic, or change the subject's compatibility level. To start over, delete the results with the reset command"
 	if o := s.run("run", "--until-end", "-f", named("gale")); o.code != 1 || !strings.Contains(o.stderr, want) {
 		t.Errorf("exit code %d, and want an error with %q in\n%s", o.code, want, o.stderr)
 	}

@@ -161,7 +161,7 @@ func TestTopicThatMovesBetweenListsIsAChange(t *testing.T) {
 	s.removeFirstReadings()
 	m := meters{stage: s}
 	m.says(s.run("plan", "-f", next, "--base", base, "--offline").stdout, "the start is refused")
-	m.says(s.run("run", "-f", next, "--until-end").stderr, "the pipeline has stopped", "topic a, partition 0")
+	m.says(s.run("run", "-f", next, "--until-end").stderr, "The pipeline has stopped: ", "topic a, partition 0")
 	m.says(s.must("run", "-f", next, "--until-end", "--accept-offsets").stderr, april+" is skipped", "series start over with the 1d window")
 }
 
@@ -189,8 +189,8 @@ func TestReorderedKeysAreRefusedWithTheReason(t *testing.T) {
 	s.beginApril(s.spec(fmt.Sprintf(spec, "meter, $partition")))
 	s.removeFirstReadings()
 	planned, m := s.planned("-f", s.spec(fmt.Sprintf(spec, "$partition, meter"))), meters{stage: s}
-	m.says(planned["groups"].text, "the order of group_by has changed from [meter, $partition] to [$partition, meter], which changes the keys of results")
-	m.says(planned["series"].text, "the order of series has changed from [meter, $partition] to [$partition, meter]")
+	m.says(planned["groups"].text, "The order of group_by has changed from [meter, $partition] to [$partition, meter], which changes the keys of results")
+	m.says(planned["series"].text, "The order of series has changed from [meter, $partition] to [$partition, meter]")
 	if got := planned["without"]; got.codes != "" {
 		t.Errorf("the order of without does not matter, but plan finds %s\n%s", got.codes, got.text)
 	}

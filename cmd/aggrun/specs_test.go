@@ -25,11 +25,11 @@ func wantVet(t *testing.T, pipelines, want string) {
 
 func TestDefaultSinksThatCollide(t *testing.T) {
 	for _, c := range []struct{ p, q, want string }{
-		{`"a*"`, `"a*"`, `both write a*-aggregated: give one of them another sink.topic, such as "{topic}-q"`},
-		{`"a*"`, `ab`, "both write ab-aggregated"},
-		{`"ab?"`, `"a*"`, "both write ab?-aggregated"},
-		{`{regex: "a.*"}`, `{regex: "a.*"}`, "both write /a.*/-aggregated"},
-		{`ab`, `{regex: "a.*"}`, "both write ab-aggregated"},
+		{`"a*"`, `"a*"`, `both write to a*-aggregated. Give one of them a different sink.topic, such as "{topic}-q"`},
+		{`"a*"`, `ab`, "both write to ab-aggregated"},
+		{`"ab?"`, `"a*"`, "both write to ab?-aggregated"},
+		{`{regex: "a.*"}`, `{regex: "a.*"}`, "both write to /a.*/-aggregated"},
+		{`ab`, `{regex: "a.*"}`, "both write to ab-aggregated"},
 		{`"a*"`, `ab-aggregated`, ""},
 		{`"a*"`, `"*b"`, ""},
 		{`"a*"`, `"a*", sink: "{topic}-q"`, ""},
@@ -46,12 +46,12 @@ func TestFunctionsOfOtherTools(t *testing.T) {
 		"operations: std":           "did you mean stdev?",
 		"operations: p95":           "quantile(value0, 0.95)",
 		"operations: p99.9":         "quantile(value0, 0.999)",
-		"operations: count(*)":      "each result has the number of its records as count",
-		"operations: avg(x)":        "has no argument; write mean",
-		"operations: max(x)":        "has no argument; write max",
+		"operations: count(*)":      "has the number of its records in the count field",
+		"operations: avg(x)":        "take no arguments, so write mean",
+		"operations: max(x)":        "take no arguments, so write max",
 		"aggregates: {y: p5(x)}":    "quantile(x, 0.05)",
 		"aggregates: {y: P999(x)}":  "quantile(x, 0.999)",
-		"aggregates: {y: count(*)}": "want count()",
+		"aggregates: {y: count(*)}": "use count()",
 	} {
 		wantVet(t, "p: {window: 1s, source: a, "+text+"}", want)
 	}
@@ -61,7 +61,7 @@ func TestExpressionCutByComment(t *testing.T) {
 	for where, want := range map[string]string{
 		`site != 'hall #1'`:        "start of a comment",
 		`site in ["a", "b #2"]`:    "start of a comment",
-		`site != 'hall # a remark`: "want a second '",
+		`site != 'hall # a remark`: "add a closing '",
 		`"site != 'hall #1'"`:      "",
 		`site != 'hall' # isn't`:   "",
 	} {
@@ -89,7 +89,7 @@ func TestLongSpecAsTyped(t *testing.T) {
 }
 
 func TestKeyIsNoField(t *testing.T) {
-	for source, want := range map[string]string{"fields: $key": "want it in derive", "fields: $key.n": "want it in derive", "time: $key": "want a derived field", "where: $key > 1": "write $key.value, or set key to int32"} {
+	for source, want := range map[string]string{"fields: $key": "define a derived field", "fields: $key.n": "define a derived field", "time: $key": "Use a derived field", "where: $key > 1": "write $key.value, or set key to int32"} {
 		wantVet(t, "p: {window: 1s, operations: mean, source: {topics: a, format: json, "+source+"}}", want)
 	}
 }

@@ -28,7 +28,7 @@ func TestEndToEndStartIgnored(t *testing.T) {
 	run(first, "--start has no effect", "--start", "earliest")
 	run("", "")
 	more("01")
-	run(later, "the changed start has no effect")
+	run(later, "The changed start has no effect")
 	run(later, "")
 
 	written := results("mount-000-aggregated")

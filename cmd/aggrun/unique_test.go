@@ -60,7 +60,7 @@ func TestSnapshotRemembersWhatRetentionHasRemoved(t *testing.T) {
 	s.must("run", "-f", path, "--until-end")
 	s.deleteBefore(2)
 	s.produce(numbered(2, 30), numbered(3, 40))
-	if log := s.must("run", "-f", path, "--until-end", "--close-open").stderr; strings.Contains(log, "has to remember") {
+	if log := s.must("run", "-f", path, "--until-end", "--close-open").stderr; strings.Contains(log, "(unique) still needs") {
 		t.Errorf("a warning:\n%s", log)
 	}
 	s.wantValues("out", "count:3 total:3")
@@ -70,7 +70,7 @@ func TestGoesOnWithoutRememberedRows(t *testing.T) {
 	t.Parallel()
 	s := aprilStage(t)
 	m, path := meters{stage: s}, s.uniqueSpec("a", "10m", "window: 1m")
-	const gone = "retention has removed records of a that unique has to remember"
+	const gone = "retention has removed records of a that deduplication (unique) still needs"
 	const old = 20 // So many records cannot be stragglers, so they show how old the removed ones were.
 	for n := range old {
 		s.produce(numbered(100+n, 5+n))
@@ -97,12 +97,12 @@ func TestUniqueNamesItsLimits(t *testing.T) {
 		all = append(all, numbered(n, 60*n))
 	}
 	s.produce(append(all, numbered(0, 0))...)
-	m.says(s.planned("-f", s.uniqueSpec("a", "1d", "window: 1d"))["p"].text, "unique remembers about so much", "201")
+	m.says(s.planned("-f", s.uniqueSpec("a", "1d", "window: 1d"))["p"].text, "Deduplication will keep about", "201")
 	m.says(s.planned("-f", s.uniqueSpec("a", "2d", "window: 1d"))["p"].text, "less than a minute + unique.within")
 	small := s.uniqueSpec("a", "1d", "window: 1d, max_samples: 100")
 	s.checkPlan("p", "unique-too-large would-stop!", "-f", small)
-	m.says(s.run("run", "-f", small, "--until-end").stderr, "more than max_samples (100, of 8 bytes each): raise max_samples, or shorten unique.within")
-	m.says(s.must("run", "-f", s.uniqueSpec("a", "10m", "window: 1d"), "--until-end").stderr, "may be duplicates", "rows=1 ", "raise unique.within to 3h")
+	m.says(s.run("run", "-f", small, "--until-end").stderr, "max_samples (100 values of 8 bytes). Raise max_samples or shorten unique.within")
+	m.says(s.must("run", "-f", s.uniqueSpec("a", "10m", "window: 1d"), "--until-end").stderr, "code=duplicates-unchecked", "rows=1 ", "raise unique.within to 3h")
 }
 
 func TestPlanWarnsOfRepeatsElsewhere(t *testing.T) {
@@ -110,8 +110,8 @@ func TestPlanWarnsOfRepeatsElsewhere(t *testing.T) {
 	m := meters{stage: s}
 	for name, c := range map[string]struct{ key, second, says string }{
 		"keyless": {"", `{"n": 2, "v": 1}`, "have no keys"},
-		"spread":  {"k", `{"n": 1, "v": 1}`, "one identity in two partitions"},
-		"sound":   {"k", `{"n": 2, "v": 1}`, "unique remembers"},
+		"spread":  {"k", `{"n": 1, "v": 1}`, "the same id in two partitions"},
+		"sound":   {"k", `{"n": 2, "v": 1}`, "Deduplication will keep about"},
 	} {
 		topic, key := s.CreateTopic(t, name, 2), []byte(c.key)
 		if c.key == "" {

@@ -10,6 +10,7 @@ import (
 // Commands builds the aggrun commands that messages recommend for one pipeline. They repeat the flags of the current
 // process, so that a pasted command reads the same spec and reaches the same cluster and consumer group.
 type Commands struct {
+	Brokers []string // their addresses, for the tools of Kafka
 	Pipeline string
 	Flags    []string // the arguments that choose the specs, the group and the connections
 }
@@ -42,6 +43,28 @@ func (c Commands) ACLs(flags ...string) string {
 		}
 	}
 	return shellLine("acls", offline, []string{"--only", c.Pipeline, "--format", "text"}, flags)
+}
+
+// AlterTopic returns the command of Kafka that applies settings of the form NAME=VALUE to a topic.
+func (c Commands) AlterTopic(topic string, settings ...string) string {
+	return "kafka-configs.sh --bootstrap-server " + strings.Join(c.Brokers, ",") +
+		" --alter --entity-type topics --entity-name " + topic + " --add-config " + strings.Join(settings, ",")
+}
+
+// ForFile returns the commands of a pipeline in another spec file and group, with the same connections and tags.
+func (c Commands) ForFile(pipeline, file, group string) Commands {
+	flags := []string{"-f", file}
+	for i := 0; i < len(c.Flags); i++ {
+		if slices.Contains([]string{"-f", "--exclude", "--group"}, c.Flags[i]) {
+			i++ // Skip its value too.
+		} else {
+			flags = append(flags, c.Flags[i])
+		}
+	}
+	if group != "" {
+		flags = append(flags, "--group", group)
+	}
+	return Commands{Brokers: c.Brokers, Pipeline: pipeline, Flags: flags}
 }
 
 var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)

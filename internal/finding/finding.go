@@ -2,8 +2,9 @@
 // each Finding or refuses to start because of it. The command `aggrun plan` prints the same findings before a deploy.
 //
 // Every Finding has a Code from one table, which also gives its default severity and is the source of
-// docs/reference/findings.md. The rows of the table are in three files: startup.go has the findings about a spec and
-// its cluster, changes.go those about a change to a spec, and series.go those about counters and gauges.
+// docs/reference/findings.md. The rows of the table are in several files: startup.go has the findings about a spec and
+// its cluster, changes.go those about a change to a spec, and series.go those about counters and gauges. The others
+// have the problems of a running pipeline, which package problems keeps.
 //
 // Users name codes in --allow, so a code must keep its name and its meaning once it is released.
 package finding

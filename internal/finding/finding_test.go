@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -22,6 +23,9 @@ func TestTable(t *testing.T) {
 		}
 		if !strings.HasSuffix(k.Meaning, ".") || !strings.HasSuffix(k.Action, ".") {
 			t.Errorf("%s: its meaning and its action must be sentences", k.Code)
+		}
+		if k.Title == "" || strings.HasSuffix(k.Title, ".") {
+			t.Errorf("%s: its title must be a headline without a full stop", k.Code)
 		}
 		seen[k.Code] = true
 	}
@@ -66,8 +70,11 @@ func TestReference(t *testing.T) {
 	const path = "../../docs/reference/findings.md"
 	want := strings.ReplaceAll(introduction, "'", "`") +
 		section("The spec and its cluster", "`aggrun run` makes the same checks at startup.", startup) +
-		section("Changes and recent records", "Only `aggrun plan` reports these.", changes) +
-		section("Counters and gauges", "`aggrun plan` looks for these in recent records. `run` and `eval` watch up to 1,000 series, and warn once. The [guide](../guides/counters-and-gauges.md) explains each.", series)
+		section("Changes and recent records", "`aggrun plan` reports these. A worker also reports `bad-records` and `late-records`.", changes) +
+		section("Counters and gauges", "`aggrun plan` looks for these in recent records. `run` and `eval` watch up to 1,000 series, and warn once. The [guide](../guides/counters-and-gauges.md) explains each.", series) +
+		section("Running pipelines", "A worker reports these as [problems](../operations/monitoring.md#problems). "+
+			"`aggrun plan` also finds `field-type-changed`, and some others that recent records show.",
+			slices.Concat(running, stalls, decoding, membership))
 	if *update {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)

@@ -14,6 +14,7 @@ type Options struct {
 	Invalid  []string
 	KeepOpen bool   // the deploy has --keep-open-windows
 	Group    string // the prefix of the base's consumer groups
+	Flags []string // those that the recommended commands repeat
 
 	Registries map[string]string // their URLs by name, as far as they are known
 }

@@ -61,6 +61,10 @@ func (b *Board) logEntry(e *entry, final bool) {
 	if len(news) == 0 {
 		return
 	}
+	e.unlogged = nil
+	e.logged = e.described()[0]
+	e.loggedAt = time.Now()
+
 	var others []string
 	for _, f := range news {
 		if f.Subject() != news[0].Subject() && !slices.Contains(others, f.Subject()) {
@@ -73,9 +77,6 @@ func (b *Board) logEntry(e *entry, final bool) {
 			b.logFinding(e, f, others)
 		}
 	}
-	e.unlogged = nil
-	e.logged = e.described()[0]
-	e.loggedAt = time.Now()
 }
 
 // logFinding writes one line. others names some further subjects that get no line of their own.

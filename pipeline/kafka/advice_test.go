@@ -99,7 +99,7 @@ func membersOf(result string) []string {
 
 // asSettings returns advice for a source as the entries of a mapping.
 func asSettings(advice string) string {
-	return strings.ReplaceAll(strings.TrimSuffix(advice, " in the source"), " and ", ", ")
+	return strings.ReplaceAll(strings.TrimSuffix(strings.ReplaceAll(advice, "`", ""), " in the source"), " and ", ", ")
 }
 
 var settingName = regexp.MustCompile(`(?:^|, )(fields|exclude_fields|derive|where|within|time): `)
@@ -198,7 +198,7 @@ func TestAdviceForNamesAndTypes(t *testing.T) {
 		source, wrong, advice, after string
 		misspelt                     bool
 	}{
-		"a listed string":        {word, "fields: [s]", "[s]", `write fields: \[(\S+)\] and (derive: \{.*\})`, `"count":2,"mean_s_number":2.5`, false},
+		"a listed string":        {word, "fields: [s]", "[s]", "write `fields: \\[(\\S+)\\]` and `(derive: \\{.*\\})`", `"count":2,"mean_s_number":2.5`, false},
 		"a string in a sum":      {word, "fields: n, derive: {d: s + 1}", "s +", `write (number\(s\))`, `"count":2,"mean_n":0.5,"mean_d":3.5`, false},
 		"a string of a time":     {others, "fields: d, derive: {d: a * 1}", "a *", `or (epoch\(a\))`, `"count":1,"mean_d":600`, false},
 		"an enum as number":      {others, "fields: d, derive: {d: '(e) * 1'}", "(e)", `as in (.*)`, `"count":1,"mean_d":1`, false},
@@ -206,14 +206,14 @@ func TestAdviceForNamesAndTypes(t *testing.T) {
 		"a glob of a boolean":    {others, "fields: ['o*']", "o*", `; write (\S+)`, `"count":1,"mean_on":1`, false},
 		"a class of digits":      {nested, "fields: ['wave[0-0]']", "wave[0-0]", `; write (\S+)`, `"count":1,"mean_wave_0":2`, false},
 		"names in one string":    {nested, "fields: 'n, az.x'", "'n, az.x'", `for a list, write (.*)`, `"count":1,"mean_n":1,"mean_az_x":4`, false},
-		"a wrong within":         {nested, "within: data", "data", `the records in it are (\S+)`, `"count":1,"mean_x":4`, false},
+		"a wrong within":         {nested, "within: data", "data", `the fields that hold records are (\S+)`, `"count":1,"mean_x":4`, false},
 		"JSON: a wrong within":   {jsonOf(`{"r":[{"x":1},{"x":3}],"d":{"x":"2","y":4}}`), "fields: y, within: data", "data", `objects \[r (\S+)\]`, `"count":1,"mean_y":4`, false},
 		"a number as condition":  {word, "fields: n, where: n", "where: n", `write (n != 0)`, `"count":1,"mean_n":1`, false},
 		"a string as condition":  {word, "fields: n, where: s", "where: s", `as in (s == "true")`, `"count":1,"mean_n":0`, false},
 		"a number as string":     {word, `fields: n, where: n == "1"`, `n == "1"`, `as in (n == 1)`, `"count":1,"mean_n":1`, false},
 		"a listed record":        {nested, "fields: [az]", "[az]", `write (az\.\*)`, `"count":1,"mean_az_x":4`, false},
-		"a listed array":         {nested, "fields: ['wave']", "wave", `write (\S+) \(N: `, `"count":1,"mean_wave_0":2`, false},
-		"a glob into a map":      {nested, "fields: ['m.*']", "m.*", `write (\S+) \(KEY: `, `"count":1,"mean_m_a":3`, false},
+		"a listed array":         {nested, "fields: ['wave']", "wave", `write (\S+) \(adjust the range`, `"count":1,"mean_wave_0":2,"mean_wave_1":null,"mean_wave_2":null,"mean_wave_3":null,"mean_wave_4":null,"mean_wave_5":null,"mean_wave_6":null,"mean_wave_7":null`, false},
+		"a glob into a map":      {nested, "fields: ['m.*']", "m.*", `write (\S+) \(replace KEY `, `"count":1,"mean_m_a":3`, false},
 		"a record in a sum":      {nested, "fields: n, derive: {d: az + 1}", "az +", `such as (\S+)`, `"count":1,"mean_n":1,"mean_d":5`, false},
 		"a misspelt path":        {nested, "fields: [az.y]", "az.y", `did you mean (\S+)\?`, `"count":1,"mean_az_x":4`, false},
 		"JSON: a misspelt path":  {jsonOf(`{"x":1}`, `[{"x":1},{"gps":{"speed":2}}]`), "fields: [gps.sped]", "gps.sped", `did you mean (\S+)\?`, `"count":3,"mean_gps_speed":2`, true},
@@ -232,7 +232,7 @@ func TestAdviceForNamesAndTypes(t *testing.T) {
 			if found == nil || strings.Contains(told, "spelling") != c.misspelt {
 				t.Fatalf("got %s", told)
 			}
-			advice := strings.NewReplacer(":N]", ":1]", ".KEY", ".a").Replace(found[1])
+			advice := strings.ReplaceAll(found[1], ".KEY", ".a")
 			around := regexp.MustCompile(`^(?:(\[).*(\])|(\().*(\))|(where: ).*|.*( [+*])|.*)$`) // what stays of wrong
 			source := strings.Replace(c.source, c.wrong, around.ReplaceAllString(c.wrong, "$1$3${5}"+advice+"$2$4$6"), 1)
 			f.wantResult(overwrite(source, strings.Join(found[2:], "")), c.after)

@@ -17,8 +17,8 @@ func TestBrokersThatDoNotSuit(t *testing.T) {
 	}
 	for want, versions := range map[string]*kversion.Versions{
 		"": kversion.V2_5_0(),
-		"broker 0 is older than Apache Kafka 2.5, which is needed":                                                     kversion.V2_4_0(),
-		"the brokers have no transactions (no AddPartitionsToTxn, no AddOffsetsToTxn, no EndTxn, no TxnOffsetCommit),": none,
+		"broker 0 is older than Apache Kafka 2.5, so a worker":                                                                kversion.V2_4_0(),
+		"the brokers do not support transactions (no AddPartitionsToTxn, no AddOffsetsToTxn, no EndTxn, no TxnOffsetCommit),": none,
 	} {
 		w := newGuardedWorld(t, 1, twoTopics(), nil, kfake.MaxVersions(versions))
 		w.feedAll(20, sources...)

@@ -75,9 +75,9 @@ func newOutcomes(t *testing.T) *outcomes {
 func (o *outcomes) add(row string, log *journal, ended int) {
 	what := "repeated"
 	switch {
-	case log.count("the pipeline waits, and tries again") > 0:
+	case log.count("The pipeline is paused, and") > 0:
 		what = "new attempt"
-	case log.count("the session ended") > ended:
+	case log.count("code=group-rejoined") > ended:
 		what = "new session"
 	}
 	o.mu.Lock()

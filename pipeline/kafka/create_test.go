@@ -97,7 +97,7 @@ func TestSizeInSinkName(t *testing.T) {
 		w.putTexts("sales", 0, epoch, `{"x":1}`)
 		w.putTexts("sales", 0, epoch.Add(time.Hour), `{"x":1}`)
 		log, err := w.runLogged("pipelines: {p: {source: {topics: sales, format: json}, window: 0.5s, rollups: 1m, operations: sum, sink: {topic: out, format: influx, name: '" + name + "'}}}")
-		if err != nil || strings.Contains(log, "write name: 'sold_{size}' in the sink") != (name == "sold") {
+		if err != nil || strings.Contains(log, "Write `name: 'sold_{size}'` in the sink") != (name == "sold") {
 			t.Errorf("%s: %v\n%s", name, err, log)
 		}
 		for i, sink := range []string{"out", "out-1m"} {

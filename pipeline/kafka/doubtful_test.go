@@ -20,7 +20,7 @@ func TestDoubtfulFormatIsLogged(t *testing.T) {
 	if err := os.WriteFile(schema, []byte(`syntax = "proto3"; message Reading { string dev = 1; int32 x = 2; }`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	const reading, asFile = "\x0a\x01a\x10\x07", "write format: {type: protobuf, schema: FILE.proto}"
+	const reading, asFile = "\x0a\x01a\x10\x07", "write `format: {type: protobuf, schema: record.proto}`"
 	protobuf := fmt.Sprintf("format: {type: protobuf, schema: %q}", schema)
 	for _, c := range []struct{ value, source, want string }{
 		{"a x=123456", "format: influx", ""},
@@ -41,7 +41,7 @@ func TestDoubtfulFormatIsLogged(t *testing.T) {
 		ctx, cancel := context.WithTimeout(context.Background(), patient)
 		_, err := Run(ctx, cfg, []*planner.Plan{testkit.Parsed(t, fmt.Sprintf(seriesSpec, "readings", c.source, ""))})
 		cancel()
-		if got := log.String(); strings.Contains(got, "records look like") != (c.want != "") || !strings.Contains(got, c.want) {
+		if got := log.String(); strings.Contains(got, "code=format-doubtful") != (c.want != "") || !strings.Contains(got, c.want) {
 			t.Errorf("%q with %s: want %q, got %v and\n%s", c.value, c.source, c.want, err, got)
 		}
 	}

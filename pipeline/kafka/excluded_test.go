@@ -136,7 +136,7 @@ func TestDeletedTopicHoldsUpNoOther(t *testing.T) {
 			if err := w.fake.DeleteTopic("src-a"); err != nil {
 				t.Fatal(err)
 			}
-			w.await("the worker notices", func() bool { return p.log.count("a topic was deleted") > 0 })
+			w.await("the worker notices", func() bool { return p.log.count("code=topic-deleted") > 0 })
 			before := p.state("t").Results
 			w.feedAll(200, sources[2:]...)
 			w.await("more results", func() bool { return p.state("t").Results > before })
@@ -185,7 +185,7 @@ func TestTopicIsHidden(t *testing.T) {
 			}
 			allow()
 			w.caughtUp(sources...)
-			if err := p.stop(); err != nil || p.log.count("records are late") > 0 {
+			if err := p.stop(); err != nil || p.log.count("code=late-") > 0 {
 				t.Errorf("%v, or late records", err)
 			}
 		})

@@ -20,7 +20,7 @@ func TestSchemaIDOfAnotherSubjectIsLogged(t *testing.T) {
 			}
 		}
 		log, err := w.runWithLog("pipelines:\n  p: {source: mount, window: 1s, operations: [count]}")
-		if got := strings.Count(log, "no version of their topic's subject"); err != nil || got != want {
+		if got := strings.Count(log, "not a version of subject"); err != nil || got != want {
 			t.Errorf("with a schema of %s: %d warnings, want %d; %v\n%s", subject, got, want, err, log)
 		}
 	}

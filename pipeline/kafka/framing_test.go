@@ -113,6 +113,6 @@ func TestFramings(t *testing.T) {
 		}
 	}
 	w.wantLines("mount-aggregated", `mount {"count":6,"mean_x":3.75,"mean_y":24,"time":0.5}`)
-	w.wantReasons("does not know schema id 99 (a global id of Apicurio)", "does not know schema id 30313233-3435-3637-3839-616263646566",
-		"header apicurio.value.globalId holds no schema id", "in the header content-type", "AWS Glue", "single-object", "container file", "set format to json")
+	w.wantReasons("does not know schema id 99 (an Apicurio global id)", "does not know schema id 30313233-3435-3637-3839-616263646566",
+		"header apicurio.value.globalId does not contain a schema id", "in the header content-type", "AWS Glue", "single-object", "container file", "write `format: json`")
 }

@@ -24,7 +24,7 @@ func TestResultsThatRetentionRemoves(t *testing.T) {
 		}
 		w.putTexts("mount", 0, time.Now(), `{"ts":"2020-03-04 05:06:07","x":1}`, `{"ts":"2020-03-04 07:06:07","x":1}`)
 		log, err := w.runLogged(text)
-		if err != nil || strings.Count(before+log, warning) != c.want || strings.Count(log, "--entity-name mount-aggregated --add-config retention.ms=-1") != c.want {
+		if err != nil || strings.Count(before+log, warning) != c.want || strings.Count(log, "--entity-name mount-aggregated --add-config retention.ms=-1") != 2*c.want { // as command and as repair
 			t.Errorf("%+v: %v\n%s", c, err, log)
 		}
 	}

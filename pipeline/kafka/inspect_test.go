@@ -180,7 +180,7 @@ func TestInspectNamesWhatDoesNotAnswer(t *testing.T) {
 	gone.Close()
 	w.fake.Close()
 	_, err := Inspect(t.Context(), cfg, []*planner.Plan{w.plan(nil)})
-	if text := fmt.Sprint(err); !strings.Contains(text, "no broker answers at "+cfg.Brokers[0]) || !strings.Contains(text, "the sink registry does not answer") {
+	if text := fmt.Sprint(err); !strings.Contains(text, "cannot reach any broker at "+cfg.Brokers[0]) || !strings.Contains(text, "the sink registry does not answer") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -40,7 +40,7 @@ func TestFieldsOfAvroKeys(t *testing.T) {
 [7] {"count":3,"key_id":7,"mean_x":3,"time":0.5}
 [8] {"count":1,"key_id":8,"mean_x":8,"time":0.5}
 [null] {"count":1,"key_id":null,"mean_x":9,"time":0.5}`)
-	w.wantReasons("the key: the value does not match", "the key: the source registry does not know", `the key: "text" is one value`)
+	w.wantReasons("cannot read the key: the value does not match", "cannot read the key: the source registry does not know", `cannot read the key: "text" is a single value`)
 }
 
 func TestAvroKeyOfOneValue(t *testing.T) {
@@ -112,7 +112,7 @@ func TestAdviceOnIntegerKeysWorks(t *testing.T) {
 		return w
 	}
 	log, err := write().runWithLog(fmt.Sprintf(debeziumSums, "") + "    group_by: $key\n")
-	advice := regexp.MustCompile(`set key to (\w+) in the source`).FindAllStringSubmatch(log, -1)
+	advice := regexp.MustCompile("write `key: (\\w+)` in the source\\.").FindAllStringSubmatch(log, -1)
 	if err != nil || len(advice) != 1 {
 		t.Fatal(log, err)
 	}

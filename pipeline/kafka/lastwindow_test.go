@@ -50,7 +50,7 @@ func TestLostOffsetsNameLatestWindow(t *testing.T) {
 	if _, err := kadm.NewClient(w.client).DeleteGroup(t.Context(), "g.p"); err != nil {
 		t.Fatal(err)
 	}
-	want := "has results of this pipeline to " + epoch.Add(300*time.Millisecond).UTC().Format(time.RFC3339Nano)
+	want := "has results of this pipeline up to " + epoch.Add(300*time.Millisecond).UTC().Format(time.RFC3339Nano)
 	if _, err := w.runPlain(byPartition, true); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want ...%s", err, want)
 	}
@@ -108,7 +108,7 @@ func TestMovedOffsetsWarnOfATopicThatMayBeRecreated(t *testing.T) {
 		w.makeAnew("t2")
 		w.putOne("t2", april.Add(3*day))
 		w.rewindOffsets("t1", "t2")
-		w.wantLog(w.mustRun(text, acceptOffsets), "If it was deleted and created again", "topics=t2")
+		w.wantLog(w.mustRun(text, acceptOffsets), "If it was deleted and recreated", "topics=t2")
 	})
 }
 

@@ -23,7 +23,7 @@ func TestRegistriesSwapped(t *testing.T) {
 	cfg.UntilEnd = true
 	cfg.Registries = map[string]string{spec.SourceRegistry: w.sink, spec.SinkRegistry: w.source}
 	_, err := Run(context.Background(), cfg, []*planner.Plan{testkit.Parsed(t, text)})
-	for _, want := range []string{"pipeline p: the source registry does not know the schema ids in the last records of 2 topics (mount-a: [", "is it the right registry?"} {
+	for _, want := range []string{"pipeline p: the source registry does not know the schema ids in the last records of 2 topics (mount-a: [", "Check that it is the right registry."} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got  %v\nwant %s", err, want)
 		}
@@ -50,7 +50,7 @@ func TestRegistryWithOtherSchemas(t *testing.T) {
 	w := bareWorld(t, "mount")
 	id := w.subject("other", `{"type":"record","name":"o","fields":[{"name":"value0","type":"int"}]}`).ID
 	w.putRaw(nil, []byte{0, 0, 0, 0, byte(id), 2, 2, 2})
-	if sum, err := w.runAll(sums1s, 1, true); err == nil || !strings.Contains(err.Error(), "is it the right registry?") || sum.Bad != 0 {
+	if sum, err := w.runAll(sums1s, 1, true); err == nil || !strings.Contains(err.Error(), "Check that it is the right registry.") || sum.Bad != 0 {
 		t.Fatalf("%+v, %v; want a refusal, and no dead letter", sum, err)
 	}
 	w.putRaw(nil, []byte{0, 0, 0, 0, byte(id), 2}) // one record that matches shows that the registry is right

@@ -33,7 +33,7 @@ func afterApril(step time.Duration, multiples ...int) []time.Time {
 	return times
 }
 
-var removalAdvice = regexp.MustCompile(`remove them from its consumers.* results=(\d+)`)
+var removalAdvice = regexp.MustCompile(`remove them from downstream systems yourself.* results=(\d+)`)
 
 // wantRemovals runs a backfill with --overwrite, and checks how many results it advises to remove. It returns
 // the log.
@@ -111,7 +111,7 @@ func TestBackfillDoesNotAdviseRemovingWhatRetentionMayHaveCut(t *testing.T) {
 
 		w.deleteBefore("t1", 1)
 		log := w.wantRemovals(text, BackfillRequest{}, 0)
-		w.wantLog(log, "they stay and may be right", "--complete-from")
+		w.wantLog(log, "and may be right", "--complete-from")
 	}))
 	t.Run("the declaration of a span is gone", virtually(func(t *testing.T) {
 		w := newSpanWorld(t, time.Hour)
@@ -121,6 +121,6 @@ func TestBackfillDoesNotAdviseRemovingWhatRetentionMayHaveCut(t *testing.T) {
 		w.mustRun(text)
 		w.deleteBefore("reports", 1)
 		log := w.wantRemovals(text, BackfillRequest{}, 0)
-		w.wantLog(log, "they stay and may be right", "window.from")
+		w.wantLog(log, "and may be right", "window.from")
 	}))
 }

@@ -83,7 +83,7 @@ func TestRoundedLongsAreLogged(t *testing.T) {
 	if _, err := Run(context.Background(), cfg, []*planner.Plan{plan}); err != nil {
 		t.Fatal(err)
 	}
-	if strings.Count(log.String(), "sink=ids-aggregated fields=[device]") != 1 || strings.Count(log.String(), "aggregates read numbers beyond 2^53") != 1 {
+	if strings.Count(log.String(), "sink=ids-aggregated fields=[device]") != 1 || strings.Count(log.String(), "aggregates of sink topic ids-aggregated read numbers beyond 2^53") != 1 {
 		t.Errorf("got %s", log.String())
 	}
 }

@@ -100,7 +100,7 @@ func TestBackfillLooksBackAsFarAsItHasTo(t *testing.T) {
 		t.Fatal(err)
 	}
 	report, log, _ := w.backfill("true", "live", BackfillOverwrite)
-	if report.Replaced != 33 || report.Present != 3 || report.Records != 4*48-7+28 || !strings.Contains(log, "those that the sink has stay") {
+	if report.Replaced != 33 || report.Present != 3 || report.Records != 4*48-7+28 || !strings.Contains(log, "the sink keeps what it has") {
 		t.Errorf("%+v\n%s", report, log)
 	}
 	if all := slices.Compact(w.texts("live")); !slices.Equal(all, live) {

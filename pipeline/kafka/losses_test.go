@@ -34,11 +34,12 @@ pipelines:
 		t.Error(err)
 	}
 	for _, want := range []string{
-		`msg="records are refused: there is no room for their group" pipeline=p records=2 of=6 topic=mount partition=0 offset=1 reason="its window has more groups than max_groups (1)" advice="raise max_groups (1)`,
-		`msg="records are refused: their event time is ahead of the clock by more than max_future" pipeline=p records=1 of=6 topic=mount partition=0 offset=5`,
-		`msg="records are late: their windows were written before they came" pipeline=p records=1 of=2 topic=mount partition=0 offset=6`,
-		`advice="with window: {size: 1s, grace: `,
-		`msg="records cannot be read" pipeline=p records=1 of=2 topic=mount partition=0 offset=7`,
+		`code=too-many-groups records=2 of=6 topic=mount partition=0 offset=1 reason="its window has more groups than max_groups (1)" advice="Raise max_groups, which is 1,`,
+		`code=future-records records=1 of=6 topic=mount partition=0 offset=5`,
+		`code=late-records records=1 of=2 topic=mount partition=0 offset=6`,
+		"1 record of topic mount arrived after the window had closed, and was dropped.",
+		"write `window: {size: 1s, grace: ",
+		`code=bad-records records=1 of=2 topic=mount partition=0 offset=7`,
 	} {
 		if strings.Count(log+again, want) != 1 {
 			t.Errorf("want once %s", want)

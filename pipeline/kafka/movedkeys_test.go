@@ -31,7 +31,7 @@ func TestKeysMoveBetweenShards(t *testing.T) {
 	}
 	stops := func(when string, err error) {
 		t.Helper()
-		if err == nil || !strings.Contains(err.Error(), "more than the 2 partitions") || !strings.Contains(err.Error(), "add $partition to group_by") {
+		if err == nil || !strings.Contains(err.Error(), "more than the 2 partitions") || !strings.Contains(err.Error(), "Add $partition to group_by") {
 			t.Fatalf("%s: got %v, want a stop", when, err)
 		}
 	}

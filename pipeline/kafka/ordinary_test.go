@@ -76,7 +76,7 @@ func TestFieldsWithoutOperationsAreLogged(t *testing.T) {
 	w := bareWorld(t, "mount")
 	w.register(record(`{"name":"x","type":"int"},{"name":"unit","type":"int"},{"name":"at","type":"long"},{"name":"day","type":{"type":"int","logicalType":"date"}}`), "mount")
 	log, err := w.runWithLog(fmt.Sprintf(meansOf, ", time: at") + "    group_by: unit\n")
-	if err != nil || !strings.Contains(log, `fields=[day] write="fields: ['*', day] in the source"`) || strings.Count(log, "not aggregated") != 1 {
+	if err != nil || !strings.Contains(log, `fields=[day] write="`+"`fields: ['*', day]` in the source\"") || strings.Count(log, "not aggregated") != 1 {
 		t.Error(log, err)
 	}
 }

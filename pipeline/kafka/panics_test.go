@@ -39,7 +39,7 @@ func TestPanicStopsOnlyItsPipeline(t *testing.T) {
 		"start":      {"no topic matches", "awaitTopics"},
 		"assignment": {"partitions assigned", "onAssigned"},
 		"reader":     {"decades in the past", "dispatch"},
-		"worker":     {"retention.ms is shorter", "Step"},
+		"worker":     {"keeps records for only", "Step"},
 		"discovery":  {"new topics", "discoverTopics"},
 	} {
 		t.Run(goroutine, func(t *testing.T) {
@@ -55,7 +55,7 @@ func TestPanicStopsOnlyItsPipeline(t *testing.T) {
 				w.putTexts("bad", 0, epoch, `{"at":1,"n":1}`, `{"at":100,"n":1}`)
 				w.create("badge", nil)
 			}
-			w.await("the stop", func() bool { return p.log.count("the pipeline has stopped") > 0 })
+			w.await("the stop", func() bool { return p.log.count("The pipeline has stopped: ") > 0 })
 			w.putTexts("good", 0, epoch, `{"at":1700000000,"n":1}`, `{"at":1700000100,"n":1}`)
 			w.await("a result of the other pipeline", func() bool { return p.state("good").Results > 0 })
 			if got := p.state("bad").State; got != status.Stopped || p.log.count("stack=") != 1 || p.log.count(")."+c.frame+"(") == 0 {

@@ -56,7 +56,7 @@ func following(t *testing.T, option, refusal string) func(*Config) {
 	return func(c *Config) {
 		c.CloseOpen, c.FromSink = true, strings.Contains(option, "--resume-from-sink")
 		if option == "--start" {
-			at, err := time.Parse(time.RFC3339, regexp.MustCompile(`such as --start ([^;]+);`).FindStringSubmatch(refusal)[1])
+			at, err := time.Parse(time.RFC3339, regexp.MustCompile(`such as --start (\S+Z)\.`).FindStringSubmatch(refusal)[1])
 			if c.Start = (&spec.Start{Kind: spec.StartTime, Time: at}); err != nil {
 				t.Error(err)
 			}
@@ -66,17 +66,17 @@ func following(t *testing.T, option, refusal string) func(*Config) {
 
 // A renamed pipeline is refused, and each option in the message leads to each window once.
 func TestRenamedPipeline(t *testing.T) {
-	for _, option := range []string{"id: t in the pipeline;", "--resume-from-sink", "--start", "id: t in the pipeline and start once with --resume-from-sink"} {
+	for _, option := range []string{"id: t` in the pipeline.", "--resume-from-sink", "--start", "id: t` in the pipeline and start once with --resume-from-sink"} {
 		t.Run(option, func(t *testing.T) {
 			w := newWorld(t, 4, map[string]int32{"src-a": 2})
 			w.feedAll(200, sources[:2]...)
 			w.mustRunAs(nil, nil)
-			if strings.HasPrefix(option, "id: t in the pipeline and") {
+			if strings.HasPrefix(option, "id: t` in the pipeline and") {
 				kadm.NewClient(w.client).DeleteGroup(t.Context(), "g.t")
 			}
 			w.feedAll(100, sources[:2]...)
 			renamed := func(p *spec.Pipeline) { p.Name, p.Operations = "new", []string{"sum", "max"} }
-			refusal := w.refusal(renamed, "sink src-a-aggregated has results of pipeline t to ", option)
+			refusal := w.refusal(renamed, "sink src-a-aggregated already has results of pipeline t up to ", option)
 			w.mustRunAs(func(p *spec.Pipeline) {
 				if renamed(p); strings.HasPrefix(option, "id") {
 					p.ID = "t"
@@ -137,7 +137,7 @@ func TestSharedSink(t *testing.T) {
 		}
 	}
 	w.mustRunAs(as("first", func(*spec.Pipeline) {}), func(c *Config) { c.Group = "team" })
-	w.refusal(as("same", func(*spec.Pipeline) {}), "write id: first in the pipeline and use --group team;")
+	w.refusal(as("same", func(*spec.Pipeline) {}), "write `id: first` in the pipeline and use --group team.")
 	w.refusal(as("where", func(p *spec.Pipeline) { p.Sources[0].Where = "value0 > 500" }), "use --start earliest")
 	for name, change := range map[string]func(*spec.Pipeline){
 		"source": func(p *spec.Pipeline) { p.Sources[0].Topics = []string{"src-b"} },
@@ -146,7 +146,7 @@ func TestSharedSink(t *testing.T) {
 		"values": func(p *spec.Pipeline) { p.Operations = []string{"max"} },
 		"groups": func(p *spec.Pipeline) { p.GroupBy = []string{"$partition"} },
 	} {
-		if log, err := w.runAs(as(name, change), nil); err != nil || log.count("the sink has other results too") != 1 {
+		if log, err := w.runAs(as(name, change), nil); err != nil || log.count("Sink all has other results too") != 1 {
 			t.Errorf("%s: %v, want a warning:\n%s", name, err, log)
 		}
 	}
@@ -179,7 +179,7 @@ func TestMovedTopic(t *testing.T) {
 	}
 	w.feedAll(100, sources...)
 	w.conclude(to)
-	if to.log.count("its sink has its results already") != 1 || to.log.count("restarting the pipeline") != 1 {
+	if to.log.count("its sink src-b-aggregated already has results") != 1 || to.log.count("the pipeline restarts") != 1 {
 		t.Error("want one restart, which continues after the results")
 	}
 }

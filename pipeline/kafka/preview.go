@@ -17,10 +17,11 @@ const previewLimit = 5 * time.Minute
 
 // Preview returns the report that "aggrun plan" prints: what would happen if plans were deployed in place of base,
 // which may be nil. It writes nothing to the cluster, and gives up after five minutes. If o.Offline is set, it does not
-// connect to anything and ignores cfg.
+// connect to anything and uses only cfg.Flags.
 //
 // The options and the report are internal types, so Preview is meant for aggrun's own commands.
 func Preview(ctx context.Context, cfg Config, plans, base []*planner.Plan, o preview.Options) (*preview.Report, error) {
+	o.Flags = cfg.Flags
 	if o.Offline {
 		return review.Offline(ctx, plans, base, o)
 	}

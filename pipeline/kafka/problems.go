@@ -99,7 +99,7 @@ func (r *run) reportBlocked(blocked []engine.Stopped) {
 		// The subject is the source topic's sink, so the shards of one sink are a single case.
 		found = append(found, finding.Problem(finding.SinkBlocked, "Results are being held back: %s", words.Stop(s.Reason)).
 			On(s.Sink).With("shard", s.Shard, "reason", s.Reason).
-			Do("Fix this cause, and the results are written within a minute. Nothing is lost meanwhile, and other sinks continue."))
+			Do("Once that is fixed, the results are written within a minute. Nothing is lost meanwhile, and other sinks continue."))
 	}
 	r.problems.Set(finding.SinkBlocked, found...)
 }

@@ -46,5 +46,5 @@ func (cfg Config) commands(plan *planner.Plan) advice.Commands {
 	if flags == nil {
 		flags = []string{"-f", cmp.Or(plan.Spec.Errorf("", "").Pos.File, "SPEC")}
 	}
-	return advice.Commands{Pipeline: plan.Spec.Name, Flags: flags}
+	return advice.Commands{Brokers: cfg.Brokers, Pipeline: plan.Spec.Name, Flags: flags}
 }

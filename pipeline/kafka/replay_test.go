@@ -11,7 +11,7 @@ import (
 // Timestamps only estimate what a restart reads again, so they never refuse a start. A checkpoint does.
 func TestMaxReplay(t *testing.T) {
 	const text = "pipelines: {p: {source: {topics: mast, format: json}, window: %s, operations: sum, max_replay: 50}}"
-	const warning = "more records to read again than max_replay allows"
+	const warning = "code=replay-too-long"
 	for _, c := range []struct {
 		name, window string
 		future       bool

@@ -122,7 +122,7 @@ func TestPermissionIsMissing(t *testing.T) {
 	w.await("several attempts", func() bool { return running.state("t").Ended[status.Halted] > 3 })
 	starting := w.launch(nil, w.plan(nil))
 	w.await("the new process ends", starting.hasEnded)
-	if err := starting.stop(); err == nil || !strings.Contains(err.Error(), "no permission to work in group") {
+	if err := starting.stop(); err == nil || !strings.Contains(err.Error(), "no permission to use consumer group") {
 		t.Errorf("got %v", err)
 	}
 	fault.Remove()
@@ -150,7 +150,7 @@ func TestStoppedPipelineBesideAnother(t *testing.T) {
 			}
 			w.create("later", nil)
 			w.await("the pipeline continues", func() bool { return p.state("other").State == status.Reading })
-			if w.conclude(p); p.log.count("the pipeline has stopped") != 1 {
+			if w.conclude(p); p.log.count("The pipeline has stopped: ") != 1 {
 				t.Error("want one line about the stop")
 			}
 		})

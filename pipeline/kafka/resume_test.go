@@ -53,8 +53,8 @@ func TestWritten(t *testing.T) {
 		t.Errorf("%v, %v, want %d of shared alone", found, err, want*1e6)
 	}
 	_, _, err = r.cluster.LastWindows(context.Background(), r.plan, sinks, 0, r.log)
-	if err == nil || !strings.Contains(err.Error(), `sinks ["shared" "strange"] cannot be looked through for results of this pipeline within 0s: `) ||
-		!strings.Contains(err.Error(), "if it has none there, say by --start where it begins") {
+	if err == nil || !strings.Contains(err.Error(), `sinks ["shared" "strange"] did not finish within 0s, `) ||
+		!strings.Contains(err.Error(), "Use --start to say where the pipeline begins") {
 		t.Error(err)
 	}
 }

@@ -262,7 +262,7 @@ func TestWarningOfFewerRecordsNamesUnique(t *testing.T) {
 		w.putTexts("t1", 0, start, `{"id":"a","x":2}`)
 		log := w.mustRun(text)
 		w.wantCounts("hours-updates", 3)
-		w.wantLog(log, "fewer records", "unique.within", "aggrun backfill --overwrite")
+		w.wantLog(log, "fewer records", "unique.within", "aggrun backfill", "--overwrite")
 	})
 }
 
@@ -328,7 +328,7 @@ func TestSlowBackfillLeavesTheNewerRevision(t *testing.T) {
 func TestLateRecordAfterAResumeIsLate(t *testing.T) {
 	for name, c := range map[string]struct{ text, says string }{
 		"with revise":    {revisedHours, "not revised"},
-		"without revise": {strings.Replace(revisedHours, ", updates: {revise: 5d}", "", 1), "records are late"},
+		"without revise": {strings.Replace(revisedHours, ", updates: {revise: 5d}", "", 1), "code=late-records"},
 	} {
 		t.Run(name, virtually(func(t *testing.T) {
 			w, start := threeHours(t)

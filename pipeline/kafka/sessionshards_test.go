@@ -15,7 +15,7 @@ func TestBackfillWritesTheSessionsOfAnIntactShard(t *testing.T) {
 	backfill := func(w *world, text string) {
 		w.deleteBefore("t1", 2)
 		_, log, err := w.backfill(text, BackfillRequest{Mode: BackfillOnlyMissing})
-		w.wantLog(fmt.Sprint(err, log), "<nil>", "the first records of some sessions")
+		w.wantLog(fmt.Sprint(err, log), "<nil>", "Some sessions are left out")
 	}
 	t.Run("partitions", virtually(func(t *testing.T) {
 		w := twoPartitions(t, times...)

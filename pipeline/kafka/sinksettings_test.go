@@ -46,7 +46,7 @@ func (w *world) topicsWith(code finding.Code, text string) (topics []string) {
 	return topics
 }
 
-// wantWarned checks that plan and the log of a start warn once of each of some topics, and that the pipeline starts.
+// wantWarned checks that plan warns of each of some topics, that a start logs one line for all, and that it succeeds.
 // It returns the log.
 func (w *world) wantWarned(text string, code finding.Code, message string, topics ...string) string {
 	w.t.Helper()
@@ -54,8 +54,11 @@ func (w *world) wantWarned(text string, code finding.Code, message string, topic
 		w.t.Errorf("plan reports %s for %q, want %q", code, got, topics)
 	}
 	log, err := w.runLogged(text)
-	if n := strings.Count(log, message); err != nil || n != len(topics) {
-		w.t.Errorf("the start has logged %d warnings, want %d: %v\n%s", n, len(topics), err, log)
+	if len(topics) > 1 {
+		w.wantLog(log, fmt.Sprintf("affected=%d", len(topics)))
+	}
+	if n := strings.Count(log, message); err != nil || n != min(len(topics), 1) {
+		w.t.Errorf("the start has logged %d warnings, want %d: %v\n%s", n, min(len(topics), 1), err, log)
 	}
 	return log
 }
@@ -122,7 +125,7 @@ func TestTimestampLimitsAreReported(t *testing.T) {
 				return
 			}
 			log := w.wantWarned(text, "results-refused", refusalWarning, c.topic)
-			if want := "--entity-name " + c.topic + " --add-config " + c.command + `"`; !strings.Contains(log, want) {
+			if want := "--entity-name " + c.topic + " --add-config " + c.command + "`"; !strings.Contains(log, want) {
 				t.Errorf("the log lacks %s", want)
 			}
 		}))
@@ -230,8 +233,11 @@ func TestNewSinksAcceptOldTimestamps(t *testing.T) {
 				t.Errorf("plan notes the broker's limit for %q, want %q", got, c.noted)
 			}
 			log, err := w.runLogged(text)
-			if n := strings.Count(log, refusalWarning); err != nil || n != c.warnings {
-				t.Fatalf("the start has logged %d warnings, want %d: %v\n%s", n, c.warnings, err, log)
+			if c.warnings > 1 {
+				w.wantLog(log, fmt.Sprintf("affected=%d", c.warnings))
+			}
+			if n := strings.Count(log, refusalWarning); err != nil || n != min(c.warnings, 1) {
+				t.Fatalf("the start has logged %d warnings, want %d: %v\n%s", n, min(c.warnings, 1), err, log)
 			}
 			for _, topic := range all {
 				got := w.ownSettings(topic)

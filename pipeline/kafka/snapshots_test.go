@@ -48,7 +48,7 @@ func TestMonthWithoutItsStateStops(t *testing.T) {
 	if _, err := kadm.NewClient(w.client).DeleteTopic(t.Context(), stateTopic); err != nil {
 		t.Fatal(err)
 	}
-	for sink, want := range map[string]string{"": "their snapshot is no longer in the state topic", "create: false": "create it with one partition"} {
+	for sink, want := range map[string]string{"": "their snapshot is no longer in the state topic", "create: false": "Create it with one partition"} {
 		if _, err := w.runPlain(fmt.Sprintf(monthly, sink), true); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("sink {%s}: %v, want %q", sink, err, want)
 		}
@@ -74,7 +74,7 @@ func TestOnlyTopicsThatNeedSnapshotsWaitForTheStateTopic(t *testing.T) {
 	w.putTexts("kept", 0, epoch, `{"a":1}`)
 	w.putTexts("brief", 0, epoch, `{"a":2}`)
 	_, err := w.runPlain(fmt.Sprintf(monthly, "create: false"), true)
-	for _, want := range []string{"topic brief", "create it with one partition", "the other topics are processed"} {
+	for _, want := range []string{"topic brief", "Create it with one partition", "The other topics were processed"} {
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%v, want %q", err, want)
 		}

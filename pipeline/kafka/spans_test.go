@@ -79,7 +79,7 @@ func TestRecordsWaitForTheirSpans(t *testing.T) {
 	w.await("the third result", func() bool { return len(w.sums()) == 3 })
 	stop()
 	w.want(`["a"] 6`, `["b"] 48`, `["c"] 384`)
-	for _, line := range []string{"they begin before the end of an earlier one", "their records cannot be read"} {
+	for _, line := range []string{"they begin before the end of an earlier one", "the records that declare them cannot be read"} {
 		if !strings.Contains(log.String(), line) {
 			t.Errorf("the log lacks %q:\n%s", line, log)
 		}

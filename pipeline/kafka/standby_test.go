@@ -26,7 +26,7 @@ func TestUselessVersionStandsBy(t *testing.T) {
 	w.caughtUp(sources...)
 	next := w.launch(nil, w.plan(inUnit(spec.Milliseconds, "")))
 	w.await("it stands by", func() bool {
-		return strings.HasPrefix(next.state("t").Error, "standing by: this version can use none of the last 400 records")
+		return strings.HasPrefix(next.state("t").Error, "standing by: this version of the spec can use none of the last 400 records")
 	})
 	w.feedAll(100, sources...)
 	w.caughtUp(sources...)
@@ -78,7 +78,7 @@ func TestFilteringVersionTakesOver(t *testing.T) {
 	w.mustRunAs(nil, nil)
 	next := w.launch(nil, w.plan(func(p *spec.Pipeline) { p.Sources[0].Where = "value0 < 0" }))
 	w.await("it takes over", func() bool { return next.state("t").State == status.Reading })
-	if !next.state("t").FiltersAll || next.log.count("where leaves out every recent record") != 1 {
+	if !next.state("t").FiltersAll || next.log.count(") filters out every recent record") != 1 {
 		t.Error("want a warning in the state and in the log")
 	}
 	if err := next.stop(); err != nil {

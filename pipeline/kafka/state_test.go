@@ -96,7 +96,7 @@ func TestStateTopicIsDenied(t *testing.T) {
 				if operation == kadm.OpDescribeConfigs { // only its creation asks for them
 					warnings = 0
 				}
-				if n := len(w.texts("out")); err != nil || again != nil || n != 2 || log.count(itsState+":")+log.count("no permission to list") != warnings {
+				if n := len(w.texts("out")); err != nil || again != nil || n != 2 || log.count(itsState+":")+log.count("no permission to list") != 2*warnings { // in the message, and in its attribute
 					t.Errorf("%d results, and the runs end with %v, and %v:\n%s", n, err, again, log)
 				}
 			})
@@ -156,7 +156,7 @@ func TestSlowUploadHoldsUpNoCommit(t *testing.T) {
 	}
 	close(release)
 	stop()
-	if log.count("abort")+log.count("the session ended") > 0 {
+	if log.count("abort")+log.count("code=group-rejoined") > 0 {
 		t.Errorf("the log says\n%s", log)
 	}
 }
@@ -177,7 +177,7 @@ func TestStateTopicIsDeletedUnderAWorker(t *testing.T) {
 	if _, err := w.runPlain(fmt.Sprintf(stateSpec, counter), true); err != nil {
 		t.Fatal(err)
 	}
-	if got := strings.Join(w.texts("out"), "\n"); strings.Count(got, `"increase_a":20`) != 2 || log.count("the state topic was deleted") != 1 {
+	if got := strings.Join(w.texts("out"), "\n"); strings.Count(got, `"increase_a":20`) != 2 || log.count("The state topic was deleted") != 1 {
 		t.Errorf("the results are\n%s\nand the log says\n%s", got, log)
 	}
 }

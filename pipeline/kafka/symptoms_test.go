@@ -31,11 +31,11 @@ func TestTooManyResetsAreLogged(t *testing.T) {
 
 // The records come at 100 Hz, so a day has 17 million values.
 func TestSamplesThatWillNotFit(t *testing.T) {
-	const way = "add these up with sum in a second pipeline"
+	const way = "add up those results with sum in a second pipeline"
 	for limit, c := range map[string]struct{ warning, stop string }{
 		"20000000": {},
-		"1000000":  {warning: "rollup 1d has more samples of integral than max_samples allows.*" + way},
-		"400":      {warning: "rollup 1d has more samples", stop: "rollup 1d: the samples of integral .*" + way},
+		"1000000":  {warning: "rollup 1d needs about .* samples for integral, but max_samples is 1,000,000.*" + way},
+		"400":      {warning: "rollup 1d needs about", stop: "rollup 1d: the samples of integral .*" + way},
 	} {
 		w := newWorld(t, 1, map[string]int32{"mount": 1})
 		w.putAs(record(`{"name":"watts","type":"double"}`), "mount", 0, "", epoch, slices.Repeat([]fields{{"watts": 1.0}}, 300)...)
@@ -45,7 +45,7 @@ func TestSamplesThatWillNotFit(t *testing.T) {
 		plan := testkit.Parsed(t, "pipelines:\n  p: {source: mount, window: 1s, rollups: [1d], max_samples: "+limit+", aggregates: {joules: integral(watts)}}")
 		_, err := Run(t.Context(), cfg, []*planner.Plan{plan})
 		log := out.String()
-		if warned := strings.Contains(log, "has more samples"); warned != (c.warning != "") || !regexp.MustCompile(c.warning).MatchString(log) {
+		if warned := strings.Contains(log, "code=too-many-samples"); warned != (c.warning != "") || !regexp.MustCompile(c.warning).MatchString(log) {
 			t.Errorf("max_samples %s: want the warning %q:\n%s", limit, c.warning, log)
 		}
 		if (err != nil) != (c.stop != "") || !regexp.MustCompile(c.stop).MatchString(fmt.Sprint(err)) {

@@ -44,6 +44,6 @@ func keepingTimes(topics []kmsg.CreateTopicsRequestTopic) []kmsg.CreateTopicsReq
 func (r *run) warnOfTimestamps(created map[string]cluster.Settings) {
 	replacing := slices.DeleteFunc(slices.Sorted(maps.Keys(created)), func(sink string) bool { return created[sink].Value[cluster.TimestampType] != cluster.LogAppendTime })
 	if len(replacing) > 0 && r.plan.Spec.Sink.Config[cluster.TimestampType] != cluster.LogAppendTime {
-		preflight.Tell(r.problems, []finding.Finding{preflight.ReplacedTimestamps(replacing)})
+		preflight.Tell(r.problems, []finding.Finding{preflight.ReplacedTimestamps(r.work.Commands, replacing)})
 	}
 }

@@ -90,7 +90,7 @@ func TestReplacedTimestampsAreLogged(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"sinks=[mount-aggregated]", "--entity-name mount-aggregated --add-config message.timestamp.type=CreateTime", "source.time\" pipeline=p topics=[mount]",
+		"sinks=[mount-aggregated]", "--entity-name mount-aggregated --add-config message.timestamp.type=CreateTime`", "source.time.\" pipeline=p code=source-timestamps topics=[mount]",
 	} {
 		if strings.Count(log, want) != 1 {
 			t.Errorf("got %s, want %s once", log, want)

@@ -94,11 +94,11 @@ func TestSelectionIsLogged(t *testing.T) {
 		want   []string
 	}{
 		{record(`{"name":"x","type":"int"},{"name":"count","type":"int"},` + az), []string{
-			`level=INFO msg="operations are computed of these fields" pipeline=p fields=[x]`,
-			`level=WARN msg="these numbers are not aggregated; to aggregate them, write this" pipeline=p source=source fields="[count az.angle]" write="fields: ['*', count, 'az.*'] in the source"`,
+			`level=INFO msg="Aggregating 1 field of 1 topic: x." pipeline=p fields=[x]`,
+			`level=WARN msg="The numbers in fields count, az.angle are not aggregated." pipeline=p code=numbers-not-aggregated source=source fields="[count az.angle]" write="` + "`fields: ['*', count, 'az.*']` in the source\"",
 		}},
 		{record(az), []string{
-			`level=WARN msg="no field of these topics is aggregated" pipeline=p topics=[mount]`, `fields=[az.angle] write="fields: ['*', 'az.*'] in the source"`,
+			`level=WARN msg="No field is aggregated in topic mount,`, `code=nothing-aggregated topics=[mount]`, `fields=[az.angle] write="` + "`fields: ['*', 'az.*']` in the source\"",
 		}},
 	} {
 		w := newWorld(t, 1, map[string]int32{"mount": 1})

@@ -191,7 +191,7 @@ func TestRetentionCutsRevision(t *testing.T) {
 		}
 		w.putTexts("meter", 0, start.Add(time.Minute), `{"id":"a","x":4}`)
 		log, err := w.runLogged(fmt.Sprintf(meters, "updates: {revise: 30d}"))
-		if err != nil || !strings.Contains(log, "these are not revised") || !strings.Contains(log, "less than updates.revise plus the window") || strings.Contains(log, "grace") {
+		if err != nil || !strings.Contains(log, "are not revised, because retention") || !strings.Contains(log, "less than updates.revise plus the window") || strings.Contains(log, "grace") {
 			t.Errorf("%v, and the log:\n%s", err, log)
 		}
 		w.wantVersions("meter-hours-updates", "final a 1", "final b 2")
@@ -268,7 +268,7 @@ func TestRetentionCutsFilterOfRevision(t *testing.T) {
 		}
 		w.putTexts("meter", 0, start, `{"id":"a","x":8}`)
 		log, err := w.runLogged(text)
-		if err != nil || !strings.Contains(log, "their repeats count in revised results") || !strings.Contains(log, "less than updates.revise plus the window and unique.within") {
+		if err != nil || !strings.Contains(log, "may count duplicates in their revised results") || !strings.Contains(log, "less than updates.revise plus the window and unique.within") {
 			t.Errorf("%v, and the log:\n%s", err, log)
 		}
 		w.wantVersions("meter-hours-updates", "final a 1", "final a 2", "final a 4", "revised a 12")

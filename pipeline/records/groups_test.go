@@ -51,8 +51,8 @@ func TestGroupOfAllEntries(t *testing.T) {
 		`null`:             `null`,
 		`"a=1"`:            `bad: field tags: "a=1" is not an object`,
 		`[1]`:              `bad: field tags: expected an object, but found an array`,
-		"{\"\xff\":\"a\"}": `bad: field tags: the name or the string of an entry is not UTF-8`,
-		strings.Repeat(`{"a":`, 17) + "1" + strings.Repeat("}", 17): `bad: field tags: its entries are nested more than 16 deep`,
+		"{\"\xff\":\"a\"}": `bad: field tags: the name or string value of an entry is not valid UTF-8`,
+		strings.Repeat(`{"a":`, 17) + "1" + strings.Repeat("}", 17): `bad: field tags: its entries are nested more than 16 levels deep`,
 	} {
 		if got := outcome(batchOf(t, "", "tags.*", `{"x":1,"tags":`+tags+`}`)); got != want {
 			t.Errorf("%s: got %s, want %s", tags, got, want)

@@ -30,7 +30,7 @@ func TestRegistryAnswerBound(t *testing.T) {
 		want string
 	}{
 		{connect.MaxAnswer, "the schema has 8388595 bytes, which is over the limit of 1048576"},
-		{connect.MaxAnswer + 1, "the registry's answer is larger than 8 MiB"},
+		{connect.MaxAnswer + 1, "the registry's response is larger than 8 MiB"},
 	} {
 		size = c.size
 		if schema, err := r.ByID(context.Background(), "t-value", 7); schema != nil || err == nil || err.Error() != c.want {

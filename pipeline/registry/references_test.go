@@ -84,7 +84,7 @@ func TestReferences(t *testing.T) {
 					return 200, referring(`"long"`, "a")
 				}
 				return 200, referring(strings.Repeat("x", connect.MaxAnswer))
-			}, 2, "the registry's answer is larger than 8 MiB",
+			}, 2, "the registry's response is larger than 8 MiB",
 		},
 		"the same one often": {
 			func(path string) (int, string) {

@@ -90,7 +90,7 @@ func (t *denied) sink(ctx context.Context, d *disturbed, h *holder) error {
 	}
 	_, text := h.ask("/readyz")
 	d.say("       %s  after %.1f s /readyz: %s", d.at(), time.Since(from).Seconds(), strings.TrimSpace(text))
-	d.check(strings.Count(text, "\n") == 1 && strings.Contains(text, "no permission to write there"), "it names that shard alone, and why")
+	d.check(strings.Count(text, "\n") == 1 && strings.Contains(text, "not authorized. Grant"), "it names that shard alone, and why")
 	_, metrics := h.ask("/metrics")
 	stopped := regexp.MustCompile(`(?m)^aggrun_shard_state\{.*state="stopped"\} 1$`).FindAllString(metrics, -1)
 	d.check(len(stopped) == 1 && strings.Contains(stopped[0], sink), "so do the metrics: %s", stopped)
@@ -124,7 +124,7 @@ func (t *denied) letters(ctx context.Context, d *disturbed, h *holder, letters s
 		return err
 	}
 	err := await(ctx, time.Minute, "the worker says that it waits", func() (bool, error) {
-		return h.says("cannot be written to; the pipeline waits"), d.fallen()
+		return h.says("Cannot write to the dead-letter topic"), d.fallen()
 	})
 	if err != nil {
 		return err

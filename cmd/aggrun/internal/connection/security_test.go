@@ -53,7 +53,7 @@ func TestTLSIsNotDropped(t *testing.T) {
 		spec  *spec.Spec
 		want  string // error, warning, or how it connects
 	}{
-		{nil, nil, ofSpec, "TLS, authorities in ca.pem"},
+		{nil, nil, ofSpec, "TLS, CA certificates in ca.pem"},
 		{nil, nil, nil, ""},
 		{[]string{"AGGRUN_TLS", "true"}, nil, nil, "TLS"},
 		{nil, []string{"--tls=false"}, nil, ""},
@@ -101,9 +101,9 @@ func TestRegistryLogins(t *testing.T) {
 		{name, "https://r:8443", nil, nil, " are not sent to it"},
 		{name, "https://r:8443", []string{"AGGRUN_SOURCE_REGISTRY_TOKEN", "canary"}, nil, "token {env: AGGRUN_SOURCE_REGISTRY_TOKEN}"},
 		{token, "", []string{"AGGRUN_SOURCE_REGISTRY_PASSWORD", "canary"}, []string{"--source-registry-username", "bob"}, "user bob"},
-		{token, "", nil, []string{"--source-registry-username", "bob"}, "username and password go together"},
+		{token, "", nil, []string{"--source-registry-username", "bob"}, "username and password must be set together"},
 		{name, "", nil, []string{"--source-registry-token-file", "t"}, "token {file: t}"},
-		{trusted, "http://r", nil, nil, "registries.source.tls: applies only to https://"},
+		{trusted, "http://r", nil, nil, "registries.source.tls: this setting applies only to https://"},
 	} {
 		var log bytes.Buffer
 		var r registrySettings

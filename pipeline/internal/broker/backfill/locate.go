@@ -110,8 +110,8 @@ func (j *Job) findRecreated(
 	if err := recreated.RequireShorter(j.Plan.Spec.Window.Size); err != nil {
 		return nil, err
 	}
-	if line, found := recreated.Doubt(); found {
-		j.Log.Warn(line.Message, line.Attrs...)
+	if doubt, found := recreated.Doubt(); found {
+		j.Log.Warn(doubt.Message, doubt.With("code", string(doubt.Code)).Attrs...)
 	}
 	return recreated.BeginTimes, nil
 }
@@ -209,13 +209,17 @@ func (j *Job) liveCheckpoints(ctx context.Context) (map[stream.Partition]checkpo
 
 	const firstSize = 0 // The plan of a job has only one window size.
 	live := map[stream.Partition]checkpoint.Checkpoint{}
-	var changedParts []string // the parts of the spec in which the live pipeline differs
+	versions := map[checkpoint.Fingerprint]bool{}
 	for id, commit := range planner.Open(j.Plan).Commits(firstSize, commits) {
 		decoded, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
 		if err == nil && j.Topics.Has(id.Topic) {
 			live[id] = decoded
-			changedParts = append(changedParts, j.Plan.Fingerprint.Changed(decoded.Fingerprint)...)
+			versions[decoded.Fingerprint] = true
 		}
+	}
+	var changedParts []string // the settings in which the live pipeline differs
+	for other := range versions {
+		changedParts = append(changedParts, checkpoint.NameChanges(&j.Plan.Spec, other, j.Plan.Fingerprint.Changed(other))...)
 	}
 	slices.Sort(changedParts)
 

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -110,23 +109,4 @@ func (s Settings) Expiry() (kept time.Duration, limited bool) {
 	kept, limited = s.Retention()
 	policy := s.Value[CleanupPolicy]
 	return kept, limited && s.Value[TimestampType] != LogAppendTime && (policy == "" || strings.Contains(policy, "delete"))
-}
-
-// AlterCommand returns the command that changes a setting of a topic.
-func AlterCommand(topic, name, value string) string {
-	return alterCommand(anyBroker, topic, name+"="+value)
-}
-
-// AlterCommandAt is like AlterCommand, for a caller that knows the addresses of the brokers.
-func AlterCommandAt(brokers []string, topic, name, value string) string {
-	return alterCommand(strings.Join(brokers, ","), topic, name+"="+value)
-}
-
-// anyBroker stands for the address of a broker in a command.
-const anyBroker = "BROKER"
-
-// alterCommand returns the command that applies settings of the form NAME=VALUE to a topic.
-func alterCommand(brokers, topic string, settings ...string) string {
-	return fmt.Sprintf("kafka-configs.sh --bootstrap-server %s --alter --entity-type topics --entity-name %s --add-config %s",
-		brokers, topic, strings.Join(settings, ","))
 }

@@ -43,7 +43,7 @@ func (c *Client) ByShard(ctx context.Context, plan *planner.Plan, latest map[str
 			warn(finding.Problem(finding.WindowsSkipped,
 				"Not all results in the sink %s can be traced to their partitions in the source, so no partition "+
 					"continues before %s. Partitions that were further behind skip windows.", sink, Moment(end)).
-				On(sink).Do("To write the missing results, run the backfill command with --only-missing up to that time.").
+				On(sink).Do("To write the missing results, run the backfill command.").
 				With("sink", sink, "skipped_through", Moment(end)))
 		}
 	}

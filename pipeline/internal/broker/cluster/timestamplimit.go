@@ -1,6 +1,10 @@
 package cluster
 
-import "time"
+import (
+	"time"
+
+	"github.com/aggrun/aggrun/internal/advice"
+)
 
 // This file says how old the timestamp of a record may be when it is produced. The rule depends on Kafka's version:
 //
@@ -42,11 +46,11 @@ func (s Settings) TimestampLimit() (oldest time.Duration, names []string) {
 }
 
 // LiftTimestampLimitCommand returns the command that lets a topic with some settings accept timestamps of any age.
-func LiftTimestampLimitCommand(topic string, s Settings) string {
+func LiftTimestampLimitCommand(commands advice.Commands, topic string, s Settings) string {
 	_, names := s.TimestampLimit()
 	var lifted []string
 	for _, name := range names {
 		lifted = append(lifted, name+"="+NoTimestampLimit)
 	}
-	return alterCommand(anyBroker, topic, lifted...)
+	return commands.AlterTopic(topic, lifted...)
 }

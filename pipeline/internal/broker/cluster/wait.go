@@ -32,21 +32,3 @@ func Each[T any](work []T, do func(T)) {
 	}
 	wg.Wait()
 }
-
-// WarnEvery is how often a warning is repeated while its cause lasts.
-const WarnEvery = time.Minute
-
-// Reminder limits a line of the log to one a minute, as long as its text is the same.
-type Reminder struct {
-	text string
-	at   time.Time
-}
-
-// Due reports whether to log a text now.
-func (r *Reminder) Due(text string) bool {
-	if text == r.text && time.Since(r.at) < WarnEvery {
-		return false
-	}
-	r.text, r.at = text, time.Now()
-	return true
-}

@@ -76,7 +76,7 @@ func (p *Pipeline) WarnOfRetention(sink string, eventTime int64) {
 	}
 	keepForEver := p.Plan.Spec.Advise(advice.Set(advice.Join("sink.config", cluster.RetentionMS), -1))
 	oldest := time.Unix(0, eventTime).UTC()
-	command := cluster.AlterCommandAt(p.Brokers, sink, cluster.RetentionMS, "-1")
+	command := p.Commands.AlterTopic(sink, cluster.RetentionMS+"=-1")
 	p.Problems.Mention(finding.Problem(finding.SinkRetention,
 		"Sink topic %s keeps records for only %s (retention.ms), but will get results with timestamps as old as "+
 			"%s, so the broker will remove results as they are written.", sink, words.Duration(retention), oldest.Format(time.RFC3339)).

@@ -156,7 +156,7 @@ func (p *Pipeline) warnOfGaps(positions []checkpoint.Position) {
 			lost = append(lost, finding.Problem(finding.TopicDeleted,
 				"Topic %s was deleted and recreated, and is now read from its first record. Records of the old "+
 					"topic that were in open windows are lost.", pos.Topic).
-				On(pos.Topic).Do("If this was not intended, find out who deleted the topic."))
+				Titled("A source topic was recreated").On(pos.Topic).Do("If this was not intended, find out who deleted the topic."))
 		}
 	}
 	p.Problems.Mention(expected...)

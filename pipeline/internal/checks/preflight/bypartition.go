@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"log/slog"
 	"maps"
 	"slices"
 
@@ -118,7 +117,7 @@ func (c *check) lastWindowsByShard(ctx context.Context, usable Topics, sinks []s
 		return nil, err
 	}
 	// ByShard would warn that partitions skip windows for the results that it cannot trace, but here they do not.
-	return c.cluster.ByShard(ctx, c.plan, latestWindows(found), slog.New(slog.DiscardHandler))
+	return c.cluster.ByShard(ctx, c.plan, latestWindows(found), nil)
 }
 
 // dropExplainedResults forgets the first result of a sink if any of its partitions can have produced that result. Locate

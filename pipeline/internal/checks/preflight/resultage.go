@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -64,13 +65,13 @@ func roughly(d time.Duration) string {
 }
 
 // RefusedByAge returns the warning of an existing topic that does not accept the timestamps of its results.
-func RefusedByAge(ages ResultAges, topic string, settings cluster.Settings) (_ finding.Finding, found bool) {
+func RefusedByAge(commands advice.Commands, ages ResultAges, topic string, settings cluster.Settings) (_ finding.Finding, found bool) {
 	refused := ages.refusedBy(settings)
 	if refused == "" {
 		return finding.Finding{}, false
 	}
 	f := finding.New(finding.ResultsRefused, "In topic %s, the broker will refuse %s. To lift the limit, run `%s`.",
-		topic, refused, cluster.LiftTimestampLimitCommand(topic, settings))
+		topic, refused, cluster.LiftTimestampLimitCommand(commands, topic, settings))
 	return f.On(topic).With("sink", topic), true
 }
 
@@ -119,7 +120,7 @@ func (c *check) warnOfRefusedResults(all Topics) {
 			ages.history = c.ageOfHistory(sink)
 			if !topic.Exists {
 				c.findRefusedByNewTopic(ages, topic.Name, shared[0])
-			} else if f, found := RefusedByAge(ages, topic.Name, topic.Settings); found {
+			} else if f, found := RefusedByAge(c.Commands, ages, topic.Name, topic.Settings); found {
 				c.warn("sink.topic", f)
 			}
 		}

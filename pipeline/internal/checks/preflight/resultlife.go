@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -62,7 +63,7 @@ func NewSinkConfig(p spec.Pipeline, usual string) map[string]string {
 
 // ShortLived returns the warning of a sink that keeps results for less than a day because of their window. A
 // retention that is that short anyway is the user's choice, unless the window takes most of it.
-func ShortLived(w spec.Window, sink string, settings cluster.Settings, exists bool) (_ finding.Finding, found bool) {
+func ShortLived(commands advice.Commands, w spec.Window, sink string, settings cluster.Settings, exists bool) (_ finding.Finding, found bool) {
 	kept, limited := settings.Expiry()
 	age := ageOfResults(w)
 	isCause := kept >= day && age > time.Hour || age > kept/2
@@ -72,7 +73,7 @@ func ShortLived(w spec.Window, sink string, settings cluster.Settings, exists bo
 	enough := retentionFor(w, max(kept, day))
 	action := "Set retention.ms in sink.config to " + enough + ", or remove it."
 	if exists {
-		action = "To keep them longer, run `" + cluster.AlterCommand(sink, cluster.RetentionMS, enough) + "`."
+		action = "To keep them longer, run `" + commands.AlterTopic(sink, cluster.RetentionMS+"="+enough) + "`."
 	}
 	f := finding.New(finding.ResultsShortLived, "The broker will remove results from sink %s less than a day after "+
 		"they are written. Its retention of %s counts from the middle of a result's window, which is already %s ago "+
@@ -88,7 +89,7 @@ func (c *check) warnOfShortLived(all Topics) {
 		if sink.Exists {
 			path = "sink.topic"
 		}
-		if f, found := ShortLived(c.plan.Spec.Window, sink.Name, c.settingsOf(sink, shared[0]), sink.Exists); found {
+		if f, found := ShortLived(c.Commands, c.plan.Spec.Window, sink.Name, c.settingsOf(sink, shared[0]), sink.Exists); found {
 			c.warn(path, f)
 		}
 	}

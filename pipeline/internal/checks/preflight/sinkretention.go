@@ -42,7 +42,7 @@ func (c *check) checkSinkRetention(all Topics, l cluster.Logs) error {
 func findExpiring(c *check, sink *Sink, source *Topic) {
 	var forEver advice.Advice
 	settings := c.settingsOf(sink, source)
-	cure := "run `" + cluster.AlterCommand(sink.Name, cluster.RetentionMS, "-1") + "`"
+	cure := "run `" + c.Commands.AlterTopic(sink.Name, cluster.RetentionMS+"=-1") + "`"
 	if !sink.Exists {
 		forEver = c.set(advice.Join("sink.config", cluster.RetentionMS), -1)
 		cure = "write " + forEver.String()

@@ -93,12 +93,12 @@ func (c *check) checkStateTopic(ctx context.Context, name string) error {
 	if kept, limited := s.Retention(); limited && kept < leastStateRetention {
 		return stopf(finding.StateTopic, "", "the pipeline keeps state in topic %s, whose retention.ms is %d, "+
 			"less than two days. Kafka would remove state that is still in use. To fix that, run `%s`",
-			name, kept.Milliseconds(), cluster.AlterCommand(name, cluster.RetentionMS, "1209600000"))
+			name, kept.Milliseconds(), c.Commands.AlterTopic(name, cluster.RetentionMS+"=1209600000"))
 	}
 	if policy := s.Value[cluster.CleanupPolicy]; s.Compacted() {
 		return stopf(finding.StateTopic, "", "the pipeline keeps state in topic %s, which is compacted "+
 			"(cleanup.policy=%s). Kafka would remove parts of the state that are still in use. To fix that, run `%s`",
-			name, policy, cluster.AlterCommand(name, cluster.CleanupPolicy, "delete"))
+			name, policy, c.Commands.AlterTopic(name, cluster.CleanupPolicy+"=delete"))
 	}
 	return cmp.Or(s.Err, c.findExtent(ctx, name))
 }

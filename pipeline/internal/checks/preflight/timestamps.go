@@ -3,6 +3,7 @@ package preflight
 import (
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -21,7 +22,7 @@ func (c *check) warnOfSinkTimestamps(all Topics) {
 		}
 	}
 	if slices.Sort(sinks); len(sinks) > 0 {
-		c.warn("sink.topic", ReplacedTimestamps(sinks))
+		c.warn("sink.topic", ReplacedTimestamps(c.Commands, sinks))
 	}
 }
 
@@ -36,8 +37,8 @@ func (c *check) warnOfSourceTimestamps(all Topics) {
 }
 
 // ReplacedTimestamps returns the warning of sinks that do not keep the timestamps of results.
-func ReplacedTimestamps(sinks []string) finding.Finding {
-	command := cluster.AlterCommand(sinks[0], cluster.TimestampType, cluster.CreateTime)
+func ReplacedTimestamps(commands advice.Commands, sinks []string) finding.Finding {
+	command := commands.AlterTopic(sinks[0], cluster.TimestampType+"="+cluster.CreateTime)
 	f := finding.New(finding.SinkTimestamps, "In %s, the broker replaces the timestamps of results with the time of "+
 		"the write (message.timestamp.type=LogAppendTime). Consumers that rely on these timestamps will put results "+
 		"in the wrong windows. To fix that, run `%s`%s.",

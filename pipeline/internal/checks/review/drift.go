@@ -21,7 +21,7 @@ func (c *change) compareWithDeployed(d *deployed) {
 	v := c.next
 	aspects := d.differsIn(v)
 	if all := slices.Concat(aspects, d.otherSettings(v)); len(all) > 0 {
-		c.detail("deployed", "differs in %s", strings.Join(all, "; "))
+		c.detail("deployed", "differs in %s", strings.Join(d.nameChanges(v, all...), "; "))
 	}
 	added := slices.DeleteFunc(slices.Clone(v.topics), func(t *topic) bool {
 		k, committed := d.commits[t.name]
@@ -45,6 +45,11 @@ func (c *change) compareWithDeployed(d *deployed) {
 	if !c.has(finding.ValuesChanged) && len(added)+len(d.dropped) == 0 {
 		c.checkLastValues(d, sinks)
 	}
+}
+
+// nameChanges turns the names of the hashes in which v differs into those of its settings.
+func (d *deployed) nameChanges(v *version, hashes ...string) []string {
+	return checkpoint.NameChanges(new(d.inItsOrder(v.Spec)), d.fingerprint, hashes)
 }
 
 // checkNewSinks finds topics that were committed with another sink. Commits of the first releases do not
@@ -198,7 +203,8 @@ func (c *change) checkLastValues(d *deployed, sinks []string) {
 	for _, aspect := range d.differsBeyondAdditions(c.next.Spec, without(names, nil)) {
 		if paths[aspect] != "" && slices.Contains(d.differsIn(c.next), aspect) { // the last results may be older than the deployed version
 			c.report(finding.New(finding.ValuesChanged, "The setting %s differs from the deployed version, so the values "+
-				"in %s may change. Pass the deployed specs as --base to see the difference.", aspect, list(sinks)), paths[aspect])
+				"in %s may change. Pass the deployed specs as --base to see the difference.",
+d.nameChanges(c.next, aspect)[0], list(sinks)), paths[aspect])
 		}
 	}
 }

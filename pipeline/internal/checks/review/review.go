@@ -101,9 +101,5 @@ func (r *review) report() *preview.Report {
 
 // commands returns the builder of the commands that the report recommends for a version.
 func (r *review) commands(v *version) advice.Commands {
-	flags := []string{"-f", v.Spec.Pos("").File}
-	if r.Group != "" {
-		flags = append(flags, "--group", r.Group)
-	}
-	return advice.Commands{Pipeline: v.Spec.Name, Flags: flags}
+	return advice.Commands{Flags: r.Flags}.ForFile(v.Spec.Name, v.Spec.Pos("").File, r.Group)
 }

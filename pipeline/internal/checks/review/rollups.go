@@ -103,8 +103,8 @@ func (c *change) checkDeployedRollups(d *deployed) {
 			text := "new; begins with the first record"
 			if closed != stream.None {
 				start := cluster.Moment(closed)
-				text = fmt.Sprintf("new; begins with the window that starts at %s. For earlier windows, run `%s` with your "+
-					"connection flags", start, c.commands(c.next).Backfill("earliest", start, "--only-missing"))
+				text = fmt.Sprintf("new; begins with the window that starts at %s. For earlier windows, run `%s`",
+start, c.commands(c.next).Backfill("earliest", start, "--only-missing"))
 			}
 			c.detail("rollup "+size.Spec.Window.Length(), "%s", text)
 		}

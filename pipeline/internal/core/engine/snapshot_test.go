@@ -337,7 +337,7 @@ func TestSnapshotsThatCannotBeUsed(t *testing.T) {
 		{"window: 1h, min_sample_size: 2", func(r *rig) { r.state.Damage(r.state.Extent().End - 1) }, "snapshot is damaged"},
 		{"window: 1h, min_sample_size: 2", func(r *rig) { r.state.Trim(math.MaxInt64) }, "no longer in the state topic"},
 		{"window: 1h, min_sample_size: 2", func(r *rig) { r.ends[both[0]]++ }, "snapshot ends at offset"},
-		{"window: 1h, min_sample_size: 2", func(r *rig) { planner.Open(r.plan).Offset = minute }, "other rules of the time zone"},
+		{"window: 1h, min_sample_size: 2", func(r *rig) { planner.Open(r.plan).Offset = minute }, "different time zone data"},
 	} {
 		r := newRig(t, longPlan(t, base+"window: 1h, min_sample_size: 2"))
 		for round := range uint64(3) {

@@ -255,7 +255,7 @@ func TestStoppedUntilEnd(t *testing.T) {
 			t.Fatal("finished with a stopped shard")
 		}
 	}
-	want := "shard mount-az-aggregated: mount-az-aggregated refuses; everything else is committed, and no record is lost: solve the problem and start again"
+	want := "shard mount-az-aggregated: mount-az-aggregated refuses. Everything else is committed and no record is lost, so fix this and run the pipeline again"
 	if err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}

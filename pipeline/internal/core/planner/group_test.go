@@ -18,7 +18,7 @@ func TestErrorsOfEntriesAndHeaders(t *testing.T) {
 		`unknown metadata $header["a-b"]`:                           by(`$header["a-b"]`),
 		`write it like $header["device-id"]`:                        where(`$header.device-id == "a"`),
 		"Use number(s) to convert a header to a number":             where(`$header.gain > 1`),
-		"want one header by its name":                               where(`$header != nil`),
+		"select one header by its name":                             where(`$header != nil`),
 		"$header.n is not a field of the record value":              func(p *spec.Pipeline) { p.Sources[0].Fields = []string{"$header.n"} },
 		"Write `map: {tags: labels}`, and use labels.* in group_by": func(p *spec.Pipeline) { p.Sources[0].Map = map[string]string{"tags.*": "labels"} },
 		"device is a single value and has no entries; write d": func(p *spec.Pipeline) {

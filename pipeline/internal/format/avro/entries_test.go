@@ -81,9 +81,9 @@ func TestEntriesThatAreRefused(t *testing.T) {
 	for _, c := range []struct{ typ, body, want string }{
 		{`"string"`, "", "field tags is of type string, not a map or a record"},
 		{`{"type":"map","values":"bytes"}`, "", "not a map or a record without bytes"},
-		{`{"type":"map","values":"int"}`, "\x02\x02\xff\x00\x00", "field tags: the name or the string of an entry is not UTF-8"},
+		{`{"type":"map","values":"int"}`, "\x02\x02\xff\x00\x00", "field tags: the name or string value of an entry is not valid UTF-8"},
 		{`{"type":"map","values":{"type":"array","items":"null"}}`, "\x02\x00\xfe\xff\xff\xff\x0f", "field tags: the value has too many entries"},
-		{`{"type":"record","name":"T","fields":[{"name":"t","type":["null","T"]}]}`, strings.Repeat("\x02", 20), "field tags: its entries are nested more than 16 deep"},
+		{`{"type":"record","name":"T","fields":[{"name":"t","type":["null","T"]}]}`, strings.Repeat("\x02", 20), "field tags: its entries are nested more than 16 levels deep"},
 	} {
 		if _, err := decodeRow(tagged(t, c.typ), []stream.Column{{Path: "tags", Form: stream.Entries}}, []byte(c.body)); !strings.Contains(errorText(err), c.want) {
 			t.Errorf("%s: got %v, want %s", c.typ, err, c.want)

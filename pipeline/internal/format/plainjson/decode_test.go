@@ -60,9 +60,9 @@ func TestJSONForms(t *testing.T) {
 		{"{}", stream.Text, "field v: an object or an array is not a string"}, {`"x"`, stream.Boolean, `field v: "x" is not true or false`}, {"1.5", stream.Boolean, "field v: 1.5 is not true or false"},
 		{"[]", stream.Key, "field v: an object or an array is not a number, a string, true or false"},
 		{"null", stream.Time, "field v: the event time is missing"}, {"true", stream.Time, "field v: true is not a time as a number or a string"},
-		{`"yesterday"`, stream.Time, `field v: "yesterday" is not a time in ISO 8601`}, {"1e30", stream.Time, "field v: a time is out of range"},
-		{"1797508800250", stream.Time, "field v: 1797508800250 s would be the year 58930: is its unit ms?"}, {`"1797508800250000"`, stream.Time, "field v: 1797508800250000 s would be the year 56962756: is its unit us?"},
-		{"1797508800250000000.5", stream.Time, "field v: 1797508800250000128 s would be the year 56960788304: is its unit ns?"},
+		{`"yesterday"`, stream.Time, `field v: "yesterday" is not a valid ISO 8601 time`}, {"1e30", stream.Time, "field v: the time is out of range"},
+		{"1797508800250", stream.Time, "field v: 1797508800250 s would be the year 58930; should the unit be ms?"}, {`"1797508800250000"`, stream.Time, "field v: 1797508800250000 s would be the year 56962756; should the unit be us?"},
+		{"1797508800250000000.5", stream.Time, "field v: 1797508800250000128 s would be the year 56960788304; should the unit be ns?"},
 		{`"N/A"`, stream.Seconds, `field v: "N/A" is not a number or a time`}, {"[]", stream.Seconds, "field v: an object or an array is not a number or a time"},
 	} {
 		if _, err := decodeOne(t, `{"v":`+c.value+`}`, stream.Column{Path: "v", Form: c.form, Unit: "s"}); errorText(err) != c.err {

@@ -173,7 +173,7 @@ func TestMessageNames(t *testing.T) {
 	}
 	for chosen, want := range map[string]string{
 		"\x03\x0a\x01B": "p.B", "\x03\x0a\x01B\x02\x02": "p.B", "\x03\x0a\x01A\x00": "p.A", "\x03\x0a\x01C": "p.B.C",
-		"\x03\x0a\x01Z": `the message "Z", and the schema has 0`, "\x07\x0a\x05Twice": "the schema has 2", "\x7f": "neither message indexes nor",
+		"\x03\x0a\x01Z": `the message "Z", but the schema has 0`, "\x07\x0a\x05Twice": "the schema has 2", "\x7f": "neither message indexes nor",
 	} {
 		m, rest, err := s.Message([]byte(chosen + "x"))
 		if err != nil && !strings.Contains(err.Error(), want) || err == nil && (m.Root().Name != want || string(rest) != "x") {

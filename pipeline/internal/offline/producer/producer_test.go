@@ -106,7 +106,7 @@ func TestSchemaIsLookedForInFolders(t *testing.T) {
 	if topic, err := newProducer(t, own).Topic("pump", source, other); topic != nil || err != nil {
 		t.Errorf("a topic without a file: got %+v, %v", topic, err)
 	}
-	if _, err := newProducer(t, folderWith(t, ".avsc", ".proto")).Topic("tank", source); err == nil || !strings.Contains(err.Error(), "are the schema of tank") {
+	if _, err := newProducer(t, folderWith(t, ".avsc", ".proto")).Topic("tank", source); err == nil || !strings.Contains(err.Error(), "define the schema of topic tank") {
 		t.Errorf("a topic with two files: got %v", err)
 	}
 }

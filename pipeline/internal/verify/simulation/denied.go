@@ -164,7 +164,7 @@ func (s *session) settled(c *engine.Commit) {
 // gaveUp reports whether a worker ended as it should under --until-end when a sink still
 // refuses results. Its error has to name the sink, and everything else has to be read.
 func (s *session) gaveUp(err error) bool {
-	if !s.w.script.untilEnd || !strings.Contains(err.Error(), "everything else is committed") {
+	if !s.w.script.untilEnd || !strings.Contains(err.Error(), "Everything else is committed") {
 		return false
 	}
 	if s.unpolled { // another member may have released a shard while the commit waited

@@ -26,7 +26,7 @@ var halts = map[halt]struct {
 	row  mark
 	says string
 }{
-	truncated:  {point11, "truncated or created again"},
+	truncated:  {point11, "truncated or recreated"},
 	trimmed:    {point12, "retention has removed"},
 	foreign:    {point15, "not committed by aggrun"},
 	schemaGone: {schemaLost, "the registry no longer knows schema id 2"},
@@ -119,7 +119,7 @@ func (w *world) stopped(p *process, err error) {
 	switch {
 	case w.halted && h.says != "" && strings.Contains(err.Error(), h.says):
 		w.reached[h.row]++
-	case w.lostSnapshots && strings.Contains(err.Error(), "the group's offset is of another topic with this name"):
+	case w.lostSnapshots && strings.Contains(err.Error(), "the group's offset belongs to another topic with this name"):
 		// With snapshots, a pipeline stops rather than write long windows without the records of the old topic.
 	default:
 		w.forgets = 0

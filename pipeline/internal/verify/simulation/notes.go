@@ -42,7 +42,7 @@ func (w *world) noteError(err error) {
 	switch {
 	case strings.Contains(err.Error(), "split between workers"):
 		w.reached[tornEnded]++
-	case strings.Contains(err.Error(), "assigned again while it was read"):
+	case strings.Contains(err.Error(), "reassigned while it was being read"):
 		w.reached[earlyEnded]++
 	}
 }

@@ -46,7 +46,7 @@ var advice = regexp.MustCompile(startAnew + `|--[a-z-]+|` + restoreOld + `|` + k
 
 // follow takes one of the ways on that a Stop names.
 func (o *operator) follow(stop *stream.Stop) error {
-	ofRun, _, _ := strings.Cut(stop.Msg, "aggrun backfill")
+	ofRun, _, _ := strings.Cut(stop.Msg, "the backfill command")
 	named := slices.DeleteFunc(advice.FindAllString(ofRun, -1), o.isClosed)
 	if len(named) == 0 || slices.ContainsFunc(named, func(way string) bool { return ways[way] == nil }) {
 		return fmt.Errorf("the operator cannot follow this: %w", stop)
