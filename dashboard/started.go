@@ -30,7 +30,7 @@ func hasJoined(p *status.Pipeline) bool { return p.Synced > 0 || p.State == stat
 // lacksTopics reports whether the brokers have answered, and a pipeline has no topic to read. One
 // that waits with unusable topics does not count: it may have been given the wrong registry.
 func lacksTopics(p *status.Pipeline) bool {
-	noMatch := hasProblem(p, finding.NoTopic)
+	noMatch := p.NoTopic || hasProblem(p, finding.NoTopic)
 	return p.State == status.Preparing && noMatch || p.State == status.Stopped && (noMatch || p.Unusable.Topics > 0)
 }
 

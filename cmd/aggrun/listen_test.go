@@ -143,8 +143,8 @@ pipelines:
 	testcluster.Eventually(t, func() bool {
 		code, text, err := get(w.at(t) + "/readyz")
 		return err == nil && code == http.StatusServiceUnavailable &&
-			strings.Contains(text, "pipeline "+s.Prefix+"p: it is being prepared: ") &&
-			strings.Contains(text, "pipeline "+s.Prefix+"p: the source registry does not answer; the pipeline waits for it, since ")
+			strings.Contains(text, "pipeline "+s.Prefix+"p: starting: ") &&
+			strings.Contains(text, "pipeline "+s.Prefix+"p: the source schema registry is not responding, since ")
 	})
 	if code, text, err := get(w.at(t) + "/livez"); err != nil || code != http.StatusOK {
 		t.Errorf("it does not live: %d %s %v", code, text, err)
@@ -189,7 +189,7 @@ func TestEndToEndStalledShard(t *testing.T) {
 pipelines:
   MY-p: {source: {topics: [MY-good, MY-held], fields: [value0]}, window: {size: 1s, grace: 0s}, idle: 500ms, operations: [count], sink: {topic: "{topic}-out"}}
 `))
-	want := fmt.Sprintf("pipeline %sp, shard %q: stalled: topic %s, partition 0: a producer has an open transaction at offset 20, and the records after it cannot be read yet, since ", s.Prefix, held+"-out", held)
+	want := fmt.Sprintf("pipeline %sp, shard %q: stalled: a producer has an open transaction at offset 20 of topic %s, partition 0, and the records after it cannot be read yet, since ", s.Prefix, held+"-out", held)
 	testcluster.Eventually(t, func() bool {
 		var told []string
 		for _, trouble := range dashboard.Troubles(monitor.Pipelines(), time.Now().Add(57*time.Second)) {
@@ -248,7 +248,7 @@ pipelines:
 	})
 	testcluster.Eventually(t, func() bool {
 		o := status("--pipeline", s.Prefix+"p")
-		return o.code == 0 && strings.Contains(o.stdout, "\nWHAT BECAME OF EVERY RECORD\n") && strings.Contains(o.stdout, "it adds up")
+		return o.code == 0 && strings.Contains(o.stdout, "\nRECORD OUTCOMES\n") && strings.Contains(o.stdout, "matches the sum above")
 	})
 	if o := status("--pipeline", "nobody"); o.code == 0 || !strings.Contains(o.stderr, "There is no pipeline nobody") {
 		t.Errorf("%+v", o)
@@ -258,11 +258,11 @@ pipelines:
 	defer other.stop()
 	testcluster.Eventually(t, func() bool {
 		o := status(other.at(t), "--pipeline", s.Prefix+"r")
-		return o.code == 0 && strings.Contains(o.stdout, "answer: 2 of 2") && strings.Contains(o.stdout, "WATERMARK") && strings.Count(o.stdout, "\n== ") == 1
+		return o.code == 0 && strings.Contains(o.stdout, "responding: 2 of 2") && strings.Contains(o.stdout, "WATERMARK") && strings.Count(o.stdout, "\n== ") == 1
 	})
 	gone := other.at(t)
 	other.end()
-	if o := status(gone); o.code == 0 || !strings.Contains(o.stdout, "\n"+s.Prefix+"q ") || !strings.Contains(o.stderr, "no aggrun answers at "+gone) {
+	if o := status(gone); o.code == 0 || !strings.Contains(o.stdout, "\n"+s.Prefix+"q ") || !strings.Contains(o.stderr, "cannot reach aggrun at "+gone) {
 		t.Errorf("%+v", o)
 	}
 }

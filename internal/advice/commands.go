@@ -10,7 +10,7 @@ import (
 // Commands builds the aggrun commands that messages recommend for one pipeline. They repeat the flags of the current
 // process, so that a pasted command reads the same spec and reaches the same cluster and consumer group.
 type Commands struct {
-	Brokers []string // their addresses, for the tools of Kafka
+	Brokers  []string // their addresses, for the tools of Kafka
 	Pipeline string
 	Flags    []string // the arguments that choose the specs, the group and the connections
 }

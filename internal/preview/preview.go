@@ -12,9 +12,9 @@ type Options struct {
 	// Based says that the base is known. Invalid has the ids of its pipelines that cannot be compiled.
 	Based    bool
 	Invalid  []string
-	KeepOpen bool   // the deploy has --keep-open-windows
-	Group    string // the prefix of the base's consumer groups
-	Flags []string // those that the recommended commands repeat
+	KeepOpen bool     // the deploy has --keep-open-windows
+	Group    string   // the prefix of the base's consumer groups
+	Flags    []string // those that the recommended commands repeat
 
 	Registries map[string]string // their URLs by name, as far as they are known
 }

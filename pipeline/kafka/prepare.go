@@ -160,7 +160,7 @@ func (r *run) awaitTopics(ctx context.Context, follows bool) error {
 	case r.cfg.backfill:
 		return stream.Stopf("no topic matches the source")
 	case r.cfg.UntilEnd:
-		return stream.Stopf("no topic matches the source, and --until-end does not wait for topics to be created")
+		return errNoTopic
 	case err == nil:
 		r.awaitsFirstTopic(follows)
 	default:
@@ -170,9 +170,15 @@ func (r *run) awaitTopics(ctx context.Context, follows bool) error {
 	return cluster.Pause(ctx, r.cfg.Timing.Discover)
 }
 
+// These errors say that no topic matches the source. The first stops the pipeline, and with the second it waits.
+var (
+	errNoTopic    = stream.Stopf("no topic matches the source, and --until-end does not wait for topics to be created")
+	errNoTopicYet = errors.New("no topic matches the source yet, and matching topics will be read as soon as they are created")
+)
+
 // awaitsFirstTopic reports that no topic matches the source. That is no problem if another pipeline will create it.
 func (r *run) awaitsFirstTopic(follows bool) {
-	r.watch.waits(errors.New("no topic matches the source yet, and matching topics will be read as soon as they are created"))
+	r.watch.waits(errNoTopicYet)
 	f := finding.Problem(finding.NoTopic, "No topic matches the source yet, so the pipeline is waiting for one to be created.").
 		Do("If the topics already exist, check the pattern in the spec, and that the worker may describe them.")
 	if follows {

@@ -18,9 +18,10 @@ func (r *run) standsBy(ctx context.Context, refusal error) bool {
 	if r.cfg.UntilEnd || !errors.As(refusal, new(*preflight.StandBy)) {
 		return false
 	}
-	r.watch.waits(fmt.Errorf("standing by: %w", refusal))
 	r.watch.pauses(finding.Problem(finding.StandingBy, "This version of the pipeline is standing by instead of taking over: %s",
 		words.Stop(refusal.Error())).With("reason", refusal).
 		Do("Fix the spec. Otherwise this version starts as soon as a record arrives that it can use."))
+	// /startedz takes an error without that problem for an ordinary failure, so the error has to come second.
+	r.watch.waits(fmt.Errorf("standing by: %w", refusal))
 	return cluster.Pause(ctx, r.cfg.Timing.Discover) == nil
 }

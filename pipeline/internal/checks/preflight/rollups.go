@@ -102,8 +102,8 @@ func (c *check) checkAdded(ctx context.Context, all Topics) error {
 // notesShards adds to the origin how far each shard has written in the sinks in which results were found.
 func (c *check) notesShards(ctx context.Context, found map[string]*written) error {
 	ends, err := c.cluster.ByShard(ctx, c.plan, latestWindows(found), func(f finding.Finding) {
-c.warn("", f.Run(c.Commands.Backfill("", "", "--only-missing")))
-})
+		c.warn("", f.Run(c.Commands.Backfill("", "", "--only-missing")))
+	})
 	c.notesWritten(ends)
 	return err
 }

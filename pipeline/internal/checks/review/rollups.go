@@ -104,7 +104,7 @@ func (c *change) checkDeployedRollups(d *deployed) {
 			if closed != stream.None {
 				start := cluster.Moment(closed)
 				text = fmt.Sprintf("new; begins with the window that starts at %s. For earlier windows, run `%s`",
-start, c.commands(c.next).Backfill("earliest", start, "--only-missing"))
+					start, c.commands(c.next).Backfill("earliest", start, "--only-missing"))
 			}
 			c.detail("rollup "+size.Spec.Window.Length(), "%s", text)
 		}
