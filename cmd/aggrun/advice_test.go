@@ -41,8 +41,8 @@ const (
 )
 
 var adviceCases = []adviceCase{
-	{code: finding.InvalidSpec, settings: "source: MY-lift, window.grace: 34s" + maxima, says: "window: {size: 1s, grace: 34s} in the pipeline"},
-	{code: finding.InvalidSpec, settings: ofMast + "time: {field: at, unit: ms}}, time.timezone: UTC" + maxima, says: "timezone: UTC in source.time"},
+	{code: finding.InvalidSpec, settings: "source: MY-lift, window.grace: 34s" + maxima, says: "window: {size: 1s, grace: 34s}` in the pipeline"},
+	{code: finding.InvalidSpec, settings: ofMast + "time: {field: at, unit: ms}}, time.timezone: UTC" + maxima, says: "timezone: UTC` in source.time"},
 	{code: finding.InvalidSpec, settings: "source: MY-lift, group_by: $partition, partitioner: crc32" + maxima},
 	{code: finding.InvalidSpec, settings: ofMast + "}, sink: {namespace: org.example}" + maxima},
 	{code: finding.InvalidSpec, settings: "source: {topics: MY-lift, derive: {name: state}}, group_by: name, sink: {name: '{name}'}" + maxima},
@@ -54,12 +54,12 @@ var adviceCases = []adviceCase{
 	{code: finding.FormatDoubtful, settings: "source: {topics: MY-lines, format: {type: protobuf, schema: 'SCHEMA'}}, sink: {config: {retention.ms: -1}}, window: 1s, aggregates: {n: count()}"},
 	{code: finding.WrongRegistry, settings: "source: MY-lift-aggregated" + maxima, others: "lift: {source: MY-lift" + maxima + "}"},
 	{code: finding.FieldMissing, settings: "source: {topics: MY-lift, where: state == tracking && temp > 1}" + maxima, says: `where: 'state == "tracking" && temp > 1'`},
-	{code: finding.FieldMissing, settings: "source: {topics: MY-grown, fields: [x, text], derive: {y: x + 1}}" + maxima, says: "text_number: number(text) in source.derive"},
+	{code: finding.FieldMissing, settings: "source: {topics: MY-grown, fields: [x, text], derive: {y: x + 1}}" + maxima, says: "text_number: number(text)` in source.derive"},
 	{code: finding.FieldNotSeen, settings: "source: {topics: MY-meters, format: json}, window: 1s, aggregates: {n: count_if(site != berlin)}", says: "needs quotes"},
 	{code: finding.DefaultsIgnored, settings: "source: {topics: MY-grown, fields: x}, group_by: site" + maxima},
 	{code: finding.DefaultsIgnored, settings: `source: {topics: MY-grown, fields: x, where: 'site != "b" || x > 0'}` + maxima},
 	{code: finding.NumbersNotAggregated, settings: "source: {topics: MY-plugs, format: json}" + maxima, says: "number(power_w)"},
-	{code: finding.WrongTimeUnit, settings: ofMast + "time: at}" + maxima, says: "time: {field: at, unit: ms} in the source"},
+	{code: finding.WrongTimeUnit, settings: ofMast + "time: at}" + maxima, says: "time: {field: at, unit: ms}` in the source"},
 	{code: finding.WrongTimeUnit, settings: "source: {topics: MY-meters, format: json, time: day}, window: 1s, aggregates: {n: count()}", says: "event_time"},
 	{code: finding.HistogramsLeftOut, settings: "source: {topics: MY-metrics, format: otlp}, window: 1s, aggregates: {n: count()}"},
 	{code: finding.SinkMissing, settings: "source: MY-lift, sink: {create: false}" + maxima},
@@ -179,7 +179,7 @@ func TestEndToEndAdviceForLateRecords(t *testing.T) {
 	for _, seconds := range []time.Duration{0, 40, 7, 80} {
 		s.produce(&kgo.Record{Topic: topic, Timestamp: began.Add(seconds * time.Second), Value: []byte(`{"x": 1}`)})
 	}
-	said := regexp.MustCompile(`"advice":"with (.*) in the (window), they would`)
+	said := regexp.MustCompile("To accept records that are this late, write `(.*)` in the (window)")
 	for _, syntax := range syntaxes(true) {
 		run := func(sink string, lines ...advice.Line) []string {
 			text := fmt.Sprintf("pipelines: {p: {id: %s, source: {topics: MY-clicks, format: json}, window: {session: 2s}, operations: max, sink: MY-%[1]s}}", sink+syntax)

@@ -89,7 +89,11 @@ func textsOf(t *testing.T, path string) (texts []string) {
 type labelValues map[string]map[string]bool
 
 func vocabulary(families map[string]*dto.MetricFamily) map[string]labelValues {
-	all := map[string]labelValues{}
+	// A healthy worker does not have these two. The tests of package dashboard check their labels.
+	all := map[string]labelValues{
+		"aggrun_problems":     {"namespace": nil, "job": nil, "instance": nil, "pipeline": nil, "code": nil, "severity": nil},
+		"aggrun_problem_info": {"namespace": nil, "job": nil, "instance": nil, "pipeline": nil, "code": nil, "title": nil, "subject": nil, "action": nil},
+	}
 	for name, f := range families {
 		labels := labelValues{"namespace": nil, "job": nil, "instance": nil} // Prometheus adds these
 		for _, m := range f.GetMetric() {

@@ -19,7 +19,7 @@ func schemaCommand(s streams) *cobra.Command {
 it (as CUE) to check them.
 
 "Schema topics" writes a file for each topic that the specs read, so that
-"aggrun plan --offline" can check their fields: TOPIC.avsc, TOPIC.proto,
+an offline plan can check their fields: TOPIC.avsc, TOPIC.proto,
 TOPIC.schema.json, or for plain JSON TOPIC.jsonl, which has the shapes of recent
 records and none of their values. If it skips a topic, it explains why.`,
 		Example: `  # For editors: a JSON Schema.
@@ -29,7 +29,7 @@ records and none of their values. If it skips a topic, it explains why.`,
   aggrun schema > schema.cue
   cue vet -c schema.cue examples/seed/pipeline.yaml -d '#Spec'
 
-  # For aggrun plan --offline.
+  # For the plan command with --offline.
   aggrun schema topics -f examples/seed --into schemas`,
 		ValidArgs: []string{"topics"},
 		Args:      cobra.MatchAll(atMost(1), cobra.OnlyValidArgs),

@@ -56,12 +56,13 @@ func TestShownCommandBuilders(t *testing.T) {
 		"ACLs":     {c.ACLs(), c.ACLs("--for", "plan"), c.ACLs("--for", "backfill")},
 		"Backfill": {c.Backfill(from, to, "--overwrite"), c.Backfill("", to, "--only-missing"), c.Backfill(from, "", "--overwrite")},
 		"Plan":     {c.Plan()},
+		"ForFile":  {c.ForFile("p", "my specs", "other").Reset()},
 		"Reset":    {c.Reset()},
 	}
 	builders := reflect.TypeOf(c)
 	for i := range builders.NumMethod() {
 		name := builders.Method(i).Name
-		if len(built[name]) == 0 {
+		if len(built[name]) == 0 && name != "AlterTopic" { // That is a command of Kafka.
 			t.Errorf("Commands.%s has no case", name)
 		}
 		for _, line := range built[name] {

@@ -229,6 +229,7 @@ func (b *backfiller) awaitOthers(ctx context.Context) error {
 }
 
 func (b *backfiller) compute(ctx context.Context) error {
+	b.watch.joins()
 	s, err := b.work.Join(ctx)
 	if err != nil {
 		return err

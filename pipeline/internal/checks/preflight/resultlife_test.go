@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -16,11 +17,11 @@ func TestShortLived(t *testing.T) {
 		if more != nil {
 			values[more[0]] = more[1]
 		}
-		if _, got := ShortLived(c.Commands, w, "out", cluster.Settings{Value: values}, true); got != want {
+		if _, got := ShortLived(advice.Commands{}, w, "out", cluster.Settings{Value: values}, true); got != want {
 			t.Errorf("windows of %v in a sink with %v: warned is %v", size, values, got)
 		}
 		values = NewSinkConfig(spec.Pipeline{Window: w}, values[cluster.RetentionMS])
-		if line, got := ShortLived(c.Commands, w, "out", cluster.Settings{Value: values}, true); got && retention >= day {
+		if line, got := ShortLived(advice.Commands{}, w, "out", cluster.Settings{Value: values}, true); got && retention >= day {
 			t.Errorf("windows of %v in a sink that aggrun has created: %v", size, line)
 		}
 	}

@@ -99,7 +99,7 @@ func TestFolderOfSchemas(t *testing.T) {
 	match(t, outcome(t, offline.TestOptions{Update: true}, "files.yaml"), `1 passed, 0 failed$`)
 	match(t, outcome(t, offline.TestOptions{Schemas: "good"}, "files.yaml"), `^1 passed, 0 failed$`)
 	match(t, outcome(t, offline.TestOptions{Schemas: "renamed"}, "files.yaml"), `there is no field speed \(did you mean speeds\?\)`, `1 failed$`)
-	match(t, outcome(t, offline.TestOptions{Schemas: "none"}, "files.yaml"), `^error: .*aggrun schema topics`)
+	match(t, outcome(t, offline.TestOptions{Schemas: "none"}, "files.yaml"), `^error: .*schema topics.*--into none`)
 }
 
 func TestToleranceStagesAndRawRecords(t *testing.T) {
