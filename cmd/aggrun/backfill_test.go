@@ -178,7 +178,7 @@ func TestEndToEndBackfillWithoutLivePipeline(t *testing.T) {
 	if _, err := s.admin.DeleteRecords(s.context(), removed); err != nil {
 		t.Fatal(err)
 	}
-	s.wantSaid(s.run(backfillArgs(spec, 0, 20, "--overwrite")...), "the source is complete from 2024-01-01T00:00:20Z")
+	s.wantSaid(s.run(backfillArgs(spec, 0, 20, "--overwrite")...), "The source is complete from 2024-01-01T00:00:20Z")
 	s.wantSaid(s.backfill(4, spec, 0, 40, "--overwrite"), "retention has removed")
 
 	s.wantSaid(s.run("run", "-f", spec, "--until-end"), "windows would be written twice")

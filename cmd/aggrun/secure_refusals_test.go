@@ -182,7 +182,7 @@ func TestEndToEndSecureRefusals(t *testing.T) {
 		},
 		"a mechanism that there is not": {
 			change: map[string]string{"AGGRUN_SASL_MECHANISM": "DIGEST-MD5"},
-			want:   "--sasl-mechanism DIGEST-MD5: want PLAIN, SCRAM-SHA-256",
+			want:   "--sasl-mechanism DIGEST-MD5: expected PLAIN, SCRAM-SHA-256",
 		},
 	} {
 		if !testsize.Plays(name, 2) {

@@ -43,6 +43,7 @@ type entry struct {
 	unlogged []finding.Finding // the findings of at most maxExamples subjects that are new since loggedAt
 	logged   finding.Finding   // the first example as it was at loggedAt
 	loggedAt time.Time
+	added    int // how many subjects it has had, including those that have ended
 }
 
 // add merges a finding, and reports whether its subject is new.
@@ -62,6 +63,7 @@ func (e *entry) add(f finding.Finding) (isNew bool) {
 		e.unlogged = append(e.unlogged, f)
 	}
 	if !known {
+		e.added++
 		e.topics = nil
 	}
 	return !known

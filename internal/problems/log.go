@@ -13,8 +13,13 @@ import (
 
 // This file writes the log and the history of a Board.
 
-// newsEvery is the least time between two lines about a problem that is spreading or changing.
-const newsEvery = time.Minute
+const (
+	// newsEvery is the least time between two lines about a problem that is spreading or changing.
+	newsEvery = time.Minute
+	// A new subject does not wait for that if the problem has had no more than fewSubjects, because a second case may well
+	// have another cause than the first.
+	fewSubjects = 2
+)
 
 var levels = [...]slog.Level{finding.Note: slog.LevelInfo, finding.Warning: slog.LevelWarn, finding.Error: slog.LevelError}
 
@@ -38,7 +43,8 @@ func (b *Board) Events() []Event {
 // are logged only if final is set.
 func (b *Board) logNews(final bool) {
 	for _, e := range b.entries {
-		if final || time.Since(e.loggedAt) >= newsEvery {
+		isSecondCase := len(e.unlogged) > 0 && e.added <= fewSubjects
+		if final || isSecondCase || time.Since(e.loggedAt) >= newsEvery {
 			b.logEntry(e, final)
 		}
 	}
@@ -102,6 +108,9 @@ func (b *Board) logCleared(e *entry) {
 	last := e.described()[0]
 	title := "Cleared: " + e.title
 	attrs := []any{"code", string(e.code), "lasted", time.Since(e.since).Round(time.Second).String()}
+	if last.Topic != "" {
+		attrs = append(attrs, "topic", last.Topic)
+	}
 	if e.mode == observed {
 		// Whatever was lost stays lost, so the problem is not called cleared, and its repair is repeated.
 		title = "No longer happening: " + e.title

@@ -9,12 +9,12 @@ import (
 func TestDefaultsOfNewerSchemas(t *testing.T) {
 	const added = `,{"name":"valid","type":"boolean","default":true},{"name":"site","type":"string","default":"a"},{"name":"gain","type":"int","default":2}`
 	for _, c := range []struct{ source, more, advice, result string }{
-		{source: "where: valid", advice: "write where: '(valid ?? true)' in the source", result: `mount {"count":1,"mean_x":20,"time":0.5}`},
+		{source: "where: valid", advice: "write `where: '(valid ?? true)'` in the source", result: `mount {"count":1,"mean_x":20,"time":0.5}`},
 		{source: "where: '(valid ?? true)'", result: `mount {"count":2,"mean_x":15,"time":0.5}`},
-		{source: "derive: {y: x * gain}", advice: "write y: 'x * (gain ?? 2)' in source.derive"},
-		{source: "map: {gain: g}", more: "aggregates: {y: sum(x * g)}", advice: "write y: 'sum(x * (g ?? 2))' in aggregates"},
+		{source: "derive: {y: x * gain}", advice: "write `y: 'x * (gain ?? 2)'` in source.derive"},
+		{source: "map: {gain: g}", more: "aggregates: {y: sum(x * g)}", advice: "write `y: 'sum(x * (g ?? 2))'` in aggregates"},
 		{source: "where: gain != nil", more: "aggregates: {y: sum(x * gain)}"},
-		{more: "group_by: site", advice: `write derive: {site_or_default: 'site ?? \"a\"'} in the source, and group_by: [site_or_default] in the pipeline`},
+		{more: "group_by: site", advice: "write `derive: {site_or_default: 'site ?? \\\"a\\\"'}` in the source, and `group_by: [site_or_default]` in the pipeline"},
 		{source: `derive: {site_or_default: 'site ?? "a"'}`, more: "group_by: site_or_default", result: `["a"] {"count":2,"mean_x":15,"site_or_default":"a","time":0.5}`},
 		{more: "group_by: $key.unit", advice: "$key.unit ?? 1"},
 	} {

@@ -147,6 +147,9 @@ func (t *topicLosses) recent(why engine.Reason) (rows int64, share float64) {
 func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fresh map[string]*engine.Losses) {
 	overall := &l.episodes.Losses[why]
 	_, advice := status.Explain(why, overall, &l.plan.Spec)
+	if why == engine.Future && l.someAreInTime(fresh) {
+		advice = status.ClockAdvice(&l.plan.Spec) // Other records have usable times, so the format of the time is right.
+	}
 	command := ""
 	switch windows := engine.WindowsOf(overall); {
 	case why == engine.Idle:
@@ -175,6 +178,16 @@ func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fres
 	}
 	r.problems.Mention(minor...)
 	r.problems.Observe(serious...)
+}
+
+// someAreInTime reports whether each of some topics also has records that are not too far in the future.
+func (l *losses) someAreInTime(topics map[string]*engine.Losses) bool {
+	for name := range topics {
+		if total := &l.topics[name].total; total.lostRows[engine.Future] == total.rows {
+			return false
+		}
+	}
+	return true
 }
 
 // overwrite returns the command that recomputes some windows.

@@ -2,11 +2,13 @@ package kafka
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
@@ -25,7 +27,7 @@ const (
 
 // tick updates the problems of all pipelines until ctx ends. It needs a goroutine of its own, because a worker that
 // hangs cannot report that itself.
-func (m *Monitor) tick(ctx context.Context) {
+func (m *Monitor) tick(ctx context.Context, log *slog.Logger) {
 	ticker := time.NewTicker(tickEvery)
 	defer ticker.Stop()
 	for {
@@ -35,11 +37,17 @@ func (m *Monitor) tick(ctx context.Context) {
 		case <-ticker.C:
 		}
 		for _, w := range m.watches() {
-			is := w.snapshot()
-			status.ReportStalls(w.problems, &is, time.Now())
-			w.problems.Tick()
+			w.tick(log)
 		}
 	}
+}
+
+func (w *watch) tick(log *slog.Logger) {
+	var logged error // A bug in reporting must not end the process.
+	defer guard.Recover(log, &logged)
+	is := w.snapshot()
+	status.ReportStalls(w.problems, &is, time.Now())
+	w.problems.Tick()
 }
 
 // pauses reports f as the one reason why the pipeline is not working.
@@ -75,6 +83,10 @@ func (r *run) rejoins(err error) {
 // reportStatus updates the problems that show in a status of the worker, whose membership began at began.
 func (r *run) reportStatus(s *engine.Status, began time.Time) {
 	r.reportSilences(s)
+	isReplaying := func(shard engine.ShardStatus) bool { return shard.Replaying }
+	if s.Joined && time.Since(began) >= provenAfter && !slices.ContainsFunc(s.Shards, isReplaying) {
+		r.blocked.inherited = nil
+	}
 	if s.Joined && (r.work.LastCommit.After(began) || time.Since(began) >= provenAfter) {
 		r.failingSince = time.Time{}
 		r.problems.Clear(finding.PipelineWaiting)
@@ -88,12 +100,28 @@ func (r *run) reportCounts(w *engine.Worker) {
 	r.watch.loses(r.lostSoFar(w), r.rollupCounts(w))
 }
 
+// blockedShards remembers which shards are reported as blocked by their sinks.
+type blockedShards struct {
+	reported []engine.Stopped
+	// A new membership knows that a shard is blocked only after it has tried to write. Until then, the shards that the
+	// previous one left blocked stay reported, so that rejoining the group does not pass for a repair.
+	inherited []engine.Stopped
+}
+
 // reportBlocked reports the shards whose sinks refuse results.
 func (r *run) reportBlocked(blocked []engine.Stopped) {
-	if slices.Equal(blocked, r.blocked) {
+	if len(r.blocked.inherited) > 0 {
+		seen := map[string]bool{}
+		for _, s := range blocked {
+			seen[s.Shard] = true
+		}
+		r.blocked.inherited = slices.DeleteFunc(r.blocked.inherited, func(s engine.Stopped) bool { return seen[s.Shard] })
+		blocked = slices.Concat(blocked, r.blocked.inherited)
+	}
+	if slices.Equal(blocked, r.blocked.reported) {
 		return
 	}
-	r.blocked = blocked
+	r.blocked.reported = blocked
 	var found []finding.Finding
 	for _, s := range blocked {
 		// The subject is the source topic's sink, so the shards of one sink are a single case.

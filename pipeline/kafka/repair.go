@@ -44,7 +44,7 @@ func (r *run) repair(o *outage, size *engine.Size, l *engine.Loss) *status.Repai
 func (cfg Config) commands(plan *planner.Plan) advice.Commands {
 	flags := cfg.Flags
 	if flags == nil {
-		flags = []string{"-f", cmp.Or(plan.Spec.Errorf("", "").Pos.File, "SPEC")}
+		flags = []string{"-f", cmp.Or(plan.Spec.Pos("").File, "SPEC")}
 	}
 	return advice.Commands{Brokers: cfg.Brokers, Pipeline: plan.Spec.Name, Flags: flags}
 }

@@ -23,7 +23,7 @@ func TestRepairIsLogged(t *testing.T) {
 	}
 	w.putTexts("mount", 0, start.Add(30*time.Second), `{"x":2}`)
 	log, err := w.runLogged(text)
-	want := `repair="aggrun backfill -f SPEC --only p --from ` + start.Format(time.RFC3339) + " --to " + start.Add(time.Minute).Format(time.RFC3339) + ` --overwrite"`
+	want := `repair="aggrun backfill -f ` + testkit.Parsed(t, text).Spec.Pos("").File + ` --only p --from ` + start.Format(time.RFC3339) + " --to " + start.Add(time.Minute).Format(time.RFC3339) + ` --overwrite"`
 	if err != nil || !strings.Contains(log, want) || !strings.Contains(log, "code=late-after-idle") || strings.Contains(log, "grace") {
 		t.Errorf("%v; want %s in\n%s", err, want, log)
 	}

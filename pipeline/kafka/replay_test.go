@@ -21,7 +21,7 @@ func TestMaxReplay(t *testing.T) {
 		{"small windows", "100ms", false, 0, "<nil>"},
 		{"a record from the future", "100ms", true, 0, "<nil>"},
 		{"windows with snapshots", "1h", false, 0, "<nil>"},
-		{"large windows", "5m", false, 1, "pipeline p: shard mast-aggregated: 200 records would have to be read again, more than max_replay (50)"},
+		{"large windows", "5m", false, 1, "pipeline p: to rebuild the open windows of mast-aggregated, 200 records would have to be read again, more than max_replay (50)"},
 	} {
 		w := newWorld(t, 1, map[string]int32{"mast": 1})
 		if c.future {

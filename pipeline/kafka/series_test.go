@@ -85,15 +85,15 @@ func TestOtherFormatIsRecognized(t *testing.T) {
 		w.putTexts(topic, 0, epoch, value)
 	}
 	for _, c := range []struct{ topic, source, want, fixed string }{
-		{"influx", "format: avro", "its records are line protocol: write format: influx in the source", ""},
-		{"influx", "format: otlp", "write format: influx", ""},
-		{"influx", "format: json", "write format: influx", "format: influx"},
-		{"otlp", "format: avro", "write format: otlp", ""},
-		{"otlp", "format: influx", "write format: otlp", "format: otlp"},
-		{"json", "format: otlp", "write format: json", ""},
-		{"json", "format: influx", "write format: json", "format: json"},
-		{"avro", "format: influx", "remove format from the source", ""},
-		{"millis", "format: influx", "Then write time: {unit: ms}", ""},
+		{"influx", "format: avro", "its records are line protocol, but the spec expects another format. Write `format: influx` in the source", ""},
+		{"influx", "format: otlp", "Write `format: influx", ""},
+		{"influx", "format: json", "Write `format: influx", "format: influx"},
+		{"otlp", "format: avro", "Write `format: otlp", ""},
+		{"otlp", "format: influx", "Write `format: otlp", "format: otlp"},
+		{"json", "format: otlp", "Write `format: json", ""},
+		{"json", "format: influx", "Write `format: json", "format: json"},
+		{"avro", "format: influx", "Remove `format` from the source", ""},
+		{"millis", "format: influx", "Then write `time: {unit: ms}", ""},
 	} {
 		if err := w.runSpec(fmt.Sprintf(seriesSpec, c.topic, c.source, ""), 1); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s with %s: got %v, want %s", c.topic, c.source, err, c.want)

@@ -215,7 +215,7 @@ func partitionStopped(id stream.Partition, t *traffic, pipeline *spec.Pipeline) 
 	}
 	rate, _ := ratesBetween(t.older, t.last)
 	return finding.Problem(finding.PartitionStopped,
-		"Partition %d of topic %s has received no records since %s, after about %s per minute before that. %s",
+		"Partition %d of topic %s has received no records since %s, although it was getting about %s per minute. %s",
 		id.ID, id.Topic, toTheSecond(t.last.at), words.Number(max(1, int64(rate+0.5))), effect).
 		On(id.Topic).In(fmt.Sprint("partition ", id.ID)).With("partition", id.ID).
 		Do("Check the producers that write to this partition.")

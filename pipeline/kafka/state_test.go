@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -92,11 +93,12 @@ func TestStateTopicIsDenied(t *testing.T) {
 					}
 					return
 				}
+				denial := regexp.MustCompile("(" + itsState + ":|no permission to list).*") // one match for each line
 				warnings := map[string]int{hour: 1}[settings]
 				if operation == kadm.OpDescribeConfigs { // only its creation asks for them
 					warnings = 0
 				}
-				if n := len(w.texts("out")); err != nil || again != nil || n != 2 || log.count(itsState+":")+log.count("no permission to list") != 2*warnings { // in the message, and in its attribute
+				if n := len(w.texts("out")); err != nil || again != nil || n != 2 || len(denial.FindAllString(log.String(), -1)) != warnings {
 					t.Errorf("%d results, and the runs end with %v, and %v:\n%s", n, err, again, log)
 				}
 			})

@@ -13,9 +13,9 @@ func TestWrongUnitIsFoundAtTheStart(t *testing.T) {
 	w.putTexts("mount", 0, epoch, `{"ts":1700000000000,"x":1}`, "nonsense", `{"ts":1700000000020,"x":1}`)
 	for given, want := range map[string]string{"ts": "1700000000020 s would be the year 55840", "{field: ts, unit: ns}": "the event time is 1970-01-01"} {
 		_, err := w.runPlain(fmt.Sprintf(plainSums, ", time: "+given), true)
-		cure := "unit: ms in source.time"
+		cure := "`unit: ms` in source.time"
 		if given == "ts" {
-			cure = "time: {field: ts, unit: ms} in the source"
+			cure = "`time: {field: ts, unit: ms}` in the source"
 		}
 		for _, want := range []string{"pipelines.p.source.time: in topic mount, field ts: " + want, "Then write " + cure} {
 			if err == nil || !strings.Contains(err.Error(), want) {
@@ -56,7 +56,7 @@ func TestUnitWithAPartitioner(t *testing.T) {
 func TestOtherEpochs(t *testing.T) {
 	w := newWorld(t, 1, map[string]int32{"mount": 1})
 	w.putTexts("mount", 0, epoch, `{"ts":45244.5,"x":1}`)
-	const advice = "derive: {event_time: '(ts - 25569) * 86400'} and time: event_time"
+	const advice = "derive: {event_time: '(ts - 25569) * 86400'}` and `time: event_time"
 	if _, err := w.runPlain(fmt.Sprintf(plainSums, ", time: ts"), true); err == nil || !strings.HasSuffix(err.Error(), advice+" in the source") {
 		t.Errorf("got %v, want %s", err, advice)
 	}

@@ -42,7 +42,7 @@ func (s *Serde) omissionFinding(source int, o planner.Omission) finding.Finding 
 	} else {
 		f = f.Do("To aggregate them, write %s.", o.Write).Advising(o.Write).With("write", o.Write.String())
 		// The settings can be long, so the line in the log has them only once.
-		f = f.With("advice", "To aggregate them, add the settings shown under write.")
+		f = f.With("advice", "To aggregate them, put the settings in the attribute write into the spec.")
 	}
 	if o.Within != "" {
 		within := s.plan.Spec.Advise(advice.Set(from.Path+".within", o.Within))

@@ -42,7 +42,7 @@ func Explain(why engine.Reason, l *engine.Loss, s *spec.Pipeline) (what, advice 
 	case engine.Revisable:
 		advice = "No action is needed. The revised results go to the updates topic, while the sink keeps the first ones."
 	case engine.Unrevisable:
-		advice = "The windows " + windowsOf(l) + " keep their results, because " + ExplainOutdated()
+		advice = "The windows " + windowsOf(l) + " are not revised, because " + ExplainOutdated()
 	case engine.Future:
 		advice = futureAdvice(s)
 	case engine.Grouping:
@@ -97,9 +97,14 @@ func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
 	return fmt.Sprintf("%sTo accept 9 out of 10 records that are this late, write %s.", cause, settings)
 }
 
+// ClockAdvice says what to do about a producer whose clock is ahead.
+func ClockAdvice(s *spec.Pipeline) string {
+	return fmt.Sprintf("Correct the producer's clock, or raise max_future, which allows %s.", words.Duration(s.MaxFuture))
+}
+
 // futureAdvice also covers an hour in ten digits, which cannot be told from seconds of the 2030s.
 func futureAdvice(s *spec.Pipeline) string {
-	usual := fmt.Sprintf("Correct the producer's clock, or raise max_future, which allows %s.", words.Duration(s.MaxFuture))
+	usual := ClockAdvice(s)
 	if i := slices.IndexFunc(s.Sources, func(s spec.Source) bool { return s.Time != nil && s.Time.Unit == spec.Seconds }); i >= 0 {
 		field := s.Sources[i].Time.Field
 		return fmt.Sprintf("%s If the field %s holds a date and hour such as 2026122418, write %s instead.",

@@ -81,8 +81,8 @@ func (p *Pipeline) WarnOfRetention(sink string, eventTime int64) {
 		"Sink topic %s keeps records for only %s (retention.ms), but will get results with timestamps as old as "+
 			"%s, so the broker will remove results as they are written.", sink, words.Duration(retention), oldest.Format(time.RFC3339)).
 		On(sink).
-		Do("Start again with a new sink.topic, a new --group and %s, which applies only when a sink is created. "+
-			"Or lift the limit now, by running the kafka-configs command for each affected sink.", keepForEver).
+		Do("Lift the limit now, by running the kafka-configs command for each affected sink. For sinks that do not exist "+
+			"yet, write %s.", keepForEver).
 		Run(command).
 		With("sink", sink, "retention", retention, "oldest_record", oldest, "command", command))
 }

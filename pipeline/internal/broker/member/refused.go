@@ -171,7 +171,7 @@ func (m *Membership) handleProduceErrors(failed map[string]error) error {
 		case forGood && topic != m.Plan.DeadLetter():
 			refusingSinks[topic] = why
 		case forGood && !isAbsent(err):
-			return cluster.StopFor(err, "dead letters cannot be written: %s", why.Reason)
+			return cluster.StopFor(err, "a dead letter was refused: %s", why.Reason)
 		}
 	}
 	if len(refusingSinks) > 0 {

@@ -108,11 +108,11 @@ func noNumber(glob string, known []Schema, schemas []Numbers) string {
 // instead says what to write in fields.
 func instead(offers []string) string {
 	offers = slices.Compact(slices.Sorted(slices.Values(offers)))
-	text := "; write " + strings.Join(offers, ", ")
+	text := "; write " + strings.Join(offers, ", ") + " instead"
 	if strings.Contains(text, stream.ExampleRange) {
 		text += " (adjust the range to the length of the array)"
 	}
-	if strings.Contains(text+",", "."+stream.AnyKey+",") || strings.Contains(text, "."+stream.AnyKey+".") {
+	if strings.Contains(strings.Join(offers, ",")+",", "."+stream.AnyKey+",") || strings.Contains(text, "."+stream.AnyKey+".") {
 		text += " (replace KEY with a key of the map)"
 	}
 	return text

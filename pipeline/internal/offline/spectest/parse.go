@@ -123,8 +123,8 @@ func (p *parser) test(at place, plans map[string]*planner.Plan) *test {
 		}
 	})
 	if sound && len(t.records) == 0 && t.recordsFile == "" {
-		p.errs = append(p.errs, at.errorf("the test has no records. Add some, such as "+
-			"`records: [{time: 0s, value: {x: 1}}]`"))
+		p.errs = append(p.errs, at.errorf("the test has no records. Write a list such as "+
+			"`records: [{time: 0s, value: {x: 1}}]`, or set records to the name of a JSON Lines file"))
 	}
 	return t
 }
