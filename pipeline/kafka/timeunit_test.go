@@ -56,8 +56,8 @@ func TestUnitWithAPartitioner(t *testing.T) {
 func TestOtherEpochs(t *testing.T) {
 	w := newWorld(t, 1, map[string]int32{"mount": 1})
 	w.putTexts("mount", 0, epoch, `{"ts":45244.5,"x":1}`)
-	const advice = "derive: {event_time: '(ts - 25569) * 86400'}` and `time: event_time"
-	if _, err := w.runPlain(fmt.Sprintf(plainSums, ", time: ts"), true); err == nil || !strings.HasSuffix(err.Error(), advice+" in the source") {
+	const advice = "derive: {event_time: '(ts - 25569) * 86400'} and time: event_time"
+	if _, err := w.runPlain(fmt.Sprintf(plainSums, ", time: ts"), true); err == nil || !strings.HasSuffix(strings.ReplaceAll(err.Error(), "`", ""), advice+" in the source") {
 		t.Errorf("got %v, want %s", err, advice)
 	}
 	_, err := w.runPlain(fmt.Sprintf(plainSums, ", "+strings.Replace(advice, " and", ",", 1)), true)
