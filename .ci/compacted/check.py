@@ -205,7 +205,7 @@ def advice() -> None:
     for what, said in {"plan": aggrun("plan", spec), "run": harness.run_to_end(spec), "backfill": backfill(topic, "intact-cut")}.items():
         words = " ".join(said.split())
         found = re.findall(r"min\.compaction\.lag\.ms to at least (\d+)", words)
-        harness.expect(found and "cannot bring back" in words and "records are missing" not in words, f"{what} does not name the lag: {said[-3000:]}")
+        harness.expect(found and "cannot bring back" in words and "records are missing" not in words.lower(), f"{what} does not name the lag: {said[-3000:]}")
         advised[what] = int(found[0])
     compact(topic, min(advised.values()))
     backfill(topic, "intact-backfill")

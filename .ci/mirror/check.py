@@ -141,7 +141,7 @@ def wrong(sink: str, through: int) -> list[str]:
 
 def advice() -> dict[str, Any]:
     lines = [json.loads(line) for line in log("defaults").split("\n")[:-1] if line.startswith("{")]
-    return next((line for line in reversed(lines) if "repair" in line), {})
+    return next((line for line in reversed(lines) if line.get("code") == "late-after-idle" and "advice" in line), {})
 
 
 def served(path: str) -> str:

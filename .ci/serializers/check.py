@@ -255,7 +255,8 @@ def check(ways: dict[str, Written], registry: str) -> None:
         for topic, written in ways.items()
     }
     log = harness.run_to_end(harness.write_spec("spec", pipelines), "--source-registry", registry)
-    harness.expect("WARN" not in log, [line for line in log.splitlines() if "WARN" in line][:3])
+    complaints = [line for line in log.splitlines() if "WARN" in line or "ERROR" in line]
+    harness.expect(not complaints, complaints[:3])
     for topic, written in ways.items():
         found = harness.results(f"{topic}-results")
         got = {f"{r.pop('key_id', None)} {round(r.pop('time'))}": r for r in found}

@@ -43,7 +43,9 @@ func (l *deadLetter) run(ctx context.Context, s *stage) error {
 	if err := d.spoil(ctx, l.bad); err != nil {
 		return err
 	}
-	err = await(ctx, 2*time.Minute, "the worker says that it waits", func() (bool, error) { return d.workers[0].says("cannot be written"), d.fallen() })
+	err = await(ctx, 2*time.Minute, "the worker says that it waits", func() (bool, error) {
+		return d.workers[0].says("code=dead-letters-blocked"), d.fallen()
+	})
 	d.check(err == nil, "without its dead-letter topic the worker waits, and says so: %s", d.workers[0].said(1))
 	if resp, err := s.admin.CreateTopic(ctx, 1, -1, nil, letters); cmp.Or(err, resp.Err) != nil {
 		return cmp.Or(err, resp.Err)

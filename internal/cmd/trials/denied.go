@@ -124,7 +124,7 @@ func (t *denied) letters(ctx context.Context, d *disturbed, h *holder, letters s
 		return err
 	}
 	err := await(ctx, time.Minute, "the worker says that it waits", func() (bool, error) {
-		return h.says("Cannot write to the dead-letter topic"), d.fallen()
+		return h.says("code=dead-letters-blocked"), d.fallen()
 	})
 	if err != nil {
 		return err
