@@ -43,7 +43,7 @@ func (s *standing) entries(f pipeline.Fates) []Entry {
 		{"Aggregated", f.Aggregated, aggregated, true},
 		{"Filtered", f.Filtered, "did not match source.where", false},
 		{"Duplicates", f.Duplicate, "removed by deduplication", slices.ContainsFunc(s.Plan.Spec.Sources, func(s spec.Source) bool { return s.Unique != nil })},
-		{"Deletions", f.Deleted, "null in place of their fields", false},
+		{"Deletions", f.Deleted, "had null instead of their fields", false},
 		{"Outside", f.Outside, "not in any declared span", s.Plan.Spec.Window.Spans != nil},
 		{"Late", f.Late, "arrived after their window had closed", true},
 		{"Dead-lettered", f.Bad, "could not be processed", true},

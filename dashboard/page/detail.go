@@ -37,6 +37,7 @@ type Detail struct {
 	Spec     string
 	Short    bool // the spec fits beside the plot
 	Sink     string
+	Prefix   string // the common prefix that the names of source topics leave out
 }
 
 // Figure is a number with its name.
@@ -67,7 +68,7 @@ type Moment struct {
 func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.Time) *Detail {
 	d := &Detail{
 		Head: p.head(q, now),
-		Name: s.Name, About: s.Plan.Spec.Description, Verdict: s.Verdict, Spec: s.Written, Short: strings.Count(s.Written, "\n") < 12, Sink: s.Plan.Spec.Sink.Topic,
+		Name: s.Name, About: s.Plan.Spec.Description, Verdict: s.Verdict, Spec: s.Written, Short: fitsBeside(s.Written), Sink: s.Plan.Spec.Sink.Topic,
 	}
 	d.Title, d.Alert, d.Up = s.Name, s.Grade.Alarm(), q.Get("pipeline")
 	if d.About == "" {
@@ -77,6 +78,7 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 		d.More = fmt.Sprintf("The latest results were written %s after their window ended.", dashboard.Span(s.Delay))
 	}
 	d.Problems = s.problems(now)
+	d.Prefix = s.topicPrefix()
 	d.Events = p.events(s, now)
 	d.lost(s, now)
 	if len(s.Worker.Shards) > 0 {
@@ -136,8 +138,18 @@ func (d *Detail) figures(s *standing) {
 		{"watermark delay", age(s.watermark), behind},
 		{"late" + unit, dashboard.Short(float64(s.sum.Late)), alarm && s.Recent.Late > 0},
 		{"filtered" + unit, dashboard.Short(float64(s.sum.Rows().Filtered)), false},
-		{"dead-lettered", dashboard.Short(float64(s.Letters)), alarm && s.Recent.Bad > 0},
+		s.deadLettered(),
 	}
+}
+
+// deadLettered uses the same count as the table of outcomes, because Letters can be one commit ahead of it. Late records
+// have their own row in that table, so the label says when they are included.
+func (s *standing) deadLettered() Figure {
+	look := s.Grade.Alarm() && s.Recent.Bad > 0
+	if s.Plan.Spec.Late == spec.LateDeadLetter && s.sum.Late+s.sum.LatePartial > 0 {
+		return Figure{"dead-lettered, including late", dashboard.Short(float64(s.Letters)), look}
+	}
+	return Figure{"dead-lettered", dashboard.Short(float64(s.sum.Records().Bad)), look}
 }
 
 // lost says which records are in no result, and why.

@@ -28,12 +28,15 @@ func tick(v, unit float64) string {
 	return fixed(v, int(max(0, math.Ceil(-math.Log10(unit)-1e-9))))
 }
 
+// null is shown for a result without a value. The script live.js compares with it too.
+const null = "null"
+
 // value writes a value with as many digits as can be seen: a hundredth of the axis' unit.
 func value(x, unit float64) string {
 	places := int(max(0, math.Ceil(-math.Log10(unit/100)-1e-9)))
 	switch {
 	case math.IsNaN(x):
-		return "none"
+		return null
 	case places > 9 || math.Abs(x) > 1e15 || math.IsInf(x, 0):
 		return strconv.FormatFloat(x, 'g', 4, 64)
 	}

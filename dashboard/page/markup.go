@@ -3,6 +3,7 @@ package page
 import (
 	"html/template"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -12,11 +13,13 @@ import (
 // everything that users, producers and brokers have written.
 
 var markup = template.FuncMap{
-	"odd":       func(i int) bool { return i%2 == 1 },
-	"many":      many,
-	"prose":     prose,
-	"nameParts": nameParts,
-	"specLines": specLines,
+	"odd":         func(i int) bool { return i%2 == 1 },
+	"many":        many,
+	"prose":       prose,
+	"nameParts":   nameParts,
+	"textParts":   textParts,
+	"shortened":   shortened,
+	"shortenedIn": shortenedIn,
 }
 
 // piece is a part of a message.
@@ -44,6 +47,27 @@ var namePart = regexp.MustCompile(`[^._]*[._]+|[^._]+`)
 
 // nameParts splits a name after its dots and underscores, where a line may break.
 func nameParts(name string) []string { return namePart.FindAllString(name, -1) }
+
+var (
+	word      = regexp.MustCompile(`\S+`)
+	nameJoint = regexp.MustCompile(`[._/]\pL`)
+)
+
+// textParts splits a text where a line may break within its long names. Numbers and short names stay whole.
+func textParts(text string) (parts []string) {
+	done := 0
+	for _, at := range word.FindAllStringIndex(text, -1) {
+		if at[1]-at[0] <= shortName {
+			continue
+		}
+		for _, joint := range nameJoint.FindAllStringIndex(text[at[0]:at[1]], -1) {
+			end := at[0] + joint[0] + 1
+			parts = append(parts, text[done:end])
+			done = end
+		}
+	}
+	return append(parts, text[done:])
+}
 
 // shortName is the length up to which a name fits everywhere on the page.
 const shortName = 20
@@ -76,20 +100,25 @@ func shortened(name, prefix string) string {
 	return "…" + strings.TrimPrefix(name, prefix)
 }
 
-// specLine is a line of a spec. If it wraps, the style sheet continues it to the right of its indentation.
-type specLine struct {
-	Text  string
-	Depth int // in pairs of spaces, at most maxDepth
+// shortenedIn shortens every name in a text that contains the prefix, as those of sinks often do.
+func shortenedIn(text, prefix string) string {
+	fields := strings.Split(text, " ")
+	for i, field := range fields {
+		before, rest, found := strings.Cut(field, prefix)
+		if found && prefix != "" {
+			fields[i] = nameEnd.ReplaceAllString(before, "") + "…" + rest
+		}
+	}
+	return strings.Join(fields, " ")
 }
 
-const maxDepth = 6
+var nameEnd = regexp.MustCompile(`[\w.-]+$`)
 
-func specLines(spec string) (lines []specLine) {
-	for line := range strings.Lines(spec) {
-		spaces := len(line) - len(strings.TrimLeft(line, " "))
-		lines = append(lines, specLine{line, min((spaces+1)/2, maxDepth)})
-	}
-	return lines
+// fitsBeside reports whether a spec fits in the narrow column beside the plot without scrolling.
+func fitsBeside(spec string) bool {
+	const rows, columns = 12, 31
+	lines := strings.Split(spec, "\n")
+	return len(lines) <= rows && !slices.ContainsFunc(lines, func(line string) bool { return len(line) > columns })
 }
 
 func capital(text string) string {

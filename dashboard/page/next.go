@@ -84,7 +84,7 @@ func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.Partition
 	clock := s.Clock(now)
 	grace := ""
 	if closes > end {
-		grace = " and " + dashboard.Span(time.Duration(closes-end)) + " of grace"
+		grace = " plus a grace period of " + dashboard.Span(time.Duration(closes-end))
 	}
 	switch late := time.Duration(clock - closes); {
 	case shard.Stopped.Reason != "":
@@ -95,6 +95,8 @@ func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.Partition
 		return "All partitions are idle, so the window will close by the wall clock."
 	case late < dashboard.BehindAfter && s.Plan.Spec.Window.Advance < 5*time.Second:
 		return "Each window is written once all partitions have passed its end" + grace + "."
+	case late < 0 && clock >= end:
+		return "The window has ended, and is written once all partitions have passed its end" + grace + "."
 	case late < 0:
 		return fmt.Sprintf("The window ends in %s, and is written once all partitions have passed its end%s.", dashboard.Seconds(time.Duration(end-clock)), grace)
 	case short == 0:

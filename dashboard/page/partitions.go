@@ -97,6 +97,22 @@ func (s *standing) parts(q url.Values, now time.Time) Parts {
 	return p
 }
 
+// topicPrefix returns the common prefix of the topics that this worker reads. A single topic keeps its full name.
+func (s *standing) topicPrefix() string {
+	var topics []string
+	for i := range s.Worker.Shards {
+		shard := &s.Worker.Shards[i]
+		for j := range shard.Partitions {
+			topics = append(topics, shard.Partitions[j].Topic)
+		}
+	}
+	topics = slices.Compact(topics)
+	if len(topics) < 2 {
+		return ""
+	}
+	return commonPrefix(topics)
+}
+
 // rankOf narrows the rank of a topic to one of its partitions, so that the siblings of a stopped partition are not
 // said to have stopped as well.
 func (s *standing) rankOf(q *pipeline.PartitionStatus, ofTopic int) int {

@@ -61,7 +61,7 @@ type Plot struct {
 	Narrow     bool   // a small screen has no room for a text there
 	Size       int64  // ms: of a window
 	Zone       string // of the times; "": UTC
-	X0, Y0     string // the newest value, from the left and from the top
+	X0, Y0     string // the newest value, from the left and from the top; Y0 is empty if it is not a number
 	Low, High  float64
 	lineUnit   float64 // decides the decimals of the line's values; see value
 	bandUnit   float64 // the same for the band
@@ -69,6 +69,9 @@ type Plot struct {
 	Mid, Min, Max, Count, Clock string // of the newest window
 	Says                        string // the plot in words
 }
+
+// HasBand reports whether the newest window has both ends of the band.
+func (p *Plot) HasBand() bool { return p.Min != null && p.Max != null }
 
 // Tick is a mark of an axis.
 type Tick struct{ At, Text string }
@@ -96,7 +99,10 @@ func draw(all []point, size, step time.Duration, now time.Time) *Plot {
 	p.times(wide, step, time.Unix(0, newest.end).Add(right).In(now.Location()))
 	p.Mid, p.Min, p.Max, p.Count = newest.shown(p.lineUnit), value(newest.low, p.bandUnit), value(newest.high, p.bandUnit), dashboard.Digits(int64(newest.count))
 	p.Clock = span(newest.end-newest.size, newest.end, now)
-	p.X0, p.Y0 = percent((done-.5)/wide), percent(p.y(newest.mid)/1000)
+	p.X0 = percent((done - .5) / wide)
+	if !math.IsNaN(newest.mid) {
+		p.Y0 = percent(p.y(newest.mid) / 1000)
+	}
 	finest := min(p.lineUnit, p.bandUnit)
 	p.Says = fmt.Sprintf("In %s all values were between %s and %s. The newest is %s.",
 		dashboard.Span(time.Duration(done*float64(step))), value(low, finest), value(high, finest), p.Mid)

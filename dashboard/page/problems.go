@@ -42,9 +42,14 @@ func keyOf(parts ...any) string {
 	return fmt.Sprintf("%08x", crc32.ChecksumIEEE(fmt.Appendln(nil, parts...)))
 }
 
+// problems returns the active problems, beginning with the one that the verdict names.
 func (s *standing) problems(now time.Time) (all []problem) {
 	for _, p := range s.Problems {
-		all = append(all, problem{Problem: p, Key: keyOf(s.Name, p.Code, p.Title), Clock: clock(p.Since, now)})
+		at := len(all)
+		if p.Headline() == s.Verdict.Text {
+			at = 0
+		}
+		all = slices.Insert(all, at, problem{Problem: p, Key: keyOf(s.Name, p.Code, p.Title), Clock: clock(p.Since, now)})
 	}
 	return all
 }

@@ -85,7 +85,7 @@ func (p *Pages) read(ctx context.Context, s *standing, q url.Values) (found []re
 // plots draws the results of a pipeline.
 func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.Time) *Plots {
 	found, c, err := p.read(ctx, s, q)
-	v := &Plots{}
+	v := &Plots{Measure: results.Measure{Name: q.Get("field")}} // The choice is kept while there are no results.
 	if err != nil {
 		v.Failed = "The results cannot be read: " + err.Error()
 	}
@@ -222,7 +222,7 @@ func documented(r *results.Record, all []results.Measure) (lines []Documented) {
 			lines[i].Of += ", " + of
 			continue
 		}
-		lines = append(lines, Documented{name, "", "named like " + m.Mid + ", for " + of})
+		lines = append(lines, Documented{name, "", "statistics with names such as " + m.Mid + ", computed for " + of})
 	}
 	return lines
 }

@@ -75,7 +75,7 @@ func (s *standing) revisionsText(now time.Time) string {
 	if lag := s.RevisionLag(now); lag > 0 {
 		text = fmt.Sprintf("Late records have been waiting for %s.", dashboard.Seconds(lag))
 	}
-	return fmt.Sprintf("%s This process has written %s.", text, many(int(s.Updates.Revised), "revised result"))
+	return fmt.Sprintf("%s This worker has written %s.", text, many(int(s.Updates.Revised), "revised result"))
 }
 
 // remark ends the words for a window whose value is not that of the sink.

@@ -115,7 +115,7 @@ document.addEventListener('submit', event => {
 const pipeline = at => new URLSearchParams(at.search).get('pipeline');
 document.addEventListener('click', event => {
   const link = event.target.closest('main a');
-  if (!link || pipeline(link) !== pipeline(location) || link.pathname !== location.pathname) return;
+  if (!link || link.hash || pipeline(link) !== pipeline(location) || link.pathname !== location.pathname) return;
   if (event.ctrlKey || event.metaKey || event.shiftKey) return;
   event.preventDefault();
   go(link.href);
@@ -168,7 +168,9 @@ function read() {
   const time = end ? span(+start, +end, zone) : span(windowAt(i) - size, windowAt(i), zone);
   [line, from, to, (+count).toLocaleString('en-US')].forEach((text, i) => { plot.querySelectorAll('b')[i].textContent = text; });
   plot.querySelector('time').textContent = time;
-  plot.querySelector('input').ariaValueText = `${time}: ${line}, from ${from} to ${to}`;
+  const hasBand = from !== 'null' && to !== 'null';
+  plot.querySelector('figcaption .band').hidden = !hasBand;
+  plot.querySelector('input').ariaValueText = `${time}: ${line}` + (hasBand ? `, from ${from} to ${to}` : '');
   const x = (+at + .5) / wide * 100 + '%', cursor = plot.querySelector('.cursor'), dot = plot.querySelector('circle');
   cursor.setAttribute('x1', x);
   cursor.setAttribute('x2', x);
@@ -176,7 +178,9 @@ function read() {
   const open = plot.querySelector('figcaption .open');
   if (open) open.hidden = !dot.classList.toggle('open', i >= open.dataset.from);
   dot.setAttribute('cx', x);
-  dot.setAttribute('cy', ((high - line.replace('\u2212', '-').replaceAll(',', '')) / (high - low) * 100 || 0) + '%');
+  const y = (high - line.replace('\u2212', '-').replaceAll(',', '')) / (high - low) * 100;
+  dot.setAttribute('visibility', Number.isFinite(y) ? 'visible' : 'hidden');
+  dot.setAttribute('cy', (Number.isFinite(y) ? y : 0) + '%');
 }
 document.addEventListener('pointermove', event => {
   if (!event.target.matches('figure input')) return;

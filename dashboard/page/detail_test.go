@@ -1,0 +1,77 @@
+package page
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/status"
+)
+
+func TestHeadlineNamesEachProblemOnce(t *testing.T) {
+	s := reading("p", 1, 1)
+	s.Problems = active(
+		finding.Problem(finding.SinkBlocked, "Denied.").On("some-sink"),
+		finding.Problem(finding.PipelineStopped, "It stopped.").On("some-source"),
+		finding.Problem(finding.WorkerLost, "It has gone."),
+	)
+	_, html := get(t, serving(t, simple, nil, s), "/")
+	lead, cards, _ := strings.Cut(html, `<section class="problems"`)
+	for _, p := range s.Problems {
+		id := "problem-" + keyOf("p", p.Code, p.Title)
+		if strings.Count(lead, p.Title) != 1 || !strings.Contains(lead, "#"+id) || !strings.Contains(cards, id) {
+			t.Errorf("%s is not named once, with a link to its card:\n%s", p.Code, lead)
+		}
+		if first := strings.Contains(lead, p.Title+"</a></strong>, and 2 more problems"); first != (p.Code == finding.PipelineStopped) {
+			t.Errorf("%s is the headline: %v", p.Code, first)
+		}
+	}
+	if strings.Contains(lead, "some-") {
+		t.Errorf("the headline repeats a subject:\n%s", lead)
+	}
+}
+
+func TestLongNames(t *testing.T) {
+	const prefix = "observatory.summit.telemetry."
+	s := reading("p", 2, 1)
+	s.Worker.Shards[0].Partitions[0].Topic = prefix + "dome"
+	s.Worker.Shards[1].Partitions[0].Topic = prefix + "mount"
+	s.Events = []status.Event{{Time: now, Title: "Created stats." + prefix + "dome in 1.5 s."}}
+	p := serving(t, simple, nil, s)
+	shows(t, p, "/", "text/html", ">…dome/0</span>", ">…mount</a>", "<summary>Created …dome in 1.5 s.</summary>",
+		">Created stats.<wbr>observatory.<wbr>summit.<wbr>telemetry.<wbr>dome in 1.5 s.</p>")
+	shows(t, p, "/", "text/plain", prefix+"dome/0", "!…")
+}
+
+func TestWideSpecIsNotBesideThePlot(t *testing.T) {
+	const narrow = "pipelines:\n  p:\n    source: a\n    window: 1s\n    operations: [mean]\n"
+	shows(t, serving(t, narrow, nil, reading("p", 1, 1)), "/", "text/html", narrow+"</pre></section></aside>")
+	shows(t, serving(t, simple, nil, reading("p", 1, 1)), "/", "text/html", "</pre>", "!</pre></section></aside>")
+}
+
+func TestNullResultHasNoDotAndNoRange(t *testing.T) {
+	all := windows("dome-000-aggregated", "dome-000", 3)
+	p := serving(t, simple, kept{all: all}, reading("p", 1, 1))
+	shows(t, p, "/", "text/html", `%" cy=`, `<span class="band">`)
+	clear(all[2].Values[3:])
+	shows(t, p, "/", "text/html", "mean <b>null", `!%" cy=`, `visibility="hidden"`, `<span class="band" hidden>`)
+}
+
+func TestFieldIsKeptForASizeWithoutResults(t *testing.T) {
+	shows(t, serving(t, simple, kept{}, reading("p", 1, 1)), "/?field=u", "text/html", `name="field" value="u"`, `data-self="?field=u`)
+}
+
+func TestDeadLettersMatchTheTable(t *testing.T) {
+	s := reading("p", 1, 1)
+	s.Counts[pipeline.Partition{Topic: "dome-000"}] = pipeline.Counts{Aggregated: 93, Bad: 7}
+	s.Letters = 8
+	shows(t, serving(t, simple, nil, s), "/", "text/html", "dead-lettered<dd>7<")
+}
+
+func TestWindowInItsGracePeriodHasEnded(t *testing.T) {
+	s := reading("p", 1, 1)
+	s.Worker.Shards[0].Closed = now.UnixNano() - 20e9
+	text := strings.Replace(simple, "1s", "{size: 10s, grace: 15s}", 1)
+	shows(t, serving(t, text, nil, s), "/", "text/plain", "The window has ended", "!ends in")
+}
