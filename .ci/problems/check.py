@@ -160,7 +160,7 @@ class Scenario:
         examples = problem.get("examples", [])
         check(any(fault.named_in(e.get("subject", "")) and e.get("action") for e in examples), f"{code} has its subject and an action", worker.problems())
         for path in "/", f"/?pipeline={PIPELINE}":
-            element = worker.get(path).partition(f'data-code="{code}"')[2].partition("data-code=")[0]
+            element = worker.get(path).partition(f'data-code="{code}"')[2].partition("</article>")[0]
             text = html.unescape(re.sub(r"<[^>]*>", "", element))
             text = " ".join(text.split())[:1500]
             check(title in text and fault.named_in(text), f"{code} is named on the page {path}", text)

@@ -39,8 +39,11 @@ class Worker:
         """Returns the body of a successful answer, or an empty string."""
         if not self.running() or not self.url():
             return ""
+        # Without this header, the page is served as plain text.
+        headers = {"Accept": "text/html"} if path.partition("?")[0] == "/" else {}
+        request = urllib.request.Request(self.url() + path, headers=headers)
         try:
-            with DIRECT.open(self.url() + path, timeout=20) as answer:
+            with DIRECT.open(request, timeout=20) as answer:
                 return str(answer.read().decode())
         except (OSError, http.client.HTTPException):
             return ""
