@@ -130,8 +130,9 @@ async function survivesRefresh(browser) {
   await until(page, 'groups have plots', () => document.querySelectorAll('.small path.line').length === 6);
 
   await page.goto(url + '?pipeline=all');
-  await until(page, 'the headline names the silent partition', () =>
-    /^(Waiting for|A busy partition .*\(topic) example-00\d, partition 2, and 2 more/.test(document.querySelector('.lead strong').innerText));
+  await until(page, 'the headline or its card names the silent partition', () =>
+    /^(Waiting for|A busy partition .* topic) example-00\d, partition 2, and 2 more/.test(
+      document.querySelector('.lead strong').innerText + ' ' + document.querySelector('.problems .title p')?.innerText));
   await picture(page, 'waiting', 1440, 900);
   await picture(page, 'waiting-dark', 1440, 900, 'dark');
   await picture(page, 'waiting-phone', 390, 844, 'light', true);

@@ -44,10 +44,12 @@ type Finding struct {
 	Advice   advice.Advice // the edits that Message names, if any; see Advising
 
 	// The following fields are optional. A running pipeline sets them so that the page can lay them out; see problem.go.
-	Title   string // replaces the title of the code
-	Part    string // the partition, field or other part that is affected
-	Action  string // what to do, if Message does not say it
-	Command string // a shell command that Action refers to
+	Title         string // replaces the title of the code
+	Part          string // the partition, field or other part that is affected
+	Action        string // what to do, if Message does not say it
+	Command       string // a shell command that Action refers to
+	SharedCommand bool   // see RunForAll
+	Itemized      bool   // see Itemize
 
 	// Key tells a finding from others with its code and topic. It is the same whenever the same thing is
 	// found, also at another time or in another version of the spec, while Message may then have other details.

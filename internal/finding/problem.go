@@ -44,6 +44,20 @@ func (f Finding) Run(command string) Finding {
 	return f
 }
 
+// RunForAll is like Run, for a command that repairs everything that the problem has affected so far. It replaces the
+// commands of the problem's earlier findings.
+func (f Finding) RunForAll(command string) Finding {
+	f.SharedCommand = true
+	return f.Run(command)
+}
+
+// Itemize returns f as a finding that gets its own line in the log, however many similar ones there are. It is for
+// facts that are needed for a repair and cannot be found out later, such as which windows were left out.
+func (f Finding) Itemize() Finding {
+	f.Itemized = true
+	return f
+}
+
 // Headline returns the title of f, or else that of its code.
 func (f Finding) Headline() string {
 	if f.Title != "" {

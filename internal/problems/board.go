@@ -18,6 +18,7 @@ type Board struct {
 	log     *slog.Logger
 	entries []*entry // in the order of their appearance
 	events  []Event  // the newest first
+	lines   []line
 }
 
 // New returns an empty board that writes to log. Its owner should call Tick every few seconds, and Flush at the end.
@@ -27,9 +28,23 @@ func New(log *slog.Logger) *Board { return &Board{log: log} }
 // mentioned findings for itself, so they end. What was observed has still happened, and stays.
 func (b *Board) Restart(log *slog.Logger) {
 	b.mu.Lock()
-	defer b.mu.Unlock()
+	defer b.unlock()
 	b.log = log
-	b.remove(func(e *entry) bool { return e.mode != observed }, func(*entry, subject) bool { return true })
+	b.abandon(func(e *entry) bool { return e.mode != observed })
+}
+
+// Abandon ends the raised findings with a code because they are no longer checked, and not because they were repaired.
+func (b *Board) Abandon(code finding.Code) {
+	b.mu.Lock()
+	defer b.unlock()
+	b.abandon(func(e *entry) bool { return e.code == code && e.mode == raised })
+}
+
+func (b *Board) abandon(chosen func(*entry) bool) {
+	for _, e := range b.entries {
+		e.abandoned = chosen(e)
+	}
+	b.remove(chosen, func(*entry, subject) bool { return true })
 }
 
 // Raise reports conditions that last until Clear or Set ends them.
@@ -45,7 +60,7 @@ func (b *Board) Mention(found ...finding.Finding) { b.report(mentioned, found) }
 // Set makes found the complete list of raised findings with a code, and clears all others with that code.
 func (b *Board) Set(code finding.Code, found ...finding.Finding) {
 	b.mu.Lock()
-	defer b.mu.Unlock()
+	defer b.unlock()
 	type place struct {
 		*entry
 		subject
@@ -62,7 +77,7 @@ func (b *Board) Set(code finding.Code, found ...finding.Finding) {
 // Clear ends the raised and observed findings with a code. If topics are given, it ends only those about them.
 func (b *Board) Clear(code finding.Code, topics ...string) {
 	b.mu.Lock()
-	defer b.mu.Unlock()
+	defer b.unlock()
 	b.remove(func(e *entry) bool { return e.code == code && e.mode != mentioned },
 		func(_ *entry, s subject) bool { return len(topics) == 0 || slices.Contains(topics, s.topic) })
 }
@@ -70,7 +85,7 @@ func (b *Board) Clear(code finding.Code, topics ...string) {
 // Tick clears the observed problems that have stopped recurring, and logs news that had to wait.
 func (b *Board) Tick() {
 	b.mu.Lock()
-	defer b.mu.Unlock()
+	defer b.unlock()
 	b.logNews(false)
 	now := time.Now()
 	b.remove(func(e *entry) bool { return e.mode != raised },
@@ -80,14 +95,14 @@ func (b *Board) Tick() {
 // Flush logs the final figures of the problems that have changed since they were logged.
 func (b *Board) Flush() {
 	b.mu.Lock()
-	defer b.mu.Unlock()
+	defer b.unlock()
 	b.logNews(true)
 }
 
 // Active returns the active problems. The most severe come first, and among equals the oldest.
 func (b *Board) Active() []Problem {
 	b.mu.Lock()
-	defer b.mu.Unlock()
+	defer b.unlock()
 	var all []Problem
 	for _, e := range b.entries {
 		if e.mode != mentioned {
@@ -100,7 +115,7 @@ func (b *Board) Active() []Problem {
 
 func (b *Board) report(m mode, found []finding.Finding) {
 	b.mu.Lock()
-	defer b.mu.Unlock()
+	defer b.unlock()
 	for _, f := range found {
 		b.add(m, f)
 	}
@@ -113,8 +128,13 @@ func (b *Board) add(m mode, f finding.Finding) *entry {
 		m = mentioned // A note is worth knowing, but it is not a problem.
 	}
 	e := b.entryFor(m, f.Code, f.Headline())
-	if isNew := e.add(f); isNew && len(e.subjects) > 1 {
-		b.log.Debug(f.Message, attributes(f)...)
+	isNew := e.add(f)
+	switch {
+	case isNew && f.Itemized:
+		e.markLogged()
+		b.logFinding(e, f, nil)
+	case isNew && len(e.subjects) > 1 && len(e.subjects) < MaxCount:
+		b.write(slog.LevelDebug, f.Message, attributes(f)...)
 	}
 	return e
 }

@@ -176,3 +176,66 @@ func TestMemoryIsBounded(t *testing.T) {
 		t.Errorf("%d bytes for %d problems and %d events", grown, len(b.Active()), len(b.Events()))
 	}
 }
+
+func TestASharedCommandReplacesEarlierOnes(t *testing.T) {
+	withBoard(t, func(b testBoard) {
+		b.Observe(late(2).RunForAll("short"), late(2).On("b").RunForAll("short"))
+		b.Observe(late(3).On("b").RunForAll("long"))
+		b.wait(Linger)
+		b.expect(0, "repair=short", "repair=long", "repair=long")
+	})
+}
+
+func TestItemizedFindingsAreAllLogged(t *testing.T) {
+	withBoard(t, func(b testBoard) {
+		var want []string
+		for i := range 2 * maxExamples {
+			b.Observe(late(i).Keyed(i).Itemize(), late(i).Keyed(i).Itemize())
+			want = append(want, fmt.Sprint(i, " records"))
+		}
+		b.Flush()
+		b.expect(1, want...)
+	})
+}
+
+// The severity is a label of the alert, so each change would restart that alert.
+func TestSeverityDoesNotFlap(t *testing.T) {
+	withBoard(t, func(b testBoard) {
+		many := late(900)
+		many.Severity = finding.Error
+		b.Observe(many)
+		for _, want := range []finding.Severity{finding.Error, finding.Warning} {
+			b.wait(Linger - time.Second)
+			b.Observe(late(901))
+			if got := b.Active()[0].Severity; got != want {
+				t.Errorf("got %v, want %v", got, want)
+			}
+		}
+	})
+}
+
+func TestARestartIsNoRepair(t *testing.T) {
+	withBoard(t, func(b testBoard) {
+		b.Raise(blocked("a"))
+		b.Restart(b.log)
+		b.expect(0, "Cannot write", "No longer tracked: ")
+	})
+}
+
+type writerFunc func([]byte) (int, error)
+
+func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
+
+// Health checks read the board, so they must not have to wait for a log that blocks.
+func TestTheBoardCanBeReadWhileItLogs(t *testing.T) {
+	var b *Board
+	seen := 0
+	b = New(slog.New(slog.NewTextHandler(writerFunc(func(p []byte) (int, error) {
+		seen = len(b.Active())
+		return len(p), nil
+	}), nil)))
+	b.Raise(blocked("a"))
+	if seen != 1 {
+		t.Errorf("the log saw %d problems", seen)
+	}
+}

@@ -36,6 +36,9 @@ type entry struct {
 	title string
 	since time.Time
 
+	lastError time.Time // when an error was last observed; the problem stays one for Linger, so that its alert does not flap
+	abandoned bool      // it ends without a known repair
+
 	subjects map[subject]sighting // never empty, and at most MaxCount
 	examples []finding.Finding    // the latest findings of at most maxExamples subjects, the most severe first
 	topics   []string             // caches Problem.Topics; nil after the subjects have changed
@@ -48,10 +51,17 @@ type entry struct {
 
 // add merges a finding, and reports whether its subject is new.
 func (e *entry) add(f finding.Finding) (isNew bool) {
+	if f.SharedCommand {
+		setCommand(e.examples, f.Command)
+		setCommand(e.unlogged, f.Command)
+	}
+	if e.mode == observed && f.Severity == finding.Error {
+		e.lastError = time.Now()
+	}
 	s := subjectOf(f)
 	_, known := e.subjects[s]
 	if !known && len(e.subjects) >= MaxCount {
-		return false
+		return true
 	}
 	e.subjects[s] = sighting{time.Now(), f.Severity}
 	if !replace(e.examples, f) {
@@ -59,7 +69,7 @@ func (e *entry) add(f finding.Finding) (isNew bool) {
 	}
 	slices.SortStableFunc(e.examples, func(a, b finding.Finding) int { return cmp.Compare(b.Severity, a.Severity) })
 	e.examples = e.examples[:min(len(e.examples), maxExamples)]
-	if !replace(e.unlogged, f) && !known && len(e.unlogged) < maxExamples {
+	if !replace(e.unlogged, f) && !known && !f.Itemized && len(e.unlogged) < maxExamples {
 		e.unlogged = append(e.unlogged, f)
 	}
 	if !known {
@@ -67,6 +77,17 @@ func (e *entry) add(f finding.Finding) (isNew bool) {
 		e.topics = nil
 	}
 	return !known
+}
+
+func setCommand(all []finding.Finding, command string) {
+	for i := range all {
+		all[i].Command = command
+	}
+}
+
+func (e *entry) markLogged() {
+	e.logged = e.described()[0]
+	e.loggedAt = time.Now()
 }
 
 // replace puts f in place of the finding with the same subject, and reports whether there was one.
@@ -115,6 +136,9 @@ func (e *entry) described() []finding.Finding {
 }
 
 func (e *entry) severity() (highest finding.Severity) {
+	if time.Since(e.lastError) < Linger {
+		return finding.Error
+	}
 	for _, s := range e.subjects {
 		highest = max(highest, s.severity)
 	}

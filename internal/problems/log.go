@@ -16,6 +16,8 @@ import (
 const (
 	// newsEvery is the least time between two lines about a problem that is spreading or changing.
 	newsEvery = time.Minute
+	// figuresEvery is the same for a problem of which only the figures or the example have changed.
+	figuresEvery = time.Hour
 	// A new subject does not wait for that if the problem has had no more than fewSubjects, because a second case may well
 	// have another cause than the first.
 	fewSubjects = 2
@@ -23,24 +25,46 @@ const (
 
 var levels = [...]slog.Level{finding.Note: slog.LevelInfo, finding.Warning: slog.LevelWarn, finding.Error: slog.LevelError}
 
+// line is a line of the log that waits for the board to be unlocked.
+type line struct {
+	level   slog.Level
+	message string
+	attrs   []any
+}
+
+func (b *Board) write(level slog.Level, message string, attrs ...any) {
+	b.lines = append(b.lines, line{level, message, attrs})
+}
+
+// unlock releases the board before it logs, so that a log that blocks cannot hold up metrics and health checks.
+func (b *Board) unlock() {
+	log := b.log
+	lines := b.lines
+	b.lines = nil
+	b.mu.Unlock()
+	for _, l := range lines {
+		log.Log(context.Background(), l.level, l.message, l.attrs...)
+	}
+}
+
 // Info logs a routine fact, such as a rebalance, and lists it among the events. The page shows the message without the
 // attributes, so it should be one short sentence that has the facts in it.
 func (b *Board) Info(message string, attrs ...any) {
 	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.log.Info(message, attrs...)
+	defer b.unlock()
+	b.write(slog.LevelInfo, message, attrs...)
 	b.remember(Event{Level: slog.LevelInfo, Title: message})
 }
 
 // Events returns the recent history, with the newest event first.
 func (b *Board) Events() []Event {
 	b.mu.Lock()
-	defer b.mu.Unlock()
+	defer b.unlock()
 	return slices.Clone(b.events)
 }
 
 // logNews logs each problem that is new, has spread, has got worse or needs another command. Growing figures alone
-// are logged only if final is set.
+// are logged only rarely, or if final is set.
 func (b *Board) logNews(final bool) {
 	for _, e := range b.entries {
 		isSecondCase := len(e.unlogged) > 0 && e.added <= fewSubjects
@@ -60,7 +84,8 @@ func (b *Board) logEntry(e *entry, final bool) {
 		first := e.examples[0]
 		changed := first.Command != e.logged.Command || first.Severity > e.logged.Severity
 		hasNewFigures := e.mode != raised && first.Key == "" && first.Message != e.logged.Message
-		if changed || final && hasNewFigures {
+		figuresAreDue := final || time.Since(e.loggedAt) >= figuresEvery
+		if changed || figuresAreDue && hasNewFigures {
 			news = e.examples[:1]
 		}
 	}
@@ -68,8 +93,7 @@ func (b *Board) logEntry(e *entry, final bool) {
 		return
 	}
 	e.unlogged = nil
-	e.logged = e.described()[0]
-	e.loggedAt = time.Now()
+	e.markLogged()
 
 	var others []string
 	for _, f := range news {
@@ -91,7 +115,7 @@ func (b *Board) logFinding(e *entry, f finding.Finding, others []string) {
 		f.Message += fmt.Sprintf(" There are %s like this, including %s.", words.Plural(len(e.subjects), "case"), others[0])
 		f = f.With("affected", len(e.subjects), "also", others)
 	}
-	b.log.Log(context.Background(), levels[f.Severity], f.Message, attributes(f)...)
+	b.write(levels[f.Severity], f.Message, attributes(f)...)
 	if e.mode == mentioned {
 		b.remember(Event{Level: levels[f.Severity], Code: e.code, Title: e.title, Detail: f.Text()})
 	}
@@ -107,6 +131,9 @@ func (b *Board) logCleared(e *entry) {
 	}
 	last := e.described()[0]
 	title := "Cleared: " + e.title
+	if e.abandoned {
+		title = "No longer tracked: " + e.title
+	}
 	attrs := []any{"code", string(e.code), "lasted", time.Since(e.since).Round(time.Second).String()}
 	if last.Topic != "" {
 		attrs = append(attrs, "topic", last.Topic)
@@ -116,10 +143,10 @@ func (b *Board) logCleared(e *entry) {
 		title = "No longer happening: " + e.title
 		attrs = append(attrs, "last", last.Message)
 		if last.Command != "" {
-			attrs = append(attrs, "repair", last.Command)
+			attrs = append(attrs, "advice", last.Action, "repair", last.Command)
 		}
 	}
-	b.log.Info(title+".", attrs...)
+	b.write(slog.LevelInfo, title+".", attrs...)
 	b.remember(Event{Level: slog.LevelInfo, Code: e.code, Title: title, Detail: last.Text()})
 }
 

@@ -20,8 +20,9 @@ import (
 // can hide them.
 
 const (
-	// A few late records are normal. Below this share they are logged, but they are not an active problem.
-	fewLate = 0.01
+	// A few late records are normal. Below this share or this number they are logged, but they are not an active problem.
+	fewLate     = 0.01
+	fewLateRows = 10
 	// From this share and this number of rows on, results are wrong rather than incomplete, so the loss is an error.
 	manyLost     = 0.1
 	manyLostRows = 10
@@ -162,7 +163,7 @@ func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fres
 		if fresh[topic][why].Records == 0 {
 			continue
 		}
-		f := l.describe(topic, why).Do("%s", advice).Run(command)
+		f := l.describe(topic, why).Do("%s", advice).RunForAll(command)
 		rows, share := l.topics[topic].recent(why)
 		switch {
 		case why == engine.Revisable:
@@ -170,7 +171,8 @@ func (r *run) reportReason(l *losses, size *engine.Size, why engine.Reason, fres
 		case share >= manyLost && rows >= manyLostRows:
 			f.Severity = finding.Error
 		}
-		if why == engine.Late && share < fewLate {
+		isFew := share < fewLate || l.topics[topic].episodes.Losses[why].Rows < fewLateRows
+		if why == engine.Late && isFew {
 			minor = append(minor, f)
 		} else {
 			serious = append(serious, f)

@@ -203,7 +203,8 @@ func (r *run) Discover(ctx context.Context) (added []string, err error) {
 	case ctx.Err() != nil:
 		return nil, nil //nolint:nilerr // the membership ends anyway, and that is no failure
 	case err != nil:
-		r.problems.Raise(finding.Problem(finding.DiscoveryFailed, "Could not look for new source topics, and will retry: %s",
+		r.problems.Set(finding.DiscoveryFailed, finding.New(finding.DiscoveryFailed,
+			"Could not look for new source topics, and will retry: %s",
 			words.Stop(err.Error())).With("error", err).
 			Do("Fix this cause if it lasts. The topics that are already being read are not affected."))
 		return nil, nil
@@ -234,7 +235,7 @@ func unusable(topics preflight.Topics) []finding.Finding {
 	for _, topic := range topics {
 		own := preflight.Topics{topic}.Err()
 		reason := cmp.Or(own, topic.Err)
-		f := finding.Problem(finding.TopicsUnusable, "Topic %s is not being read: %s", topic.Name, words.Stop(topic.Err.Error())).
+		f := finding.New(finding.TopicsUnusable, "Topic %s is not being read: %s", topic.Name, words.Stop(topic.Err.Error())).
 			On(topic.Name).With("topics", len(topics), "reason", reason).
 			Do("Fix this cause, and reading begins by itself. If you do not want the topic, add it to exclude in the source.")
 		if own != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/problems"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
@@ -21,6 +22,8 @@ const (
 	// rejoinPatience is how long memberships have to keep failing before that is a problem. A single failure is normal
 	// while workers or brokers restart.
 	rejoinPatience = 30 * time.Second
+	// frequentRejoins is how many separate failures are a problem too, if they go on for longer than problems.Linger.
+	frequentRejoins = 5
 	// provenAfter is how long a membership that has nothing to commit must last to show that the pipeline works again.
 	provenAfter = 10 * time.Second
 )
@@ -66,6 +69,12 @@ func paused(err error) finding.Finding {
 		With("error", err).Do("Fix this cause, and the pipeline continues by itself. Its records wait in Kafka meanwhile.")
 }
 
+// rejoinings counts the failed memberships that have followed each other within problems.Linger.
+type rejoinings struct {
+	first, last time.Time
+	times       int
+}
+
 // rejoins reports an error after which the pipeline joins its consumer group again.
 func (r *run) rejoins(err error) {
 	err = r.cfg.explain(err)
@@ -74,6 +83,18 @@ func (r *run) rejoins(err error) {
 	}
 	if time.Since(r.failingSince) >= rejoinPatience {
 		r.watch.pauses(paused(err))
+		return
+	}
+	if time.Since(r.rejoined.last) >= problems.Linger {
+		r.rejoined = rejoinings{first: time.Now()}
+	}
+	r.rejoined.last = time.Now()
+	r.rejoined.times++
+	if r.rejoined.times >= frequentRejoins && time.Since(r.rejoined.first) >= problems.Linger {
+		r.problems.Observe(finding.Problem(finding.GroupRejoined,
+			"The worker has had to rejoin its consumer group %d times, which delays results. The last error was: %s",
+			r.rejoined.times, words.Stop(err.Error())).Titled("The worker keeps rejoining its consumer group").With("error", err).
+			Do("Fix the cause of this error. Also check the brokers, the network and whether the worker is short of CPU."))
 		return
 	}
 	r.problems.Mention(finding.New(finding.GroupRejoined, "The worker is rejoining its consumer group after an error: %s",
@@ -127,7 +148,7 @@ func (r *run) reportBlocked(blocked []engine.Stopped) {
 		// The subject is the source topic's sink, so the shards of one sink are a single case.
 		found = append(found, finding.Problem(finding.SinkBlocked, "Results are being held back: %s", words.Stop(s.Reason)).
 			On(s.Sink).With("shard", s.Shard, "reason", s.Reason).
-			Do("Once that is fixed, the results are written within a minute. Nothing is lost meanwhile, and other sinks continue."))
+			Do("Fix this on the Kafka side, and the results follow within a minute. Nothing is lost meanwhile, and other sinks continue."))
 	}
 	r.problems.Set(finding.SinkBlocked, found...)
 }

@@ -35,6 +35,11 @@ func (cfg Config) awaitBrokers(ctx context.Context, plans []*planner.Plan) error
 		if err == nil {
 			err = cfg.common.cluster.CheckVersions(ctx)
 		}
+		if err == nil {
+			for _, w := range watches {
+				w.problems.Clear(finding.PipelineWaiting)
+			}
+		}
 		if err == nil || cluster.IsStop(err) || ctx.Err() != nil {
 			return err
 		}

@@ -150,8 +150,8 @@ func (r *run) tellRevised(rev *revisionRun) {
 	if windows := rev.revised.Fewer; windows != none {
 		r.problems.Observe(rev.skipped(windows, "they would have fewer records than their last results, which are kept. "+
 			"This usually means that the source has lost some of their records.").
-			Do("If the spec now leaves out more records on purpose, for example with a longer unique.within, backfill these windows.").
-			Run(r.overwrite(windows)))
+			Do("Only if the spec now leaves out more records on purpose, for example with a longer unique.within, run `%s`.",
+				r.overwrite(windows)))
 	}
 	if windows := rev.revised.Refused; windows != none {
 		r.problems.Observe(rev.skipped(windows, "the updates topic refuses their results: "+words.Stop(fmt.Sprint(rev.revised.Refusal))).
@@ -178,7 +178,7 @@ func (rev *revisionRun) skipped(windows engine.Gap, because string) finding.Find
 func (rev *revisionRun) about(code finding.Code, windows engine.Gap, text string) finding.Finding {
 	return finding.New(code, "The %s windows of %s from %s to %s %s",
 		rev.Plan.Spec.Window.Length(), rev.Name, cluster.Moment(windows.From), cluster.Moment(windows.To), text).
-		In(rev.Name).With(rev.attrs(windows)...)
+		In(rev.Name).With(rev.attrs(windows)...).Itemize()
 }
 
 func (rev *revisionRun) attrs(windows engine.Gap) []any {

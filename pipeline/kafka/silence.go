@@ -31,8 +31,10 @@ const (
 	// A busy partition has stopped if it is silent for leastSilence, and pauseFactor times as long as it usually pauses.
 	leastSilence = int64(time.Minute)
 	pauseFactor  = 10
-	// pauseMemory is how long a pause counts as usual, and how long a stopped partition is reported.
-	pauseMemory = int64(24 * time.Hour)
+	// pauseMemory is how long a pause counts as usual. It covers a daily cycle.
+	pauseMemory = int64(48 * time.Hour)
+	// reportFor is how long a stopped partition is reported. After that, it was probably retired.
+	reportFor = int64(24 * time.Hour)
 	// rateSpan is the least time over which the rates before a silence are measured.
 	rateSpan = int64(time.Minute)
 )
@@ -59,16 +61,29 @@ type traffic struct {
 	end      int64 // its end offset
 	received int64 // how far that has moved
 
-	firstArrival int64
-	arrivals     int
-	// last is the progress at the latest arrival. older is usually between one and two rateSpans before that, and newer
-	// is the progress that will replace it.
-	older, newer, last progress
+	firstArrival, lastArrival int64
+	arrivals                  int
+	// The rates are in offsets per minute, and were measured from older to the last arrival. older is usually between
+	// one and two rateSpans before that, and newer will replace it.
+	ownRate, othersRate float64
+	older, newer        progress
 
-	quietSince           int64 // when it last had a new record, or could not be watched
-	usualPause, pausedAt int64 // the longest recent pause that was not reported, and when that ended
-	stopped              bool  // it is reported as stopped
-	stoppedWithAll       bool  // it has stopped together with the other partitions of its sink
+	quiet                  progress // where the present silence began, not counting any time in which it could not be judged
+	usualPause, lastOutage pause
+	inOutage               bool // the present silence has been reported in some way
+	stopped                bool // it is reported as stopped
+	stoppedWithAll         bool // the other partitions of its sink have stopped too
+}
+
+// pause is a silence that has ended.
+type pause struct{ length, end int64 }
+
+// recent returns the length of the pause, or 0 if it is too long ago to matter.
+func (p pause) recent(now int64) int64 {
+	if now-p.end > pauseMemory {
+		return 0
+	}
+	return p.length
 }
 
 // reportSilences reports the stopped partitions in a status of the worker.
@@ -76,14 +91,18 @@ func (r *run) reportSilences(s *engine.Status) {
 	if r.cfg.UntilEnd || !s.Joined {
 		return
 	}
-	r.silences.follow(s)
-	stopped, switchedOff := r.silences.judge(s, &r.plan.Spec)
+	anyResumed := r.watch.silences.follow(s)
+	stopped, switchedOff := r.watch.silences.judge(s, &r.plan.Spec)
+	if len(stopped) == 0 && !anyResumed {
+		r.problems.Abandon(finding.PartitionStopped)
+	}
 	r.problems.Set(finding.PartitionStopped, stopped...)
 	r.problems.Mention(switchedOff...)
 }
 
 // follow notes what the partitions have received since the last status, and forgets those that have moved away.
-func (all *silences) follow(s *engine.Status) {
+// It reports whether a stopped partition has resumed.
+func (all *silences) follow(s *engine.Status) (anyResumed bool) {
 	before := *all
 	all.partitions = make(map[stream.Partition]*traffic, len(before.partitions))
 	all.sinks = make(map[string]*sinkTraffic, len(before.sinks))
@@ -96,8 +115,8 @@ func (all *silences) follow(s *engine.Status) {
 			p := &shard.Partitions[k]
 			end := max(p.Applied, p.End.High)
 			t := before.partitions[p.Partition]
-			if t == nil {
-				t = &traffic{sink: sink, end: end, quietSince: s.Now}
+			if t == nil || t.sink != sink {
+				t = &traffic{sink: sink, end: end, quiet: progress{at: s.Now}}
 			}
 			all.partitions[p.Partition] = t
 			if end > t.end {
@@ -105,14 +124,16 @@ func (all *silences) follow(s *engine.Status) {
 				sink.received += end - t.end
 				arrived = append(arrived, t)
 			} else if notFetched := p.Paused || p.Waits || p.Applied < end; notFetched {
-				t.quietSince = s.Now
+				t.quiet = t.progress(s.Now)
 			}
 			t.end = end
 		}
 	}
 	for _, t := range arrived {
+		anyResumed = anyResumed || t.stopped
 		t.noteArrival(s.Now)
 	}
+	return anyResumed
 }
 
 // keepSink carries the traffic of a sink over from the last status. before is nil for a new sink.
@@ -132,29 +153,45 @@ func (t *traffic) progress(now int64) progress {
 }
 
 func (t *traffic) noteArrival(now int64) {
-	// An outage must not pass for a usual pause, or the next one would go unnoticed.
-	afterOutage := t.stopped || t.stoppedWithAll
-	pause := now - t.quietSince
-	if t.arrivals > 0 && !afterOutage && (pause >= t.usualPause || now-t.pausedAt > pauseMemory) {
-		t.usualPause = pause
-		t.pausedAt = now
-	}
-	t.last = t.progress(now)
-	if t.arrivals == 0 || afterOutage {
+	t.learnPause(now)
+	t.quiet = t.progress(now)
+	if t.arrivals == 0 {
 		t.firstArrival = now
-		t.arrivals = 0
-		t.older = t.last
-		t.newer = t.last
+	}
+	if t.arrivals == 0 || t.inOutage {
+		t.older = t.quiet
+		t.newer = t.quiet
 	}
 	if now-t.newer.at >= rateSpan {
 		t.older = t.newer
-		t.newer = t.last
+		t.newer = t.quiet
+	}
+	if now-t.older.at >= rateSpan {
+		t.ownRate, t.othersRate = ratesBetween(t.older, t.quiet)
 	}
 	t.arrivals++
-	t.quietSince = now
+	t.lastArrival = now
 	t.sink.lastArrival = now
+	t.inOutage = false
 	t.stopped = false
 	t.stoppedWithAll = false
+}
+
+// learnPause updates the usual pause with the one that ends now. A single outage must not pass for a usual pause, or
+// the next one would go unnoticed. After two, the producer is assumed to work in cycles.
+func (t *traffic) learnPause(now int64) {
+	length := now - t.quiet.at
+	switch {
+	case t.stopped:
+		shorter := min(length, t.lastOutage.recent(now))
+		t.lastOutage = pause{length, now}
+		length = 2 * shorter / pauseFactor // A silence is then unusual if it is twice as long.
+	case t.inOutage || t.arrivals == 0:
+		return
+	}
+	if length >= t.usualPause.recent(now) {
+		t.usualPause = pause{length, now}
+	}
 }
 
 // judge returns a finding for each partition that is stopped, and for each topic that has just stopped altogether.
@@ -165,8 +202,11 @@ func (all *silences) judge(s *engine.Status, pipeline *spec.Pipeline) (stopped, 
 			t := all.partitions[p.Partition]
 			// With shard: partition, the other partitions may all belong to other workers.
 			othersUnknown := pipeline.Shard == spec.ShardPartition && t.sink.partitions == 1
-			othersContinue := t.sink.lastArrival-t.last.at > leastSilence/2 && s.Now-t.sink.lastArrival < leastSilence/2
+			othersContinue := t.sink.lastArrival-t.quiet.at > leastSilence/2 && s.Now-t.sink.lastArrival < leastSilence/2
 			switch {
+			case t.stoppedWithAll && othersContinue: // The others are back, so this one has to follow soon.
+				t.stoppedWithAll = false
+				t.quiet = t.progress(s.Now)
 			case t.stopped || t.stoppedWithAll || !t.isUnusuallySilent(p, s.Now):
 			case othersContinue || othersUnknown:
 				t.stopped = !t.othersTookOver(s.Now)
@@ -174,7 +214,8 @@ func (all *silences) judge(s *engine.Status, pipeline *spec.Pipeline) (stopped, 
 				t.stoppedWithAll = true
 				switchedOff = append(switchedOff, topicStopped(p.Topic, t))
 			}
-			if t.stopped && s.Now-t.last.at < pauseMemory {
+			t.inOutage = t.inOutage || t.stopped || t.stoppedWithAll
+			if t.stopped && s.Now-t.lastArrival < reportFor {
 				stopped = append(stopped, partitionStopped(p.Partition, t, pipeline))
 			}
 		}
@@ -183,18 +224,17 @@ func (all *silences) judge(s *engine.Status, pipeline *spec.Pipeline) (stopped, 
 }
 
 func (t *traffic) isUnusuallySilent(p *engine.PartitionStatus, now int64) bool {
-	wasBusy := t.arrivals >= busyArrivals && t.last.at-t.firstArrival >= busyAfter
+	wasBusy := t.arrivals >= busyArrivals && t.lastArrival-t.firstArrival >= busyAfter
 	// A broker that does not answer is another problem, and says nothing about the producers.
 	brokerIsSilent := p.Asks && p.End.Asked < now-leastSilence/2
-	return wasBusy && !brokerIsSilent && now-t.quietSince >= max(leastSilence, pauseFactor*t.usualPause)
+	return wasBusy && !brokerIsSilent && now-t.quiet.at >= max(leastSilence, pauseFactor*t.usualPause.length)
 }
 
 // othersTookOver reports whether the other partitions have gained at least half of the traffic that t has lost. A gain
 // of less than a tenth of their own traffic does not count, because they may vary that much anyway.
 func (t *traffic) othersTookOver(now int64) bool {
-	own, before := ratesBetween(t.older, t.last)
-	_, after := ratesBetween(t.last, t.progress(now))
-	return after-before >= max(own/2, before/10)
+	_, after := ratesBetween(t.quiet, t.progress(now))
+	return after-t.othersRate >= max(t.ownRate/2, t.othersRate/10)
 }
 
 // ratesBetween returns offsets per minute.
@@ -213,10 +253,9 @@ func partitionStopped(id stream.Partition, t *traffic, pipeline *spec.Pipeline) 
 	case pipeline.Idle > time.Duration(leastSilence):
 		effect = fmt.Sprintf("After %s, windows are written without it, so counts and sums may be too low.", words.Duration(pipeline.Idle))
 	}
-	rate, _ := ratesBetween(t.older, t.last)
 	return finding.Problem(finding.PartitionStopped,
 		"Partition %d of topic %s has received no records since %s, although it was getting about %s per minute. %s",
-		id.ID, id.Topic, toTheSecond(t.last.at), words.Number(max(1, int64(rate+0.5))), effect).
+		id.ID, id.Topic, toTheSecond(t.lastArrival), words.Number(max(1, int64(t.ownRate+0.5))), effect).
 		On(id.Topic).In(fmt.Sprint("partition ", id.ID)).With("partition", id.ID).
 		Do("Check the producers that write to this partition.")
 }

@@ -29,13 +29,16 @@ func TestStoppedPartitions(t *testing.T) {
 		changes []int // the seconds at which the problem appears and clears
 		logged  bool  // the whole topic is said to have stopped
 	}{
-		"one stops":       {rates: [2]rate{steady, stops}, changes: []int{660}},
-		"one stops twice": {rates: [2]rate{steady, when(func(s int) bool { return s%3600 <= 600 })}, changes: []int{660, 3600, 4260}},
-		"both stop":       {rates: [2]rate{stops, stops}, logged: true},
-		"usually quiet":   {rates: [2]rate{steady, when(func(s int) bool { return s%200 == 0 })}},
-		"short bursts":    {rates: [2]rate{steady, when(func(s int) bool { return s%900 < 60 })}},
-		"random arrivals": {rates: [2]rate{steady, when(func(int) bool { return rng.IntN(20) == 0 })}},
-		"sticky producer": {rates: [2]rate{when(func(s int) bool { return s%600 < 300 }), when(func(s int) bool { return s%600 >= 300 })}},
+		"one stops":        {rates: [2]rate{steady, stops}, changes: []int{660}},
+		"one stops twice":  {rates: [2]rate{steady, when(func(s int) bool { return s%3600 <= 600 })}, changes: []int{660, 3600, 4260}},
+		"both stop":        {rates: [2]rate{stops, stops}, logged: true},
+		"only one returns": {rates: [2]rate{when(func(s int) bool { return s <= 600 || s >= 900 }), stops}, changes: []int{960}, logged: true},
+		"a stray record":   {rates: [2]rate{steady, when(func(s int) bool { return s <= 600 || s == 900 })}, changes: []int{660, 900, 960}},
+		"a duty cycle":     {rates: [2]rate{steady, when(func(s int) bool { return s%900 <= 300 })}, changes: []int{360, 900, 1260, 1800}},
+		"usually quiet":    {rates: [2]rate{steady, when(func(s int) bool { return s%200 == 0 })}},
+		"short bursts":     {rates: [2]rate{steady, when(func(s int) bool { return s%900 < 60 })}},
+		"random arrivals":  {rates: [2]rate{steady, when(func(int) bool { return rng.IntN(20) == 0 })}},
+		"sticky producer":  {rates: [2]rate{when(func(s int) bool { return s%600 < 300 }), when(func(s int) bool { return s%600 >= 300 })}},
 	} {
 		s := engine.Status{Shards: []engine.ShardStatus{{Sink: "out", Partitions: []engine.PartitionStatus{
 			{Partition: stream.Partition{Topic: "t"}}, {Partition: stream.Partition{Topic: "t", ID: 1}},

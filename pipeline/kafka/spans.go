@@ -51,8 +51,10 @@ func (r *run) accountSpans(w *engine.Worker) {
 	})
 }
 
-// loseSpan notes a span that gets no result, and returns its finding. Each span has a key of its own, so that the log
-// names the first few of them.
+// namedSpans is how many lost spans with the same outcome are sure to get their own line in the log.
+const namedSpans = 20
+
+// loseSpan notes a span that gets no result, and returns its finding.
 func (r *run) loseSpan(e spans.Entry) finding.Finding {
 	a := &r.spans
 	before := a.byOutcome[e.Fate]
@@ -61,13 +63,16 @@ func (r *run) loseSpan(e spans.Entry) finding.Finding {
 	lost.Last = time.Now()
 	a.byOutcome[e.Fate] = lost
 	topic := r.plan.Spec.Window.Spans.Topic()
-	f := finding.Problem(finding.SpansLost, "Some %s. This has affected %s from topic %s so far, most recently: %s",
-		lost.What, words.Plural(lost.Records, "span"), topic, words.Stop(lost.Example)).
+	f := finding.Problem(finding.SpansLost, "Some %s. One of them was declared in topic %s: %s",
+		lost.What, topic, words.Stop(lost.Example)).
 		Titled("Some "+lost.What).On(topic).Keyed(e.Partition, e.Offset).
 		With("spans", lost.Records, "topic", topic, "last", lost.Example).Do("%s", lost.Advice)
 	if e.Fate == spans.Closed {
 		a.missed = a.missed.With(engine.Gap{From: e.Span.Start, To: e.Span.End})
-		f = f.Run(r.work.Commands.Backfill(cluster.Moment(a.missed.From), cluster.Moment(a.missed.To), "--only-missing"))
+		f = f.RunForAll(r.work.Commands.Backfill(cluster.Moment(a.missed.From), cluster.Moment(a.missed.To), "--only-missing"))
+	}
+	if lost.Records <= namedSpans {
+		f = f.Itemize()
 	}
 	return f
 }

@@ -24,10 +24,10 @@ func (r *run) reportSymptoms(w *engine.Worker) {
 		}
 		r.symptoms = append(r.symptoms, id)
 		f = f.With("reason", f.Message)
-		if f.Code == finding.CounterJump {
+		if f.Code == finding.CounterJump || f.Severity == finding.Note {
 			r.problems.Observe(f)
 		} else {
-			r.problems.Raise(f)
+			r.problems.Raise(f.Do("After fixing the spec or the producer, restart the worker to clear this problem."))
 		}
 	}
 }
