@@ -187,6 +187,8 @@ groups:
             {{- end }}
 
       - alert: AggrunLateRecords
+        # AggrunProblem reports late records sooner, and for each topic. This alert stays silent only if that one has
+        # actually fired during the hour that is measured here.
         expr: |
           sum by (namespace, job, pipeline) (increase(aggrun_rows_total{fate="late"}[1h]))
             / sum by (namespace, job, pipeline) (increase(aggrun_rows_total{fate=~"aggregated|late"}[1h]))
@@ -194,6 +196,8 @@ groups:
           unless
           sum by (namespace, job, pipeline) (increase(aggrun_records_late_idle_total[1h]))
             > sum by (namespace, job, pipeline) (increase(aggrun_records_total{fate="late"}[1h])) / 2
+          unless on (namespace, job, pipeline)
+          last_over_time(ALERTS{alertname="AggrunProblem", alertstate="firing", code="late-records"}[1h])
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -201,8 +205,8 @@ groups:
             {{ $value | humanizePercentage }} of the records of pipeline {{ $labels.pipeline }} arrived after their window
             had closed.
           description: >-
-            Late records are missing from the results. Raise window.grace in the spec to the value that the worker's log
-            suggests. To keep late records in the dead-letter topic, set `late: dead_letter`.
+            Late records are missing from the results. Raise window.grace in the spec to the value that the status page
+            or `aggrun status` suggests. To keep late records in the dead-letter topic, set `late: dead_letter`.
 
       - alert: AggrunLateAfterIdle
         expr: sum by (namespace, job, pipeline) (increase(aggrun_records_late_idle_total[1h])) > 0

@@ -137,8 +137,29 @@ tests:
               summary: >-
                 3% of the records of pipeline p arrived after their window had closed.
               description: >-
-                Late records are missing from the results. Raise window.grace in the spec to the value that the worker's log
-                suggests. To keep late records in the dead-letter topic, set `late: dead_letter`.
+                Late records are missing from the results. Raise window.grace in the spec to the value that the status page
+                or `aggrun status` suggests. To keep late records in the dead-letter topic, set `late: dead_letter`.
+
+  # Records of p and q are late for 30 minutes. Only the worker of p reports that as a problem.
+  - name: lateness pages once
+    interval: 1m
+    input_series:
+      - {series: 'aggrun_rows_total{job="a", instance="w", pipeline="p", fate="aggregated"}', values: '0+95x120'}
+      - {series: 'aggrun_rows_total{job="a", instance="w", pipeline="p", fate="late"}', values: '0+5x30 150x90'}
+      - {series: 'aggrun_rows_total{job="a", instance="w", pipeline="q", fate="aggregated"}', values: '0+95x120'}
+      - {series: 'aggrun_rows_total{job="a", instance="w", pipeline="q", fate="late"}', values: '0+5x30 150x90'}
+      - {series: 'aggrun_problems{job="a", instance="w", pipeline="p", code="late-records", severity="warning"}', values: '1x35 stale'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 25m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="AggrunProblem", alertstate="firing", severity="warning", job="a", pipeline="p", code="late-records"}', value: 1}
+          - {labels: 'ALERTS{alertname="AggrunLateRecords", alertstate="firing", severity="warning", job="a", pipeline="q"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 60m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="AggrunLateRecords", alertstate="firing", severity="warning", job="a", pipeline="q"}', value: 1}
+      - {expr: ALERTS, eval_time: 100m}
 
   # After 10 minutes, records of p and of empty are late because a partition was idle. Two workers of p have seen it.
   - name: an idle partition

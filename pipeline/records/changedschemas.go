@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -43,16 +42,8 @@ type schemaWatch struct {
 	columns     int  // how many columns of the layout have been checked
 	hasVersions bool // the versions in the registry have been compared, or need not be
 	lookup      throttle
-	changes     []typeChange
-	found       []finding.Finding // one for each change
+	changes     *TypeChanges
 	repeat      throttle
-}
-
-// typeChange is a field that is no longer a number.
-type typeChange struct {
-	path     string
-	from, to string // the types
-	earlier  *format.Schema
 }
 
 // watchSchema returns the watch of a schema that a record uses, or nil if it needs none. The caller holds the lock.
@@ -68,7 +59,10 @@ func (s *Serde) watchSchema(t topicShard, w writerSchema, schema *format.Schema)
 		used.watches = map[writerSchema]*schemaWatch{}
 	}
 	needsVersions := s.numbers != nil && s.mayHaveChanged(t.source, schema)
-	used.watches[w] = &schemaWatch{serde: s, topic: t, id: w.id, schema: schema, hasVersions: !needsVersions}
+	used.watches[w] = &schemaWatch{
+		serde: s, topic: t, id: w.id, schema: schema, hasVersions: !needsVersions,
+		changes: NewTypeChanges(s.plan, t.source, t.name, schema, "schema "+w.id.String()),
+	}
 	used.inOrder = append(used.inOrder, schema)
 	return used.watches[w]
 }
@@ -91,13 +85,15 @@ func (w *schemaWatch) check(rs *rowDecoder) {
 	w.compareWithUsed()
 	w.compareWithVersions(rs.ctx, rs.now)
 	w.mentionOthers(rs.layout.Columns)
-	if len(w.changes) == 0 || !rs.anyPasses() || !w.repeat.passes(rs.now, repeatEvery) {
+	if len(w.changes.fields) == 0 || !rs.anyPasses() || !w.repeat.passes(rs.now, repeatEvery) {
 		return
 	}
-	if len(w.found) < len(w.changes) {
-		w.found = w.findings()
+	var found []finding.Finding
+	for i, f := range w.changes.Findings() {
+		field := w.changes.fields[i]
+		found = append(found, w.serde.aboutField(w.topic, field.path, f).With("type", field.to, "schema", w.id.String()))
 	}
-	w.serde.Problems.Observe(w.found...)
+	w.serde.Problems.Observe(found...)
 }
 
 // anyPasses reports whether where accepts one of the gathered records.
@@ -115,42 +111,16 @@ func (w *schemaWatch) compareWithUsed() {
 	all := w.topic.health.schemas.inOrder
 	w.serde.mu.Unlock()
 	for _, other := range slices.Backward(all[max(w.used, len(all)-mostCompared):]) {
-		w.compare(other)
+		w.changes.Compare(other, false)
 	}
 	w.used = len(all)
-}
-
-// compare adds the fields that are aggregated in an earlier schema, and have another type in this one.
-func (w *schemaWatch) compare(earlier *format.Schema) {
-	name := earlier.Root().Name
-	sameRecord := name == w.schema.Root().Name || slices.Contains(w.schema.Names(), name)
-	if earlier == w.schema || !sameRecord {
-		return
-	}
-	plan := planner.Open(w.serde.plan)
-	settled := map[string]bool{}
-	for _, path := range plan.Taken(w.topic.source, w.schema) {
-		settled[path] = true
-	}
-	for _, c := range w.changes {
-		settled[c.path] = true
-	}
-	for _, path := range plan.Taken(w.topic.source, earlier) {
-		if settled[path] {
-			continue
-		}
-		before, _, _ := earlier.Field(path)
-		if now, exists, _ := w.schema.Field(path); exists && now.Type != before.Type {
-			w.changes = append(w.changes, typeChange{path, before.Type, now.Type, earlier})
-		}
-	}
 }
 
 // mentionOthers reports the fields that have not changed, but are numbers only in other topics of the sink, or in
 // other kinds of records.
 func (w *schemaWatch) mentionOthers(columns []stream.Column) {
 	for _, c := range columns[min(w.columns, len(columns)):] {
-		hasChanged := slices.ContainsFunc(w.changes, func(change typeChange) bool { return change.path == c.Path })
+		hasChanged := w.changes.index(c.Path) >= 0
 		if !c.Optional || c.Form != stream.Number || hasChanged {
 			continue
 		}
@@ -163,31 +133,4 @@ func (w *schemaWatch) mentionOthers(columns []stream.Column) {
 		}
 	}
 	w.columns = max(w.columns, len(columns))
-}
-
-// findings words the changes. They share one action, since each list of excluded fields would replace the others.
-func (w *schemaWatch) findings() (found []finding.Finding) {
-	coverage := planner.Open(w.serde.plan).NewCoverage(w.topic.source)
-	leaves := w.schema.Leaves(nil)
-	var paths []string
-	for _, c := range w.changes {
-		paths = append(paths, c.path)
-		i := slices.IndexFunc(leaves, func(l stream.Leaf) bool { return l.First() == c.path })
-		if i < 0 {
-			continue
-		}
-		leaf := leaves[i]
-		if leaf.Kind == stream.LeafString {
-			leaf.Kind = stream.LeafQuoted // The strings probably still hold numbers.
-		}
-		coverage.Add([]stream.Leaf{{Steps: leaf.Steps, Kind: stream.LeafPlain}}, c.earlier)
-		coverage.Add([]stream.Leaf{leaf}, w.schema)
-	}
-	action := w.serde.changeAction(w.topic.source, paths, coverage)
-	for _, c := range w.changes {
-		f := finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s changed from %s to %s in schema %s, "+
-			"so its statistics are null.", c.path, w.topic.name, c.from, c.to, w.id).Do("%s", action)
-		found = append(found, w.serde.aboutField(w.topic, c.path, f).With("type", c.to, "schema", w.id.String()))
-	}
-	return found
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -109,7 +110,7 @@ func TestFieldThatStopsBeingANumber(t *testing.T) {
 		"Protobuf":       {"", withID(1, "\x02\x02\x08\x01"), withID(2, "\x02\x02\x08\x01\x12\x017"), inSchema, []sr.Schema{proto("double"), proto("string")}},
 		"JSON Schema":    {"", withID(1, `{"k":1,"x":7}`), withID(2, `{"k":1,"x":"7"}`), inSchema, []sr.Schema{described("number"), described("string")}},
 		"JSON":           {"format: json, ", `{"k":1,"x":7}`, `{"k":1,"x":"7"}`, inRecords, nil},
-		"JSON with unit": {"format: json, ", `{"k":1,"x":7}`, `{"k":1,"x":"7 C"}`, inRecords, nil},
+		"JSON with unit": {"format: json, ", `{"k":1,"x":7}`, `{"k":1,"x":"7 C"}`, "has had strings instead of numbers", nil},
 		"JSON object":    {"format: json, ", `{"k":1,"x":7}`, `{"k":1,"x":{"v":7}}`, "to an object", nil},
 		"JSON nested":    {"format: json, fields: '**', ", `{"k":1,"a":{"x":7}}`, `{"k":1,"a":{"x":"7"}}`, inRecords, nil},
 		"JSON elements":  {"format: json, within: a, ", `{"a":[{"k":1,"x":7}]}`, `{"a":[{"k":1},{"k":1,"x":"7"}]}`, inRecords, nil},
@@ -160,5 +161,52 @@ func TestOtherValuesAmongNumbers(t *testing.T) {
 		w.read("t", "", `{"x":null}`, `{"x":"NaN"}`, `{}`)
 		w.read("t", "to a string", `{"x":"7"}`, `{"x":7}`) // One of two producers has changed.
 		w.read("t", "", `{"x":7}`, `{"x":"n/a"}`)
+	})
+}
+
+// mustNotClaimAChange checks that the active problem does not say in which direction a type has changed.
+func (c *changing) mustNotClaimAChange() {
+	c.t.Helper()
+	p := c.board.Active()[0]
+	if text := p.Title + ". " + p.First().Text(); regexp.MustCompile("no longer|changed from|type back").MatchString(text) {
+		c.t.Errorf("got %s", text)
+	}
+}
+
+func TestOnlyTheRegistryGivesTheDirectionOfAChange(t *testing.T) {
+	const neutral = "Field x of topic t is of type string in the records with schema"
+	synctest.Test(t, func(t *testing.T) {
+		beingFixed := newChanging(t, "", avroVersion("R", "string"), avroVersion("R", "double"))
+		beingFixed.read("t", neutral, withID(2, "\x02"+eightZeros), withID(1, "\x02\x027"))
+		beingFixed.mustNotClaimAChange()
+
+		broken := newChanging(t, "", avroVersion("R", "double"), avroVersion("R", "string"))
+		broken.down = true
+		broken.read("t", neutral, withID(1, "\x02"+eightZeros), withID(2, "\x02\x027"))
+		broken.down = false
+		broken.read("t", "changed from double to string", withID(2, "\x02\x027"))
+	})
+}
+
+func TestConvertedFieldIsReportedUntilItIsExcluded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const derive = "derive: {y: number(x)}"
+		versions := []sr.Schema{avroVersion("R", "double"), avroVersion("R", "string")}
+		text := withID(2, "\x02\x027")
+		if got := newChanging(t, derive, versions...).read("t", "changed from", text); !strings.Contains(got, "exclude_fields") {
+			t.Errorf("the advice is %s", got)
+		}
+		newChanging(t, derive+", exclude_fields: x", versions...).read("t", "", text)
+	})
+}
+
+func TestSensorThatIsOffline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newChanging(t, "format: json")
+		outage := slices.Repeat([]string{`{"x":"n/a"}`}, 2*leastRun)
+		w.read("t", "", append([]string{`{"x":7}`}, outage...)...) // Each outage lasts 10 seconds.
+		w.read("t", "has had strings instead of numbers for at least 5 minutes", outage...)
+		w.mustNotClaimAChange()
+		w.read("t", "", `{"x":7}`)
 	})
 }

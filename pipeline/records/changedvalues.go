@@ -18,12 +18,16 @@ import (
 // that they ignore for its type, so healthy records cost nothing. No result depends on this file.
 //
 // Producers write strings such as "n/a" for a missing reading, so 21.5, "n/a", 21.7 is no problem. Only a long run
-// without any number is. A string such as "21.6" is a lost reading, however, so these count even between numbers, as
-// when one of several producers has changed.
+// without any number is, and it has to last for minutes, because a fast sensor writes many while it restarts. A string
+// such as "21.6" is a lost reading, however, so these count even between numbers, as when one of several producers has
+// changed.
 
 const (
 	leastRun    = 30 // values of another type, with no number between them
 	leastQuoted = 10 // numbers in strings, each within problems.Linger of the previous one
+
+	// leastOutage is how long a run must last if its values are strings that are not numbers.
+	leastOutage = 5 * time.Minute
 
 	// These limit the work for a topic that has values of other types all the time.
 	mostMistyped  = 4 * chunkRows // in a batch
@@ -48,6 +52,7 @@ type valueTypes struct {
 // suspect is a field that has recently had values of another type.
 type suspect struct {
 	run        int       // how many there were since the last number
+	runSince   time.Time // when the first of those was read
 	quoted     int       // how many of them were numbers in strings
 	quotedAt   time.Time // when the latest of those was read
 	lastNumber int       // its row in the current batch, or -1
@@ -141,8 +146,14 @@ func lastNumberIn(b *stream.Batch, slot int) int {
 
 // add counts a value, and reports whether it shows that the field has changed.
 func (s *suspect) add(value mistypedValue, now time.Time) bool {
+	if s.run == 0 {
+		s.runSince = now
+	}
 	if value.row > s.lastNumber {
 		s.run++
+	}
+	if value.found == format.OtherString {
+		return s.run >= leastRun && now.Sub(s.runSince) >= leastOutage
 	}
 	if value.found != format.QuotedNumber {
 		return s.run >= leastRun
@@ -188,10 +199,20 @@ func (d *Decoder) observeChange(value mistypedValue) {
 	if kind, ok := convertible[value.found]; ok {
 		coverage.Add([]stream.Leaf{{Steps: steps, Kind: stream.LeafPlain}, {Steps: steps, Kind: kind}}, nil)
 	}
-	f := finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s changed from a number to %s in recent records, "+
-		"so its statistics are null or cover only some records.", path, t.name, value.found).
-		Do("%s", d.serde.changeAction(t.source, []string{path}, coverage))
+	f := describeMistype(t.name, path, value.found, typeRemedy(d.serde.plan, t.source, []string{path}, coverage))
 	d.serde.Problems.Observe(d.serde.aboutField(t, path, f))
+}
+
+func describeMistype(topic, path string, found format.Mistype, remedy string) finding.Finding {
+	if found == format.OtherString {
+		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s has had strings instead of numbers for at least "+
+			"%.0f minutes, so these records are missing from its statistics.", path, topic, leastOutage.Minutes()).
+			Titled(notAlwaysNumber).
+			Do("Check whether the sensor is offline, or whether the producer has changed its format. If the strings are "+
+				"expected, %s.", remedy)
+	}
+	return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s changed from a number to %s in recent records, "+
+		"so its statistics are null or cover only some records.", path, topic, found).Do(changeBack, remedy)
 }
 
 // convertible has the mistypes that a setting can turn into numbers, or into missing values.

@@ -62,7 +62,7 @@ func (w *schemaWatch) compareWithVersions(ctx context.Context, now time.Time) {
 			continue
 		}
 		if inner, err := message.Within(s.plan.Spec.Sources[w.topic.source].Within); err == nil {
-			w.compare(inner.Called(s.plan.Names(w.topic.source)))
+			w.changes.Compare(inner.Called(s.plan.Names(w.topic.source)), true)
 		}
 	}
 }

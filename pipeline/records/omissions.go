@@ -1,7 +1,6 @@
 package records
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/advice"
@@ -55,15 +54,4 @@ func (s *Serde) omissionFinding(source int, o planner.Omission) finding.Finding 
 			With("if_time_is_the_event_time", eventTime.String())
 	}
 	return s.atSource(source, f)
-}
-
-// changeAction says what to do about fields that are no longer numbers. coverage has seen their old and new types.
-func (s *Serde) changeAction(source int, paths []string, coverage *planner.Coverage) string {
-	const lead = "Change the type back in the producer. If the change is intended, "
-	if news := coverage.News(); len(news) > 0 && len(news[0].Paths) == len(paths) && !news[0].Write.IsZero() {
-		return fmt.Sprintf(lead+"you can aggregate the new values by writing %s.", news[0].Write)
-	}
-	from := &s.plan.Spec.Sources[source]
-	exclude := s.plan.Spec.Advise(advice.Set(from.Path+".exclude_fields", slices.Concat(from.ExcludeFields, paths)))
-	return fmt.Sprintf(lead+"write %s.", exclude)
 }

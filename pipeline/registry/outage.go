@@ -14,6 +14,9 @@ type outage struct {
 	errors  int64
 	waiting int
 	since   time.Time
+
+	logged   bool // the current outage has been logged
+	responds bool // the most recent request was answered
 }
 
 // met notes that the registry did not answer a caller. The caller waits from now on.
@@ -22,6 +25,10 @@ func (o *outage) met(waiting bool) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.errors++
+	if o.waiting == 0 && o.responds {
+		o.logged = false
+	}
+	o.responds = false
 	if !waiting {
 		if o.waiting == 0 {
 			o.since = time.Now()
@@ -29,6 +36,23 @@ func (o *outage) met(waiting bool) bool {
 		o.waiting++
 	}
 	return true
+}
+
+// isNews returns true once for each outage. An outage ends only when the registry has answered and nobody is waiting,
+// so neither a caller that gives up nor an answer to another request starts a new one.
+func (o *outage) isNews() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	isNews := !o.logged
+	o.logged = true
+	return isNews
+}
+
+// answered notes that the registry has answered a request.
+func (o *outage) answered() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.responds = true
 }
 
 // over notes that a caller has an answer, or gave up.

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/connect"
+	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -39,12 +40,8 @@ type Client struct {
 	outage   outage
 	patience patience
 
-	told     atomic.Int64 // when a missing answer was last logged, ns
-	answered atomic.Bool  // it has answered once, so its URL is not wrong
+	answered atomic.Bool // it has answered once, so its URL is not wrong
 }
-
-// tellEvery is how often the log says that a registry does not answer, however many callers wait for it.
-const tellEvery = time.Minute
 
 // AtOnce is the number of requests that a registry gets at once.
 const AtOnce = 8
@@ -236,6 +233,7 @@ func (r *Client) ask(ctx context.Context, call func() error) error {
 		}
 		if err == nil || isAnswer(err) {
 			r.answered.Store(true)
+			r.outage.answered()
 			return err
 		}
 		if ctx.Err() != nil {
@@ -251,8 +249,9 @@ func (r *Client) ask(ctx context.Context, call func() error) error {
 			err = refused
 		}
 		waiting = r.outage.met(waiting)
-		if now, last := time.Now().UnixNano(), r.told.Load(); now-last > int64(tellEvery) && r.told.CompareAndSwap(last, now) {
-			r.log.Warn(fmt.Sprintf("The %s registry is unavailable; retrying until it responds.", r.Name), "registry", r.Name, "error", err)
+		if r.outage.isNews() {
+			r.log.Warn(fmt.Sprintf("The %s registry is unavailable; retrying until it responds.", r.Name),
+				"code", string(finding.RegistrySilent), "registry", r.Name, "error", err)
 		}
 		wait.Sleep(ctx)
 	}

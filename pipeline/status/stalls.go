@@ -77,7 +77,7 @@ func (p *Pipeline) ShardStall(s *engine.ShardStatus, now time.Time) (Stall, bool
 		lastNews := max(q.End.Asked, q.Active)
 		if q.Asks && p.Worker.Now-lastNews > int64(stallAfter) {
 			why := fmt.Sprintf("the brokers are not reporting the end offset of topic %s, partition %d", q.Topic, q.ID)
-			return partitionStall(finding.EndUnknown, why, lastNews, q.Partition), true
+			return partitionStall(finding.EndOffsetsUnknown, why, lastNews, q.Partition), true
 		}
 	}
 	return Stall{}, false
@@ -109,10 +109,10 @@ func partitionStall(code finding.Code, why string, since int64, id stream.Partit
 	return Stall{Code: code, Why: why, Since: time.Unix(0, since), topic: id.Topic, part: fmt.Sprintf("partition %d", id.ID)}
 }
 
-var stallCodes = []finding.Code{
-	finding.WorkerHung, finding.CommitStalled, finding.RegistrySilent,
-	finding.ShardStalled, finding.OpenTransaction, finding.EndUnknown,
-}
+var (
+	workerStallCodes = []finding.Code{finding.WorkerHung, finding.CommitStalled, finding.RegistrySilent}
+	shardStallCodes  = []finding.Code{finding.ShardStalled, finding.OpenTransaction, finding.EndOffsetsUnknown}
+)
 
 // ReportStalls puts the current stalls of a pipeline on its board, and clears those that have ended.
 func ReportStalls(board *problems.Board, p *Pipeline, now time.Time) {
@@ -122,9 +122,21 @@ func ReportStalls(board *problems.Board, p *Pipeline, now time.Time) {
 		f := finding.Problem(s.Code, "Results have been delayed since %s UTC: %s.", s.Since.UTC().Format(time.DateTime), s.Why)
 		found[s.Code] = append(found[s.Code], f.On(s.topic).In(s.part).Do("%s", kind.Action))
 	}
-	for _, code := range stallCodes {
+	for _, code := range workerStallCodes {
 		board.Set(code, found[code]...)
 	}
+	if p.isSettling(now) {
+		return // Rejoining the group must not pass for a repair.
+	}
+	for _, code := range shardStallCodes {
+		board.Set(code, found[code]...)
+	}
+}
+
+// isSettling reports whether it is too early to tell which shards the worker has, and whether they make progress.
+func (p *Pipeline) isSettling(now time.Time) bool {
+	hasJoined := p.State == Reading || p.State == StandingBy
+	return p.State == Preparing || p.State == Joining || hasJoined && now.Sub(p.Since) <= settleAfter
 }
 
 // rootStalls returns the stalls that are not explained by another one. For example, a silent sink registry stalls the
@@ -141,8 +153,7 @@ func (p *Pipeline) rootStalls(now time.Time) (found []Stall) {
 	if s, ok := p.WorkerStall(now); ok && (len(found) == 0 || s.Code == finding.WorkerHung) {
 		found = append(found, s)
 	}
-	settled := p.State == Reading && now.Sub(p.Since) > settleAfter
-	if len(found) > 0 || !settled {
+	if len(found) > 0 || p.State != Reading || p.isSettling(now) {
 		return found
 	}
 	for i := range p.Worker.Shards {

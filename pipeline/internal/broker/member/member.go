@@ -75,9 +75,6 @@ type Membership struct {
 	// offsetFetch is the broker's answer with the committed offsets of the partitions that are being assigned. Only the
 	// goroutine in which kgo has fetched them uses it.
 	offsetFetch *kmsg.OffsetFetchResponse
-	// endsFailingSince is when requests for the ends of partitions began to fail, or zero if the last one succeeded.
-	// Only the goroutine that is asking uses it.
-	endsFailingSince time.Time
 
 	// Only the worker's goroutine uses the following fields.
 

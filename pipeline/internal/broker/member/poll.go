@@ -146,15 +146,10 @@ func (m *Membership) askForEnds(ids []stream.Partition) {
 	})
 }
 
-// reportEnds reports the outcome of a request for the ends of partitions. Brief failures are normal while a leader
-// moves, so they become a problem only if they last.
+// reportEnds notes why a request for the ends of partitions has failed. Brief failures are normal while a leader moves.
+// If they last, status.ReportStalls raises the problem, and later clears it.
 func (m *Membership) reportEnds(err error) {
-	if m.ctx.Err() != nil {
-		return
-	}
-	if err == nil {
-		m.endsFailingSince = time.Time{}
-		m.Problems.Clear(finding.EndOffsetsUnknown)
+	if err == nil || m.ctx.Err() != nil {
 		return
 	}
 	f := finding.Problem(finding.EndOffsetsUnknown,
@@ -162,11 +157,6 @@ func (m *Membership) reportEnds(err error) {
 			"delayed until a retry succeeds.", words.Stop(err.Error())).
 		Do("If this continues, check that the partitions have leaders which this worker can reach.").
 		With("error", err)
-	switch {
-	case m.endsFailingSince.IsZero():
-		m.endsFailingSince = time.Now()
-		m.Problems.Mention(f)
-	case time.Since(m.endsFailingSince) >= m.Timing.Request():
-		m.Problems.Observe(f)
-	}
+	f.Severity = finding.Note
+	m.Problems.Mention(f)
 }

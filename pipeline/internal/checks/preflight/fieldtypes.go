@@ -2,7 +2,6 @@ package preflight
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"sync"
 
@@ -10,8 +9,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/codec"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/registry"
-	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -58,18 +57,16 @@ func (c *check) changedTypes(ctx context.Context, a *Topic) (found []finding.Fin
 	}
 	versions, _ := c.schemas.Versions(ctx, a.Source, a.Name+"-value")
 	for _, now := range current {
-		var earlier []*codec.Schema
-		for _, version := range versions {
-			if version.Text() == now.Text() {
-				break
-			}
-			earlier = append(earlier, version)
+		var earlier, others []*codec.Schema
+		if i := slices.IndexFunc(versions, func(v *codec.Schema) bool { return v.Text() == now.Text() }); i >= 0 {
+			earlier = versions[:i]
+		} else {
+			others = slices.Clone(versions)
 		}
 		for _, other := range used {
-			earlier = append(earlier, other.Schema)
+			others = append(others, other.Schema)
 		}
-		earlier = slices.DeleteFunc(earlier, func(old *codec.Schema) bool { return !sameType(now.Schema, old) })
-		found = append(found, c.lostNumbers(a, now, earlier)...)
+		found = append(found, c.lostNumbers(a, now, earlier, others)...)
 	}
 	return found
 }
@@ -127,35 +124,24 @@ func currentSchemas(used []usedSchema) (current []usedSchema) {
 	return current
 }
 
-// lostNumbers returns a finding for each field that a glob selects in an earlier schema, and that is not a number now.
-func (c *check) lostNumbers(a *Topic, now usedSchema, earlier []*codec.Schema) (found []finding.Finding) {
+// lostNumbers returns a finding for each field that a glob selects in another schema, and that is not a number now.
+// The registry has the earlier schemas as earlier versions, whereas the order of the others is unknown.
+func (c *check) lostNumbers(a *Topic, now usedSchema, earlier, others []*codec.Schema) (found []finding.Finding) {
 	current, err := unwrapped(c, a.Source, now.Schema)
 	if err != nil {
 		return nil
 	}
-	earlier, _ = unwrapped(c, a.Source, earlier...)
-	handled := c.plan.Listed(a.Source) // checkFields reports the fields that the spec lists by name.
-	for _, old := range slices.Backward(earlier) {
-		selected, _ := c.plan.Take(a.Source, old)
-		for _, field := range selected {
-			is, exists, _ := current[0].Field(field.Path)
-			isLost := exists && !is.Forms.Has(stream.Number)
-			if !isLost || slices.Contains(handled, field.Path) || converts(c.source(a), field.Path) {
-				continue
-			}
-			handled = append(handled, field.Path)
-			was, _, _ := old.Field(field.Path)
-			f := finding.New(finding.FieldTypeChanged, "Field %s of topic %s changed from %s to %s in %s, so its statistics "+
-				"are null. Change the type back in the producer. If the change is intended, convert the field with derive, "+
-				"or add it to exclude_fields.", field.Path, a.Name, was.Type, is.Type, now.name)
-			found = append(found, f.On(a.Name).In("field "+field.Path).Keyed(field.Path))
+	if _, err := c.plan.Take(a.Source, current[0]); err != nil {
+		return nil // checkFields reports the fields that the spec lists by name.
+	}
+	changes := records.NewTypeChanges(c.plan, a.Source, a.Name, current[0], now.name)
+	for i, other := range slices.Backward(slices.Concat(earlier, others)) {
+		if inner, err := unwrapped(c, a.Source, other); err == nil && sameType(now.Schema, other) {
+			changes.Compare(inner[0], i < len(earlier))
 		}
 	}
+	for _, f := range changes.Findings() {
+		found = append(found, f.Keyed(f.Part))
+	}
 	return found
-}
-
-// converts reports whether an expression in the derive of a source mentions a field.
-func converts(source *spec.Source, path string) bool {
-	mention := regexp.MustCompile(`(^|[^\w.])` + regexp.QuoteMeta(path) + `($|\W)`)
-	return slices.ContainsFunc(source.Derive, func(d spec.Named) bool { return mention.MatchString(d.Text) })
 }

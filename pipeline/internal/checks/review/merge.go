@@ -3,6 +3,9 @@ package review
 import (
 	"cmp"
 	"fmt"
+	"regexp"
+	"slices"
+	"strings"
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
@@ -21,35 +24,67 @@ type problem struct {
 	severity              finding.Severity
 	pipeline, path, title string
 	pos                   spec.Position
+	text                  string // without what naturally differs between topics
 }
 
-func problemOf(f finding.Finding) problem {
-	return problem{f.Code, f.Severity, f.Pipeline, f.Path, f.Title, f.Pos}
+var (
+	// word matches a name or a number, without a full stop that follows it.
+	word = regexp.MustCompile(`\w+(?:[.,-]+\w+)*`)
+	// figure matches a word that is a number, a duration, a part of a time or a hexadecimal id.
+	figure     = regexp.MustCompile(`^(?:\d|[0-9a-f-]{16,}$)`)
+	separators = strings.NewReplacer(".", " ", "-", " ", "_", " ")
+)
+
+func subjectOf(f finding.Finding) string { return cmp.Or(f.Topic, f.Part) }
+
+func (r *review) problemOf(f finding.Finding) problem {
+	subject := subjectOf(f)
+	names := []string{subject[strings.LastIndexByte(subject, ' ')+1:]} // A part such as "field x" ends with its name.
+	for _, c := range r.changes {
+		if f.Topic != "" && c.next != nil && c.next.Spec.Name == f.Pipeline {
+			names = append(names, c.next.Sinks(f.Topic)...)
+		}
+	}
+	return problem{f.Code, f.Severity, f.Pipeline, f.Path, f.Title, f.Pos, generalized(f.Text(), names)}
+}
+
+// generalized masks the figures in a text, the given names, and the names that are built from them, such as dome-value.
+func generalized(text string, names []string) string {
+	spaced := func(name string) string { return " " + separators.Replace(name) + " " }
+	return word.ReplaceAllStringFunc(text, func(w string) string {
+		isPart := func(name string) bool { return strings.Contains(spaced(w), spaced(name)) }
+		if figure.MatchString(w) || slices.ContainsFunc(names, isPart) {
+			return "*"
+		}
+		return w
+	})
 }
 
 // mergeTopics replaces the findings of a problem that many topics have with the first one, and adds a count and a few
-// examples to its message.
-func mergeTopics(all []finding.Finding) (merged []finding.Finding) {
-	subjectOf := func(f finding.Finding) string { return cmp.Or(f.Topic, f.Part) }
+// examples to its message. The attribute affected_topics lists all of the topics.
+func (r *review) mergeTopics(all []finding.Finding) (merged []finding.Finding) {
+	problems := make([]problem, len(all))
 	subjects := map[problem][]string{}
-	for _, f := range all {
-		subjects[problemOf(f)] = append(subjects[problemOf(f)], subjectOf(f))
+	for i, f := range all {
+		problems[i] = r.problemOf(f)
+		subjects[problems[i]] = append(subjects[problems[i]], subjectOf(f))
 	}
 	for p, names := range subjects {
 		subjects[p] = without(names, []string{""})
 	}
 	reported := map[problem]bool{}
-	for _, f := range all {
-		p := problemOf(f)
+	for i, f := range all {
+		p := problems[i]
 		names := subjects[p]
 		switch {
 		case subjectOf(f) == "" || len(names) <= mostSeparate:
 			merged = append(merged, f)
 		case !reported[p]:
 			reported[p] = true
-			noun := "topic"
-			if f.Topic == "" {
-				noun = "case"
+			noun := "case"
+			if f.Topic != "" {
+				noun = "topic"
+				f = f.With("affected_topics", names)
 			}
 			f.Message = fmt.Sprintf("%s There are %s like this, including %s.",
 				words.Stop(f.Message), words.Plural(len(names), noun), list(names[:3]))

@@ -28,3 +28,21 @@ func TestManyTopicsGiveOneFinding(t *testing.T) {
 		t.Errorf("got %.500s", fmt.Sprint(got))
 	}
 }
+
+func TestOnlyFindingsThatSayTheSameAreMerged(t *testing.T) {
+	topics := []string{"a", "dome", "mast", "site.wind", "t5", "roof"}
+	fields := []string{"x", "y", "value0", "value1", "speed", "time"}
+	var different, alike change
+	for i, topic := range topics {
+		different.state = append(different.state, finding.New(finding.SchemaForeign, "Topic %s lacks field %s.", topic, fields[i]).On(topic))
+		alike.state = append(alike.state, finding.New(finding.SchemaForeign,
+			"Schema %d of subject %s-aggregated-value does not suit topic %s.", 7*i, topic, topic).On(topic))
+	}
+	if got := (&review{changes: []*change{&different}}).report().Findings; len(got) != len(topics) {
+		t.Errorf("got %v", got)
+	}
+	got := (&review{changes: []*change{&alike}}).report().Findings
+	if len(got) != 1 || len(got[0].Attrs) != 2 || len(got[0].Attrs[1].([]string)) != len(topics) {
+		t.Errorf("got %v with the attributes %v", got, got[0].Attrs)
+	}
+}

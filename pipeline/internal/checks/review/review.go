@@ -95,7 +95,7 @@ func (r *review) report() *preview.Report {
 		out.Findings = slices.Concat(out.Findings, c.findings, c.state)
 	}
 	slices.SortStableFunc(out.Pipelines, func(a, b preview.Pipeline) int { return cmp.Compare(a.Name, b.Name) })
-	out.Findings = mergeTopics(finding.Sort(out.Findings))
+	out.Findings = r.mergeTopics(finding.Sort(out.Findings))
 	return out
 }
 

@@ -1,0 +1,141 @@
+package records
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/advice"
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/format"
+)
+
+// This file compares the schemas of a topic and words the result. A worker and plan both use it, so that they agree.
+
+const (
+	changeBack = "Change the type back in the producer. If the change is intended, %s."
+	// notAlwaysNumber is the title for a field whose type is not known to have changed.
+	notAlwaysNumber = "A field is not a number in some records"
+)
+
+// TypeChanges collects the fields that are not aggregated in one schema of a topic, because their type differs from
+// that in its other schemas. It is not safe for concurrent use.
+type TypeChanges struct {
+	plan   *planner.Plan
+	source int
+	topic  string
+	schema *format.Schema
+	name   string
+
+	fields []typeChange
+	found  []finding.Finding // caches Findings; nil after fields has changed
+}
+
+// typeChange is a field that is a number only in another schema.
+type typeChange struct {
+	path      string
+	from, to  string // the types
+	other     *format.Schema
+	isEarlier bool // the registry has other as an earlier version
+}
+
+// NewTypeChanges begins to check a schema, which has the source's names. name is for messages, such as "schema 17".
+func NewTypeChanges(plan *planner.Plan, source int, topic string, schema *format.Schema, name string) *TypeChanges {
+	return &TypeChanges{plan: plan, source: source, topic: topic, schema: schema, name: name}
+}
+
+// Compare adds the fields that are aggregated in another schema, and have a different type in this one. isEarlier says
+// that the registry has the other schema as an earlier version. The order of records does not prove that, because old
+// and new producers can write at the same time.
+func (t *TypeChanges) Compare(other *format.Schema, isEarlier bool) {
+	name := other.Root().Name
+	sameRecord := name == t.schema.Root().Name || slices.Contains(t.schema.Names(), name)
+	if other == t.schema || !sameRecord {
+		return
+	}
+	plan := planner.Open(t.plan)
+	aggregated := map[string]bool{}
+	for _, path := range plan.Taken(t.source, t.schema) {
+		aggregated[path] = true
+	}
+	for _, path := range plan.Taken(t.source, other) {
+		if aggregated[path] {
+			continue
+		}
+		before, _, _ := other.Field(path)
+		if now, exists, _ := t.schema.Field(path); exists && now.Type != before.Type {
+			t.add(typeChange{path, before.Type, now.Type, other, isEarlier})
+		}
+	}
+}
+
+// add keeps the first change of each field, unless only a later one is confirmed by the registry.
+func (t *TypeChanges) add(c typeChange) {
+	switch i := t.index(c.path); {
+	case i < 0:
+		t.fields = append(t.fields, c)
+	case c.isEarlier && !t.fields[i].isEarlier:
+		t.fields[i] = c
+	default:
+		return
+	}
+	t.found = nil
+}
+
+func (t *TypeChanges) index(path string) int {
+	return slices.IndexFunc(t.fields, func(c typeChange) bool { return c.path == path })
+}
+
+// Findings returns a finding for each field. The caller must not modify the slice.
+func (t *TypeChanges) Findings() []finding.Finding {
+	if len(t.found) == len(t.fields) {
+		return t.found
+	}
+	remedy := t.remedy()
+	for _, c := range t.fields {
+		t.found = append(t.found, t.describe(c, remedy).On(t.topic).In("field "+c.path))
+	}
+	return t.found
+}
+
+func (t *TypeChanges) describe(c typeChange, remedy string) finding.Finding {
+	if c.isEarlier {
+		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s changed from %s to %s in %s, "+
+			"so its statistics are null.", c.path, t.topic, c.from, c.to, t.name).Do(changeBack, remedy)
+	}
+	return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s is of type %s in the records with %s, so these "+
+		"records are missing from its statistics. In another schema, it is of type %s.", c.path, t.topic, c.to, t.name, c.from).
+		Titled(notAlwaysNumber).Do("Have all producers write the field as a number. If both types are intended, %s.", remedy)
+}
+
+// remedy covers all fields at once, since each list of excluded fields would replace the others.
+func (t *TypeChanges) remedy() string {
+	coverage := planner.Open(t.plan).NewCoverage(t.source)
+	leaves := t.schema.Leaves(nil)
+	var paths []string
+	for _, c := range t.fields {
+		paths = append(paths, c.path)
+		i := slices.IndexFunc(leaves, func(l stream.Leaf) bool { return l.First() == c.path })
+		if i < 0 {
+			continue
+		}
+		leaf := leaves[i]
+		if leaf.Kind == stream.LeafString {
+			leaf.Kind = stream.LeafQuoted // The strings probably still hold numbers.
+		}
+		coverage.Add([]stream.Leaf{{Steps: leaf.Steps, Kind: stream.LeafPlain}}, c.other)
+		coverage.Add([]stream.Leaf{leaf}, t.schema)
+	}
+	return typeRemedy(t.plan, t.source, paths, coverage)
+}
+
+// typeRemedy returns a clause with the settings that accept the other type of some fields. coverage has seen both types.
+func typeRemedy(plan *planner.Plan, source int, paths []string, coverage *planner.Coverage) string {
+	if news := coverage.News(); len(news) > 0 && len(news[0].Paths) == len(paths) && !news[0].Write.IsZero() {
+		return fmt.Sprintf("you can convert the values by writing %s", news[0].Write)
+	}
+	from := &plan.Spec.Sources[source]
+	exclude := plan.Spec.Advise(advice.Set(from.Path+".exclude_fields", slices.Concat(from.ExcludeFields, paths)))
+	return fmt.Sprintf("write %s", exclude)
+}
