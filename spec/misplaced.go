@@ -23,7 +23,11 @@ func (c checker) misplaced(pos Position, p place, name string, v cue.Value) bool
 	if len(homes) == 0 {
 		return false
 	}
-	const text = "unknown field here; it belongs at %s"
+	text := "unknown field here; it belongs at %s"
+	if len(homes) == 1 && homes[0] == join(p.path, name) {
+		// The place is right, but the user has written a path such as window.size as a single key.
+		text = "a key cannot contain dots, so %s has to be written as nested keys"
+	}
 	if move := c.move(p, name, homes, v); move.IsZero() {
 		c.add(pos, join(p.path, name), text, strings.Join(homes, " or at "))
 	} else {

@@ -30,7 +30,7 @@ func wrongWithout(name string, groups []string) string {
 			return ""
 		}
 		if object, ok := strings.CutSuffix(g, ".*"); ok {
-			entries = append(entries, object+"."+name)
+			entries = append(entries, "`"+object+"."+name+"`")
 		}
 	}
 	switch {

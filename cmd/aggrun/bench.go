@@ -297,7 +297,7 @@ func (o *benchOptions) cluster(c *bench.Cluster) (where string, stop func(), err
 	case o.written.word == string(spec.FormatJSON): // no registry is needed
 	case o.SourceURL == "":
 		return "", nil, errors.New("no source registry is configured. Set --source-registry or " +
-			"AGGRUN_SOURCE_REGISTRY, or use --format json, which needs no registry")
+			"AGGRUN_SOURCE_REGISTRY, or use `--format json`, which needs no registry")
 	case o.SinkURL == "":
 		return "", nil, errors.New("no sink registry is configured. Set --sink-registry or AGGRUN_SINK_REGISTRY, " +
 			"which may be the same URL as the source registry")

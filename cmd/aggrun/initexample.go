@@ -63,7 +63,7 @@ func (o *exampleTopics) check(s streams) (example.Source, []example.Topic, error
 		return example.Source{}, nil, errors.New("no brokers are configured. Set --brokers or AGGRUN_BROKERS")
 	case o.SourceURL == "" && !o.plain():
 		return example.Source{}, nil, errors.New("no source registry is configured. Set --source-registry or " +
-			"AGGRUN_SOURCE_REGISTRY, or use --format json, which needs no registry")
+			"AGGRUN_SOURCE_REGISTRY, or use `--format json`, which needs no registry")
 	}
 	cluster, err := o.Cluster(nil, s.env, nil)
 	if err != nil {

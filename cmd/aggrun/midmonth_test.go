@@ -27,21 +27,21 @@ type midMonth struct {
 const (
 	monthlyPipeline = "{source: {topics: [a], format: json}, window: 1d, rollups: [1mo], aggregates: {total: sum(v), used: increase(n)}, " +
 		"sink: {topic: NAME, config: {retention.ms: -1}}}"
-	april      = "the 1mo window from 2024-04-01 to 2024-05-01 UTC"
+	april      = "1mo window from 2024-04-01 to 2024-05-01 UTC"
 	wholeApril = "count:60 total:60 used:59"
 )
 
 var midMonthChanges = []midMonth{
 	{"spelling", "total: sum(v), used: increase(n)", "used: increase( n ), total: sum( v )", "", april + " continues", wholeApril},
 	{"unused", "format: json", "format: json, derive: {other: v * 2}", "", april + " continues", wholeApril},
-	{"limit", "window: 1d", "window: 1d, max_future: 1h", "", april + " continues: records that the old limits have rejected", wholeApril},
+	{"limit", "window: 1d", "window: 1d, max_future: 1h", "", april + " continues with the new limits, but records that the old limits rejected", wholeApril},
 	{"added", "total:", "most: max(v), total:", "values-missing",
-		"most has no value in " + april + ", whose earlier records are not read again. The first window with a value is from 2024-05-01 to 2024-06-01 UTC",
+		"most has no value in the " + april + ", whose earlier records are not read again. The first window with a value is from 2024-05-01 to 2024-06-01 UTC",
 		"count:60 most:<nil> total:60 used:59"},
 	{"counter", "total:", "net: delta(v), total:", "values-missing",
-		"net begins with a baseline: the 1d window from 2024-04-15 to 2024-04-16 UTC can lack", "count:60 net:<nil> total:60 used:59"},
-	{"unique", "format: json", "format: json, unique: n", "repeats-missed values-changed windows-mixed", april + " is mixed", "count:60 total:60 used:59"},
-	{"where", "format: json", "format: json, where: n != 40", "values-changed windows-mixed", april + " is mixed", "count:59 total:59 used:59"},
+		"net begins at the first sample of each series, so the 1d window from 2024-04-15 to 2024-04-16 UTC can lack", "count:60 net:<nil> total:60 used:59"},
+	{"unique", "format: json", "format: json, unique: n", "repeats-missed values-changed windows-mixed", april + " is computed under two specs", "count:60 total:60 used:59"},
+	{"where", "format: json", "format: json, where: n != 40", "values-changed windows-mixed", april + " is computed under two specs", "count:59 total:59 used:59"},
 	{"groups", "window: 1d", "window: 1d, group_by: v", "groups-changed takeover-refused", april, ""},
 	{"leaves", "[a, b]", "[a]", "topics-dropped windows-partial",
 		april + " is written without the records of b, which is no longer read. To avoid that, keep it in the source until that window is written, after 2024-05-01",
@@ -82,12 +82,12 @@ func TestChangesInMidMonth(t *testing.T) {
 	}
 	m.says(planned["added"].text, "the 1d window from 2024-04-15 to 2024-04-16 UTC is computed again")
 	alone := s.planned("-f", path)
-	m.says(alone["where"].text, "use --keep-open-windows once", "Skipping loses "+april)
+	m.says(alone["where"].text, "use --keep-open-windows once", "Skipping loses the "+april)
 	m.says(alone["added"].codes+alone["leaves"].codes, "values-missing", "windows-partial")
 
-	m.says(s.run("run", "-f", path, "--until-end", "--only", "groups", "--keep-open-windows").stderr, "Skipping loses "+april)
+	m.says(s.run("run", "-f", path, "--until-end", "--only", "groups", "--keep-open-windows").stderr, "Skipping loses the "+april)
 	log := s.must("run", "-f", path, "--until-end", "--only", "groups", "--accept-offsets").stderr
-	m.says(log, april+" is skipped, and never written", "series start over with the 1d window from 2024-04-15")
+	m.says(log, april+" is skipped and never written", "start over with the 1d window from 2024-04-15")
 	log += s.must("run", "-f", path, "--until-end", "--keep-open-windows").stderr
 	for name, deployed := range s.planned("-f", path) {
 		if deployed.codes != "" {
@@ -96,7 +96,7 @@ func TestChangesInMidMonth(t *testing.T) {
 	}
 
 	s.writeApril(30, 60, "a")
-	if again := s.must("run", "-f", path, "--until-end", "--close-open").stderr; strings.Contains(again, "is mixed") || strings.Contains(again, "was deleted") {
+	if again := s.must("run", "-f", path, "--until-end", "--close-open").stderr; strings.Contains(again, "is computed under two specs") || strings.Contains(again, "was deleted") {
 		t.Errorf("the next start has news:\n%s", again)
 	}
 	for _, c := range midMonthChanges {
@@ -129,7 +129,7 @@ func TestReloadDoesNotMixWindows(t *testing.T) {
 	s.runUntilMidApril(s.spec(fmt.Sprintf(spec, "n != 1")))
 	w := s.startReloading(fmt.Sprintf(spec, "n != 2"), "--keep-open-windows")
 	defer w.end()
-	w.await("takeover", func() bool { return strings.Contains(w.stderr.String(), april+" is mixed") })
+	w.await("takeover", func() bool { return strings.Contains(w.stderr.String(), april+" is computed under two specs") })
 	w.reload(fmt.Sprintf(spec, "n != 3"), "use --keep-open-windows once")
 }
 

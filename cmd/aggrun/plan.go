@@ -70,8 +70,8 @@ func (o *planOptions) bind(fs *pflag.FlagSet) {
 	_ = cobra.MarkFlagDirname(fs, "schemas") // the flag exists
 	fs.BoolVar(&o.strict, "strict", false, "exit with status 1 on warnings as well as errors")
 	fs.StringSliceVar(&o.allow, "allow", nil, "accept the findings that match `CODE[:PIPELINE]`; repeatable")
-	fs.BoolVar(&o.keepOpen, keepOpenFlag, false, "show what aggrun run would do with this flag")
-	o.completeFrom.bind(fs, "show what aggrun run would do with this flag")
+	fs.BoolVar(&o.keepOpen, keepOpenFlag, false, "show what the run command would do with this flag")
+	o.completeFrom.bind(fs, "show what the run command would do with this flag")
 	for _, f := range render.Formats {
 		o.format.allowed = append(o.format.allowed, f.Name)
 	}

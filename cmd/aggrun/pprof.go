@@ -20,7 +20,7 @@ func (l *listening) bindProfiles(fs *pflag.FlagSet) {
 
 func (l *listening) checkProfiles() error {
 	if l.profiles && l.address == "" {
-		return errors.New("--pprof needs an address to serve profiles on. Add --listen 9090, for example")
+		return errors.New("--pprof needs an address to serve profiles on. Add `--listen 9090`, for example")
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func TestEndToEndProfiles(t *testing.T) {
 
 	var out, stderr buffer
 	code := execute(t.Context(), []string{"run", "-f", path, "--pprof"}, streams{&out, &stderr, unset})
-	if code != 1 || !strings.Contains(stderr.String(), "Add --listen") {
+	if code != 1 || !strings.Contains(stderr.String(), "Add `--listen") {
 		t.Errorf("without an address: exit code %d\n%s", code, stderr.String())
 	}
 }

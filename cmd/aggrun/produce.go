@@ -23,7 +23,7 @@ func produceCommand(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "produce",
 		Short: "Write records to the example topics",
-		Long: `Produce writes records to the topics that aggrun init-example created, until
+		Long: `Produce writes records to the topics that the init-example command created, until
 Ctrl-C or until --max-messages are written.
 
 Each record's timestamp is set by --start and --frequency. By default the first

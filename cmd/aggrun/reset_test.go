@@ -92,7 +92,7 @@ func TestEndToEndResetRefuses(t *testing.T) {
 	both := s.meters("sink: MY-out", second)
 	s.resets(1, "name the pipelines to reset with --pipeline; the specs define p, q", both)
 	s.resets(1, "name the pipelines to reset", spec, "--pipeline", "")
-	s.resets(1, "out is a source of pipeline q. Reset both with --pipeline p,q", both, "--pipeline", s.Prefix+"p")
+	s.resets(1, "out is a source of pipeline q. Reset both with `--pipeline p,q`", both, "--pipeline", s.Prefix+"p")
 	s.leftAre(all)
 
 	s.runAll(both, "--pipeline", s.Prefix+"q")

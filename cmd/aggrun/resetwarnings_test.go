@@ -76,7 +76,7 @@ func TestEndToEndResetNamesResultsOfDeletedSource(t *testing.T) {
 	s.runAll(spec)
 	last := s.records(s.Prefix + "m")[10]
 	s.deleteByHand("m")
-	s.lists("warning: none of the results in out can be recomputed, because its source topics no longer exist", spec)
+	s.lists("warning: none of the results in out can be recomputed, because the source topics no longer exist", spec)
 
 	// The new topic begins at offset 0, so only the times of its records show that something is missing.
 	s.produce(&kgo.Record{Topic: s.CreateTopic(t, "m", 1), Value: last.Value, Timestamp: last.Timestamp})

@@ -315,5 +315,5 @@ func TestRollupBeginsItsSeriesAnew(t *testing.T) {
 	m.write(0, 70)
 	m.must("run", "--until-end", "-f", m.pipeline("p", "window: 30m, sink: MY-out, rollups: 1h"))
 	o := m.must("run", "--until-end", "-f", m.pipeline("p", "window: 30m, sink: MY-out, rollups: 1h, series: id"))
-	m.says(o.stderr, "series start over with the 30m window from ", "series start over with the 1h window from ")
+	m.says(o.stderr, "start over with the 30m window from ", "start over with the 1h window from ")
 }

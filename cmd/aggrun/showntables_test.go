@@ -21,6 +21,11 @@ var pastedAs = map[string]string{
 	"§[§:32]":     "current[0:32]",
 	"§: 32":       "late: 32", // in a test
 	"map: {§: §}": "map: {x: y}",
+	"§(§)":        "mean(x)",
+	"§[*]":        "mean(x[*])",
+	"[§]":         "operations: [mean, max]",
+
+	"quantile(value0, §)": "quantile(value0, 0.95)",
 }
 
 // namedFiles are the files that settings refer to.

@@ -147,7 +147,7 @@ func TestTopicThatMovesToOtherSettingsIsAChange(t *testing.T) {
 	m := meters{stage: s}
 	m.says(s.planned("-f", next, "--base", base)["exchanged"].codes, "takeover-refused", "values-changed")
 	m.says(s.run("run", "-f", next, "--until-end", "--keep-open-windows").stderr, "differs in where", "Skipping loses ", april)
-	m.says(s.must("run", "-f", next, "--until-end", "--accept-offsets").stderr, "series start over")
+	m.says(s.must("run", "-f", next, "--until-end", "--accept-offsets").stderr, "start over with")
 }
 
 // Both versions have the same fingerprint and the same mark of the carry, since these do not cover topics.
@@ -162,7 +162,7 @@ func TestTopicThatMovesBetweenListsIsAChange(t *testing.T) {
 	m := meters{stage: s}
 	m.says(s.run("plan", "-f", next, "--base", base, "--offline").stdout, "the start is refused")
 	m.says(s.run("run", "-f", next, "--until-end").stderr, "The pipeline has stopped: ", "topic a, partition 0")
-	m.says(s.must("run", "-f", next, "--until-end", "--accept-offsets").stderr, april+" is skipped", "series start over with the 1d window")
+	m.says(s.must("run", "-f", next, "--until-end", "--accept-offsets").stderr, april+" is skipped", "start over with the 1d window")
 }
 
 // The carry does not say which topic of a source had which field. If both new sources took all fields, each would be
@@ -175,7 +175,7 @@ func TestSeriesStartOverIfASourceIsSplit(t *testing.T) {
 	s.beginApril(s.spec("pipelines:\n" + short.Replace(c.pipeline("plain a and b"))))
 	s.writeReadings(30, 34)
 	next := s.spec("pipelines:\n" + short.Replace(c.pipeline("plain a, plain b")))
-	meters{stage: s}.says(s.must("run", "-f", next, "--until-end").stderr, "series start over")
+	meters{stage: s}.says(s.must("run", "-f", next, "--until-end").stderr, "start over with")
 }
 
 func TestReorderedKeysAreRefusedWithTheReason(t *testing.T) {

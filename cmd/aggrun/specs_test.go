@@ -47,11 +47,11 @@ func TestFunctionsOfOtherTools(t *testing.T) {
 		"operations: p95":           "quantile(value0, 0.95)",
 		"operations: p99.9":         "quantile(value0, 0.999)",
 		"operations: count(*)":      "has the number of its records in the count field",
-		"operations: avg(x)":        "take no arguments, so write mean",
-		"operations: max(x)":        "take no arguments, so write max",
+		"operations: avg(x)":        "take no arguments, so write `mean`",
+		"operations: max(x)":        "take no arguments, so write `max`",
 		"aggregates: {y: p5(x)}":    "quantile(x, 0.05)",
 		"aggregates: {y: P999(x)}":  "quantile(x, 0.999)",
-		"aggregates: {y: count(*)}": "use count()",
+		"aggregates: {y: count(*)}": "use `count()`",
 	} {
 		wantVet(t, "p: {window: 1s, source: a, "+text+"}", want)
 	}
@@ -89,7 +89,7 @@ func TestLongSpecAsTyped(t *testing.T) {
 }
 
 func TestKeyIsNoField(t *testing.T) {
-	for source, want := range map[string]string{"fields: $key": "define a derived field", "fields: $key.n": "define a derived field", "time: $key": "Use a derived field", "where: $key > 1": "write $key.value, or set key to int32"} {
+	for source, want := range map[string]string{"fields: $key": "define a derived field", "fields: $key.n": "define a derived field", "time: $key": "Use a derived field", "where: $key > 1": "write `$key.value`, or set key to int32"} {
 		wantVet(t, "p: {window: 1s, operations: mean, source: {topics: a, format: json, "+source+"}}", want)
 	}
 }

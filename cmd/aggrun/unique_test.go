@@ -70,7 +70,7 @@ func TestGoesOnWithoutRememberedRows(t *testing.T) {
 	t.Parallel()
 	s := aprilStage(t)
 	m, path := meters{stage: s}, s.uniqueSpec("a", "10m", "window: 1m")
-	const gone = "retention has removed records of a that deduplication (unique) still needs"
+	const gone = "has removed records of a that deduplication (unique) still needs"
 	const old = 20 // So many records cannot be stragglers, so they show how old the removed ones were.
 	for n := range old {
 		s.produce(numbered(100+n, 5+n))

@@ -52,7 +52,7 @@ const introduction = `# Findings
 Each finding of 'aggrun plan' has a position, a severity and a code:
 
 '''
-pipelines/dome.yaml:6:13: warning[window-changed]: dome-stats will hold 2s and 5s windows. To keep them apart, write to a new sink
+pipelines/dome.yaml:6:13: warning[window-changed]: dome: The window changes, so dome-stats will hold windows of 2s and windows of 5s. To keep them apart, add a second pipeline with its own sink.
 '''
 
 | severity | means | 'plan' exits with |

@@ -114,12 +114,12 @@ func (b *builder) refuse(n ast.Node, at int) *node {
 		return b.fail(at, "nil cannot be used here, only in x == nil, x != nil and condition ? x : nil. "+
 			"To replace a missing value, use a ?? b")
 	case *ast.ArrayNode:
-		return b.fail(at, "a list can only follow the in operator, as in x in [1, 2]")
+		return b.fail(at, "a list can only follow the in operator, as in `x in [1, 2]`")
 	case *ast.MapNode:
 		return b.fail(at, "maps are not supported; values are numbers, conditions and strings")
 	case *ast.SliceNode:
-		return b.fail(at, "slices are not supported; select one element, as in wave[3], or a part of a string, "+
-			"as in substring(s, 0, 3)")
+		return b.fail(at, "slices are not supported; select one element, as in `wave[3]`, or a part of a string, "+
+			"as in `substring(s, 0, 3)`")
 	case *ast.ChainNode:
 		return b.fail(at, "?. is not supported; use a.b, which is already missing when a is missing")
 	case *ast.BytesNode:
@@ -178,11 +178,11 @@ func (b *builder) in(n *ast.BinaryNode, at int) *node {
 	args := []*node{b.node(n.Left)}
 	list, ok := n.Right.(*ast.ArrayNode)
 	if !ok {
-		return b.fail(b.node(n.Right).start, "the in operator takes a list of constants, as in x in [1, 2]; "+
+		return b.fail(b.node(n.Right).start, "the in operator takes a list of constants, as in `x in [1, 2]`; "+
 			"to find a part of a string, use contains")
 	}
 	if len(list.Nodes) == 0 {
-		return b.fail(b.at(list.Location()), "the list is empty; add at least one constant, as in x in [1, 2]")
+		return b.fail(b.at(list.Location()), "the list is empty; add at least one constant, as in `x in [1, 2]`")
 	}
 	for _, e := range list.Nodes {
 		args = append(args, b.element(e))

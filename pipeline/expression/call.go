@@ -15,7 +15,7 @@ func aggregateNamed(name string) (functions.Function, bool) { return functions.L
 func (b *builder) call(n *ast.CallNode, at int) *node {
 	callee, ok := n.Callee.(*ast.IdentifierNode)
 	if !ok {
-		return b.fail(at, "values have no methods; call a function instead, as in lower(host)")
+		return b.fail(at, "values have no methods; call a function instead, as in `lower(host)`")
 	}
 	fn := scalarNamed(callee.Value)
 	aggregate, isAggregate := aggregateNamed(callee.Value)
@@ -68,7 +68,7 @@ func (b *builder) checkConstants(n *node) *node {
 		for _, a := range n.args[1:] {
 			if v, _ := signed(a); v < 0 {
 				return b.fail(a.start, "substring does not accept negative numbers; "+
-					"for the last 3 characters, write substring(s, len(s) - 3)")
+					"for the last 3 characters, write `substring(s, len(s) - 3)`")
 			}
 		}
 	case "epoch":

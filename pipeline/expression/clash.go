@@ -22,7 +22,7 @@ func (c *inference) clash(by, n *node, t Type) string {
 // asNumber says how a name can be both a string and a number.
 func asNumber(a, b Type, name string) string {
 	if a == Text && b == Number || a == Number && b == Text {
-		return fmt.Sprintf("; write number(%s) where you need a number, or epoch(%[1]s) if it holds times", name)
+		return fmt.Sprintf("; write `number(%s)` where you need a number, or `epoch(%[1]s)` if it holds times", name)
 	}
 	return ""
 }

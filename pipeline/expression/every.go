@@ -32,10 +32,10 @@ func withoutStars(src string) string {
 func (b *builder) allElements(path string) (step, wrong string) {
 	switch {
 	case strings.Contains(path, every):
-		return "", fmt.Sprintf("a path can have [*] only once; select one element here, as in %s[0]", path)
+		return "", fmt.Sprintf("a path can have [*] only once; select one element here, as in `%s[0]`", path)
 	case b.place == inRecord:
 		return "", fmt.Sprintf("[*] selects several values per record, so it can only be used inside an aggregate. "+
-			"Write mean(%s[*]) or count_if(%[1]s[*] > 3) under aggregates, or select one element here, as in %[1]s[0]", path)
+			"Write `mean(%s[*])` or `count_if(%[1]s[*] > 3)` under aggregates, or select one element here, as in `%[1]s[0]`", path)
 	}
 	return every, ""
 }

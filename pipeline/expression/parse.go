@@ -50,7 +50,7 @@ func (p Parser) read(src string, aggregates bool) (*Tree, []*Call, error) {
 	}
 	if at := commented(src); at >= 0 {
 		return nil, nil, Errors{{Offset: at, Msg: "comments are not supported inside an expression; " +
-			"put them in the spec instead. For integer division, write floor(x / y)"}}
+			"put them in the spec instead. For integer division, write `floor(x / y)`"}}
 	}
 	parsed, err := parse(withoutStars(src), aggregates)
 	if err != nil {

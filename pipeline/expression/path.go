@@ -46,9 +46,9 @@ func (b *builder) field(n ast.Node) *node {
 		return b.fail(at, "%s", b.bare(path))
 	case b.place == inParam && b.outer == "increase":
 		return b.fail(at, "%s is a field, but the second argument of increase is max_rate, which must be a constant. "+
-			"To apply a condition, write increase_if(x, condition)", path)
+			"To apply a condition, write `increase_if(x, condition)`", path)
 	case b.place == inParam:
-		return b.fail(at, "%s is a field, but this argument of %s must be a constant, as in quantile(x, 0.95, \"r7\")",
+		return b.fail(at, "%s is a field, but this argument of %s must be a constant, as in `quantile(x, 0.95, \"r7\")`",
 			path, b.outer)
 	}
 	return b.name(path, -1, at)
@@ -65,7 +65,7 @@ func (b *builder) bare(path string) string {
 	if typeOfMetadata(path) != Any {
 		what = "a property of a single record"
 	}
-	return fmt.Sprintf("%s is %s; use it inside an aggregate, such as %s(%s)", path, what, b.fitting(path), path)
+	return fmt.Sprintf("%s is %s; use it inside an aggregate, such as `%s(%s)`", path, what, b.fitting(path), path)
 }
 
 func (b *builder) fitting(path string) string {
@@ -79,7 +79,7 @@ func (b *builder) fitting(path string) string {
 // there is one.
 func (b *builder) path(n ast.Node) (path string, at int, ok bool) {
 	if path, at, ok = b.steps(n); ok && path == outer {
-		b.errs.add(at, "%s is the whole record; select one of its fields, as in %s.op", outer, outer)
+		b.errs.add(at, "%s is the whole record; select one of its fields, as in `%s.op`", outer, outer)
 		return path, at, false
 	}
 	if ok && (path == header || strings.HasPrefix(path, header+".") && strings.Contains(path, "[")) {
@@ -139,13 +139,13 @@ func (b *builder) step(m *ast.MemberNode, path string) (step, wrong string) {
 			return "", "a field name cannot be empty or contain [ or ]"
 		}
 		if strings.ContainsRune("\"'`", rune(b.src[at])) && identifier.MatchString(p.Value) && !slices.Contains(mapsOfLabels, path) {
-			return "", fmt.Sprintf("nested fields are written without quotes; use %s.%s", path, p.Value)
+			return "", fmt.Sprintf("nested fields are written without quotes; use `%s.%s`", path, p.Value)
 		}
 		return "." + p.Value, ""
 	case *ast.IntegerNode:
 		return fmt.Sprintf("[%d]", p.Value), ""
 	}
-	return "", fmt.Sprintf("an array index must be a constant integer, 0 or greater, as in %s[0]", path)
+	return "", fmt.Sprintf("an array index must be a constant integer, 0 or greater, as in `%s[0]`", path)
 }
 
 // before returns the offset of the last occurrence of word before an offset, or -1

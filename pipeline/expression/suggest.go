@@ -36,7 +36,7 @@ var elsewhere = map[string]string{
 // Some would make a result depend on when it is computed, others need arrays.
 var absent = map[string]string{
 	"now":      "expressions cannot read the clock, so that the same records always give the same results",
-	"date":     "times are represented as seconds; use epoch(s) to convert a string",
+	"date":     "times are represented as seconds; use `epoch(s)` to convert a string",
 	"datediff": "subtract the two times, which gives seconds",
 	"coalesce": "write a ?? b",
 	"ifnull":   "write a ?? b",

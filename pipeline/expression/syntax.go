@@ -27,7 +27,7 @@ func syntaxError(src string, err error) *Error {
 		return s.lexical(s.wrong)
 	}
 	if strings.HasPrefix(e.Message, "Operator (") {
-		return &Error{at, "?? needs parentheses when it is combined with another operator; write (a ?? b) + c or a ?? (b + c)"}
+		return &Error{at, "?? needs parentheses when it is combined with another operator; write `(a ?? b) + c` or `a ?? (b + c)`"}
 	}
 	if t, ok := s.badNumber(); ok && strings.Contains(e.Message, "literal") {
 		return &Error{s.at(t), fmt.Sprintf("%s is not a valid 64-bit number. "+
@@ -78,8 +78,8 @@ func (s *scanned) unexpected(at int) *Error {
 	case i > 0 && s.tokens[i-1].Is(lexer.Identifier, "if"):
 		return &Error{s.at(s.tokens[i-1]), "if is not supported; use condition ? a : b"}
 	case i > 1 && t.Is(lexer.Operator, "*") && s.tokens[i-1].Is(lexer.Bracket, "(") && s.tokens[i-2].Is(lexer.Identifier):
-		return &Error{s.at(t), "* is not a field name; use count() for the number of records, " +
-			"or a function of a field, such as count(value0)"}
+		return &Error{s.at(t), "* is not a field name; use `count()` for the number of records, " +
+			"or a function of a field, such as `count(value0)`"}
 	case t.Is(lexer.Bracket, ")", "]", "}") && !s.opened(i):
 		return &Error{s.at(t), fmt.Sprintf("this %s has no matching opening bracket", t.Value)}
 	case i > 0 && ends(s.tokens[i-1]) && starts(t):

@@ -208,7 +208,7 @@ func TestAdviceForStringsAndArrays(t *testing.T) {
 	w.putCPUs("avro")
 	for wrong, advice := range map[string]string{
 		"source: {topics: cpu, fields: status}, operations: last": "aggregates: {last_status: last(status)}",
-		"source: cpu, aggregates: {m: mean(wave)}":                "write wave[*] for all its elements",
+		"source: cpu, aggregates: {m: mean(wave)}":                "write `wave[*]` for all its elements",
 	} {
 		if err := w.runSpec("pipelines: {p: {window: 1s, "+wrong+"}}", 1); err == nil || !strings.Contains(err.Error(), advice) {
 			t.Errorf("%s: %v", wrong, err)

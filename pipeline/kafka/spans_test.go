@@ -163,7 +163,7 @@ func TestSpanThatWasHeldUpIsSkippedIfRecordsAreGone(t *testing.T) {
 			stop()
 			w.want(sums...)
 			wantWarning := len(sums) == 1
-			if warned := strings.Contains(log.String(), "the spans that begin before"); warned != wantWarning {
+			if warned := strings.Contains(log.String(), "spans that begin before"); warned != wantWarning {
 				t.Errorf("the log names skipped spans: %t, want %t:\n%s", warned, wantWarning, log)
 			}
 		})
@@ -191,7 +191,7 @@ func TestSkippedSpanThatOverlapsAWrittenOneIsNamed(t *testing.T) {
 	w.await("the result of b", func() bool { return slices.Contains(w.sums(), `["b"] 384`) })
 	stop()
 	w.want(`["a"] 48`, `["b"] 384`)
-	if !strings.Contains(log.String(), "the spans that begin before") {
+	if !strings.Contains(log.String(), "spans that begin before") {
 		t.Errorf("the log does not name the skipped spans:\n%s", log)
 	}
 }

@@ -48,7 +48,7 @@ func TestExpiredOffsetsStopAMonth(t *testing.T) {
 			w.putTexts("meters", 0, epoch.AddDate(0, 1, 0), `{"a":8}`)
 			w.wantRefusal(text, finding.OffsetsExpired, way)
 			log, err := w.runWith(text, flag)
-			if got := w.texts("months"); err != nil || len(got) != 1 || !strings.Contains(got[0], `"sum_a":8`) || !strings.Contains(log, "skipped, and never written") {
+			if got := w.texts("months"); err != nil || len(got) != 1 || !strings.Contains(got[0], `"sum_a":8`) || !strings.Contains(log, "skipped and never written") {
 				t.Errorf("got %v, %v; want the next month alone, and a log that names this one:\n%s", got, err, log)
 			}
 		})
@@ -72,7 +72,7 @@ func TestMonthOfARecreatedTopicIsSkipped(t *testing.T) {
 		return info != nil && info.Commits["meters"][0].Offset == 1
 	})
 	w.makeAnew("meters")
-	w.await("the month is named", func() bool { return p.log.count("skipped, and never written") > 0 })
+	w.await("the month is named", func() bool { return p.log.count("skipped and never written") > 0 })
 	if err := p.stop(); err != nil {
 		t.Error(err)
 	}

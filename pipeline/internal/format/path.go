@@ -61,7 +61,7 @@ func notPath(path string) error {
 
 func allElements(path string) error {
 	return fmt.Errorf("field %s: all elements of an array ([*]) can only be the argument of an aggregate; "+
-		"name a single element instead, as in wave[3]", path)
+		"name a single element instead, as in `wave[3]`", path)
 }
 
 // parseIndex reads decimal digits. An index over MaxValue is refused: no array has

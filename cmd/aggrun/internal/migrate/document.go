@@ -118,7 +118,7 @@ var kinds = map[yaml.Kind]string{yaml.ScalarNode: "a single value", yaml.Sequenc
 func (v value) is(kind yaml.Kind) bool {
 	switch {
 	case v.node == nil:
-		v.fail("is missing: expected %s", kinds[kind])
+		v.fail("is missing; expected %s", kinds[kind])
 	case v.node.Kind != kind:
 		v.fail("found %s, expected %s", kinds[v.node.Kind], kinds[kind])
 	default:
@@ -171,7 +171,7 @@ func (v value) items() (all []value) {
 		return nil
 	}
 	if len(v.node.Content) == 0 {
-		v.fail("is empty: expected at least one item")
+		v.fail("is empty; expected at least one item")
 	}
 	for i, n := range v.node.Content {
 		if v.doc.values < maxValues {

@@ -185,7 +185,7 @@ func excludeFields(c *conversion, a *aggregation, list string) error {
 	}
 	if len(from.excludeFields) > 0 {
 		c.note("if a name in exclude_fields does not occur in any topic, the plan command reports name-unused. "+
-			"Remove that name, or keep it for future topics with --allow name-unused:%s", a.name)
+			"Remove that name, or keep it for future topics with `--allow name-unused:%s`", a.name)
 	}
 	return nil
 }
@@ -202,7 +202,7 @@ func renameTopics(_ *conversion, a *aggregation, format string) error {
 
 func chooseOperations(_ *conversion, a *aggregation, list string) error {
 	if a.operations = split(list); len(a.operations) == 0 {
-		return errors.New("is empty: expected one or more of " + strings.Join(operations, ", "))
+		return errors.New("is empty; expected one or more of " + strings.Join(operations, ", "))
 	}
 	for _, name := range a.operations {
 		if err := checkOperation(name); err != nil {

@@ -38,7 +38,7 @@ func FromFile(name string, r io.Reader, env Env) (Result, error) {
 func (d *document) readTopics(top value) {
 	const key = "aggregated_topics"
 	if top.node == nil {
-		top.fail("is empty: expected a mapping with %s", key)
+		top.fail("is empty; expected a mapping with %s", key)
 		return
 	}
 	all := top.settings(key)
@@ -125,7 +125,7 @@ func (a *aggregation) readSources(list value) {
 		a.sources = append(a.sources, from)
 	}
 	if len(a.sources) > 1 {
-		list.note("%s gets the fields of all %d source topics, and count is the sum of their records. kafka-aggregator reads only the first, %s",
+		list.note("%s gets the fields of its %d source topics, and count is the sum of their records. kafka-aggregator reads only the first, %s",
 			a.sink, len(a.sources), a.sources[0].topic)
 	}
 }

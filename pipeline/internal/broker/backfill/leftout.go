@@ -52,7 +52,7 @@ func (l *leftOut) explainRecreated() string {
 	names := words.List(slices.Compact(slices.Sorted(slices.Values(l.recreatedTopics))), 8)
 	return ". The pipeline has results from before the first records of " + names +
 		", so aggrun assumes that the source was recreated or mirrored. " +
-		"If it has lost no record, run the backfill again with `--complete-from earliest`"
+		"If no records were lost, run the backfill again with `--complete-from earliest`"
 }
 
 // rangeOfShard returns the requested windows that one shard can compute, and notes what it has left out. The windows

@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -15,7 +16,7 @@ import (
 func Denied(err error, what string) error {
 	switch retry.Of(err) {
 	case retry.Denied:
-		return StopFor(err, "no permission to %s: %v", what, err)
+		return StopFor(err, "no permission to %s: %s", what, withoutDenialDescription(err))
 	case retry.Invalid:
 		return StopFor(err, "cannot %s: %v", what, err)
 	}
@@ -23,6 +24,16 @@ func Denied(err error, what string) error {
 		return fmt.Errorf("cannot %s (%w). %s", what, err, TimestampRemedy)
 	}
 	return fmt.Errorf("cannot %s: %w", what, err)
+}
+
+// withoutDenialDescription returns the text of err with only the code of a failed authorization, such as
+// TOPIC_AUTHORIZATION_FAILED. Kafka's description of these codes merely repeats them, in some cases twice.
+func withoutDenialDescription(err error) string {
+	code, ok := errors.AsType[*kerr.Error](err)
+	if !ok || !strings.HasSuffix(code.Message, "_AUTHORIZATION_FAILED") {
+		return err.Error()
+	}
+	return strings.ReplaceAll(err.Error(), code.Error(), code.Message)
 }
 
 // StopFor returns a Stop that an answer of brokers has caused.

@@ -93,7 +93,7 @@ func (l *List) lossOfSink(ctx context.Context, item *Item, sources []string) (lo
 		return loss{}, err
 	}
 	if len(missing) == len(sources) {
-		return loss{why: "its source topics no longer exist or were removed from the spec", through: everything}, nil
+		return loss{why: "the source topics no longer exist or were removed from the spec", through: everything}, nil
 	}
 	if len(missing) > 0 {
 		gone := words.List(slices.Sorted(maps.Keys(missing)), 3)
@@ -115,7 +115,7 @@ func (l *List) lossOfSink(ctx context.Context, item *Item, sources []string) (lo
 	}
 	if !isTruncated(bounds) {
 		begin, err := l.beginOf(item, logs, bounds)
-		return loss{why: "its source topics have no records that old, so they were probably deleted and recreated", through: begin}, err
+		return loss{why: "the source topics have no records that old, so they were probably deleted and recreated", through: begin}, err
 	}
 
 	var log checkpoint.Log = logs

@@ -58,7 +58,7 @@ func (l *List) Notes() (notes []string) {
 			"registry and has the same sinks, use --keep-subjects")
 	}
 	if stay := l.sinksThatStay(); len(stay) > 0 {
-		notes = append(notes, fmt.Sprintf("the results in %s are kept. For the next run, use --start earliest to "+
+		notes = append(notes, fmt.Sprintf("the results in %s are kept. For the next run, use `--start earliest` to "+
 			"write all windows again, use --resume-from-sink to continue after the existing results, or choose another sink", words.List(stay, 3)))
 	}
 	for _, way := range byHand {

@@ -100,7 +100,7 @@ func (l *List) checkSpecs(item *Item) error {
 	}
 	for _, other := range l.request.All {
 		if !slices.Contains(l.request.Plans, other) && names(other, item.Name) && item.Kept == "" {
-			return fmt.Errorf("%s is a source of pipeline %s. Reset both with --pipeline %s,%[2]s", item.Name, other.Spec.Name, item.Plan.Spec.Name)
+			return fmt.Errorf("%s is a source of pipeline %s. Reset both with `--pipeline %s,%[2]s`", item.Name, other.Spec.Name, item.Plan.Spec.Name)
 		}
 	}
 	return nil

@@ -67,9 +67,9 @@ func OfSeries(c Change) []Cost {
 	if !old.Carries || !z.Carries || old.CarryMark == z.CarryMark || c.Difference.KeepsSeries(c.KeepOpen) {
 		return nil
 	}
-	text := fmt.Sprintf("series start over with the open %s window: %s", z.Spec.Window.Length(), startingOver(z.Opened))
+	text := fmt.Sprintf("series start over with the open %s window, so %s", z.Spec.Window.Length(), startingOver(z.Opened))
 	if c.Difference.KeepsSeries(true) {
-		text += ". With --keep-open-windows they continue from their last samples"
+		text += ". With --keep-open-windows, the series continue from their last samples"
 	}
 	return []Cost{z.cost(finding.SeriesReset, windows{sinks: c.Sinks}, "%s", text)}
 }

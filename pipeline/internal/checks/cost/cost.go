@@ -26,13 +26,22 @@ type Cost struct {
 	Code     finding.Code // "" if their results do not suffer
 	Severity finding.Severity
 	Size     *planner.Plan
-	Text     string   // a sentence without its full stop
+	Text     string   // a sentence without its capital and full stop, which never begins with a name
 	Sinks    []string // that get these windows, sorted
+}
+
+// Message returns the cost in full sentences. The sinks come last, so that a long list does not hide what happens.
+func (c Cost) Message() string {
+	text := words.Stop(strings.ToUpper(c.Text[:1]) + c.Text[1:])
+	if len(c.Sinks) == 0 {
+		return text
+	}
+	return fmt.Sprintf("%s The affected %s %s.", text, words.Choose(len(c.Sinks), "sink is", "sinks are"), list(c.Sinks))
 }
 
 // Finding returns the finding of a cost that has a code.
 func (c Cost) Finding(of *planner.Plan) finding.Finding {
-	f := finding.New(c.Code, "%s: %s", list(c.Sinks), c.Text).At(of.Spec, "window")
+	f := finding.New(c.Code, "%s", c.Message()).At(of.Spec, "window")
 	f.Severity = c.Severity
 	return f
 }
@@ -164,7 +173,7 @@ func (z size) fates() (all []Cost) {
 		if w.exist() {
 			code, text := fateText(byWeight[i], z.isOne(w))
 			if upgrade && code == finding.WindowsOldLimits {
-				text = verb(z.isOne(w), "continues", "continue") + ": the records so far stay as the earlier release counted them"
+				text = verb(z.isOne(w), "continues", "continue") + ", and the records so far stay as the earlier release counted them"
 			}
 			all = append(all, z.cost(code, w, "%s %s", z.name(w), text))
 		}
@@ -186,12 +195,14 @@ func fateText(fate checkpoint.Fate, one bool) (finding.Code, string) {
 	case checkpoint.Recomputed:
 		return "", is + " computed again from the source"
 	case checkpoint.OldLimits:
-		return finding.WindowsOldLimits, continues + ": records that the old limits have rejected stay left out, " +
-			"and the new limits apply from now on"
+		return finding.WindowsOldLimits, continues + " with the new limits, " +
+			"but records that the old limits rejected are still left out"
 	case checkpoint.OldStart:
-		return finding.WindowsOldLimits, continues + ": the start stays where the old time zone data had it, so that no record is in two windows or in none"
+		return finding.WindowsOldLimits, continues + " with the start time from the old time zone data, " +
+			"so that every record is in exactly one window"
 	case checkpoint.Mixed:
-		return finding.WindowsMixed, is + " mixed: the records so far stay as the old spec counted them, and later ones follow the new spec"
+		return finding.WindowsMixed, is + " computed under two specs. " +
+			"The records so far stay as the old spec counted them, and later ones follow the new spec"
 	}
 	return "", continues
 }
@@ -222,7 +233,8 @@ func (z size) skipped() []Cost {
 	if z.Spec.Window.Spans != nil { // A span is skipped because of its start, however late it ends.
 		name = "the spans that begin before " + z.moment(w.through)
 	}
-	c := z.cost(finding.RecordsMissing, w, "records are missing before the offsets at which reading continues, so %s %s skipped, and never written",
+	c := z.cost(finding.RecordsMissing, w, "%s %s skipped and never written, "+
+		"because records are missing before the offsets at which reading continues",
 		name, verb(z.isOne(w), "is", "are"))
 	switch cut, alone := z.compacted(); {
 	case alone:
@@ -233,7 +245,8 @@ func (z size) skipped() []Cost {
 	c.Text += checkpoint.ExplainEmptied(z.emptied())
 	if topics := z.takenForRecreated(); len(topics) > 0 {
 		c.Text += fmt.Sprintf(". The sink has results from before the first records of %s, so aggrun assumes that the source was recreated or mirrored. "+
-			"If it has lost no record, give --complete-from earliest when you resume, or later to the backfill command with --only-missing", list(topics))
+			"If no records were lost, pass `--complete-from earliest` when you resume, "+
+			"or pass it later to the backfill command with --only-missing", list(topics))
 	}
 	if !slices.ContainsFunc(z.positions, func(pos *checkpoint.Position) bool {
 		return pos.Incomplete != stream.None && (pos.Committed || pos.Takeover != nil)
@@ -276,8 +289,8 @@ func (z size) young() []Cost {
 	if !w.exist() || z.Spec.Window.Kind() != spec.KindClock {
 		return nil
 	}
-	return []Cost{z.cost(finding.WindowsPartial, w, "%s may lack records of %s, which has none from the time of the first results in the sink. "+
-		"Nothing is missing if a topic is new or was quiet. If it was deleted and created again, its earlier records are gone, and the results lack them",
+	return []Cost{z.cost(finding.WindowsPartial, w, "%s may lack records of %s, whose records begin later than the first results in the sink. "+
+		"Nothing is missing if a topic is new or was quiet. If it was deleted and recreated, its earlier records are gone, and the results lack them",
 		z.name(w), list(sorted(topics)))}
 }
 
@@ -324,8 +337,9 @@ func (z size) lacks() []Cost {
 	if results = sorted(results); len(results) == 0 {
 		return nil
 	}
-	c := z.cost(finding.ValuesMissing, w, "%s %s no value in %s, whose earlier records are not read again. The first window with a value is %s",
-		list(results), verb(len(results) == 1, "has", "have"), z.name(w), z.dates(z.after(w.through)))
+	c := z.cost(finding.ValuesMissing, w, "%s %s %s no value in %s, whose earlier records are not read again. "+
+		"The first window with a value is %s",
+		words.Noun(len(results), "result field"), list(results), verb(len(results) == 1, "has", "have"), z.name(w), z.dates(z.after(w.through)))
 	if !added {
 		c = note(c) // an earlier change has brought that
 	}
@@ -344,7 +358,7 @@ func (z size) unknown() []Cost {
 		return nil
 	}
 	return []Cost{z.cost(finding.StateUnread, w, "results that this version adds may have no value in %s, and counters may start over. "+
-		"To find out, give --base, or grant read access to the state topic, as listed by the acls command with --for plan", z.name(w))}
+		"To find out, pass --base, or grant read access to the state topic, as listed by the acls command with `--for plan`", z.name(w))}
 }
 
 func verb(one bool, singular, plural string) string {

@@ -38,11 +38,12 @@ func (z size) series() (all []Cost) {
 		}
 	}
 	if reset.exist() {
-		all = append(all, z.cost(finding.SeriesReset, reset, "series start over with %s, because %s: %s", z.name(reset), list(sorted(why)), startingOver(z.Opened)))
+		all = append(all, z.cost(finding.SeriesReset, reset, "series start over with %s, because %s. As a result, %s", z.name(reset), list(sorted(why)), startingOver(z.Opened)))
 	}
 	if results = sorted(results); begun.exist() {
-		all = append(all, note(z.cost(finding.ValuesMissing, begun, "%s %s with a baseline: %s can lack what came before the first sample of each series",
-			list(results), verb(len(results) == 1, "begins", "begin"), z.name(begun))))
+		all = append(all, note(z.cost(finding.ValuesMissing, begun, "%s %s %s at the first sample of each series, "+
+			"so %s can lack what came before that sample",
+			verb(len(results) == 1, "result field", "result fields"), list(results), verb(len(results) == 1, "begins", "begin"), z.name(begun))))
 	}
 	return all
 }
@@ -51,7 +52,7 @@ func (z size) series() (all []Cost) {
 func startingOver(p planner.Opened) string {
 	var effects []string
 	if functions := p.CarriedFunctions(); len(functions) > 0 {
-		effects = append(effects, list(functions)+verb(len(functions) == 1, " counts", " count")+" only from the next sample of each series on")
+		effects = append(effects, list(functions)+verb(len(functions) == 1, " counts", " count")+" only from the next sample of each series")
 	}
 	if p.Spec.Window.Empty {
 		effects = append(effects, "a group gets empty results only after its next record")

@@ -172,5 +172,5 @@ func ExplainEmptied(topics []string) string {
 	names := words.List(slices.Compact(slices.Sorted(slices.Values(topics))), 8)
 	return ". A partition of " + names + " has lost all its records, so aggrun has to guess how recent they were. " +
 		"If you know that they were older, give the time from which the source is complete with --complete-from, " +
-		"to a first start or to the backfill command"
+		"either at the first start or in a backfill"
 }

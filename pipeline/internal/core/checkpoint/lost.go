@@ -23,7 +23,7 @@ func CheckOffsetsLost(o Origin, resumable bool) error {
 	if groupHasOffsets || !hasState || lossIsAccepted {
 		return nil
 	}
-	flags := "--start, such as --start earliest if the sinks have no results yet"
+	flags := "--start, such as `--start earliest` if the sinks have no results yet"
 	if resumable {
 		flags = "--resume-from-sink to continue after the last results, or with --start"
 	}

@@ -143,7 +143,7 @@ func (w *Worker) stopIfOnlyBlockedLeft(size *Size) error {
 			return nil
 		}
 		// refusedShard is the copy of the shard, in this or another size, whose results were refused.
-		problems = append(problems, fmt.Sprintf("shard %s: %s", s.blocked.refusedShard.name, s.blocked.reason))
+		problems = append(problems, fmt.Sprintf("results for %s: %s", s.blocked.refusedShard.name, s.blocked.reason))
 	}
 	return stream.Stopf("%s. Everything else is committed and no record is lost, so fix this and run the pipeline again",
 		strings.Join(problems, "; "))

@@ -237,7 +237,7 @@ func TestStoppedShardsOfASinkUntilEnd(t *testing.T) {
 	for err == nil && c.now < 1e18+100e9 {
 		err = w.Step()
 	}
-	if err == nil || strings.Count(err.Error(), "shard topic mount-az, partition ") != n || len(c.tries) > 10 {
+	if err == nil || strings.Count(err.Error(), "results for topic mount-az, partition ") != n || len(c.tries) > 10 {
 		t.Errorf("after %d tries: %v", len(c.tries), err)
 	}
 }
@@ -255,7 +255,7 @@ func TestStoppedUntilEnd(t *testing.T) {
 			t.Fatal("finished with a stopped shard")
 		}
 	}
-	want := "shard mount-az-aggregated: mount-az-aggregated refuses. Everything else is committed and no record is lost, so fix this and run the pipeline again"
+	want := "results for mount-az-aggregated: mount-az-aggregated refuses. Everything else is committed and no record is lost, so fix this and run the pipeline again"
 	if err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}

@@ -59,7 +59,7 @@ func (p *Plan) compileOperations() (errs spec.Errors) {
 			errs = append(errs, p.Spec.Errorf(at, "unknown operation %q%s", name, otherOperation(name)))
 		case !f.Operation:
 			errs = append(errs, p.Spec.Errorf(at,
-				"%s needs more arguments than a field, so it cannot be an operation. Write %s under aggregates",
+				"%s needs more arguments than a field, so it cannot be an operation. Write `%s` under aggregates",
 				name, f.Signature()))
 		default:
 			p.Operations = append(p.Operations, f)
@@ -77,11 +77,11 @@ func otherOperation(name string) string {
 			return ". Every result already has the number of its records in the count field. To count the values of " +
 				"each field, write count"
 		}
-		return fmt.Sprintf(". Operations take no arguments, so write %s, or move the call to aggregates",
+		return fmt.Sprintf(". Operations take no arguments, so write `%s`, or move the call to aggregates",
 			cmp.Or(expression.Suggest(call, names), call))
 	}
 	if q, ok := expression.Percentile(name); ok {
-		return fmt.Sprintf(". For a percentile, add an aggregate such as quantile(value0, %g) for each field that "+
+		return fmt.Sprintf(". For a percentile, add an aggregate such as `quantile(value0, %g)` for each field that "+
 			"needs it", q)
 	}
 	near := ""

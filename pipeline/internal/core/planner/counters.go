@@ -64,7 +64,7 @@ func (p *Plan) checkBaseline() spec.Errors {
 			"applies only to increase, increase_if and rate, which this pipeline does not use. Remove this setting")}
 	case kind != spec.KindClock:
 		return spec.Errors{p.Spec.Errorf("baseline", "cannot be used with window.%s, which keeps no series state "+
-			"between windows. Remove this setting. For a counter that restarts with each window, use last(x)", kind)}
+			"between windows. Remove this setting. For a counter that restarts with each window, use `last(x)`", kind)}
 	}
 	return nil
 }

@@ -102,12 +102,12 @@ func elements(item string, at []int) (from, to int, ranged bool, err error) {
 	}
 	if r := otherRange.FindStringSubmatch(found); r != nil {
 		last, _ := strconv.Atoi(r[2])
-		return 0, 0, false, fmt.Errorf("found the range %s, which is not valid syntax. Write %s to select elements %s "+
+		return 0, 0, false, fmt.Errorf("found the range %s, which is not valid syntax. Write `%s` to select elements %s "+
 			"to %d (the end is exclusive)", found, instead(fmt.Sprintf("[%s:%d]", r[1], last+1)), r[1], last)
 	}
 	if found == stream.Every {
-		return 0, 0, false, fmt.Errorf("[*] cannot be used here. To aggregate all elements together, write mean(%s) "+
-			"under aggregates. To aggregate each element separately, give a range, such as %s for the first eight",
+		return 0, 0, false, fmt.Errorf("[*] cannot be used here. To aggregate all elements together, write `mean(%s)` "+
+			"under aggregates. To aggregate each element separately, give a range, such as `%s` for the first eight",
 			item, instead(stream.ExampleRange))
 	}
 	if found == "[]" || strings.Contains(found, ":") {

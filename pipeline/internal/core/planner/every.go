@@ -53,7 +53,7 @@ func (p *Plan) refuseEvery() (errs spec.Errors) {
 	refuse := func(at, path string) {
 		if stream.HasEvery(path) {
 			errs = append(errs, p.Spec.Errorf(at, "%s has several values per record, so it can be used only in an "+
-				"aggregate. Choose one element, as in %s", path, strings.ReplaceAll(path, stream.Every, "[0]")))
+				"aggregate. Choose one element, as in `%s`", path, strings.ReplaceAll(path, stream.Every, "[0]")))
 		}
 	}
 	for i, name := range p.Spec.GroupBy {
@@ -65,7 +65,7 @@ func (p *Plan) refuseEvery() (errs spec.Errors) {
 	for _, s := range p.Spec.Sources {
 		if stream.HasEvery(s.Within) {
 			errs = append(errs, p.Spec.Errorf(s.Path+".within", "[*] is not needed here, because each element of an "+
-				"array on this path already becomes a separate row; write %s",
+				"array on this path already becomes a separate row; write `%s`",
 				strings.ReplaceAll(s.Within, stream.Every, "")))
 		}
 		if s.Time != nil {

@@ -18,9 +18,9 @@ func TestAllElementsAreNoValue(t *testing.T) {
 		"map.a[*].b":  func(p *spec.Pipeline) { p.Sources[0].Map = map[string]string{"a[*].b": "c"} },
 	} {
 		_, err := planner.Compile(testkit.Sample(change), planner.Options{})
-		want := at + ": a[*].b has several values per record, so it can be used only in an aggregate. Choose one element, as in a[0].b"
+		want := at + ": a[*].b has several values per record, so it can be used only in an aggregate. Choose one element, as in `a[0].b`"
 		if at == "within" {
-			want = "within: [*] is not needed here, because each element of an array on this path already becomes a separate row; write a.b"
+			want = "within: [*] is not needed here, because each element of an array on this path already becomes a separate row; write `a.b`"
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)

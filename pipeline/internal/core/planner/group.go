@@ -57,7 +57,7 @@ func (d *sourceCompiler) namedColumn(at, name string, entries, shared bool) (g G
 		form = stream.Entries
 	}
 	if _, derived := d.find(name); entries && (derived || stream.IsHeader(d.path(name))) {
-		return g, fmt.Sprintf("%s is a single value and has no entries; write %[1]s without .*", name)
+		return g, fmt.Sprintf("%s is a single value and has no entries; write `%[1]s` without .*", name)
 	}
 	g, ok := d.group(name, form)
 	isField := g.Kind == GroupKey && g.derived.name == ""

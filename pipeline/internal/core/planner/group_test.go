@@ -13,15 +13,15 @@ func TestErrorsOfEntriesAndHeaders(t *testing.T) {
 	by := func(names ...string) func(*spec.Pipeline) { return func(p *spec.Pipeline) { p.GroupBy = names } }
 	where := func(text string) func(*spec.Pipeline) { return func(p *spec.Pipeline) { p.Sources[0].Where = text } }
 	for want, change := range map[string]func(*spec.Pipeline){
-		"tags.* and tags would both be written as tags":             by("tags.*", "tags"),
-		"unknown metadata $header.*":                                by("$header.*"),
-		`unknown metadata $header["a-b"]`:                           by(`$header["a-b"]`),
-		`write it like $header["device-id"]`:                        where(`$header.device-id == "a"`),
-		"Use number(s) to convert a header to a number":             where(`$header.gain > 1`),
-		"select one header by its name":                             where(`$header != nil`),
-		"$header.n is not a field of the record value":              func(p *spec.Pipeline) { p.Sources[0].Fields = []string{"$header.n"} },
-		"Write `map: {tags: labels}`, and use labels.* in group_by": func(p *spec.Pipeline) { p.Sources[0].Map = map[string]string{"tags.*": "labels"} },
-		"device is a single value and has no entries; write d": func(p *spec.Pipeline) {
+		"tags.* and tags would both be written as tags":               by("tags.*", "tags"),
+		"unknown metadata $header.*":                                  by("$header.*"),
+		`unknown metadata $header["a-b"]`:                             by(`$header["a-b"]`),
+		`write it like $header["device-id"]`:                          where(`$header.device-id == "a"`),
+		"Use `number(s)` to convert a header to a number":             where(`$header.gain > 1`),
+		"select one header by its name":                               where(`$header != nil`),
+		"$header.n is not a field of the record value":                func(p *spec.Pipeline) { p.Sources[0].Fields = []string{"$header.n"} },
+		"Write `map: {tags: labels}`, and use `labels.*` in group_by": func(p *spec.Pipeline) { p.Sources[0].Map = map[string]string{"tags.*": "labels"} },
+		"device is a single value and has no entries; write `d": func(p *spec.Pipeline) {
 			p.GroupBy, p.Sources[0].Map = []string{"device.*"}, map[string]string{"$header.d": "device"}
 		},
 	} {

@@ -32,7 +32,7 @@ func headerAdvice(msg string) string {
 	case strings.HasPrefix(msg, "- takes"):
 		return `. If the name of the header contains a dash, write it like $header["device-id"]`
 	case strings.Contains(msg, " a number") && !strings.Contains(msg, "number(s)"):
-		return ". Use number(s) to convert a header to a number"
+		return ". Use `number(s)` to convert a header to a number"
 	}
 	return ""
 }

@@ -25,7 +25,7 @@ func keyAdvice(msg string) string {
 	if !strings.Contains(msg, metaKey+" is a string") || !strings.Contains(msg, "number") {
 		return ""
 	}
-	return ". For a numeric key, write $key.value, or set key to int32 or int64 in the source if the keys are written " +
+	return ". For a numeric key, write `$key.value`, or set key to int32 or int64 in the source if the keys are written " +
 		"by Kafka's integer serializers"
 }
 

@@ -203,7 +203,7 @@ func (p *Plan) checkTopics() (errs spec.Errors) {
 	}
 	if stream.Captures.MatchString(template) && literal == "" {
 		errs = append(errs, p.Spec.Errorf("sink.topic",
-			"%q could expand to the name of a source topic. Add some fixed text, as in %s-aggregated",
+			"%q could expand to the name of a source topic. Add some fixed text, as in `%s-aggregated`",
 			template, template))
 	}
 	for _, name := range p.Exact() {

@@ -39,24 +39,24 @@ func (s *Source) misfit(n fieldReference, typ string, known []Schema) string {
 	}
 	switch _, scalar, _ := describe(known, n.path, stream.Key); {
 	case scalar && n.form == stream.Entries:
-		return fmt.Sprintf("%s; write %s without .*", wrong, n.name)
+		return fmt.Sprintf("%s; write `%s` without .*", wrong, n.name)
 	case scalar:
 		return wrong + s.conversion(n, typ, known)
 	}
 	if _, object, _ := describe(known, n.path, stream.Entries); object && strings.HasPrefix(n.at, "group_by") {
-		return fmt.Sprintf("%s; write %s.* to group by all its entries, or give the path of a single entry",
+		return fmt.Sprintf("%s; write `%s.*` to group by all its entries, or give the path of a single entry",
 			wrong, n.name)
 	}
 	if n.listed {
 		return wrong + offers(n.path, known) + spec.AsList(n.name)
 	}
 	if _, fits, _ := describe(known, n.path+stream.Every, n.form); fits && strings.HasPrefix(n.at, "aggregates.") {
-		return fmt.Sprintf("%s; write %s[*] for all its elements, or %[2]s[0] for the first", wrong, n.name)
+		return fmt.Sprintf("%s; write `%s[*]` for all its elements, or `%[2]s[0]` for the first", wrong, n.name)
 	}
 	for _, schema := range known {
 		for _, path := range schema.Known() {
 			if isInside(path, n.path) && takes(schema, path, n.form) {
-				return wrong + "; use the path of a value inside it, such as " + path
+				return wrong + "; use the path of a value inside it, such as `" + path + "`"
 			}
 		}
 	}
@@ -91,26 +91,26 @@ func (s *Source) conversion(n fieldReference, typ string, known []Schema) string
 	x := s.first(n)
 	switch {
 	case n.form == stream.Boolean && is(stream.Number) && !strings.HasPrefix(typ, `"`):
-		return fmt.Sprintf("; write %s != 0", x)
+		return fmt.Sprintf("; write `%s != 0`", x)
 	case n.form == stream.Boolean && strings.HasPrefix(typ, `"`):
-		return fmt.Sprintf("; write %s == %s", x, typ)
+		return fmt.Sprintf("; write `%s == %s`", x, typ)
 	case n.form == stream.Boolean:
-		return fmt.Sprintf(`; compare it with a string, as in %s == "true"`, x)
+		return fmt.Sprintf("; compare it with a string, as in `%s == \"true\"`", x)
 	case n.form == stream.Text && is(stream.Boolean):
-		return fmt.Sprintf("; compare it with true or false, as in %s == true", x)
+		return fmt.Sprintf("; compare it with true or false, as in `%s == true`", x)
 	case n.form == stream.Text && is(stream.Number):
-		return fmt.Sprintf("; compare it with a number, as in %s == 1", x)
+		return fmt.Sprintf("; compare it with a number, as in `%s == 1`", x)
 	case n.form != stream.Number && n.form != stream.Seconds:
 		return ""
 	case strings.Contains(typ, "enum "):
-		return fmt.Sprintf(`; to get a number, compare it with one of its symbols, as in %s == "A" ? 1 : 0`, x)
+		return fmt.Sprintf("; to get a number, compare it with one of its symbols, as in `%s == \"A\" ? 1 : 0`", x)
 	case n.listed && slices.Contains(s.Spec.Fields, n.name):
 		return "" // Plan.misfit has the edits
 	case n.listed:
-		return fmt.Sprintf(". Define a field under derive as number(%s), or as epoch(%[1]s) if it holds times, and "+
+		return fmt.Sprintf(". Define a field under derive as `number(%s)`, or as `epoch(%[1]s)` if it holds times, and "+
 			"list that field instead", x)
 	}
-	return fmt.Sprintf("; write number(%s), or epoch(%[1]s) if it holds times", x)
+	return fmt.Sprintf("; write `number(%s)`, or `epoch(%[1]s)` if it holds times", x)
 }
 
 // leafAt returns the leaf at a path of the spec.

@@ -27,9 +27,9 @@ func (p *Plan) compileNaming() (errs spec.Errors) {
 func (p *Plan) namingAdvice(name string) string {
 	switch from := p.Spec.Sources[0].Format; {
 	case from == spec.FormatOTLP && name != "name":
-		return "write {name} for the name of an OTLP metric"
+		return "write `{name}` for the name of an OTLP metric"
 	case from == spec.FormatInflux && name == "name":
-		return "write {measurement} for the measurement of a line"
+		return "write `{measurement}` for the measurement of a line"
 	case from == spec.FormatInflux:
 		name = spec.Measurement
 	}

@@ -287,7 +287,7 @@ func (p *Plan) checkMap(s *Source) (errs spec.Errors) {
 		}
 		if object, entries := stream.ObjectOf(from); entries {
 			errs = append(errs, p.Spec.Errorf(at,
-				"map can rename an object, but not its entries. Write `map: {%s: %s}`, and use %[2]s.* in group_by",
+				"map can rename an object, but not its entries. Write `map: {%s: %s}`, and use `%[2]s.*` in group_by",
 				object, strings.TrimSuffix(to, stream.AllEntries)))
 		}
 		by[to] = from

@@ -108,7 +108,7 @@ func noNumber(glob string, known []Schema, schemas []Numbers) string {
 // instead says what to write in fields.
 func instead(offers []string) string {
 	offers = slices.Compact(slices.Sorted(slices.Values(offers)))
-	text := "; write " + strings.Join(offers, ", ") + " instead"
+	text := "; write `" + strings.Join(offers, ", ") + "` instead"
 	if strings.Contains(text, stream.ExampleRange) {
 		text += " (adjust the range to the length of the array)"
 	}

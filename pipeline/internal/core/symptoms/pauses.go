@@ -62,6 +62,6 @@ func (p *pauses) judge(*track) *diagnosis {
 		symptom: fmt.Sprintf("had %.0f%% of its increase during %d gaps between its samples, and that increase is counted",
 			100*p.inPauses/(p.inPauses+p.inSteps), p.pauses),
 		cure: "If group_by, where or a condition is meant to exclude those periods, " +
-			"remove it and use increase_if(x, condition) instead",
+			"remove it and use `increase_if(x, condition)` instead",
 	}
 }

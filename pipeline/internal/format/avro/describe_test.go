@@ -140,8 +140,8 @@ func TestExpandErrors(t *testing.T) {
 	// Each of 64 levels has two fields of the level below it.
 	doubling := mustParse(t, deepRecords(60, `"long"`))
 	for _, c := range []struct{ pattern, want string }{
-		{"wave[*]", "field wave[*]: all elements of an array ([*]) can only be the argument of an aggregate; name a single element instead, as in wave[3]"},
-		{"wave[*].x", "field wave[*].x: all elements of an array ([*]) can only be the argument of an aggregate; name a single element instead, as in wave[3]"},
+		{"wave[*]", "field wave[*]: all elements of an array ([*]) can only be the argument of an aggregate; name a single element instead, as in `wave[3]`"},
+		{"wave[*].x", "field wave[*].x: all elements of an array ([*]) can only be the argument of an aggregate; name a single element instead, as in `wave[3]`"},
 		{"a..b", `"a..b" is not a valid field pattern`},
 		{"a[", `"a[" is not a valid field pattern`},
 		{"[3]", `"[3]" is not a valid field pattern`},

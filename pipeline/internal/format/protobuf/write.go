@@ -73,7 +73,7 @@ func appender(m messageType, indexes []byte) func(dst, data []byte) ([]byte, err
 	return func(dst, data []byte) ([]byte, error) {
 		message := dynamicpb.NewMessage(m)
 		if err := protojson.Unmarshal(data, message); err != nil {
-			return nil, errors.New("does not fit the message " + string(m.FullName()) + ": " + libraryPlace.ReplaceAllString(err.Error(), ""))
+			return nil, errors.New("the value does not fit the message " + string(m.FullName()) + ": " + libraryPlace.ReplaceAllString(err.Error(), ""))
 		}
 		return proto.MarshalOptions{Deterministic: true}.MarshalAppend(append(dst, indexes...), message)
 	}

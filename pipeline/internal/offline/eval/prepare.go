@@ -192,7 +192,7 @@ func (r *run) noTime(p spec.Pipeline, source spec.Source) error {
 	}
 	return spec.Errors{p.Errorf(source.Path, "the source takes its event time from Kafka timestamps, "+
 		"which an input file does not have. "+
-		"Name the field that holds the time with --time %s, or write %s", flag, p.Advise(edits...))}
+		"Name the field that holds the time with `--time %s`, or write %s", flag, p.Advise(edits...))}
 }
 
 // timeIn returns the first field of an object that looks like a time of this century, and its unit

@@ -115,7 +115,7 @@ func TestShapesThatPanicked(t *testing.T) {
 			t.Errorf("%s %v: got %s, want %s", shape, r, got, want)
 		}
 	}
-	f("json [1798189200]", role{source: "time: x"}, "field x is an object or an array, not a time; use the path of a value inside it, such as x[0]")
+	f("json [1798189200]", role{source: "time: x"}, "field x is an object or an array, not a time; use the path of a value inside it, such as `x[0]`")
 	f(`json ["a",true]`, role{source: "time: x"}, "field x is an object or an array, not a time")
 	f("json []", role{`within: x.y, where: "$record.v > 0"`, "operations: mean"}, "0 results")
 	f(`avro.schema.json{"type":"array","items":{"type":"integer"}} 1`, role{pipeline: "group_by: x, aggregates: {a: max(v)}"}, "1 results")

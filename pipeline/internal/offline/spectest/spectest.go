@@ -54,7 +54,7 @@ func Run(ctx context.Context, plans []*planner.Plan, all []spec.Data, o offline.
 	}
 	inputs := inputsOf(plans, tests)
 	if tests = slices.DeleteFunc(tests, func(t *test) bool { return o.Run != nil && !o.Run.MatchString(t.name) }); len(tests) == 0 {
-		return fmt.Errorf("no tests: --run %s matches none of the %d names, such as %q", o.Run, len(all), all[0].Name)
+		return fmt.Errorf("no tests: --run %s does not match the name of any test, such as %q", o.Run, all[0].Name)
 	}
 	s := &suite{TestOptions: o, plans: plans, registry: rig.NewRegistry(), defaults: map[scope]defaultTopic{}, updated: map[string]update{}, inputs: inputs}
 	s.decode = results.Cluster{Registry: s.registry.Client}.Decoder()
