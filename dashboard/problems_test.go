@@ -68,7 +68,7 @@ func TestStallsReachTheBoard(t *testing.T) {
 		"a transaction does not end":                  finding.CommitStalled,
 		"a shard is stalled":                          finding.ShardStalled,
 		"a producer's transaction is open":            finding.OpenTransaction,
-		"brokers do not tell an end":                  finding.EndUnknown,
+		"brokers do not tell an end":                  finding.EndOffsetsUnknown,
 	}
 	for name, c := range healths {
 		p := healthy()

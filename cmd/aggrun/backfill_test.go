@@ -215,7 +215,7 @@ func TestEndToEndBackfillSecondStage(t *testing.T) {
 	const second = `  MY-a-minute: {source: {topics: MY-out, format: json, where: 'g == "a"'}, window: 1m, aggregates: {total: sum(total)}, sink: {topic: MY-minutes, config: {retention.ms: -1}}}`
 	s.must("run", "-f", s.pipeline("10s", "2 * sum(x)", second), "--until-end")
 	o := s.backfill(12, s.pipeline("10s", "sum(x)", second), 0, 60, "--overwrite")
-	s.wantSaid(o, " reads these results")
+	s.wantSaid(o, "Pipeline "+s.Prefix+"a-minute reads these results")
 	s.wantTotal("minutes", s.Prefix+"a-minute 30", 60)
 }
 

@@ -11,7 +11,7 @@ const (
 )
 
 var decoding = []Kind{
-	{FieldTypeChanged, Warning, "A field is no longer a number", "A field that was aggregated has another type in recent records, so its statistics are null or cover only some records.", "Change the type back in the producer. If the change is intended, convert the field with `derive`, or exclude it."},
+	{FieldTypeChanged, Warning, "A field is no longer a number", "A field that was aggregated has another type in recent records, so its statistics are null or cover only some records.", "Have the producer write numbers, or check whether the sensor is offline. If the other type is intended, add the field to `exclude_fields`, and convert it with `derive` if you need its values."},
 	{TimesInSeconds, Warning, "Times from Kafka Connect are read in seconds", "The spec reads fields that are times according to their `connect.name`. aggrun converts them to seconds, while other consumers see the stored unit.", "If the spec expects days, milliseconds, microseconds or nanoseconds, change its factors and limits."},
 	{TimesAncient, Warning, "Event times are decades in the past", "Records have event times that are decades old, so they belong to windows of that time or are late.", "Check the producer's clock, and the field and unit in `time`. No action is needed if the records really are that old."},
 	{IntegersRounded, Warning, "Large integers are rounded in results", "Results are doubles, which cannot hold every integer beyond 2^53.", "Put ids in `group_by`, which keeps them exact. For times in nanoseconds, subtract a constant first."},

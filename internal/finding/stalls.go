@@ -7,7 +7,6 @@ const (
 	RegistrySilent  Code = "registry-silent"
 	ShardStalled    Code = "shard-stalled"
 	OpenTransaction Code = "open-transaction"
-	EndUnknown      Code = "end-unknown"
 )
 
 var stalls = []Kind{
@@ -16,5 +15,4 @@ var stalls = []Kind{
 	{RegistrySilent, Warning, "A schema registry is not responding", "A schema registry has not responded for more than 10 seconds, so the pipeline waits for it and keeps retrying.", "Check that the registry is running and reachable from the worker. The pipeline then continues by itself."},
 	{ShardStalled, Warning, "Processing has stalled", "Records or results have been waiting for more than a minute, but neither offsets nor windows have advanced.", "Check that the source and sink partitions have a reachable leader, and look for errors in the worker's log."},
 	{OpenTransaction, Warning, "An open transaction is holding back records", "A producer has left a transaction open in a source partition for more than a minute, so the records after it cannot be read.", "Have the producer commit or abort its transaction, or wait until Kafka aborts it after the producer's transaction.timeout.ms."},
-	{EndUnknown, Warning, "The brokers are not reporting end offsets", "The brokers have not reported the end offset of a quiet partition for more than a minute, so aggrun cannot tell whether it has read all records.", "Check that the partition has a leader that is reachable from the worker."},
 }

@@ -44,6 +44,10 @@ func Stop(text string) string {
 	if text == "" || strings.ContainsAny(text[len(text)-1:], ".?!") {
 		return text
 	}
+	// Some errors of Kafka end with a sentence in brackets, and an error in a formula ends with a caret below its place.
+	if strings.HasSuffix(text, ".]") || strings.HasSuffix(text, " ^") {
+		return text
+	}
 	return text + "."
 }
 

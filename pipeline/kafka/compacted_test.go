@@ -267,7 +267,8 @@ func TestMessagesNameTheLag(t *testing.T) {
 		hours      int // of history that is asked for and that the topic has
 	}{{"a backfill", some, 160}, {"a backfill without windows", fmt.Sprint(none), 200}, {"the log", ran.log.String(), 200}, {"plan", planned, 200}} {
 		found := advice.FindStringSubmatch(c.said)
-		if found == nil || strings.Contains(c.said, "records are missing") || strings.Contains(c.said, "retention has removed") {
+		said := strings.ToLower(c.said)
+		if found == nil || strings.Contains(said, "records are missing") || strings.Contains(said, "retention has removed") {
 			t.Errorf("%s does not name the lag: %s", c.what, c.said)
 			continue
 		}

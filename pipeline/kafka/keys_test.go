@@ -85,7 +85,7 @@ func TestDecodedKeys(t *testing.T) {
 		w.putRaw(key, []byte(`{"x":1}`))
 	}
 	log, err := w.runWithLog(fmt.Sprintf(debeziumSums, `, where: '$key != "b"'`) + "    group_by: $key\n")
-	if err != nil || strings.Contains(log, "WARN") && strings.Contains(log, "keys") {
+	if err != nil || (strings.Contains(log, "WARN") || strings.Contains(log, "ERROR")) && strings.Contains(log, "keys") {
 		t.Error(log, err)
 	}
 	w.wantGroups(`["100"] 1`, `["a"] 3`)

@@ -85,7 +85,7 @@ func TestBackfillLooksBackAsFarAsItHasTo(t *testing.T) {
 	} {
 		sink := fmt.Sprint("trial-", i)
 		report, log, scanned := w.backfill(c.where, sink, BackfillElsewhere)
-		if report.Written != c.results || scanned != c.scanned || strings.Contains(log, "retention") {
+		if report.Written != c.results || scanned != c.scanned || strings.Contains(strings.ToLower(log), "retention") {
 			t.Errorf("%s: %d results from %d offsets, want %d from %d\n%s", c.where, report.Written, scanned, c.results, c.scanned, log)
 		}
 		for _, result := range w.texts(sink) {

@@ -97,6 +97,9 @@ func (r *run) lostEverything() error {
 	if !r.first || lost == 0 || usable > 0 {
 		return nil
 	}
+	if lost == 1 {
+		return stream.Stopf("the only record that was read cannot be used: %s", reason)
+	}
 	return stream.Stopf("none of the %d records that were read can be used: %s", lost, reason)
 }
 

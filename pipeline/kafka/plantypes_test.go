@@ -27,7 +27,9 @@ func TestPlanWarnsOfChangedFieldTypes(t *testing.T) {
 		"a number only later":   {registered: "string double", produced: "string"},
 		"excluded":              {produced: "double string", source: ", exclude_fields: temperature"},
 		"not selected":          {produced: "double string", source: ", fields: [wind]"},
-		"converted":             {produced: "double string", source: ", derive: {celsius: number(temperature)}"},
+		"converted":             {produced: "double string", source: ", derive: {celsius: number(temperature)}", want: changed},
+		"converted, excluded":   {produced: "double string", source: ", derive: {celsius: number(temperature)}, exclude_fields: temperature"},
+		"becoming a number":     {produced: "string double string", want: "Field temperature of topic dome is of type string in the records with schema 1,"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 1, nil)

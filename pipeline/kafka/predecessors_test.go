@@ -56,7 +56,7 @@ func following(t *testing.T, option, refusal string) func(*Config) {
 	return func(c *Config) {
 		c.CloseOpen, c.FromSink = true, strings.Contains(option, "--resume-from-sink")
 		if option == "--start" {
-			at, err := time.Parse(time.RFC3339, regexp.MustCompile(`such as --start (\S+Z)\.`).FindStringSubmatch(refusal)[1])
+			at, err := time.Parse(time.RFC3339, regexp.MustCompile("such as `--start (\\S+Z)`").FindStringSubmatch(refusal)[1])
 			if c.Start = (&spec.Start{Kind: spec.StartTime, Time: at}); err != nil {
 				t.Error(err)
 			}
@@ -138,7 +138,7 @@ func TestSharedSink(t *testing.T) {
 	}
 	w.mustRunAs(as("first", func(*spec.Pipeline) {}), func(c *Config) { c.Group = "team" })
 	w.refusal(as("same", func(*spec.Pipeline) {}), "write `id: first` in the pipeline and use --group team.")
-	w.refusal(as("where", func(p *spec.Pipeline) { p.Sources[0].Where = "value0 > 500" }), "use --start earliest")
+	w.refusal(as("where", func(p *spec.Pipeline) { p.Sources[0].Where = "value0 > 500" }), "use `--start earliest`")
 	for name, change := range map[string]func(*spec.Pipeline){
 		"source": func(p *spec.Pipeline) { p.Sources[0].Topics = []string{"src-b"} },
 		"window": func(p *spec.Pipeline) { p.Window.Size *= 2 },

@@ -93,7 +93,7 @@ func TestOtherFormatIsRecognized(t *testing.T) {
 		{"json", "format: otlp", "Write `format: json", ""},
 		{"json", "format: influx", "Write `format: json", "format: json"},
 		{"avro", "format: influx", "Remove `format` from the source", ""},
-		{"millis", "format: influx", "Then write `time: {unit: ms}", ""},
+		{"millis", "format: influx", "If so, write `time: {unit: ms}", ""},
 	} {
 		if err := w.runSpec(fmt.Sprintf(seriesSpec, c.topic, c.source, ""), 1); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s with %s: got %v, want %s", c.topic, c.source, err, c.want)

@@ -17,7 +17,7 @@ func TestWrongUnitIsFoundAtTheStart(t *testing.T) {
 		if given == "ts" {
 			cure = "`time: {field: ts, unit: ms}` in the source"
 		}
-		for _, want := range []string{"pipelines.p.source.time: in topic mount, field ts: " + want, "Then write " + cure} {
+		for _, want := range []string{"pipelines.p.source.time: in topic mount, field ts: " + want, "If so, write " + cure} {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("got %v, want %s", err, want)
 			}
@@ -68,7 +68,7 @@ func TestOtherEpochs(t *testing.T) {
 	w = newWorld(t, 1, map[string]int32{"mount": 1})
 	w.putTexts("mount", 0, epoch, append([]string{`{"ts":0,"x":1}`}, slices.Repeat([]string{`{"ts":45244,"x":1}`}, 20)...)...)
 	log, err := w.runLogged(fmt.Sprintf(plainSums, ", time: ts"))
-	if err != nil || strings.Count(log, "which is decades in the past") != 1 || strings.Contains(log, "cannot be read") {
+	if err != nil || strings.Count(log, "which is decades in the past") != 1 || strings.Contains(log, "code=bad-records") {
 		t.Errorf("%v\n%s", err, log)
 	}
 }

@@ -22,7 +22,7 @@ func (s *Serde) warnOfRounded(sh *shard, r *stream.Result) {
 		sh.roundsAggregates = true
 		f := finding.New(finding.IntegersRounded, "The aggregates of sink topic %s read numbers beyond 2^53. "+
 			"Results are doubles, so integers of that size are rounded.", sh.sink).
-			Do("Subtract a constant first, as in range(at - 1798135200000000000). If the numbers are ids, put them in group_by.")
+			Do("Subtract a constant first, as in `range(at - 1798135200000000000)`. If the numbers are ids, put them in group_by.")
 		s.Problems.Mention(f.At(s.plan.Spec, "aggregates").On(sh.sink).Keyed("aggregates").With("sink", sh.sink))
 	}
 	if sh.rounds {

@@ -200,7 +200,7 @@ func (s Sample) Expand(glob string) (numbers []stream.Field, err error) {
 	})
 	if len(numbers) == 0 && len(elements) > 0 {
 		return elements, fmt.Errorf("%s selects no field, because globs do not enter arrays of plain JSON; "+
-			"list the elements instead, as in %s", glob, strings.Join(offers, ", "))
+			"list the elements instead, as in `%s`", glob, strings.Join(offers, ", "))
 	}
 	return numbers, nil
 }

@@ -18,8 +18,8 @@ func TestGlobsOfArraysInJSON(t *testing.T) {
 	for fields, want := range map[string]string{
 		"az.* n":                  "",
 		"legs[0:2].load wave[:2]": "",
-		"legs[0:2].*":             "fields[0]: legs[0].* selects no field, because globs do not enter arrays of plain JSON; list the elements instead, as in legs[0:2].load",
-		"w*[0]":                   "fields[0]: w*[0] selects no field, because globs do not enter arrays of plain JSON; list the elements instead, as in wave[0:2]",
+		"legs[0:2].*":             "fields[0]: legs[0].* selects no field, because globs do not enter arrays of plain JSON; list the elements instead, as in `legs[0:2].load`",
+		"w*[0]":                   "fields[0]: w*[0] selects no field, because globs do not enter arrays of plain JSON; list the elements instead, as in `wave[0:2]`",
 		"laod":                    "fields[0]: no source topic has a field laod",
 		"load":                    "fields[0]: no source topic has a field load (did you mean legs[0].load?)",
 	} {

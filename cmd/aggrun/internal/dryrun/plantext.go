@@ -132,7 +132,7 @@ func made(sink spec.Sink) string {
 	if sink.Replication > 0 {
 		replication = fmt.Sprintf("replication %d", sink.Replication)
 	}
-	text := fmt.Sprintf("%s, %s", words.Count(int(sink.Partitions), "partition"), replication)
+	text := fmt.Sprintf("%s, %s", words.Count(sink.Partitions, "partition"), replication)
 	for _, key := range slices.Sorted(maps.Keys(sink.Config)) {
 		text += fmt.Sprintf(", %s=%s", key, sink.Config[key])
 	}

@@ -3,6 +3,7 @@ package render
 import (
 	"encoding/json"
 	"io"
+	"slices"
 
 	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
@@ -30,6 +31,18 @@ type jsonFinding struct {
 	Path     string        `json:"path,omitempty"`
 	Message  string        `json:"message"`
 	Advice   advice.Advice `json:"advice,omitzero"`
+	Topics   []string      `json:"topics,omitempty"`
+}
+
+// mergedTopics returns all topics of a finding that stands for many, or else nil.
+func mergedTopics(f finding.Finding) []string {
+	for pair := range slices.Chunk(f.Attrs, 2) {
+		if pair[0] == "affected_topics" {
+			topics, _ := pair[1].([]string)
+			return topics
+		}
+	}
+	return nil
 }
 
 func printJSON(w io.Writer, p *Plan) error {
@@ -42,7 +55,7 @@ func printJSON(w io.Writer, p *Plan) error {
 		Pipelines: append([]preview.Pipeline{}, p.Pipelines...), Findings: []jsonFinding{}, Unchecked: append([]string{}, p.Unchecked...),
 	}
 	for _, f := range p.Findings {
-		out.Findings = append(out.Findings, jsonFinding{f.Code, f.Severity.String(), p.allowed(f), f.Pipeline, f.Topic, f.Pos.File, f.Pos.Line, f.Pos.Column, f.Path, f.Text(), f.Advice})
+		out.Findings = append(out.Findings, jsonFinding{f.Code, f.Severity.String(), p.allowed(f), f.Pipeline, f.Topic, f.Pos.File, f.Pos.Line, f.Pos.Column, f.Path, f.Text(), f.Advice, mergedTopics(f)})
 	}
 	e := json.NewEncoder(w)
 	e.SetEscapeHTML(false)

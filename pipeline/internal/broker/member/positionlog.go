@@ -236,7 +236,7 @@ func (p *Pipeline) logAddedRollup(plan *planner.Plan, positions []checkpoint.Pos
 func (p *Pipeline) logCosts(start cost.Start) {
 	var expected, lost []finding.Finding
 	for _, c := range cost.Of(p.Plan, start) {
-		message := fmt.Sprintf("For %s %s, %s.", words.Noun(len(c.Sinks), "sink"), words.List(c.Sinks, 2), c.Text)
+		message := c.Message()
 		if c.Code == "" {
 			p.Problems.Info(message, "sinks", words.Few(c.Sinks))
 			continue

@@ -24,7 +24,7 @@ func (c *check) checkMovedKeys(all Topics) {
 			}
 		}
 		if err := planner.Open(c.plan).CheckPartitions(a.Name, had, len(a.Partitions)); err != nil && read {
-			a.Err = withCode(finding.KeysMoved, "shard", err)
+			a.Err = withCode(finding.KeysMoved, "shard", &located{err})
 		}
 	}
 }

@@ -56,7 +56,7 @@ func repeated(c *check, sinks map[string]*written) error {
 		more = fmt.Sprintf(" The same applies to %s.", named("sink", names[1:]))
 	}
 	after := planner.Open(c.plan).EarliestOpenStart(last + int64(time.Millisecond) - 1)
-	flags := fmt.Sprintf("--start with a time after its last result, such as --start %s", time.Unix(0, after).UTC().Format(time.RFC3339Nano))
+	flags := fmt.Sprintf("--start with a time after its last result, such as `--start %s`", time.Unix(0, after).UTC().Format(time.RFC3339Nano))
 	if c.plan.Spec.Shard != spec.ShardPartition {
 		flags = "--resume-from-sink to continue after its results, or " + flags
 	}
@@ -67,7 +67,7 @@ func repeated(c *check, sinks map[string]*written) error {
 	}
 	return advice.Attach(stream.Stopf("sink %s already has results of %s up to %s, but consumer group %s has no "+
 		"offsets for its source topics, so windows would be written twice.%s %s that writer and use %s. "+
-		"If its results come from other records, use --start earliest, or write to another sink",
+		"If its results come from other records, use `--start earliest`, or write to another sink",
 		names[0], w.by, cluster.Moment(w.end), c.Group, more, stop, flags), id)
 }
 

@@ -41,7 +41,7 @@ func (r Recreated) RequireShorter(size time.Duration) error {
 	for _, sink := range slices.Sorted(maps.Keys(r.unread)) {
 		if unread := r.unread[sink]; unread.windowSize < size {
 			return stream.Stopf("aggrun cannot tell whether the source was recreated, because it cannot read the sink %s (%v). "+
-				"Allow Describe and Read on that topic, or use --complete-from earliest if the source has all its records",
+				"Allow Describe and Read on that topic, or use `--complete-from earliest` if the source has all its records",
 				sink, unread.err)
 		}
 	}

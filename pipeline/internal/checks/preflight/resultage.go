@@ -44,9 +44,9 @@ func (a ResultAges) refusedBy(settings cluster.Settings) string {
 	because := ", because " + names[0] + " is " + words.Duration(limit) + " and the timestamp of a result is the middle of its window"
 	switch {
 	case a.final >= limit:
-		return "results" + because + ", which is up to " + roughly(a.final) + " ago when it is written"
+		return "results" + because + ", which is up to " + roughly(a.final) + " in the past when the result is written"
 	case a.revised >= limit:
-		return "results of revisions" + because + ", which is up to " + roughly(a.revised) + " ago with updates.revise"
+		return "results of revisions" + because + ", which is up to " + roughly(a.revised) + " in the past with updates.revise"
 	case a.history >= limit:
 		return "results of the older records that this first start reads" + because
 	}

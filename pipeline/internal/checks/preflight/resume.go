@@ -242,7 +242,7 @@ func (c *check) mayResume(sink string, w *written, others bool) error {
 	case c.plan.Spec.Shard == spec.ShardPartition && !c.FromSink:
 		return stream.Stopf("the consumer group has no offsets for the source topics of sink %s, which already has "+
 			"results up to %s. With `shard: partition`, these results do not show where each partition should continue. "+
-			"Use --start earliest to read the topics from their first record, or write to another sink", sink, end)
+			"Use `--start earliest` to read the topics from their first record, or write to another sink", sink, end)
 	case c.plan.Spec.Shard == spec.ShardPartition:
 		return stream.Stopf("--resume-from-sink does not work with `shard: partition`, because the results in sink %s "+
 			"(up to %s) do not show where each partition should continue. Use --start with a later time, or write to another sink",
@@ -273,7 +273,7 @@ func (c *check) skipExpired(sinks []string) error {
 		}
 		f := finding.New(finding.ResultsExpired, "The consumer group has no offsets, and results in sink %s have "+
 			"expired. Windows up to %s are skipped, because they may have been written before and are older than the "+
-			"sink's retention of %s. To write them anyway, use --start earliest for the first start.",
+			"sink's retention of %s. To write them anyway, use `--start earliest` for the first start.",
 			sink, cluster.Moment(since.UnixNano()), words.Duration(kept))
 		c.warn("start", f.On(sink).With("sink", sink, "retention", kept, "skipped_through", since.UTC()))
 		c.report.Origin.Written[sink] = since.UnixNano()

@@ -41,7 +41,7 @@ func warnOfStart(c *check, usable Topics) {
 // write too, so it would not help there. A start reads only the last records of a sink and may miss the other
 // writers, which is why the usual advice mentions that case as well.
 func (c *check) howToStartOver(sink string, w *written) string {
-	const again = "start once with --start earliest, which writes the windows again after the old results"
+	const again = "start once with `--start earliest`, which writes the windows again after the old results"
 	writesToo := func(p *planner.Plan) bool { return p.Spec.Identity() != c.plan.Spec.Identity() && p.Writes(sink) }
 	if len(w.others) > 0 || len(w.writers) > 0 || slices.ContainsFunc(c.Writers, writesToo) {
 		return "Others write to this sink too, so its old results cannot be deleted. To start over, " + again

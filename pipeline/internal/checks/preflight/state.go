@@ -82,7 +82,7 @@ func (c *check) findStateTopic(ctx context.Context, name string) error {
 		return cluster.Denied(absent, "describe topic "+name)
 	case !c.plan.Spec.Sink.Create:
 		return stopf(finding.StateTopic, "sink.create", "the pipeline keeps state in topic %s, which does not exist. "+
-			"Create it with one partition and retention.ms=1209600000 (14 days), or set sink.create to true", name)
+			"Create it with one partition and retention.ms=1209600000 (14 days), or write `create: true` in the sink", name)
 	}
 	c.report.CreateState, c.report.Origin.State = true, &state.Extent{}
 	return nil

@@ -39,7 +39,7 @@ func checkTimeUnits(ctx context.Context, c *check, all Topics) {
 func otherUnit(ctx context.Context, c *check, a *Topic) (reason string, cure advice.Advice) {
 	for _, bad := range c.allBad(ctx, a) {
 		if unit := bad.OtherUnit(); unit != "" {
-			reason, cure = bad.Reason+" Then write ", c.set(c.source(a).Path+".time.unit", unit)
+			reason, cure = bad.Reason+" If so, write ", c.set(c.source(a).Path+".time.unit", unit)
 		} else if reason == "" && bad.Kind == stream.BadUnit {
 			reason = bad.Reason
 		}

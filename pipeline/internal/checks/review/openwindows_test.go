@@ -37,10 +37,11 @@ func TestOpenWindowsOffline(t *testing.T) {
 	f("increase(n)", "increase( n )", false, "", "the open 1mo windows continue")
 	f("{i:", "{twice: 2 * sum(v), i:", false, "", "the open 1mo windows continue")
 	f("fields: [v]", "fields: [v], derive: {unused: 1 + n}", false, "values-missing", "sum_unused has no value")
-	f("sink: out", "sink: out, max_gap: 100d", false, "", "Otherwise they continue: records that the old limits")
+	f("sink: out", "sink: out, max_gap: 100d", false, "", "Otherwise they continue with the new limits, but records that the old limits")
 	f("[sum]", "[sum, median]", false, "values-missing", "1d windows are computed again if the source still has their first records. Otherwise median_* has no value")
-	f("fields: [v]", "fields: [v], where: v > 0", false, "records-missing series-reset", "With --keep-open-windows they continue from their last samples")
-	f("fields: [v]", "fields: [v], where: v > 0", true, "windows-mixed", "Otherwise they are mixed")
+	f("fields: [v]", "fields: [v], where: v > 0", false, "records-missing series-reset", "With --keep-open-windows, the series continue from their last samples")
+	f("fields: [v]", "fields: [v], where: v > 0", true, "windows-mixed", "Otherwise they are computed under two specs")
 	f("sink: out", "sink: out, group_by: g", true, "records-missing series-reset", "skip them with --accept-offsets")
-	f("[a, b]", "[a]", false, "topics-dropped windows-partial", "out-1mo: the open 1mo windows are written without the records of b")
+	f("[a, b]", "[a]", false, "topics-dropped windows-partial", "The open 1mo windows are written without the records of b. "+
+		"To avoid that, keep it in the source until they are written. The affected sink is out-1mo.")
 }
