@@ -2,7 +2,7 @@ package functions
 
 import "math"
 
-// This file follows one counter through one window, by the rules of steps.go.
+// This file follows one counter through one window, by the rule of steps.go.
 
 // counter is the state of one series while its samples in a window are processed. The growth between two unusual steps,
 // such as resets, is added as a single difference. The result is therefore the same whichever of the samples in between
@@ -16,6 +16,7 @@ type counter struct {
 
 	counts bool  // at least one step ends in the window
 	began  int64 // when the first such step began, in ns since the epoch
+	lead   int64 // the longest step from a start time to a first sample, in ns
 }
 
 func (t *Total) addCounter(s *Series, at int) (state CounterState) {
@@ -40,7 +41,7 @@ func (t *Total) addCounter(s *Series, at int) (state CounterState) {
 	}
 	c.sum.addDifference(c.from, c.last.Value)
 	t.sum.add(c.sum)
-	c.addRate()
+	c.addRate(&s.Sequence)
 	return state
 }
 
@@ -61,27 +62,30 @@ func (t *Total) passRise(points []Point, i int) int {
 func (c *counter) resume(s *Series) {
 	c.CounterState, c.last, c.from = s.State, s.Points[0], s.Points[0].Value
 	if !c.known {
-		c.forget(c.last.Value, Mark{Off: s.mark(min(1, len(s.Points)-1)).Off})
+		c.forget(Mark{Off: s.mark(min(1, len(s.Points)-1)).Off})
+	} else if c.earlier {
+		c.upgrade(c.last.Value, c.total.MaxRate)
 	}
 }
 
-// forget resets the state to that of a counter whose only sample is the given one.
-func (c *counter) forget(value float64, mark Mark) {
-	if c.CounterState = (CounterState{known: true, level: math.NaN(), mark: mark}); c.total.MaxRate > 0 {
-		c.level, c.anchor = value, value
-	}
+// forget resets the state to that of a counter with only one sample, which has the given mark.
+func (c *counter) forget(mark Mark) {
+	c.CounterState = CounterState{known: true, level: math.NaN(), mark: mark}
 }
 
 // first processes a sample that has no predecessor, because it is the first of its series or follows a gap. The sample
 // is only a baseline, unless the counter is known to have started at 0.
 func (c *counter) first(p Point, mark Mark, since *Since) {
 	c.sum.addDifference(c.from, c.last.Value)
-	c.forget(p.Value, mark)
+	c.forget(mark)
 	c.last, c.from = p, p.Value
+	c.total.LastStep = StepPlain
 	if from, ok := c.total.beganAtZero(p, mark, since); ok {
 		if !mark.Off {
 			c.from = 0
 		}
+		c.total.LastStep = StepStarted
+		c.lead = max(c.lead, p.Time-from)
 		c.noteStep(from, p.Time, p.Value)
 	}
 }
@@ -90,47 +94,73 @@ func (c *counter) first(p Point, mark Mark, since *Since) {
 // growth is measured. If the start time is unknown or more than a window ago, from is the sample's own time, because a
 // process is often older than its counters.
 func (t *Total) beganAtZero(p Point, mark Mark, since *Since) (from int64, ok bool) {
-	switch start := int64(mark.Start); {
-	case since == nil:
-		return 0, false
-	case mark.Start != 0 && float64(since.Starts) <= mark.Start && mark.Start < float64(p.Time) && !t.isGap(start, p.Time):
-		if p.Time-start > t.End-t.Start { // after a gap, an older counter may have been counted before
-			start = p.Time
+	start := int64(mark.startTime())
+	// After a gap, an older counter may have been counted before.
+	hasStart := start != 0 && mark.startTime() < float64(p.Time) && !t.isGap(start, p.Time)
+	switch {
+	case hasStart && (mark.IsDelta() || since != nil && float64(since.Starts) <= mark.Start):
+		ok = !exceeds(math.Abs(p.Value), 0, apart(start, p.Time), t.MaxRate)
+		if p.Time-start > t.End-t.Start {
+			return p.Time, ok
 		}
-		return start, true
+		return start, ok
+	case mark.IsDelta():
+		return p.Time, true
 	}
-	return p.Time, p.Time >= since.Zero && (t.MaxRate == 0 || p.Value <= mostIn(apart(since.Starts, p.Time), t.MaxRate))
+	return p.Time, since != nil && p.Time >= since.Zero && !exceeds(p.Value, 0, apart(since.Starts, p.Time), t.MaxRate)
 }
 
 // next counts the step from the last sample to p, which is the next sample of the series.
 func (c *counter) next(p Point, mark Mark) {
-	before, off := c.last.Value, c.mark.Off
-	var s counterStep
-	switch {
-	case restarts(c.last, c.mark, p, mark):
-		s = resetAfter(before)
-		interval, counted := c.interval, c.counted
-		c.forget(p.Value, mark)
-		c.interval, c.counted = interval, counted
-	case c.total.MaxRate > 0:
-		s = c.bound(before, p.Value, apart(c.last.Time, p.Time), c.total.MaxRate)
-	default:
-		if s = c.guess(before, p.Value); p.Value < before {
-			c.total.Resets++
+	t, before := c.total, c.last.Value
+	s, decided := c.announced(p, mark)
+	if decided {
+		s = s.onlyIf(!c.mark.Off, before, p.Value)
+		c.CounterState = CounterState{known: true, level: math.NaN(), interval: c.interval, counted: c.counted}
+	} else {
+		s = c.step(before, p.Value, apart(c.last.Time, p.Time), t.MaxRate)
+		c.sameStart = mark.Start == c.mark.Start && (c.sameStart || p.Time > c.last.Time)
+		if p.Value < before && t.MaxRate == 0 {
+			t.Resets++
 		}
 	}
+	t.LastStep = s.kind
 	c.noteStep(c.last.Time, p.Time, s.counts(before, p.Value))
-	if s.takesBack {
-		off = c.glitchOff
-	}
-	if off {
-		s = counterStep{end: before, begin: p.Value}
-	}
 	if s.end != s.begin {
 		c.sum.addDifference(c.from, s.end)
 		c.from = s.begin
 	}
 	c.last, c.mark = p, mark
+}
+
+// announced returns the step to p if the sample's mark or "any_drop" decides it, so that the rule is not needed.
+func (c *counter) announced(p Point, mark Mark) (s counterStep, decided bool) {
+	before, maxRate := c.last.Value, c.total.MaxRate
+	switch {
+	case mark.Start == 0:
+	case mark.Start == NotMonotonic, mark.IsDelta() && p == c.last: // the latter is a point that was sent again
+		return counterStep{}, true
+	case mark.IsDelta() || c.hasNewStart(p, mark):
+		if !exceeds(math.Abs(p.Value), 0, apart(c.last.Time, p.Time), maxRate) {
+			return counterStep{kind: StepStarted, end: before}, true
+		}
+		return counterStep{StepRefused, before, p.Value}, mark.IsDelta()
+	}
+	if p.Value < before {
+		s = counterStep{kind: StepRestart, end: before}
+	}
+	return s, maxRate >= AnyDrop
+}
+
+// hasNewStart reports whether the start time of p shows that the counter has restarted since the last sample. Start
+// times are rounded to float64, so the samples' times are rounded too for the comparison.
+//
+// A collector reports the counters of other programs with its own start time, and their values continue when it
+// restarts. So a value that has not fallen is a restart only if the previous start had a single point, like a job that
+// reports once in each run. With "any_drop", sameStart is never set, so every new start time is trusted.
+func (c *counter) hasNewStart(p Point, mark Mark) bool {
+	isNew := mark.Start != c.mark.Start && float64(c.last.Time) <= mark.Start && mark.Start < float64(p.Time)
+	return isNew && (p.Value < c.last.Value || !c.sameStart)
 }
 
 // noteStep records a step, from which addRate later computes the rate. Samples with the same time count as one step.
@@ -152,12 +182,12 @@ const longestHold = 600e9
 // addRate adds the rate of the series to the total. It divides the growth by the time between the samples rather than
 // by the window's length, because scrapes are not evenly spaced. A series that began or ended inside the window is
 // divided by the window's length, since the rates of many short-lived series would otherwise add up to too much.
-func (c *counter) addRate() {
+func (c *counter) addRate(s *Sequence) {
 	t, sum := c.total, c.sum
 	size, interval := float64(t.End-t.Start), float64(c.interval)
 	ns := c.last.Time - c.began
 	switch silent := float64(t.Start - c.last.Time); {
-	case c.counts && (ns == 0 || float64(ns)+2*interval < size):
+	case c.counts && (ns == 0 || c.fallsShort(s, size-float64(ns))):
 		ns = t.End - t.Start
 	case c.counts:
 	case silent+size <= 2*interval && silent < max(2*size, longestHold):
@@ -169,4 +199,19 @@ func (c *counter) addRate() {
 		t.rated = true
 		t.rates.add(sum.perSecond(ns))
 	}
+}
+
+// fallsShort reports whether a series has begun or ended inside the window. That is assumed if the nanoseconds that its
+// steps lack of the window's length are more than twice its longest step.
+func (c *counter) fallsShort(s *Sequence, lacks float64) bool {
+	if lacks <= 2*float64(max(c.interval, c.lead)) {
+		return false
+	}
+	for i := 1; i < len(s.Points); i++ {
+		from, to := s.Points[i-1].Time, s.Points[i].Time
+		if !c.total.isGap(from, to) && lacks <= 2*float64(to-from) && lacks <= 2*float64(s.longestStep(from, to)) {
+			return false
+		}
+	}
+	return true
 }

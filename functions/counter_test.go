@@ -140,6 +140,13 @@ func TestCountersThatBeginAtZero(t *testing.T) {
 	at := func(minute, value, start float64) sample {
 		return sample{Point{int64(minute * 60e9), value}, Mark{Start: start * 60e9}}
 	}
+	marked := func(start float64, values ...float64) []sample {
+		all := everyMinute(values...)
+		for i := range all {
+			all[i].Start = start
+		}
+		return all
+	}
 	for name, c := range map[string]struct {
 		all           []sample
 		since         Since
@@ -148,7 +155,15 @@ func TestCountersThatBeginAtZero(t *testing.T) {
 		"delta sums":                     {[]sample{at(2, 4, 0.5), at(3, 3, 2), at(4, 5, 3), at(5, 2, 4)}, Since{minuteNS, never}, 0, 10},
 		"and their first point":          {[]sample{at(2, 4, 1), at(3, 3, 2)}, Since{minuteNS, never}, 0, 7},
 		"a point that is sent again":     {[]sample{at(2, 4, 1), at(2, 4, 1)}, Since{minuteNS, never}, 0, 4},
-		"a restart that passes":          {[]sample{at(2, 10, 0.5), at(3, 40, 0.5), at(4, 100, 3.5)}, Since{minuteNS, never}, 0, 130},
+		"a restart that passes":          {[]sample{at(2, 10, 0.5), at(3, 40, 0.5), at(4, 100, 3.5)}, Since{minuteNS, never}, AnyDrop, 130},
+		"a restart that falls a little":  {[]sample{at(2, 10, 0.5), at(3, 40, 0.5), at(4, 39, 3.5)}, Since{minuteNS, never}, 0, 69},
+		"a collector that restarts":      {[]sample{at(2, 5e7, 0.5), at(3, 5e7+600, 0.5), at(4, 5e7+1200, 3.5)}, Since{minuteNS, never}, 0, 1200},
+		"and does so after each point":   {[]sample{at(2, 5e7, 1.5), at(3, 5e7+600, 2.5), at(4, 5e7+1200, 3.5)}, Since{minuteNS, never}, 20, 1200},
+		"a job that reports once":        {[]sample{at(2, 100, 1.5), at(2, 100, 1.5), at(3, 100, 2.5), at(4, 100, 3.5)}, Since{minuteNS, never}, 0, 300},
+		"deltas that overlap":            {[]sample{at(2, 10, -0.5), at(3, 10, -1.9), at(3, 10, -1.9), at(4, 10, -4)}, Since{minuteNS, never}, 0, 30},
+		"deltas without a start":         {marked(DeltaPoint, 10, 10, -3, 10), Since{minuteNS, never}, 0, 27},
+		"a delta beyond max_rate":        {marked(DeltaPoint, 10, 1000, 10), Since{minuteNS, never}, 1, 20},
+		"a sum that is not monotonic":    {marked(NotMonotonic, 100, 90, 10), Since{0, never}, 0, -90},
 		"a start that is not known":      {[]sample{at(2, 500, 2), at(3, 510, 2)}, Since{minuteNS, never}, 0, 10},
 		"a start that moves back":        {[]sample{at(2, 500, 0.5), at(3, 510, 0.6)}, Since{minuteNS, never}, 0, 10},
 		"a silence beyond max_gap":       {[]sample{at(2, 500, 1), at(2000, 510, 1)}, Since{minuteNS, never}, 0, 500},

@@ -7,14 +7,16 @@ const (
 )
 
 var maxRateParam = []Param{{
-	Name: "max_rate", Doc: "the counter's maximum increase per second", Want: "a number above 0", Optional: true,
+	Name: "max_rate", Doc: `the counter's maximum increase per second, or "any_drop" to count every drop as a restart`,
+	Want: `a number above 0, or "any_drop"`, Optional: true,
 }}
 
 var countersAndGauges = []Function{
 	{
 		Name: "increase", Doc: "growth of counters that may reset; the windows add up to the total growth",
-		Formula: differences + "; x[i] after a reset. Temporary dips, zeros and spikes are cancelled out",
-		Empty:   "0 if there is only a baseline; " + noneOfNoSeries, Source: bySeries,
+		Formula: differences + "; x[i] after a drop to half or less, which is a restart. " +
+			"If a steady counter leaps away and straight back, the glitch is taken back",
+		Empty: "0 if there is only a baseline; " + noneOfNoSeries, Source: bySeries,
 		Example: "increase(x) of 10 at 0 s, 15 at 2 s, 3 at 4 s in the window from 0 s to 10 s is 8",
 		Unit:    SameUnit, Operation: true, Params: maxRateParam, Kind: Counter, Value: needsTotal, With: withMaxRate, OfTotal: (*Total).change,
 	},
@@ -73,17 +75,24 @@ func withMaxRate(params []Literal) (func(Accumulator) (float64, bool), error) {
 	case len(params) > 1:
 		return nil, &ParamError{1, "too many arguments; max_rate must be the last one"}
 	case len(params) == 1 && !(MaxRate(params) > 0):
-		return nil, &ParamError{0, "max_rate must be a number above 0, in units per second. " +
+		return nil, &ParamError{0, `max_rate must be a number above 0, in units per second, or "any_drop". ` +
 			"For example, for at most 50 kWh in an hour, write 50 / 3600"}
 	}
 	return needsTotal, nil
 }
 
+// AnyDrop is the max_rate that stands for "any_drop". It is not a bound, but selects the rule of Prometheus, under which
+// every drop is a restart. A spec may also give the number itself, and stored state is the same for both spellings.
+const AnyDrop = 1e300
+
 // MaxRate returns the parameter max_rate of a call of increase, increase_if or rate, or 0 if the call has none. It is
-// the most that the counter can grow per second. Pass it to [SetMaxRate], and set it as Total.MaxRate.
+// the most that the counter can grow per second, or [AnyDrop]. Pass it to [SetMaxRate], and set it as Total.MaxRate.
 func MaxRate(params []Literal) float64 {
 	if len(params) == 0 {
 		return 0
+	}
+	if params[0].IsText && params[0].Text == "any_drop" {
+		return AnyDrop
 	}
 	return params[0].Number
 }

@@ -44,11 +44,13 @@ func rateTime(t Total, points []Point) int64 {
 	for points[first].Time-points[first-1].Time > t.MaxGap {
 		first++
 	}
-	span, interval := points[last].Time-points[first-1].Time, points[last].Time-points[last-1].Time
-	if interval > t.MaxGap {
-		interval = 0
+	span, longest := points[last].Time-points[first-1].Time, int64(0)
+	for i := first; i <= last; i++ {
+		if step := points[i].Time - points[i-1].Time; step <= t.MaxGap {
+			longest = max(longest, step)
+		}
 	}
-	if span+2*interval < t.End-t.Start {
+	if span+2*longest < t.End-t.Start {
 		return t.End - t.Start
 	}
 	return span
@@ -81,12 +83,12 @@ func TestSeriesAgainstFractions(t *testing.T) {
 			if seed%2 == 1 { // then each drop is a reset, as each is here anyway
 				total.MaxRate = 1e300
 			}
-			joined := []Point{points[0]}
+			joined := Series{Sequence: Sequence{Points: []Point{points[0]}}, Continues: true}
 			for _, a := range dealt(r, f.Kind, points[1:], maxGap) {
-				joined = append(joined, a.(Track).Points()...)
+				joined.AppendTrack(a)
 			}
-			SortPoints(joined)
-			total.Add(joined)
+			joined.Sort(0)
+			total.Follow(&joined, -1)
 			if got, ok := f.OfTotal(&total); !ok || got != exactTotal(f.Name, total, points) {
 				t.Fatalf("seed %d: %s is %v, want %v", seed, f.Name, got, exactTotal(f.Name, total, points))
 			}

@@ -1,5 +1,7 @@
 package functions
 
+import "math"
+
 // Rows holds the arguments of a function for several records, as columns in offset order. Every column that is not nil
 // has the length of Times. The caller leaves out records with a missing argument, except that the condition of
 // increase_if may be missing.
@@ -39,7 +41,7 @@ func (r *Rows) text(i int) []byte {
 // Mark returns the start time and the condition of row i, which is a sample of a counter. A missing condition counts as
 // false.
 func (r *Rows) Mark(i int) (m Mark) {
-	if r.Starts != nil && r.Starts[i] > 0 {
+	if r.Starts != nil && !math.IsNaN(r.Starts[i]) {
 		m.Start = r.Starts[i]
 	}
 	m.Off = r.Y != nil && (r.Y[i] == 0 || r.Y[i] != r.Y[i])

@@ -2,6 +2,7 @@ package functions
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"sort"
 )
@@ -20,10 +21,31 @@ type Point struct {
 // Mark is the additional information that a sample of a counter may have. Most samples have the zero Mark.
 type Mark struct {
 	// Start is the time at which the counter started from 0, in nanoseconds since the epoch, as OTLP reports it. A new
-	// start time reveals a reset. Zero means that it is not known.
+	// start time reveals a reset. Zero means that it is not known. Negative values stand for the other kinds of sums: see
+	// DeltaPoint and NotMonotonic.
 	Start float64
 	// Off is set if the condition of increase_if is false at this sample.
 	Off bool
+}
+
+// These values of Mark.Start describe sums that are not ordinary counters.
+const (
+	// DeltaPoint marks a sample whose value is the growth since the sample before. If such a sample has a start time,
+	// Mark.Start is the negative of that time instead.
+	DeltaPoint = -1
+	// NotMonotonic marks a sample of a sum that may fall. Each of its steps counts the plain difference.
+	NotMonotonic = -2
+)
+
+// IsDelta reports whether the value of the sample is the growth since the sample before.
+func (m Mark) IsDelta() bool { return m.Start < 0 && m.Start != NotMonotonic }
+
+// startTime returns the start time of any kind of sum, or 0 if it is not known.
+func (m Mark) startTime() float64 {
+	if m.Start == DeltaPoint || m.Start == NotMonotonic {
+		return 0
+	}
+	return math.Abs(m.Start)
 }
 
 // Sequence is a list of the samples of one series. The zero value is an empty list.
@@ -32,6 +54,23 @@ type Sequence struct {
 	Points []Point
 	// Marks has the mark of each point. It may be empty if all marks are zero.
 	Marks []Mark
+
+	thinned []stretch // one for each appended track of a counter that has dropped samples
+}
+
+// stretch is a range of event time in which a track has dropped samples, with the duration of the longest step that it
+// had there before, not counting gaps. All are in nanoseconds. longest is 0 if there is no such range.
+type stretch struct{ from, to, longest int64 }
+
+// longestStep returns how long a step between two neighbouring points can have been before samples were dropped.
+func (s *Sequence) longestStep(from, to int64) int64 {
+	longest := to - from
+	for _, thinned := range s.thinned {
+		if thinned.from <= from && to <= thinned.to {
+			longest = min(longest, thinned.longest)
+		}
+	}
+	return longest
 }
 
 func (s *Sequence) mark(i int) Mark {
@@ -65,6 +104,10 @@ func padded[T any](list []T, length int) []T {
 // AppendTrack adds the samples that a has kept, with their marks, at the end of s. a must be a [Track].
 func (s *Sequence) AppendTrack(a Accumulator) {
 	other := &a.(*track).kept
+	s.thinned = append(s.thinned, other.thinned...)
+	if thinned := a.(*track).thinned; thinned.longest > 0 {
+		s.thinned = append(s.thinned, thinned)
+	}
 	if len(other.Marks) > 0 {
 		s.padMarks()
 		s.Marks = append(s.Marks, other.Marks...)
@@ -75,14 +118,18 @@ func (s *Sequence) AppendTrack(a Accumulator) {
 }
 
 // Reset removes all samples, and keeps the memory for reuse.
-func (s *Sequence) Reset() { s.Points, s.Marks = s.Points[:0], s.Marks[:0] }
+func (s *Sequence) Reset() {
+	s.Points = s.Points[:0]
+	s.Marks = s.Marks[:0]
+	s.thinned = s.thinned[:0]
+}
 
 // Sort sorts the samples at index from and later by time, together with their marks. The sort is stable.
 func (s *Sequence) Sort(from int) {
 	if len(s.Marks) == 0 {
 		SortPoints(s.Points[from:])
 	} else if !slices.IsSortedFunc(s.Points[from:], comparePoints) {
-		sort.Stable(byTime{s.Points[from:], s.Marks[from:]})
+		sort.Stable(byTime{Points: s.Points[from:], Marks: s.Marks[from:]})
 	}
 }
 

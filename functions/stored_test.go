@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -120,7 +121,8 @@ func TestDecodedAccumulatorsGoOnAlike(t *testing.T) {
 	}
 }
 
-// The file has what other processes and releases have stored. A line is never changed.
+// The file has what other processes and releases have stored. A line is never changed. There is one for each kind, and
+// later versions follow at the end.
 func TestStoredAccumulators(t *testing.T) {
 	text, err := os.ReadFile("testdata/stored.txt")
 	if err != nil {
@@ -131,7 +133,7 @@ func TestStoredAccumulators(t *testing.T) {
 		fresh, decoded := New(kind), New(kind)
 		feedMessy(fresh, rand.New(rand.NewPCG(1, 1)), 12, false)
 		line := strings.Join(storedForm(fresh), " ")
-		if int(kind) >= len(lines) || lines[kind] != line {
+		if int(kind) >= len(lines) || lines[kind] != line && !slices.Contains(lines[kinds:], line) {
 			t.Errorf("line %d, of %T, is:\n%s", kind+1, fresh, line)
 			continue
 		}

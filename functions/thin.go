@@ -7,40 +7,63 @@ import "slices"
 // a daily window, which drops samples, could disagree with the sum of its hourly windows, which have too few to drop
 // any.
 
+// LateSamples is how many later samples of its series may arrive before a sample of a counter without any effect on the
+// result. A track keeps that many of its last steps, so that the late sample still finds its neighbours.
+const LateSamples = 24
+
 // thin drops each sample that is not needed, provided that its two neighbours then form a usual step (see reaches). So
 // two remaining samples are more than maxGap apart only if there never was a sample between them.
 func (t *track) thin() {
 	s := &t.kept
 	s.Sort(0)
-	needed := padded((*t.needed)[:0], len(s.Points))
+	points, last := s.Points, len(s.Points)-1 // all samples from the index last on are kept
+	if t.kind == Counter {
+		last = max(last-LateSamples, 1)
+	}
+	needed := padded((*t.needed)[:0], last+1)
 	*t.needed = needed
-	n, points := 1, s.Points
-	allReach := t.maxRate == 0 && t.reaches(points[0], points[len(points)-1])
-	if needed[len(needed)-1] = true; t.kind == Counter {
+	allReach := (t.maxRate == 0 || t.maxRate >= AnyDrop) && t.reaches(points[0], points[last])
+	if t.kind == Counter {
+		t.noteLongest(points[:last+1])
 		t.markNeeded(needed, allReach && len(s.Marks) == 0)
 	}
-	for i := 1; i < len(needed); i++ {
+	n := 1
+	for i := 1; i < last; i++ {
 		if !needed[i] && (allReach || t.reaches(points[n-1], points[i+1])) {
 			continue
 		}
-		if points[n] = points[i]; len(s.Marks) > 0 {
+		points[n] = points[i]
+		if len(s.Marks) > 0 {
 			s.Marks[n] = s.Marks[i]
 		}
 		n++
 	}
-	s.Points, s.Marks, t.limit = s.Points[:n], s.Marks[:min(n, len(s.Marks))], max(fewPoints, 2*n)
+	s.Points = append(points[:n], points[last:]...)
+	if len(s.Marks) > 0 {
+		s.Marks = append(s.Marks[:n], s.Marks[last:]...)
+	}
+	t.limit = max(fewPoints, 2*(n+1))
+}
+
+// noteLongest extends t.thinned over points, before some of them are dropped. rate needs the longest step.
+func (t *track) noteLongest(points []Point) {
+	was := t.thinned
+	longest := uint64(was.longest)
+	for i := 1; i < len(points); i++ {
+		from, to := points[i-1].Time, points[i].Time
+		if ns := apart(from, to); ns > longest && ns <= uint64(t.maxGap) && (was.longest == 0 || to > was.to || from < was.from) {
+			longest = ns
+		}
+	}
+	t.thinned = stretch{points[0].Time, points[len(points)-1].Time, int64(longest)}
 }
 
 // reaches reports whether the step from a to b is neither a gap nor faster than max_rate. If the value does not drop
 // either, the step is called usual: it counts its plain difference, whatever the counter's state is.
 func (t *track) reaches(a, b Point) bool {
 	ns := apart(a.Time, b.Time)
-	return ns <= uint64(t.maxGap) && (t.maxRate == 0 || b.Value-a.Value <= mostIn(ns, t.maxRate))
+	return ns <= uint64(t.maxGap) && !exceeds(b.Value-a.Value, 0, ns, t.maxRate)
 }
-
-// recentSteps is how many of its last steps a counter keeps, so that a sample which comes a little out of order
-// still finds its neighbours.
-const recentSteps = 4
 
 // markNeeded sets needed for the samples of a counter that must be kept. These are the samples on both sides of each
 // unusual step, of the two changes before it, which determine the level, and of the change after it, which may take it
@@ -58,7 +81,7 @@ func (t *track) markNeeded(needed []bool, onlyDrops bool) {
 		a, b := points[i-1], points[i]
 		changes := a.Value != b.Value
 		switch {
-		case i > last-recentSteps || b.Value < a.Value || !t.reaches(a, b) || marked && marks[i-1].Start != marks[i].Start:
+		case b.Value < a.Value || !t.reaches(a, b) || marked && (marks[i-1].Start != marks[i].Start || marks[i].IsDelta()):
 			needed[i-1], needed[i], needed[nextChange-1], needed[nextChange], owed = true, true, true, true, 2
 		case changes && owed > 0:
 			needed[i-1], needed[i], owed = true, true, owed-1

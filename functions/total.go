@@ -2,7 +2,7 @@ package functions
 
 import "math"
 
-// This file adds up the series of a group in one window. steps.go has the rules of counters.
+// This file adds up the series of a group in one window. steps.go has the rule of counters.
 
 // Total computes a function of counters or gauges for one group in one window. Set Kind, Start, End and MaxGap, add
 // each series of the group with [Total.Add] or [Total.Follow], and read the result with Function.OfTotal.
@@ -16,12 +16,14 @@ type Total struct {
 	// DifferenceGap is how far apart, in nanoseconds, two samples of a Counter or Gauge may be for their difference to
 	// count. If it is less than MaxGap, MaxGap applies.
 	DifferenceGap int64
-	// MaxRate is the most that a counter can grow per second, or 0 if that is not known.
+	// MaxRate is the most that a counter can grow per second, or 0 if that is not known, or AnyDrop.
 	MaxRate float64
 
 	// Resets is an output: it counts how often a counter's value dropped. Drops are not counted if MaxRate is set, or
 	// if a new start time announces the restart.
 	Resets int64
+	// LastStep is an output: it says how the step to the last sample of the last counter was counted.
+	LastStep StepKind
 
 	// known is set once a series has a sample in the window, or an earlier sample that lasts into it.
 	known bool

@@ -38,6 +38,7 @@ type track struct {
 	limit   int
 	maxRate float64
 	kept    Sequence
+	thinned stretch
 	needed  *[]bool // scratch memory for thin, shared by the tracks that were allocated together
 }
 
@@ -105,13 +106,17 @@ func (t *track) Merge(other Accumulator) { t.kept.AppendTrack(other) }
 
 func (t *track) Reset() {
 	t.kept.Reset()
+	t.thinned = stretch{}
 	t.limit = fewPoints
 }
 
 // Room returns the capacity beyond the fewPoints samples that every track may have, as a number of 8-byte values.
 func (t *track) Room() int { return 2 * max(cap(t.kept.Points)-fewPoints, 0) }
 
-func (t *track) Free() { t.kept, t.limit = Sequence{}, fewPoints }
+func (t *track) Free() {
+	t.kept = Sequence{}
+	t.Reset()
+}
 
 func (t *track) SetMaxGap(ns int64) { t.maxGap = ns }
 

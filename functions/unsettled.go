@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// This file says how long the rules of steps.go depend on samples that are not known, as at the start of a backfill.
+// This file says how long the rule of steps.go depends on samples that are not known, as at the start of a backfill.
 
 // Unsettled tells a reader that starts in the middle of a counter's history, such as a backfill, whether it has to read
 // further back. Whether a drop is a reset or a glitch depends on earlier samples, so the first steps may be counted
@@ -15,21 +15,23 @@ import (
 // value whose step could count differently if earlier samples were known, or 0 if there is none. settled reports that
 // no step after the given values can be affected.
 //
-// After the first change, the level that the rules remember is one of the first two values, or there is none. Unsettled
-// follows the rules from all three possibilities until they agree. For a counter with max_rate, the answer is only an
-// estimate: it covers a glitch that has lasted for a while, but not the return to a meter that was replaced long ago.
+// Any level can outlast large drops. After the first other change, the level is one of that step's two values, or there
+// is none. Unsettled follows the rule from all three possibilities until they agree. For a counter with max_rate, the
+// answer is only an estimate: it covers a glitch that has lasted for a while, but not a long run of refused steps.
 func Unsettled(values []float64) (last int, settled bool) {
-	if len(values) < 2 {
-		return 0, false
-	}
-	states := possibleStates(values[0], values[1])
-	if mayBeLevel(values[1]) {
-		last = 1
-	}
-	for i := 2; i < len(values) && len(states) > 1; i++ {
-		first := states[0].guess(values[i-1], values[i])
+	var states []CounterState
+	for i := 1; i < len(values) && len(states) != 1; i++ {
+		before, value := values[i-1], values[i]
+		if states == nil {
+			states = possibleStates(before, value)
+			if mayBeLevel(value) {
+				last = i
+			}
+			continue
+		}
+		first := states[0].step(before, value, 0, 0).counts(before, value)
 		for k := 1; k < len(states); k++ {
-			if states[k].guess(values[i-1], values[i]) != first {
+			if states[k].step(before, value, 0, 0).counts(before, value) != first {
 				last = i
 			}
 		}
@@ -39,15 +41,18 @@ func Unsettled(values []float64) (last int, settled bool) {
 }
 
 // possibleStates returns the states that a counter with an unknown history can have after changing from before to
-// value.
+// value, or nil if it can have any level.
 func possibleStates(before, value float64) []CounterState {
-	if rise := value - before; 0 < rise && rise < smallChange*value {
-		return []CounterState{{changed: true, level: value}}
+	if isSteady(before, value) {
+		return []CounterState{{level: value, anchor: value}}
 	}
-	states := []CounterState{{changed: true, level: math.NaN()}}
+	if value < before {
+		return nil
+	}
+	states := []CounterState{{level: math.NaN()}}
 	for _, level := range []float64{before, value} {
 		if mayBeLevel(level) {
-			states = append(states, CounterState{changed: true, level: level})
+			states = append(states, CounterState{level: level, anchor: level})
 		}
 	}
 	return states
@@ -55,7 +60,7 @@ func possibleStates(before, value float64) []CounterState {
 
 // mayBeLevel reports whether v could be at or near the level of a counter, which is a value reached by a small relative
 // change. A counter of integers changes by at least 1, so an integer qualifies only if it is large enough.
-func mayBeLevel(v float64) bool { return v >= (1-2*smallChange)*leastLevel || v != math.Trunc(v) }
+func mayBeLevel(v float64) bool { return v >= 1/near || v != math.Trunc(v) }
 
 func distinctLevels(states []CounterState) (distinct []CounterState) {
 	for _, s := range states {

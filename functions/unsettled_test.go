@@ -13,7 +13,7 @@ import (
 func stepCounts(values []float64) []float64 {
 	state, counts := CounterState{level: math.NaN()}, make([]float64, len(values))
 	for i := 1; i < len(values); i++ {
-		counts[i] = state.guess(values[i-1], values[i]).counts(values[i-1], values[i])
+		counts[i] = state.step(values[i-1], values[i], 0, 0).counts(values[i-1], values[i])
 	}
 	return counts
 }

@@ -22,8 +22,9 @@ func (p Opened) HasCondition(input int) bool {
 
 // Starts are the columns that say when the counter of a row has started.
 type Starts struct {
-	Time      int
-	Monotonic int // it has no value for a gauge, whose start time means nothing
+	Time        int // it is Absent if start times are ignored
+	Monotonic   int // it has no value for a gauge, whose start time means nothing
+	Temporality int // a column of texts
 }
 
 // addStarts adds the start times as the last input, without accumulators. So a group state that keeps its records
@@ -31,7 +32,11 @@ type Starts struct {
 func (p *Plan) addStarts(compilers []*sourceCompiler) {
 	for _, d := range compilers {
 		if d.Spec.Format.HasExtra(spec.StartTimeField) && d.hasOwnTime() && Open(p).has(isCounter) {
-			d.Starts = &Starts{d.column(spec.StartTimeField, stream.Number), d.column(spec.MonotonicField, stream.Number)}
+			d.Starts = &Starts{
+				Time:        d.column(spec.StartTimeField, stream.Number),
+				Monotonic:   d.column(spec.MonotonicField, stream.Number),
+				Temporality: d.column("temporality", stream.Text),
+			}
 			p.parts.Starts = len(p.parts.Inputs)
 		}
 	}

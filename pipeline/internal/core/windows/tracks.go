@@ -43,17 +43,37 @@ func (gs *groupState) appendSamples(dst *functions.Sequence, t *trackedInput) {
 // findStarts fills prog.starts, and the input with the start times, for the batch that is being evaluated. It does
 // nothing if the source has no start times.
 func (prog *program) findStarts() {
-	slots := prog.source.Starts // the indexes of two columns in prog.In.Numbers
+	slots := prog.source.Starts // the indexes of columns in prog.In
 	if slots == nil {
 		return
 	}
-	prog.starts = append(prog.starts[:0], prog.In.Numbers[slots.Time]...)
+	prog.starts = prog.starts[:0]
 	for row, monotonic := range prog.In.Numbers[slots.Monotonic] {
-		if missing(monotonic) { // the row is of a gauge, whose start time means nothing
-			prog.starts[row] = nan
+		start := nan
+		if slots.Time != planner.Absent {
+			start = prog.In.Numbers[slots.Time][row]
 		}
+		isDelta := string(prog.In.Texts[slots.Temporality][row]) == "delta"
+		prog.starts = append(prog.starts, startOfMark(start, monotonic, isDelta))
 	}
 	prog.numbers[prog.plan.Starts] = prog.starts // as an input, they stay with records that are kept as they are
+}
+
+// startOfMark returns the functions.Mark.Start of an OTLP point, which also says what kind of sum the point belongs to.
+func startOfMark(start, monotonic float64, isDelta bool) float64 {
+	switch {
+	case missing(monotonic): // the point is of a gauge, whose start time means nothing
+		return nan
+	case isDelta && -start < functions.NotMonotonic:
+		return -start
+	case isDelta:
+		return functions.DeltaPoint
+	case monotonic == 0:
+		return functions.NotMonotonic
+	case start > 0:
+		return start
+	}
+	return nan
 }
 
 // presentStarts returns the entries of starts whose entry in values is not missing. It returns nil if starts is nil.

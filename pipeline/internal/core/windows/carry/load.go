@@ -259,7 +259,7 @@ func (l *loader) readExtension(key string, targets [][]target) bool {
 		dropped.time = r.Int()
 		dropped.key = r.String()
 		l.table.horizon.droppedThrough = dropped
-	case statesExtension: // the states of the counters in the series that was read last
+	case statesExtension, earlierStatesExtension: // the states of the counters in the series that was read last
 		for r.Left() > 0 && r.Err() == nil {
 			storedColumn := r.Uint() - 1 // an invalid 0 wraps around, and is refused below
 			counter := functions.DecodeCounterState(r)

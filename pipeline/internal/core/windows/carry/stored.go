@@ -26,6 +26,8 @@ import (
 //     content in the key. Readers of version 1 pass over it.
 //   - Version 3 stores what an argument has meant in removed sources, and what it means in each source. It uses the
 //     name, the documentation and the units of the field for that, which earlier readers ignore for an argument.
+//   - Version 4 has other states of counters, in an extension of a new kind. Earlier readers pass over it, and continue
+//     each counter from its last sample alone.
 
 const version = 1
 
@@ -34,7 +36,9 @@ const version = 1
 const (
 	extensionPrefix = "\xff"
 	// statesExtension belongs to the series before it, and holds (column + 1, state) for each of its counters.
-	statesExtension = extensionPrefix + "s"
+	statesExtension = extensionPrefix + "c"
+	// earlierStatesExtension is the same before version 4. It is only read.
+	earlierStatesExtension = extensionPrefix + "s"
 	// ageExtension holds the time and the series key of the latest sample that is dropped.
 	ageExtension = extensionPrefix + "a"
 )
