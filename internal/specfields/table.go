@@ -20,6 +20,7 @@ var table = slices.Concat(
 	ofSources(topicRows),
 	ofSources(recordRows),
 	ofSources(uniqueRows),
+	ofSources(counterRows),
 	windowRows,
 	ofWindowFrom(recordRows),
 	resultRows,
@@ -58,6 +59,11 @@ var recordRows = []row[spec.Source]{
 // uniqueRows say which rows of a source are duplicates.
 var uniqueRows = []row[spec.Source]{
 	one("unique", "Unique.By Unique.Within", Records, HashWhere, func(s spec.Source) string { return UniqueText(s.Unique) }),
+}
+
+// counterRows say how the counters of a source are read. Like baseline, they leave the rows as they are.
+var counterRows = []row[spec.Source]{
+	one("format.start_times", "IgnoreStartTimes", Results, HashAggregates, func(s spec.Source) string { return fmt.Sprint(!s.IgnoreStartTimes) }),
 }
 
 // windowRows say which records are aggregated together.

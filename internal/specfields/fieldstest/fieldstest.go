@@ -41,6 +41,7 @@ func samples() []spec.Pipeline {
 	timed := source()
 	timed.Regex, timed.Exclude, timed.Fields, timed.ExcludeFields = "(a)", []string{"b"}, []string{"v"}, []string{"w"}
 	timed.Time = &spec.TimeField{Field: "d", Unit: spec.Seconds, Timezone: time.FixedZone("a", 0)}
+	timed.IgnoreStartTimes = true
 	timed.Unique = &spec.Unique{By: []string{"id"}, Within: time.Hour}
 	const day = 24 * time.Hour
 	return []spec.Pipeline{

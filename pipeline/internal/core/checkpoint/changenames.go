@@ -109,6 +109,11 @@ func guessChange(p spec.Pipeline, other Fingerprint, hash string) string {
 				return "baseline"
 			}
 		}
+		for i, s := range p.Sources {
+			if fits(func(g *spec.Pipeline) { g.Sources[i].IgnoreStartTimes = !s.IgnoreStartTimes }) {
+				return "format.start_times"
+			}
+		}
 	}
 	return ""
 }

@@ -35,4 +35,5 @@ func TestNameChanges(t *testing.T) {
 	f(plain, func(p *spec.Pipeline) { p.Window.Size *= 2 }, "window")
 	f(func(p *spec.Pipeline) { p.MaxGap = time.Hour }, plain, "max_gap")
 	f(plain, func(p *spec.Pipeline) { p.Baseline = spec.BaselineZero }, "baseline")
+	f(plain, func(p *spec.Pipeline) { p.Sources[0].IgnoreStartTimes = true }, "format.start_times")
 }

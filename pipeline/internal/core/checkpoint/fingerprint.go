@@ -109,10 +109,16 @@ var aspects = [...]struct {
 	{specfields.HashGrace, func(p spec.Pipeline) string { return p.Window.Grace.String() }},
 	{specfields.HashOperations, func(p spec.Pipeline) string { return fmt.Sprintf("%q", p.Operations) }},
 	{specfields.HashAggregates, func(p spec.Pipeline) string {
+		text := fmt.Sprintf("%q", p.Aggregates)
 		if p.Baseline == spec.BaselineZero {
-			return fmt.Sprintf("%q baseline zero", p.Aggregates)
+			text += " baseline zero"
 		}
-		return fmt.Sprintf("%q", p.Aggregates)
+		for i, s := range p.Sources {
+			if s.IgnoreStartTimes {
+				text += fmt.Sprintf(" no start times in source %d", i)
+			}
+		}
+		return text
 	}},
 	{specfields.HashSmallSample, func(p spec.Pipeline) string {
 		return fmt.Sprint(p.MinSample, p.SmallSample)
