@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -20,7 +21,9 @@ const (
 	dayFirst, monthFirst = "dmy", "mdy"
 	mixed                = "mixed"
 
-	mostAhead = 100_000 // rows that are searched for a value that can be read in only one way
+	// These limit the search for a value that can be read in only one way.
+	mostAhead      = 100_000  // rows
+	mostBytesAhead = 64 << 20 // of memory
 )
 
 // evidence is the conventions that values have shown: each is "", one of them, or mixed.
@@ -38,7 +41,7 @@ func (e *evidence) add(other evidence) {
 
 // learn notes the values of a row that can be read in only one way.
 func (r *Reader) learn(row row) {
-	for i := range r.columns[:r.least] {
+	for i := range r.columns {
 		if c := &r.columns[i]; c.counts && c.use != Label {
 			n, _ := numberIn(row.cells[i].text)
 			d, _ := c.dateIn(row.cells[i].text)
@@ -51,7 +54,7 @@ func (r *Reader) learn(row row) {
 
 // shown returns the convention that a column shows, or else the file. It reads ahead until the column does.
 func (r *Reader) shown(c *column, of func(*evidence) *string) string {
-	for *of(&c.own) == "" && len(r.ahead) < mostAhead && r.readAhead() {
+	for *of(&c.own) == "" && len(r.ahead) < mostAhead && r.bytesAhead < mostBytesAhead && r.readAhead() {
 		continue
 	}
 	*of(&c.own) = cmp.Or(*of(&c.own), *of(&r.file))
@@ -153,13 +156,28 @@ func (r *Reader) decimalOf(c *column, n number) string {
 		return r.options.Decimal
 	case hasPoint && r.rows.separator == ',' && c.own.decimal == "": // the usual case does not wait for a pipe
 		return point
+	case c.assumed != "":
+		return cmp.Or(c.own.decimal, c.assumed)
 	case r.shown(c, func(e *evidence) *string { return &e.decimal }) != "":
 	case hasPoint && r.rows.separator != ';':
-		c.own.decimal = point
+		c.assumed = point
 	case !hasPoint && r.rows.separator == ';':
-		c.own.decimal = comma
+		c.assumed = comma
 	}
-	return c.own.decimal
+	return cmp.Or(c.own.decimal, c.assumed)
+}
+
+// assumedDecimal returns a note if the separator alone has decided the decimal mark.
+func (r *Reader) assumedDecimal() []string {
+	i := slices.IndexFunc(r.columns, func(c column) bool { return c.decimal.convention != "" })
+	if i < 0 || r.options.Decimal != "" || r.file.decimal != "" {
+		return nil
+	}
+	chosen := r.columns[i].decimal
+	n, _ := numberIn(chosen.text)
+	return []string{fmt.Sprintf("column %s: %q was read as %s, but no value shows which decimal mark the file uses. "+
+		"Use `--decimal point` if it means %s, or `--decimal comma` if it means %s",
+		r.columns[i].name, chosen.text, chosen.as, n.withPoint, n.withComma)}
 }
 
 // date is a cell such as 31.01.2026 12:00 or 1/31/2026.

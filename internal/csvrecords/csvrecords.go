@@ -2,7 +2,8 @@
 // can take tables as input. It accepts the dialects that databases, spreadsheets and `aggrun tail` write.
 //
 // Open detects the header and the separator (header.go). Reader.Next then splits a row into cells (rows.go) and
-// converts the cells to JSON values (values.go).
+// converts the cells to JSON values (values.go). The event time may be in two columns (times.go), or in a column without
+// a name (numbered.go).
 //
 // The package does not guess how numbers and dates are written. If a value can be read in two ways, such as 1,234 or
 // 01/02/2026, it is read in the way that other values in the file prove to be right (conventions.go), and it is an
@@ -46,16 +47,27 @@ type Options struct {
 type Reader struct {
 	options Options
 	rows    rows
-	header  []string // as it is written
-	columns []column
-	least   int  // cells in a row
-	ofTail  bool // aggrun tail wrote it
+	header  []string       // as it is written
+	indexes map[string]int // of the header's columns, by the essence of their names
+	columns []column       // the first least columns of the header, and then the event time if it is not one of them
+	least   int            // cells in a row
+	ofTail  bool           // aggrun tail wrote it
 
-	ahead   []row
-	file    evidence // of all columns
-	object  []byte
-	skipped int  // lines before the header
-	recoded bool // a cell was not in UTF-8
+	time     []int    // the index of the time column, or those of the date and the time of day
+	first    []string // the first row of data
+	hasClock bool     // a value of the time column was more than a date
+	fullTime string   // the value of --time that would add a time of day to the dates
+
+	dataLine       int // where the data begins, if lines other than titles were skipped to get there
+	wordsLine      int // the first row of mere words that follows data
+	doubtfulHeader int // wordsLine, once more data has followed it
+
+	ahead      []row
+	bytesAhead int      // the memory of these rows
+	file       evidence // of all columns
+	object     []byte
+	skipped    int  // lines before the header
+	recoded    bool // a cell was not in UTF-8
 }
 
 // Record is a row.
@@ -69,7 +81,7 @@ type Record struct {
 // Next returns the next row. The error is io.EOF after the last one.
 func (r *Reader) Next() (Record, error) {
 	row := r.take()
-	record := Record{Line: row.line, Bad: r.misfit(row)}
+	record := Record{Line: row.line, Bad: row.bad}
 	if row.err != nil || record.Bad != "" {
 		return record, row.err
 	}
@@ -77,7 +89,7 @@ func (r *Reader) Next() (Record, error) {
 		record.Key = []byte(r.unescaped(row.cells[1].text))
 	}
 	r.object = append(r.object[:0], '{')
-	for i := range r.columns[:r.least] {
+	for i := range r.columns {
 		if err := r.appendMember(&r.columns[i], row.cells[i], row.line); err != nil {
 			return record, fmt.Errorf("column %s: %w", r.columns[i].name, err)
 		}
@@ -95,6 +107,7 @@ func (r *Reader) appendMember(c *column, from cell, line int) error {
 	if value == "" || err != nil {
 		return err
 	}
+	c.filled = true
 	if len(r.object) > 1 {
 		r.object = append(r.object, ',')
 	}
@@ -104,7 +117,7 @@ func (r *Reader) appendMember(c *column, from cell, line int) error {
 
 // misfit says why the cells of a row cannot be told to their columns.
 func (r *Reader) misfit(row row) string {
-	if row.err != nil || len(row.cells) >= r.least && !slices.ContainsFunc(row.cells[min(len(row.cells), len(r.header)):], cell.filled) {
+	if len(row.cells) >= r.least && !slices.ContainsFunc(row.cells[min(len(row.cells), len(r.header)):], cell.filled) {
 		return ""
 	}
 	return fmt.Sprintf("the header has %d columns, but this row has %d; a cell that contains %q must be quoted",
@@ -118,7 +131,9 @@ func (r *Reader) take() row {
 	}
 	first := r.ahead[0]
 	if first.err == nil {
+		r.ahead[0] = row{}
 		r.ahead = r.ahead[1:]
+		r.bytesAhead -= first.memory()
 	}
 	return first
 }
@@ -129,14 +144,46 @@ func (r *Reader) readAhead() bool {
 		return false
 	}
 	row := r.rows.next()
-	for row.err == nil && (!slices.ContainsFunc(row.cells, cell.filled) || slices.Equal(textsOf(row.cells), r.header)) { // files may have been joined
+	for row.err == nil && r.isFiller(row.cells) {
 		row = r.rows.next()
 	}
-	if row.err == nil && r.misfit(row) == "" {
-		r.learn(row)
+	if row.err == nil {
+		row.err = r.examine(&row)
 	}
 	r.ahead = append(r.ahead, row)
+	r.bytesAhead += row.memory()
 	return true
+}
+
+// examine checks a new row and learns from it. Afterwards the row is either bad, or has a cell for each of r.columns.
+func (r *Reader) examine(row *row) error {
+	if err := r.watchHeaders(*row); err != nil {
+		return err
+	}
+	row.bad = r.misfit(*row)
+	if row.bad != "" {
+		return nil
+	}
+	if len(r.columns) > r.least {
+		time := row.cells[r.time[0]]
+		if len(r.time) == 2 {
+			time = joinedTime(time, row.cells[r.time[1]])
+		}
+		row.cells = append(row.cells[:r.least], time)
+	}
+	r.learn(*row)
+	return r.watchTime(row.cells)
+}
+
+// Needed returns the fields of Options.Named that the table has columns for.
+func (r *Reader) Needed() map[string]Use {
+	needed := map[string]Use{}
+	for _, c := range r.columns {
+		if c.use != Unnamed {
+			needed[c.name] = c.use
+		}
+	}
+	return needed
 }
 
 // Notes returns what whoever reads the results has to know about the rows so far.
@@ -144,6 +191,18 @@ func (r *Reader) Notes() (notes []string) {
 	if r.skipped > 0 {
 		notes = append(notes, fmt.Sprintf("the header is on line %d, so the lines before it were skipped", r.skipped+1))
 	}
+	if r.dataLine > 0 {
+		notes = append(notes, fmt.Sprintf("the data begins on line %d, since no earlier line has a time", r.dataLine))
+	}
+	if r.doubtfulHeader > 0 {
+		notes = append(notes, fmt.Sprintf("warning: line %d looks like another header, but the rows after it were read "+
+			"with the columns of the first one. If a new table begins there, put it in a file of its own", r.doubtfulHeader))
+	}
+	if r.fullTime != "" && !r.hasClock {
+		notes = append(notes, fmt.Sprintf("warning: column %s has only dates, so all rows were counted at midnight. "+
+			"To add the time of day from another column, use `--time %s`", r.options.Time, r.fullTime))
+	}
+	notes = append(notes, r.assumedDecimal()...)
 	if r.recoded {
 		notes = append(notes, "the file is not valid UTF-8, so it was read as Windows-1252. "+
 			"If characters look wrong, save it as UTF-8")
@@ -160,6 +219,9 @@ func (r *Reader) notesOf(c column) []string {
 	notes := slices.Concat(
 		c.decimal.doubts(c.own.decimal, r.file.decimal, r.options.Decimal, "--decimal"),
 		c.dates.doubts(c.own.dates, r.file.dates, r.options.Dates, "--dates"))
+	if c.use != Unnamed && !c.filled && r.first != nil {
+		notes = append(notes, "no row has a value in this column")
+	}
 	if c.warning != "" {
 		notes = append(notes, c.warning)
 	}

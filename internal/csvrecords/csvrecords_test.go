@@ -61,6 +61,7 @@ func TestExports(t *testing.T) {
 }
 
 func TestValues(t *testing.T) {
+	const assumed = " was read as 1.234, but no value shows which decimal mark the file uses. Use `--decimal point` if it means "
 	for text, want := range map[string]string{
 		"t,site\n1,007\n1,7\n1,1.10\n1,NA\n1,\"NULL\"": `{"t":1,"site":"007"} {"t":1,"site":7} {"t":1,"site":"1.10"} {"t":1,"site":"NA"} {"t":1,"site":"NULL"}`,
 		"t,on,x\n1,t,TRUE":                             `{"t":1,"on":true,"x":true}`,
@@ -71,8 +72,8 @@ func TestValues(t *testing.T) {
 		"t;x\n1;1.234\n2;2,5":         `{"t":1,"x":1234} {"t":2,"x":2.5}`,
 		"t;x\n1;1.234\n2;2.5":         `{"t":1,"x":1.234} {"t":2,"x":2.5}`,
 		"t;x;y\n1;1.234;0,5":          `{"t":1,"x":1234,"y":0.5}`,
-		"t;x\n1;1,234":                `{"t":1,"x":1.234}`,
-		"t,x\n1,1.234":                `{"t":1,"x":1.234}`,
+		"t;x\n1;1,234":                `{"t":1,"x":1.234} column x: "1,234"` + assumed + "1234, or `--decimal comma` if it means 1.234",
+		"t,x\n1,1.234":                `{"t":1,"x":1.234} column x: "1.234"` + assumed + "1.234, or `--decimal comma` if it means 1234",
 		"t\n01/02/2026\n13/02/2026":   `{"t":"2026-02-01"} {"t":"2026-02-13"}`,
 		"t\n01/02/2026\n01/13/2026":   `{"t":"2026-01-02"} {"t":"2026-01-13"}`,
 		"t;x\n1;1.234":                "error: 2: column x: 1.234 could mean 1.234 or 1234; use --decimal point for the first, or --decimal comma for the second",

@@ -1,6 +1,7 @@
 package csvrecords
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -22,11 +23,13 @@ const (
 
 // column is one of the table.
 type column struct {
-	name   string // of its field; "": it is left out
-	quoted string // the same in JSON
-	use    Use
-	counts bool // its values may be in results
-	own    evidence
+	name    string // of its field; "": it is left out
+	quoted  string // the same in JSON
+	use     Use
+	counts  bool // its values may be in results
+	own     evidence
+	assumed string // the decimal mark that the separator suggests, if reading ahead has shown none
+	filled  bool   // a row has had a value in it
 
 	decimal, dates choice
 	warning        string // of the first value that may not be what it seems
@@ -40,8 +43,8 @@ type column struct {
 var (
 	errNoTable = errors.New("no table")
 	startsJSON = regexp.MustCompile(`^[\s\x1e\x{feff}]*(\{\s*("|\}|$)|\[\s*([\[{\]]|null|$))`)
-	// A header has no value such as 12.5 or 2026-01-31. It may have a year or the number of a channel.
-	likeValue = regexp.MustCompile(`^[-+]?\d+[-.,/:]\d[\d\-.,/:+TZ ]*$`)
+	// A header has no value such as 12.5 or 2026-01-31. It may have a year, or an id such as 123456-01.
+	likeValue = regexp.MustCompile(`^[-+]?(\d{1,4}-|\d+[.,/:])\d[\d\-.,/:+TZ ]*$`)
 )
 
 // findHeader reads up to the header: the first line with names that has the time. seen is what it has read.
@@ -50,6 +53,7 @@ func (r *Reader) findHeader() (seen string, _ error) {
 		return "", errNoTable
 	}
 	var widest []string // of the lines that could be a header, but for the time
+	var above []string
 	for r.rows.line < mostTitles {
 		line, err := r.rows.readLine()
 		if seen += line; startsJSON.MatchString(line[:min(len(line), 4096)]) {
@@ -63,31 +67,70 @@ func (r *Reader) findHeader() (seen string, _ error) {
 		names, separator := namesIn(line)
 		if r.isHeader(names) {
 			r.header, r.rows.separator = names, separator
-			if before := strings.TrimFunc(strings.TrimSuffix(seen, line), isSpace); before != "" && !sepLine.MatchString(before) {
+			if hasText(above) {
 				r.skipped = r.rows.line - 1
 			}
 			return seen, nil
 		}
+		if r.beginAt(line, above) {
+			return seen, nil
+		}
+		above = append(above, line)
 		if len(names) > max(1, len(widest)) {
 			widest = names
 		}
 	}
-	return seen, r.noHeader(widest, seen)
+	return seen, r.noHeader(widest, above, seen)
 }
 
 // sepLine tells Excel the separator.
 var sepLine = regexp.MustCompile(`^"?sep=.?"?$`)
 
-func (r *Reader) noHeader(widest []string, seen string) error {
+// hasText reports whether skipping some lines is worth a note.
+func hasText(lines []string) bool {
+	return slices.ContainsFunc(lines, func(line string) bool {
+		line = strings.TrimFunc(line, isSpace)
+		return line != "" && !sepLine.MatchString(line)
+	})
+}
+
+// noHeader explains why none of the first lines is the header. It proposes a time by the last of them that has a date,
+// because a title may have a date too.
+func (r *Reader) noHeader(widest, lines []string, seen string) error {
+	var proposed string
+	var found layout
+	for i, line := range slices.Backward(lines) {
+		if values, _ := valuesIn(line); slices.ContainsFunc(values, beginsWithDate.MatchString) {
+			found = r.layoutOf(line, lines[:i])
+			proposed = r.proposeTime(found.names, found.values)
+			break
+		}
+	}
 	switch {
+	case proposed != "" && found.names != nil && r.options.Time != "":
+		return fmt.Errorf("the header has no column %s for the event time; use `--time %s`, or choose one of %s",
+			r.options.Time, proposed, words.Line(words.List(r.choices(found.names), 20)))
+	case proposed != "" && found.names != nil:
+		return fmt.Errorf("the column of the event time is not known; use `--time %s`", proposed)
+	case proposed != "" && widest == nil && (r.options.Certain || !strings.Contains(seen, "{")):
+		return fmt.Errorf("the table has no header. Add a line with the column names, "+
+			"or use `--time %s` and call the columns column_1, column_2 and so on in the spec", proposed)
 	case widest != nil && r.options.Time != "":
 		return fmt.Errorf("the header has no column %s for the event time; use --time to choose one of %s",
-			r.options.Time, words.Line(words.List(widest, 20)))
+			r.options.Time, words.Line(words.List(r.choices(widest), 20)))
 	case r.options.Certain && strings.TrimFunc(seen, isSpace) != "":
 		return errors.New("the table has no header; its first line must contain the column names, " +
 			"separated by commas, semicolons or tabs")
 	}
 	return errNoTable
+}
+
+// choices returns the names by which the columns of a header can be chosen.
+func (r *Reader) choices(header []string) (names []string) {
+	for i, name := range withoutPadding(header) {
+		names = append(names, cmp.Or(r.decoded(name), numberedName(i)))
+	}
+	return names
 }
 
 // namesIn returns the names in a line, by the separator that gives the most. There are none if it has a value.
@@ -105,10 +148,19 @@ func namesIn(line string) (names []string, separator byte) {
 
 func (r *Reader) isHeader(names []string) bool {
 	if r.options.Time != "" {
-		return slices.ContainsFunc(names, func(name string) bool { return essence(name) == essence(r.options.Time) })
+		return r.timeColumns(func(field string) int { return indexOf(names, field) }) != nil
 	}
 	named := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !strings.ContainsFunc(name, unicode.IsLetter) })
 	return len(named) > 1 || len(named) == 1 && r.fieldOf(named[0], nil) != ""
+}
+
+// indexOf returns the index of the column that is named like a field, or -1. An exact name comes first.
+func indexOf(names []string, field string) int {
+	if i := slices.Index(names, field); i >= 0 {
+		return i
+	}
+	wanted := essence(field)
+	return slices.IndexFunc(names, func(name string) bool { return essence(name) == wanted })
 }
 
 // essence returns what is left of a name without case and punctuation: Power (W) is power_w.
@@ -118,7 +170,7 @@ func essence(name string) string {
 			return unicode.ToLower(r)
 		}
 		return -1
-	}, name)
+	}, inUTF8(name))
 }
 
 // fieldOf returns the needed field that a column stands for, or "". A field with a column of its exact name takes no other.
@@ -136,9 +188,26 @@ func (r *Reader) fieldOf(name string, all []string) string {
 
 func (r *Reader) nameColumns() error {
 	r.ofTail = len(r.header) > 2 && r.header[0] == "topic" && r.header[1] == "key"
+	if r.options.Time != "" {
+		r.time = r.timeColumns(func(field string) int { return indexOf(r.header, field) })
+	}
+	if r.time == nil {
+		r.time = r.timeColumns(numberedIndex)
+	}
+	if r.time != nil && slices.Max(r.time) >= len(r.header) {
+		return fmt.Errorf("the event time is %s, but the header has only %d columns", r.options.Time, len(r.header))
+	}
+	r.indexes = map[string]int{}
 	taken := map[string]bool{}
 	for i, written := range r.header {
 		c := r.newColumn(i, strings.TrimFunc(r.decoded(written), isSpace))
+		r.indexes[essence(written)] = i
+		if slices.Contains(r.time, i) {
+			r.least = i + 1
+			if c.use == Unnamed {
+				c = column{}
+			}
+		}
 		if taken[c.name] && c.counts {
 			return fmt.Errorf("the header has the column %s twice; rename one of them", words.Line(c.name))
 		}
@@ -147,10 +216,18 @@ func (r *Reader) nameColumns() error {
 		}
 		r.columns = append(r.columns, c)
 	}
+	r.columns = r.columns[:r.least]
+	if r.time != nil && !taken[r.options.Time] {
+		r.columns = append(r.columns, column{name: r.options.Time, quoted: quoted(r.options.Time), use: Time, counts: true})
+	}
 	return nil
 }
 
 func (r *Reader) newColumn(i int, name string) column {
+	numbered := numberedName(i)
+	if _, needed := r.options.Named[numbered]; needed && r.fieldOf(name, r.header) == "" && indexOf(r.header, numbered) < 0 {
+		name = numbered
+	}
 	ofRecord := r.ofTail && i < 2
 	if name == "" || ofRecord && slices.Contains(r.header[2:], name) {
 		return column{}

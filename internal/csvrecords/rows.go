@@ -37,13 +37,28 @@ func textsOf(cells []cell) []string {
 type row struct {
 	line  int
 	cells []cell
+	bytes int    // of its text
+	bad   string // why its cells do not fit the header
 	err   error
+}
+
+// memory returns about how many bytes a row occupies.
+func (r row) memory() int {
+	const perCell = 24
+	return r.bytes + perCell*cap(r.cells)
 }
 
 type rows struct {
 	in        *bufio.Reader
 	separator byte
-	line      int // that was read last
+	line      int    // that was read last
+	pending   string // a line that is to be read again
+}
+
+// unread puts back the line that was read last.
+func (r *rows) unread(line string) {
+	r.pending = line
+	r.line--
 }
 
 var (
@@ -53,6 +68,11 @@ var (
 
 // readLine returns the next line with its line break, which the last one may lack.
 func (r *rows) readLine() (string, error) {
+	if pending := r.pending; pending != "" {
+		r.pending = ""
+		r.line++
+		return pending, nil
+	}
 	var line []byte
 	for {
 		part, err := r.in.ReadSlice('\n')
@@ -71,27 +91,48 @@ func (r *rows) readLine() (string, error) {
 // next returns the next row, which has several lines if a cell has line breaks.
 func (r *rows) next() row {
 	found := row{line: r.line + 1}
-	for text, lines := "", 1; ; lines++ {
-		more, err := r.readLine()
-		if lines > 1 && (errors.Is(err, io.EOF) || lines > mostLines || len(text) > mostBytes) {
-			err = errQuote
-		}
-		if found.err = err; err != nil {
-			return found
-		}
-		text += more
-		cells, open, stray := split(text, r.separator)
-		if found.cells = cells; stray && lines > 1 { // the quote that began a cell of another row has closed it
+	text, err := r.readLine()
+	if err != nil {
+		found.err = err
+		return found
+	}
+	cells, open, _ := split(text, r.separator)
+	if open {
+		text, found.err = r.complete(text)
+		var stray bool
+		cells, _, stray = split(text, r.separator)
+		if stray { // the quote that began a cell of another row has closed it
 			found.err = errQuote
 		}
-		if !open || found.err != nil {
-			return found
+	}
+	found.cells = cells
+	found.bytes = len(text)
+	return found
+}
+
+// complete returns the whole text of a row whose first line ends within quotes.
+func (r *rows) complete(first string) (string, error) {
+	text := []byte(first)
+	for lines := 1; lines < mostLines && len(text) <= mostBytes; lines++ {
+		line, err := r.readLine()
+		if errors.Is(err, io.EOF) {
+			return "", errQuote
+		}
+		if err != nil {
+			return "", err
+		}
+		text = append(text, line...)
+		// The line begins within quotes, so one quote can stand for all earlier lines. This keeps the time linear.
+		if _, open, stray := split(`"`+line, r.separator); !open || stray {
+			return string(text), nil
 		}
 	}
+	return "", fmt.Errorf("the row has more than %d lines or %d MiB, or %w", mostLines, mostBytes>>20, errQuote)
 }
 
 // split returns the cells of a row. open reports that it ends within quotes, and stray that a cell goes on after them.
 func split(text string, separator byte) (cells []cell, open, stray bool) {
+	cells = make([]cell, 0, strings.Count(text, string(separator))+1)
 	for more := true; more; {
 		var c cell
 		rest := strings.TrimLeftFunc(text, func(r rune) bool { return r != rune(separator) && isSpace(r) })

@@ -83,10 +83,15 @@ func label(text string) string {
 
 // decoded returns a text in UTF-8. Spreadsheets on Windows save CSV in the code page of their language.
 func (r *Reader) decoded(text string) string {
+	decoded := inUTF8(text)
+	r.recoded = r.recoded || decoded != text
+	return decoded
+}
+
+func inUTF8(text string) string {
 	if utf8.ValidString(text) {
 		return text
 	}
-	r.recoded = true
 	text, _ = charmap.Windows1252.NewDecoder().String(text) // it takes every byte
 	return text
 }

@@ -1,0 +1,85 @@
+package csvrecords
+
+import (
+	"bufio"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+func TestShapesOfRealFiles(t *testing.T) {
+	f := func(time, text string, want ...string) {
+		t.Helper()
+		o := Options{Named: map[string]Use{time: Time, "kwh": Number, "column_4": Number}, Time: time, Certain: true}
+		got := strings.Split(read(t, text, o), "\n")
+		matches := len(got) == len(want)
+		for i := 0; matches && i < len(want); i++ {
+			matches = strings.Contains(got[i], want[i])
+		}
+		if !matches {
+			t.Errorf("%q with the time %s:\n got %q\nwant %q", text, time, got, want)
+		}
+	}
+	const apart = "Datum;Zeit;kWh\n31.01.2026;10:00;1\n"
+	f("Datum+Zeit", apart, `{"kwh":1,"Datum+Zeit":"2026-01-31 10:00"}`)
+	f("Datum", apart, `"Datum":"2026-01-31"`, "`--time Datum+Zeit`")
+	f("Zeit", apart, "`--time Datum+Zeit`")
+	f("t", apart, "`--time Datum+Zeit`")
+	f("to day", "from day,from hour,to day,to hour\n2026-01-31,23:45,2026-02-01,0:00", "{", "`--time to_day+to_hour`")
+	f("d+h", "h,d\n9:00 PM,1/2/26\n1:00 AM,1/13/26", `"2026-01-02 9:00 PM"`, `"2026-01-13 1:00 AM"`)
+	f("d+h", "d,h\n2026-01-31 00:00:00,10:00\n2026-01-31,", `"2026-01-31 10:00"`, "{}")
+	f("UTC+1", "UTC+1,kwh\n1,2", `{"UTC+1":1,"kwh":2}`)
+
+	const index = ",kWh\n2026-01-31 10:00,1\n"
+	f("column_1", index, `{"column_1":"2026-01-31 10:00","kwh":1}`)
+	f("t", index, "`--time column_1`")
+	f("t", "2026-01-31 10:00,1\n", "`--time column_1`")
+	f("column_1", "kwh,Column1\n1,2", `{"kwh":1,"column_1":2}`)
+	f("column_1", "31.01.2026;1,5;2,5;3,5\n", `{"column_1":"2026-01-31","column_2":"1,5","column_3":"2,5","column_4":3.5}`)
+	f("column_1+column_2", "2026-01-31,10:00\n", `{"column_1+column_2":"2026-01-31 10:00"}`)
+	f("column_1", ",Model\n,kWh\nDD.MM.YYYY,[Wh]\n31.01.2026,1\n", `"kwh":1`, "header is on line 2", "begins on line 4")
+	f("t", "t;a;b;123456-654321\n1;;;0,5;", `{"t":1,"column_4":0.5}`)
+
+	f("t", "t,kwh,v\n1,2,3\nt,v,kwh\n2,3,2", `"kwh":2`, "error: 3: this line is a second header")
+	f("t", "t,kwh\n1,2\nt,v,kwh\n2,3,2", `"kwh":2`, "error: 3: this line is a second header")
+	f("column_1", ",kwh,v\n1,2,3\n,v,kwh\n2,3,2", `"kwh":2`, "error: 3: this line is a second header")
+	f("t", "t,kwh\n1,2\nT,kWh,\n2,3", `"kwh":2`, `"kwh":3`)
+	f("t", "t,kwh\n1,2\nwhen,volts\n2,3", "{", "{", "{", "line 3 looks like another header")
+	f("t", "t,kwh\n1,2\nMade in,Cologne", "{", "{")
+
+	f("t", "t\tkwh\n01.02.2026\t1.234\n02.02.2026\t987", "1.234", "987", "`--decimal comma`")
+	f("t", "t\tkwh\n1\t1.234\n2\t0.5", "1.234", "0.5")
+	f("t", "t,kwh\n1,\n", `{"t":1}`, "column kwh: no row has a value")
+}
+
+func TestLookingAheadIsLimitedInBytes(t *testing.T) {
+	for _, rest := range []string{strings.Repeat(",1", 1000), "," + strings.Repeat("x", 25_000)} {
+		header := "t" + strings.Repeat(",x", strings.Count(rest, ",")) + "\n"
+		in := strings.NewReader(header + strings.Repeat("01/02/2026"+rest+"\n", 3000))
+		r, _, err := Open(bufio.NewReader(in), Options{Named: options.Named, Time: "t"})
+		if err == nil {
+			_, err = r.Next()
+		}
+		if err == nil || !strings.Contains(err.Error(), "--dates dmy") || in.Len() == 0 {
+			t.Errorf("%d bytes are unread, and the error is %v", in.Len(), err)
+		}
+	}
+}
+
+// Splitting a row allocates its cells, so the allocated bytes show how often it was split.
+func TestLineBreaksInCellsTakeLinearWork(t *testing.T) {
+	allocated := func(breaks int) uint64 {
+		text := strings.Repeat(",", 10_000) + `"` + strings.Repeat("a\n", breaks) + "\"\n"
+		r := rows{in: bufio.NewReader(strings.NewReader(text)), separator: ','}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		if row := r.next(); len(row.cells) != 10_001 {
+			t.Fatalf("%d cells, %v", len(row.cells), row.err)
+		}
+		runtime.ReadMemStats(&after)
+		return after.TotalAlloc - before.TotalAlloc
+	}
+	if few, many := allocated(1), allocated(190); many > 2*few {
+		t.Errorf("one line break takes %d bytes, and 190 take %d", few, many)
+	}
+}
