@@ -2,7 +2,6 @@ package results
 
 import (
 	"bytes"
-	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -11,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // Formatter writes records for people or programs.
@@ -73,14 +73,14 @@ func (j *jsonLines) Write(r *Record) error {
 
 // CSV writes comma-separated values. The time of a window is written as a date.
 type CSV struct {
-	w       *csv.Writer
+	w       io.Writer
 	columns []string
 	begun   bool
 }
 
 // NewCSV returns what writes these columns, after the topic and the key; nil takes those of the first
 // record.
-func NewCSV(w io.Writer, columns []string) *CSV { return &CSV{w: csv.NewWriter(w), columns: columns} }
+func NewCSV(w io.Writer, columns []string) *CSV { return &CSV{w: w, columns: columns} }
 
 // Write writes a line, after the heading if it is the first one.
 func (c *CSV) Write(r *Record) error {
@@ -96,7 +96,7 @@ func (c *CSV) Write(r *Record) error {
 		for _, name := range c.columns {
 			heading = append(heading, harmless(name))
 		}
-		if err := c.w.Write(heading); err != nil {
+		if err := c.writeRow(heading); err != nil {
 			return err
 		}
 	}
@@ -110,11 +110,21 @@ func (c *CSV) Write(r *Record) error {
 	for _, name := range c.columns {
 		fields = append(fields, field(r, name))
 	}
-	if err := c.w.Write(fields); err != nil {
-		return err
+	return c.writeRow(fields)
+}
+
+// writeRow also quotes the separators of other dialects, which encoding/csv cannot be told to do. A spreadsheet that
+// splits at semicolons as well would otherwise find a formula in a;=1+1;b.
+func (c *CSV) writeRow(cells []string) error {
+	written := make([]string, len(cells))
+	for i, text := range cells {
+		if strings.ContainsAny(text, ",;|\t\n\"") || text != strings.TrimSpace(text) {
+			text = `"` + strings.ReplaceAll(text, `"`, `""`) + `"`
+		}
+		written[i] = text
 	}
-	c.w.Flush()
-	return c.w.Error()
+	_, err := io.WriteString(c.w, strings.Join(written, ",")+"\n")
+	return err
 }
 
 // field writes a value for CSV. A missing one is empty.
@@ -128,6 +138,9 @@ func field(r *Record, name string) string {
 	}
 	switch v := r.Values[i].(type) {
 	case float64:
+		if size := math.Abs(v); size >= 1 && size < 1e21 { // JSON has no exponent up to there either
+			return strconv.FormatFloat(v, 'f', -1, 64)
+		}
 		return strconv.FormatFloat(v, 'g', -1, 64)
 	case json.Number:
 		return v.String()
@@ -140,10 +153,20 @@ func field(r *Record, name string) string {
 	}
 }
 
-// harmless keeps a spreadsheet from taking a text for a formula.
+// harmless keeps a spreadsheet from taking a text for a formula, and a terminal from taking it for a command. Control
+// characters are escaped as in JSON, so that different texts stay different. Tabs and line breaks are kept.
 func harmless(text string) string {
+	var b strings.Builder
 	if text != "" && strings.ContainsRune("=+-@\t\r", rune(text[0])) {
-		return "'" + text
+		b.WriteByte('\'')
 	}
-	return text
+	for i, r := range text {
+		isLayout := r == '\t' || r == '\n' || strings.HasPrefix(text[i:], "\r\n")
+		if !isLayout && unicode.In(r, unicode.Cc, unicode.Bidi_Control) {
+			fmt.Fprintf(&b, `\u%04x`, r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
 }

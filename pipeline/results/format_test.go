@@ -75,3 +75,23 @@ func TestCalendarWindowsInTheirZone(t *testing.T) {
 		}
 	}
 }
+
+func TestCellsOfCSV(t *testing.T) {
+	for value, want := range map[any]string{
+		"a;=1+1;b":              `"a;=1+1;b"`,
+		"a\t=1":                 "\"a\t=1\"",
+		"=1":                    "'=1",
+		"a,\"b\"\r\nc":          "\"a,\"\"b\"\"\r\nc\"",
+		"\x1b[2J\u009b\r\u202e": `\u001b[2J\u009b\u000d\u202e`,
+		"\x9b":                  "\ufffd",
+		2678400.0:               "2678400",
+		-1234567.5:              "-1234567.5",
+		1e300:                   "1e+300",
+	} {
+		var out strings.Builder
+		err := NewCSV(&out, nil).Write(&Record{Topic: "t", Key: "k;\a", Names: []string{"x;\a"}, Values: []any{value}})
+		if err != nil || out.String() != `topic,key,"x;\u0007"`+"\n"+`t,"k;\u0007",`+want+"\n" {
+			t.Errorf("%#v gives %q, %v", value, &out, err)
+		}
+	}
+}
