@@ -41,7 +41,10 @@ memory use does not grow with the input.
 
 Lines have no Kafka timestamp, so unless the format includes a time, the event time
 must come from a field. Name that field in source.time or with --time. Invalid, late
-and filtered lines are reported on standard error.`,
+and filtered lines are reported on standard error.
+
+If a CSV file has the date and the time of day in two columns, join their names, as
+in --time Date+Time. Columns without a name are called column_1, column_2 and so on.`,
 		Example: `  # Try a spec on some records.
   aggrun eval -f examples/wind-vector --time at examples/wind-vector/readings.jsonl`,
 		Args: atMost(1),

@@ -1,7 +1,11 @@
 package main
 
 import (
+	"bytes"
+	"encoding/json"
+	"io"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,6 +28,9 @@ func withExpandedGlobs(root *cobra.Command, args []string) []string {
 	}
 	hasArguments := strings.Contains(c.Use, " ") && c.ValidArgs == nil
 	isPath := func(arg string) bool {
+		if c.Name() == "eval" && holdsRecords(arg) {
+			return false
+		}
 		_, err := os.Stat(strings.TrimSuffix(arg, "/..."))
 		return err == nil && !strings.HasPrefix(arg, "-") && !slices.Contains(c.ValidArgs, arg) && (!hasArguments || specFile.MatchString(arg))
 	}
@@ -43,4 +50,35 @@ func withExpandedGlobs(root *cobra.Command, args []string) []string {
 		all = append(all, arg)
 	}
 	return all
+}
+
+// topOfSpec lists the fields that a spec file can have at its top level.
+var topOfSpec = []string{"kafka", "pipelines", "registries", "tests"}
+
+// holdsRecords reports whether a path is a .json file that is not a spec. A spec is a single object that has pipelines,
+// or else has only fields of a spec.
+func holdsRecords(path string) bool {
+	if !strings.EqualFold(filepath.Ext(path), ".json") {
+		return false
+	}
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return err == nil && !info.IsDir() // a named pipe can be read only once
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	const mostBytes = 16 << 20
+	text, err := io.ReadAll(io.LimitReader(file, mostBytes))
+	var fields map[string]json.RawMessage
+	if err != nil || json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &fields) != nil {
+		return true
+	}
+	for name := range fields {
+		if !slices.Contains(topOfSpec, name) {
+			return fields["pipelines"] == nil
+		}
+	}
+	return false
 }

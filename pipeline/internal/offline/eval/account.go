@@ -54,12 +54,16 @@ type account struct {
 	behind                                             int64  // the most by which a late line was before latest, ns
 	lostResults                                        int64  // of other pipelines
 	lostReason                                         string // of the first of them
+	repeated                                           repeatedHour
 }
 
 func newAccount(s *rig.Stage, topic string) *account {
 	a := &account{latest: stream.None}
 	if i, _ := s.Plan.SourceOf(topic); s.Topics[topic] > 0 && planner.Open(s.Plan).Sources[i].Where != nil {
 		a.where = planner.Open(s.Plan).Sources[i].NewDeriver()
+	}
+	if i, _ := s.Plan.SourceOf(topic); s.Topics[topic] > 0 {
+		a.repeated.source = planner.Open(s.Plan).Sources[i]
 	}
 	return a
 }
@@ -80,6 +84,9 @@ func (r *run) onBatch(s *rig.Stage, b *stream.Batch, closed int64) {
 	}
 	limit := r.now + int64(s.Plan.Spec.MaxFuture) + int64(time.Hour)
 	for i, at := range b.Times {
+		if passes == nil || passes[i] == 1 {
+			a.repeated.add(at, r.lineOf(b.Offsets[i]))
+		}
 		switch {
 		case passes != nil && passes[i] != 1:
 			a.filtered.add(r.lineOf(b.Offsets[i]))
@@ -142,11 +149,19 @@ func (r *run) conclude() error {
 	if r.read+r.unfit.n == 0 {
 		return errNoRecords
 	}
+	if !r.started { // every line was bad, and a mistake in the spec may be the reason
+		if err := r.start(); err != nil {
+			return err
+		}
+	}
 	useless := true
 	for _, s := range r.rig.Stages {
 		a, fates := r.accounts[s], s.Fates(r.Topic)
 		if s.Topics[r.Topic] > 0 {
 			r.explain(s, a, fates)
+			if warning := a.repeated.warning(); warning != "" {
+				r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: %s", s.Plan.Spec.Name, warning)})
+			}
 			useless = useless && fates.Aggregated == 0 && a.bad.n+r.unfit.n > 0
 		}
 		for _, f := range s.Symptoms() {

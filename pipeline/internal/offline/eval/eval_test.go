@@ -1,8 +1,10 @@
 package eval
 
 import (
+	"context"
 	"encoding/binary"
 	"fmt"
+	"io"
 	"log/slog"
 	"strings"
 	"testing"
@@ -29,11 +31,17 @@ const (
 // result, without its time and size, and one for each note.
 func evaluate(t *testing.T, settings, input string) (rows, notes string, err error) {
 	t.Helper()
+	return evaluateWith(t.Context(), t, "t", settings, strings.NewReader(input))
+}
+
+// evaluateWith is evaluate with a context and a setting for the source's time.
+func evaluateWith(ctx context.Context, t *testing.T, time, settings string, input io.Reader) (rows, notes string, err error) {
+	t.Helper()
 	// Schemas are looked for beside the spec, whose folder goes with its test. So no two tests share one.
-	plan := testkit.Parsed(t, "pipelines: {wind: {source: {topics: mast, time: t}, "+settings+"}} # "+t.Name())
+	plan := testkit.Parsed(t, "pipelines: {wind: {source: {topics: mast, time: "+time+"}, "+settings+"}} # "+t.Name())
 	var out, said strings.Builder
-	err = Run(t.Context(), []*planner.Plan{plan}, offline.EvalOptions{
-		Name: "saved", Input: strings.NewReader(input),
+	err = Run(ctx, []*planner.Plan{plan}, offline.EvalOptions{
+		Name: "saved", Input: input,
 		Result: func(r *results.Record) error {
 			var fields []string
 			for i, name := range r.Names {

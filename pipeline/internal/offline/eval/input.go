@@ -20,7 +20,20 @@ type pipe struct {
 	buffer []byte // a read that is given up may still write to it
 }
 
-// pauseError is an error of pause, and not of the input.
+// interruptible stops reading once its context ends, even if its reader is looking ahead or skipping lines.
+type interruptible struct {
+	ctx  context.Context
+	from io.Reader
+}
+
+func (i interruptible) Read(into []byte) (int, error) {
+	if i.ctx.Err() != nil {
+		return 0, pauseError{errInterrupted}
+	}
+	return i.from.Read(into)
+}
+
+// pauseError is an interruption or an error of pause, and not of the input.
 type pauseError struct{ error }
 
 func (p *pipe) Read(into []byte) (int, error) {

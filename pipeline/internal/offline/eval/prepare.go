@@ -166,6 +166,7 @@ func (r *run) start() error {
 			values = append(values, record.Value)
 		}
 	}
+	r.completeSample(values)
 	for _, s := range r.rig.Stages {
 		if i, _ := s.Plan.SourceOf(r.Topic); s.Topics[r.Topic] > 0 && s.Plan.Spec.Sources[i].Time == nil {
 			return r.noTime(s.Plan.Spec, s.Plan.Spec.Sources[i])
@@ -185,7 +186,12 @@ func (r *run) start() error {
 func (r *run) noTime(p spec.Pipeline, source spec.Source) error {
 	path := source.Path + ".time"
 	flag, edits := "FIELD", []advice.Edit{advice.Set(path, "FIELD")}
-	if name, unit := timeIn(r.first); name != "" && unit == "" {
+	name, unit := timeIn(r.first)
+	if r.table != nil && r.table.ProposedTime() != "" {
+		name = r.table.ProposedTime()
+		unit = ""
+	}
+	if name != "" && unit == "" {
 		flag, edits = name, []advice.Edit{advice.Set(path, name)}
 	} else if name != "" {
 		flag, edits = name+":"+unit, []advice.Edit{advice.Set(path+".field", name), advice.Set(path+".unit", unit)}

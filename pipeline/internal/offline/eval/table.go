@@ -1,9 +1,13 @@
 package eval
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,7 +23,7 @@ import (
 
 // open reads as much of the input as shows what it is. plans are those that read it.
 func (r *run) open(plans []*planner.Plan) error {
-	in := r.Input
+	var in io.Reader = interruptible{r.ctx, r.Input}
 	if r.Waits {
 		in = &pipe{ctx: r.ctx, from: in, pause: r.pause}
 	}
@@ -81,6 +85,35 @@ func (r *run) tableOptions(plans []*planner.Plan) csvrecords.Options {
 		}
 	}
 	return o
+}
+
+var exampleOfUse = map[csvrecords.Use]string{csvrecords.Label: `"a"`, csvrecords.Number: "0.5", csvrecords.Truth: "true"}
+
+// completeSample gives the first row of a sample a value for each needed column that is empty in all of its rows. The
+// header proves that such a column exists, so the checks at the start must not take its name for a typing mistake.
+func (r *run) completeSample(rows [][]byte) {
+	if r.table == nil || len(rows) == 0 {
+		return
+	}
+	empty := r.table.Needed()
+	for _, row := range rows {
+		for name := range jsonlines.Parts(row) {
+			delete(empty, name)
+		}
+	}
+	object := bytes.Clone(bytes.TrimSuffix(rows[0], []byte("}")))
+	for _, name := range slices.Sorted(maps.Keys(empty)) {
+		example, ok := exampleOfUse[empty[name]]
+		if !ok {
+			continue
+		}
+		if len(object) > 1 {
+			object = append(object, ',')
+		}
+		key, _ := json.Marshal(name) // every string can be encoded
+		object = fmt.Appendf(object, "%s:%s", key, example)
+	}
+	rows[0] = append(object, '}')
 }
 
 // noteTable says what the reader of a table has left out.
