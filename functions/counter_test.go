@@ -85,6 +85,13 @@ func TestGlitchesOfCounters(t *testing.T) {
 		{[]float64{1000, 1e300, 1001}, 1, 1},
 		{[]float64{4294967000, 100, 200}, 100, 496},
 		{[]float64{1000, 999, 1001}, 1e300, 1001},
+		{[]float64{42, 43, 44, 43, 44, 45}, 0, 3},
+		{[]float64{1000, 1001, 1060, 1061, 1005}, 0, 5},
+		{[]float64{1000, 1001, 600, 300, 1005}, 0, 5},
+		{[]float64{13, 13.5, 0, 14.5}, 0, 1.5},
+		{[]float64{1000, 1001, -9999, 1003}, 50.0 / 60, 3},
+		{[]float64{1000, 1010, 0, 1080}, 2000.0 / 60, 80},
+		{[]float64{159, 160, 160, 160, 160, 700, 160, 161}, 2.5, 2},
 	} {
 		for _, size := range []int64{minuteNS, 2 * minuteNS, 60 * minuteNS} {
 			if got := windowed("increase", Total{MaxRate: c.maxRate}, everyMinute(c.values...), size, size, nil); sumOf(got) != c.want {

@@ -128,15 +128,18 @@ def increases(own: list[Sample]) -> dict[int, int]:
     """Returns increase(x) by the start of each window. It takes back what a glitch has counted when the counter returns to its level."""
     found: dict[int, int] = defaultdict(int)
     level: int | None = None
+    since = 0  # what has been counted since the counter left its level
     for (_, before, _), (at, value, _) in zip(own, own[1:]):
-        counted = value if value < before else value - before
-        returns = level is not None and -level / 50 <= value - level <= level / 10
-        if level is not None and returns and (value < before if before == level else abs(value - level) < abs(value - before)):
-            counted, level = value - level - (before if before < level else before - level), value
-        elif counted < value / 50:
-            level = value
-        elif level != before:
+        counted = value if before > 0 and value <= before / 2 else value - before
+        if level is not None and abs(value - level) < min(abs(counted), level / 10):
+            counted = value - level - since
+            level, since = value, 0
+        elif 0 < abs(value - before) < value / 10:
+            level, since = value, 0
+        elif value > before != level:
             level = None
+        else:
+            since += counted
         found[at // SIZE * SIZE] += counted
     return found
 

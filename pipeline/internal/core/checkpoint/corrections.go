@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -22,9 +23,16 @@ const (
 	correctedAspect = 3
 	// correctedMask is XORed with that hash.
 	correctedMask = 0x9e3779b1
+	// recountedMask is XORed with it too, for the later corrections of counters, OTLP and unique.
+	recountedMask = 0x85ebca6b
 )
 
-// OtherRelease is what Fingerprint.Changed names if only correctedMask makes two fingerprints differ. It is not a
+// onlyMasksDiffer reports whether two hashes of the correctedAspect are those of one text under different corrections.
+func onlyMasksDiffer(a, b uint32) bool {
+	return a^b == correctedMask || a^b == recountedMask || a^b == correctedMask^recountedMask
+}
+
+// OtherRelease is what Fingerprint.Changed names if only the masks make two fingerprints differ. It is not a
 // change of the spec.
 const OtherRelease = "the rules of another aggrun release"
 
@@ -46,4 +54,17 @@ func corrected(p spec.Pipeline) bool {
 		slices.ContainsFunc(p.Operations, isCorrectedOperation) ||
 		slices.ContainsFunc(p.GroupBy, isFromKey) ||
 		slices.ContainsFunc(p.Sources, isCorrectedSource)
+}
+
+// counterCall matches an aggregate that calls a function of counters.
+var counterCall = regexp.MustCompile(`\b(increase|increase_if|rate)\s*\(`)
+
+// recounted reports whether a spec has counters, OTLP or unique, whose rules were corrected after the release 6f69b2dc.
+func recounted(p spec.Pipeline) bool {
+	callsCounter := func(a spec.Named) bool { return counterCall.MatchString(a.Text) }
+	isRecountedSource := func(s spec.Source) bool { return s.Unique != nil || s.Format == spec.FormatOTLP }
+	return slices.Contains(p.Operations, "increase") ||
+		slices.Contains(p.Operations, "rate") ||
+		slices.ContainsFunc(p.Aggregates, callsCounter) ||
+		slices.ContainsFunc(p.Sources, isRecountedSource)
 }

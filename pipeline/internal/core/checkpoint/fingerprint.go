@@ -180,6 +180,9 @@ func FingerprintOf(p spec.Pipeline) Fingerprint {
 	if corrected(p) {
 		f[correctedAspect] ^= correctedMask
 	}
+	if recounted(p) {
+		f[correctedAspect] ^= recountedMask
+	}
 	return f
 }
 
@@ -197,7 +200,7 @@ func hashOfAspect(index int, p spec.Pipeline) uint32 {
 func (f Fingerprint) Changed(other Fingerprint) []string {
 	var names []string
 	for i, a := range aspects {
-		onlyMaskDiffers := i == correctedAspect && f[i]^correctedMask == other[i]
+		onlyMaskDiffers := i == correctedAspect && onlyMasksDiffer(f[i], other[i])
 		if f[i] != other[i] && !onlyMaskDiffers {
 			names = append(names, a.name)
 		}
@@ -212,6 +215,13 @@ func (f Fingerprint) Changed(other Fingerprint) []string {
 // specfields.Nothing if they are equal. Callers compare it with the upper end of the scale: Results (the same records
 // give other results), Records (windows have other records), Times (other event times) and Shards (other shards).
 func (f Fingerprint) effect(other Fingerprint) specfields.Effect {
+	// The mask for counters comes and goes with these functions, and adding or removing one changes no window's records.
+	if f[correctedAspect]^recountedMask == other[correctedAspect] {
+		changed := f.Changed(other)
+		if slices.Contains(changed, specfields.HashOperations) || slices.Contains(changed, specfields.HashAggregates) {
+			f[correctedAspect] = other[correctedAspect]
+		}
+	}
 	most := specfields.Nothing
 	for i, a := range aspects {
 		if f[i] != other[i] {

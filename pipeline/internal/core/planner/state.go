@@ -86,8 +86,8 @@ func (p Opened) SnapshotLabel(topic string) uint64 {
 	return p.Snapshots.label + uint64(source)
 }
 
-// labelUnder is the SnapshotLabel of a version that has another fingerprint, and the same accumulators.
-func (p Opened) labelUnder(topic string, other checkpoint.Fingerprint) uint64 {
+// LabelUnder is the SnapshotLabel of a version that has another fingerprint, and the same accumulators.
+func (p Opened) LabelUnder(topic string, other checkpoint.Fingerprint) uint64 {
 	source, _ := p.SourceOf(topic)
 	return other.SnapshotLabel(p.shape(p.Inputs[:p.undescribedInputs()])) + uint64(source)
 }

@@ -9,12 +9,12 @@ import (
 
 // counter is what is known of a counter at one of its points.
 type counter struct {
-	changed, hasLevel bool
-	level             float64
-	follows           bool    // a step ends here
-	grew              float64 // by that step
-	interval          int64   // of the last step that took time
-	counted           float64 // since its beginning
+	hasLevel     bool
+	level, since float64 // since is what has been counted since the counter left its level
+	follows      bool    // a step ends here
+	grew         float64 // by that step
+	interval     int64   // of the last step that took time
+	counted      float64 // since its beginning
 }
 
 // followCounter gives each point after the first its counter.
@@ -33,32 +33,26 @@ func followCounter(points []point, maxGap int64) {
 	}
 }
 
-func grown(before, value float64) float64 {
-	if value < before {
-		return value
-	}
-	return value - before
-}
-
 func (c *counter) step(before, value float64) float64 {
-	if value == before {
-		return 0
+	grown := value - before
+	if before > 0 && value <= before/2 {
+		grown = value
 	}
-	if !c.changed && before > 50 && value < before && value >= 0.98*before {
-		c.level, c.hasLevel = before, true
+	returns := c.hasLevel && math.Abs(value-c.level) < min(math.Abs(grown), 0.1*c.level)
+	if returns {
+		grown = value - c.level - c.since
 	}
-	level, plain := c.level, grown(before, value)
-	near := c.hasLevel && value-level >= -0.02*level && value-level <= 0.1*level
-	switch c.changed = true; {
-	case near && before == level && value < before, near && before != level && math.Abs(value-level) < math.Abs(value-before):
+	switch {
+	case returns || value != before && math.Abs(value-before) < 0.1*value:
+		c.hasLevel = true
 		c.level = value
-		return value - level - grown(level, before)
-	case plain < 0.02*value:
-		c.level, c.hasLevel = value, true
-	case level != before:
+		c.since = 0
+	case value > before && before != c.level:
 		c.hasLevel = false
+	default:
+		c.since += grown
 	}
-	return plain
+	return grown
 }
 
 // exactTotal adds up series. Values are whole numbers, so all sums are exact.
@@ -93,14 +87,16 @@ func (t *exactTotal) add(function string, points []point, start, end, maxGap int
 
 func (t *exactTotal) addRate(points []point, start, size, maxGap int64) {
 	last, sum, from := points[len(points)-1], 0.0, none
+	longest := int64(0)
 	for i := len(points) - 1; i > 0; i-- {
 		if points[i].follows {
 			sum, from = sum+points[i].grew, points[i-1].at
+			longest = max(longest, points[i].at-from)
 		}
 	}
 	time := last.at - from
 	switch silent := start - last.at; {
-	case from != none && (time == 0 || time+2*last.interval < size):
+	case from != none && (time == 0 || time+2*longest < size):
 		time = size
 	case from != none:
 	case silent+size <= 2*last.interval && silent < min(max(2*size, 600*sec), maxGap):

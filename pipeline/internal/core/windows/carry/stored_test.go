@@ -156,8 +156,44 @@ func all(c Column) []Continuation { return []Continuation{{Column: c}} }
 // Every later release has to read the files in testdata, which have a link in each line.
 func TestStoredFormat(t *testing.T) {
 	t.Run("v1", func(t *testing.T) { checkStored(t, "testdata/v1.hex", chain) })
-	t.Run("v2", func(t *testing.T) { checkStored(t, "testdata/v2.hex", extendedChain) })
 	t.Run("v3", func(t *testing.T) { checkStored(t, "testdata/v3.hex", pooledChain) })
+	t.Run("v4", func(t *testing.T) { checkStored(t, "testdata/v4.hex", extendedChain) })
+}
+
+// v2.hex has the extendedChain with the earlier states of counters. Series b is in the middle of a glitch, which must
+// still be taken back, even if its state is stored again before the next sample comes.
+func TestEarlierStatesOfCountersContinue(t *testing.T) {
+	stored, err := os.ReadFile("testdata/v2.hex")
+	if err != nil {
+		t.Fatal(err)
+	}
+	links := linksOf(stored)
+	for range 2 {
+		table, whole, err := Load(links, all)
+		if err != nil || !whole {
+			t.Fatal(whole, err)
+		}
+		b := table.Series()[1]
+		for column, maxRate := range []float64{0, 2} {
+			last, _ := b.Last(column)
+			s := functions.Series{Continues: true, State: b.State(column)}
+			s.Points = []functions.Point{last, {Time: 1e9, Value: 1001}}
+			total := functions.Total{Kind: functions.Counter, End: 60e9, MaxGap: 60e9, MaxRate: maxRate}
+			total.Follow(&s, -1)
+			if total.LastStep != functions.StepTakenBack {
+				t.Errorf("with max_rate %v, the return is a step of kind %d", maxRate, total.LastStep)
+			}
+		}
+		links = [][]byte{table.Base()}
+	}
+}
+
+func linksOf(stored []byte) (links [][]byte) {
+	for line := range strings.FieldsSeq(string(stored)) {
+		link, _ := hex.DecodeString(line)
+		links = append(links, link)
+	}
+	return links
 }
 
 func checkStored(t *testing.T, file string, made func() (*Table, [][]byte)) {
@@ -166,12 +202,7 @@ func checkStored(t *testing.T, file string, made func() (*Table, [][]byte)) {
 	if written := fmt.Sprintf("%x\n%x\n", links[0], links[1]); err != nil || written != string(stored) {
 		t.Fatalf("%v: the format has changed, and needs another version:\n%s", err, written)
 	}
-	links = nil
-	for line := range strings.FieldsSeq(string(stored)) {
-		link, _ := hex.DecodeString(line)
-		links = append(links, link)
-	}
-	if got, whole, err := Load(links, all); err != nil || !whole || text(got) != text(want) {
+	if got, whole, err := Load(linksOf(stored), all); err != nil || !whole || text(got) != text(want) {
 		t.Errorf("got %s, %v, %v; want %s", text(got), whole, err, text(want))
 	}
 }

@@ -79,19 +79,13 @@ func (e *expectation) growth(r *record, o output, s share) (float64, share) {
 	if r.partition.Topic == secondTopic && (first || s == doubtful || before.owed == 0) && some(func(d *deployment) bool { return !d.second }) {
 		return math.Inf(1), doubtful // any earlier reading may be the last one that was read
 	}
-	grown, gap := r.field(o.field), r.at-before.at
-	if r.reading >= before.reading {
-		grown -= before.field(o.field)
-	}
-	if e.endsGlitch(r) {
-		peak := e.readingBefore(before)
-		beforePeak := e.readingBefore(peak)
-		pause := max(before.at-peak.at, peak.at-beforePeak.at)
-		forgets := func(d *deployment) bool { return pause > d.maxGap }
-		if e.mayHaveMissed(beforePeak, o) || slices.ContainsFunc(e.since(beforePeak.measured), forgets) {
-			return grown, doubtful // Without the readings before the drop, the counter simply grows from there.
+	grown, gap := stepOf(before.field(o.field), r.field(o.field)), r.at-before.at
+	history := e.historyOf(r)
+	if counts := lastSteps(history, o.field); slices.Min(counts) != slices.Max(counts) {
+		if e.mayHaveForgotten(history[:len(history)-1], o) {
+			return slices.Max(counts), doubtful // Without the readings before a glitch, nothing is taken back.
 		}
-		grown -= peak.field(o.field)
+		grown = counts[0]
 	}
 	isAdded := some(func(d *deployment) bool { return !d.computes(o.meaning) })
 	if first && isAdded {
@@ -134,26 +128,80 @@ func growthFromLateBaseline(r, before *record, field string) float64 {
 		if older.arrived <= before.arrived {
 			continue
 		}
-		grown := r.field(field)
-		if r.reading >= older.reading {
-			grown -= older.field(field)
-		}
-		most = max(most, grown)
+		most = max(most, stepOf(older.field(field), r.field(field)))
 	}
 	return most
 }
 
-// endsGlitch reports whether a steady counter has dropped and returns with this reading, as in 66, 67, 28, 68. A meter
-// that restarts can write that by chance. The manual says that such a drop is no restart, and is taken back.
-func (e *expectation) endsGlitch(r *record) bool {
-	drop := e.readingBefore(r)
-	peak := e.readingBefore(drop)
-	if peak == nil || e.readingBefore(peak) == nil {
-		return false
+// leastGrowth returns the least that a reading can count if it is not known which readings have counted before it. That
+// is negative if it can pass for a correction of one of them, or for the end of a glitch. Unless afterAny is set, it
+// can only follow the reading before it, or an older one that arrived later.
+func (e *expectation) leastGrowth(r *record, field string, afterAny bool) float64 {
+	before := e.readingBefore(r)
+	least := min(0, slices.Min(lastSteps(e.historyOf(r), field)))
+	for older := r.previous; older != nil; older = older.previous {
+		if afterAny || older.arrived > before.arrived {
+			least = min(least, stepOf(older.field(field), r.field(field)))
+		}
 	}
-	level := peak.reading
-	rise := level - e.readingBefore(peak).reading
-	steady := rise > 0 && rise < 0.02*level
-	returns := r.reading >= 0.98*level && r.reading <= 1.1*level && math.Abs(r.reading-level) < r.reading-drop.reading
-	return steady && drop.reading < 0.98*level && returns
+	return least
+}
+
+// stepOf returns what a step counts if it does not end a glitch. A meter that restarts soon after its last restart may
+// keep more than half of its value, and the manual says that such a drop is a correction.
+func stepOf(before, value float64) float64 {
+	if value <= before/2 {
+		return value
+	}
+	return value - before
+}
+
+func isSteady(before, value float64) bool {
+	return value != before && math.Abs(value-before) < 0.1*value
+}
+
+// historyOf returns the readings up to r on which its step can depend. They begin with the last steady step before.
+func (e *expectation) historyOf(r *record) []*record {
+	history := []*record{r}
+	for before := e.readingBefore(r); before != nil; before = e.readingBefore(before) {
+		history = slices.Insert(history, 0, before)
+		if len(history) > 2 && isSteady(before.reading, history[1].reading) {
+			break
+		}
+	}
+	return history
+}
+
+// lastSteps returns what the last step of a history counts, first for a counter that has seen all of it, and then for
+// one that has missed its beginning. They differ if the step ends a glitch, as in 66, 67, 28, 68, which a meter that
+// restarts can write by chance.
+func lastSteps(history []*record, field string) []float64 {
+	level, since, counted, step := math.NaN(), 0.0, 0.0, 0.0
+	for i := 1; i < len(history); i++ {
+		before, value := history[i-1].field(field), history[i].field(field)
+		step = stepOf(before, value)
+		counted = step
+		switch {
+		case math.Abs(value-level) < min(math.Abs(step), 0.1*level):
+			counted = value - level - since
+			level, since = value, 0
+		case isSteady(before, value):
+			level, since = value, 0
+		case value > before && before != level:
+			level = math.NaN()
+		default:
+			since += step
+		}
+	}
+	return []float64{counted, step}
+}
+
+// mayHaveForgotten reports whether a counter may not have followed all of these readings.
+func (e *expectation) mayHaveForgotten(readings []*record, o output) bool {
+	pause := int64(0)
+	for i := 1; i < len(readings); i++ {
+		pause = max(pause, readings[i].at-readings[i-1].at)
+	}
+	forgets := func(d *deployment) bool { return pause > d.maxGap }
+	return e.mayHaveMissed(readings[0], o) || slices.ContainsFunc(e.since(readings[0].measured), forgets)
 }

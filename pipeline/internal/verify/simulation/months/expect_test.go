@@ -3,6 +3,7 @@ package months
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -110,6 +111,10 @@ func (e *expectation) add(r *record, s share) {
 			s = out
 		case o.function == "increase":
 			v, s = e.growth(r, o, s)
+			if s == doubtful {
+				group.values[i].least += e.leastGrowth(r, o.field, math.IsInf(v, 1))
+				v = max(v, 0)
+			}
 			e.plain = e.plain && (s != doubtful || o.field != "c")
 		case o.function == "sum" && o.field == "w" || o.function == "max" && e.by.maxima || o.ofField:
 			if e.end <= e.mixed && e.any(func(d *deployment) bool { return d.fields != e.by.fields }) {

@@ -1,0 +1,168 @@
+package functions
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/aggrun/aggrun/internal/testsize"
+)
+
+// twinSteps returns what the step to each sample counts. It is the rule in its plainest form, without any concern for
+// rounding or for dropped samples.
+func twinSteps(all []sample, maxRate float64) []float64 {
+	if maxRate == 0 {
+		maxRate = math.Inf(1)
+	}
+	counts := make([]float64, len(all))
+	level, since, seconds, needed := math.NaN(), 0.0, 0.0, 0.0
+	for i := 1; i < len(all); i++ {
+		before, value, took := all[i-1].Value, all[i].Value, float64(all[i].Time-all[i-1].Time)/1e9
+		step := value - before
+		if before > 0 && value <= before/2 || maxRate == AnyDrop && value < before {
+			step = value
+		}
+		if maxRate == AnyDrop {
+			counts[i] = step
+			continue
+		}
+		seconds += took
+		allowed := seconds
+		returns := math.Abs(value-level) < min(math.Abs(step), 0.1*level)
+		if returns {
+			step = value - level
+		} else if value < before {
+			allowed = needed + took
+			if most := maxRate * max(took, 1); before < wrap && wrap-before+value <= most && most < wrap {
+				step = wrap - before + value
+			}
+		}
+		if math.Abs(step) > maxRate*max(allowed, 1) {
+			if math.IsNaN(level) {
+				level, since = before, 0
+			}
+			continue
+		}
+		counts[i] = step
+		if returns {
+			counts[i] -= since
+		}
+		if value != before {
+			needed = math.Abs(step) / maxRate
+		}
+		switch {
+		case returns || value != before && math.Abs(value-before) < 0.1*value:
+			level, since, seconds = value, 0, needed
+		case value > before && before != level:
+			level, seconds = math.NaN(), needed
+		default:
+			since += step
+		}
+	}
+	return counts
+}
+
+func TestRuleAgainstItsTwin(t *testing.T) {
+	for seed := range uint64(testsize.Rounds(500, 20_000)) {
+		r := rand.New(rand.NewPCG(seed, 10))
+		all, total := wildCounter(r), Total{MaxRate: []float64{0, 0, 4, 64, 4096, AnyDrop}[r.IntN(6)]}
+		for i := range all {
+			all[i].Mark = Mark{}
+		}
+		size := (1 + r.Int64N(1000)) * 1e9
+		got := windowed("increase", total, all, size, 1+r.Int64N(2*size), nil)
+		want := make([]float64, len(got))
+		for i, counted := range twinSteps(all, total.MaxRate) {
+			want[all[i].Time/size] += counted
+		}
+		if first := all[0].Time / size; !slices.Equal(got[first:], want[first:]) {
+			t.Fatalf("seed %d: %v, want %v", seed, got, want)
+		}
+	}
+}
+
+func TestKindsOfSteps(t *testing.T) {
+	for want, values := range map[StepKind][]float64{
+		StepPlain: {1000, 1001}, StepCorrection: {1000, 999}, StepRestart: {1000, 5},
+		StepTakenBack: {999, 1000, 0, 1001}, StepRefused: {1000, 9000}, StepWrap: {wrap - 5, 5},
+	} {
+		var s Series
+		for _, x := range everyMinute(values...) {
+			s.Append(x.Point, x.Mark)
+		}
+		total := Total{Kind: Counter, End: 9 * minuteNS, MaxGap: minuteNS, MaxRate: 1}
+		total.Follow(&s, -1)
+		if total.LastStep != want {
+			t.Errorf("%v ends with a step of kind %d, want %d", values, total.LastStep, want)
+		}
+	}
+}
+
+// inPartitions returns a function of samples that take turns on some partitions, in a window of 1,000 minutes. The
+// tracks pass through their stored form after every 50 samples.
+func inPartitions(name string, partitions int, all []sample) float64 {
+	total := Total{Kind: Counter, End: 1000 * minuteNS, MaxGap: 1000 * minuteNS}
+	tracks := Make(Counter, partitions)
+	for i, x := range all {
+		a := tracks[i%partitions].(*track)
+		a.SetMaxGap(total.MaxGap)
+		a.AddRows(&Rows{Times: []int64{x.Time}, X: []float64{x.Value}, Starts: []float64{x.Start}})
+		if i%50 == 0 {
+			stored := tokens{storedForm(a)}
+			a.Reset()
+			Decode(a, &stored)
+		}
+	}
+	var s Series
+	for _, a := range tracks {
+		s.AppendTrack(a)
+	}
+	s.Sort(0)
+	total.Follow(&s, -1)
+	f, _ := Lookup(name)
+	v, _ := f.OfTotal(&total)
+	return v
+}
+
+// rising returns n samples that are a minute apart, and grow by step from 1000.
+func rising(n int, step float64) []sample {
+	values := make([]float64, n)
+	for i := range values {
+		values[i] = 1000 + float64(i)*step
+	}
+	return everyMinute(values...)
+}
+
+func TestGlitchesThatArriveLateOrInOtherPartitions(t *testing.T) {
+	for _, glitch := range []float64{0, 700, 99999} {
+		for at := 8; at < 400-LateSamples; at++ {
+			all := rising(400, 10)
+			all[at].Value = glitch
+			for partitions := 1; partitions <= 4; partitions++ {
+				for _, late := range []int{0, 20, LateSamples} {
+					arrived := slices.Insert(slices.Delete(slices.Clone(all), at, at+1), at+late, all[at])
+					if got := inPartitions("increase", partitions, arrived); got != 3990 {
+						t.Fatalf("%v at %d, %d samples late, in %d partitions: %v, want 3990", glitch, at, late, partitions, got)
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestStoredTracksKeepWhatResultsNeed(t *testing.T) {
+	if got := inPartitions("rate", 1, rising(501, 60)); got != 0.5 {
+		t.Errorf("a series that ends in the middle of the window has the rate %v, want 0.5", got)
+	}
+	if got := inPartitions("rate", 1, slices.Delete(rising(501, 60), 30, 330)); got != 1 {
+		t.Errorf("a series with one long step has the rate %v, want 1", got)
+	}
+	deltas := rising(300, 0)
+	for i := range deltas {
+		deltas[i].Start = DeltaPoint
+	}
+	if got := inPartitions("increase", 2, deltas); got != 300_000 {
+		t.Errorf("300 deltas of 1000 add up to %v", got)
+	}
+}
