@@ -17,8 +17,9 @@ func accounts() []metric {
 			"Committed offsets, by the outcome of the record. Each offset is counted once, when it is committed, however many " +
 				"objects its record holds. fate is aggregated (the record is in at least one window), late (all its windows had " +
 				"already closed), dead_letter (a bad record that was sent to the dead-letter topic), skipped (a bad record with " +
-				"`on_error: skip`, or a record from before the first complete window), filtered (it did not match source.where), " +
-				"duplicate (source.unique found an earlier copy), deleted (the object that source.within names is null), outside (it " +
+				"`on_error: skip`, or a record from before the first complete window), filtered (it did not match source.where, " +
+				"or has no data at source.within), " +
+				"duplicate (source.unique found an earlier copy), deleted (a change event that has null at source.within), outside (it " +
 				"is in no span of window.from), tombstone (it has no value), or control_or_aborted (the offset is a transaction " +
 				"marker, was aborted, or was removed by compaction).",
 			func(p *status.Pipeline, _ time.Time, out *values) {

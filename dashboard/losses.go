@@ -104,7 +104,8 @@ func leavesOut(p *status.Pipeline, trend Trend) (Verdict, bool) {
 		v.More = "Unless a producer is resending these records, add a field to source.unique that distinguishes them."
 	case none.Filtered > 0:
 		v.Text = every + " was filtered out"
-		v.More = "Check the condition in source.where, unless it is meant to match rare records."
+		v.More = "Check the condition in source.where, unless it is meant to match rare records. " +
+			"Records that have null at source.within are filtered out too."
 	case none.Deleted+none.Tombstones > 0:
 		v.Text = every + " was a deletion or a tombstone"
 	}

@@ -34,6 +34,10 @@ func (s *standing) entries(f pipeline.Fates) []Entry {
 		skipped = "invalid, or " + skipped
 	}
 	var all []Entry
+	filtered := "did not match source.where"
+	if slices.ContainsFunc(s.Plan.Spec.Sources, func(s spec.Source) bool { return s.Within != "" }) {
+		filtered += ", or had no data at source.within"
+	}
 	for _, e := range []struct {
 		name   string
 		n      int64
@@ -41,7 +45,7 @@ func (s *standing) entries(f pipeline.Fates) []Entry {
 		always bool
 	}{
 		{"Aggregated", f.Aggregated, aggregated, true},
-		{"Filtered", f.Filtered, "did not match source.where", false},
+		{"Filtered", f.Filtered, filtered, false},
 		{"Duplicates", f.Duplicate, "removed by deduplication", slices.ContainsFunc(s.Plan.Spec.Sources, func(s spec.Source) bool { return s.Unique != nil })},
 		{"Deletions", f.Deleted, "had null instead of their fields", false},
 		{"Outside", f.Outside, "not in any declared span", s.Plan.Spec.Window.Spans != nil},

@@ -19,7 +19,7 @@ func between(t *testing.T, source string, r kgo.Record) string {
 	plan := testkit.Parsed(t, "pipelines: {p: {window: 1s, operations: sum, group_by: $key, shard: partition, partitioner: crc32, source: {topics: t, format: json, "+source+"}}}")
 	s := New(plan, []*registry.Client{nil}, nil, slog.New(slog.DiscardHandler))
 	s.Count = func(string) int { return 2 }
-	good := kgo.Record{Key: []byte("a"), Value: []byte(`{"x":1,"d":{"x":1}}`), Timestamp: time.Unix(100, 0)}
+	good := kgo.Record{Key: []byte("a"), Value: []byte(`{"x":1,"after":{"x":1}}`), Timestamp: time.Unix(100, 0)}
 	var all []*kgo.Record
 	for i, r := range []kgo.Record{good, r, good} {
 		r.Topic, r.Partition, r.Offset = "t", 1, int64(i)
@@ -56,13 +56,13 @@ func TestWhereComesFirst(t *testing.T) {
 		"no timestamp, passes":   {where, here, `{"x":1}`, unstamped, "1 bad: the record has no timestamp"},
 		"no timestamp, several":  {where, here, `[{"x":-1},{"x":-2}]`, unstamped, "2 filtered"},
 		"one of several passes":  {where, here, `[{"x":-1},{"x":2}]`, unstamped, "2 bad: the record has no timestamp"},
-		"no timestamp, deletion": {"within: d", here, `{"d":null}`, unstamped, "0 filtered, 1 deleted"},
+		"no timestamp, deletion": {"within: after", here, `{"after":null}`, unstamped, "0 filtered, 1 deleted"},
 		"no key":                 {where, "", `{"x":-1}`, stamped, "1 filtered"},
 		"no key, passes":         {where, "", `{"x":1}`, stamped, "1 bad: the record has no key"},
 		"misplaced":              {where, elsewhere, `{"x":-1}`, stamped, "1 filtered"},
 		"misplaced, passes":      {where, elsewhere, `{"x":1}`, stamped, "stop: topic t, partition 1, offset 1: according to partitioner"},
 		"too many fields":        {where, here, many + "}", stamped, "rows [0 1 2], bad []"},
-		"deleted and undecoded":  {"within: d, fields: [x, y], " + where, here, `[{"d":null},{"d":{"x":-1,"y":"a"}}]`, stamped, "1 filtered, 1 deleted"},
+		"deleted and undecoded":  {"within: after, fields: [x, y], " + where, here, `[{"after":null},{"after":{"x":-1,"y":"a"}}]`, stamped, "1 filtered, 1 deleted"},
 		"bad among several":      {"fields: x", here, "{\"x\":1}\n{\"x\":\"a\"}\n{\"x\":1}", stamped, "3 bad: object 2"},
 		"other key, no JSON":     {`where: '$key == "a"'`, "b", "up", stamped, "1 filtered"},
 		"other key, Avro":        {`where: '$key == "a"'`, "b", "\x00\x00\x00\x00\x01\x02", stamped, "1 filtered"},

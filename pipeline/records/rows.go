@@ -117,10 +117,10 @@ func (rs *rowDecoder) decode() {
 		b.Times = b.Times[:row+n]
 		rs.keep(rs.places[i : i+n])
 		switch i += n; {
-		case errors.Is(err, format.ErrNothing):
+		case errors.Is(err, format.ErrNothing) && rs.nullIsDeletion(rs.bodies[i]):
 			rs.batch.Bad = append(rs.batch.Bad, stream.BadRecord{Offset: rs.from[rs.places[i]].Offset, LeftOut: true, Deleted: 1})
 			i++
-		case errors.Is(err, format.ErrFiltered):
+		case errors.Is(err, format.ErrNothing) || errors.Is(err, format.ErrFiltered):
 			rs.batch.Bad = append(rs.batch.Bad, stream.BadRecord{Offset: rs.from[rs.places[i]].Offset, LeftOut: true})
 			i++
 		case err != nil && !rs.joined(err, rs.decoder.tests, rs.from[rs.places[i]], rs.bodies[i]):

@@ -54,8 +54,10 @@ func (rs *rowDecoder) addRows(i, rows int) (m stream.MultiRow, wrong int, err er
 		switch err := rs.addRow(by, i, n); {
 		case err == nil:
 			m.Numbers = append(m.Numbers, int32(n+1))
-		case errors.Is(err, format.ErrNothing):
+		case errors.Is(err, format.ErrNothing) && rs.nullIsDeletion(body):
 			m.Deleted++
+		case errors.Is(err, format.ErrNothing):
+			m.Filtered++
 		case errors.Is(err, format.ErrFiltered):
 			m.Filtered, rs.unread = m.Filtered+1, r
 		case rs.joined(err, tests.of(n), r, body):

@@ -47,7 +47,7 @@ func TestRowsOfArraysAndBareValues(t *testing.T) {
 		"in a string":            {rows, `{"rows":"[{\"x\":1},{\"x\":2}]"}`, "[1 2] of 2"},
 		"numbers":                {rows, `{"rows":[1, 2.5 ,null,[4]]}`, "[1 2.5 4] of 4"},
 		"empty":                  {rows, `{"rows":[ ]}`, "1 left out, 0 deleted"},
-		"null":                   {rows, `{"rows":null}`, "1 left out, 1 deleted"},
+		"null":                   {rows, `{"rows":null}`, "1 left out, 0 deleted"},
 		"missing":                {rows, `{"row":[{"x":1}]}`, "1 bad: the record has no object at rows"},
 		"no array":               {rows, `{"rows":1}`, "1 bad: the record has no object at rows"},
 		"a word":                 {rows, `{"rows":[{"x":1},"a"]}`, `2 bad: object 2 of the record: "\"a\"" is not a JSON object`},
@@ -72,6 +72,27 @@ func TestRowsOfArraysAndBareValues(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
+}
+
+func TestOnlyChangeStreamsHaveDeletions(t *testing.T) {
+	f := func(within, value, want string) {
+		t.Helper()
+		if got := rowsOfRecord(t, "within: "+within, value); got != want {
+			t.Errorf("%s within %s: got %s, want %s", value, within, got, want)
+		}
+	}
+	const deleted, filtered = "1 left out, 1 deleted", "1 left out, 0 deleted"
+	f("after", `{"before":{"x":1},"after":null,"op":"d"}`, deleted)
+	f("payload.after", `{"payload":{"after":null,"op":"d"}}`, deleted)
+	f("after.items", `{"after":null,"op":"d"}`, deleted)
+	f("fullDocument", `{"operationType":"delete","fullDocument":null}`, deleted)
+	f("payload", `{"schema":null,"payload":null}`, deleted)
+	f("after", `[{"after":null},{"after":null}]`, "2 left out, 2 deleted")
+
+	f("before", `{"before":null,"after":{"x":1},"op":"c"}`, filtered)
+	f("uplink_message.decoded_payload", `{"uplink_message":{"decoded_payload":null}}`, filtered)
+	f("payload", `{"device":"a","payload":null}`, filtered)
+	f("readings", `{"readings":[null,null]}`, "2 left out, 0 deleted")
 }
 
 func TestSamplesOfArrays(t *testing.T) {

@@ -84,7 +84,7 @@ type BadRecord struct {
 	Schema  int32 // the id that is unknown
 	Record  any   // the original
 	Objects int   // how many it holds; 0: none, or they were not counted
-	Deleted int   // under LeftOut: how many of them are null at within
+	Deleted int   // under LeftOut: how many of them are deletions of a change stream
 
 	unit string // for OtherUnit
 }

@@ -11,7 +11,7 @@ type MultiRow struct {
 	Offset   int64
 	Numbers  []int32 // of the objects that are rows; the first object of the record is 1
 	Filtered int     // objects that are no rows, since they cannot be decoded and where leaves them out
-	Deleted  int     // objects that are no rows, since they are null at within
+	Deleted  int     // objects that are no rows, since they are deletions of a change stream
 }
 
 // OfObject returns the reason for a bad record, from the reason for its n-th object.
