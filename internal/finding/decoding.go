@@ -8,6 +8,9 @@ const (
 	IntegersRounded  Code = "integers-rounded"
 	NamesAmbiguous   Code = "names-ambiguous"
 	MessageAmbiguous Code = "message-ambiguous"
+
+	HistogramMisnamed    Code = "histogram-misnamed"
+	HistogramBoundsMixed Code = "histogram-bounds-mixed"
 )
 
 var decoding = []Kind{
@@ -17,4 +20,6 @@ var decoding = []Kind{
 	{IntegersRounded, Warning, "Large integers are rounded in results", "Results are doubles, which cannot hold every integer beyond 2^53.", "Put ids in `group_by`, which keeps them exact. For times in nanoseconds, subtract a constant first."},
 	{NamesAmbiguous, Warning, "Two fields can have the same name in results", "The names of two fields differ only in a sign. The second field has a name of its own only in results that contain both.", "Rename one of the fields with `map`."},
 	{MessageAmbiguous, Warning, "Protobuf records may be read as the wrong message", "Clients differ in whether message indexes count map fields, so the indexes in some records can refer to two messages.", "Declare nested messages before the map fields, or at the top level of the file."},
+	{HistogramMisnamed, Warning, "The filter does not match the rows of an OTLP histogram", "`where` tests for the name of a histogram or a summary, but the names of its rows end in `_count`, `_sum` and `_bucket`.", "Use the names of the rows in `where`."},
+	{HistogramBoundsMixed, Warning, "OTLP histograms with different bounds are added up", "Series of one histogram are in the same group but have different bucket bounds, so the buckets that they do not share are too low.", "Give all producers the same bounds, keep the series apart with `group_by`, or select the shared bounds with `where`."},
 }

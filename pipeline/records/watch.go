@@ -2,12 +2,14 @@ package records
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 
 	"github.com/aggrun/aggrun/internal/advice"
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -20,8 +22,9 @@ import (
 type watcher struct {
 	mu sync.Mutex
 	format.Watcher
-	owner     *Serde // receives the findings, also those of its trials
-	sawUnread bool   // it has looked at a record with rows of a kind that is not read
+	owner     *Serde   // receives the findings, also those of its trials
+	metadata  []string // what group_by reads of a record besides its value
+	sawUnread bool     // it has looked at a record with rows of a kind that is not read
 }
 
 // newWatchers returns the watcher of each source, or nil where the format has none.
@@ -29,13 +32,43 @@ func (s *Serde) newWatchers() []*watcher {
 	plan := s.plan
 	all := make([]*watcher, len(plan.Spec.Sources))
 	for i, source := range planner.Open(plan).Sources {
-		if of, ok := formats.Schemaless(source.Spec).(format.Watched); ok {
-			if w, err := of.NewWatcher(plan.NewLayout(i).Columns, source.Tests); err == nil { // else no record can be read either
-				all[i] = &watcher{Watcher: w, owner: s}
+		of, ok := formats.Schemaless(source.Spec).(format.Watched)
+		if !ok {
+			continue
+		}
+		var groups []stream.GroupInput
+		var metadata []string
+		for _, f := range planner.Open(plan).GroupInputs(i) {
+			if stream.InValue(f.Path) && f.Path != "$topic" && f.Path != "$partition" {
+				groups = append(groups, f)
+			} else {
+				metadata = append(metadata, f.Path)
 			}
+		}
+		w, err := of.NewWatcher(plan.NewLayout(i).Columns, source.Tests, groups)
+		if err == nil { // Otherwise no record can be read either.
+			all[i] = &watcher{Watcher: w, owner: s, metadata: metadata}
 		}
 	}
 	return all
+}
+
+// originOf returns a text that two records share if their rows can be in the same result.
+func (w *watcher) originOf(t topicShard, r *kgo.Record) string {
+	parts := []any{t.sink}
+	for _, path := range w.metadata {
+		switch {
+		case path == "$topic":
+			parts = append(parts, t.name)
+		case path == "$partition":
+			parts = append(parts, r.Partition)
+		case stream.IsHeader(path):
+			parts = append(parts, headerOf(r, path[len(stream.InHeader):]))
+		default:
+			parts = append(parts, r.Key)
+		}
+	}
+	return fmt.Sprintln(parts...)
 }
 
 func (s *Serde) watcherOf(source int) *watcher {
@@ -81,7 +114,7 @@ func (d *Decoder) look(ctx context.Context, w *watcher, r *kgo.Record) []format.
 	if err != nil || r.Attrs.IsControl() {
 		return nil
 	}
-	return w.Look(body, func(tests format.Splitter, row int) bool {
+	return w.Look(body, w.originOf(rs.topic, r), func(tests format.Splitter, row int) bool {
 		return rs.deriver.source.Where == nil || !rs.leavesOut(oneRow{tests, row}, r, body)
 	})
 }

@@ -107,16 +107,19 @@ type Configurable interface {
 
 // Watched is a Schemaless whose records can show that their source lacks a setting.
 type Watched interface {
-	// NewWatcher takes the columns that the source reads, and those of them that where needs.
-	NewWatcher(columns, tests []stream.Column) (Watcher, error)
+	// NewWatcher takes the columns that the source reads, those of them that where needs, and the fields of values that
+	// group_by reads.
+	NewWatcher(columns, tests []stream.Column, groups []stream.GroupInput) (Watcher, error)
 }
 
 // Watcher looks at samples of a source's records, one at a time. No result depends on it.
 type Watcher interface {
-	// Look returns what it has not returned before. passes says whether where takes a row of the body,
-	// which tests has split.
-	Look(body []byte, passes func(tests Splitter, row int) bool) []Warning
+	// Look returns what it has not returned before. Rows of records with different origins never share a result.
+	Look(body []byte, origin string, passes RowTest) []Warning
 }
+
+// RowTest reports whether where takes a row of the body that tests has split.
+type RowTest func(tests Splitter, row int) bool
 
 // Warning is the part of a finding that a format knows.
 type Warning struct {

@@ -37,6 +37,9 @@ func (p *Plan) addStarts(compilers []*sourceCompiler) {
 				Monotonic:   d.column(spec.MonotonicField, stream.Number),
 				Temporality: d.column("temporality", stream.Text),
 			}
+			if d.Spec.IgnoreStartTimes {
+				d.Starts.Time = Absent
+			}
 			p.parts.Starts = len(p.parts.Inputs)
 		}
 	}

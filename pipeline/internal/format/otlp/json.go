@@ -146,7 +146,7 @@ func (r *reader) appendArray(dst, message []byte, depth int) []byte {
 	return append(dst, ']')
 }
 
-// appendString keeps bytes that are not UTF-8, so that a column refuses them, and nothing else does.
+// appendString keeps bytes that are not UTF-8, which are escaped once the whole part is written.
 func appendString(dst, text []byte) []byte {
 	dst = append(dst, '"')
 	for _, c := range text {

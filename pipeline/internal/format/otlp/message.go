@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	metrics "go.opentelemetry.io/proto/slim/otlp/metrics/v1"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -17,39 +16,26 @@ import (
 // This file converts records with OpenTelemetry's own definitions: from OTLP's JSON and back, and from
 // Protobuf that is written in an unusual way.
 
-// The library refuses a whole record for one string that is not UTF-8. So while it works, the wrong bytes of
-// a record in JSON are standIn. In Protobuf they are notUTF8, which is as long, and is no part of any number.
-var (
-	standIn = []byte("\uFFFE\uFFFF\uFFFE")
-	notUTF8 = []byte("\xff\uFFFF\uFFFE\xfe\xff")
-)
-
 // toUsual returns a value in Protobuf as exporters write it, or says what is wrong with it.
 func toUsual(value []byte) ([]byte, error) {
-	flawed := isJSON(value) && !utf8.Valid(value)
-	if flawed {
-		value = bytes.ToValidUTF8(value, standIn)
+	if isJSON(value) { // The library would refuse the whole record for one string that is not UTF-8.
+		value = escapeInvalid(value)
 	}
 	data, err := parse(value)
 	if err != nil {
 		return nil, err
 	}
-	if value, err = proto.Marshal(data); flawed {
-		value = bytes.ReplaceAll(value, standIn, notUTF8)
-	}
-	return value, err
+	return proto.Marshal(data)
 }
 
 // toJSON writes some of what toUsual has made of a value in JSON.
-func toJSON(value, usual []byte) []byte {
+func toJSON(usual []byte) []byte {
 	data := &metrics.MetricsData{}
-	_ = proto.Unmarshal(bytes.ReplaceAll(usual, notUTF8, standIn), data) // the library has written it
+	_ = proto.Unmarshal(usual, data) // the library has written it
 	text, _ := protojson.MarshalOptions{UseEnumNumbers: true}.Marshal(data)
 	var compact bytes.Buffer
-	if _ = json.Compact(&compact, text); utf8.Valid(value) { // the library varies its spaces
-		return compact.Bytes()
-	}
-	return bytes.ReplaceAll(compact.Bytes(), standIn, notUTF8[:1])
+	_ = json.Compact(&compact, text) // the library varies its spaces
+	return compact.Bytes()
 }
 
 // parse reads a value in Protobuf or in OTLP's JSON. The request of an exporter has the same fields as

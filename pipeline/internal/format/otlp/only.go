@@ -17,7 +17,7 @@ func only(value []byte, rows []int, histograms bool) []byte {
 		p.kept[r.rows[i].point] = true
 	}
 	if usual = p.prune(usual, metricsData); isJSON(value) {
-		return toJSON(value, usual)
+		return toJSON(usual)
 	}
 	return usual
 }

@@ -23,7 +23,6 @@ package otlp
 
 import (
 	"bytes"
-	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/spec"
@@ -54,26 +53,20 @@ func (o Records) NewDecoder(r format.Request) (format.Decoder, error) {
 	return d, nil
 }
 
-// Show implements format.Schemaless.
+// Show implements format.Schemaless. Each object has a copy of its resource, so it stops after maxRowBytes.
 func (o Records) Show(body []byte) (objects [][]byte) {
 	r := reader{histograms: o.Histograms}
 	_, _ = r.read(body) // then there are no rows
 	var text []byte
-	for i := range r.rows {
+	size := 0
+	for i := 0; i < len(r.rows) && size < maxRowBytes; i++ {
 		if row := &r.rows[i]; row.isRead() {
 			text = row.appendJSON(text[:0])
-			objects = append(objects, validUTF8(text))
+			objects = append(objects, bytes.Clone(text))
+			size += len(text)
 		}
 	}
 	return objects
-}
-
-// validUTF8 returns a copy of a text that can be printed.
-func validUTF8(text []byte) []byte {
-	if utf8.Valid(text) {
-		return bytes.Clone(text)
-	}
-	return bytes.ToValidUTF8(text, []byte("\uFFFD"))
 }
 
 // Recognize reports whether a value is OTLP metrics with a data point.

@@ -130,25 +130,20 @@ func newRow(slots int) *stream.Batch {
 	return b
 }
 
-func TestOnlyUsedStringsMustBeUTF8(t *testing.T) {
+func TestBytesThatAreNotUTF8AreSpeltOut(t *testing.T) {
+	damage := strings.NewReplacer("raw", "r\xff\xfe", "lib", "é\xe9", "load", "lo\xe2\x82", "host", "\uFFFD\x80")
+	spell := strings.NewReplacer("raw", `r\\xff\\xfe`, "lib", `é\\xe9`, "load", `lo\\xe2\\x82`, "host", "\uFFFD"+`\\x80`)
 	for _, whole := range [][]byte{[]byte(inJSON), inProtobuf(t)} {
-		flawed := []byte(strings.NewReplacer("raw", "r\xffw", "lib", "l\xe9b").Replace(string(whole)))
-		for _, value := range [][]byte{flawed, only(flawed, []int{0}, false)} {
-			for c, want := range map[stream.Column]error{
-				{Path: "attributes.i", Form: stream.Key}:   nil,
-				{Path: "resource", Form: stream.Entries}:   nil,
-				{Path: "attributes", Form: stream.Entries}: stream.ErrEntryUTF8,
-				{Path: "scope", Form: stream.Text}:         format.ErrUTF8,
-			} {
-				d := newTestDecoder(t, Records{}, c)
-				if n, err := d.Split(value); n == 0 || err != nil {
-					t.Fatalf("%q has %d rows, %v", value, n, err)
-				}
-				if err := d.DecodeRow(0, 0, newRow(1)); !errors.Is(err, want) {
-					t.Errorf("%s of %.20q: got %v, want %v", c.Path, value, err, want)
-				}
-			}
+		flawed := []byte(damage.Replace(string(whole)))
+		want := spell.Replace(shown(Records{true}, whole))
+		if got := shown(Records{true}, flawed); got != want {
+			t.Errorf("got\n%s\nwant\n%s", got, want)
 		}
+		firstRow, _, _ := strings.Cut(want, "\n")
+		if got := shown(Records{true}, only(flawed, []int{0}, true)); got != firstRow {
+			t.Errorf("the dead letter of the first row has %s", got)
+		}
+		decodeAll(t, newTestDecoder(t, Records{true}, usualColumns[2:]...), flawed, newRow(3))
 	}
 }
 
@@ -157,6 +152,22 @@ func gauges(n int, name string, value *common.AnyValue) []byte {
 	point := &metrics.NumberDataPoint{Attributes: []*common.KeyValue{{Key: "a", Value: value}}}
 	m := &metrics.Metric{Name: name, Data: &metrics.Metric_Gauge{Gauge: &metrics.Gauge{DataPoints: slices.Repeat([]*metrics.NumberDataPoint{point}, n)}}}
 	return marshal(&metrics.MetricsData{ResourceMetrics: []*metrics.ResourceMetrics{{ScopeMetrics: []*metrics.ScopeMetrics{{Metrics: []*metrics.Metric{m}}}}}})
+}
+
+// withResource gives a record a resource with an attribute of some size.
+func withResource(value []byte, size int) []byte {
+	data, _ := parse(value)
+	data.ResourceMetrics[0] = ofHost(strings.Repeat("h", size), data.ResourceMetrics[0].ScopeMetrics[0])
+	return marshal(data)
+}
+
+func TestLargeResourceIsNotCopiedForAllRows(t *testing.T) {
+	const size = 300_000
+	value := withResource(gauges(1000, "m", nil), size)
+	decodeAll(t, newTestDecoder(t, Records{}, usualColumns[2:]...), value, newRow(3))
+	if n := len(Records{}.Show(value)); n != maxRowBytes/size+1 {
+		t.Errorf("%d rows are shown", n)
+	}
 }
 
 func TestRefused(t *testing.T) {
@@ -171,6 +182,7 @@ func TestRefused(t *testing.T) {
 		"logs and traces cannot be read": ofLogs,
 		"recursion depth":                gauges(1, "m", deep),
 		"more than 100000 data points":   gauges(maxRows+1, "m", nil),
+		"more than 512 MiB":              withResource(gauges(2000, "m", nil), 300_000),
 		"more than 64 MiB":               gauges(70, strings.Repeat("m", 1<<20), nil),
 	} {
 		if _, err := newTestDecoder(t, Records{}).Split(value); err == nil || !strings.Contains(err.Error(), want) {

@@ -42,6 +42,7 @@ const (
 
 // remember makes the part of the current key. That of a record with an error may be incomplete.
 func (r *reader) remember(json []byte) *part {
+	json = escapeInvalid(json)
 	p := &part{json: json}
 	if r.err == nil {
 		r.parts.Put(r.key, p, int(unsafe.Sizeof(*p))+2*cap(json)+r.partSize) // its cells repeat most of the JSON

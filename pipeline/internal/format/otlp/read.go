@@ -12,16 +12,20 @@ import (
 // This file finds the rows of a record. Fields may come in any order, so it first looks through a message
 // for what its rows share, and then for its members.
 
-// The limits of one record. Each row repeats the attributes of its resource, so rows can be far larger
-// than their record.
+// The limits of one record. Rows repeat their parts, so they can be far larger than their record. The attributes of
+// each bucket are a copy, which takes memory. Those of a resource are shared by its rows, and only take time to compare.
+// A batch of 1 MiB has about 50,000 rows of histograms, so their resources may have 10 KiB each.
 const (
-	maxRows     = 100_000
-	maxRowBytes = 64 << 20
+	maxRows          = 100_000
+	maxRowBytes      = 64 << 20
+	maxResourceBytes = 512 << 20
 )
 
 var (
-	errRows     = fmt.Errorf("the record has more than %d data points", maxRows)
-	errRowBytes = fmt.Errorf("the data points of the record take more than %d MiB when each is given the attributes of its resource", maxRowBytes>>20)
+	errRows          = fmt.Errorf("the record has more than %d data points", maxRows)
+	errRowBytes      = fmt.Errorf("the names and attributes of the record's rows take more than %d MiB", maxRowBytes>>20)
+	errResourceBytes = fmt.Errorf("the resource attributes take more than %d MiB when they are repeated for each row of the record. "+
+		"Send smaller batches", maxResourceBytes>>20)
 	// errUnusual is the error of all that exporters do not write: damage, another message, or a
 	// message in several pieces, which Protobuf would merge.
 	errUnusual = errors.New("the value is not OTLP metrics")
@@ -36,10 +40,11 @@ type reader struct {
 	key   []byte
 
 	// Of the last record.
-	rows   []row
-	points int32
-	size   int // of the parts of all rows
-	err    error
+	rows         []row
+	points       int32
+	size         int // of the metrics and attributes of all rows, bytes
+	resourceSize int // of the resources of all rows, bytes
+	err          error
 
 	resource *part // that of the rows that are being added
 }
@@ -73,6 +78,7 @@ func (r *reader) read(value []byte) (usual []byte, err error) {
 func (r *reader) readUsual(value []byte) error {
 	clear(r.rows)
 	r.rows, r.points, r.size, r.err = r.rows[:0], 0, 0, nil
+	r.resourceSize = 0
 	f, found := fields{message: value}, false
 	for r.err == nil && f.next() {
 		if f.kindIn(metricsData) == resourceMetrics {
@@ -247,8 +253,13 @@ func (r *reader) addRow(p *point, name, attributes *part, value number) {
 	if p.unrecorded {
 		value = number{}
 	}
-	if r.size += len(r.resource.json) + len(name.json) + len(attributes.json); r.size > maxRowBytes && r.err == nil {
+	r.size += len(name.json) + len(attributes.json)
+	if r.size > maxRowBytes && r.err == nil {
 		r.err = errRowBytes
+	}
+	r.resourceSize += len(r.resource.json)
+	if r.resourceSize > maxResourceBytes && r.err == nil {
+		r.err = errResourceBytes
 	}
 	to := r.newRow()
 	to.parts[ofResource], to.parts[ofMetric], to.parts[ofAttributes] = r.resource, name, attributes
