@@ -222,6 +222,10 @@ func (r *Reader) notesOf(c column) []string {
 	if c.use != Unnamed && !c.filled && r.first != nil {
 		notes = append(notes, "no row has a value in this column")
 	}
+	if c.intervals.example != "" {
+		notes = append(notes, fmt.Sprintf("%.40q looks like an interval, but its end was read as a UTC offset, "+
+			"which puts rows in the wrong windows. Keep only the start of each interval", c.intervals.example))
+	}
 	if c.warning != "" {
 		notes = append(notes, c.warning)
 	}

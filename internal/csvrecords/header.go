@@ -32,6 +32,7 @@ type column struct {
 	filled  bool   // a row has had a value in it
 
 	decimal, dates choice
+	intervals      intervals
 	warning        string // of the first value that may not be what it seems
 
 	numbers, strings int  // cells, in a column that no spec names
@@ -83,6 +84,9 @@ func (r *Reader) findHeader() (seen string, _ error) {
 	return seen, r.noHeader(widest, above, seen)
 }
 
+// quotedLine matches what a spreadsheet saves after it has opened a file with the wrong separator.
+var quotedLine = regexp.MustCompile(`^"[^"\n]*[,;\t|][^"\n]*"\r?\n`)
+
 // sepLine tells Excel the separator.
 var sepLine = regexp.MustCompile(`^"?sep=.?"?$`)
 
@@ -107,6 +111,8 @@ func (r *Reader) noHeader(widest, lines []string, seen string) error {
 		}
 	}
 	switch {
+	case proposed == "" && widest != nil && r.timeColumns(numberedIndex) != nil:
+		return fmt.Errorf("none of the first %d lines has a time in %s", mostTitles, r.options.Time)
 	case proposed != "" && found.names != nil && r.options.Time != "":
 		return fmt.Errorf("the header has no column %s for the event time; use `--time %s`, or choose one of %s",
 			r.options.Time, proposed, words.Line(words.List(r.choices(found.names), 20)))
@@ -118,6 +124,9 @@ func (r *Reader) noHeader(widest, lines []string, seen string) error {
 	case widest != nil && r.options.Time != "":
 		return fmt.Errorf("the header has no column %s for the event time; use --time to choose one of %s",
 			r.options.Time, words.Line(words.List(r.choices(widest), 20)))
+	case r.options.Certain && quotedLine.MatchString(seen):
+		return errors.New("the first line is quoted as a whole, so the table has only one column. " +
+			"Split the text into columns in the spreadsheet, and save the file again")
 	case r.options.Certain && strings.TrimFunc(seen, isSpace) != "":
 		return errors.New("the table has no header; its first line must contain the column names, " +
 			"separated by commas, semicolons or tabs")

@@ -61,6 +61,9 @@ func (r *Reader) watchHeaders(row row) error {
 	}
 	onlyNames := names > 0 && !hasValues && len(withoutPadding(textsOf(row.cells))) > 1
 	if onlyNames && names > 1 && (namesTime || known > 1) {
+		if r.first == nil {
+			return errors.New("both this line and an earlier one look like the header. If the earlier line is a title, remove it")
+		}
 		return errSecondHeader
 	}
 	if (onlyNames || namesTime) && r.first != nil && r.wordsLine == 0 {

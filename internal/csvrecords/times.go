@@ -20,8 +20,11 @@ var (
 	beginsWithDate = regexp.MustCompile(datePattern + `($|[ T,])`)
 	onlyDate       = regexp.MustCompile(datePattern + `(` + midnightPattern + `)?$`)
 	onlyClock      = regexp.MustCompile(`(?i)^\d\d?:\d\d(:\d\d([.,]\d+)?)?\pZ?([ap]m|z|[-+]\d\d:?\d\d)?$`)
+	dayNumber      = regexp.MustCompile(`^[345]\d{4}([.,]\d+)?$`)
 	midnight       = regexp.MustCompile(midnightPattern + `$`)
 )
+
+const countOfDays = "the date %s seems to be a spreadsheet's count of days. Format the column as a date, and save the file again"
 
 // timeColumns returns the index of the time column, or those of the date and the time of day. find returns the index
 // of a name, or -1. The result is nil if a column is missing.
@@ -83,9 +86,12 @@ func (r *Reader) flagValue(header []string, columns ...int) string {
 	return strings.Join(names, "+")
 }
 
-// watchTime looks for signs that the time column has only one half of the time. It returns an error if the date is the
-// missing half, because then no row could be used.
+// watchTime looks for signs that the time column has only one half of the time. It returns an error if the date is
+// missing or is a mere number, because then no row could be used.
 func (r *Reader) watchTime(cells []cell) error {
+	if len(r.time) == 2 && dayNumber.MatchString(cells[r.time[0]].text) {
+		return fmt.Errorf(countOfDays, cells[r.time[0]].text)
+	}
 	if len(r.time) != 1 || r.hasClock {
 		return nil
 	}
@@ -107,3 +113,36 @@ func (r *Reader) watchTime(cells []cell) error {
 }
 
 func beginsWithDigit(text string) bool { return text != "" && '0' <= text[0] && text[0] <= '9' }
+
+var likeInterval = regexp.MustCompile(`[ T](\d\d?:\d\d)-(\d\d:\d\d)$`)
+
+// intervals detects a time column of values such as 10:00-10:15, which ISO 8601 reads as a time and a UTC offset.
+// Unlike offsets, the ends of intervals vary, and are always later than their starts.
+type intervals struct {
+	firstEnd string
+	example  string // a value with another end than the first
+	refuted  bool
+}
+
+func (v *intervals) add(text string) {
+	if v.refuted || !beginsWithDigit(text) {
+		return
+	}
+	m := likeInterval.FindStringSubmatch(text)
+	switch {
+	case m == nil || m[2] < fmt.Sprintf("%05s", m[1]) && m[2] != "00:00":
+		*v = intervals{refuted: true}
+	case v.firstEnd == "":
+		v.firstEnd = m[2]
+	case v.example == "" && m[2] != v.firstEnd:
+		v.example = text
+	}
+}
+
+// noteTime looks for values of the event time that are valid, but probably mean something else.
+func (c *column) noteTime(text string) {
+	c.intervals.add(text)
+	if !c.filled && dayNumber.MatchString(text) {
+		c.warning = fmt.Sprintf(countOfDays, text)
+	}
+}

@@ -27,8 +27,11 @@ var (
 
 // valueOf returns a cell as JSON, or "" if it has no value.
 func (r *Reader) valueOf(c *column, from cell, line int) (string, error) {
-	text := r.unescaped(strings.TrimFunc(r.decoded(from.text), isSpace))
+	text := r.unescaped(withoutFormula(strings.TrimFunc(r.decoded(from.text), isSpace)))
 	c.noteRounding(text)
+	if c.use == Time {
+		c.noteTime(text)
+	}
 	switch {
 	case text == "" || !from.quoted && nulls[text]:
 		return "", nil
@@ -46,6 +49,14 @@ func (r *Reader) valueOf(c *column, from cell, line int) (string, error) {
 		return r.number(c, n)
 	}
 	return c.word(text, line), nil
+}
+
+// withoutFormula returns 007 for ="007", which exports write to keep a spreadsheet from changing an id.
+func withoutFormula(text string) string {
+	if strings.HasPrefix(text, `="`) && strings.HasSuffix(text, `"`) && strings.Count(text, `"`) == 2 {
+		return text[2 : len(text)-1]
+	}
+	return text
 }
 
 // noteRounding warns of times and ids that a spreadsheet has saved as it shows them. Different ones are now the same.
