@@ -193,7 +193,7 @@ func TestFormats(t *testing.T) {
 		written[name] = b.String()
 	}
 	rows, err := csv.NewReader(strings.NewReader(written["csv"])).ReadAll()
-	want := []string{"out", "'-a", "1970-01-01T00:00:01.5Z", "1", "10", "-0.25", "'=cmd|' /C calc'!A0\x1b[31m", "", "+Inf", `{"a":[1]}`}
+	want := []string{"out", "'-a", "1970-01-01T00:00:01.5Z", "1", "10", "-0.25", "'=cmd|' /C calc'!A0\\u001b[31m", "", "+Inf", `{"a":[1]}`}
 	if err != nil || len(rows) != 3 || !slices.Equal(rows[1], want) {
 		t.Errorf("%v: %q\nwant %q", err, rows, want)
 	}
