@@ -123,9 +123,9 @@ func TestJudge(t *testing.T) {
 			p.Losses = []status.Loss{{Records: 50, What: "records were late", Advice: "Repair them.", Last: now, Repair: &status.Repair{Command: "aggrun backfill"}}}
 		}, 0, Trend{}, Waits, "25\u202f% of the records are missing from the results. Records were late. Repair them: `aggrun backfill`"},
 		"all are filtered": {func(p *status.Pipeline) { only(p, pipeline.Counts{Filtered: 9, Other: 1}) }, 0, Trend{}, Loses,
-			"No results: every record so far was filtered out. Check the condition in source.where, unless it is meant to match rare records."},
+			"No results: every record so far was filtered out. Check the condition in source.where, unless it is meant to match rare records. Records that have null at source.within are filtered out too."},
 		"all are filtered since a minute": {func(*status.Pipeline) {}, 0, Trend{Recent: pipeline.Fates{Filtered: 9}}, Well,
-			"No results: every record in the last minute was filtered out. Check the condition in source.where, unless it is meant to match rare records."},
+			"No results: every record in the last minute was filtered out. Check the condition in source.where, unless it is meant to match rare records. Records that have null at source.within are filtered out too."},
 		"all are tombstones": {func(p *status.Pipeline) { only(p, pipeline.Counts{Other: 3, Tombstones: 3}) }, 0, Trend{}, Loses,
 			"No results: every record so far was a deletion or a tombstone"},
 		"the first whole window is to come": {func(p *status.Pipeline) { only(p, pipeline.Counts{Filtered: 9, Skipped: 1}) }, 0, Trend{}, Well, "Keeping up"},
