@@ -32,6 +32,8 @@ func (t *Total) addCounter(s *Series, at int) (state CounterState) {
 			c.resume(s)
 		case i == 0 || t.isGap(c.last.Time, p.Time):
 			c.first(p, mark, s.Since)
+		case plain && c.mark == mark && c.risesSteadily(p.Value):
+			c.rise(p)
 		default:
 			c.next(p, mark)
 		}
@@ -131,6 +133,24 @@ func (c *counter) next(p Point, mark Mark) {
 		c.from = s.begin
 	}
 	c.last, c.mark = p, mark
+}
+
+// risesSteadily reports whether the step to value is a small rise that cannot be the return from a glitch.
+func (c *counter) risesSteadily(value float64) bool {
+	belowLevel := c.last.Value < c.level
+	return value > c.last.Value && !belowLevel && isSteady(c.last.Value, value)
+}
+
+// rise is a faster form of next for the commonest step, which is a steady rise without marks or max_rate.
+func (c *counter) rise(p Point) {
+	c.setLevel(p.Value, p.Value)
+	c.lastChange = p.Value - c.last.Value
+	c.credit = c.lastChange
+	c.waited = 0
+	c.sameStart = c.sameStart || p.Time > c.last.Time
+	c.total.LastStep = StepPlain
+	c.noteStep(c.last.Time, p.Time, c.lastChange)
+	c.last = p
 }
 
 // announced returns the step to p if the sample's mark or "any_drop" decides it, so that the rule is not needed.

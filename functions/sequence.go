@@ -62,11 +62,13 @@ type Sequence struct {
 // had there before, not counting gaps. All are in nanoseconds. longest is 0 if there is no such range.
 type stretch struct{ from, to, longest int64 }
 
+func (s stretch) covers(from, to int64) bool { return s.longest > 0 && s.from <= from && to <= s.to }
+
 // longestStep returns how long a step between two neighbouring points can have been before samples were dropped.
 func (s *Sequence) longestStep(from, to int64) int64 {
 	longest := to - from
 	for _, thinned := range s.thinned {
-		if thinned.from <= from && to <= thinned.to {
+		if thinned.covers(from, to) {
 			longest = min(longest, thinned.longest)
 		}
 	}

@@ -14,6 +14,9 @@ const LateSamples = 24
 // thin drops each sample that is not needed, provided that its two neighbours then form a usual step (see reaches). So
 // two remaining samples are more than maxGap apart only if there never was a sample between them.
 func (t *track) thin() {
+	if t.thinRise() {
+		return
+	}
 	s := &t.kept
 	s.Sort(0)
 	points, last := s.Points, len(s.Points)-1 // all samples from the index last on are kept
@@ -22,7 +25,7 @@ func (t *track) thin() {
 	}
 	needed := padded((*t.needed)[:0], last+1)
 	*t.needed = needed
-	allReach := (t.maxRate == 0 || t.maxRate >= AnyDrop) && t.reaches(points[0], points[last])
+	allReach := t.reachesAll(points[0], points[last])
 	if t.kind == Counter {
 		t.noteLongest(points[:last+1])
 		t.markNeeded(needed, allReach && len(s.Marks) == 0)
@@ -45,13 +48,41 @@ func (t *track) thin() {
 	t.limit = max(fewPoints, 2*(n+1))
 }
 
+// thinRise does what thin would do for the commonest track, that of a counter whose samples are in order and only
+// rise, in a single pass. It reports whether the track is of that sort.
+func (t *track) thinRise() bool {
+	points := t.kept.Points
+	last := len(points) - 1 - LateSamples
+	if t.kind != Counter || len(t.kept.Marks) > 0 || len(points) < fewPoints || !t.reachesAll(points[0], points[last]) {
+		return false
+	}
+	before, longest := points[0], t.thinned.longest
+	for i, p := range points[1:] {
+		if p.Time <= before.Time || p.Value <= before.Value {
+			return false
+		}
+		if p.Time-before.Time > longest && i < last && !t.thinned.covers(before.Time, p.Time) {
+			longest = p.Time - before.Time
+		}
+		before = p
+	}
+	t.thinned = stretch{points[0].Time, points[last].Time, longest}
+	t.kept.Points = append(points[:2], points[last-2:]...)
+	t.limit = fewPoints
+	return true
+}
+
+// reachesAll reports whether reaches is true of any two samples between first and last.
+func (t *track) reachesAll(first, last Point) bool {
+	return (t.maxRate == 0 || t.maxRate >= AnyDrop) && apart(first.Time, last.Time) <= uint64(t.maxGap)
+}
+
 // noteLongest extends t.thinned over points, before some of them are dropped. rate needs the longest step.
 func (t *track) noteLongest(points []Point) {
-	was := t.thinned
-	longest := uint64(was.longest)
+	longest := uint64(t.thinned.longest)
 	for i := 1; i < len(points); i++ {
 		from, to := points[i-1].Time, points[i].Time
-		if ns := apart(from, to); ns > longest && ns <= uint64(t.maxGap) && (was.longest == 0 || to > was.to || from < was.from) {
+		if ns := apart(from, to); ns > longest && ns <= uint64(t.maxGap) && !t.thinned.covers(from, to) {
 			longest = ns
 		}
 	}

@@ -102,7 +102,7 @@ func TestReleasedUpdates(t *testing.T) {
 			s.checkTotals("site-reversed", s.records("site-reversed"), site)
 			s.checkSales(tills)
 			s.checkPendingRevisions(revisedBefore)
-			s.checkBackfillIsDone(path)
+			s.checkBackfillIsDone(path, filepath.Base(file) == "fourth.jsonl")
 		})
 	}
 }
@@ -187,10 +187,16 @@ func (s *stage) revisedResults() (revised []string) {
 	return revised
 }
 
-// checkBackfillIsDone repeats the backfill that the release has run. The headers of its results have to tell the
-// new release that nothing is left to write.
-func (s *stage) checkBackfillIsDone(path string) {
+// checkBackfillIsDone repeats the backfill that the release has run. The rules of unique have been corrected since the
+// fourth release, so its results are replaced once. After that, their headers have to say that nothing is left to write.
+func (s *stage) checkBackfillIsDone(path string, corrected bool) {
 	s.t.Helper()
+	if corrected {
+		o := s.must(slices.Concat(backfillOfSales, []string{"-f", path})...)
+		if !strings.Contains(o.stdout, "(replacing 2)") {
+			s.t.Errorf("the backfill has not replaced the 2 results of the earlier rules\n%s", o.stdout)
+		}
+	}
 	before := len(s.records("sales"))
 	o := s.must(slices.Concat(backfillOfSales, []string{"-f", path})...)
 	written := len(s.records("sales")) - before
