@@ -78,6 +78,9 @@ func (p *proposal) clashes(group string) bool {
 // asCandidate takes a column whose values differ and repeat. The name of a source can make up for a
 // sample in which few do.
 func (c *column) asCandidate(name string) (found candidate, ok bool) {
+	if c.isEventID() {
+		return found, false
+	}
 	found = candidate{name: name, values: c.distinct()}
 	if c.path.says(sourceName) {
 		found.score = 2

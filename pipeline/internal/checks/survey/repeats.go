@@ -4,10 +4,23 @@ package survey
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/aggrun/aggrun/spec"
 )
+
+var (
+	eventIDName = regexp.MustCompile(`(^| )(request|req|trace|span|correlation|idempotency) ?(id|uuid|guid|key)$`)
+	// These may also name a kind of event, or something that has many events.
+	maybeEventIDName = regexp.MustCompile(`(^| )(event|message|msg|record|transaction|txn|tx|order|payment|receipt) ?(id|uuid|guid)$`)
+)
+
+// isEventID reports whether a column names single events. The values alone cannot tell, because a sample of a large
+// fleet also has each device only once.
+func (c *column) isEventID() bool {
+	return c.path.says(eventIDName) || c.path.says(maybeEventIDName) && 3*c.distinct() > 2*len(c.cells)
+}
 
 // repetition is the choice of source.unique.
 type repetition struct {
@@ -30,7 +43,8 @@ func (p *proposal) chooseUnique() {
 	}
 }
 
-// identities returns what may identify a record: its time or an id, with its source if it has one.
+// identities returns what may identify a record: its time or an id, with its source if it has one. The id of an
+// event comes first, because two events of one source can have the same time.
 func (p *proposal) identities() (all []split) {
 	markers := p.markers()
 	var instants, sources split
@@ -39,6 +53,14 @@ func (p *proposal) identities() (all []split) {
 			sources = append(sources, m)
 		} else if 3*m.values > 2*len(m.of) || m.isSequence {
 			instants = append(instants, m)
+		}
+	}
+	for _, m := range instants {
+		switch {
+		case m.isEventID && m.isNumber: // Each source may count for itself.
+			all = append(all, append(slices.Clone(sources), m))
+		case m.isEventID:
+			all = append(all, split{m})
 		}
 	}
 	if p.timeField != "" {

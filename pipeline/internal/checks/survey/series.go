@@ -47,6 +47,8 @@ type marker struct {
 	isSource bool // it has the name of a device or the like, and its values repeat
 
 	isSequence bool // it has the name of a number that each device counts up
+	isEventID  bool // it names a single event, such as a request
+	isNumber   bool
 }
 
 func newMarker(name string, c *column) marker {
@@ -55,7 +57,9 @@ func newMarker(name string, c *column) marker {
 		m.of[v.row] = v.text
 	}
 	m.isSequence = c.path.says(sequenceName)
-	m.isSource = (c.path.says(sourceName) || name == "$key") && 2*m.values <= len(c.cells)
+	m.isEventID = c.isEventID()
+	m.isNumber = c.numbers > 0
+	m.isSource = !m.isEventID && (c.path.says(sourceName) || name == "$key") && 2*m.values <= len(c.cells)
 	return m
 }
 
@@ -92,7 +96,7 @@ func (s split) names() (names []string) {
 
 // splits returns the ways to divide rows into series, the most likely first.
 func (p *proposal) splits() (all []split) {
-	markers := slices.DeleteFunc(p.markers(), func(m marker) bool { return m.values == len(m.of) })
+	markers := slices.DeleteFunc(p.markers(), func(m marker) bool { return m.values == len(m.of) || m.isEventID })
 	markers = markers[:min(len(markers), maxCandidates)]
 	sources := 0
 	for _, m := range markers {

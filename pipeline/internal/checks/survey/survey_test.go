@@ -130,6 +130,10 @@ func TestCountersConstantsAndRepeats(t *testing.T) {
 	f([]string{`{"v":1.5}`}, "fields: [v]", "!unique")
 
 	f(repeating(`{"device":"d<d>","ts":<t>,"v":-<n>.5,"received":<ms>}`), "unique: [device, $time]", "has 6 duplicates")
+	f(repeating(`{"host":"h<d>","request_id":"r<n>","ts":<t>,"v":-<n>.5}`), "unique: [request_id]", "group_by: host", "!request_id (")
+	f(repeating(`{"host":"h<d>","messageId":<n>,"ts":<t>,"v":-<n>.5}`), "unique: [host, messageId]", "!messageId (")
+	f(repeating(`{"request_id":"r<n>","v":<x>}`), "!unique", "!group_by: request_id") // A request has several events.
+	f(repeating(`{"event_id":"e<d>","v":<x>}`), "group_by: event_id")
 	f(repeating(`{"order_id":"o<n>","v":-<n>.5}`), "unique: [order_id]")
 	f(repeating(`{"device":"d<d>","ts":<t>,"v":<x>}`), "!unique") // these are other readings of the same second
 	f(repeating(`{"v":-<n>.5}`), "!unique")
