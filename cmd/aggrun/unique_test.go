@@ -52,6 +52,24 @@ func TestBackfillFindsDuplicates(t *testing.T) {
 	s.wantValues("out", "count:2 total:2")
 }
 
+// The retry of a record that is nine hours behind comes after a restart.
+func TestRetriedStragglerCountsOnce(t *testing.T) {
+	t.Parallel()
+	s := aprilStage(t)
+	path := s.uniqueSpec("a", "1h", "window: {size: 1m, grace: 10h}")
+	var all []*kgo.Record
+	for n := range 200 {
+		all = append(all, numbered(100+n, 36000))
+	}
+	s.produce(append(all, numbered(1, 3600))...)
+	s.must("run", "-f", path, "--until-end")
+	s.produce(numbered(1, 3600))
+	s.must("run", "-f", path, "--until-end", "--close-open")
+	s.wantValues("out", "count:1 total:1; count:200 total:200")
+	s.must(backfillArgs(path, 3600, 3660, "--sink", "again")...)
+	s.wantValues("again", "count:1 total:1")
+}
+
 func TestSnapshotRemembersWhatRetentionHasRemoved(t *testing.T) {
 	t.Parallel()
 	s := aprilStage(t)

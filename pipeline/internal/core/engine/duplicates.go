@@ -16,7 +16,8 @@ import (
 // deduplicator, which all window sizes share (unique.go). It sees each record once, in offset order. A row is a
 // duplicate if the deduplicator remembers a row with the same identity that is at most unique.within away in event
 // time. It forgets the rows that are more than within behind its own time, which is the largest median event time of
-// any complete block of offsets. A row that is itself so far behind is unchecked, and is not treated as a duplicate.
+// any complete block of offsets. A row that is itself so far behind is remembered for a number of offsets instead. If it
+// matches nothing, it is unchecked, and is not treated as a duplicate.
 //
 // For example, take a within of 10 s, windows of 10 s without grace, and blocks of 4 offsets (they really have 64):
 //
@@ -365,6 +366,12 @@ func (w *Worker) checkRow(p *partition, b *stream.Batch, firstRow int, r identif
 	dedup := p.dedup.shared
 	offset := b.Offsets[firstRow]
 	verdict := dedup.Check(r.id, r.eventTime)
+	if dedup.mayHaveOlderIDs {
+		olderID := r.id.Toggle(w.dedup.derivers[p.Source].FieldNames(r.row))
+		if dedup.Check(olderID, r.eventTime) == unique.Duplicate {
+			verdict = unique.Duplicate
+		}
+	}
 	switch verdict {
 	case unique.Duplicate:
 		dedup.duplicates = append(dedup.duplicates, rowAt{offset: offset, nth: r.row - firstRow})

@@ -27,6 +27,11 @@ type deduplicator struct {
 	nextOffset int64
 	// duplicates are those that it has found and that some size may still have to apply, in ascending order.
 	duplicates []rowAt
+	// byFieldNames is the planner.Unique.ByFieldNames of the source.
+	byFieldNames bool
+	// mayHaveOlderIDs says that it may remember lines without the names of their fields, as earlier releases stored
+	// them in snapshots. Until it is forgotten, such a line matches every line of its series and time.
+	mayHaveOlderIDs bool
 }
 
 // rowAt names a row independently of any batch.
@@ -78,6 +83,7 @@ func (w *Worker) restoreDeduplicator(pos *checkpoint.Position) error {
 	dedup := &deduplicator{
 		Deduplicator: unique.New(rules, start, earliest.Checkpoint.Replay),
 		nextOffset:   start.Offset,
+		byFieldNames: w.firstSize().plan.Sources[inSizes[0].Source].Unique.ByFieldNames,
 	}
 	fromSnapshot := earliest.HasFilter()
 	if fromSnapshot {
@@ -87,6 +93,7 @@ func (w *Worker) restoreDeduplicator(pos *checkpoint.Position) error {
 			return unreadableSnapshot(pos.Partition)
 		}
 		dedup.Deduplicator = decoded
+		dedup.mayHaveOlderIDs = dedup.byFieldNames
 	}
 
 	for i, p := range inSizes {

@@ -19,17 +19,21 @@ import (
 type Unique struct {
 	unique.Rules
 	OfRecord bool // all values belong to the record, so its rows do not repeat each other
+	// ByFieldNames says that the names of a line's fields are part of its identity. Telegraf writes several lines with
+	// the same measurement, tags and time, such as one with the load and one with the uptime.
+	ByFieldNames bool
 
-	by      []GroupColumn
-	timed   bool     // the event time is one of the values
-	digests []uint64 // of the names in by, sorted
+	fieldNames int // the slot of the column stream.FieldNames, if ByFieldNames
+	by         []GroupColumn
+	timed      bool     // the event time is one of the values
+	digests    []uint64 // of the names in by, sorted
 }
 
 // Enabled reports whether the source has a unique.
 func (u *Unique) Enabled() bool { return u.Within > 0 }
 
-// identityVersion is in the label of every unique. It changes with the hash of identities, and with the
-// encoding of deduplicators.
+// identityVersion is in the label of every unique. Changing it discards all rows that snapshots remember, so a
+// change under which these stay usable takes unique.NewerLabel instead.
 const identityVersion = 1
 
 // compileUnique gives the names of unique their columns. Their order in the spec does not matter.
@@ -42,7 +46,7 @@ func (d *sourceCompiler) compileUnique() (errs spec.Errors) {
 	for i, name := range names {
 		names[i] = d.outsideName(name)
 	}
-	d.Unique = Unique{Rules: unique.Rules{Within: int64(u.Within), Block: unique.Block}, OfRecord: true}
+	d.Unique = Unique{Rules: unique.Rules{Within: int64(u.Within), Block: unique.Block, Reach: unique.Reach}, OfRecord: true}
 	digests := d.groupDigests(names)
 	order := make([]int, len(names))
 	for i := range order {
@@ -55,6 +59,7 @@ func (d *sourceCompiler) compileUnique() (errs spec.Errors) {
 			errs = append(errs, d.plan.Spec.Errorf(at, "%s", wrong))
 		}
 	}
+	d.addFieldNames()
 	slices.Sort(digests)
 	d.Unique.digests = digests
 	d.Unique.Label = max(uint32(digest(identityVersion, digests, d.Unique.Within, d.Spec.Within, d.timeText())), 1)
@@ -84,6 +89,16 @@ func (d *sourceCompiler) addIdentity(at, written string) (wrong string) {
 	return wrong
 }
 
+// addFieldNames completes an identity that names the series and the time of a line of line protocol.
+func (d *sourceCompiler) addFieldNames() {
+	u := &d.Unique
+	hasAllTags := slices.ContainsFunc(u.by, func(g GroupColumn) bool { return g.path == "tags" })
+	if d.Spec.Format == spec.FormatInflux && hasAllTags && u.timed {
+		u.ByFieldNames = true
+		u.fieldNames = d.column(stream.FieldNames, stream.Number)
+	}
+}
+
 // ofRecord reports whether a name inside the source has the same value in all rows of a record.
 func (s *Source) ofRecord(name string) bool {
 	if f, isDerived := s.find(name); isDerived {
@@ -110,7 +125,16 @@ func (r *Deriver) Identity(b *stream.Batch, row int) (id unique.ID, ok bool) {
 		values, ok = append(binary.AppendUvarint(values, uint64(len(v))), v...), ok || len(v) > 1
 	}
 	r.identity = values
-	return unique.IDOf(values), ok
+	id = unique.IDOf(values)
+	if u.ByFieldNames {
+		id = id.Toggle(r.FieldNames(row))
+	}
+	return id, ok
+}
+
+// FieldNames returns the hash of a row's field names that is mixed into its identity under Unique.ByFieldNames.
+func (r *Deriver) FieldNames(row int) uint64 {
+	return uint64(r.In.Numbers[r.source.Unique.fieldNames][row])
 }
 
 // UniqueOf returns the rules of a topic's unique. They are zero if it has none.

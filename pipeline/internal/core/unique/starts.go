@@ -13,7 +13,8 @@ type Start struct {
 // mark is the beginning of a block. All its fields ascend from one mark to the next.
 type mark struct {
 	Start
-	latest int64 // no row before it is remembered with a later time
+	latest        int64 // no row before it is remembered with a later time
+	stragglersEnd int64 // the offset from which all stragglers before it are forgotten
 }
 
 // starts has marks of some blocks. An earlier start than the best one only costs reading, so old marks are
@@ -56,6 +57,6 @@ func (s *starts) find(offset int64, r Rules) (Start, bool) {
 		return Start{}, false
 	}
 	oldest := r.Before(s.marks[n-1].Time)
-	forgotten := sort.Search(n, func(i int) bool { return s.marks[i].latest >= oldest })
+	forgotten := sort.Search(n, func(i int) bool { return s.marks[i].latest >= oldest || s.marks[i].stragglersEnd > offset })
 	return s.marks[max(forgotten-1, 0)].Start, true
 }

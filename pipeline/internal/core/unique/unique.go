@@ -6,7 +6,7 @@
 // A row is a duplicate if an earlier row has the same identity, is at most Rules.Within away in event time, and has not
 // been forgotten yet. Every earlier row counts, even one that was itself a duplicate or late. Otherwise each verdict
 // would depend on the previous one, and a replay would have to start at the beginning of the log. A row is Unchecked if
-// it is so old that the row which it might repeat has been forgotten.
+// it matches nothing, but is so old that the row which it might repeat may have been forgotten.
 //
 // # When rows are forgotten
 //
@@ -17,6 +17,10 @@
 // The simpler choices do not work. The watermark depends on the wall clock. The largest event time would jump ahead
 // because of one producer with a fast clock, and the smallest would be held back forever by one whose clock was never
 // set.
+//
+// A row that is already more than Within behind when it arrives is a straggler. It may be retried like any other row,
+// so it is remembered too, for a number of offsets (stragglers.go). A straggler is compared only with other
+// stragglers, because the table thins out its rows in a way that is exact only for times that are not forgotten.
 //
 // # Restarts
 //
@@ -37,12 +41,16 @@ import (
 type Rules struct {
 	Within int64  // how far apart in event time a row and its duplicate may be, in ns
 	Block  int64  // the number of offsets in a block
+	Reach  int64  // for how many offsets a straggler is remembered, and how many stragglers are at most
 	Label  uint32 // stands for all that defines an identity; stored state is used only under the same label
 }
 
 // Block is the Rules.Block of all but simulations. A larger one outvotes longer runs of a wrong clock, but
 // remembers more than Within asks for: up to one and a half blocks.
 const Block = 64
+
+// Reach is the Rules.Reach of all but simulations. It limits the stragglers of a partition to about 6 MB.
+const Reach = 100_000
 
 // Values is how much of max_samples an identity takes.
 const Values = 3
@@ -57,6 +65,10 @@ func IDOf(values []byte) ID {
 	return ID{binary.LittleEndian.Uint64(sum[:]), max(binary.LittleEndian.Uint64(sum[8:]), 1)}
 }
 
+// Toggle mixes a further hash into an ID, or takes it out again. Both IDs have the same place in the table, so looking
+// for both costs hardly more than looking for one.
+func (id ID) Toggle(hash uint64) ID { return ID{id[0], max(id[1]^hash, 1)} }
+
 // Verdict is what a deduplicator says about a row.
 type Verdict uint8
 
@@ -64,7 +76,7 @@ type Verdict uint8
 const (
 	First     Verdict = iota
 	Duplicate         // it repeats an earlier row
-	Unchecked         // it is so far behind that the row which it may repeat is forgotten
+	Unchecked         // it is a straggler that matches nothing, but it may repeat a forgotten row
 )
 
 // Deduplicator is the state of one partition.
@@ -73,8 +85,12 @@ type Deduplicator struct {
 	table  table
 	starts starts
 
+	stragglers    stragglers
+	stragglersEnd int64 // the offset from which all stragglers so far are forgotten, or 0 if there was none
+	offset        int64 // of the record whose rows are being checked
+
 	time   int64 // the current event time in ns, or None until a block is complete
-	latest int64 // the largest event time that was ever remembered, or None
+	latest int64 // the largest event time that was ever in the table, or None
 	swept  int64 // the value of time when forgotten rows were last dropped
 
 	blockEnd    int64   // the first offset after the current block
@@ -99,8 +115,9 @@ func (r Rules) Align(offset int64) int64 { return offset - offset%r.Block }
 // Before returns the time Within before another, or None.
 func (r Rules) Before(t int64) int64 { return max(t, stream.None+r.Within) - r.Within }
 
-// Advance says that all records before an offset have been seen.
+// Advance says that all records before an offset have been seen. It has to be called before the rows of each record.
 func (d *Deduplicator) Advance(offset int64) {
+	d.offset = offset
 	if offset >= d.blockEnd {
 		d.endBlock(d.Align(offset))
 	}
@@ -133,7 +150,8 @@ func (d *Deduplicator) endBlock(next int64) {
 	d.all = d.all[:0]
 	d.passed = d.passed[:0]
 	d.blockEnd = next + d.Block
-	d.starts.add(mark{Start{next, d.time}, d.latest})
+	d.starts.add(mark{Start{next, d.time}, d.latest, d.stragglersEnd})
+	d.stragglers.dropBefore(next - d.Reach)
 	if d.Before(d.time) > d.swept { // so memory also shrinks when the rate falls
 		d.sweep()
 	}
@@ -144,19 +162,30 @@ func (d *Deduplicator) Expect(ids []ID) { d.table.prefetch(ids) }
 
 // Check returns the verdict on a row.
 func (d *Deduplicator) Check(id ID, at int64) Verdict {
-	oldest := d.Before(d.time) // Rows before this time are forgotten.
+	oldest := d.Before(d.time) // The table's rows before this time are forgotten.
 	switch {
+	case at >= oldest && d.table.has(id, max(oldest, d.Before(at)), at, d.Within):
+		return Duplicate
+	case at >= d.time: // All stragglers are more than Within before this row.
+		return First
+	case d.repeatsStraggler(id, at):
+		return Duplicate
 	case at < oldest:
 		return Unchecked
-	case d.table.has(id, max(oldest, d.Before(at)), at, d.Within):
-		return Duplicate
 	}
 	return First
+}
+
+func (d *Deduplicator) repeatsStraggler(id ID, at int64) bool {
+	d.stragglers.dropBefore(d.offset - d.Reach)
+	return d.stragglers.has(id, at, d.Within)
 }
 
 // Remember adds a row, whatever the verdict on it was.
 func (d *Deduplicator) Remember(id ID, at int64) {
 	if at < d.Before(d.time) {
+		d.stragglers.add(entry{id, at}, d.offset, d.Rules)
+		d.stragglersEnd = d.offset + d.Reach + 1
 		return
 	}
 	if d.table.full() {
@@ -175,7 +204,7 @@ func (d *Deduplicator) sweep() {
 func (d *Deduplicator) Behind(at int64) int64 { return int64(min(uint64(d.time-at), 1<<62)) }
 
 // Held returns how many rows were remembered when the forgotten ones were last dropped. Up to as many
-// again may have come since.
+// again may have come since. Stragglers have their own limit, and are not counted.
 func (d *Deduplicator) Held() int64 { return int64(d.table.kept) }
 
 // StartFor returns where a deduplicator has to start whose verdicts are to be right from an offset on. known is a

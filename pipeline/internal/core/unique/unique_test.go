@@ -31,6 +31,7 @@ func (d *Deduplicator) take(offset int64, r row) Verdict {
 // verdicts is the dumb twin of a deduplicator.
 func verdicts(log []row, rules Rules) (all []Verdict) {
 	now := int64(stream.None)
+	straggled := make([]bool, len(log))
 	for i, r := range log {
 		if n := int(rules.Block); i > 0 && i%n == 0 {
 			block := slices.SortedFunc(slices.Values(log[i-n:i]), func(a, b row) int { return int(a.at - b.at) })
@@ -39,10 +40,13 @@ func verdicts(log []row, rules Rules) (all []Verdict) {
 		v := First
 		if r.at+rules.Within < now {
 			v = Unchecked
-		} else if slices.ContainsFunc(log[:i], func(o row) bool {
-			return o.id == r.id && max(o.at-r.at, r.at-o.at) <= rules.Within && o.at+rules.Within >= now
-		}) {
-			v = Duplicate
+			straggled[i] = true
+		}
+		for k, o := range log[:i] {
+			remembered := min(o.at, r.at)+rules.Within >= now || straggled[k] && int64(i-k) <= rules.Reach
+			if remembered && o.id == r.id && max(o.at-r.at, r.at-o.at) <= rules.Within {
+				v = Duplicate
+			}
 		}
 		all = append(all, v)
 	}
@@ -54,9 +58,16 @@ func TestAgainstTwin(t *testing.T) {
 	for seed := range uint64(testsize.Seeds(60, 2000)) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		rules, ids, disorder := Rules{Within: 1 + rng.Int64N(200), Block: 1 + rng.Int64N(8)}, 1+rng.Int64N(200), 1+rng.Int64N(300)
+		rules.Reach = 1 + rng.Int64N(300)
 		log := make([]row, 600)
 		for i := range log {
 			log[i] = row{rng.Int64N(ids), int64(i) - 300 + rng.Int64N(disorder)}
+			switch rng.IntN(10) {
+			case 0:
+				log[i].at -= rng.Int64N(1000)
+			case 1, 2:
+				log[i] = log[rng.IntN(i+1)]
+			}
 		}
 		d, start := fresh(rules), Start{0, stream.None}
 		for i, want := range verdicts(log, rules) {
@@ -98,7 +109,7 @@ func TestCostFollowsWithin(t *testing.T) {
 		"one id":              func(n int64) row { return row{0, n} },
 		"a clock that stands": func(n int64) row { return row{n, n * min(n%4, 1)} },
 	} {
-		d := fresh(Rules{Within: within, Block: Block})
+		d := fresh(Rules{Within: within, Block: Block, Reach: within})
 		for n := range int64(rows) {
 			d.take(n, at(n))
 			if bytes := len(d.table.slots) * int(unsafe.Sizeof(entry{})); bytes > 64*(within+2*Block) || len(d.starts.marks) > 500 {
@@ -158,5 +169,44 @@ func TestStoredForm(t *testing.T) {
 	const want = "0a0a0800010a010a0200ffffffffffffffffff01ffffffffffffffffff01040a0a014d7b3ef7300acf70c892d8327db8272f00 ac02800109"
 	if got := fmt.Sprintf("%x %x", w.Bytes, Start{64, -5}.Section(300)); got != want {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestStoredFormWithStragglers(t *testing.T) {
+	d := fresh(Rules{Within: 10, Block: 1, Reach: 5})
+	d.take(0, row{7, 50})
+	d.take(1, row{7, 5})
+	var w state.Writer
+	d.Encode(&w)
+	const want = "64640400010a010a0200ffffffffffffffffff01ffffffffffffffffff01026464014d7b3ef7300acf70c892d8327db8272f00" +
+		"020e0000014d7b3ef7300acf70c892d8327db8272f5a0c fffffed3"
+	if got := fmt.Sprintf("%x %x", w.Bytes, NewerLabel(300)); got != want {
+		t.Errorf("got %s", got)
+	}
+}
+
+// A loader sends old rows in records of 1,000, so a limit on offsets alone would keep them all.
+func TestLoaderOfOldRowsTakesBoundedMemory(t *testing.T) {
+	const rows, perRecord, now = 3 * Reach, 1000, 1e9
+	d := New(Rules{Within: 10, Block: Block, Reach: Reach}, Start{0, now}, 0)
+	for n := range int64(rows) {
+		if v := d.take(n/perRecord, row{n, n}); v != Unchecked {
+			t.Fatalf("row %d has the verdict %d", n, v)
+		}
+		bytes := cap(d.stragglers.rows)*int(unsafe.Sizeof(straggler{})) + 8*len(d.stragglers.buckets)
+		if bytes > 6<<20 || d.Held() > 0 {
+			t.Fatalf("after %d rows, stragglers take %d bytes, and %d rows count against max_samples", n, bytes, d.Held())
+		}
+	}
+	d = decoded(t, d)
+	d.Advance(rows / perRecord)
+	for n, want := range map[int64]Verdict{rows - Reach - 1: Unchecked, rows - Reach: Duplicate, rows - 1: Duplicate} {
+		if got := d.Check(idOf(n), n); got != want {
+			t.Errorf("a repeat of row %d has the verdict %d, want %d", n, got, want)
+		}
+	}
+	d.Advance(2 * Reach)
+	if start := d.StartFor(2*Reach, Start{}); d.stragglers.buckets != nil || start.Offset != 2*Reach {
+		t.Errorf("long after the loader, %d buckets are left and a restart begins at %+v", len(d.stragglers.buckets), start)
 	}
 }

@@ -21,6 +21,8 @@ type decoder struct {
 	all     []*path
 	objects []int // the slots of columns that have all tags
 
+	fieldNames []int // the slots of columns with the path stream.FieldNames
+
 	measurement, time *path // nil if no column wants it
 
 	keys   map[string]*key // a cache of what keyOf finds
@@ -38,9 +40,10 @@ type decoder struct {
 // key says what becomes of a tag or field with some key.
 type key struct {
 	name   string
-	plain  *path // of that name; nil if no column wants it
-	inTags *path // tags.NAME
-	joins  bool  // a number there needs a new column
+	plain  *path  // of that name; nil if no column wants it
+	inTags *path  // tags.NAME
+	joins  bool   // a number there needs a new column
+	hash   uint64 // of the name, if a column has stream.FieldNames
 }
 
 // maxKeys limits the cache of keys: a producer may write ids as keys.
@@ -55,6 +58,8 @@ func newDecoder(r format.Request) *decoder {
 		}
 		switch {
 		case !stream.InValue(c.Path):
+		case c.Path == stream.FieldNames:
+			d.fieldNames = append(d.fieldNames, c.Slot)
 		case name == allTags && c.Form == stream.Entries:
 			d.objects = append(d.objects, c.Slot)
 		default:
@@ -126,6 +131,7 @@ func (d *decoder) storeLine(row int, b *stream.Batch) error {
 	if news := d.match(); news != nil {
 		return checkNames(news)
 	}
+	d.storeFieldNames(d.sumOfFieldNames(), row, b)
 	out := format.OutputOf(b)
 	at := format.Cursor{Row: row, Numbers: b.Numbers, Out: &out}
 	for _, p := range d.all {
@@ -212,6 +218,9 @@ func (d *decoder) keyOf(name []byte) *key {
 	k.plain, k.inTags = d.paths[k.name], d.paths[allTags+"."+k.name]
 	if open := d.request.Open; open != nil && !strings.HasPrefix(k.name, "$") && (k.plain == nil || !k.plain.joined) {
 		k.joins, _ = open(k.name, false)
+	}
+	if d.fieldNames != nil {
+		k.hash = hashOfName(name)
 	}
 	if len(d.keys) == maxKeys {
 		clear(d.keys)

@@ -44,18 +44,22 @@ func (d *decoder) learn(id []byte, row int, b *stream.Batch) {
 // storeKnown reads a line of a series into a row, and reports whether that is possible. Its fields begin at i.
 func (d *decoder) storeKnown(s *series, text []byte, i, row int, b *stream.Batch) bool {
 	d.slots.Fill(&s.cells, b, row)
+	var names uint64 // the sum of the hashes of the fields' names
 	for n := 0; ; n++ {
 		k, at := d.fieldAt(s, n, text, i)
 		if k == nil {
 			return false
 		}
+		names += k.hash
 		var e entry
 		switch i = e.readUsual(text, at); {
 		case i == 0 || !d.storeField(k, &e, row, b):
 			return false
 		case i == len(text):
+			d.storeFieldNames(names, row, b)
 			return true
 		case text[i] != ',':
+			d.storeFieldNames(names, row, b)
 			return text[i] == ' ' && d.storeTime(text[i+1:], row, b)
 		}
 		i++

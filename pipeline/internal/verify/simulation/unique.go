@@ -15,6 +15,7 @@ import (
 // repeating is how a schedule's records repeat each other, and what has come of it.
 type repeating struct {
 	block int64 // offsets
+	reach int64 // for how many offsets a row is remembered that is more than within behind when it arrives
 	// searched says that a worker may begin in the middle of a log, with no commit to tell what it has to remember.
 	// Whether a record that is in no window is a duplicate then depends on where it began.
 	searched bool
@@ -34,6 +35,8 @@ const (
 	repeatFound     = "duplicates"
 	repeatChained   = "of duplicates alone"
 	repeatForgotten = "repeats of forgotten rows"
+	repeatStraggler = "repeats of stragglers"
+	repeatTooFar    = "repeats of stragglers that are too many offsets back"
 	repeatRefused   = "repeats of refused rows"
 	filterRebuilt   = "filters rebuilt from the log"
 	filterRestored  = "filters from snapshots"
@@ -57,6 +60,7 @@ func (r *repeating) shorten(plan *planner.Plan) *planner.Plan {
 	for _, size := range plan.Sizes() {
 		for _, s := range planner.Open(size).Sources {
 			s.Unique.Block = r.block
+			s.Unique.Reach = r.reach
 		}
 	}
 	return plan
@@ -235,9 +239,14 @@ func (j *judge) originals(b *partitionModel, o int64, note bool) (all []int64) {
 		case slices.Contains(u.By, spec.OwnTime) && t != at:
 		case !j.usable(b, k):
 			j.s.repeating.count(repeatRefused, note)
-		case now != none && min(t, at) < now-within:
+		case min(t, at)+within >= now:
+			all = append(all, k)
+		case t+within >= j.filterTime(b, k): // It was no straggler when it arrived.
 			j.s.repeating.count(repeatForgotten, note)
+		case o-k > j.s.repeating.reach:
+			j.s.repeating.count(repeatTooFar, note)
 		default:
+			j.s.repeating.count(repeatStraggler, note)
 			all = append(all, k)
 		}
 	}

@@ -20,7 +20,8 @@ func TestUnique(t *testing.T) {
 			5773,      // a rollup that returned under shard: partition began after the last result of another partition
 			104, 5259, // faults of the judges
 		},
-		Events: seeds.From(300, repeatFound, repeatChained, repeatForgotten, repeatRefused, filterRebuilt, filterRestored, filterCut),
+		Events: seeds.From(300, repeatFound, repeatChained, repeatForgotten, repeatRefused, repeatStraggler, repeatTooFar,
+			filterRebuilt, filterRestored, filterCut),
 		Play: func(run *seeds.Schedule) error {
 			return uniqueWorld(run).verdict()
 		},
@@ -101,6 +102,7 @@ func (s *script) drawUnique(d dice, seen map[string]int) {
 	if len(s.spec.Sources) > 1 && d.chance(40) {
 		s.varyUnique(d.IntN(2), pick(d, nil, rule()))
 	}
+	s.repeating.reach = pick[int64](d, 1, 3, 10, 100_000)
 }
 
 // varyUnique gives one source a rule of its own, or none, in both specs.

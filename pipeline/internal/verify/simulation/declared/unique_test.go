@@ -8,6 +8,9 @@ import (
 // block is how many offsets move the time of unique on at once.
 const block = 4
 
+// reach is for how many offsets unique remembers a row that arrives more than within behind, and how many of them.
+const reach = 6
+
 // repeat gives the world a unique, and marks the rows that are duplicates.
 func (w *world) repeat(d dice) {
 	w.within = tick + d.upTo(15*second)
@@ -41,13 +44,29 @@ func (w *world) markDuplicates() {
 // repeats reports whether a row repeats one of the records before it, or of the rows before it in its own record.
 func (w *world) repeats(before []record, earlier []row, r row) bool {
 	oldest := filterTime(before) - w.within
-	earlier = slices.Clone(earlier)
-	for _, o := range before {
-		earlier = append(earlier, o.rows...) // those beyond max_future are too far apart
+	log := append(slices.Clone(before), record{rows: earlier})
+	remembered := w.lastStragglers(log)
+	for _, rec := range log {
+		for _, o := range rec.rows { // Those beyond max_future are too far apart.
+			if o.x >= 0 && min(o.at, r.at) >= oldest {
+				remembered = append(remembered, o)
+			}
+		}
 	}
-	return slices.ContainsFunc(earlier, func(o row) bool {
-		return o.id == r.id && o.x >= 0 && max(o.at-r.at, r.at-o.at) <= w.within && min(o.at, r.at) >= oldest
-	})
+	return slices.ContainsFunc(remembered, func(o row) bool { return o.id == r.id && max(o.at-r.at, r.at-o.at) <= w.within })
+}
+
+// lastStragglers returns the rows that arrived more than within behind, and are in reach of the last record of a log.
+func (w *world) lastStragglers(log []record) (all []row) {
+	for offset := max(len(log)-1-reach, 0); offset < len(log); offset++ {
+		if log[offset].future {
+			continue
+		}
+		oldest := filterTime(log[:offset]) - w.within
+		rows := slices.DeleteFunc(slices.Clone(log[offset].rows), func(o row) bool { return o.x < 0 || o.at >= oldest })
+		all = append(all, slices.CompactFunc(rows, func(a, b row) bool { return a.id == b.id && a.at == b.at })...)
+	}
+	return all[max(len(all)-reach, 0):]
 }
 
 // filterTime returns the largest median time of the whole blocks of some records.

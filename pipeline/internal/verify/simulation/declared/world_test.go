@@ -179,6 +179,7 @@ func (w *world) plan(version int, o planner.Options) (*planner.Plan, error) {
 	}), o)
 	if err == nil {
 		planner.Open(plan).Sources[0].Unique.Block = block
+		planner.Open(plan).Sources[0].Unique.Reach = reach
 	}
 	return plan, err
 }

@@ -280,7 +280,7 @@ func featureEvents() []string {
 	for _, c := range changesOfOptions {
 		events = append(events, "a change of "+c.name)
 	}
-	return append(events, duplicateDropped, repeatCounted, rowsForgotten, partialJudged, partialCurrent,
+	return append(events, duplicateDropped, repeatCounted, lateRetried, rowsForgotten, partialJudged, partialCurrent,
 		lateInMonth, lateRevised, lateForOtherRules, smallSample, leadingRows,
 		firstValueJudged, readingLeftOut, lateReading, keysMoved, shardsReplaced, rollupReplays, rollupWaits)
 }

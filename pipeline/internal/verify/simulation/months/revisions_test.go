@@ -62,6 +62,7 @@ func (o *operator) sendLate() {
 			}
 		}
 	}
+	o.retryLate(r)
 }
 
 // runRevisions is called when the worker is at rest. It often puts the runs off, so that deploys and kills come first.

@@ -16,6 +16,7 @@ import (
 const (
 	duplicateDropped = "a duplicate that must not count, although its original is gone"
 	repeatCounted    = "a repeat that comes after unique.within"
+	lateRetried      = "a late record is sent again, more than unique.within after its time"
 	rowsForgotten    = "a start warns that unique has lost rows"
 )
 
@@ -52,6 +53,23 @@ func (s *source) repeat() {
 		s.meters[r.meter].read(s.features.extraDice, r)
 	}
 	s.add(r)
+}
+
+// retryLate sometimes sends a late record again at once, with the same time but without a reading. The two are in one
+// block of offsets, so either both are stragglers or neither is, and the second is a duplicate under any within.
+func (o *operator) retryLate(original *record) {
+	beginsBlock := len(o.logs[original.partition].records)%uniqueBlock == 0
+	if !o.features.repeats || beginsBlock || o.features.extraDice.oneIn(3) {
+		return
+	}
+	original.repeated = true
+	o.add(&record{
+		id: original.id, measured: original.measured, owed: o.now, original: original,
+		partition: original.partition, meter: original.meter, kind: original.kind, v: original.v, w: original.w, reading: math.NaN(),
+	})
+	if o.wanted.within != 0 && o.now-original.measured > o.wanted.within {
+		o.count(lateRetried)
+	}
 }
 
 // drops reports whether a record is a duplicate under a version.
