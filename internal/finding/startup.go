@@ -72,6 +72,8 @@ const (
 	UniqueMemory         Code = "unique-memory"
 	UniqueTooLarge       Code = "unique-too-large"
 	TooManySamples       Code = "too-many-samples"
+	SumPoolsSamples      Code = "sum-pools-samples"
+	FieldsLeftOut        Code = "fields-left-out"
 	SpansLost            Code = "spans-lost"
 	SpansInTAI           Code = "spans-in-tai"
 )
@@ -147,6 +149,8 @@ var startup = []Kind{
 	{UniqueMemory, Note, "Deduplication keeps ids in memory", "This estimates how many ids deduplication keeps in memory, from the recent rate of the source topics.", "No action is needed."},
 	{UniqueTooLarge, Warning, "Deduplication may exceed max_samples", "At the recent rate of the source topics, deduplication needs more memory than `max_samples` allows, so the pipeline may stop.", "Raise `max_samples`, or shorten `unique.within`. If several workers share the partitions, accept the finding with `--allow`."},
 	{TooManySamples, Warning, "A window may exceed max_samples", "At the rate of recent records, a window needs more samples for `integral` or `time_weighted_mean` than `max_samples` allows, so the pipeline would stop. The estimate may be too high, because series with at most 64 samples in a window do not count towards the limit.", "Compute hourly windows and add them up in a second pipeline, or raise `max_samples`."},
+	{SumPoolsSamples, Warning, "A sum adds up samples rather than series", "The spec merges series with `without`, and `sum` adds up several samples of each in a window. For a gauge, the result is a multiple of the real total.", "For a gauge, use `integral(x) / window_size()`. If the values are amounts that should be added up, accept the finding with `--allow`."},
+	{FieldsLeftOut, Warning, "Strings and booleans are left out", "With `sink.fields`, the results keep the names of the source's fields, but they lack its strings and booleans.", "Give each such field an aggregate, such as `last(state)`, or list it in `exclude_fields`."},
 	{SpansLost, Warning, "Some declared windows get no result", "Some records of the `window.from` topic declare windows (spans) that cannot be used, so these windows get no result.", "Change the setting that the message names."},
 	{SpansInTAI, Warning, "The times of declared windows may be in TAI", "Recent spans end about 37 seconds after their records were written, which suggests that their times are in TAI rather than UTC.", "If they are TAI, write `scale: tai` in the window."},
 }

@@ -98,6 +98,10 @@ func (s *Serde) logNumbers() {
 		for _, o := range c.News() {
 			s.Problems.Mention(s.omissionFinding(source, o))
 		}
+		dropped := c.Dropped()
+		if len(dropped) > 0 {
+			s.Problems.Mention(s.droppedFinding(source, dropped))
+		}
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
-// This file words the findings about numbers that are not aggregated.
+// This file words the findings about fields that are not aggregated.
 
 // omissionKinds has an entry for each concern. Each message takes a list of fields.
 var omissionKinds = [...]struct {
@@ -53,5 +53,14 @@ func (s *Serde) omissionFinding(source int, o planner.Omission) finding.Finding 
 		f = f.Do("%s If field time is the event time, write %s instead.", f.Action, eventTime).
 			With("if_time_is_the_event_time", eventTime.String())
 	}
+	return s.atSource(source, f)
+}
+
+func (s *Serde) droppedFinding(source int, paths []string) finding.Finding {
+	from := s.plan.Spec.Sources[source].Path
+	f := finding.New(finding.FieldsLeftOut, "The results leave out %s, because operations do not apply to strings and "+
+		"booleans.", fieldList(paths)).Keyed(from, words.Few(paths)).With("source", from, "fields", words.Few(paths)).
+		Do("To keep such a field, give it an aggregate, as in `aggregates: {state: last(state)}`. If you do not need it, " +
+			"list it in exclude_fields.")
 	return s.atSource(source, f)
 }

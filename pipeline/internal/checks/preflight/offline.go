@@ -44,6 +44,7 @@ func CheckOffline(ctx context.Context, plan *planner.Plan, topics []Described) (
 	err := c.checkFields(ctx)
 	c.warnOfChanges(ctx, all.Usable())
 	c.warnOfJSONFields()
+	c.warnOfPooledSums(ctx, all.Usable())
 	c.conclude()
 	return c.report, err
 }
@@ -86,6 +87,8 @@ func (noRegistry) Versions(context.Context, int, string) ([]*codec.Schema, error
 
 func (noRegistry) OfSink(context.Context, string) (*codec.Schema, error) { return nil, nil }
 
-func (r noRegistry) Trial(log *slog.Logger) *records.Serde {
-	return records.New(r.plan, make([]*registry.Client, len(r.plan.Spec.Sources)), nil, log)
+func (r noRegistry) Trial(log *slog.Logger) *records.Serde { return r.TrialOf(r.plan, log) }
+
+func (noRegistry) TrialOf(plan *planner.Plan, log *slog.Logger) *records.Serde {
+	return records.New(plan, make([]*registry.Client, len(plan.Spec.Sources)), nil, log)
 }

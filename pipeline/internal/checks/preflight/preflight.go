@@ -174,6 +174,7 @@ func (c *check) checkStart(ctx context.Context, usable Topics) error {
 	}
 	c.warnOfSourceTimestamps(usable)
 	c.checkUnique(ctx, usable)
+	c.warnOfPooledSums(ctx, usable)
 	c.forSizes(usable, c.warnOfSinkTimestamps)
 	c.forSizes(usable, c.warnOfShortLived)
 	c.forOutputs(usable, c.warnOfCompactedResults)

@@ -27,6 +27,9 @@ type Coverage struct {
 	names  map[string]bool // of results, without the operation
 	told   int             // how often there were omissions
 
+	dropped     []stream.Leaf // strings and booleans that Dropped has not looked at yet
+	toldDropped int           // how often Dropped has returned some
+
 	// The last schema, and what is taken of it. To find that out costs as much as thousands of records.
 	schema Numbers
 	takes  func(stream.Leaf) bool
@@ -38,6 +41,8 @@ type place struct {
 	taken bool        // some number there is aggregated
 	kinds uint16      // of all leaves there, a bit for each
 	told  Concern
+
+	maybeDropped bool // it has been in Coverage.dropped
 }
 
 // has reports whether a leaf of one of the kinds was there.
@@ -114,6 +119,9 @@ func (c *Coverage) add(l stream.Leaf, taken bool) {
 	at := c.place(l, taken)
 	if at == nil {
 		return
+	}
+	if !taken {
+		c.noteDropped(at, l)
 	}
 	switch at.kinds |= 1 << l.Kind; {
 	case taken && !at.taken:

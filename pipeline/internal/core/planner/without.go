@@ -61,3 +61,8 @@ func (s *Source) pathsWithout() (paths []string) {
 	}
 	return paths
 }
+
+// Sums reports whether an operation or an aggregate adds up the values of all rows, whatever their series.
+func (p Opened) Sums() bool {
+	return slices.Contains(p.Spec.Operations, "sum") || slices.ContainsFunc(p.Calls, func(c call) bool { return c.name == "sum" })
+}
