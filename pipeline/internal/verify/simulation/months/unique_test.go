@@ -59,7 +59,7 @@ func (s *source) repeat() {
 // block of offsets, so either both are stragglers or neither is, and the second is a duplicate under any within.
 func (o *operator) retryLate(original *record) {
 	beginsBlock := len(o.logs[original.partition].records)%uniqueBlock == 0
-	if !o.features.repeats || beginsBlock || o.features.extraDice.oneIn(3) {
+	if !o.features.repeats || beginsBlock || o.features.dice.oneIn(3) {
 		return
 	}
 	original.repeated = true
