@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -47,14 +48,16 @@ func TestReleasedCounters(t *testing.T) {
 		t.Fatal("no state", err)
 	}
 	for _, file := range files {
-		t.Run(filepath.Base(file), func(t *testing.T) {
-			s := monthStage(t)
-			s.load(file)
-			s.removeCommitted("group.days")
-			s.produce(counterSource(counterUpgrade-3, counterReadings)...) // three readings are sent again
-			s.must("run", "-f", s.spec(counterPipeline), "--until-end", "--close-open")
-			s.checkCounters()
-		})
+		for _, spelling := range []string{"1e300", `"any_drop"`} {
+			t.Run(filepath.Base(file)+" "+spelling, func(t *testing.T) {
+				s := monthStage(t)
+				s.load(file)
+				s.removeCommitted("group.days")
+				s.produce(counterSource(counterUpgrade-3, counterReadings)...) // three readings are sent again
+				s.must("run", "-f", s.spec(strings.Replace(counterPipeline, "1e300", spelling, 1)), "--until-end", "--close-open")
+				s.checkCounters()
+			})
+		}
 	}
 }
 
