@@ -78,13 +78,14 @@ var adviceCases = []adviceCase{
 	{code: finding.SettingIgnored, settings: "source: MY-lift, max_groups: 5" + maxima},
 
 	{code: finding.CounterDrops, settings: "source: {topics: MY-ports, format: influx}, group_by: $partition, window: 1s, aggregates: {n: increase(octets)}"},
-	{code: finding.CounterJump, settings: counted + "{n: increase(replaced), m: rate(replaced) * 8}"},
+	{code: finding.CounterCorrected, settings: counted + "{n: increase(restarted), m: rate(restarted) * 8}"},
 	{code: finding.CounterWraps, settings: counted + "{n: increase(octets)}"},
 	{code: finding.RestartsTakenBack, settings: counted + "{n: increase(repeated)}"},
-	{code: finding.MaxRateTooLow, settings: counted + "{n: 'increase(kwh, 0.001)'}"},
+	{code: finding.LifetimeCounted, settings: "source: {topics: MY-collected, format: otlp}, window: 1m, aggregates: {n: increase(value)}", says: "start_times: false"},
 	{code: finding.CounterConditional, settings: counted + "{n: 'increase(peak ? kwh : nil)'}"},
 	{code: finding.BaselinesLost, settings: counted + "{n: increase(done)}, series: job"},
 	{code: finding.ReadingsOnBoundary, settings: ofDevices + "minute}, window: 5m, aggregates: {n: increase(kwh)}"},
+	{code: finding.CounterForgotten, settings: ofDevices + "returned}, window: 1h, aggregates: {n: increase(kwh)}"},
 	{code: finding.RateOfEvents, settings: ofDevices + "event}, window: 5m, aggregates: {n: rate(kwh)}"},
 	{code: finding.HeldPastNull, settings: ofDevices + "polled}, window: {size: 5m, empty: true}, aggregates: {n: integral(watts)}"},
 	{code: finding.HeldTooLong, settings: ofDevices + "failed}, window: {size: 5m, empty: true}, aggregates: {n: integral(kwh)}"},
@@ -221,6 +222,7 @@ func (s *stage) fillAdvisedTopics() {
 		return `{"resourceMetrics": [{"scopeMetrics": [{"metrics": [{"name": "a", "gauge": ` + points + `}, {"name": "b", "histogram": ` + points + `}]}]}]}`
 	})
 	s.fillDevices()
+	s.fillCollected()
 	plain("plugs", func(i int, _ time.Time) string {
 		if i == 101 { // among the records that plan tries, and not among those that the advice follows from
 			return `{"power_w": "N/A"}`
@@ -249,9 +251,9 @@ func (s *stage) fillDevices() {
 	for i := range int64(200) {
 		record := map[string]any{
 			"minute": began + 60*i, "polled": began + 60*i + 20, "event": began + i/4*123 + i%4, "failed": began + 10*i + i/150*3600,
-			"paused": began + 60*i + (min(i/10, 1)-1)*3*86400,
+			"paused": began + 60*i + (min(i/10, 1)-1)*3*86400, "returned": began + 60*i + (min(i/10, 1)-1)*70*86400,
 
-			"kwh": 1000 + i, "peak": i/50%2 == 0, "replaced": 1000 + i + i/120*1e6, "octets": i * 5e8 % (1 << 32),
+			"kwh": 1000 + i, "peak": i/50%2 == 0, "restarted": 150 + i%2*100, "octets": i * 5e8 % (1 << 32),
 			"repeated": max(i%2*100, 99*(1-i)), "job": i / 10, "done": 5 + i%10, "watts": 5,
 		}
 		if i >= 100 && i < 180 {
@@ -259,6 +261,21 @@ func (s *stage) fillDevices() {
 		}
 		value, _ := json.Marshal(record) // it cannot fail
 		records = append(records, &kgo.Record{Topic: topic, Value: value})
+	}
+	s.produce(records...)
+}
+
+// fillCollected writes the lifetime total of a server, with the start time of a collector that has just started.
+func (s *stage) fillCollected() {
+	topic := s.CreateTopic(s.t, "collected", 1)
+	began := time.Now().Truncate(time.Hour).Add(-time.Hour + time.Second)
+	var records []*kgo.Record
+	for i := range 30 {
+		at := began.Add(time.Duration(10*i+2) * time.Second)
+		point := fmt.Sprintf(`{"startTimeUnixNano": "%d", "timeUnixNano": "%d", "asInt": %d}`, began.UnixNano(), at.UnixNano(), 50_000_000+100*i)
+		sum := `{"aggregationTemporality": 2, "isMonotonic": true, "dataPoints": [` + point + `]}`
+		value := `{"resourceMetrics": [{"scopeMetrics": [{"metrics": [{"name": "requests", "sum": ` + sum + `}]}]}]}`
+		records = append(records, &kgo.Record{Topic: topic, Value: []byte(value)})
 	}
 	s.produce(records...)
 }

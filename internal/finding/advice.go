@@ -12,8 +12,8 @@ func Advised() []Code {
 		InvalidSpec, RegistryMissing, TopicMissing, WrongFormat, FormatDoubtful, WrongRegistry, FieldMissing, FieldNotSeen,
 		DefaultsIgnored, NumbersNotAggregated, WrongTimeUnit, SinkMissing, SinkRetention, SinkNameShared, WindowsWrittenTwice,
 		SpansLost, SpansInTAI, PipelineRenamed, SourceMirrored, SinkCompacted, StartInFuture, SeriesMerged, HeldValuesLost,
-		SettingIgnored, CounterDrops, CounterJump, CounterWraps, RestartsTakenBack, MaxRateTooLow, CounterConditional,
-		ReadingsOnBoundary, BaselinesLost, RateOfEvents, HeldPastNull, HeldTooLong, HeldInRollup, HistogramsLeftOut,
+		SettingIgnored, CounterDrops, CounterCorrected, CounterWraps, RestartsTakenBack, LifetimeCounted, CounterConditional,
+		CounterForgotten, ReadingsOnBoundary, BaselinesLost, RateOfEvents, HeldPastNull, HeldTooLong, HeldInRollup, HistogramsLeftOut,
 	}
 }
 

@@ -4,6 +4,12 @@ package finding
 const (
 	CounterDrops        Code = "counter-drops"
 	CounterJump         Code = "counter-jump"
+	CounterCorrected    Code = "counter-corrected"
+	CounterSetBack      Code = "counter-set-back"
+	CounterOutOfOrder   Code = "counter-out-of-order"
+	LifetimeCounted     Code = "lifetime-counted"
+	RiseRefused         Code = "rise-refused"
+	CounterForgotten    Code = "counter-forgotten"
 	CounterWraps        Code = "counter-wraps"
 	RestartsTakenBack   Code = "restarts-taken-back"
 	MaxRateTooLow       Code = "max-rate-too-low"
@@ -18,17 +24,26 @@ const (
 	HeldInRollup        Code = "held-in-rollup"
 )
 
-const addMaxRate = "Give `increase` and `rate` the `max_rate` that the message names."
+const (
+	askMaxRate = "Find out the most that the device can count per second, and give it to `increase` and `rate` as `max_rate`."
+	useAnyDrop = "If the counter only decreases when it restarts, write `increase(x, \"any_drop\")`."
+)
 
 var series = []Kind{
 	{CounterDrops, Warning, "A counter decreases unusually often", "A counter often decreases in a way that does not look like a restart. Several counters are probably mixed in one series.", "Add the field that tells them apart to `series`. For a gauge, use `delta`."},
-	{CounterJump, Warning, "A counter has jumped implausibly", "A counter has jumped by far more than it usually grows, and the jump was counted. The cause may be a glitch or a replaced meter.", addMaxRate},
-	{CounterWraps, Warning, "A counter wraps around", "A counter wraps at 2^32, and each wrap counts as a restart.", addMaxRate},
-	{RestartsTakenBack, Warning, "Counter restarts are mistaken for glitches", "A counter returns to the same value after each drop, so its restarts are mistaken for glitches and no increase is counted.", addMaxRate},
+	{CounterJump, Warning, "A counter has jumped implausibly", "A counter has jumped by far more than it usually grows, and the jump was counted. The cause may be a glitch or a replaced meter.", askMaxRate},
+	{CounterCorrected, Warning, "A large drop was counted as a correction", "A counter has dropped by between a tenth and a half, and the drop was subtracted. That is wrong if the counter has restarted or the meter was replaced.", useAnyDrop + " For a replaced meter, set `max_rate`."},
+	{CounterSetBack, Warning, "A counter was set back", "A counter has dropped and has not returned, so a window has a negative increase. That is wrong unless the drop corrects earlier readings.", askMaxRate},
+	{CounterOutOfOrder, Warning, "A counter's restart or glitch arrived out of order", "A restart or a glitch has arrived so far out of order that the samples around it may have been discarded. The increase of its window can be wrong.", "Make the producer send each series in order of time, or exclude invalid readings with `where`."},
+	{LifetimeCounted, Warning, "A counter's lifetime total was counted in one window", "An OTLP point was counted in full because its start time is recent, but the following points grow far too slowly for that. The start time is probably that of a collector.", "Write `format: {type: otlp, start_times: false}`."},
+	{CounterWraps, Warning, "A counter wraps around", "A counter wraps at 2^32, and each wrap counts as a restart.", "Give `increase` and `rate` the `max_rate` that the message names."},
+	{RestartsTakenBack, Warning, "Counter restarts are mistaken for glitches", "A counter returns to about the same value after each drop, so its restarts are mistaken for glitches and no increase is counted.", useAnyDrop},
 	{MaxRateTooLow, Warning, "A counter grows faster than max_rate", "A counter keeps growing faster than its `max_rate`, and that growth is not counted.", "Raise `max_rate`."},
 	{CounterConditional, Warning, "A condition does not exclude a counter's growth", "The argument of `increase` is `nil` for a while, but the next sample still counts the growth during that time.", "Write `increase_if(x, condition)`."},
+	{RiseRefused, Note, "A rise above max_rate was not counted", "A counter has risen faster than its `max_rate`, and has not fallen back. The rise was not counted, which is right for a replaced meter.", "If the growth was real, raise `max_rate`."},
+	{CounterForgotten, Note, "Growth during a long gap was not counted", "A counter had no sample for longer than the default of `max_gap`, so its next sample was only a new baseline.", "Set the `max_gap` that the message names."},
 	{CounterPauses, Note, "A counter grows mostly during gaps", "Most of the growth of a series happens while it has no samples, for example because a tariff is in `group_by` or `where`.", "Write `increase_if(x, condition)`."},
-	{CounterInPartitions, Note, "A counter is spread over several partitions", "The samples of a counter that restarts are in several partitions. A long window can miss a restart, so its result can be lower than the sum of shorter windows.", "Make the producer key its records by their series."},
+	{CounterInPartitions, Note, "A counter is spread over several partitions", "The samples of a counter alternate between partitions. A long window can then miscount restarts, glitches, or the condition of `increase_if`.", "Make the producer key its records by their series."},
 	{ReadingsOnBoundary, Note, "Readings fall on window boundaries", "Readings are taken right at the start of windows, so each window reports the growth of the previous interval.", "Set the `window.offset` that the message names."},
 	{BaselinesLost, Note, "The first value of new counters is not counted", "New series appear while the pipeline runs, and whatever they counted before their first sample is missing from the results.", "If they start at 0, write `baseline: zero`."},
 	{RateOfEvents, Note, "A rate depends on the timing of events", "A counter is sent only when an event happens, so `rate` divides by intervals that depend on the events.", "Write `increase(x) / window_size()`."},

@@ -13,9 +13,14 @@ type symptom struct {
 	key  string
 }
 
+// singleSteps are the warnings about one step of a counter, which may never happen again.
+var singleSteps = []finding.Code{
+	finding.CounterJump, finding.CounterCorrected, finding.CounterSetBack, finding.CounterOutOfOrder, finding.LifetimeCounted,
+}
+
 // reportSymptoms reports signs that the spec does not fit the counters and gauges in the records. The worker finds each
 // symptom only once and cannot tell when it is over, so a symptom stays active until the pipeline restarts. A single
-// jump of a counter is an event, though.
+// step of a counter is an event, though.
 func (r *run) reportSymptoms(w *engine.Worker) {
 	for _, f := range engine.Symptoms(w) {
 		id := symptom{f.Code, f.Key}
@@ -24,7 +29,7 @@ func (r *run) reportSymptoms(w *engine.Worker) {
 		}
 		r.symptoms = append(r.symptoms, id)
 		f = f.With("reason", f.Message)
-		if f.Code == finding.CounterJump || f.Severity == finding.Note {
+		if slices.Contains(singleSteps, f.Code) || f.Severity == finding.Note {
 			r.problems.Observe(f)
 		} else {
 			r.problems.Raise(f.Do("After fixing the spec or the producer, restart the worker to clear this problem."))

@@ -74,10 +74,29 @@ func (a *argument) rewritten(with func(planner.Use) string) (edits []advice.Edit
 	return edits
 }
 
-// withMaxRate returns the aggregates with a max_rate.
-func (a *argument) withMaxRate(rate float64) []advice.Edit {
-	return a.rewritten(func(u planner.Use) string { return call(u.Function, a.Text, u.Condition, number(rate)) })
+// anyDrop is the argument that makes every drop a restart.
+const anyDrop = `"any_drop"`
+
+// withMaxRate returns the aggregates with a max_rate, which is a number or anyDrop.
+func (a *argument) withMaxRate(rate string) []advice.Edit {
+	return a.rewritten(func(u planner.Use) string { return call(u.Function, a.Text, u.Condition, rate) })
 }
+
+// askMaxRate ends a sentence that asks for a max_rate. It names no number, because the samples of one series do not show
+// what all devices can do, and growth above a limit that is too low is lost.
+func (a *argument) askMaxRate() string {
+	const most = "the most that any of these devices can count per second"
+	if a.MaxRate > 0 {
+		return "check that max_rate is " + most
+	}
+	ask := "find out " + most + ", and pass that as max_rate, the last argument of " + a.Uses[0].Function
+	if a.At == "operations" {
+		ask += ". " + needsAggregate
+	}
+	return ask
+}
+
+const needsAggregate = "Entries under operations cannot take arguments, so replace this operation with an aggregate"
 
 // call writes a call with those of the arguments that are not "".
 func call(function string, args ...string) string {
@@ -88,6 +107,9 @@ func call(function string, args ...string) string {
 func (a *argument) maxRate() string {
 	if a.MaxRate == 0 {
 		return ""
+	}
+	if a.MaxRate >= functions.AnyDrop {
+		return anyDrop
 	}
 	return strconv.FormatFloat(a.MaxRate, 'g', -1, 64)
 }

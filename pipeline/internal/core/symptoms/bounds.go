@@ -1,6 +1,10 @@
 package symptoms
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/aggrun/aggrun/functions"
+)
 
 // This file has the signs, beside jump, that a counter needs a max_rate, or another one.
 
@@ -42,114 +46,67 @@ func (w *wraps) judge(t *track) *diagnosis {
 	rate := min(roundUp(headroom*w.fastest), roundUp(0.45*wrapAt/w.longest))
 	return &diagnosis{
 		symptom: "wraps around at 2^32, so the increase just before each wrap is not counted",
-		cure:    "Set max_rate to the counter's maximum increase per second. For example, write", edits: t.withMaxRate(rate),
+		cure:    "Set max_rate to the counter's maximum increase per second. For example, write", edits: t.withMaxRate(number(rate)),
 	}
 }
 
-// takenBack notices a counter whose restarts pass for glitches, since it counts to the same value each time.
-type takenBack struct {
-	counted float64 // since the first of the drops
-	drops   int
-	fastest float64
-}
-
-func (b *takenBack) see(_ *track, s step) {
-	b.fastest = max(b.fastest, s.change()/s.seconds())
-	if s.to.Value < s.from.Value/2 && s.drops() {
-		if b.counted > 0 || b.drops == 0 {
-			b.counted, b.drops = 0, 0
-		}
-		b.drops++
-	}
-	b.counted += s.counted
-}
-
-func (b *takenBack) judge(t *track) *diagnosis {
-	if b.drops < fewDrops || b.fastest == 0 {
-		return nil
-	}
-	return &diagnosis{
-		symptom: fmt.Sprintf("has returned to the same value after %d drops, so the drops are treated as glitches "+
-			"and no increase is counted for them", b.drops),
-		cure:  "If they are counter resets, set max_rate to the counter's maximum increase per second. For example, write",
-		edits: t.withMaxRate(roundUp(2 * b.fastest)),
-	}
-}
-
-// returns notices a glitch that was counted as a restart, since the counter was too low to be steady: it drops, and its
-// next change leads back to where it was, far faster than it ever grows. Counters of the day's total are that low each
-// morning.
-type returns struct {
-	rises         int
-	fastest, last float64 // the speeds of rises; the last one may turn out to be a spike
-	drop          step    // the last change, if it was one
-	found         *step   // from before the drop to the return
-	counted       float64 // by found
-}
-
-const fewRises = 50
-
-func (r *returns) see(_ *track, s step) {
-	switch {
-	case s.change() == 0 || r.found != nil:
-	case s.drops():
-		r.drop, r.last = s, 0
-	case r.drop.drops():
-		whole, counted := step{from: r.drop.from, to: s.to}, r.drop.counted+s.counted
-		if r.rises >= fewRises && 0 <= whole.change() && whole.change() <= r.fastest*whole.seconds() && counted-whole.change() > 3*r.fastest*s.seconds() {
-			r.found, r.counted = &whole, counted
-		}
-		r.drop = step{}
-	default:
-		r.rises, r.fastest, r.last = r.rises+1, max(r.fastest, r.last), s.change()/s.seconds()
-	}
-}
-
-func (r *returns) judge(t *track) *diagnosis {
-	if r.found == nil {
-		return nil
-	}
-	return &diagnosis{
-		symptom: fmt.Sprintf("dropped from %s and immediately returned to %s, "+
-			"which was counted as a counter reset and an increase of %s",
-			number(r.found.from.Value), number(r.found.to.Value), number(r.counted)),
-		cure:  "If this was a glitch, set max_rate to the counter's maximum increase per second. For example, write",
-		edits: t.withMaxRate(roundUp(2 * r.fastest)),
-	}
-}
-
-// refused notices a counter that is faster than its max_rate. A spike is refused too, but falls again, and a meter is
-// seldom replaced.
+// refused notices a rise that max_rate has refused and that has stayed, unlike a spike. That is the intended result for
+// a replaced meter, and lost growth otherwise.
 type refused struct {
-	last    float64 // the speed of the last change, if that was a refused rise
-	rises   int     // that have stayed
-	fastest float64
+	drop  step // the last drop, until the counter has returned from it
+	first step // of the refused rises that have stayed
+	rises int
+
+	run   step // the last refused rises that followed each other, as one step
+	inRun int
 }
 
-const fewRefused = 5
-
-func (r *refused) see(t *track, s step) {
-	if s.change() == 0 {
-		return
-	}
+func (r *refused) see(_ *track, s step) {
 	switch {
-	case s.drops() && r.rises < fewRefused && s.to.Value > t.MaxRate*s.seconds() && !fitsWrap(s, wrapAt): // the end of a spike
-		r.rises, r.fastest = 0, 0
-	case r.last > 0 && s.change()/s.seconds() > r.last/fasterAfterDrop:
-		r.rises, r.fastest = r.rises+1, max(r.fastest, r.last)
-	}
-	if r.last = 0; s.counted == 0 {
-		r.last = s.change() / s.seconds()
+	case r.inRun > 0 && s.undoes(r.run) && s.to.Value >= r.run.from.Value/2: // the end of a spike
+		r.rises -= r.inRun
+		r.inRun = 0
+	case s.drops():
+		r.drop = s
+	case s.undoes(r.drop):
+		r.drop = step{}
+	case s.kind == functions.StepRefused:
+		if r.rises == 0 {
+			r.first = s
+		}
+		if r.inRun == 0 || s.from.Value != r.run.to.Value {
+			r.run = s
+			r.inRun = 0
+		}
+		r.run.to = s.to
+		r.inRun++
+		r.rises++
 	}
 }
 
 func (r *refused) judge(t *track) *diagnosis {
+	if r.rises == 0 || !t.hasOutlasted(r.first) {
+		return nil
+	}
+	return &diagnosis{
+		symptom: fmt.Sprintf("rose %s and did not fall back. That is faster than its max_rate of %s per second, "+
+			"so the rise was not counted", r.first, number(t.MaxRate)),
+		cure: "If the meter was replaced, that is right. Otherwise, " + t.askMaxRate(),
+	}
+}
+
+// oftenRefused notices more refused rises than replaced meters can explain.
+type oftenRefused struct{ refused }
+
+const fewRefused = 5
+
+func (r *oftenRefused) judge(t *track) *diagnosis {
 	if r.rises < fewRefused {
 		return nil
 	}
 	return &diagnosis{
-		symptom: fmt.Sprintf("has grown faster than its max_rate %d times, by up to %s per second, "+
-			"and those increases were not counted", r.rises, number(roundUp(r.fastest))),
-		cure: "If the counter really can grow that fast, write", edits: t.withMaxRate(roundUp(headroom * r.fastest)),
+		symptom: fmt.Sprintf("has grown faster than its max_rate of %s per second %d times, for example %s, "+
+			"and those increases were not counted", number(t.MaxRate), r.rises, r.first),
+		cure: "If that growth is real, " + t.askMaxRate(),
 	}
 }

@@ -17,8 +17,18 @@ type check struct {
 	code    finding.Code
 	applies func(*argument) bool
 	sign    func() sign
+	scope   scope
 	unless  []finding.Code // these explain its symptom too, and have a better cure
 }
+
+// scope says what a check draws its conclusion from.
+type scope int
+
+const (
+	anySamples scope = iota
+	manySteps        // of a counter that follows the rule (see followsRule)
+	oneStep          // of such a counter. The report waits until it is clear that the series does not mix several counters.
+)
 
 // sign is what a check remembers of one track.
 type sign interface {
@@ -35,25 +45,33 @@ type diagnosis struct {
 }
 
 var checks = []check{
-	{finding.CounterWraps, isUnbounded, of[wraps], nil},
-	{finding.CounterDrops, isCounter, of[drops], nil},
-	{finding.RestartsTakenBack, isUnbounded, of[takenBack], pooled},
-	{finding.CounterJump, isUnbounded, of[jump], []finding.Code{finding.CounterDrops, finding.CounterWraps}},
-	{finding.CounterJump, isUnbounded, of[returns], pooled},
-	{finding.MaxRateTooLow, isBounded, of[refused], pooled},
-	{finding.CounterConditional, isConditional, of[conditional], nil},
-	{finding.CounterPauses, isCounter, of[pauses], []finding.Code{finding.CounterDrops, finding.CounterConditional}},
-	{finding.CounterInPartitions, isCounter, of[scattered], pooled},
-	{finding.ReadingsOnBoundary, isDifference, of[boundary], pooled},
-	{finding.BaselinesLost, hasBaselines, of[baseline], pooled},
-	{finding.RateOfEvents, hasRate, of[events], pooled},
-	{finding.HeldPastNull, isHeld, of[pastNull], nil},
-	{finding.HeldTooLong, isHeld, of[tooLong], []finding.Code{finding.HeldPastNull}},
-	{finding.HeldInRollup, isHeld, of[inRollup], []finding.Code{finding.HeldPastNull, finding.HeldTooLong}},
+	{finding.CounterWraps, isUnbounded, of[wraps], manySteps, nil},
+	{finding.CounterDrops, isCounter, of[drops], manySteps, nil},
+	{finding.LifetimeCounted, isCounter, of[lifetime], oneStep, pooled},
+	{finding.RestartsTakenBack, hasCorrections, of[takenBack], oneStep, pooled},
+	{finding.CounterCorrected, hasCorrections, of[corrected], oneStep, misreadDrops},
+	{finding.CounterSetBack, hasCorrections, of[setBack], oneStep, misreadDrops},
+	{finding.CounterJump, isUnbounded, of[jump], oneStep, []finding.Code{finding.CounterDrops, finding.CounterWraps}},
+	{finding.MaxRateTooLow, isBounded, of[oftenRefused], anySamples, pooled},
+	{finding.RiseRefused, isBounded, of[refused], oneStep, []finding.Code{finding.CounterDrops, finding.MaxRateTooLow}},
+	{finding.CounterOutOfOrder, isCounter, of[disordered], oneStep, pooled},
+	{finding.CounterForgotten, isCounter, of[gap], manySteps, pooled},
+	{finding.CounterConditional, isConditional, of[conditional], anySamples, nil},
+	{finding.CounterPauses, isCounter, of[pauses], anySamples, []finding.Code{finding.CounterDrops, finding.CounterConditional}},
+	{finding.CounterInPartitions, isCounter, of[scattered], manySteps, pooled},
+	{finding.ReadingsOnBoundary, isDifference, of[boundary], anySamples, pooled},
+	{finding.BaselinesLost, hasBaselines, of[baseline], anySamples, pooled},
+	{finding.RateOfEvents, hasRate, of[events], anySamples, pooled},
+	{finding.HeldPastNull, isHeld, of[pastNull], anySamples, nil},
+	{finding.HeldTooLong, isHeld, of[tooLong], anySamples, []finding.Code{finding.HeldPastNull}},
+	{finding.HeldInRollup, isHeld, of[inRollup], anySamples, []finding.Code{finding.HeldPastNull, finding.HeldTooLong}},
 }
 
 // pooled counters show nearly every symptom.
 var pooled = []finding.Code{finding.CounterDrops}
+
+// misreadDrops are the findings that already explain a negative step.
+var misreadDrops = []finding.Code{finding.CounterDrops, finding.CounterWraps, finding.RestartsTakenBack, finding.CounterCorrected}
 
 // of returns a sign that has seen nothing.
 func of[S any, P interface {
@@ -66,9 +84,11 @@ func of[S any, P interface {
 func isCounter(a *argument) bool     { return a.Kind == functions.Counter }
 func isHeld(a *argument) bool        { return a.Kind == functions.Held }
 func isDifference(a *argument) bool  { return !isHeld(a) }
-func isBounded(a *argument) bool     { return isCounter(a) && a.MaxRate > 0 }
+func isBounded(a *argument) bool     { return hasCorrections(a) && a.MaxRate > 0 }
 func isUnbounded(a *argument) bool   { return isCounter(a) && a.MaxRate == 0 }
 func isConditional(a *argument) bool { return isCounter(a) && a.When != "" }
+
+func hasCorrections(a *argument) bool { return isCounter(a) && a.MaxRate < functions.AnyDrop }
 
 func hasBaselines(a *argument) bool { return isCounter(a) && !a.plan.CountsFirstSamples() }
 
@@ -80,14 +100,24 @@ func hasRate(a *argument) bool {
 func (t *track) judge() {
 	t.judged = true
 	reported := func(code finding.Code) bool { return slices.Contains(t.reported, code) }
+	mayBePooled := !t.ended && t.falls > 0 && t.steps < stepsPerDrop*min(t.falls+1, fewDrops)
 	for i, c := range t.checks {
 		if reported(c.code) || slices.ContainsFunc(c.unless, reported) {
 			continue
 		}
-		if d := t.signs[i].judge(t); d != nil {
+		if t.pending[i] == nil {
+			t.pending[i] = t.signs[i].judge(t)
+		}
+		if d := t.pending[i]; d != nil && (c.scope != oneStep || !mayBePooled) {
 			t.report(c.code, d)
 		}
 	}
+}
+
+// hasFound reports whether the check with a code has found its symptom in the track.
+func (t *track) hasFound(code finding.Code) bool {
+	i := slices.IndexFunc(t.checks, func(c *check) bool { return c.code == code })
+	return i >= 0 && t.pending[i] != nil
 }
 
 // mostOfCode limits the findings of a check. A topic can have hundreds of fields with the same symptom.
@@ -102,7 +132,7 @@ func (t *track) report(code finding.Code, d *diagnosis) {
 		return
 	}
 	if t.At == "operations" && len(d.edits) > 0 && d.edits[0].Path == t.Uses[0].Path {
-		d.cure = "Entries under operations cannot take arguments, so replace this operation with an aggregate. " + d.cure
+		d.cure = needsAggregate + ". " + d.cure
 	}
 	subject := t.Text
 	if name := t.series.name(); name != "" {

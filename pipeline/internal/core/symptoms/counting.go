@@ -26,7 +26,8 @@ func (c *counting) count(a *argument, s *step, mark functions.Mark) {
 	series.Continues, series.State = true, c.state
 	c.state = total.Follow(series, 1)
 	s.counted, _ = a.increase(total)
-	if mark.Start != was && mark.Start >= float64(s.from.Time) && s.counted == s.to.Value {
+	s.kind = total.LastStep
+	if s.kind == functions.StepStarted {
 		s.from.Value = 0
 	}
 }

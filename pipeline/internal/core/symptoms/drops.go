@@ -10,8 +10,9 @@ import (
 
 // drops notices a counter that drops too often to be one. Mostly the spec has put several in one series.
 //
-// Dips count, or two meters at 46,000 and 45,000 would pass for one. A crash loop does not: it falls to what
-// it counts in one step, and seldom gets higher than ever before. The highest of several counters does each time.
+// Dips count, or two meters at 46,000 and 45,000 would pass for one, but a flickering last digit does not. Nor does a
+// crash loop: it falls to what it counts in one step, and seldom gets higher than ever before. The highest of
+// several counters does each time.
 type drops struct {
 	all, doubtful     int
 	windows, withDrop int
@@ -19,6 +20,7 @@ type drops struct {
 
 	peak, trough float64 // the highest values before and after any drop
 	rises        int     // since the last drop
+	last         step    // the last drop
 	risen        float64
 	zero         bool // the last change was a doubtful drop to 0
 }
@@ -30,7 +32,7 @@ const (
 	stepsPerDrop = 20  // at most; a counter of the day's total that is read hourly has more
 )
 
-func (d *drops) see(_ *track, s step) {
+func (d *drops) see(t *track, s step) {
 	if s.opens {
 		d.windows, d.dropped = d.windows+1, false
 	}
@@ -40,9 +42,16 @@ func (d *drops) see(_ *track, s step) {
 			d.doubtful--
 		}
 		d.rises, d.risen, d.zero = d.rises+1, d.risen+s.change(), false
+	case t.flickers(s), d.repeats(s):
 	case s.drops() && !d.wraps(s):
+		d.last = s
 		d.drop(s)
 	}
+}
+
+// repeats reports whether a step is the same small drop as the last one, as when an idle meter flickers.
+func (d *drops) repeats(s step) bool {
+	return !s.needsNeighbours() && s.from.Value == d.last.from.Value && s.to.Value == d.last.to.Value
 }
 
 func (d *drops) wraps(s step) bool { return fitsWrap(s, 2*d.meanRise()) }
@@ -89,32 +98,4 @@ func lackingNames(p planner.Opened) (lacking []string) {
 		}
 	}
 	return lacking
-}
-
-// scattered notices a counter that restarts while it moves between partitions. A window keeps few of the samples of
-// each partition, so it can lose the last ones before a restart that no partition shows by itself.
-type scattered struct{ restarts bool }
-
-// thinnedFrom is the number of samples from which a window keeps only some.
-const thinnedFrom = 64
-
-func (c *scattered) see(_ *track, s step) { c.restarts = c.restarts || s.drops() }
-
-func (c *scattered) judge(t *track) *diagnosis {
-	if !c.restarts || t.moves < 2 || t.steps < thinnedFrom || (t.last.Time-t.first.Time)/int64(t.steps)*thinnedFrom > t.longestPane() {
-		return nil
-	}
-	return &diagnosis{
-		symptom: "sometimes decreases, and its records are spread over several partitions, " +
-			"so the increase of a long window can be lower than the sum of the shorter windows",
-		cure: "Have the producer key the records by series, so that each series stays in one partition",
-	}
-}
-
-func (a *argument) longestPane() int64 {
-	longest := a.plan.Advance
-	for _, rollup := range a.plan.Rollups {
-		longest = max(longest, int64(rollup.Spec.Window.Size))
-	}
-	return longest
 }

@@ -3,99 +3,116 @@ package symptoms
 import (
 	"fmt"
 	"math"
+
+	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/internal/finding"
 )
 
-// jump notices a window in which a counter grew far faster than in all others, or fell faster than it ever grew:
-// the window ended inside a spike, the meter was replaced, or it returned from a glitch to a value too far off.
+// jump notices a step that counts far more than the counter ever grows, and that its window does not take back. The
+// meter was replaced, the window ended inside a glitch, or the counter was not steady before the glitch.
 //
-// A kettle does that too, on a plug that otherwise idles. So one step must hold most of the window's growth, and
-// unless the counter has dropped at about that time, the step must be huge.
+// A kettle on a plug that otherwise idles is sudden too. So a rise that continues is ordinary, and a rise without any
+// drop must be huge.
 type jump struct {
-	windows          int
-	open, top, worst growth  // of the window that is open, of the fastest, and of the one that fell fastest
-	second           float64 // the speed of the fastest window but top
-	usual            float64 // the speed of the fastest step in all windows but top
-	dropped          bool    // in the last window that was closed
+	ordinary step // the fastest rise that is not suspect
+	rises    int
+	previous step // the last change
+
+	suspect step    // it counts 0 if there is none
+	net     float64 // what the suspect and the later steps of its window have counted
+	written bool    // that window has ended
+	dropped bool    // the counter has dropped in the suspect step, just before it, or since
 }
 
 const (
-	fewWindows      = 4
-	fasterAfterDrop = 20
+	fewRises  = 10
+	manyRises = 50
+
+	// A step is suspect if it is this many times faster than the fastest ordinary one.
+	fasterOnReturn  = 3
+	fasterNearDrop  = 20
 	fasterOtherwise = 500
-	smallRise       = 0.02 // of the counter's value
+
+	smallRise = 0.02 // as a share of the counter's value
 )
 
-// growth is what a counter did in one window.
-type growth struct {
-	number          int
-	counted         float64
-	length          int64
-	largest         step // by the amount that it counts, or takes back
-	drops, nearDrop bool // it has a drop; it or a window beside it has
+func (j *jump) see(t *track, s step) {
+	if s.opens {
+		j.written = true
+		if s.number > j.suspect.number+fewSamples {
+			j.dismiss()
+		}
+	}
+	if s.change() == 0 {
+		return
+	}
+	before := j.previous
+	j.previous = s
+	if j.suspect.counted != 0 && j.follow(s) {
+		return
+	}
+
+	// In 5, 6, 0, 7 the counter is too low to be steady, so the 0 has counted as a restart.
+	across := step{from: before.from, to: s.to}
+	returns := j.rises >= manyRises && before.kind == functions.StepRestart &&
+		!across.drops() && across.change() <= j.ordinary.speed()*across.seconds()
+	sudden := s.speed() > fasterNearDrop*j.ordinary.speed() || returns && s.speed() > fasterOnReturn*j.ordinary.speed()
+	switch {
+	case j.rises == 0 || !sudden:
+		j.noteOrdinary(s)
+	case j.suspect.counted == 0 && s.kind != functions.StepTakenBack && s.kind != functions.StepStarted && !t.flickers(s):
+		j.suspect = s
+		j.net = s.counted
+		j.written = false
+		j.dropped = s.drops() || returns
+	}
 }
 
-func (g *growth) speed() float64 { return g.counted / max(float64(g.length)/1e9, 1e-3) }
-
-// fastest is the speed of the largest step, unless that was taken back.
-func (g *growth) fastest() float64 {
-	return max(min(g.largest.counted, g.counted)/g.largest.seconds(), g.speed())
+// follow takes a change after the suspect, and reports whether it has cleared the suspicion.
+func (j *jump) follow(s step) bool {
+	large := math.Abs(s.change()) > math.Abs(j.suspect.counted)/fasterNearDrop
+	// A restart some time after a burst does not make the burst a glitch.
+	j.dropped = j.dropped || large && s.drops() && s.to.Value > j.suspect.from.Value/2
+	if !j.written {
+		j.net += s.counted
+	}
+	undone := large && !j.written && j.net/j.suspect.counted < 0.5
+	continues := large && !j.dropped && !s.drops()
+	if undone || continues {
+		j.dismiss()
+	}
+	return undone || continues
 }
 
-func (j *jump) see(_ *track, s step) {
-	if s.opens && j.open.number > 0 {
-		j.close()
+func (j *jump) dismiss() {
+	if !j.dropped {
+		j.noteOrdinary(j.suspect)
 	}
-	g := &j.open
-	g.number, g.counted, g.length, g.drops = j.windows+1, g.counted+s.counted, g.length+s.length(), g.drops || s.drops()
-	if math.Abs(s.counted) > math.Abs(g.largest.counted) {
-		g.largest = s
-	}
+	j.suspect = step{}
 }
 
-func (j *jump) close() {
-	g := j.open
-	g.nearDrop = g.drops || j.dropped
-	j.windows, j.open, j.dropped = j.windows+1, growth{}, g.drops
-	j.top.nearDrop = j.top.nearDrop || g.drops && j.top.number == g.number-1
-	if g.speed() < j.worst.speed() {
-		j.worst = g
+func (j *jump) noteOrdinary(s step) {
+	if !s.rises() {
+		return
 	}
-	if g.speed() > j.top.speed() {
-		g, j.top = j.top, g
+	j.rises++
+	if s.speed() > j.ordinary.speed() {
+		j.ordinary = s
 	}
-	j.second, j.usual = max(j.second, g.speed()), max(j.usual, g.fastest())
 }
 
 func (j *jump) judge(t *track) *diagnosis {
-	closed := *j
-	closed.close()
-	return closed.verdict(t)
-}
-
-func (j *jump) verdict(t *track) *diagnosis {
-	if j.windows < fewWindows {
+	s := j.suspect
+	huge := s.speed() > fasterOtherwise*j.ordinary.speed() && s.counted > smallRise*s.to.Value
+	if s.counted == 0 || j.rises < fewRises || !t.hasOutlasted(s) || !j.dropped && !huge {
 		return nil
 	}
-	switch s := j.top.largest; {
-	case j.top.speed() > 0 && -j.worst.speed() > j.top.speed():
-		return jumped(t, j.worst, max(j.usual, j.top.fastest()), "fell faster in that window than it grew in any other")
-	case j.second == 0 || 2*s.counted < j.top.counted:
-	case j.top.nearDrop && j.top.speed() > fasterAfterDrop*j.second,
-		j.top.speed() > fasterOtherwise*j.second && s.counted > smallRise*s.to.Value:
-		return jumped(t, j.top, j.usual, fmt.Sprintf("grew %.0f times faster in that window than in any other",
-			j.top.speed()/j.second))
+	if s.kind == functions.StepCorrection && (t.hasFound(finding.CounterCorrected) || t.hasFound(finding.CounterSetBack)) {
+		return nil
 	}
-	return nil
-}
-
-// jumped names a max_rate well above the usual speed, and well below that of the jump.
-func jumped(t *track, g growth, usual float64, how string) *diagnosis {
-	s := g.largest
-	between := math.Sqrt(usual * math.Abs(s.counted) / s.seconds())
 	return &diagnosis{
-		symptom: fmt.Sprintf("jumped from %s to %s, so it %s", number(s.from.Value), number(s.to.Value), how),
-		cure: "If this was a glitch or the meter was replaced, set max_rate to the counter's maximum increase per " +
-			"second. For example, write",
-		edits: t.withMaxRate(roundUp(max(usual, min(headroom*usual, between)))),
+		symptom: fmt.Sprintf("jumped %s, which was counted as %s. Its fastest ordinary step was %s",
+			s, number(s.counted), j.ordinary),
+		cure: "If this was a glitch or the meter was replaced, " + t.askMaxRate(),
 	}
 }

@@ -38,9 +38,9 @@ type Observer struct {
 	arguments []*argument             // those of aggregates, and derived fields
 	fields    map[fieldID][]*argument // those of operations, as they are met
 	keys      map[string]int          // in how many shards a series is watched
-	watched   int                     // series
-	places    int                     // taken, of mostTracks
-	passed    bool                    // some series has found no place
+	watched   []*Series
+	places    int  // taken, of mostTracks
+	passed    bool // some series has found no place
 	round     Mark
 	found     []finding.Finding
 }
@@ -66,6 +66,19 @@ func (o *Observer) Findings() []finding.Finding {
 		return nil
 	}
 	return o.found
+}
+
+// End tells the checks that no more samples will come. o may be nil.
+func (o *Observer) End() {
+	if o == nil {
+		return
+	}
+	for _, series := range o.watched {
+		for _, t := range series.ordered {
+			t.ended = true
+			t.judge()
+		}
+	}
 }
 
 // Shard is what an observer knows of one shard. The same key is another series in each.
@@ -95,7 +108,7 @@ func (s *Shard) Series(key string, mark *Mark, values func(key string) []stream.
 		found = &Series{shard: s, key: key, mayBeOld: s.passed, values: values(key), tracks: map[*argument]*track{}, first: stream.None, newest: stream.None}
 		s.series[key], s.ordered = found, append(s.ordered, found)
 		s.keys[key]++
-		s.watched++
+		s.watched = append(s.watched, found)
 		s.places++
 	}
 	if found != nil && found.tracks != nil {

@@ -3,6 +3,7 @@ package symptoms
 import (
 	"fmt"
 
+	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 )
 
@@ -16,7 +17,7 @@ type conditional struct{}
 func (conditional) see(*track, step) {}
 
 func (conditional) judge(t *track) *diagnosis {
-	if t.steps == 0 || 2*t.interrupted > t.steps {
+	if t.interrupted == 0 || 2*t.interrupted > t.steps {
 		return nil
 	}
 	return &diagnosis{
@@ -34,7 +35,9 @@ type pauses struct {
 	steps, pauses     int
 	length            int64 // of the steps that are no pauses
 	inSteps, inPauses float64
-	paused            bool // the last step was one
+	paused            bool    // the last step was one
+	lastRise          float64 // it is subtracted again if it turns out to be a spike
+	roseInPause       bool
 }
 
 const (
@@ -43,14 +46,33 @@ const (
 )
 
 func (p *pauses) see(_ *track, s step) {
-	if s.length() == 0 { // beside many samples of one time, every other step would seem long
-		p.inSteps += s.counted
-		return
+	isPause := !p.paused && p.length > 0 && s.length()/pauseLength > p.length/int64(p.steps)
+	switch {
+	case s.length() == 0: // beside many samples of one time, every other step would seem long
+	case isPause:
+		p.paused = true
+		p.pauses++
+	default:
+		p.paused = false
+		p.steps++
+		p.length += s.length()
 	}
-	if p.paused = !p.paused && p.length > 0 && s.length()/pauseLength > p.length/int64(p.steps); p.paused {
-		p.pauses, p.inPauses = p.pauses+1, p.inPauses+s.counted
+	switch {
+	case s.rises() || s.kind == functions.StepStarted:
+		p.lastRise = s.counted
+		p.roseInPause = isPause
+		p.add(p.lastRise)
+	case s.drops():
+		p.add(-min(p.lastRise, -s.change()))
+		p.lastRise = 0
+	}
+}
+
+func (p *pauses) add(growth float64) {
+	if p.roseInPause {
+		p.inPauses += growth
 	} else {
-		p.steps, p.length, p.inSteps = p.steps+1, p.length+s.length(), p.inSteps+s.counted
+		p.inSteps += growth
 	}
 }
 

@@ -52,7 +52,7 @@ func (s *Series) Add(b Batch, rows []int32) {
 // of valuesAtFirst, which it has spent.
 func (s *Series) budget() int64 {
 	o := s.shard.Observer
-	return int64(valuesAtFirst*s.places()/o.places) + valuesPerSecond*((s.newest-s.first)/second)/int64(o.watched)
+	return int64(valuesAtFirst*s.places()/o.places) + valuesPerSecond*((s.newest-s.first)/second)/int64(len(o.watched))
 }
 
 func (s *Series) cover(times []int64, rows []int32) {
@@ -79,7 +79,7 @@ func (s *Series) add(a *argument, input int, b Batch, rows []int32) {
 		if !slices.ContainsFunc(rows, func(i int32) bool { return !missing(column[i]) }) || !s.takePlace() {
 			return
 		}
-		t = newTrack(s, a, b.Partition)
+		t = newTrack(s, a, b)
 		s.tracks[a], s.ordered = t, append(s.ordered, t)
 	}
 	var starts functions.Rows
@@ -88,8 +88,11 @@ func (s *Series) add(a *argument, input int, b Batch, rows []int32) {
 	}
 	for _, i := range rows {
 		t.waiting.Append(functions.Point{Time: b.Times[i], Value: column[i]}, starts.Mark(int(i)))
+		if !missing(column[i]) {
+			t.arrive(b.Partition, b.Times[i])
+		}
 	}
-	t.added(b.Partition)
+	t.added()
 }
 
 // takePlace reports whether there is room for another track. The first one has the place of its series.
@@ -122,7 +125,7 @@ func (s *Series) release() {
 	}
 	o := s.shard.Observer
 	s.tracks, s.ordered = nil, nil
-	o.watched--
+	o.watched = slices.DeleteFunc(o.watched, func(other *Series) bool { return other == s })
 	if o.keys[s.key]--; o.keys[s.key] == 0 {
 		delete(o.keys, s.key)
 	}

@@ -50,6 +50,27 @@ func (b *boundary) judge(t *track) *diagnosis {
 	}
 }
 
+// gap notices growth that is lost because a series was silent for longer than the default of max_gap.
+type gap struct{ longest step }
+
+func (g *gap) see(t *track, s step) {
+	if s.length() > max(t.plan.DifferenceGap, g.longest.length()) && s.change() > 0 && s.counted == 0 {
+		g.longest = s
+	}
+}
+
+func (g *gap) judge(t *track) *diagnosis {
+	if g.longest.length() == 0 || t.plan.Spec.MaxGap != 0 {
+		return nil
+	}
+	return &diagnosis{
+		symptom: fmt.Sprintf("rose %s without a sample in between. That growth was not counted, because a series is "+
+			"forgotten after %s", g.longest, about(t.plan.DifferenceGap)),
+		cure:  "To count it in the window in which the series returns, write",
+		edits: []advice.Edit{{Path: "max_gap", Value: duration(2 * g.longest.length())}},
+	}
+}
+
 // events notices a counter that is sent whenever it counts. Its steps differ much in length, but a longer one counts
 // no more. With polls, however uneven, it does.
 type events struct {

@@ -1,6 +1,7 @@
 package symptoms
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"sort"
@@ -20,11 +21,12 @@ const (
 // track is one argument in one series.
 type track struct {
 	*argument
-	series    *Series
-	signs     []sign             // by argument.checks
-	waiting   functions.Sequence // a value is NaN if the row has none
-	partition stream.Partition   // of the last rows
-	moves     int                // how often that has changed
+	series  *Series
+	signs   []sign             // by argument.checks
+	pending []*diagnosis       // by argument.checks: what was found, and is not reported yet
+	waiting functions.Sequence // a value is NaN if the row has none
+	source  int                // the index of the source of its first rows
+	arrivals
 
 	first, last functions.Point // the time is None before the first sample
 	nullSince   int64           // the time of the first row without a value after last, or None
@@ -32,28 +34,43 @@ type track struct {
 	judged      bool            // nothing was shown since the checks were asked
 	now         int64           // the series has had no other sample up to this time
 	counting    counting
-	steps       int // so far
-	interrupted int // steps with rows between their samples
+	steps       int  // so far
+	interrupted int  // steps with rows between their samples
+	ended       bool // the input has ended, or the series has been silent for long
+
+	// These are for counters.
+	firstStart    float64 // the start time of the first sample; see functions.Mark
+	falls         int     // steps that drop
+	rising        bool    // the last change was a plain rise
+	finest        float64 // the smallest rise that has followed another one, or 0
+	lastOvertaken bool    // the last sample has arrived far out of order
+	missedGlitch  bool    // a sample that came too late to be shown was outside the range of a rising counter
 }
 
-// step leads from one sample to the next.
-type step struct {
-	from, to  functions.Point
-	counted   float64 // by increase
-	opens     bool    // it is the first that ends in its window
-	nullSince int64   // the time of the first row without a value between the samples, or None
+const (
+	fewSamples  = 3   // a change that lasts for this many more samples has stayed
+	longSilence = 100 // in mean steps
+	flickerSize = 1.5 // in units of track.finest
+)
+
+// meanStep is the mean time between samples, in nanoseconds.
+func (t *track) meanStep() int64 { return (t.last.Time - t.first.Time) / int64(max(t.steps, 1)) }
+
+// hasOutlasted reports whether the samples that could have undone a step have been seen.
+func (t *track) hasOutlasted(s step) bool { return t.ended || t.steps >= s.number+fewSamples }
+
+// flickers reports whether a step is a correction of the last digit. Until the counter has risen enough to show its
+// resolution, that is assumed of a drop by less than a thousandth.
+func (t *track) flickers(s step) bool {
+	limit := cmp.Or(flickerSize*t.finest, s.from.Value/1000)
+	return s.drops() && s.kind != functions.StepRestart && -s.change() <= limit
 }
 
-func (s step) length() int64   { return s.to.Time - s.from.Time }
-func (s step) change() float64 { return s.to.Value - s.from.Value }
-func (s step) drops() bool     { return s.to.Value < s.from.Value }
-
-// seconds is the length as max_rate takes it: at least 1.
-func (s step) seconds() float64 { return max(float64(s.length())/1e9, 1) }
-
-func newTrack(s *Series, a *argument, id stream.Partition) *track {
-	t := &track{argument: a, series: s, partition: id, nullSince: stream.None, end: stream.None, judged: true}
+func newTrack(s *Series, a *argument, b Batch) *track {
+	t := &track{argument: a, series: s, source: b.Source, nullSince: stream.None, end: stream.None, judged: true}
 	t.first.Time, t.last.Time = stream.None, stream.None
+	t.arrivals = arrivals{partition: b.Partition, overtaken: map[int64]bool{}}
+	t.pending = make([]*diagnosis, len(a.checks))
 	for _, c := range a.checks {
 		t.signs = append(t.signs, c.sign())
 	}
@@ -61,11 +78,7 @@ func newTrack(s *Series, a *argument, id stream.Partition) *track {
 }
 
 // added follows the rows that were appended to those that wait.
-func (t *track) added(id stream.Partition) {
-	if id != t.partition {
-		t.partition = id
-		t.moves++
-	}
+func (t *track) added() {
 	if len(t.waiting.Points) > max(mostWaiting/t.series.shard.places, leastWaiting) {
 		t.show(t.sorted() / 2)
 	}
@@ -81,6 +94,11 @@ func (t *track) sorted() int {
 func (t *track) close(through int64) {
 	t.show(sort.Search(t.sorted(), func(i int) bool { return t.waiting.Points[i].Time >= through }))
 	t.now = max(t.now, min(through, t.series.shard.newest))
+	silent := t.steps > 0 && len(t.waiting.Points) == 0 && through/longSilence-t.last.Time/longSilence > t.meanStep()
+	if silent && !t.ended {
+		t.ended = true
+		t.judged = false
+	}
 	if !t.judged && t.end <= through || t.Kind == functions.Held && t.steps > 0 { // a value holds on without samples
 		t.judge()
 	}
@@ -96,18 +114,26 @@ func (t *track) show(n int) {
 			mark = w.Marks[i]
 		}
 		switch {
-		case p.Time < t.last.Time || math.IsInf(p.Value, 0):
+		case math.IsInf(p.Value, 0):
+		case p.Time < t.last.Time:
+			outside := p.Value <= t.first.Value/2 || p.Value >= 2*t.last.Value
+			if outside && t.overtaken[p.Time] && t.falls == 0 && p.Value != t.first.Value && followsRule(mark) {
+				t.missedGlitch = true
+			}
 		case !missing(p.Value):
 			t.next(p, mark)
 		case t.nullSince == stream.None:
 			t.nullSince = p.Time
 		}
+		delete(t.overtaken, p.Time)
 	}
 	w.Points, w.Marks = slices.Delete(w.Points, 0, n), slices.Delete(w.Marks, 0, min(n, len(w.Marks)))
 }
 
 func (t *track) next(p functions.Point, mark functions.Mark) {
-	s := step{from: t.last, to: p, opens: p.Time >= t.end || t.steps == 0, nullSince: t.nullSince}
+	s := step{from: t.last, to: p, number: t.steps + 1, opens: p.Time >= t.end || t.steps == 0, nullSince: t.nullSince}
+	s.overtaken = t.lastOvertaken || t.overtaken[p.Time]
+	t.lastOvertaken = t.overtaken[p.Time]
 	if p.Time >= t.end {
 		if !t.judged {
 			t.judge()
@@ -120,18 +146,38 @@ func (t *track) next(p functions.Point, mark functions.Mark) {
 	}
 	if t.last.Time == stream.None {
 		t.first = p
+		t.firstStart = mark.Start
 	} else {
-		t.see(s)
+		t.see(s, mark)
 	}
 	t.last, t.now, t.nullSince = p, p.Time, stream.None
 }
 
-func (t *track) see(s step) {
-	t.steps, t.judged = t.steps+1, false
+// followsRule reports whether a sample can have restarts and glitches. OTLP's delta points and its sums that are not
+// monotonic may have any value.
+func followsRule(mark functions.Mark) bool {
+	return !mark.IsDelta() && mark.Start != functions.NotMonotonic
+}
+
+func (t *track) see(s step, mark functions.Mark) {
+	t.steps++
+	t.judged = false
+	t.ended = false
 	if s.nullSince != stream.None {
 		t.interrupted++
 	}
-	for _, sign := range t.signs {
-		sign.see(t, s)
+	if s.drops() {
+		t.falls++
+	}
+	if t.rising && s.rises() && (t.finest == 0 || s.counted < t.finest) {
+		t.finest = s.counted
+	}
+	if s.change() != 0 {
+		t.rising = s.rises()
+	}
+	for i, sign := range t.signs {
+		if t.checks[i].scope == anySamples || followsRule(mark) {
+			sign.see(t, s)
+		}
 	}
 }

@@ -39,6 +39,7 @@ type device struct {
 	settings settings // beside the usual ones
 	healthy  bool     // it must get no warning
 	byHand   settings // what its owner writes after a warning that cannot name a value
+	remains  string   // the code of a note that the right setting leads to
 }
 
 var (
@@ -65,7 +66,8 @@ var devices = []device{
 	{name: "daily resets", healthy: true, simulate: func(s *site) { s.restarts(func() int { return 24 * 60 }) }},
 	{name: "hourly resets", healthy: true, simulate: func(s *site) { s.restarts(func() int { return 60 }) }},
 	{name: "crash loop", healthy: true, simulate: func(s *site) { s.restarts(func() int { return 3 + s.IntN(10) }) }},
-	{name: "regular crash loop", healthy: true, simulate: func(s *site) { s.restarts(func() int { return 4 }) }},
+	// When the load doubles, this one is back above half after a restart.
+	{name: "regular crash loop", simulate: func(s *site) { s.restarts(func() int { return 4 }) }},
 	{name: "outage of 5 hours", healthy: true, simulate: func(s *site) { s.offline(30, 35) }},
 	{name: "outage of 3 days", healthy: true, simulate: func(s *site) { s.offline(20, 92); s.clock() }},
 	{name: "rate, a poll in each window", healthy: true, settings: asRate, simulate: func(s *site) {
@@ -74,8 +76,35 @@ var devices = []device{
 	}},
 	{name: "rate, uneven polls", healthy: true, settings: asRate, simulate: func(s *site) {
 		s.steady()
-		s.poll(42256, func() float64 { return s.between(1, 150) })
+		s.poll(42256, func() float64 { return s.between(1, 600) })
 	}},
+	{name: "rate, very uneven polls", healthy: true, settings: asRate, simulate: func(s *site) {
+		s.steady()
+		s.poll(42256, func() float64 { return s.between(1, 1800) })
+	}},
+	{name: "rate, polls in bursts", healthy: true, settings: asRate, simulate: func(s *site) {
+		s.steady()
+		s.poll(42256, func() float64 { return []float64{30, 1900}[s.IntN(2)] })
+	}},
+	{name: "flickering last digit", healthy: true, simulate: func(s *site) {
+		s.off(20, 40)
+		s.poll(42, every(20))
+		s.misread(0, len(s.readings), func(v float64) float64 { return math.Floor(100*v+s.between(0, 1)) / 100 })
+	}},
+	{name: "zeros of an idle meter", healthy: true, simulate: func(s *site) {
+		s.off(20, 90)
+		s.poll(42256, every(60))
+		for h := 21; h < 90; h++ {
+			s.misread(s.inside(h), 1, as(0))
+		}
+	}},
+	{name: "spikes after pauses", healthy: true, simulate: func(s *site) {
+		for h := 110; h > 0; h -= 10 {
+			s.misread(60*h+30, 1, plus(50))
+			s.readings = slices.Delete(s.readings, 60*h+10, 60*h+30)
+		}
+	}},
+	{name: "condition that is constant in each series", healthy: true, settings: settings{"aggregates.used": "2 * increase(id == 0 ? v : nil)"}, simulate: func(s *site) { s.add(900) }},
 	{name: "rate after an outage", healthy: true, settings: asRate, simulate: func(s *site) { s.steady(); s.poll(42256, every(60)); s.silent(30, 40) }},
 	{name: "plug", healthy: true, settings: asPlug, simulate: func(s *site) { s.power(60) }},
 	{name: "plug that reports on change", healthy: true, settings: asPlug, simulate: func(s *site) { s.off(70, 110); s.power(60); s.onChange() }},
@@ -104,8 +133,22 @@ var devices = []device{
 	{name: "zero, then a spike", simulate: func(s *site) { i := s.inside(30); s.misread(i, 1, as(0)); s.misread(i+1, 1, as(999999)) }},
 	{name: "replaced by a new meter", simulate: func(s *site) { s.replace(s.inside(30), 0) }},
 	{name: "replaced by a lower meter", simulate: func(s *site) { s.replace(s.inside(30), 1500) }},
-	{name: "replaced by a higher meter", simulate: func(s *site) { s.replace(s.inside(30), 58000) }},
+	{name: "replaced by a higher meter", remains: "[rise-refused]", simulate: func(s *site) { s.replace(s.inside(30), 58000) }},
 	{name: "restarts from a saved value", simulate: func(s *site) { i := s.inside(30); s.replace(i, s.readings[i].value-25) }},
+	{name: "replaced by a slightly lower meter", simulate: func(s *site) { s.replace(s.inside(30), 30000) }},
+	{name: "program that is back above half after a restart", simulate: func(s *site) {
+		clear(s.truth)
+		value := 0.0
+		for i := range s.readings {
+			if i%2 == 0 {
+				value = 0
+			}
+			grown := s.between(80, 120)
+			value += grown
+			s.readings[i].value = value
+			s.truth[i/60] += grown
+		}
+	}},
 	{name: "wraps each day", simulate: func(s *site) { s.inBytes(2e8) }},
 	{name: "wraps every 10 minutes", simulate: func(s *site) { s.inBytes(2.5e10) }},
 	{name: "max_rate is too low", settings: settings{"aggregates.used": "increase(v, 1 / 3600)"}, simulate: func(*site) {}},
@@ -164,7 +207,11 @@ func (d device) check(t *testing.T, s *site) (verdict string) {
 		t.Errorf("a false alarm: %s", first.warnings)
 	case len(first.warnings) > 0:
 		advice := d.advice(first.warnings)
-		if second := evaluateSite(t, s, d.settings, advice); second.wrong(d, s) != "" || len(second.warnings) > 0 {
+		second := evaluateSite(t, s, d.settings, advice)
+		if d.remains != "" && len(second.warnings) == 1 && strings.HasSuffix(second.warnings[0], d.remains) {
+			second.warnings = nil
+		}
+		if second.wrong(d, s) != "" || len(second.warnings) > 0 {
 			t.Errorf("after %s, with %v: %s %s", first.warnings, advice, second.describe(d, s), second.warnings)
 		}
 		verdict += fmt.Sprint("; right with ", advice)
@@ -180,6 +227,8 @@ func (d device) advice(warnings []string) settings {
 	for _, w := range warnings {
 		if m := named.FindStringSubmatch(w); m != nil {
 			all[strings.TrimPrefix(m[3]+"."+m[1], ".")] = m[2]
+		} else if strings.Contains(w, "can count per second") {
+			all["aggregates.used"] = "increase(v, 3.6 / 3600)" // the site has a fuse of 3.6 kW
 		} else {
 			maps.Copy(all, d.byHand)
 		}

@@ -178,5 +178,5 @@ func (s *Stage) Symptoms() []finding.Finding {
 	if s.driver == nil {
 		return nil
 	}
-	return engine.Symptoms(s.driver.Worker)
+	return engine.FinalSymptoms(s.driver.Worker)
 }

@@ -48,7 +48,7 @@ func symptomsOf(t *testing.T, settings string, n int, of func(i int) sample) str
 		t.Fatal(err)
 	}
 	var lines []string
-	for _, f := range engine.Symptoms(w) {
+	for _, f := range engine.FinalSymptoms(w) {
 		lines = append(lines, fmt.Sprintf("%s: %s", f.Code, f.Message))
 	}
 	return strings.Join(lines, "\n")
@@ -57,12 +57,25 @@ func symptomsOf(t *testing.T, settings string, n int, of func(i int) sample) str
 func TestSymptoms(t *testing.T) {
 	const (
 		pooled  = "window: 1m, aggregates: {n: increase(x)}"
+		hourly  = "window: 1h, aggregates: {n: increase(x)}"
 		grouped = "group_by: id, " + pooled
 		ten     = "window: 1m, aggregates: {n: increase(x) + increase(x+1) + increase(x+2) + increase(x+3) + increase(x+4) + increase(x+5) + increase(x+6) + increase(x+7) + increase(x+8) + increase(x+9)}"
 		drops   = "counter-drops: In topic t, x .*"
 	)
 	ports := func(n int, apart float64) func(int) sample {
 		return func(i int) sample { return sample{seconds: float64(i) * apart, x: i%n*1000 + i/n} }
+	}
+	// delayed has a sample of second 100 that arrives after some later ones.
+	delayed := func(by, x int) func(int) sample {
+		return func(i int) sample {
+			if i == 100+by {
+				return sample{seconds: 100, x: x}
+			}
+			if 100 <= i && i < 100+by {
+				i++
+			}
+			return sample{seconds: float64(i), x: 1000 + i}
+		}
 	}
 	// among has a series that drops in each second record, after some that do not.
 	among := func(others int) func(int) sample {
@@ -85,24 +98,61 @@ func TestSymptoms(t *testing.T) {
 		{"two meters in shards of their own", pooled, 200, func(i int) sample { return sample{topic: fmt.Sprint(i % 2), seconds: float64(i), x: i%2*1000 + i} }, ""},
 		{"a gauge", pooled, 200, func(i int) sample { return sample{seconds: float64(i), x: 500 + i*i*7919%101} }, drops},
 		{"a condition", "window: 1m, aggregates: {n: increase(x > 500)}", 200, ports(2, 1), ""},
-		{"the day's total in windows of a day", "window: 1d, aggregates: {n: increase(x)}", 2000, func(i int) sample { return sample{seconds: 3600 * float64(i), x: i%24 + i/24} }, ""},
+		{"the day's total in windows of a day", "window: 1d, aggregates: {n: increase(x)}", 2000, func(i int) sample { return sample{seconds: 3600 * float64(i), x: i % 24 * (10 + i/24)} }, ""},
+		{"a day's total that begins ever higher", "window: 1d, aggregates: {n: increase(x)}", 2000, func(i int) sample { return sample{seconds: 3600 * float64(i), x: i%24 + i/24} }, "counter-jump: .*\ncounter-corrected: .*"},
 		{"restarts in one partition", "window: 1h, aggregates: {n: increase(x)}", 600, func(i int) sample { return sample{seconds: float64(i), x: i % 250} }, ""},
 		{"restarts in four", "window: 1h, aggregates: {n: increase(x)}", 600, func(i int) sample { return sample{partition: i % 4, seconds: float64(i), x: i % 250} }, "counter-in-partitions: .*"},
 		{"the last series that is watched", grouped, 30 * 1000, among(999), "counter-drops: In topic t, x of series id=999 decreased .*"},
 		{"the first that is not", grouped, 30 * 1001, among(1000), ""},
 		{"many samples of each time", pooled, 400, func(i int) sample { return sample{seconds: float64(i / 20 * 7), x: i / 20} }, ""},
 		{"a jump under operations", "window: 1m, operations: [increase]", 600, func(i int) sample { return sample{seconds: float64(i), x: 1000 + i + i/400*1e6} },
-			"counter-jump: .* replace this operation with an aggregate. .*"},
+			"counter-jump: .* replace this operation with an aggregate."},
 		{"a series too fast to be watched for long", ten, 9000, func(i int) sample { return sample{seconds: float64(i) / 1e5, x: i + i/8900*(i%2)*1000} }, ""},
 		{"two such series", ten, 9000, ports(2, 1e-5), drops},
-		{"edits keep the rest of each aggregate", "window: 1m, aggregates: {a: increase(x)*8, b: 'increase_if(x, id == 0)', c: max(x)}", 600, func(i int) sample { return sample{seconds: float64(i), x: 1000 + i + i/400*1e6} },
-			"counter-jump: In topic t, x jumped from 1399 to 1001400, .* " +
-				regexp.QuoteMeta("`a: 'increase(x, 10) * 8'` and `b: 'increase_if(x, id == 0, 10)'` in aggregates.")},
+		{"edits keep the rest of each aggregate", "window: 1m, aggregates: {a: increase(x)*8, b: 'increase_if(x, id == 0)', c: max(x)}", 600, func(i int) sample { return sample{seconds: float64(i), x: []int{20, 21, 22, 0}[i%4]} },
+			"restarts-taken-back: .* " +
+				regexp.QuoteMeta("`a: 'increase(x, \"any_drop\") * 8'` and `b: 'increase_if(x, id == 0, \"any_drop\")'` in aggregates.")},
+		{"a jump names no limit", pooled, 600, func(i int) sample { return sample{seconds: float64(i), x: 1000 + i + i/400*1e6} },
+			`counter-jump: In topic t, x jumped from 1399 to 1001400 in 1s, .* ordinary step was from 1000 to 1001 in 1s\.\D*`},
+		{"restarts in two partitions", hourly, 600, func(i int) sample { return sample{partition: i % 2, seconds: float64(i), x: i % 250} }, "counter-in-partitions: .*"},
+		{"a rise in two partitions", hourly, 600, func(i int) sample { return sample{partition: i % 2, seconds: float64(i), x: i} }, ""},
+		{"a condition in two partitions", "window: 1h, aggregates: {n: 'increase_if(x, x > 99)'}", 600, func(i int) sample { return sample{partition: i % 2, seconds: float64(i), x: i} }, "counter-in-partitions: .*"},
+		{"a move to another partition", hourly, 600, func(i int) sample { return sample{partition: i / 300, seconds: float64(i), x: i % 250} }, ""},
+		{"a glitch that is a little out of order", hourly, 300, delayed(24, 0), ""},
+		{"a glitch that is far out of order", hourly, 300, delayed(25, 0), "counter-out-of-order: .*"},
+		{"a good sample that is far out of order", hourly, 300, delayed(100, 1100), ""},
 	} {
 		if got := symptomsOf(t, c.settings, c.n, c.of); !regexp.MustCompile("^" + c.want + "$").MatchString(got) {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
+}
+
+func TestSymptomsOfFewSamples(t *testing.T) {
+	f := func(aggregate, want string, values ...int) {
+		t.Helper()
+		got := symptomsOf(t, "window: 1m, aggregates: {n: '"+aggregate+"'}", len(values), func(i int) sample {
+			return sample{seconds: float64(60*i + 30), x: values[i]}
+		})
+		if !regexp.MustCompile("^" + want + "$").MatchString(got) {
+			t.Errorf("%s of %v: got %q, want %q", aggregate, values, got, want)
+		}
+	}
+	const anyDrop = `: .*increase\(x, "any_drop"\).*`
+	f("increase(x)", "", 42, 43, 44, 43, 44, 45)
+	f("increase(x)", "", 1000, 1001, 600, 300, 1005)
+	f("increase(x)", "", 1000, 1001, 0, 1002, 0, 1003)
+	f("increase(x)", "counter-corrected"+anyDrop, 5, 10, 7, 12, 8)
+	f("increase(x)", `counter-corrected: .*"any_drop".* only if .*`, 0, 1, 2, 3, 2, 3, 4)
+	f("increase(x)", `counter-corrected: .*"any_drop".* too slow .*`, 1000, 1001, 700, 701)
+	f("increase(x)", "counter-set-back: .* from 5990 to 5890 .*", 5980, 5990, 5890, 5900)
+	f("increase(x, 0.5)", "", 5980, 5990, 5890, 5900)
+	f("increase(x)", "restarts-taken-back"+anyDrop, 20, 21, 22, 0, 20, 21, 22, 0, 20, 21)
+	f("increase(x, 1000)", "restarts-taken-back"+anyDrop, 0, 4800, 5000, 0, 4800, 5000)
+	f(`increase(x, "any_drop")`, "", 0, 4800, 5000, 0, 4800, 5000, 4000)
+	f("increase(x, 1)", "rise-refused: .* from 1001 to 9000 .*", 1000, 1001, 9000, 9001)
+	f("increase(x, 1)", "", 1000, 1001, 9000, 9000, 1002)
+	f("increase(x, 1)", "", 1000, 0, 1002, 1003)
 }
 
 // Series that take the places of silent ones have not just begun. The jump of the last one shows that they are watched.
@@ -121,7 +171,7 @@ func TestOldSeriesHaveLostNoBaselines(t *testing.T) {
 	if err == nil {
 		err = d.finish()
 	}
-	if found := engine.Symptoms(d.Worker); err != nil || len(found) != 1 || !strings.Contains(found[0].Message, "id=1019 jumped from") {
+	if found := engine.FinalSymptoms(d.Worker); err != nil || len(found) != 1 || !strings.Contains(found[0].Message, "id=1019 jumped from") {
 		t.Errorf("got %v, %v", found, err)
 	}
 }

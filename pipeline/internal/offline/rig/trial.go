@@ -91,7 +91,7 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.Symptoms = engine.Symptoms(w)
+	o.Symptoms = engine.FinalSymptoms(w)
 	for id, counts := range w.Totals() {
 		o.Counts, o.Topics[id.Topic] = o.plus(counts.Records()), o.Topics[id.Topic].plus(counts.Records())
 	}

@@ -1,0 +1,10 @@
+package engine
+
+import "github.com/aggrun/aggrun/internal/finding"
+
+// FinalSymptoms is [Symptoms] for a worker whose input has ended. It includes the signs that were still waiting for
+// further samples.
+func FinalSymptoms(w *Worker) []finding.Finding {
+	w.firstSize().observer.End()
+	return Symptoms(w)
+}

@@ -1,0 +1,141 @@
+package symptoms
+
+import (
+	"fmt"
+
+	"github.com/aggrun/aggrun/functions"
+)
+
+// This file has the signs of drops that the rule of counters may have misread, because only the user knows what they mean.
+
+// largeDrop is the share of a counter's value from which a correction is reported.
+const largeDrop = 0.1
+
+const ifRestarts = "If this counter only ever decreases when it restarts from 0, write"
+
+// corrected notices a drop of between a tenth and a half that has counted as a correction.
+type corrected struct {
+	grown     float64 // by all steps
+	drop      step
+	reachable bool // the counter is fast enough to have restarted, and to have reached the new value within that step
+	restarts int // including all corrections that were reachable
+}
+
+func (c *corrected) see(t *track, s step) {
+	isLarge := s.kind == functions.StepCorrection && s.from.Value > 0 && -s.change() >= largeDrop*s.from.Value
+	meanSpeed := c.grown / step{from: t.first, to: s.from}.seconds()
+	switch {
+	case s.kind == functions.StepRestart:
+		c.restarts++
+	case isLarge && s.to.Value <= 3*meanSpeed*s.seconds():
+		if !c.reachable {
+			c.drop = s
+		}
+		c.reachable = true
+		c.restarts++
+		s.counted = s.to.Value
+	case c.reachable:
+	case isLarge && !t.flickers(s) && !c.drop.drops():
+		c.drop = s
+	case s.undoes(c.drop):
+		c.drop = step{}
+	}
+	c.grown += s.counted
+}
+
+func (c *corrected) judge(t *track) *diagnosis {
+	if !c.drop.drops() || !t.hasOutlasted(c.drop) {
+		return nil
+	}
+	symptom := fmt.Sprintf("dropped %s. More than half of the value remained, so the drop was counted as a correction "+
+		"of %s rather than as a restart", c.drop, number(c.drop.counted))
+	found := &diagnosis{symptom: symptom, cure: "If the value was corrected, the total is right. "}
+	const meaning = "With " + anyDrop + " as the function's last argument, every drop counts as a restart"
+	switch {
+	case !c.reachable:
+		found.cure += meaning + ", but this counter seems too slow for that. If the meter was replaced, " + t.askMaxRate()
+	case c.restarts == 1: // the setting would turn every real correction into a large error
+		found.cure += meaning + ". Use that only if this counter never decreases for another reason"
+	default:
+		found.cure += ifRestarts
+		found.edits = t.withMaxRate(anyDrop)
+	}
+	return found
+}
+
+// setBack notices a negative window after which the counter stays below its earlier value.
+type setBack struct {
+	counted float64 // since the beginning of the window of drop, or else of the current window
+	drop    step    // the largest correction in that time
+}
+
+func (b *setBack) see(_ *track, s step) {
+	if s.opens && (b.counted >= 0 || !b.drop.drops()) {
+		*b = setBack{}
+	}
+	b.counted += s.counted
+	if s.kind == functions.StepCorrection && s.counted < b.drop.counted {
+		b.drop = s
+	}
+}
+
+func (b *setBack) judge(t *track) *diagnosis {
+	if b.counted >= 0 || !b.drop.drops() || t.flickers(b.drop) || t.last.Value >= b.drop.from.Value || !t.hasOutlasted(b.drop) {
+		return nil
+	}
+	return &diagnosis{
+		symptom: fmt.Sprintf("dropped %s and has not returned, so a window has a negative increase", b.drop),
+		cure:    "If the value was corrected, the total is right. If the reading is invalid, exclude it with where. " +
+"If the meter was set back or replaced, " + t.askMaxRate(),
+	}
+}
+
+// takenBack notices restarts that pass for glitches, because the counter is back at about its old value by the next
+// sample. A meter continues upwards after a glitch, while such a counter covers the same values again and again.
+type takenBack struct {
+	previous step    // the last change
+	leap     float64 // the last rise that has at least doubled the value
+	peak     float64 // the value before the first of the drops that are counted below
+	drops    int     // restarts that were taken back without passing peak
+	lower    int     // those of them after which the counter was lower than before
+	found    [2]step // a drop and the return from it
+}
+
+func (b *takenBack) see(t *track, s step) {
+	if s.change() == 0 {
+		return
+	}
+	drop := b.previous
+	b.previous = s
+	if s.rises() && s.change() >= s.from.Value {
+		b.leap = s.change()
+	}
+	if s.kind != functions.StepTakenBack || drop.kind != functions.StepRestart {
+		return
+	}
+	if s.to.Value > b.peak {
+		b.peak = drop.from.Value
+		b.drops, b.lower = 0, 0
+	}
+	b.drops++
+	if drop.from.Value-s.to.Value > flickerSize*t.finest {
+		b.lower++
+	}
+	leapedBefore := s.change() <= 1.25*b.leap && s.to.Value < drop.from.Value
+	allTheTime := b.drops >= fewDrops && b.drops*stepsPerDrop >= t.steps
+	if leapedBefore || b.lower >= 2 || allTheTime {
+		b.found = [2]step{drop, s}
+	}
+}
+
+func (b *takenBack) judge(t *track) *diagnosis {
+	drop, back := b.found[0], b.found[1]
+	if !drop.drops() {
+		return nil
+	}
+	return &diagnosis{
+		symptom: fmt.Sprintf("dropped %s and then returned to %s. That was treated as a glitch, so the growth after the "+
+			"drop was not counted", drop, number(back.to.Value)),
+		cure: ifRestarts, edits: t.withMaxRate(anyDrop),
+	}
+}
