@@ -11,6 +11,9 @@ import (
 // largeDrop is the share of a counter's value from which a correction is reported.
 const largeDrop = 0.1
 
+// fewRestarts is how many apparent restarts justify an edit of the spec.
+const fewRestarts = 3
+
 const ifRestarts = "If this counter only ever decreases when it restarts from 0, write"
 
 // corrected notices a drop of between a tenth and a half that has counted as a correction.
@@ -54,7 +57,7 @@ func (c *corrected) judge(t *track) *diagnosis {
 	switch {
 	case !c.reachable:
 		found.cure += meaning + ", but this counter seems too slow for that. If the meter was replaced, " + t.askMaxRate()
-	case c.restarts == 1: // the setting would turn every real correction into a large error
+	case c.restarts < fewRestarts: // the setting would turn every real correction into a large error
 		found.cure += meaning + ". Use that only if this counter never decreases for another reason"
 	default:
 		found.cure += ifRestarts

@@ -142,7 +142,7 @@ func TestSymptomsOfFewSamples(t *testing.T) {
 	f("increase(x)", "", 42, 43, 44, 43, 44, 45)
 	f("increase(x)", "", 1000, 1001, 600, 300, 1005)
 	f("increase(x)", "", 1000, 1001, 0, 1002, 0, 1003)
-	f("increase(x)", "counter-corrected"+anyDrop, 5, 10, 7, 12, 8)
+	f("increase(x)", "counter-corrected"+anyDrop, 5, 10, 7, 6, 12, 8)
 	f("increase(x)", `counter-corrected: .*"any_drop".* only if .*`, 0, 1, 2, 3, 2, 3, 4)
 	f("increase(x)", `counter-corrected: .*"any_drop".* too slow .*`, 1000, 1001, 700, 701)
 	f("increase(x)", "counter-set-back: .* from 5990 to 5890 .*", 5980, 5990, 5890, 5900)
