@@ -21,7 +21,7 @@ type corrected struct {
 	grown     float64 // by all steps
 	drop      step
 	reachable bool // the counter is fast enough to have restarted, and to have reached the new value within that step
-	restarts int // including all corrections that were reachable
+	restarts  int  // including all corrections that were reachable
 }
 
 func (c *corrected) see(t *track, s step) {
@@ -88,8 +88,8 @@ func (b *setBack) judge(t *track) *diagnosis {
 	}
 	return &diagnosis{
 		symptom: fmt.Sprintf("dropped %s and has not returned, so a window has a negative increase", b.drop),
-		cure:    "If the value was corrected, the total is right. If the reading is invalid, exclude it with where. " +
-"If the meter was set back or replaced, " + t.askMaxRate(),
+		cure: "If the value was corrected, the total is right. If the reading is invalid, exclude it with where. " +
+			"If the meter was set back or replaced, " + t.askMaxRate(),
 	}
 }
 

@@ -57,7 +57,9 @@ func (j *jump) see(t *track, s step) {
 	returns := j.rises >= manyRises && before.kind == functions.StepRestart &&
 		!across.drops() && across.change() <= j.ordinary.speed()*across.seconds()
 	sudden := s.speed() > fasterNearDrop*j.ordinary.speed() || returns && s.speed() > fasterOnReturn*j.ordinary.speed()
+	endsSpike := s.kind == functions.StepCorrection && before.to.Time >= t.start && before.undoes(s)
 	switch {
+	case endsSpike:
 	case j.rises == 0 || !sudden:
 		j.noteOrdinary(s)
 	case j.suspect.counted == 0 && s.kind != functions.StepTakenBack && s.kind != functions.StepStarted && !t.flickers(s):

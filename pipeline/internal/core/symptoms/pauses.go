@@ -37,16 +37,22 @@ type pauses struct {
 	inSteps, inPauses float64
 	paused            bool    // the last step was one
 	lastRise          float64 // it is subtracted again if it turns out to be a spike
+	lone              int     // samples between two long steps, which are typical of uneven polls rather than of tariffs
 	roseInPause       bool
 }
 
 const (
 	fewPauses   = 3
-	pauseLength = 8 // mean steps
+	fewShort    = 20 // steps; fewer may be a chance run of uneven polls
+	pauseLength = 8  // mean steps
 )
 
 func (p *pauses) see(_ *track, s step) {
-	isPause := !p.paused && p.length > 0 && s.length()/pauseLength > p.length/int64(p.steps)
+	isLong := p.length > 0 && s.length()/pauseLength > p.length/int64(p.steps)
+	isPause := isLong && !p.paused
+	if isLong && p.paused {
+		p.lone++
+	}
 	switch {
 	case s.length() == 0: // beside many samples of one time, every other step would seem long
 	case isPause:
@@ -77,7 +83,7 @@ func (p *pauses) add(growth float64) {
 }
 
 func (p *pauses) judge(*track) *diagnosis {
-	if p.pauses < fewPauses || p.steps < 2*p.pauses || p.inPauses <= p.inSteps || p.inSteps <= 0 {
+	if p.pauses < max(fewPauses, 10*p.lone) || p.steps < max(2*p.pauses, fewShort) || p.inPauses <= p.inSteps || p.inSteps <= 0 {
 		return nil
 	}
 	return &diagnosis{

@@ -65,9 +65,14 @@ var devices = []device{
 	{name: "reset as a window ends", healthy: true, simulate: func(s *site) { s.replace(lastOf(30)-1, 0) }},
 	{name: "daily resets", healthy: true, simulate: func(s *site) { s.restarts(func() int { return 24 * 60 }) }},
 	{name: "hourly resets", healthy: true, simulate: func(s *site) { s.restarts(func() int { return 60 }) }},
-	{name: "crash loop", healthy: true, simulate: func(s *site) { s.restarts(func() int { return 3 + s.IntN(10) }) }},
-	// When the load doubles, this one is back above half after a restart.
+	// When the load doubles, these two can be back above half after a restart, which deserves its warning.
+	{name: "crash loop", simulate: func(s *site) { s.restarts(func() int { return 3 + s.IntN(10) }) }},
 	{name: "regular crash loop", simulate: func(s *site) { s.restarts(func() int { return 4 }) }},
+	{name: "crash loop under a steady load", healthy: true, simulate: func(s *site) {
+		s.steady()
+		s.poll(0, every(60))
+		s.restarts(func() int { return 3 + s.IntN(10) })
+	}},
 	{name: "outage of 5 hours", healthy: true, simulate: func(s *site) { s.offline(30, 35) }},
 	{name: "outage of 3 days", healthy: true, simulate: func(s *site) { s.offline(20, 92); s.clock() }},
 	{name: "rate, a poll in each window", healthy: true, settings: asRate, simulate: func(s *site) {
@@ -100,7 +105,7 @@ var devices = []device{
 	}},
 	{name: "spikes after pauses", healthy: true, simulate: func(s *site) {
 		for h := 110; h > 0; h -= 10 {
-			s.misread(60*h+30, 1, plus(50))
+			s.misread(60*h+30, 1, plus(float64(7+43*(h/100))))
 			s.readings = slices.Delete(s.readings, 60*h+10, 60*h+30)
 		}
 	}},
