@@ -5,9 +5,12 @@ telegraf  Telegraf writes metrics to Kafka, and the same ones to a file as JSON.
 otlp      The collector's marshalers (otel/) write OTLP. The results must equal what Python computes from the data points.
 sdk       A program with OpenTelemetry's SDK (shop.py) is restarted. The increase of its counter and of its histogram must
           equal what it recorded, cumulative and delta.
+observed  A program whose observable counter reports a lifetime total (observer.py) is restarted twice. The increase must
+          equal the growth of that total.
 """
 
 import base64
+import itertools
 import json
 import math
 import os
@@ -161,9 +164,9 @@ def check_otlp() -> None:
     compare("some of them, pooled by host", by_series(results("hosts"), "host"), want)
 
 
-def live(service: str, *counts: int) -> Object:
-    """Runs shop.py once, and writes its exports to Kafka."""
-    life: Object = json.loads(subprocess.check_output([sys.executable, ROOT / ".ci/telemetry/shop.py", service, *map(str, counts)]))
+def live(program: str, *arguments: object) -> Object:
+    """Runs a program of this folder once, and writes its exports to Kafka."""
+    life: Object = json.loads(subprocess.check_output([sys.executable, ROOT / f".ci/telemetry/{program}.py", *map(str, arguments)]))
     producer = harness.producer()
     for export in life["exports"]:
         producer.produce(f"{NAME}-exports", base64.b64decode(export), partition=0)
@@ -184,24 +187,46 @@ def recorded(lives: list[Object]) -> dict[tuple, float]:
 
 
 def check_sdk() -> None:
-    live("earlier", 1)  # the shop starts while the pipeline runs
+    live("shop", "earlier", 1)  # the shop starts while the pipeline runs, provided that no where leaves this out
     # After the first restart, the counters are at once higher than before. After the second they are lower.
-    want = recorded([live("shop", 9, 0, 7, 20, 4, 6), live("shop", 200, 3, 0, 8), live("shop", 5, 11)])
-    source = {"topics": f"{NAME}-exports", "format": {"type": "otlp", "histograms": True}, "where": 'resource["service.name"] == "shop"'}
-    groups = ["name", "temporality", "attributes.*"]
+    want = recorded([live("shop", "shop", 9, 0, 7, 20, 4, 6), live("shop", "shop", 200, 3, 0, 8), live("shop", "shop", 5, 11)])
+    source = {"topics": f"{NAME}-exports", "format": {"type": "otlp", "histograms": True}}
+    groups = ["name", "temporality", "attributes.*", "resource.*"]
     aggrun("growth", {"source": source, "group_by": groups, "window": {"size": "1s", "grace": "5m"}, "operations": "increase"})
     for temporality in "cumulative", "delta":
         got: dict[tuple, float] = defaultdict(float)
         for r in results("growth"):
-            if r["temporality"] == temporality:
+            if r["temporality"] == temporality and r["resource"]["service.name"] == "shop":
                 got[r["name"], r["attributes"]["route"], r["attributes"].get("le")] += r["increase_value"] or 0
         wrong = {key: (got[key], total) for key, total in want.items() if not math.isclose(got[key], total, rel_tol=1e-9)}
         harness.expect(got.keys() == want.keys() and not wrong, f"{temporality}: increase, and what was recorded: {wrong or got}")
         print(f"ok  {temporality}: the increase of {len(want)} series is what the SDK recorded in three lives")
 
 
+def check_observed() -> None:
+    live("shop", "earlier", 1)  # the observer first starts while the pipeline runs, which is the harder case
+    draw = random.Random(1)
+    totals = list(itertools.accumulate((draw.randint(50, 150) for _ in range(25)), initial=50_000_000))
+    for observed in totals[:8], totals[9:17], totals[18:]:  # each restart misses one interval
+        live("observer", *observed)
+    grown = totals[-1] - totals[0]
+
+    def counted(name: str, expression: str, start_times: bool) -> tuple[float, bool]:
+        """Returns the increase over all windows, and whether aggrun has advised ignoring start times."""
+        source = {"topics": f"{NAME}-exports", "format": "otlp" if start_times else {"type": "otlp", "start_times": False}}
+        said = aggrun(name, {"source": source, "window": {"size": "1s", "grace": "5m"}, "aggregates": {"n": expression}})
+        total = sum(r["n"] or 0 for r in results(name) if r["name"] == "requests")
+        print(f"    {name}: an increase of {total:.0f}, where the total grew by {grown}")
+        return total, "start_times" in said
+
+    # The very first point looks like that of a new job, so it counts in full by default. The restarts must add nothing.
+    got = [counted("default", "increase(value)", True), counted("bounded", "increase(value, 10000)", True), counted("ignored", "increase(value)", False)]
+    harness.expect(got == [(totals[0] + grown, True), (grown, False), (grown, False)], f"increases, and whether they were warned of: {got}")
+    print("ok  two restarts of an observable counter add nothing, and its first start is warned of")
+
+
 if __name__ == "__main__":
-    parts = {"telegraf": check_telegraf, "otlp": check_otlp, "sdk": check_sdk}
+    parts = {"telegraf": check_telegraf, "otlp": check_otlp, "sdk": check_sdk, "observed": check_observed}
     with harness.cleaning_up(NAME):
         harness.create_topics([f"{NAME}-lines", f"{NAME}-points", f"{NAME}-exports"], 2, harness.FOR_EVER)
         for part in harness.options(parts).parts:
