@@ -98,7 +98,8 @@ func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.Partition
 	case late < 0 && clock >= end:
 		return "The window has ended, and is written once all partitions have passed its end" + grace + "."
 	case late < 0:
-		return fmt.Sprintf("The window ends in %s, and is written once all partitions have passed its end%s.", dashboard.Seconds(time.Duration(end-clock)), grace)
+		return fmt.Sprintf("The window ends in %s, and is written once all partitions have passed its end%s.",
+			dashboard.Seconds(max(time.Duration(end-clock), time.Second)), grace)
 	case short == 0:
 		return "All partitions have passed the end of the window, and it is being written."
 	}

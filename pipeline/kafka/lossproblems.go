@@ -220,7 +220,7 @@ func (l *losses) describe(topic string, why engine.Reason) finding.Finding {
 	f := finding.Problem(lossKinds[why].code, "%s", text).Titled(lossKinds[why].title).On(topic).With(attrs...).
 		With("topic", topic, "partition", example.Partition.ID, "offset", example.Offset, "reason", example.Reason)
 	if l.rollup != "" {
-		f.Message = "In the " + l.rollup + " rollup, " + f.Message
+		f.Message = "In the " + l.rollup + " rollup, " + f.Message + " Other window sizes may have counted these records."
 		f = f.Titled(f.Headline() + " (" + l.rollup + " rollup)")
 	}
 	return f

@@ -66,7 +66,8 @@ func (w *watch) pauses(f finding.Finding) {
 // paused describes a pipeline that waits for an error to go away.
 func paused(err error) finding.Finding {
 	return finding.New(finding.PipelineWaiting, "The pipeline is paused, and will keep retrying: %s", words.Stop(err.Error())).
-		With("error", err).Do("Fix this cause, and the pipeline continues by itself. Its records wait in Kafka meanwhile.")
+		With("error", err).Do("Fix this cause. The pipeline then continues by itself, unless you change its connection " +
+		"settings, which needs a restart of the worker.")
 }
 
 // rejoinings counts the failed memberships that have followed each other within problems.Linger.
@@ -98,7 +99,8 @@ func (r *run) rejoins(err error) {
 		return
 	}
 	r.problems.Mention(finding.New(finding.GroupRejoined, "The worker is rejoining its consumer group after an error: %s",
-		words.Stop(err.Error())).With("error", err).Do("No records are lost by this, so act only if it keeps happening."))
+		words.Stop(err.Error())).With("error", err).Do("The worker continues from its last commit, so act only if this " +
+		"keeps happening or another warning follows."))
 }
 
 // reportStatus updates the problems that show in a status of the worker, whose membership began at began.

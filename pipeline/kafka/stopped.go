@@ -50,7 +50,7 @@ func (s *stoppages) note(pipeline string, err error) {
 	if s.why[pipeline] != err.Error() {
 		s.why[pipeline] = err.Error()
 		w.pauses(finding.New(finding.PipelineStopped, "The pipeline has stopped: %s", words.Stop(err.Error())).With("error", err).
-			Do("Fix this cause, and restart the worker. The records wait in Kafka meanwhile."))
+			Do("Fix this cause, and restart the worker before retention removes the unread records."))
 		w.problems.Flush()
 	}
 	if s.cfg.OnStop == OnStopExit || len(s.why) == len(s.cfg.pipelines) {

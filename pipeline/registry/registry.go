@@ -138,6 +138,9 @@ func (r *Client) Reach(ctx context.Context) error {
 	if refused, ok := errors.AsType[*connect.Refusal](r.access.Explain(err)); ok {
 		return refused
 	}
+	if errors.Is(err, context.Canceled) {
+		return fmt.Errorf("interrupted while waiting for the %s registry: %w", r.Name, err)
+	}
 	return fmt.Errorf("the %s registry does not answer: %w; check its URL", r.Name, err)
 }
 

@@ -75,7 +75,8 @@ func (j *Job) warnOfCarry() {
 	// that depend on earlier windows. They include gauges and held values, though only growth can count twice.
 	followsSeries := len(planner.Open(j.Plan).CarriedFunctions()) > 0
 	if followsSeries && j.request.Mode != Elsewhere {
-		j.Log.Warn("If the live pipeline missed the last samples of a counter in these windows, its next result includes " +
-			"their growth too. To avoid counting that growth twice, extend the backfill to the end of that result" + j.overwriteHint() + ".")
+		j.Log.Warn("A counter may be counted twice at the end of this backfill. That happens only if its last samples in " +
+			"this range came too late for the live pipeline, which then put their growth into its next result. To " +
+			"avoid counting that growth twice, extend the backfill to the end of that result" + j.overwriteHint() + ".")
 	}
 }

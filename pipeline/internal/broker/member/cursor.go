@@ -41,8 +41,9 @@ func (r *reader) advance(id stream.Partition, cur *cursor, f kgo.FetchPartition)
 		// CheckGaps would stop the pipeline, but we only end the membership. The next one knows of the hole when it
 		// finds the partition's position. It then stops, or skips the incomplete windows under --accept-offsets. If we
 		// stopped here, that flag could never get past the hole.
-		return fmt.Errorf("topic %s, partition %d: compaction has removed records that were to be read next, so "+
-			"the worker rejoins its group to find out which windows are affected", id.Topic, id.ID)
+		return fmt.Errorf("topic %s, partition %d: compaction has removed records that were to be read next. If open "+
+			"windows need them, the pipeline will stop, or skip these windows under --accept-offsets. To prevent this, "+
+			"raise min.compaction.lag.ms", id.Topic, id.ID)
 	}
 	return err
 }

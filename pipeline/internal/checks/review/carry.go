@@ -20,9 +20,9 @@ func (c *change) checkCarry() {
 			"samples will get different results."), "max_gap")
 	}
 	if slices.Contains(next.CarriedFunctions(), "integral") && !next.Spec.Window.Empty {
-		c.state = append(c.state, finding.New(finding.HeldValuesLost, "A group gets no result for a window in which it "+
-			"has no records, so a sum over the results of integral misses those windows. If a series can be silent for a "+
-			"whole window, write %s.", next.Spec.Advise(advice.Set("window.empty", true))).At(next.Spec, "window"))
+		c.state = append(c.state, finding.New(finding.HeldValuesLost, "A sum over the results of integral can be too "+
+			"low, because a group gets no result for a window in which it has no records. If a series can be silent "+
+			"for a whole window, write %s.", next.Spec.Advise(advice.Set("window.empty", true))).At(next.Spec, "window"))
 	}
 }
 

@@ -19,7 +19,7 @@ func (v *version) updatesOf(topics []*topic) (all []string) {
 func (c *change) checkUpdates() {
 	if left := c.base.updatesOf(realOnes(c.base.topics)); len(left) > 0 && c.base.Spec.Updates.Topic != c.next.Spec.Updates.Topic {
 		c.report(finding.New(finding.UpdatesStopped, "Pipeline %s will no longer write to %s, so the windows that are "+
-			"open now will never get a final result there. Move the consumers to another topic.",
+			"open now will never get a final result there. Move the consumers to the sink, or to the new updates topic.",
 			c.name(), list(left)), "updates.topic")
 	}
 }
