@@ -44,7 +44,7 @@ func (p *proposal) takeBounds(found []finding.Finding) (some bool) {
 	for _, f := range found {
 		for _, e := range f.Advice.Edits {
 			name, ok := strings.CutPrefix(e.Path, "aggregates.")
-			if ok && p.bounded[name] == "" && (f.Code == finding.CounterJump || f.Code == finding.CounterWraps) {
+			if ok && p.bounded[name] == "" && f.Code == finding.CounterWraps {
 				p.bounded[name], some = e.Value.(string), true
 			}
 		}
@@ -74,7 +74,7 @@ func (p *proposal) writeAggregates(s *draft.Spec) {
 		s.Comment("These fields only grow, so they are treated as counters, and the results show their increase: %s.", few(p.counted))
 	}
 	if len(p.counted) > 0 && len(p.bounded) > 0 {
-		s.Comment("The counters in the sample have glitches or wrap around. Check the second argument of increase, " +
+		s.Comment("The counters in the sample wrap around. Check the second argument of increase, " +
 			"which is the most that a counter can grow per second.")
 	}
 	if len(p.aggregate) > 0 {

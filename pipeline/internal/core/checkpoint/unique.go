@@ -43,7 +43,10 @@ func DedupSection(rules unique.Rules, offset int64) string {
 // although they have nothing to do with where.
 func (pos *Position) HasFilter() bool {
 	_, label := unique.StartOf(pos.Checkpoint.Sections[SectionUnique])
-	return label != 0 && pos.Snapshot != nil && pos.Snapshot.Filter == label
+	if label == 0 || pos.Snapshot == nil {
+		return false
+	}
+	return pos.Snapshot.Filter == label || pos.Snapshot.Filter == unique.NewerLabel(label)
 }
 
 // firstOffset returns the first offset that one window size needs, for its windows or for deduplication.

@@ -183,6 +183,9 @@ func (p *partition) saveDedup(to *state.Writer) (label uint32) {
 		return 0
 	}
 	p.dedup.shared.Encode(to)
+	if p.dedup.shared.HasHadStragglers() || p.dedup.shared.byFieldNames {
+		return unique.NewerLabel(p.dedup.shared.Label)
+	}
 	return p.dedup.shared.Label
 }
 
