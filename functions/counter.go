@@ -176,11 +176,13 @@ func (c *counter) announced(p Point, mark Mark) (s counterStep, decided bool) {
 // times are rounded to float64, so the samples' times are rounded too for the comparison.
 //
 // A collector reports the counters of other programs with its own start time, and their values continue when it
-// restarts. So a value that has not fallen is a restart only if the previous start had a single point, like a job that
+// restarts. So a value that continues is a restart only if the previous start had a single point, like a job that
 // reports once in each run. With "any_drop", sameStart is never set, so every new start time is trusted.
 func (c *counter) hasNewStart(p Point, mark Mark) bool {
 	isNew := mark.Start != c.mark.Start && float64(c.last.Time) <= mark.Start && mark.Start < float64(p.Time)
-	return isNew && (p.Value < c.last.Value || !c.sameStart)
+	// A lifetime total hardly doubles in one step. If it ever does, the error is smaller than that step.
+	continues := c.last.Value <= p.Value && p.Value <= 2*c.last.Value
+	return isNew && (!continues || !c.sameStart)
 }
 
 // noteStep records a step, from which addRate later computes the rate. Samples with the same time count as one step.

@@ -148,7 +148,7 @@ var onKafka = []check{
 	script("schemas", "Protobuf and JSON Schema, as Confluent's Python client writes them", "--records 1000", ""),
 	script("serializers", "each format and way of carrying a schema id, by Confluent's Python client; full: also by Apicurio's Java serializers", "confluent", ""),
 	script("compacted", "exposures and readings in compacted topics, after the cleaner has run, against Python; also outliers, a raised lag and emptied segments", "", ""),
-	script("telemetry", "OTLP as the collector's marshalers and an SDK write it; full: also line protocol, for which Telegraf is built", "otlp sdk", ""),
+	script("telemetry", "OTLP as the collector's marshalers and an SDK write it; full: also line protocol, for which Telegraf is built", "otlp sdk observed", ""),
 	{
 		name: "peer", doc: "aggrun and Telegraf on one backlog of line protocol, for the table in the benchmarks", pace: alone, kafka: oneBroker, needs: forPython,
 		full:     `python .ci/peer/check.py`,

@@ -111,4 +111,5 @@ func TestOTLPRealRestartWithoutADrop(t *testing.T) {
 	firstLife := otlpPoint(cumulativeSum, 1, 5, 2) + otlpPoint(cumulativeSum, 1, 15, 3)
 	const anyDrop = `aggregates: {n: 'increase(value, "any_drop")'}`
 	wantIncreases(t, otlpSource, anyDrop, firstLife+otlpPoint(cumulativeSum, 20, 25, 4), "7")
+	wantIncreases(t, otlpSource, otlpIncrease, firstLife+otlpPoint(cumulativeSum, 20, 25, 40), "43")
 }
