@@ -17,6 +17,8 @@ type counter struct {
 	counts bool  // at least one step ends in the window
 	began  int64 // when the first such step began, in ns since the epoch
 	lead   int64 // the longest step from a start time to a first sample, in ns
+
+	untimed bool // a delta point has counted, but began does not include the time that it covers
 }
 
 func (t *Total) addCounter(s *Series, at int) (state CounterState) {
@@ -87,6 +89,7 @@ func (c *counter) first(p Point, mark Mark, since *Since) {
 			c.from = 0
 		}
 		c.total.LastStep = StepStarted
+		c.untimed = c.untimed || !c.counts && mark.IsDelta() && from == p.Time
 		c.lead = max(c.lead, p.Time-from)
 		c.noteStep(from, p.Time, p.Value)
 	}
@@ -158,10 +161,10 @@ func (c *counter) announced(p Point, mark Mark) (s counterStep, decided bool) {
 	before, maxRate := c.last.Value, c.total.MaxRate
 	switch {
 	case mark.Start == 0:
-	case mark.Start == NotMonotonic, mark.IsDelta() && p == c.last: // the latter is a point that was sent again
+	case mark.Start == NotMonotonic, mark.IsDelta() && c.isSentAgain(p, mark):
 		return counterStep{}, true
 	case mark.IsDelta() || c.hasNewStart(p, mark):
-		if !exceeds(math.Abs(p.Value), 0, apart(c.last.Time, p.Time), maxRate) {
+		if !exceeds(math.Abs(p.Value), 0, c.timeToGrow(p, mark), maxRate) {
 			return counterStep{kind: StepStarted, end: before}, true
 		}
 		return counterStep{StepRefused, before, p.Value}, mark.IsDelta()
@@ -170,6 +173,21 @@ func (c *counter) announced(p Point, mark Mark) (s counterStep, decided bool) {
 		s = counterStep{kind: StepRestart, end: before}
 	}
 	return s, maxRate >= AnyDrop
+}
+
+// isSentAgain reports whether p has the time, the value and the start time of the last sample.
+func (c *counter) isSentAgain(p Point, mark Mark) bool {
+	return p == c.last && mark.startTime() == c.mark.startTime()
+}
+
+// timeToGrow returns the most nanoseconds in which p can have grown from 0. A delta point may have started before the
+// last sample, for example if several senders share a series.
+func (c *counter) timeToGrow(p Point, mark Mark) uint64 {
+	from := c.last.Time
+	if start := mark.startTime(); start != 0 && start < float64(from) {
+		from = int64(start)
+	}
+	return apart(from, p.Time)
 }
 
 // hasNewStart reports whether the start time of p shows that the counter has restarted since the last sample. Start
@@ -209,7 +227,7 @@ func (c *counter) addRate(s *Sequence) {
 	size, interval := float64(t.End-t.Start), float64(c.interval)
 	ns := c.last.Time - c.began
 	switch silent := float64(t.Start - c.last.Time); {
-	case c.counts && (ns == 0 || c.fallsShort(s, size-float64(ns))):
+	case c.counts && (ns == 0 || c.untimed || c.fallsShort(s, size-float64(ns))):
 		ns = t.End - t.Start
 	case c.counts:
 	case silent+size <= 2*interval && silent < max(2*size, longestHold):
