@@ -44,8 +44,8 @@ func (r *Reader) watchHeaders(row row) error {
 		return nil
 	}
 	var names, known int
-	var namesTime, hasValues bool
-	for _, c := range row.cells {
+	var namesTime, hasValues, moved bool
+	for at, c := range row.cells {
 		if noNumbers[strings.ToLower(c.text)] {
 			continue
 		}
@@ -56,11 +56,14 @@ func (r *Reader) watchHeaders(row row) error {
 		names++
 		if i, ok := r.indexes[essence(c.text)]; ok {
 			known++
+			moved = moved || i != at
 			namesTime = namesTime || len(r.time) > 0 && i == r.time[0]
 		}
 	}
 	onlyNames := names > 0 && !hasValues && len(withoutPadding(textsOf(row.cells))) > 1
-	if onlyNames && names > 1 && (namesTime || known > 1) {
+	// A row of units below the header repeats the names of columns such as RPM and pH, each in its own place.
+	isUnits := r.first == nil && !namesTime && !moved
+	if onlyNames && !isUnits && names > 1 && (namesTime || known > 1) {
 		if r.first == nil {
 			return errors.New("both this line and an earlier one look like the header. If the earlier line is a title, remove it")
 		}

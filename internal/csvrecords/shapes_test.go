@@ -55,6 +55,8 @@ func TestShapesOfRealFiles(t *testing.T) {
 	f("column_1", ",kwh,v\n1,2,3\n,v,kwh\n2,3,2", `"kwh":2`, "error: 3: this line is a second header")
 	f("t", "t,kwh\n1,2\nT,kWh,\n2,3", `"kwh":2`, `"kwh":3`)
 	f("t", "t,kwh\n1,2\nwhen,volts\n2,3", "{", "{", "{", "line 3 looks like another header")
+	f("t", "t,kwh,PH\nUTC,kWh,pH\n1,2,7", `"t":"UTC"`, `{"t":1,"kwh":2`)
+	f("t", "t,kwh,PH\nUTC,pH,kWh\n1,7,2", "look like the header")
 	f("t", "t,kwh\n1,2\nMade in,Cologne", "{", "{")
 
 	f("t", "t\tkwh\n01.02.2026\t1.234\n02.02.2026\t987", "1.234", "987", "`--decimal comma`")
