@@ -22,14 +22,31 @@ type corrected struct {
 	drop      step
 	reachable bool // the counter is fast enough to have restarted, and to have reached the new value within that step
 	restarts  int  // including all corrections that were reachable
+
+	fastest float64 // the speed of the fastest rise
+	needed  float64 // the speed that the counter would need if all its corrections and glitches were restarts
+}
+
+// hasOtherDrops reports whether the counter has had a drop that cannot have been a restart.
+func (c *corrected) hasOtherDrops() bool { return c.fastest > 0 && c.needed > headroom*c.fastest }
+
+func (c *corrected) noteSpeed(s step) {
+	switch {
+	case s.rises():
+		c.fastest = max(c.fastest, s.speed())
+	case s.kind == functions.StepCorrection || s.kind == functions.StepTakenBack:
+		c.needed = max(c.needed, s.to.Value/s.seconds())
+	}
 }
 
 func (c *corrected) see(t *track, s step) {
+	c.noteSpeed(s)
 	isLarge := s.kind == functions.StepCorrection && s.from.Value > 0 && -s.change() >= largeDrop*s.from.Value
 	meanSpeed := c.grown / step{from: t.first, to: s.from}.seconds()
 	switch {
 	case s.kind == functions.StepRestart:
 		c.restarts++
+	case c.hasOtherDrops() && t.flickers(s):
 	case isLarge && s.to.Value <= 3*meanSpeed*s.seconds():
 		if !c.reachable {
 			c.drop = s
@@ -57,7 +74,7 @@ func (c *corrected) judge(t *track) *diagnosis {
 	switch {
 	case !c.reachable:
 		found.cure += meaning + ", but this counter seems too slow for that. If the meter was replaced, " + t.askMaxRate()
-	case c.restarts < fewRestarts: // the setting would turn every real correction into a large error
+	case c.restarts < fewRestarts || c.hasOtherDrops(): // the setting would turn every real correction into a large error
 		found.cure += meaning + ". Use that only if this counter never decreases for another reason"
 	default:
 		found.cure += ifRestarts
@@ -125,7 +142,8 @@ func (b *takenBack) see(t *track, s step) {
 		b.lower++
 	}
 	leapedBefore := s.change() <= 1.25*b.leap && s.to.Value < drop.from.Value
-	allTheTime := b.drops >= fewDrops && b.drops*stepsPerDrop >= t.steps
+	isIdleMeter := t.finest > 0 && s.change() > fasterAtStart*max(t.finest, b.leap)
+	allTheTime := b.drops >= fewDrops && b.drops*stepsPerDrop >= t.steps && !isIdleMeter
 	if leapedBefore || b.lower >= 2 || allTheTime {
 		b.found = [2]step{drop, s}
 	}
@@ -139,6 +157,6 @@ func (b *takenBack) judge(t *track) *diagnosis {
 	return &diagnosis{
 		symptom: fmt.Sprintf("dropped %s and then returned to %s. That was treated as a glitch, so the growth after the "+
 			"drop was not counted", drop, number(back.to.Value)),
-		cure: ifRestarts, edits: t.withMaxRate(anyDrop),
+		cure: "If the low reading was invalid, the total is right. " + ifRestarts, edits: t.withMaxRate(anyDrop),
 	}
 }

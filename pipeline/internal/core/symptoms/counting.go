@@ -14,13 +14,19 @@ type counting struct {
 // count completes a step. If the later sample says that the counter has started again, the step leads from 0.
 func (c *counting) count(a *argument, s *step, mark functions.Mark) {
 	was := c.start
-	if c.start = mark.Start; s.from.Time == stream.None {
-		return
-	}
+	c.start = mark.Start
 	total, series := &a.total, &a.series
 	total.Reset()
-	total.Start, total.End = s.from.Time, s.to.Time+1
 	series.Reset()
+	if s.from.Time == stream.None { // There is no step yet, but the rule has to learn the first start time.
+		total.Start, total.End = s.to.Time, s.to.Time+1
+		series.Append(s.to, mark)
+		series.Continues = false
+		c.state = total.Follow(series, 0)
+		return
+	}
+	s.newStart = mark.Start != was && mark.Start > 0 && mark.Start >= float64(s.from.Time)
+	total.Start, total.End = s.from.Time, s.to.Time+1
 	series.Append(s.from, functions.Mark{Start: was})
 	series.Append(s.to, mark)
 	series.Continues, series.State = true, c.state

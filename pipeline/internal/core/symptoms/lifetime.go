@@ -48,7 +48,9 @@ func (l *lifetime) judge(t *track) *diagnosis {
 	return &diagnosis{
 		symptom: fmt.Sprintf("began at %s with a recent start time, so that whole value was counted in one window. "+
 			"Its fastest step since then was %s", number(l.whole.counted), l.fastest),
-		cure:  "If the value is a lifetime total, and the start time is only that of the collector, write",
+		cure: "If the program really counted that much as it started, the total is right. Keep the start times if this " +
+			"source has short jobs, which need them. " +
+			"If the value is a lifetime total, and the start time is only that of the collector, write",
 		edits: []advice.Edit{advice.Set(t.plan.Spec.Sources[t.source].Path+".format.start_times", false)},
 	}
 }

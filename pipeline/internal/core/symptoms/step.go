@@ -14,6 +14,7 @@ type step struct {
 	counted   float64            // by increase
 	kind      functions.StepKind // how it was counted
 	opens     bool               // it is the first that ends in its window
+	newStart  bool               // the later sample has a start time that is not before the earlier sample
 	overtaken bool               // one of its samples has arrived far out of order
 	nullSince int64              // the time of the first row without a value between the samples, or None
 }
