@@ -17,6 +17,7 @@ type jump struct {
 	ordinary step // the fastest rise that is not suspect
 	rises    int
 	previous step // the last change
+	early    step // a return from a restart to about the old value, before any other rise
 
 	suspect step    // it counts 0 if there is none
 	net     float64 // what the suspect and the later steps of its window have counted
@@ -60,6 +61,8 @@ func (j *jump) see(t *track, s step) {
 	endsSpike := s.kind == functions.StepCorrection && before.to.Time >= t.start && before.undoes(s)
 	switch {
 	case endsSpike:
+	case j.rises == 0 && before.kind == functions.StepRestart && s.rises() && math.Abs(across.change()) < smallRise*s.to.Value:
+		j.early = s
 	case j.rises == 0 || !sudden:
 		j.noteOrdinary(s)
 	case j.suspect.counted == 0 && s.kind != functions.StepTakenBack && s.kind != functions.StepStarted && !t.flickers(s):
@@ -104,6 +107,14 @@ func (j *jump) noteOrdinary(s step) {
 }
 
 func (j *jump) judge(t *track) *diagnosis {
+	if j.rises >= fewRises && j.early.speed() > fasterOtherwise*j.ordinary.speed() {
+		// The windows may know from the samples before this worker's start that the counter was steady.
+		return &diagnosis{
+			symptom: fmt.Sprintf("dropped and then jumped back %s. Unless it had grown steadily before, that was counted "+
+				"as growth. Its fastest ordinary step was %s", j.early, j.ordinary),
+			cure: "If this was a glitch, " + t.askMaxRate(),
+		}
+	}
 	s := j.suspect
 	huge := s.speed() > fasterOtherwise*j.ordinary.speed() && s.counted > smallRise*s.to.Value
 	if s.counted == 0 || j.rises < fewRises || !t.hasOutlasted(s) || !j.dropped && !huge {

@@ -50,3 +50,15 @@ func TestJobThatReportsTwiceIsWarnedOf(t *testing.T) {
 	}
 	wantIncreases(t, otlpSource, `aggregates: {n: 'increase(value, "any_drop")'}`, input, "400")
 }
+
+// A meter that has never changed is not known to be steady, so the return from its 0 counts in full.
+func TestGlitchBeforeTheFirstRiseIsWarnedOf(t *testing.T) {
+	values := []int{42_000, 42_000, 0, 42_000, 0}
+	for i := range 200 {
+		values = append(values, 42_000+i)
+	}
+	got, notes := evaluateOTLP(t, otlpSource, otlpIncrease, runsOf(values))
+	if !strings.Contains(notes, "[counter-jump]") {
+		t.Errorf("got %s, with the warnings %q", got, notes)
+	}
+}
