@@ -12,6 +12,7 @@ const (
 	CounterForgotten    Code = "counter-forgotten"
 	CounterWraps        Code = "counter-wraps"
 	RestartsTakenBack   Code = "restarts-taken-back"
+	StartTimeIgnored    Code = "start-time-ignored"
 	MaxRateTooLow       Code = "max-rate-too-low"
 	CounterConditional  Code = "counter-conditional"
 	CounterPauses       Code = "counter-pauses"
@@ -37,7 +38,8 @@ var series = []Kind{
 	{CounterOutOfOrder, Warning, "A counter's restart or glitch arrived out of order", "A restart or a glitch has arrived so far out of order that the samples around it may have been discarded. The increase of its window can be wrong.", "Make the producer send each series in order of time, or exclude invalid readings with `where`."},
 	{LifetimeCounted, Warning, "A counter's lifetime total was counted in one window", "An OTLP point was counted in full because its start time is recent, but the following points grow far too slowly for that. The start time is probably that of a collector.", "Write `format: {type: otlp, start_times: false}`."},
 	{CounterWraps, Warning, "A counter wraps around", "A counter wraps at 2^32, and each wrap counts as a restart.", "Give `increase` and `rate` the `max_rate` that the message names."},
-	{RestartsTakenBack, Warning, "Counter restarts are mistaken for glitches", "A counter returns to about the same value after each drop, so its restarts are mistaken for glitches and no increase is counted.", useAnyDrop},
+	{RestartsTakenBack, Warning, "Counter restarts are mistaken for glitches", "A counter returns to about the same value after each drop, so its restarts are mistaken for glitches and no increase is counted. Or an OTLP job reports the same total several times in each run, so its new start times are ignored.", useAnyDrop},
+	{StartTimeIgnored, Note, "A restart of a small counter may have been missed", "A small OTLP counter got a new start time without dropping. That counts as the restart of a collector, but the counter itself may have restarted.", "If no collector reports lifetime totals in this source, make every new start time count, as the message says."},
 	{MaxRateTooLow, Warning, "A counter grows faster than max_rate", "A counter keeps growing faster than its `max_rate`, and that growth is not counted.", "Raise `max_rate`."},
 	{CounterConditional, Warning, "A condition does not exclude a counter's growth", "The argument of `increase` is `nil` for a while, but the next sample still counts the growth during that time.", "Write `increase_if(x, condition)`."},
 	{RiseRefused, Note, "A rise above max_rate was not counted", "A counter has risen faster than its `max_rate`, and has not fallen back. The rise was not counted, which is right for a replaced meter.", "If the growth was real, raise `max_rate`."},

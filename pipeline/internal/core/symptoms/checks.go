@@ -50,6 +50,7 @@ var checks = []check{
 	{finding.LifetimeCounted, isCounter, of[lifetime], oneStep, pooled},
 	{finding.RestartsTakenBack, hasCorrections, of[takenBack], oneStep, pooled},
 	{finding.RestartsTakenBack, hasCorrections, of[shortRuns], oneStep, pooled},
+	{finding.StartTimeIgnored, hasCorrections, of[ignoredStart], oneStep, []finding.Code{finding.CounterDrops, finding.RestartsTakenBack}},
 	{finding.CounterCorrected, hasCorrections, of[corrected], oneStep, misreadDrops},
 	{finding.CounterSetBack, hasCorrections, of[setBack], oneStep, misreadDrops},
 	{finding.CounterJump, isUnbounded, of[jump], oneStep, []finding.Code{finding.CounterDrops, finding.CounterWraps}},

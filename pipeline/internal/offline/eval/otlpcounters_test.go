@@ -113,3 +113,24 @@ func TestOTLPRealRestartWithoutADrop(t *testing.T) {
 	wantIncreases(t, otlpSource, anyDrop, firstLife+otlpPoint(cumulativeSum, 20, 25, 4), "7")
 	wantIncreases(t, otlpSource, otlpIncrease, firstLife+otlpPoint(cumulativeSum, 20, 25, 40), "43")
 }
+
+// The rule takes this restart for that of a collector, so the result of 4 instead of 7 must come with a warning.
+func TestOTLPIgnoredRestartIsWarnedOf(t *testing.T) {
+	input := otlpPoint(cumulativeSum, 1, 5, 2) + otlpPoint(cumulativeSum, 1, 15, 3) + otlpPoint(cumulativeSum, 20, 25, 4)
+	if values, notes := evaluateOTLP(t, otlpSource, otlpIncrease, input); !strings.Contains(notes, "any_drop") {
+		t.Errorf("got %s with the warnings %q", values, notes)
+	}
+}
+
+// Counting the drops between two senders as restarts would multiply their total.
+func TestOTLPPooledSendersAreNotToldToCountEveryDrop(t *testing.T) {
+	var input strings.Builder
+	for i := range 60 {
+		input.WriteString(otlpPoint(cumulativeSum, 1, 10*i+5, 2*i+2))
+		input.WriteString(otlpPoint(cumulativeSum, 2, 10*i+8, i+1))
+	}
+	_, notes := evaluateOTLP(t, otlpSource, otlpIncrease, input.String())
+	if strings.Contains(notes, "any_drop") || !strings.Contains(notes, "mix several counters") {
+		t.Errorf("got the warnings %q", notes)
+	}
+}
