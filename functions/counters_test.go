@@ -56,6 +56,24 @@ func rateTime(t Total, points []Point) int64 {
 	return span
 }
 
+// rateByPartitions is the rate of a series that alternates between n partitions, if it is judged to cover the window by
+// the longest step that one partition sees. Once their tracks have dropped samples, no shorter bound on the series' own
+// longest step is known. That is a documented limit, which counter-in-partitions reports.
+func rateByPartitions(t Total, points []Point, n int) float64 {
+	longest := int64(0)
+	for i := n; i < len(points); i++ {
+		if step := points[i].Time - points[i-n].Time; step <= t.MaxGap {
+			longest = max(longest, step)
+		}
+	}
+	covered := t
+	covered.End = t.Start // Every series covers an empty window, so its rate is divided by the span of its steps.
+	if len(points)/n < fewPoints || rateTime(covered, points)+2*longest < t.End-t.Start {
+		return math.NaN()
+	}
+	return exactTotal("rate", covered, points)
+}
+
 // randomCounter has rare resets and gaps. Its first sample is before the time 0.
 func randomCounter(r *rand.Rand, n int, maxGap int64) (points []Point) {
 	p, scale := Point{-1 - r.Int64N(maxGap), 1e12 * float64(r.IntN(2))}, math.Ldexp(1, r.IntN(40)-20)
@@ -84,12 +102,15 @@ func TestSeriesAgainstFractions(t *testing.T) {
 				total.MaxRate = 1e300
 			}
 			joined := Series{Sequence: Sequence{Points: []Point{points[0]}}, Continues: true}
-			for _, a := range dealt(r, f.Kind, points[1:], maxGap) {
+			tracks := dealt(r, f.Kind, points[1:], maxGap)
+			for _, a := range tracks {
 				joined.AppendTrack(a)
 			}
 			joined.Sort(0)
 			total.Follow(&joined, -1)
-			if got, ok := f.OfTotal(&total); !ok || got != exactTotal(f.Name, total, points) {
+			got, ok := f.OfTotal(&total)
+			isUndecidable := f.Name == "rate" && len(tracks) > 1 && got == rateByPartitions(total, points, len(tracks))
+			if !ok || got != exactTotal(f.Name, total, points) && !isUndecidable {
 				t.Fatalf("seed %d: %s is %v, want %v", seed, f.Name, got, exactTotal(f.Name, total, points))
 			}
 		}

@@ -164,9 +164,13 @@ def check_otlp() -> None:
     compare("some of them, pooled by host", by_series(results("hosts"), "host"), want)
 
 
+SHOP = ".ci/telemetry/shop.py"
+OBSERVER = ".ci/telemetry/observer.py"
+
+
 def live(program: str, *arguments: object) -> Object:
     """Runs a program of this folder once, and writes its exports to Kafka."""
-    life: Object = json.loads(subprocess.check_output([sys.executable, ROOT / f".ci/telemetry/{program}.py", *map(str, arguments)]))
+    life: Object = json.loads(subprocess.check_output([sys.executable, ROOT / program, *map(str, arguments)]))
     producer = harness.producer()
     for export in life["exports"]:
         producer.produce(f"{NAME}-exports", base64.b64decode(export), partition=0)
@@ -187,9 +191,9 @@ def recorded(lives: list[Object]) -> dict[tuple, float]:
 
 
 def check_sdk() -> None:
-    live("shop", "earlier", 1)  # the shop starts while the pipeline runs, provided that no where leaves this out
+    live(SHOP, "earlier", 1)  # the shop starts while the pipeline runs, provided that no where leaves this out
     # After the first restart, the counters are at once higher than before. After the second they are lower.
-    want = recorded([live("shop", "shop", 9, 0, 7, 20, 4, 6), live("shop", "shop", 200, 3, 0, 8), live("shop", "shop", 5, 11)])
+    want = recorded([live(SHOP, "shop", 9, 0, 7, 20, 4, 6), live(SHOP, "shop", 200, 3, 0, 8), live(SHOP, "shop", 5, 11)])
     source = {"topics": f"{NAME}-exports", "format": {"type": "otlp", "histograms": True}}
     groups = ["name", "temporality", "attributes.*", "resource.*"]
     aggrun("growth", {"source": source, "group_by": groups, "window": {"size": "1s", "grace": "5m"}, "operations": "increase"})
@@ -204,11 +208,11 @@ def check_sdk() -> None:
 
 
 def check_observed() -> None:
-    live("shop", "earlier", 1)  # the observer first starts while the pipeline runs, which is the harder case
+    live(SHOP, "earlier", 1)  # the observer first starts while the pipeline runs, which is the harder case
     draw = random.Random(1)
     totals = list(itertools.accumulate((draw.randint(50, 150) for _ in range(25)), initial=50_000_000))
     for observed in totals[:8], totals[9:17], totals[18:]:  # each restart misses one interval
-        live("observer", *observed)
+        live(OBSERVER, *observed)
     grown = totals[-1] - totals[0]
 
     def counted(name: str, expression: str, start_times: bool) -> tuple[float, bool]:

@@ -198,7 +198,7 @@ func TestAdviceForNamesAndTypes(t *testing.T) {
 		source, wrong, advice, after string
 		misspelt                     bool
 	}{
-		"a listed string":        {word, "fields: [s]", "[s]", "write `fields: \\[(\\S+)\\]` and `(derive: \\{.*\\})`", `"count":2,"mean_s_number":2.5`, false},
+		"a listed string":        {word, "fields: [s]", "[s]", `write fields: \[(\S+)\] and (derive: \{.*\})`, `"count":2,"mean_s_number":2.5`, false},
 		"a string in a sum":      {word, "fields: n, derive: {d: s + 1}", "s +", `write (number\(s\))`, `"count":2,"mean_n":0.5,"mean_d":3.5`, false},
 		"a string of a time":     {others, "fields: d, derive: {d: a * 1}", "a *", `or (epoch\(a\))`, `"count":1,"mean_d":600`, false},
 		"an enum as number":      {others, "fields: d, derive: {d: '(e) * 1'}", "(e)", `as in (.*)`, `"count":1,"mean_d":1`, false},
@@ -228,7 +228,7 @@ func TestAdviceForNamesAndTypes(t *testing.T) {
 			for _, l := range lines {
 				told += fmt.Sprintln(l.Msg, "objects", l.Objects, l.Missing)
 			}
-			found := regexp.MustCompile(c.advice).FindStringSubmatch(told)
+			found := regexp.MustCompile(c.advice).FindStringSubmatch(strings.ReplaceAll(told, "`", ""))
 			if found == nil || strings.Contains(told, "spelling") != c.misspelt {
 				t.Fatalf("got %s", told)
 			}

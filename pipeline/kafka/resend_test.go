@@ -11,9 +11,9 @@ import (
 // A dead letter holds no object that was aggregated, so it can be sent again.
 func TestDeadLettersHoldWhatDidNotCount(t *testing.T) {
 	w := newWorld(t, 1, map[string]int32{"mount": 1})
-	text := fmt.Sprintf(debeziumSums, ", within: d, fields: x, time: {field: at, unit: s}, where: x > 0") + "    late: dead_letter\n"
-	object := func(at int64, x int) string { return fmt.Sprintf(`{"d":{"at":%d,"x":%d}}`, at, x) }
-	const deleted, ahead = `{"d":null}`, 4102444800
+	text := fmt.Sprintf(debeziumSums, ", within: after, fields: x, time: {field: at, unit: s}, where: x > 0") + "    late: dead_letter\n"
+	object := func(at int64, x int) string { return fmt.Sprintf(`{"after":{"at":%d,"x":%d}}`, at, x) }
+	const deleted, ahead = `{"after":null}`, 4102444800
 	late, open := epoch.Unix(), epoch.Unix()+5
 	w.putTexts("mount", 0, epoch, object(late, 1))
 	if _, err := w.runPlain(text, true); err != nil {

@@ -106,17 +106,18 @@ func (r Rules) changeFrom(p stream.Partition, stored *Checkpoint) Difference {
 	if changed != nil && !r.kind().continues() {
 		return OtherFrame
 	}
-	// Other time zone data shows in no hash. Windows are computed again if they can be, and otherwise continue.
+	// Neither other time zone data nor the rules of another release show in an identity. Windows are computed again if
+	// they can be, and otherwise continue.
 	least := SameRows
-	if r.otherZoneData(stored) {
+	if r.otherZoneData(stored) || slices.Contains(changed, OtherRelease) {
 		least = OtherLimits
 	}
 
-	// Identities are more exact than the hashes of the fingerprint, but do not show that a release has other rules.
+	// Identities are more exact than the hashes of the fingerprint.
 	// They are compared even under the same fingerprint, because the topic may be in another source now.
 	old := stored.Identity()
 	bothKnown := old != (Identity{}) && r.Identity != nil && r.Identity(p.Topic) != (Identity{})
-	if !bothKnown || slices.Contains(changed, OtherRelease) {
+	if !bothKnown {
 		return max(least, changeOfHashes(changed))
 	}
 	own := r.Identity(p.Topic)

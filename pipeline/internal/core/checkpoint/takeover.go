@@ -299,7 +299,8 @@ func (r Rules) replayOpenWindows(
 		missesRecords = missesRecords || pos.missesRecords
 	}
 	canContinue := change.KeepsWindows(o.KeepOpen) && !missesRecords
-	if !canRecompute && canContinue {
+	wouldForget := slices.ContainsFunc(positions, func(pos *Position) bool { return pos.upgradeWouldForget(bounds[pos.Partition]) })
+	if (!canRecompute || wouldForget) && canContinue {
 		for _, pos := range positions {
 			pos.Takeover.Fate = pos.change.FateIfContinued()
 			r.keepStart(pos, committedThrough) // This matters only if the time zone data has changed.
@@ -329,6 +330,13 @@ func (r Rules) replayOpenWindows(
 		}
 	}
 	return nil
+}
+
+// upgradeWouldForget reports whether only the release has changed, and recomputing the open windows would lose rows that
+// deduplication remembers. The source can have all records of today, but no longer those of the unique.within before.
+func (pos *Position) upgradeWouldForget(b Bounds) bool {
+	onlyInSnapshot := pos.HasFilter() && pos.Checkpoint.UniqueStart().Offset < b.Start
+	return onlyInSnapshot && slices.Contains(pos.Takeover.Changed, OtherRelease)
 }
 
 // lostByChange returns the Stop for a changed spec whose open windows begin before the records that are left.

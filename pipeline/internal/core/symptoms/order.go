@@ -63,19 +63,19 @@ func (a *arrivals) arrive(id stream.Partition, time int64) {
 	a.n++
 }
 
-// scattered notices a counter that alternates between partitions, and has restarts, glitches or a condition.
+// scattered notices a counter that alternates between partitions, and has restarts, glitches, a condition or a rate.
 type scattered struct{ irregular bool }
 
 func (c *scattered) see(_ *track, s step) { c.irregular = c.irregular || s.needsNeighbours() }
 
 func (c *scattered) judge(t *track) *diagnosis {
 	hasCondition := slices.ContainsFunc(t.Uses, func(u planner.Use) bool { return u.Condition != "" })
-	if !c.irregular && !hasCondition || t.moves < 2 || !t.isThinned() {
+	if !c.irregular && !hasCondition && !hasRate(t.argument) || t.moves < 2 || !t.isThinned() {
 		return nil
 	}
 	return &diagnosis{
 		symptom: "has its records spread over several partitions, so a long window can miscount its restarts, " +
-			"its glitches, or the condition of increase_if",
+			"its glitches, or the condition of increase_if, and its rate can be slightly too high",
 		cure: "Have the producer key the records by series, so that each series stays in one partition",
 	}
 }
