@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/aggrun/aggrun/internal/words"
 )
 
 // This file writes numbers and spans for people. A narrow space that does not break stands between
@@ -13,13 +15,7 @@ import (
 const thin = "\u202f"
 
 // Digits writes a whole number with every digit: 3,402,118.
-func Digits(n int64) string {
-	s := strconv.FormatInt(n, 10)
-	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s
-}
+func Digits(n int64) string { return words.Number(n) }
 
 // Short writes a number that changes while it is read: 9,871; 98.7 k; 4.56 M.
 func Short(x float64) string {
