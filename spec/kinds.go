@@ -77,6 +77,7 @@ var unsuited = []struct {
 		KindSpans:    "windows declared by a topic cannot be combined into longer windows",
 	}},
 	{"max_gap", map[WindowKind]string{KindSessions: "window.session already sets the gap that ends a session"}},
+	{"top", map[WindowKind]string{KindSessions: "each group has its own sessions, so a window has only one result to rank"}},
 	{"updates", map[WindowKind]string{
 		KindSessions: "an open session has no end time yet, so its updates would not replace each other",
 		KindSpans:    "records are held until their window is declared, which may be after the window has ended",

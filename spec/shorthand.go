@@ -17,6 +17,7 @@ import (
 type shorthand struct {
 	path, into string
 	list       bool   // into holds a list; the short form is a list or its only item
+	same       bool   // the short form is a name or a list of names, and stands for a mapping of each name to itself
 	want       string // describes the short form in messages
 }
 
@@ -28,6 +29,7 @@ var shorthands = []shorthand{
 	{path: "pipelines.*.source.format", into: "type", want: "the name of a format"},
 	{path: "pipelines.*.source.unique", into: "by", list: true, want: "the name of a field, a list of names"},
 	{path: "pipelines.*.source.unique.by", list: true, want: "the name of a field"},
+	{path: "pipelines.*.source.lookup.*.key", same: true, list: true, want: "the name of a column, a list of names"},
 	{path: "pipelines.*.source.topics", list: true, want: "a topic"},
 	{path: "pipelines.*.source.exclude", list: true, want: "a topic"},
 	{path: "pipelines.*.source.fields", list: true, want: "a field"},
@@ -86,6 +88,7 @@ func (s shorthand) value(x *ast.Expr, steps []string) {
 // long returns the long form of x, or x itself if it is not a short form. Every new node has the position of x.
 func (s shorthand) long(x ast.Expr) ast.Expr {
 	pos := x.Pos()
+	short := x
 	switch x := x.(type) {
 	case *ast.StructLit, *ast.Ident:
 		return x
@@ -101,12 +104,29 @@ func (s shorthand) long(x ast.Expr) ast.Expr {
 	if _, isList := x.(*ast.ListLit); s.list && !isList {
 		x = &ast.ListLit{Lbrack: pos, Elts: []ast.Expr{x}, Rbrack: pos}
 	}
+	if s.same {
+		return toThemselves(x.(*ast.ListLit), short)
+	}
 	if s.into == "" {
 		return x
 	}
 	return &ast.StructLit{Lbrace: pos, Rbrace: pos, Elts: []ast.Decl{
 		&ast.Field{Label: &ast.Ident{Name: s.into, NamePos: pos}, TokenPos: pos, Value: x},
 	}}
+}
+
+// toThemselves returns a mapping of each name to itself. If an item is not a string, it returns otherwise.
+func toThemselves(names *ast.ListLit, otherwise ast.Expr) ast.Expr {
+	mapping := &ast.StructLit{Lbrace: names.Pos(), Rbrace: names.Pos()}
+	for _, item := range names.Elts {
+		text, ok := item.(*ast.BasicLit)
+		if !ok || text.Kind != token.STRING {
+			return otherwise
+		}
+		label := *text
+		mapping.Elts = append(mapping.Elts, &ast.Field{Label: &label, TokenPos: text.Pos(), Value: text})
+	}
+	return mapping
 }
 
 // isExpanded reports whether long has made a field. The labels of all others are strings: see flatStruct.

@@ -17,7 +17,11 @@ type Value struct {
 
 	source       int    // the index of its source
 	name, rollup string // of its entry in a mapping, or of its rollup
+	lookup       bool   // it is the file or the rows of the lookup called name
 }
+
+// isDetail reports whether a value belongs to a rollup or lookup whose coming and going another row shows.
+func (v Value) isDetail() bool { return v.rollup != "" || v.lookup }
 
 // Values returns the values of a pipeline, in the order of the table.
 func Values(p spec.Pipeline) (all []Value) {
@@ -67,12 +71,12 @@ func Largest(changes []Change) (e Effect) {
 // changes compares the values of one field. A rollup that comes or goes is a change of rollups alone.
 func (f Field) changes(old, next []Value) (all []Change) {
 	for _, v := range next {
-		if was, ok := find(old, v); was.Text != v.Text && (ok || v.rollup == "") {
+		if was, ok := find(old, v); was.Text != v.Text && (ok || !v.isDetail()) {
 			all = append(all, Change{f, v.Path, was.Text, v.Text})
 		}
 	}
 	for _, v := range old {
-		if _, ok := find(next, v); !ok && v.Text != "" && v.rollup == "" {
+		if _, ok := find(next, v); !ok && v.Text != "" && !v.isDetail() {
 			all = append(all, Change{f, v.Path, v.Text, ""})
 		}
 	}

@@ -20,6 +20,7 @@ var table = slices.Concat(
 	ofSources(topicRows),
 	ofSources(recordRows),
 	ofSources(uniqueRows),
+	ofSources(lookupRows),
 	ofSources(counterRows),
 	windowRows,
 	ofWindowFrom(recordRows),
@@ -61,6 +62,13 @@ var uniqueRows = []row[spec.Source]{
 	one("unique", "Unique.By Unique.Within", Records, HashWhere, func(s spec.Source) string { return UniqueText(s.Unique) }),
 }
 
+// lookupRows say what tables add to the rows of a source.
+var lookupRows = []row[spec.Source]{
+	ofLookups("", "Lookups.Name Lookups.Key.Column Lookups.Key.Field Lookups.Since", Records, HashDerive, LookupText),
+	ofLookups(".file", "Lookups.File", Restart, "", func(l spec.Lookup) string { return l.File }),
+	ofLookups(" rows", "Lookups.Table", Records, HashDerive, rowsText),
+}
+
 // counterRows say how the counters of a source are read. Like baseline, they leave the rows as they are.
 var counterRows = []row[spec.Source]{
 	one("format.start_times", "IgnoreStartTimes", Results, HashAggregates, func(s spec.Source) string { return fmt.Sprint(!s.IgnoreStartTimes) }),
@@ -89,6 +97,8 @@ var resultRows = []row[spec.Pipeline]{
 	// Without operations, fields are not decoded. With them, a field that cannot be decoded makes its record bad.
 	one("operations", "Operations", Records, HashOperations, func(p spec.Pipeline) string { return Sequence(p.Operations) }),
 	named("aggregates", "Aggregates.Name Aggregates.Text", Records, HashAggregates, func(p spec.Pipeline) []spec.Named { return p.Aggregates }),
+	one("having", "Having", Results, HashAggregates, func(p spec.Pipeline) string { return p.Having }),
+	one("top", "Top.N Top.By", Results, HashAggregates, func(p spec.Pipeline) string { return TopText(p.Top) }),
 	one("baseline", "Baseline", Results, HashAggregates, func(p spec.Pipeline) string { return string(cmp.Or(p.Baseline, spec.BaselineFirst)) }),
 	one("min_sample_size", "MinSample", Results, HashSmallSample, func(p spec.Pipeline) string { return fmt.Sprint(p.MinSample) }),
 	one("small_sample", "SmallSample", Results, HashSmallSample, func(p spec.Pipeline) string { return string(p.SmallSample) }),
@@ -115,6 +125,7 @@ var sinkRows = []row[spec.Pipeline]{
 	one("sink.fields", "Sink.Fields", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return cmp.Or(p.Sink.Fields, spec.DefaultSinkFields) }),
 	one("sink.namespace", "Sink.Namespace", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return p.Sink.Namespace }),
 	one("sink.nulls", "Sink.Nulls", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return string(p.Sink.Nulls) }),
+	one("sink.time", "Sink.Time", Encoding, HashSinkSchema, func(p spec.Pipeline) string { return string(cmp.Or(p.Sink.Time, spec.SinkTimeMiddle)) }),
 	one("sink.create", "Sink.Create", Restart, "", func(p spec.Pipeline) string { return fmt.Sprint(p.Sink.Create) }),
 	one("sink.partitions", "Sink.Partitions", Restart, "", func(p spec.Pipeline) string { return fmt.Sprint(p.Sink.Partitions) }),
 	one("sink.replication", "Sink.Replication", Restart, "", func(p spec.Pipeline) string { return fmt.Sprint(p.Sink.Replication) }),

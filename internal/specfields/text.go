@@ -57,6 +57,14 @@ func UniqueText(u *spec.Unique) string {
 	return Sequence(u.By) + " within " + words.Duration(u.Within)
 }
 
+// TopText says which results top keeps, or is "" without it.
+func TopText(t *spec.Top) string {
+	if t == nil {
+		return ""
+	}
+	return fmt.Sprintf("%d by %s", t.N, t.By)
+}
+
 // StartText writes a start as a spec does, with times in UTC.
 func StartText(s spec.Start) string {
 	switch s.Kind {

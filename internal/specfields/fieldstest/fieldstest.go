@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/lookup"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -43,6 +44,10 @@ func samples() []spec.Pipeline {
 	timed.Time = &spec.TimeField{Field: "d", Unit: spec.Seconds, Timezone: time.FixedZone("a", 0)}
 	timed.IgnoreStartTimes = true
 	timed.Unique = &spec.Unique{By: []string{"id"}, Within: time.Hour}
+	timed.Lookups = []spec.Lookup{{
+		Name: "l", File: "l.csv", Key: []spec.LookupKey{{Column: "c", Field: "f"}}, Since: "s",
+		Table: lookup.Of("l.csv", []string{"c", "s"}, []string{"a", "2026-01-01"}),
+	}}
 	const day = 24 * time.Hour
 	return []spec.Pipeline{
 		{
@@ -51,12 +56,13 @@ func samples() []spec.Pipeline {
 			Window:     spec.Window{Size: 8 * day, Advance: 2 * day, Grace: time.Second, Offset: time.Hour, Empty: true},
 			Rollups:    []spec.Rollup{{Name: "1mo", Size: 31 * day, Unit: spec.UnitMonth, Sink: "months", SinkName: "R_1mo"}},
 			Operations: []string{"mean"}, Aggregates: []spec.Named{{Name: "n", Text: "sum(v)"}}, MinSample: 2, SmallSample: spec.FirstValue,
+			Having: "n > 0", Top: &spec.Top{N: 3, By: "n"},
 			Idle: time.Second, MaxFuture: time.Minute, MaxReplay: 5, MaxGroups: 6, MaxSamples: 7,
 			Late: spec.LateDrop, OnError: spec.OnErrorSkip, DeadLetters: "bad", Shard: spec.ShardPartition, Partitioner: spec.CRC32,
 			Updates: spec.Updates{Every: time.Minute, Revise: day, Topic: "{sink}-latest"},
 			Sink: spec.Sink{
 				Topic: "{1}-out", Partitions: 2, Replication: 3, Config: map[string]string{"a": "b"}, Create: true,
-				Name: "R", Fields: "{field}", Namespace: "n", Nulls: spec.NullsNaN, Format: spec.FormatJSON,
+				Name: "R", Fields: "{field}", Namespace: "n", Nulls: spec.NullsNaN, Format: spec.FormatJSON, Time: spec.SinkTimeStart,
 			},
 		},
 		{Start: spec.Start{Kind: spec.StartTime, Time: time.Unix(1, 0)}, Window: spec.Window{Size: 7 * day, Unit: spec.UnitWeek, Timezone: time.FixedZone("a", 0)}},
@@ -115,6 +121,8 @@ func alter(v reflect.Value) {
 		(*value)["x"] = nil
 	case **time.Location:
 		*value = time.FixedZone("x", 0)
+	case **lookup.Table:
+		*value = lookup.Of("l.csv", []string{"c", "s"}, []string{"x", "2026-01-01"})
 	case *time.Time:
 		*value = value.Add(time.Second)
 	case *spec.CalendarUnit:

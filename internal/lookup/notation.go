@@ -1,0 +1,53 @@
+package lookup
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+)
+
+// Notation knows how one file writes numbers and dates. Its methods change nothing, so they may be called concurrently.
+type Notation interface {
+	// Number returns a cell with a decimal point and without thousands separators, or "" for a word such as N/A. It
+	// returns other text as it is. It fails if the cell can be read in two ways.
+	Number(column int, cell string) (string, error)
+	// Date returns a cell such as 31.01.2026 in ISO 8601, and other text as it is. It fails if the cell can be read in
+	// two ways.
+	Date(column int, cell string) (string, error)
+	// Choices names the conventions by which ambiguous cells of a column are read. It is "" if the column has no such
+	// cells, or if they are read as in the Standard notation.
+	Choices(column int) string
+}
+
+// Standard is the notation of JSON and ISO 8601.
+type Standard struct{}
+
+// Number implements Notation.
+func (Standard) Number(_ int, cell string) (string, error) { return cell, nil }
+
+// Date implements Notation.
+func (Standard) Date(_ int, cell string) (string, error) { return cell, nil }
+
+// Choices implements Notation.
+func (Standard) Choices(int) string { return "" }
+
+// Number reads a cell as a number. It returns NaN if the cell has no value. The error names neither file nor line.
+func (t *Table) Number(row, column int) (float64, error) {
+	cell := t.Cell(row, column)
+	text, err := t.notation.Number(column, cell)
+	if text == "" || err != nil {
+		return math.NaN(), err
+	}
+	x, err := strconv.ParseFloat(text, 64)
+	if err != nil || strings.ContainsAny(text, "_xX") {
+		return math.NaN(), fmt.Errorf("%.40q is not a number", cell)
+	}
+	return x, nil
+}
+
+// TimeText returns a cell in the form in which records have times, so 31.01.2026 12:00 becomes 2026-01-31 12:00. It does
+// not check that the result is a time. The error names neither file nor line.
+func (t *Table) TimeText(row, column int) (string, error) {
+	return t.notation.Date(column, t.Cell(row, column))
+}
