@@ -37,11 +37,25 @@ func isForeign(s source) bool {
 	if kindOf(s.name) == cueKind {
 		return false
 	}
+	if isJSONTable(s) {
+		return true
+	}
 	keys := topKeys(s)
 	hasAll := func(set []string) bool {
 		return !slices.ContainsFunc(set, func(key string) bool { return !slices.Contains(keys, key) })
 	}
 	return (foreignNames.MatchString(filepath.Base(s.name)) || slices.ContainsFunc(foreignKeys, hasAll)) && !likeSpec(keys)
+}
+
+// jsonRows matches the beginning of an array of objects, or of several lines with an object each.
+var jsonRows = regexp.MustCompile(`^[\s\x{feff}]*(\[|\{.*\}\r?\n)\s*\{`)
+
+// specKey matches a key that a spec has at its top, together with the beginning of its mapping.
+var specKey = regexp.MustCompile(`"(` + strings.Join(topFields, "|") + `)"\s*:\s*\{`)
+
+// isJSONTable reports whether s has rows of data, as a lookup table beside its spec does.
+func isJSONTable(s source) bool {
+	return kindOf(s.name) == jsonKind && jsonRows.Match(s.data) && !specKey.Match(s.data)
 }
 
 // isOfKafkaAggregator reports whether s is a file for aggrun import.

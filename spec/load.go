@@ -53,6 +53,9 @@ const (
 // Kubernetes manifests. Such a file is read only if a path names it. A file may have at most 2 MiB, and all files
 // together 16 MiB.
 //
+// Load also reads the schema files and lookup tables that the specs name, so a [Spec] does not change when they do.
+// Tables do not count towards these sizes, nor towards the limits in [Options].
+//
 // CUE files with the same folder and package are evaluated together. They may import CUE's standard packages and
 // packages of their own module. Nothing is downloaded.
 //
@@ -65,16 +68,26 @@ func Load(paths []string, opts Options) (*Spec, error) {
 		return nil, errs.Err()
 	}
 	l := limits{cmp.Or(opts.Timeout, patience(sources)), cmp.Or(opts.Memory, DefaultMemory)}
-	return l.bounded(names(sources), func() (*Spec, Errors) {
-		return assemble(sources, opts)
-	})
+	return l.load(names(sources), sources, opts)
 }
 
 // LoadYAML is like [Load] with default options, but reads a single YAML document from memory. Errors give name +
 // ".yaml" as the file name.
 func LoadYAML(name string, text []byte) (*Spec, error) {
 	sources := []source{{name: name + ".yaml", data: text}}
-	return limits{patience(sources), DefaultMemory}.bounded(name, func() (*Spec, Errors) { return assemble(sources, Options{}) })
+	return limits{patience(sources), DefaultMemory}.load(name, sources, Options{})
+}
+
+// load evaluates sources within the limits, and then reads their lookup tables, which have limits of their own.
+func (l limits) load(files string, sources []source, opts Options) (*Spec, error) {
+	s, err := l.bounded(files, func() (*Spec, Errors) { return assemble(sources, opts) })
+	if err != nil {
+		return nil, err
+	}
+	if errs := readTables(s); len(errs) > 0 {
+		return nil, errs.Err()
+	}
+	return s, nil
 }
 
 // patience returns how long the evaluation of sources may take. It allows a

@@ -17,7 +17,7 @@ import (
 // and leaves the choice to the user.
 func (c checker) misplaced(pos Position, p place, name string, v cue.Value) bool {
 	var homes []string
-	for _, general := range c.homesOf(name, p) {
+	for _, general := range likelyHomes(c.homesOf(name, p), v) {
 		homes = append(homes, specific(general, p))
 	}
 	if len(homes) == 0 {
@@ -34,6 +34,24 @@ func (c checker) misplaced(pos Position, p place, name string, v cue.Value) bool
 		c.add(pos, join(p.path, name), text+". Remove it here, and write %s", homes[0], move)
 	}
 	return true
+}
+
+// likelyHomes uses the value to choose between two settings of one name. For example, "time: start" belongs in the sink,
+// while any other time belongs in the source.
+func likelyHomes(homes []string, v cue.Value) []string {
+	text, _ := v.String()
+	for home, values := range map[string][]string{
+		"pipelines.*.sink.time":  {string(SinkTimeStart), string(SinkTimeMiddle)},
+		"pipelines.*.source.key": {string(KeyInt32), string(KeyInt64)},
+	} {
+		if slices.Contains(homes, home) && slices.Contains(values, text) {
+			return []string{home}
+		}
+	}
+	if i := slices.Index(homes, "pipelines.*.sink.time"); i >= 0 && len(homes) > 1 {
+		return slices.Delete(homes, i, i+1)
+	}
+	return homes
 }
 
 var belowPipeline = regexp.MustCompile(`^(pipelines\.[a-z][a-z0-9-]*)(?:\.|$)(.*)`)

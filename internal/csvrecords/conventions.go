@@ -30,13 +30,16 @@ const (
 type evidence struct{ decimal, dates string }
 
 func (e *evidence) add(other evidence) {
-	join := func(a, b string) string {
-		if a != "" && b != "" && a != b {
-			return mixed
-		}
-		return cmp.Or(a, b)
+	e.decimal = joined(e.decimal, other.decimal)
+	e.dates = joined(e.dates, other.dates)
+}
+
+// joined returns the convention that two observations show together.
+func joined(a, b string) string {
+	if a != "" && b != "" && a != b {
+		return mixed
 	}
-	e.decimal, e.dates = join(e.decimal, other.decimal), join(e.dates, other.dates)
+	return cmp.Or(a, b)
 }
 
 // learn notes the values of a row that can be read in only one way.

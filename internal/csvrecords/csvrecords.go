@@ -9,6 +9,8 @@
 // 01/02/2026, it is read in the way that other values in the file prove to be right (conventions.go), and it is an
 // error if no value settles the question. Reader.Notes reports the cells of a numeric column that could not be read as
 // numbers, since they are missing from the results.
+//
+// OpenCells reads a lookup table in the same dialects, but leaves its cells as text (cells.go, notation.go).
 package csvrecords
 
 import (

@@ -1,8 +1,10 @@
 package jsonlines
 
 import (
+	"bytes"
 	"encoding/json"
 	"iter"
+	"unicode/utf8"
 )
 
 // Parts returns the members of an object in their order, or the items of an array without names.
@@ -32,6 +34,15 @@ func member(text []byte) (name string, value []byte) {
 	for ; open.quoted || text[colon] != ':'; colon++ {
 		open.take(text[colon])
 	}
-	_ = json.Unmarshal(text[:colon], &name) // it is valid
-	return name, trim(text[colon+1:])
+	return Unquote(trim(text[:colon])), trim(text[colon+1:])
+}
+
+// Unquote returns the text of a valid JSON string without white space around it.
+func Unquote(value []byte) string {
+	if bytes.IndexByte(value, '\\') < 0 && utf8.Valid(value) {
+		return string(value[1 : len(value)-1])
+	}
+	var text string
+	_ = json.Unmarshal(value, &text) // it is valid
+	return text
 }

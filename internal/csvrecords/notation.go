@@ -1,0 +1,166 @@
+package csvrecords
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+)
+
+// This file reads the numbers and dates of a lookup table. A cell such as 1,234 is 1.234 if its column also has 0,5, and
+// 1234 if the column has 0.5. Other columns are weaker evidence, because their 1.2 may be a version and not a number.
+
+// Notation is the lookup.Notation of a CSV file.
+type Notation struct {
+	usual   string // the decimal mark that goes with the separator
+	file    evidence
+	columns []columnNotation
+}
+
+type columnNotation struct {
+	own      evidence
+	currency string // the symbol of its amounts, or mixed
+
+	// These say whether the column has cells like 1.234, 1,234 and 01/02/2026.
+	doubtfulPoint, doubtfulComma, doubtfulDate bool
+}
+
+func newNotation(separator byte, columns int) *Notation {
+	n := &Notation{usual: point, columns: make([]columnNotation, columns)}
+	if separator == ';' {
+		n.usual = comma
+	}
+	return n
+}
+
+func (n *Notation) learn(column int, text string) {
+	c := &n.columns[column]
+	if d, ok := anyDateIn(text); ok {
+		c.doubtfulDate = c.doubtfulDate || d.isDoubtful()
+		c.own.add(evidence{dates: d.order})
+		if !d.short && !strings.Contains(text[:3], ".") { // a date with dots says nothing about those with slashes
+			n.file.add(evidence{dates: d.order})
+		}
+		return
+	}
+	amount, currency := withoutCurrency(text)
+	c.currency = joined(c.currency, currency)
+	if !strings.ContainsAny(amount, ".,") {
+		return
+	}
+	x, _ := numberIn(amount)
+	c.own.add(evidence{decimal: x.shows()})
+	n.file.add(evidence{decimal: x.shows()})
+	c.doubtfulPoint = c.doubtfulPoint || x.doubtfulMark() == point
+	c.doubtfulComma = c.doubtfulComma || x.doubtfulMark() == comma
+}
+
+// withoutCurrency splits what a spreadsheet saves for a cell that is formatted as money, such as -$0.30 or 0,30 €.
+func withoutCurrency(text string) (amount, currency string) {
+	for _, symbol := range [...]string{"$", "€", "£", "¥", "₹"} {
+		before, after, found := strings.Cut(text, symbol)
+		if found && text != symbol && (before == "" || before == "-" || after == "") {
+			return strings.TrimSpace(before) + strings.TrimSpace(after), symbol
+		}
+	}
+	return text, ""
+}
+
+// doubtfulMark returns the mark in a number that can be read in two ways, and otherwise "".
+func (n number) doubtfulMark() string {
+	switch {
+	case n.shows() != "" || n.withPoint == n.withComma:
+		return ""
+	case strings.Contains(n.text, "."):
+		return point
+	}
+	return comma
+}
+
+// decimal returns the decimal mark by which to read a doubtful number that is written with mark. Any result other than
+// point and comma means that the file does not settle it.
+func (n *Notation) decimal(column int, mark string) string {
+	others := n.file.decimal
+	switch own := n.columns[column].own.decimal; {
+	case own != "":
+		return own
+	case others == mark || others == n.usual:
+		return others
+	case mark == n.usual && (others == "" || others == mixed):
+		return mark
+	}
+	return ""
+}
+
+// Number implements lookup.Notation.
+func (n *Notation) Number(column int, cell string) (string, error) {
+	amount, currency := withoutCurrency(cell)
+	x, ok := numberIn(amount)
+	switch {
+	case !ok && noNumbers[strings.ToLower(cell)]:
+		return "", nil
+	case !ok:
+		return cell, nil
+	case currency != "" && n.columns[column].currency == mixed:
+		return "", fmt.Errorf("%.40q is in a column with several currencies. Put the currency in a column of its own", cell)
+	case x.doubtfulMark() == "":
+		return cmp.Or(x.withPoint, x.withComma), nil
+	}
+	switch n.decimal(column, x.doubtfulMark()) {
+	case point:
+		return x.withPoint, nil
+	case comma:
+		return x.withComma, nil
+	}
+	return "", fmt.Errorf("%s could mean %s or %s. Write it without a thousands separator, or as %[1]s0 if these are decimals",
+		x.text, x.withPoint, x.withComma)
+}
+
+// anyDateIn also takes a year of two digits.
+func anyDateIn(text string) (date, bool) {
+	if !beginsWithDigit(text) {
+		return date{}, false
+	}
+	return (&column{use: Time}).dateIn(text)
+}
+
+func (d date) isDoubtful() bool { return d.order == "" && d.first != d.second }
+
+func (n *Notation) dateOrder(column int) string {
+	return cmp.Or(n.columns[column].own.dates, n.file.dates)
+}
+
+// Date implements lookup.Notation.
+func (n *Notation) Date(column int, cell string) (string, error) {
+	d, ok := anyDateIn(cell)
+	order := n.dateOrder(column)
+	switch {
+	case dayNumber.MatchString(cell):
+		return "", fmt.Errorf(countOfDays, cell)
+	case !ok:
+		return cell, nil
+	case d.short && strings.Contains(cell[:3], "-"):
+		return "", fmt.Errorf("%.40q could begin or end with the year. Write dates as in 2026-01-31", cell)
+	case !d.isDoubtful():
+		return d.inISO(d.order), nil
+	case order == dayFirst || order == monthFirst:
+		return d.inISO(order), nil
+	}
+	return "", fmt.Errorf("%.40q could mean %s or %s. Write the dates in this form, with the year first",
+		cell, d.inISO(dayFirst), d.inISO(monthFirst))
+}
+
+// Choices implements lookup.Notation.
+func (n *Notation) Choices(column int) string {
+	c := n.columns[column]
+	choices := ""
+	if c.doubtfulPoint && n.decimal(column, point) == comma {
+		choices += "."
+	}
+	if c.doubtfulComma {
+		choices += n.decimal(column, comma)
+	}
+	if c.doubtfulDate {
+		choices += n.dateOrder(column)
+	}
+	return choices
+}

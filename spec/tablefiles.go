@@ -1,0 +1,161 @@
+package spec
+
+// This file reads the tables that lookups name. A spec carries their rows, so nothing reads the files later, and a
+// reload sees when they change.
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	tables "github.com/aggrun/aggrun/internal/lookup"
+	"github.com/aggrun/aggrun/internal/tablefile"
+	"github.com/aggrun/aggrun/internal/words"
+)
+
+// tableUse is a lookup together with its place in the spec.
+type tableUse struct {
+	*Lookup
+	pipeline *Pipeline
+	source   Source
+}
+
+// readTables fills in the tables of all lookups. It reads each file once.
+func readTables(s *Spec) (errs Errors) {
+	byFile := map[string][]tableUse{}
+	for i := range s.Pipelines {
+		for _, src := range s.Pipelines[i].Sources {
+			for j := range src.Lookups {
+				use := tableUse{&src.Lookups[j], &s.Pipelines[i], src}
+				file := realPath(use.fileName())
+				byFile[file] = append(byFile[file], use)
+			}
+		}
+	}
+	for _, uses := range byFile {
+		errs = append(errs, readTable(uses)...)
+	}
+	return errs
+}
+
+// readTable reads the one file that all uses name.
+func readTable(uses []tableUse) (errs Errors) {
+	var needed []string
+	for _, use := range uses {
+		for _, column := range use.columns() {
+			needed = append(needed, column)
+		}
+	}
+	slices.Sort(needed)
+
+	first := uses[0]
+	name := first.fileName()
+	table, err := tablefile.Read(name, slices.Compact(needed))
+	inLine, hasLine := errors.AsType[tablefile.LineError](err)
+	switch {
+	case hasLine:
+		return Errors{errorf(Position{name, inLine.Line, 1}, "", "%v", inLine.Err)}
+	case errors.Is(err, fs.ErrNotExist) && !filepath.IsAbs(first.File):
+		return Errors{first.errorf("file", "cannot read %s: %s; the path is relative to the spec file", name, reason(err))}
+	case err != nil:
+		return Errors{first.errorf("file", "cannot read %s: %s", name, reason(err))}
+	}
+
+	ids := map[int]bool{}
+	for _, use := range uses {
+		use.Table = table
+		errs = append(errs, use.missingColumns()...)
+		for _, column := range use.idColumns() {
+			ids[table.Column(column)] = true
+		}
+	}
+	delete(ids, -1)
+	for column := range ids {
+		errs = append(errs, roundedIDs(table, column)...)
+	}
+	if table.Len() == 0 && len(errs) == 0 {
+		return Errors{first.errorf("file", "%s has no rows, so no record would find a match. Check that the file is "+
+			"complete. If the table is meant to be empty, add a row with a key that no record has", name)}
+	}
+	return errs
+}
+
+func (u tableUse) path(field string) string { return u.source.Path + ".lookup." + u.Name + "." + field }
+
+func (u tableUse) errorf(field, format string, args ...any) Error {
+	return u.pipeline.Errorf(u.path(field), format, args...)
+}
+
+// fileName returns the path of the table from the working directory.
+func (u tableUse) fileName() string {
+	name := filepath.FromSlash(u.File)
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(filepath.Dir(u.pipeline.Pos(u.path("file")).File), name)
+}
+
+// columns returns the columns that the lookup's definition names, by the path of their setting.
+func (u tableUse) columns() map[string]string {
+	columns := map[string]string{}
+	for _, k := range u.Key {
+		columns["key."+k.Column] = k.Column
+	}
+	if u.Since != "" {
+		columns["since"] = u.Since
+	}
+	return columns
+}
+
+func (u tableUse) missingColumns() (errs Errors) {
+	have := u.Table.Columns()
+	for field, column := range u.columns() {
+		if len(have) == 0 || u.Table.Column(column) >= 0 {
+			continue
+		}
+		hint := didYouMean(Suggest(column, have))
+		if hint == "" && field != "since" {
+			hint = ". If the column and the field have different names, write the key as {COLUMN: FIELD}"
+		}
+		errs = append(errs, u.errorf(field, "%s has no column %s; its %s %s%s", u.Table.File(), column,
+			words.Choose(len(have), "only column is", "columns are"), words.Line(words.List(have, 20)), hint))
+	}
+	return errs
+}
+
+// idColumns returns the columns whose cells identify something: keys, groups, and the keys of other lookups.
+func (u tableUse) idColumns() (columns []string) {
+	for _, k := range u.Key {
+		columns = append(columns, k.Column)
+	}
+	fields := slices.Concat(u.pipeline.GroupBy, u.pipeline.Series)
+	for _, other := range u.source.Lookups {
+		for _, k := range other.Key {
+			fields = append(fields, k.Field)
+		}
+	}
+	for _, field := range fields {
+		if column, ok := strings.CutPrefix(field, u.Name+"."); ok {
+			columns = append(columns, column)
+		}
+	}
+	return columns
+}
+
+// roundedID matches what spreadsheets and pandas make of an id of twelve digits or more, such as 1.23457E+15.
+var roundedID = regexp.MustCompile(`^\d([.,]\d+)?[eE]\+0?[1-9]\d$`)
+
+// roundedIDs reports the first id of a column that has lost digits.
+func roundedIDs(table *tables.Table, column int) Errors {
+	for row := range table.Len() {
+		if cell := table.Cell(row, column); strings.Contains(cell, "+") && roundedID.MatchString(cell) {
+			return Errors{errorf(Position{table.File(), table.Line(row), 1}, "", "column %s has %s, which looks like an id "+
+				"that was rounded as a number. Export the table again from its origin, with this column as text",
+				words.Line(table.Columns()[column]), cell)}
+		}
+	}
+	return nil
+}
