@@ -50,8 +50,8 @@ func isForeign(s source) bool {
 // jsonRows matches the beginning of an array of objects, or of several lines with an object each.
 var jsonRows = regexp.MustCompile(`^[\s\x{feff}]*(\[|\{.*\}\r?\n)\s*\{`)
 
-// specKey matches a key that a spec has at its top, together with the beginning of its mapping.
-var specKey = regexp.MustCompile(`"(` + strings.Join(topFields, "|") + `)"\s*:\s*\{`)
+// specKey matches a key that a spec has at its top, with the beginning of its mapping, or a pipeline's window.
+var specKey = regexp.MustCompile(`"(` + strings.Join(topFields, "|") + `)"\s*:\s*\{|"window"\s*:`)
 
 // isJSONTable reports whether s has rows of data, as a lookup table beside its spec does.
 func isJSONTable(s source) bool {
