@@ -11,6 +11,7 @@
 //   - state defines the records of the state topic.
 //   - shape matches the accumulators in a snapshot with those of a changed spec.
 //   - assign decides which member of the consumer group gets which shards.
+//   - join finds the rows of lookup tables.
 //   - unique finds duplicate rows.
 //   - symptoms watches counters and gauges for signs that a spec does not fit the devices that send them.
 //   - stream defines the types that the other packages exchange.
