@@ -8,6 +8,7 @@ type Checked struct {
 	// Reads has each name in the order of their first uses, once for each type in which it is
 	// read. Then come their parts: Rest and Float.
 	Reads []Read
+	tree  *Tree
 	root  *term
 	index map[source]int // in Reads
 	parts bool

@@ -75,7 +75,7 @@ func (l *lowering) result(root *term, typ Type) *Checked {
 		return cmp.Or(cmp.Compare(bit(a.isPart()), bit(b.isPart())), cmp.Compare(a.name, b.name), cmp.Compare(a.typ, b.typ),
 			cmp.Compare(bit(a.clock), bit(b.clock)))
 	})
-	c := &Checked{Type: typ, root: root, index: map[source]int{}, parts: l.keepsRests(l.tree.root)}
+	c := &Checked{Type: typ, tree: l.tree, root: root, index: map[source]int{}, parts: l.keepsRests(l.tree.root)}
 	for i, s := range slices.Compact(sources) {
 		n, k := l.tree.names[s.name], l.class(l.tree.nodes+s.name)
 		open := k.typ == Any && !k.flag && k.number == nil && !s.isPart()

@@ -185,6 +185,9 @@ func (p *Plan) operateDerived(compilers []*sourceCompiler) {
 
 // text is the expression of a derived field.
 func (s *Source) text(name string) string {
+	if s.inTable(name) {
+		return name
+	}
 	i := slices.IndexFunc(s.Spec.Derive, func(n spec.Named) bool { return n.Name == name })
 	return s.Spec.Derive[i].Text
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/pipeline/internal/core/join"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -27,6 +29,9 @@ type instance struct {
 	checked *expression.Checked
 	expr    *expression.Expression
 	slot    int
+	// A column of a lookup table has these instead of expr, and its checked only lists what the key reads.
+	lookup *Lookup
+	cells  *join.Cells
 }
 
 // use is a derived field, and the type in which it is read.
@@ -38,7 +43,10 @@ type use struct {
 // lenient is the type of an instance that gives a Value's numbers, and is missing for other strings.
 const lenient = expression.Any
 
-func (i *instance) inTexts() bool { return i.as == expression.Text || i.as == expression.Value }
+func (i *instance) inTexts() bool {
+	as := plainType(i.as)
+	return as == expression.Text || as == expression.Value
+}
 
 func (d *sourceCompiler) parseDerived() (named []parsed, errs spec.Errors) {
 	for _, n := range d.Spec.Derive {
@@ -86,10 +94,13 @@ func (d *sourceCompiler) order(named []parsed) (order []int, errs spec.Errors) {
 	visit = func(i int, path []string) {
 		state[i] = open
 		path = append(path, d.Spec.Derive[i].Name)
-		for _, r := range named[i].tree.Names() {
+		for _, r := range d.throughLookups(named[i].tree.Names()) {
 			j, ok := index[r.Name]
 			switch {
 			case !ok || state[j] == done:
+			case state[j] == open && !slices.Contains(named[i].tree.Names(), r):
+				errs = append(errs, d.plan.Spec.ErrorAt(named[i].at, r.Offset,
+					"the key of this lookup needs the derived field %s, which itself depends on the lookup", r.Name))
 			case state[j] == open:
 				errs = append(errs, d.plan.Spec.ErrorAt(named[i].at, r.Offset,
 					"%s is derived from itself (%s). To read the source field of that name, give the derived field a "+
@@ -116,18 +127,24 @@ func (d *sourceCompiler) instantiate(u use) bool {
 	if d.instance(u) != nil {
 		return true
 	}
+	if d.inTable(u.name) {
+		d.instantiateColumn(u)
+		return true
+	}
 	f, _ := d.find(u.name)
 	e := f.parsed
 	switch u.as {
 	case f.Kind:
 	case lenient:
 		e.checked = e.checked.Lenient()
+		e.checked.Reads = slices.Clone(e.checked.Reads) // measureCells changes them.
 	default:
 		var err error
-		if e.checked, err = e.tree.Derive(d.scope, u.as); err != nil {
+		if e.checked, err = e.tree.Derive(d.scope, plainType(u.as)); err != nil {
 			return false
 		}
 	}
+	d.measureCells(e.checked, u.as)
 	d.reads(e, false)
 	d.instances = append(d.instances, instance{use: u, checked: e.checked})
 	return true
@@ -152,7 +169,9 @@ func (s *Source) slotOf(u use) int {
 // operated gives the instance of which a derived field's operations are computed. A string has none.
 // One without a type is refused where it is no number, unless another use takes strings.
 func (d *sourceCompiler) operated(f derived) (u use, ok bool) {
-	has := func(as expression.Type) bool { return d.instance(use{f.name, as}) != nil }
+	has := func(as expression.Type) bool {
+		return slices.ContainsFunc(d.instances, func(in instance) bool { return in.name == f.name && plainType(in.as) == as })
+	}
 	switch {
 	case d.used(f.name) || has(expression.Text) && !has(expression.Number) && (f.Kind == expression.Text || !d.lists(f.name)):
 		return u, false
@@ -186,12 +205,21 @@ func (d *sourceCompiler) instantiateUnused() {
 
 // eachRead calls each for the reads of an expression, and of the derived fields that it reads.
 func (s *Source) eachRead(c *expression.Checked, each func(expression.Read)) {
+	s.walkReads(c, true, each)
+}
+
+// eachValueRead is eachRead without the keys of lookups, whose values never become those of the expression.
+func (s *Source) eachValueRead(c *expression.Checked, each func(expression.Read)) {
+	s.walkReads(c, false, each)
+}
+
+func (s *Source) walkReads(c *expression.Checked, withKeys bool, each func(expression.Read)) {
 	visited := map[*instance]bool{nil: true}
 	var visit func(*expression.Checked)
 	visit = func(c *expression.Checked) {
 		for _, r := range c.Reads {
 			each(r)
-			if in := s.instance(use{r.Name, r.Type}); !visited[in] {
+			if in := s.instance(use{r.Name, r.Type}); !visited[in] && (withKeys || in.lookup == nil) {
 				visited[in] = true
 				visit(in.checked)
 			}
@@ -204,7 +232,11 @@ func (s *Source) eachRead(c *expression.Checked, each func(expression.Read)) {
 func (d *sourceCompiler) valueGroup(name string) GroupColumn {
 	g := GroupColumn{Kind: GroupKey, derived: use{name, expression.Value}}
 	d.instantiate(g.derived)
-	d.eachRead(d.instance(g.derived).checked, func(r expression.Read) {
+	if d.inTable(name) {
+		g.types = []stream.KeyType{stream.KeyText}
+		return g
+	}
+	d.eachValueRead(d.instance(g.derived).checked, func(r expression.Read) {
 		if r.Type != expression.Value {
 			return
 		}
@@ -212,5 +244,8 @@ func (d *sourceCompiler) valueGroup(name string) GroupColumn {
 			g.types = numberTypes
 		}
 	})
+	if d.mayBeCell(name) {
+		g.types = append(slices.Clone(g.types), stream.KeyText)
+	}
 	return g
 }

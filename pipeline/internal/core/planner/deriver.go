@@ -19,14 +19,19 @@ type Deriver struct {
 	number  []float64
 	times   [timeViews][]float64
 
+	joiner   joiner
 	identity []byte // memory for the values of unique
 }
 
 // NewDeriver makes an evaluator for one owner.
 func (s *Source) NewDeriver() *Deriver {
-	r := &Deriver{source: s}
+	r := &Deriver{source: s, joiner: newJoiner(s)}
 	for _, in := range s.instances {
-		r.derived = append(r.derived, in.expr.NewEvaluator())
+		var evaluator *expression.Evaluator
+		if in.lookup == nil {
+			evaluator = in.expr.NewEvaluator()
+		}
+		r.derived = append(r.derived, evaluator)
 	}
 	if s.Where != nil {
 		r.where = s.Where.NewEvaluator()
@@ -41,9 +46,12 @@ func (r *Deriver) Derive(b *stream.Batch) { r.derive(b, len(r.derived)) }
 func (r *Deriver) derive(b *stream.Batch, n int) {
 	r.inputs(b)
 	for i := range n {
-		if in := &r.source.instances[i]; in.inTexts() {
+		switch in := &r.source.instances[i]; {
+		case in.lookup != nil:
+			r.joinColumn(i, b)
+		case in.inTexts():
 			r.In.Texts[in.slot] = r.derived[i].Texts(&r.In)
-		} else {
+		default:
 			r.In.Numbers[in.slot] = r.derived[i].Numbers(&r.In)
 		}
 	}

@@ -21,7 +21,8 @@ type PlannedExpression struct {
 func (p *Plan) Expressions() (all []PlannedExpression) {
 	for _, s := range p.parts.Sources {
 		for _, n := range s.Spec.Derive {
-			all = append(all, PlannedExpression{s.Spec.Path + ".derive." + n.Name, n.Text, s.instances[0].expr.Backend()})
+			i := slices.IndexFunc(s.instances, func(in instance) bool { return in.name == n.Name })
+			all = append(all, PlannedExpression{s.Spec.Path + ".derive." + n.Name, n.Text, s.instances[i].expr.Backend()})
 		}
 		if s.Where != nil {
 			all = append(all, PlannedExpression{s.Spec.Path + ".where", s.Spec.Where, s.Where.Backend()})

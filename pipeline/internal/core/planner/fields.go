@@ -58,7 +58,7 @@ func (p *Plan) Take(source int, schema Numbers) (picked []stream.Field, err erro
 		results[stream.OutputName("", f.Name)] = true
 	}
 	take := func(f stream.Field, wanted bool) {
-		if wanted && !met[f.Path] {
+		if wanted && !met[f.Path] && !s.inTable(f.Path) {
 			picked = append(picked, s.rename(f))
 			results[s.result(f.Path)] = true
 		}
@@ -88,7 +88,7 @@ func (p *Plan) Take(source int, schema Numbers) (picked []stream.Field, err erro
 // takesTop reports whether operations are computed of a number at the top.
 func (p *Plan) takesTop(s *Source, path string) bool {
 	yields := slices.Contains(reserved, path) && !s.lists(path) && p.aggregated(s, path)
-	return s.selects(path) && !s.used(path) && !yields && !s.isExtra(path)
+	return s.selects(path) && !s.used(path) && !s.inTable(path) && !yields && !s.isExtra(path)
 }
 
 // result is what all names of the field's results have in common.
@@ -159,14 +159,14 @@ func (s *Source) excludesWithin(path string) bool {
 	return false
 }
 
-// used reports whether time or group_by uses a field. Such a field is not aggregated unless the
-// user lists it.
+// used reports whether time, group_by or the key of a lookup uses a field. Such a field is not aggregated
+// unless the user lists it.
 func (s *Source) used(path string) bool {
 	if s.lists(path) {
 		return false
 	}
 	return s.Spec.Time != nil && s.Spec.Time.Field == path || s.Spec.Format.HasOwn(path) ||
-		slices.ContainsFunc(slices.Concat(s.Groups, s.Matches), func(g GroupColumn) bool {
+		slices.ContainsFunc(slices.Concat(s.Groups, s.Matches, s.lookupKeys()), func(g GroupColumn) bool {
 			return g.path == path || g.derived.name == path || g.entries && isInside(path, g.path)
 		})
 }

@@ -56,6 +56,12 @@ func (d *sourceCompiler) namedColumn(at, name string, entries, shared bool) (g G
 	if entries {
 		form = stream.Entries
 	}
+	if entries && d.inTable(name+".") {
+		return g, name + " is a lookup table, so list each of its columns that you need by its name"
+	}
+	if unknown := d.unknownColumn(name); unknown != "" {
+		return g, unknown
+	}
 	if _, derived := d.find(name); entries && (derived || stream.IsHeader(d.path(name))) {
 		return g, fmt.Sprintf("%s is a single value and has no entries; write `%[1]s` without .*", name)
 	}

@@ -189,9 +189,9 @@ func schemaText(f *spec.SchemaFile) string {
 	return fmt.Sprintf("%q %q %q", f.Message, f.Content, f.Imports)
 }
 
-// usedFields returns the fields that have no operations since groups or event time use them (Source.used).
+// usedFields returns the fields that have no operations since groups, lookups or event time use them (Source.used).
 func (s *Source) usedFields() (paths []string) {
-	for _, g := range s.Groups {
+	for _, g := range slices.Concat(s.Groups, s.lookupKeys()) {
 		if g.path != "" {
 			paths = append(paths, g.path)
 		}

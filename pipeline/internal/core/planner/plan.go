@@ -148,6 +148,7 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 		plan.addStarts(compilers)
 		for _, d := range compilers {
 			d.instantiateUnused()
+			d.noteLookupUses()
 			errs = append(errs, d.errs...)
 		}
 		errs = append(errs, plan.checkAggregateNames()...)

@@ -18,7 +18,7 @@ type sourceCompiler struct {
 	plan  *Plan
 	where *parsed
 	args  []*parsed   // by parts.Inputs; nil for a column
-	errs  spec.Errors // of derived fields that cannot be read as their uses need
+	errs  spec.Errors // of derived fields and lookup tables that cannot be read as their uses need
 }
 
 // parsed is an expression that is being compiled, and the place in the spec that holds it.
@@ -54,6 +54,7 @@ func (d *sourceCompiler) compileRecord() (errs spec.Errors) {
 
 // reads gives columns to the fields that an expression reads.
 func (d *sourceCompiler) reads(e parsed, shared bool) {
+	d.measureCells(e.checked, e.checked.Type)
 	for _, r := range e.checked.Reads {
 		path := r.Name
 		if shared {
@@ -67,6 +68,8 @@ func (d *sourceCompiler) reads(e parsed, shared bool) {
 				"the records of window.from have no event time. Use the field that holds the start or the end instead"))
 		case d.lacks(r.Name) != "":
 			d.errs = append(d.errs, d.plan.Spec.ErrorAt(e.at, r.Offset, "%s", d.lacks(r.Name)))
+		case d.unknownColumn(r.Name) != "":
+			d.errs = append(d.errs, d.plan.Spec.ErrorAt(e.at, r.Offset, "%s", d.unknownColumn(r.Name)))
 		case r.Name == metaKey:
 			d.keyColumn(r)
 		case stream.IsHeader(path) && !isDerived:
@@ -74,7 +77,7 @@ func (d *sourceCompiler) reads(e parsed, shared bool) {
 		case isDerived && !d.instantiate(use{r.Name, r.Type}):
 			d.errs = append(d.errs, d.plan.Spec.ErrorAt(e.at, r.Offset,
 				"expected %s, but derived field %s, which is defined as %s, can be a number",
-				r.Type, r.Name, d.text(r.Name)))
+				plainType(r.Type), r.Name, d.text(r.Name)))
 		case !known:
 			d.columnIf(path, formOf(r.Type))
 			if r.Type != expression.Rest && r.Type != expression.Float { // the field's value is read too
@@ -125,7 +128,9 @@ func (d *sourceCompiler) finish(o expression.Options) {
 		return d.columnIf(r.Name, formOf(r.Type))
 	}
 	for i, in := range d.instances {
-		d.instances[i].expr = in.checked.Compile(slot, o)
+		if in.lookup == nil {
+			d.instances[i].expr = in.checked.Compile(slot, o)
+		}
 	}
 	if i := d.TimeIndex(); i >= 0 {
 		d.Timing = d.columnsOf(d.Derived[i].checked)
@@ -157,6 +162,9 @@ func (d *sourceCompiler) finish(o expression.Options) {
 	d.placeGroups(d.Groups)
 	d.placeGroups(d.Matches)
 	d.placeGroups(d.Unique.by)
+	for _, l := range d.Lookups {
+		d.placeGroups(l.keys)
+	}
 }
 
 // placeGroups gives the group values of derived fields their slots.
@@ -196,7 +204,7 @@ var forms = map[expression.Type]stream.Form{
 	expression.Presence: stream.Presence, expression.Seconds: stream.Seconds, expression.Rest: stream.Rest, expression.Float: stream.Float,
 }
 
-func formOf(t expression.Type) stream.Form { return forms[t] }
+func formOf(t expression.Type) stream.Form { return forms[plainType(t)] }
 
 // inExpression gives the mistakes of an expression their places in the spec.
 func (p *Plan) inExpression(at string, err error) (errs spec.Errors) {

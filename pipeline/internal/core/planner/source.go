@@ -25,6 +25,7 @@ type Source struct {
 	Texts   int               // of them in Batch.Texts
 	outside map[string]string // the paths of the fields that map renames, by their names outside the source
 
+	Lookups   []*Lookup  // by Spec.Lookups
 	Derived   []derived  // each after those that it reads
 	instances []instance // in the order of evaluation
 	Meta      bool       // an expression reads $topic or $partition
@@ -65,6 +66,7 @@ type Argument struct {
 	Text    bool
 	Tagged  bool     // the texts are group values, of any type
 	from    []string // if Tagged: the paths of the fields whose values it may have
+	cell    bool     // if Tagged: it may have the text of a cell of a lookup table
 	Spread  *Spread  // the columns that Expr reads, if it has a row for each element of an array
 }
 
@@ -167,11 +169,11 @@ func (s *Source) path(name string) string {
 	return name
 }
 
-// find finds a derived field.
+// find finds a derived field, or a column of a lookup table.
 func (s *Source) find(name string) (derived, bool) {
 	i := slices.IndexFunc(s.Derived, func(d derived) bool { return d.name == name })
 	if i < 0 {
-		return derived{}, false
+		return s.tableField(name)
 	}
 	return s.Derived[i], true
 }
@@ -250,7 +252,14 @@ func (p *Plan) compileSource(src spec.Source) (d *sourceCompiler, errs spec.Erro
 		s.columns = append(s.columns, s.Timing...)
 		s.needs = append(s.needs, fieldReference{path: src.Time.Field, form: stream.Time, name: src.Time.Field, at: src.Path + ".time.field"})
 	}
+	if wrong := d.compileLookups(); wrong != nil {
+		return d, append(errs, wrong...)
+	}
 	errs = append(errs, d.compileRecord()...)
+	for _, l := range s.Lookups {
+		d.bindKeys(l)
+	}
+	d.addListedColumns()
 	return d, append(errs, p.checkDerivedTime(s)...)
 }
 

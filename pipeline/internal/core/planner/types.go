@@ -19,7 +19,7 @@ type aggregate struct {
 
 // chosenFields gives the paths of the fields whose values an argument without a type may have.
 func (d *sourceCompiler) chosenFields(c *expression.Checked) (paths []string) {
-	d.eachRead(c, func(r expression.Read) {
+	d.eachValueRead(c, func(r expression.Read) {
 		if r.Type == expression.Value {
 			paths = append(paths, r.Name, d.path(r.Name)) // derived fields have the source's own names
 		}
@@ -54,6 +54,11 @@ func (p *Plan) aggregateOf(i int, layouts []*Layout) stream.Aggregate {
 	a, named := p.parts.Aggregates[i], p.Spec.Aggregates[i]
 	out := stream.Aggregate{Name: named.Name, Text: named.Text, Strings: a.Type() == expression.Text}
 	out.Numbers = !out.Strings && a.Type() != expression.Value
+	for _, s := range p.parts.Sources {
+		for _, input := range a.chooses {
+			out.Strings = out.Strings || s.Inputs[input].cell
+		}
+	}
 	for _, l := range layouts {
 		for _, input := range a.chooses {
 			out.Strings = out.Strings || l != nil && slices.Contains(l.types, inputType{input, true})

@@ -1,0 +1,97 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/expression"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file finds out which parts of a source depend on which lookup tables, and refuses those that must not.
+
+const timeFromTable = "the event time cannot depend on a lookup table, because editing the table would move records " +
+	"to other windows. Use the fields of the record"
+
+// checkLookupNames finds columns where only the fields of a record can stand.
+func (d *sourceCompiler) checkLookupNames() (errs spec.Errors) {
+	for _, from := range sortedKeys(d.Spec.Map) {
+		if d.inTable(from) || d.inTable(d.Spec.Map[from]) {
+			errs = append(errs, d.plan.Spec.Errorf(d.Spec.Path+".map."+from, "map applies only to the fields of a record. "+
+				"To give a column of a lookup table another name, use a derived field, as in `derive: {site: meter.site}`"))
+		}
+	}
+	if d.Spec.Time != nil && d.inTable(d.Spec.Time.Field) {
+		errs = append(errs, d.plan.Spec.Errorf(d.Spec.Path+".time.field", timeFromTable))
+	}
+	return errs
+}
+
+// noteLookupUses completes the lookups of a source once all its expressions and groups are known.
+func (d *sourceCompiler) noteLookupUses() {
+	if len(d.Lookups) == 0 {
+		return
+	}
+	if i := d.TimeIndex(); i >= 0 && d.lookupsOf(d.Derived[i].checked) != nil {
+		d.errs = append(d.errs, d.plan.Spec.Errorf(d.Spec.Path+".time.field", timeFromTable))
+	}
+	if d.lookupsOfGroups(d.Unique.by) != nil {
+		d.errs = append(d.errs, d.plan.Spec.Errorf(d.Spec.Path+".unique", "deduplication cannot depend on a lookup table, "+
+			"because editing the table would change which records are duplicates. Use the fields of the lookup's key instead"))
+	}
+	groups := min(len(d.plan.parts.Groups), len(d.Groups)) // There are fewer after an error.
+	for _, l := range d.Lookups {
+		l.InWhere = d.where != nil && slices.Contains(d.lookupsOf(d.where.checked), l)
+		l.InGroups = slices.Contains(d.lookupsOfGroups(slices.Concat(d.Groups[:groups], d.Matches)), l)
+		l.InSeries = slices.Contains(d.lookupsOfGroups(d.Groups[groups:]), l)
+		l.ExpectsMisses = d.expectsMisses(l)
+	}
+}
+
+// lookupsOf returns the lookups on which an expression depends.
+func (s *Source) lookupsOf(c *expression.Checked) (all []*Lookup) {
+	s.eachRead(c, func(r expression.Read) {
+		if l, _ := s.lookupOf(r.Name); l != nil {
+			all = appendNew(all, l)
+		}
+	})
+	return all
+}
+
+// lookupsOfGroups returns the lookups on which some group values depend.
+func (s *Source) lookupsOfGroups(groups []GroupColumn) []*Lookup {
+	return s.lookupsOf(&expression.Checked{Reads: derivedReads(groups)})
+}
+
+func derivedReads(groups []GroupColumn) (reads []expression.Read) {
+	for _, g := range groups {
+		reads = append(reads, expression.Read{Name: g.derived.name, Type: g.derived.as})
+	}
+	return reads
+}
+
+// expectsMisses reports whether where tests for a row, as with a list of allowed devices, or whether every use of the
+// table has a default.
+func (d *sourceCompiler) expectsMisses(l *Lookup) bool {
+	reads := derivedReads(slices.Concat(d.Groups, d.Matches))
+	for _, in := range d.instances {
+		reads = append(reads, in.checked.Reads...)
+	}
+	for i, arg := range d.args {
+		reads = append(reads, expression.Read{Name: d.Inputs[i].derived.name})
+		if arg != nil {
+			reads = append(reads, arg.checked.Reads...)
+		}
+	}
+	isOwn := func(r expression.Read) bool {
+		of, _ := d.lookupOf(r.Name)
+		return of == l
+	}
+	if d.where != nil {
+		tests := func(r expression.Read) bool { return isOwn(r) && r.Type == expression.Presence }
+		if slices.ContainsFunc(d.where.checked.Reads, tests) {
+			return true
+		}
+		reads = append(reads, d.where.checked.Reads...)
+	}
+	return !slices.ContainsFunc(reads, func(r expression.Read) bool { return isOwn(r) && !r.Guarded })
+}
