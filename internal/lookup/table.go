@@ -19,6 +19,7 @@ type Table struct {
 	lines    []uint32 // for each row, the line of the file on which it begins
 	notation Notation
 	digest   Digest
+	cache    Cache // nil if nothing is remembered
 }
 
 // column stores its cells in one string, so that a cell takes four bytes more than its text, and has no pointer for the
