@@ -18,11 +18,13 @@ type counter struct {
 	began  int64 // when the first such step began, in ns since the epoch
 	lead   int64 // the longest step from a start time to a first sample, in ns
 
-	untimed bool // a delta point has counted, but began does not include the time that it covers
+	// untimed says that began is of no use for the rate. Either a delta point has counted whose time it does not include,
+	// or the series is Partial.
+	untimed bool
 }
 
 func (t *Total) addCounter(s *Series, at int) (state CounterState) {
-	c, plain := counter{total: t}, t.MaxRate == 0 && len(s.Marks) == 0
+	c, plain := counter{total: t, untimed: s.Partial}, t.MaxRate == 0 && len(s.Marks) == 0
 	for i := 0; i < len(s.Points); i++ {
 		if plain && i >= 2 && i <= at {
 			i = t.passRise(s.Points[:at+1], i)

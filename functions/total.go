@@ -46,6 +46,9 @@ type Series struct {
 	// Since is set if the series is known to have no samples before these. If it is nil, the first sample of a counter
 	// is always just a baseline.
 	Since *Since
+	// Partial is set if the series has further samples in the window, which count for another group. The rate of a
+	// counter is then its growth divided by the length of the window, so that the rates of the groups add up.
+	Partial bool
 }
 
 // Since says from when on the caller has seen the samples of all series. A counter that begins after that time is

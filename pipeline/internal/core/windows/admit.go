@@ -11,7 +11,7 @@ package windows
 // that with max_groups.
 func (p *Panes) Groups(paneStart int64) int {
 	if pn := p.find(paneStart); pn != nil {
-		return len(pn.states)
+		return pn.groupCount()
 	}
 	return 0
 }
@@ -51,7 +51,7 @@ func (prog *program) keyBound(row int) int {
 // it returns the first row whose group max_groups would refuse, and the reason. Otherwise the reason is "".
 func (s *Store) Overflow(p *Panes, paneStart int64, rows []int32) (row int32, reason string) {
 	pn := p.find(paneStart) // nil if the pane has no records yet
-	inPane := func(g *group) bool { return pn != nil && pn.stateOf(g) != nil }
+	inPane := func(g *group) bool { return pn != nil && pn.counts(g) }
 	return s.overflow(p, p.Groups(paneStart), rows, inPane)
 }
 

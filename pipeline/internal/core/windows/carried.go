@@ -63,6 +63,7 @@ func (s *Store) listCarriedWindow(e Emission, start, end int64, shares []share) 
 		e.Carry.LimitSilent(silentThrough, carry.MaxSilent)
 	}
 	f.findSince(shares) // from when on a counter that the carry lacks is really new, and may count from 0
+	f.findMoved(shares)
 
 	// Each round takes one group from the front of shares and of known.
 	writesEmpty := s.plan.Spec.Window.Empty

@@ -30,8 +30,8 @@ import (
 // from a total. Times are event times in ns, and None is lower than any time.
 
 // follower computes the functions of series. Its methods are called in this order: beginShard for a shard (the
-// partitions that are aggregated together), beginWindow for each of its windows, findSince if the plan has a carry, and
-// followGroup for each group of the window.
+// partitions that are aggregated together), beginWindow for each of its windows, findSince and findMoved if the plan has
+// a carry, and followGroup for each group of the window.
 type follower struct {
 	plan planner.Opened
 	// table is the carry of the shard.
@@ -52,6 +52,9 @@ type follower struct {
 	current functions.Series
 	// since is the memory that current.Since points to, unless that is nil.
 	since functions.Since
+
+	// moved has, by their keys, the series of the present window whose devices a lookup table has put in several groups.
+	moved map[string]*movedSeries
 }
 
 // trackedInput is one accumulator of an input that keeps the samples of a series, and what is computed from it.
@@ -195,8 +198,13 @@ func (f *follower) followGroup(dst []float64, shares []share, known []*carry.Ser
 // followSeries adds the series with a key to all totals, and moves it on in the carry. inCarry is nil if the carry does
 // not have the series yet.
 func (f *follower) followSeries(key string, inCarry *carry.Series, shares []share) {
+	moved := f.moved[key]
 	for i := range f.tracked {
-		f.addToTotal(&f.tracked[i], inCarry, shares)
+		if moved != nil {
+			f.tracked[i].addPieces(moved.pieces[i])
+		} else {
+			f.addToTotal(&f.tracked[i], inCarry, shares)
+		}
 	}
 
 	// The carry changes only now that all totals have read it, because two of them may have the same column, as
@@ -233,7 +241,7 @@ func (f *follower) addToTotal(t *trackedInput, inCarry *carry.Series, shares []s
 		}
 	}
 	firstInWindow := len(series.Points) // 1 after a sample from the carry, and otherwise 0
-	f.gatherSamples(t, shares)
+	gatherSamples(&series.Sequence, t, shares)
 	series.Sort(firstInWindow)
 
 	// Find the last sample before the next window. The later ones belong to that window too, which reads them itself.
@@ -250,14 +258,13 @@ func (f *follower) addToTotal(t *trackedInput, inCarry *carry.Series, shares []s
 	}
 }
 
-// gatherSamples appends the samples that shares have for t to f.current, share by share and so not in the order of
-// time.
-func (f *follower) gatherSamples(t *trackedInput, shares []share) {
+// gatherSamples appends the samples that shares have for t to dst, share by share and so not in the order of time.
+func gatherSamples(dst *functions.Sequence, t *trackedInput, shares []share) {
 	for _, sh := range shares {
 		isOfSource := t.source == carry.Argument || t.source == sh.source
 		// A state has no place for a field that first appeared after its records.
 		if isOfSource && t.input < sh.state.width() {
-			sh.state.appendSamples(&f.current.Sequence, t)
+			sh.state.appendSamples(dst, t)
 		}
 	}
 }
@@ -294,7 +301,7 @@ func (f *follower) firstCounterSampleTime(shares []share) int64 {
 	f.current.Reset()
 	for i := range f.tracked {
 		if t := &f.tracked[i]; t.total.Kind == functions.Counter {
-			f.gatherSamples(t, shares)
+			gatherSamples(&f.current.Sequence, t, shares)
 		}
 	}
 	if len(f.current.Points) == 0 {

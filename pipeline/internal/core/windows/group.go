@@ -16,7 +16,8 @@ type group struct {
 	id groupID
 	// cachedName is nil until the group's first result needs its name.
 	cachedName *groupName
-	// place is the index that the group had in the last run of rows in which it appeared (see grouper).
+	// place is the index that the group had in the last run of rows in which it appeared (see grouper). The group of
+	// a stay is in no run, and has the number of the stay here (see stays.begin).
 	place int32
 	// skipNameCache is true if there were so many groups already when this one appeared that it should not keep its name.
 	skipNameCache bool

@@ -199,6 +199,9 @@ func (s *Store) findOrAddState(p *Panes, prog *program, paneStart, offset int64,
 		pn = p.findOrAdd(s, paneStart, offset)
 		return s.newState(p, prog, pn, g)
 	}
+	if pn.groups.stays != nil {
+		return s.findOrAddStay(p, prog, pn, g)
+	}
 	if gs := pn.stateOf(g); gs != nil {
 		return gs
 	}

@@ -40,6 +40,8 @@ type paneGroups struct {
 	seed maphash.Seed
 	// sorted caches the states in the order of their groups. It is out of date if it is shorter than pane.states.
 	sorted []*groupState
+	// stays takes the place of hashTable if a lookup table can move series between groups. Otherwise it is nil.
+	stays *stays
 }
 
 func (pg *paneGroups) hash(g *group) uint32 { return uint32(maphash.String(pg.seed, string(g.id))) }
@@ -71,7 +73,7 @@ func (s *Store) makePanes() {
 		pn := &slab[i]
 		pn.states = pn.firstState[:0]
 		if s.plan.Keys > 0 { // the spec has group_by or series
-			pn.groups = &paneGroups{seed: s.grouper.index.seed}
+			pn.groups = &paneGroups{seed: s.grouper.index.seed, stays: newStays(s.plan.Moving)}
 		}
 		s.freePanes = append(s.freePanes, pn)
 	}
@@ -92,6 +94,9 @@ func (s *Store) putPane(source int, pn *pane) {
 		clear(pg.slots)
 		clear(pg.sorted)
 		pg.sorted = pg.sorted[:0]
+		if pg.stays != nil {
+			clear(pg.stays.byDevice)
+		}
 	}
 	clear(pn.states)
 	pn.states = pn.states[:0]
@@ -118,10 +123,15 @@ func (pn *pane) ungrouped() *groupState {
 // add adds the state of a group that the pane does not have yet. g is nil in a pane without groups.
 func (pn *pane) add(gs *groupState, g *group) {
 	pn.states = append(pn.states, gs)
-	if g != nil {
-		gs.group = g
-		pn.groups.add(pn.groups.hash(g), len(pn.states)) // the hash table counts its items from 1
+	if g == nil {
+		return
 	}
+	gs.group = g
+	if pn.groups.stays != nil {
+		pn.groups.stays.begin(gs)
+		return
+	}
+	pn.groups.add(pn.groups.hash(g), len(pn.states)) // the hash table counts its items from 1
 }
 
 // stateOf returns the state of a group, or nil if the pane has none.
@@ -150,7 +160,11 @@ func (pn *pane) byGroup() []*groupState {
 	pg := pn.groups
 	if len(pg.sorted) < len(pn.states) {
 		pg.sorted = append(pg.sorted, pn.states[len(pg.sorted):]...)
-		slices.SortFunc(pg.sorted, (*groupState).compare)
+		if pg.stays != nil { // Several states can have the same group, and are merged in this order.
+			slices.SortStableFunc(pg.sorted, (*groupState).compare)
+		} else {
+			slices.SortFunc(pg.sorted, (*groupState).compare)
+		}
 	}
 	return pg.sorted
 }

@@ -38,13 +38,23 @@ func (s *Store) Show(watcher *symptoms.Shard, p *Panes, b *stream.Batch, rows Se
 		knownUnwatched := watcher.Passes(g.watchVerdict)
 		if !knownUnwatched {
 			// This begins to watch the series if there is room. It returns nil if the series is not watched.
-			series := watcher.Series(string(g.id), &g.watchVerdict, groupValuesOf)
+			series := s.watched(watcher, g)
 			if series != nil {
 				series.Add(evaluated, gr.sortedRows[from:r.end])
 			}
 		}
 		from = r.end
 	}
+}
+
+// watched returns what watcher knows of a series, or nil. A device that moves between groups is watched as one series,
+// because that is how it is counted.
+func (s *Store) watched(watcher *symptoms.Shard, g *group) *symptoms.Series {
+	if s.plan.Moving == nil {
+		return watcher.Series(string(g.id), &g.watchVerdict, groupValuesOf)
+	}
+	device := appendDevice(nil, s.plan.Moving, string(g.id))
+	return watcher.Series(string(device), &g.watchVerdict, func(string) []stream.GroupValue { return g.id.values() })
 }
 
 // groupValuesOf returns the values of group_by and series that the key of a series consists of.

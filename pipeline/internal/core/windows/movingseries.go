@@ -1,0 +1,230 @@
+package windows
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/aggrun/aggrun/functions"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows/carry"
+)
+
+// This file follows a device that a lookup table has moved between groups, so that nothing counts in two of them.
+// moving.go explains devices and their stays.
+//
+// The samples that a device has in all groups are put in the order of time, and cut wherever the group changes. Each
+// piece continues from the last sample of the piece before it, just as a window continues from the window before it:
+//
+//	time      0     10    20    30    40    50
+//	group     A     A     B     B     A     A
+//	kwh       100   110   125   130   132   140
+//
+// A gets 10 + 10 and B gets 20, which add up to the 40 that the meter has counted. The value at 10 holds in A until 20.
+//
+// The carry, which has the last sample of each series, keeps the entry of an old group until that expires. Of the
+// entries of one device, only the latest sample counts. Times are event times in ns.
+
+// movedSeries is what a device has in one of its groups.
+type movedSeries struct {
+	shares  []share
+	inCarry *carry.Series // nil if the carry does not have the series
+	// pieces has a list for each entry of follower.tracked, in the order of time.
+	pieces [][]piece
+}
+
+// piece has the samples of one stay, after the last sample of the stay before it.
+type piece struct {
+	functions.Series
+	// until is the time at which the next stay begins, or else the end of the window.
+	until int64
+	// forCarry is the index of the device's last sample before the next window, or -1 if this piece does not have it.
+	forCarry int
+}
+
+// deviceSample is a sample with the series that it came from.
+type deviceSample struct {
+	functions.Point
+	mark functions.Mark
+	from *movedSeries
+	stay int32 // orders samples with the same time as they were read
+}
+
+// findMoved fills f.moved with the series of all devices that are in several groups. shares has the states of the whole
+// window, sorted by key. It has to be called before the window changes the carry.
+func (f *follower) findMoved(shares []share) {
+	f.moved = nil
+	if f.plan.Moving == nil {
+		return
+	}
+	f.moved = map[string]*movedSeries{}
+	for _, keys := range f.keysOfMovedDevices(shares) {
+		var device []*movedSeries
+		for _, key := range keys {
+			f.moved[key] = f.newMovedSeries(key, shares)
+			device = append(device, f.moved[key])
+		}
+		for i := range f.tracked {
+			f.cutIntoPieces(i, device)
+		}
+	}
+}
+
+// keysOfMovedDevices returns the sorted keys of the series of each device that has several in shares and in the carry.
+func (f *follower) keysOfMovedDevices(shares []share) map[string][]string {
+	known := f.table.Series()
+	firstKeys := make(map[string]string, len(known))
+	moved := map[string][]string{}
+	var device []byte
+	note := func(key string) {
+		device = appendDevice(device[:0], f.plan.Moving, key)
+		first, seen := firstKeys[string(device)]
+		if !seen {
+			firstKeys[string(device)] = key
+		} else if key != first {
+			moved[string(device)] = append(moved[string(device)], first, key)
+		}
+	}
+	for _, series := range known {
+		note(series.Key)
+	}
+	for _, sh := range shares {
+		note(seriesKey(sh))
+	}
+	for device, keys := range moved {
+		slices.Sort(keys)
+		moved[device] = slices.Compact(keys)
+	}
+	return moved
+}
+
+// newMovedSeries finds the series with a key among the shares of the window and in the carry.
+func (f *follower) newMovedSeries(key string, shares []share) *movedSeries {
+	from, _ := slices.BinarySearchFunc(shares, key, func(sh share, key string) int { return cmp.Compare(seriesKey(sh), key) })
+	count := countLeading(shares[from:], func(sh share) bool { return seriesKey(sh) == key })
+	m := &movedSeries{shares: shares[from : from+count], pieces: make([][]piece, len(f.tracked))}
+	if known := carry.From(f.table.Series(), key); len(known) > 0 && known[0].Key == key {
+		m.inCarry = known[0]
+	}
+	return m
+}
+
+// cutIntoPieces divides the samples that a device has for one entry of f.tracked among its series.
+func (f *follower) cutIntoPieces(tracked int, device []*movedSeries) {
+	t := &f.tracked[tracked]
+	samples, template := f.samplesOfDevice(t, device)
+	previous, state := f.lastOfDevice(t, device)
+
+	// A sample in the carry keeps its group known. Only the latest one still holds, until the device's next sample.
+	for _, m := range device {
+		sample, ok := f.carriedSample(t, m)
+		isLatest := m == previous.from
+		staysOn := isLatest && len(samples) > 0 && samples[0].from == m
+		if !ok || staysOn {
+			continue
+		}
+		p := piece{until: t.total.Start, forCarry: -1}
+		p.Points = []functions.Point{sample}
+		p.Continues = true
+		if isLatest {
+			p.until = firstTimeOr(samples, t.total.End)
+		}
+		if isLatest && len(samples) == 0 {
+			p.State = state // It lets a silent counter keep its rate for a while.
+		}
+		m.pieces[tracked] = append(m.pieces[tracked], p)
+	}
+
+	forCarry := countLeading(samples, func(s deviceSample) bool { return s.Time < f.nextStart }) - 1
+	for from := 0; from < len(samples); {
+		m := samples[from].from
+		to := from + countLeading(samples[from:], func(s deviceSample) bool { return s.from == m })
+		p := piece{Series: template, until: firstTimeOr(samples[to:], t.total.End), forCarry: -1}
+		p.Partial = to-from < len(samples)
+		heldElsewhere := t.total.Kind == functions.Held && previous.from != m
+		if previous.from != nil && !heldElsewhere {
+			p.Append(previous.Point, functions.Mark{})
+			p.Continues = true
+			p.State = state
+		}
+		if from <= forCarry && forCarry < to {
+			p.forCarry = len(p.Points) + forCarry - from
+		}
+		for _, s := range samples[from:to] {
+			p.Append(s.Point, s.mark)
+		}
+		m.pieces[tracked] = append(m.pieces[tracked], p)
+
+		scratch := t.total
+		state = scratch.Follow(&p.Series, len(p.Points)-1)
+		previous = samples[to-1]
+		from = to
+	}
+}
+
+func firstTimeOr(samples []deviceSample, otherwise int64) int64 {
+	if len(samples) == 0 {
+		return otherwise
+	}
+	return samples[0].Time
+}
+
+// samplesOfDevice returns the samples that a device has in the window, in the order of time. template is a series
+// without samples, which knows where the accumulators have dropped some.
+func (f *follower) samplesOfDevice(t *trackedInput, device []*movedSeries) (samples []deviceSample, template functions.Series) {
+	template.Since = f.current.Since
+	for _, m := range device {
+		for i, sh := range m.shares {
+			gatherSamples(&template.Sequence, t, m.shares[i:i+1])
+			for _, point := range template.Points[len(samples):] {
+				samples = append(samples, deviceSample{Point: point, from: m, stay: sh.state.stay()})
+			}
+		}
+	}
+	for i, mark := range template.Marks {
+		samples[i].mark = mark
+	}
+	slices.SortStableFunc(samples, func(a, b deviceSample) int {
+		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.stay, b.stay))
+	})
+	template.Points = nil
+	template.Marks = nil
+	return samples, template
+}
+
+// lastOfDevice returns the latest sample that the carry has of a device, and the state of its counter there. The sample
+// is from no series if there is none.
+func (f *follower) lastOfDevice(t *trackedInput, device []*movedSeries) (last deviceSample, state functions.CounterState) {
+	last.Time = stream.None
+	for _, m := range device {
+		if sample, ok := f.carriedSample(t, m); ok && sample.Time > last.Time {
+			last = deviceSample{Point: sample, from: m}
+			state = m.inCarry.State(t.column)
+		}
+	}
+	return last, state
+}
+
+func (f *follower) carriedSample(t *trackedInput, m *movedSeries) (functions.Point, bool) {
+	if m.inCarry == nil {
+		return functions.Point{}, false
+	}
+	return f.table.Last(m.inCarry, t.column)
+}
+
+// addPieces is addToTotal for a series whose device has moved.
+func (t *trackedInput) addPieces(pieces []piece) {
+	windowEnd := t.total.End
+	t.last.Time = stream.None
+	for i := range pieces {
+		p := &pieces[i]
+		if t.total.Kind == functions.Held {
+			t.total.End = p.until
+		}
+		state := t.total.Follow(&p.Series, p.forCarry)
+		if p.forCarry >= 0 {
+			t.last = p.Points[p.forCarry]
+			t.state = state
+		}
+	}
+	t.total.End = windowEnd
+}
