@@ -64,6 +64,8 @@ const (
 	ResultsExpired       Code = "results-expired"
 	RecordsMissing       Code = "records-missing"
 	WindowsOldLimits     Code = "windows-old-limits"
+	WindowsOldTable      Code = "windows-old-table"
+	TableShiftsSeries    Code = "table-shifts-series"
 	WindowsMixed         Code = "windows-mixed"
 	WindowsPartial       Code = "windows-partial"
 	ValuesMissing        Code = "values-missing"
@@ -141,6 +143,8 @@ var startup = []Kind{
 	{ResultsExpired, Warning, "Windows older than the sink's retention are skipped", "The group has no offsets, and results in the sink have expired. Windows that the sink would not keep are skipped.", "Start once with `--start earliest` to write them."},
 	{RecordsMissing, Warning, "Windows are incomplete or skipped", "Source records are no longer available, usually because of retention, compaction or a recreated topic. Their windows are incomplete or are skipped.", "Raise the retention of the source, or its `min.compaction.lag.ms` if it is compacted, so that it does not happen again."},
 	{WindowsOldLimits, Note, "Open windows began under different limits", "Open windows continue across a change of `max_groups`, `max_future`, `max_gap` or `min_sample_size`, an upgrade, or new time zone data. Records that were refused before the change are still missing from them.", "No action is needed."},
+	{WindowsOldTable, Warning, "Open windows keep values of the old lookup table", "A lookup table was edited, and open windows cannot be computed again, usually because the source has lost their first records. They continue, and their earlier records keep the values of the old table.", "If that is intended, accept the finding with `--allow`. To make a change take effect at an exact time, give the lookup `since`, and add a row before that time."},
+	{TableShiftsSeries, Warning, "A lookup table can distort a counter or a held value", "An edited table decides which series pass `where`, so a series can be counted for a time in which it was left out. This is also reported if an edited or dated table is a part of the argument of `increase`, `rate` or `delta`, which jumps when the cell changes.", "Put the column into `group_by` instead. If the edit only adds new devices, accept the finding with `--allow`."},
 	{WindowsMixed, Warning, "Open windows mix the old and the new spec", "Open windows continue because of `--keep-open-windows`, so some of their records were selected by the old spec and some by the new one.", "If that is intended, accept the finding with `--allow`. Otherwise deploy the change while the source still has the first records of these windows."},
 	{WindowsPartial, Warning, "Some windows may lack the records of a topic", "A topic is no longer read while open windows have its records. In a shared sink these windows are written without those records, and otherwise they are not written at all. This is also reported if a topic joins a shared sink after it has lost records of open windows, or if aggrun cannot rule out that a topic was recreated.", "Keep the topic in the source until the time that the message names, or accept the finding with `--allow`. If the message names sinks that cannot be read, grant Describe and Read on them."},
 	{ValuesMissing, Warning, "A new result field has no value in open windows", "A new result field has no value in open windows whose first records are gone. This is only a note if the field merely needs a baseline first, or was added by an earlier change.", "If the field may begin with the window that the message names, accept the finding with `--allow`."},

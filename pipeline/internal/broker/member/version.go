@@ -2,7 +2,9 @@ package member
 
 import (
 	"fmt"
+	"slices"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/assign"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
@@ -95,5 +97,9 @@ func (p *Pipeline) onActiveVersion(active version) {
 	}
 	changedResults := planner.Open(p.Plan).Version().Changed(fingerprint)
 	changed := checkpoint.NameChanges(&p.Plan.Spec, fingerprint, append(changedResults, changedSettings...))
+	// Between workers, one hash covers both the rollups and the rows of lookup tables.
+	if i := slices.Index(changedResults, specfields.HashRollups); i >= 0 {
+		changed[i] = "rollups or the rows of a lookup table"
+	}
 	p.Problems.Info(message, "differs_in", changed)
 }

@@ -47,6 +47,9 @@ func OfChange(c Change) (all []Cost) {
 			"--keep-open-windows, or skip them with --accept-offsets")
 	case d != checkpoint.SameRows:
 		code, text := fateText(d.FateIfContinued(), false)
+		if d == checkpoint.OtherTables {
+			text += ". Rows whose since is after all records that have been read cost nothing"
+		}
 		add(code, "they "+text)
 	case len(c.Lacks) == 0:
 		all = append(all, z.cost("", w, "%s continue", open))

@@ -58,6 +58,11 @@ type Start struct {
 func Of(plan *planner.Plan, start Start) (all []Cost) {
 	for i, p := range plan.Sizes() {
 		z := sizeAt(p, i, start.Positions)
+		if i == 0 {
+			all = z.edits()
+		} else {
+			z.shortest = plan.Spec.Window.Length()
+		}
 		all = slices.Concat(all, z.fates(), z.skipped(), z.joiners(), z.young(), z.lacks(), z.series(), z.leavers(planner.Open(plan).Commits(i, start.Commits), start.Reads))
 		if start.Unloaded {
 			all = append(all, z.unknown()...)
@@ -114,6 +119,7 @@ type size struct {
 	planner.Opened
 	positions []*checkpoint.Position
 	closed    map[string]int64 // by shard: the windows that end by then are written or skipped
+	shortest  string           // the length of the first size if this is a rollup, such as 1d
 }
 
 func sizeAt(p *planner.Plan, index int, positions []checkpoint.Position) size {
@@ -149,17 +155,21 @@ func changes(pos *checkpoint.Position) bool {
 }
 
 // byWeight has the fates. If the partitions of a shard differ, its windows are said to have the last one.
-var byWeight = []checkpoint.Fate{checkpoint.Recomputed, checkpoint.Continued, checkpoint.OldLimits, checkpoint.OldStart, checkpoint.Mixed}
+var byWeight = []checkpoint.Fate{checkpoint.Recomputed, checkpoint.Continued, checkpoint.OldLimits, checkpoint.OldStart, checkpoint.OldTables, checkpoint.Mixed}
 
 // fates says what becomes of the open windows that are not skipped.
 func (z size) fates() (all []Cost) {
 	if z.Spec.Window.Kind() != spec.KindClock {
 		return nil
 	}
+	edited := z.editedShards()
 	weights, upgrade := map[string]int{}, true
 	for _, pos := range z.positions {
 		if shard := z.Shard(pos.Partition); changes(pos) && pos.Takeover.OpenThrough != stream.None {
-			weights[shard] = max(weights[shard], slices.Index(byWeight, fateOf(pos)))
+			// If an edit concerns only some partitions of a shard, the news is that these are computed again.
+			if fate := fateOf(pos); fate != checkpoint.Continued || !edited[shard] {
+				weights[shard] = max(weights[shard], slices.Index(byWeight, fate))
+			}
 			upgrade = upgrade && pos.Takeover.Changed[0] == checkpoint.OtherRelease
 		}
 	}
@@ -175,7 +185,7 @@ func (z size) fates() (all []Cost) {
 			if upgrade && code == finding.WindowsOldLimits {
 				text = verb(z.isOne(w), "continues", "continue") + ", and the records so far stay as the earlier release counted them"
 			}
-			all = append(all, z.cost(code, w, "%s %s", z.name(w), text))
+			all = append(all, z.cost(code, w, "%s %s", z.name(w), text+z.afterEdit(byWeight[i])))
 		}
 	}
 	return all
@@ -200,6 +210,9 @@ func fateText(fate checkpoint.Fate, one bool) (finding.Code, string) {
 	case checkpoint.OldStart:
 		return finding.WindowsOldLimits, continues + " with the start time from the old time zone data, " +
 			"so that every record is in exactly one window"
+	case checkpoint.OldTables:
+		return finding.WindowsOldTable, continues + " with the edited lookup table, " +
+			"but the records up to the last snapshot keep the values of the old table"
 	case checkpoint.Mixed:
 		return finding.WindowsMixed, is + " computed under two specs. " +
 			"The records so far stay as the old spec counted them, and later ones follow the new spec"

@@ -61,6 +61,7 @@ func (c *change) compare() {
 	harmless := c.checkOpenWindows()
 	c.checkState()
 	c.checkCarry()
+	c.checkDatedCounters()
 	c.placeResets()
 	c.describe(harmless)
 }
@@ -68,6 +69,7 @@ func (c *change) compare() {
 func (c *change) compareWithBase() {
 	c.fields = specfields.Changes(c.base.Spec, c.next.Spec)
 	c.entry.Details = detailsOf(c.fields)
+	c.describeEdits()
 	c.checkIdentity()
 	c.checkTopics()
 	c.checkLimits()

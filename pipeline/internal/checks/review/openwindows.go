@@ -21,21 +21,24 @@ func (c *change) checkOpenWindows() (harmless []cost.Cost) {
 	if unread && c.next.deployed != nil && c.next.deployed.isOf(c.base) {
 		c.next.findings = slices.DeleteFunc(c.next.findings, func(f finding.Finding) bool { return f.Code == finding.StateUnread })
 	}
+	var found []cost.Cost
+	if c.Offline {
+		found = cost.OfEdits(c.next.Plan, c.editedTables())
+	}
 	for _, size := range c.stateChanges() {
-		var found []cost.Cost
 		switch {
 		case c.Offline:
-			found = slices.Concat(cost.OfChange(size), cost.OfSeries(size))
+			found = slices.Concat(found, cost.OfChange(size), cost.OfSeries(size))
 		case unread:
 			lacking := slices.DeleteFunc(cost.OfChange(size), func(k cost.Cost) bool { return k.Code != finding.ValuesMissing })
-			found = slices.Concat(lacking, cost.OfSeries(size))
+			found = slices.Concat(found, lacking, cost.OfSeries(size))
 		}
-		for _, k := range found {
-			if k.Code == "" {
-				costs = append(costs, k)
-			} else {
-				c.findings = append(c.findings, k.Finding(c.next.Plan))
-			}
+	}
+	for _, k := range found {
+		if k.Code == "" {
+			costs = append(costs, k)
+		} else {
+			c.findings = append(c.findings, k.Finding(c.next.Plan))
 		}
 	}
 	return costs
@@ -71,6 +74,9 @@ func (c *change) stateChange(old, next *version) cost.Change {
 		_ = old.addFields(stored, t, next) // startup reports fields that cannot be used
 		difference, lacks := planner.Open(next.Plan).ChangeFrom(source, stored)
 		size.Difference, size.Lacks, kept = max(size.Difference, difference), append(size.Lacks, lacks...), append(kept, t)
+	}
+	if c.editedTables() != nil {
+		size.Difference = max(size.Difference, checkpoint.OtherTables)
 	}
 	if splitsSource(kept, next) {
 		size.Difference = checkpoint.OtherFrame

@@ -100,10 +100,10 @@ func (r Rules) locateBases(
 			raiseShardTime(since, shard, committedThrough[shard])
 		}
 	}
-	// Open windows that continue under --keep-open-windows have rows of both versions, so they have another basis too.
-	// OpenThrough is the end of the last of them.
+	// Open windows that continue under --keep-open-windows or across an edit of a table have rows of both versions, so they
+	// have another basis too. OpenThrough is the end of the last of them.
 	for _, pos := range positions {
-		if pos.Takeover != nil && pos.Takeover.Fate == Mixed {
+		if pos.Takeover != nil && (pos.Takeover.Fate == Mixed || pos.Takeover.Fate == OldTables) {
 			raiseShardTime(since, r.Shard(pos.Partition), pos.Takeover.OpenThrough)
 		}
 	}
@@ -159,6 +159,10 @@ func returnHidesDeparture(commits []topicCommit) bool {
 func (r Rules) hasOtherBasis(p stream.Partition, stored *Checkpoint) bool {
 	storedHash := stored.Basis().Hash
 	if r.otherZoneData(stored) { // With other time zone data, the same spec has windows with other bounds.
+		return true
+	}
+	// A new key counts too: a revision would move the earlier records of that key out of the group without a value.
+	if r.editedTables(p.Topic, stored) != nil {
 		return true
 	}
 	if storedHash == 0 {

@@ -20,6 +20,7 @@ import (
 //	the change           Difference    the window of April
 //	max(v) is added      SameRows      continues, and max(v) has no value in it
 //	another max_groups   OtherLimits   continues, and lacks what the old limit has refused
+//	a table is edited    OtherTables   continues, and its earlier records keep the values of the old table
 //	another where        OtherRows     continues only under --keep-open-windows
 //	another group_by     OtherFrame    cannot continue
 
@@ -64,6 +65,7 @@ type Difference uint8
 const (
 	SameRows    Difference = iota // Open windows continue. An accumulator that is new has no value in them.
 	OtherLimits                   // Open windows continue, and lack what the old limits have refused.
+	OtherTables                   // Open windows continue, and their snapshots keep the values of the old lookup tables.
 	OtherFields                   // Open windows continue only under --keep-open-windows. Series always do.
 	OtherRows                     // Open windows and series continue only under --keep-open-windows.
 	OtherFrame                    // Nothing continues.
@@ -91,6 +93,7 @@ var changeOfHash = map[string]Difference{
 	specfields.HashSmallSample: OtherLimits, // A snapshot lacks the values that a larger min_sample_size needs.
 	specfields.HashOperations:  SameRows,
 	specfields.HashAggregates:  SameRows,
+	specfields.HashTables:      SameRows, // editedTables is more exact.
 	specfields.HashMaxFuture:   OtherLimits,
 	specfields.HashMaxGroups:   OtherLimits,
 	OtherRelease:               OtherLimits, // No upgrade may cost an open window.
@@ -111,6 +114,9 @@ func (r Rules) changeFrom(p stream.Partition, stored *Checkpoint) Difference {
 	least := SameRows
 	if r.otherZoneData(stored) || slices.Contains(changed, OtherRelease) {
 		least = OtherLimits
+	}
+	if r.editedTables(p.Topic, stored) != nil {
+		least = OtherTables
 	}
 
 	// Identities are more exact than the hashes of the fingerprint.
@@ -142,7 +148,7 @@ func changeOfHashes(changed []string) Difference {
 
 // KeepsWindows reports whether open windows may continue across the difference. keepOpen is --keep-open-windows.
 func (d Difference) KeepsWindows(keepOpen bool) bool {
-	return d <= OtherLimits || keepOpen && d <= OtherRows
+	return d <= OtherTables || keepOpen && d <= OtherRows
 }
 
 // KeepsSeries reports whether series keep their last samples across the difference. keepOpen is --keep-open-windows.
@@ -168,6 +174,9 @@ const (
 	Mixed
 	// OldStart says that the windows continue from the start that they had under other time zone data.
 	OldStart
+	// OldTables says that the windows continue across an edit of a lookup table. The records in the snapshot keep the
+	// values of the old table. If limits have changed too, the windows also lack what the old ones have refused.
+	OldTables
 )
 
 // FateIfContinued returns what becomes of open windows that continue across the difference.
@@ -177,6 +186,8 @@ func (d Difference) FateIfContinued() Fate {
 		return Continued
 	case OtherLimits:
 		return OldLimits
+	case OtherTables:
+		return OldTables
 	}
 	return Mixed
 }

@@ -22,6 +22,7 @@ var sharedHashes = map[string]string{
 	specfields.HashGroups:     "group_by, without or series",
 	specfields.HashWindow:     "window or max_gap",
 	specfields.HashAggregates: "aggregates or baseline",
+	specfields.HashTables:     "the rows of a lookup table", // No commit has the hash of rollups, which shares its name.
 	specfields.HashSharedSink: "sink.topic (which source topics share a sink)",
 }
 
@@ -38,6 +39,9 @@ func NameChanges(p *spec.Pipeline, other Fingerprint, hashes []string) []string 
 		}
 		if hash == specfields.HashWhere && slices.ContainsFunc(p.Sources, hasUnique) {
 			names[i] = "where, unique.by or unique.within"
+		}
+		if hash == specfields.HashDerive && (tablesText(*p) != "" || slices.Contains(hashes, specfields.HashTables)) {
+			names[i] = "derive or lookup"
 		}
 		if setting := guessChange(*p, other, hash); setting != "" {
 			names[i] = setting

@@ -361,10 +361,10 @@ func (r Rules) compareWithCommit(p stream.Partition, k *Checkpoint) (sameWindows
 	change := r.changeFrom(p, k)
 	changeBesideWindow := r.changeFrom(p, &withOwnWindow)
 
-	// The differences are ordered: SameRows, OtherLimits, OtherFields, OtherRows, OtherFrame.
+	// The differences are ordered: SameRows, OtherLimits, OtherTables, OtherFields, OtherRows, OtherFrame.
 	sameWindowSpec := change < OtherFrame || withOwnWindow.Fingerprint == k.Fingerprint
 	sameWindows = sameWindowSpec && !r.otherZoneData(k)
-	sameRows = min(change, changeBesideWindow) <= OtherLimits
+	sameRows = min(change, changeBesideWindow) <= OtherTables && !r.editChangesFilter(p.Topic, k)
 	return sameWindows, sameRows
 }
 

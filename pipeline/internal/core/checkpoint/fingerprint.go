@@ -37,7 +37,16 @@ var aspects = [...]struct {
 		}
 		return s.Where
 	})},
-	{specfields.HashDerive, bySource(func(s spec.Source) string { return fmt.Sprintf("%q", s.Derive) })},
+	{specfields.HashDerive, bySource(func(s spec.Source) string {
+		text := fmt.Sprintf("%q", s.Derive)
+		for _, l := range s.Lookups {
+			text += fmt.Sprintf(" lookup %q since %q", l.Name, l.Since)
+			for _, key := range l.Key {
+				text += fmt.Sprintf(" key %q %q", key.Column, key.Field)
+			}
+		}
+		return text
+	})},
 	{specfields.HashMap, bySource(func(s spec.Source) string { return sortedMap(s.Map) })},
 	{specfields.HashFields, bySource(func(s spec.Source) string {
 		text := fmt.Sprintf("%q %q", s.Fields, s.ExcludeFields)
@@ -130,8 +139,9 @@ var aspects = [...]struct {
 		}
 		return fmt.Sprint(p.MaxGroups)
 	}},
-	// A fingerprint is that of one window size, which other sizes do not affect. Only WithRollups fills this hash in.
-	{specfields.HashRollups, func(spec.Pipeline) string { return "" }},
+	// A fingerprint is that of one window size, which other sizes do not affect. Only WithRollups adds the rollups to
+	// this hash, so in a commit it stands for the rows of lookup tables alone.
+	{specfields.HashTables, tablesText},
 	{specfields.HashSharedSink, func(p spec.Pipeline) string {
 		// What counts is which source topics share a sink, and not what the sink is called. With {topic} in its name,
 		// each has its own. With captures such as {1}, that depends on the whole name and on the regular expressions.
@@ -142,6 +152,17 @@ var aspects = [...]struct {
 		return text
 	}},
 	{specfields.HashShard, func(p spec.Pipeline) string { return fmt.Sprint(p.Shard, p.Partitioner) }},
+}
+
+// tablesText returns the digests of the rows of all lookup tables. It is empty if there are none.
+func tablesText(p spec.Pipeline) string {
+	text := ""
+	for _, s := range p.Sources {
+		for _, l := range s.Lookups {
+			text += l.Table.Digest().String()
+		}
+	}
+	return text
 }
 
 // gapText returns the text of the settings for times without records, which are window.empty and max_gap. It is empty

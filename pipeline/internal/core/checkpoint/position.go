@@ -70,6 +70,8 @@ type Position struct {
 	// change is how much this version's state differs from that of the version that made the commit. It is SameRows,
 	// which means no difference, if there is no commit.
 	change Difference
+	// editedTables has the lookups whose rows differ from those that the commit has used (tables.go).
+	editedTables []TableMark
 	// keptStart says that open windows continue although the commit was made with other time zone data. Then
 	// Checkpoint.Closed may have moved forward to where this process has the same boundary, which skips no window.
 	keptStart bool

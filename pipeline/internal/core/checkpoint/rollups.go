@@ -36,6 +36,7 @@ func (f Fingerprint) WithRollups(p spec.Pipeline) Fingerprint {
 		fmt.Fprintf(h, "spec.Rollup{Name:%q, Size:%d, Unit:%q, Sink:%q}%s\n",
 			r.Name, r.Size, r.Unit, r.Sink, r.SinkName)
 	}
+	fmt.Fprint(h, tablesText(p)) // The rows of lookup tables have the same place in the fingerprint.
 	f[aspectOf(specfields.HashRollups)] = h.Sum32()
 	return f
 }

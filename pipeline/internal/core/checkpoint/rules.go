@@ -44,6 +44,8 @@ type Rules struct {
 	Basis func(topic string) uint32
 	// Identity returns the hashes that say which rows are in the state of a topic's partitions. It may be nil.
 	Identity func(topic string) Identity
+	// Tables returns a mark for each lookup of a topic, which covers its rows up to an event time. It may be nil.
+	Tables func(topic string, through int64) []TableMark
 	// Snapshots says that the plan saves its open windows in the state topic. This package calls such windows long.
 	Snapshots bool
 	// SnapshotLabel returns the label that a snapshot needs in order to be used although it does not describe its

@@ -23,6 +23,7 @@ const (
 	SectionRevise  // which windows have to be revised because of late records (revise.go)
 	SectionBasis   // with which settings windows are written, and since when (basis.go)
 	SectionWritten // which windows were written before others were skipped (written.go)
+	SectionTables  // which rows of lookup tables have applied so far (tables.go)
 	sectionCount
 )
 

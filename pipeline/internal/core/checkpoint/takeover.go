@@ -299,8 +299,10 @@ func (r Rules) replayOpenWindows(
 		missesRecords = missesRecords || pos.missesRecords
 	}
 	canContinue := change.KeepsWindows(o.KeepOpen) && !missesRecords
-	wouldForget := slices.ContainsFunc(positions, func(pos *Position) bool { return pos.upgradeWouldForget(bounds[pos.Partition]) })
-	if (!canRecompute || wouldForget) && canContinue {
+	wouldForget := slices.ContainsFunc(positions, func(pos *Position) bool { return pos.routineWouldForget(bounds[pos.Partition]) })
+	// An edit of a table is routine, so it must not stop the pipeline for the sake of max_replay.
+	wouldStop := change == OtherTables && r.exceedsMaxReplay(positions, offsets)
+	if (!canRecompute || wouldForget || wouldStop) && canContinue {
 		for _, pos := range positions {
 			pos.Takeover.Fate = pos.change.FateIfContinued()
 			r.keepStart(pos, committedThrough) // This matters only if the time zone data has changed.
@@ -332,11 +334,22 @@ func (r Rules) replayOpenWindows(
 	return nil
 }
 
-// upgradeWouldForget reports whether only the release has changed, and recomputing the open windows would lose rows that
-// deduplication remembers. The source can have all records of today, but no longer those of the unique.within before.
-func (pos *Position) upgradeWouldForget(b Bounds) bool {
+// exceedsMaxReplay reports whether checkReplay would refuse to read the positions of a shard again from some offsets.
+func (r Rules) exceedsMaxReplay(positions []*Position, offsets map[stream.Partition]int64) bool {
+	replayed := int64(0)
+	for _, pos := range positions {
+		replayed += max(pos.Offset-offsets[pos.Partition], 0)
+	}
+	return replayed > r.MaxReplay && !r.AnyReplay
+}
+
+// routineWouldForget reports whether only the release or a lookup table has changed, and recomputing the open windows
+// would lose rows that deduplication remembers. The source can have all records of today, but no longer those of the
+// unique.within before.
+func (pos *Position) routineWouldForget(b Bounds) bool {
 	onlyInSnapshot := pos.HasFilter() && pos.Checkpoint.UniqueStart().Offset < b.Start
-	return onlyInSnapshot && slices.Contains(pos.Takeover.Changed, OtherRelease)
+	isRoutine := pos.change == OtherTables || slices.Contains(pos.Takeover.Changed, OtherRelease)
+	return onlyInSnapshot && isRoutine
 }
 
 // lostByChange returns the Stop for a changed spec whose open windows begin before the records that are left.

@@ -21,6 +21,8 @@ const offsetRetention, stateRetention = 7 * day, 14 * day
 
 // broker has the source, the group's commits and the state topic. It hands results to the judge.
 type broker struct {
+	savedTables map[state.Pointer]*tablesInUse // by snapshot
+
 	*source
 	dice
 	*diary
@@ -70,6 +72,8 @@ func (b *broker) committed(ids []stream.Partition) map[stream.Partition]checkpoi
 
 // process is the client of one worker, which owns all partitions.
 type process struct {
+	tables tablesInUse
+
 	*broker
 	*deployment
 	origin       checkpoint.Origin
@@ -130,9 +134,12 @@ func (p *process) assign() ([]checkpoint.Position, error) {
 		return nil, err
 	}
 	p.invariants.CheckPositions(positions)
+	p.tables.own = &p.table
+	p.judge.tables = &p.tables
 	for i := range positions {
 		p.next[positions[i].Partition] = positions[i].First()
-		for _, pos := range positions[i].Sizes() {
+		for size, pos := range positions[i].Sizes() {
+			p.restoreTables(size, pos)
 			if err := p.restore(pos); err != nil {
 				return nil, err
 			}
@@ -166,6 +173,7 @@ func (p *process) Poll(r engine.Request) (engine.Fetch, error) {
 	for _, u := range r.Save {
 		pointer, links := u.Links(p.layout(u.Partition.Topic).Stored(), p.Extent(), p.now)
 		p.Append(links...)
+		p.savedTables[pointer] = &p.tables
 		trace.State(p.trace, links)
 		f.Saved = append(f.Saved, engine.Saved{Upload: u, Pointer: pointer})
 	}

@@ -22,6 +22,7 @@ const (
 	mishap      // records, offsets or state are gone
 	newCounters // the version before had none
 	newRollup
+	otherTable // in rows that may have applied
 )
 
 func (v version) causes(next version) (c causes) {
@@ -49,14 +50,14 @@ func (v version) causes(next version) (c causes) {
 }
 
 // mayStop reports whether a start may be refused.
-func (c causes) mayStop() bool { return c&^(otherLimits|newCounters|newRollup) != 0 }
+func (c causes) mayStop() bool { return c&^(otherLimits|newCounters|newRollup|otherTable) != 0 }
 
 // justify returns an error if a position names a cost that has no cause, or that the operator has not agreed to.
 func (o *operator) justify(size int, pos *checkpoint.Position) error {
 	fate, has := checkpoint.Continued, func(c causes) bool { return o.causes&c != 0 }
 	if pos.Takeover != nil {
 		fate = pos.Takeover.Fate
-		o.count(sinks[size] + [...]string{checkpoint.Continued: " continued", checkpoint.Recomputed: " computed again", checkpoint.OldLimits: " with old limits", checkpoint.Mixed: " mixed"}[fate])
+		o.count(sinks[size] + [...]string{checkpoint.Continued: " continued", checkpoint.Recomputed: " computed again", checkpoint.OldLimits: " with old limits", checkpoint.Mixed: " mixed", checkpoint.OldTables: " with an old table"}[fate])
 	}
 	if pos.Partial != 0 {
 		o.count(sinks[size] + " without the past of a partition")
@@ -79,12 +80,23 @@ func (o *operator) justify(size int, pos *checkpoint.Position) error {
 		return errors.New("open windows are mixed")
 	case fate == checkpoint.OldLimits && !has(otherLimits):
 		return errors.New("open windows have old limits")
+	case fate == checkpoint.OldTables && !has(otherTable):
+		return errors.New("open windows have an old table")
+	case fate == checkpoint.Recomputed && o.causes == otherTable && pos.Forgot && o.onlySnapshotHadRows(pos):
+		return errors.New("an edit of the table makes unique forget rows")
 	case pos.Partial != 0 && !slices.ContainsFunc(o.partitions(pos.Topic), func(id stream.Partition) bool { return o.logs[id].start > 0 }):
 		return errors.New("open windows lack records of a topic that has all")
 	case whyBaselines(pos) != "" && !skips && !hasNewSeries && !isNewShard && !has(otherFrame|mishap) && (!has(otherRows) || o.flags.keep) && !(o.causes.mayStop() && o.flags.maySkip()):
 		return errors.New("series begin with baselines, because " + whyBaselines(pos))
 	}
 	return o.justifyLacks(size, pos.Lacks)
+}
+
+// onlySnapshotHadRows reports whether the commit of a position has a usable snapshot in which unique remembers rows
+// that the log has lost.
+func (o *operator) onlySnapshotHadRows(pos *checkpoint.Position) bool {
+	stored, _ := checkpoint.DecodeCheckpoint(pos.Metadata, pos.Offset)
+	return pos.NoSnapshot == "" && stored.Snapshot().Filter != 0 && stored.UniqueStart().Offset < o.logs[pos.Partition].start
 }
 
 // justifyLacks returns an error if a result lacks a value although each version has computed it.

@@ -22,6 +22,9 @@
 // small_sample: first_value, and changes of shard, of a time field that differs from the timestamps, and from counters
 // to revisions.
 //
+// Independently of these, a third of the seeds take groups and prices from a lookup table, which the operator edits
+// (tables_test.go).
+//
 // Package seeds lists the environment variables that select the seeds, such as AGGRUN_SEED.
 //
 // The judge has to know the outcome of each record, which limits the data. Late records arrive only while the worker

@@ -68,6 +68,7 @@ type expectation struct {
 func (s *shard) expect(size int, w written, ahead map[*record]bool) *expectation {
 	e := &expectation{judge: s.judge, size: size, written: w, named: s.named[size], versions: s.since(s.firstArrival(w))}
 	e.plain = true
+	e.cells = map[*record]cells{}
 	e.shares = map[*record]share{}
 	present := map[stream.Partition][]int{}
 	for _, r := range s.between(w.start, w.end) {
@@ -99,13 +100,20 @@ func (s *shard) expect(size int, w written, ahead map[*record]bool) *expectation
 }
 
 func (e *expectation) add(r *record, s share) {
-	group := &e.groups[r.meter%2]
+	row := e.cellsOf(r)
+	if s == in && e.by.table.used {
+		e.cells[r] = row
+	}
+	group := &e.groups[row.group]
 	if e.by.byMeter {
 		group = &e.groups[r.meter]
 	}
 	group.count.add("sum", 1, s)
 	for i, o := range e.by.outputs {
 		v, s := r.field(o.field)*float64(o.factor), s
+		if o.factor > 1 {
+			v *= float64(row.price)
+		}
 		switch {
 		case o.ofField && e.by.isApart() && r.partition.Topic == secondTopic:
 			s = out

@@ -25,6 +25,7 @@ type options struct {
 	byKey       bool  // under shard: partition, there is a partitioner, and a meter is grouped by $key without $partition
 	daysOnly    bool  // the spec has no rollup
 	revisable   bool  // there are neither counters nor empty windows, because the spec refuses them with revise
+	table       table
 }
 
 // features are what a schedule has drawn.
@@ -36,6 +37,7 @@ type features struct {
 	late    bool     // some records arrive after their day was written
 	skew    int64    // how far Kafka's timestamps are ahead of the time field
 
+	tableDice    dice
 	extraDice    dice
 	extraChanges []change
 	readings     bool // late and repeated records have readings of their meter's counter
@@ -209,6 +211,7 @@ func (o options) sizes() int {
 }
 
 func (o options) applyTo(p *spec.Pipeline) {
+	o.table.applyTo(p)
 	for i := range p.Sources {
 		if o.within != 0 {
 			p.Sources[i].Unique = &spec.Unique{By: []string{"id"}, Within: time.Duration(o.within)}
@@ -282,5 +285,6 @@ func featureEvents() []string {
 	}
 	return append(events, duplicateDropped, repeatCounted, lateRetried, rowsForgotten, partialJudged, partialCurrent,
 		lateInMonth, lateRevised, lateForOtherRules, smallSample, leadingRows,
-		firstValueJudged, readingLeftOut, lateReading, keysMoved, shardsReplaced, rollupReplays, rollupWaits)
+		firstValueJudged, readingLeftOut, lateReading, keysMoved, shardsReplaced, rollupReplays, rollupWaits,
+		tableEdited, futureEdited, oldValues, "monthly with an old table")
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -31,6 +32,7 @@ type named struct {
 	skipped   int64
 	mixed     int64            // of two rules of which rows count
 	oldLimits int64            // they lack what these have refused
+	oldTables int64            // their earlier records keep the values of an old lookup table
 	left      int64            // they lack the part of a topic that has left
 	lacks     map[string]int64 // results without a value, as the running version calls them
 	baselines int64            // series have forgotten the readings before it
@@ -40,9 +42,10 @@ type named struct {
 type written struct {
 	start, end int64
 	by         *deployment
-	totals     [3]float64 // count, sum(v) and increase(c), of all groups
-	plain      bool       // its records allow only these totals, and none was refused or read late
-	hasSecond  bool       // it certainly has a record of the second topic
+	totals     [3]float64        // count, sum(v) and increase(c), of all groups
+	plain      bool              // its records allow only these totals, and none was refused or read late
+	hasSecond  bool              // it certainly has a record of the second topic
+	cells      map[*record]cells // the values that its records got from a lookup table
 }
 
 type judge struct {
@@ -50,7 +53,8 @@ type judge struct {
 	*diary
 	history []*deployment
 	shards  []*shard
-	former  []*shard // those from before a change of shard
+	former  []*shard     // those from before a change of shard
+	tables  *tablesInUse // of the process that was started last
 }
 
 // current returns the version that was started last.
@@ -121,6 +125,11 @@ func (s *shard) hear(size int, pos *checkpoint.Position) {
 	switch t.Fate {
 	case checkpoint.Mixed:
 		n.mixed = max(n.mixed, t.OpenThrough)
+	case checkpoint.OldTables:
+		n.oldTables = max(n.oldTables, t.OpenThrough)
+		if slices.ContainsFunc(t.Changed, func(hash string) bool { return hash != specfields.HashTables }) {
+			n.oldLimits = max(n.oldLimits, t.OpenThrough)
+		}
 	case checkpoint.OldLimits:
 		n.oldLimits = max(n.oldLimits, t.OpenThrough)
 	}
@@ -179,6 +188,7 @@ func (s *shard) window(size int, by *deployment, fields []stream.Field, results 
 	}
 	e := s.expect(size, w, nil)
 	w.hasSecond = e.hasSecond
+	w.cells = e.cells
 	var found [2 * meters]bool
 	for i := range results {
 		r := &results[i]

@@ -46,10 +46,13 @@ func (o *operator) deploy(v version) error {
 	plan, err := o.plans.of(v)
 	if o.wanted != nil {
 		o.causes |= o.wanted.causes(v)
+		if o.concernsPast(v.table) {
+			o.causes |= otherTable
+		}
 	}
 	if _, ok := o.commits[stream.Partition{Topic: secondTopic}]; ok && v.second && !o.wanted.second {
 		o.suffer("a topic returns to its offsets") // of any earlier version, and they may be behind its records
-		o.causes, o.deeds = o.causes|otherLimits|otherFields|otherRows, o.deeds+1
+		o.causes, o.deeds = o.causes|otherLimits|otherFields|otherRows|otherTable, o.deeds+1
 	}
 	shown := v
 	shown.zone = nil // its address differs from run to run, and a trace must not

@@ -107,7 +107,7 @@ func (o *operator) judgeRevision(r engine.Revision) error {
 	covers := func(w written) bool { return r.After < w.end && w.end <= r.Through }
 	for _, w := range s.written[r.Size] {
 		losesTopic := w.hasSecond && !slices.Contains(r.Topics, secondTopic)
-		if covers(w) && (losesTopic || !w.by.sameBasis(r.Size, o.wanted.version)) {
+		if covers(w) && (losesTopic || w.wouldReprice(o.wanted.version) || !w.by.sameBasis(r.Size, o.wanted.version)) {
 			return fmt.Errorf("%s %s: the window to %s is revised with other topics, rows, groups or bounds", sinks[r.Size], s.name, moment(w.end))
 		}
 	}
@@ -122,7 +122,8 @@ func (o *operator) owesRevision(m missed) bool {
 	named := m.shard.named[m.size]
 	otherBasis := slices.ContainsFunc(o.judge.since(m.start), func(d *deployment) bool {
 		otherSeries := !d.byMeter && d.revisable != m.by.revisable // Series count as a part of the groups.
-		return otherSeries || !d.sameBasis(m.size, m.by.version) || d.second != m.by.second || m.size >= d.sizes()
+		edited := o.concernsPast(d.table)
+		return edited || otherSeries || !d.sameBasis(m.size, m.by.version) || d.second != m.by.second || m.size >= d.sizes()
 	})
 	turnedOff := slices.ContainsFunc(o.judge.since(m.record.arrived), func(d *deployment) bool { return d.revise == 0 })
 	disturbed := o.suffered >= m.start || m.end <= max(named.skipped, named.mixed)

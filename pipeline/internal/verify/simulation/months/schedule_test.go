@@ -12,6 +12,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/invariants"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
@@ -36,8 +37,8 @@ var failedWithoutExtras = []uint64{
 	161, 319, 1657, 1726, 3149, 3819, 9825, // faults of the judge or of the operator
 }
 
-// failed are the other seeds that have failed. A seed that fails from now on belongs here.
-var failed = []uint64{
+// failedWithoutTable are seeds that have failed without a lookup table.
+var failedWithoutTable = []uint64{
 	1305, 2350, 3684, 4084, 4917, 7081, 9525, // a rollup that was added early in a month skipped it, although it was complete
 	63, 134, 354, 363, 386, 399, 473, 556, 575, 590, 1330, 4654, 9899, 11899, 17405, 18938, // faults of the judge or of the operator
 	700030,  // a rollup returned to a month that it had skipped, on a log whose straggler cannot be recognized
@@ -51,12 +52,18 @@ var failed = []uint64{
 	1600094, // the judge saw a glitch across a pause of more than max_gap
 }
 
+// failed are the other seeds that have failed. A seed that fails from now on belongs here.
+var failed = []uint64{
+	5, 42, 48, 53, // an edit of the table recomputed windows, and so lost rows that unique remembered
+	45, 382, 974, 1277, // the judge blamed an edit for rows that the snapshot did not have either
+}
+
 func TestOperator(t *testing.T) {
 	// Schedules share their compiled plans, but each core needs a cache of its own.
 	caches := sync.Pool{New: func() any { return plans{} }}
 	seeds.Run(t, seeds.Kind{
 		Count:  testsize.Rounds(20, 1000),
-		Failed: slices.Concat(failedWithoutFeatures, failedWithoutExtras, failed),
+		Failed: slices.Concat(failedWithoutFeatures, failedWithoutExtras, failedWithoutTable, failed),
 		Events: events,
 		Play: func(run *seeds.Schedule) error {
 			compiled := caches.Get().(plans)
@@ -95,10 +102,12 @@ func play(seed int, compiled plans, log *diary, monitor *invariants.Monitor) err
 	d := dice{rand.New(rand.NewPCG(uint64(seed), 21))}
 	s := newSource(d, dice{rand.New(rand.NewPCG(uint64(seed), 22))}, time.Date(2025, time.Month(1+d.IntN(12)), 22+d.IntN(6), 0, 0, d.IntN(86400), 0, time.UTC).UnixNano())
 	s.features = drawFeatures(uint64(seed))
+	s.features.drawTable(uint64(seed))
 	log.clock = &s.now
 	o := &operator{plans: compiled, broker: &broker{
 		source: s, dice: d, diary: log, judge: &judge{source: s, diary: log}, mark: 1, retention: []int64{2 * day, 2 * day, 2 * day, 20 * day}[d.IntN(4)],
 		commits: map[stream.Partition]checkpoint.Committed{}, used: map[string]int64{}, invariants: monitor,
+		savedTables: map[state.Pointer]*tablesInUse{},
 	}}
 	if err := o.deploy(firstVersion(seed, s.features.first)); err != nil {
 		return err
@@ -132,6 +141,11 @@ func (o *operator) turn(pace int, eventful bool) error {
 		o.count(d.name)
 		o.deeds, o.faulty = o.deeds+1, o.oneIn(2)
 		if err := d.do(o); err != nil {
+			return err
+		}
+	}
+	if eventful {
+		if err := o.editTable(); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,123 @@
+package cost
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file says what an edit of a lookup table does to open windows, series and revisions.
+
+// editedTables returns the tables that may give other values now for records that have been read.
+func (z size) editedTables() (tables []planner.UsedTable) {
+	for _, pos := range z.positions {
+		source, _ := z.SourceOf(pos.Topic)
+		tables = append(tables, z.Sources[source].TablesOf(checkpoint.EditedTables(pos))...)
+	}
+	return tables
+}
+
+// editedShards returns the shards that have read records which an edit concerns.
+func (z size) editedShards() map[string]bool {
+	shards := map[string]bool{}
+	for _, pos := range z.positions {
+		if checkpoint.EditedTables(pos) != nil && changes(pos) && pos.Takeover.OpenThrough != stream.None {
+			shards[z.Shard(pos.Partition)] = true
+		}
+	}
+	return shards
+}
+
+// differsIn reports whether a position takes over from a version that differs in one of some hashes.
+func (z size) differsIn(hashes ...string) bool {
+	isAsked := func(hash string) bool { return slices.Contains(hashes, hash) }
+	return slices.ContainsFunc(z.positions, func(pos *checkpoint.Position) bool {
+		return changes(pos) && slices.ContainsFunc(pos.Takeover.Changed, isAsked)
+	})
+}
+
+// nameTables returns "the lookup table meter".
+func nameTables(tables []planner.UsedTable) string {
+	var names []string
+	for _, t := range tables {
+		names = append(names, t.Spec.Name)
+	}
+	names = sorted(names)
+	return "the " + words.Noun(len(names), "lookup table") + " " + list(names)
+}
+
+// afterEdit returns what follows the text of a fate if a table was edited, and otherwise "".
+func (z size) afterEdit(fate checkpoint.Fate) (text string) {
+	edited := z.editedTables()
+	switch {
+	case edited == nil:
+		return ""
+	case fate == checkpoint.Recomputed:
+		text = ", so the edit of " + nameTables(edited) + " also applies to the records so far"
+	case fate != checkpoint.OldTables:
+		return ""
+	case z.differsIn(specfields.HashMaxGroups, specfields.HashMaxFuture, specfields.HashSmallSample, specfields.HashWindow):
+		text = ". Records that the old limits rejected are still left out"
+	}
+	if z.shortest == "" {
+		return text
+	}
+	why := "which keep the old values if they are already written"
+	if fate == checkpoint.OldTables {
+		why = "which may be computed again with the new table if they are still open"
+	}
+	return fmt.Sprintf("%s. The results can differ from the sum of the %s windows, %s", text, z.shortest, why)
+}
+
+// edits returns what an edit does to the whole pipeline. z is its first size.
+func (z size) edits() []Cost {
+	edited := z.editedTables()
+	onlyTablesDiffer := z.differsIn(specfields.HashTables) && !z.differsIn(specfields.HashDerive)
+	if edited == nil && onlyTablesDiffer {
+		return []Cost{z.cost("", windows{}, "the edit of the lookup table changes nothing for the records that have been read")}
+	}
+	return OfEdits(z.Plan, edited)
+}
+
+// OfEdits returns what the edits of some tables do to the series and the revisions of a pipeline.
+func OfEdits(plan *planner.Plan, edited []planner.UsedTable) (all []Cost) {
+	z := size{Opened: planner.Open(plan)}
+	if len(edited) > 0 && z.Spec.Updates.Revise > 0 {
+		all = append(all, z.cost("", windows{}, "windows that keep values from before the edit of %s are no longer revised "+
+			"when late records arrive", nameTables(edited)))
+	}
+	functions := z.CarriedFunctions()
+	if !z.Carries || len(functions) == 0 {
+		return all
+	}
+	var inWhere, inCounters []planner.UsedTable
+	for _, t := range edited {
+		if t.InWhere {
+			inWhere = append(inWhere, t)
+		}
+		if t.InCounters {
+			inCounters = append(inCounters, t)
+		}
+	}
+	if inWhere != nil {
+		all = append(all, z.cost(finding.TableShiftsSeries, windows{}, "the edit of %s can change which series pass where. "+
+			"A series that is left out looks like a silent one to %s: within max_gap, its last value still holds, and its growth "+
+			"counts when it returns. To avoid that, put the column into group_by instead, and select the results with having",
+			nameTables(inWhere), list(functions)))
+	}
+	if inCounters != nil {
+		all = append(all, z.cost(finding.TableShiftsSeries, windows{}, "the edit of %s can change a value inside increase, rate "+
+			"or delta. %s", nameTables(inCounters), JumpAdvice))
+	}
+	return all
+}
+
+// JumpAdvice explains what happens if a cell changes that is a part of a counter.
+const JumpAdvice = "The whole reading of a series then jumps, and the jump counts as growth or as a reset. " +
+	"To avoid that, put the column into group_by, and apply it to the result of the function instead"

@@ -1,0 +1,153 @@
+package review
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/preview"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/join"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+)
+
+// This file compares the lookup tables of a version with those of its base.
+
+// eachKeptSource calls visit once for each source of the next version that continues a source of the base.
+func (c *change) eachKeptSource(visit func(old, next *planner.Source)) {
+	visited := map[int]bool{}
+	for _, t := range c.base.topics {
+		if source, ok := c.next.sourceOf(t); ok && !visited[source] {
+			visited[source] = true
+			visit(planner.Open(c.base.Plan).Sources[t.source], planner.Open(c.next.Plan).Sources[source])
+		}
+	}
+}
+
+// editedTables returns the tables whose rows differ from those of the base at any time.
+func (c *change) editedTables() (tables []planner.UsedTable) {
+	c.eachKeptSource(func(old, next *planner.Source) {
+		marks := checkpoint.EditedSince(old.TableMarks(math.MaxInt64), next.TableMarks(math.MaxInt64))
+		tables = append(tables, next.TablesOf(marks)...)
+	})
+	return tables
+}
+
+// describeEdits replaces the digests of edited tables in the details by the rows that differ.
+func (c *change) describeEdits() {
+	c.eachKeptSource(func(old, next *planner.Source) {
+		for _, l := range next.Lookups {
+			before := slices.IndexFunc(old.Lookups, func(o *planner.Lookup) bool { return o.Spec.Name == l.Spec.Name })
+			detail := slices.IndexFunc(c.entry.Details, func(d preview.Detail) bool { return d.Name == l.Path+" rows" })
+			if before >= 0 && detail >= 0 {
+				c.entry.Details[detail].Text = compareRows(old.Lookups[before], l).String()
+			}
+		}
+	})
+}
+
+// checkDatedCounters warns of a counter that jumps whenever another dated row applies.
+func (c *change) checkDatedCounters() {
+	for _, source := range planner.Open(c.next.Plan).Sources {
+		for _, t := range source.UsedTables {
+			if t.InCounters && t.Spec.Since != "" {
+				c.state = append(c.state, finding.New(finding.TableShiftsSeries, "A dated row of the lookup table %s can change "+
+					"a value inside increase, rate or delta. %s.", t.Spec.Name, cost.JumpAdvice).At(c.next.Spec, t.Path+".since"))
+			}
+		}
+	}
+}
+
+// tableDiff is how two versions of a table differ. A row is identified by its key and its since.
+type tableDiff struct {
+	added, changed, removed    []string // the key of each such row
+	newColumns, removedColumns []string
+	earliest                   int64 // the least since of these rows, in ns
+}
+
+func compareRows(old, next *planner.Lookup) tableDiff {
+	was, is := old.Spec.Table, next.Spec.Table
+	d := tableDiff{
+		newColumns:     without(is.Columns(), was.Columns()),
+		removedColumns: without(was.Columns(), is.Columns()),
+		earliest:       math.MaxInt64,
+	}
+	type pair struct{ old, next int }
+	var shared []pair
+	for i, name := range is.Columns() {
+		isSince := next.Spec.Since != "" && i == is.Column(next.Spec.Since) // Another spelling of a time is no change.
+		if was.Column(name) >= 0 && !isSince {
+			shared = append(shared, pair{was.Column(name), i})
+		}
+	}
+	note := func(rows *[]string, key string, v join.Version) {
+		*rows = append(*rows, key)
+		d.earliest = min(d.earliest, v.Since)
+	}
+	for key, versions := range next.Index.Keys() {
+		for _, v := range versions {
+			row := rowSince(old.Index.Versions(key), v.Since)
+			differs := func(column pair) bool { return was.Cell(row, column.old) != is.Cell(v.Row, column.next) }
+			if row == join.None {
+				note(&d.added, key, v)
+			} else if slices.ContainsFunc(shared, differs) {
+				note(&d.changed, key, v)
+			}
+		}
+	}
+	for key, versions := range old.Index.Keys() {
+		for _, v := range versions {
+			if rowSince(next.Index.Versions(key), v.Since) == join.None {
+				note(&d.removed, key, v)
+			}
+		}
+	}
+	return d
+}
+
+// rowSince returns the row that begins exactly at a time, or join.None.
+func rowSince(versions []join.Version, since int64) int {
+	i, found := slices.BinarySearchFunc(versions, since, func(v join.Version, t int64) int { return cmp.Compare(v.Since, t) })
+	if !found {
+		return join.None
+	}
+	return versions[i].Row
+}
+
+// String returns a text such as `1 added ("m7"), 0 changed, 0 removed`.
+func (d tableDiff) String() string {
+	text := countRows(d.added, "added") + ", " + countRows(d.changed, "changed") + ", " + countRows(d.removed, "removed")
+	if d.earliest != math.MinInt64 && d.earliest != math.MaxInt64 {
+		text += "; no record before " + time.Unix(0, d.earliest).UTC().Format(time.RFC3339) + " is affected"
+	}
+	if len(d.newColumns) > 0 {
+		text += "; new " + words.Noun(len(d.newColumns), "column") + " " + list(d.newColumns)
+	}
+	if len(d.removedColumns) > 0 {
+		text += "; removed " + words.Noun(len(d.removedColumns), "column") + " " + list(d.removedColumns)
+	}
+	return text
+}
+
+// countRows counts some rows, and shows the first few of their keys.
+func countRows(keys []string, what string) string {
+	const mostShown = 3
+	if len(keys) == 0 {
+		return "0 " + what
+	}
+	var shown []string
+	for _, key := range slices.Compact(slices.Clone(keys)) {
+		if len(shown) == mostShown {
+			shown = append(shown, "...")
+			break
+		}
+		shown = append(shown, join.ShowKey(key))
+	}
+	return fmt.Sprintf("%d %s (%s)", len(keys), what, strings.Join(shown, ", "))
+}
