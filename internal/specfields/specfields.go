@@ -71,6 +71,10 @@ const (
 	HashRollups     = "rollups"
 	HashSharedSink  = "sink.topic: one for all topics, or one each"
 	HashShard       = "shard or partitioner"
+
+	// HashTables covers the rows of lookup tables. A fingerprint cannot grow, so they share the hash of the rollups, which
+	// commits do not use.
+	HashTables = HashRollups
 )
 
 // The hashes of checkpoint.Settings, and that of checkpoint.StartMark.

@@ -66,7 +66,7 @@ var uniqueRows = []row[spec.Source]{
 var lookupRows = []row[spec.Source]{
 	ofLookups("", "Lookups.Name Lookups.Key.Column Lookups.Key.Field Lookups.Since", Records, HashDerive, LookupText),
 	ofLookups(".file", "Lookups.File", Restart, "", func(l spec.Lookup) string { return l.File }),
-	ofLookups(" rows", "Lookups.Table", Records, HashDerive, rowsText),
+	ofLookups(" rows", "Lookups.Table", Records, HashTables, rowsText),
 }
 
 // counterRows say how the counters of a source are read. Like baseline, they leave the rows as they are.

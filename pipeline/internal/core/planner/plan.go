@@ -65,6 +65,10 @@ type parts struct {
 	Keys       int     // values that identify a group state: those of Groups, then those of series
 	MaxGap     int64   // how long a value holds, and a group is known, ns
 
+	// Moving says for each of Keys whether it comes from a lookup table. It is nil unless the plan has such values and
+	// follows series from window to window (moving.go).
+	Moving []bool
+
 	DifferenceGap int64          // how long a series is remembered, ns; at least MaxGap
 	Starts        int            // the input with the start times of counters, or Absent
 	shortest      stream.Windows // those of the first size
@@ -163,9 +167,13 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 	plan.compileSnapshots(o)
 	errs = slices.Concat(errs, spanErrs, plan.checkKept(), plan.checkTopics(), plan.checkUpdates())
 	if errs == nil {
+		errs = plan.compileMoving(compilers)
+	}
+	if errs == nil {
 		for i, d := range compilers {
 			plan.identify(i, d)
 			plan.hashBasis(d)
+			d.hashTables()
 		}
 		return plan, plan.compileRollups(o)
 	}

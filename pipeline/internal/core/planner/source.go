@@ -52,6 +52,8 @@ type Source struct {
 	identity        checkpoint.Identity
 	frame           string // what identity.Frame hashes after the position of the source
 	IdentitySection string // the same as checkpoints have it; "" if the source has no identity
+
+	UsedTables []UsedTable // those of Lookups that the spec reads (tableedits.go)
 }
 
 // Argument is where the values of an input come from: an expression, a derived
