@@ -79,5 +79,5 @@ var changes = []Kind{
 	{AlwaysNull, Warning, "A result field is always null", "A result field that the spec asks for has no value in any recent window.", "Check the names and the formula. If the field is rare, accept the finding with `--allow`."},
 	{WouldStop, Error, "Recent records would stop the pipeline", "Recent records would stop the pipeline.", "Fix the cause that the message names."},
 	{NoSchemaFile, Note, "A topic has no schema file", "`--schemas` has no file for a topic, so its fields are not checked. It is a warning if the name looks misspelled.", "Download the files again with the `schema topics` command."},
-	{BaseUnusable, Note, "The base specs cannot be compared", "`--base` contains no specs or invalid ones, so the new specs are not compared with them.", "No action is needed if this change adds or fixes them. Otherwise check the path."},
+	{BaseUnusable, Note, "The base specs cannot be compared", "`--base` contains no specs or invalid ones, so the new specs are not compared with them. Or both read a lookup table from the same file, so its edits do not show.", "No action is needed if this change adds or fixes the specs. Otherwise check the path, and give the base its own copy of each table."},
 }
