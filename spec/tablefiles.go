@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -57,25 +56,18 @@ func readTable(uses []tableUse) (errs Errors) {
 	inLine, hasLine := errors.AsType[tablefile.LineError](err)
 	switch {
 	case hasLine:
-		return Errors{errorf(Position{name, inLine.Line, 1}, "", "%v", inLine.Err)}
+		return Errors{errorInTable(name, inLine)}
 	case errors.Is(err, fs.ErrNotExist) && !filepath.IsAbs(first.File):
 		return Errors{first.errorf("file", "cannot read %s: %s; the path is relative to the spec file", name, reason(err))}
 	case err != nil:
 		return Errors{first.errorf("file", "cannot read %s: %s", name, reason(err))}
 	}
 
-	ids := map[int]bool{}
 	for _, use := range uses {
 		use.Table = table
 		errs = append(errs, use.missingColumns()...)
-		for _, column := range use.idColumns() {
-			ids[table.Column(column)] = true
-		}
 	}
-	delete(ids, -1)
-	for column := range ids {
-		errs = append(errs, roundedIDs(table, column)...)
-	}
+	errs = append(errs, damagedIDs(table, uses)...)
 	if table.Len() == 0 && len(errs) == 0 {
 		return Errors{first.errorf("file", "%s has no rows, so no record would find a match. Check that the file is "+
 			"complete. If the table is meant to be empty, add a row with a key that no record has", name)}
@@ -126,36 +118,51 @@ func (u tableUse) missingColumns() (errs Errors) {
 	return errs
 }
 
-// idColumns returns the columns whose cells identify something: keys, groups, and the keys of other lookups.
-func (u tableUse) idColumns() (columns []string) {
-	for _, k := range u.Key {
-		columns = append(columns, k.Column)
-	}
-	fields := slices.Concat(u.pipeline.GroupBy, u.pipeline.Series)
-	for _, other := range u.source.Lookups {
-		for _, k := range other.Key {
-			fields = append(fields, k.Field)
-		}
-	}
+// columnsIn returns the columns of the lookup that are among fields.
+func (u tableUse) columnsIn(fields ...string) (columns []int) {
 	for _, field := range fields {
-		if column, ok := strings.CutPrefix(field, u.Name+"."); ok {
-			columns = append(columns, column)
+		if name, ok := strings.CutPrefix(field, u.Name+"."); ok {
+			columns = append(columns, u.Table.Column(name))
 		}
 	}
 	return columns
 }
 
-// roundedID matches what spreadsheets and pandas make of an id of twelve digits or more, such as 1.23457E+15.
-var roundedID = regexp.MustCompile(`^\d([.,]\d+)?[eE]\+0?[1-9]\d$`)
-
-// roundedIDs reports the first id of a column that has lost digits.
-func roundedIDs(table *tables.Table, column int) Errors {
-	for row := range table.Len() {
-		if cell := table.Cell(row, column); strings.Contains(cell, "+") && roundedID.MatchString(cell) {
-			return Errors{errorf(Position{table.File(), table.Line(row), 1}, "", "column %s has %s, which looks like an id "+
-				"that was rounded as a number. Export the table again from its origin, with this column as text",
-				words.Line(table.Columns()[column]), cell)}
+// damagedIDs checks the columns whose cells identify something: keys, groups, and the keys of other lookups.
+func damagedIDs(table *tables.Table, uses []tableUse) (errs Errors) {
+	// Rows with equal cells in a grouping column belong together. Other keys may list several spellings on purpose.
+	var keys, grouping []int
+	for _, u := range uses {
+		grouping = slices.Concat(grouping, u.columnsIn(u.pipeline.GroupBy...), u.columnsIn(u.pipeline.Series...))
+		for _, k := range u.Key {
+			keys = append(keys, table.Column(k.Column))
+			if u.Since != "" {
+				grouping = append(grouping, table.Column(k.Column))
+			}
+		}
+		for _, other := range u.source.Lookups {
+			for _, k := range other.Key {
+				keys = append(keys, u.columnsIn(k.Field)...)
+			}
 		}
 	}
-	return nil
+	report := func(e *tablefile.LineError) {
+		if e != nil {
+			errs = append(errs, errorInTable(table.File(), *e))
+		}
+	}
+	for column := range table.Columns() {
+		isGrouping := slices.Contains(grouping, column)
+		if isGrouping || slices.Contains(keys, column) {
+			report(tablefile.RoundedID(table, column))
+		}
+		if isGrouping {
+			report(tablefile.LookAlike(table, column))
+		}
+	}
+	return errs
+}
+
+func errorInTable(file string, e tablefile.LineError) Error {
+	return errorf(Position{file, e.Line, 1}, "", "%v", e.Err)
 }

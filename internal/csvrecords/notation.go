@@ -55,7 +55,11 @@ func (n *Notation) learn(column int, text string) {
 }
 
 // withoutCurrency splits what a spreadsheet saves for a cell that is formatted as money, such as -$0.30 or 0,30 €.
+// Accountants write a negative amount as ($0.30).
 func withoutCurrency(text string) (amount, currency string) {
+	if strings.HasPrefix(text, "($") && strings.HasSuffix(text, ")") {
+		text = "-" + text[1:len(text)-1]
+	}
 	for _, symbol := range [...]string{"$", "€", "£", "¥", "₹"} {
 		before, after, found := strings.Cut(text, symbol)
 		if found && text != symbol && (before == "" || before == "-" || after == "") {

@@ -126,6 +126,7 @@ func TestDoubtfulCells(t *testing.T) {
 	f("id,x,rooms\na,1.234,\"1,2\"", "error: 1.234 could mean")
 	f("id,x\na,#N/A", "NaN")
 	f("id,x\na,", "NaN")
+	f("id,x\na,($0.30)", "-0.3")
 	f("id,x\na,-$5", "-5")
 	f("id,x\na,$5\nb,€5", `error: "$5" is in a column with several currencies`)
 	f("id,x\na,19%", `error: "19%" is not a number`)
