@@ -6,7 +6,8 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []          # such as [{name: registry}]
 
-# The specs: names of files, and their content. Schema files (.proto, .avsc) go here too.
+# The specs: names of files, and their content. Schema files (.proto, .avsc) and lookup tables in UTF-8 (.csv, .tsv,
+# .jsonl) go here too. Put tables of more than about 500 KiB on a volume instead, with extraVolumes.
 # `--set-file 'specs.wind\.yaml=wind.yaml'` takes a file. When they change, the workers are replaced one after the
 # other, and the new version takes over at the end of a window.
 specs: {}
