@@ -392,6 +392,19 @@ def tariffs() -> Iterator[dict]:
         yield result("bills-1d", compact("house"), thursday + day * 86_400_000, 86_400_000, range(readings), fields, {"meter": "house"})
 
 
+def sites() -> Iterator[dict]:
+    """The tables are written out here. The business price changes between the two days."""
+    first = int(datetime(2026, 1, 31, tzinfo=ZoneInfo("Europe/Berlin")).timestamp() * 1000)
+    site_of = {"007": "bakery", "008": "bakery", "120": "office"}
+    for start, business in [(first, 0.25), (first + 86_400_000, 0.30)]:
+        rows = in_span(load("sites", "input.jsonl"), start, start + 86_400_000)
+        for site in {site_of.get(r["device"]) for r in rows}:
+            own = [r for r in rows if site_of.get(r["device"]) == site]
+            cost = sum(r["kwh"] * (0.20 if r["device"] == "008" else business) for r in own) if site else None
+            fields = {"energy": sum(column(own, "kwh")), "cost": cost}
+            yield result("site-costs-1d", compact(site), start, 86_400_000, own, fields, {"meter_site": site})
+
+
 def silent_sensor() -> Iterator[dict]:
     records = load("silent-sensor", "input.jsonl")
     for start, rows in windows(records, 60_000):
@@ -451,7 +464,7 @@ def main():
         exposures, batches,
         seed, minutes, many_topics, fan_in, group_by_index, wind_vector, outlier_fraction, hopping_mean, lorawan, debezium, orders,
         gateways, mirrored, tags, telegraf, opentelemetry, protobuf, json_schema,
-        bit_rate, energy, tariffs, resent, silent_sensor, today, totals, trips,
+        bit_rate, energy, tariffs, sites, resent, silent_sensor, today, totals, trips,
     )}
     folders = {p.name for p in EXAMPLES.iterdir()} - {"config-repo"}  # it shows workflows, and has no expected.jsonl
     wrong = [f"{name}: say here what it must give" for name in folders - known.keys()]

@@ -1,0 +1,4 @@
+tests:
+  sites:
+    records: input.jsonl
+    results: expected.jsonl
