@@ -26,6 +26,8 @@ func TestConfigRepo(t *testing.T) {
 		misspelled     = replacing("teams/telescope/pipelines.cue", `"current"]`, `"curent"]`)
 		wrongFormula   = replacing(weather, "- mean(speed)", "+ mean(speed)")
 		moved          = replacing(weather, "sink: weather-wind-1h", "sink: weather-wind-hours")
+		withTable      = replacing(weather, "fields: speed", "fields: speed\n      lookup: {m: {file: masts.csv, key: mast}}\n      where: (m.height ?? 0) < 50") +
+			`; printf 'mast,height\nx,10\n' >teams/weather/masts.csv`
 	)
 	requests := []struct {
 		name           string
@@ -41,6 +43,8 @@ func TestConfigRepo(t *testing.T) {
 		{name: "wrong formula", review: gitlab, change: wrongFormula, report: "gust", log: "1 failed"},
 		{name: "accepted", review: github, change: moved + `; printf 'sink-changed:wind-hours # moved\r\n' >>allow.txt`, passes: true, report: "weather-wind-hours"},
 		{name: "accepted earlier", review: github, before: "echo sink-changed >>allow.txt", change: moved, report: "sink-changed"},
+		{name: "edited table", review: github, before: withTable, change: "echo y,20 >>teams/weather/masts.csv", passes: true, report: "lookup.m"},
+		{name: "broken table", review: github, before: withTable, change: "echo y >>teams/weather/masts.csv", report: "masts.csv", log: "::error file=teams/weather/masts.csv,line=3"},
 		{name: "first specs", review: github, before: "git rm -qr teams env", change: "git checkout -q HEAD^ -- teams env", passes: true, report: "nothing to compare"},
 	}
 	for _, c := range requests[:testsize.Rounds(1, len(requests))] {

@@ -144,7 +144,7 @@ func (o *planOptions) report(ctx context.Context, s streams) (*preview.Report, e
 	if err != nil {
 		return nil, err
 	}
-	report.Findings = slices.Concat(report.Findings, base.findings, o.compareConnections(base.spec, loaded))
+	report.Findings = slices.Concat(report.Findings, base.findings, base.sharedTables(plans), o.compareConnections(base.spec, loaded))
 	if o.offline { // online, startup finds these
 		report.Findings = append(report.Findings, findingsOf(finding.SinkConflict, patternSinks(plans))...)
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
@@ -49,6 +50,37 @@ func (o *planOptions) loadBase() (b base) {
 func (b *base) note(what string, err error) {
 	first, _, _ := strings.Cut(err.Error(), "\n")
 	b.findings = append(b.findings, finding.New(finding.BaseUnusable, "%s: %s", what, words.Stop(first)))
+}
+
+// sharedTables finds the lookup tables that the base and the new specs read from the same file, as when the base is a
+// copy of the spec in the same folder. An edit of such a table would look like no change.
+func (b *base) sharedTables(next []*pipeline.Plan) (found []finding.Finding) {
+	old := tableFiles(b.plans)
+	for _, file := range tableFiles(next) {
+		if slices.ContainsFunc(old, func(other string) bool { return isSameFile(file, other) }) {
+			found = append(found, finding.New(finding.BaseUnusable, "The base specs also read their lookup table from %s, "+
+				"so comparing with them cannot show edits of that table. Give the base its own copy of the previous table.", file))
+		}
+	}
+	return found
+}
+
+func tableFiles(plans []*pipeline.Plan) (files []string) {
+	for _, p := range plans {
+		for _, source := range p.Spec.Sources {
+			for _, l := range source.Lookups {
+				files = append(files, l.Table.File())
+			}
+		}
+	}
+	slices.Sort(files)
+	return slices.Compact(files)
+}
+
+func isSameFile(a, b string) bool {
+	first, errFirst := os.Stat(a)
+	second, errSecond := os.Stat(b)
+	return errFirst == nil && errSecond == nil && os.SameFile(first, second)
 }
 
 // usablePaths leaves out the paths that do not exist or have no specs. If there are none of these, it returns none.

@@ -51,6 +51,7 @@ func (f *fleet) reload(ctx context.Context, r Reload) error {
 	for _, id := range c.ids {
 		f.order = append(f.order, f.members[id])
 	}
+	c.logTables(f.cfg.Log)
 	f.cfg.Log.Info("Reloaded the specs.", c.attrs(len(r.Plans))...)
 	return nil
 }

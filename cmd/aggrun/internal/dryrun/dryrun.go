@@ -85,6 +85,10 @@ func readingSource(p *pipeline.Plan, src spec.Source) []line {
 	} else if src.Schema != nil {
 		lines[0] = line{"format", fmt.Sprintf("%s, using the schema %s%s", src.Format, src.Schema.Path, by(present(src.Schema.Message)))}
 	}
+	for _, l := range src.Lookups {
+		rows := specfields.Text(p.Spec, src.Path+".lookup."+l.Name+" rows")
+		lines = append(lines, line{"lookup " + l.Name, fmt.Sprintf("%s with %s, by %s", l.File, rows, specfields.LookupText(l))})
+	}
 	lines = append(lines, expressions(p, src.Path+".where", "where")...)
 	lines = append(lines, line{"unique", specfields.UniqueText(src.Unique)})
 	if len(p.Operations) > 0 {

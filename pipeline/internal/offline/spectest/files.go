@@ -91,6 +91,9 @@ func inputsOf(plans []*planner.Plan, tests []*test) (all []input) {
 	for _, p := range plans {
 		add(p.Spec.Pos("").File, "pipeline "+p.Spec.Name)
 		for _, source := range p.Spec.AllSources() {
+			for _, l := range source.Lookups {
+				add(l.Table.File(), "a lookup table of pipeline "+p.Spec.Name)
+			}
 			if source.Schema != nil {
 				add(source.Schema.Path, "a schema of pipeline "+p.Spec.Name)
 			}
