@@ -13,6 +13,8 @@ var benchmarks = []string{
 	"sqrt(value0^2 + value1^2)",
 	"(value0 + value1) / 2 * value2 - value3",
 	"hypot(value0, value1)",
+	"hash($key) % 4 == 0",
+	"hash(round(value0 * 1e6)) % 4 == 0",
 	"(value0 ?? 0) + (value1 ?? 1)",
 	"value0 > 3 ? value1 : value2",
 	"clamp(value0, -1, 1) + abs(value1)",

@@ -173,6 +173,9 @@ func (g *generator) numeric(depth int) *tree {
 	if g.IntN(6) == 0 {
 		return g.clock(depth)
 	}
+	if g.IntN(6) == 0 {
+		return g.of("hash", Number, g.kind(Number, Boolean, Text), 1, depth)
+	}
 	return g.of(pick(g, numberOnes), Number, Number, 1, depth)
 }
 

@@ -158,6 +158,8 @@ func (l *lowering) call(n *node) *term {
 		return l.applied(fn.pattern(n.pattern), n.args[:1])
 	case fn.shows != nil:
 		return l.clock(n)
+	case fn.name == "hash":
+		return l.hash(n.args[0])
 	case fn.does == modulo:
 		return l.remainder(n.args[0], n.args[1])
 	case fn.name == "number" && l.exact && l.isField(n.args[0]): // it may be a number already

@@ -16,7 +16,7 @@ var (
 	minus   = loop2(func(x, y float64) float64 { return x - y }, subtract).as("-")
 	times   = loop2(func(x, y float64) float64 { return x * y }, multiply).as("*")
 	over    = loop2(func(x, y float64) float64 { return x / y }, divide).as("/")
-	modulo  = of2(math.Mod)
+	modulo  = of2(mod)
 	power   = of2(whenPresent(math.Pow))
 	negated = loop1(func(x float64) float64 { return -x }, negate)
 	squared = loop1(square, squares)
@@ -183,4 +183,14 @@ func squares(out, x []float64) {
 	for i := range out {
 		out[i] = square(x[i])
 	}
+}
+
+// mod is math.Mod with a shortcut for positive integers. math.Mod takes a step for each bit of the quotient, which
+// would be most of the cost of hash(id) % 4.
+func mod(x, y float64) float64 {
+	inRange := 1 <= x && x < leastRounded && 1 <= y && y < leastRounded
+	if inRange && x == math.Trunc(x) && y == math.Trunc(y) {
+		return float64(int64(x) % int64(y))
+	}
+	return math.Mod(x, y)
 }

@@ -58,6 +58,8 @@ func (o oracle) evaluate(t *tree) any {
 		flat.args = append(flat.args, &tree{what: "constant", typ: a.typ, constant: v[i]})
 	}
 	switch {
+	case t.what == "hash":
+		return documentedHash(v[0])
 	case t.what == "??" && v[0] != nil:
 		return v[0]
 	case t.what == "??", t.what == "?" && v[0] == true:

@@ -129,6 +129,7 @@ var scalars = []scalar{
 		args: typed(Text, "s", "regex"), gives: Text, pattern: extracting,
 	},
 	{name: "replace", doc: "s with every occurrence of old replaced by new; missing if the result exceeds 1 MiB", args: typed(Text, "s", "old", "new"), gives: Text, does: of3(replace)},
+	{name: "hash", doc: "integer from 0 to 2^53 - 1 for a value of any type, even a missing one; the same in every release", args: typed(Any, "x"), gives: Number},
 }
 
 // typed returns arguments that have one type.
