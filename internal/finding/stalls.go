@@ -7,6 +7,9 @@ const (
 	RegistrySilent  Code = "registry-silent"
 	ShardStalled    Code = "shard-stalled"
 	OpenTransaction Code = "open-transaction"
+
+	StageBehind      Code = "stage-behind"
+	StageNotFollowed Code = "stage-not-followed"
 )
 
 var stalls = []Kind{
@@ -15,4 +18,6 @@ var stalls = []Kind{
 	{RegistrySilent, Warning, "A schema registry is not responding", "A schema registry has not responded for more than 10 seconds, so the pipeline waits for it and keeps retrying.", "Check that the registry is running and reachable from the worker. The pipeline then continues by itself."},
 	{ShardStalled, Warning, "Processing has stalled", "Records or results have been waiting for more than a minute, but neither offsets nor windows have advanced.", "Check that the source and sink partitions have a reachable leader, and look for errors in the worker's log."},
 	{OpenTransaction, Warning, "An open transaction is holding back records", "A producer has left a transaction open in a source partition for more than a minute, so the records after it cannot be read.", "Have the producer commit or abort its transaction, or wait until Kafka aborts it after the producer's transaction.timeout.ms."},
+	{StageBehind, Warning, "A second stage is waiting for its first stage", "The pipeline reads the results of another one, and a shard of that pipeline is overdue. Windows stay open until the shard has written its results, so no record is lost.", "Check the first stage and the shard that the message names."},
+	{StageNotFollowed, Warning, "A second stage cannot read the commits of its first stage", "The first stage's offsets are missing, or access to them is denied. The second stage estimates its watermark from the records instead, and can drop results as late if one shard falls behind the others.", "Run both stages with the same --group, and allow Describe on the first stage's consumer group and source topics."},
 }

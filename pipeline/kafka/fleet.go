@@ -51,7 +51,7 @@ func runFleet(ctx context.Context, cfg Config, plans []*planner.Plan) ([]Report,
 	for _, plan := range plans {
 		f.order = append(f.order, newRunning(plan))
 	}
-	reloads, order := cfg.Reloads, stages(nil)
+	reloads, order := cfg.Reloads, runOrder(nil)
 	if cfg.UntilEnd {
 		reloads, order = nil, f.order
 	}
@@ -92,7 +92,7 @@ func (f *fleet) isAtWork() bool {
 
 // start runs m in a new goroutine and returns m. If order is not nil, m first waits for the pipelines in it whose
 // results it reads.
-func (f *fleet) start(ctx context.Context, m *running, order stages) *running {
+func (f *fleet) start(ctx context.Context, m *running, order runOrder) *running {
 	ctx, m.cancel = context.WithCancel(ctx)
 	cfg := f.cfg
 	stops := func(err error) {
@@ -105,6 +105,7 @@ func (f *fleet) start(ctx context.Context, m *running, order stages) *running {
 		if order != nil {
 			m.err = order.await(ctx, m)
 			cfg.common.cluster.Forget() // earlier stages may have created topics in the meantime
+			cfg.awaitLastResults(ctx, m.plan)
 		}
 		if m.err == nil {
 			m.report, m.err = runPlan(ctx, cfg, m.plan, stops)

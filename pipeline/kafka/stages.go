@@ -2,22 +2,24 @@ package kafka
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
 // This file orders the pipelines of a run with --until-end. A pipeline that reads the results of others starts only
 // when those have finished, so that it finds all their results.
 
-// stages lists the pipelines of one call of Run, some of which may read the results of others.
-type stages []*running
+// runOrder lists the pipelines of one call of Run, some of which may read the results of others.
+type runOrder []*running
 
 // await waits until the pipelines whose results m reads have ended. Pipelines that read each other's results do not
 // wait for each other. await returns a Stop if an upstream pipeline has failed, because m would otherwise close its
 // windows without the results that are still missing.
-func (s stages) await(ctx context.Context, m *running) error {
+func (s runOrder) await(ctx context.Context, m *running) error {
 	for _, earlier := range s {
 		if earlier == m || !follows(m.plan, earlier.plan) || s.leads(m, earlier, map[*running]bool{}) {
 			continue
@@ -35,7 +37,7 @@ func (s stages) await(ctx context.Context, m *running) error {
 }
 
 // leads reports whether reader reads results of writer, directly or through others.
-func (s stages) leads(writer, reader *running, seen map[*running]bool) bool {
+func (s runOrder) leads(writer, reader *running, seen map[*running]bool) bool {
 	seen[reader] = true
 	return slices.ContainsFunc(s, func(other *running) bool {
 		return follows(reader.plan, other.plan) && (other == writer || !seen[other] && s.leads(writer, other, seen))
@@ -46,4 +48,21 @@ func (s stages) leads(writer, reader *running, seen map[*running]bool) bool {
 // matches a topic that a pipeline writes.
 func follows(plan, other *planner.Plan) bool {
 	return slices.ContainsFunc(planner.Open(plan).Named(), other.Writes)
+}
+
+// followedSinks returns the source topics of a plan whose watermarks come from the commits of other pipelines.
+func (cfg Config) followedSinks(plan *planner.Plan) []string {
+	var topics []string
+	for _, link := range stages.Followed(plan, cfg.writers()) {
+		topics = append(topics, link.Topic)
+	}
+	return topics
+}
+
+// awaitLastResults waits until the last transactions of the earlier stages can be read. Kafka completes a transaction
+// partition by partition, so its offsets can be visible before its results are, and the run would stop short of these.
+// An error is left to the checks at the start of the pipeline, and results that cannot be read wait for the next run.
+func (cfg Config) awaitLastResults(ctx context.Context, plan *planner.Plan) {
+	quiet := slog.New(slog.DiscardHandler)
+	_, _ = cfg.common.cluster.StableBounds(ctx, cfg.followedSinks(plan), cfg.Timing.Transaction, quiet)
 }

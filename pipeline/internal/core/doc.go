@@ -12,6 +12,7 @@
 //   - shape matches the accumulators in a snapshot with those of a changed spec.
 //   - assign decides which member of the consumer group gets which shards.
 //   - unique finds duplicate rows.
+//   - stages gives a pipeline that reads another one's results its watermark, from that pipeline's commits.
 //   - symptoms watches counters and gauges for signs that a spec does not fit the devices that send them.
 //   - stream defines the types that the other packages exchange.
 //   - timestring parses times.

@@ -52,8 +52,9 @@ type Membership struct {
 
 	queue      eventQueue     // changes of the assignment for the worker, and the error that ends the membership
 	spans      spanFeed       // windows that another topic declares, for the worker
+	marks      markQueue      // how far the earlier stages have come, for the worker
 	uploads    uploadOutcomes // how the uploads of snapshots have ended, for the worker
-	wakeUps    chan struct{}  // tells a waiting worker that one of the three above has something new
+	wakeUps    chan struct{}  // tells a waiting worker that one of the four above has something new
 	decoded    chan *chunk    // chunks from the readers to the worker; it has room for all chunks
 	chunkPool  *chunkPool     // chunks that nobody is using
 	recordPool recordPool     // the memory of the records that the readers' clients fetch
@@ -66,6 +67,8 @@ type Membership struct {
 	// So at most one such question is under way.
 	askingForEnds atomic.Bool
 	endAnswers    chan map[stream.Partition]stream.End
+	// hasBeenAssigned is set once the membership has had a partition, unless it belongs to a backfill.
+	hasBeenAssigned atomic.Bool
 	// groupClient is the client of tx, for kgo's callbacks. It is nil until kgo has first fetched the group's offsets.
 	groupClient atomic.Pointer[kgo.Client]
 
@@ -145,6 +148,7 @@ func (p *Pipeline) Join(ctx context.Context) (*Membership, error) {
 	m.spawn(m.discoverTopics)
 	m.spawn(m.watchGroupClient)
 	m.spawn(m.watchWorkers)
+	m.spawn(m.followStages)
 	return m, nil
 }
 

@@ -43,6 +43,11 @@ type Config struct {
 	Schemas *cluster.Schemas // the schemas of the sources
 	Pauses  *PauseDetector   // notices when this process was frozen
 
+	// A second stage finds its first stage among LoadedPlans, which unlike Writers follows reloads, and reads the
+	// commits of that pipeline's consumer group.
+	LoadedPlans func() []*planner.Plan
+	GroupOf     func(*planner.Plan) string
+
 	Backfill Backfill // nil if the pipeline is live
 
 	Owner    Owner
@@ -132,16 +137,17 @@ type Pipeline struct {
 
 	// Several goroutines use the following fields. Each is atomic, or its type says how it is shared.
 
-	Joined            atomic.Bool // this process has been a member of the group
-	ReadDenied        atomic.Bool // a broker has denied a fetch, so the next start checks our permissions
-	standsBy          atomic.Bool // a newer version of the pipeline has all partitions, and this process waits
-	checkedPartitions sync.Map    // by source topic: how many partitions it had when it was checked, as an int
-	recentChecks      sync.Map    // by source topic: its RecentCheck
-	throttle          *throttle   // the pauses that brokers ask for because of a quota
-	overrun           overrun     // the transaction timeout, which grows if transactions run over it
-	batchLimits       batchLimits // the largest batch that each topic accepts
-	history           history     // what is known and was logged about old records
-	snapshots         snapshots   // whether snapshots are required, and whether saving them fails
+	Joined            atomic.Bool   // this process has been a member of the group
+	ReadDenied        atomic.Bool   // a broker has denied a fetch, so the next start checks our permissions
+	standsBy          atomic.Bool   // a newer version of the pipeline has all partitions, and this process waits
+	checkedPartitions sync.Map      // by source topic: how many partitions it had when it was checked, as an int
+	recentChecks      sync.Map      // by source topic: its RecentCheck
+	throttle          *throttle     // the pauses that brokers ask for because of a quota
+	overrun           overrun       // the transaction timeout, which grows if transactions run over it
+	batchLimits       batchLimits   // the largest batch that each topic accepts
+	history           history       // what is known and was logged about old records
+	stages            stageFollower // how far the pipelines have come whose results this one reads
+	snapshots         snapshots     // whether snapshots are required, and whether saving them fails
 
 	// predecessors has the member ids of earlier processes of this instance. It is set before the first membership.
 	// After that it belongs to the goroutine that removes them from the group, which Membership.Close waits for.
@@ -158,6 +164,7 @@ func NewPipeline(cfg Config) *Pipeline {
 		Expired:     map[string]bool{},
 		throttle:    newThrottle(cfg.Timing.Request(), cfg.Problems),
 		overrun:     overrun{problems: cfg.Problems, timeout: cfg.Timing.Transaction},
+		stages:      stageFollower{turn: make(chan struct{}, 1)},
 		lostWorkers: map[string]time.Time{},
 	}
 }

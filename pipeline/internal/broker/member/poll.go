@@ -58,6 +58,7 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 	}
 	// Spans are windows that another topic declares. The worker no longer needs those that end by req.Decided.
 	fetch.Spans = m.spans.take(fetch.Events, req.Decided)
+	fetch.Marks = m.marks.take()
 	if m.workerChunk != nil {
 		fetch.Batches = m.stillAssigned(m.workerChunk)
 		failure := m.workerChunk.failure
@@ -104,7 +105,7 @@ func (m *Membership) awaitInput() map[stream.Partition]stream.End {
 	case ends := <-m.endAnswers:
 		m.askingForEnds.Store(false)
 		return ends
-	case <-m.wakeUps: // There are events, spans, outcomes of uploads or an error, which Poll collects.
+	case <-m.wakeUps: // There are events, spans, marks, outcomes of uploads or an error, which Poll collects.
 	case <-m.pollTimer.C:
 	case <-m.ctx.Done():
 	}

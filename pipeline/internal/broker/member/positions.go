@@ -15,6 +15,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/checks/cost"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -72,6 +73,10 @@ func (m *Membership) prepareAssignment(ctx context.Context, offsets fetchOffsets
 
 	start, counts, err := m.locate(ctx, cluster.Sorted(asked))
 	positions := start.Positions
+	var marks []stages.Mark
+	if err == nil {
+		marks, err = m.firstMarks(ctx, positions) // Only a second stage has any.
+	}
 	if err == nil {
 		// If another topic declares the windows, this reads that topic, and may move the positions back.
 		err = m.readSpans(ctx, positions)
@@ -102,7 +107,7 @@ func (m *Membership) prepareAssignment(ctx context.Context, offsets fetchOffsets
 	m.logCosts(start)
 	m.Problems.Info(fmt.Sprintf("New partitions assigned to this worker: %d.", len(positions)),
 		"partitions", len(positions), "records_to_read_again", replayRecords)
-	m.queue.add(engine.Assigned{Positions: positions, Counts: counts})
+	m.queue.add(engine.Assigned{Positions: positions, Counts: counts, Marks: marks})
 	return offsets, nil
 }
 

@@ -38,6 +38,8 @@ type Origin struct {
 	Stops map[stream.Partition]int64
 	// UntilEnd is --until-end: read only the records before Stops.
 	UntilEnd bool
+	// FollowedSinks has the source topics whose watermarks come from the commits of a first stage. Only Reached uses it.
+	FollowedSinks []string
 
 	// FirstResults has, by source topic, the earliest window that one of its sinks has. It is needed only for the sinks
 	// in Written, in order to notice topics that were recreated (recreated.go).

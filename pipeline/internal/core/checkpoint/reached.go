@@ -1,6 +1,8 @@
 package checkpoint
 
 import (
+	"slices"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -18,6 +20,7 @@ type shardAtEnd struct {
 	watermark        int64 // the event time that its watermark must have reached, or None if it has read no record
 	hasOpenWindows   bool  // an open window has records
 	aheadOfClock     bool  // a record is ahead of the clock, which keeps --close-open from closing any window
+	followsStage     bool  // a first stage decides which windows close, so its own records do not show that
 	readsOn          bool  // its owner has read beyond a stop, so it does not end where this run does
 }
 
@@ -62,6 +65,9 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		if c.Offset > stop && k.Largest != stream.None {
 			shard.readsOn = true
 		}
+		if slices.Contains(o.FollowedSinks, p.Topic) {
+			shard.followsStage = true
+		}
 		shards[name] = shard
 	}
 
@@ -72,7 +78,7 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		if closeOpen && shard.hasOpenWindows && !shard.aheadOfClock {
 			return false
 		}
-		if shard.watermark == stream.None {
+		if shard.watermark == stream.None || shard.followsStage {
 			continue
 		}
 		lastClosedEnd := r.Pane(shard.watermark - r.Grace) // Pane rounds down to a window boundary.

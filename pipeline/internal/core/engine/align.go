@@ -97,9 +97,9 @@ func (s *shard) mayPause(p *partition, now int64) bool {
 func (s *shard) slowestWatermark(now int64) int64 {
 	slowest := int64(math.MaxInt64)
 	for _, p := range s.partitions {
-		bringsRecords := !s.isIdle(p, now) && !s.isDry(p, now)
+		bringsRecords := !s.isIdle(p, now) && !s.isDry(p, now) && !p.atBound()
 		if bringsRecords || s.replaysInAnySize(p) {
-			slowest = min(slowest, p.progress.watermark)
+			slowest = min(slowest, p.watermark())
 		}
 	}
 	return slowest
@@ -122,8 +122,8 @@ func (s *shard) isDry(p *partition, now int64) bool {
 // aheadOf returns how far the partition's watermark is ahead of an event time, in ns, or 0 if it is not ahead. The
 // result is unsigned so that it is exact for all times, including None.
 func (p *partition) aheadOf(eventTime int64) uint64 {
-	if p.progress.watermark <= eventTime {
+	if p.watermark() <= eventTime {
 		return 0
 	}
-	return uint64(p.progress.watermark) - uint64(eventTime)
+	return uint64(p.watermark()) - uint64(eventTime)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -41,6 +42,8 @@ type Lost struct{ Partitions []stream.Partition }
 type Assigned struct {
 	Positions []checkpoint.Position
 	Counts    map[string]int32
+	// Marks has the first marks of a second stage. A partition without one estimates its watermark from its records.
+	Marks []stages.Mark
 }
 
 // ownership has the shards of one size that are here, and what the group has said about all shards.
@@ -144,6 +147,7 @@ func (e Assigned) apply(size *Size) {
 		err := s.restoreSnapshot(s.partition(pos.Partition), pos)
 		size.eventError = cmp.Or(size.eventError, err) // The first error is kept.
 	}
+	size.takeMarks(e.Marks)
 }
 
 // addShard adds a new shard, and keeps the shards sorted by name.

@@ -18,9 +18,6 @@ import (
 // commit, if they end by the event time closed-through. They are final if they end by committed-through. A checkpoint
 // is the metadata of a partition's committed offset. Times and durations are in ns.
 
-// longestSilence limits how far closed-through follows the clock while no records come, so that times do not overflow.
-const longestSilence = int64(100 * 365 * 24 * 3600e9)
-
 // carrying is the kind of windows on the clock that have a carry.
 type carrying struct {
 	clockKind // has the shard, and the methods that need no carry
@@ -135,8 +132,7 @@ func (k *carrying) lastEnd(p *partition) int64 {
 	if lastHeard == stream.None {
 		return endWithRecords
 	}
-	forgottenAt := lastHeard + min(s.plan.MaxGap, longestSilence)
-	lastEmptyEnd := s.plan.EndOfLastStartedBefore(forgottenAt)
+	lastEmptyEnd := s.plan.LastEmptyEnd(lastHeard)
 	if lastEmptyEnd > s.committedThrough {
 		return max(endWithRecords, lastEmptyEnd)
 	}

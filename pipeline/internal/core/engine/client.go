@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
@@ -89,6 +90,8 @@ type Fetch struct {
 	Saved []Saved
 	// Spans is what has come from the topic that declares windows. It has a Ledger whenever Events has an Assigned.
 	Spans spans.News
+	// Marks says how far the earlier stages have come whose results the plan reads.
+	Marks []stages.Mark
 	// State is the range of offsets that the state topic has. It is set only if the plan depends on that topic.
 	State state.Extent
 }

@@ -414,7 +414,7 @@ func (g *gate) hasSeenEnough(p *partition, h *hold, horizon int64) bool {
 	if p.bounded() {
 		return false // The run cannot end before it has read the partition up to its bound.
 	}
-	watermark := p.progress.watermark
+	watermark := p.watermark()
 	return watermark > horizon && watermark-horizon >= g.shard.plan.Grace
 }
 

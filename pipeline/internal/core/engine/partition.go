@@ -2,6 +2,7 @@ package engine
 
 import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/sessionwindows"
@@ -29,6 +30,7 @@ type partition struct {
 
 	offsets     offsets         // how far the partition is read and committed
 	progress    progress        // how far its event time has come
+	marks       stages.Track    // how far the pipeline that writes it has come, in a second stage
 	idle        idleness        // whether the shard has to wait for it
 	flow        flowControl     // whether the client fetches it
 	skipped     skippedWindows  // the windows that began before reading did

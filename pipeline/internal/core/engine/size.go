@@ -112,6 +112,7 @@ func (size *Size) applyFetch(fetch *Fetch) error {
 			s.changed = true
 		}
 	}
+	size.takeMarks(fetch.Marks)
 	return size.applyBatches(fetch.Batches)
 }
 

@@ -225,7 +225,7 @@ func (s *shard) partitionStatus(p *partition, now int64) PartitionStatus {
 		Applied:       p.offsets.applied,
 		Replay:        s.restartOffset(p),
 		Largest:       p.progress.largestTime,
-		Watermark:     p.progress.watermark,
+		Watermark:     p.watermark(),
 		Delay:         p.progress.usualDelay,
 		Active:        p.idle.activeSince,
 		End:           p.progress.latestEnd,

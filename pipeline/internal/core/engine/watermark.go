@@ -30,6 +30,9 @@ import (
 
 // advanceClosedThrough closes the windows that the watermark has passed. The shard must have all its partitions.
 func (s *shard) advanceClosedThrough(now int64) {
+	for _, p := range s.partitions {
+		p.marks.Advance(p.reachedOffset())
+	}
 	anyActive := false
 	for _, p := range s.partitions {
 		if p.replaying() {
@@ -43,6 +46,8 @@ func (s *shard) advanceClosedThrough(now int64) {
 	}
 
 	switch {
+	case s.followsStage():
+		s.closeByStages(now)
 	case anyActive:
 		s.closeByWatermark(s.watermark(now))
 	case s.bounded():
@@ -68,9 +73,9 @@ func (s *shard) watermark(now int64) int64 {
 	highest := int64(stream.None)
 	anyActive := false
 	for _, p := range s.partitions {
-		highest = max(highest, p.progress.watermark)
+		highest = max(highest, p.watermark())
 		if !s.isIdle(p, now) {
-			lowestActive = min(lowestActive, p.progress.watermark)
+			lowestActive = min(lowestActive, p.watermark())
 			anyActive = true
 		}
 	}
@@ -130,6 +135,9 @@ func (s *shard) lastOpenEnd() int64 {
 // isIdle reports whether the watermark does not have to wait for a partition. That is so if the partition is read to
 // its end, and its event time had not advanced for the spec's idle when the broker was last asked for that end.
 func (s *shard) isIdle(p *partition, now int64) bool {
+	if p.marks.Follows() {
+		return p.marks.Progress(p.reachedOffset()).Idle() // A first stage can also be silent because it is behind.
+	}
 	if p.bounded() {
 		return p.atBound() // No more records will be read, so there is nothing to wait for.
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
 )
@@ -19,6 +20,7 @@ type driver struct {
 	*engine.Worker
 	take    func(*engine.Commit) error
 	fetch   engine.Fetch   // for the next poll
+	marks   []stages.Mark  // for the next call of feed
 	instead []stream.Batch // what the worker got in place of the batches of fetch, since it reads records again
 	next    map[stream.Partition]int64
 	ends    map[stream.Partition]stream.End
@@ -62,7 +64,8 @@ func (d *driver) feed(now int64, live bool, batches []stream.Batch, news spans.N
 		b := &batches[i]
 		b.End, d.next[b.Partition] = endAt(b.Next, now, live), b.Next
 	}
-	d.fetch, d.instead = engine.Fetch{Now: now, Ends: d.ends, Batches: batches, Spans: news}, nil
+	d.fetch, d.instead = engine.Fetch{Now: now, Ends: d.ends, Batches: batches, Spans: news, Marks: d.marks}, nil
+	d.marks = nil
 	err := d.Step()
 	for i := range d.instead {
 		copyDuplicates(&d.instead[i], batches)

@@ -7,8 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -33,6 +35,9 @@ type Stage struct {
 	out    records.Outgoing
 	inbox  []*kgo.Record              // results of other stages that it has not read yet
 	fresh  map[stream.Partition]int64 // the first offset of the batches that are being applied
+
+	follower *stages.Follower                          // of the stages before it
+	commits  map[stream.Partition]checkpoint.Committed // its own, for the stages after it
 }
 
 // reach returns a stage for each pipeline that records can reach, in the order of the plans.
@@ -78,6 +83,8 @@ func (r *Rig) sinkPartitions(plan *planner.Plan) int32 {
 func (r *Rig) newStage(ctx context.Context, plan *planner.Plan) *Stage {
 	s := &Stage{Plan: plan, Topics: map[string]int32{}, rig: r, ctx: ctx, fresh: map[stream.Partition]int64{}}
 	s.versions, s.nextPass = map[stream.ResultID]uint64{}, stream.None
+	s.follower = stages.NewFollower(plan, r.Writers, false)
+	s.commits = map[stream.Partition]checkpoint.Committed{}
 	s.ledger, s.logs = ledgerOf(plan, 1), map[stream.Partition][]*kgo.Record{}
 	for _, topic := range plan.Exact() {
 		if !r.Backlog && plan.Matches(topic, nil) {
@@ -152,6 +159,7 @@ func (s *Stage) feed(of []*kgo.Record, pace Pace) error {
 		s.fresh[id], closed[i] = s.driver.next[id], s.CommittedThrough(id)
 	}
 	defer clear(s.fresh)
+	s.driver.marks = s.marks()
 	if err := s.driver.feed(s.rig.now, pace == Live, batches, news); err != nil {
 		return err
 	}
@@ -198,6 +206,7 @@ func (s *Stage) lose(letters []stream.DeadLetter) error {
 
 // take writes what a commit has.
 func (s *Stage) take(c *engine.Commit) error {
+	s.keepCommits(c.Offsets)
 	if err := cmp.Or(s.lose(c.DeadLetters), s.update(c.Updates)); err != nil || len(c.Results) == 0 {
 		return err
 	}

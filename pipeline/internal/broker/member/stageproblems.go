@@ -1,0 +1,111 @@
+package member
+
+import (
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file reports a second stage that has been waiting for its first stage for long, or that cannot follow it.
+
+// stageStuckAfter is how long a first stage may be overdue, or its commits unavailable, before that is a problem.
+const stageStuckAfter = time.Minute
+
+// stageWaits remembers since when a second stage has been waiting.
+type stageWaits struct {
+	byTopic      map[string]stageWait
+	failingSince time.Time // zero if the last look has succeeded
+}
+
+// stageWait says when the first stage of a topic was last on time or catching up, and how far it had come.
+type stageWait struct {
+	since   time.Time
+	reached int64
+}
+
+// reportStandings updates the board after a look. The caller has the turn of m.stages.
+func (m *Membership) reportStandings(standings []stages.Standing) {
+	waits := map[string]stageWait{}
+	var stuck, estimated []finding.Finding
+	for _, s := range standings {
+		overdue := s.Overdue(m.clock.Now())
+		wait, known := m.stages.waits.byTopic[s.Topic]
+		catchesUp := s.Reached > wait.reached && !s.FarApart()
+		if !known || !overdue || catchesUp {
+			wait = stageWait{since: time.Now(), reached: s.Reached}
+		}
+		waits[s.Topic] = wait
+
+		switch {
+		case s.Fallback != stages.NoFallback:
+			estimated = append(estimated, s.FallbackFinding(m.GroupOf(s.Writer), m.Commands))
+		case m.UntilEnd && overdue && s.HoldsResults():
+			m.Problems.Mention(waitFinding(s, true))
+		case time.Since(wait.since) > stageStuckAfter:
+			stuck = append(stuck, waitFinding(s, false))
+		}
+	}
+	m.stages.waits = stageWaits{byTopic: waits}
+	m.Problems.Set(finding.StageBehind, stuck...)
+	m.Problems.Set(finding.StageNotFollowed, estimated...)
+}
+
+// reportFailedLook raises a problem if looks have been failing for long. The caller has the turn of m.stages.
+func (m *Membership) reportFailedLook(err error) {
+	waits := &m.stages.waits
+	if waits.failingSince.IsZero() {
+		waits.failingSince = time.Now()
+	}
+	if time.Since(waits.failingSince) > stageStuckAfter {
+		m.Problems.Set(finding.StageBehind, finding.Problem(finding.StageBehind,
+			"Results are delayed, because the offsets of the first stage cannot be fetched: %s", words.Stop(err.Error())).
+			Do("Check that the brokers are healthy and reachable from this worker.").With("error", err))
+	}
+}
+
+// waitTexts has, for each reason to wait for a shard, the end of a sentence about that shard and a remedy.
+var waitTexts = map[stages.Wait]struct{ why, remedy string }{
+	stages.NotSilent: {
+		"does not count as idle",
+		"Check the timestamps of its source records. If the source is silent, give this pipeline a shorter idle.",
+	},
+	stages.OpenWindow: {
+		"still has an open window",
+		"Check that the first stage is running, that its idle is not off, and that its producers' clocks are right.",
+	},
+	stages.EarlierStage: {
+		"is itself waiting for an earlier stage",
+		"Look at the problems of that pipeline, which name the stage that it waits for.",
+	},
+	stages.Unread: {
+		"has not read its source to the end",
+		"Check that the first stage is running, and look at its consumer lag and at its producers' clocks.",
+	},
+	stages.NotStarted: {
+		"has a source partition without a committed offset",
+		"Check that the first stage is running with the same --group, and that it can read all its source topics.",
+	},
+	stages.OtherWindows: {
+		"was last committed with window settings that differ from this worker's spec",
+		"Deploy the same spec to the workers of both stages.",
+	},
+}
+
+// waitFinding names the shard that the second stage waits for. bounded is set under --until-end.
+func waitFinding(s stages.Standing, bounded bool) finding.Finding {
+	shard := s.Slowest
+	written := ""
+	if shard.CommittedThrough != stream.None {
+		written = " It has written the windows up to " + time.Unix(0, shard.CommittedThrough).UTC().Format(time.DateTime) + " UTC."
+	}
+	text := waitTexts[shard.Wait]
+	if bounded && shard.Wait == stages.OpenWindow {
+		text.remedy = "A later run continues once that shard has newer records. If none will come, run both stages with --close-open."
+	}
+	return finding.Problem(finding.StageBehind,
+		"Results are waiting for the first stage, pipeline %s, whose slowest shard (%s) %s.%s",
+		s.Writer.Spec.Name, shard.Name, text.why, written).On(s.Topic).Do("%s", text.remedy)
+}

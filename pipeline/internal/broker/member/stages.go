@@ -1,0 +1,125 @@
+package member
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/words"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
+)
+
+// This file brings the worker of a second stage its marks, which say how far the first stage has come (see package
+// stages). The first marks come with each assignment, so that no record is applied without them. After that, a goroutine
+// fetches new ones. If that fails, the worker keeps the marks that it has, and its windows wait.
+
+// followEvery is the time between two looks at the earlier stages.
+const followEvery = time.Second
+
+// stageFollower is what a pipeline knows about its earlier stages, over all its memberships.
+type stageFollower struct {
+	turn     chan struct{}   // is full during a look, and guards all other fields
+	loaded   []*planner.Plan // the plans that follower was made for
+	follower *stages.Follower
+	last     []stages.Mark // the marks of the last look
+	waits    stageWaits
+}
+
+// markQueue carries marks to the worker's goroutine.
+type markQueue struct {
+	mu    sync.Mutex
+	marks []stages.Mark
+}
+
+func (q *markQueue) add(marks []stages.Mark) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.marks = append(q.marks, marks...)
+}
+
+func (q *markQueue) take() []stages.Mark {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	marks := q.marks
+	q.marks = nil
+	return marks
+}
+
+// firstMarks returns the marks for partitions that are being assigned.
+func (m *Membership) firstMarks(ctx context.Context, positions []checkpoint.Position) ([]stages.Mark, error) {
+	if m.Backfill != nil {
+		return nil, nil // A backfill reads its sources twice anyway, and knows their watermarks from that.
+	}
+	m.hasBeenAssigned.Store(true)
+	marks, err := m.lookAtStages(ctx)
+	if err != nil || len(marks) == 0 {
+		return nil, err
+	}
+	withBacklogs, err := m.Cluster.MarkBacklogs(ctx, positions, marks)
+	if err == nil || ctx.Err() != nil {
+		return withBacklogs, err
+	}
+	m.Problems.Mention(finding.Problem(finding.StageBehind,
+		"Could not read ahead in the results of the first stage: %s All windows of the backlog stay open until it has "+
+			"been read, which takes more memory.", words.Stop(err.Error())).With("error", err))
+	return marks, nil
+}
+
+// followStages runs in the background until the membership ends. It also runs for a pipeline without an earlier stage,
+// because a reload may add one, but it then sends no request.
+func (m *Membership) followStages() {
+	for !m.UntilEnd && cluster.Pause(m.ctx, followEvery) == nil {
+		if !m.hasBeenAssigned.Load() {
+			continue
+		}
+		marks, _ := m.lookAtStages(m.ctx) // It reports a failure that lasts.
+		if len(marks) > 0 {
+			m.marks.add(marks)
+			m.wakeWorker()
+		}
+	}
+}
+
+// lookAtStages returns a mark for each partition that follows an earlier stage, or did so at the last look.
+func (m *Membership) lookAtStages(ctx context.Context) ([]stages.Mark, error) {
+	s := &m.stages
+	select {
+	case s.turn <- struct{}{}:
+		defer func() { <-s.turn }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if loaded := m.LoadedPlans(); s.follower == nil || !slices.Equal(loaded, s.loaded) {
+		s.loaded = loaded
+		s.follower = stages.NewFollower(m.Plan, loaded, m.UntilEnd)
+	}
+	if len(s.follower.Links()) == 0 && len(s.last) == 0 {
+		return nil, nil
+	}
+
+	limited, cancel := context.WithTimeout(ctx, m.Timing.Request())
+	defer cancel()
+	marks, standings, err := m.Cluster.FollowStages(limited, s.follower, m.GroupOf, m.Timing.Discover, m.clock)
+	if err != nil {
+		if ctx.Err() == nil {
+			m.reportFailedLook(err)
+		}
+		return nil, err
+	}
+	m.reportStandings(standings)
+
+	// A reload may have removed a first stage.
+	var released []stages.Mark
+	for _, mark := range s.last {
+		if !s.follower.Follows(mark.Partition.Topic) {
+			released = append(released, stages.Mark{Partition: mark.Partition, At: m.clock.Now(), Estimate: true})
+		}
+	}
+	s.last = marks
+	return slices.Concat(marks, released), nil
+}

@@ -1,0 +1,76 @@
+package engine
+
+import (
+	"math"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file closes the windows of a second stage, which reads the results of another pipeline.
+//
+// A partition of that pipeline's sink does not estimate its watermark from its records. It takes it from marks, which
+// the client makes from the first stage's commits (see package stages). A shard, the set of partitions whose records are
+// aggregated together, can have such partitions beside ordinary ones. Times are in ns, and now is the clock time.
+
+// takeMarks passes marks on to their partitions, as far as the worker has these.
+func (size *Size) takeMarks(marks []stages.Mark) {
+	for _, mark := range marks {
+		if s, p := size.find(mark.Partition); p != nil {
+			p.marks.Add(mark)
+			s.changed = true
+		}
+	}
+}
+
+// watermark returns the event time up to which the partition's records are known or assumed to have come, or None.
+func (p *partition) watermark() int64 {
+	if p.marks.Follows() {
+		return p.marks.Progress(p.reachedOffset()).Reached
+	}
+	return p.progress.watermark
+}
+
+// followsStage reports whether any partition of the shard takes its watermark from marks.
+func (s *shard) followsStage() bool {
+	return slices.ContainsFunc(s.partitions, func(p *partition) bool { return p.marks.Follows() })
+}
+
+// closeByStages closes the windows of a shard that follows a first stage. The rules are those of any other shard,
+// except that a partition whose first stage is idle still limits the watermark to the time of its next possible result.
+func (s *shard) closeByStages(now int64) {
+	inputs := make([]stages.Progress, len(s.partitions))
+	for i, p := range s.partitions {
+		inputs[i] = s.progressOf(p, now)
+	}
+	all := stages.Combine(inputs)
+	s.closeByWatermark(all.Reached)
+
+	switch {
+	case s.bounded():
+		if !slices.ContainsFunc(s.partitions, func(p *partition) bool { return !p.atBound() }) {
+			s.closeOpenWindows()
+		}
+	case all.Idle():
+		s.allIdle = true
+		s.closeByWatermark(min(all.ByClock, all.Limit, s.lastOpenEnd()+s.plan.Grace))
+	}
+}
+
+// progressOf returns the progress of any partition in the terms of package stages.
+func (s *shard) progressOf(p *partition, now int64) stages.Progress {
+	if !s.isIdle(p, now) {
+		return stages.Busy(p.watermark())
+	}
+	progress := stages.Progress{Reached: p.watermark(), Limit: math.MaxInt64, ByClock: stream.None}
+	if p.marks.Follows() {
+		progress = p.marks.Progress(p.reachedOffset())
+	} else if silent := s.silentWatermarkOf(p); silent != stream.None {
+		progress.ByClock = silent - s.plan.Idle
+	}
+	if s.kind.lastEnd(p) == stream.None {
+		progress.ByClock = math.MaxInt64 // As in silentWatermark, only the partitions with open windows count.
+	}
+	return progress
+}

@@ -1,0 +1,219 @@
+package stages
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file turns what the brokers say about the earlier stages into marks.
+
+// View is what the brokers say about the earlier stages. It has to be filled in this order: Now, then all Commits, and
+// then Ends. The results of a commit are then below the ends.
+//
+// The commits need not be stable offsets. A transaction that is still open leaves the commit before it visible, which
+// remains true.
+type View struct {
+	Now int64
+	// Commits has the commits of each of Follower.Writers, by pipeline id. A pipeline is left out if we may not read its
+	// offsets or describe its sources.
+	Commits map[string]map[stream.Partition]checkpoint.Committed
+	// Partitions has the number of partitions of each existing topic that Follower.Needs.
+	Partitions map[string]int32
+	// Ends has the high watermarks of these partitions, except for those that the brokers have not reported.
+	Ends map[stream.Partition]int64
+}
+
+// Fallback is why a second stage has to estimate its watermark although the specs have no Obstacle.
+type Fallback int
+
+// The fallbacks.
+const (
+	NoFallback Fallback = iota
+	Denied              // the View has no access to the first stage
+	NoCommits           // the sink has results, but the first stage's consumer group has no commits
+	NoSources           // no source topic of the first stage leads to the sink, so it has no shards
+)
+
+// Standing says how far the first stage of a link has come.
+type Standing struct {
+	Link
+	Progress // in the event time of its results
+	Fallback Fallback
+	// Slowest is the shard that limits the progress. It is nil if all shards are idle, and after a fallback.
+	Slowest *Shard
+	// Furthest is the largest committed-through time of any shard.
+	Furthest int64
+}
+
+// Follower follows the earlier stages of one pipeline.
+type Follower struct {
+	loaded  []*planner.Plan
+	links   []Link            // to the stages that the pipeline reads itself
+	earlier map[string][]Link // by the id of each earlier stage, the links to the stages before that one
+	writers []*planner.Plan
+	sinks   map[string]bool     // the topics of all these links
+	feeds   map[string][]string // a cache of feedsOf
+	bounded bool
+	// hadResults has the sinks that were not empty in an earlier View. Only these can show that commits are missing,
+	// because a first stage may start between the commits and the ends of one View.
+	hadResults map[string]bool
+	hasLooked  bool
+}
+
+// NewFollower returns the follower of a pipeline. loaded has all pipelines of the spec. bounded is set under
+// --until-end, where nothing waits for a silence.
+func NewFollower(reader *planner.Plan, loaded []*planner.Plan, bounded bool) *Follower {
+	f := &Follower{
+		loaded:     loaded,
+		earlier:    map[string][]Link{},
+		sinks:      map[string]bool{},
+		feeds:      map[string][]string{},
+		bounded:    bounded,
+		hadResults: map[string]bool{},
+	}
+	f.links = f.discover(reader)
+	return f
+}
+
+// discover returns the links of a pipeline, and notes all stages before it.
+func (f *Follower) discover(reader *planner.Plan) []Link {
+	links := Followed(reader, f.loaded)
+	for _, link := range links {
+		f.sinks[link.Topic] = true
+		if !slices.Contains(f.writers, link.Writer) {
+			f.writers = append(f.writers, link.Writer)
+			f.earlier[link.Writer.Spec.Identity()] = f.discover(link.Writer)
+		}
+	}
+	return links
+}
+
+// Links returns the links that the pipeline follows. Without any, it needs no View.
+func (f *Follower) Links() []Link { return f.links }
+
+// Follows reports whether a topic is that of one of Links.
+func (f *Follower) Follows(topic string) bool {
+	return slices.ContainsFunc(f.links, func(l Link) bool { return l.Topic == topic })
+}
+
+// HasLooked reports whether Follow has been called. The first View alone cannot show that commits are missing.
+func (f *Follower) HasLooked() bool { return f.hasLooked }
+
+// Writers returns the earlier stages, including those that the pipeline reads only through others.
+func (f *Follower) Writers() []*planner.Plan { return f.writers }
+
+// Needs reports whether a View has to include a topic.
+func (f *Follower) Needs(topic string) bool { return f.sinks[topic] || len(f.feedsOf(topic)) > 0 }
+
+// feedsOf returns the followed sinks that get results of a topic.
+func (f *Follower) feedsOf(topic string) []string {
+	sinks, known := f.feeds[topic]
+	if known {
+		return sinks
+	}
+	for _, writer := range f.writers {
+		if writer.Matches(topic, f.loaded) {
+			sinks = append(sinks, writer.Sinks(topic)...)
+		}
+	}
+	sinks = slices.DeleteFunc(sinks, func(sink string) bool { return !f.sinks[sink] })
+	f.feeds[topic] = sinks
+	return sinks
+}
+
+// Follow returns a mark for each partition of the followed sinks, and the standing of each of Links. The worker has to
+// get all marks of one View at once, or it could leave out a first stage that has just stopped being idle.
+func (f *Follower) Follow(v View) (marks []Mark, standings []Standing) {
+	r := reading{Follower: f, View: v, sources: map[string][]stream.Partition{}, done: map[Link]Standing{}}
+	for _, topic := range slices.Sorted(maps.Keys(v.Partitions)) {
+		for _, sink := range f.feedsOf(topic) {
+			r.sources[sink] = append(r.sources[sink], v.partitionsOf(topic)...)
+		}
+	}
+	for _, link := range f.links {
+		standing := r.standing(link)
+		standings = append(standings, standing)
+		for _, id := range v.partitionsOf(link.Topic) {
+			mark := Mark{Partition: id, Progress: Busy(stream.None), At: v.Now, Estimate: standing.Fallback != NoFallback}
+			if end, known := v.Ends[id]; known {
+				mark.Offset = end
+				mark.Progress = standing.Progress
+			}
+			marks = append(marks, mark)
+		}
+	}
+	for id, end := range v.Ends {
+		if end > 0 && f.sinks[id.Topic] {
+			f.hadResults[id.Topic] = true
+		}
+	}
+	f.hasLooked = true
+	return marks, standings
+}
+
+func (v View) partitionsOf(topic string) []stream.Partition {
+	ids := make([]stream.Partition, v.Partitions[topic])
+	for i := range ids {
+		ids[i] = stream.Partition{Topic: topic, ID: int32(i)}
+	}
+	return ids
+}
+
+// reading is the work on one View.
+type reading struct {
+	*Follower
+	View
+	sources map[string][]stream.Partition // by sink, the partitions whose results go there
+	done    map[Link]Standing
+}
+
+// standing returns how far the writer of a link has come.
+func (r *reading) standing(link Link) Standing {
+	s, done := r.done[link]
+	if done {
+		return s
+	}
+	s = Standing{Link: link, Progress: Busy(stream.None), Furthest: stream.None}
+	commits, permitted := r.Commits[link.Writer.Spec.Identity()]
+	hasCommits := slices.ContainsFunc(r.sources[link.Topic], func(id stream.Partition) bool {
+		commit, found := commits[id]
+		return found && commit.Offset >= 0
+	})
+	switch {
+	case !permitted:
+		s.Fallback = Denied
+	case !hasCommits && r.hadResults[link.Topic]:
+		s.Fallback = NoCommits
+	case len(r.sources[link.Topic]) == 0:
+		s.Fallback = NoSources
+	default:
+		r.combineShards(&s, r.shardsOf(link, commits))
+	}
+	r.done[link] = s
+	return s
+}
+
+// combineShards sets a standing from the shards that write its sink.
+func (r *reading) combineShards(s *Standing, shards []*Shard) {
+	// The shard with the newest record knows best how late records arrive now. Another one may remember the delay of
+	// an import that ended long ago.
+	newest := shards[0]
+	for _, shard := range shards {
+		s.Furthest = max(s.Furthest, shard.CommittedThrough)
+		if shard.largestTime > newest.largestTime {
+			newest = shard
+		}
+	}
+	inputs := make([]Progress, len(shards))
+	for i, shard := range shards {
+		inputs[i] = r.progressOf(shard, s.Link, newest.delay)
+		if !inputs[i].Idle() && (s.Slowest == nil || shard.CommittedThrough < s.Slowest.CommittedThrough) {
+			s.Slowest = shard
+		}
+	}
+	s.Progress = Combine(inputs).ofResults(s.Size())
+}

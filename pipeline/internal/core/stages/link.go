@@ -1,0 +1,104 @@
+package stages
+
+import (
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// This file finds out from the specs alone which sources of a pipeline are the sinks of earlier stages.
+
+// Link says that a source topic of one pipeline is a sink of another.
+type Link struct {
+	Topic  string
+	Reader *planner.Plan
+	Writer *planner.Plan // the first one, if the sink has several
+	// Obstacle is why the reader cannot follow the writer's commits, or NoObstacle.
+	Obstacle Obstacle
+}
+
+// Obstacle is a reason why the commits of a first stage say nothing about the event times that its reader will see.
+type Obstacle int
+
+// The obstacles.
+const (
+	NoObstacle     Obstacle = iota
+	SeveralWriters          // more than one pipeline writes the sink
+	Cycle                   // the pipelines read each other's results, so each would wait for the other
+	WriterSessions          // the middle of a session can be long before its end
+	WriterSpans             // and so can the middle of a span
+	ReaderSessions          // sessions decide by each partition's own records which ones are late
+	OwnTime                 // the reader takes its event time from a field
+)
+
+// Links returns the links from a pipeline to its earlier stages. loaded has all pipelines of the spec. Only topics with
+// exact names count, because a pattern never matches a topic that a pipeline writes.
+func Links(reader *planner.Plan, loaded []*planner.Plan) []Link {
+	var links []Link
+	for _, topic := range reader.Exact() {
+		writers := writersOf(topic, loaded)
+		if len(writers) == 0 {
+			continue
+		}
+		link := Link{Topic: topic, Reader: reader, Writer: writers[0], Obstacle: SeveralWriters}
+		if len(writers) == 1 {
+			link.Obstacle = link.findObstacle(loaded)
+		}
+		links = append(links, link)
+	}
+	return links
+}
+
+// Followed returns those of Links that have no obstacle.
+func Followed(reader *planner.Plan, loaded []*planner.Plan) []Link {
+	return slices.DeleteFunc(Links(reader, loaded), func(l Link) bool { return l.Obstacle != NoObstacle })
+}
+
+// Size returns the window size of the writer, possibly a rollup, whose results go to the topic.
+func (l Link) Size() planner.Opened { return planner.Open(l.Writer.SizeOf(l.Topic)) }
+
+func (l Link) findObstacle(loaded []*planner.Plan) Obstacle {
+	source, _ := l.Reader.SourceOf(l.Topic)
+	field := l.Reader.Spec.Sources[source].Time
+	switch {
+	case dependsOn(l.Writer, l.Reader, loaded, map[*planner.Plan]bool{}):
+		return Cycle
+	case l.Writer.Spec.Window.Kind() == spec.KindSessions:
+		return WriterSessions
+	case l.Writer.Spec.Window.Spans != nil:
+		return WriterSpans
+	case l.Reader.Spec.Window.Kind() == spec.KindSessions:
+		return ReaderSessions
+	case field != nil && field.Field != spec.OwnTime: // The time of a line of line protocol is the middle too.
+		return OwnTime
+	}
+	return NoObstacle
+}
+
+// writersOf returns the pipelines that have a topic as the sink of their final results.
+func writersOf(topic string, loaded []*planner.Plan) []*planner.Plan {
+	var writers []*planner.Plan
+	for _, p := range loaded {
+		if p.Writes(topic) && topic != p.DeadLetter() && !p.WritesUpdates(topic) {
+			writers = append(writers, p)
+		}
+	}
+	return writers
+}
+
+// dependsOn reports whether one pipeline reads the results of another, directly or through further stages.
+func dependsOn(reader, other *planner.Plan, loaded []*planner.Plan, seen map[*planner.Plan]bool) bool {
+	if reader.Spec.Identity() == other.Spec.Identity() {
+		return true
+	}
+	seen[reader] = true
+	for _, topic := range reader.Exact() {
+		for _, writer := range writersOf(topic, loaded) {
+			if !seen[writer] && dependsOn(writer, other, loaded, seen) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,203 @@
+package kafka
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/internal/problems"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// These tests run a second stage that follows the commits of its first stage.
+
+const (
+	partsSpec = `pipelines: {parts: {source: {topics: clicks, format: json}, group_by: $partition, shard: partition,
+  window: 10s, aggregates: {n: count(ms)}, sink: {topic: parts, format: json}}}`
+	wholeSpec = `pipelines: {whole: {source: {topics: parts, format: json},
+  window: 10s, aggregates: {clicks: sum(n)}, sink: {topic: whole, format: json}}}`
+)
+
+// twoStages is a world with the topic clicks, whose third partition stays empty.
+type twoStages struct {
+	*world
+	parts, whole *planner.Plan
+	yesterday    time.Time
+}
+
+func newTwoStages(t *testing.T) *twoStages {
+	return &twoStages{
+		world:     newWorld(t, 1, map[string]int32{"clicks": 3}),
+		parts:     testkit.Parsed(t, partsSpec),
+		whole:     testkit.Parsed(t, wholeSpec),
+		yesterday: time.Now().Add(-24 * time.Hour).Truncate(time.Hour),
+	}
+}
+
+// putClicks writes one click into each of yesterday's windows with the numbers [from, to).
+func (w *twoStages) putClicks(partition int32, from, to int) {
+	var clicks []*kgo.Record
+	for i := from; i < to; i++ {
+		at := w.yesterday.Add(time.Duration(i)*10*time.Second + 2*time.Second)
+		clicks = append(clicks, &kgo.Record{Topic: "clicks", Partition: partition, Timestamp: at, Value: []byte(`{"ms":1}`)})
+	}
+	if err := w.client.ProduceSync(w.t.Context(), clicks...).FirstErr(); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func (w *twoStages) live(c *Config) {
+	c.Registries = nil
+	c.Writers = []*planner.Plan{w.parts, w.whole}
+	c.Timing = Timing{}
+}
+
+// runToEnd runs some of the stages under --until-end, and returns the log.
+func (w *twoStages) runToEnd(closeOpen bool, plans ...*planner.Plan) string {
+	w.t.Helper()
+	p := w.launch(func(c *Config) {
+		w.live(c)
+		c.UntilEnd = true
+		c.CloseOpen = closeOpen
+	}, plans...)
+	w.await("the run has ended", p.hasEnded)
+	if err := p.stop(); err != nil {
+		w.t.Fatal(err)
+	}
+	return p.log.String()
+}
+
+func (w *twoStages) wantTotal(windows, clicks int) {
+	w.t.Helper()
+	results := w.texts("whole")
+	sum := 0
+	for _, text := range results {
+		var result struct{ Clicks float64 }
+		if err := json.Unmarshal([]byte(text[strings.Index(text, "{"):]), &result); err != nil {
+			w.t.Fatal(err)
+		}
+		sum += int(result.Clicks)
+	}
+	if len(results) != windows || sum != clicks {
+		w.t.Errorf("the second stage has %d clicks in %d windows, want %d in %d", sum, len(results), clicks, windows)
+	}
+}
+
+func (w *twoStages) wantActive(p *process, code finding.Code, want bool) {
+	w.t.Helper()
+	active := p.of("whole").problems.Active()
+	if slices.ContainsFunc(active, func(q problems.Problem) bool { return q.Code == code }) != want {
+		w.t.Errorf("want %s to be active: %v; the problems are %+v", code, want, active)
+	}
+}
+
+// The quiet partition is read to its end, and its last window ended a day ago, but nobody has written that window yet.
+func TestSecondStageWaitsForAStoppedFirstStage(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.putClicks(0, 0, 3000)
+		w.putClicks(1, 0, 10)
+		w.runToEnd(false, w.parts)
+
+		second := w.launch(w.live, w.whole)
+		defer second.stop()
+		time.Sleep(90 * time.Second)
+		w.wantTotal(9, 18)
+		w.wantActive(second, finding.StageBehind, true)
+		if second.log.count("(topic clicks, partition 1) still has an open window") == 0 {
+			t.Error("the log does not name the shard")
+		}
+
+		w.putClicks(1, 10, 2000)
+		first := w.launch(w.live, w.parts)
+		defer first.stop()
+		time.Sleep(40 * time.Second)
+		w.wantTotal(3000, 5000)
+		w.wantActive(second, finding.StageBehind, false)
+	})
+}
+
+func TestUnevenStagesUntilEnd(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.putClicks(0, 0, 100)
+		w.putClicks(1, 0, 10)
+		log := w.runToEnd(false, w.parts, w.whole)
+		w.wantTotal(9, 18)
+		if !strings.Contains(log, "If none will come, run both stages with --close-open") {
+			t.Errorf("the log does not explain the open windows:\n%s", log)
+		}
+
+		w.putClicks(1, 10, 50)
+		log = w.runToEnd(true, w.parts, w.whole)
+		w.wantTotal(100, 150)
+		w.wantNoLog(log, "stage-behind")
+	})
+}
+
+func TestSecondStageWritesSoonAfterTheFirst(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.parts = testkit.Parsed(t, strings.Replace(partsSpec, "10s", "1m", 1))
+		w.whole = testkit.Parsed(t, strings.Replace(wholeSpec, "10s", "1m", 1))
+		both := w.launch(w.live, w.parts, w.whole)
+		defer both.stop()
+
+		time.Sleep(time.Until(time.Now().Truncate(time.Minute).Add(time.Minute)))
+		for range 125 {
+			w.putTexts("clicks", 0, time.Now(), `{"ms":1}`)
+			w.putTexts("clicks", 1, time.Now(), `{"ms":1}`)
+			time.Sleep(time.Second)
+		}
+		w.wantTotal(2, 240)
+		w.wantNoLog(both.log.String(), "stage-")
+	})
+}
+
+func TestSecondStageEstimatesWithoutCommits(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.putClicks(0, 0, 10)
+		w.runToEnd(true, w.parts)
+		if _, err := kadm.NewClient(w.client).DeleteGroup(t.Context(), w.config("").groupOf(w.parts)); err != nil {
+			t.Fatal(err)
+		}
+		second := w.launch(w.live, w.whole)
+		defer second.stop()
+		time.Sleep(30 * time.Second)
+		w.wantTotal(10, 10)
+		w.wantActive(second, finding.StageNotFollowed, true)
+	})
+}
+
+func TestReloadRemovesTheFirstStage(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		w.putClicks(0, 0, 100)
+		w.putClicks(1, 0, 10)
+		w.runToEnd(false, w.parts)
+		reloads := make(chan Reload)
+		second := w.launch(func(c *Config) {
+			w.live(c)
+			c.Reloads = reloads
+		}, w.whole)
+		defer second.stop()
+		time.Sleep(90 * time.Second)
+		w.wantTotal(9, 18)
+
+		outcome := make(chan error, 1)
+		reloads <- Reload{Plans: []*planner.Plan{w.whole}, Done: func(err error) { outcome <- err }}
+		if err := <-outcome; err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(30 * time.Second)
+		w.wantTotal(99, 108)
+		w.wantActive(second, finding.StageBehind, false)
+	})
+}
