@@ -4,11 +4,13 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/problems"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -200,4 +202,56 @@ func TestReloadRemovesTheFirstStage(t *testing.T) {
 		w.wantTotal(99, 108)
 		w.wantActive(second, finding.StageBehind, false)
 	})
+}
+
+// A second stage that is added later reads the timestamps of its backlog first. A history that a backfill has written
+// counts like any other, although the live results come after it.
+func TestSecondStageStreamsThroughABackfilledHistory(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		w := newTwoStages(t)
+		// Only a single shard can resume from its sink.
+		w.parts = testkit.Parsed(t, strings.Replace(partsSpec, "shard: partition,", "", 1))
+		w.putClicks(0, 0, 6000)
+		w.putClicks(1, 0, 100)
+		cfg := w.config("backfill")
+		w.live(&cfg)
+		history := BackfillRequest{From: w.yesterday, To: w.yesterday.Add(50_000 * time.Second), Mode: BackfillOnlyMissing}
+		if _, err := Backfill(t.Context(), cfg, []*planner.Plan{w.parts}, history); err != nil {
+			t.Fatal(err)
+		}
+		first := w.launch(func(c *Config) {
+			w.live(c)
+			c.FromSink = true
+		}, w.parts)
+		defer first.stop()
+		time.Sleep(time.Minute)
+
+		var marks atomic.Int64
+		second := w.launch(func(c *Config) {
+			w.live(c)
+			c.Between = func(client engine.Client) engine.Client { return firstMarkCounter{client, &marks} }
+		}, w.whole)
+		defer second.stop()
+		time.Sleep(time.Minute)
+		w.wantTotal(6000, 6100)
+		if marks.Load() < 500 {
+			t.Errorf("the watermark rises in only %d steps over 6,000 windows", marks.Load())
+		}
+	})
+}
+
+// firstMarkCounter counts the marks that come with assignments.
+type firstMarkCounter struct {
+	engine.Client
+	count *atomic.Int64
+}
+
+func (c firstMarkCounter) Poll(r engine.Request) (engine.Fetch, error) {
+	fetch, err := c.Client.Poll(r)
+	for _, event := range fetch.Events {
+		if assigned, ok := event.(engine.Assigned); ok {
+			c.count.Add(int64(len(assigned.Marks)))
+		}
+	}
+	return fetch, err
 }
