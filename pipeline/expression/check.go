@@ -286,6 +286,9 @@ func (c *inference) takes(n *node, takes, gives Type) {
 // want sets the type of n, an argument of by, to t, or reports why n cannot have
 // it. by is nil if the type is required of the whole expression.
 func (c *inference) want(by, n *node, t Type) {
+	if t == Any {
+		return
+	}
 	k := c.of(n)
 	if k.typ == Any && k.number != nil && t != Number {
 		k.typ, k.why = Number, k.number
