@@ -3,14 +3,12 @@
 //	lookup.Table -> NewIndex -> Index;   Index, keys of records -> Probe.Find -> a row of the table for each record
 //	lookup.Table -> NewCells -> Cells;   Cells, these rows -> Cells.Numbers or Cells.Texts -> a column
 //
-// An Index and Cells are immutable, and all plans that use a table in the same way share them. They are flat slices
-// without pointers, so a large table costs the garbage collector nothing.
+// An Index and Cells are immutable, and all plans that use a table in the same way share them. Their large slices
+// have no pointers, so a large table costs the garbage collector nothing.
 package join
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/binary"
 	"fmt"
 	"hash/maphash"
 	"iter"
@@ -44,34 +42,45 @@ type Version struct {
 	Row   int
 }
 
-// Index is a hash table of the keys of a table.
+// Index is a hash table of the keys of a table. It identifies a key by a randomly seeded hash of 96 bits, because comparing
+// the text would cost each record another cache miss. With a million rows, the chance that a key is taken for another one
+// is about 1 in 10^23.
 type Index struct {
-	seed maphash.Seed
-	// slots is searched linearly from the slot that the low bits of a key's hash select, and is at most half full. A slot
-	// has the upper half of the hash, and below it the position of the key's entry. An empty slot is 0.
-	slots []uint64
-	// entries has, for each key, its length in 4 bytes, its target in 4 bytes, and the key itself. The target is the key's
-	// row, or the number of the key if the index is dated. Position 0 has an entry without a key, whose target is None.
-	entries []byte
+	table *lookup.Table
+	key   []int // as in the Definition
+	seeds [2]maphash.Seed
+	// slots is searched linearly from the slot that a key's hash selects, and is less than half full.
+	slots []slot
 	// The rows of key number n of a dated index are versions[firstVersion[n]:firstVersion[n+1]], in the order of time.
 	dated        bool
 	firstVersion []int32
 	versions     []Version
 }
 
-const entryHeader = 8
+type slot struct {
+	low  uint64 // of the hash
+	high uint32 // of the hash
+	// target is the row of the key, or the number of the key if the index is dated. It is None in an empty slot.
+	target int32
+}
 
 // NewIndex returns the index of a table. Rows with an empty cell in their key match no record, and are left out.
 func NewIndex(t *lookup.Table, d Definition) (*Index, []Mistake) {
 	return shared(t, fmt.Sprint("index ", d.Key, d.Since, d.Zone.Name), func(wrong *mistakes) *Index {
-		x := &Index{seed: maphash.MakeSeed(), slots: make([]uint64, 2<<bits.Len(uint(t.Len()))), dated: d.Since != None}
-		x.addEntry(nil, None)
+		respelled := respelledKeys(t, d.Key)
+		x := &Index{
+			table: t,
+			key:   d.Key,
+			seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()},
+			slots: slices.Repeat([]slot{{target: None}}, 2<<bits.Len(uint(t.Len()+len(respelled)))),
+			dated: d.Since != None,
+		}
 		if x.dated {
 			x.addDatedRows(t, d, wrong)
 		} else {
 			x.addRows(t, d, wrong)
 		}
-		x.entries = bytes.Clone(x.entries) // This frees the spare capacity.
+		x.addPlainKeys(respelled)
 		return x
 	})
 }
@@ -121,43 +130,38 @@ func (x *Index) addDatedRows(t *lookup.Table, d Definition, wrong *mistakes) {
 
 // add gives a key a target unless it has one already, and returns the key's target.
 func (x *Index) add(key []byte, target int32) int32 {
-	hash := maphash.Bytes(x.seed, key)
-	slot := x.slotOf(key, hash)
-	if *slot == 0 {
-		*slot = hash&^math.MaxUint32 | uint64(len(x.entries))
-		x.addEntry(key, target)
+	wanted := x.hash(key)
+	s := x.find(wanted)
+	if s.target == None {
+		*s = slot{wanted.low, wanted.high, target}
 	}
-	return x.targetAt(uint32(*slot))
+	return s.target
 }
 
-func (x *Index) addEntry(key []byte, target int32) {
-	x.entries = binary.LittleEndian.AppendUint32(x.entries, uint32(len(key)))
-	x.entries = binary.LittleEndian.AppendUint32(x.entries, uint32(target))
-	x.entries = append(x.entries, key...)
+// hash returns a slot with the hash of a key.
+func (x *Index) hash(key []byte) slot {
+	return slot{low: maphash.Bytes(x.seeds[0], key), high: uint32(maphash.Bytes(x.seeds[1], key))}
 }
 
-func (x *Index) targetAt(entry uint32) int32 {
-	return int32(binary.LittleEndian.Uint32(x.entries[entry+4:]))
-}
-
-func (x *Index) keyAt(entry uint32) []byte {
-	return x.entries[entry+entryHeader:][:binary.LittleEndian.Uint32(x.entries[entry:])]
-}
-
-// slotOf returns the slot of a key, or the empty slot where it belongs.
-func (x *Index) slotOf(key []byte, hash uint64) *uint64 {
-	for i := hash; ; i++ {
-		slot := &x.slots[i&uint64(len(x.slots)-1)]
-		if *slot == 0 || *slot>>32 == hash>>32 && bytes.Equal(x.keyAt(uint32(*slot)), key) {
-			return slot
+// find returns the slot that has a hash, or the empty slot where it belongs.
+func (x *Index) find(wanted slot) *slot {
+	for i := wanted.low; ; i++ {
+		s := &x.slots[i&uint64(len(x.slots)-1)]
+		if s.low == wanted.low && s.high == wanted.high || s.target == None {
+			return s
 		}
 	}
 }
 
+func (x *Index) exactTarget(key []byte) int32 { return x.find(x.hash(key)).target }
+
 // Versions returns the rows of a key in the order of time, or none. The caller must not change them.
 func (x *Index) Versions(key string) []Version {
-	slot := x.slotOf([]byte(key), maphash.String(x.seed, key))
-	return x.versionsOf(x.targetAt(uint32(*slot)))
+	target := x.exactTarget([]byte(key))
+	if target == None {
+		target = x.plainTarget([]byte(key))
+	}
+	return x.versionsOf(target)
 }
 
 func (x *Index) versionsOf(target int32) []Version {
@@ -173,12 +177,12 @@ func (x *Index) versionsOf(target int32) []Version {
 // Keys returns each key with its Versions, in the order of the file.
 func (x *Index) Keys() iter.Seq2[string, []Version] {
 	return func(yield func(string, []Version) bool) {
-		for entry := uint32(entryHeader); int(entry) < len(x.entries); {
-			key := x.keyAt(entry)
-			if !yield(string(key), x.versionsOf(x.targetAt(entry))) {
+		for row, key := range keysOf(x.table, x.key) {
+			versions := x.versionsOf(x.exactTarget(key))
+			isEarliest := len(versions) > 0 && versions[0].Row == row
+			if isEarliest && !yield(string(key), versions) {
 				return
 			}
-			entry += entryHeader + uint32(len(key))
 		}
 	}
 }

@@ -3,6 +3,7 @@ package join
 import (
 	"fmt"
 	"iter"
+	"math"
 	"strconv"
 	"strings"
 
@@ -27,6 +28,9 @@ func AppendValue(key []byte, v stream.GroupValue) []byte {
 	case stream.KeyInteger:
 		return strconv.AppendInt(key, v.Integer(), 10)
 	case stream.KeyNumber:
+		if math.Abs(v.Number()) >= 1<<63 { // It has been rounded, so its digits could be those of another id.
+			return strconv.AppendFloat(key, v.Number(), 'e', -1, 64)
+		}
 		return strconv.AppendFloat(key, v.Number(), 'f', -1, 64)
 	}
 	return v.AppendJSON(key)

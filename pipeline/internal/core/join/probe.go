@@ -1,14 +1,12 @@
 package join
 
 import (
-	"bytes"
-	"hash/maphash"
 	"slices"
 	"sort"
 )
 
-// This file searches an index for many keys at once. In a large table, both the slot and the entry of a key are usually
-// in no cache, and reading either takes longer than decoding the record. A processor can wait for many reads at the same
+// This file searches an index for many keys at once. In a large table, the slot of a key is usually in no cache,
+// and reading it takes longer than decoding the record. A processor can wait for many reads at the same
 // time, but only if no unpredictable branch lies between them. So each kind of read has a short loop of its own.
 
 // stride is the number of keys that go through the loops together. What one loop has read for them is still in the
@@ -20,9 +18,7 @@ type Probe struct {
 	// Rows has the row of the table for each key of the last call of Find, or None.
 	Rows []int32
 
-	hashes [stride]uint64
-	slots  [stride]uint64
-	ends   [stride]byte
+	hashes [stride]slot
 	firsts [stride]int32
 	starts [stride]int64
 }
@@ -41,30 +37,19 @@ func (p *Probe) Find(x *Index, keys [][]byte, times []int64) {
 
 func (p *Probe) findTargets(x *Index, keys [][]byte, targets []int32) {
 	hashes := p.hashes[:len(keys)]
-	slots := p.slots[:len(keys)]
-	mask := uint64(len(x.slots) - 1)
 	for i, key := range keys {
-		hashes[i] = maphash.Bytes(x.seed, key)
+		hashes[i] = x.hash(key)
+	}
+	// This loop only brings the slots into the cache.
+	slots := x.slots
+	for i := range hashes {
+		targets[i] = slots[hashes[i].low&uint64(len(slots)-1)].target
 	}
 	for i, hash := range hashes {
-		slots[i] = x.slots[hash&mask]
-	}
-	for i, hash := range hashes {
-		for next := hash + 1; slots[i]>>32 != hash>>32 && slots[i] != 0; next++ {
-			slots[i] = x.slots[next&mask]
+		targets[i] = x.find(hash).target
+		if targets[i] == None {
+			targets[i] = x.plainTarget(keys[i])
 		}
-	}
-	// An entry can lie in two cache lines, so both of its ends are read. Only the reading matters, and not the result.
-	entries := x.entries
-	for i, slot := range slots {
-		start := int(uint32(slot))
-		p.ends[i] = entries[start] ^ entries[min(start+entryHeader+len(keys[i]), len(entries))-1]
-	}
-	for i, slot := range slots {
-		if slot != 0 && !bytes.Equal(x.keyAt(uint32(slot)), keys[i]) { // Another key has the same half of the hash.
-			slot = *x.slotOf(keys[i], hashes[i])
-		}
-		targets[i] = x.targetAt(uint32(slot))
 	}
 }
 
