@@ -201,6 +201,7 @@ func (size *Size) applyCommittedOffset(s *shard, p *partition) {
 	total.Add(p.uncommitted.counts)
 	size.totals[p.ID] = total
 	p.uncommitted.counts = Counts{}
+	size.commitMisses(p)
 	if p.uncommitted.losses != nil { // Losses are the records that are in no result, by reason.
 		size.addLosses(p.ID.Topic, p.uncommitted.losses)
 		p.uncommitted.losses = nil

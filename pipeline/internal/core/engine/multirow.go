@@ -251,6 +251,10 @@ func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 		return s.reject(p, r.why, deadLetter, Fates{}, rowCount+r.Filtered+r.Deleted)
 	}
 
+	if s.countsMisses {
+		s.countMisses(p, b, r.from, r.to)
+	}
+
 	// outcomes counts all objects that are not refused. The rows that are not passing are duplicates or filtered.
 	outcomes := r.openRows
 	outcomes.Duplicate = int64(len(b.DuplicatesIn(r.from, r.to)))

@@ -106,6 +106,9 @@ func (s *shard) passingRows(p *partition, b *stream.Batch, from, to int, firstRe
 		// In Counts, the duplicates are a part of Filtered.
 		p.uncommitted.counts.Filtered += int64(to - from - rows.Length())
 		p.uncommitted.counts.Duplicate += int64(len(b.DuplicatesIn(from, to)))
+		if s.countsMisses {
+			s.countMisses(p, b, from, to)
+		}
 	}
 	return rows
 }

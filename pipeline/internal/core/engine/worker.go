@@ -59,6 +59,7 @@ func NewWorker(plan *planner.Plan, client Client, closeOpen bool) *Worker {
 	// The observer looks for signs that the spec does not fit its counters and gauges. One is enough, because all sizes
 	// get the same rows. The windows of the first size close soonest.
 	w.firstSize().observer = symptoms.NewObserver(planner.Open(plan))
+	w.firstSize().countsMisses = planner.Open(plan).ReadsTables()
 	return w
 }
 

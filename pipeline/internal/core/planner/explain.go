@@ -94,7 +94,9 @@ type NamedField struct {
 func (p *Plan) Named(source int) (fields []NamedField) {
 	s := p.parts.Sources[source]
 	for _, n := range s.needs {
-		if n.read.Name != "" && n.form != stream.Text && n.form != stream.Boolean {
+		if (n.form == stream.Key || n.form == stream.Presence) && s.feedsLookupKey(n.path) {
+			n.form = stream.Key // The id 007 in a CSV file must not become the number 7.
+		} else if n.read.Name != "" && n.form != stream.Text && n.form != stream.Boolean {
 			n.form = stream.Number // an expression takes a number wherever it takes several types
 		}
 		if s.TimeIndex() >= 0 && n.at == s.Spec.Path+".derive."+s.Spec.Time.Field && n.form == stream.Number {

@@ -175,6 +175,11 @@ func (d *sourceCompiler) bindKeys(l *Lookup) {
 	}
 }
 
+// ReadsTables reports whether a source of the plan has a lookup.
+func (p Opened) ReadsTables() bool {
+	return slices.ContainsFunc(p.Sources, func(s *Source) bool { return len(s.Lookups) > 0 })
+}
+
 // lookupKeys returns the values of the keys of all lookups.
 func (s *Source) lookupKeys() (keys []GroupColumn) {
 	for _, l := range s.Lookups {

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/expression"
 	"github.com/aggrun/aggrun/spec"
@@ -69,13 +70,10 @@ func derivedReads(groups []GroupColumn) (reads []expression.Read) {
 	return reads
 }
 
-// expectsMisses reports whether where tests for a row, as with a list of allowed devices, or whether every use of the
-// table has a default.
+// expectsMisses reports whether where requires a row, as with a list of allowed devices, or whether every use of the
+// table has a default or is a comparison with nil.
 func (d *sourceCompiler) expectsMisses(l *Lookup) bool {
 	reads := derivedReads(slices.Concat(d.Groups, d.Matches))
-	for _, in := range d.instances {
-		reads = append(reads, in.checked.Reads...)
-	}
 	for i, arg := range d.args {
 		reads = append(reads, expression.Read{Name: d.Inputs[i].derived.name})
 		if arg != nil {
@@ -86,12 +84,27 @@ func (d *sourceCompiler) expectsMisses(l *Lookup) bool {
 		of, _ := d.lookupOf(r.Name)
 		return of == l
 	}
+	for _, in := range d.instances {
+		isKey := in.lookup != nil && slices.ContainsFunc(in.checked.Reads, isOwn)
+		if !isKey || !d.expectsMisses(in.lookup) {
+			reads = append(reads, in.checked.Reads...)
+		}
+	}
 	if d.where != nil {
-		tests := func(r expression.Read) bool { return isOwn(r) && r.Type == expression.Presence }
-		if slices.ContainsFunc(d.where.checked.Reads, tests) {
+		where := strings.Join(strings.Fields(d.Spec.Where), "")
+		requires := func(r expression.Read) bool { return isOwn(r) && strings.Contains(where, r.Name+"!=nil") }
+		if slices.ContainsFunc(d.where.checked.Reads, requires) {
 			return true
 		}
 		reads = append(reads, d.where.checked.Reads...)
 	}
 	return !slices.ContainsFunc(reads, func(r expression.Read) bool { return isOwn(r) && !r.Guarded })
+}
+
+// feedsLookupKey reports whether the key of a lookup reads a field, itself or through derived fields.
+func (s *Source) feedsLookupKey(path string) (feeds bool) {
+	for _, l := range s.Lookups {
+		s.eachRead(&expression.Checked{Reads: l.reads}, func(r expression.Read) { feeds = feeds || r.Name == path })
+	}
+	return feeds
 }

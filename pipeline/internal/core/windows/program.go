@@ -189,3 +189,9 @@ func (prog *program) copyRow(row int, dst []float64) {
 		dst[input] = nan
 	}
 }
+
+// Joined returns the keys of a lookup, and the rows that they have found in its table, for the batch of a source that was
+// evaluated last.
+func (s *Store) Joined(source int, l *planner.Lookup) (keys [][]byte, rows []int32) {
+	return s.programs[source].Joined(l)
+}

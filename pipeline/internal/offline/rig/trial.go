@@ -48,7 +48,7 @@ type Outcome struct {
 	Topics   map[string]Counts // of each
 	FirstBad stream.DeadLetter // without its record; set if Bad is not 0
 	Sinks    map[string]*Sink
-	Symptoms []finding.Finding // of counters and gauges
+	Symptoms []finding.Finding // of counters, gauges and lookups
 }
 
 // Counts say what happened to records. A record without a value is in none of them.

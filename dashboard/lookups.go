@@ -1,0 +1,21 @@
+package dashboard
+
+import (
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/status"
+)
+
+// lookups returns the metrics of pipelines that have lookup tables.
+func lookups() []metric {
+	return []metric{
+		{"aggrun_lookup_misses_total", "rows", counter, nil, []string{"lookup"},
+			"Committed rows that matched nothing in a lookup table. Rows that where filters out count only if it depends on " +
+				"that table. Only for pipelines with lookups.",
+			func(p *status.Pipeline, _ time.Time, out *values) {
+				for name, rows := range p.LookupMisses {
+					out.add(float64(rows), name)
+				}
+			}},
+	}
+}
