@@ -3,6 +3,8 @@ package main
 import (
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -41,12 +43,12 @@ func TestReleasedMetrics(t *testing.T) {
 	t.Run("named in files", func(t *testing.T) { checkNames(t, vocabulary(plain), vocabulary(apart)) })
 }
 
-// metricPipelines have a rollup, unique, updates and spans, which have metrics of their own. Only the first
+// metricPipelines have a rollup, unique, updates, spans and a lookup, which have metrics of their own. Only the first
 // record of each second is unique, so the fate duplicate appears.
 const metricPipelines = `
 pipelines:
   MY-NAME: {source: {topics: MY-NAME-000, derive: {second: floor($time)}, unique: second}, window: 1s, rollups: 2s, updates: 1s, idle: 200ms, operations: [count], sink: MY-NAME-out}
-  MY-NAME-spans: {source: MY-NAME-000, window: {from: {topic: MY-NAME-001, derive: {end: time - 1}}, start: time, end: end}, operations: [count], sink: MY-NAME-spans}
+  MY-NAME-spans: {source: {topics: MY-NAME-000, lookup: {t: {file: TABLE, key: time}}}, window: {from: {topic: MY-NAME-001, derive: {end: time - 1}}, start: time, end: end}, operations: [count], sink: MY-NAME-spans}
 `
 
 // releasedPaths are those that a worker answers with status 200. NAME stands for a pipeline.
@@ -59,7 +61,11 @@ var releasedPaths = []string{
 func (s *stage) families(name string) map[string]*dto.MetricFamily {
 	s.t.Helper()
 	s.history(name, 2, "1", "--max-messages", "300", "--frequency", "100", "--start", "-1m")
-	w := s.start("run", "--pprof", "-f", s.spec(strings.ReplaceAll(metricPipelines, "NAME", name)))
+	table := filepath.Join(s.t.TempDir(), "table.csv")
+	if err := os.WriteFile(table, []byte("time,site\n1,A\n"), 0o600); err != nil {
+		s.t.Fatal(err)
+	}
+	w := s.start("run", "--pprof", "-f", s.spec(strings.NewReplacer("NAME", name, "TABLE", table).Replace(metricPipelines)))
 	defer w.end()
 	at, text := w.at(s.t), ""
 	testcluster.Eventually(s.t, func() bool {

@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"sync"
 
 	"github.com/aggrun/aggrun/internal/csvrecords"
 	"github.com/aggrun/aggrun/internal/jsonlines"
@@ -79,7 +80,10 @@ func readUnchanged(f file, path string, needed []string) (*lookup.Table, error) 
 		return nil, errors.New("the file changed while it was being read. Write a new table under another name, and " +
 			"rename it when it is complete")
 	}
-	return table, broken
+	if broken != nil {
+		return nil, broken
+	}
+	return table.WithCache(new(sync.Map)), nil
 }
 
 func parse(r io.Reader, path string, needed []string) (*lookup.Table, error) {

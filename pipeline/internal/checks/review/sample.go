@@ -46,8 +46,9 @@ func (v *version) sampleFindings() (found []finding.Finding) {
 			"all of the last %s. Check the where condition.",
 			v.Spec.Name, words.Count(s.Records(), "record")).At(v.Spec, source.Path+".where"))
 	default:
-		found = slices.Concat(found, v.silentSources(), v.lateRecords(), s.Symptoms)
+		found = slices.Concat(found, v.silentSources(), v.lateRecords())
 	}
+	found = append(found, s.Symptoms...) // Keys that a lookup table lacks may be why all records are filtered out.
 	for _, null := range v.alwaysNull() {
 		path, _ := v.definition(null)
 		what := null.name

@@ -133,6 +133,8 @@ type uncommitted struct {
 	counts Counts
 	// losses are the records that are in no result, by reason. It is nil if there are none.
 	losses *Losses
+	// misses are the rows that matched nothing in a lookup table.
+	misses missList
 	// deadLetters go into the partition's next commit. Their records lie from offsets.committed up to
 	// offsets.applied, or up to offsets.lookedAhead if the gate of spans has applied them early.
 	deadLetters []stream.DeadLetter

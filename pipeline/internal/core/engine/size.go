@@ -50,6 +50,8 @@ type Size struct {
 	losses Losses                      // the committed records that are in no result
 	// newLosses has the part of losses that TakeLosses has not returned yet, by topic.
 	newLosses map[string]*Losses
+	// misses has the committed rows that matched nothing in a lookup table, until TakeMisses returns them.
+	misses missList
 
 	// eventError is the first error from restoring an assigned partition. Event.apply returns no error, so
 	// applyFetch returns it later in the same step.
@@ -67,6 +69,8 @@ type common struct {
 	declared declaredSpans // the windows that the topic of window.from has declared
 	// closeOpen makes a run under --until-end close the windows that are still open when everything has been read.
 	closeOpen bool
+	// countsMisses is set if the plan has lookups and this is its first size.
+	countsMisses bool
 }
 
 func newCommon(plan planner.Opened, store *windows.Store) *common {
