@@ -2,6 +2,7 @@ package engine
 
 import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows/sessionwindows"
@@ -29,6 +30,7 @@ type partition struct {
 
 	offsets     offsets         // how far the partition is read and committed
 	progress    progress        // how far its event time has come
+	marks       stages.Track    // how far the pipeline that writes it has come, in a second stage
 	idle        idleness        // whether the shard has to wait for it
 	flow        flowControl     // whether the client fetches it
 	skipped     skippedWindows  // the windows that began before reading did
@@ -131,6 +133,8 @@ type uncommitted struct {
 	counts Counts
 	// losses are the records that are in no result, by reason. It is nil if there are none.
 	losses *Losses
+	// misses are the rows that matched nothing in a lookup table.
+	misses missList
 	// deadLetters go into the partition's next commit. Their records lie from offsets.committed up to
 	// offsets.applied, or up to offsets.lookedAhead if the gate of spans has applied them early.
 	deadLetters []stream.DeadLetter
