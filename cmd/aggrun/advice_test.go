@@ -38,6 +38,9 @@ const (
 	ofDevices  = "source: {topics: MY-devices, format: json, time: "
 	counted    = ofDevices + "polled}, window: 5m, aggregates: "
 	meterVolts = "source: MY-dome, sink: MY-volts" + maxima
+
+	ofParts     = "source: {topics: MY-parts, format: json, "
+	byPartition = ofMast + "}, sink: MY-parts, group_by: $partition, shard: partition" + maxima
 )
 
 var adviceCases = []adviceCase{
@@ -52,6 +55,9 @@ var adviceCases = []adviceCase{
 	{code: finding.WrongFormat, settings: "sources: [MY-lift, MY-mast]" + maxima, says: "in place of sources[1]"},
 	{code: finding.WrongFormat, settings: "source: {topics: MY-lift, format: json}" + maxima},
 	{code: finding.FormatDoubtful, settings: "source: {topics: MY-lines, format: {type: protobuf, schema: 'SCHEMA'}}, sink: {config: {retention.ms: -1}}, window: 1s, aggregates: {n: count()}"},
+	{code: finding.StageUnordered, settings: ofParts + "time: time}" + maxima, others: "parts: {" + byPartition + "}"},
+	{code: finding.StageUnordered, settings: ofParts + "}" + maxima, others: "parts: {" + ofMast + "}, sink: MY-parts, window: {session: 1m}, operations: max}"},
+	{code: finding.StageGrace, settings: ofParts + "}, window: {size: 1s, grace: 2m}, operations: max", others: "parts: {" + byPartition + "}"},
 	{code: finding.WrongRegistry, settings: "source: MY-lift-aggregated" + maxima, others: "lift: {source: MY-lift" + maxima + "}"},
 	{code: finding.FieldMissing, settings: "source: {topics: MY-lift, where: state == tracking && temp > 1}" + maxima, says: `where: 'state == "tracking" && temp > 1'`},
 	{code: finding.FieldMissing, settings: "source: {topics: MY-grown, fields: [x, text], derive: {y: x + 1}}" + maxima, says: "text_number: number(text)` in source.derive"},

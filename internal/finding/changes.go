@@ -21,6 +21,8 @@ const (
 	GroupsChanged    Code = "groups-changed"
 	FieldRemoved     Code = "field-removed"
 	FieldInUse       Code = "field-in-use"
+	StageGrace       Code = "stage-grace"
+	StageIdleOff     Code = "stage-idle-off"
 	SinkInUse        Code = "sink-in-use"
 	ValuesChanged    Code = "values-changed"
 	SeriesReset      Code = "series-reset"
@@ -65,6 +67,8 @@ var changes = []Kind{
 	{SessionsChanged, Warning, "Open sessions may end differently", "The change affects where sessions end. Parts of the sessions that are open during the deploy can be lost or repeated.", newVersion},
 	{FieldRemoved, Warning, "A field is removed from the results", "Results lose a field. The registry considers that compatible, but consumers get null for the field.", "Check the consumers, and accept the finding with `--allow`."},
 	{FieldInUse, Error, "Another pipeline needs a missing field", "A pipeline reads the results of another one, and needs a field that these results will not have.", "Keep the field, or change both pipelines together."},
+	{StageGrace, Note, "A long grace delays a second stage", "The pipeline follows the commits of its first stage, so it waits for slow shards without any `grace`.", "Shorten `window.grace`, unless a partition of the first stage can get old records after it was idle."},
+	{StageIdleOff, Note, "A silent partition holds back a second stage", "The first stage has `shard: partition`, and one of the stages has `idle: off`, so the second stage waits for every source partition of the first.", "If partitions can be silent, set `idle` to a duration."},
 	{SinkInUse, Error, "Another pipeline depends on a changed sink", "A pipeline reads a sink that gets no more results, or gets them in another format.", "Keep the sink as it is, or change both pipelines together."},
 	{ValuesChanged, Warning, "Result fields change their meaning", "Result fields keep their names, but are computed differently or from different records.", "Give the changed fields new names, or accept the finding with `--allow`."},
 	{SeriesReset, Warning, "Counters and gauges start over", "Counters and gauges start over, because `where`, `time`, `group_by`, `series` or the window changes, or because windows are skipped. The interval between the last sample of a series and its next one is missing from the results.", "If only `where` changes, deploy with `--keep-open-windows`. Otherwise fix any `series-merged` finding, accept this one with `--allow`, and backfill the window that the message names."},

@@ -125,8 +125,12 @@ func (c *check) run(ctx context.Context) error {
 	if c.Running != nil {
 		return nil
 	}
-	if err := c.checkStart(ctx, all.Usable()); err != nil || c.Sample == 0 {
+	if err := c.checkStart(ctx, all.Usable()); err != nil {
 		return err
+	}
+	c.warnOfStages(ctx, all.Usable())
+	if c.Sample == 0 {
+		return nil
 	}
 	return c.preview(ctx)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/internal/finding"
 	"github.com/aggrun/aggrun/internal/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 )
 
 func replaces(s cluster.Settings) bool {
@@ -28,7 +29,16 @@ func (c *check) warnOfSinkTimestamps(all Topics) {
 
 // warnOfSourceTimestamps tells of sources whose records have no other event time than the broker's.
 func (c *check) warnOfSourceTimestamps(all Topics) {
-	if sources := all.where(func(a *Topic) bool { return !c.timed(a.Name) && replaces(a.Settings) }); len(sources) > 0 {
+	replaced := all.where(func(a *Topic) bool { return !c.timed(a.Name) && replaces(a.Settings) })
+	if len(replaced) == 0 {
+		return
+	}
+	// A second stage must not be told to set source.time, because it would then stop following its first stage.
+	follower := stages.NewFollower(c.plan, c.Writers, false)
+	if sinks := replaced.where(func(a *Topic) bool { return follower.Follows(a.Name) }); len(sinks) > 0 {
+		c.warn(c.source(sinks[0]).Path, ReplacedTimestamps(c.Commands, sinks.Names()))
+	}
+	if sources := replaced.where(func(a *Topic) bool { return !follower.Follows(a.Name) }); len(sources) > 0 {
 		f := finding.New(finding.SourceTimestamps, "In %s, event time is when the broker wrote a record "+
 			"(message.timestamp.type=LogAppendTime). If a field holds the time of the measurement, name it in source.time.",
 			named("topic", sources.Names()))
