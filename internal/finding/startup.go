@@ -15,6 +15,8 @@ const (
 	ReviseRetention      Code = "revise-retention"
 	StateTopic           Code = "state-topic"
 	SnapshotsRequired    Code = "snapshots-required"
+	StageUnordered       Code = "stage-unordered"
+	UpdatesCounted       Code = "updates-counted"
 	SourceTimestamps     Code = "source-timestamps"
 	WrongFormat          Code = "wrong-format"
 	FormatDoubtful       Code = "format-doubtful"
@@ -92,6 +94,8 @@ var startup = []Kind{
 	{ReviseRetention, Warning, "Source retention is too short for revisions", "A source topic keeps records for less than `updates.revise` plus the window and any `unique.within`, so some windows cannot be revised when late records arrive.", "Raise its `retention.ms`, or lower `updates.revise`."},
 	{StateTopic, Error, "The state topic cannot be used", "The pipeline cannot save or load its state. For example, the state topic is missing, denies access, is compacted, or keeps records for less than two days.", "Create the topic, or correct its settings or ACLs, as the message says."},
 	{SnapshotsRequired, Note, "Restarts depend on snapshots", "A source keeps records for less than 4 × (size + grace), so restarts depend on snapshots in the state topic.", "No action is needed. The `plan` command shows how a change to the spec affects the open windows."},
+	{StageUnordered, Warning, "A second stage can lose results as late", "The pipeline reads results that can be out of order, and cannot follow the commits of their writer. The stages are in separate specs or read each other, the topic has another writer, the source has its own `time`, either stage has sessions, or the first has spans.", "Remove the cause that the message names. Otherwise, choose a `grace` that covers the longest delay, and accept the finding with `--allow`."},
+	{UpdatesCounted, Warning, "A second stage adds up an updates topic", "An updates topic has several versions of each result, and functions such as `sum`, `count` and `mean` include all of them.", "Read the sink instead, or add `rollups` to the first stage."},
 	{SourceTimestamps, Note, "Event time is the broker's append time", "A source topic uses `LogAppendTime`, so records are assigned to windows by when the broker wrote them.", "If a field has the time of the measurement, name it in `time`."},
 	{WrongFormat, Error, "Records are in a different format", "Recent records are not in the format that the spec expects.", "Set `format` in the source as the message says."},
 	{FormatDoubtful, Warning, "Records may be in a different format", "Recent records do not look like the format that the spec expects. There may be no error, because Protobuf decodes many other records as messages full of zeros.", "Set `format` in the source as the message says, unless the spec is right."},

@@ -68,7 +68,12 @@ func (c *change) checkLimits() {
 }
 
 func (c *change) checkGrace(old time.Duration) {
-	if next := c.next.Spec.Window.Grace; next < old {
+	if next := c.next.Spec.Window.Grace; next < old && c.next.followsAllSources() {
+		f := finding.New(finding.LimitTightened, "The grace period shrinks from %s to %s. The pipeline still waits for "+
+			"its first stage, so this matters only if a partition of that stage gets old records after it was idle.",
+			words.Duration(old), words.Duration(next))
+		c.report(as(finding.Note, f), "window.grace")
+	} else if next < old {
 		c.report(finding.New(finding.LimitTightened, "The grace period shrinks from %s to %s, so records that arrive "+
 			"more than %[2]s after the end of their window can be late.",
 			words.Duration(old), words.Duration(next)), "window.grace")

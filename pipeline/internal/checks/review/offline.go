@@ -72,6 +72,7 @@ func (w *offline) inspect(ctx context.Context, versions []*version) error {
 	for _, v := range versions {
 		w.findTopics(v)
 		w.noteFormats(v)
+		v.findings = append(v.findings, preflight.StageFindings(v.Plan, v.writers)...)
 		if err := w.check(ctx, v); err != nil {
 			return err
 		}

@@ -31,13 +31,14 @@ type Inspector interface {
 // online is the world of a cluster.
 type online struct {
 	Inspector
-	listed kadm.TopicDetails
-	tails  map[string]*cluster.Tail // the recent records that all versions are tried on
+	options preview.Options
+	listed  kadm.TopicDetails
+	tails   map[string]*cluster.Tail // the recent records that all versions are tried on
 }
 
 // Online reviews plans against a cluster.
 func Online(ctx context.Context, from Inspector, plans, base []*planner.Plan, o preview.Options) (*preview.Report, error) {
-	report, err := run(ctx, &online{Inspector: from, tails: map[string]*cluster.Tail{}}, plans, base, o)
+	report, err := run(ctx, &online{Inspector: from, options: o, tails: map[string]*cluster.Tail{}}, plans, base, o)
 	if err == nil && !o.Based {
 		report.Unchecked = []string{"removed pipelines, and the old values of settings (give --base)"}
 	}
@@ -63,6 +64,9 @@ func (w *online) inspect(ctx context.Context, versions []*version) error {
 			t.mirrored = mirrors.of(t.name, w.tails[t.name])
 		}
 		v.findings = slices.Concat(v.findings, v.unusedPatterns(w.listed.Names()), v.mirroredSources())
+		if err := w.findFallbacks(ctx, v); err != nil && !v.isBase {
+			return err
+		}
 	}
 	w.readSinkSettings(ctx, versions)
 	w.checkNewSinks(ctx, slices.DeleteFunc(next, func(v *version) bool { return len(reports[v].Create) == 0 }))

@@ -64,6 +64,8 @@ func (r *review) checkStages() {
 		if reader.next == nil {
 			continue
 		}
+		reader.restoreStageWarnings()
+		reader.state = append(reader.state, reader.next.stageDelays()...)
 		for source, s := range reader.next.Spec.Sources {
 			var own []feed
 			for _, name := range s.Topics {
