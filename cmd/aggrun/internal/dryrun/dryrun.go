@@ -148,10 +148,13 @@ func writing(p *pipeline.Plan) []line {
 	for _, r := range p.Spec.Rollups {
 		lines = append(lines, line{"rollup " + r.Name, r.Sink})
 	}
-	for _, path := range []string{"updates.topic", "updates.every", "updates.revise"} {
+	for _, path := range []string{"having", "top", "updates.topic", "updates.every", "updates.revise"} {
 		if text := specfields.Text(p.Spec, path); text != "" {
-			lines = append(lines, line{path, text})
+			lines = append(lines, line{path, oneLine(text)})
 		}
+	}
+	if sink.Time == spec.SinkTimeStart {
+		lines = append(lines, line{"result time", "the start of the window"})
 	}
 	return append(lines, line{"created with", made(sink)}, line{"record", record(p)}, line{"dead letters", p.DeadLetter()})
 }
