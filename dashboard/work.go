@@ -14,6 +14,9 @@ func commits() []metric {
 	return []metric{
 		{"aggrun_results_total", "records", counter, nil, nil, "Results written to sinks and committed.",
 			one(func(p *status.Pipeline) float64 { return float64(p.Results) })},
+		{"aggrun_results_left_out_total", "records", counter, nil, nil,
+			"Results that were not written because of `having` or `top`. Their records still count as aggregated.",
+			one(func(p *status.Pipeline) float64 { return float64(p.LeftOut) })},
 		{"aggrun_windows_total", "windows", counter, nil, nil, "Windows whose results were written and committed. A window has one result for each group.",
 			one(func(p *status.Pipeline) float64 { return float64(p.Windows) })},
 		{"aggrun_result_delay_seconds", "seconds", gauge, nil, nil,

@@ -65,6 +65,8 @@ func (b *builder) aggregate(f functions.Function, args []ast.Node, at int) *node
 	case inRecord:
 		return b.fail(at, "%s is an aggregate over all records of a window, but this expression is computed for each "+
 			"record; use %[1]s under aggregates", f.Name)
+	case inResult:
+		return b.fail(at, "%s", aggregateInResult(f.Name))
 	case inAggregate:
 		return b.fail(at, "%s cannot be used inside %s, because aggregates cannot be nested", f.Name, b.outer)
 	case inParam:

@@ -42,6 +42,9 @@ func (b *builder) scalar(fn *scalar, args []ast.Node, at int) *node {
 	default:
 		return b.checkConstants(n)
 	}
+	if fn.more && b.place == inResult && len(args) == 1 {
+		return b.fail(at, "%s", aggregateInResult(fn.name))
+	}
 	also := ""
 	if fn.more && b.place == inAggregate {
 		also = fmt.Sprintf("; the aggregate %s(x) cannot be used inside another aggregate", fn.name)

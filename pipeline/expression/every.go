@@ -33,7 +33,7 @@ func (b *builder) allElements(path string) (step, wrong string) {
 	switch {
 	case strings.Contains(path, every):
 		return "", fmt.Sprintf("a path can have [*] only once; select one element here, as in `%s[0]`", path)
-	case b.place == inRecord:
+	case b.place == inRecord, b.place == inResult:
 		return "", fmt.Sprintf("[*] selects several values per record, so it can only be used inside an aggregate. "+
 			"Write `mean(%s[*])` or `count_if(%[1]s[*] > 3)` under aggregates, or select one element here, as in `%[1]s[0]`", path)
 	}

@@ -157,7 +157,8 @@ func roundIf(x, float float64) float64 {
 // like the constant, as max(x) of the float 20.1 is, it counts as that constant.
 func (l *lowering) besideResult(n *node, other, own *term) *term {
 	c, ok := other.constant.(float64)
-	if !ok || !l.exact || n.op != opRead || l.tree.names[n.name].call < 0 {
+	isResult := n.op == opRead && (l.tree.ofResult || l.tree.names[n.name].call >= 0)
+	if !ok || !l.exact || !isResult {
 		return own
 	}
 	float := float64(float32(c))

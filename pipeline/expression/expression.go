@@ -75,6 +75,8 @@ type Tree struct {
 	nodes  int
 	names  []name
 	call   *Call // the call whose argument the tree is, or nil
+
+	ofResult bool // its names are the values of a result
 }
 
 // Read is a name that an expression reads.

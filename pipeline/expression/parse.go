@@ -37,14 +37,17 @@ type Parser struct {
 
 // Parse is the function Parse in the parser's zone.
 func (p Parser) Parse(src string) (*Tree, error) {
-	tree, _, err := p.read(src, false)
+	tree, _, err := p.read(src, inRecord)
 	return tree, err
 }
 
 // ParseAggregates is the function ParseAggregates in the parser's zone.
-func (p Parser) ParseAggregates(src string) (*Tree, []*Call, error) { return p.read(src, true) }
+func (p Parser) ParseAggregates(src string) (*Tree, []*Call, error) {
+	return p.read(src, overAggregates)
+}
 
-func (p Parser) read(src string, aggregates bool) (*Tree, []*Call, error) {
+func (p Parser) read(src string, where place) (*Tree, []*Call, error) {
+	aggregates := where == overAggregates
 	if err := bounded(src); err != nil {
 		return nil, nil, err
 	}
@@ -57,10 +60,7 @@ func (p Parser) read(src string, aggregates bool) (*Tree, []*Call, error) {
 		return nil, nil, err
 	}
 	r := &reader{Parser: p, src: src, offsets: offsets(src), aggregates: aggregates, left: maxNodes}
-	b := builder{reader: r, tree: &Tree{source: src}}
-	if aggregates {
-		b.place = overAggregates
-	}
+	b := builder{reader: r, tree: &Tree{source: src, ofResult: where == inResult}, place: where}
 	b.tree.root = b.node(parsed)
 	if r.left < 0 {
 		r.errs = Errors{{Msg: tooMany}}
@@ -147,6 +147,7 @@ const (
 	overAggregates              // aggregates
 	inAggregate                 // fields of a record, inside an aggregate
 	inParam                     // constants
+	inResult                    // the named values of a result
 )
 
 // builder makes one Tree from expr's nodes.

@@ -42,6 +42,9 @@ type commitPart struct {
 	committingThrough int64
 	hasResults        bool // the commit has final results of the shard
 	hasPartials       bool // it has partial results of open windows instead
+	// movesCarry is set if results were computed for the commit, even if having or top has left all of them out. Their
+	// windows have then moved the series state on.
+	movesCarry bool
 }
 
 // begin starts an empty commit. poll is what the client reported last: the clock time, the offsets of the state topic,
@@ -93,6 +96,7 @@ func (size *Size) build(only *shard) (*Commit, error) {
 
 	// The results of a very large window may be unlisted so far. The client then gets them in pages.
 	c.Results = size.store.Results()
+	c.LeftOut = size.store.LeftOut()
 	c.Unlisted = size.store.Unlisted()
 	if c.Unlisted > 0 {
 		c.NextPage = size.store.NextPage
@@ -130,9 +134,11 @@ func (size *Size) addShardToCommit(s *shard) error {
 
 	// Results may only be committed if the offsets of all their records are.
 	if fit.resultsFit {
-		room := size.maxResults() - len(size.store.Results())
+		consideredBefore := size.store.Considered()
+		room := size.maxResults() - consideredBefore
 		results, committingThrough := s.emit(room)
 		part.hasResults = len(results) > 0
+		part.movesCarry = size.store.Considered() > consideredBefore
 		part.committingThrough = committingThrough
 	}
 	return b.addChanged(part)
@@ -194,7 +200,7 @@ func (b *commitBuilder) addAll(part commitPart) error {
 // addState has to be called before they are encoded.
 func (b *commitBuilder) addState(part commitPart) {
 	if keeper := part.shard.keeper; keeper != nil {
-		changes := keeper.changes(part.hasResults, b.stateTopic, b.now)
+		changes := keeper.changes(part.movesCarry, b.stateTopic, b.now)
 		b.commit.State = append(b.commit.State, changes...)
 	}
 }

@@ -67,7 +67,8 @@ func (k *keeper) restore(pos checkpoint.Position) {
 }
 
 // changes returns what the commit that is being made writes to the state topic: a base, a delta or nothing. The results
-// of the commit must have been listed by now, and hasResults says whether the shard has any in it.
+// of the commit must have been listed by now, and hasResults says whether the shard has any, including those that
+// having and top leave out.
 func (k *keeper) changes(hasResults bool, stateTopic state.Extent, now int64) []state.Link {
 	if !hasResults {
 		// A commit without results changes nothing, but the table may still have the changes of an aborted one.

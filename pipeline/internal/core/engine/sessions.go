@@ -210,6 +210,7 @@ func (k *sessions) emit(e windows.Emission, maxResults int) (results []stream.Re
 		result := store.EmitLoose(e, session.Start, session.End, k.states)
 		result.After = session.Closes - session.End // A session ends at its last record, and closes only later.
 	}
+	store.ChooseResults(e, firstResult)
 	return store.Results()[firstResult:], through, false
 }
 

@@ -103,6 +103,27 @@ func (v GroupValue) Entries() iter.Seq2[[]byte, GroupValue] {
 	}
 }
 
+// Entry returns the value at a path within a KeyObject, or nil if there is none. A dot can be part of an entry's name,
+// or lead into an inner object. The empty path stands for v itself.
+func (v GroupValue) Entry(path string) GroupValue {
+	if path == "" {
+		return v
+	}
+	var inner GroupValue
+	for name, value := range v.Entries() {
+		if string(name) == path {
+			return value
+		}
+		if inner != nil || value.Type() != KeyObject {
+			continue
+		}
+		if rest, ok := strings.CutPrefix(path, string(name)+"."); ok {
+			inner = value.Entry(rest)
+		}
+	}
+	return inner
+}
+
 // AppendWithout appends a KeyObject without some of its entries, or nothing if v is null. A name with a dot
 // is that of an entry, or the path to one in an inner object.
 func (v GroupValue) AppendWithout(dst []byte, names []string) []byte {

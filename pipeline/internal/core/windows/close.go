@@ -52,6 +52,7 @@ type emitter struct {
 	follower    follower       // computes the functions of series, such as increase
 	names       nameBuffer     // holds the group values of results
 	unlisted    unlistedGroups // the rest of a window that is listed in pages
+	chooser     *chooser       // applies having and top; nil if the plan has neither
 
 	// results has the results of the commit, or of its current page. origins has an entry for each of them, and shares
 	// has the shares of one result after the other.
@@ -102,6 +103,7 @@ func newEmitter(plan planner.Opened) emitter {
 		aggregates:   newAggregateValues(plan),
 		untyped:      plan.Untyped() != nil,
 		follower:     follower{plan: plan},
+		chooser:      newChooser(plan),
 		cutoffTime:   math.MaxInt64,
 	}
 	// An operation is computed for each field. Its slot says which of the field's accumulators it reads.
@@ -114,6 +116,9 @@ func newEmitter(plan planner.Opened) emitter {
 // begin empties the emitter for another commit.
 func (em *emitter) begin() {
 	em.unlisted = unlistedGroups{}
+	if em.chooser != nil {
+		em.chooser.leftOut = stream.LeftOut{}
+	}
 	em.sorter.trim() // releases its memory if a large window has made it grow
 	em.beginPage()
 }
@@ -172,6 +177,7 @@ func (s *Store) Emit(
 		em.follower.beginShard(e) // finds the accumulators and the columns of the carry that functions of series read
 	}
 	first := len(em.results) // earlier results belong to other shards
+	consideredBefore := s.Considered()
 	em.nextPane = em.nextPane[:0]
 	for _, p := range partitions {
 		em.nextPane = append(em.nextPane, p.firstOpenAfter(from, s.plan.Windows))
@@ -183,7 +189,7 @@ func (s *Store) Emit(
 		if !found || end > to {
 			return em.results[first:], through, true
 		}
-		hasEnough := len(em.results)-first >= limit
+		hasEnough := s.Considered()-consideredBefore >= limit
 		hasMorePages := s.Unlisted() > 0 // only the last window of a commit can have them
 		if hasEnough || hasMorePages {
 			return em.results[first:], through, false
@@ -233,16 +239,20 @@ func (s *Store) listWindow(partitions []*Panes, e Emission, end int64) {
 		}
 	}
 
+	first := len(s.emitter.results)
 	end = min(end, s.emitter.cutoffTime) // a partial result covers only the time so far (see EmitOpen)
 	if e.Carry != nil {                  // the window also reads the series state, and moves it on
 		s.listCarriedWindow(e, start, end, st.sorted())
+		s.ChooseResults(e, first)
 		return
 	}
 	if len(s.plan.Groups) == 0 { // without group_by, all shares make one result
 		s.listResult(e, start, end, st.shares)
+		s.ChooseResults(e, first)
 		return
 	}
-	s.listFirstPage(e, start, end, st.sorted()) // all groups, unless there are so many that NextPage gets the rest
+	chosen := s.chooseGroups(e, start, end, st.sorted())
+	s.listFirstPage(e, start, end, chosen) // all groups, unless there are so many that NextPage gets the rest
 }
 
 // listResult adds the result of one group in the window from start to end. shares has the states of that group.

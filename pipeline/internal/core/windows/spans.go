@@ -110,11 +110,12 @@ func (s *Store) EmitSpans(
 	}
 	s.BeginInside(e)         // prepares the functions of series, such as increase, if the plan has any
 	first := len(em.results) // earlier results belong to other shards
+	consideredBefore := s.Considered()
 	through = stream.None
 	for _, span := range spans {
 		// A commit makes all spans final that end by some time, so those with the same end have to be in the same one.
 		hasNewEnd := span.End > through
-		hasEnough := len(em.results)-first >= limit
+		hasEnough := s.Considered()-consideredBefore >= limit
 		if hasNewEnd && hasEnough {
 			return em.results[first:], through, false
 		}
@@ -134,6 +135,7 @@ func (s *Store) EmitSpans(
 				r.Key = string(stream.GroupKey(r.Group))
 			}
 		}
+		s.ChooseResults(e, firstOfSpan)
 		through = span.End
 	}
 	return em.results[first:], through, true

@@ -1,0 +1,213 @@
+package windows
+
+import (
+	"math"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file applies having and top to the results of one window. All partitions that write to a sink form one shard,
+// because top is refused under shard: partition. So the results of a window are all that its sink gets for that window.
+//
+// Each result gets a score, which is the value of top.by, or 0 without top. The score is NaN if having is not true, or
+// if top.by has no value. A result is kept if it reaches the n-th largest score. With having: count > 1, n: 2 and
+// by: speed, that is 7:
+//
+//	group   A     B     C     D     E
+//	count   5     1     3     2     4
+//	speed   9     12    7     7     4
+//	score   9     NaN   7     7     4
+//	kept    yes   no    yes   yes   no
+//
+// A result is scored in scratch memory, and computed again if it is written. So a window with a million groups needs
+// only one more number for each of them, and the results that are kept can still be sent gradually and in pages.
+
+// chooser holds what is needed to choose among results. A plan without having and top has none.
+type chooser struct {
+	having, topBy *resultEvaluator // nil if the spec does not have it
+	n             int              // top.n
+
+	// appliesHaving and appliesTop are set for each window by beginWindow.
+	appliesHaving, appliesTop bool
+	// scores has the scores of the window's results so far.
+	scores []float64
+	// leftOut describes what the commit that is being built leaves out.
+	leftOut stream.LeftOut
+
+	// Scratch memory for the largest scores, and for the result that is being scored.
+	largest []float64
+	values  []float64
+	fields  [][]float64
+	groupID []byte
+	group   []stream.GroupValue
+}
+
+func newChooser(plan planner.Opened) *chooser {
+	if !plan.LeavesOutResults() {
+		return nil
+	}
+	c := &chooser{}
+	if plan.Having != nil {
+		c.having = newResultEvaluator(plan, plan.Having)
+	}
+	if plan.TopBy != nil {
+		c.topBy = newResultEvaluator(plan, plan.TopBy)
+		c.n = plan.Spec.Top.N
+	}
+	return c
+}
+
+// LeftOut returns what having and top have left out since ResetResults.
+func (s *Store) LeftOut() stream.LeftOut {
+	if s.emitter.chooser == nil {
+		return stream.LeftOut{}
+	}
+	return s.emitter.chooser.leftOut
+}
+
+// Considered returns how many results have been listed or left out since ResetResults. Both count against the size of
+// a commit, which also limits the time that it takes to build one.
+func (s *Store) Considered() int { return len(s.emitter.results) + s.LeftOut().Results }
+
+// ChooseResults removes the results that having and top leave out, among those from the index first on. With top, these
+// must be the results of one window.
+func (s *Store) ChooseResults(e Emission, first int) {
+	em := &s.emitter
+	c := em.chooser
+	if c == nil || first == len(em.results) {
+		return
+	}
+	c.beginWindow(e, em.origins[first].blanks)
+	for i := first; i < len(em.results); i++ {
+		c.scores = append(c.scores, em.score(em.results[i], &em.origins[i]))
+	}
+
+	lowest := c.lowestKept()
+	kept := first
+	for i, score := range c.scores {
+		if score >= lowest { // This is false for NaN.
+			em.results[kept] = em.results[first+i]
+			em.origins[kept] = em.origins[first+i]
+			kept++
+		}
+	}
+	c.leftOut.Results += len(em.results) - kept
+	em.results = em.results[:kept]
+	em.origins = em.origins[:kept]
+	em.computedCount = min(em.computedCount, kept) // Either all of these results had their values, or none.
+}
+
+// chooseGroups does what ChooseResults does, but before the results of the window from start to end are listed. shares
+// must be sorted by group, and is overwritten. chooseGroups returns the shares of the groups that are kept.
+func (s *Store) chooseGroups(e Emission, start, end int64, shares []share) []share {
+	em := &s.emitter
+	c := em.chooser
+	if c == nil {
+		return shares
+	}
+	c.beginWindow(e, em.inheritance.blanks)
+	for rest := shares; len(rest) > 0; {
+		n := countFirstGroup(rest)
+		c.scores = append(c.scores, em.scoreGroup(e, start, end, rest[:n]))
+		rest = rest[n:]
+	}
+
+	lowest := c.lowestKept()
+	kept := shares[:0]
+	for _, score := range c.scores {
+		n := countFirstGroup(shares)
+		if score >= lowest {
+			kept = append(kept, shares[:n]...)
+		} else {
+			c.leftOut.Results++
+		}
+		shares = shares[n:]
+	}
+	return kept
+}
+
+// beginWindow prepares for the results of a window. blanks says which of their values are missing only because an
+// earlier version of the spec has begun the window, and is usually nil.
+//
+// An expression that reads such a value is not applied, because it would drop results that may qualify. If that is
+// having, top is not applied either, since results that having should have removed could displace the right ones.
+func (c *chooser) beginWindow(e Emission, blanks *planner.Blanks) {
+	c.scores = c.scores[:0]
+	c.appliesHaving = false
+	c.appliesTop = false
+	if c.having != nil {
+		c.having.bind(e, &c.leftOut)
+		if c.having.readsBlank(e, blanks) {
+			return
+		}
+		c.appliesHaving = true
+	}
+	if c.topBy != nil {
+		c.topBy.bind(e, &c.leftOut)
+		c.appliesTop = !c.topBy.readsBlank(e, blanks)
+	}
+}
+
+// scoreGroup returns the score of the result that the shares of one group would give.
+func (em *emitter) scoreGroup(e Emission, start, end int64, shares []share) float64 {
+	c := em.chooser
+	c.groupID = append(c.groupID[:0], shares[0].state.group.id...)
+	c.group = appendValues(c.group[:0], c.groupID)
+
+	last := len(em.results)
+	em.addResult(&stream.Result{Start: start, End: end, Group: c.group}, e.Fields, shares, nil)
+	score := em.score(em.results[last], &em.origins[last])
+	em.shares = em.shares[:em.origins[last].from]
+	em.results = em.results[:last]
+	em.origins = em.origins[:last]
+	return score
+}
+
+// score computes the values of a copy of a result, and returns its score.
+func (em *emitter) score(r stream.Result, origin *resultOrigin) float64 {
+	c := em.chooser
+	valuesOfCommit := em.values
+	fieldsOfCommit := em.fields
+	em.values = c.values[:0]
+	em.fields = c.fields[:0]
+	em.compute(&r, origin)
+	c.values = em.values
+	c.fields = em.fields
+	em.values = valuesOfCommit
+	em.fields = fieldsOfCommit
+
+	switch {
+	case c.appliesHaving && c.having.evaluate(&r) != 1:
+		return nan
+	case c.appliesTop:
+		return c.topBy.evaluate(&r)
+	}
+	return 0
+}
+
+// lowestKept returns the score that a result of the window has to reach: the n-th largest, or -Inf if there are fewer.
+//
+// It collects up to 2n candidates, and then drops the smaller half. Each such sort follows at least n further scores,
+// so the time for each score is O(log n).
+func (c *chooser) lowestKept() float64 {
+	lowest := math.Inf(-1)
+	if !c.appliesTop {
+		return lowest
+	}
+	c.largest = c.largest[:0]
+	for i, score := range c.scores {
+		if score > lowest {
+			c.largest = append(c.largest, score)
+		}
+		surplus := len(c.largest) - c.n
+		isLast := i == len(c.scores)-1
+		if surplus == c.n || isLast && surplus >= 0 {
+			slices.Sort(c.largest)
+			c.largest = slices.Delete(c.largest, 0, surplus)
+			lowest = c.largest[0]
+		}
+	}
+	return lowest
+}
