@@ -21,7 +21,7 @@ var sharedHashes = map[string]string{
 	specfields.HashFields:     "fields, exclude_fields, format, key or within",
 	specfields.HashGroups:     "group_by, without or series",
 	specfields.HashWindow:     "window or max_gap",
-	specfields.HashAggregates: "aggregates or baseline",
+	specfields.HashAggregates: "aggregates, baseline, having or top",
 	specfields.HashTables:     "the rows of a lookup table", // No commit has the hash of rollups, which shares its name.
 	specfields.HashSharedSink: "sink.topic (which source topics share a sink)",
 }

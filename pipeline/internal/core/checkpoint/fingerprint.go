@@ -118,7 +118,7 @@ var aspects = [...]struct {
 	{specfields.HashGrace, func(p spec.Pipeline) string { return p.Window.Grace.String() }},
 	{specfields.HashOperations, func(p spec.Pipeline) string { return fmt.Sprintf("%q", p.Operations) }},
 	{specfields.HashAggregates, func(p spec.Pipeline) string {
-		text := fmt.Sprintf("%q", p.Aggregates)
+		text := fmt.Sprintf("%q", p.Aggregates) + havingText(p)
 		if p.Baseline == spec.BaselineZero {
 			text += " baseline zero"
 		}

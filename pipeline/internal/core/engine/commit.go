@@ -21,6 +21,8 @@ type Commit struct {
 	Generation int64
 	// Results are the final results of windows, for their sinks.
 	Results []stream.Result
+	// LeftOut describes the results of the same commit that having and top keep from being written.
+	LeftOut stream.LeftOut
 	// Updates go to the updates topics, and already have their values. There is one for each of Results, or else they
 	// are partial results of open windows.
 	Updates []stream.Result

@@ -16,7 +16,7 @@ type PlannedExpression struct {
 }
 
 // Expressions lists the expressions of the spec, in its order: the derived fields and the
-// condition of each source, then the aggregates. Of an aggregate it gives the expression over
+// condition of each source, then the aggregates, having and top.by. Of an aggregate it gives the expression over
 // the results of calls. Accumulated gives the arguments of the calls.
 func (p *Plan) Expressions() (all []PlannedExpression) {
 	for _, s := range p.parts.Sources {
@@ -30,6 +30,9 @@ func (p *Plan) Expressions() (all []PlannedExpression) {
 	}
 	for i, a := range p.Spec.Aggregates {
 		all = append(all, PlannedExpression{"aggregates." + a.Name, a.Text, p.parts.Aggregates[i].Backend()})
+	}
+	for _, e := range Open(p).ResultExpressions() {
+		all = append(all, PlannedExpression{e.Path, e.Text, e.Backend()})
 	}
 	return all
 }

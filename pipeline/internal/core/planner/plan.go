@@ -65,6 +65,8 @@ type parts struct {
 	Keys       int     // values that identify a group state: those of Groups, then those of series
 	MaxGap     int64   // how long a value holds, and a group is known, ns
 
+	Having, TopBy *ResultExpression // nil if the spec does not have them (having.go)
+
 	// Moving says for each of Keys whether it comes from a lookup table. It is nil unless the plan has such values and
 	// follows series from window to window (moving.go).
 	Moving []bool
@@ -167,7 +169,7 @@ func Compile(p spec.Pipeline, o Options) (*Plan, error) {
 	plan.compileSnapshots(o)
 	errs = slices.Concat(errs, spanErrs, plan.checkKept(), plan.checkTopics(), plan.checkUpdates())
 	if errs == nil {
-		errs = plan.compileMoving(compilers)
+		errs = append(plan.compileMoving(compilers), plan.compileHaving(vm)...)
 	}
 	if errs == nil {
 		for i, d := range compilers {
