@@ -37,7 +37,7 @@ type piece struct {
 	functions.Series
 	// until is the time at which the next stay begins, or else the end of the window.
 	until int64
-	// forCarry is the index of the device's last sample before the next window, or -1 if this piece does not have it.
+	// forCarry is the index of the piece's last sample before the next window, or -1 if none enters the carry.
 	forCarry int
 }
 
@@ -148,6 +148,9 @@ func (f *follower) cutIntoPieces(tracked int, device []*movedSeries) {
 		}
 		if from <= forCarry && forCarry < to {
 			p.forCarry = len(p.Points) + forCarry - from
+		} else if to <= forCarry && samples[to-1].Time < samples[forCarry].Time {
+			// The device has left this group, which still has to be known for max_gap after its last sample.
+			p.forCarry = len(p.Points) + to - 1 - from
 		}
 		for _, s := range samples[from:to] {
 			p.Append(s.Point, s.mark)
@@ -183,12 +186,24 @@ func (f *follower) samplesOfDevice(t *trackedInput, device []*movedSeries) (samp
 	for i, mark := range template.Marks {
 		samples[i].mark = mark
 	}
-	slices.SortStableFunc(samples, func(a, b deviceSample) int {
-		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.stay, b.stay))
-	})
+	sortDeviceSamples(samples)
 	template.Points = nil
 	template.Marks = nil
 	return samples, template
+}
+
+// sortDeviceSamples sorts by time. Samples with the same time keep the order of their partitions and offsets, as in any
+// series. Only an edit of a table can have put them into several groups, and then their stays say which was read first.
+func sortDeviceSamples(samples []deviceSample) {
+	slices.SortStableFunc(samples, func(a, b deviceSample) int { return cmp.Compare(a.Time, b.Time) })
+	for len(samples) > 0 {
+		first := samples[0]
+		tied := samples[:countLeading(samples, func(s deviceSample) bool { return s.Time == first.Time })]
+		if slices.ContainsFunc(tied, func(s deviceSample) bool { return s.from != first.from }) {
+			slices.SortStableFunc(tied, func(a, b deviceSample) int { return cmp.Compare(a.stay, b.stay) })
+		}
+		samples = samples[len(tied):]
+	}
 }
 
 // lastOfDevice returns the latest sample that the carry has of a device, and the state of its counter there. The sample
