@@ -41,6 +41,8 @@
 //   - readings.go notes when a worker got each record, and schemas.go judges by that the schemas that the registry
 //     learns later. future.go does the same for the records that are close to the limit of max_future.
 //   - failing.go plays and judges on_error: fail, and expiredchange.go a rollout that needs expired records.
+//   - tables.go judges lookups, moving.go the series that they move between groups, and having.go judges having and top.
+//     Backfills need a broker, so TestRandomQueries in pipeline/kafka draws them with these features.
 //   - tally.go lists the situations that the schedules have to reach.
 //
 // # The exhaustive mode
