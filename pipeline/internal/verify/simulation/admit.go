@@ -15,6 +15,11 @@ import (
 // passes reports whether a record fulfils where.
 func (j *judge) passes(topic string, e *entry) bool {
 	where := j.s.spec.Sources[j.s.of(topic)].Where
+	if readsTable(where) {
+		passes := tableConditions[where](j.s.tables().join(e, j.s.when(topic, e)))
+		j.s.noteIf(tableFilter, !passes)
+		return passes
+	}
 	return where == "" || named(conditions, func(c condition) bool { return c.text == where }).passes(e)
 }
 
@@ -66,6 +71,15 @@ func (j *judge) missed(l *shardModel, b *partitionModel, pane int64) bool {
 	return false
 }
 
+// limited returns what max_groups counts of a record: its group and series, or its device if series can move.
+func (j *judge) limited(id stream.Partition, e *entry) string {
+	group := j.group(id, e)
+	if j.s.seriesMove() {
+		group = j.s.fixedPart(group)
+	}
+	return group + j.series(id, e)
+}
+
 // admit applies max_groups to a pane of a partition, in the order of offsets.
 func (j *judge) admit(b *partitionModel, pane int64, group string) bool {
 	if group == "" {
@@ -114,6 +128,8 @@ func (j *judge) value(part string, id stream.Partition, e *entry) string {
 		return keys[e.g].id
 	case part == "h":
 		return keys[e.h].id
+	case readsTable(part):
+		return j.s.tables().groupValue(part, e, j.s.when(id.Topic, e))
 	case !derives(&j.s.spec.Sources[j.s.of(id.Topic)], part):
 		return "" // Only the other source derives it, and no record has a field of that name.
 	}

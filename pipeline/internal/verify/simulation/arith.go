@@ -66,6 +66,10 @@ func (s *script) answerOf(samples []sample) (a answer) {
 		a.fields = append(a.fields, s.operations(source, samples))
 	}
 	for _, n := range s.spec.Aggregates {
+		if readsTable(n.Text) {
+			a.aggregates = append(a.aggregates, s.tables().sumOf(n.Name, samples))
+			continue
+		}
 		inputs := samples
 		if n.Name == "sides" {
 			lacksSide := func(one sample) bool { return !derives(&s.spec.Sources[one.source], "side") }

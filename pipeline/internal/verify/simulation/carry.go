@@ -40,6 +40,9 @@ type point struct {
 	at      int64
 	value   float64
 	counter // after it
+
+	carried   bool // it is from an earlier window, which has counted its step
+	elsewhere bool // a lookup table has put it into another group (moving.go)
 }
 
 // history has the last point before the first undecided window: by column, group and series.
@@ -176,12 +179,12 @@ func (j *judge) decideCarried(l *shardModel, results []stream.Result, before, cl
 		if len(l.windows) > 0 && l.windows[0].start == w.start {
 			w, l.windows = l.windows[0], l.windows[1:]
 		}
-		results = j.decideGroups(l, w, columns, results)
+		results = j.decideGroups(l, w, results)
 	}
 	return results
 }
 
-func (j *judge) decideGroups(l *shardModel, w *window, columns map[string]func(sample) float64, results []stream.Result) []stream.Result {
+func (j *judge) decideGroups(l *shardModel, w *window, results []stream.Result) []stream.Result {
 	groups := map[string][]sample{}
 	for _, s := range w.samples {
 		groups[s.group] = append(groups[s.group], s)
@@ -195,12 +198,18 @@ func (j *judge) decideGroups(l *shardModel, w *window, columns map[string]func(s
 			}
 		}
 	}
-	for _, group := range slices.Sorted(maps.Keys(groups)) {
+	all := j.followedGroups(l, w.start, groups)
+	leftOut := j.leftOut(all)
+	for _, g := range all {
+		group := g.id
+		if leftOut[group] {
+			g.remember()
+			continue
+		}
 		if len(results) == 0 || results[0].Start != w.start || joined(results[0].Group) != group {
 			j.violate("V1: %s: window %s, group %q with %d records was not emitted, or not in its order", l.sink, j.w.clockTime(w.start), split(group), len(groups[group]))
 			return nil
 		}
-		g := followedGroup{j, l, w.start, group, groups[group], columns}
 		g.compare(w, results[0])
 		g.remember()
 		results = results[1:]
@@ -216,15 +225,19 @@ type followedGroup struct {
 	id      string
 	samples []sample
 	columns map[string]func(sample) float64
+	whole   *wholeWindow // nil unless series can move between groups
 }
 
 func (g followedGroup) seriesOf(s sample) string { return g.series(g.l.books[s.from].id, s.e) }
 
-// compare judges the functions of series, and leaves the others to the usual judge.
-func (g followedGroup) compare(w *window, r stream.Result) {
+func (g followedGroup) sortSamples() {
 	slices.SortFunc(g.samples, func(a, b sample) int {
 		return cmp.Or(cmp.Compare(a.at, b.at), strings.Compare(g.seriesOf(a), g.seriesOf(b)), a.compare(b))
 	})
+}
+
+// compare judges the functions of series, and leaves the others to the usual judge.
+func (g followedGroup) compare(w *window, r stream.Result) {
 	all, plain := g.s, g.s.withoutCarry()
 	others := r.Clone()
 	others.Aggregates = others.Aggregates[:len(plain.spec.Aggregates)]
@@ -275,6 +288,9 @@ func (g followedGroup) points(column string) map[string][]point {
 			all[g.seriesOf(s)] = append(all[g.seriesOf(s)], point{at: s.at, value: v})
 		}
 	}
+	if g.whole != nil {
+		g.addPointsElsewhere(column, all)
+	}
 	for _, points := range all {
 		if g.s.counts(column) {
 			followCounter(points, g.s.maxGap())
@@ -286,20 +302,33 @@ func (g followedGroup) points(column string) map[string][]point {
 // manyPoints is the number of samples from which on a counter may drop some, and so miss a reset.
 const manyPoints = 64
 
-func (g followedGroup) check(function, column string, got float64) {
+// total computes a function over all series of the group.
+func (g followedGroup) total(function, column string) float64 {
 	var t exactTotal
-	many := false
 	for _, points := range g.points(column) {
 		t.add(function, points, g.start, g.start+g.size(), g.s.maxGap())
+	}
+	return t.value(function)
+}
+
+func (g followedGroup) check(function, column string, got float64) {
+	want := g.total(function, column)
+	if equal([]float64{got}, []float64{want}) {
+		return
+	}
+	many := false
+	for _, points := range g.points(column) {
+		if function == "rate" && slices.ContainsFunc(points, func(p point) bool { return p.elsewhere }) {
+			return // The judge has no rule for dividing the rate of a device among its groups.
+		}
 		many = many || len(points) >= manyPoints && ofCounters(function)
 	}
 	if function == "rate" && g.size() == 0 && math.IsNaN(got) { // an open window at its first instant has no rate
 		return
 	}
 	cancels := function == "rate" && math.Abs(got) < 1e-25 // quotients that cancel leave a rest
-	want := t.value(function)
 	missedReset := many && (got < want || got > want && g.mayMissNegativeReset(column))
-	if !equal([]float64{got}, []float64{want}) && !missedReset && !(cancels && want == 0) {
+	if !missedReset && !(cancels && want == 0) {
 		g.violate("V2: %s: window %s, group %q has %s(%s) = %v, should be %v", g.l.sink, g.w.clockTime(g.start), split(g.id), function, column, got, want)
 	}
 }
@@ -350,7 +379,8 @@ func (g followedGroup) remember() {
 		last := map[string]point{}
 		for series, points := range g.points(column) {
 			for _, p := range points {
-				if p.at < g.start+g.s.advance() {
+				if p.at < g.start+g.s.advance() && !p.elsewhere {
+					p.carried = true
 					last[series] = p
 				}
 			}

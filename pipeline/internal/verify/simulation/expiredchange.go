@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/spec"
 )
 
 // This file follows a rollout that changes what the open windows hold, while the sources lose the records that
@@ -21,7 +22,7 @@ func (w *world) noteLostByChange(err error) {
 	}
 	before := w.scripts[0]
 	after := w.scripts[1]
-	sameRows := before.frame() == after.frame() && reflect.DeepEqual(before.spec.Sources, after.spec.Sources)
+	sameRows := before.frame() == after.frame() && reflect.DeepEqual(before.sourcesWithoutLookups(), after.sourcesWithoutLookups())
 	blamesChange := strings.Contains(err.Error(), "differs in") && strings.Contains(err.Error(), "retention has removed")
 	if sameRows || !blamesChange {
 		return
@@ -36,16 +37,28 @@ func (w *world) noteLostByChange(err error) {
 	}
 }
 
+// sourcesWithoutLookups leaves out the tables, since an edit of them must never stop a pipeline.
+func (s *script) sourcesWithoutLookups() []spec.Source {
+	sources := slices.Clone(s.spec.Sources)
+	for i := range sources {
+		sources[i].Lookups = nil
+	}
+	return sources
+}
+
 // continuesInPart reports whether a position says that its open windows continue without something that the new spec
-// would have given them: the values of some results, or the rows that the old limits have refused.
-func (n *snapshotting) continuesInPart(positions []checkpoint.Position) bool {
+// would have given them: the values of some results, the rows that the old limits have refused, or the cells of an
+// edited table.
+func (s *script) continuesInPart(positions []checkpoint.Position) bool {
+	n := s.snapshots
 	if n == nil || !n.expiresAtAnyChange {
 		return false
 	}
 	for i := range positions {
 		for _, pos := range positions[i].Sizes() {
 			underOldLimits := pos.Takeover != nil && pos.Takeover.Fate == checkpoint.OldLimits
-			if pos.Lacks.Results != nil || underOldLimits {
+			underOldTables := pos.Takeover != nil && pos.Takeover.Fate == checkpoint.OldTables && s.rolledOut().hasEditedPast()
+			if pos.Lacks.Results != nil || underOldLimits || underOldTables {
 				return true
 			}
 		}

@@ -117,10 +117,10 @@ func (j *judge) otherGroups(src *source, offset int64) int {
 	groups := map[string]bool{}
 	for o := range offset {
 		if e := &src.entries[o]; e.what == record && j.passes(src.id.Topic, e) && paneOf(e) == paneOf(own) {
-			groups[j.group(src.id, e)+j.series(src.id, e)] = true
+			groups[j.limited(src.id, e)] = true
 		}
 	}
-	delete(groups, j.group(src.id, own)+j.series(src.id, own))
+	delete(groups, j.limited(src.id, own))
 	return len(groups)
 }
 

@@ -180,7 +180,7 @@ func (j *judge) commit(s *session, c *engine.Commit) map[stream.Partition]engine
 			continue
 		}
 		j.enter(s, l, e, &letters, counts)
-		full := j.s.language.results > 0 && len(c.Results) >= j.s.language.results
+		full := j.s.language.results > 0 && len(c.Results)+c.LeftOut.Results >= j.s.language.results
 		inPart := j.s.offsets > 0 && len(e.offsets) < len(l.books)
 		if l.at, l.left = j.w.now, l.left+j.s.lag+j.w.now-l.at; !full && !inPart {
 			l.left = 0
@@ -359,7 +359,7 @@ func (j *judge) offset(l *shardModel, b *partitionModel, e *entry, letters *lett
 		}
 		j.checkLate(b, o)
 		j.late(b, o, letters, n, j.revised(l, b, j.s.pane(at), letters.index(b.id, o, tooLate) >= 0))
-	case !j.admit(b, j.s.pane(at), j.group(b.id, e)+j.series(b.id, e)):
+	case !j.admit(b, j.s.pane(at), j.limited(b.id, e)):
 		b.refused = append(b.refused, o)
 		j.overflow(b, o, letters, n)
 		return

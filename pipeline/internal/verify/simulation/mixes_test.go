@@ -35,7 +35,7 @@ func TestMixes(t *testing.T) {
 			return slices.Concat(seeds.From(900, usual...)(n), seeds.From(5000, rare...)(n))
 		},
 		Play: func(run *seeds.Schedule) error {
-			w := mixedWorld(run)
+			w := mixedWorld(run, nil)
 			err := w.verdict()
 			w.countPairs(run.Counts)
 			w.countLatestMixes(run.Counts)
@@ -138,9 +138,9 @@ func (s *script) widenRollout(d dice) {
 	}
 }
 
-func mixedWorld(run *seeds.Schedule) *world {
+func mixedWorld(run *seeds.Schedule, q *queries) *world {
 	if d, drawn := laterDice(run.Seed, 81, 25); drawn {
-		return mixedSessionWorld(run, d)
+		return mixedSessionWorld(run, d, q)
 	}
 	d := newDice(run.Seed, 70)
 	s := draw(run.Seed)
@@ -174,6 +174,7 @@ func mixedWorld(run *seeds.Schedule) *world {
 	if changing, drawn := laterDice(run.Seed, 80, 60); drawn && s.next != nil {
 		s.changeSettings(changing)
 	}
+	q.drawEarly(s)
 	if d.chance(40) {
 		s.drawUnique(newDice(run.Seed, 74), run.Counts)
 	}
@@ -185,6 +186,7 @@ func mixedWorld(run *seeds.Schedule) *world {
 	}
 	s.drawLatestMixes(run.Seed)
 	s.drawWideMixes(run.Seed)
+	q.drawLate(s)
 	w := newWorld(s, run.Seed, run.Trace)
 	if s.spec.Updates.Revise > 0 || s.rolledOut().spec.Updates.Revise > 0 {
 		w.referee = newRevisionsJudge(newUpdatesJudge(w, false, run.Counts))

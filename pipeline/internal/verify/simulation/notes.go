@@ -237,7 +237,7 @@ func (j *judge) noteGroup(group string, several bool) {
 // overflowed reports whether max_groups refused a record.
 func (b *partitionModel) overflowed(j *judge, e *entry) bool {
 	admitted, open := b.groups[j.s.pane(j.s.when(b.id.Topic, e))]
-	return open && !admitted[j.group(b.id, e)+j.series(b.id, e)]
+	return open && !admitted[j.limited(b.id, e)]
 }
 
 // notePartial counts panes that are read again although one of their windows is decided.

@@ -228,7 +228,7 @@ func (j *sizeJudge) checkTotals(s *session, counts map[stream.Partition]engine.C
 
 // partOf returns a size's results, its metadata, and the dead letters that do not name other sizes only.
 func (j *sizeJudge) partOf(c *engine.Commit) *engine.Commit {
-	part := &engine.Commit{Offsets: slices.Clone(c.Offsets)}
+	part := &engine.Commit{Offsets: slices.Clone(c.Offsets), LeftOut: c.LeftOut}
 	for _, r := range c.Results {
 		if slices.ContainsFunc(j.ledgers, func(l *shardModel) bool { return l.sink == r.Sink }) {
 			part.Results = append(part.Results, r)

@@ -52,6 +52,11 @@ type script struct {
 	notesReadings bool // the judge is told when each record was read (readings.go)
 	nearFuture    bool // some records are close to the limit of max_future, and the readings decide on them (future.go)
 	recreatesAny  bool // a topic with transactions or with removed records can be made anew too
+
+	// These are nil unless the schedule can have lookups, having or top.
+	editions    editions
+	overResults resultExpressions
+	events      map[string]int // has a 1 for each event of these features that the schedule has reached
 }
 
 const firstUnknown = 100

@@ -21,7 +21,7 @@ type counter struct {
 func followCounter(points []point, maxGap int64) {
 	for i := 1; i < len(points); i++ {
 		before, p := points[i-1], &points[i]
-		if p.at-before.at > maxGap {
+		if p.carried || p.at-before.at > maxGap {
 			continue
 		}
 		p.counter = before.counter
@@ -68,6 +68,9 @@ func (t *exactTotal) add(function string, points []point, start, end, maxGap int
 		return
 	}
 	for i, p := range points {
+		if p.elsewhere {
+			continue
+		}
 		t.any = t.any || p.at+maxGap > start
 		until := min(end, p.at+maxGap)
 		if i+1 < len(points) {
@@ -76,7 +79,7 @@ func (t *exactTotal) add(function string, points []point, start, end, maxGap int
 		switch held := max(until-max(p.at, start), 0); {
 		case function == "integral" || function == "time_weighted_mean":
 			t.sum, t.held = t.sum+int64(p.value)*held, t.held+held
-		case i == 0 || p.at-points[i-1].at > maxGap:
+		case i == 0 || p.carried || p.at-points[i-1].at > maxGap:
 		case function == "increase":
 			t.sum += int64(p.grew)
 		default:

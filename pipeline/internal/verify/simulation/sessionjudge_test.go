@@ -400,6 +400,9 @@ func (j *sessionJudge) checkResults(l *shardModel, results []stream.Result, clos
 			break
 		}
 		first, last := want.samples[0], want.samples[len(want.samples)-1]
+		if j.s.filtersResults() && j.leftOut(j.asWindow(l, want.samples))[first.group] {
+			continue
+		}
 		name := fmt.Sprintf("%s: session of %q from %s to %s", l.sink, split(first.group), j.w.clockTime(first.at), j.w.clockTime(last.at))
 		if len(results) == 0 {
 			j.violate("%s is not written", name)
@@ -428,10 +431,17 @@ func (j *sessionJudge) checkValues(l *shardModel, samples []sample, r stream.Res
 		return
 	}
 	j.seen["with functions of series"]++
-	inside, script := *j.judge, *j.s
-	script.spec.Window.Size = time.Duration(r.End - r.Start)
+	j.asWindow(l, samples)[0].compare(w, r)
+}
+
+// asWindow returns a session as the only group of a window.
+func (j *sessionJudge) asWindow(l *shardModel, samples []sample) []followedGroup {
+	first := samples[0]
+	inside := *j.judge
+	script := *j.s
+	script.spec.Window.Size = time.Duration(samples[len(samples)-1].at - first.at)
 	inside.s = &script
-	followedGroup{&inside, l, r.Start, samples[0].group, slices.Clone(samples), columns}.compare(w, r)
+	return inside.followedGroups(l, first.at, map[string][]sample{first.group: slices.Clone(samples)})
 }
 
 func (j *sessionJudge) note(w wanted) {

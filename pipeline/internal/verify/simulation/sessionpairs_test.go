@@ -14,7 +14,7 @@ import (
 
 const sessionStraggler = ofSessions + "a straggler at the cut"
 
-func mixedSessionWorld(run *seeds.Schedule, d dice) *world {
+func mixedSessionWorld(run *seeds.Schedule, d dice, q *queries) *world {
 	s, _ := drawShapedSessions(run.Seed, func(s *script) { s.shapeSessionFeeds(run.Seed) })
 	s.widenSpecs(run.Seed)
 	s.notesReadings = true
@@ -45,6 +45,7 @@ func mixedSessionWorld(run *seeds.Schedule, d dice) *world {
 	}
 	s.learnNothing()
 	s.settleFuture()
+	q.drawEarly(s)
 	if d.chance(40) {
 		s.drawUnique(d, run.Counts)
 	}
@@ -53,6 +54,7 @@ func mixedSessionWorld(run *seeds.Schedule, d dice) *world {
 	}
 	s.drawLatestMixes(run.Seed)
 	s.drawWideMixes(run.Seed)
+	q.drawLate(s)
 	w := newWorld(s, run.Seed, run.Trace)
 	if w.hasStraggler() {
 		run.Counts[sessionStraggler]++

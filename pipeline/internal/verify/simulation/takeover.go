@@ -89,7 +89,7 @@ func (j *judge) basis(l *shardModel, s *script) string {
 	text := fmt.Sprint(p.GroupBy, p.Series, p.Window.Size, s.advance(), p.Window.Offset)
 	for _, b := range l.books {
 		if source := p.Sources[s.of(b.id.Topic)]; b.begun {
-			text += fmt.Sprint(";", source.Where, source.Time == nil)
+			text += fmt.Sprint(";", source.Where, source.Time == nil, s.hasEditedPast())
 			if source.Unique != nil {
 				text += fmt.Sprint(source.Unique.By)
 			}
@@ -137,7 +137,7 @@ func (j *judge) again(l *shardModel, b *partitionModel, o, from int64) {
 	}
 	pane, group := j.s.pane(at), j.group(b.id, e)
 	passes := j.passes(b.id.Topic, e) && !j.repeats(b, o)
-	if passes && (pane+j.size() <= l.closed || !j.admit(b, pane, group+j.series(b.id, e))) {
+	if passes && (pane+j.size() <= l.closed || !j.admit(b, pane, j.limited(b.id, e))) {
 		return
 	}
 	if o >= from {

@@ -193,10 +193,10 @@ func (u *updatesJudge) checkOpen(j *judge, l *shardModel, closed int64) {
 		cut.s = &script
 		switch results := u.tables[l].of(w.start); {
 		case w.start+j.size() <= closed:
-			j.rememberAll(&model, w, columns)
+			j.rememberAll(&model, w)
 		case len(columns) > 0:
 			u.note(partialCarried, len(results))
-			j.noneLeft(l, cut.decideGroups(&model, w, columns, results))
+			j.noneLeft(l, cut.decideGroups(&model, w, results))
 		default:
 			j.noneLeft(l, cut.decide(&model, w, results))
 		}
@@ -216,13 +216,13 @@ func (l *shardModel) next(j *judge, end int64) *window {
 }
 
 // rememberAll moves the history over a window without judging it.
-func (j *judge) rememberAll(l *shardModel, w *window, columns map[string]func(sample) float64) {
+func (j *judge) rememberAll(l *shardModel, w *window) {
 	groups := map[string][]sample{}
 	for _, s := range slices.SortedFunc(slices.Values(w.samples), sample.compare) {
 		groups[s.group] = append(groups[s.group], s)
 	}
-	for group, samples := range groups {
-		followedGroup{j, l, w.start, group, samples, columns}.remember()
+	for _, g := range j.followedGroups(l, w.start, groups) {
+		g.remember()
 	}
 }
 

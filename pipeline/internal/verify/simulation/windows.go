@@ -47,7 +47,7 @@ func (j *judge) emit(l *shardModel, results []stream.Result, closed int64) {
 		l.windows = l.windows[1:]
 	}
 	if len(results) > 0 {
-		j.violate("%s: %d results of windows without records: %+v", l.sink, len(results), results)
+		j.violate("%s: %d results of windows without records, or that had to be left out: %+v", l.sink, len(results), results)
 	}
 	for _, b := range l.books {
 		for pane := range b.groups {
@@ -71,13 +71,21 @@ func joined(values []stream.GroupValue) string {
 // have to be the first ones left. It returns the rest.
 func (j *judge) decide(l *shardModel, w *window, results []stream.Result) []stream.Result {
 	slices.SortFunc(w.samples, sample.compare)
+	var groups []followedGroup
 	for rest := w.samples; len(rest) > 0; {
 		n := 1
 		for n < len(rest) && rest[n].group == rest[0].group {
 			n++
 		}
-		j.compare(l, w, rest[:n], results)
-		rest, results = rest[n:], results[min(1, len(results)):]
+		groups = append(groups, followedGroup{judge: j, id: rest[0].group, samples: rest[:n]})
+		rest = rest[n:]
+	}
+	leftOut := j.leftOut(groups)
+	for _, g := range groups {
+		if !leftOut[g.id] {
+			j.compare(l, w, g.samples, results)
+			results = results[min(1, len(results)):]
+		}
 	}
 	j.noteWindow(w)
 	return results
@@ -99,6 +107,7 @@ func (j *judge) compare(l *shardModel, w *window, samples []sample, results []st
 		j.violate("V2: %s: window %s, group %s has count %d and %v %v, should be %d and %v", l.sink, j.w.clockTime(w.start), r.Key, r.Count, r.Fields, r.Aggregates, len(samples), want)
 	}
 	j.noteResult(w, samples)
+	j.noteLookups(samples)
 	if j.w.kept != nil {
 		j.w.kept[kept{l.sink, r.Start, r.End, group}] = want
 	}

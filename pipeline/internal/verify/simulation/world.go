@@ -44,6 +44,7 @@ type world struct {
 	invariants    *invariants.Monitor
 	reached       Tally
 	late          int            // late records
+	leftOut       int            // results that having and top have to leave out of the commit that is being judged
 	partial       int            // records that were late for some of their windows only
 	began         int64          // when the first process started, by the processes' clocks
 	tardy         int            // records late, wholly or for some windows, although silence had not closed the window

@@ -20,6 +20,10 @@ type query struct {
 	numbers                  bool // the mixed fields are read as numbers
 	where, derive, aggregate term
 	groupBy                  []string
+
+	joins         bool // the source has lookups
+	having, topBy term
+	top           int // top.n, or 0
 }
 
 // forms are the ways in which expressions are used.
@@ -91,12 +95,20 @@ func (q query) pipeline(p spec.Pipeline) spec.Pipeline {
 	if q.derive.text != "" {
 		s.Derive = []spec.Named{{Name: "d", Text: q.derive.text}}
 	}
+	if q.joins {
+		s.Lookups = lookups()
+	}
+	p.Having = q.having.text
+	if q.top > 0 {
+		p.Top = &spec.Top{N: q.top, By: q.topBy.text}
+	}
 	p.Sources, p.GroupBy, p.Aggregates = []spec.Source{s}, q.groupBy, []spec.Named{{Name: "x", Text: q.aggregate.text}}
 	return p
 }
 
 func (q query) describe() string {
-	return fmt.Sprintf("where: %s\nderive d: %s\ngroup_by: %v\naggregate: %s", q.where.text, q.derive.text, q.groupBy, q.aggregate.text)
+	return fmt.Sprintf("where: %s\nderive d: %s\ngroup_by: %v\naggregate: %s\nhaving: %s\ntop %d by: %s",
+		q.where.text, q.derive.text, q.groupBy, q.aggregate.text, q.having.text, q.top, q.topBy.text)
 }
 
 var mixedField = regexp.MustCompile(`\b[mw]\b`)
@@ -120,6 +132,11 @@ func (q query) sql() string {
 	if len(q.groupBy) > 0 {
 		group = q.groupBy[0] // if there is a second value, the first is the id
 	}
-	return fmt.Sprintf("WITH kept AS (SELECT *, %s AS grp FROM (SELECT *, %s AS d FROM r) WHERE %s) SELECT %s FROM kept GROUP BY grp",
-		group, derived, where, strings.Join(append([]string{"count(*)", q.aggregate.sql}, q.groupBy...), ", "))
+	from := "r"
+	if q.joins {
+		from = joinedSQL
+	}
+	groups := fmt.Sprintf("WITH kept AS (SELECT *, %s AS grp FROM (SELECT *, %s AS d FROM %s) WHERE %s) SELECT %s FROM kept GROUP BY grp",
+		group, derived, from, where, strings.Join(append([]string{"count(*)", q.aggregate.sql}, q.groupBy...), ", "))
+	return q.chosenSQL(groups)
 }

@@ -32,13 +32,18 @@ import (
 const shown = 5
 
 // TestAgainstSQLite compares AGGRUN_SEEDS cases, from AGGRUN_FIRST_SEED on. A case is a pipeline
-// on one table of records, with both evaluators.
+// on one table of records, with both evaluators. Every other seed has a second case, with lookups, having and top.
 func TestAgainstSQLite(t *testing.T) {
 	tables := drawTables(t)
 	queries := make([]query, setting(t, "AGGRUN_SEEDS", 10_000))
 	first := setting(t, "AGGRUN_FIRST_SEED", 0)
 	for i := range queries {
 		queries[i] = drawQuery(first+uint64(i), tables)
+	}
+	for _, q := range slices.Clone(queries) {
+		if q.seed%2 == 0 {
+			queries = append(queries, drawJoinedQuery(q.seed, tables))
+		}
 	}
 	wrong, results := compare(t, queries, startSQLite(t, tables, queries))
 	slices.SortStableFunc(wrong, func(a, b string) int { return cmp.Compare(len(a), len(b)) })
@@ -147,7 +152,7 @@ type answers struct{ lines *json.Decoder }
 // startSQLite loads the tables, and begins to answer the queries.
 func startSQLite(t *testing.T, tables []*table, queries []query) answers {
 	t.Helper()
-	setup := setupSQL(tables)
+	setup := slices.Concat(setupSQL(tables), meters.setupSQL(), tariffs.setupSQL())
 	in, to := io.Pipe()
 	go func() {
 		defer to.Close()

@@ -136,6 +136,8 @@ func (b *broker) field(id stream.Partition, r row, name string) float64 {
 		return float64(slices.Index(b.ids, id))
 	case "id":
 		return float64(r.id)
+	case "device":
+		return float64(b.deviceOf(r))
 	case "g":
 		return float64(r.group)
 	}

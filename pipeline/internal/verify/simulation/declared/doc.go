@@ -5,7 +5,8 @@
 // appended. Workers with the real engine read these logs from a model of a broker in virtual time (broker_test.go).
 // Along the way they are killed, their shards move, their spec changes, and they are stopped at the end of the logs.
 // The file mixes_test.go adds other features of the spec, truncated logs, lost offsets and recreated topics, and
-// outliers_test.go puts stragglers and future timestamps where the logs are cut.
+// outliers_test.go puts stragglers and future timestamps where the logs are cut. queries_test.go adds lookups,
+// having and top.
 //
 // The judge (judge_test.go) checks the committed transactions against the logs, and shares no logic with the engine.
 //

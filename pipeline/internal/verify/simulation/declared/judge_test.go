@@ -45,11 +45,12 @@ type verdict struct {
 	used     map[place]bool    // in a result
 	missed   map[place]bool    // in a span whose result lacks it
 	moved    map[int64]float64 // the delta of each group in the span that is being judged
+	counts   map[int64]int64   // the rows of each group in that span
 	repaired bool              // a span came after records that it holds may have been counted
 }
 
 func newVerdict(b *broker, seen map[string]int) *verdict {
-	return &verdict{broker: b, seen: seen, used: map[place]bool{}, missed: map[place]bool{}}
+	return &verdict{broker: b, seen: seen, used: map[place]bool{}, missed: map[place]bool{}, counts: map[int64]int64{}}
 }
 
 // judge checks a schedule that has ended.
@@ -162,6 +163,7 @@ func (v *verdict) span(ids []stream.Partition, s span, results []written) error 
 		count += r.Count
 	}
 	v.moved = map[int64]float64{}
+	clear(v.counts)
 	for _, id := range ids {
 		n, err := v.partition(id, s, v.sums(results, slices.Index(v.ids, id)), results)
 		if rows += n; err != nil {
@@ -169,12 +171,19 @@ func (v *verdict) span(ids []stream.Partition, s span, results []written) error 
 		}
 	}
 	switch {
+	case v.filters():
+		if err := v.checkChoice(results); err != nil {
+			return err
+		}
 	case count != rows:
 		return fmt.Errorf("its count is %d, want %d", count, rows)
 	case rows == 0 && len(results) > 0 != v.empty:
 		return fmt.Errorf("it has no records, and %d results", len(results))
 	}
 	v.seen["results"] += len(results)
+	if v.looksUp {
+		v.seen[lookedUp] += len(results)
+	}
 	for _, r := range results {
 		if got, want := r.Aggregates[len(r.Aggregates)-1], v.moved[v.groupOf(r)]; v.follows && r.Count > 0 {
 			v.seen[deltas]++
@@ -235,8 +244,18 @@ func (v *verdict) partition(id stream.Partition, s span, got map[int64]float64, 
 		}
 		at, before, added := place{id, int64(offset)}, maps.Clone(want), v.add(want, inside)
 		n := int64(len(added))
-		if n > 0 && maps.Equal(before, got) {
-			if want, v.missed[at] = before, true; !v.dirty && !v.delayed(id) || len(results) > 0 && at.offset < results[0].offsets[id] {
+		inTime := func() bool {
+			return !v.dirty && !v.delayed(id) || len(results) > 0 && at.offset < results[0].offsets[id]
+		}
+		isMissed := n > 0 && maps.Equal(v.shown(before, results), got)
+		if isMissed && v.filters() && maps.Equal(v.shown(want, results), got) { // No result shows whether it has counted.
+			isMissed = !inTime()
+			v.repaired = v.repaired || isMissed
+		}
+		if isMissed {
+			want = before
+			v.missed[at] = true
+			if inTime() {
 				return 0, fmt.Errorf("it lacks offset %d of %v", offset, v.logs[id][max(offset-3, 0):offset+1])
 			}
 			v.seen["late records"]++
@@ -246,7 +265,10 @@ func (v *verdict) partition(id stream.Partition, s span, got map[int64]float64, 
 		counted = append(counted, added...)
 	}
 	v.noteDeltas(counted)
-	if !maps.Equal(want, got) {
+	for _, r := range counted {
+		v.counts[r.group]++
+	}
+	if !maps.Equal(v.shown(want, results), got) {
 		return 0, fmt.Errorf("its sums are %v, want %v", got, want)
 	}
 	return rows, nil

@@ -38,6 +38,10 @@ func TestSchedules(t *testing.T) {
 }
 
 func play(run *seeds.Schedule, expires bool, withoutOutliers []uint64) error {
+	return draw(run, expires, withoutOutliers).playAndJudge()
+}
+
+func draw(run *seeds.Schedule, expires bool, withoutOutliers []uint64) *schedule {
 	d := dice{rand.New(rand.NewPCG(run.Seed, 19))}
 	s := &schedule{broker: &broker{
 		world: newWorld(d), dice: d, now: epoch, trace: run.Trace, marks: map[stream.Partition]checkpoint.TopicMark{},
@@ -58,12 +62,16 @@ func play(run *seeds.Schedule, expires bool, withoutOutliers []uint64) error {
 		s.expired = map[stream.Partition]int64{}
 		s.searched = map[stream.Partition][]int64{}
 	}
+	return s
+}
+
+func (s *schedule) playAndJudge() error {
 	err := s.play()
 	for _, starts := range s.searched {
-		run.Counts[searchesOfCut] += len(starts)
+		s.seen[searchesOfCut] += len(starts)
 	}
 	if err == nil {
-		err = judge(s.broker, run.Counts)
+		err = judge(s.broker, s.seen)
 	}
 	err = errors.Join(err, s.invariants.Err())
 	if err != nil {

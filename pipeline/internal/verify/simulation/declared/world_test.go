@@ -50,6 +50,7 @@ type settings struct {
 	within, end             int64 // of unique, or 0; of the logs
 	outliers                bool  // records with wrong clocks lie where logs are cut
 	mixes
+	queries
 }
 
 type world struct {
@@ -176,6 +177,7 @@ func (w *world) plan(version int, o planner.Options) (*planner.Plan, error) {
 			p.GroupBy, p.MaxGroups = []string{"g"}, w.maxGroups
 		}
 		w.applyTo(p, version)
+		w.applyQueries(p, version)
 	}), o)
 	if err == nil {
 		planner.Open(plan).Sources[0].Unique.Block = block

@@ -1,0 +1,143 @@
+package simulation
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/internal/testsize"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/simulation/seeds"
+	"github.com/aggrun/aggrun/spec"
+)
+
+// TestMixesWithQueries plays the schedules of TestMixes with lookup tables, having and top. These have dice of their
+// own, and TestMixes never draws them, so its seeds keep their meaning.
+func TestMixesWithQueries(t *testing.T) {
+	seeds.Run(t, seeds.Kind{
+		Count: testsize.Rounds(30, 300),
+		Failed: []uint64{
+			49,             // samples of a moved device that had the same time were not in the order of their partitions
+			145, 724, 1668, // a group that a device had left in mid-window got no empty results
+		},
+		Events: func(n int) []string {
+			return slices.Concat(seeds.From(300, queryEvents...)(n), seeds.From(3000, queryPairs(nil)...)(n))
+		},
+		Play: func(run *seeds.Schedule) error {
+			counts := run.Counts
+			mix := &seeds.Schedule{Seed: run.Seed, Trace: run.Trace, Counts: map[string]int{}}
+			w := mixedWorld(mix, &queries{dice: newDice(run.Seed, 110), counts: counts})
+			for _, s := range w.scripts {
+				p := s.spec
+				w.logf("where %q, groups %v, series %v, having %q, top %v, tables %v", p.Sources[0].Where, p.GroupBy, p.Series, p.Having, p.Top, s.tables())
+			}
+			err := w.verdict()
+			for _, pair := range queryPairs(w) {
+				counts[pair]++
+			}
+			return err
+		},
+	})
+}
+
+var queryEvents = []string{
+	lookupHit, lookupMiss, chainMiss, datedRows, exactlyFrom, tableFilter, movedSeries,
+	leftOutByHaving, leftOutByTop, havingMissing, topMissing, tieAtLastPlace, emptiedWindow, keptByFilter,
+}
+
+// queries adds lookups, having and top to a schedule. A nil pointer adds nothing.
+type queries struct {
+	dice
+	counts map[string]int
+}
+
+// drawEarly adds the lookups. It has to come before unique is drawn, which depends on where.
+func (q *queries) drawEarly(s *script) {
+	if q == nil {
+		return
+	}
+	s.events = q.counts
+	s.editions = editions{}
+	s.overResults = resultExpressions{}
+	s.fillRecords(q.dice)
+	if s.next != nil && q.chance(40) { // The rollout changes little but what is drawn here.
+		*s.next = s.spec
+		if s.spec.Window.Session > 0 {
+			s.next.Window.Grace += time.Millisecond
+		}
+	}
+	if q.chance(70) {
+		s.drawLookups(q.dice)
+		s.identifyDevices()
+	}
+}
+
+// drawLate adds having and top, after all other draws.
+func (q *queries) drawLate(s *script) {
+	if q == nil {
+		return
+	}
+	s.identifyDevices()
+	if len(s.editions) == 0 || q.chance(60) {
+		s.drawFilters(q.dice)
+	}
+}
+
+// fillRecords gives the records values to look up, if the spec had no use for them so far.
+func (s *script) fillRecords(d dice) {
+	for _, src := range s.sources {
+		for o := range src.entries {
+			e := &src.entries[o]
+			if len(s.language.values) == 0 {
+				e.g = uint8(d.IntN(12))
+			}
+			if !s.language.on {
+				e.x = float64(d.IntN(100))
+				e.h = uint8(d.IntN(4))
+				e.key = pick(d, recordKeys...)
+			}
+		}
+	}
+}
+
+// queryPairs returns the pairs of a feature and another ingredient that a schedule had, or all that can occur if w is
+// nil. A filter counts only if it has left a result out, and a lookup only if it has found rows.
+func queryPairs(w *world) (pairs []string) {
+	features := []struct {
+		name, event string
+		never       []string // The spec refuses these.
+	}{
+		{"lookups", lookupHit, nil},
+		{"having", leftOutByHaving, []string{"partial results", "revisions"}},
+		{"top", leftOutByTop, []string{"partial results", "revisions", "sessions", "shard: partition"}},
+	}
+	for _, feature := range features {
+		for _, partner := range queryPartners() {
+			occurs := w == nil || w.script.events[feature.event] > 0 && partner.in(w)
+			if occurs && !slices.Contains(feature.never, partner.name) {
+				pairs = append(pairs, feature.name+" with "+partner.name)
+			}
+		}
+	}
+	return pairs
+}
+
+func queryPartners() []ingredient {
+	changes := func(part func(*script) any) func(*world) bool {
+		return func(w *world) bool {
+			return w.reached[rolledOut] > 0 && !reflect.DeepEqual(part(w.scripts[0]), part(w.scripts[1]))
+		}
+	}
+	return append(slices.Clone(ingredients), []ingredient{
+		{"sessions", func(w *world) bool { return w.script.spec.Window.Session > 0 }},
+		{"empty windows", func(w *world) bool { return w.script.spec.Window.Empty }},
+		{"a column in where", func(w *world) bool { return w.script.events[tableFilter] > 0 }},
+		{"a column in group_by", func(w *world) bool { return slices.ContainsFunc(w.script.spec.GroupBy, readsTable) }},
+		{"a column in an aggregate", func(w *world) bool {
+			return slices.ContainsFunc(w.script.spec.Aggregates, func(n spec.Named) bool { return readsTable(n.Text) })
+		}},
+		{"a change of having", changes(func(s *script) any { return s.spec.Having })},
+		{"a change of top", changes(func(s *script) any { return s.spec.Top })},
+		{"an edit of a table", changes(func(s *script) any { return s.hasEditedPast() })},
+	}...)
+}
