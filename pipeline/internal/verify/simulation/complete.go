@@ -112,6 +112,8 @@ type cut struct {
 	// earlier is the shard if it has begun before. The records that it has not read then have been judged then, as far as
 	// they were in windows that it kept.
 	earlier *shardModel
+	// oldCells has the partitions whose windows continue across an edit of a table, with a warning.
+	oldCells []*partitionModel
 }
 
 // checkCut checks that no window is kept although the logs show that it may have lost a record, and one really was
@@ -156,6 +158,9 @@ func (j *judge) checkRemoved(s *session, b *partitionModel, c cut) (ends []int64
 		if !j.counts(s, b, e) || mayBeDuplicate || wasRefused {
 			continue
 		}
+		if slices.Contains(c.oldCells, b) && !c.earlier.holds(e) {
+			continue // It did not count under the old table, and may stay out.
+		}
 		judgedBefore := c.earlier != nil && o < b.first && c.earlier.keeps(b, e)
 		for _, end := range j.windowsOf(j.s.when(b.id.Topic, e), c.wanted) {
 			ends = append(ends, end)
@@ -165,6 +170,13 @@ func (j *judge) checkRemoved(s *session, b *partitionModel, c cut) (ends []int64
 		}
 	}
 	return ends
+}
+
+// holds reports whether an open window has a record.
+func (l *shardModel) holds(e *entry) bool {
+	return slices.ContainsFunc(l.windows, func(w *window) bool {
+		return slices.ContainsFunc(w.samples, func(s sample) bool { return s.e == e })
+	})
 }
 
 // keeps reports whether a record is in a window that the shard has not skipped, under the spec of its last commit.
@@ -193,6 +205,9 @@ func (j *judge) checkCuts(s *session, positions []checkpoint.Position) {
 				}
 			case pos.Committed && pos.Takeover != nil && pos.Snapshot == nil:
 				c.earlier = l
+				if j.s.keepsOldCells(&pos) {
+					c.oldCells = append(c.oldCells, b)
+				}
 				c.skipped = max(c.skipped, pos.Incomplete)
 				most = max(most, j.mayBeSkipped(s, b))
 			default:

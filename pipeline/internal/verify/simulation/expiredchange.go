@@ -46,6 +46,12 @@ func (s *script) sourcesWithoutLookups() []spec.Source {
 	return sources
 }
 
+// keepsOldCells reports whether a table was really edited, and a position warns that its earlier records stay as the
+// old table had them.
+func (s *script) keepsOldCells(pos *checkpoint.Position) bool {
+	return pos.Takeover != nil && pos.Takeover.Fate == checkpoint.OldTables && s.rolledOut().hasEditedPast()
+}
+
 // continuesInPart reports whether a position says that its open windows continue without something that the new spec
 // would have given them: the values of some results, the rows that the old limits have refused, or the cells of an
 // edited table.
@@ -57,8 +63,7 @@ func (s *script) continuesInPart(positions []checkpoint.Position) bool {
 	for i := range positions {
 		for _, pos := range positions[i].Sizes() {
 			underOldLimits := pos.Takeover != nil && pos.Takeover.Fate == checkpoint.OldLimits
-			underOldTables := pos.Takeover != nil && pos.Takeover.Fate == checkpoint.OldTables && s.rolledOut().hasEditedPast()
-			if pos.Lacks.Results != nil || underOldLimits || underOldTables {
+			if pos.Lacks.Results != nil || underOldLimits || s.keepsOldCells(pos) {
 				return true
 			}
 		}
