@@ -21,7 +21,11 @@ func (d *Detail) account(s *standing) {
 	if rows := s.sum.Rows(); s.sum.Further > 0 {
 		d.Rows, d.RowSum = s.entries(rows), total("Rows", moved-s.sum.Other+s.sum.Further, rows)
 	}
-	d.Came = fmt.Sprintf("This worker has written %s for %s.", many(int(s.Results), "result"), many(int(s.Windows), "window")) + s.rollupAccounts()
+	d.Came = fmt.Sprintf("This worker has written %s for %s.", many(int(s.Results), "result"), many(int(s.Windows), "window"))
+	if s.LeftOut > 0 {
+		d.Came += fmt.Sprintf(" It has left out %s because of having or top.", many(int(s.LeftOut), "result"))
+	}
+	d.Came += s.rollupAccounts()
 }
 
 // entries returns the lines of an account. Fates that few pipelines have are left out while they are 0.

@@ -32,6 +32,7 @@ type Plots struct {
 	Strings  bool   // the measure has strings, which no curve shows
 	CSV      string // the address of all results
 	Failed   string // why there are no results
+	Filters  bool   // the spec has having or top, so a window with records may have no result
 
 	Columns []Documented
 }
@@ -86,6 +87,7 @@ func (p *Pages) read(ctx context.Context, s *standing, q url.Values) (found []re
 func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.Time) *Plots {
 	found, c, err := p.read(ctx, s, q)
 	v := &Plots{Measure: results.Measure{Name: q.Get("field")}} // The choice is kept while there are no results.
+	v.Filters = s.Plan.Spec.Having != "" || s.Plan.Spec.Top != nil
 	if err != nil {
 		v.Failed = "The results cannot be read: " + err.Error()
 	}

@@ -57,6 +57,8 @@ type Client struct {
 	windowsWithTooFew         engine.Gap      // the times from the first window with too few records to the last one
 	windowsCountedBefore      engine.Gap      // the same for the windows in which the same spec has counted more
 	windowsInConflict         engine.Gap      // the same for the windows whose records may be in other results
+	windowsRankedBefore       engine.Gap      // the same for the windows in which top has selected other groups before
+	leftOutResults            int             // the results that having or top has left out
 	firstBadReason            string          // why the first bad record cannot be used
 
 	// In a revision run, these say how many groups each window had at the start, by resultID.closesMillis.
@@ -188,12 +190,14 @@ func (c *Client) Commit(commit *engine.Commit) (bool, error) {
 		Generation: commit.Generation,
 		Results:    c.forSinks,
 		Updates:    c.forUpdates,
+		LeftOut:    commit.LeftOut,
 		Offsets:    commit.Offsets,
 	})
 	if !committed {
 		return false, err
 	}
 
+	c.leftOutResults += commit.LeftOut.Results
 	c.report.Written += int64(len(c.forSinks))
 	c.report.Revised += int64(len(c.forUpdates))
 	if len(c.forUpdates) > 0 {
@@ -230,7 +234,7 @@ func (c *Client) mayWrite(commit *engine.Commit, i int) bool {
 // samples of a counter (lookback.go).
 func (c *Client) writesToSink(r *stream.Result) bool {
 	existing, isInSink := c.inSink[c.job.idOf(stream.IDOf(r))]
-	return c.sinkNeeds(r, existing, isInSink) && !c.job.withholds(r, isInSink)
+	return c.sinkNeeds(r, existing, isInSink) && !c.job.withholds(r, isInSink || c.isRanked(r))
 }
 
 // sinkNeeds reports whether the mode of the request wants a result in the sink. isInSink says whether the sink has a
@@ -244,6 +248,6 @@ func (c *Client) sinkNeeds(r *stream.Result, existing provenance, isInSink bool)
 		// alone lets an interrupted backfill be repeated without writing anything twice.
 		return !isInSink || !c.job.isCoveredBy(r, existing)
 	default:
-		return !isInSink
+		return !isInSink && !c.isRanked(r)
 	}
 }

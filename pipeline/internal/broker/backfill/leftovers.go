@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -52,6 +53,9 @@ const (
 	// perhapsRemoved means that the window is at the beginning of a truncated log, where only an estimate says that it
 	// still has all its records (counts.go).
 	perhapsRemoved
+	// perhapsMisjudged means that having or top may have left the result out only because earlier samples of a counter
+	// are gone (lookback.go).
+	perhapsMisjudged
 )
 
 // excuseFor returns the excuse of an existing result. windowEnd is the event time at which its window closes.
@@ -60,6 +64,7 @@ func (j *Job) excuseFor(record *kgo.Record, windowEnd int64) excuse {
 	middle, size := cluster.WindowOf(record)
 	startMicros := int64(math.Round((middle - size/2) * 1e6))
 	r := &stream.Result{Sink: record.Topic, Shard: records.ShardOf(record), Start: startMicros * 1e3, End: windowEnd}
+	r.Key = string(record.Key)
 
 	leavesOut := func(windows *windowRange) bool {
 		// A span is a window that a record of another topic declares. The engine skips one that begins before the
@@ -75,6 +80,9 @@ func (j *Job) excuseFor(record *kgo.Record, windowEnd int64) excuse {
 	if j.isInOrBeforeFirstWindow(r) {
 		return perhapsRemoved
 	}
+	if planner.Open(j.Plan).LeavesOutResults() && j.isDoubtful(r) {
+		return perhapsMisjudged
+	}
 	return noExcuse
 }
 
@@ -89,8 +97,13 @@ func (c *Client) warnOfLeftovers() {
 	for id := range c.inSink {
 		byExcuse[c.excuses[id]]++
 	}
-	if byExcuse[perhapsRemoved] > 0 {
-		j.warnOfCount(int64(byExcuse[perhapsRemoved]), "result", "The sink has %s in the first windows of the source for "+
+	filters := planner.Open(j.Plan).LeavesOutResults()
+	uncertain := byExcuse[perhapsRemoved] + byExcuse[perhapsMisjudged]
+	if uncertain > 0 && filters {
+		j.warnOfCount(int64(uncertain), "result", "The sink has %s that having or top would now leave out, but perhaps "+
+			"only because retention has removed earlier records. Such results are kept and may be right.")
+	} else if uncertain > 0 {
+		j.warnOfCount(int64(uncertain), "result", "The sink has %s in the first windows of the source for "+
 			"which no record is left, perhaps because of retention. Such results are kept and may be right. If you "+
 			"know from when the source is complete, run the backfill again with --complete-from.")
 	}
@@ -107,7 +120,10 @@ func (c *Client) warnOfLeftovers() {
 		// The job does not know how far back the topic of window.from is complete.
 		j.warnOfCount(int64(leftovers), "result", "The sink has %s of spans or groups that were not computed again. Such "+
 			"results are kept, and may be right if the topic in window.from has lost the records that declared them. "+
-			"Otherwise this spec has no records for them, so remove them from downstream systems.")
+			"Otherwise this spec no longer yields them, so remove them from downstream systems.")
+	case filters:
+		j.warnOfCount(int64(leftovers), "result", "The sink has %s that having or top would now leave out, or for which "+
+			"this spec has no records. A backfill cannot delete results, so remove them from downstream systems yourself.")
 	default:
 		j.warnOfCount(int64(leftovers), "result", "The sink has %s of windows or groups for which this spec has no "+
 			"records. A backfill cannot delete results, so remove them from downstream systems yourself.")

@@ -112,7 +112,7 @@ func (j *Job) collectDoubts() bool {
 	scanAgain := false
 	for _, doubt := range j.beginnings.Doubts(j.doubtMatters) {
 		back := j.lookBacks[doubt.Shard]
-		group := groupID{sink: back.sink, key: doubt.Key}
+		group := j.doubtedGroup(back.sink, doubt.Key)
 		j.doubts[group] = append(j.doubts[group], doubt)
 
 		canLookFurther := back.hasEarlierRecords && back.leadIn < maxLeadIn // about 36 years
@@ -148,11 +148,7 @@ func (j *Job) doubtMatters(doubt windows.Doubt) bool {
 // isDoubtful reports whether a result has a series whose earlier samples may be gone. A doubt concerns the windows that
 // end after its From and start by its Until.
 func (j *Job) isDoubtful(r *stream.Result) bool {
-	group := groupID{sink: r.Sink}
-	if len(r.Group) > 0 {
-		// A result without groups has a key too, such as the name of the topic, but its doubts are kept under "".
-		group.key = r.Key
-	}
+	group := j.doubtedGroup(r.Sink, r.Key)
 	return slices.ContainsFunc(j.doubts[group], func(doubt windows.Doubt) bool {
 		return r.End > doubt.From && r.Start <= doubt.Until
 	})

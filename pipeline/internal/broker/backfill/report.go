@@ -45,6 +45,9 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm bool) {
 	// there, and writesToSink also requires that it is not withheld.
 	existing, isInSink := c.inSink[id]
 	switch {
+	case !isInSink && c.isRanked(r) && c.job.request.Mode != Overwrite:
+		c.windowsRankedBefore = c.windowsRankedBefore.With(engine.Gap{From: r.Start, To: r.End})
+		c.computedResults-- // Otherwise the report would take the result as present in the sink.
 	case wouldHarm && c.job.request.Mode == OnlyMissing:
 		if !isInSink {
 			c.windowsInConflict = c.windowsInConflict.With(engine.Gap{From: r.Start, To: r.End})
@@ -54,7 +57,7 @@ func (c *Client) accountFor(r *stream.Result, wouldHarm bool) {
 		c.windowsCountedBefore = c.windowsCountedBefore.With(engine.Gap{From: r.Start, To: r.End})
 	case wouldHarm:
 		c.windowsWithTooFew = c.windowsWithTooFew.With(engine.Gap{From: r.Start, To: r.End})
-	case c.sinkNeeds(r, existing, isInSink) && c.job.withholds(r, isInSink):
+	case c.sinkNeeds(r, existing, isInSink) && c.job.withholds(r, isInSink || c.isRanked(r)):
 		c.withheld.add(r)
 		if !isInSink {
 			// The report takes each computed result that was not written as present in the sink, and this one is not.
@@ -105,6 +108,9 @@ func (c *Client) Finish(w *engine.Worker) {
 	c.report.Present = max(c.computedResults-c.report.Written, 0)
 	// The scan and the engine have seen many of the same bad records, so their numbers are not added.
 	c.report.Bad = max(j.badRecords, outcomes.Bad)
+	if c.report.From.IsZero() && c.leftOutResults > 0 {
+		c.report.LeftOut = "no result in the range passes having or top"
+	}
 	if j.leavesAllToLive() {
 		c.report.LeftOut = "the live pipeline has not closed the windows yet, and will write them"
 	}
@@ -132,6 +138,7 @@ func (c *Client) logWarnings(w *engine.Worker, lateRecords int64) {
 	c.warnOfDoubts()
 	c.warnOfFewer()
 	c.warnOfConflicts()
+	c.warnOfRankings()
 	j.warnOfMissedDuplicates(w)
 	if c.skippedIncompleteSessions {
 		j.Log.Warn("Some sessions are left out, because retention may have removed their first records.")

@@ -70,6 +70,8 @@ type sinkContents struct {
 	excuses map[resultID]excuse
 	// conflicts shows which windows have results with other groups or sizes. It is empty unless the mode is OnlyMissing.
 	conflicts conflicts
+	// ranked has the windows that have any result, by windowID. It is empty unless the plan has top (top.go).
+	ranked map[resultID]bool
 }
 
 // precedingOffsets is how many offsets are read before the job's windows in order to find a conflict. The timestamp of a
@@ -79,7 +81,12 @@ const precedingOffsets = 100
 // readSinks returns the results that the sinks have of the job's windows, each with the provenance of its last record.
 // In the mode Elsewhere, it fails unless a backfill of this very spec has written all of them.
 func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
-	contents := sinkContents{inSink: map[resultID]provenance{}, excuses: map[resultID]excuse{}, conflicts: newConflicts()}
+	contents := sinkContents{
+		inSink:    map[resultID]provenance{},
+		excuses:   map[resultID]excuse{},
+		conflicts: newConflicts(),
+		ranked:    map[resultID]bool{},
+	}
 	avoidsConflicts := j.avoidsConflicts()
 	offsetsBefore := int64(0)
 	if avoidsConflicts {
@@ -123,7 +130,11 @@ func (j *Job) readSinks(ctx context.Context) (sinkContents, error) {
 				"--overwrite instead", r.Topic)
 		}
 		_, sizeSeconds := cluster.WindowOf(r)
-		id := j.idOf(stream.NewResultID(r.Topic, string(r.Key), windowEnd, sizeSeconds))
+		fullID := stream.NewResultID(r.Topic, string(r.Key), windowEnd, sizeSeconds)
+		if j.Plan.Spec.Top != nil {
+			contents.ranked[j.windowID(fullID)] = true
+		}
+		id := j.idOf(fullID)
 		contents.inSink[id] = existing
 		if j.request.Mode == Overwrite {
 			if reason := j.excuseFor(r, windowEnd); reason != noExcuse {

@@ -107,6 +107,9 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (com
 		m.backoff.Reset()
 		m.unexplainedAborts = 0
 		m.clearWriteProblems(c)
+		if len(c.LeftOut.Unknown) > 0 { // The field may only be rare, which must not keep an alert firing.
+			m.Problems.Mention(engine.UnknownNameWarnings(m.Plan, c.LeftOut)...)
+		}
 		m.Results += int64(len(c.Results) + c.Unlisted) // A very large window has results beyond c.Results.
 		m.LastCommit = time.Now()
 	}

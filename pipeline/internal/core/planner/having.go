@@ -244,3 +244,20 @@ func (p *Plan) notInResult(name string) string {
 	return fmt.Sprintf("the results have no value named %s%s; they have %s", name, DidYouMean(name, known),
 		strings.Join(known, ", "))
 }
+
+// SuspendedBy takes the names of results that have no value in open windows, as in checkpoint.Lacks. If having or top
+// needs one of them, it returns a sentence that says so, with a full stop before it instead of after it.
+func (p Opened) SuspendedBy(lacking []string) string {
+	isLacking := func(r ResultRead) bool {
+		ofAllFields := r.Part == PartOperation && slices.Contains(lacking, p.Naming.Fill(p.Operations[r.Index].Name, "*"))
+		return ofAllFields || slices.Contains(lacking, r.Name)
+	}
+	switch {
+	case p.Having != nil && slices.ContainsFunc(p.Having.Reads, isLacking):
+		return ". The having condition cannot be checked in a window that lacks its values, so all results of such a " +
+			"window are written"
+	case p.TopBy != nil && slices.ContainsFunc(p.TopBy.Reads, isLacking):
+		return ". A window that lacks the values of top.by cannot be ranked, so top leaves out none of its results"
+	}
+	return ""
+}

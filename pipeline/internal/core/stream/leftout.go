@@ -18,3 +18,11 @@ func (l *LeftOut) NoteUnknown(name, sink string) {
 		l.Unknown = append(l.Unknown, UnknownName{Name: name, Sink: sink})
 	}
 }
+
+// Add adds what another commit has left out.
+func (l *LeftOut) Add(other LeftOut) {
+	l.Results += other.Results
+	for _, u := range other.Unknown {
+		l.NoteUnknown(u.Name, u.Sink)
+	}
+}

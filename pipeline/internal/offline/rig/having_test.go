@@ -182,3 +182,24 @@ func countLarger(all []stream.Result, r stream.Result) (n int) {
 
 // valueOfA returns the aggregate a. It counts from the end, because sessions have their start and end before it.
 func valueOfA(r stream.Result) float64 { return r.Aggregates[len(r.Aggregates)-2] }
+
+// A trial keeps the values of results that are left out, so that an alert on a missing value is not "always null".
+func TestTrialOfHavingAndTop(t *testing.T) {
+	const pipeline = "source: {topics: a, format: json}, window: 1m, group_by: k, operations: max, " +
+		"having: max_x == nil || max_typo > 1"
+	plan, err := planner.Compile(loadWithTables(t, pipeline), planner.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	topic := Topic{Name: "a", Partitions: 1}
+	for i, value := range []string{`{"k":1,"x":1}`, `{"k":2,"x":1}`, `{"k":3}`} {
+		topic.Records = append(topic.Records, &kgo.Record{Topic: "a", Offset: int64(i), Timestamp: now, Value: []byte(value)})
+	}
+	o, err := Run(t.Context(), plan, Input{Topics: []Topic{topic}, Serde: serdeOf(plan), Now: now})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if o.Used != 3 || o.Results() != 1 || o.LeftOut != 2 || len(o.Symptoms) != 1 || o.Sinks[plan.Sink("a")].AlwaysNull() != nil {
+		t.Errorf("got %+v", o)
+	}
+}

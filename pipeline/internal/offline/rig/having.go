@@ -1,0 +1,55 @@
+package rig
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/internal/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+)
+
+// This file tries having and top. An alert usually leaves out every recent result, but a trial needs the values to find
+// formulas that have changed or are always null. So a plan with these settings is tried both without and with them.
+
+// withAllResults returns a copy of a plan without having and top.
+func withAllResults(plan *planner.Plan) *planner.Plan {
+	return planner.Open(plan).With(func(size planner.Opened) {
+		size.Having = nil
+		size.TopBy = nil
+	})
+}
+
+// countLeftOut sets o.LeftOut, and adds the warnings about having and top.
+func (o *Outcome) countLeftOut(ctx context.Context, plan *planner.Plan, in Input) error {
+	if !planner.Open(plan).LeavesOutResults() {
+		return nil
+	}
+	batches, err := decode(ctx, in)
+	if err != nil {
+		return err
+	}
+	var leftOut stream.LeftOut
+	_, err = drive(plan, in.Now.UnixNano(), batches, func(c *engine.Commit) { leftOut.Add(c.LeftOut) })
+	o.LeftOut = leftOut.Results
+	o.Symptoms = append(o.Symptoms, engine.UnknownNameWarnings(plan, leftOut)...)
+	return err
+}
+
+// UnknownNames stands in for a trial if there are schemas but no records. It takes the names of the values in each
+// sink, and warns of the other names that having and top.by use.
+func UnknownNames(plan *planner.Plan, bySink map[string][]string) []finding.Finding {
+	var leftOut stream.LeftOut
+	for _, sink := range slices.Sorted(maps.Keys(bySink)) {
+		for _, e := range planner.Open(plan).ResultExpressions() {
+			for _, read := range e.Reads {
+				if read.Part == planner.PartOperation && !read.Guarded && !slices.Contains(bySink[sink], read.Name) {
+					leftOut.NoteUnknown(read.Name, sink)
+				}
+			}
+		}
+	}
+	return engine.UnknownNameWarnings(plan, leftOut)
+}
