@@ -405,6 +405,19 @@ def sites() -> Iterator[dict]:
             yield result("site-costs-1d", compact(site), start, 86_400_000, own, fields, {"meter_site": site})
 
 
+def trucks() -> Iterator[dict]:
+    for start, rows in windows(load("trucks", "input.jsonl"), 600_000):
+        of = {truck: [r for r in rows if r["truck"] == truck] for truck in set(column(rows, "truck"))}
+        speeds = {truck: mean(present(column(own, "velocity"))) for truck, own in of.items()}
+        for truck, speed in speeds.items():
+            if speed is None:
+                continue
+            faster = sum(other > speed for other in present(speeds.values()))
+            for sink, qualifies in [("standing-trucks", speed < 1), ("fastest-trucks", speed >= 1 and faster < 2)]:
+                if qualifies:
+                    yield result(sink, compact(truck), start, 600_000, of[truck], {"speed": speed}, {"truck": truck})
+
+
 def silent_sensor() -> Iterator[dict]:
     records = load("silent-sensor", "input.jsonl")
     for start, rows in windows(records, 60_000):
@@ -464,7 +477,7 @@ def main():
         exposures, batches,
         seed, minutes, many_topics, fan_in, group_by_index, wind_vector, outlier_fraction, hopping_mean, lorawan, debezium, orders,
         gateways, mirrored, tags, telegraf, opentelemetry, protobuf, json_schema,
-        bit_rate, energy, tariffs, sites, resent, silent_sensor, today, totals, trips,
+        bit_rate, energy, tariffs, sites, resent, silent_sensor, today, totals, trips, trucks,
     )}
     folders = {p.name for p in EXAMPLES.iterdir()} - {"config-repo"}  # it shows workflows, and has no expected.jsonl
     wrong = [f"{name}: say here what it must give" for name in folders - known.keys()]

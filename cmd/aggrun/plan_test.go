@@ -105,6 +105,8 @@ var harmful = []pullRequest{
 	{"formula changed", []string{"gust: max(speed)", "gust: max(speed) * 3.6"}, "values-changed", "=", "="},
 	{"operands swapped", []string{"max(temp) - min(temp)", "min(temp) - max(temp)"}, "values-changed", "=", "="},
 	{"derived field changed", []string{"temp + 1", "temp + 2"}, "values-changed", "=", "="},
+	{"having added", []string{"window: 5s", "window: 5s\n    having: gust > 1000"}, "values-changed", "=", "="},
+	{"having misspelled", added("lift: {source: MY-lift, window: 1s, operations: [max], having: max_tmep > 1}"), "result-name-unknown", "=", "="},
 	{"less grace", []string{"grace: 2s", "grace: 0s"}, "limit-tightened", "=", "="},
 	{"pipeline removed", []string{"  peaks:\n    source: {topics: MY-dome-stats, registry: sink, fields: [max_temp]}\n    window: 10s\n    operations: [max]\n", ""}, "pipeline-removed", "", "="},
 	{"start changed", []string{"window: 5s", "window: 5s\n    start: -1h"}, "start-ignored", "", "="},
@@ -121,6 +123,7 @@ var harmful = []pullRequest{
 
 var harmless = []pullRequest{
 	{name: "nothing"},
+	{name: "quiet alert", edits: added("lift: {source: MY-lift, window: 1s, operations: [max], having: max_temp > 1000}")},
 	{name: "description", edits: []string{"  dome:", "  dome:\n    description: the dome"}},
 	{name: "operation added", edits: []string{"[mean, max]", "[stdev, mean, max]"}},
 	{name: "aggregate added", edits: []string{"gust:", "usual: mean(speed), gust:"}},

@@ -55,7 +55,8 @@ func OfChange(c Change) (all []Cost) {
 		all = append(all, z.cost("", w, "%s continue", open))
 	}
 	if len(c.Lacks) > 0 && c.Difference.KeepsWindows(c.KeepOpen) {
-		add(finding.ValuesMissing, fmt.Sprintf("%s %s no value in them", list(c.Lacks), verb(len(c.Lacks) == 1, "has", "have")))
+		add(finding.ValuesMissing, fmt.Sprintf("%s %s no value in them", list(c.Lacks), verb(len(c.Lacks) == 1, "has", "have"))+
+			z.SuspendedBy(c.Lacks))
 	}
 	if len(c.Left) > 0 {
 		all = append(all, z.cost(finding.WindowsPartial, w, "%s are written without the records of %s. To avoid that, keep %s in the source until they are written",

@@ -351,8 +351,9 @@ func (z size) lacks() []Cost {
 		return nil
 	}
 	c := z.cost(finding.ValuesMissing, w, "%s %s %s no value in %s, whose earlier records are not read again. "+
-		"The first window with a value is %s",
-		words.Noun(len(results), "result field"), list(results), verb(len(results) == 1, "has", "have"), z.name(w), z.dates(z.after(w.through)))
+		"The first window with a value is %s%s",
+		words.Noun(len(results), "result field"), list(results), verb(len(results) == 1, "has", "have"), z.name(w), z.dates(z.after(w.through)),
+		z.SuspendedBy(results))
 	if !added {
 		c = note(c) // an earlier change has brought that
 	}

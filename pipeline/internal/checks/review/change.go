@@ -80,6 +80,7 @@ func (c *change) compareWithBase() {
 	if kept := c.checkSinks(); len(kept) > 0 {
 		c.checkFormat(kept)
 		c.checkWindows(kept)
+		c.checkHaving(kept)
 		c.checkResults(kept)
 	}
 	c.checkMergedSeries()

@@ -72,7 +72,7 @@ func (c *change) checkNewSinks(d *deployed) {
 
 // hasResultsThrough reports whether recent records give results of windows that are committed as written.
 func (v *version) hasResultsThrough(sink string, k checkpoint.Checkpoint) bool {
-	return v.sample != nil && v.sample.Sinks[sink] != nil &&
+	return !v.leavesOutResults() && v.sample != nil && v.sample.Sinks[sink] != nil &&
 		slices.ContainsFunc(v.sample.Sinks[sink].Results, func(r rig.Result) bool { return k.Skipped < r.End && r.End <= k.Closed })
 }
 

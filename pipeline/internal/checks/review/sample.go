@@ -31,7 +31,7 @@ func (v *version) sampleFindings() (found []finding.Finding) {
 		return []finding.Finding{finding.New(finding.WouldStop, "Recent records would stop the pipeline: %s",
 			words.Stop(v.stopped.Error())).At(v.Spec, "")}
 	case s == nil || s.Records() == 0:
-		return nil
+		return v.unknownResultNames()
 	case s.Bad > 0 && v.Spec.OnError == spec.OnErrorFail && v.deployed == nil:
 		found = append(found, finding.New(finding.WouldStop, "The pipeline would stop, because on_error is fail and %s",
 			v.badText()).At(v.Spec, "on_error"))
@@ -188,6 +188,9 @@ func (c *change) describeSample() {
 		text += fmt.Sprintf(", %d bad", s.Bad)
 	}
 	text += ", " + words.Count(s.Results(), "result")
+	if s.LeftOut > 0 {
+		text += fmt.Sprintf(", %d more left out by having or top", s.LeftOut)
+	}
 	if c.base != nil && c.base.sample != nil && (c.base.sample.Used != s.Used || c.base.sample.Results() != s.Results()) {
 		text += fmt.Sprintf(" (before: %d used, %s)", c.base.sample.Used, words.Count(c.base.sample.Results(), "result"))
 	}

@@ -26,6 +26,8 @@ type Stage struct {
 	Topics map[string]int32 // that it reads, and how many partitions each has
 	Serde  *records.Serde
 
+	LeftOut stream.LeftOut // by having and top, in all commits so far
+
 	declaring
 	revising
 	rig    *Rig
@@ -207,6 +209,7 @@ func (s *Stage) lose(letters []stream.DeadLetter) error {
 // take writes what a commit has.
 func (s *Stage) take(c *engine.Commit) error {
 	s.keepCommits(c.Offsets)
+	s.LeftOut.Add(c.LeftOut)
 	if err := cmp.Or(s.lose(c.DeadLetters), s.update(c.Updates)); err != nil || len(c.Results) == 0 {
 		return err
 	}

@@ -47,7 +47,8 @@ type Outcome struct {
 	Counts                     // of all topics
 	Topics   map[string]Counts // of each
 	FirstBad stream.DeadLetter // without its record; set if Bad is not 0
-	Sinks    map[string]*Sink
+	Sinks    map[string]*Sink  // with all results, whatever having and top say
+	LeftOut  int               // how many of these results having and top leave out
 	Symptoms []finding.Finding // of counters, gauges and lookups
 }
 
@@ -67,12 +68,12 @@ func (c Counts) plus(f engine.Fates) Counts {
 	return Counts{c.Used + f.Aggregated + f.Outside, c.Filtered + f.Filtered + f.Deleted, c.Bad + f.Bad, c.Late + f.Late, c.Duplicate + f.Duplicate}
 }
 
-// Results is the number of results in all sinks.
+// Results is the number of results that would be written to all sinks.
 func (o *Outcome) Results() (n int) {
 	for _, s := range o.Sinks {
 		n += len(s.Results)
 	}
-	return n
+	return n - o.LeftOut
 }
 
 // Run tries a plan. The error is a stream.Stop if the records would stop the pipeline for another
@@ -87,13 +88,16 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	if len(batches) == 0 {
 		return o, nil
 	}
-	w, err := drive(lenient, in.Now.UnixNano(), batches, o.take)
+	w, err := drive(withAllResults(lenient), in.Now.UnixNano(), batches, o.take)
 	if err != nil {
 		return nil, err
 	}
 	o.Symptoms = engine.FinalSymptoms(w)
 	for id, counts := range w.Totals() {
 		o.Counts, o.Topics[id.Topic] = o.plus(counts.Records()), o.Topics[id.Topic].plus(counts.Records())
+	}
+	if err := o.countLeftOut(ctx, lenient, in); err != nil {
+		return nil, err
 	}
 	return o, nil
 }
