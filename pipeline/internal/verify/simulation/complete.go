@@ -205,7 +205,7 @@ func (j *judge) checkCuts(s *session, positions []checkpoint.Position) {
 				}
 			case pos.Committed && pos.Takeover != nil && pos.Snapshot == nil:
 				c.earlier = l
-				if j.s.keepsOldCells(&pos) {
+				if j.w.keepsOldCells(&pos) {
 					c.oldCells = append(c.oldCells, b)
 				}
 				c.skipped = max(c.skipped, pos.Incomplete)

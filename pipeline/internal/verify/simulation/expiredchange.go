@@ -23,14 +23,16 @@ func (w *world) noteLostByChange(err error) {
 	before := w.scripts[0]
 	after := w.scripts[1]
 	sameRows := before.frame() == after.frame() && reflect.DeepEqual(before.sourcesWithoutLookups(), after.sourcesWithoutLookups())
+	if !n.identified() { // Such commits do not show that a lookup which is added or removed keeps the rows.
+		sameRows = sameRows && len(before.spec.Sources[0].Lookups) == len(after.spec.Sources[0].Lookups)
+	}
 	blamesChange := strings.Contains(err.Error(), "differs in") && strings.Contains(err.Error(), "retention has removed")
 	if sameRows || !blamesChange {
 		return
 	}
-	hasLostRecords := func(b *partitionModel) bool { return b.begin(w.now) > 0 }
 	for _, src := range w.script.sources {
 		isNamed := strings.HasPrefix(err.Error(), "topic "+src.id.Topic)
-		if isNamed && slices.ContainsFunc(w.judge.ledger(src.id).books, hasLostRecords) {
+		if isNamed && w.hasLostRecords(w.judge.ledger(src.id)) {
 			n.stoppedByChange = true
 			w.over = true
 		}
@@ -46,24 +48,32 @@ func (s *script) sourcesWithoutLookups() []spec.Source {
 	return sources
 }
 
-// keepsOldCells reports whether a table was really edited, and a position warns that its earlier records stay as the
-// old table had them.
-func (s *script) keepsOldCells(pos *checkpoint.Position) bool {
-	return pos.Takeover != nil && pos.Takeover.Fate == checkpoint.OldTables && s.rolledOut().hasEditedPast()
+// keepsOldCells reports whether a position warns that its earlier records stay as the old table had them, and has a
+// reason to: a table was really edited, and the shard has lost records.
+func (w *world) keepsOldCells(pos *checkpoint.Position) bool {
+	warns := pos.Takeover != nil && pos.Takeover.Fate == checkpoint.OldTables
+	return warns && w.scripts[1].hasEditedPast() && w.hasLostRecords(w.judge.ledger(pos.Partition))
+}
+
+func (w *world) hasLostRecords(l *shardModel) bool {
+	return slices.ContainsFunc(l.books, func(b *partitionModel) bool { return b.begin(w.now) > 0 })
 }
 
 // continuesInPart reports whether a position says that its open windows continue without something that the new spec
 // would have given them: the values of some results, the rows that the old limits have refused, or the cells of an
 // edited table.
-func (s *script) continuesInPart(positions []checkpoint.Position) bool {
-	n := s.snapshots
-	if n == nil || !n.expiresAtAnyChange {
+func (w *world) continuesInPart(positions []checkpoint.Position) bool {
+	n := w.script.snapshots
+	if n == nil {
 		return false
 	}
 	for i := range positions {
 		for _, pos := range positions[i].Sizes() {
 			underOldLimits := pos.Takeover != nil && pos.Takeover.Fate == checkpoint.OldLimits
-			if pos.Lacks.Results != nil || underOldLimits || s.keepsOldCells(pos) {
+			if n.expiresAtAnyChange && (pos.Lacks.Results != nil || underOldLimits) {
+				return true
+			}
+			if pos.Snapshot != nil && w.keepsOldCells(pos) {
 				return true
 			}
 		}

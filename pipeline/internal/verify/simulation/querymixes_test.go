@@ -19,7 +19,9 @@ func TestMixesWithQueries(t *testing.T) {
 		Failed: []uint64{
 			49,             // samples of a moved device that had the same time were not in the order of their partitions
 			145, 724, 1668, // a group that a device had left in mid-window got no empty results
-			407, // the judge expected that an edit skips windows for a removed record that the old table had filtered out
+			407,  // the judge expected that an edit skips windows for a removed record that the old table had filtered out
+			3557, // the judge expected that a lookup can be added to expired windows whose commits have no identity
+			3923, // the judge expected that an edit recomputes windows on logs that were truncated before the start
 		},
 		Events: func(n int) []string {
 			return slices.Concat(seeds.From(300, queryEvents...)(n), seeds.From(3000, queryPairs(nil)...)(n))

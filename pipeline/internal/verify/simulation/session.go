@@ -163,7 +163,7 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 	}
 	trace.Positions(s.w.trace, positions)
 	s.w.invariants.CheckPositions(positions)
-	if s.script.continuesInPart(positions) {
+	if s.w.continuesInPart(positions) {
 		s.w.over = true
 		return
 	}
