@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -274,4 +275,26 @@ func TestSeriesThatCannotBeFollowedAreRefused(t *testing.T) {
 	f("where cannot use the lookup tariff", "format: json", "format: json\n      where: tariff.price > 0")
 	f("would count it in both", "meter.site", "tariff.price", "window: 1d", "window: {session: 1h}", "rollups: [1mo]", "")
 	f("table-shifts-series", "increase(total)", "increase(total * tariff.price)")
+}
+
+// The price is the group here, so all meters move on 3 April and return on 5 April.
+func TestBackfillFollowsMetersThatMove(t *testing.T) {
+	t.Parallel()
+	b := newBillBooks(t)
+	tables := firstBillTables()
+	tables.prices = map[int]float64{1: 2, 3: 7, 5: 2}
+	text := strings.NewReplacer("group_by: meter.site", "group_by: tariff.price", "series: device", "series: [device, plan]",
+		"rollups: [1mo]", "baseline: zero", "cost:", "held: integral(kwh), cost:", "window: 1d", "window: {size: 1d, empty: true}").Replace(billsSpec)
+	path := b.specWith(text, tables)
+	b.writeUntil(9, 12, tables)
+	b.must("run", "-f", path, "--until-end")
+	live := b.valuesIn("bills")
+	for day := 1; day < 9; day++ {
+		from := time.Date(2024, 4, day, 0, 0, 0, 0, time.UTC)
+		b.must("backfill", "-f", path, "--overwrite", "--from", from.Format(time.RFC3339), "--to", from.Add(oneDay).Format(time.RFC3339))
+	}
+	sorted := func(results string) []string { return slices.Sorted(strings.SplitSeq(results, "; ")) }
+	if all := b.valuesIn("bills"); !slices.Equal(sorted(all), sorted(live+"; "+live)) {
+		t.Errorf("after the backfills, the sink has\n%s\nwant each of these twice:\n%s", all, live)
+	}
 }
