@@ -53,7 +53,8 @@ func (s *shard) checkTopics() {
 		}
 	}
 	if topics < s.basis.topics {
-		s.basis.since = s.committedThrough
+		// The time is later already if open windows continue with the rows of an old spec or table.
+		s.basis.since = max(s.basis.since, s.committedThrough)
 		for _, p := range s.partitions {
 			p.commitAgain() // Its checkpoint has to store the new basis, even if its offset stays the same.
 		}

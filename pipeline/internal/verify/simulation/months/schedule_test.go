@@ -56,6 +56,7 @@ var failedWithoutTable = []uint64{
 var failed = []uint64{
 	5, 42, 48, 53, // an edit of the table recomputed windows, and so lost rows that unique remembered
 	45, 382, 974, 1277, // the judge blamed an edit for rows that the snapshot did not have either
+	1997, 3889, // a topic that left made a month with values of an old table revisable again
 }
 
 func TestOperator(t *testing.T) {
