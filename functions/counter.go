@@ -19,12 +19,12 @@ type counter struct {
 	lead   int64 // the longest step from a start time to a first sample, in ns
 
 	// untimed says that began is of no use for the rate. Either a delta point has counted whose time it does not include,
-	// or the series is Partial.
+	// or this is only a part of the series.
 	untimed bool
 }
 
 func (t *Total) addCounter(s *Series, at int) (state CounterState) {
-	c, plain := counter{total: t, untimed: s.Partial}, t.MaxRate == 0 && len(s.Marks) == 0
+	c, plain := counter{total: t, untimed: t.partial}, t.MaxRate == 0 && len(s.Marks) == 0
 	for i := 0; i < len(s.Points); i++ {
 		if plain && i >= 2 && i <= at {
 			i = t.passRise(s.Points[:at+1], i)

@@ -29,10 +29,11 @@ type Total struct {
 	known bool
 	// sum is the total over all series. For counters and gauges, it adds up the differences between samples. Otherwise
 	// it adds up each value multiplied by the nanoseconds for which the value held.
-	sum   extended
-	held  pair // for how many ns values have held, over all series
-	rated bool // at least one series has added a rate to rates
-	rates extended
+	sum     extended
+	held    pair // for how many ns values have held, over all series
+	rated   bool // at least one series has added a rate to rates
+	rates   extended
+	partial bool // FollowPart is running
 }
 
 // Series holds what [Total.Follow] needs to know about one time series in one window.
@@ -46,9 +47,6 @@ type Series struct {
 	// Since is set if the series is known to have no samples before these. If it is nil, the first sample of a counter
 	// is always just a baseline.
 	Since *Since
-	// Partial is set if the series has further samples in the window, which count for another group. The rate of a
-	// counter is then its growth divided by the length of the window, so that the rates of the groups add up.
-	Partial bool
 }
 
 // Since says from when on the caller has seen the samples of all series. A counter that begins after that time is
@@ -128,6 +126,15 @@ func (t *Total) Follow(s *Series, at int) CounterState {
 		t.addHeld(s.Points)
 	}
 	return CounterState{}
+}
+
+// FollowPart is like [Total.Follow] for a series that has further samples in the window, which count for another group.
+// The rate of a counter is then its growth divided by the length of the window, so that the rates of the groups add up.
+func (t *Total) FollowPart(s *Series, at int) CounterState {
+	t.partial = true
+	state := t.Follow(s, at)
+	t.partial = false
+	return state
 }
 
 // isGap reports whether two sample times are so far apart that the change between the samples is not counted.

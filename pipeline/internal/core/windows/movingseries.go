@@ -39,6 +39,8 @@ type piece struct {
 	until int64
 	// forCarry is the index of the piece's last sample before the next window, or -1 if none enters the carry.
 	forCarry int
+	// partial says that the device has samples of other stays in the window.
+	partial bool
 }
 
 // deviceSample is a sample with the series that it came from.
@@ -139,7 +141,7 @@ func (f *follower) cutIntoPieces(tracked int, device []*movedSeries) {
 		m := samples[from].from
 		to := from + countLeading(samples[from:], func(s deviceSample) bool { return s.from == m })
 		p := piece{Series: template, until: firstTimeOr(samples[to:], t.total.End), forCarry: -1}
-		p.Partial = to-from < len(samples)
+		p.partial = to-from < len(samples)
 		heldElsewhere := t.total.Kind == functions.Held && previous.from != m
 		if previous.from != nil && !heldElsewhere {
 			p.Append(previous.Point, functions.Mark{})
@@ -235,7 +237,11 @@ func (t *trackedInput) addPieces(pieces []piece) {
 		if t.total.Kind == functions.Held {
 			t.total.End = p.until
 		}
-		state := t.total.Follow(&p.Series, p.forCarry)
+		follow := t.total.Follow
+		if p.partial {
+			follow = t.total.FollowPart
+		}
+		state := follow(&p.Series, p.forCarry)
 		if p.forCarry >= 0 {
 			t.last = p.Points[p.forCarry]
 			t.state = state
