@@ -215,8 +215,12 @@ func editThroughApril(t *testing.T, expires bool) {
 			codes = "windows-old-table"
 			says[1] = april + " continues with the edited lookup table"
 		}
+		if _, known := tables.sites["m2"]; !known {
+			codes = strings.TrimSpace("lookup-misses " + codes)
+		}
 		alone := b.planned("-f", path)["bills"] // With a base, recent records can also give values-changed.
-		if alone.codes != codes || strings.TrimSpace(strings.TrimPrefix(planned.codes, "values-changed")) != codes {
+		withBase := strings.Fields(strings.Replace(planned.codes, "values-changed", "", 1))
+		if alone.codes != codes || strings.Join(withBase, " ") != codes {
 			t.Errorf("%s: plan finds %q, and %q with a base, want %q\n%s", e.name, alone.codes, planned.codes, codes, planned.text)
 		}
 		m.says(planned.text, append(says, e.rows)...)
@@ -243,6 +247,7 @@ func TestWarningsOfATableEdit(t *testing.T) {
 			b.writeUntil(5, 12, tables)
 			b.must("run", "-f", base, "--until-end")
 			tables.sites["m1"] = "B"
+			tables.sites["m4"] = "C"
 			path := b.specWith(text, tables)
 			if planned := b.planned("-f", path)["bills"]; planned.codes != codes {
 				t.Errorf("plan finds %q, want %q\n%s", planned.codes, codes, planned.text)
